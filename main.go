@@ -17,7 +17,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
-	godebug "runtime/debug"
 	"slices"
 	"syscall"
 	"time"
@@ -30,6 +29,7 @@ import (
 	"cairn/cluster/cgroup"
 	"cairn/cluster/cores"
 	"cairn/cluster/door"
+	"cairn/cluster/garbage"
 	"cairn/cluster/link"
 	"cairn/httpapi"
 	"cairn/httpapi/cli"
@@ -104,7 +104,11 @@ const grace = 15 * time.Second
 
 // serveOn runs a node, and runs it anew when it asks for that.
 func serveOn(ctx context.Context, conf cli.ServeConfig) error {
-	defer runtime.KeepAlive(tune(ctx))
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(cores.Threads(runtime.NumCPU(), cgroup.Cores()))
+		go cores.Govern(ctx)
+	}
+	defer runtime.KeepAlive(garbage.Allow())
 	for {
 		switch err := serve(ctx, conf); {
 		case !errors.Is(err, errAnew):
@@ -113,29 +117,6 @@ func serveOn(ctx context.Context, conf cli.ServeConfig) error {
 			return nil // told to stop while it ended for that
 		}
 	}
-}
-
-// slack is how many bytes of garbage may lie about, at least, before they are
-// collected. Go does that whenever the heap has doubled, and the heap of a node
-// is a few MiB at first: under load it would spend a tenth of its CPU on it.
-const slack = 48 << 20
-
-// tune sets Go's runtime up for a node until ctx ends, where the environment does not. What it
-// returns has to stay alive: it counts as heap, and is no memory, since nobody
-// writes to it. Where memory is limited, garbage is collected before it takes the last tenth: the
-// kernel ends who goes beyond.
-func tune(ctx context.Context) (ballast []byte) {
-	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(cores.Threads(runtime.NumCPU(), cgroup.Cores()))
-		go cores.Govern(ctx)
-	}
-	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
-		return nil
-	}
-	if most, ok := cgroup.Memory(); ok {
-		godebug.SetMemoryLimit(most/10*9 + slack)
-	}
-	return make([]byte, slack)
 }
 
 // errAnew ends a node that is to start again with what is on its disk by then.
@@ -188,6 +169,7 @@ func serve(told context.Context, conf cli.ServeConfig) error {
 	api, conns := apiServer(conf, httpapi.Config{
 		Cluster: httpapi.Node{Node: node}, Logger: log, Registry: registry, Refused: metrics.Events.Refused, Tracer: tracer,
 	})
+	go garbage.Follow(ctx, conns.Open)
 	entrance := door.New(runtime.NumCPU(), httpapi.Glance(node))
 	go serveClients(api, entrance.Listener(web, conns.Asked), fail)
 	debugAddr, stopBeside, err := serveBeside(conf, recent, registry)
