@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"cairn/cluster/admit"
@@ -21,7 +20,7 @@ func (n *Node) gated(ctx context.Context, gate *admit.Gate, f admit.Flow, do fun
 	pass, err := gate.Enter(ctx, f)
 	tracing.End(span, err)
 	if err != nil {
-		return n.beforeTheEnd(f.Hunt, err)
+		return err
 	}
 	done := false // stays so in a panic, which does not end the process
 	defer func() { pass.Leave(done) }()
@@ -61,12 +60,12 @@ func (n *Node) gateOf(c Consistency) *admit.Gate {
 
 // Overloaded refuses (Overloaded), before anything is spent on it, what a team of a
 // hunt asks for, if it would be refused later, or has waited for too long. The team is empty where
-// none is known; for the client see Retry.
-func (n *Node) Overloaded(hunt fsm.HuntID, team fsm.TeamID, client uint64, waited time.Duration) error {
+// none is known.
+func (n *Node) Overloaded(hunt fsm.HuntID, team fsm.TeamID, waited time.Duration) error {
 	if n.conf.AdmitAll {
 		return nil
 	}
-	return n.beforeTheEnd(hunt, n.gate.Hopeless(admit.Flow{Hunt: hunt, Team: team}, client, waited))
+	return n.gate.Hopeless(admit.Flow{Hunt: hunt, Team: team}, waited)
 }
 
 // Expect reports whether this node has room for a request of a team that it has yet to look at, which
@@ -84,26 +83,21 @@ const leastLeft = 5 * time.Second
 
 // beforeTheEnd has those that were refused come back before their hunt ends, if that is soon:
 // who sent an answer in time would else be told to be late.
-func (n *Node) beforeTheEnd(hunt fsm.HuntID, err error) error {
-	e, ok := errors.AsType[*fsm.Error](err)
-	if !ok || e.Kind != fsm.Overloaded {
-		return err
-	}
+func (n *Node) beforeTheEnd(hunt fsm.HuntID, after time.Duration) time.Duration {
 	h, _ := n.control.state().Hunt(hunt)
 	left := n.hunts.end(h.Incarnation).Std().Sub(n.now().Std())
 	left -= time.Second // for who reads whole seconds
-	if left < leastLeft || e.After < left {
-		return err
+	if left < leastLeft || after < left {
+		return after
 	}
-	soon := *e
-	soon.After = e.After % left // as evenly spread as before
-	return &soon
+	return after % left // as evenly spread as before
 }
 
-// Retry returns when a client is to come back after an Overloaded that does not say it; hunt is what
-// it asked for, if that is known. The client is known by any number, the same whenever it asks; 0: not known.
-func (n *Node) Retry(hunt fsm.HuntID, client uint64) time.Duration {
-	return fsm.AsError(n.beforeTheEnd(hunt, &fsm.Error{Kind: fsm.Overloaded, After: n.gate.Retry(client)})).After
+// Retry returns when a client is to come back after an Overloaded that does not say it, counted from now;
+// hunt is what it asked for, if that is known, and c is Stale if it was a stale read. The client is known by
+// any number, the same whenever it asks; 0: not known.
+func (n *Node) Retry(hunt fsm.HuntID, c Consistency, client uint64) time.Duration {
+	return n.beforeTheEnd(hunt, n.gateOf(c).Retry(client))
 }
 
 // answered reports whether a partition had to do with the outcome of a request:

@@ -32,10 +32,7 @@ func TestBackBeforeTheEnd(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		told := func(hunt fsm.HuntID, after time.Duration) time.Duration {
-			err := n.beforeTheEnd(hunt, &fsm.Error{Kind: fsm.Overloaded, After: after})
-			return err.(*fsm.Error).After //nolint:errorlint // it is one
-		}
+		told := n.beforeTheEnd
 		time.Sleep(30 * time.Second)
 		for _, tt := range []struct {
 			hunt        fsm.HuntID

@@ -52,7 +52,7 @@ func (a *api) authorize(c *call) error {
 	c.hunt.ID = fsm.HuntID(chi.URLParam(c.r, "hunt"))
 	c.team = fsm.TeamID(chi.URLParam(c.r, "team"))
 	if c.route.early && c.who != nil && !c.glances() {
-		if err := a.Cluster.Overloaded(c.hunt.ID, c.team, a.limits.client(c), c.waited); err != nil {
+		if err := a.Cluster.Overloaded(c.hunt.ID, c.team, c.waited); err != nil {
 			return err
 		}
 	}

@@ -47,10 +47,10 @@ const (
 type Play interface {
 	// Overloaded returns the Overloaded with which a request of a team of the hunt
 	// would be refused later, so that nothing needs to be spent on it. It has waited for so long.
-	Overloaded(hunt fsm.HuntID, team fsm.TeamID, client uint64, waited time.Duration) error
-	// Retry returns when a client is to come back after any other Overloaded that does not
-	// say it.
-	Retry(hunt fsm.HuntID, client uint64) time.Duration
+	Overloaded(hunt fsm.HuntID, team fsm.TeamID, waited time.Duration) error
+	// Retry returns when a client is to come back after an Overloaded that does not say it. It
+	// goes by how full the node is now: ask when the refusal is about to be sent.
+	Retry(hunt fsm.HuntID, c Consistency, client uint64) time.Duration
 	// Now is the time that the cluster's leaders go by, whatever this machine's clock says.
 	Now() fsm.Time
 	// Submit judges and records one answer. The key makes it exactly-once.

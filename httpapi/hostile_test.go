@@ -98,9 +98,9 @@ type asked struct {
 	early int // times that it could refuse a request before anything was done for it
 }
 
-func (a *asked) Overloaded(h fsm.HuntID, t fsm.TeamID, client uint64, waited time.Duration) error {
+func (a *asked) Overloaded(h fsm.HuntID, t fsm.TeamID, waited time.Duration) error {
 	a.early++
-	return a.inner.Overloaded(h, t, client, waited)
+	return a.inner.Overloaded(h, t, waited)
 }
 
 func (a *asked) CheckTeam(ctx context.Context, p *cluster.Principal, c cluster.Consistency) error {

@@ -122,7 +122,7 @@ func fieldErrors(err error) []rest.FieldError {
 // inside is logged under the request's id.
 func (a *api) problemOf(c *call, err error) *rest.Problem {
 	if e, ok := errors.AsType[*fsm.Error](err); ok && e.Kind == fsm.Overloaded && e.After == 0 {
-		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.Retry(c.hunt.ID, a.limits.client(c))}
+		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.Retry(c.hunt.ID, c.consistency(), a.limits.client(c))}
 	}
 	if fsm.KindOf(err) == fsm.Internal {
 		a.log(c).Error("request failed", "error", err)

@@ -64,19 +64,21 @@ type Gate struct {
 	now     func() time.Time
 	refused func(reason string)
 
-	mu      sync.Mutex
-	limiter limiter
-	queue   fair
-	patient fair
-	coming  coming
-	turns   int  // places given from a queue
-	busy    int  // hold a place
-	late    int  // gave their place back and are not done
-	done    int  // requests that were answered so far
-	pace    pace // of places that come free while somebody waits
-	lanes   map[fsm.PartitionID]*lane
-	swept   time.Time
-	retry   retry
+	mu       sync.Mutex
+	limiter  limiter
+	queue    fair
+	patient  fair
+	coming   coming
+	turns    int  // places given from a queue
+	busy     int  // hold a place
+	late     int  // gave their place back and are not done
+	done     int  // requests that were answered so far
+	pace     pace // of places that come free while somebody waits
+	lanes    map[fsm.PartitionID]*lane
+	swept    time.Time
+	retry    retry
+	loan     loan
+	fullness fullness
 }
 
 // lane is what is under way to one partition.
@@ -154,9 +156,12 @@ func (g *Gate) Enter(ctx context.Context, f Flow) (*Pass, error) {
 
 // enter gives a place, or a waiter in a queue, or an error. The caller holds mu.
 func (g *Gate) enter(ctx context.Context, f Flow, now time.Time) (*Pass, *waiter, error) {
+	patient := IsPatient(ctx)
+	g.noteFullness(now)
+	g.loan.note(&g.limiter, now, patient, g.busy+g.queue.size+g.patient.size)
 	g.expire(now)
 	if l := g.lanes[f.Partition]; l != nil && (l.late >= MaxLate || l.late > 0 && g.late >= MaxLateInAll) {
-		return nil, nil, g.refuse(0, "queue_full", "too many requests wait for this partition, which does not answer at the moment; try again")
+		return nil, nil, g.refuse("queue_full", "too many requests wait for this partition, which does not answer at the moment; try again")
 	}
 	if g.busy < g.limiter.max() {
 		return g.grant(f, now), nil, nil // nobody waits: see call
@@ -165,9 +170,9 @@ func (g *Gate) enter(ctx context.Context, f Flow, now time.Time) (*Pass, *waiter
 	// as the last ones did.
 	end, _ := ctx.Deadline()
 	if g.misses(end, now) {
-		return nil, nil, g.refuse(0, "deadline", tooLate)
+		return nil, nil, g.refuse("deadline", tooLate)
 	}
-	w, err := g.join(f, IsPatient(ctx))
+	w, err := g.join(f, patient)
 	if w != nil {
 		w.end = end
 	}
@@ -189,17 +194,17 @@ func (g *Gate) join(f Flow, patient bool) (*waiter, error) {
 		return w, nil
 	}
 	if g.queue.waits(f) >= MaxPerTeam {
-		return nil, g.refuse(0, "queue_full", "this team has too many requests waiting; try again")
+		return nil, g.refuse("queue_full", "this team has too many requests waiting; try again")
 	}
 	if g.hopeless(f, 0) {
-		return nil, g.refuse(0, "queue_full", full)
+		return nil, g.refuse("queue_full", full)
 	}
 	w.wait = g.maxWait(f.Hunt)
 	g.queue.push(w)
 	if g.queue.size > MaxWaiting {
 		last := g.queue.longest()
 		g.queue.remove(last)
-		last.err = g.refuse(0, "queue_full", full)
+		last.err = g.refuse("queue_full", full)
 		close(last.turn)
 	}
 	return w, nil
@@ -231,36 +236,37 @@ func (g *Gate) maxWait(hunt fsm.HuntID) time.Duration {
 // Hopeless returns the error that Enter would return now for a request of this hunt and team
 // for want of room, nil for none. It is for refusing early, before anything is spent on the
 // request. What it has waited elsewhere counts: if that was long it is refused though there is room,
-// for it would be late, and a newer one is not. For the client see Retry.
-func (g *Gate) Hopeless(f Flow, client uint64, waited time.Duration) error {
+// for it would be late, and a newer one is not.
+func (g *Gate) Hopeless(f Flow, waited time.Duration) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.hopeless(f, waited) {
 		return nil
 	}
-	return g.refuse(client, "queue_full", full)
+	return g.refuse("queue_full", full)
 }
 
-// Retry returns when a client is to come back who was refused for want of room by something
-// behind this gate, or before it, and counts the refusal. It is known by a number, the same as
-// before if it comes back too early; 0: not known.
+// Retry returns when a client is to come back who was refused for want of room, by this gate or by
+// something before or behind it, and counts the refusal. Ask when the client is about to be told: whether
+// there is room by then tells a pause from an overload. It is known by a number, the same as before if
+// it comes back too early; 0: not known.
 func (g *Gate) Retry(client uint64) time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.comeBack(client)
-}
-
-// refuse counts a refusal and says when to come back. The caller holds mu.
-func (g *Gate) refuse(client uint64, reason, text string) error {
-	g.refused(reason)
-	return &fsm.Error{Kind: fsm.Overloaded, Msg: text, After: g.comeBack(client)}
-}
-
-// comeBack counts a refusal and says when the client is to come back. The caller holds mu.
-func (g *Gate) comeBack(client uint64) time.Duration {
 	now := g.now()
 	g.retry.note(now, true)
-	return g.retry.tell(now, client)
+	return g.retry.tell(now, client, g.noteFullness(now))
+}
+
+// noteFullness is called before the number of places that are taken changes. The caller holds mu.
+func (g *Gate) noteFullness(now time.Time) float64 {
+	return g.fullness.note(now, g.busy, g.limiter.max())
+}
+
+// refuse tells of a refusal and returns it. When to come back is for Retry to say.
+func (g *Gate) refuse(reason, text string) error {
+	g.refused(reason)
+	return &fsm.Error{Kind: fsm.Overloaded, Msg: text}
 }
 
 // await waits until it is w's turn.
@@ -332,7 +338,7 @@ func (g *Gate) giveUp(w *waiter, reason string) error {
 	if reason == "" {
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: full}
 	}
-	return g.refuse(0, reason, full)
+	return g.refuse(reason, full)
 }
 
 // grant gives a place. The caller holds mu.
@@ -378,6 +384,7 @@ func (g *Gate) expire(now time.Time) {
 		return
 	}
 	g.swept = now
+	g.noteFullness(now)
 	for _, l := range g.lanes {
 		if !g.silent(l, now) {
 			continue
@@ -417,7 +424,7 @@ func (g *Gate) call(now time.Time) {
 			return
 		}
 		if g.misses(w.end, now) {
-			w.err = g.refuse(0, "deadline", tooLate)
+			w.err = g.refuse("deadline", tooLate)
 		} else {
 			w.pass = g.grant(w.flow, now)
 		}
@@ -434,6 +441,7 @@ func (p *Pass) Leave(answered bool) {
 	defer g.mu.Unlock()
 	waited := g.queue.size+g.patient.size > 0
 	g.pace.note(now, waited)
+	g.noteFullness(now)
 	if answered {
 		if g.silent(p.lane, now) {
 			p.lane.woke = now

@@ -295,10 +295,10 @@ func TestElections(t *testing.T) {
 func TestLate(t *testing.T) {
 	g := New(nil)
 	f := Flow{Hunt: "h", Team: "t"}
-	if err := g.Hopeless(f, 0, MaxWait/2); err != nil {
+	if err := g.Hopeless(f, MaxWait/2); err != nil {
 		t.Errorf("after %v: %v", MaxWait/2, err)
 	}
-	if err := g.Hopeless(f, 0, MaxWait); fsm.KindOf(err) != fsm.Overloaded || fsm.AsError(err).After == 0 {
+	if err := g.Hopeless(f, MaxWait); fsm.KindOf(err) != fsm.Overloaded || g.Retry(0) == 0 {
 		t.Errorf("after %v: %v, want Overloaded and when to come back", MaxWait, err)
 	}
 }

@@ -94,13 +94,21 @@ const (
 	latest  = 1.9
 )
 
+// busyAt is the fullness from which on a node has all it can do. Below it the time that is told shrinks
+// with the square: that client was refused in a pause, or in a crowd's first moment, when more are sent
+// away than have to be. Half a minute for each of them would leave the node idle beside players who wait.
+const busyAt = 0.6
+
 // tell is what the next one that is refused is told, a client, or 0 if that is not known: evenly
-// spread, so that those that were refused together do not come back together.
-func (r *retry) tell(now time.Time, client uint64) time.Duration {
+// spread, so that those that were refused together do not come back together. It is less where
+// the gate is not full (see busyAt).
+func (r *retry) tell(now time.Time, client uint64, fullness float64) time.Duration {
 	const golden = 0x9e3779b97f4a7c15 // 2^64 over the golden ratio: its multiples are spread evenly
 	r.told++
 	spread := float64(r.told*golden>>11) / (1 << 53)
-	after := time.Duration((soonest + (latest-soonest)*spread) * float64(max(r.after, minRetry)))
+	part := min(fullness/busyAt, 1)
+	mean := max(part*part*float64(r.after), float64(minRetry))
+	after := time.Duration((soonest + (latest-soonest)*spread) * mean)
 	until := now.Add(after).Unix()
 	if client != 0 {
 		last := &r.last[client%uint64(len(r.last))]

@@ -1,7 +1,6 @@
 package admit
 
 import (
-	"errors"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -36,12 +35,12 @@ func TestPolitePlayers(t *testing.T) {
 			}
 		}
 		c.told = func(f Flow, err error) {
-			e, ok := errors.AsType[*fsm.Error](err)
-			if !ok || e.After.Seconds() < soonest*minRetry.Seconds() || e.After.Seconds() > latest*maxRetry.Seconds() {
+			after := g.Retry(0)
+			if fsm.KindOf(err) != fsm.Overloaded || after.Seconds() < soonest*minRetry.Seconds() || after.Seconds() > latest*maxRetry.Seconds() {
 				t.Errorf("told %v", err)
 				return
 			}
-			silent[f.Team] = time.Now().Add(e.After)
+			silent[f.Team] = time.Now().Add(after)
 		}
 		c.rate, c.after = 3*capacity, 20*time.Second
 		c.run(t.Context(), g, 80*time.Second, rng)
@@ -71,7 +70,7 @@ func TestRetry(t *testing.T) {
 		}
 		for range refused {
 			r.note(now, true)
-			r.tell(now, 0)
+			r.tell(now, 0, 1)
 		}
 		now = now.Add(time.Second)
 		r.note(now, false)
@@ -140,7 +139,7 @@ func TestImpatient(t *testing.T) {
 				r.note(now, false)
 			}
 			r.note(now, true)
-			r.tell(now, uint64(asked%tt.who)+1)
+			r.tell(now, uint64(asked%tt.who)+1, 1)
 			asked++
 			now = now.Add(5 * time.Millisecond)
 		}
@@ -159,7 +158,7 @@ func TestTellSpreads(t *testing.T) {
 	var r retry
 	var tenths [10]int
 	for range 1000 {
-		at := (r.tell(time.Unix(0, 0), 0).Seconds()/minRetry.Seconds() - soonest) / (latest - soonest)
+		at := (r.tell(time.Unix(0, 0), 0, 1).Seconds()/minRetry.Seconds() - soonest) / (latest - soonest)
 		if at < 0 || at >= 1 {
 			t.Fatalf("told a time at %v of the range", at)
 		}

@@ -1,14 +1,11 @@
 package admit
 
 import (
-	"errors"
 	"math"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"cairn/fsm"
 )
 
 // tide is players who send without a pause and come back when they are told to, and
@@ -34,22 +31,22 @@ func (c *tide) play(t *testing.T, i int) {
 		holds   = 250 * time.Millisecond // a refusal is held back, as httpapi does it
 	)
 	period := time.Duration(tidePlayers / c.cpu.rate / c.load * float64(time.Second))
-	back := time.Duration(0)
+	gate, back := c.gates[i%len(c.gates)], time.Duration(0)
 	for due := period * time.Duration(i) / tidePlayers; due < c.lasts; due += period {
 		if due < back {
 			continue
 		}
 		time.Sleep(due - time.Since(c.begin))
 		c.cpu.work(reading)
-		p, err := c.gates[i%len(c.gates)].Enter(t.Context(), many("h")(i))
+		p, err := gate.Enter(t.Context(), many("h")(i))
 		if err == nil {
 			c.cpu.work(1 - reading)
 			p.Leave(true)
 		}
 		c.count(err == nil)
-		if e, ok := errors.AsType[*fsm.Error](err); ok {
+		if err != nil {
 			time.Sleep(holds)
-			back = time.Since(c.begin) + e.After
+			back = time.Since(c.begin) + gate.Retry(0)
 		}
 	}
 }

@@ -120,12 +120,12 @@ func (c *Cluster) must(cmd partition.Command) {
 }
 
 // Overloaded implements httpapi.Play.
-func (c *Cluster) Overloaded(fsm.HuntID, fsm.TeamID, uint64, time.Duration) error {
+func (c *Cluster) Overloaded(fsm.HuntID, fsm.TeamID, time.Duration) error {
 	return c.enter(context.Background(), "Overloaded")
 }
 
 // Retry implements httpapi.Play: it is [Retry].
-func (c *Cluster) Retry(fsm.HuntID, uint64) time.Duration { return Retry }
+func (c *Cluster) Retry(fsm.HuntID, cluster.Consistency, uint64) time.Duration { return Retry }
 
 // Now implements httpapi.Play: the time of the last command.
 func (c *Cluster) Now() fsm.Time {
