@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/cores"
+	"cairn/cluster/placement"
 	"cairn/fsm"
 )
 
@@ -38,11 +39,13 @@ const (
 	// bursts.
 	rateOver   = time.Minute
 	steadyOver = 10 * time.Minute
-	stepRatio  = 2
-	stepAfter  = 5 * time.Second
-	// stepEvents is by how many events a step differs from what was expected, at least.
-	// With fewer, chance makes steps.
+	// stepRatio: what differs by less the planner takes for noise.
+	stepRatio = 1 + placement.Noise
+	stepAfter = 5 * time.Second
+	// stepEvents is by how many events a step differs from what was expected, at least, and
+	// stepSigmas by how many standard deviations (Poisson's). With fewer, chance makes steps.
 	stepEvents = 30
+	stepSigmas = 5
 )
 
 func (m *rateMeter) read(now time.Time) eventRate {
@@ -74,7 +77,7 @@ func (m *rateMeter) step(now time.Time, events int64, present float64) {
 	}
 	lasts := now.Sub(m.stepAt).Seconds()
 	differs := math.Abs(float64(events-m.stepSeen) - was*lasts)
-	if lasts >= stepAfter.Seconds() && differs >= stepEvents {
+	if lasts >= stepAfter.Seconds() && differs >= max(stepEvents, stepSigmas*math.Sqrt(was*lasts)) {
 		m.rate.now, m.stepAt = float64(events-m.stepSeen)/lasts, time.Time{}
 	}
 }

@@ -34,7 +34,10 @@ func TestRateMeter(t *testing.T) {
 	if _, high := run(1000, 3*time.Second); high > 150 {
 		t.Errorf("after a burst of 3 s it reads %.0f", high)
 	}
-	run(100, time.Minute)
+	run(100, 5*time.Minute)
+	if _, high := run(170, 8*time.Second); high < 155 || high > 185 {
+		t.Errorf("8 s after a step from 100 to 170 it reads %.0f", high)
+	}
 	run(1000, 7*time.Second)
 	if _, high := run(1000, time.Second); high < 900 || high > 1100 {
 		t.Errorf("8 s after a step to 1000 it reads %.0f", high)

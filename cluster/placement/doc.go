@@ -20,7 +20,7 @@
 //  4. Rates of replicas: at equal counts, a node that does clearly more than
 //     others, for many minutes, gives a busy partition for a quiet one.
 //  5. Leaderships: first their counts, then their rates, in the same way but within
-//     seconds, for they cost little.
+//     seconds, for they cost little; also while replicas of other rows are copied.
 //
 // So measured load decides which partitions a node holds, not how many: disk,
 // memory and the work after a node's death stay even whatever the load does. A

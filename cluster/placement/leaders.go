@@ -4,13 +4,15 @@ import "slices"
 
 // lead chooses a preferred leader for every row and evens the leaderships out:
 // first their counts, without a limit, then their rates, at most MaxMoving at
-// once. While replicas are on the move only direct hand-overs are made, and none
-// by rate: the rest would be undone when they arrive.
+// once. While replicas are on the move counts are evened by direct hand-overs only:
+// the rest would be undone when they arrive. Rates cannot wait for that, which may take
+// minutes. But a row that is being copied keeps its leader, for a new one would begin the
+// copy again: its node gives other rows away.
 func (p *planner) lead(moving bool) {
 	for i := range p.rows {
 		p.seat(i)
 	}
-	h := &leaderHops{p}
+	h := &leaderHops{p: p}
 	s := newSearch(p.leads, p.leadRate, p.takes, p.takes, h)
 	if moving {
 		s.depth = 1
@@ -20,9 +22,7 @@ func (p *planner) lead(moving bool) {
 			s.done[path[0]] = true
 		}
 	}
-	if moving {
-		return
-	}
+	h.resting = moving
 	p.exchange(&side{
 		count: p.leads, rate: p.leadRate, rows: p.now, gives: p.takes, takes: p.takes,
 		partners: h.partners, can: h.rows,
@@ -143,13 +143,19 @@ func (p *planner) handAlong(h *leaderHops, path []int) bool {
 }
 
 // leaderHops hands leaderships over, within the rows of three voters.
-type leaderHops struct{ p *planner }
+type leaderHops struct {
+	p       *planner
+	resting bool // not those whose replicas this plan changes
+}
+
+// may reports whether a row's leadership may move.
+func (h *leaderHops) may(r *row) bool { return r.settled() && (!h.resting || r.free()) }
 
 // rows returns the rows whose leadership node n can hand to node m.
 func (h *leaderHops) rows(n, m int) []int {
 	var out []int
 	for _, i := range h.p.led[n] {
-		if r := &h.p.rows[i]; r.settled() && slices.Contains(r.set, m) {
+		if r := &h.p.rows[i]; h.may(r) && slices.Contains(r.set, m) {
 			out = append(out, i)
 		}
 	}
@@ -160,7 +166,7 @@ func (h *leaderHops) begin(func(int) bool) {}
 
 func (h *leaderHops) from(n int, reach func(m int)) {
 	for _, i := range h.p.led[n] {
-		if r := &h.p.rows[i]; r.settled() {
+		if r := &h.p.rows[i]; h.may(r) {
 			for _, m := range r.set {
 				reach(m)
 			}

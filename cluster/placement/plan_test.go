@@ -123,9 +123,9 @@ func TestPlanExamples(t *testing.T) {
 		{"a repair stays in the zones", "a/x b/y c/z! d/x e/z", "A*b*c*", nil, nil, nil, "0:A*b*e* repair"},
 
 		{"a busy leader gives", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{90, 90, 20, 20, 20, 20}, "0:a*B*c* load, 2:A*b*c* load"},
-		{"not while anything is on the move", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, yes[:1], []float64{90, 90, 20, 20, 20, 20}, ""},
+		{"beside a row on the move, which keeps its own", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, yes[:1], []float64{90, 90, 20, 20, 20, 20}, "1:a*B*c* load, 2:A*b*c* load"},
 		{"busy nodes give replicas for quiet ones", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, nil, []float64{90, 10, 90, 10, 90, 10}, "0:a*B*d* balance, 1:c*E*f* balance, 2:A*c*e* balance, 3:b*D*f* balance"},
-		{"again not while anything is on the move", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, yes[:1], []float64{90, 10, 90, 10, 90, 10}, ""},
+		{"not while anything is on the move", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, yes[:1], []float64{90, 10, 90, 10, 90, 10}, ""},
 		{"not for a trifle", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{30, 30, 24, 24, 24, 24}, ""},
 		{"nor in an idle cluster", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{4, 4, 0, 0, 0, 0}, ""},
 	} {

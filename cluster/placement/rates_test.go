@@ -208,3 +208,37 @@ func TestPlanRates(t *testing.T) {
 		w.mustRest(t)
 	}
 }
+
+// TestLeadersByRateBesideCopies: a node whose partitions are hot is relieved while replicas are copied,
+// for however long. What is being copied keeps its leader, and the table rests meanwhile.
+func TestLeadersByRateBesideCopies(t *testing.T) {
+	for name, happens := range map[string]func(*world){
+		"a node died":   func(w *world) { w.nodes[5].Dead = true },
+		"a node joined": func(w *world) { w.join(1, "") },
+		"a node leaves": func(w *world) { w.nodes[5].Leaving = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(48)
+			w.join(5, "")
+			w.settle(t)
+			w.slow = math.MaxInt32
+			happens(w)
+			r, rate := rand.New(rand.NewPCG(1, 2)), slices.Repeat([]float64{100}, len(w.table))
+			w.mustCalm(t, rate, r)
+			for i, row := range w.table {
+				if row.Preferred == w.nodes[1].ID {
+					rate[i] = 1000
+				}
+			}
+			_, before := w.measure(rate)
+			w.mustCalm(t, rate, r) // which fails if a row on the move changes
+			_, after := w.measure(rate)
+			if slices.Max(w.left) == 0 {
+				t.Fatal("nothing is copied: this test shows nothing")
+			}
+			if peak(after) > 0.75*peak(before) {
+				t.Errorf("the busiest node leads %.2f of the mean, after %.2f", peak(after), peak(before))
+			}
+		})
+	}
+}
