@@ -120,6 +120,9 @@ func TestKeepsPace(t *testing.T) {
 				}
 			}
 		}
+		if state := s.view().Partitions[0].State; state != "ok" {
+			t.Errorf("operators are told that it is %s", state)
+		}
 		if !behind {
 			t.Error("it was never behind: this test shows nothing")
 		}

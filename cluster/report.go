@@ -284,7 +284,7 @@ func (r *replica) report() replicaReport {
 		return out
 	}
 	for _, m := range v.Members {
-		out.Members = append(out.Members, memberReport{m.Replica, m.Voter, m.Alive, m.Match, m.CaughtUp})
+		out.Members = append(out.Members, memberReport{m.Replica, m.Voter, m.Alive, m.Match, m.CaughtUp || m.KeepsPace})
 	}
 	return out
 }
