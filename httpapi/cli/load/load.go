@@ -110,7 +110,7 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	all := r.Phases[len(r.Phases)-1].All()
 	// With a rate that is not kept, what was due is done later than that.
-	took := max(cfg.For, r.Elapsed-cfg.Warmup)
+	took := max(cfg.For, r.Worked-cfg.Warmup)
 	var first *Tally
 	if cfg.Warmup > 0 {
 		first = r.Phases[0].All()

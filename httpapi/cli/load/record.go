@@ -117,6 +117,7 @@ type recorder struct {
 	mu     sync.Mutex
 	phases []PhaseResult
 	points []point
+	worked time.Duration // see Report
 	lag    *hdrhistogram.Histogram
 }
 
@@ -176,6 +177,9 @@ func (r *recorder) note(phase int, op Op, due, done time.Duration, err error) {
 	begin := &r.points[int(due/r.step)]
 	begin.Offered++
 	_, isRefusal := wasRefused(err)
+	if !isRefusal {
+		r.worked = max(r.worked, done)
+	}
 	switch {
 	case isRefusal:
 		r.points[end].Refused++

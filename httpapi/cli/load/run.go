@@ -54,6 +54,7 @@ type Plan struct {
 type Report struct {
 	Begin   time.Time
 	Elapsed time.Duration // until the last answer
+	Worked  time.Duration // until the last that was no refusal: those are held back, while nothing is done
 	Phases  []PhaseResult // in the order of their first appearance
 	Step    time.Duration // of the series
 	Series  []Point
@@ -111,7 +112,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	return &Report{Begin: r.begin, Elapsed: time.Since(r.begin), Phases: rec.phases, Step: rec.step, Series: rec.series(), Lag: rec.lag}, ctx.Err()
+	return &Report{Begin: r.begin, Elapsed: time.Since(r.begin), Worked: rec.worked, Phases: rec.phases, Step: rec.step, Series: rec.series(), Lag: rec.lag}, ctx.Err()
 }
 
 // connecting is how many clients connect at once.

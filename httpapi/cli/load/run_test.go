@@ -343,3 +343,22 @@ func TestStep(t *testing.T) {
 		}
 	}
 }
+
+// TestLateRefusal: a refusal that is held back beyond the end does not make the time longer in which the
+// rest was done. A late verdict does.
+func TestLateRefusal(t *testing.T) {
+	for status, want := range map[int]time.Duration{http.StatusServiceUnavailable: time.Second, http.StatusOK: 4 * time.Second} {
+		s := &stub{answer: func(n int) (int, string) {
+			if n < 99 {
+				return http.StatusOK, ""
+			}
+			time.Sleep(3 * time.Second)
+			return status, "overloaded"
+		}}
+		against(t, s, Plan{Phases: phases(t, "all:1s@100")}, func(r *Report) {
+			if r.Worked.Round(time.Second) != want || r.Elapsed.Round(time.Second) != 4*time.Second {
+				t.Errorf("the last answer is %d: worked for %v of %v, want %v", status, r.Worked, r.Elapsed, want)
+			}
+		})
+	}
+}
