@@ -29,6 +29,9 @@ import (
 //
 // Several calls a lane: while the commands of one are being committed, those of the
 // next wait in the leader's queue and become its next entry.
+//
+// The calls of all lanes to one node leave together, in one write of its link. They are not one call,
+// whose answer would wait for the slowest partition: for seconds, where one has lost its quorum.
 type forwarder struct {
 	node *Node
 

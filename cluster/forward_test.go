@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -266,4 +267,41 @@ func (s *sim) apart() (lead, control int) {
 		return lead != control
 	})
 	return lead, control
+}
+
+// TestForwardsShareWrites: what is forwarded to one node at a moment leaves together, though each
+// command is for another partition.
+func TestForwardsShareWrites(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // as on a node whose cores are taken
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 2, 16) // the founder leads them all
+		defer s.close()
+		h := s.create(64)
+		far, of := s.nodes[1].node, map[fsm.PartitionID]fsm.TeamID{}
+		for i := range 64 {
+			of[far.control.state().PartitionOf(fsm.SlotOf(h.ID, team(i)))] = team(i)
+		}
+		const rounds = 20
+		writes := uint64(0)
+		s.net.slow(s.nodes[1].name, time.Millisecond) // nothing is answered before the writes are counted
+		for round := range rounds {
+			synctest.Wait()
+			before := far.Gauges().Writes
+			var all sync.WaitGroup
+			for _, id := range of {
+				all.Go(func() {
+					if _, err := s.submit(1, h, id, "free", "no", fmt.Sprint(round)); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			synctest.Wait()
+			writes += far.Gauges().Writes - before
+			all.Wait()
+		}
+		t.Logf("%d forwards to %d partitions in %d writes", rounds*len(of), len(of), writes)
+		if writes < rounds || int(writes) > rounds*len(of)/4 {
+			t.Error("want four in a write at least")
+		}
+	})
 }

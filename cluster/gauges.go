@@ -21,6 +21,7 @@ type Gauges struct {
 	Nodes             map[string]int // members by state, every state present
 	ClockOffset       time.Duration  // this node's clock against the controller leader's
 	Messages, Bytes   uint64         // sent to other nodes so far
+	Writes            uint64         // that carried them
 	Heartbeats, Lost  uint64         // sent to the controller's leader so far: answered, and not
 	Admission         admit.Stats    // of what goes to leaders
 	Glances           admit.Stats    // and of stale reads
@@ -46,6 +47,7 @@ func (n *Node) Gauges() Gauges {
 		Nodes: map[string]int{}, ClockOffset: n.reports.clockOffset(),
 	}
 	g.Messages, g.Bytes = n.link.Sent()
+	g.Writes = n.link.Writes()
 	g.Heartbeats, g.Lost = n.reports.answered.Load(), n.reports.lost.Load()
 	g.Admission, g.Glances, g.CutOff = n.gate.Stats(), n.glances.Stats(), n.peers.Count()
 	g.Free, _ = n.conf.Dir.Free()

@@ -16,6 +16,7 @@ import (
 const (
 	outcomeRecorded    = "recorded"    // judged now
 	outcomeReplayed    = "replayed"    // the key was known
+	outcomeImported    = "imported"    // either, of a line of a batch: those wait while players have their turn
 	outcomeRefused     = "refused"     // by a rule of the game, or for a mistake
 	outcomeUnavailable = "unavailable" // nothing was done
 	outcomeUnknown     = "unknown"     // it may have been recorded
@@ -23,7 +24,7 @@ const (
 )
 
 var outcomes = []string{
-	outcomeRecorded, outcomeReplayed, outcomeRefused, outcomeUnavailable, outcomeUnknown, outcomeInternal,
+	outcomeRecorded, outcomeReplayed, outcomeImported, outcomeRefused, outcomeUnavailable, outcomeUnknown, outcomeInternal,
 }
 
 // durations are the histograms' buckets, in seconds: from a read of local state
@@ -105,6 +106,8 @@ func (m *metrics) submitted(c *call, s *partition.Submission, err error, took ti
 		if outcome = outcomeOf(err); outcome != outcomeInternal && admit.HungUp(c.r.Context().Err(), took) {
 			return
 		}
+	case c.route.stream:
+		outcome = outcomeImported
 	case s.Replayed:
 		outcome = outcomeReplayed
 	}

@@ -126,6 +126,7 @@ var (
 	descTable   = desc("cairn_table_version", "Version of the partition table this node has.")
 	descNodes   = desc("cairn_nodes", "Members by state: as the log has it, and suspect where this node's failure detector says so.", "state")
 	descSent    = desc("cairn_peer_messages_total", "Messages sent to other nodes: requests, answers and pings, without snapshots.")
+	descWrites  = desc("cairn_peer_writes_total", "Batches in which these messages were sent: one holds all that waits for a node, of whichever partitions.")
 	descBytes   = desc("cairn_peer_sent_bytes_total", "Bytes of these messages, before TLS.")
 	descBeats   = desc("cairn_heartbeats_total", "Heartbeats that this node sent to the controller's leader: answered, or lost.", "result")
 	descLimit   = desc("cairn_admission_limit", "Requests of clients that this node works on at once, at most; it follows how long they take. Stale reads have places of their own.", "reads")
@@ -140,7 +141,7 @@ var (
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock,
-		descSent, descBytes, descBeats, descLimit, descBusy, descWaiting, descLate, descCutOff, descFree,
+		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descLate, descCutOff, descFree,
 	} {
 		ch <- d
 	}
@@ -181,6 +182,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), labels...)
 	}
 	count(descSent, g.Messages)
+	count(descWrites, g.Writes)
 	count(descBytes, g.Bytes)
 	count(descBeats, g.Heartbeats, "answered")
 	count(descBeats, g.Lost, "lost")

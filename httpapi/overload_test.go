@@ -205,4 +205,10 @@ func TestLinesArePatient(t *testing.T) {
 	if p, n := patient.Load(), not.Load(); p != 2 || n != 1 {
 		t.Errorf("%d were patient and %d not, want 2 and 1", p, n)
 	}
+	metrics := s.do(t, "GET", "/metrics", "", "").body
+	for _, want := range []string{`{outcome="imported"} 2`, `{outcome="recorded"} 1`} {
+		if !strings.Contains(metrics, "cairn_submission_duration_seconds_count"+want) {
+			t.Errorf("the metrics lack %s: what lines wait is no latency of players", want)
+		}
+	}
 }

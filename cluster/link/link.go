@@ -153,6 +153,9 @@ type Link struct {
 // queued for other nodes so far, without streams and what TLS adds.
 func (l *Link) Sent() (frames, bytes uint64) { return l.sent.frames.Load(), l.sent.bytes.Load() }
 
+// Writes is in how many batches those frames were written: one takes all that waits for a connection.
+func (l *Link) Writes() uint64 { return l.sent.writes.Load() }
+
 // New makes a Link. It owns the listener from now on, but accepts only in Serve;
 // calls can be made at once.
 func New(conf Config) (*Link, error) {

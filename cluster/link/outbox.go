@@ -48,8 +48,8 @@ type outbox struct {
 	room     chan struct{} // closed when pending is taken; nil: nobody waits
 }
 
-// traffic counts what a Link queues to be sent.
-type traffic struct{ frames, bytes atomic.Uint64 }
+// traffic counts what a Link queues to be sent, and the writes that carry it.
+type traffic struct{ frames, bytes, writes atomic.Uint64 }
 
 // put queues a frame, waiting for room while too much is pending. It returns
 // the frame's position for wasTaken, and whether the caller must see to it that
@@ -127,6 +127,9 @@ func (o *outbox) flush() error {
 		o.wake()
 		o.mu.Unlock()
 
+		if o.sent != nil {
+			o.sent.writes.Add(1)
+		}
 		// An error here is the connection's end, and Write reports it too.
 		_ = o.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
 		if _, err := o.conn.Write(written); err != nil {

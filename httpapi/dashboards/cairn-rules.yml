@@ -78,7 +78,7 @@ groups:
         annotations:
           summary: "One in a hundred submissions to {{ $labels.job }} takes longer than {{ $value | humanizeDuration }}"
           description: >-
-            Players wait for their verdicts, or an import is under way ("cairn replay"), whose lines wait for them. The
+            Players wait for their verdicts (lines of imports are not counted here). The
             dashboard's row on disks tells whether a node's disk is slow, the row on admission whether there is more work
             than the nodes can do. Drain a node that is slower than the others ("cairn drain --node N"); join more nodes if
             all are busy.
