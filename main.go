@@ -169,7 +169,7 @@ func serve(told context.Context, conf cli.ServeConfig) error {
 	api, conns := apiServer(conf, httpapi.Config{
 		Cluster: httpapi.Node{Node: node}, Logger: log, Registry: registry, Refused: metrics.Events.Refused, Tracer: tracer,
 	})
-	go garbage.Follow(ctx, conns.Open)
+	defer garbage.Follow(conns.Open)()
 	entrance := door.New(runtime.NumCPU(), httpapi.Glance(node))
 	go serveClients(api, entrance.Listener(web, conns.Asked), fail)
 	debugAddr, stopBeside, err := serveBeside(conf, recent, registry)

@@ -54,11 +54,16 @@ func Allow() (ballast []byte) {
 	return make([]byte, slack)
 }
 
-// Follow allows this process more garbage while many connections are open, until ctx ends.
-func Follow(ctx context.Context, connections func() int) {
-	if chosen() {
-		return
+// Follow allows this process more garbage while many connections are open, until stop is called.
+func Follow(connections func() int) (stop func()) {
+	ctx, stop := context.WithCancel(context.Background())
+	if !chosen() {
+		go follow(ctx, connections)
 	}
+	return stop
+}
+
+func follow(ctx context.Context, connections func() int) {
 	defer debug.SetGCPercent(usual)
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	for set := usual; ; {

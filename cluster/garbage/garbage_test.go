@@ -1,7 +1,6 @@
 package garbage
 
 import (
-	"context"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
@@ -29,9 +28,8 @@ func TestFollow(t *testing.T) {
 		t.Setenv("GOGC", gogc)
 		runtime.GC()
 		synctest.Test(t, func(t *testing.T) {
-			ctx, stop := context.WithCancel(t.Context())
 			var open atomic.Int64
-			go Follow(ctx, func() int { return int(open.Load()) })
+			stop := Follow(func() int { return int(open.Load()) })
 			calm := goal()
 			for _, tt := range []struct{ connections, mib int }{{10, 0}, {2048, 64}, {0, 0}, {16384, 96}} {
 				if gogc != "" {
