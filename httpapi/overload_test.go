@@ -8,11 +8,13 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"cairn/cluster"
 	"cairn/cluster/admit"
 	"cairn/fsm"
+	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
 
@@ -211,4 +213,37 @@ func TestLinesArePatient(t *testing.T) {
 			t.Errorf("the metrics lack %s: what lines wait is no latency of players", want)
 		}
 	}
+}
+
+// telling is a full cluster that notes how it is asked when to come back.
+type telling struct {
+	inner
+	at    time.Time
+	fresh cluster.Consistency
+}
+
+func (c *telling) CheckTeam(context.Context, *cluster.Principal, cluster.Consistency) error {
+	return fsm.Errorf(fsm.Overloaded, "full")
+}
+
+func (c *telling) Retry(_ fsm.HuntID, fresh cluster.Consistency, _ uint64) time.Duration {
+	c.at, c.fresh = time.Now(), fresh
+	return time.Second
+}
+
+// TestRetryIsAskedLast: when to come back is decided once the refusal has been held back, and by the
+// places of its kind of request.
+func TestRetryIsAskedLast(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		full := &telling{}
+		s := newServer(t, func(c *httpapi.Config) { full.inner, c.Cluster = c.Cluster, full })
+		red, _ := s.withMaze(t)
+		for query, want := range map[string]cluster.Consistency{"": cluster.Default, "?consistency=stale": cluster.Stale} {
+			began := time.Now()
+			a := s.do(t, "GET", "/v1/hunts/maze/teams/red"+query, red, "")
+			if a.status != 503 || !full.at.After(began) || full.fresh != want {
+				t.Errorf("%q: %d; asked after %v for %v", query, a.status, full.at.Sub(began), full.fresh)
+			}
+		}
+	})
 }

@@ -98,6 +98,7 @@ type Pass struct {
 	began      time.Time
 	prev, next *Pass
 	late       bool
+	line       bool // of an import
 }
 
 // waiter is a request that waits for a place.
@@ -144,21 +145,27 @@ func IsPatient(ctx context.Context) bool { return ctx.Value(patience{}) != nil }
 
 // Enter waits for a place. The error is Overloaded, and nothing was done.
 func (g *Gate) Enter(ctx context.Context, f Flow) (*Pass, error) {
-	now := g.now()
+	now, line := g.now(), isLine(ctx, f)
 	g.mu.Lock()
+	g.loan.note(&g.limiter, now, line, g.busy+g.queue.size+g.patient.size)
 	p, w, err := g.enter(ctx, f, now)
 	g.mu.Unlock()
-	if w == nil {
-		return p, err
+	if w != nil {
+		p, err = g.await(ctx, w)
 	}
-	return g.await(ctx, w)
+	if err == nil {
+		p.line = line
+	} else if line {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.loan.ended(g.now())
+	}
+	return p, err
 }
 
 // enter gives a place, or a waiter in a queue, or an error. The caller holds mu.
 func (g *Gate) enter(ctx context.Context, f Flow, now time.Time) (*Pass, *waiter, error) {
-	patient := IsPatient(ctx)
 	g.noteFullness(now)
-	g.loan.note(&g.limiter, now, patient, g.busy+g.queue.size+g.patient.size)
 	g.expire(now)
 	if l := g.lanes[f.Partition]; l != nil && (l.late >= MaxLate || l.late > 0 && g.late >= MaxLateInAll) {
 		return nil, nil, g.refuse("queue_full", "too many requests wait for this partition, which does not answer at the moment; try again")
@@ -172,7 +179,7 @@ func (g *Gate) enter(ctx context.Context, f Flow, now time.Time) (*Pass, *waiter
 	if g.misses(end, now) {
 		return nil, nil, g.refuse("deadline", tooLate)
 	}
-	w, err := g.join(f, patient)
+	w, err := g.join(f, IsPatient(ctx))
 	if w != nil {
 		w.end = end
 	}
@@ -258,9 +265,10 @@ func (g *Gate) Retry(client uint64) time.Duration {
 	return g.retry.tell(now, client, g.noteFullness(now))
 }
 
-// noteFullness is called before the number of places that are taken changes. The caller holds mu.
+// noteFullness is called before the number of places that are taken changes. What is carried beside them
+// counts: to come back soon to a partition that does not answer helps nobody. The caller holds mu.
 func (g *Gate) noteFullness(now time.Time) float64 {
-	return g.fullness.note(now, g.busy, g.limiter.max())
+	return g.fullness.note(now, g.busy+g.late, g.limiter.max())
 }
 
 // refuse tells of a refusal and returns it. When to come back is for Retry to say.
@@ -442,6 +450,9 @@ func (p *Pass) Leave(answered bool) {
 	waited := g.queue.size+g.patient.size > 0
 	g.pace.note(now, waited)
 	g.noteFullness(now)
+	if p.line {
+		g.loan.ended(now)
+	}
 	if answered {
 		if g.silent(p.lane, now) {
 			p.lane.woke = now

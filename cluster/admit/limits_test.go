@@ -177,6 +177,10 @@ func TestManyDeadPartitions(t *testing.T) {
 		if err := enter(0); fsm.KindOf(err) != fsm.Overloaded {
 			t.Errorf("one more to a dead one, which has half of its own limit: %v", err)
 		}
+		time.Sleep(fullnessOver)
+		if full := g.noteFullness(time.Now()); full < 1 {
+			t.Errorf("it is told to come back as if the node were %.2f full", full)
+		}
 		for _, p := range all {
 			p.Leave(false)
 		}

@@ -1,6 +1,7 @@
 package admit
 
 import (
+	"context"
 	"math/rand/v2"
 	"sync"
 	"testing"
@@ -8,7 +9,7 @@ import (
 	"time"
 )
 
-// TestCrowdAfterAnImport: teams are imported, hundreds at once and quickly, and an hour later they all
+// TestCrowdAfterAnImport: teams are imported, hundreds at once and quickly, and a minute later they all
 // begin to play. That is as if there had been no import.
 func TestCrowdAfterAnImport(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -26,11 +27,22 @@ func TestCrowdAfterAnImport(t *testing.T) {
 				}
 			})
 		}
+		synctest.Wait()
+		gone, cancel := context.WithCancel(Patient(t.Context()))
+		cancel()
+		if _, err := g.Enter(gone, many("h")(0)); err == nil {
+			t.Error("a line that was given up got a place")
+		}
 		all.Wait()
 		if limit := g.Stats().Limit; limit < 500 {
 			t.Fatalf("the import had only %d places", limit)
 		}
-		time.Sleep(time.Hour)
+		for range 600 { // while a board is watched
+			time.Sleep(100 * time.Millisecond)
+			if p, err := g.Enter(Patient(t.Context()), Flow{Hunt: "h"}); err == nil {
+				p.Leave(s.do())
+			}
+		}
 		c := &crowd{rate: 3000, flow: many("h"), work: s.do}
 		c.run(t.Context(), g, 3*time.Second, rand.New(rand.NewPCG(1, 2)))
 		if p99 := c.quantile(0.99); p99 > 150*time.Millisecond || len(c.took) < 2900 {
@@ -57,7 +69,8 @@ func TestLoan(t *testing.T) {
 		l, now := limiter{limit: 100}, time.Unix(1000, 0)
 		o.note(&l, now, true, tt.met)
 		l.limit, now = tt.grown, now.Add(time.Minute)
-		o.note(&l, now, true, 0)
+		o.note(&l, now, false, 1000) // a player, while that line is stalled
+		o.ended(now)
 		if o.note(&l, now.Add(tt.later), false, tt.present); l.max() != tt.want {
 			t.Errorf("%s: the limit is %d, want %d", name, l.max(), tt.want)
 		}
