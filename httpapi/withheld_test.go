@@ -53,7 +53,7 @@ func TestRefusedUpload(t *testing.T) {
 		defer conn.Close()
 		conn.SetDeadline(time.Now().Add(30 * time.Second))
 		r := bufio.NewReader(conn)
-		if slowUpload(t, conn, r) && slowUpload(t, conn, r) {
+		if first := slowUpload(t, conn, r); first && slowUpload(t, conn, r) {
 			return
 		}
 	}
