@@ -74,8 +74,9 @@ func (m *deployment) soak(ctx context.Context, r *missionReport, again bool) err
 		for sleep(during, soakEvery) == nil {
 			if now, err := scrape(during, m.cluster.URLs()); err == nil {
 				rss = append(rss, now["process_resident_memory_bytes"]/perNode)
-				// Go collects when the heap has twice the size that the last collection left.
-				left := now["go_memstats_next_gc_bytes"] / 2 / perNode
+				// Go collects when the heap has grown by GOGC percent of what the last collection left.
+				grows := 1 + now["go_gc_gogc_percent"]/100/float64(m.plan.nodes)
+				left := now["go_memstats_next_gc_bytes"] / grows / perNode
 				if heap == nil {
 					before = left
 				}
