@@ -1,6 +1,14 @@
 package admit
 
-import "cairn/fsm"
+import (
+	"time"
+
+	"cairn/fsm"
+)
+
+// crowdLasts is for how long after places were short a wait is put down to a crowd: one that keeps
+// the processors busy with being refused leaves places free for moments.
+const crowdLasts = time.Second
 
 // coming are requests that were read and not looked at yet, by whom they are for: a crowd
 // asks faster than it can be looked at, and its queue grows before the gate sees it.
@@ -55,10 +63,12 @@ func (c *coming) remove(f Flow) {
 func (g *Gate) Expect(f Flow) (seen func(), room bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	free := g.limiter.max() - g.busy - g.queue.size
-	ahead, hunts := g.queue.ahead(f)
-	if g.coming.size >= free && g.tooMany(ahead+g.coming.ahead(f), max(hunts, len(g.coming.hunts)), g.maxWait(f.Hunt)) {
-		return nil, false
+	if free := g.limiter.max() - g.busy - g.queue.size; g.coming.size >= free {
+		g.short = g.now()
+		ahead, hunts := g.queue.ahead(f)
+		if g.tooMany(ahead+g.coming.ahead(f), max(hunts, len(g.coming.hunts)), g.maxWait(f.Hunt)) {
+			return nil, false
+		}
 	}
 	g.coming.add(f)
 	return func() {
@@ -66,4 +76,21 @@ func (g *Gate) Expect(f Flow) (seen func(), room bool) {
 		defer g.mu.Unlock()
 		g.coming.remove(f)
 	}, true
+}
+
+// Hopeless returns the error that Enter would return now for a request of this hunt and team
+// for want of room, nil for none. It is for refusing early, before anything is spent on the
+// request. In a crowd what it has waited elsewhere counts: if that was long it is refused though there is
+// room now, for it would be late, and a newer one is not. Where there was a place for everybody it
+// waited for a pause of the machine, and to refuse it would help nobody.
+func (g *Gate) Hopeless(f Flow, waited time.Duration) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.now().Sub(g.short) > waited+crowdLasts {
+		waited = 0
+	}
+	if !g.hopeless(f, waited) {
+		return nil
+	}
+	return g.refuse("queue_full", full)
 }

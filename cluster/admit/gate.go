@@ -76,6 +76,7 @@ type Gate struct {
 	pace     pace // of places that come free while somebody waits
 	lanes    map[fsm.PartitionID]*lane
 	swept    time.Time
+	short    time.Time // when somebody last found no place free
 	retry    retry
 	loan     loan
 	fullness fullness
@@ -173,6 +174,7 @@ func (g *Gate) enter(ctx context.Context, f Flow, now time.Time) (*Pass, *waiter
 	if g.busy < g.limiter.max() {
 		return g.grant(f, now), nil, nil // nobody waits: see call
 	}
+	g.short = now
 	// Only now: as long as there are places nothing says that this will take as long
 	// as the last ones did.
 	end, _ := ctx.Deadline()
@@ -238,19 +240,6 @@ func (g *Gate) maxWait(hunt fsm.HuntID) time.Duration {
 		return MaxWaitSmall
 	}
 	return MaxWait
-}
-
-// Hopeless returns the error that Enter would return now for a request of this hunt and team
-// for want of room, nil for none. It is for refusing early, before anything is spent on the
-// request. What it has waited elsewhere counts: if that was long it is refused though there is room,
-// for it would be late, and a newer one is not.
-func (g *Gate) Hopeless(f Flow, waited time.Duration) error {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if !g.hopeless(f, waited) {
-		return nil
-	}
-	return g.refuse("queue_full", full)
 }
 
 // Retry returns when a client is to come back who was refused for want of room, by this gate or by

@@ -290,15 +290,48 @@ func TestElections(t *testing.T) {
 	})
 }
 
-// TestLate: who has waited elsewhere for as long as anybody may here is refused, though there is
-// room: he would be late, and the next one is not.
+// TestLate: who has waited in a crowd for as long as anybody may here is refused, though there is
+// room by now: he would be late, and the next one is not. Who waited for a machine that stood still is not.
 func TestLate(t *testing.T) {
-	g := New(nil)
 	f := Flow{Hunt: "h", Team: "t"}
-	if err := g.Hopeless(f, MaxWait/2); err != nil {
-		t.Errorf("after %v: %v", MaxWait/2, err)
+	atTheDoor := func(g *Gate) func() {
+		seen, _ := g.Expect(f)
+		return seen
 	}
-	if err := g.Hopeless(f, MaxWait); fsm.KindOf(err) != fsm.Overloaded {
-		t.Errorf("after %v: %v, want Overloaded and when to come back", MaxWait, err)
+	atTheGate := func(g *Gate) func() {
+		if pass, err := g.Enter(context.Background(), f); err == nil {
+			return func() { pass.Leave(true) }
+		}
+		return func() {}
+	}
+	for _, tt := range []struct {
+		name        string
+		come        func(*Gate) (leave func())
+		others      int
+		ago, waited time.Duration
+		refused     bool
+	}{
+		{"alone", atTheDoor, 0, 0, time.Minute, false},
+		{"a place for everybody", atTheDoor, startLimit, 0, MaxWait, false},
+		{"a crowd at the door", atTheDoor, startLimit + 1, 0, MaxWait, true},
+		{"a crowd at the gate", atTheGate, startLimit + 1, 0, MaxWait, true},
+		{"not for long", atTheDoor, startLimit + 1, 0, MaxWait / 2, false},
+		{"since there was a crowd", atTheDoor, startLimit + 1, 2 * crowdLasts, 2 * crowdLasts, true},
+		{"after a crowd", atTheDoor, startLimit + 1, 2 * crowdLasts, MaxWait, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			g := New(nil)
+			var others []func()
+			for range tt.others {
+				others = append(others, tt.come(g))
+			}
+			for _, leave := range others {
+				leave()
+			}
+			time.Sleep(tt.ago)
+			if err := g.Hopeless(f, tt.waited); (fsm.KindOf(err) == fsm.Overloaded) != tt.refused {
+				t.Errorf("%s: %v, want refused: %v", tt.name, err, tt.refused)
+			}
+		})
 	}
 }
