@@ -70,9 +70,10 @@ func (n *Node) Overloaded(hunt fsm.HuntID, team fsm.TeamID, waited time.Duration
 
 // Expect reports whether this node has room for a request of a team that it has yet to look at, which
 // takes a while where many come at once. If so it counts as one that waits, until seen is called.
-func (n *Node) Expect(hunt fsm.HuntID, team fsm.TeamID) (seen func(), room bool) {
+// Small says that its hunt has asked for little lately, compared with the others.
+func (n *Node) Expect(hunt fsm.HuntID, team fsm.TeamID) (seen func(), room, small bool) {
 	if _, known := n.control.state().Hunt(hunt); !known || n.conf.AdmitAll {
-		return func() {}, true
+		return func() {}, true, false
 	}
 	return n.gate.Expect(admit.Flow{Hunt: hunt, Team: team})
 }

@@ -17,11 +17,11 @@ const asideFor = 750 * time.Millisecond
 
 // Expecting is who knows whether there is room for a request of a team; see cluster.Node.
 type Expecting interface {
-	Expect(hunt fsm.HuntID, team fsm.TeamID) (seen func(), room bool)
+	Expect(hunt fsm.HuntID, team fsm.TeamID) (seen func(), room, small bool)
 }
 
-// Glance has the door lay requests aside that will be refused for want of room. The routes tell
-// which those can be: what is refused early.
+// Glance has the door lay requests aside that will be refused for want of room, and let those of a
+// hunt that asks for little pass the crowd. The routes tell which those can be: what is refused early.
 func Glance(c Expecting) door.Glance {
 	var shapes []shape
 	for _, rt := range routes(Config{}) {
@@ -29,19 +29,19 @@ func Glance(c Expecting) door.Glance {
 			shapes = append(shapes, shapeOf(&rt))
 		}
 	}
-	return func(first []byte) (aside time.Duration, seen func()) {
+	return func(first []byte) door.Sight {
 		hunt, team, ok := teamAsked(shapes, first)
 		if !ok {
-			return 0, func() {}
+			return door.Sight{}
 		}
-		seen, room := c.Expect(hunt, team)
+		seen, room, small := c.Expect(hunt, team)
 		switch {
 		case room:
-			return 0, seen
+			return door.Sight{Apart: small, Seen: seen}
 		case hurried(first):
-			return 0, func() {}
+			return door.Sight{}
 		}
-		return refusalTakes + rand.N(asideFor), func() {}
+		return door.Sight{Aside: refusalTakes + rand.N(asideFor)}
 	}
 }
 

@@ -13,18 +13,18 @@ type rooms struct {
 	coming int
 }
 
-func (r *rooms) Expect(hunt fsm.HuntID, team fsm.TeamID) (seen func(), room bool) {
+func (r *rooms) Expect(hunt fsm.HuntID, team fsm.TeamID) (seen func(), room, small bool) {
 	if !r.room[string(hunt)+"/"+string(team)] {
-		return nil, false
+		return nil, false, false
 	}
 	r.coming++
-	return func() { r.coming-- }, true
+	return func() { r.coming-- }, true, hunt == "tiny"
 }
 
 // TestGlance: what will be refused for want of room is laid aside, and nothing else is.
 func TestGlance(t *testing.T) {
 	const head = " HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer y\r\n"
-	rooms := &rooms{room: map[string]bool{"maze/red": true}}
+	rooms := &rooms{room: map[string]bool{"maze/red": true, "tiny/red": true}}
 	glance := Glance(rooms)
 	for _, c := range []struct {
 		name, first   string
@@ -34,6 +34,7 @@ func TestGlance(t *testing.T) {
 		{"clues", "GET /v1/hunts/maze/teams/blue/clues" + head, true, false},
 		{"a team's answers", "GET /v1/hunts/maze/teams/blue/submissions" + head, true, false},
 		{"an answer with room", "POST /v1/hunts/maze/teams/red/submissions" + head, false, true},
+		{"a small hunt's", "POST /v1/hunts/tiny/teams/red/submissions" + head, false, true},
 		{"another hunt's team", "POST /v1/hunts/fog/teams/red/submissions" + head, true, false},
 		{"in a hurry", "POST /v1/hunts/maze/teams/blue/submissions" + head + "cairn-Timeout: 1s\r\n", false, false},
 		{"a stale read", "GET /v1/hunts/maze/teams/blue/clues?consistency=stale" + head, false, false},
@@ -48,14 +49,21 @@ func TestGlance(t *testing.T) {
 		if !strings.HasPrefix(c.name, "a part") {
 			c.first += "\r\n"
 		}
-		aside, seen := glance([]byte(c.first))
+		sight := glance([]byte(c.first))
+		if sight.Apart != strings.Contains(c.first, "/tiny/") {
+			t.Errorf("%s: it waits apart: %t", c.name, sight.Apart)
+		}
+		aside := sight.Aside
 		if is := aside > 0; is != c.aside || is && (aside < refusalTakes || aside >= refusalTakes+asideFor) {
 			t.Errorf("%s: laid aside for %v", c.name, aside)
 		}
 		if expected := rooms.coming > 0; expected != c.expect {
 			t.Errorf("%s: it is expected: %t", c.name, expected)
 		}
-		if seen(); rooms.coming != 0 {
+		if sight.Seen != nil {
+			sight.Seen()
+		}
+		if rooms.coming != 0 {
 			t.Errorf("%s: it is still expected after it was seen", c.name)
 		}
 	}
@@ -67,7 +75,6 @@ func BenchmarkGlance(b *testing.B) {
 	first := []byte("POST /v1/hunts/maze/teams/red/submissions HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer y\r\n\r\n")
 	b.ReportAllocs()
 	for b.Loop() {
-		_, seen := glance(first)
-		seen()
+		glance(first).Seen()
 	}
 }

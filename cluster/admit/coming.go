@@ -59,15 +59,18 @@ func (c *coming) remove(f Flow) {
 
 // Expect reports whether there is room for a request that has come and has to wait until somebody looks at
 // it. If so it counts as one that waits until seen is called; else it need not be looked at soon, for it
-// will be refused (Hopeless). Nobody knows yet whether its sender may ask that.
-func (g *Gate) Expect(f Flow) (seen func(), room bool) {
+// will be refused (Hopeless). Small says that its hunt has asked for little lately. Nobody knows yet whether its
+// sender may ask that, but the hunt must exist: each is remembered for a while.
+func (g *Gate) Expect(f Flow) (seen func(), room, small bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	now := g.now()
+	g.shares.note(now, f.Hunt)
 	if free := g.limiter.max() - g.busy - g.queue.size; g.coming.size >= free {
-		g.short = g.now()
+		g.short = now
 		ahead, hunts := g.queue.ahead(f)
 		if g.tooMany(ahead+g.coming.ahead(f), max(hunts, len(g.coming.hunts)), g.maxWait(f.Hunt)) {
-			return nil, false
+			return nil, false, false
 		}
 	}
 	g.coming.add(f)
@@ -75,7 +78,7 @@ func (g *Gate) Expect(f Flow) (seen func(), room bool) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.coming.remove(f)
-	}, true
+	}, true, g.shares.small(now, f.Hunt)
 }
 
 // Hopeless returns the error that Enter would return now for a request of this hunt and team

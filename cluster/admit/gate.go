@@ -31,8 +31,8 @@ const (
 	// MaxWait is how long one waits, if nothing else is said here.
 	MaxWait = 50 * time.Millisecond
 	// MaxWaitSmall is how long one waits of a hunt that has less than its even share of
-	// those that wait. All places can be taken until a slow round of the disk ends, and
-	// that is not this hunt's doing.
+	// those that wait, or has asked for little lately (shares). All places can be taken until
+	// a slow round of the disk ends, and that is not this hunt's doing.
 	MaxWaitSmall = 200 * time.Millisecond
 	// MaxPerTeam is how many of a team wait.
 	MaxPerTeam = 32
@@ -69,6 +69,7 @@ type Gate struct {
 	queue    fair
 	patient  fair
 	coming   coming
+	shares   shares
 	turns    int  // places given from a queue
 	busy     int  // hold a place
 	late     int  // gave their place back and are not done
@@ -236,7 +237,7 @@ func (g *Gate) tooMany(ahead, hunts int, left time.Duration) bool {
 
 // maxWait is how long one more of a hunt waits. The caller holds mu.
 func (g *Gate) maxWait(hunt fsm.HuntID) time.Duration {
-	if size, hunts := g.queue.share(hunt); size*hunts < g.queue.size {
+	if size, hunts := g.queue.share(hunt); size*hunts < g.queue.size || g.shares.small(g.now(), hunt) {
 		return MaxWaitSmall
 	}
 	return MaxWait

@@ -295,7 +295,7 @@ func TestElections(t *testing.T) {
 func TestLate(t *testing.T) {
 	f := Flow{Hunt: "h", Team: "t"}
 	atTheDoor := func(g *Gate) func() {
-		seen, _ := g.Expect(f)
+		seen, _, _ := g.Expect(f)
 		return seen
 	}
 	atTheGate := func(g *Gate) func() {

@@ -12,7 +12,7 @@
 // A turn is for looking: until the request is answered, or goes where it may have to wait.
 // Every second turn is that of the request that came last, which can still be answered
 // quickly, and the others are for who has waited for longest. What will be refused anyway is laid aside
-// for a while before that (Glance).
+// for a while before that, and who is no part of the crowd waits in a line of its own (Glance).
 package door
 
 import (
@@ -46,7 +46,10 @@ type Door struct {
 	inside  int        // have a turn
 	round   int        // of turns, see stay
 	waiting []chan int // in the order in which they came; each is told its round
+	apart   []chan int // likewise, of those that are no part of the crowd
+	passed  bool       // the last turn was one of theirs
 	turns   int        // given to who waited
+	served  int        // of these, to the crowd
 	came    int
 	crowd   bool          // see crowded
 	gave    time.Time     // when others had their chance last
@@ -55,15 +58,26 @@ type Door struct {
 	armed   bool          // a timer ends this round
 }
 
-// Glance says, by the first bytes of a request, for how long to lay it aside before it waits for its turn:
-// it will be refused, which there will be more time for later. Seen is called when it has its turn.
-type Glance func(first []byte) (aside time.Duration, seen func())
+// Glance says how a request is to wait, by its first bytes.
+type Glance func(first []byte) Sight
+
+// Sight is what a glance has shown. The zero value is for a request like any other.
+type Sight struct {
+	// Aside is for how long to lay it aside before it waits for its turn: it will be refused, which there
+	// will be more time for later.
+	Aside time.Duration
+	// Apart says that it is no part of the crowd. Those that are not get every second turn, and not more:
+	// anybody can look like one.
+	Apart bool
+	// Seen, unless it is nil, is called when it has its turn.
+	Seen func()
+}
 
 // New returns a door that lets in so many at once: one for each processor is enough. A nil glance lays nothing
 // aside.
 func New(places int, glance Glance) *Door {
 	if glance == nil {
-		glance = func([]byte) (time.Duration, func()) { return 0, func() {} }
+		glance = func([]byte) Sight { return Sight{} }
 	}
 	return &Door{places: max(places, 1), glance: glance, crowded: crowded}
 }
@@ -88,7 +102,10 @@ func (d *Door) Close() {
 }
 
 // enter waits for a turn and returns its round, for leave.
-func (d *Door) enter() int {
+func (d *Door) enter() int { return d.enterBy(&d.waiting) }
+
+// enterBy is enter for who waits in one of the door's lines.
+func (d *Door) enterBy(line *[]chan int) int {
 	d.mu.Lock()
 	d.came++
 	round := d.round
@@ -97,7 +114,7 @@ func (d *Door) enter() int {
 		d.mu.Unlock()
 	} else {
 		turn := make(chan int, 1)
-		d.waiting = append(d.waiting, turn)
+		*line = append(*line, turn)
 		d.arm()
 		d.mu.Unlock()
 		round = <-turn
@@ -142,19 +159,38 @@ func (d *Door) leave(round int) {
 
 // next gives free places to those that wait. The caller holds mu.
 func (d *Door) next() {
-	for len(d.waiting) > 0 && d.inside < d.places {
+	for d.wanted() && d.inside < d.places {
 		d.inside++
-		last := len(d.waiting) - 1
-		if d.turns++; d.turns%2 == 0 {
-			d.waiting[last] <- d.round
-			d.waiting[last] = nil
-			d.waiting = d.waiting[:last]
-			continue
-		}
-		d.waiting[0] <- d.round
-		d.waiting[0] = nil
-		d.waiting = d.waiting[1:]
+		d.turns++
+		d.pop() <- d.round
 	}
+}
+
+// wanted reports whether somebody waits. The caller holds mu.
+func (d *Door) wanted() bool { return len(d.waiting)+len(d.apart) > 0 }
+
+// pop takes out whose turn it is. The caller holds mu.
+func (d *Door) pop() chan int {
+	if d.passed = len(d.apart) > 0 && (!d.passed || len(d.waiting) == 0); d.passed {
+		return oldest(&d.apart)
+	}
+	if d.served++; d.served%2 == 0 {
+		return newest(&d.waiting)
+	}
+	return oldest(&d.waiting)
+}
+
+func oldest(line *[]chan int) (turn chan int) {
+	turn, (*line)[0] = (*line)[0], nil
+	*line = (*line)[1:]
+	return turn
+}
+
+func newest(line *[]chan int) (turn chan int) {
+	last := len(*line) - 1
+	turn, (*line)[last] = (*line)[last], nil
+	*line = (*line)[:last]
+	return turn
 }
 
 // arm has a timer end the round. The caller holds mu.
@@ -173,7 +209,7 @@ func (d *Door) arm() {
 			d.inside = 0
 			d.next()
 		}
-		if len(d.waiting) > 0 {
+		if d.wanted() {
 			d.arm()
 		}
 	})

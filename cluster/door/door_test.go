@@ -45,6 +45,29 @@ func TestTurns(t *testing.T) {
 	})
 }
 
+// TestApart: who is no part of the crowd passes it, but takes every second turn at most while it waits.
+func TestApart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := New(1, func(first []byte) Sight { return Sight{Apart: first[0] < 'a'} })
+		inside := d.enter()
+		var order []byte
+		for _, name := range []byte("abcABCDE") {
+			go func() {
+				g := &Guest{door: d}
+				g.receive([]byte{name})
+				order = append(order, name)
+				g.Leave()
+			}()
+			synctest.Wait()
+		}
+		d.leave(inside)
+		synctest.Wait()
+		if want := "AaBcCbDE"; string(order) != want {
+			t.Errorf("they came in as %s, want %s", order, want)
+		}
+	})
+}
+
 // TestTurnEnds: somebody inside who waits for something keeps nobody out for long, and counts for
 // nothing when he leaves at last.
 func TestTurnEnds(t *testing.T) {
@@ -208,8 +231,8 @@ func TestHalfARequest(t *testing.T) {
 func TestAside(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		seen := 0
-		d := New(1, func(first []byte) (time.Duration, func()) {
-			return time.Duration(len(first)) * time.Second, func() { seen++ }
+		d := New(1, func(first []byte) Sight {
+			return Sight{Aside: time.Duration(len(first)) * time.Second, Seen: func() { seen++ }}
 		})
 		came := func(first string) time.Duration {
 			began := time.Now()

@@ -98,15 +98,21 @@ func (g *Guest) Read(b []byte) (int, error) {
 
 // receive waits for a turn for a request that begins so.
 func (g *Guest) receive(first []byte) {
-	aside, seen := g.door.glance(first)
-	if aside > 0 && g.door.keep() {
-		time.Sleep(aside)
+	sight := g.door.glance(first)
+	if sight.Aside > 0 && g.door.keep() {
+		time.Sleep(sight.Aside)
 		g.mu.Lock()
 		g.kept = true
 		g.mu.Unlock()
 	}
-	g.Enter()
-	seen()
+	line := &g.door.waiting
+	if sight.Apart {
+		line = &g.door.apart
+	}
+	g.hold(g.door.enterBy(line))
+	if sight.Seen != nil {
+		sight.Seen()
+	}
 }
 
 // Write writes. What the client has no room for keeps nobody out.
@@ -125,10 +131,13 @@ func (g *Guest) Began() time.Time {
 
 // Enter waits for a turn.
 func (g *Guest) Enter() {
-	if g == nil {
-		return
+	if g != nil {
+		g.hold(g.door.enter())
 	}
-	round := g.door.enter()
+}
+
+// hold notes a turn of a round.
+func (g *Guest) hold(round int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.inside, g.round = true, round
