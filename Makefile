@@ -53,9 +53,10 @@ bench: build ## measure a cluster of three nodes on this machine (ARGS="--for 10
 scale: build ## clusters of 3 to 31 nodes under one load, with a plot (ARGS="--nodes 3,9")
 	./cairn bench scale --baseline --plot scale.svg $(ARGS)
 
-bench-mission: build ## Cairn against every event on every node, and in trouble, with a plot (ARGS="--soak 0"), then offered more than it can do
+bench-mission: build ## Cairn against every event on every node, and in trouble, with a plot (ARGS="--soak 0"), then offered more than it can do, and beside a hot team and hunt
 	./cairn bench mission --plot mission.svg $(ARGS)
 	./cairn bench overload --plot overload.svg
+	./cairn bench fairness --plot fairness.svg
 
 sim: ## the long tests with their figures and seeds: faults, crashes, the real hunt at its pace
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 60m $(OTHERS)
@@ -75,5 +76,5 @@ fuzz: ## fuzz every decoder (FUZZTIME=10s each)
 	.ci/fuzz.sh $(FUZZTIME)
 
 clean: ## remove what the targets above made
-	rm -rf cairn bin data scale.svg load.svg mission.svg overload.svg
+	rm -rf cairn bin data scale.svg load.svg mission.svg overload.svg fairness.svg
 	$(GO) clean -testcache

@@ -60,3 +60,29 @@ func benchCluster(t *testing.T) bool {
 	}
 	return true
 }
+
+// TestBenchFairness: one turn measures quiet players beside each disturbance, and without.
+func TestBenchFairness(t *testing.T) {
+	skipShort(t)
+	d := runLocal(t, "bench", "fairness", "--turns", "1", "--rushes", "0", "-o", "json")
+	if err := d.finish(); err != nil {
+		t.Fatalf("%v\n%s", err, d.stderr.String())
+	}
+	d.wantNothingLeft()
+	var report struct {
+		Troubles []struct {
+			Done, Errors int
+			Theirs       float64                 `json:"trouble_per_second"`
+			Times        struct{ Value float64 } `json:"times_p99_without_it"`
+			Evenly       struct{ Value float64 } `json:"times_p99_beside_as_much_spread_evenly"`
+		}
+	}
+	if err := json.Unmarshal([]byte(d.stdout.String()), &report); err != nil || len(report.Troubles) != 4 {
+		t.Fatalf("%v\n%s", err, d.stdout.String())
+	}
+	for i, r := range report.Troubles {
+		if r.Done == 0 || r.Errors > 0 || r.Theirs == 0 || r.Times.Value == 0 || (r.Evenly.Value > 0) != (i%2 == 1) {
+			t.Errorf("row %d: %+v", i, r)
+		}
+	}
+}

@@ -68,7 +68,7 @@ func (f *benchFlags) validate() error {
 }
 
 func (a *app) benchCommand() *cobra.Command {
-	return group("bench", "Measure how fast a cluster is", groupTools, a.benchSubmit(), a.benchLoad(), a.benchCluster(), a.benchScale(), a.benchOverload(), a.benchMission(), a.benchNoop(), a.benchGroup())
+	return group("bench", "Measure how fast a cluster is", groupTools, a.benchSubmit(), a.benchLoad(), a.benchCluster(), a.benchScale(), a.benchOverload(), a.benchMission(), a.benchFairness(), a.benchNoop(), a.benchGroup())
 }
 
 func benchCommon(cmd *cobra.Command, f *benchFlags, concurrency []int) {
@@ -159,11 +159,11 @@ The load generator is this process: it takes its share of the machine.`,
 }
 
 // startBench starts a cluster to be measured and waits until it has settled; the
-// app's token is then its admin's. One client may send any number of requests: a
-// benchmark asks what the cluster can do. The nodes run on some CPUs; nil means all.
-// remove ends everything.
+// app's token is then its admin's. One client may send any number of requests, unless
+// the flags say otherwise: a benchmark asks what the cluster can do. The nodes run on some CPUs;
+// nil means all. remove ends everything.
 func (a *app) startBench(ctx context.Context, prefix string, nodes int, cpus []int, flags ...string) (cl *local.Cluster, c *client.Client, remove func(), err error) {
-	flags = append(flags, "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0")
+	flags = append([]string{"--team-rate", "0", "--staff-rate", "0", "--address-rate", "0"}, flags...)
 	cl, stop, err := startLocal(ctx, prefix, local.Config{Nodes: nodes, CPUs: cpus, Flags: flags})
 	if err != nil {
 		return nil, nil, nil, err

@@ -59,10 +59,13 @@ var strategies = []strategy{
 	{"the same, in batches", false, func(n int) []string {
 		return []string{"--partitions", "1", replicasFlag, strconv.Itoa(n), admitAllFlag, staticFlag}
 	}},
-	{"Cairn", true, func(n int) []string {
-		return []string{"--partitions", strconv.Itoa(partitionsEach * min(n, runtime.NumCPU()))}
-	}},
+	ours,
 }
+
+// ours is Cairn as it is.
+var ours = strategy{"Cairn", true, func(n int) []string {
+	return []string{"--partitions", strconv.Itoa(partitionsEach * min(n, runtime.NumCPU()))}
+}}
 
 // missionRow is what became of one load.
 type missionRow struct {
@@ -120,15 +123,8 @@ it; Cairn also gets 20 times it, or 0.4 and 0.8 of what it can do on this machin
 less, and shows what it can do on half of the cores, while the load generator may use all. CORES
 is what the nodes use. WAITING is how many threads of the nodes could run and found no core, also
 those that are woken together. Then a node gets slow, and dies, and it is soaked with new
-submissions: memory grows by what has to be remembered.
-
-At last players of a cluster of three nodes, which leaves them room on this machine, are
-disturbed by others: by a team that hammers, by nine times their traffic, by half and by twice
-of what there is. That comes evenly and then from a single team or hunt, in turns; TIMES EVENLY
-compares what the players notice of these two, TIMES with what it was without either: medians of
-six rounds, for the machine pauses. WORST are the p99 of the worst rounds, LONGEST is the longest
-that one of them waited. It is soaked as well, with the
-same submissions again and again: there is nothing to remember, and memory stays.`,
+submissions: memory grows by what has to be remembered. At last three nodes are soaked with
+the same submissions again and again: there is nothing to remember, and memory stays.`,
 		Example: "  cairn bench mission --plot mission.svg\n  cairn bench mission --nodes 5 --for 5s --soak 0",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -184,14 +180,11 @@ func (a *app) mission(ctx context.Context, p missionPlan) (*missionReport, error
 			return nil, err
 		}
 	}
-	p.nodes = crowdedNodes
-	return r, a.deploy(ctx, p, strategies[len(strategies)-1], func(m *deployment) error {
-		err := m.crowds(ctx, r)
-		if err == nil && p.soak > 0 {
-			err = m.soak(ctx, r, true)
-		}
-		return err
-	})
+	if p.soak == 0 {
+		return r, nil
+	}
+	p.nodes = fewNodes
+	return r, a.deployOurs(ctx, p, func(m *deployment) error { return m.soak(ctx, r, true) })
 }
 
 // deployment is a strategy that runs.
@@ -221,6 +214,18 @@ func (a *app) deploy(ctx context.Context, p missionPlan, s strategy, do func(*de
 		return fmt.Errorf("%s: %w", s.Name, err)
 	}
 	return nil
+}
+
+// deployOurs runs Cairn for as long as do takes, and finds out first what it can do.
+func (a *app) deployOurs(ctx context.Context, p missionPlan, do func(*deployment) error) error {
+	return a.deploy(ctx, p, ours, func(m *deployment) error {
+		can, err := m.measureCapacity(ctx, missionClients)
+		if err != nil {
+			return err
+		}
+		m.can = can.Accepted
+		return do(m)
+	})
 }
 
 // config is a load of new hunts at a rate, in an open loop; zero is a closed one.

@@ -6,11 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/HdrHistogram/hdrhistogram-go"
-
-	"cairn/httpapi/cli/load"
 )
 
 // TestSlope: of a line exactly, of a noisy one within what its error says, and
@@ -49,7 +44,7 @@ func TestMissionPlot(t *testing.T) {
 			{Strategy: strategies[0].Name, Load: "1.5 x baseline", Accepted: 10, Mean: 6100, P99: 24400, Unresponsive: 29714, CPU: 1.49},
 			{Strategy: "Cairn", Load: "1.5 x baseline", Accepted: 415, Mean: 2.65, P99: 13, CPU: 1.01},
 		},
-		Troubles: []troubleRow{{Trouble: "a dead node", P99: 8.73, Before: 12}},
+		Troubles: []troubleRow{{Trouble: "a dead node", P99: 8.73, Without: 12}},
 		Soaks:    []*soakRow{{Load: "new submissions", Minutes: 10, RSS: newSeries([]float64{49, 68, 74})}, {Load: "the same again"}},
 	}
 	for _, tt := range []struct {
@@ -143,35 +138,6 @@ func TestSoakTables(t *testing.T) {
 			if !strings.Contains(out.String(), want) || strings.Contains(out.String(), "NaN") {
 				t.Errorf("%q is missing in\n%s", want, out.String())
 			}
-		}
-	}
-}
-
-// TestOfRounds: a round in which the machine stood still does not decide the median, and is
-// the worst, unless one had no answer at all.
-func TestOfRounds(t *testing.T) {
-	round := func(micros int64) *load.Result {
-		r := &load.Result{Latency: hdrhistogram.New(1, 10_000_000, 3), Elapsed: 2 * time.Second}
-		if micros == 0 {
-			return r
-		}
-		if err := r.Latency.RecordValues(micros, 100); err != nil {
-			t.Fatal(err)
-		}
-		return r
-	}
-	for _, tt := range []struct {
-		rounds        []*load.Result
-		median, worst float64
-	}{
-		{[]*load.Result{round(900_000), round(6000), round(5000)}, 6, 900},
-		{[]*load.Result{round(7000), round(900_000), round(5000), round(4000)}, 6, 900},
-		{[]*load.Result{round(4000)}, 4, 4},
-		{[]*load.Result{round(4000), round(0), round(900_000)}, 900, 2000},
-	} {
-		median, worst := ofRounds(tt.rounds, 99)
-		if math.Abs(median/tt.median-1) > 0.01 || math.Abs(worst/tt.worst-1) > 0.01 {
-			t.Errorf("%d rounds: median %v and worst %v ms, want %v and %v", len(tt.rounds), median, worst, tt.median, tt.worst)
 		}
 	}
 }

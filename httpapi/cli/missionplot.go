@@ -51,11 +51,7 @@ func missionPlot(r *missionReport) string {
 		}
 		y = drawBars(body, y, g.title, rows, g.log)
 	}
-	var rows []plotBar
-	for _, t := range r.Troubles {
-		rows = append(rows, plotBar{"before " + t.Trouble, t.Before, millis(t.Before), pale}, plotBar{"beside it", t.P99, millis(t.P99), blue})
-	}
-	y = drawBars(body, y, "p99 of those that are disturbed, ms (logarithmic)", rows, true)
+	y = drawTroubles(body, y, r.Troubles)
 	for _, soak := range r.Soaks {
 		if len(soak.RSS.Values) > 1 {
 			y = drawSoak(body, y, soak)
@@ -64,6 +60,26 @@ func missionPlot(r *missionReport) string {
 	d := newDrawing(missionWidth, y)
 	d.WriteString(body.String())
 	return d.end()
+}
+
+// fairnessPlot draws what "bench fairness" found as SVG.
+func fairnessPlot(troubles []troubleRow) string {
+	body := &drawing{}
+	d := newDrawing(missionWidth, drawTroubles(body, 0, troubles)+missionMargin)
+	d.WriteString(body.String())
+	return d.end()
+}
+
+// drawTroubles draws what others notice below y and returns where it ends.
+func drawTroubles(d *drawing, y int, troubles []troubleRow) int {
+	var rows []plotBar
+	for i, t := range troubles {
+		if i == 0 || t.Without != troubles[i-1].Without {
+			rows = append(rows, plotBar{"undisturbed", t.Without, millis(t.Without), pale})
+		}
+		rows = append(rows, plotBar{t.Trouble, t.P99, millis(t.P99), blue})
+	}
+	return drawBars(d, y, "p99 of those that are disturbed, ms (logarithmic)", rows, true)
 }
 
 func colourOf(name string) string {
