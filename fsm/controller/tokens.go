@@ -49,9 +49,9 @@ func (t *tx) dropToken(k *Token) {
 
 // dropTokens drops the organizers' tokens of one hunt.
 func (t *tx) dropTokens(h fsm.HuntID) {
-	for _, k := range t.tokens.values() {
+	for _, k := range t.tokens.all() {
 		if k.Hunt == h {
-			t.dropToken(&k)
+			t.dropToken(k)
 		}
 	}
 }
