@@ -60,12 +60,11 @@ func (c *coming) remove(f Flow) {
 // Expect reports whether there is room for a request that has come and has to wait until somebody looks at
 // it. If so it counts as one that waits until seen is called; else it need not be looked at soon, for it
 // will be refused (Hopeless). Small says that its hunt has asked for little lately. Nobody knows yet whether its
-// sender may ask that, but the hunt must exist: each is remembered for a while.
+// sender may ask that.
 func (g *Gate) Expect(f Flow) (seen func(), room, small bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	now := g.now()
-	g.shares.note(now, f.Hunt)
 	if free := g.limiter.max() - g.busy - g.queue.size; g.coming.size >= free {
 		g.short = now
 		ahead, hunts := g.queue.ahead(f)
@@ -78,7 +77,7 @@ func (g *Gate) Expect(f Flow) (seen func(), room, small bool) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.coming.remove(f)
-	}, true, g.shares.small(now, f.Hunt)
+	}, true, g.shares.small(now, f.Hunt, &g.coming)
 }
 
 // Hopeless returns the error that Enter would return now for a request of this hunt and team
@@ -89,11 +88,13 @@ func (g *Gate) Expect(f Flow) (seen func(), room, small bool) {
 func (g *Gate) Hopeless(f Flow, waited time.Duration) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.now().Sub(g.short) > waited+crowdLasts {
+	now := g.now()
+	if now.Sub(g.short) > waited+crowdLasts {
 		waited = 0
 	}
 	if !g.hopeless(f, waited) {
 		return nil
 	}
+	g.shares.note(now, f.Hunt) // it will not come to Enter
 	return g.refuse("queue_full", full)
 }

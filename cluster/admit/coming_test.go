@@ -1,6 +1,7 @@
 package admit
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -47,36 +48,46 @@ func TestExpect(t *testing.T) {
 }
 
 // TestSmallBesideACrowd: a hunt that asks for little passes the crowd at the door, and is not refused for
-// what it has waited there, though nobody waits at the gate. That ends when the crowd has gone, or is its own.
+// what it has waited there, though nobody waits at the gate. A crowd is one however it shows, until it has gone.
 func TestSmallBesideACrowd(t *testing.T) {
+	hot, quiet := Flow{Hunt: "hot"}, Flow{Hunt: "quiet"}
+	enters := func(ctx context.Context) func(*Gate, Flow) {
+		return func(g *Gate, f Flow) {
+			if pass, err := g.Enter(ctx, f); err == nil {
+				pass.Leave(true)
+			}
+		}
+	}
+	taken, imported := enters(context.Background()), enters(Patient(context.Background()))
+	refused := func(g *Gate, f Flow) { g.Hopeless(f, time.Minute) }
+	atTheDoor := func(g *Gate, f Flow) { g.Expect(f) }
 	for _, tt := range []struct {
-		name       string
-		crowd, own int
-		ago        time.Duration // the crowd
-		small      bool
+		name  string
+		come  func(*Gate, Flow)
+		crowd int // beside 100 of the quiet hunt
+		ago   time.Duration
+		small bool
 	}{
-		{"a tenth", 900, 100, 0, true},
-		{"a tenth of the last second", 900, 100, sharesFor, true},
-		{"nearly as much", 900, 800, 0, false},
-		{"alone", 0, 100, 0, false},
-		{"after the crowd", 900, 100, 2 * sharesFor, false},
+		{"taken", taken, 900, 0, true},
+		{"refused", refused, 900, 0, true},
+		{"at the door", atTheDoor, 900, 0, true},
+		{"a second ago", taken, 900, sharesFor, true},
+		{"gone", taken, 900, 2 * sharesFor, false},
+		{"a little more", taken, 120, 0, false},
+		{"an import", imported, 900, 0, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g := New(nil)
-			come := func(f Flow, n int) (small bool) {
-				for range n {
-					var seen func()
-					seen, _, small = g.Expect(f)
-					defer seen()
-				}
-				return small
-			}
-			hot, quiet := Flow{Hunt: "hot"}, Flow{Hunt: "quiet"}
-			if come(hot, tt.crowd) {
-				t.Errorf("%s: the crowd is small", tt.name)
+			g.short = time.Now()
+			for range tt.crowd {
+				tt.come(g, hot)
 			}
 			time.Sleep(tt.ago)
-			if small := come(quiet, tt.own); small != tt.small {
+			for range 100 {
+				taken(g, quiet)
+			}
+			g.short = time.Now()
+			if _, _, small := g.Expect(quiet); small != tt.small {
 				t.Errorf("%s: small: %t", tt.name, small)
 			}
 			if err := g.Hopeless(quiet, MaxWait); (err == nil) != tt.small {

@@ -169,6 +169,9 @@ func (g *Gate) Enter(ctx context.Context, f Flow) (*Pass, error) {
 func (g *Gate) enter(ctx context.Context, f Flow, now time.Time) (*Pass, *waiter, error) {
 	g.noteFullness(now)
 	g.expire(now)
+	if !IsPatient(ctx) {
+		g.shares.note(now, f.Hunt)
+	}
 	if l := g.lanes[f.Partition]; l != nil && (l.late >= MaxLate || l.late > 0 && g.late >= MaxLateInAll) {
 		return nil, nil, g.refuse("queue_full", "too many requests wait for this partition, which does not answer at the moment; try again")
 	}
@@ -237,7 +240,7 @@ func (g *Gate) tooMany(ahead, hunts int, left time.Duration) bool {
 
 // maxWait is how long one more of a hunt waits. The caller holds mu.
 func (g *Gate) maxWait(hunt fsm.HuntID) time.Duration {
-	if size, hunts := g.queue.share(hunt); size*hunts < g.queue.size || g.shares.small(g.now(), hunt) {
+	if size, hunts := g.queue.share(hunt); size*hunts < g.queue.size || g.shares.small(g.now(), hunt, &g.coming) {
 		return MaxWaitSmall
 	}
 	return MaxWait
