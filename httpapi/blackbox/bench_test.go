@@ -2,8 +2,12 @@ package blackbox
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -61,28 +65,48 @@ func benchCluster(t *testing.T) bool {
 	return true
 }
 
-// TestBenchFairness: one turn measures quiet players beside each disturbance, and without.
-func TestBenchFairness(t *testing.T) {
-	skipShort(t)
-	d := runLocal(t, "bench", "fairness", "--turns", "1", "--rushes", "0", "-o", "json")
-	if err := d.finish(); err != nil {
-		t.Fatalf("%v\n%s", err, d.stderr.String())
+// TestBenchMission runs the commands of "make bench-mission" as briefly as they can be: each
+// measures all that it tells of, draws it, and leaves nothing behind.
+func TestBenchMission(t *testing.T) {
+	if !longForm {
+		t.Skip("takes minutes: CAIRN_LONG=1 (make sim) runs it; TestBenchCluster and TestBenchLoad are the short form")
 	}
-	d.wantNothingLeft()
-	var report struct {
-		Troubles []struct {
-			Done, Errors int
-			Theirs       float64                 `json:"trouble_per_second"`
-			Times        struct{ Value float64 } `json:"times_p99_without_it"`
-			Evenly       struct{ Value float64 } `json:"times_p99_beside_as_much_spread_evenly"`
+	type rows struct {
+		n       int // at least
+		figures []string
+	}
+	for command, want := range map[string]map[string]rows{
+		"mission --nodes 3 --for 2s --soak 6s": {
+			"capacity":     {6, []string{"accepted_per_second", "cpu_cores"}},
+			"before_after": {7, []string{"accepted_per_second", "mean_ms"}},
+			"troubles":     {2, []string{"p99_ms", "p99_without_it_ms"}},
+			"soaks":        {2, []string{"done"}},
+		},
+		"overload --times 0.5,3 --for 2s --rounds 1": {"offers": {2, []string{"of_peak", "p99_ms", "arrival_p99_ms"}}},
+		"fairness --turns 1 --rushes 1":              {"troubles": {9, []string{"p99_ms", "p99_without_it_ms", "trouble_per_second"}}},
+	} {
+		plot := filepath.Join(t.TempDir(), "plot.svg")
+		d := runLocal(t, strings.Fields("bench "+command+" -o json --plot "+plot)...)
+		var report map[string]json.RawMessage
+		if err := errors.Join(d.finish(), json.Unmarshal([]byte(d.stdout.String()), &report)); err != nil {
+			t.Fatalf("%s: %v\n%s", command, err, d.stderr.String())
 		}
-	}
-	if err := json.Unmarshal([]byte(d.stdout.String()), &report); err != nil || len(report.Troubles) != 4 {
-		t.Fatalf("%v\n%s", err, d.stdout.String())
-	}
-	for i, r := range report.Troubles {
-		if r.Done == 0 || r.Errors > 0 || r.Theirs == 0 || r.Times.Value == 0 || (r.Evenly.Value > 0) != (i%2 == 1) {
-			t.Errorf("row %d: %+v", i, r)
+		d.wantNothingLeft()
+		if svg, err := os.ReadFile(plot); err != nil || !strings.Contains(string(svg), "p99") {
+			t.Errorf("%s: the plot shows no p99 (%v)", command, err)
+		}
+		for name, want := range want {
+			var got []map[string]any
+			if err := json.Unmarshal(report[name], &got); err != nil || len(got) < want.n {
+				t.Errorf("%s: %d rows of %s, want %d (%v)", command, len(got), name, want.n, err)
+			}
+			for _, row := range got {
+				for _, figure := range want.figures {
+					if v, _ := row[figure].(float64); v <= 0 {
+						t.Errorf("%s: no %s in %v", command, figure, row)
+					}
+				}
+			}
 		}
 	}
 }

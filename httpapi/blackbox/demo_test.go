@@ -129,7 +129,7 @@ type localRun struct {
 
 func runLocal(t *testing.T, args ...string) *localRun {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), demoWithin)
+	ctx, cancel := context.WithTimeout(t.Context(), form(demoWithin, 5*demoWithin))
 	t.Cleanup(cancel)
 	d := &localRun{t: t, dir: t.TempDir()}
 	d.cmd = exec.CommandContext(ctx, binary, args...)

@@ -62,7 +62,8 @@ them, and hunts that want half and twice what the cluster can do. ITS RATE is wh
 
 TIMES compares the quiet players' p99 with what it is without a disturbance, TIMES EVENLY with
 what it is beside as much traffic of many. In brackets is where that lies with a confidence of
-90 %, from ten turns on. If that is wide the machine was restless: take more turns.`,
+90 %, from ten turns on. If that is wide the machine was restless: take more turns. A request
+that was not accepted counts as if it had taken as long as its round.`,
 		Example: "  cairn bench fairness --plot fairness.svg\n  cairn bench fairness --turns 20 --rushes 0",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -196,7 +197,9 @@ func (m *deployment) hotHunt(ctx context.Context, name string, rate float64) ([]
 func traffic(name string, even bool, of func(turn int) load.Config) disturbance {
 	return disturbance{name, even, func(ctx context.Context, _ <-chan struct{}, turn int) (float64, error) {
 		conf := of(turn)
-		conf.Run = fmt.Sprint(conf.Run, "-", turn)
+		if !conf.Again {
+			conf.Run = fmt.Sprint(conf.Run, "-", turn)
+		}
 		r, err := load.Single(ctx, conf)
 		if err != nil {
 			return 0, err

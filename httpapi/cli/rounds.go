@@ -12,9 +12,10 @@ import (
 // rounds are the latencies of a load that was measured once in each turn, in ms.
 type rounds [][]float64
 
-// latencies are those of the accepted requests of a round.
+// latencies are those of a round's requests. What was not accepted took as long as the round: to
+// refuse the slow ones must not look better.
 func latencies(r *load.Result) []float64 {
-	var all []float64
+	all := slices.Repeat([]float64{1e3 * r.Elapsed.Seconds()}, int(r.Refused+r.Held+sum(r.Errors)))
 	for _, bar := range r.Latency.Distribution() {
 		for range bar.Count {
 			all = append(all, float64(bar.To)/1e3)
@@ -23,7 +24,7 @@ func latencies(r *load.Result) []float64 {
 	return all
 }
 
-// percentile is that of all rounds together, by the nearest rank; 0 if nothing was accepted.
+// percentile is that of all rounds together, by the nearest rank; 0 if nothing was asked.
 func (r rounds) percentile(p float64) float64 {
 	all := slices.Concat(r...)
 	if len(all) == 0 {

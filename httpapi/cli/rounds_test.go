@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
@@ -24,6 +25,10 @@ func TestPercentileOfRounds(t *testing.T) {
 		if got := all.percentile(p); math.Abs(got/want-1) > 0.01 {
 			t.Errorf("p%v is %v ms, want %v", p, got, want)
 		}
+	}
+	lost := &load.Result{Latency: hdrhistogram.New(1, 10, 1), Elapsed: time.Second, Refused: 1, Held: 1, Errors: map[string]int64{"500": 1}}
+	if got := append(all, latencies(lost)).percentile(98.5); got != 1000 {
+		t.Errorf("with 3 of 103 that were not accepted in a round of a second, p98.5 is %v ms", got)
 	}
 	if got := (rounds{nil}).percentile(99); got != 0 {
 		t.Errorf("p99 of nothing is %v", got)

@@ -23,7 +23,7 @@ const (
 	dieAfter = time.Second
 )
 
-// troubleRow is what the others notice of a trouble. Percentiles are of all their requests in all rounds.
+// troubleRow is what the others notice of a trouble. Percentiles are of all their requests in all rounds (latencies).
 type troubleRow struct {
 	Trouble string  `json:"trouble"`
 	Nodes   int     `json:"nodes"`
@@ -141,13 +141,14 @@ func (m *deployment) notice(ctx context.Context, quiet load.Config, turns int, a
 			took[i] = append(took[i], latencies(res))
 			row := &rows[i]
 			row.Refused, row.Held, row.Errors, row.Done = row.Refused+res.Refused, row.Held+res.Held, row.Errors+sum(res.Errors), row.Done+res.Ops
+			row.Longest = max(row.Longest, msAt(res.Latency, 100))
 			row.Theirs += theirs / float64(turns)
 		}
 	}
 	for i := 1; i < len(all); i++ {
 		row := &rows[i]
 		row.Trouble, row.Nodes = all[i].name, m.plan.nodes
-		row.P50, row.P99, row.Longest = took[i].percentile(50), took[i].percentile(99), took[i].percentile(100)
+		row.P50, row.P99 = took[i].percentile(50), took[i].percentile(99)
 		row.Without, row.Times = took[0].percentile(99), p99Ratio(took[i], took[0])
 		if all[i-1].even {
 			row.Evenly = p99Ratio(took[i], took[i-1])
