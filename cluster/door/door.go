@@ -66,8 +66,8 @@ type Sight struct {
 	// Aside is for how long to lay it aside before it waits for its turn: it will be refused, which there
 	// will be more time for later.
 	Aside time.Duration
-	// Apart says that it is no part of the crowd. Those that are not get every second turn, and not more:
-	// anybody can look like one.
+	// Apart says that it is no part of the crowd. Such requests get every second turn while the crowd
+	// waits, and not more: anybody can look like one.
 	Apart bool
 	// Seen, unless it is nil, is called when it has its turn.
 	Seen func()
