@@ -250,7 +250,7 @@ func apiServer(conf cli.ServeConfig, api httpapi.Config) (*http.Server, *httpapi
 	stopping, stop := context.WithCancel(context.Background())
 	api.Stopping = stopping
 	api.Version, api.HideMetrics = conf.Version, conf.Metrics != ""
-	api.Limits = httpapi.Limits{Team: conf.TeamRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Proxies: conf.Proxies}
+	api.Limits = httpapi.Limits{Team: conf.TeamRate, Hunt: conf.HuntRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Proxies: conf.Proxies}
 	if conf.AdmitAll {
 		api.MaxRequests = math.MaxInt
 	}

@@ -82,9 +82,9 @@ func (n *Node) Expect(hunt fsm.HuntID, team fsm.TeamID) (seen func(), room, smal
 // seconds, again and again, would keep the node from judging.
 const leastLeft = 5 * time.Second
 
-// beforeTheEnd has those that were refused come back before their hunt ends, if that is soon:
+// InTime has those that were refused come back before their hunt ends, if that is soon:
 // who sent an answer in time would else be told to be late.
-func (n *Node) beforeTheEnd(hunt fsm.HuntID, after time.Duration) time.Duration {
+func (n *Node) InTime(hunt fsm.HuntID, after time.Duration) time.Duration {
 	h, _ := n.control.state().Hunt(hunt)
 	left := n.hunts.end(h.Incarnation).Std().Sub(n.now().Std())
 	left -= time.Second // for who reads whole seconds
@@ -98,7 +98,7 @@ func (n *Node) beforeTheEnd(hunt fsm.HuntID, after time.Duration) time.Duration 
 // hunt is what it asked for, if that is known, and c is Stale if it was a stale read. The client is known by
 // any number, the same whenever it asks; 0: not known.
 func (n *Node) Retry(hunt fsm.HuntID, c Consistency, client uint64) time.Duration {
-	return n.beforeTheEnd(hunt, n.gateOf(c).Retry(client))
+	return n.InTime(hunt, n.gateOf(c).Retry(client))
 }
 
 // answered reports whether a partition had to do with the outcome of a request:

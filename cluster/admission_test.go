@@ -32,7 +32,7 @@ func TestBackBeforeTheEnd(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		told := n.beforeTheEnd
+		told := n.InTime
 		time.Sleep(30 * time.Second)
 		for _, tt := range []struct {
 			hunt        fsm.HuntID

@@ -27,6 +27,7 @@ var (
 //
 //	RateLimited      more than its Limits were sent with the token, or without
 //	Unauthenticated  a token was sent and is not valid; or none, and one is needed
+//	RateLimited      the teams of the token's hunt have sent more than its Limits together
 //	Overloaded       there is no room for the hunt; only where the route says so
 //	Forbidden        the token is valid and not for this, whether it exists or not
 //	NotFound         the token would allow it, but there is no such hunt
@@ -47,6 +48,9 @@ func (a *api) authorize(c *call) error {
 		return err
 	}
 	if err != nil {
+		return err
+	}
+	if err := a.limits.share(c); err != nil {
 		return err
 	}
 	c.hunt.ID = fsm.HuntID(chi.URLParam(c.r, "hunt"))

@@ -121,8 +121,11 @@ func fieldErrors(err error) []rest.FieldError {
 // problemOf is the body for what a request, or a line of its stream, failed with. What went wrong
 // inside is logged under the request's id.
 func (a *api) problemOf(c *call, err error) *rest.Problem {
-	if e, ok := errors.AsType[*fsm.Error](err); ok && e.Kind == fsm.Overloaded && e.After == 0 {
+	switch e, ok := errors.AsType[*fsm.Error](err); {
+	case ok && e.Kind == fsm.Overloaded && e.After == 0:
 		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.Retry(c.hunt.ID, c.consistency(), a.limits.client(c))}
+	case ok && e.Kind == fsm.RateLimited && c.who != nil && c.who.Role == roleTeam:
+		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.InTime(c.who.Hunt.ID, e.After)}
 	}
 	if fsm.KindOf(err) == fsm.Internal {
 		a.log(c).Error("request failed", "error", err)

@@ -19,6 +19,8 @@ import (
 type Limits struct {
 	// Team is for each token of a team.
 	Team int
+	// Hunt is for the tokens of all teams of a hunt together, on average over a second (see quota).
+	Hunt int
 	// Staff is for each token of an organizer or admin.
 	Staff int
 	// Address is for all requests from an IPv4 address, or an IPv6 /64, that carry
@@ -52,6 +54,7 @@ const (
 // limits are the rate limits of a node.
 type limits struct {
 	team, staff, address, register *rateLimit // nil: none
+	hunt                           *quota     // nil: none
 	proxies                        []netip.Prefix
 	refused                        func(reason string)
 }
@@ -59,7 +62,7 @@ type limits struct {
 func newLimits(l Limits, refused func(string)) limits {
 	return limits{
 		team: newRateLimit("team", l.Team), staff: newRateLimit("staff", l.Staff), address: newRateLimit("address", l.Address),
-		register: newRegisterLimit(l.Register), proxies: l.Proxies, refused: refused,
+		register: newRegisterLimit(l.Register), hunt: newQuota(l.Hunt), proxies: l.Proxies, refused: refused,
 	}
 }
 
@@ -87,6 +90,19 @@ func (l *limits) count(c *call, authErr error) error {
 	return l.take(c, limit, key)
 }
 
+// share counts a request of a team against what its hunt may. The error is RateLimited. Only a refusal
+// has headers: how busy its rivals are is none of a team's business.
+func (l *limits) share(c *call) error {
+	if l.hunt == nil || c.who == nil || c.who.Role != roleTeam {
+		return nil
+	}
+	state := l.hunt.take(c.who.Hunt.ID, c.token, time.Since(l.hunt.hunts.start))
+	if state.ok {
+		return nil
+	}
+	return l.tell(c, l.hunt.hunts, state)
+}
+
 // enrol counts a team that registers itself. The error is RateLimited. Whoever calls it gives the
 // place back if it was not made.
 func (l *limits) enrol(c *call) (giveBack func(), err error) {
@@ -104,6 +120,14 @@ func (l *limits) network(c *call) string {
 
 func (l *limits) take(c *call, limit *rateLimit, key uint64) error {
 	state := limit.take(key, time.Since(limit.start))
+	if !state.ok {
+		c.excess = key
+	}
+	return l.tell(c, limit, state)
+}
+
+// tell sets the headers of a state, and returns its error.
+func (l *limits) tell(c *call, limit *rateLimit, state rateState) error {
 	h := c.w.Header()
 	h["Ratelimit-Policy"] = limit.policy
 	h["Ratelimit"] = []string{limit.header(state)}
@@ -171,6 +195,11 @@ type rateState struct {
 
 // take counts a request of a key at a time.
 func (l *rateLimit) take(key uint64, now time.Duration) rateState {
+	return l.takeWithin(key, now, l.window)
+}
+
+// takeWithin is take for who may use only so much of the window.
+func (l *rateLimit) takeWithin(key uint64, now, window time.Duration) rateState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	until, known := l.now[key]
@@ -179,14 +208,14 @@ func (l *rateLimit) take(key uint64, now time.Duration) rateState {
 	}
 	ahead := max(until-now, 0)
 	next := ahead + l.interval
-	if next > l.window {
-		return rateState{after: next - l.window}
+	if next > window {
+		return rateState{after: next - window}
 	}
 	if !known && len(l.now) >= maxBuckets/2 {
 		l.now, l.old = map[uint64]time.Duration{}, l.now
 	}
 	l.now[key] = now + next
-	return rateState{ok: true, left: int((l.window - next) / l.interval), after: next}
+	return rateState{ok: true, left: int((window - next) / l.interval), after: next}
 }
 
 // giveBack has a request of a key not count that was taken.

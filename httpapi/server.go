@@ -116,7 +116,7 @@ func (c Config) Validate() error {
 		return errors.New("httpapi: a Cluster is required")
 	case c.MaxRequests < 1 || c.MaxStreams < 1 || c.MaxUploads < 1 || c.Window < 1:
 		return errors.New("httpapi: MaxRequests, MaxStreams, MaxUploads and Window must be positive")
-	case max(c.Limits.Team, c.Limits.Staff, c.Limits.Address) > MaxRate:
+	case max(c.Limits.Team, c.Limits.Hunt, c.Limits.Staff, c.Limits.Address) > MaxRate:
 		return fmt.Errorf("httpapi: a limit is at most %d requests a second", MaxRate)
 	}
 	return nil

@@ -127,6 +127,9 @@ func (c *Cluster) Overloaded(fsm.HuntID, fsm.TeamID, time.Duration) error {
 // Retry implements httpapi.Play: it is [Retry].
 func (c *Cluster) Retry(fsm.HuntID, cluster.Consistency, uint64) time.Duration { return Retry }
 
+// InTime implements httpapi.Play: no hunt is about to end.
+func (c *Cluster) InTime(_ fsm.HuntID, after time.Duration) time.Duration { return after }
+
 // Now implements httpapi.Play: the time of the last command.
 func (c *Cluster) Now() fsm.Time {
 	c.mu.Lock()

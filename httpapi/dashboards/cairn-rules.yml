@@ -103,7 +103,7 @@ groups:
           description: >-
             Some client sends more than --team-rate, --staff-rate, --address-rate or --register-rate lets it, and gets 429. A script that
             does not wait, mostly. If it is everybody, the nodes may stand behind a proxy that --proxy does not name, and
-            all share its address.
+            all share its address; or a hunt has more players than --hunt-rate allows for.
       - alert: CairnInternalErrors
         # The second series begins with the first failure of its kind of request, which is thereby no
         # increase: the third is for that.
