@@ -7,14 +7,19 @@ import (
 	"cairn/cluster/admit"
 	"cairn/cluster/tracing"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 )
 
 // gated does a request of a team if this node can take it on, else refuses it
 // with Overloaded and does nothing. It is for what comes from clients: what other
 // nodes forward was admitted there, and what the cluster asks of itself must go on.
-func (n *Node) gated(ctx context.Context, gate *admit.Gate, f admit.Flow, do func() error) error {
+func (n *Node) gated(ctx context.Context, gate *admit.Gate, f admit.Flow, do func(context.Context) error) error {
 	if n.conf.AdmitAll {
-		return do()
+		return do(ctx)
+	}
+	if leave := n.gather(ctx, gate, f); leave != nil {
+		defer leave()
+		return do(admit.Gathered(ctx))
 	}
 	_, span := tracing.Start(ctx, "admit")
 	pass, err := gate.Enter(ctx, f)
@@ -24,17 +29,25 @@ func (n *Node) gated(ctx context.Context, gate *admit.Gate, f admit.Flow, do fun
 	}
 	done := false // stays so in a panic, which does not end the process
 	defer func() { pass.Leave(done) }()
-	err = do()
+	err = do(ctx)
 	done = answered(err)
 	return err
 }
 
+// gather is admit.Gate.Gather for what rides the log of one partition, once all members understand it.
+func (n *Node) gather(ctx context.Context, gate *admit.Gate, f admit.Flow) (leave func()) {
+	if gate != n.gate || f.Partition == everyPartition || n.control.state().Level() < controller.LevelGather {
+		return nil
+	}
+	return gate.Gather(ctx, f)
+}
+
 // played is gated for what concerns one team, and may be done again after Overloaded: whoever is
 // patient waits until its partition takes it, but in nobody's place.
-func (n *Node) played(ctx context.Context, gate *admit.Gate, f admit.Flow, do func() error) error {
+func (n *Node) played(ctx context.Context, gate *admit.Gate, f admit.Flow, do func(context.Context) error) error {
 	for attempt := 0; ; attempt++ {
 		asked := false
-		err := n.gated(ctx, gate, f, func() error { asked = true; return do() })
+		err := n.gated(ctx, gate, f, func(ctx context.Context) error { asked = true; return do(ctx) })
 		if !asked || fsm.KindOf(err) != fsm.Overloaded {
 			return err
 		}

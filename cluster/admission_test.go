@@ -54,14 +54,15 @@ func TestBackBeforeTheEnd(t *testing.T) {
 func TestPatientComesAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := 0
-		n := &Node{gate: admit.New(nil)}
-		n.conf.Events.Refused = func(string) { refused++ }
+		s := newSimTuned(t, 1, 1, func(_ *simNode, c *Config) { c.Events.Refused = func(string) { refused++ } })
+		defer s.close()
+		n := s.live(0)
 		for _, tt := range []struct {
 			ctx   context.Context
 			tries int
 		}{{t.Context(), 1}, {admit.Patient(t.Context()), 3}} {
 			tries := 0
-			err := n.played(tt.ctx, n.gate, admit.Flow{Hunt: "h", Team: "t"}, func() error {
+			err := n.played(tt.ctx, n.gate, admit.Flow{Hunt: "h", Team: "t"}, func(context.Context) error {
 				if tries++; tries < 3 {
 					return fsm.Errorf(fsm.Overloaded, "too much to do")
 				}

@@ -36,7 +36,7 @@ func (n *Node) askAll(ctx context.Context, c Consistency, q query, take func(p f
 		fresh = max(fresh, f)
 		return err
 	}
-	err := n.gated(ctx, n.gateOf(c), admit.Flow{Hunt: q.hunt.ID, Partition: everyPartition}, func() error { return n.allPartitions(ctx, ask) })
+	err := n.gated(ctx, n.gateOf(c), admit.Flow{Hunt: q.hunt.ID, Partition: everyPartition}, func(ctx context.Context) error { return n.allPartitions(ctx, ask) })
 	return fresh, err
 }
 

@@ -39,10 +39,12 @@ type forwarder struct {
 	lanes map[lane]*convoy
 }
 
-// lane is a partition and the node that is believed to lead it.
+// lane is a partition and the node that is believed to lead it. What is gathered has one of its own: its
+// calls take long on purpose.
 type lane struct {
-	to fsm.NodeID
-	p  fsm.PartitionID
+	to    fsm.NodeID
+	p     fsm.PartitionID
+	flags uint8 // of its calls
 }
 
 // convoy is what waits in a lane. Guarded by the forwarder's mutex.
@@ -94,7 +96,7 @@ func newForwarder(n *Node) *forwarder { return &forwarder{node: n, lanes: map[la
 func (f *forwarder) send(ctx context.Context, to fsm.NodeID, p fsm.PartitionID, body []byte, hunt fsm.HuntID) (partition.Result, error) {
 	ride := &passenger{hunt: hunt, body: body, mark: tracing.MarkOf(ctx), done: make(chan struct{}), came: time.Now()}
 	ride.late, _ = ctx.Deadline()
-	l := lane{to, p}
+	l := lane{to, p, flagsOf(ctx)}
 	f.mu.Lock()
 	c := f.lanes[l]
 	if c == nil {
@@ -245,7 +247,7 @@ func (f *forwarder) call(l lane, riders []*passenger, size int) {
 	ctx, cancel := awaited(f.node.ctx, riders)
 	defer cancel()
 	err := f.node.peers.Do(ctx, l.to, attemptTimeout, func(ctx context.Context) error {
-		body, err := f.node.link.Call(ctx, l.to, kind, groupOf(l.p), w.B)
+		body, err := f.node.link.Call(ctx, l.to, kind|l.flags, groupOf(l.p), w.B)
 		if err == nil {
 			err = readResults(body, riders)
 		}

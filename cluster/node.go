@@ -326,6 +326,9 @@ func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32
 		}
 		return local.Serve(ctx, from, group.Kind(kind), body)
 	}
+	if kind&flagGathered != 0 {
+		ctx, kind = admit.Gathered(ctx), kind&^flagGathered
+	}
 	switch kind {
 	case kindControl:
 		return n.serveControl(body)

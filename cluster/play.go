@@ -113,7 +113,7 @@ func (n *Node) command(ctx context.Context, h fsm.HuntID, t fsm.TeamID, cmd part
 			return err
 		},
 	}
-	err = n.played(ctx, n.gate, admit.Flow{Hunt: h, Team: t, Partition: p}, func() error { return n.router.toPartition(ctx, p, c) })
+	err = n.played(ctx, n.gate, admit.Flow{Hunt: h, Team: t, Partition: p}, func(ctx context.Context) error { return n.router.toPartition(ctx, p, c) })
 	if err != nil {
 		return res, err
 	}

@@ -82,7 +82,7 @@ func (n *Node) ask(ctx context.Context, p fsm.PartitionID, c Consistency, q quer
 			return fresh, nil
 		}
 	}
-	return fresh, readError(n.router.toPartition(ctx, p, call{kind: kindQuery, body: w.B, local: local, decode: take}))
+	return fresh, readError(n.router.toPartition(ctx, p, call{kind: kindQuery | flagsOf(ctx), body: w.B, local: local, decode: take}))
 }
 
 // readError: a read that got no answer changed nothing, so its outcome is never
@@ -222,7 +222,7 @@ func (n *Node) askTeam(ctx context.Context, h HuntRef, team fsm.TeamID, generati
 		}
 	}
 	var fresh Staleness
-	err = n.played(ctx, n.gateOf(c), admit.Flow{Hunt: h.ID, Team: team, Partition: p}, func() (err error) {
+	err = n.played(ctx, n.gateOf(c), admit.Flow{Hunt: h.ID, Team: team, Partition: p}, func(ctx context.Context) (err error) {
 		fresh, err = n.ask(ctx, p, c, q)
 		return err
 	})

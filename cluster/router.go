@@ -10,6 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 
+	"cairn/cluster/admit"
 	"cairn/cluster/breaker"
 	"cairn/cluster/group"
 	"cairn/cluster/link"
@@ -35,6 +36,17 @@ const (
 	kindStateHash                                 // -> what a replica has of a checkpoint
 	kindFollowed                                  // kindCommands, then the marks of those that are followed
 )
+
+// flagGathered is added to the kind of a call whose context is one of admit.Gathered, and makes that of its handler one.
+const flagGathered = uint8(0x80)
+
+// flagsOf is what is added to the kind of a call for a team.
+func flagsOf(ctx context.Context) uint8 {
+	if admit.IsGathered(ctx) {
+		return flagGathered
+	}
+	return 0
+}
 
 const (
 	attemptTimeout = 3 * time.Second // one node's share of a request's time

@@ -133,6 +133,7 @@ var (
 	descBusy    = desc("cairn_admission_in_flight", "Requests of clients that this node works on.", "reads")
 	descWaiting = desc("cairn_admission_waiting", "Requests of clients that wait for a place.", "reads")
 	descLate    = desc("cairn_admission_late", "Requests that wait for partitions which do not answer, beside the limit.", "reads")
+	descGather  = desc("cairn_admission_gathered", "Requests of a large hunt that wait for a common entry, beside the limit, to make way for a smaller hunt.")
 	descCutOff  = desc("cairn_breakers_open", "Members to which this node makes no calls, because they do not answer.")
 	descFree    = desc("cairn_disk_free_bytes", "What the disk of the data directory has left.")
 	descClock   = desc("cairn_clock_offset_seconds", "How far this node's clock is ahead of the controller leader's.")
@@ -176,6 +177,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 		gauge(descWaiting, float64(s.Waiting), kind)
 		gauge(descLate, float64(s.Late), kind)
 	}
+	gauge(descGather, float64(g.Admission.Gathered))
 	gauge(descCutOff, float64(g.CutOff))
 	gauge(descFree, float64(g.Free))
 	count := func(d *prometheus.Desc, n uint64, labels ...string) {

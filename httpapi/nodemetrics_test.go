@@ -59,6 +59,7 @@ var atStart = map[string]bool{
 	"cairn_admission_limit reads=fresh,stale":                                    false,
 	"cairn_admission_in_flight reads=fresh,stale":                                false,
 	"cairn_admission_waiting reads=fresh,stale":                                  false,
+	"cairn_admission_gathered":                                                   false,
 	"cairn_admission_late reads=fresh,stale":                                     false,
 	"cairn_board_cache_total result=hit,miss":                                    true,
 	"cairn_build_info version=test":                                              false,

@@ -9,6 +9,8 @@
 // is refused at once. The patient, whose sender sends no more meanwhile, wait in a
 // queue of their own, which gets every patientShare-th place while both wait.
 //
+// While there is room, a hunt that asks for much makes way for one that asks for little (Gather).
+//
 // The requests to a partition of which nothing is answered for a while, because it
 // has no leader, give their places back: they are carried beside the others, so
 // that one partition's trouble is nobody else's.
@@ -70,6 +72,8 @@ type Gate struct {
 	patient  fair
 	coming   coming
 	shares   shares
+	crowds   crowds
+	gathered int  // are under way, see Gather
 	turns    int  // places given from a queue
 	busy     int  // hold a place
 	late     int  // gave their place back and are not done
@@ -78,6 +82,7 @@ type Gate struct {
 	lanes    map[fsm.PartitionID]*lane
 	swept    time.Time
 	short    time.Time // when somebody last found no place free
+	filled   time.Time // the same, not counting who had yet to be looked at
 	retry    retry
 	loan     loan
 	fullness fullness
@@ -125,14 +130,14 @@ func New(refused func(reason string)) *Gate {
 
 // Stats is what a gate does at a moment.
 type Stats struct {
-	Limit, Busy, Waiting, Late int
+	Limit, Busy, Waiting, Late, Gathered int
 }
 
 // Stats returns what the gate does now.
 func (g *Gate) Stats() Stats {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return Stats{Limit: g.limiter.max(), Busy: g.busy, Waiting: g.queue.size + g.patient.size, Late: g.late}
+	return Stats{Limit: g.limiter.max(), Busy: g.busy, Waiting: g.queue.size + g.patient.size, Late: g.late, Gathered: g.gathered}
 }
 
 // patience marks a context.
@@ -178,7 +183,7 @@ func (g *Gate) enter(ctx context.Context, f Flow, now time.Time) (*Pass, *waiter
 	if g.busy < g.limiter.max() {
 		return g.grant(f, now), nil, nil // nobody waits: see call
 	}
-	g.short = now
+	g.short, g.filled = now, now
 	// Only now: as long as there are places nothing says that this will take as long
 	// as the last ones did.
 	end, _ := ctx.Deadline()

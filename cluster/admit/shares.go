@@ -22,14 +22,17 @@ type asked struct {
 	hunts map[fsm.HuntID]int
 }
 
+func (a *asked) note(hunt fsm.HuntID) {
+	if a.hunts == nil {
+		a.hunts = map[fsm.HuntID]int{}
+	}
+	a.all++
+	a.hunts[hunt]++
+}
+
 func (s *shares) note(now time.Time, hunt fsm.HuntID) {
 	turn(&s.spans, &s.from, sharesFor, now)
-	span := &s.spans[0]
-	if span.hunts == nil {
-		span.hunts = map[fsm.HuntID]int{}
-	}
-	span.all++
-	span.hunts[hunt]++
+	s.spans[0].note(hunt)
 }
 
 // small reports whether a hunt has asked for less than half of an even share. Hunts that ask for

@@ -3,6 +3,8 @@ package group
 import (
 	"sync"
 	"time"
+
+	"cairn/cluster/admit"
 )
 
 // Pacer makes the entries of this node's groups leave in waves. An entry alone
@@ -28,7 +30,8 @@ import (
 // entries take: a group that has lost its quorum leaves its one late entry behind
 // and stalls nobody for long.
 type Pacer struct {
-	now func() time.Time
+	now  func() time.Time
+	born time.Time // what ticks are counted from
 
 	mu    sync.Mutex
 	limit int          // waves
@@ -76,7 +79,13 @@ const (
 )
 
 // NewPacer returns a pacer that begins with one wave at a time.
-func NewPacer() *Pacer { return &Pacer{now: time.Now, limit: 1} }
+func NewPacer() *Pacer { return &Pacer{now: time.Now, born: time.Now(), limit: 1} }
+
+// untilTick is how long it is until what has gathered leaves: that of all of the node's groups together, like a
+// wave. Other nodes have other ticks.
+func (p *Pacer) untilTick() time.Duration {
+	return admit.GatherFor - p.now().Sub(p.born)%admit.GatherFor
+}
 
 // Acquire waits for the next wave and returns the function that ends this
 // entry's part in it; calling it again does nothing. done says whether the entry

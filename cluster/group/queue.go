@@ -22,7 +22,8 @@ const (
 
 // Queue feeds a partition's group. It is where commands become batches: the
 // next entry is everything that queued while the last one was being committed,
-// so batches grow with load and a lone request never waits.
+// so batches grow with load and a lone request never waits. Only a crowd beside a
+// smaller hunt does (admit.Gathered): fewer entries leave the cores to that one.
 //
 // Reads ride along. A read that joins the queue is answered once an entry
 // proposed after its arrival has been applied here: only then is it certain that
@@ -40,6 +41,7 @@ type Queue struct {
 	mu     sync.Mutex
 	items  []*item
 	crowd  [asks]int // of them, whose they are
+	urgent int       // of them, how many are not gathered
 	bytes  int
 	waited time.Duration // see TakeWait
 	closed bool
@@ -71,6 +73,7 @@ const (
 type item struct {
 	command partition.Command
 	whose   int
+	urgent  bool // it is not gathered
 	size    int
 	at      time.Time // when it was admitted
 	clock   fsm.Time  // what the wall clock said then
@@ -199,6 +202,7 @@ func (q *Queue) start(ctx context.Context, c partition.Command, whose int) (Ride
 		return Ride{}, errUntimely
 	}
 	it := &item{command: c, whose: whose, size: weight(c), at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, answer: make(chan answer, 1)}
+	it.urgent = !admit.IsGathered(ctx)
 	return Ride{q, it}, q.admit(it)
 }
 
@@ -244,8 +248,11 @@ func (q *Queue) admit(it *item) error {
 		q.items = append(q.items, it)
 		q.crowd[it.whose]++
 		q.bytes += it.size
+		if it.urgent {
+			q.urgent++
+		}
 	}
-	first := len(q.items) == 1
+	first := len(q.items) == 1 || it.urgent && q.urgent == 1
 	q.mu.Unlock()
 	switch {
 	case closed:
@@ -304,7 +311,7 @@ func (q *Queue) run() {
 	var batch partition.Batch
 	for range q.wake {
 		for q.Depth() > 0 {
-			release := q.pacer.Acquire()
+			release := q.turn()
 			done := false
 			if items := q.take(&batch); len(items) > 0 {
 				done = q.commit(&batch, items)
@@ -315,6 +322,31 @@ func (q *Queue) run() {
 			return
 		}
 	}
+}
+
+// turn waits until the next entry may leave, and returns what Pacer.Acquire does. What is gathered waits for the
+// node's next tick, or for somebody who is not and takes it along. Ticks are a pace of their own: in a wave
+// their large entries would make the others wait.
+func (q *Queue) turn() (release func(done bool)) {
+	var tick <-chan time.Time
+	for !q.hurries() {
+		if tick == nil {
+			tick = time.After(q.pacer.untilTick())
+		}
+		select {
+		case <-q.wake:
+		case <-tick:
+			return func(bool) {}
+		}
+	}
+	return q.pacer.Acquire()
+}
+
+// hurries reports whether what waits is not to gather any more.
+func (q *Queue) hurries() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.urgent > 0 || q.closed
 }
 
 // isOver reports whether nothing is left and nothing comes: who was admitted just before the end
@@ -356,6 +388,9 @@ func (q *Queue) take(b *partition.Batch) (items []*item) {
 		}
 		q.bytes -= it.size
 		q.crowd[it.whose]--
+		if it.urgent {
+			q.urgent--
+		}
 		n++
 	}
 	q.items = append(q.items[:0:0], q.items[n:]...)

@@ -32,9 +32,10 @@ const (
 	LevelRefound    = 2 // Refound, Refounded, GiveBack
 	LevelFollow     = 3 // calls between nodes say which commands are followed
 	LevelTurned     = 4 // Hunt.Turned is of a change of state only; another reason is a change; a hunt's tokens need the hunt
+	LevelGather     = 5 // calls between nodes say which are a crowd's
 
 	// FeatureLevel is the newest level this code speaks.
-	FeatureLevel = LevelTurned
+	FeatureLevel = LevelGather
 )
 
 // Command is one of the command structs below. Every entry carries one.
