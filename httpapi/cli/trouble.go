@@ -33,6 +33,7 @@ type troubleRow struct {
 	Without float64 `json:"p99_without_it_ms"`
 	Times   ratio   `json:"times_p99_without_it,omitzero"`
 	Evenly  ratio   `json:"times_p99_beside_as_much_spread_evenly,omitzero"`
+	Apart   ratio   `json:"times_p99_beside_as_much_on_another_cluster,omitzero"`
 	Refused int64   `json:"refused"`
 	Held    int64   `json:"held_back"` // by clients that had been told to wait
 	Errors  int64   `json:"errors"`
@@ -44,9 +45,18 @@ type troubleRow struct {
 // end over is closed, and returns what who makes it gets.
 type disturbance struct {
 	name string
-	even bool // it is as much as the next one, spread evenly over hunts or teams
+	like likeness
 	make func(ctx context.Context, over <-chan struct{}, turn int) (perSecond float64, err error)
 }
+
+// likeness says that a disturbance is there for the next one without any to be compared with.
+type likeness int
+
+const (
+	itself    likeness = iota
+	evenly             // as much, spread evenly over hunts or teams
+	elsewhere          // the same on another cluster, which shares nothing but this machine
+)
 
 // nothing is what every disturbance is compared with.
 var nothing = disturbance{name: "nothing", make: func(context.Context, <-chan struct{}, int) (float64, error) { return 0, nil }}
@@ -150,8 +160,12 @@ func (m *deployment) notice(ctx context.Context, quiet load.Config, turns int, a
 		row.Trouble, row.Nodes = all[i].name, m.plan.nodes
 		row.P50, row.P99 = took[i].percentile(50), took[i].percentile(99)
 		row.Without, row.Times = took[0].percentile(99), p99Ratio(took[i], took[0])
-		if all[i-1].even {
-			row.Evenly = p99Ratio(took[i], took[i-1])
+		for j := i - 1; all[i].like == itself && all[j].like != itself; j-- {
+			if times := p99Ratio(took[i], took[j]); all[j].like == evenly {
+				row.Evenly = times
+			} else {
+				row.Apart = times
+			}
 		}
 	}
 	return rows[1:], nil
@@ -191,9 +205,9 @@ func (m *deployment) slowNode(over <-chan struct{}, i int) error {
 }
 
 func troubleTable(rows []troubleRow) *table {
-	t := newTable("BESIDE", ">ITS RATE/S", ">OTHERS' P50", ">P99", ">WITHOUT", "TIMES", "TIMES EVENLY", ">LONGEST", ">DONE", ">REFUSED", ">HELD BACK", ">ERRORS")
+	t := newTable("BESIDE", ">ITS RATE/S", ">OTHERS' P50", ">P99", ">WITHOUT", "TIMES", "TIMES EVENLY", "TIMES APART", ">LONGEST", ">DONE", ">REFUSED", ">HELD BACK", ">ERRORS")
 	for _, r := range rows {
-		t.add(r.Trouble, thousands(int(r.Theirs)), millis(r.P50), millis(r.P99), millis(r.Without), r.Times.String(), r.Evenly.String(),
+		t.add(r.Trouble, thousands(int(r.Theirs)), millis(r.P50), millis(r.P99), millis(r.Without), r.Times.String(), r.Evenly.String(), r.Apart.String(),
 			millis(r.Longest), thousands(int(r.Done)), thousands(int(r.Refused)), thousands(int(r.Held)), thousands(int(r.Errors)))
 	}
 	return t
