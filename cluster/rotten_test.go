@@ -122,8 +122,9 @@ func TestSalvageThroughCrashes(t *testing.T) {
 		s.rot(rotten, 1, false)
 		var row controller.Partition
 		s.until("its node wishes for a successor", func() bool {
-			row, _ = s.live(0).control.state().Partition(rotten)
-			return len(s.live(0).replicas.remaining()) == 1 && row.Target[0].Replica.Incarnation > s.live(0).replicas.damage()[rotten].Incarnation
+			var known bool // not until the node has read its log
+			row, known = s.live(0).control.state().Partition(rotten)
+			return known && len(s.live(0).replicas.remaining()) == 1 && row.Target[0].Replica.Incarnation > s.live(0).replicas.damage()[rotten].Incarnation
 		})
 		s.do("decide", func(ctx context.Context) error {
 			_, err := s.live(0).control.propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
