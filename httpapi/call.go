@@ -36,9 +36,9 @@ type call struct {
 	id     string
 	trace  string // the one that this node follows; empty: none
 	gates  *gates
-	place  *gate  // where the request has a place now; nil: nowhere
-	answer int64  // its bytes, if they are many
-	excess uint64 // the key of the sender's own limit, if it is beyond that
+	place  *gate // where the request has a place now; nil: nowhere
+	answer int64 // its bytes, if they are many
+	floods bool  // its sender is far beyond its own limit
 
 	token string     // as it was sent, without what is around it
 	who   *Principal // nil: no token was sent

@@ -129,38 +129,39 @@ func TestHuntRate(t *testing.T) {
 	})
 }
 
-// TestFloodIsPaced: the refusals of a team with very many clients take as long as any may, and do not
-// come back together; those of another team are not made to wait for as long.
+// TestFloodIsPaced: the refusals of a team with very many clients take long, whatever it says of its time, and do not
+// come back together; those of another team hardly wait for them.
 func TestFloodIsPaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Team: 1} })
 		red, blue := s.withMaze(t)
-		ask := func(team, token string) time.Duration {
+		ask := func(team, token string, headers ...string) time.Duration {
 			began := time.Now()
-			s.do(t, "GET", "/v1/hunts/maze/teams/"+team, token, "")
+			s.do(t, "GET", "/v1/hunts/maze/teams/"+team, token, "", headers...)
 			return time.Since(began)
 		}
 		took := make([]time.Duration, 400)
 		var all sync.WaitGroup
 		for i := range took {
-			all.Go(func() { took[i] = ask("red", red) })
+			all.Go(func() { took[i] = ask("red", red, "Cairn-Timeout", "1ms") })
 		}
 		synctest.Wait()
 		for range 5 {
 			ask("blue", blue)
 		}
-		if other := ask("blue", blue); other == 0 || other > 1100*time.Millisecond {
+		if other := ask("blue", blue); other == 0 || other > 400*time.Millisecond {
 			t.Errorf("another team's refusal took %v", other)
 		}
 		all.Wait()
 		slices.Sort(took)
-		if middle, last := took[200], took[399]; middle < 3*time.Second || last > 4*time.Second || took[350] == last {
+		if middle, last := took[200], took[399]; middle < 2*time.Second || last > 4*time.Second || took[350] == last {
 			t.Errorf("the flood's took %v in the middle, %v at most", middle, last)
 		}
+		time.Sleep(httpapi.RateWindow)
 		for range 5 {
 			ask("red", red)
 		}
-		if again := ask("red", red); again > 300*time.Millisecond {
+		if again := ask("red", red); again == 0 || again > 300*time.Millisecond {
 			t.Errorf("after the flood one takes %v", again)
 		}
 	})

@@ -125,7 +125,8 @@ func (a *api) problemOf(c *call, err error) *rest.Problem {
 	case ok && e.Kind == fsm.Overloaded && e.After == 0:
 		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.Retry(c.hunt.ID, c.consistency(), a.limits.client(c))}
 	case ok && e.Kind == fsm.RateLimited && c.who != nil && c.who.Role == roleTeam:
-		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.InTime(c.who.Hunt.ID, e.After)}
+		left := max(e.After-time.Since(c.began), time.Millisecond) // it was held back meanwhile
+		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.InTime(c.who.Hunt.ID, left)}
 	}
 	if fsm.KindOf(err) == fsm.Internal {
 		a.log(c).Error("request failed", "error", err)

@@ -21,8 +21,8 @@ const (
 // quota is Limits.Hunt: what the teams of a hunt may ask for together. Unlike a sender's limit it is
 // reached by people who did nothing wrong, so it has to be fair among them and honest with them.
 //
-// Eager teams get only what leaves half of the window to the others: a few scripts cannot keep
-// a hunt's players out. And those who are refused are given times one after the other, at the
+// Eager teams get only what leaves half of the window to the others: a few teams with scripts cannot keep
+// the rest out. And those who are refused are given times one after the other, at the
 // quota's rate: told when the next one is taken, thousands would come back for it.
 type quota struct {
 	hunts *rateLimit
@@ -43,10 +43,10 @@ func newQuota(rate int) *quota {
 	}
 }
 
-// take counts a request of a team, which is known by its token.
-func (q *quota) take(hunt fsm.HuntID, token string, now time.Duration) rateState {
+// take counts a request of a team.
+func (q *quota) take(hunt fsm.HuntID, team fsm.TeamID, now time.Duration) rateState {
 	key := q.hunts.keyOf(string(hunt))
-	if eager := !q.teams.take(q.teams.keyOf(token), now).ok; eager {
+	if eager := !q.teams.take(key^q.teams.keyOf(string(team)), now).ok; eager {
 		// It takes no place in the line, which it would make long for all by asking again and again.
 		return q.hunts.takeWithin(key, now, max(quotaWindow/2, q.hunts.interval))
 	}

@@ -4,7 +4,11 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"cairn/fsm"
 )
+
+func team(name ...any) fsm.TeamID { return fsm.TeamID(fmt.Sprint(name...)) }
 
 // TestQuotaLine: a crowd that comes in one moment and does as it is told is taken at the rate, and no faster;
 // each is refused once.
@@ -13,7 +17,7 @@ func TestQuotaLine(t *testing.T) {
 	q := newQuota(rate)
 	var back []time.Duration
 	for i := range teams {
-		if s := q.take("h", fmt.Sprint(i), 0); !s.ok {
+		if s := q.take("h", team(i), 0); !s.ok {
 			back = append(back, s.after)
 		}
 	}
@@ -27,7 +31,7 @@ func TestQuotaLine(t *testing.T) {
 		if want := time.Duration(i+1) * time.Second / rate; at != want {
 			t.Fatalf("number %d is told %v, want %v", i+1, at, want)
 		}
-		if !q.take("h", fmt.Sprint(rate+i), at).ok {
+		if !q.take("h", team(rate+i), at).ok {
 			t.Fatalf("number %d is refused again", i+1)
 		}
 	}
@@ -41,7 +45,7 @@ func TestQuotaLongLine(t *testing.T) {
 	q := newQuota(1)
 	seconds := map[time.Duration]int{}
 	for i := range 3000 {
-		s := q.take("h", fmt.Sprint(i), 0)
+		s := q.take("h", team(i), 0)
 		if s.after > longestLine {
 			t.Fatalf("told %v", s.after)
 		}
@@ -61,11 +65,11 @@ func TestQuotaEager(t *testing.T) {
 	taken := 0
 	for ms := range seconds * 1000 {
 		now := time.Duration(ms) * time.Millisecond
-		if q.take("h", fmt.Sprint("script", ms%scripts), now).ok {
+		if q.take("h", team("script", ms%scripts), now).ok {
 			taken++
 		}
 		for i := 0; ms%500 == 499 && i < rate/4; i++ {
-			if s := q.take("h", fmt.Sprint("team", i, ms%1000), now); !s.ok {
+			if s := q.take("h", team("team", i, ms%1000), now); !s.ok {
 				t.Fatalf("after %v a team is refused: %+v", now, s)
 			}
 			taken++

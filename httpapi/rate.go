@@ -55,6 +55,7 @@ const (
 type limits struct {
 	team, staff, address, register *rateLimit // nil: none
 	hunt                           *quota     // nil: none
+	excess                         *rateLimit // of what senders ask beyond theirs, see floodRate
 	proxies                        []netip.Prefix
 	refused                        func(reason string)
 }
@@ -62,7 +63,8 @@ type limits struct {
 func newLimits(l Limits, refused func(string)) limits {
 	return limits{
 		team: newRateLimit("team", l.Team), staff: newRateLimit("staff", l.Staff), address: newRateLimit("address", l.Address),
-		register: newRegisterLimit(l.Register), hunt: newQuota(l.Hunt), proxies: l.Proxies, refused: refused,
+		register: newRegisterLimit(l.Register), hunt: newQuota(l.Hunt),
+		excess: newRateLimit("excess", floodRate), proxies: l.Proxies, refused: refused,
 	}
 }
 
@@ -96,7 +98,7 @@ func (l *limits) share(c *call) error {
 	if l.hunt == nil || c.who == nil || c.who.Role != roleTeam {
 		return nil
 	}
-	state := l.hunt.take(c.who.Hunt.ID, c.token, time.Since(l.hunt.hunts.start))
+	state := l.hunt.take(c.who.Hunt.ID, c.who.Team, time.Since(l.hunt.hunts.start))
 	if state.ok {
 		return nil
 	}
@@ -120,9 +122,7 @@ func (l *limits) network(c *call) string {
 
 func (l *limits) take(c *call, limit *rateLimit, key uint64) error {
 	state := limit.take(key, time.Since(limit.start))
-	if !state.ok {
-		c.excess = key
-	}
+	c.floods = !state.ok && !l.excess.take(key, time.Since(l.excess.start)).ok
 	return l.tell(c, limit, state)
 }
 

@@ -4,7 +4,6 @@ import (
 	"hash/maphash"
 	"math/rand/v2"
 	"net/netip"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,47 +23,15 @@ const (
 	// many clients that ask again at once are refused at a pace that leaves the node to those it takes.
 	eachTakes      = 2 * time.Millisecond
 	longestRefusal = 4 * time.Second
-	// ownTakes is how much longer one takes for every other one of the same sender, if that is beyond its own
-	// limit: there may be room, and what it costs to refuse it is all that the others notice of it.
-	ownTakes = 20 * time.Millisecond
-	// maxHeld is how many refusals are held back at once; more go out as they come.
+	// A sender floods if it is beyond its own limit by more than floodRate requests a second. There may be room, and
+	// what it costs to refuse it is all that the others notice of it: that takes half of longestRefusal at least.
+	floodRate = 10
+	// maxHeld is how many refusals are held back at once, and as many of floods; more go out as they come.
 	maxHeld = 4096
 )
 
 // refusals are those that are held back.
-type refusals struct {
-	held atomic.Int64
-
-	mu  sync.Mutex
-	own map[uint64]int // by call.excess
-}
-
-// takes is how long a refusal takes beside so many others, and so many of its own sender. Those of a
-// flood differ: with the longest for all, clients that came together would stay together.
-func takes(others, own int) time.Duration {
-	wait := min(refusalTakes+time.Duration(others)*eachTakes, longestRefusal)
-	if wait += time.Duration(own) * ownTakes; wait > longestRefusal {
-		return longestRefusal - rand.N(longestRefusal/4)
-	}
-	return wait
-}
-
-// count adds to those of a sender, and returns how many they were. Sender 0 has none.
-func (r *refusals) count(sender uint64, n int) (before int) {
-	if sender == 0 {
-		return 0
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.own == nil {
-		r.own = map[uint64]int{}
-	}
-	before = r.own[sender]
-	if r.own[sender] = before + n; before+n == 0 {
-		delete(r.own, sender)
-	}
-	return before
-}
+type refusals struct{ held, ofFloods atomic.Int64 }
 
 // hold waits, if err is a refusal of this kind: for half of the time that the client
 // has left at most, and not for one that has gone. A stream's goes out at once, for its
@@ -76,18 +43,30 @@ func (r *refusals) hold(c *call, err error) {
 	}
 	c.guest.Leave()
 	defer c.guest.Enter()
-	if held := r.held.Add(1); held <= maxHeld {
-		wait := takes(int(held-1), r.count(c.excess, 1)) - c.waited // at the door
-		defer r.count(c.excess, -1)
-		if budget, err := c.timeout(); err == nil {
-			wait = min(wait, (budget-time.Since(c.began))/2)
-		}
+	count := &r.held
+	if c.floods {
+		count = &r.ofFloods
+	}
+	defer count.Add(-1)
+	if held := count.Add(1); held <= maxHeld {
 		select {
-		case <-time.After(wait):
+		case <-time.After(c.refusalWaits(held - 1)):
 		case <-c.r.Context().Done():
 		}
 	}
-	r.held.Add(-1)
+}
+
+// refusalWaits is for how much longer a refusal is held back beside so many others. A flood is not asked how much
+// time it has, and its times differ: else its clients would keep coming together.
+func (c *call) refusalWaits(others int64) time.Duration {
+	if c.floods {
+		return longestRefusal - rand.N(longestRefusal/2)
+	}
+	wait := min(refusalTakes+time.Duration(others)*eachTakes, longestRefusal) - c.waited // at the door
+	if budget, err := c.timeout(); err == nil {
+		wait = min(wait, (budget-time.Since(c.began))/2)
+	}
+	return wait
 }
 
 var clients = maphash.MakeSeed()
