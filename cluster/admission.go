@@ -48,6 +48,9 @@ func (n *Node) played(ctx context.Context, gate *admit.Gate, f admit.Flow, do fu
 	for attempt := 0; ; attempt++ {
 		asked := false
 		err := n.gated(ctx, gate, f, func(ctx context.Context) error { asked = true; return do(ctx) })
+		if err == nil && gate == n.gate {
+			gate.Played(ctx, f)
+		}
 		if !asked || fsm.KindOf(err) != fsm.Overloaded {
 			return err
 		}

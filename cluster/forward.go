@@ -39,8 +39,8 @@ type forwarder struct {
 	lanes map[lane]*convoy
 }
 
-// lane is a partition and the node that is believed to lead it. What is gathered has one of its own: its
-// calls take long on purpose.
+// lane is a partition and the node that is believed to lead it. What is gathered has one of its own, with as many calls
+// as its admission lets in: they take long on purpose, and who waited here for one would be dated late, and miss a tick.
 type lane struct {
 	to    fsm.NodeID
 	p     fsm.PartitionID
@@ -118,7 +118,7 @@ func (f *forwarder) send(ctx context.Context, to fsm.NodeID, p fsm.PartitionID, 
 	if ride.beside {
 		c.beside++
 	}
-	drive := c.calls < callsPerLane
+	drive := c.calls < callsPerLane || l.flags == flagGathered
 	if drive {
 		c.calls++
 	}

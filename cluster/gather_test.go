@@ -19,7 +19,7 @@ import (
 // and through another node, and the small hunt waits for none of that. Nobody waits on purpose where a member
 // would not understand it. Here work takes no time, so all time is waiting.
 func TestCrowdMakesWay(t *testing.T) {
-	const teams, each = 200, 5 * time.Millisecond
+	const teams, each = 500, 2 * time.Millisecond
 	for name, tt := range map[string]struct {
 		level    uint32
 		gathered bool
@@ -40,7 +40,7 @@ func TestCrowdMakesWay(t *testing.T) {
 					for i := range teams {
 						key := fmt.Sprint(second, "-", i)
 						all.Go(func() { ofCrowd.note(t, func() error { return s.plays(i, crowd, i, key) }) })
-						if i%41 == 0 {
+						if i%101 == 0 {
 							all.Go(func() { ofSmall.note(t, func() error { return s.plays(i, small, 0, key) }) })
 						}
 						time.Sleep(each)
@@ -50,7 +50,7 @@ func TestCrowdMakesWay(t *testing.T) {
 				if ofSmall.took > time.Millisecond {
 					t.Errorf("the small hunt waited for %v", ofSmall.took)
 				}
-				if gathered := ofCrowd.took > time.Millisecond; gathered != tt.gathered || ofCrowd.took > 2*admit.GatherFor {
+				if gathered := ofCrowd.took > time.Millisecond; gathered != tt.gathered || ofCrowd.took > admit.GatherFor {
 					t.Errorf("the crowd waited for %v", ofCrowd.took)
 				}
 				// One for each tick and for each of the small hunt's, and few for what is left at the end.
@@ -102,4 +102,26 @@ func (l *slowestOf) note(t *testing.T, do func() error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.took = max(l.took, time.Since(began))
+}
+
+// TestStrangersAreNoHunt: a crowd makes no way for who asks about teams that there are not.
+func TestStrangersAreNoHunt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		const teams = 100
+		crowd, small := s.create(teams), s.smallHunt()
+		time.Sleep(20 * time.Second)
+		var ofCrowd slowestOf
+		for i := range 4 * teams {
+			ofCrowd.note(t, func() error { return s.plays(2, crowd, i%teams, "") })
+			if i%10 == 0 && s.plays(2, small, 1, "") == nil {
+				t.Fatal("there is such a team")
+			}
+			time.Sleep(time.Second / teams)
+		}
+		if ofCrowd.took > time.Millisecond {
+			t.Errorf("the crowd waited for %v", ofCrowd.took)
+		}
+	})
 }

@@ -12,8 +12,8 @@ const GatherFor = 25 * time.Millisecond
 
 const (
 	// A hunt is a crowd if minCrowd of its teams ask a node for something in sharesFor, and crowdTimes as many as
-	// of another hunt. That one counts for besideFor after it was heard: a small hunt is silent most of the time.
-	// Teams are counted and not requests, or one that hammers would have the others of its hunt wait.
+	// of another hunt, unless it is as small beside a third. The small one counts for besideFor after it was heard: it is
+	// silent most of the time. Teams are counted and not requests, or one that hammers would have the others of its hunt wait.
 	minCrowd   = 50
 	crowdTimes = 4
 	besideFor  = 10 * time.Second
@@ -47,7 +47,7 @@ func (g *Gate) Gather(ctx context.Context, f Flow) (leave func()) {
 	defer g.mu.Unlock()
 	now := g.now()
 	end, ends := ctx.Deadline()
-	if !g.crowds.note(now, f) || ends && end.Sub(now) < leastToGather ||
+	if !g.crowds.is(now, f.Hunt) || ends && end.Sub(now) < leastToGather ||
 		now.Sub(g.filled) < crowdLasts || g.gathered >= min(gatherTimes*g.limiter.max(), maxGathered) {
 		return nil
 	}
@@ -61,30 +61,52 @@ func (g *Gate) Gather(ctx context.Context, f Flow) (leave func()) {
 	}
 }
 
+// Played says that a request of a team was answered, gathered or not. Only these tell who is a crowd: anybody can
+// ask about teams that there are not.
+func (g *Gate) Played(ctx context.Context, f Flow) {
+	if IsPatient(ctx) {
+		return
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.crowds.note(g.now(), f)
+}
+
 // crowds tells which hunts are crowds beside a smaller one. It goes by whole spans of sharesFor that are over. It is
 // pure: times are arguments.
 type crowds struct {
-	spans [2]asked // the present one, and the one before; a team counts once in each
-	from  time.Time
-	seen  [1 << 16 / 64]uint64 // the slots of the present one's teams; two of one slot count as one
-	small fsm.HuntID           // the smallest that was heard beside a crowd
-	heard time.Time            // when; zero: there is none
+	spans   [2]asked // the present one, and the one before; a team counts once in each
+	from    time.Time
+	seen    [1 << 16 / 64]uint64 // the slots of the present one's teams; two of one slot count as one
+	small   fsm.HuntID           // the smallest that was heard beside a crowd
+	heard   time.Time            // when; zero: there is none
+	largest int                  // teams of one hunt in the span before, at most
 }
 
-// note takes a request, and reports whether its hunt is a crowd.
-func (c *crowds) note(now time.Time, f Flow) bool {
-	if now.Sub(c.from) >= sharesFor {
-		c.judge(c.from.Add(sharesFor))
-		turn(&c.spans, &c.from, sharesFor, now)
-		clear(c.seen[:])
-	}
+// note counts a team, once in a span.
+func (c *crowds) note(now time.Time, f Flow) {
+	c.turn(now)
 	slot := fsm.SlotOf(f.Hunt, f.Team)
 	if word, bit := &c.seen[slot/64], uint64(1)<<(slot%64); *word&bit == 0 {
 		*word |= bit
 		c.spans[0].note(f.Hunt)
 	}
+}
+
+// is reports whether a hunt is a crowd.
+func (c *crowds) is(now time.Time, hunt fsm.HuntID) bool {
+	c.turn(now)
 	last := c.spans[1].hunts
-	return now.Sub(c.heard) < besideFor && isCrowd(last[f.Hunt], last[c.small])
+	return now.Sub(c.heard) < besideFor && isCrowd(last[hunt], last[c.small]) && !isCrowd(c.largest, last[hunt])
+}
+
+// turn ends the present span, if it is time.
+func (c *crowds) turn(now time.Time) {
+	if now.Sub(c.from) >= sharesFor {
+		c.judge(c.from.Add(sharesFor))
+		turn(&c.spans, &c.from, sharesFor, now)
+		clear(c.seen[:])
+	}
 }
 
 // judge looks for a small hunt in the span that ends, beside a crowd that was one in the span before too: a hunt
@@ -93,8 +115,9 @@ func (c *crowds) judge(end time.Time) {
 	ending, before := c.spans[0].hunts, c.spans[1].hunts
 	var small fsm.HuntID
 	most := 0
+	c.largest = 0
 	for h, teams := range ending {
-		most = max(most, min(teams, before[h]))
+		most, c.largest = max(most, min(teams, before[h])), max(c.largest, teams)
 		if small == "" || teams < ending[small] || teams == ending[small] && h < small {
 			small = h
 		}

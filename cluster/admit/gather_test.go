@@ -43,6 +43,7 @@ func TestCrowds(t *testing.T) {
 		{"a small hunt comes", []second{alone, both}, "a"},
 		{"a first second", []second{{"b": 10}, both}, ""},
 		{"two crowds", []second{{"a": 90, "c": 90}, {"a": 90, "b": 10, "c": 90}}, "ac"},
+		{"small beside a third", []second{{"a": 400, "b": 60}, {"a": 400, "b": 60, "c": 1}}, "a"},
 		{"somewhat larger", []second{{"a": 90, "b": 30}, {"a": 90, "b": 30}}, ""},
 		{"few teams that hammer", []second{{"a": 40, "b": 1}, {"a": 40, "b": 1}}, ""},
 		{"the small one is silent", silence(9), "a"},
@@ -62,7 +63,7 @@ func TestCrowds(t *testing.T) {
 		}
 		got := ""
 		for _, hunt := range []fsm.HuntID{"a", "b", "c"} {
-			if c.note(now, Flow{Hunt: hunt}) {
+			if c.is(now, hunt) {
 				got += string(hunt)
 			}
 		}
@@ -86,7 +87,7 @@ func TestGather(t *testing.T) {
 		}
 		play := func() {
 			for _, f := range (second{"a": 90, "b": 10}).flows(1) {
-				gathers(t.Context(), f)
+				g.Played(t.Context(), f)
 			}
 			time.Sleep(sharesFor)
 		}

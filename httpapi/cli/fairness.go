@@ -65,13 +65,13 @@ again and again, in random order. Both also come spread evenly over many teams o
 Then, on nodes with the usual limit for a team, come rushes: a team that floods them, and hunts
 that want half and twice what the cluster can do; the last also where --hunt-rate keeps it to
 nine times their traffic. Of each rush five seconds are measured, after its first four.
-ITS RATE is what these get.
+ITS RATE and ITS P50 are what these get.
 
 TIMES compares the quiet players' p99 with what it is without a disturbance, TIMES EVENLY with
 what it is beside as much traffic of many, TIMES APART with what it is while the same hunt runs
-on another cluster of this machine. In brackets is where that lies with a confidence of
-90 %, from ten turns on. If that is wide the machine was restless: take more turns. A request
-that was not accepted counts as if it had taken as long as its round.`,
+on another cluster of this machine, where it makes way for nobody. In brackets is where that lies
+with a confidence of 90 %, from ten turns on. If that is wide the machine was restless: take
+more turns. A request that was not accepted counts as if it had taken as long as its round.`,
 		Example: "  cairn bench fairness --plot fairness.svg\n  cairn bench fairness --turns 20 --rushes 0",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -258,15 +258,11 @@ func (m *deployment) crowd(ctx context.Context, name string, like likeness, hunt
 
 // traffic is a load as a disturbance.
 func traffic(name string, like likeness, of func(turn int) load.Config) disturbance {
-	return disturbance{name, like, func(ctx context.Context, _ <-chan struct{}, turn int) (float64, error) {
+	return disturbance{name, like, func(ctx context.Context, _ <-chan struct{}, turn int) (*load.Result, error) {
 		conf := of(turn)
 		if !conf.Again {
 			conf.Run = fmt.Sprint(conf.Run, "-", turn)
 		}
-		r, err := load.Single(ctx, conf)
-		if err != nil {
-			return 0, err
-		}
-		return r.PerSecond(), nil
+		return load.Single(ctx, conf)
 	}}
 }

@@ -39,14 +39,15 @@ type troubleRow struct {
 	Errors  int64   `json:"errors"`
 	Done    int64   `json:"done"`
 	Theirs  float64 `json:"trouble_per_second"` // what who makes it gets
+	Its     float64 `json:"trouble_p50_ms"`     // and how long that takes: the mean of its rounds
 }
 
 // disturbance is what others notice. It lasts as long as the quiet players' load, at whose
-// end over is closed, and returns what who makes it gets.
+// end over is closed, and returns what who makes it gets; nil if that is no load.
 type disturbance struct {
 	name string
 	like likeness
-	make func(ctx context.Context, over <-chan struct{}, turn int) (perSecond float64, err error)
+	make func(ctx context.Context, over <-chan struct{}, turn int) (*load.Result, error)
 }
 
 // likeness says that a disturbance is there for the next one without any to be compared with.
@@ -59,7 +60,7 @@ const (
 )
 
 // nothing is what every disturbance is compared with.
-var nothing = disturbance{name: "nothing", make: func(context.Context, <-chan struct{}, int) (float64, error) { return 0, nil }}
+var nothing = disturbance{name: "nothing", make: func(context.Context, <-chan struct{}, int) (*load.Result, error) { return nil, nil }}
 
 // failures disturbs quiet players with a node that gets slow, and one that dies. Each leads
 // partitions, or few would notice.
@@ -89,8 +90,8 @@ func (m *deployment) failures(ctx context.Context, r *missionReport) error {
 		if f.left {
 			beside.Addrs = slices.Delete(slices.Clone(quiet.Addrs), victim, victim+1)
 		}
-		rows, err := m.notice(ctx, beside, 1, disturbance{name: f.name, make: func(_ context.Context, over <-chan struct{}, _ int) (float64, error) {
-			return 0, f.harm(over, victim)
+		rows, err := m.notice(ctx, beside, 1, disturbance{name: f.name, make: func(_ context.Context, over <-chan struct{}, _ int) (*load.Result, error) {
+			return nil, f.harm(over, victim)
 		}})
 		if err != nil {
 			return err
@@ -152,7 +153,10 @@ func (m *deployment) notice(ctx context.Context, quiet load.Config, turns int, a
 			row := &rows[i]
 			row.Refused, row.Held, row.Errors, row.Done = row.Refused+res.Refused, row.Held+res.Held, row.Errors+sum(res.Errors), row.Done+res.Ops
 			row.Longest = max(row.Longest, msAt(res.Latency, 100))
-			row.Theirs += theirs / float64(turns)
+			if theirs != nil {
+				row.Theirs += theirs.PerSecond() / float64(turns)
+				row.Its += msAt(theirs.Latency, 50) / float64(turns)
+			}
 		}
 	}
 	for i := 1; i < len(all); i++ {
@@ -172,15 +176,14 @@ func (m *deployment) notice(ctx context.Context, quiet load.Config, turns int, a
 }
 
 // disturb measures quiet players beside a trouble, and returns what who makes it gets.
-func (m *deployment) disturb(ctx context.Context, quiet load.Config, d disturbance, turn int) (*load.Result, float64, error) {
+func (m *deployment) disturb(ctx context.Context, quiet load.Config, d disturbance, turn int) (r, theirs *load.Result, err error) {
 	m.runs++
 	quiet.Run = fmt.Sprint("quiet-", m.runs)
 	over := make(chan struct{})
 	var all sync.WaitGroup
-	var theirs float64
 	var failed error
 	all.Go(func() { theirs, failed = d.make(ctx, over, turn) })
-	r, err := load.Single(ctx, quiet)
+	r, err = load.Single(ctx, quiet)
 	close(over)
 	all.Wait()
 	return r, theirs, errors.Join(err, failed)
@@ -205,9 +208,9 @@ func (m *deployment) slowNode(over <-chan struct{}, i int) error {
 }
 
 func troubleTable(rows []troubleRow) *table {
-	t := newTable("BESIDE", ">ITS RATE/S", ">OTHERS' P50", ">P99", ">WITHOUT", "TIMES", "TIMES EVENLY", "TIMES APART", ">LONGEST", ">DONE", ">REFUSED", ">HELD BACK", ">ERRORS")
+	t := newTable("BESIDE", ">ITS RATE/S", ">ITS P50", ">OTHERS' P50", ">P99", ">WITHOUT", "TIMES", "TIMES EVENLY", "TIMES APART", ">LONGEST", ">DONE", ">REFUSED", ">HELD BACK", ">ERRORS")
 	for _, r := range rows {
-		t.add(r.Trouble, thousands(int(r.Theirs)), millis(r.P50), millis(r.P99), millis(r.Without), r.Times.String(), r.Evenly.String(), r.Apart.String(),
+		t.add(r.Trouble, thousands(int(r.Theirs)), millis(r.Its), millis(r.P50), millis(r.P99), millis(r.Without), r.Times.String(), r.Evenly.String(), r.Apart.String(),
 			millis(r.Longest), thousands(int(r.Done)), thousands(int(r.Refused)), thousands(int(r.Held)), thousands(int(r.Errors)))
 	}
 	return t
