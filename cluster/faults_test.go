@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -265,7 +264,6 @@ func TestFaultSeeds(t *testing.T) {
 	if s := os.Getenv("NEMESIS"); s != "" {
 		kinds = strings.Split(s, ",")
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // a run is short and leaves little
 	book := openSeedBook(t)
 	before := len(book.rows)
 	for begin := time.Now(); time.Since(begin) < limit && !t.Failed(); seed++ {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,6 +18,12 @@ import (
 	"cairn/fsm/partition"
 	"cairn/store"
 )
+
+// TestMain has garbage collected less often: a simulation makes much of it, and keeps little.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400)
+	m.Run()
+}
 
 // sim is a cluster of whole nodes, with real data directories, on a network in
 // memory. It runs in a synctest bubble: elections take no time.
@@ -70,7 +77,7 @@ func newSimTuned(t *testing.T, n, partitions int, tune func(*simNode, *Config)) 
 	t.Helper()
 	s := &sim{t: t, partitions: partitions, net: newMemNet(), tune: tune}
 	for i := range n {
-		s.nodes = append(s.nodes, &simNode{name: fmt.Sprintf("n%d", i), data: filepath.Join(t.TempDir(), "data")})
+		s.nodes = append(s.nodes, &simNode{name: fmt.Sprintf("n%d", i), data: filepath.Join(scratch(t), "data")})
 		s.start(i)
 	}
 	s.settle()

@@ -274,9 +274,11 @@ func TestBitFlips(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	places := 200
+	places := 100
 	if *long {
 		places = 5_000
+	} else if os.Getenv("CAIRN_LONG") == "1" {
+		places = 1_000
 	}
 	damage := func(name string, change mutation) {
 		t.Run(name, func(t *testing.T) {

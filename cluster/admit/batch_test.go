@@ -93,6 +93,7 @@ func (b *batcher) most(clients int, lasts time.Duration) float64 {
 // same. Each stall makes requests slow, and to work on fewer at once for that would make
 // the batches small.
 func TestStalls(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		lingers bool
 		want    float64
@@ -125,6 +126,7 @@ func stalls(t *testing.T, lingers bool, want float64) {
 // TestSmallHunt: a hunt that asks for little is not refused because all places are taken
 // for the length of a round, by another that wants three times what there is.
 func TestSmallHunt(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		b, g := newBatcher(true), New(nil)
 		hot := &crowd{rate: 3 * b.most(170, 20*time.Second), flow: many("hot"), work: b.do}
@@ -145,6 +147,7 @@ func TestSmallHunt(t *testing.T) {
 // kept waiting by it, and a stall does not let more in: each batch would be bigger and
 // take longer than the one before, without end.
 func TestStallOfOnePartition(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g, work := New(nil), make(chan struct{})
 		var all sync.WaitGroup

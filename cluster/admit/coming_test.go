@@ -50,6 +50,7 @@ func TestExpect(t *testing.T) {
 // TestSmallBesideACrowd: a hunt that asks for little passes the crowd at the door, and is not refused for
 // what it has waited there, though nobody waits at the gate. A crowd is one however it shows, until it has gone.
 func TestSmallBesideACrowd(t *testing.T) {
+	t.Parallel()
 	hot, quiet := Flow{Hunt: "hot"}, Flow{Hunt: "quiet"}
 	enters := func(ctx context.Context) func(*Gate, Flow) {
 		return func(g *Gate, f Flow) {

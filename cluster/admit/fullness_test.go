@@ -9,6 +9,7 @@ import (
 // TestRetryFollowsRoom: however long a crowd has lasted, who is told while places are free comes back
 // soon; a moment in which they are, between two entries of the log, does not count.
 func TestRetryFollowsRoom(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		stay        int // of all places that were taken
 		since       time.Duration

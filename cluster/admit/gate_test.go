@@ -104,6 +104,7 @@ func many(hunt fsm.HuntID) func(int) Flow {
 // TestOverload offers multiples of what a server can do: it does nearly all it
 // can, quickly, and the rest is refused. Without a gate the queue grows for ever.
 func TestOverload(t *testing.T) {
+	t.Parallel()
 	for _, load := range []float64{0.5, 0.8, 1, 1.5, 3, 10} {
 		for _, rate := range []float64{100, 2000} {
 			t.Run(fmt.Sprintf("%v of %v/s", load, rate), func(t *testing.T) {
@@ -135,6 +136,7 @@ func TestOverload(t *testing.T) {
 // TestFarReplicas: what takes long whatever the load, since the other replicas are far
 // or others use the cores, is neither refused for it nor made to queue.
 func TestFarReplicas(t *testing.T) {
+	t.Parallel()
 	for _, floor := range []time.Duration{120 * time.Millisecond, 200 * time.Millisecond, 300 * time.Millisecond} {
 		for _, load := range []float64{0.4, 0.9, 2} {
 			t.Run(fmt.Sprintf("%v, %v of capacity", floor, load), func(t *testing.T) {
@@ -164,6 +166,7 @@ func TestFarReplicas(t *testing.T) {
 // little for them all. None takes the others' queue for the nature of things, or what
 // requests take would grow without end.
 func TestManyNodes(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const nodes, rate, after, lasts = 31, 500, 40 * time.Second, 60 * time.Second
 		s := &server{rate: rate, floor: 2 * time.Millisecond}
@@ -197,6 +200,7 @@ func TestManyNodes(t *testing.T) {
 // beside a hunt with nine tenths and more of the traffic, and beside a team that
 // hammers.
 func TestFair(t *testing.T) {
+	t.Parallel()
 	quiet := func(t *testing.T, rate float64, heavy *crowd) *crowd {
 		s := &server{rate: rate, floor: 2 * time.Millisecond}
 		g := New(nil)
@@ -240,6 +244,7 @@ func TestFair(t *testing.T) {
 // TestDeadPartition: requests to a partition without a leader wait until their
 // deadline. The others do not notice.
 func TestDeadPartition(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := &server{rate: 1000, floor: 2 * time.Millisecond}
 		g := New(nil)
@@ -261,6 +266,7 @@ func TestDeadPartition(t *testing.T) {
 
 // TestElections: what waits for a leader takes long, and that is not the limit's doing.
 func TestElections(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g := New(nil)
 		ask := func(p fsm.PartitionID, takes time.Duration) {
@@ -293,6 +299,7 @@ func TestElections(t *testing.T) {
 // TestLate: who has waited in a crowd for as long as anybody may here is refused, though there is
 // room by now: he would be late, and the next one is not. Who waited for a machine that stood still is not.
 func TestLate(t *testing.T) {
+	t.Parallel()
 	f := Flow{Hunt: "h", Team: "t"}
 	atTheDoor := func(g *Gate) func() {
 		seen, _, _ := g.Expect(f)

@@ -76,6 +76,7 @@ func TestCrowds(t *testing.T) {
 // TestGather: a crowd is gathered beside the places, which stay free for the small hunt; within a bound, and not if
 // it is in a hurry, an import, or places were short.
 func TestGather(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g, crowd := New(nil), Flow{Hunt: "a"}
 		gathers := func(ctx context.Context, f Flow) bool {

@@ -15,6 +15,7 @@ import (
 // TestRest: a rest tells nothing about how fast places come free. A crowd that
 // comes after an hour of silence and could be served in time is.
 func TestRest(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g, s := New(nil), &server{rate: 1000, floor: 2 * time.Millisecond}
 		c := &crowd{rate: 2000, flow: many("h"), work: s.do}
@@ -46,6 +47,7 @@ func TestRest(t *testing.T) {
 // TestShortDeadlines: that requests took long once is no reason to try none of
 // those that have less time, for then nobody would find out that it is over.
 func TestShortDeadlines(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g := New(nil)
 		for range 10 {
@@ -67,6 +69,7 @@ func TestShortDeadlines(t *testing.T) {
 // TestDeadline: who cannot be done in time on a full node is told so at once, and who has waited for
 // so long that he cannot any more gets no place.
 func TestDeadline(t *testing.T) {
+	t.Parallel()
 	const takes = time.Second
 	for name, tt := range map[string]struct{ comes, allows, told time.Duration }{ // since the places were taken
 		"at once":        {0, takes / 2, 0},
@@ -154,6 +157,7 @@ func importBeside(t *testing.T, rate float64) {
 
 // TestManyDeadPartitions: they are bounded together, and the others go on.
 func TestManyDeadPartitions(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g := New(nil)
 		g.limiter.limit = MaxLateInAll
@@ -192,6 +196,7 @@ func TestManyDeadPartitions(t *testing.T) {
 
 // TestLimits reaches every limit of a gate, and one more is refused.
 func TestLimits(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name       string
 		room       int // places besides those that start with
@@ -250,6 +255,7 @@ func TestLimits(t *testing.T) {
 // TestStall: when a node with too much to do stalls, nobody is answered for a
 // while. That is no reason to take partitions for dead, and to take on more.
 func TestStall(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g, s := New(nil), &server{rate: 2000, floor: 2 * time.Millisecond}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -281,6 +287,7 @@ func TestStall(t *testing.T) {
 // TestQuietNodeOnABusyMachine: whoever takes the cores now and then makes a node's few
 // requests slow. It has not too much to do for that, and refuses nothing.
 func TestQuietNodeOnABusyMachine(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
 		c := &crowd{rate: 16, flow: many("h"), work: func() bool {
@@ -300,6 +307,7 @@ func TestQuietNodeOnABusyMachine(t *testing.T) {
 
 // TestHungUp: a client that goes while it waits was not refused, and is told nothing.
 func TestHungUp(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g := New(func(reason string) { t.Errorf("refused: %s", reason) })
 		for range g.Stats().Limit {

@@ -12,6 +12,7 @@ import (
 // TestCrowdAfterAnImport: teams are imported, hundreds at once and quickly, and a minute later they all
 // begin to play. That is as if there had been no import.
 func TestCrowdAfterAnImport(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g, s := New(nil), &server{rate: 1000, floor: 2 * time.Millisecond}
 		var all sync.WaitGroup

@@ -14,6 +14,7 @@ import (
 // back when they were told to: few requests are refused in vain, the server is busy,
 // nobody is kept out for long, and when the crowd thins everybody is taken.
 func TestPolitePlayers(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const capacity, players = 1000, 3000
 		g, s := New(nil), &server{rate: capacity, floor: 2 * time.Millisecond}

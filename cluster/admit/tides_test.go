@@ -77,6 +77,7 @@ func meanAndDeviation(values []float64) (mean, deviation float64) {
 // TestTides: players who were refused together do not come back together, to be refused
 // again. What that costs is missing for the others.
 func TestTides(t *testing.T) {
+	t.Parallel()
 	for _, load := range []float64{1.5, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			const seconds, settled = 120, 30

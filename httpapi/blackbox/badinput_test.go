@@ -191,6 +191,7 @@ func sendPart(t *testing.T, c *cluster, path, rest string) *http.Response {
 // TestBadLines puts lines that cannot be judged among very many good ones, and
 // breaks a stream off in the middle of one.
 func TestBadLines(t *testing.T) {
+	besideAnother(t)
 	c := start(t, 3, "--partitions", "4")
 	doc := quiz("lines", 1)
 	c.open(doc, 200)
@@ -282,6 +283,7 @@ func streamed(t *testing.T, c *cluster, hunt fsm.HuntID, body io.Reader, lines, 
 // TestRequestAfterStream sends a request on a connection that has carried a
 // stream: whatever ends a stream must not reach what comes after it.
 func TestRequestAfterStream(t *testing.T) {
+	besideAnother(t)
 	const times = 300
 	c := start(t, 1, "--partitions", "1")
 	doc := quiz("stream", 1)

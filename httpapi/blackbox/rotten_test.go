@@ -16,6 +16,7 @@ import (
 // nothing may be thrown away: the node serves the other one, and an operator has it go on from what
 // can be read. That is all but the entry that rotted.
 func TestRottenAlone(t *testing.T) {
+	besideAnother(t)
 	c := start(t, 1, "--partitions", "2")
 	doc := quiz("alone", 1)
 	teams, tokens := c.open(doc, 16)

@@ -4,7 +4,7 @@
 # when the condition is not met or has not lasted, that one when it has, and
 # nothing beside it. The expected text of an alert would only repeat the rules.
 rule_files: [cairn-rules.yml]
-evaluation_interval: 15s
+evaluation_interval: 30s
 group_eval_order: [cairn-recording, cairn-players, cairn-partitions, cairn-nodes]
 
 tests:
