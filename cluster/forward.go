@@ -25,7 +25,7 @@ import (
 // forwarder sends commands to the leaders of partitions on other nodes. A call
 // carries everything that queued for its partition while the calls before it
 // were under way, so calls grow with load as log entries do, and a lone command
-// never waits.
+// never waits here.
 //
 // Several calls a lane: while the commands of one are being committed, those of the
 // next wait in the leader's queue and become its next entry.
