@@ -175,11 +175,13 @@ func (w *worker) work(ctx context.Context) error {
 		first := (int64(w.id) - number%clients + clients) % clients
 		for j := first; j < p.due(); j += clients {
 			due := from + r.plan.when(p, j)
-			idle := time.Since(r.begin) < due
-			if !w.pause(ctx, due) {
+			// Not to wake for what is held back leaves the cores to the cluster. The last one is waited for, or
+			// the load might end early.
+			held, idle := r.plan.Polite && due < w.back, time.Since(r.begin) < due
+			if (!held || j+clients >= p.due()) && !w.pause(ctx, due) {
 				return nil
 			}
-			if r.plan.Polite && due < w.back {
+			if held {
 				op, _ := w.pick.next()
 				r.rec.note(i, op, due, due, errHeld)
 				continue
