@@ -83,7 +83,7 @@ func TestBenchMission(t *testing.T) {
 			"soaks":        {2, []string{"done"}},
 		},
 		"overload --times 0.5,3 --for 2s --rounds 1": {"offers": {2, []string{"of_peak", "p99_ms", "arrival_p99_ms"}}},
-		"fairness --turns 1 --rushes 1":              {"troubles": {12, []string{"p99_ms", "p99_without_it_ms", "trouble_per_second"}}},
+		"fairness --turns 1 --rushes 1":              {"troubles": {13, []string{"p99_ms", "p99_without_it_ms", "trouble_per_second"}}},
 	} {
 		plot := filepath.Join(t.TempDir(), "plot.svg")
 		d := runLocal(t, strings.Fields("bench "+command+" -o json --plot "+plot)...)

@@ -132,7 +132,9 @@ func (a *app) fairness(ctx context.Context, turns, rushes int) (*fairnessReport,
 		return r, err
 	}
 	rate := int(crowdTimes * r.Quiet / fewNodes)
-	return r, deploy(rate, func(m *deployment) error { return m.capped(ctx, r, rushes, rate) })
+	return r, deploy(rate, func(m *deployment) error {
+		return deploy(rate, func(other *deployment) error { return m.capped(ctx, other, r, rushes, rate) })
+	})
 }
 
 // busy disturbs quiet players with a hot team and a hot hunt for which there is room.
@@ -186,17 +188,22 @@ func (m *deployment) rushed(ctx context.Context, other *deployment, r *fairnessR
 }
 
 // capped disturbs quiet players with a hunt that wants more than there is, and gets rate a second from each node.
-func (m *deployment) capped(ctx context.Context, r *fairnessReport, turns, rate int) error {
+func (m *deployment) capped(ctx context.Context, other *deployment, r *fairnessReport, turns, rate int) error {
 	quiet, err := m.even(ctx, missionHunts, r.Quiet, missionClients)
 	if err != nil {
 		return err
 	}
 	quiet.Warmup = settling
-	crowd, err := m.crowd(ctx, fmt.Sprintf("twice what there is, --hunt-rate %d", rate), itself, 1, 2*m.can, settling)
+	name := fmt.Sprintf("twice, --hunt-rate %d", rate)
+	there, err := other.crowd(ctx, name+", on another cluster", elsewhere, 1, 2*m.can, settling)
 	if err != nil {
 		return err
 	}
-	return m.report(ctx, r, quiet, turns, crowd)
+	here, err := m.crowd(ctx, name, itself, 1, 2*m.can, settling)
+	if err != nil {
+		return err
+	}
+	return m.report(ctx, r, quiet, turns, there, here)
 }
 
 // report adds what quiet players notice of disturbances.
