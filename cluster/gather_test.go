@@ -19,7 +19,7 @@ import (
 // and through another node, and the small hunt waits for none of that. Nobody waits on purpose where a member
 // would not understand it. Here work takes no time, so all time is waiting.
 func TestCrowdMakesWay(t *testing.T) {
-	const teams, each = 500, 2 * time.Millisecond
+	const teams, each = 1000, time.Millisecond // more forwards in a tick than callsPerLane
 	for name, tt := range map[string]struct {
 		level    uint32
 		gathered bool
@@ -40,7 +40,7 @@ func TestCrowdMakesWay(t *testing.T) {
 					for i := range teams {
 						key := fmt.Sprint(second, "-", i)
 						all.Go(func() { ofCrowd.note(t, func() error { return s.plays(i, crowd, i, key) }) })
-						if i%101 == 0 {
+						if i%201 == 0 {
 							all.Go(func() { ofSmall.note(t, func() error { return s.plays(i, small, 0, key) }) })
 						}
 						time.Sleep(each)

@@ -34,7 +34,7 @@ const (
 type refusals struct{ held, ofFloods atomic.Int64 }
 
 // hold waits, if err is a refusal of this kind: for half of the time that the client
-// has left at most, and not for one that has gone. A stream's goes out at once, for its
+// has left at most, unless it floods, and not for one that has gone. A stream's goes out at once, for its
 // connection ends with it.
 func (r *refusals) hold(c *call, err error) {
 	kind := fsm.KindOf(err)

@@ -93,7 +93,7 @@ more turns. A request that was not accepted counts as if it had taken as long as
 		},
 	}
 	cmd.Flags().IntVar(&turns, "turns", 120, "`N` turns of a hot team and a hot hunt, six seconds each")
-	cmd.Flags().IntVar(&rushes, "rushes", 10, "`N` turns of rushes, 100 seconds each")
+	cmd.Flags().IntVar(&rushes, "rushes", 10, "`N` turns of rushes, two minutes each")
 	cmd.Flags().StringVar(&plot, "plot", "", "also draw it into this SVG `FILE`")
 	return cmd
 }
