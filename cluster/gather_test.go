@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/admit"
+	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
@@ -124,4 +126,76 @@ func TestStrangersAreNoHunt(t *testing.T) {
 			t.Errorf("the crowd waited for %v", ofCrowd.took)
 		}
 	})
+}
+
+// TestDeathInACrowd: a leader ends, or falls silent, with gathered submissions in its queues. Each counts once, the
+// small hunt's are all answered at the first try, and afterwards the crowd makes way again and holds nothing of the gates.
+func TestDeathInACrowd(t *testing.T) {
+	for name, harm := range map[string]func(*sim, int){
+		"crash":   (*sim).crash,
+		"silence": func(s *sim, i int) { s.net.silence(s.nodes[i].name, true) },
+	} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { deathInACrowd(t, harm) }) })
+	}
+}
+
+func deathInACrowd(t *testing.T, harm func(*sim, int)) {
+	const teams, seconds, harmedAfter = 300, 12, 4
+	s := newSim(t, 3)
+	defer s.close()
+	crowd, small := s.create(teams), s.smallHunt()
+	victim := s.spread()
+	others := []*Node{s.nodes[(victim+1)%3].node, s.nodes[(victim+2)%3].node}
+	gathered := func() int { return others[0].Gauges().Admission.Gathered + others[1].Gauges().Admission.Gathered }
+	queued := func() bool {
+		return slices.ContainsFunc(s.nodes[victim].node.Gauges().Replicas, func(r ReplicaGauges) bool { return r.Depth > 0 })
+	}
+	var all sync.WaitGroup
+	harmed, again := false, false
+	for second := range seconds {
+		for i := range teams {
+			key, via := fmt.Sprint(second, "-", i), others[i%2]
+			all.Go(func() { insist(t, via, crowd, team(i), key) })
+			if i%51 == 0 {
+				all.Go(func() {
+					if _, tries := insist(t, via, small, team(0), key); tries > 1 {
+						t.Errorf("the small hunt needed %d tries in second %d", tries, second)
+					}
+				})
+			}
+			time.Sleep(time.Second / teams)
+			if second == harmedAfter && !harmed && gathered() > 0 && queued() {
+				harm(s, victim)
+				harmed = true
+			}
+			again = again || second == seconds-1 && gathered() > 0
+		}
+	}
+	all.Wait()
+	if !harmed || !again || gathered() > 0 {
+		t.Errorf("harmed while it gathered: %v; gathered again: %v; %d still are", harmed, again, gathered())
+	}
+	for i := range teams {
+		if number, _ := insist(t, others[0], crowd, team(i), "last"); number != seconds+1 {
+			t.Errorf("%s made %d submissions, and its last has the number %d", team(i), seconds+1, number)
+		}
+	}
+}
+
+// insist submits a new wrong answer as a client does: again with the same key, until it is answered. It returns the
+// submission's number.
+func insist(t *testing.T, n *Node, h HuntRef, team fsm.TeamID, key string) (number uint32, tries int) {
+	for tries = 1; ; tries++ {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		sub, err := n.Submit(ctx, Submission{Hunt: h, Team: team, Clue: "free", Answer: key, Key: key})
+		cancel()
+		if err == nil {
+			return sub.Number, tries
+		}
+		if kind := fsm.KindOf(err); tries == 10 || kind != fsm.Overloaded && kind != fsm.OutcomeUnknown {
+			t.Errorf("%s, try %d: %v", team, tries, err)
+			return 0, tries
+		}
+		time.Sleep(time.Second)
+	}
 }
