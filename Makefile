@@ -8,7 +8,7 @@ ARGS ?=
 TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo test race lint deps bench scale bench-mission sim seeds jepsen jepsen-short fuzz clean
+.PHONY: help build run demo test test-patient test-timed race lint deps bench scale bench-mission sim seeds jepsen jepsen-short fuzz clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -23,15 +23,25 @@ demo: build ## three nodes, forty teams, one minute (ARGS="--for 15s --kill")
 	./cairn demo $(ARGS)
 
 # Tests of real processes load the whole machine, and some measure it: they come after
-# all others, one package at a time, and always: go does not know of the binary they build.
+# the others, one package at a time, and always: go does not know of the binary they build.
 PROCESSES = ./httpapi/blackbox ./httpapi/faulttest
-OTHERS = $$($(GO) list ./... | grep -v -e '/httpapi/blackbox$$' -e '/httpapi/faulttest$$')
+OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list ./...)))
+
+# Still they leave it idle for half of their time. That goes to packages whose tests only compute,
+# or run in virtual time, and so do not mind waiting for a core.
+PATIENT = ./cluster ./cluster/admit ./cluster/placement ./fsm/controller ./fsm/partition
 
 test: ## vet, and all tests
 	@.ci/deps.sh look
 	$(GO) vet ./...
-	$(GO) test $(OTHERS)
-	$(GO) test -count 1 -p 1 $(PROCESSES)
+	@$(MAKE) --no-print-directory -j 2 test-patient test-timed
+
+test-patient:
+	@nice -n 19 $(GO) test -vet=off -timeout 30m $(PATIENT)
+
+test-timed:
+	@$(GO) test -vet=off $(filter-out $(PATIENT),$(OTHERS))
+	@$(GO) test -vet=off -count 1 -p 1 $(PROCESSES)
 
 race: ## all tests with the race detector
 	$(GO) test -race -timeout 40m $(OTHERS)

@@ -161,7 +161,7 @@ var (
 // try runs a test of a mutant, and returns the first thing that it found.
 func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Duration) (by, out string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit+2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), limit+10*time.Minute) // "make test" lets it wait for a core
 	defer cancel()
 	cmd := exec.CommandContext(ctx, b.program(tr.where), "-test.run", "^("+tr.run+")", "-test.failfast")
 	cmd.Dir = filepath.Join(".", tr.where)

@@ -69,7 +69,7 @@ func build(ctx context.Context, root, to string, changes []faulttest.Change) err
 	if err != nil {
 		return err
 	}
-	args := []string{"build", "-buildvcs=false", "-trimpath", "-overlay", overlay, "-o", to}
+	args := []string{"build", "-buildvcs=false", "-overlay", overlay, "-o", to}
 	if racing() {
 		args = append(args, "-race")
 	}
