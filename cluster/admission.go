@@ -27,6 +27,9 @@ func (n *Node) gated(ctx context.Context, gate *admit.Gate, f admit.Flow, do fun
 	if err != nil {
 		return err
 	}
+	if !admit.IsPatient(ctx) {
+		n.conf.Events.Admitted(pass.Waited)
+	}
 	done := false // stays so in a panic, which does not end the process
 	defer func() { pass.Leave(done) }()
 	err = do(ctx)

@@ -3,6 +3,9 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -74,6 +77,38 @@ func TestPatientComesAgain(t *testing.T) {
 			if busy := n.gate.Stats().Busy; busy != 0 || refused != 1 {
 				t.Errorf("%d places are taken, %d were refused so far", busy, refused)
 			}
+		}
+	})
+}
+
+// TestWaitIsTold: of each player who gets a place it is told how long that took; an import waits by design, and is left out.
+func TestWaitIsTold(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const holds = 10 * time.Millisecond
+		var mu sync.Mutex
+		told := map[time.Duration]int{}
+		s := newSimTuned(t, 1, 1, func(_ *simNode, c *Config) {
+			c.Events.Admitted = func(waited time.Duration) {
+				mu.Lock()
+				defer mu.Unlock()
+				told[waited]++
+			}
+		})
+		defer s.close()
+		n := s.live(0)
+		places := n.gate.Stats().Limit
+		var all sync.WaitGroup
+		for i, ctx := range append(slices.Repeat([]context.Context{t.Context()}, places+1), admit.Patient(t.Context())) {
+			all.Go(func() {
+				if err := n.gated(ctx, n.gate, admit.Flow{Hunt: "h", Team: team(i)}, func(context.Context) error { time.Sleep(holds); return nil }); err != nil {
+					t.Error(err)
+				}
+			})
+			synctest.Wait()
+		}
+		all.Wait()
+		if want := map[time.Duration]int{0: places, holds: 1}; !maps.Equal(told, want) {
+			t.Errorf("so many waited for so long: %v, want %v", told, want)
 		}
 	})
 }

@@ -12,6 +12,8 @@ type Events struct {
 	// Committed: an entry of n commands of a partition was committed here as
 	// leader; its oldest command had waited that long.
 	Committed func(n int, waited time.Duration)
+	// Admitted: a request that is no line of an import got a place, and had waited that long for it.
+	Admitted func(waited time.Duration)
 	// Refused: a request was not admitted; reason is queue_full, deadline or rate.
 	Refused func(reason string)
 	// Forwarded: a request was sent to the node believed to lead its partition; result is ok,
@@ -45,6 +47,9 @@ var (
 func (e Events) withDefaults() Events {
 	if e.Committed == nil {
 		e.Committed = func(int, time.Duration) {}
+	}
+	if e.Admitted == nil {
+		e.Admitted = func(time.Duration) {}
 	}
 	if e.Refused == nil {
 		e.Refused = func(string) {}

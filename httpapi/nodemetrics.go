@@ -48,6 +48,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 	unresponsive := counter("cairn_node_unresponsive_total", "Calls to a member that could not be reached or did not answer.").WithLabelValues()
 	diverged := counter("cairn_checkpoint_divergence_total", "Partitions whose replicas were compared by this node and had different states.").WithLabelValues()
 	waits := histogram("cairn_queue_wait_seconds", "How long the oldest request of an entry had queued when it was proposed.", durations).WithLabelValues()
+	admitted := histogram("cairn_admission_wait_seconds", "How long requests that got a place had waited for it, without the lines of imports.", durations).WithLabelValues()
 	batches := histogram("cairn_batch_size", "Commands in a committed log entry that has any.", prometheus.ExponentialBuckets(1, 2, 13)).WithLabelValues()
 	snapshots := histogram("cairn_snapshot_duration_seconds", "Time to write a snapshot.", durations).WithLabelValues()
 	fsync := histogram("cairn_log_fsync_duration_seconds", "Time of one write and sync of the partitions' log.", fsyncs).WithLabelValues()
@@ -65,6 +66,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 			}
 			waits.Observe(waited.Seconds())
 		},
+		Admitted:      func(waited time.Duration) { admitted.Observe(waited.Seconds()) },
 		Refused:       func(reason string) { rejected.WithLabelValues(reason).Inc() },
 		Forwarded:     func(result string) { forwards.WithLabelValues(result).Inc() },
 		LeaderChanged: func(group string, _ bool) { m.changes.WithLabelValues(group).Inc() },

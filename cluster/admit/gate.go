@@ -100,6 +100,9 @@ type lane struct {
 
 // Pass is a request that was taken on. Leave must be called once.
 type Pass struct {
+	// Waited is the time from Enter until it had its place.
+	Waited time.Duration
+
 	gate       *Gate
 	lane       *lane
 	began      time.Time
@@ -161,7 +164,7 @@ func (g *Gate) Enter(ctx context.Context, f Flow) (*Pass, error) {
 		p, err = g.await(ctx, w)
 	}
 	if err == nil {
-		p.line = line
+		p.line, p.Waited = line, max(p.began.Sub(now), 0)
 	} else if line {
 		g.mu.Lock()
 		defer g.mu.Unlock()
