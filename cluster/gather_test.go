@@ -176,6 +176,8 @@ func deathInACrowd(t *testing.T, harm func(*sim, int)) {
 		t.Errorf("harmed while it gathered: %v; gathered again: %v; %d still are", harmed, again, gathered())
 	}
 	for i := range teams {
+		// What waited in the queues was never committed. So ask again, as if its answer had been lost too.
+		insist(t, others[1], crowd, team(i), fmt.Sprint(harmedAfter, "-", i))
 		if number, _ := insist(t, others[0], crowd, team(i), "last"); number != seconds+1 {
 			t.Errorf("%s made %d submissions, and its last has the number %d", team(i), seconds+1, number)
 		}

@@ -128,3 +128,24 @@ func TestBatchSize(t *testing.T) {
 		}
 	}
 }
+
+// TestAdmissionWait: what a node tells of the wait for a place is exported, in seconds.
+func TestAdmissionWait(t *testing.T) {
+	reg := prometheus.NewRegistry()
+	m := httpapi.NewNodeMetrics(reg, "test")
+	m.Events.Admitted(0)
+	m.Events.Admitted(250 * time.Millisecond)
+	families, err := reg.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	count, sum := uint64(0), 0.0
+	for _, f := range families {
+		if h := f.Metric[0].GetHistogram(); f.GetName() == "cairn_admission_wait_seconds" {
+			count, sum = h.GetSampleCount(), h.GetSampleSum()
+		}
+	}
+	if count != 2 || sum != 0.25 {
+		t.Errorf("%d requests waited for %v s, want 2 for 0.25", count, sum)
+	}
+}
