@@ -46,7 +46,8 @@ type Submission struct {
 type BoardQuery struct {
 	Division    string // empty: everybody
 	After       *partition.Place
-	Limit       int
+	Limit       int    // 0: all rows; After must then be nil
+	Version     uint64 // the oldest version of the hunt whose ranking may be used
 	Consistency Consistency
 }
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -53,23 +54,65 @@ func (n *Node) Rank(ctx context.Context, h HuntRef, place partition.Place, c Con
 // Teams lists a hunt's teams by id, after one, over all partitions.
 func (n *Node) Teams(ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency) ([]partition.Team, Staleness, error) {
 	return inPieces(limit, func(last *partition.Team, limit int) (out []partition.Team, fresh Staleness, err error) {
-		if last != nil {
-			after = last.ID
-		}
-		fresh, err = n.askAll(ctx, c, query{hunt: h, what: askTeams, args: func(w *wire.Writer) {
-			w.String(string(after))
-			w.Uvarint(uint64(limit))
-		}}, func(_ fsm.PartitionID, r *wire.Reader) { out = append(out, partition.ReadTeams(r)...) })
+		fresh, err = n.askAll(ctx, c, teamsQuery(h, after, last, limit, nil),
+			func(_ fsm.PartitionID, r *wire.Reader) { out = append(out, partition.ReadTeams(r)...) })
 		slices.SortFunc(out, func(a, b partition.Team) int { return strings.Compare(string(a.ID), string(b.ID)) })
 		return out[:min(limit, len(out))], fresh, err
 	})
 }
 
+// teamsQuery asks for the teams after last or, if that is nil, after an id.
+func teamsQuery(h HuntRef, after fsm.TeamID, last *partition.Team, limit int, read func(*wire.Reader)) query {
+	if last != nil {
+		after = last.ID
+	}
+	return query{hunt: h, what: askTeams, read: read, args: func(w *wire.Writer) {
+		w.String(string(after))
+		w.Uvarint(uint64(limit))
+	}}
+}
+
 // Board returns one page of a hunt's board with exact ranks, merged from the
-// pages of all partitions: see partition.Page for how.
+// pages of all partitions: see partition.Page for how. While an edit is being
+// installed it retries, because keys of different rankings are not comparable.
+// A stale read does not wait for that.
 func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, Staleness, error) {
-	var pages []partition.Page
-	fresh, err := n.askAll(ctx, q.Consistency, query{hunt: h, what: askBoard, args: func(w *wire.Writer) {
+	read, limit := n.boardPages, q.Limit
+	if limit == 0 {
+		read, limit = n.allRows, math.MaxInt
+	}
+	for attempt := 0; ; attempt++ {
+		pages, fresh, err := read(ctx, h, q)
+		if err != nil {
+			return nil, 0, err
+		}
+		if q.Consistency == Stale || oneVersion(pages, q.Version) {
+			return merge(pages, q.After, limit), fresh, nil
+		}
+		if !pause(ctx, attempt) {
+			return nil, 0, fsm.Errorf(fsm.Unavailable, "an edit of the hunt has not reached all partitions yet; try again")
+		}
+	}
+}
+
+// oneVersion reports whether all pages follow the same version of the rules, and
+// none that is older than oldest.
+func oneVersion(pages []partition.Page, oldest uint64) bool {
+	var version uint64
+	for _, p := range pages {
+		if p.Total == 0 {
+			continue
+		}
+		if version = cmp.Or(version, p.Version); p.Version != version || version < oldest {
+			return false
+		}
+	}
+	return true
+}
+
+// boardPages reads every partition's page for the query's cursor.
+func (n *Node) boardPages(ctx context.Context, h HuntRef, q BoardQuery) (pages []partition.Page, fresh Staleness, err error) {
+	fresh, err = n.askAll(ctx, q.Consistency, query{hunt: h, what: askBoard, args: func(w *wire.Writer) {
 		w.String(q.Division)
 		w.Uvarint(uint64(q.Limit + 1)) // one more tells whether there is a next page
 		w.Bool(q.After != nil)
@@ -77,10 +120,28 @@ func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, 
 			partition.AppendPlace(w, q.After)
 		}
 	}}, func(_ fsm.PartitionID, r *wire.Reader) { pages = append(pages, partition.ReadPage(r)) })
-	if err != nil {
-		return nil, 0, err
+	return pages, fresh, err
+}
+
+// allRows reads every listed team, as unordered pages. It scans each partition
+// by team id, not by rank: a team that scores between two reads would otherwise
+// move past the cursor and be missed.
+func (n *Node) allRows(ctx context.Context, h HuntRef, q BoardQuery) (pages []partition.Page, fresh Staleness, err error) {
+	var mu sync.Mutex
+	scan := func(ctx context.Context, p fsm.PartitionID) error {
+		teams, age, err := inPieces(math.MaxInt, func(last *partition.Team, limit int) (out []partition.Team, age Staleness, err error) {
+			age, err = n.ask(ctx, p, q.Consistency, teamsQuery(h, "", last, limit, func(r *wire.Reader) { out = partition.ReadTeams(r) }))
+			return out, age, err
+		})
+		mu.Lock()
+		defer mu.Unlock()
+		pages, fresh = append(pages, partition.Pages(teams, q.Division)...), max(fresh, age)
+		return err
 	}
-	return merge(pages, q.After, q.Limit), fresh, nil
+	err = n.gated(ctx, n.gateOf(q.Consistency), admit.Flow{Hunt: h.ID, Partition: everyPartition}, func(ctx context.Context) error {
+		return n.allPartitions(ctx, func(p fsm.PartitionID) error { return scan(ctx, p) })
+	})
+	return pages, fresh, err
 }
 
 // merge makes one page out of every partition's page for the same cursor.
@@ -127,6 +188,7 @@ func (n *Node) Stats(ctx context.Context, h HuntRef, c Consistency) (*partition.
 	clues := map[fsm.ClueID]partition.ClueStats{}
 	fresh, err := n.askAll(ctx, c, query{hunt: h, what: askStats}, func(_ fsm.PartitionID, r *wire.Reader) {
 		s := partition.ReadStats(r)
+		out.Registered += s.Registered
 		out.Teams += s.Teams
 		for v := range s.Submissions {
 			out.Submissions[v] += s.Submissions[v]

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -123,6 +125,81 @@ func TestNobodyIsBetterThanItself(t *testing.T) {
 		solve("b")
 		if rank, _, err := n.Rank(t.Context(), h, partition.Place{Key: first.Rank, Team: first.ID}, Default); err != nil || rank != 1 {
 			t.Errorf("the only team on the board has rank %d, %v", rank, err)
+		}
+	})
+}
+
+// TestWholeBoardDuringPlay reads a leaderboard that takes several reads of each
+// partition while teams move from its bottom to its top.
+func TestWholeBoardDuringPlay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const teams, players = 2500, 50
+		s := newSimOf(t, 3, 2)
+		defer s.close()
+		h := s.create(0)
+		var solves atomic.Int64
+		play := func(clue string) *sync.WaitGroup {
+			var wg sync.WaitGroup
+			for p := range players {
+				wg.Go(func() {
+					for i := teams - 1 - p; i >= 0; i -= players {
+						cmd := &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Name: "T", Key: "create"}
+						if _, _, err := s.live(i).CreateTeam(t.Context(), cmd); err != nil {
+							t.Error(err)
+						}
+						if _, err := s.submit(i, h, team(i), clue, "yes", clue); err != nil {
+							t.Error(err)
+						}
+						solves.Add(1)
+					}
+				})
+			}
+			return &wg
+		}
+		play("a").Wait()
+		defer play("free").Wait()
+		reads := 0
+		for ; solves.Load() < 2*teams; reads++ {
+			acknowledged := solves.Load()
+			board, _, err := s.live(reads).Board(t.Context(), h, BoardQuery{Consistency: Strong})
+			if err != nil {
+				t.Fatal(err)
+			}
+			seen, counted := map[fsm.TeamID]bool{}, int64(0)
+			for _, row := range board.Rows {
+				seen[row.Team], counted = true, counted+int64(row.Solves)
+			}
+			sorted := slices.IsSortedFunc(board.Rows, func(a, b partition.Row) int { return comparePlaces(a.Place, b.Place) })
+			if len(board.Rows) != teams || len(seen) != teams || counted < acknowledged || !sorted || board.More {
+				t.Fatalf("%d rows of %d teams with %d of %d solves, sorted: %v", len(board.Rows), len(seen), counted, acknowledged, sorted)
+			}
+		}
+		if reads < 5 {
+			t.Errorf("only %d reads overlapped with the play", reads)
+		}
+	})
+}
+
+// TestBoardWaitsForVersion checks that rank keys of an older version of the rules
+// are not returned to a caller that knows a newer one.
+func TestBoardWaitsForVersion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 1)
+		defer s.close()
+		h := s.create(1)
+		if _, err := s.submit(0, h, team(0), "a", "yes", "k"); err != nil {
+			t.Fatal(err)
+		}
+		for _, limit := range []int{0, 10} {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			_, _, err := s.live(0).Board(ctx, h, BoardQuery{Limit: limit, Version: 2})
+			cancel()
+			if err == nil {
+				t.Errorf("limit %d: got a board of version 1", limit)
+			}
+		}
+		if oneVersion([]partition.Page{{Total: 1, Version: 1}, {Total: 1, Version: 2}}, 1) {
+			t.Error("pages of two versions were merged")
 		}
 	})
 }

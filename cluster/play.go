@@ -174,17 +174,17 @@ func (r *replica) prepare(ctx, asking context.Context, cmd partition.Command, ca
 	matched.Version = c.entry.Version
 	matched.Match, matched.Digest, matched.Reply, _ = c.matcher.Match(s.Clue, s.Answer)
 	if s.At == 0 {
-		err = r.refuseCrowding(&matched, catchUp)
+		err = r.rejectRepeats(&matched, catchUp)
 	}
 	return &matched, err
 }
 
-// refuseCrowding keeps a page that sends one answer over and over, each time under a new key, from
-// using up all that its team may record (see Machine.Crowds): the team could never solve a clue
+// rejectRepeats keeps a page that sends one answer over and over, each time under a new key, from
+// using up all that its team may record (see Machine.CheckRepeat): the team could never solve a clue
 // again. What this replica knows may be of the past, and an earlier try may have been recorded
 // since: it refuses only after riding the log.
-func (r *replica) refuseCrowding(c *partition.Submit, catchUp func() error) (err error) {
-	look := func(m *partition.Machine) { err = m.Crowds(c) }
+func (r *replica) rejectRepeats(c *partition.Submit, catchUp func() error) (err error) {
+	look := func(m *partition.Machine) { err = m.CheckRepeat(c) }
 	if r.machine.read(look); err == nil {
 		return nil
 	}

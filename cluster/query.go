@@ -273,7 +273,7 @@ func (n *Node) Submissions(ctx context.Context, h HuntRef, team fsm.TeamID, belo
 // between two nodes it asks for fewer at a time.
 func inPieces[T any](limit int, ask func(last *T, limit int) ([]T, Staleness, error)) (all []T, fresh Staleness, err error) {
 	var last *T
-	for step := limit; len(all) < limit; {
+	for step := min(limit, maxPage); len(all) < limit; {
 		n := min(step, limit-len(all))
 		rows, age, err := ask(last, n)
 		if fsm.KindOf(err) == fsm.TooLarge && n > 1 {

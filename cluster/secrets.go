@@ -14,6 +14,7 @@ import (
 type secrets struct {
 	CAKey    []byte     `json:"ca_key"` // PKCS #8
 	TeamKeys [][32]byte `json:"team_keys"`
+	HashKey  [32]byte   `json:"hash_key"` // see Node.KeyedHash
 }
 
 // sealed binds the ciphertext to its cluster and use.
@@ -22,6 +23,7 @@ func sealed(cluster string) []byte { return []byte("cairn/secrets/1/" + cluster)
 func newSecrets(a *link.Authority) *secrets {
 	s := &secrets{CAKey: a.Key(), TeamKeys: make([][32]byte, 1)}
 	rand.Read(s.TeamKeys[0][:])
+	rand.Read(s.HashKey[:])
 	return s
 }
 

@@ -247,6 +247,16 @@ func (n *Node) TeamToken(h HuntRef, team fsm.TeamID, generation uint32) (string,
 	return teamPrefix + base64.RawURLEncoding.EncodeToString(w.B), nil
 }
 
+// KeyedHash returns 16 bytes of the HMAC-SHA-256 of message. All members return
+// the same value, and clients cannot compute it.
+func (n *Node) KeyedHash(ctx context.Context, message []byte) ([]byte, error) {
+	keys, err := n.secrets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return mac(keys.HashKey, message), nil
+}
+
 func mac(key [32]byte, message []byte) []byte {
 	m := hmac.New(sha256.New, key[:])
 	m.Write(message)

@@ -104,11 +104,11 @@ func TestKeys(t *testing.T) {
 	}
 	// A team without an id: the same key and name find it again.
 	var one, two, three rest.TeamCreated
-	s.must(t, &one, "POST", "/v1/hunts/maze/teams", "", `{"name":"New"}`, "Idempotency-Key", "n")
-	if a := s.must(t, &two, "POST", "/v1/hunts/maze/teams", "", `{"name":"New"}`, "Idempotency-Key", "n"); a.status != 200 || two.Token != one.Token {
+	s.must(t, &one, "POST", "/v1/hunts/maze/teams", "", `{"name":"New"}`, "Idempotency-Key", longKey("n"))
+	if a := s.must(t, &two, "POST", "/v1/hunts/maze/teams", "", `{"name":"New"}`, "Idempotency-Key", longKey("n")); a.status != 200 || two.Token != one.Token {
 		t.Errorf("a retry: %d %s", a.status, a.body)
 	}
-	s.must(t, &three, "POST", "/v1/hunts/maze/teams", "", `{"name":"Newer"}`, "Idempotency-Key", "n")
+	s.must(t, &three, "POST", "/v1/hunts/maze/teams", "", `{"name":"Newer"}`, "Idempotency-Key", longKey("n"))
 	if three.Team.ID == one.Team.ID {
 		t.Error("another player's team was given away for a common key")
 	}

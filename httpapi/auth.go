@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
@@ -32,8 +33,8 @@ var (
 //	Forbidden        the token is valid and not for this, whether it exists or not
 //	NotFound         the token would allow it, but there is no such hunt
 //
-// Somebody who may not see a thing thereby learns nothing of whether it exists,
-// but for hunts: that an id is taken shows to everybody who tries to create it.
+// A caller that may not see something does not learn whether it exists: a private
+// hunt is NotFound on the routes that need no token.
 func (a *api) authorize(c *call) error {
 	if c.route.access == open {
 		c.guest.Leave()
@@ -146,15 +147,28 @@ func (a *api) loadHunt(c *call) error {
 	if c.info != nil {
 		return nil
 	}
-	if !fsm.ValidID(string(c.hunt.ID)) {
-		return fsm.Errorf(fsm.NotFound, "there is no hunt %q", c.hunt.ID)
-	}
-	load := a.Cluster.Hunt
 	if c.route.fresh {
-		load = a.Cluster.FreshHunt
+		return a.refreshHunt(c)
+	}
+	return c.bindHunt(a.Cluster.Hunt)
+}
+
+// refreshHunt is loadHunt with every change that was acknowledged before the request.
+func (a *api) refreshHunt(c *call) error { return c.bindHunt(a.Cluster.FreshHunt) }
+
+// noHunt is the error for a hunt that is missing, or hidden from the caller.
+func noHunt(id fsm.HuntID) error {
+	return fsm.Errorf(fsm.NotFound, "there is no hunt %.64q, or it is private and needs one of its tokens", id)
+}
+
+func (c *call) bindHunt(load func(context.Context, fsm.HuntID) (*HuntInfo, error)) error {
+	if !fsm.ValidID(string(c.hunt.ID)) {
+		return noHunt(c.hunt.ID)
 	}
 	info, err := load(c.ctx, c.hunt.ID)
-	if err != nil {
+	if fsm.KindOf(err) == fsm.NotFound {
+		return noHunt(c.hunt.ID)
+	} else if err != nil {
 		return err
 	}
 	if c.who != nil && c.who.Hunt.Incarnation != 0 && c.who.Hunt.ID == info.ID && c.who.Hunt.Incarnation != info.Incarnation {
@@ -184,47 +198,43 @@ func (a *api) lookAgain(ctx context.Context, h HuntRef, err error) error {
 	return again
 }
 
+// visible reports whether a caller (nil: anonymous) may know of a hunt.
+func visible(doc *hunt.Document, who *Principal) bool {
+	return doc.Public || who != nil && allowed(readHunt, who, doc.ID, "")
+}
+
 // authorizeReader lets everybody read a public hunt. Only for a hunt that is
 // not public must a team's token still be valid: the others may as well send
 // none.
 func (a *api) authorizeReader(c *call) error {
-	if err := a.loadHunt(c); err != nil {
-		return err
+	// The controller is asked before a hunt is reported missing. Asking it for a
+	// hidden one too gives both the same latency, and the same error without a quorum.
+	for _, load := range []func(*call) error{a.loadHunt, a.refreshHunt} {
+		if err := load(c); err != nil {
+			return err
+		}
+		doc, err := a.hunts.document(c.info)
+		switch {
+		case err != nil:
+			return err
+		case !doc.Public && visible(doc, c.who) && c.who.Role == roleTeam:
+			return a.Cluster.CheckTeam(c.ctx, c.who, c.consistency())
+		case visible(doc, c.who):
+			return nil
+		case c.route.fresh:
+			return noHunt(c.hunt.ID)
+		}
 	}
-	doc, err := a.hunts.document(c.info)
-	switch {
-	case err != nil:
-		return err
-	case doc.Public:
-		return nil
-	case c.who == nil:
-		return errNoToken
-	case !allowed(readHunt, c.who, c.hunt.ID, ""):
-		return errForbidden
-	case c.who.Role == roleTeam:
-		return a.Cluster.CheckTeam(c.ctx, c.who, c.consistency())
-	}
-	return nil
+	return noHunt(c.hunt.ID)
 }
 
-// authorizeRegistration lets everybody register a team where the hunt says so.
+// authorizeRegistration loads the hunt; registerSelf decides on a request that
+// is not an organizer's, and needs the current registration settings for that.
 func (a *api) authorizeRegistration(c *call) error {
-	if err := a.loadHunt(c); err != nil || c.organizes() {
-		return err
+	if c.organizes() {
+		return a.loadHunt(c)
 	}
-	doc, err := a.hunts.document(c.info)
-	switch {
-	case err != nil:
-		return err
-	case doc.OpenRegistration:
-		return nil
-	case c.who == nil && c.r.Header.Get(keyHeader) != "": // perhaps of a team that was made before
-		c.late = true
-		return nil
-	case c.who == nil:
-		return errNoToken
-	}
-	return errForbidden
+	return a.refreshHunt(c)
 }
 
 // organizes reports whether the request speaks for an organizer of the hunt.

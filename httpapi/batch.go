@@ -172,7 +172,7 @@ func (t *teamTask) parse(h HuntRef, line []byte, key string) {
 		key = string(in.ID)
 	}
 	t.hunt = h
-	t.cmd, t.err = newTeam(h, byImport, key, &in)
+	t.cmd, t.err = t.api.newTeam(context.WithoutCancel(t.call.ctx), h, byImport, key, &in)
 }
 
 func (t *teamTask) chain() (team fsm.TeamID, run bool) {

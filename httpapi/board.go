@@ -4,190 +4,63 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
+	"sort"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
-	"cairn/cluster/admit"
+	"github.com/cespare/xxhash/v2"
+
 	"cairn/fsm"
 	"cairn/fsm/partition"
-	"cairn/httpapi/rest"
 )
 
+// Results of a lookup in the leaderboard cache, the label of their metric.
 const (
-	// boardLife is how old a default board may be.
-	boardLife = time.Second
-	// maxBoards and maxBoardBytes bound the pages that are kept; beyond either
-	// the page that was used longest ago goes.
-	maxBoards     = 1024
-	maxBoardBytes = 64 << 20
-	// maxFlights is how many are made at once, for whoever still waits or has gone.
-	maxFlights = 256
+	boardHit  = "hit"  // cached, or being fetched for another request
+	boardMiss = "miss" // fetched from the partitions
 )
 
-// Results of looking for a board page, the label of their metric.
-const (
-	boardHit  = "hit"  // at hand, or already being made for another request
-	boardMiss = "miss" // asked of the cluster
-)
-
-// boards keeps the pages of boards that were answered within the last second,
-// encoded, and makes a page that many ask for at once only once.
-type boards struct {
-	pages *lru[boardKey, boardEntry]
-
-	mu      sync.Mutex
-	flights map[boardKey]*flight
-	flying  int // those that were replaced by newer ones too
-	waiting int // requests for a page that is being made
-
-	refused func(reason string) // see Config.Refused
-}
-
-// maxBoardWaits is how many requests wait for pages: while a partition has no leader none is made
-// for seconds, and they hold places that players need.
-const maxBoardWaits = 1024
-
-// boardKey is a question about a board; the id of the hunt is in its life.
+// boardKey names a cached leaderboard. A hunt has at most four, from which pages
+// of every size, division and position are cut.
 type boardKey struct {
-	life     fsm.Incarnation
-	division string
-	from     string // page token; empty: the top
-	limit    int
+	incarnation fsm.Incarnation
+	ranking     string
+	whole       bool // all rows; otherwise the first DefaultPage
+	stale       bool
 }
 
-type boardEntry struct {
-	page  boardPage
-	asked time.Time
-}
-
-// boardPage is a page as it is sent: thousands look at it again and again, mostly to see that
-// nothing has changed.
-type boardPage struct {
-	plain, packed []byte // packed by gzip; nil: that is not worth it
-	tag           string // of what it says, so all nodes have the same
-}
-
-// minPacked is how long a page is at least that is packed: a shorter one fits into a packet anyway.
-const minPacked = 1 << 10
-
-func newBoardPage(body []byte) boardPage {
-	sum := sha256.Sum256(body)
-	p := boardPage{plain: body, tag: `"` + hex.EncodeToString(sum[:12]) + `"`}
-	if len(body) < minPacked {
-		return p
-	}
-	var out bytes.Buffer
-	w := packers.Get().(*gzip.Writer)
-	defer packers.Put(w)
-	w.Reset(&out)
-	_, _ = w.Write(body) // a Buffer takes everything
-	_ = w.Close()
-	p.packed = out.Bytes()
-	return p
-}
-
-// packers have a megabyte each.
-var packers = sync.Pool{New: func() any {
-	w, err := gzip.NewWriterLevel(nil, gzip.BestSpeed)
-	if err != nil {
-		panic(err) // there is that level
-	}
-	return w
-}}
-
-// flight is a page that is being made.
-type flight struct {
-	asked time.Time
-	done  chan struct{} // closed when page and err are set
-	page  boardPage
-	err   error
-}
-
-func newBoards(refused func(reason string)) *boards {
-	return &boards{
-		refused: refused,
-		pages:   newLRU[boardKey, boardEntry](maxBoards, maxBoardBytes),
-		flights: map[boardKey]*flight{},
-	}
-}
-
-// get returns a page whose making began at most boardLife before the call, and
-// whether it was at hand or under way. The making goes on, within its own
-// deadline, when the request that began it is given up: others may wait for it.
-func (b *boards) get(ctx context.Context, key boardKey, fetch func(context.Context) ([]byte, error)) (page boardPage, hit bool, err error) {
-	if e, ok := b.pages.get(key); ok && time.Since(e.asked) < boardLife {
-		return e.page, true, nil
-	}
-	b.mu.Lock()
-	f := b.flights[key]
-	if hit = f != nil && time.Since(f.asked) < boardLife; !hit {
-		if b.flying >= maxFlights {
-			b.mu.Unlock()
-			b.refused("queue_full")
-			return boardPage{}, false, fsm.Errorf(fsm.Overloaded, "this node makes %d pages of leaderboards already; try again", maxFlights)
-		}
-		b.flying++
-		f = &flight{asked: time.Now(), done: make(chan struct{})}
-		b.flights[key] = f
-		// Many may wait for it, who each would ask anew if it were refused.
-		go b.fly(admit.Patient(context.WithoutCancel(ctx)), key, f, fetch)
-	}
-	if b.waiting >= maxBoardWaits {
-		b.mu.Unlock()
-		b.refused("queue_full")
-		return boardPage{}, hit, &fsm.Error{Kind: fsm.Unavailable, After: 2 * time.Second, Msg: "the leaderboard takes long at the moment; try again"}
-	}
-	b.waiting++
-	b.mu.Unlock()
-	defer func() {
-		b.mu.Lock()
-		b.waiting--
-		b.mu.Unlock()
-	}()
-	select {
-	case <-f.done:
-		return f.page, hit, f.err
-	case <-ctx.Done():
-		return boardPage{}, hit, ctx.Err()
-	}
-}
-
-func (b *boards) fly(ctx context.Context, key boardKey, f *flight, fetch func(context.Context) ([]byte, error)) {
-	ctx, cancel := context.WithTimeout(ctx, DefaultTimeout)
-	defer cancel()
-	body, err := fetch(ctx)
-	if f.err = err; err == nil {
-		f.page = newBoardPage(body)
-		b.pages.put(key, boardEntry{f.page, f.asked}, int64(len(body)+len(f.page.packed)))
-	}
-	b.mu.Lock()
-	b.flying--
-	if b.flights[key] == f {
-		delete(b.flights, key)
-	}
-	b.mu.Unlock()
-	close(f.done)
-}
-
-// boardRequest is a request for a page, checked.
+// boardRequest is a validated request for a page.
 type boardRequest struct {
-	query BoardQuery
-	list  listing
-	token string
+	query   BoardQuery
+	ranking string // identifies the meaning of rank keys
+	list    listing
 }
 
-func boardRequestOf(c *call, q url.Values) (*boardRequest, error) {
+// top reports whether the first DefaultPage rows of the leaderboard contain the page.
+func (r *boardRequest) top() bool {
+	return r.query.Division == "" && r.query.After == nil && 0 < r.query.Limit && r.query.Limit <= DefaultPage
+}
+
+func (a *api) boardRequest(c *call, q url.Values) (*boardRequest, error) {
 	p, err := pageOf(q)
 	if err != nil {
 		return nil, err
 	}
-	out := &boardRequest{query: BoardQuery{Division: q.Get("division"), Limit: p.size}, token: p.token}
+	out := &boardRequest{query: BoardQuery{Division: q.Get("division"), Limit: p.size}}
+	switch all, err := boolParam(q, "all"); {
+	case err != nil:
+		return nil, err
+	case all && (q.Get("page_size") != "" || p.token != ""):
+		return nil, invalid("all", "cannot be combined with page_size or page_token")
+	case all:
+		out.query.Limit = 0
+	}
 	if out.query.Division != "" {
 		if err := checkDivision(out.query.Division); err != nil {
 			return nil, err
@@ -196,30 +69,59 @@ func boardRequestOf(c *call, q url.Values) (*boardRequest, error) {
 	if out.query.Consistency, err = consistencyOf(q); err != nil {
 		return nil, err
 	}
-	out.list = listing{route: c.route.path, hunt: c.hunt, filter: out.query.Division}
+	if p.token != "" && out.query.Consistency != Stale { // this node may not have applied an edit of the ranking yet
+		if err := a.refreshHunt(c); err != nil {
+			return nil, err
+		}
+		if err := a.authorizeReader(c); err != nil {
+			return nil, err
+		}
+	}
+	doc, err := a.hunts.document(c.info)
+	if err != nil {
+		return nil, err
+	}
+	out.query.Version = c.info.Version
+	// A token holds a rank key, which has no meaning under another ranking.
+	out.ranking = strings.Join(doc.Ranking, ",") + " " + string(doc.FinishClue)
+	out.list = listing{route: c.route.path, hunt: c.hunt, filter: out.ranking + " " + out.query.Division}
 	out.query.After, err = out.list.placePosition(p.token)
 	return out, err
 }
 
 func (a *api) getLeaderboard(c *call) error {
-	req, err := boardRequestOf(c, c.r.URL.Query())
+	req, err := a.boardRequest(c, c.r.URL.Query())
 	if err != nil {
 		return err
 	}
-	if req.query.Consistency != Default {
-		body, age, err := a.board(c.ctx, c.hunt, req)
-		if err != nil {
+	cons := req.query.Consistency
+	key := boardKey{incarnation: c.hunt.Incarnation, ranking: req.ranking, whole: !req.top(), stale: cons == Stale}
+	if cons == Strong {
+		if c.who == nil {
+			return fsm.Errorf(fsm.Unauthenticated, "consistency=strong needs a token; without it the leaderboard is at most 1 s old")
+		}
+		if c.who.Role == roleTeam {
+			if err := a.Cluster.CheckTeam(c.ctx, c.who, Default); err != nil {
+				return err
+			}
+		}
+		if c.organizes() || req.top() {
+			b, err := a.fetchBoard(c.ctx, c.hunt, req.query)
+			if err != nil {
+				return err
+			}
+			return c.writePage(newBoardPage(b.encode(b.rows[""], b.more, req.list)))
+		}
+		// Anyone may be able to register a team, so teams share the expensive reads.
+		if err := a.boards.awaitExpiry(c.ctx, key); err != nil {
 			return err
 		}
-		c.setStaleness(req.query.Consistency, age)
-		return c.writeBody(http.StatusOK, body)
 	}
-	key := boardKey{c.hunt.Incarnation, req.query.Division, req.token, req.query.Limit}
-	hunt := c.hunt // the flight may outlive the call
-	page, hit, err := a.boards.get(c.ctx, key, func(ctx context.Context) ([]byte, error) {
-		body, _, err := a.board(ctx, hunt, req)
-		return body, err
-	})
+	query, hunt := BoardQuery{Version: req.query.Version, Consistency: cons}, c.hunt // the fetch may outlive the call
+	if !key.whole {
+		query.Limit = DefaultPage
+	}
+	f, hit, err := a.boards.get(c.ctx, key, func(ctx context.Context) (*board, error) { return a.fetchBoard(ctx, hunt, query) })
 	result := boardMiss
 	if hit {
 		result = boardHit
@@ -228,10 +130,145 @@ func (a *api) getLeaderboard(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.writePage(&page)
+	c.setStaleness(cons, f.value.age+Staleness(time.Since(f.began).Truncate(time.Millisecond)))
+	return c.writePage(f.value.page(req))
 }
 
-// writePage answers with a page, unless the client has it.
+// board is a leaderboard with its rows encoded, so that cutting a page from it
+// costs little more than copying bytes.
+type board struct {
+	asOf fsm.Time
+	age  Staleness
+	rows map[string][]boardRow // by division; "" has all
+	more bool                  // the partitions have rows after these
+
+	mu    sync.Mutex
+	pages map[pageKey]*boardPage
+	size  int // bytes of pages
+}
+
+type boardRow struct {
+	place *partition.Place
+	rank  int
+	json  []byte // the row's object after its rank
+}
+
+type pageKey struct {
+	list       listing
+	start, end int
+}
+
+// rowPrefix begins the JSON of a rest.Row.
+const rowPrefix = `{"rank":`
+
+func (a *api) fetchBoard(ctx context.Context, h HuntRef, q BoardQuery) (*board, error) {
+	page, age, err := a.Cluster.Board(ctx, h, q)
+	if err != nil {
+		return nil, err
+	}
+	b := &board{asOf: page.AsOf, age: age, more: page.More, rows: map[string][]boardRow{}, pages: map[pageKey]*boardPage{}}
+	for i := range page.Rows {
+		r := &page.Rows[i]
+		encoded, err := json.Marshal(restRow(r, 0))
+		if err != nil {
+			return nil, fmt.Errorf("encode the leaderboard: %w", err)
+		}
+		row := boardRow{place: &r.Place, rank: page.Ranks[i], json: encoded[len(rowPrefix+"0"):]}
+		b.rows[""] = append(b.rows[""], row)
+		if r.Division != "" {
+			rows := b.rows[r.Division]
+			if row.rank = len(rows) + 1; len(rows) > 0 && rows[len(rows)-1].place.Key == r.Key {
+				row.rank = rows[len(rows)-1].rank
+			}
+			b.rows[r.Division] = append(rows, row)
+		}
+	}
+	return b, nil
+}
+
+// maxPageBytes bounds the pages that one board compresses and keeps, apart from
+// whole divisions. Further pages are encoded per request and sent uncompressed.
+const maxPageBytes = 1 << 20
+
+// page cuts the requested page from the board.
+func (b *board) page(req *boardRequest) *boardPage {
+	rows := b.rows[req.query.Division]
+	key := pageKey{list: req.list, end: len(rows)}
+	if after := req.query.After; after != nil {
+		key.start = sort.Search(len(rows), func(i int) bool { return after.Less(*rows[i].place) })
+	}
+	if req.query.Limit > 0 {
+		key.end = min(key.end, key.start+req.query.Limit)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if p := b.pages[key]; p != nil {
+		return p
+	}
+	p := newBoardPage(b.encode(rows[key.start:key.end], b.more || key.end < len(rows), req.list))
+	if len(p.plain) >= minGzip && (b.size < maxPageBytes || key.end-key.start == len(rows)) {
+		p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
+		b.pages[key], b.size = p, b.size+len(p.plain)
+	}
+	return p
+}
+
+// encode returns the JSON of a rest.Leaderboard.
+func (b *board) encode(rows []boardRow, more bool, list listing) []byte {
+	size := 128 + maxCursor
+	for i := range rows {
+		size += len(rowPrefix) + 8 + len(rows[i].json)
+	}
+	out := append(make([]byte, 0, size), '{')
+	if b.asOf != 0 {
+		out = fmt.Appendf(out, `"as_of":%q,`, b.asOf)
+	}
+	out = append(out, `"frozen":false,"leaderboard":[`...)
+	for i := range rows {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = strconv.AppendInt(append(out, rowPrefix...), int64(rows[i].rank), 10)
+		out = append(out, rows[i].json...)
+	}
+	out = append(out, ']')
+	if more && len(rows) > 0 {
+		out = fmt.Appendf(out, `,"next_page_token":%q`, list.placeToken(*rows[len(rows)-1].place))
+	}
+	return append(out, "}\n"...)
+}
+
+// boardPage is a response body.
+type boardPage struct {
+	plain   []byte
+	gzipped func() []byte // nil: it is sent uncompressed
+	tag     string        // a hash of plain, so all nodes have the same
+}
+
+// minGzip is the size of the smallest page that is compressed: a smaller one fits into a packet.
+const minGzip = 1 << 10
+
+func newBoardPage(body []byte) *boardPage {
+	return &boardPage{plain: body, tag: fmt.Sprintf(`"%016x"`, xxhash.Sum64(body))}
+}
+
+// gzipWriters take a megabyte each.
+var gzipWriters = sync.Pool{New: func() any {
+	w, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
+	return w
+}}
+
+func gzipped(body []byte) []byte {
+	var out bytes.Buffer
+	w := gzipWriters.Get().(*gzip.Writer)
+	defer gzipWriters.Put(w)
+	w.Reset(&out)
+	_, _ = w.Write(body) // writing to a Buffer cannot fail
+	_ = w.Close()
+	return out.Bytes()
+}
+
+// writePage responds with a page, or with 304 if the client has it.
 func (c *call) writePage(p *boardPage) error {
 	h, body := c.w.Header(), p.plain
 	h.Set("ETag", "W/"+p.tag) // weak: one tag for both encodings
@@ -241,29 +278,9 @@ func (c *call) writePage(p *boardPage) error {
 		c.w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	if p.packed != nil && takesGzip(c.r.Header.Get("Accept-Encoding")) {
+	if p.gzipped != nil && takesGzip(c.r.Header.Get("Accept-Encoding")) {
 		h.Set("Content-Encoding", "gzip")
-		body = p.packed
+		body = p.gzipped()
 	}
 	return c.writeBody(http.StatusOK, body)
-}
-
-// board asks the cluster for a page and encodes it.
-func (a *api) board(ctx context.Context, h HuntRef, req *boardRequest) ([]byte, Staleness, error) {
-	page, age, err := a.Cluster.Board(ctx, h, req.query)
-	if err != nil {
-		return nil, 0, err
-	}
-	out := rest.Leaderboard{AsOf: optionalTime(page.AsOf), Leaderboard: make([]rest.Row, len(page.Rows))}
-	for i := range page.Rows {
-		out.Leaderboard[i] = restRow(&page.Rows[i], page.Ranks[i])
-	}
-	if n := len(page.Rows); page.More && n > 0 {
-		out.NextPageToken = req.list.placeToken(partition.Place{Key: page.Rows[n-1].Key, Team: page.Rows[n-1].Team})
-	}
-	body, err := json.Marshal(&out)
-	if err != nil {
-		return nil, 0, fmt.Errorf("encode the board: %w", err)
-	}
-	return append(body, '\n'), age, nil
 }

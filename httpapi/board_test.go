@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"compress/gzip"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
+	"cairn/httpapi/rest"
 )
 
 // slowBoard lets a test hold a board back.
@@ -41,8 +43,8 @@ func withSlowBoard(t *testing.T, gate func(context.Context) error) (*server, *sl
 
 const boardPath = "/v1/hunts/maze/leaderboard"
 
-// TestBoardIsAtMostASecondOld: a default board is made once a second at most, a
-// strong or stale one every time, and each question has its own answer.
+// TestBoardIsAtMostASecondOld: a default board is made once a second at most, and
+// an organizer's strong one every time.
 func TestBoardIsAtMostASecondOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, b := withSlowBoard(t, func(context.Context) error { return nil })
@@ -60,14 +62,11 @@ func TestBoardIsAtMostASecondOld(t *testing.T) {
 		if has(boardPath, "blue") || b.asked.Load() != 1 {
 			t.Error("the board was not kept")
 		}
-		if !has(boardPath+"?consistency=strong", "blue") || b.asked.Load() != 2 {
+		if !strings.Contains(s.must(t, nil, "GET", boardPath+"?consistency=strong", apitest.Organizer, "").body, "blue") || b.asked.Load() != 2 {
 			t.Error("a strong board came from what was kept")
 		}
-		if !has(boardPath+"?page_size=7", "blue") || b.asked.Load() != 3 {
-			t.Error("another question got this one's answer")
-		}
 		<-time.After(time.Second) // of the bubble's clock: it is the subject
-		if !has(boardPath, "blue") || b.asked.Load() != 4 {
+		if !has(boardPath, "blue") || b.asked.Load() != 3 {
 			t.Error("the board is more than a second old")
 		}
 		// The hunt of the same name that comes after it shares nothing with it.
@@ -185,4 +184,95 @@ func TestOldQuestionIsNotJoined(t *testing.T) {
 			t.Errorf("three requests 700 ms apart asked %d times, want 2", n)
 		}
 	})
+}
+
+// rankTeams adds n teams with a solve, in two divisions and with many ties.
+func (s *server) rankTeams(t *testing.T, n int) {
+	t.Helper()
+	s.edit(t, `"ranking": ["points"]`)
+	for i := range n {
+		id := fmt.Sprint("team-", i)
+		s.must(t, nil, "POST", teamsPath, apitest.Organizer, fmt.Sprintf(`{"id":%q,"name":"<T>","division":"d%d"}`, id, i%2))
+		for _, body := range []string{`{"clue":"gate","answer":"friend"}`, `{"clue":"door","answer":"open"}`}[:1+i%3/2] {
+			s.must(t, nil, "POST", teamsPath+"/"+id+"/submissions", apitest.Organizer, body)
+		}
+	}
+}
+
+// TestCachedPages checks that no query bypasses the cache, and that pages cut from
+// it equal those that the partitions compute.
+func TestCachedPages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, b := withSlowBoard(t, func(context.Context) error { return nil })
+		s.rankTeams(t, 230)
+		queries := []string{"all=true", "all=true&division=d1", "division=none"}
+		for _, size := range []string{"1", "7", "100", "115", "230", "1000"} {
+			queries = append(queries, "page_size="+size, "division=d0&page_size="+size)
+		}
+		direct := int64(0)
+		for _, query := range queries {
+			for path := boardPath + "?" + query; ; {
+				var page rest.Leaderboard
+				want := s.must(t, &page, "GET", path+"&consistency=strong", apitest.Organizer, "").body
+				direct++
+				if canonical, _ := json.Marshal(page); string(canonical)+"\n" != want {
+					t.Fatalf("%s is not the encoding of a rest.Leaderboard:\n%s", path, want)
+				}
+				for _, consistency := range []string{"", "stale"} {
+					if got := s.must(t, nil, "GET", path+"&consistency="+consistency, "", "").body; got != want {
+						t.Fatalf("%s, consistency %q:\n got %s\nwant %s", path, consistency, got, want)
+					}
+				}
+				if page.NextPageToken == "" {
+					break
+				}
+				path = boardPath + "?" + query + "&page_token=" + page.NextPageToken
+			}
+		}
+		if n := b.asked.Load() - direct; n != 4 {
+			t.Errorf("anonymous requests read the partitions %d times in one second, want 4", n)
+		}
+	})
+}
+
+// TestTeamsShareStrongReads checks that teams' strong reads of a whole leaderboard
+// are current, but reach the partitions only once a second.
+func TestTeamsShareStrongReads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, b := withSlowBoard(t, func(context.Context) error { return nil })
+		token := s.team(t, "maze", "green")
+		s.must(t, nil, "GET", boardPath+"?all=true", "", "")
+		s.must(t, nil, "POST", teamsPath+"/green/submissions", token, `{"clue":"gate","answer":"friend"}`)
+		var wg sync.WaitGroup
+		for range 20 {
+			wg.Go(func() {
+				if a := s.do(t, "GET", boardPath+"?all=true&consistency=strong", token, ""); !strings.Contains(a.body, "green") {
+					t.Errorf("%d %s", a.status, a.body)
+				}
+			})
+		}
+		wg.Wait()
+		if n := b.asked.Load(); n != 2 {
+			t.Errorf("%d reads of the partitions, want 2", n)
+		}
+		s.must(t, nil, "POST", teamsPath+"/green/token", apitest.Organizer, "")
+		if a := s.do(t, "GET", boardPath+"?consistency=strong", token, ""); a.status != 401 {
+			t.Errorf("with a revoked token: %d", a.status)
+		}
+	})
+}
+
+func TestPageTokenOfAnotherRanking(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	s.rankTeams(t, 5)
+	var page rest.Leaderboard
+	s.must(t, &page, "GET", boardPath+"?page_size=2", "", "")
+	next := boardPath + "?page_token=" + page.NextPageToken
+	s.edit(t, `"ranking": ["points"], "registration": "open"`)
+	s.must(t, nil, "GET", next, "", "")
+	s.edit(t, `"ranking": ["solves"]`)
+	if a := s.do(t, "GET", next, "", ""); a.status != 400 {
+		t.Errorf("after an edit of the ranking: %d %s", a.status, a.body)
+	}
 }

@@ -46,7 +46,6 @@ type call struct {
 	info  *HuntInfo  // of hunt; nil for a team, which needs no catalogue: see loadHunt
 	team  fsm.TeamID // set by authorize where the path names a team
 	age   Staleness  // of the oldest stale read so far
-	late  bool       // a stranger registers where that is closed: only who did before is answered
 	// judged: it is a submission whose outcome is counted already.
 	judged bool
 }

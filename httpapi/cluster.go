@@ -100,6 +100,8 @@ type Tokens interface {
 	CheckTeam(ctx context.Context, p *Principal, c Consistency) error
 	// TeamToken makes the token of a team's generation.
 	TeamToken(h HuntRef, team fsm.TeamID, generation uint32) (string, error)
+	// KeyedHash returns 16 bytes of a hash that all nodes agree on and that clients cannot compute.
+	KeyedHash(ctx context.Context, message []byte) ([]byte, error)
 	CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error)
 	RevokeToken(ctx context.Context, id string) error
 	ListTokens(ctx context.Context) ([]controller.Token, error)

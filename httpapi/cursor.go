@@ -86,7 +86,7 @@ func (l listing) position(token string) (*wire.Reader, error) {
 	return wire.NewReader(body[1:]), nil
 }
 
-var errCursor = invalid("page_token", "is not a token of this list; start again without it")
+var errCursor = invalid("page_token", "is not a token of this list, or the list's order has changed; start again without it")
 
 // idToken and idPosition are for lists ordered by id.
 func (l listing) idToken(id string) string { return l.token([]byte(id)) }

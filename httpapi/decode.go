@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,9 +29,10 @@ var bodies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 const maxPooledBody = 64 << 10
 
-// withBody reads the whole body, at most limit bytes, and passes it to use, which
+// withBody reads the whole body, up to the route's limit, and passes it to use, which
 // must not keep it.
-func (c *call) withBody(limit int64, use func([]byte) error) error {
+func (c *call) withBody(use func([]byte) error) error {
+	limit := cmp.Or(c.route.maxBody, MaxShortBody)
 	buf := bodies.Get().(*bytes.Buffer)
 	defer func() {
 		if buf.Cap() <= maxPooledBody {
@@ -49,32 +51,9 @@ func (c *call) withBody(limit int64, use func([]byte) error) error {
 		_ = rc.SetReadDeadline(c.began.Add(readTimeout)) // an error leaves the server's own
 		defer func() { _ = rc.SetReadDeadline(c.began.Add(c.budget + readTimeout)) }()
 	}
-	large := false
-	defer func() {
-		if large {
-			c.gates.large.leave()
-		}
-	}()
 	err := c.lend(func() error {
-		body := http.MaxBytesReader(c.w, c.r.Body, limit)
-		if c.r.ContentLength <= smallBody { // or unknown
-			if _, err := buf.ReadFrom(io.LimitReader(body, smallBody)); err != nil {
-				c.judged = true // or rather: it is no failure of the cluster
-				return bodyError(err, limit)
-			}
-			if buf.Len() < smallBody {
-				c.w.unread = false
-				return nil
-			}
-		}
-		if c.place != &c.gates.uploads { // a hunt's document has a place that stands for its memory
-			if err := c.gates.large.enter(); err != nil {
-				return err
-			}
-			large = true
-		}
-		if _, err := buf.ReadFrom(body); err != nil {
-			c.judged = true
+		if _, err := buf.ReadFrom(http.MaxBytesReader(c.w, c.r.Body, limit)); err != nil {
+			c.judged = true // it is no failure of the cluster
 			return bodyError(err, limit)
 		}
 		c.w.unread = false
@@ -109,7 +88,7 @@ func bodyError(err error, limit int64) error {
 
 // decodeBody reads the body into v, a pointer to a struct of package rest.
 func (c *call) decodeBody(v any) error {
-	return c.withBody(MaxBody, func(b []byte) error { return decodeStrict(b, v) })
+	return c.withBody(func(b []byte) error { return decodeStrict(b, v) })
 }
 
 // decodeStrict decodes one JSON object into v, a pointer to a struct, and
@@ -126,7 +105,9 @@ func decodeStrict(data []byte, v any) error {
 	}
 	d := strictDecoder{dec: json.NewDecoder(bytes.NewReader(data))}
 	d.dec.UseNumber()
-	if err := d.object(reflect.ValueOf(v).Elem()); err != nil {
+	if err := d.object(reflect.ValueOf(v).Elem()); errors.Is(err, errTooManyMistakes) {
+		return &invalidError{d.mistakes}
+	} else if err != nil {
 		return invalid("", syntaxDetail(err, d.dec.InputOffset()))
 	}
 	if _, err := d.dec.Token(); err != io.EOF {
@@ -156,7 +137,10 @@ func (d *strictDecoder) mistake(path, format string, args ...any) {
 	}
 }
 
-var errNotObject = errors.New("the body must be a JSON object")
+var (
+	errNotObject       = errors.New("the body must be a JSON object")
+	errTooManyMistakes = errors.New("too many mistakes")
+)
 
 // object reads the object into the fields of v. The error is of syntax.
 func (d *strictDecoder) object(v reflect.Value) error {
@@ -167,6 +151,9 @@ func (d *strictDecoder) object(v reflect.Value) error {
 	}
 	seen := map[string]bool{}
 	for d.dec.More() {
+		if len(d.mistakes) == maxMistakes {
+			return errTooManyMistakes
+		}
 		t, err := d.dec.Token()
 		if err != nil {
 			return err
@@ -203,16 +190,13 @@ func (d *strictDecoder) value(name string, field reflect.Value, raw json.RawMess
 		d.mistake(name, "must not be null: leave it out instead")
 		return
 	}
-	if path := duplicateIn(raw, name); path != "" {
-		d.mistake(path, "is given twice, or nests too deep")
-		return
-	}
-	if err := json.Unmarshal(raw, field.Addr().Interface()); err != nil {
-		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			d.mistake(name, "must be %s, not %s", wanted(field.Type()), e.Value)
-			return
-		}
+	err := json.Unmarshal(raw, field.Addr().Interface())
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		d.mistake(name, "must be %s, not %s", wanted(field.Type()), e.Value)
+	} else if err != nil {
 		d.mistake(name, "must be %s", wanted(field.Type()))
+	} else if path := duplicateIn(raw, name); path != "" { // last, because it is slow on long lists
+		d.mistake(path, "is given twice, or nests too deep")
 	}
 }
 

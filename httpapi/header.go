@@ -1,8 +1,8 @@
 package httpapi
 
 import (
+	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/base32"
 	"regexp"
 	"strconv"
@@ -10,6 +10,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 const keyHeader = "Idempotency-Key"
@@ -140,14 +141,16 @@ func (c *call) ifMatch() (version uint64, err error) {
 // idText writes hashes as part of ids: lower case letters and digits.
 var idText = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
 
-// digest condenses parts, each behind its length, to n characters (5 bits each,
-// at most 51).
-func digest(n int, parts ...string) string {
-	h := sha256.New()
+// digest returns n characters (5 bits each, at most 25) of a hash of parts that
+// is keyed with a secret of the cluster.
+func (a *api) digest(ctx context.Context, n int, parts ...string) (string, error) {
+	var w wire.Writer
 	for _, p := range parts {
-		h.Write(strconv.AppendInt(nil, int64(len(p)), 10))
-		h.Write([]byte{':'})
-		h.Write([]byte(p))
+		w.String(p)
 	}
-	return idText.EncodeToString(h.Sum(nil))[:n]
+	sum, err := a.Cluster.KeyedHash(ctx, w.B)
+	if err != nil {
+		return "", err
+	}
+	return idText.EncodeToString(sum)[:n], nil
 }

@@ -11,6 +11,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
+	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
 )
 
@@ -145,9 +146,10 @@ func FuzzCursor(f *testing.F) {
 
 // TestMadeUpTeamID: a retry reaches the same team, and nobody else does.
 func TestMadeUpTeamID(t *testing.T) {
+	a := &api{Config: Config{Cluster: apitest.New()}}
 	h := HuntRef{ID: "maze", Incarnation: 1}
 	make := func(h HuntRef, by, key, name string) *partition.CreateTeam {
-		cmd, err := newTeam(h, by, key, &rest.NewTeam{Name: name})
+		cmd, err := a.newTeam(t.Context(), h, by, key, &rest.NewTeam{Name: name})
 		if err != nil {
 			t.Fatal(err)
 		}

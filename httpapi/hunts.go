@@ -34,7 +34,7 @@ type huntDocument struct{}
 // version, so nothing in here is ever stale.
 type hunts struct {
 	documents *lru[huntVersion, *hunt.Document]
-	views     *lru[huntVersion, *rest.Hunt]
+	views     *lru[huntVersion, *huntView]
 
 	mu      sync.Mutex
 	parsing map[huntVersion]func() (*hunt.Document, error) // documents that are being read
@@ -50,7 +50,7 @@ type huntVersion struct {
 func newHunts() *hunts {
 	return &hunts{
 		documents: newLRU[huntVersion, *hunt.Document](maxDocuments, maxDocumentBytes),
-		views:     newLRU[huntVersion, *rest.Hunt](maxViews, maxViewBytes),
+		views:     newLRU[huntVersion, *huntView](maxViews, maxViewBytes),
 		parsing:   map[huntVersion]func() (*hunt.Document, error){},
 		reading:   make(chan struct{}, 1),
 	}
@@ -91,8 +91,36 @@ func (h *hunts) parse(v huntVersion, info *HuntInfo) (*hunt.Document, error) {
 	return d, nil
 }
 
-// view returns the public view, which callers must not change.
-func (h *hunts) view(info *HuntInfo) (*rest.Hunt, error) {
+// huntView is a hunt without its document. It is shared and must not be changed.
+type huntView struct {
+	rest.Hunt              // with all rounds
+	initial   []rest.Round // see hunt.Document.InitialRounds
+}
+
+// started reports whether teams can have clues: until then every round is locked.
+func (v *huntView) started(info *controller.Hunt, now fsm.Time) bool {
+	var starts fsm.Time
+	if v.StartsAt != nil {
+		starts = *v.StartsAt
+	}
+	return started(info, starts, now, false)
+}
+
+// show returns the hunt as the caller may see it.
+func (a *api) show(c *call, v *huntView, info *controller.Hunt) rest.Hunt {
+	out := v.Hunt
+	switch {
+	case c.who != nil && allowed(organize, c.who, v.ID, ""):
+		out.Reason = info.Reason
+	case v.started(info, a.Cluster.Now()):
+		out.Rounds = v.initial
+	default:
+		out.Rounds = []rest.Round{}
+	}
+	return out
+}
+
+func (h *hunts) view(info *HuntInfo) (*huntView, error) {
 	v := huntVersion{info.Incarnation, info.Version}
 	if view, ok := h.views.get(v); ok {
 		return view, nil
@@ -101,7 +129,8 @@ func (h *hunts) view(info *HuntInfo) (*rest.Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
-	view := &rest.Hunt{
+	view := &huntView{initial: restRounds(d.InitialRounds())}
+	view.Hunt = rest.Hunt{
 		ID:          info.ID,
 		Title:       d.DisplayTitle(),
 		Description: d.Description,
@@ -111,17 +140,14 @@ func (h *hunts) view(info *HuntInfo) (*rest.Hunt, error) {
 		StartsAt:    optionalTime(d.StartsAt),
 		EndsAt:      optionalTime(d.EndsAt),
 		Ranking:     d.Ranking,
-		Rounds:      make([]rest.Round, len(d.Rounds)),
-	}
-	for i := range d.Rounds {
-		view.Rounds[i] = rest.Round{ID: d.Rounds[i].ID, Title: d.Rounds[i].DisplayTitle()}
+		Rounds:      restRounds(d.Rounds),
 	}
 	h.views.put(v, view, viewBytes(view))
 	return view, nil
 }
 
 // listed is view for a hunt whose document is only read if it must be.
-func (h *hunts) listed(ctx context.Context, entry controller.Hunt, read Documents) (*rest.Hunt, error) {
+func (h *hunts) listed(ctx context.Context, entry controller.Hunt, read Documents) (*huntView, error) {
 	v := huntVersion{entry.Incarnation, entry.Version}
 	if view, ok := h.views.get(v); ok {
 		return view, nil
@@ -143,7 +169,7 @@ func (h *hunts) listed(ctx context.Context, entry controller.Hunt, read Document
 }
 
 // viewBytes is about what a view takes, in memory and on the wire.
-func viewBytes(v *rest.Hunt) int64 {
+func viewBytes(v *huntView) int64 {
 	n := 256 + len(v.Title) + len(v.Description)
 	for _, r := range v.Rounds {
 		n += 64 + len(r.ID) + len(r.Title)
@@ -158,12 +184,14 @@ func (a *api) writeHunt(c *call, status int, info *HuntInfo) error {
 	if err != nil {
 		return err
 	}
-	out := *view
+	out := a.show(c, view, &info.Hunt)
 	if c.organizes() {
-		out.Document, out.Reason = info.Document, info.Reason
+		out.Document = info.Document
 	}
 	h := c.w.Header()
-	h.Set("ETag", eTag(info))
+	if c.organizes() || view.started(&info.Hunt, a.Cluster.Now()) { // the start changes the view but not the version
+		h.Set("ETag", eTag(info))
+	}
 	h.Set("Vary", "Authorization")
 	body, err := a.hunts.encode(c, &out)
 	if err != nil {
@@ -187,7 +215,7 @@ func (h *hunts) encode(c *call, v *rest.Hunt) ([]byte, error) {
 }
 
 func (a *api) postHunt(c *call) error {
-	return c.withBody(MaxHuntBody, func(document []byte) error {
+	return c.withBody(func(document []byte) error {
 		doc, err := hunt.Parse(document)
 		if err != nil {
 			return err
@@ -215,7 +243,7 @@ func (a *api) putHunt(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.withBody(MaxHuntBody, func(document []byte) error {
+	return c.withBody(func(document []byte) error {
 		doc, err := hunt.Parse(document)
 		if err != nil {
 			return err
@@ -301,11 +329,7 @@ func (a *api) huntsPage(c *call, all []controller.Hunt, documents Documents, siz
 			out.NextPageToken = "more"
 			break
 		}
-		shown := *view
-		if c.who != nil && allowed(organize, c.who, view.ID, "") {
-			shown.Reason = all[i].Reason
-		}
-		out.Hunts = append(out.Hunts, shown)
+		out.Hunts = append(out.Hunts, a.show(c, view, &all[i]))
 		bytes += viewBytes(view)
 	}
 	return out, nil

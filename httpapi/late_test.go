@@ -19,18 +19,18 @@ func TestRegisteredInTime(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	var first, again rest.TeamCreated
-	s.must(t, &first, "POST", "/v1/hunts/maze/teams", "", `{"name":"Late"}`, "Idempotency-Key", "k")
+	s.must(t, &first, "POST", "/v1/hunts/maze/teams", "", `{"name":"Late"}`, "Idempotency-Key", longKey("k"))
 	var h rest.Hunt
 	etag := s.must(t, &h, "GET", "/v1/hunts/maze", apitest.Organizer, "").header.Get("ETag")
 	closed := strings.Replace(maze, `"registration": "open"`, `"registration": "closed"`, 1)
 	s.must(t, nil, "PUT", "/v1/hunts/maze", apitest.Organizer, closed, "If-Match", etag)
 
-	s.must(t, &again, "POST", "/v1/hunts/maze/teams", "", `{"name":"Late"}`, "Idempotency-Key", "k")
+	s.must(t, &again, "POST", "/v1/hunts/maze/teams", "", `{"name":"Late"}`, "Idempotency-Key", longKey("k"))
 	if again.Token != first.Token || again.Team.ID != first.Team.ID {
 		t.Errorf("it was %+v, and is %+v", first, again)
 	}
 	for body, key := range map[string]string{`{"name":"Late"}`: "other", `{"name":"Later"}`: "k", `{"id":"red","name":"Red"}`: "x", `{"id":"none","name":"N"}`: "y"} {
-		if a := s.do(t, "POST", "/v1/hunts/maze/teams", "", body, "Idempotency-Key", key); a.status != 401 {
+		if a := s.do(t, "POST", "/v1/hunts/maze/teams", "", body, "Idempotency-Key", longKey(key)); a.status != 401 {
 			t.Errorf("%s with the key %s: %d %s", body, key, a.status, a.body)
 		}
 	}
@@ -95,7 +95,7 @@ func TestRegisteredBefore(t *testing.T) {
 	} {
 		var header []string
 		if step.key != "" {
-			header = []string{"Idempotency-Key", step.key}
+			header = []string{"Idempotency-Key", longKey(step.key)}
 		}
 		if a := s.do(t, "POST", path, step.token, `{"name":"T"}`, header...); a.status != step.want {
 			t.Errorf("%s: %d, want %d: %s", step.what, a.status, step.want, a.body)

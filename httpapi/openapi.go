@@ -20,14 +20,15 @@ var (
 	queryParams = map[string]huma.Param{
 		"page_size":   {Description: "Rows of the page.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
 		"page_token":  {Description: "next_page_token of the page before; absent: the first page.", Schema: text()},
-		"consistency": {Description: "strong: includes everything acknowledged before. stale: any replica's state; Cairn-Staleness says how old at most.", Schema: text("strong", "stale")},
+		"consistency": {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most.", Schema: text("strong", "stale")},
 		"division":    {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
+		"all":         {Description: "Return the whole leaderboard in one response, with every ranked team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean"}},
 		"rank":        {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},
 		"force":       {Description: "Must be true: what the node had that nobody else has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
 		"verbose":     {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{
-		"Idempotency-Key": {Description: "Up to 64 printable ASCII characters, quoted or bare. A request with the key of an earlier one is that request, and is answered alike: the key that a team was registered with is as secret as its token. Of the rotations of a team's token only the newest is known by its key. Made up and returned when absent.", Schema: text()},
+		"Idempotency-Key": {Description: "Up to 64 printable ASCII characters, quoted or bare. A request with the key of an earlier one is that request, and is answered alike: the key with which a team registers itself needs at least 22 characters, and returns its token for 10 minutes. Of the rotations of a team's token only the newest is known by its key. Made up and returned when absent.", Schema: text()},
 		"If-Match":        {Description: "ETag of the version that was changed.", Required: true, Schema: text()},
 		"If-None-Match":   {Description: "ETag of a version at hand: 304 if it is the current one.", Schema: text()},
 		"Cairn-Timeout":   {Description: "Time for an answer, as 3s: 10s by default, at most 60s. In a batch, of each line.", Schema: text()},

@@ -14,16 +14,12 @@ const (
 	// maxOperating is how many requests of operators may be in progress. They have
 	// places of their own: who is to help a node that is full must get in.
 	maxOperating = 64
-	// maxLarge is how many bodies of smallBody bytes and more may be in memory, MaxBody
-	// each. One whose length is unknown counts once so much of it is there.
-	maxLarge = 512
 	// maxAnswers is how many answers of smallBody bytes and more may be on their way.
 	maxAnswers = 1024
 	// maxAnswering is how many bytes such answers take together. What is asked for beyond
 	// that is refused, whoever asks.
 	maxAnswering = 256 << 20
-	// smallBody is more than any answer takes, however it is escaped: as many as there are
-	// connections may be in memory.
+	// smallBody is the size from which a response counts as large.
 	smallBody = 16 << 10
 )
 
@@ -49,7 +45,7 @@ func (g *gate) leave() { g.in.Add(-1) }
 // gates are those of a node. Once it is known that a request has no token, it goes to the
 // strangers: whatever those do with their connections, who plays finds a place.
 type gates struct {
-	requests, strangers, streams, uploads, operating, large, answers gate
+	requests, strangers, streams, uploads, operating, answers gate
 
 	answering atomic.Int64 // bytes of large answers on their way
 }
@@ -58,7 +54,7 @@ func newGates(cfg Config) *gates {
 	of := func(n int) gate { return gate{limit: int64(n), refused: cfg.Refused} }
 	return &gates{
 		requests: of(cfg.MaxRequests), strangers: of(max(1, cfg.MaxRequests/strangersShare)), streams: of(cfg.MaxStreams),
-		uploads: of(cfg.MaxUploads), operating: of(maxOperating), large: of(maxLarge), answers: of(maxAnswers),
+		uploads: of(cfg.MaxUploads), operating: of(maxOperating), answers: of(maxAnswers),
 	}
 }
 

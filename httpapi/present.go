@@ -95,6 +95,14 @@ func restClue(doc *hunt.Clue, c *partition.Clue, closed bool) rest.Clue {
 	return out
 }
 
+func restRounds(rounds []hunt.Round) []rest.Round {
+	out := make([]rest.Round, len(rounds))
+	for i := range rounds {
+		out[i] = rest.Round{ID: rounds[i].ID, Title: rounds[i].DisplayTitle()}
+	}
+	return out
+}
+
 // restSubmission leaves Answer and Player, which only the history shows, to its
 // caller.
 func restSubmission(s *partition.Submission) rest.Submission {
@@ -128,6 +136,14 @@ func consistencyOf(q url.Values) (Consistency, error) {
 		return Stale, nil
 	}
 	return 0, invalid("consistency", "must be strong or stale, or left out")
+}
+
+// boolParam reads a query parameter that is false when absent.
+func boolParam(q url.Values, name string) (bool, error) {
+	if v := q.Get(name); v != "" && v != "true" && v != "false" {
+		return false, invalid(name, "must be true or false")
+	}
+	return q.Get(name) == "true", nil
 }
 
 // setStaleness says how old a stale read is at most: the oldest, if there were several.

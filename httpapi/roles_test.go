@@ -19,7 +19,7 @@ const lake = `{"id": "lake", "clues": [{"id": "one", "points": 1, "answers": ["x
 //	y  allowed: the request does what it asks
 //	a  401: needs a token
 //	f  403: has a token, and not for this
-//	n  404: would be allowed, if it were there
+//	n  404: it is not there, or is a private hunt
 //
 // Rows are tried on a world of their own, so that they may delete things.
 const matrix = `
@@ -27,14 +27,15 @@ const matrix = `
 POST   /v1/hunts                                        a    f     f    f    f        y    y      y
 GET    /v1/hunts                                        y    y     y    y    y        y    y      y
 GET    /v1/hunts/maze                                   y    y     y    y    y        y    y      y
-GET    /v1/hunts/secret                                 a    f     f    f    f        f    y      y
+GET    /v1/hunts/secret                                 n    n     n    n    n        n    y      y
 GET    /v1/hunts/nowhere                                n    n     n    n    n        n    n      n
 PUT    /v1/hunts/maze                                   a    f     f    f    f        y    y      y
 PUT    /v1/hunts/nowhere                                a    f     f    f    f        f    n      n
 POST   /v1/hunts/maze/state                             a    f     f    f    f        y    y      y
 DELETE /v1/hunts/maze                                   a    f     f    f    f        y    y      y
 GET    /v1/hunts/maze/leaderboard                       y    y     y    y    y        y    y      y
-GET    /v1/hunts/secret/leaderboard                     a    f     f    f    f        f    y      y
+GET    /v1/hunts/maze/leaderboard?consistency=strong    a    y     y    y    y        y    y      y
+GET    /v1/hunts/secret/leaderboard                     n    n     n    n    n        n    y      y
 GET    /v1/hunts/maze/stats                             a    f     f    f    f        y    y      y
 POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y
 POST   /v1/hunts/maze/teams                             y    y     y    y    y        y    y      y

@@ -44,6 +44,7 @@ type route struct {
 	query   []string // parameters, described in queryParams
 	headers []string // of the request, described in headerParams
 	in      any      // the body's type; nil: none
+	maxBody int64    // bytes of the body; 0: MaxShortBody
 	out     any      // the answer's type; nil: none, or not JSON
 	status  []int    // of success, the usual one first
 	stream  bool     // NDJSON both ways; in and out are of a line
@@ -83,7 +84,7 @@ func huntRoutes() []route {
 	return []route{
 		{
 			method: "POST", path: "/v1/hunts", access: createHunt, summary: "Create a hunt; the same document again changes nothing",
-			in: huntDocument{}, out: rest.Hunt{}, status: ok201, handle: (*api).postHunt,
+			in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok201, handle: (*api).postHunt,
 		},
 		{
 			method: "GET", path: "/v1/hunts", access: listHunts, summary: "The hunts that the token may see",
@@ -96,7 +97,7 @@ func huntRoutes() []route {
 		},
 		{
 			method: "PUT", path: "/v1/hunts/{hunt}", access: organize, summary: "Replace a hunt's document",
-			headers: []string{"If-Match"}, in: huntDocument{}, out: rest.Hunt{}, status: ok200, fresh: true, handle: (*api).putHunt,
+			headers: []string{"If-Match"}, in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok200, fresh: true, handle: (*api).putHunt,
 		},
 		{
 			method: "POST", path: "/v1/hunts/{hunt}/state", access: organize, summary: "Open, pause, close a hunt, or take it back to a draft",
@@ -109,7 +110,7 @@ func huntRoutes() []route {
 		{
 			method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "The board",
 			headers: []string{"If-None-Match"}, status: []int{http.StatusOK, http.StatusNotModified},
-			query: append([]string{"division"}, pagedRead...), out: rest.Leaderboard{}, handle: (*api).getLeaderboard,
+			query: append([]string{"division", "all"}, pagedRead...), out: rest.Leaderboard{}, handle: (*api).getLeaderboard,
 		},
 		{
 			method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Counts of teams, verdicts and solves",
@@ -142,7 +143,7 @@ func teamRoutes() []route {
 		},
 		{
 			method: "PATCH", path: "/v1/hunts/{hunt}/teams/{team}", access: organize, summary: "Change a team",
-			in: rest.TeamPatch{}, out: rest.Team{}, status: ok200, handle: (*api).patchTeam,
+			in: rest.TeamPatch{}, maxBody: MaxBody, out: rest.Team{}, status: ok200, handle: (*api).patchTeam,
 		},
 		{
 			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/token", access: organize, summary: "Give a team a new token and void the old ones",
@@ -154,7 +155,7 @@ func teamRoutes() []route {
 		},
 		{
 			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: submit, summary: "Answer a clue",
-			early: true, headers: keyed, in: rest.NewSubmission{}, out: rest.Submission{}, status: ok200, handle: (*api).postSubmission,
+			early: true, headers: keyed, in: rest.NewSubmission{}, maxBody: MaxBody, out: rest.Submission{}, status: ok200, handle: (*api).postSubmission,
 		},
 		{
 			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: ownTeam, summary: "The team's submissions, newest first",

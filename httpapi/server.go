@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -15,16 +16,18 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/cluster/door"
+	"cairn/fsm"
 )
 
 // Limits of the API. What happens beyond each stands beside it.
 const (
-	MaxBody     = 1 << 20  // bytes of a body: TooLarge
-	MaxHuntBody = 16 << 20 // bytes of a hunt's document: TooLarge
-	MaxLine     = 64 << 10 // bytes of a line of a stream: that line is TooLarge
-	MaxHeader   = 16 << 10 // bytes of a request's headers: 431 by net/http
-	DefaultPage = 100      // rows of a page when none is asked for
-	MaxPage     = 1000     // rows of a page: Invalid
+	MaxBody      = 16 << 10 // bytes of a submission or a team's patch, which fit with every character escaped: TooLarge
+	MaxShortBody = 8 << 10  // bytes of any other JSON body: TooLarge
+	MaxHuntBody  = 16 << 20 // bytes of a hunt's document: TooLarge
+	MaxLine      = 64 << 10 // bytes of a line of a stream: that line is TooLarge
+	MaxHeader    = 16 << 10 // bytes of a request's headers: 431 by net/http
+	DefaultPage  = 100      // rows of a page when none is asked for
+	MaxPage      = 1000     // rows of a page: Invalid
 
 	DefaultTimeout = 10 * time.Second // of a request, and of a line of a stream
 	MaxTimeout     = 60 * time.Second // that Cairn-Timeout may ask for: Invalid
@@ -125,18 +128,19 @@ func (c Config) Validate() error {
 // api is what the handlers share.
 type api struct {
 	Config
-	metrics   *metrics
-	hunts     *hunts
-	boards    *boards
-	limits    limits
-	asked     *rateLimit // of requests that are followed because they say so
-	slow      slowLog
-	gates     *gates
-	refusals  refusals
-	requestID requestIDs
-	openAPI   func() []byte // made at the first request for it
-	scrape    http.Handler  // the metrics
-	router    chi.Routes
+	metrics    *metrics
+	hunts      *hunts
+	boards     *recent[boardKey, *board]
+	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
+	limits     limits
+	asked      *rateLimit // of requests that are followed because they say so
+	slow       slowLog
+	gates      *gates
+	refusals   refusals
+	requestID  requestIDs
+	openAPI    func() []byte // made at the first request for it
+	scrape     http.Handler  // the metrics
+	router     chi.Routes
 }
 
 // New returns the handler of every route. It panics if cfg is not valid, which
@@ -148,16 +152,17 @@ func New(cfg Config) http.Handler {
 	}
 	table := routes(cfg)
 	a := &api{
-		Config:    cfg,
-		metrics:   newMetrics(cfg.Registry, table),
-		hunts:     newHunts(),
-		boards:    newBoards(cfg.Refused),
-		limits:    newLimits(cfg.Limits, cfg.Refused),
-		asked:     newRateLimit("traces", maxAsked),
-		gates:     newGates(cfg),
-		requestID: newRequestIDs(),
-		openAPI:   sync.OnceValue(func() []byte { return openAPI(table, cfg.Version) }),
-		scrape:    Metrics(cfg.Registry),
+		Config:     cfg,
+		metrics:    newMetrics(cfg.Registry, table),
+		hunts:      newHunts(),
+		boards:     newRecent[boardKey, *board](cfg.Refused),
+		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](cfg.Refused),
+		limits:     newLimits(cfg.Limits, cfg.Refused),
+		asked:      newRateLimit("traces", maxAsked),
+		gates:      newGates(cfg),
+		requestID:  newRequestIDs(),
+		openAPI:    sync.OnceValue(func() []byte { return openAPI(table, cfg.Version) }),
+		scrape:     Metrics(cfg.Registry),
 	}
 	r := chi.NewRouter()
 	r.Use(middleware.GetHead)

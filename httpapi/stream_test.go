@@ -412,8 +412,10 @@ func TestBatchTeams(t *testing.T) {
 	if second[0].Status != "exists" || second[0].Token != first[0].Token || first[3].Token != first[0].Token {
 		t.Errorf("a repeated import: %+v after %+v", second[0], first[0])
 	}
+	id := longKey("id") // an import's key is the team's id
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams:batch", apitest.Organizer, `{"id":"`+id+`","name":"Red"}`+"\n")
 	for _, who := range []string{"", apitest.Organizer} {
-		if a := s.do(t, "POST", "/v1/hunts/maze/teams", who, `{"id":"red","name":"Red"}`, "Idempotency-Key", "red"); a.status != 409 {
+		if a := s.do(t, "POST", "/v1/hunts/maze/teams", who, `{"id":"`+id+`","name":"Red"}`, "Idempotency-Key", id); a.status != 409 {
 			t.Errorf("the import's key in a request of %q: %d %s", who, a.status, a.body)
 		}
 	}

@@ -36,7 +36,7 @@ func (a *api) postSubmission(c *call) error {
 	if c.who.Role == roleTeam {
 		in.Generation = c.who.Generation
 	}
-	err = c.withBody(MaxBody, func(b []byte) error {
+	err = c.withBody(func(b []byte) error {
 		body, err := decodeSubmission(b)
 		if err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
 )
@@ -26,15 +27,15 @@ const (
 )
 
 const (
-	keyDigest = 32 // characters, 160 bits
+	keyDigest = 25 // characters, 125 bits
 	idDigest  = 16 // characters, 80 bits
 )
 
 // newTeam makes the command for a team. A team without an id is given one
-// derived from who creates it, the key and the name: a retry reaches the same
-// partition and the same team, and two players who both send the key "1" get
-// two teams.
-func newTeam(h HuntRef, by, key string, in *rest.NewTeam) (*partition.CreateTeam, error) {
+// derived from who creates it, the key and the name, so that a retry reaches the
+// same partition and team. The hashes are keyed: ids are public, and must not
+// allow guesses of the key to be tested offline.
+func (a *api) newTeam(ctx context.Context, h HuntRef, by, key string, in *rest.NewTeam) (*partition.CreateTeam, error) {
 	if err := checkText("name", in.Name); err != nil {
 		return nil, err
 	}
@@ -46,17 +47,23 @@ func newTeam(h HuntRef, by, key string, in *rest.NewTeam) (*partition.CreateTeam
 	cmd := &partition.CreateTeam{
 		Hunt: h.ID, Incarnation: h.Incarnation, Public: by == byPlayer,
 		Team: in.ID, Name: in.Name, Division: in.Division,
-		Key: digest(keyDigest, by, key),
+	}
+	var err error
+	if cmd.Key, err = a.digest(ctx, keyDigest, "key", by, key); err != nil {
+		return nil, err
 	}
 	if in.Kind != "" {
-		var err error
 		if cmd.Kind, err = teamKind(in.Kind); err != nil {
 			return nil, err
 		}
 	}
 	if cmd.Team == "" {
 		life := strconv.FormatUint(uint64(h.Incarnation), 10)
-		cmd.Team = fsm.TeamID("t-" + digest(idDigest, by, life, key, in.Name))
+		id, err := a.digest(ctx, idDigest, "id", by, life, key, in.Name)
+		if err != nil {
+			return nil, err
+		}
+		cmd.Team = fsm.TeamID("t-" + id)
 	}
 	if !fsm.ValidID(string(cmd.Team)) {
 		return nil, invalid("id", "must be 1 to 64 of a-z, 0-9, '.', '_' and '-', and begin with a letter or digit")
@@ -80,75 +87,6 @@ func (a *api) withToken(h HuntRef, t *partition.Team) (*rest.TeamCreated, error)
 		return nil, fmt.Errorf("make the token of team %s: %w", t.ID, err)
 	}
 	return &rest.TeamCreated{Team: restTeam(t), Token: token}, nil
-}
-
-func (a *api) postTeam(c *call) error {
-	key, err := c.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	var in rest.NewTeam
-	limit := int64(smallBody) // a stranger's, mostly
-	if c.organizes() {
-		limit = MaxBody
-	}
-	if err := c.withBody(limit, func(b []byte) error { return decodeStrict(b, &in) }); err != nil {
-		return err
-	}
-	by := byPlayer
-	if c.organizes() {
-		by = byOrganizer
-	} else if in.Kind != "" && in.Kind != kindWords[partition.Normal] {
-		return fsm.Errorf(fsm.Forbidden, "only an organizer can register a %.20s team", in.Kind)
-	}
-	cmd, err := newTeam(c.hunt, by, key, &in)
-	if err != nil {
-		return err
-	}
-	if c.late {
-		if _, _, err := a.Cluster.Team(c.ctx, c.hunt, cmd.Team, Default); fsm.KindOf(err) == fsm.NotFound {
-			return errNoToken
-		} else if err != nil {
-			return err
-		}
-	}
-	out, created, err := a.enrol(c, cmd)
-	if k := fsm.KindOf(err); err != nil && c.late && (k == fsm.Conflict || k == fsm.Forbidden) {
-		return errNoToken // somebody else's
-	}
-	if err != nil {
-		return err
-	}
-	status := http.StatusOK
-	if created {
-		status = http.StatusCreated
-		c.w.Header().Set("Location", "/v1/hunts/"+string(c.hunt.ID)+"/teams/"+string(out.Team.ID))
-	}
-	return c.write(status, out)
-}
-
-// enrol makes a team: one that registers itself counts against its address if it is new.
-func (a *api) enrol(c *call, cmd *partition.CreateTeam) (*rest.TeamCreated, bool, error) {
-	if !cmd.Public || c.late { // nothing new is made there
-		return a.createTeam(c.ctx, c.hunt, cmd)
-	}
-	giveBack, limited := a.limits.enrol(c)
-	if limited != nil && c.r.Header.Get(keyHeader) == "" {
-		return nil, false, limited
-	}
-	if limited != nil {
-		if _, _, err := a.Cluster.Team(c.ctx, c.hunt, cmd.Team, Default); fsm.KindOf(err) == fsm.NotFound {
-			return nil, false, limited
-		} else if err != nil {
-			return nil, false, err
-		}
-		giveBack = func() {} // it was made before, and this is sent again
-	}
-	out, created, err := a.createTeam(c.ctx, c.hunt, cmd)
-	if !created && fsm.KindOf(err) != fsm.OutcomeUnknown {
-		giveBack()
-	}
-	return out, created, err
 }
 
 func (a *api) getTeams(c *call) error {
@@ -204,8 +142,8 @@ func (a *api) playedTeam(c *call, cons Consistency) (t *partition.Team, age Stal
 	return t, age, err
 }
 
-// readTeam fetches the path's team; its clues are left out while the hunt has
-// not begun for it.
+// readTeam fetches the path's team as the caller may see it: without clues
+// before the hunt has begun for it, and with meta for organizers only.
 func (a *api) readTeam(c *call) (*partition.Team, *hunt.Document, error) {
 	cons, err := consistencyOf(c.r.URL.Query())
 	if err != nil {
@@ -236,38 +174,43 @@ func (a *api) readTeam(c *call) (*partition.Team, *hunt.Document, error) {
 			return nil, nil, err
 		}
 	}
-	if !begun(doc, c.info, t, a.Cluster.Now()) {
-		shown := *t
+	shown := *t
+	if !begun(doc, c.info, t, a.Cluster.Now()) || c.barred(t) {
 		shown.Clues = nil
-		t = &shown
+	}
+	if !c.organizes() {
+		shown.Meta = ""
 	}
 	c.setStaleness(cons, age)
-	return t, doc, nil
+	return &shown, doc, nil
 }
 
-// begun reports whether clues may be shown to a team: nobody plays a draft, test teams play before
-// the start, and everybody else from it on. A hunt that was paused or closed before its start, as when
-// that is put off, begins when it is opened. A team that has played sees what it did.
+// barred reports whether the request is a disqualified team's own.
+func (c *call) barred(t *partition.Team) bool {
+	return t.Status == partition.Disqualified && !c.organizes()
+}
+
+// begun reports whether clues may be shown to a team. Test teams play before the
+// start, but not in a draft.
 func begun(doc *hunt.Document, info *HuntInfo, t *partition.Team, now fsm.Time) bool {
-	state, _ := hunt.ParseState(info.State)
-	switch {
-	case state == partition.Draft:
-		return false
-	case t.Kind == partition.Test:
-		return true
+	if state, _ := hunt.ParseState(info.State); t.Kind == partition.Test {
+		return state != partition.Draft
 	}
 	played := slices.ContainsFunc(t.Clues, func(c partition.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
-	return doc.StartsAt <= now && (state == partition.Open || played || info.Turned > max(doc.StartsAt, info.Created))
+	return started(&info.Hunt, doc.StartsAt, now, played)
+}
+
+// started reports whether play has begun. A hunt that was paused or closed before
+// its start begins when it is opened, unless the team in question has played.
+func started(h *controller.Hunt, starts, now fsm.Time, played bool) bool {
+	state, _ := hunt.ParseState(h.State)
+	return state != partition.Draft && starts <= now && (state == partition.Open || played || h.Turned > max(starts, h.Created))
 }
 
 func (a *api) getTeam(c *call) error {
-	rank := false
-	switch c.r.URL.Query().Get("rank") {
-	case "", "false":
-	case "true":
-		rank = true
-	default:
-		return invalid("rank", "must be true or false")
+	rank, err := boolParam(c.r.URL.Query(), "rank")
+	if err != nil {
+		return err
 	}
 	t, _, err := a.readTeam(c)
 	if err != nil {
@@ -297,17 +240,23 @@ func (a *api) getClues(c *call) error {
 	if err != nil {
 		return err
 	}
+	if c.barred(t) {
+		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
+	}
 	state, _ := hunt.ParseState(c.info.State)
 	// Closed to whoever judges this team, too: or an answer could still count.
 	closed := state == partition.Closed && t.Version >= c.info.Version
 	out := rest.Clues{Clues: make([]rest.Clue, 0, len(t.Clues))}
+	unlocked := map[string]bool{} // rounds
 	for i := range t.Clues {
 		// A clue that the document lacks is of a version this node has not
 		// seen yet, or was taken out.
 		if d := doc.Clue(t.Clues[i].ID); d != nil {
 			out.Clues = append(out.Clues, restClue(d, &t.Clues[i], closed))
+			unlocked[d.Round] = true
 		}
 	}
+	out.Rounds = restRounds(slices.DeleteFunc(slices.Clone(doc.Rounds), func(r hunt.Round) bool { return !unlocked[r.ID] }))
 	return c.write(http.StatusOK, &out)
 }
 

@@ -15,6 +15,7 @@ const (
 	MaxValues         = 500_000  // JSON values in it: bounds the memory of reading it
 	MaxNesting        = 64       // lists and objects within each other
 	MaxClues          = 2_000
+	MaxTeams          = 1_000_000 // largest max_teams
 	MaxRounds         = 500
 	MaxAnswers        = 1_000     // answers of a clue; nudges likewise
 	MaxHints          = 100       // of a clue
@@ -28,6 +29,9 @@ const (
 	MaxRules          = 240 << 10 // bytes of the encoded rules: one log entry holds them
 )
 
+// DefaultMaxTeams is the max_teams of a hunt that sets none.
+const DefaultMaxTeams = 1_000
+
 // Document is a hunt as its organiser wrote it, defaults filled in. It is not
 // changed once it is made, and may then be used by many goroutines.
 type Document struct {
@@ -36,6 +40,8 @@ type Document struct {
 	Description      string
 	Public           bool     // anyone may read the public view and the board; default true
 	OpenRegistration bool     // teams may register themselves
+	RegistrationCode string   // required of teams that register themselves; empty: none
+	MaxTeams         int      // self-registration stops at this many teams; 0: DefaultMaxTeams
 	State            string   // the organiser's switch at creation; see ParseState
 	StartsAt         fsm.Time // zero: started already
 	EndsAt           fsm.Time // zero: never

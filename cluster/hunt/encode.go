@@ -25,6 +25,8 @@ func (d *Document) JSON() []byte {
 		if d.OpenRegistration {
 			w.raw("registration", `"open"`)
 		}
+		w.text("registration_code", d.RegistrationCode, "")
+		w.number("max_teams", int64(d.MaxTeams))
 		w.text("state", d.State, states[partition.Open])
 		w.time("starts_at", d.StartsAt)
 		w.time("ends_at", d.EndsAt)

@@ -130,7 +130,7 @@ func TestCanonical(t *testing.T) {
 	if got := string(mustParse(t, short).JSON()); got != short {
 		t.Errorf("the canonical form is not its own:\ngot  %s\nwant %s", got, short)
 	}
-	full := `{"id":"h","title":"t","description":"d","public":false,"registration":"open","state":"draft",` +
+	full := `{"id":"h","title":"t","description":"d","public":false,"registration":"open","registration_code":"c","max_teams":5,"state":"draft",` +
 		`"starts_at":"2026-05-01T00:00:00.000000Z","ends_at":"2026-05-02T00:00:00.000000Z","after_end":"unranked",` +
 		`"ranking":["finish"],"finish_clue":"a","rounds":[{"id":"r","title":"t","unlock":"a"}],` +
 		`"clues":[{"id":"a","title":"t","prompt":"p","solution":"s","points":5,` +

@@ -42,21 +42,23 @@ func (r *reader) document(n *node) *Document {
 	d := newDocument()
 	d.chosen = n.child("ranking") != nil
 	r.object(n, "", map[string]field{
-		"id":           text(r, &d.ID),
-		"title":        text(r, &d.Title),
-		"description":  text(r, &d.Description),
-		"public":       r.truth(&d.Public),
-		"registration": r.choice(&d.OpenRegistration, "closed", "open"),
-		"state":        text(r, &d.State),
-		"starts_at":    r.time(&d.StartsAt),
-		"ends_at":      r.time(&d.EndsAt),
-		"after_end":    r.choice(&d.UnrankedAfterEnd, "reject", "unranked"),
-		"freeze_at":    nil,
-		"reveal":       nil,
-		"ranking":      r.ranking(&d.Ranking),
-		"finish_clue":  text(r, &d.FinishClue),
-		"rounds":       list(r, &d.Rounds, r.round),
-		"clues":        list(r, &d.Clues, r.clue),
+		"id":                text(r, &d.ID),
+		"title":             text(r, &d.Title),
+		"description":       text(r, &d.Description),
+		"public":            r.truth(&d.Public),
+		"registration":      r.choice(&d.OpenRegistration, "closed", "open"),
+		"registration_code": r.registrationCode(&d.RegistrationCode),
+		"max_teams":         r.maxTeams(&d.MaxTeams),
+		"state":             text(r, &d.State),
+		"starts_at":         r.time(&d.StartsAt),
+		"ends_at":           r.time(&d.EndsAt),
+		"after_end":         r.choice(&d.UnrankedAfterEnd, "reject", "unranked"),
+		"freeze_at":         nil,
+		"reveal":            nil,
+		"ranking":           r.ranking(&d.Ranking),
+		"finish_clue":       text(r, &d.FinishClue),
+		"rounds":            list(r, &d.Rounds, r.round),
+		"clues":             list(r, &d.Clues, r.clue),
 	})
 	return d
 }

@@ -70,6 +70,8 @@ func (v *validator) top() {
 	v.id("", string(d.ID), map[string]string{})
 	v.name("title", d.Title)
 	v.text("description", d.Description)
+	v.name("registration_code", d.RegistrationCode)
+	v.amount("max_teams", int64(d.MaxTeams), MaxTeams)
 	if _, ok := ParseState(d.State); !ok {
 		v.problem("state", "must be one of %s", strings.Join(states[:], ", "))
 	}

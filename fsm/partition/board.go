@@ -11,15 +11,16 @@ import (
 // board is an order of rows: by key, then by team id.
 type board = btree.BTreeG[Place]
 
-func placeLess(a, b Place) bool {
-	if a.Key != b.Key {
-		return a.Key.Less(b.Key)
+// Less reports whether p is listed before o.
+func (p Place) Less(o Place) bool {
+	if p.Key != o.Key {
+		return p.Key.Less(o.Key)
 	}
-	return a.Team < b.Team
+	return p.Team < o.Team
 }
 
 func newBoard() *board {
-	return btree.NewBTreeGOptions(placeLess, btree.Options{NoLocks: true})
+	return btree.NewBTreeGOptions(Place.Less, btree.Options{NoLocks: true})
 }
 
 // boards are the ranking indexes of a game: one of everybody listed, one for
@@ -111,7 +112,7 @@ func better(b *board, key RankKey) int {
 
 // page reads at most limit rows after a place (nil: from the top).
 func (g *game) page(division string, after *Place, limit int) Page {
-	p := Page{AsOf: g.tally.newest}
+	p := Page{AsOf: g.tally.newest, Version: g.version}
 	b := g.boards.of(division)
 	if b == nil {
 		return p
@@ -119,7 +120,7 @@ func (g *game) page(division string, after *Place, limit int) Page {
 	p.Total = b.Len()
 	if after != nil {
 		p.Better = better(b, after.Key)
-		p.Before = countUntil(b, func(row Place) bool { return placeLess(*after, row) })
+		p.Before = countUntil(b, func(row Place) bool { return after.Less(row) })
 	}
 	first, ok := b.GetAt(p.Before)
 	if !ok || limit <= 0 {
@@ -131,6 +132,29 @@ func (g *game) page(division string, after *Place, limit int) Page {
 		return len(p.Rows) < limit
 	})
 	return p
+}
+
+// Pages converts teams to the rows of a division's board ("" for all teams). It
+// returns one page, with unordered rows, for each run of teams that were read
+// under the same version of the rules.
+func Pages(teams []Team, division string) []Page {
+	var pages []Page
+	for i := range teams {
+		t := &teams[i]
+		if i == 0 || t.Version != teams[i-1].Version {
+			pages = append(pages, Page{Version: t.Version})
+		}
+		p := &pages[len(pages)-1]
+		p.AsOf = max(p.AsOf, t.LastSolve)
+		if t.Listed && (division == "" || division == t.Division) {
+			p.Total++
+			p.Rows = append(p.Rows, Row{
+				Place: Place{t.Rank, t.ID}, Name: t.Name, Division: t.Division, Score: t.Score, Solves: t.Solves,
+				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve,
+			})
+		}
+	}
+	return pages
 }
 
 func (g *game) row(p Place) Row {

@@ -19,6 +19,15 @@ const (
 	MaxPacked      = 255 << 10 // bytes of a hunt's rules as InstallHunt carries them, so that it fits an entry
 )
 
+// Storage quota of a team that registered itself, in bytes: OpenQuota plus
+// SolveQuota for each ranked solve. A typical submission takes 90 bytes. With a
+// hunt's max_teams this bounds what anonymous clients can make the cluster keep,
+// and no team's quota depends on what other teams store.
+const (
+	OpenQuota  = 64 << 10
+	SolveQuota = 8 << 10
+)
+
 // Match is what the leader found when it compared an answer with the hunt.
 type Match uint8
 
@@ -66,7 +75,7 @@ type DeleteHunt struct {
 type CreateTeam struct {
 	Hunt        fsm.HuntID
 	Incarnation fsm.Incarnation
-	Public      bool // by a player, not an organiser: only where registration is open
+	Public      bool // by a player: only while registration is open and the hunt is not over
 	Team        fsm.TeamID
 	Name        string
 	Kind        TeamKind

@@ -56,7 +56,7 @@ func TestFieldLimits(t *testing.T) {
 		{func(c *Submit) { c.Answer = long(MaxAnswer + 1) }, fsm.TooLarge},
 		{func(c *Submit) { c.Reply = long(MaxReply + 1) }, fsm.TooLarge},
 		{func(c *Submit) { c.Player = long(MaxName + 1) }, fsm.TooLarge},
-		{func(c *Submit) { c.Clue = fsm.ClueID(long(9_000)) }, fsm.NotFound},
+		{func(c *Submit) { c.Clue = fsm.ClueID(long(9_000)) }, fsm.ClueLocked},
 		{func(c *Submit) { c.Team = fsm.TeamID(long(9_000)) }, fsm.Unavailable},
 		{func(c *Submit) { c.Hunt = fsm.HuntID(long(9_000)) }, fsm.Unavailable},
 	} {
@@ -376,53 +376,54 @@ func TestCollisions(t *testing.T) {
 	}
 }
 
-// TestShare: ten thousand teams that record all that they may fill no more than a node can bear,
-// and whoever comes then can still play.
-func TestShare(t *testing.T) {
-	const record = 1100 // bytes, of the longest answers
-	all := 0
-	for range 10_000 {
-		for size := 0; size <= share(all, 0); size += record {
-			all += record
-		}
-	}
-	if all > 5*huntRecords {
-		t.Errorf("they fill %d MB", all>>20)
-	}
-	if left, player := share(all, 0), share(all, 10); left < fewRecords || player < 10*fewRecords {
-		t.Errorf("one more may record %d bytes, and one that has solved ten clues %d", left, player)
-	}
-}
-
-// TestHoards: where a hunt's teams have written all that they may, one that wrote more than its
-// share still solves clues, and nothing else; the others go on.
-func TestHoards(t *testing.T) {
-	m := populated(t, 2, 0)
-	for i := range 80 {
-		c := benchSubmit(0, i)
-		c.Match, c.Answer = Wrong, strings.Repeat("x", MaxAnswer)
-		if r := applyOne(t, m, c); r.Err != nil {
-			t.Fatal(r.Err)
-		}
-	}
-	ask := func(team int, match Match) error {
-		c := benchSubmit(team, 999)
-		c.Match = match
-		return m.Crowds(c)
-	}
-	if err := errors.Join(ask(0, Wrong), ask(1, Wrong)); err != nil {
-		t.Error(err)
-	}
-	c := benchSubmit(0, 0)
-	m.game(c.Hunt, c.Incarnation).tally.recorded = huntRecords
-	if wrong, right, other := ask(0, Wrong), ask(0, Correct), ask(1, Wrong); fsm.KindOf(wrong) != fsm.AttemptsExhausted || right != nil || other != nil {
-		t.Errorf("a wrong answer: %v; a right one: %v; another team's: %v", wrong, right, other)
-	}
-	g := m.game(c.Hunt, c.Incarnation)
-	for i := range g.rules.Clues {
-		g.rules.Clues[i].Limit = 5
-	}
-	if err := ask(0, Wrong); err != nil { // or nobody would need to spend one
-		t.Errorf("a wrong answer that costs an attempt: %v", err)
+// TestOpenQuota fills the storage of a self-registered team with records of each
+// kind. Other teams are unaffected, and a new token lifts the quota.
+func TestOpenQuota(t *testing.T) {
+	long := strings.Repeat("x", MaxAnswer)
+	for name, fill := range map[string]func(*Submit){
+		"long wrong answers":  func(c *Submit) { c.Answer = long },
+		"short wrong answers": func(c *Submit) { c.Answer = "x" },
+		"nudges":              func(c *Submit) { c.Match, c.Answer, c.Reply = Nudged, long, long[:MaxReply] },
+		"duplicates":          func(c *Submit) { c.Digest, c.Player = 1, long[:MaxName] },
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := populated(t, 0, 0)
+			hunt := benchSubmit(0, 0)
+			g := m.game(hunt.Hunt, hunt.Incarnation)
+			rules := tenClues()
+			rules.Registration = true
+			rules.Clues[0].Limit = 100_000
+			applyOne(t, m, &InstallHunt{Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Version: 2, Rules: rules.Encode()})
+			n := 0
+			submit := func(team fsm.TeamID, generation uint32, edit func(*Submit)) *fsm.Error {
+				n++
+				c := &Submit{
+					Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Version: 2, Team: team, Generation: generation,
+					Clue: rules.Clues[0].ID, Digest: uint64(n), Key: fmt.Sprint(n),
+				}
+				edit(c)
+				return applyOne(t, m, c).Err
+			}
+			for _, id := range []fsm.TeamID{"greedy", "honest"} {
+				applyOne(t, m, &CreateTeam{Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Public: true, Team: id, Name: "n", Key: "k"})
+			}
+			for n < MaxSubmissions && submit("greedy", 1, fill) == nil {
+			}
+			greedy, _ := g.teams.Get("greedy")
+			if got := len(greedy.history.log); got < OpenQuota/2 || got > OpenQuota+MaxAnswer+MaxReply {
+				t.Errorf("the team stored %d bytes; the quota is %d", got, OpenQuota)
+			}
+			// A rejection must not reveal the verdict.
+			if err := submit("greedy", 1, func(c *Submit) { c.Match = Correct }); err == nil || err.Kind != fsm.AttemptsExhausted {
+				t.Errorf("correct answer beyond the quota: %v", err)
+			}
+			if err := submit("honest", 1, fill); err != nil {
+				t.Errorf("other team: %v", err)
+			}
+			applyOne(t, m, &RotateToken{Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Team: "greedy"})
+			if err := submit("greedy", 2, fill); err != nil {
+				t.Errorf("with a new token: %v", err)
+			}
+		})
 	}
 }

@@ -30,7 +30,7 @@ const retryAfter = 100 * time.Millisecond
 //     and a number never changes its clue;
 //  6. the overall board holds exactly the listed teams, each at its present key,
 //     and the board of a division exactly those of them that are in it;
-//  7. statistics and the newest event equal a recount over all records;
+//  7. statistics and the newest event equal a recount from the records;
 //  8. the installed incarnation is later than the deleted one;
 //  9. what a Frozen reads is never written again.
 type Machine struct {

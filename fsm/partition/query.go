@@ -138,45 +138,17 @@ func (m *Machine) Fits(hunt fsm.HuntID, inc fsm.Incarnation, rules *Rules) error
 	return nil
 }
 
-// What a hunt's teams have recorded may take huntRecords bytes in a partition. Beyond that, teams
-// that have recorded more than their share record little more than right answers: where everybody
-// may register, somebody could else fill the memory of all replicas for good.
-const (
-	huntRecords = 64 << 20
-	teamRecords = 256 << 10 // a share at first: more than a hundred solves with the longest replies
-	fewRecords  = 4 << 10   // and at last, once more for each solve: some seventy submissions of a word or two
-)
+var errRepeats = fsm.Errorf(fsm.AttemptsExhausted, "the team has given this answer before, or solved the clue, "+
+	"and has made so many submissions that no repetitions are taken any more")
 
-// share is how many bytes a team with so many solves may record where all of its hunt have recorded
-// so many. It falls with the cube of these, for more teams may always come.
-func share(recorded, solves int) int {
-	n := recorded / huntRecords
-	if n == 0 {
-		return MaxHistory
-	}
-	return max(teamRecords/(n*n*n), min(fewRecords*(1+solves), teamRecords))
-}
-
-var (
-	errRepeats = fsm.Errorf(fsm.AttemptsExhausted, "the team has given this answer before, or solved the clue, "+
-		"and has made so many submissions that no repetitions are taken any more")
-	errHoards = fsm.Errorf(fsm.AttemptsExhausted, "the hunt's submissions fill what they may, and this team has made many: "+
-		"only right answers are taken of it")
-)
-
-// Crowds refuses (AttemptsExhausted) a submission that takes the room of others: of a team that
-// has used three quarters of what it may record, one that tells nothing new, because it has given
-// this answer to the clue before or solved it; and see share. A known key is answered, and what
-// would be refused anyway does not crowd.
-func (m *Machine) Crowds(c *Submit) error {
+// CheckRepeat returns AttemptsExhausted if a team that has used three quarters
+// of its storage repeats an answer or answers a solved clue. This reserves the
+// rest for new answers when a faulty client resends under new keys. It returns
+// nil for a known key, and for a submission that Apply would reject anyway.
+func (m *Machine) CheckRepeat(c *Submit) error {
 	g, t, err := m.lookup(c.Hunt, c.Incarnation, c.Team)
-	if err != nil {
+	if err != nil || t.history.len() < MaxSubmissions/4*3 && t.size() < t.quota(c.Generation)/4*3 {
 		return nil //nolint:nilerr // see above
-	}
-	size := len(t.history.log)
-	hoards := size > share(g.tally.recorded, int(t.solves))
-	if !hoards && t.history.len() < MaxSubmissions/4*3 && size < MaxHistory/4*3 {
-		return nil
 	}
 	if _, err := g.team(c.Team, c.Generation); err != nil {
 		return nil //nolint:nilerr // see above
@@ -188,14 +160,7 @@ func (m *Machine) Crowds(c *Submit) error {
 	if !known || t.history.find(c.Key) >= 0 {
 		return nil
 	}
-	repeats := t.progress(n).solved || c.Match != Correct && t.history.given(n, c.Digest)
-	i, locked := g.playable(t, c.Clue)
-	switch {
-	case hoards && repeats:
-		return errHoards
-	case hoards && c.Match != Correct && locked == nil && g.rules.Clues[i].Limit == 0: // else it would tell for nothing what is wrong
-		return errHoards
-	case !hoards && repeats:
+	if t.progress(n).solved || c.Match != Correct && t.history.given(n, c.Digest) {
 		return errRepeats
 	}
 	return nil

@@ -163,6 +163,7 @@ func (s *snapshotReader) team(hunt fsm.HuntID, g *game) error {
 	t := &team{
 		id: fsm.TeamID(r.own()), name: r.own(), kind: TeamKind(r.U8()), status: TeamStatus(r.U8()), division: r.own(),
 		meta: r.own(), created: fsm.Time(r.Varint()), generation: r.uint32(), createKey: r.own(), rotateKey: r.own(),
+		public: r.Bool(),
 	}
 	log := r.Bytes(MaxHistory)
 	last, _, _ := g.teams.Max()
@@ -179,6 +180,7 @@ func (s *snapshotReader) team(hunt fsm.HuntID, g *game) error {
 		return err
 	}
 	g.teams.Set(t.id, t)
+	g.countTeam(t, 1)
 	if err := s.history(g, t, log); err != nil {
 		return fmt.Errorf("team %s: %w", t.id, err)
 	}
@@ -202,7 +204,7 @@ func (s *snapshotReader) history(g *game, t *team, log []byte) error {
 			return fmt.Errorf("submission %d: %w", n, err)
 		}
 		t.fold(&rec, log[start:len(log)-len(r.B)])
-		g.count(t, &rec, len(log)-len(r.B)-start)
+		g.count(t, &rec)
 	}
 	return nil
 }

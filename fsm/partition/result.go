@@ -121,22 +121,25 @@ type Row struct {
 // Its rank is 1 + the position of the first row with its key; for rows whose
 // key is the cursor's that is 1 + sum(Better).
 type Page struct {
-	Rows   []Row
-	Before int      // listed rows at or before the cursor
-	Better int      // listed rows whose key is strictly better than the cursor's
-	Total  int      // listed rows
-	AsOf   fsm.Time // time of the newest ranked solve in this partition; zero: none
+	Rows    []Row
+	Before  int      // listed rows at or before the cursor
+	Better  int      // listed rows whose key is strictly better than the cursor's
+	Total   int      // listed rows
+	AsOf    fsm.Time // time of the newest ranked solve in this partition; zero: none
+	Version uint64   // of the rules that the keys follow; zero: the hunt is not installed
 }
 
-// Stats are a hunt's counts in one partition.
+// Stats are a hunt's counts in one partition. Except for Registered they cover
+// competing teams only: those that are neither test teams, hidden nor disqualified.
 type Stats struct {
+	Registered  int // teams of any kind and status
 	Teams       int
 	Submissions [Verdicts]int
 	Clues       []ClueStats // in the hunt's order, then removed clues
 }
 
-// ClueStats are the counts of one clue over all teams; FirstSolve is the
-// earliest ranked solve of a normal, active team.
+// ClueStats are the counts of one clue over competing teams; FirstSolve is the
+// earliest ranked solve.
 type ClueStats struct {
 	ID         fsm.ClueID
 	Solved     int

@@ -182,11 +182,15 @@ func AppendPage(w *wire.Writer, p *Page) {
 	w.Uvarint(uint64(p.Better))
 	w.Uvarint(uint64(p.Total))
 	w.Varint(int64(p.AsOf))
+	w.Uvarint(p.Version)
 }
 
 // ReadPage reads what AppendPage wrote; r's error sticks.
 func ReadPage(r *wire.Reader) Page {
-	return Page{Rows: readList(r, readRow), Before: count(r), Better: count(r), Total: count(r), AsOf: fsm.Time(r.Varint())}
+	return Page{
+		Rows: readList(r, readRow), Before: count(r), Better: count(r), Total: count(r),
+		AsOf: fsm.Time(r.Varint()), Version: r.Uvarint(),
+	}
 }
 
 func appendRow(w *wire.Writer, row *Row) {
@@ -208,6 +212,7 @@ func readRow(r *wire.Reader) Row {
 
 // AppendStats appends s's encoding to w.
 func AppendStats(w *wire.Writer, s *Stats) {
+	w.Uvarint(uint64(s.Registered))
 	w.Uvarint(uint64(s.Teams))
 	for _, n := range s.Submissions {
 		w.Uvarint(uint64(n))
@@ -217,7 +222,7 @@ func AppendStats(w *wire.Writer, s *Stats) {
 
 // ReadStats reads what AppendStats wrote; r's error sticks.
 func ReadStats(r *wire.Reader) Stats {
-	s := Stats{Teams: count(r)}
+	s := Stats{Registered: count(r), Teams: count(r)}
 	for i := range s.Submissions {
 		s.Submissions[i] = count(r)
 	}

@@ -16,13 +16,13 @@ import (
 //	hunt   id string, deleted uvarint, incarnation uvarint (0: nothing installed, and nothing follows),
 //	       version uvarint, packed rules bytes, dictionary (count, then string each), teams uvarint
 //	team   id, name string, kind, status u8, division, meta string, created varint, generation uvarint,
-//	       create key, rotate key string, history bytes
+//	       create key, rotate key string, self-registered bool, history bytes
 //
 // Hunts stand in order of id, each followed by its teams in order of id; then
 // the file ends. Only what cannot be derived is in it, so what is derived
 // cannot be stored wrong, and equal states are equal bytes. Damage is the
 // business of the store, which keeps a checksum.
-const snapshotMagic = "cairn partition 1\n"
+const snapshotMagic = "cairn partition 2\n"
 
 // Limits of a frame. A team's is its history and its texts.
 const (
@@ -167,6 +167,7 @@ func (s *snapshotWriter) team(t *team) {
 	s.w.Uvarint(uint64(t.generation))
 	s.w.String(t.createKey)
 	s.w.String(t.rotateKey)
+	s.w.Bool(t.public)
 	s.w.Uvarint(uint64(len(t.history.log)))
 	s.frame(t.history.log) // as it is, without a copy
 }

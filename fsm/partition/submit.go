@@ -17,7 +17,7 @@ import (
 //  5. it was matched under the installed version: Stale;
 //  6. the team is not disqualified: Forbidden;
 //  7. the hunt's switch and schedule allow it (see admit and schedule);
-//  8. the clue exists and is open to the team: NotFound, ClueLocked;
+//  8. the clue exists and is open to the team: ClueLocked, or NotFound (see playable);
 //  9. there is room for a record, and an attempt left: AttemptsExhausted.
 //
 // Then a verdict is given, recorded, and answered.
@@ -40,7 +40,7 @@ func (m *Machine) submit(c *Submit) (*Submission, *fsm.Error) {
 	if err != nil {
 		return nil, err
 	}
-	i, err := g.playable(t, c.Clue)
+	i, err := g.playable(t, c)
 	if err != nil {
 		return nil, err
 	}
@@ -116,14 +116,16 @@ func (g *game) schedule(t *team, at fsm.Time) *fsm.Error {
 
 func (r *Rules) ended(at fsm.Time) bool { return r.Ends != 0 && at >= r.Ends }
 
-// playable finds a clue in the rules, open to the team.
-func (g *game) playable(t *team, id fsm.ClueID) (i int, err *fsm.Error) {
-	i, ok := g.index[id]
+// playable returns the index of the submission's clue if the team has unlocked
+// it. Only an organizer can distinguish a missing clue from a locked one: clue
+// ids can give answers away.
+func (g *game) playable(t *team, c *Submit) (i int, err *fsm.Error) {
+	i, ok := g.index[c.Clue]
 	switch {
-	case !ok:
-		return 0, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", id)
-	case !g.accessible(t.solved, i):
-		return 0, fsm.Errorf(fsm.ClueLocked, "clue %s is locked; solve others first", id)
+	case !ok && c.Generation == 0:
+		return 0, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", c.Clue)
+	case !ok || !g.accessible(t.solved, i):
+		return 0, fsm.Errorf(fsm.ClueLocked, "the team has no unlocked clue %.64q", c.Clue)
 	}
 	return i, nil
 }
@@ -141,6 +143,8 @@ func (g *game) judge(t *team, i int, at fsm.Time, c *Submit) (record, *fsm.Error
 	switch {
 	case t.history.len() >= MaxSubmissions:
 		return rec, fsm.Errorf(fsm.AttemptsExhausted, "the team has made %d submissions, all that a team may", MaxSubmissions)
+	case t.quota(c.Generation) < MaxHistory && t.size() >= t.quota(c.Generation):
+		return rec, fsm.Errorf(fsm.AttemptsExhausted, "the team has used the storage of a self-registered team; ask an organizer for a new token")
 	case p.solved:
 		rec.verdict = VerdictAlreadySolved
 	case rule.Limit > 0 && p.attempts >= rule.Limit:
@@ -180,7 +184,7 @@ func (m *Machine) record(g *game, t *team, rec *record) (*Submission, *fsm.Error
 	} else {
 		t.fold(rec, w.B)
 	}
-	g.count(t, rec, len(w.B))
+	g.count(t, rec)
 	return g.submission(rec, t.history.len()), nil
 }
 

@@ -2,12 +2,13 @@ package partition
 
 import "cairn/fsm"
 
-// tally is a game's statistics, kept up with every record.
+// tally is a game's statistics, updated with every record. Except for newest it
+// covers competing teams only (see team.counted).
 type tally struct {
+	teams    int
 	verdicts [Verdicts]int
 	clues    []clueTally // by number in the dictionary
-	newest   fsm.Time    // event time of the newest ranked solve, whoever solved
-	recorded int         // bytes of all records
+	newest   fsm.Time    // event time of the newest ranked solve of any team
 }
 
 type clueTally struct {
@@ -17,22 +18,41 @@ type clueTally struct {
 	firstTeam fsm.TeamID // empty: none
 }
 
-// count takes a record of t, of so many bytes, into the statistics.
-func (g *game) count(t *team, rec *record, size int) {
-	g.tally.verdicts[rec.verdict]++
-	g.tally.recorded += size
-	c := &g.tally.clues[rec.clue]
+// count adds a new record of t to the statistics.
+func (g *game) count(t *team, rec *record) {
+	rankedSolve := rec.verdict == VerdictCorrect && rec.ranked
+	if rankedSolve {
+		g.tally.newest = max(g.tally.newest, rec.at)
+	}
+	if !t.counted() {
+		return
+	}
+	g.tally.add(rec, 1)
+	if rankedSolve {
+		g.tally.clues[rec.clue].offer(rec.at, t.id)
+	}
+}
+
+// countTeam adds (sign 1) or subtracts (sign -1) a team and its records, if it
+// competes. First solves are left to recountFirsts.
+func (g *game) countTeam(t *team, sign int) {
+	if !t.counted() {
+		return
+	}
+	g.tally.teams += sign
+	for i := range t.history.len() {
+		rec := t.history.at(i)
+		g.tally.add(&rec, sign)
+	}
+}
+
+func (t *tally) add(rec *record, sign int) {
+	t.verdicts[rec.verdict] += sign
 	switch rec.verdict {
 	case VerdictIncorrect:
-		c.attempts++
+		t.clues[rec.clue].attempts += sign
 	case VerdictCorrect:
-		c.solved++
-		if rec.ranked {
-			g.tally.newest = max(g.tally.newest, rec.at)
-			if t.counted() {
-				c.offer(rec.at, t.id)
-			}
-		}
+		t.clues[rec.clue].solved += sign
 	}
 }
 
@@ -80,7 +100,7 @@ func (g *game) offerFirsts(t *team) {
 // stats are the counts as the API shows them: the hunt's clues in its order,
 // then those it dropped, as far as they have counts.
 func (g *game) stats() Stats {
-	s := Stats{Teams: g.teams.Len(), Submissions: g.tally.verdicts}
+	s := Stats{Registered: g.teams.Len(), Teams: g.tally.teams, Submissions: g.tally.verdicts}
 	for i, n := range g.clues {
 		s.Clues = append(s.Clues, g.clueStats(g.rules.Clues[i].ID, n))
 	}

@@ -22,6 +22,7 @@ type team struct {
 	generation uint32 // of its token, from 1
 	createKey  string
 	rotateKey  string // of the last rotation; empty: none, or one without a key
+	public     bool   // it registered itself
 	history    history
 
 	score     int64
@@ -50,6 +51,24 @@ func (t *team) progress(clue uint32) progress {
 
 func (t *team) search(clue uint32) (int, bool) {
 	return slices.BinarySearchFunc(t.tried, clue, func(p progress, n uint32) int { return int(p.clue) - int(n) })
+}
+
+// size is the number of bytes that the team's players have caused to be stored:
+// its texts, its records and their indexes.
+func (t *team) size() int {
+	const perRecord, perClue = 12, 24
+	return len(t.id) + len(t.name) + len(t.division) + len(t.createKey) +
+		len(t.history.log) + perRecord*t.history.len() + perClue*len(t.tried)
+}
+
+// quota is the size at which submissions with a token of this generation are
+// rejected. Only the token that a self-registered team was given at registration
+// has the small quota, so an organizer lifts it by issuing a new token.
+func (t *team) quota(generation uint32) int {
+	if t.public && generation == 1 {
+		return min(OpenQuota+SolveQuota*int(t.solves), MaxHistory)
+	}
+	return MaxHistory
 }
 
 // fold takes a record into everything that is derived from records. Submit and
@@ -110,14 +129,18 @@ func (m *Machine) createTeam(c *CreateTeam) (*Team, bool, *fsm.Error) {
 	switch {
 	case c.Public && !g.rules.Registration:
 		return nil, false, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organisers for a team")
+	case c.Public && (g.rules.State == Closed || g.rules.ended(m.now) && !g.rules.Unranked):
+		return nil, false, fsm.Errorf(fsm.HuntOver, "the hunt is over and takes no more teams")
 	case g.teams.Len() >= MaxTeams:
 		return nil, false, fsm.Errorf(fsm.TooLarge, "the hunt has no room for another team")
 	}
 	t := &team{
 		gen: m.gen, id: fsm.TeamID(strings.Clone(string(c.Team))), name: strings.Clone(c.Name), kind: c.Kind,
 		division: strings.Clone(c.Division), created: m.now, generation: 1, createKey: strings.Clone(c.Key),
+		public: c.Public,
 	}
 	g.teams.Set(t.id, t)
+	g.countTeam(t, 1)
 	return g.view(t), true, nil
 }
 
@@ -144,6 +167,7 @@ func (m *Machine) patchTeam(c *PatchTeam) (*Team, *fsm.Error) {
 	}
 	before, counted := g.standing(t), t.counted()
 	t = m.own(g, t)
+	g.countTeam(t, -1)
 	set(&t.name, c.Name)
 	set(&t.division, c.Division)
 	set(&t.meta, c.Meta)
@@ -153,6 +177,7 @@ func (m *Machine) patchTeam(c *PatchTeam) (*Team, *fsm.Error) {
 	if c.Status != nil {
 		t.status = *c.Status
 	}
+	g.countTeam(t, 1)
 	g.boards.move(before, g.standing(t))
 	if counted != t.counted() {
 		g.recountFirsts(t)

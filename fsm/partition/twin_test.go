@@ -138,6 +138,9 @@ func (h *twinHunt) create(now fsm.Time, c *CreateTeam) Result {
 	if c.Public && !h.rules.Registration {
 		return refused(fsm.Forbidden)
 	}
+	if r := h.rules; c.Public && (r.State == Closed || r.Ends != 0 && now >= r.Ends && !r.Unranked) {
+		return refused(fsm.HuntOver)
+	}
 	h.teams[c.Team] = &twinTeam{
 		Team:      Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1},
 		createKey: c.Key,
@@ -227,8 +230,8 @@ func (h *twinHunt) refusal(t *twinTeam, c *Submit, now, at fsm.Time, clue int) f
 		{slices.ContainsFunc(t.subs, func(s Submission) bool { return at < s.At }), fsm.Invalid},
 		{r.Starts != 0 && at < r.Starts && t.Kind != Test, fsm.HuntNotOpen},
 		{r.Ends != 0 && at >= r.Ends && !r.Unranked, fsm.HuntOver},
-		{clue < 0, fsm.NotFound},
-		{clue >= 0 && !h.open(t, clue), fsm.ClueLocked},
+		{clue < 0 && c.Generation == 0, fsm.NotFound},
+		{clue < 0 || !h.open(t, clue), fsm.ClueLocked},
 		{len(t.subs) >= MaxSubmissions, fsm.AttemptsExhausted},
 		{
 			clue >= 0 && t.solve(c.Clue) == nil && r.Clues[max(0, clue)].Limit > 0 &&
@@ -380,7 +383,7 @@ func (h *twinHunt) sorted() []*twinTeam {
 
 // board is the whole board of a division.
 func (h *twinHunt) board(division string) Page {
-	var p Page
+	p := Page{Version: h.version}
 	for _, t := range h.sorted() {
 		v := h.view(t)
 		p.AsOf = max(p.AsOf, v.LastSolve)
@@ -399,7 +402,8 @@ func (h *twinHunt) board(division string) Page {
 }
 
 func (h *twinHunt) stats() Stats {
-	s := Stats{Teams: len(h.teams)}
+	competing := slices.DeleteFunc(h.sorted(), func(t *twinTeam) bool { return t.Kind != Normal || t.Status != Active })
+	s := Stats{Registered: len(h.teams), Teams: len(competing)}
 	var ids []fsm.ClueID
 	for _, c := range h.rules.Clues {
 		ids = append(ids, c.ID)
@@ -411,11 +415,11 @@ func (h *twinHunt) stats() Stats {
 	}
 	for _, id := range ids {
 		c := ClueStats{ID: id}
-		for _, t := range h.sorted() {
+		for _, t := range competing {
 			c.Attempts += int(t.attempts(id))
 			if solve := t.solve(id); solve != nil {
 				c.Solved++
-				if solve.Ranked && t.Kind == Normal && t.Status == Active && (c.FirstTeam == "" || solve.At < c.FirstSolve) {
+				if solve.Ranked && (c.FirstTeam == "" || solve.At < c.FirstSolve) {
 					c.FirstSolve, c.FirstTeam = solve.At, t.ID
 				}
 			}
@@ -425,7 +429,7 @@ func (h *twinHunt) stats() Stats {
 			s.Clues = append(s.Clues, c)
 		}
 	}
-	for _, t := range h.teams {
+	for _, t := range competing {
 		for _, sub := range t.subs {
 			s.Submissions[sub.Verdict]++
 		}

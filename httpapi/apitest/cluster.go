@@ -5,6 +5,7 @@
 package apitest
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"sync"
@@ -29,6 +30,8 @@ type Cluster struct {
 	Fault func(method string) error
 	// Failing is the detail of a readiness check; empty: all hold.
 	Failing string
+	// HashKey is the key of KeyedHash.
+	HashKey string
 
 	mu      sync.Mutex
 	machine *partition.Machine
@@ -259,6 +262,7 @@ func (c *Cluster) Board(ctx context.Context, h cluster.HuntRef, q cluster.BoardQ
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	q.Limit = cmp.Or(q.Limit, partition.MaxTeams)
 	p := c.machine.Board(h.ID, h.Incarnation, q.Division, q.After, q.Limit+1)
 	out := &cluster.BoardPage{AsOf: p.AsOf, More: len(p.Rows) > q.Limit}
 	out.Rows = p.Rows[:min(q.Limit, len(p.Rows))]

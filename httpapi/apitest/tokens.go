@@ -2,6 +2,8 @@ package apitest
 
 import (
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -63,6 +65,13 @@ func (c *Cluster) CheckTeam(ctx context.Context, p *cluster.Principal, _ cluster
 // TeamToken implements httpapi.Tokens. The fake does not sign.
 func (c *Cluster) TeamToken(h cluster.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
 	return fmt.Sprintf("%s%s!%d!%s!%d", teamPrefix, h.ID, h.Incarnation, team, generation), nil
+}
+
+// KeyedHash implements httpapi.Tokens.
+func (c *Cluster) KeyedHash(_ context.Context, message []byte) ([]byte, error) {
+	h := hmac.New(sha256.New, []byte(c.HashKey))
+	h.Write(message)
+	return h.Sum(nil)[:16], nil
 }
 
 // CreateToken implements httpapi.Tokens.

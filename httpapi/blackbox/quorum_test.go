@@ -107,10 +107,10 @@ func inTheDark(t *testing.T, c *cluster, b *books, teams []fsm.TeamID, tokens ma
 
 // boardsInTheDark asks for what spans all partitions.
 func boardsInTheDark(t *testing.T, c *cluster, hunt fsm.HuntID) {
-	public, admin := c.at(1, ""), c.at(1, c.AdminToken())
-	public.Timeout, admin.Timeout = shortly, shortly
+	admin := c.at(1, c.AdminToken())
+	admin.Timeout = shortly
 	refused(t, "a strong board", func(ctx context.Context) error {
-		_, err := public.Leaderboard(ctx, hunt, "", client.Page{Consistency: client.Strong})
+		_, err := admin.Leaderboard(ctx, hunt, "", client.Page{Consistency: client.Strong})
 		return err
 	}, fsm.Unavailable)
 	refused(t, "counts", func(ctx context.Context) error {

@@ -221,7 +221,7 @@ func (a *app) narrate(ctx context.Context, g *game, lasts time.Duration) {
 func (a *app) finale(ctx context.Context, g *game, tried int) error {
 	ctx, cancel := context.WithTimeout(ctx, lastWords)
 	defer cancel()
-	board, err := wholeBoard(ctx, g.client, g.hunt, "", boardRows, client.Strong)
+	board, _, err := readBoard(ctx, g.client, g.hunt, "", boardRows, client.Strong)
 	if err != nil {
 		return fmt.Errorf("the final board: %w", err)
 	}

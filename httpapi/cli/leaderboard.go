@@ -33,57 +33,39 @@ func (a *app) leaderboardCommand() *cobra.Command {
 				if strong {
 					cons = client.Strong
 				}
-				board, err := wholeBoard(ctx, c, fsm.HuntID(args[0]), division, limit, cons)
+				board, more, err := readBoard(ctx, c, fsm.HuntID(args[0]), division, limit, cons)
 				if err != nil {
 					return answer{}, err
 				}
-				return answer{board, func(p *page) { boardText(p, board) }}, nil
+				return answer{board, func(p *page) { boardText(p, board, more) }}, nil
 			})
 		}),
 	}
 	f := cmd.Flags()
 	f.IntVarP(&limit, "limit", "n", 100, "at most `N` rows; 0: all")
 	f.StringVar(&division, "division", "", "only this `DIVISION`")
-	f.BoolVar(&strong, "strong", false, "count everything acknowledged before, not up to 1 s less")
+	f.BoolVar(&strong, "strong", false, "count everything acknowledged before, not up to 1 s less; needs a token")
 	watchFlag(cmd, &watch)
 	return a.online(cmd)
 }
 
-// wholeBoard merges pages up to limit rows (0: all). The pages of a board that
-// moves are of different moments; as_of and frozen are the first page's.
-func wholeBoard(ctx context.Context, c *client.Client, hunt fsm.HuntID, division string, limit int, cons client.Consistency) (*rest.Leaderboard, error) {
-	var board *rest.Leaderboard
-	return board, pages(func(token string) (string, error) {
-		size := maxPage
-		if limit > 0 {
-			have := 0
-			if board != nil {
-				have = len(board.Leaderboard)
-			}
-			size = min(size, limit-have)
-		}
-		page, err := c.Leaderboard(ctx, hunt, division, client.Page{Size: size, Token: token, Consistency: cons})
-		if err != nil {
-			return "", err
-		}
-		next := page.NextPageToken
-		page.NextPageToken = ""
-		if board == nil {
-			board = page
-		} else {
-			board.Leaderboard = append(board.Leaderboard, page.Leaderboard...)
-		}
-		if limit > 0 && len(board.Leaderboard) >= limit {
-			board.NextPageToken = next // there are more
-			return "", nil
-		}
-		return next, nil
-	})
+// readBoard returns the first limit rows (0: all) in one request, because pages
+// of a changing leaderboard can miss teams. more reports whether rows were left out.
+func readBoard(ctx context.Context, c *client.Client, hunt fsm.HuntID, division string, limit int, cons client.Consistency) (b *rest.Leaderboard, more bool, err error) {
+	if 0 < limit && limit <= maxPage {
+		b, err = c.Leaderboard(ctx, hunt, division, client.Page{Size: limit, Consistency: cons})
+		return b, err == nil && b.NextPageToken != "", err
+	}
+	b, err = c.WholeLeaderboard(ctx, hunt, division, cons)
+	if more = err == nil && limit > 0 && len(b.Leaderboard) > limit; more {
+		b.Leaderboard = b.Leaderboard[:limit]
+	}
+	return b, more, err
 }
 
-func boardText(p *page, b *rest.Leaderboard) {
+func boardText(p *page, b *rest.Leaderboard, more bool) {
 	p.table(boardTable(b.Leaderboard))
-	if b.NextPageToken != "" {
+	if more {
 		p.printf("\nMore teams follow, perhaps with the same rank: --limit 0 shows all.\n")
 	}
 	switch {

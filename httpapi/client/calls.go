@@ -178,6 +178,16 @@ func (c *Client) Leaderboard(ctx context.Context, hunt fsm.HuntID, division stri
 	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), q, &out)
 }
 
+// WholeLeaderboard returns every ranked team of a hunt, or of one division,
+// exactly once. Pages of Leaderboard can miss a team that moves up between them.
+func (c *Client) WholeLeaderboard(ctx context.Context, hunt fsm.HuntID, division string, cons Consistency) (out *rest.Leaderboard, err error) {
+	q := cons.in(url.Values{"all": {"true"}})
+	if division != "" {
+		q.Set("division", division)
+	}
+	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), q, &out)
+}
+
 // WhoAmI says whom the token speaks for.
 func (c *Client) WhoAmI(ctx context.Context) (out *rest.WhoAmI, err error) {
 	return out, c.get(ctx, path("whoami"), nil, &out)

@@ -27,7 +27,8 @@ type FieldError struct {
 	Detail string `json:"detail"`
 }
 
-// Hunt is a hunt's public view. Document is added for organizers.
+// Hunt is a hunt's public view. Rounds are those that every team has from the start,
+// and none before it. Organizers get all rounds, and Document.
 type Hunt struct {
 	ID          fsm.HuntID      `json:"id"`
 	Title       string          `json:"title"`
@@ -67,12 +68,15 @@ type NewTeam struct {
 	Name     string     `json:"name"`
 	Kind     string     `json:"kind,omitempty" enum:"normal,test"`
 	Division string     `json:"division,omitempty"`
+	// RegistrationCode is required of a team that registers itself if the hunt has one.
+	RegistrationCode string `json:"registration_code,omitempty"`
 }
 
-// TeamCreated answers NewTeam and a rotation of the token.
+// TeamCreated answers NewTeam and a rotation of the token. Token is absent when a
+// self-registration is replayed after more than 10 minutes.
 type TeamCreated struct {
 	Team  Team   `json:"team"`
-	Token string `json:"token"`
+	Token string `json:"token,omitempty"`
 }
 
 // TeamLine is one line of teams:batch's answer, in the order of the request.
@@ -83,7 +87,8 @@ type TeamLine struct {
 	Error  *Problem `json:"error,omitempty"`
 }
 
-// Team is a team. Clues is filled only where one team is asked for.
+// Team is a team. Clues is filled only where one team is asked for, and Meta only
+// for organizers.
 type Team struct {
 	ID         fsm.TeamID      `json:"id"`
 	Name       string          `json:"name"`
@@ -149,9 +154,10 @@ type Hint struct {
 	Text        string    `json:"text,omitempty"`
 }
 
-// Clues lists a team's unlocked clues.
+// Clues lists a team's unlocked clues, and the rounds that they belong to.
 type Clues struct {
-	Clues []Clue `json:"clues"`
+	Clues  []Clue  `json:"clues"`
+	Rounds []Round `json:"rounds"`
 }
 
 // NewSubmission is an answer to a clue.
@@ -207,7 +213,8 @@ type BatchResult struct {
 	Error   *Problem `json:"-"`
 }
 
-// Stats are a hunt's counts.
+// Stats are the counts of a hunt's competing teams: test, hidden and disqualified
+// teams are left out.
 type Stats struct {
 	Teams       int            `json:"teams"`
 	Submissions map[string]int `json:"submissions"`

@@ -11,23 +11,23 @@ import (
 	"cairn/fsm"
 )
 
-// TestTooManyFlights: pages that nobody waits for any more still count against what
-// is made at once, and not for longer than they are made.
-func TestTooManyFlights(t *testing.T) {
+// TestRecentLimits checks the bounds on fetches and waiters. An abandoned fetch
+// counts until it ends.
+func TestRecentLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var refused []string
-		b := newBoards(func(reason string) { refused = append(refused, reason) })
+		b := newRecent[string, []byte](func(reason string) { refused = append(refused, reason) })
 		land := make(chan struct{})
 		ask := func(key string) error {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond) // then it leaves
 			defer cancel()
-			_, _, err := b.get(ctx, boardKey{from: key}, func(context.Context) ([]byte, error) {
+			_, _, err := b.get(ctx, key, func(context.Context) ([]byte, error) {
 				<-land
 				return nil, nil
 			})
 			return err
 		}
-		for i := range maxFlights {
+		for i := range maxFetches {
 			if err := ask(strconv.Itoa(i)); fsm.KindOf(err) == fsm.Overloaded {
 				t.Fatalf("page %d: %v", i, err)
 			}
@@ -36,7 +36,7 @@ func TestTooManyFlights(t *testing.T) {
 			t.Errorf("one more: %v", err)
 		}
 		refused = nil
-		for range maxBoardWaits {
+		for range maxWaiters {
 			go ask("0") // each for a while, of those that are made
 		}
 		synctest.Wait()

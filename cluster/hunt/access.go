@@ -1,0 +1,64 @@
+package hunt
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"crypto/subtle"
+	"strings"
+
+	"cairn/fsm/partition"
+)
+
+// TeamLimit is the number of teams, of any kind and status, at which
+// self-registration stops. Organizers can always add teams.
+func (d *Document) TeamLimit() int { return cmp.Or(d.MaxTeams, DefaultMaxTeams) }
+
+// AcceptsCode reports whether code is the hunt's registration code, ignoring
+// case and surrounding space. A hunt without a code accepts any.
+func (d *Document) AcceptsCode(code string) bool {
+	if d.RegistrationCode == "" {
+		return true
+	}
+	hash := func(s string) []byte { // equal lengths, so that the comparison takes constant time
+		sum := sha256.Sum256([]byte(strings.ToLower(strings.TrimSpace(s))))
+		return sum[:]
+	}
+	return subtle.ConstantTimeCompare(hash(code), hash(d.RegistrationCode)) == 1
+}
+
+// InitialRounds returns the rounds that every team has from the start: those
+// without a condition, unless each of their clues has one.
+func (d *Document) InitialRounds() []Round {
+	unlocked := map[string]bool{} // has an entry for each round with a clue
+	for i := range d.Clues {
+		c := &d.Clues[i]
+		unlocked[c.Round] = unlocked[c.Round] || c.Unlock.Op == partition.Always
+	}
+	var rounds []Round
+	for _, r := range d.Rounds {
+		if open, hasClues := unlocked[r.ID]; r.Unlock.Op == partition.Always && (open || !hasClues) {
+			rounds = append(rounds, r)
+		}
+	}
+	return rounds
+}
+
+// registrationCode rejects a blank code, which would silently admit everyone.
+func (r *reader) registrationCode(to *string) field {
+	return func(n *node, path string) {
+		text(r, to)(n, path)
+		if n.kind == textNode && strings.TrimSpace(*to) == "" {
+			r.problem(n, path, "is blank; leave it out to require no code")
+		}
+	}
+}
+
+// maxTeams rejects zero, which could mean either "none" or "unlimited".
+func (r *reader) maxTeams(to *int) field {
+	return func(n *node, path string) {
+		integer(r, to)(n, path)
+		if n.kind == numberNode && *to == 0 {
+			r.problem(n, path, "must be from 1 to %d; leave it out for %d", MaxTeams, DefaultMaxTeams)
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi"
+	"cairn/httpapi/apitest"
+	"cairn/httpapi/rest"
+)
+
+const teamsPath = "/v1/hunts/maze/teams"
+
+// longKey pads a key to the length that a self-registration needs.
+func longKey(key string) string { return fmt.Sprintf("%022s", key) }
+
+// edit replaces the maze's document by one with other registration settings.
+func (s *server) edit(t *testing.T, settings string) {
+	t.Helper()
+	s.must(t, nil, "PUT", "/v1/hunts/maze", apitest.Organizer, strings.Replace(maze, `"registration": "open"`, settings, 1), "If-Match", "*")
+}
+
+func TestRegistrationKey(t *testing.T) {
+	s := newServer(t)
+	red, _ := s.withMaze(t)
+	for _, tt := range []struct {
+		token, key string
+		want       int
+	}{
+		{"", "1", 400},
+		{"", strings.Repeat("k", 21), 400},
+		{red, "1", 400},
+		{"", strings.Repeat("k", 22), 201},
+		{"", "", 201},
+		{apitest.Organizer, "1", 201},
+	} {
+		if a := s.do(t, "POST", teamsPath, tt.token, `{"name":"T"}`, "Idempotency-Key", tt.key); a.status != tt.want {
+			t.Errorf("token %q, key %q: %d %s, want %d", tt.token, tt.key, a.status, a.body, tt.want)
+		}
+	}
+}
+
+// TestGeneratedIDIsKeyed checks that a team's id cannot be computed from its
+// registration without the cluster's secret.
+func TestGeneratedIDIsKeyed(t *testing.T) {
+	id := func(secret string) fsm.TeamID {
+		s := newServer(t)
+		s.cluster.HashKey = secret
+		s.withMaze(t)
+		var out rest.TeamCreated
+		s.must(t, &out, "POST", teamsPath, "", `{"name":"T"}`, "Idempotency-Key", longKey("k"))
+		return out.Team.ID
+	}
+	if a, again, b := id("a"), id("a"), id("b"); a != again || a == b {
+		t.Errorf("ids with the same secret: %s and %s; with another: %s", a, again, b)
+	}
+}
+
+func TestRegistrationReplayWindow(t *testing.T) {
+	s := newServer(t)
+	now := s.cluster.Now()
+	s.cluster.Clock = func() fsm.Time { return now }
+	s.withMaze(t)
+	register := func(token string) (out rest.TeamCreated) {
+		s.must(t, &out, "POST", teamsPath, token, `{"name":"T"}`, "Idempotency-Key", longKey("k"))
+		return out
+	}
+	first, organizers := register(""), register(apitest.Organizer)
+	s.must(t, nil, "PATCH", teamsPath+"/"+string(first.Team.ID), apitest.Organizer, `{"meta":{"note":"suspect"}}`)
+	now += fsm.Time((10 * time.Minute).Microseconds())
+	if got := register(""); got.Token != first.Token || got.Team.Meta != nil {
+		t.Errorf("after 10 minutes: %+v", got)
+	}
+	now++
+	if got := register(""); got.Token != "" || got.Team.ID != first.Team.ID {
+		t.Errorf("after more than 10 minutes: %+v", got)
+	}
+	if got := register(apitest.Organizer); got.Token != organizers.Token {
+		t.Errorf("an organizer's replay: %+v", got)
+	}
+}
+
+func TestMaxTeams(t *testing.T) {
+	for settings, want := range map[string]int64{
+		`"registration": "open", "max_teams": 10`: 10,
+		`"registration": "open"`:                  1000,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newServer(t)
+			s.withMaze(t)
+			s.edit(t, settings)
+			s.must(t, nil, "PATCH", teamsPath+"/red", apitest.Organizer, `{"status":"disqualified"}`) // it still takes memory
+			s.must(t, nil, "POST", teamsPath, "", `{"name":"T"}`, "Idempotency-Key", longKey("first"))
+			var teams atomic.Int64
+			teams.Store(3)
+			for range 2 { // with a cached count, and with a new one
+				var wg sync.WaitGroup
+				for range want {
+					wg.Go(func() {
+						if a := s.do(t, "POST", teamsPath, "", `{"name":"T"}`); a.status == 201 {
+							teams.Add(1)
+						} else if a.status != 409 {
+							t.Errorf("%d %s", a.status, a.body)
+						}
+					})
+				}
+				wg.Wait()
+				time.Sleep(2 * time.Second)
+			}
+			if teams.Load() != want {
+				t.Errorf("%s: %d teams", settings, teams.Load())
+			}
+			s.must(t, nil, "POST", teamsPath, "", `{"name":"T"}`, "Idempotency-Key", longKey("first"))
+			s.must(t, nil, "POST", teamsPath, apitest.Organizer, `{"name":"T"}`)
+		})
+	}
+}
+
+func TestRegistrationCode(t *testing.T) {
+	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 2} }) // a burst of 4
+	s.withMaze(t)
+	s.edit(t, `"registration": "open", "registration_code": "Class 7b"`)
+	for _, step := range []struct {
+		body string
+		want int
+	}{
+		{`{"name":"T"}`, 403},
+		{`{"name":"T","registration_code":"Class 7"}`, 403},
+		{`{"name":"T","registration_code":"Class 7b"}`, 201},
+		{`{"name":"T","registration_code":"class 7B "}`, 201},
+		{`{"name":"T","registration_code":"guess"}`, 429},
+		{`{"name":"T","registration_code":"Class 7b"}`, 429},
+	} {
+		if a := s.do(t, "POST", teamsPath, "", step.body); a.status != step.want {
+			t.Errorf("%s: %d %s, want %d", step.body, a.status, a.body, step.want)
+		}
+	}
+	if body := s.must(t, nil, "GET", "/v1/hunts/maze", "", "").body; strings.Contains(body, "7b") {
+		t.Errorf("the public view has the code: %s", body)
+	}
+}
+
+func TestRegistrationAfterTheEnd(t *testing.T) {
+	for settings, want := range map[string]int{
+		`"registration": "open", "ends_at": "2021-01-01T00:00:00Z"`:                          409,
+		`"registration": "open", "ends_at": "2021-01-01T00:00:00Z", "after_end": "unranked"`: 201,
+	} {
+		s := newServer(t)
+		s.withMaze(t)
+		s.edit(t, settings)
+		if a := s.do(t, "POST", teamsPath, "", `{"name":"T"}`); a.status != want {
+			t.Errorf("%s: %d %s", settings, a.status, a.body)
+		}
+		s.must(t, nil, "POST", "/v1/hunts/maze/state", apitest.Organizer, `{"state":"closed"}`)
+		if a := s.do(t, "POST", teamsPath, "", `{"name":"T"}`); a.code(t) != "hunt_over" {
+			t.Errorf("closed: %d %s", a.status, a.body)
+		}
+		s.must(t, nil, "POST", teamsPath, apitest.Organizer, `{"name":"T"}`) // to import a past hunt
+	}
+}
