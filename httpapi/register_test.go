@@ -89,7 +89,7 @@ func TestRegistrationReplayWindow(t *testing.T) {
 func TestMaxTeams(t *testing.T) {
 	for settings, want := range map[string]int64{
 		`"registration": "open", "max_teams": 10`: 10,
-		`"registration": "open"`:                  1000,
+		`"registration": "open"`:                  500,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newServer(t)

@@ -30,7 +30,7 @@ const (
 )
 
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
-const DefaultMaxTeams = 1_000
+const DefaultMaxTeams = 500
 
 // Document is a hunt as its organiser wrote it, defaults filled in. It is not
 // changed once it is made, and may then be used by many goroutines.

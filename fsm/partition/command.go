@@ -24,7 +24,7 @@ const (
 // hunt's max_teams this bounds what anonymous clients can make the cluster keep,
 // and no team's quota depends on what other teams store.
 const (
-	OpenQuota  = 64 << 10
+	OpenQuota  = 48 << 10
 	SolveQuota = 8 << 10
 )
 
