@@ -88,7 +88,8 @@ func checkBoard(e *evidence) (findings []string) {
 }
 
 // board is made of the histories alone: by points, then by who had them first; equal
-// ones share a rank and stand by name.
+// ones share a rank and stand by name. Every clue of the quiz has points, so last_score
+// is the time of the last solve.
 func (e *evidence) board() (rows []Row) {
 	for _, team := range e.teams {
 		final, _ := e.recorded(team)

@@ -169,6 +169,8 @@ func (g *game) rankKey(t *team) (key RankKey) {
 			key[i] = orNever(g.finishedAt(t))
 		case ByLastSolve:
 			key[i] = orNever(t.lastSolve, t.solves > 0)
+		case ByLastScore:
+			key[i] = orNever(t.lastScore, t.lastScore != 0)
 		}
 	}
 	return key

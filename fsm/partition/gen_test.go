@@ -174,7 +174,7 @@ func (g *generator) rules() *Rules {
 	if g.one(3) {
 		r.Ends = g.now + fsm.Time(g.pick(200))*1_000_000
 	}
-	for _, c := range g.shuffled(MaxCriteria)[:1+g.pick(MaxCriteria)] {
+	for _, c := range g.shuffled(int(criterionEnd))[:1+g.pick(MaxCriteria)] {
 		r.Ranking = append(r.Ranking, Criterion(c))
 	}
 	if g.one(2) {

@@ -284,7 +284,7 @@ func TestValidateRules(t *testing.T) {
 	for name, change := range map[string]func(*Rules){
 		"state":          func(r *Rules) { r.State = Closed + 1 },
 		"too many clues": func(r *Rules) { r.Clues = make([]ClueRule, MaxClues+1) },
-		"criterion":      func(r *Rules) { r.Ranking = []Criterion{ByLastSolve + 1} },
+		"criterion":      func(r *Rules) { r.Ranking = []Criterion{criterionEnd} },
 		"ranked twice":   func(r *Rules) { r.Ranking = []Criterion{ByPoints, ByPoints} },
 		"finish":         func(r *Rules) { r.Finish = "No" },
 		"clue id":        func(r *Rules) { r.Clues[1].ID = "" },

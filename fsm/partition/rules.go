@@ -29,6 +29,9 @@ const (
 	BySolves                     // more is better
 	ByFinish                     // earlier is better; those without come after
 	ByLastSolve                  // earlier is better
+	ByLastScore                  // time of the last event that raised the score; earlier is better, none is last
+
+	criterionEnd
 )
 
 // Rules are what Apply needs to know of a hunt: no prompts, no answers.

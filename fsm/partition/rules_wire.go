@@ -171,7 +171,7 @@ func (r *Rules) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
 	}
 	for i, c := range r.Ranking {
-		if c > ByLastSolve || slices.Contains(r.Ranking[:i], c) {
+		if c >= criterionEnd || slices.Contains(r.Ranking[:i], c) {
 			return fsm.Errorf(fsm.Invalid, "ranking criterion %d is unknown or there twice", i+1)
 		}
 	}

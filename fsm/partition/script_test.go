@@ -273,7 +273,7 @@ func (s *script) rules(w words, below []string) *Rules {
 	}
 	for c := range strings.SplitSeq(ranking, ",") {
 		r.Ranking = append(r.Ranking, map[string]Criterion{
-			"points": ByPoints, "solves": BySolves, "finish": ByFinish, "last_solve": ByLastSolve,
+			"points": ByPoints, "solves": BySolves, "finish": ByFinish, "last_solve": ByLastSolve, "last_score": ByLastScore,
 		}[c])
 	}
 	number := map[string]uint16{}

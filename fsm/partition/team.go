@@ -29,6 +29,7 @@ type team struct {
 	solves    uint32 // ranked ones
 	solved    bits   // clue numbers, ranked or not
 	lastSolve fsm.Time
+	lastScore fsm.Time // of the last record that raised the score; zero: none
 	lastEvent fsm.Time
 	tried     []progress // ordered by clue
 }
@@ -77,6 +78,9 @@ func (t *team) fold(rec *record, encoded []byte) {
 	t.history.add(rec, encoded)
 	t.lastEvent = rec.at
 	t.score += rec.points
+	if rec.points > 0 {
+		t.lastScore = rec.at
+	}
 	if rec.verdict != VerdictIncorrect && rec.verdict != VerdictCorrect {
 		return
 	}

@@ -345,7 +345,11 @@ func (h *twinHunt) holds(t *twinTeam, c Cond) bool {
 func (h *twinHunt) view(t *twinTeam) Team {
 	v := t.Team
 	v.Score, v.Solves, v.Submitted, v.Version = t.score(), t.solves(), uint32(len(t.subs)), h.version
+	var lastScore fsm.Time
 	for _, s := range t.subs {
+		if s.Points > 0 {
+			lastScore = s.At
+		}
 		if s.Verdict == VerdictCorrect && s.Ranked {
 			v.LastSolve = s.At
 			present := slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == s.Clue })
@@ -359,6 +363,7 @@ func (h *twinHunt) view(t *twinTeam) Team {
 		for i, by := range h.rules.Ranking {
 			v.Rank[i] = map[Criterion]int64{
 				ByPoints: -v.Score, BySolves: -int64(v.Solves), ByFinish: never(v.FinishedAt), ByLastSolve: never(v.LastSolve),
+				ByLastScore: never(lastScore),
 			}[by]
 		}
 	}
