@@ -179,14 +179,14 @@ func viewBytes(v *huntView) int64 {
 
 // writeHunt answers with a hunt and its ETag. An organizer gets the document and the
 // reason of its state with it, so the answer varies with the token.
-func (a *api) writeHunt(c *call, status int, info *HuntInfo) error {
+func (a *api) writeHunt(c *call, status int, info *HuntInfo, warnings []rest.FieldError) error {
 	view, err := a.hunts.view(info)
 	if err != nil {
 		return err
 	}
 	out := a.show(c, view, &info.Hunt)
 	if c.organizes() {
-		out.Document = info.Document
+		out.Document, out.Warnings = info.Document, warnings
 	}
 	h := c.w.Header()
 	if c.organizes() || view.started(&info.Hunt, a.Cluster.Now()) { // the start changes the view but not the version
@@ -198,6 +198,15 @@ func (a *api) writeHunt(c *call, status int, info *HuntInfo) error {
 		return err
 	}
 	return c.writeBody(status, append(body, '\n'))
+}
+
+// warningsOf returns the warnings of a document. The result is never nil.
+func warningsOf(doc *hunt.Document) []rest.FieldError {
+	out := []rest.FieldError{}
+	for _, w := range doc.Warnings() {
+		out = append(out, rest.FieldError{Path: w.Path, Detail: w.Detail})
+	}
+	return out
 }
 
 // encode is for a hunt with its document, which takes several times its size on the way. Who only
@@ -234,7 +243,7 @@ func (a *api) postHunt(c *call) error {
 			status = http.StatusCreated
 			c.w.Header().Set("Location", "/v1/hunts/"+string(info.ID))
 		}
-		return a.writeHunt(c, status, info)
+		return a.writeHunt(c, status, info, warningsOf(doc))
 	})
 }
 
@@ -261,7 +270,7 @@ func (a *api) putHunt(c *call) error {
 		if err != nil {
 			return err
 		}
-		return a.writeHunt(c, http.StatusOK, info)
+		return a.writeHunt(c, http.StatusOK, info, warningsOf(doc))
 	})
 }
 
@@ -272,7 +281,7 @@ func (a *api) getHunt(c *call) error {
 		c.w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	return a.writeHunt(c, http.StatusOK, c.info)
+	return a.writeHunt(c, http.StatusOK, c.info, nil)
 }
 
 // getHunts lists, by id, the public hunts and the token's own.
@@ -352,7 +361,7 @@ func (a *api) postHuntState(c *call) error {
 	if err != nil {
 		return err
 	}
-	return a.writeHunt(c, http.StatusOK, info)
+	return a.writeHunt(c, http.StatusOK, info, nil)
 }
 
 func (a *api) deleteHunt(c *call) error {

@@ -46,10 +46,12 @@ type Document struct {
 	StartsAt         fsm.Time // zero: started already
 	EndsAt           fsm.Time // zero: never
 	UnrankedAfterEnd bool     // submissions after the end are recorded unranked; else refused
-	Ranking          []string // of points, solves, finish, last_solve; most important first
+	Ranking          []string // of points, solves, finish, last_solve, last_score; most important first
 	FinishClue       fsm.ClueID
 	Rounds           []Round
 	Clues            []Clue
+
+	Normalize Normalization // default of answers and nudges
 
 	chosen bool // the ranking is in the document: no default takes its place
 
@@ -82,8 +84,10 @@ type Clue struct {
 // Answer is an accepted text, or a near-answer.
 type Answer struct {
 	Value     string
-	Normalize Normalisation
-	Reply     string // shown to who gives it; at most partition.MaxReply bytes
+	Normalize Normalization // in effect: its own, or else the default for Value in its hunt
+	Reply     string        // shown to who gives it; at most partition.MaxReply bytes
+
+	explicit bool // Normalize is in the document, and stays there even if it equals the default
 }
 
 // Hint is listed with its clue. Taking hints is not part of this version.
@@ -108,10 +112,10 @@ type Condition struct {
 var states = [...]string{"open", "draft", "paused", "closed"}
 
 // defaultRanking is the ranking of a document that gives none.
-var defaultRanking = []string{"points", "last_solve"}
+var defaultRanking = []string{"points", "last_score"}
 
 // criteria are the words of a ranking, in the order of partition.Criterion.
-var criteria = [...]string{"points", "solves", "finish", "last_solve"}
+var criteria = [...]string{"points", "solves", "finish", "last_solve", "last_score"}
 
 // ParseState returns the state of a word of the API; ok is false for any other word.
 func ParseState(word string) (s partition.State, ok bool) {

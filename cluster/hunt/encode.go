@@ -10,11 +10,11 @@ import (
 )
 
 // JSON returns the document's canonical form: fields in the order of Document,
-// what is the default left out (but for a ranking, which has several), a text answer
+// what is the default left out (but for a ranking and an answer's normalize, which have several), a text answer
 // and a solved clue in their short form, no white space. Two documents that mean the same have the same bytes,
 // and Parse of them gives the same document again.
 func (d *Document) JSON() []byte {
-	w := writer{b: make([]byte, 0, 4096)}
+	w := writer{b: make([]byte, 0, 4096), normalize: d.Normalize}
 	w.object(func() {
 		w.text("id", string(d.ID), "")
 		w.text("title", d.Title, "")
@@ -37,6 +37,7 @@ func (d *Document) JSON() []byte {
 			elements(&w, "ranking", d.Ranking, func(s *string) { w.quote(*s) })
 		}
 		w.text("finish_clue", string(d.FinishClue), "")
+		w.text("normalize", d.Normalize.String(), Loose.String())
 		elements(&w, "rounds", d.Rounds, w.round)
 		elements(&w, "clues", d.Clues, w.clue)
 	})
@@ -45,7 +46,10 @@ func (d *Document) JSON() []byte {
 
 // writer appends JSON. Every field but the first of an object, and every element
 // but the first of a list, is preceded by a comma: the byte before tells.
-type writer struct{ b []byte }
+type writer struct {
+	b         []byte
+	normalize Normalization // the hunt's default
+}
 
 func (w *writer) round(r *Round) {
 	w.object(func() {
@@ -75,13 +79,16 @@ func (w *writer) clue(c *Clue) {
 }
 
 func (w *writer) answer(a *Answer) {
-	if a.Normalize == Alnum && a.Reply == "" {
+	explicit := a.explicit || a.Normalize != w.normalize.defaultFor(a.Value)
+	if !explicit && a.Reply == "" {
 		w.quote(a.Value)
 		return
 	}
 	w.object(func() {
 		w.text("value", a.Value, "")
-		w.text("normalize", a.Normalize.String(), Alnum.String())
+		if explicit {
+			w.text("normalize", a.Normalize.String(), "")
+		}
 		w.text("reply", a.Reply, "")
 	})
 }

@@ -78,17 +78,20 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 	}
 }
 
-func FuzzNormalise(f *testing.F) {
+func FuzzNormalize(f *testing.F) {
 	for _, s := range []string{"", "Straße", "İ", "\u0345", "e\u0301\u0327", "등대", "\xff", "Ꭰꭰ", "ﷺ"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		for n := range normalisationEnd {
+		for n := range normalizationEnd {
 			n.Apply(s) // must not panic, whatever it is
 			s = strings.ToValidUTF8(s, "")
-			form := n.Apply(s)
-			if again := n.Apply(form); again != form {
-				t.Fatalf("%v of %+q is %+q, and of that %+q", n, s, form, again)
+			if !utf8.ValidString(n.Apply(s)) {
+				t.Fatalf("%v of %+q is not valid UTF-8", n, s)
+			}
+			// The other forms drop spaces, which may turn a sign into a hyphen or join two runs of marks.
+			if form := n.Apply(s); n.strictness() >= Trim.strictness() && n.Apply(form) != form {
+				t.Fatalf("%v of %+q is %+q, and of that %+q", n, s, form, n.Apply(form))
 			}
 		}
 	})

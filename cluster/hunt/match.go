@@ -3,6 +3,7 @@ package hunt
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"strings"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -25,15 +26,13 @@ func NewMatcher(d *Document) *Matcher {
 // such clue. Answers win over nudges, and what is listed first over what is
 // listed later; reply is the winner's.
 //
-// The digest tells a wrong answer from another: it is the first 8 bytes
-// (big-endian) of the SHA-256 of the answer, normalised as that answer of the
-// clue is which takes the most differences seriously: a second wrong answer with
-// the digest of a first costs no attempt, so what tells a right answer from a
-// wrong one must tell their digests apart. If that leaves nothing, as alnum does
-// of an emoji, the trimmed answer is taken, so that not all such answers look the same.
+// Wrong guesses with equal digests are duplicates. The digest is the first 8 bytes
+// (big-endian) of the SHA-256 of the guess, normalized like the clue's most forgiving
+// answer; if that leaves nothing, of the trimmed guess. A correct guess may share the
+// digest of a wrong one ("Fe" and "fe"), so the match takes precedence over the digest.
 //
 // The work is the same for a right answer and a wrong one of the same length:
-// one lookup for each normalisation that the clue uses, and one hash.
+// one lookup for each normalization that the clue uses, and one hash.
 func (m *Matcher) Match(clue fsm.ClueID, answer string) (match partition.Match, digest uint64, reply string, ok bool) {
 	c := m.clues[clue]
 	if c == nil {
@@ -45,8 +44,8 @@ func (m *Matcher) Match(clue fsm.ClueID, answer string) (match partition.Match, 
 
 // clueMatcher holds the accepted answers and nudges of one clue, by normal form.
 type clueMatcher struct {
-	digestBy Normalisation
-	known    [normalisationEnd]map[string]known // nil where the clue does not use it
+	digestBy Normalization
+	known    [looseList + 1]map[string]known // nil where the clue does not use it
 }
 
 // known is what a normal form stands for.
@@ -59,7 +58,7 @@ type known struct {
 func newClueMatcher(answers, nudges []Answer) *clueMatcher {
 	c := &clueMatcher{}
 	for i, a := range answers {
-		if i == 0 || a.Normalize.strictness() > c.digestBy.strictness() {
+		if i == 0 || a.Normalize.strictness() < c.digestBy.strictness() {
 			c.digestBy = a.Normalize
 		}
 		c.add(a, known{i, partition.Correct, a.Reply})
@@ -70,19 +69,22 @@ func newClueMatcher(answers, nudges []Answer) *clueMatcher {
 	return c
 }
 
-// add keeps the first of equal forms. A form of nothing would match everything
-// that has no letters; Validate refuses it and it is left out here.
 func (c *clueMatcher) add(a Answer, k known) {
-	form := a.Normalize.Apply(a.Value)
-	if form == "" {
-		return
+	c.index(a.Normalize, string(a.Normalize.appendKey(nil, a.Value)), k)
+	if a.Normalize == Loose {
+		if form := looseList.Apply(a.Value); strings.Contains(form, " ") {
+			c.index(looseList, form, k)
+		}
 	}
-	table := &c.known[a.Normalize]
-	if *table == nil {
-		*table = map[string]known{}
+}
+
+// index keeps the first of equal keys.
+func (c *clueMatcher) index(n Normalization, key string, k known) {
+	if c.known[n] == nil {
+		c.known[n] = map[string]known{}
 	}
-	if _, taken := (*table)[form]; !taken {
-		(*table)[form] = k
+	if _, taken := c.known[n][key]; !taken {
+		c.known[n][key] = k
 	}
 }
 
@@ -93,15 +95,11 @@ func (c *clueMatcher) match(answer string) (match partition.Match, reply string,
 		if table == nil {
 			continue
 		}
-		k, ok := table[string(Normalisation(n).append(room[:0], answer))]
+		k, ok := table[string(Normalization(n).appendKey(room[:0], answer))]
 		if ok && (best.rank < 0 || k.rank < best.rank) {
 			best = k
 		}
 	}
-	form := c.digestBy.append(room[:0], answer)
-	if len(form) == 0 {
-		form = Trim.append(room[:0], answer)
-	}
-	sum := sha256.Sum256(form)
+	sum := sha256.Sum256(c.digestBy.appendKey(room[:0], answer))
 	return best.match, best.reply, binary.BigEndian.Uint64(sum[:])
 }

@@ -1,8 +1,12 @@
 package hunt
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
+	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -38,7 +42,8 @@ func TestMatch(t *testing.T) {
 		{"anchor", " ⚓ ", partition.Correct, ""},
 		{"anchor", "ANCHOR", partition.Correct, ""},
 		{"anchor", "🙂", partition.Wrong, ""},
-		{"number", "1,984", partition.Correct, ""},
+		{"number", "1 984", partition.Correct, ""},
+		{"number", "1,984", partition.Wrong, ""},
 		{"number", "the 8th year", partition.Wrong, ""},
 		{"number", "year 7", partition.Nudged, ""},
 	} {
@@ -69,14 +74,16 @@ func TestDigest(t *testing.T) {
 	}{
 		{"number", "Crème!", "creme", true},
 		{"number", "a", "b", false},
-		{"number", "🙂", "🙃", false}, // nothing is left of either, and yet they differ
-		{"number", "🙂", " 🙂 ", true},
-		{"number", "!", "🙂", false},
-		{"anchor", "Creme", "creme", false}, // an answer is trimmed only
-		{"anchor", " creme", "creme ", true},
-		{"mixed", "Bar?", "Bar.", false}, // one answer is exact: these are two guesses at it
-		{"probe", "probe 1", "probe 3", false},
-		{"probe", "Probe-1", "probe 1", true},
+		{"number", "🙂", "🙃", false},
+		{"number", "-1", "1", false},
+		{"number", "?", "!", false}, // nothing is left of either, and yet they differ
+		{"number", "?", " ?\u200b", true},
+		{"number", "year 1", "year 2", false}, // a nudge is more forgiving, but is no answer
+		{"anchor", "Creme", "creme", true},    // the most forgiving answer decides
+		{"mixed", "tin", "Tin ", true},
+		{"mixed", "bar!", "Bar!", true}, // although the second is correct
+		{"probe", "probe 1", "probe 3", true},
+		{"probe", "1", "3", false},
 	} {
 		if same := digest(tt.clue, tt.a) == digest(tt.clue, tt.b); same != tt.same {
 			t.Errorf("%s: %q and %q have the same digest: %v, want %v", tt.clue, tt.a, tt.b, same, tt.same)
@@ -84,35 +91,117 @@ func TestDigest(t *testing.T) {
 	}
 }
 
-// shortText draws texts that often differ by no more than a normalisation drops.
+// shortText draws texts that often differ by no more than a normalization drops.
 func shortText(least int) *rapid.Generator[string] {
 	return rapid.StringOfN(rapid.SampledFrom([]rune("aAbBéß1 !")), least, 3, -1)
 }
 
-// anyAnswer draws an answer of any normalisation.
+// anyAnswer draws an answer of any normalization.
 var anyAnswer = rapid.Custom(func(t *rapid.T) Answer {
 	return Answer{
 		Value:     shortText(0).Draw(t, "value"),
-		Normalize: Normalisation(rapid.IntRange(0, int(normalisationEnd)-1).Draw(t, "normalise")),
+		Normalize: Normalization(rapid.IntRange(0, int(normalizationEnd)-1).Draw(t, "normalize")),
 		Reply:     rapid.StringN(0, 2, -1).Draw(t, "reply"),
 	}
 })
 
-// TestNoFreeGuess: of two answers with one digest the second is called a duplicate of the
-// first and costs no attempt. So none of two such answers may be right and the other wrong.
-func TestNoFreeGuess(t *testing.T) {
+// equalUnder is the definition of matching, without the index and without looseList.
+func equalUnder(n Normalization, a, b string) bool {
+	return cmp.Or(n.Apply(a), Trim.Apply(a)) == cmp.Or(n.Apply(b), Trim.Apply(b))
+}
+
+// TestDuplicates: two guesses have one digest exactly if the most forgiving answer cannot
+// tell them apart.
+func TestDuplicates(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := newClueMatcher(rapid.SliceOfN(anyAnswer, 1, 5).Draw(t, "answers"), nil)
-		seen := map[uint64]string{}
-		for _, given := range rapid.SliceOfN(shortText(1), 40, 40).Draw(t, "given") {
-			match, _, digest := c.match(given)
-			if first, ok := seen[digest]; !ok {
-				seen[digest] = given
-			} else if before, _, _ := c.match(first); before != match {
-				t.Fatalf("%q and %q have one digest, but are judged %v and %v", first, given, before, match)
+		answers := rapid.SliceOfN(anyAnswer, 1, 5).Draw(t, "answers")
+		order := []Normalization{Letters, Alnum, Loose, Case, Trim, Exact}
+		n := order[slices.IndexFunc(order, func(n Normalization) bool {
+			return slices.ContainsFunc(answers, func(a Answer) bool { return a.Normalize == n })
+		})]
+		c := newClueMatcher(answers, rapid.SliceOfN(anyAnswer, 0, 2).Draw(t, "nudges"))
+		guesses := rapid.SliceOfN(shortText(1), 20, 20).Draw(t, "guesses")
+		for _, a := range guesses {
+			for _, b := range guesses {
+				_, _, digestA := c.match(a)
+				_, _, digestB := c.match(b)
+				if same := digestA == digestB; same != equalUnder(n, a, b) {
+					t.Fatalf("%q and %q under %v: equal digests: %v", a, b, n, same)
+				}
 			}
 		}
 	})
+}
+
+// TestVerdicts judges the guesses of a table against an answer that has no normalize setting.
+func TestVerdicts(t *testing.T) {
+	t.Run("own", func(t *testing.T) { checkVerdicts(t, hunts+"answers.tsv") })
+	t.Run("shared", func(t *testing.T) {
+		const path = "../../../shared/cases/answers.tsv"
+		if _, err := os.Stat(path); err != nil {
+			t.Skipf("SKIPPED: the shared table of answers is not there: %v", err)
+		}
+		checkVerdicts(t, path)
+	})
+}
+
+func checkVerdicts(t *testing.T, path string) {
+	table, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := 0
+	for line := range strings.Lines(string(table)) {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
+		}
+		row := strings.Split(line, "\t")
+		var guess string
+		if len(row) != 3 || json.Unmarshal([]byte(row[1]), &guess) != nil {
+			t.Fatalf("cannot read the row %s", line)
+		}
+		m := NewMatcher(mustParse(t, `{"id":"h","clues":[{"id":"a","answers":[`+row[0]+`]}]}`))
+		match, _, _, _ := m.Match("a", guess)
+		if got := map[partition.Match]string{partition.Correct: "correct", partition.Wrong: "incorrect"}[match]; got != row[2] {
+			t.Errorf("answer %s, guess %s: got %s, want %s", row[0], row[1], got, row[2])
+		}
+		rows++
+	}
+	if rows == 0 {
+		t.Fatal("the table has no rows")
+	}
+}
+
+// TestDefaultNormalization checks answers and nudges, as posted and as stored.
+func TestDefaultNormalization(t *testing.T) {
+	for _, tt := range []struct {
+		hunt, answer string
+		want         Normalization
+	}{
+		{``, `"iron"`, Loose},
+		{``, `"flag{x}"`, Trim},
+		{``, `{"value":" Pico_CTF-2{a b} ","reply":"r"}`, Trim},
+		{``, `"{x}"`, Loose},
+		{``, `"the set {1, 2}"`, Loose},
+		{``, `{"value":"flag{x}","normalize":"loose"}`, Loose},
+		{`,"normalize":"letters"`, `"iron"`, Letters},
+		{`,"normalize":"letters"`, `{"value":"iron","normalize":"loose"}`, Loose},
+		{`,"normalize":"alnum"`, `"flag{x}"`, Trim},
+		{`,"normalize":"case"`, `"flag{x}"`, Case},
+		{`,"normalize":"exact"`, `"flag{x}"`, Exact},
+	} {
+		posted := mustParse(t, `{"id":"h","clues":[{"id":"a","answers":[`+tt.answer+`]},{"id":"b","answers":["z"],"nudges":[`+tt.answer+`]}]`+tt.hunt+`}`)
+		for _, d := range []*Document{posted, mustParse(t, string(posted.JSON()))} {
+			if answer, nudge := d.Clues[0].Answers[0].Normalize, d.Clues[1].Nudges[0].Normalize; answer != tt.want || nudge != tt.want {
+				t.Errorf("%s%s: got %v and %v, want %v", tt.answer, tt.hunt, answer, nudge, tt.want)
+			}
+		}
+	}
+	// An organizer may read the document back and change the hunt's default.
+	const explicit = `{"id":"h","clues":[{"id":"a","answers":[{"value":"x","normalize":"loose"}]}]}`
+	if got := string(mustParse(t, explicit).JSON()); got != explicit {
+		t.Errorf("an explicit setting is lost: %s", got)
+	}
 }
 
 // TestMatchAgainstTwin compares the lookup with going through the lists.
@@ -122,10 +211,7 @@ func TestMatchAgainstTwin(t *testing.T) {
 		nudges := rapid.SliceOfN(anyAnswer, 0, 5).Draw(t, "nudges")
 		given := shortText(1).Draw(t, "given")
 
-		fits := func(a Answer) bool {
-			form := a.Normalize.Apply(a.Value)
-			return form != "" && form == a.Normalize.Apply(given)
-		}
+		fits := func(a Answer) bool { return equalUnder(a.Normalize, a.Value, given) }
 		want, wantReply := partition.Wrong, ""
 		for i := len(nudges) - 1; i >= 0; i-- {
 			if fits(nudges[i]) {
@@ -175,7 +261,7 @@ func BenchmarkMatch(b *testing.B) {
 	for _, bb := range []struct{ name, clue, answer string }{
 		{"wrong", "number", "a wrong answer"},
 		{"right", "number", "19-84"},
-		{"three_normalisations", "mixed", "a wrong answer"},
+		{"three_normalizations", "mixed", "a wrong answer"},
 		{"unicode", "number", "Ὀδυσσεύς Straße"},
 		{"longest", "number", strings.Repeat("x", MaxAnswerChars)},
 	} {

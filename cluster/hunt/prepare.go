@@ -8,16 +8,16 @@ import (
 )
 
 // rankingWithoutPoints is the ranking of a document that gives neither a ranking nor
-// points: by points alone all teams would be equal, and the first who stopped would lead.
-// Points stay first, for whoever reads the document back and adds some.
-var rankingWithoutPoints = []string{"points", "solves", "last_solve"}
+// points, in which the default would tie all teams. It only adds tie-breakers to the
+// default, so it stays right if clues get points later.
+var rankingWithoutPoints = []string{"points", "last_score", "solves", "last_solve"}
 
 // Prepare reads a document that an organiser posts, and returns it with the form in which
 // it is to be stored. Beside what Parse refuses it refuses what no partition could install
 // and what could not be read again. What it adds it writes into the document, so that all
 // who read that see the same hunt. It replaces the document before, nil for none: a hunt that
-// began without points keeps its ranking when the first clue gets some, or the board would be
-// of those who stopped first.
+// began without points keeps its ranking when the first clue gets some, or all teams that
+// have not solved that clue would tie.
 func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 	d, err := Parse(posted)
 	if err != nil {

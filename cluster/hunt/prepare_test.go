@@ -12,8 +12,8 @@ import (
 // TestRankingWithoutPoints: who solves more leads, unless the organiser wants something else.
 func TestRankingWithoutPoints(t *testing.T) {
 	for _, tt := range []struct{ fields, want string }{
-		{`"clues":[{"id":"a","answers":["x"]}]`, "points solves last_solve"},
-		{`"clues":[{"id":"a","answers":["x"]},{"id":"b","answers":["x"],"points":1}]`, "points last_solve"},
+		{`"clues":[{"id":"a","answers":["x"]}]`, "points last_score solves last_solve"},
+		{`"clues":[{"id":"a","answers":["x"]},{"id":"b","answers":["x"],"points":1}]`, "points last_score"},
 		{`"ranking":["last_solve"],"clues":[{"id":"a","answers":["x"]}]`, "last_solve"},
 		{`"ranking":["points","last_solve"],"clues":[{"id":"a","answers":["x"]}]`, "points last_solve"},
 	} {
@@ -67,7 +67,7 @@ func TestBonusInAHuntWithoutPoints(t *testing.T) {
 	for ranking, want := range map[string][]string{
 		"":                                   rankingWithoutPoints,
 		`"ranking":["solves"],`:              {"solves"},
-		`"ranking":["points","last_solve"],`: defaultRanking,
+		`"ranking":["points","last_score"],`: defaultRanking,
 	} {
 		d, _, err := Prepare([]byte(`{"id":"h",`+ranking+bonus), before)
 		if err != nil {

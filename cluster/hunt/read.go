@@ -57,10 +57,23 @@ func (r *reader) document(n *node) *Document {
 		"reveal":            nil,
 		"ranking":           r.ranking(&d.Ranking),
 		"finish_clue":       text(r, &d.FinishClue),
+		"normalize":         r.normalization(&d.Normalize),
 		"rounds":            list(r, &d.Rounds, r.round),
 		"clues":             list(r, &d.Clues, r.clue),
 	})
+	for i := range d.Clues {
+		d.applyDefaults(d.Clues[i].Answers)
+		d.applyDefaults(d.Clues[i].Nudges)
+	}
 	return d
+}
+
+func (d *Document) applyDefaults(answers []Answer) {
+	for i := range answers {
+		if a := &answers[i]; !a.explicit {
+			a.Normalize = d.Normalize.defaultFor(a.Value)
+		}
+	}
 }
 
 func (r *reader) round(to *Round, n *node, path string) {
@@ -102,11 +115,12 @@ func (r *reader) answer(to *Answer, n *node, path string) {
 		r.problem(n, path, "is %v; it must be a text in quotes, or an object with a value", n.kind)
 		return
 	}
+	to.explicit = n.child("normalize") != nil
 	kind := "text"
 	r.object(n, path, map[string]field{
 		"kind":      text(r, &kind),
 		"value":     text(r, &to.Value),
-		"normalize": r.normalisation(&to.Normalize),
+		"normalize": r.normalization(&to.Normalize),
 		"reply":     text(r, &to.Reply),
 	})
 	if kind != "text" {
@@ -286,11 +300,11 @@ func (r *reader) time(to *fsm.Time) field {
 	}
 }
 
-func (r *reader) normalisation(to *Normalisation) field {
+func (r *reader) normalization(to *Normalization) field {
 	return func(n *node, path string) {
-		v, ok := parseNormalisation(n.text)
+		v, ok := parseNormalization(n.text)
 		if !ok || n.kind != textNode {
-			r.problem(n, path, "must be one of %s", strings.Join(normalisations[:], ", "))
+			r.problem(n, path, "must be one of %s", strings.Join(normalizations[:], ", "))
 			return
 		}
 		*to = v

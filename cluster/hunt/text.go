@@ -16,7 +16,11 @@ const pasted = "\t\n\r"
 // CheckAnswer says whether an answer may be submitted: 1 to 1,000 characters of
 // valid UTF-8. Tabs and line breaks are allowed; other control characters are
 // Invalid: whoever reads the history cannot see them, and a terminal obeys them.
+// A blank answer, which has only white space and invisible characters, is Invalid too.
 func CheckAnswer(answer string) error {
+	if answer != "" && trim(answer) == "" {
+		return invalid("the answer", "is blank")
+	}
 	return invalid("the answer", lineProblem(answer, 1, MaxAnswerChars, pasted))
 }
 

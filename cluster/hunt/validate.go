@@ -81,6 +81,7 @@ func (v *validator) top() {
 	if len(d.Ranking) == 0 {
 		v.problem("ranking", "is empty; leave it out for %s", strings.Join(defaultRanking, ", "))
 	}
+	v.counted("ranking", len(d.Ranking), partition.MaxCriteria)
 	for i, word := range d.Ranking[:min(len(d.Ranking), len(criteria)+1)] {
 		switch {
 		case !slices.Contains(criteria[:], word):
@@ -148,11 +149,10 @@ func (v *validator) answer(path string, a *Answer) {
 	value := under(path, "value")
 	if problem := lineProblem(a.Value, 1, MaxAnswerChars, pasted); problem != "" {
 		v.problem(value, "%s", problem)
-	} else if a.Normalize >= normalisationEnd {
-		v.problem(under(path, "normalize"), "must be one of %s", strings.Join(normalisations[:], ", "))
-	} else if !v.accepted && a.Normalize.Apply(a.Value) == "" {
-		v.problem(value, "matches nothing: nothing is left of it after %v normalisation; "+
-			"use \"normalize\": \"trim\" or \"exact\"", a.Normalize)
+	} else if a.Normalize >= normalizationEnd {
+		v.problem(under(path, "normalize"), "must be one of %s", strings.Join(normalizations[:], ", "))
+	} else if !v.accepted && trim(a.Value) == "" {
+		v.problem(value, "is blank, and a blank guess is invalid")
 	}
 	if len(a.Reply) > partition.MaxReply || !utf8.ValidString(a.Reply) {
 		v.problem(under(path, "reply"), "has %d bytes; at most %d bytes of UTF-8 are allowed", len(a.Reply), partition.MaxReply)

@@ -306,7 +306,8 @@ func (a *app) huntValidate() *cobra.Command {
 		Short: "Check a hunt's file without a server",
 		Long: `Check a hunt's file without a server: unknown fields, wrong types, unknown and
 duplicate ids, cycles, clues that can never be reached or solved, limits. Every
-problem is told, with the place it is at.`,
+problem is told, with the place it is at. Warnings go to stderr, and do not make
+the file invalid.`,
 		Example: "  cairn hunt validate -f hunt.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -319,10 +320,14 @@ problem is told, with the place it is at.`,
 				return err
 			}
 			body := struct {
-				ID     fsm.HuntID `json:"id"`
-				Rounds int        `json:"rounds"`
-				Clues  int        `json:"clues"`
-			}{doc.ID, len(doc.Rounds), len(doc.Clues)}
+				ID       fsm.HuntID        `json:"id"`
+				Rounds   int               `json:"rounds"`
+				Clues    int               `json:"clues"`
+				Warnings []rest.FieldError `json:"warnings"`
+			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}}
+			for _, w := range doc.Warnings() {
+				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
+			}
 			return a.emit(answer{body, func(p *page) {
 				p.printf("%s is a good hunt: id %s, %s, %s.\n", file, doc.ID, count(len(doc.Rounds), "round"), count(len(doc.Clues), "clue"))
 			}})
@@ -357,8 +362,8 @@ func (a *app) readHunt(path string) (*hunt.Document, error) {
 		return nil, fsm.Errorf(fsm.Invalid, "%s is not a hunt: it has %s", path, count(len(bad.Problems), "problem"))
 	}
 	if err == nil {
-		for _, note := range huntNotes(doc) {
-			fmt.Fprintf(a.Stderr, "%s: note: %s\n", path, printable(note))
+		for _, w := range doc.Warnings() {
+			fmt.Fprintf(a.Stderr, "%s: warning: %s\n", path, printable(w.String()))
 		}
 	}
 	return doc, err

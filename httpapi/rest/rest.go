@@ -21,7 +21,7 @@ type Problem struct {
 	RetryAfterMS int64 `json:"retry_after_ms,omitempty"`
 }
 
-// FieldError points at one part of a bad request.
+// FieldError points at one part of a request, in an error or a warning.
 type FieldError struct {
 	Path   string `json:"path,omitempty"`
 	Detail string `json:"detail"`
@@ -42,6 +42,9 @@ type Hunt struct {
 	Ranking     []string        `json:"ranking"`
 	Rounds      []Round         `json:"rounds"`
 	Document    json.RawMessage `json:"document,omitempty"`
+	// Warnings lists what the document does that its author may not expect, at most 100.
+	// It is present only in the response to a create or an update.
+	Warnings []FieldError `json:"warnings,omitzero"`
 }
 
 // Round is a round's public view.

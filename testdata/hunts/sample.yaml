@@ -57,10 +57,10 @@ clues:
     solution: 21:40 and 12:25 make 34:05, which is 10:05 of the next day.
     points: 150
     attempts: {limit: 5}
-    answers: ["10:05", 10:05 am]
+    answers: [{value: "10:05", normalize: alnum}, {value: 10:05 am, normalize: alnum}] # 1005 and 10.05 too
     nudges:
-      - {value: "22:05", reply: Half a day is missing.}
-      - {value: "34:05", reply: Days here have twenty-four hours.}
+      - {value: "22:05", normalize: alnum, reply: Half a day is missing.}
+      - {value: "34:05", normalize: alnum, reply: Days here have twenty-four hours.}
     hints:
       - {id: midnight, text: It will be tomorrow by then., cost: 20}
 
@@ -214,9 +214,8 @@ clues:
     solution: ⚓
     points: 200
     unlock: ships-log # the short way to say {solved: ships-log}
-    answers: # an emoji has no letters: only its white space is trimmed
-      - {value: "⚓", normalize: trim, reply: "Received, loud and clear."}
-      - {value: "⚓️", normalize: trim, reply: "Received, loud and clear."}
+    answers:
+      - {value: "⚓", reply: "Received, loud and clear."}
     nudges:
       - {value: anchor, reply: That takes six characters. Draw it.}
 

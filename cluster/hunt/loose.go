@@ -1,0 +1,97 @@
+package hunt
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// appendLoose appends the Loose form of folded text, or its looseList form. The text
+// alternates between characters that always count and gaps: runs of spaces and
+// sentence punctuation. A gap is dropped, except for what belongs to a number.
+func appendLoose(dst []byte, text []rune, list bool) []byte {
+	significant := 0
+	for _, c := range text {
+		if !isGap(c) {
+			significant++
+		}
+	}
+	for i := 0; i < len(text); {
+		if !isGap(text[i]) {
+			dst = utf8.AppendRune(dst, text[i])
+			i++
+			continue
+		}
+		end := i + 1
+		for end < len(text) && isGap(text[end]) {
+			end++
+		}
+		before, gap, after := text[:i], text[i:end], text[end:]
+		switch next := first(after); {
+		case unicode.IsDigit(last(before)) && unicode.IsDigit(next):
+			dst = appendSeparator(dst, gap, after, list)
+		case unicode.IsNumber(next) || unicode.Is(unicode.Sc, next) || next == '∞' || next == '√':
+			dst = appendNumberPrefix(dst, before, gap, next)
+		case significant == 1 && len(before) == 0 && last(gap) == '-', // -x
+			significant <= 2 && len(after) == 0 && len(before) > 0 && gap[0] == '-': // AB-
+			dst = append(dst, '-')
+		}
+		i = end
+	}
+	return dst
+}
+
+// symbols are classified as punctuation by Unicode, but stand for a word or an operator.
+const symbols = `#%&*/@\§¶†‡‰‱※〽`
+
+func isGap(c rune) bool {
+	return isSpace(c) || unicode.IsPunct(c) && !strings.ContainsRune(symbols, c)
+}
+
+// appendSeparator appends the punctuation of a gap between two digits: 3.5, 10:05, 3-2.
+func appendSeparator(dst []byte, gap, after []rune, list bool) []byte {
+	if slices.ContainsFunc(gap, isSpace) && (list || isSpace(gap[0]) && isSpace(last(gap)) && startsWithFraction(after)) {
+		dst = append(dst, ' ')
+	}
+	for i, c := range gap {
+		endsItem := list && (c == ',' || c == ';') && isSpace(first(gap[i+1:]))
+		if !isSpace(c) && !endsItem {
+			dst = utf8.AppendRune(dst, c)
+		}
+	}
+	return dst
+}
+
+// startsWithFraction distinguishes 1 1/2, where the space counts, from 1 000.
+func startsWithFraction(text []rune) bool {
+	i := slices.IndexFunc(text, func(c rune) bool { return !unicode.IsDigit(c) })
+	return i > 0 && text[i] == '/' && unicode.IsDigit(first(text[i+1:]))
+}
+
+// appendNumberPrefix appends the sign and the leading decimal point with which a gap
+// ends, if it does. The number starts with next.
+func appendNumberPrefix(dst []byte, before, gap []rune, next rune) []byte {
+	afterWord := unicode.IsLetter(last(before)) || unicode.IsMark(last(before))
+	exponent := last(before) == 'e' && unicode.IsDigit(last(before[:len(before)-1])) // 1e-5
+	unspaced := unicode.In(last(before), unicode.Han, unicode.Hiragana)              // words are not set off by spaces
+	if afterWord && !exponent && !unspaced {
+		for first(gap) == '-' || first(gap) == '.' { // catch-22, No.5
+			gap = gap[1:]
+		}
+	}
+	point := unicode.IsDigit(next) && last(gap) == '.' && last(gap[:len(gap)-1]) != '.' // not an ellipsis
+	if point {
+		gap = gap[:len(gap)-1]
+	}
+	for !afterWord && isSpace(last(gap)) { // "- 40" is negative, "Apollo - 13" is not
+		gap = gap[:len(gap)-1]
+	}
+	if last(gap) == '-' {
+		dst = append(dst, '-')
+	}
+	if point {
+		dst = append(dst, "0."...)
+	}
+	return dst
+}
