@@ -28,7 +28,7 @@ const (
 // topLevel is all there may be at the top, besides dotfiles and what
 // .gitignore names.
 var topLevel = []string{
-	"go.mod", "go.sum", "main.go", "fsm", "cluster", "httpapi", "store", "testdata", "Makefile", "README.md", "LICENSE",
+	"go.mod", "go.sum", "main.go", "fsm", "cluster", "httpapi", "store", "testdata", "findings", "Makefile", "README.md", "LICENSE",
 }
 
 // layers are the top folders from the top down; "" is the main package. A layer

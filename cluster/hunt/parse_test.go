@@ -13,8 +13,6 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
-
-	"github.com/goccy/go-yaml/lexer"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata/hunts")
@@ -119,7 +117,7 @@ func TestSample(t *testing.T) {
 // TestCanonical: what means the same has the same bytes, however it is written.
 func TestCanonical(t *testing.T) {
 	long := `{
-		"clues": [{"answers": [{"kind": "text", "normalize": "alnum", "value": "\u0078"}], "points": 0, "title": "", "id": "a"},
+		"clues": [{"answers": [{"kind": "text", "value": "\u0078"}], "points": 0, "title": "", "id": "a"},
 			{"unlock": {"solved": "a"}, "id": "b", "nudges": [], "answers": ["<y>"], "attempts": {}}],
 		"rounds": [], "after_end": "reject", "public": true, "registration": "closed",
 		"ends_at": "2026-05-01T02:00:00.1234567+02:00", "state": "open", "id": "h"}`
@@ -132,7 +130,7 @@ func TestCanonical(t *testing.T) {
 	}
 	full := `{"id":"h","title":"t","description":"d","public":false,"registration":"open","registration_code":"c","max_teams":5,"state":"draft",` +
 		`"starts_at":"2026-05-01T00:00:00.000000Z","ends_at":"2026-05-02T00:00:00.000000Z","after_end":"unranked",` +
-		`"ranking":["finish"],"finish_clue":"a","rounds":[{"id":"r","title":"t","unlock":"a"}],` +
+		`"ranking":["finish"],"finish_clue":"a","normalize":"alnum","rounds":[{"id":"r","title":"t","unlock":"a"}],` +
 		`"clues":[{"id":"a","title":"t","prompt":"p","solution":"s","points":5,` +
 		`"answers":[{"value":"x","normalize":"trim","reply":"r"}],"nudges":[{"value":"y","normalize":"letters"},{"value":"Z","normalize":"exact"}],` +
 		`"hints":[{"id":"1","text":"t","cost":3}],"attempts":{"limit":2}},` +
@@ -206,6 +204,7 @@ func TestTooMuch(t *testing.T) {
 			many(500, `{"id":"c%d","round":"r","answers":["x"],"unlock":{"at_least":1,"round":"r"}}`) + `]}`, fsm.Invalid, "at most 250000"},
 		{"conditions of a round without clues", `{"id":"h","rounds":[{"id":"r"},{"id":"empty","unlock":{"any":[` +
 			strings.Repeat(`{"at_least":1,"round":"r"},`, 2000) + `"c0"]}}],"clues":[` + many(200, `{"id":"c%d","round":"r","answers":["x"]}`) + `]}`, fsm.Invalid, "at most 250000"},
+		{"ranking", `{"id":"h","ranking":["points","solves","finish","last_solve","last_score"]}`, fsm.Invalid, "at most 4"},
 		{"problems", `{` + strings.Repeat(`"x":1,`, 1000) + `"id":"h"}`, fsm.Invalid, "100 problems or more"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -217,15 +216,53 @@ func TestTooMuch(t *testing.T) {
 	}
 }
 
-// TestYAMLPiles: a parser that recurses must not be reached by text that makes
-// it recurse without end.
+// TestYAMLPiles: text that would make the parser recurse without end is rejected.
 func TestYAMLPiles(t *testing.T) {
 	for _, pile := range []string{"[", "{", "- ", "? ", "!a ", "&a ", "*a ", "<<: "} {
 		text := strings.Repeat(pile, 50_000)
-		if refuse(lexer.Tokenize(text)) == nil {
-			t.Errorf("%q piled up would reach the parser", pile)
-		} else if _, err := ParseYAML([]byte(text)); fsm.KindOf(err) != fsm.Invalid {
+		if _, err := ParseYAML([]byte(text)); fsm.KindOf(err) != fsm.Invalid {
 			t.Errorf("%q piled up: got %v, want Invalid", pile, err)
+		}
+	}
+}
+
+// TestYAMLText: a text is read as it is written, significant spaces included.
+func TestYAMLText(t *testing.T) {
+	for source, want := range map[string]string{
+		"|-\n  one \n  two  \n":     "one \ntwo  ",
+		"|-\r\n  one\r\n  two \r\n": "one\ntwo ",
+		">-\n  one\n  two \n":       "one two ",
+		"'one\n  '' two'":           "one ' two",
+		"' one '":                   " one ",
+		"New\tYork":                 "New\tYork",
+		"one\n\n  two - three # ok": "one\ntwo - three",
+		"'a \u2028 b'":              "a \u2028 b",
+		`"\u00e9\x41 "`:             "éA ",
+		"2026-05-01":                "2026-05-01",
+		"no":                        "no",
+		"C#":                        "C#",
+	} {
+		d, err := ParseYAML([]byte("id: h\ndescription: " + source))
+		if err != nil {
+			t.Errorf("%q: %v", source, err)
+		} else if d.Description != want {
+			t.Errorf("%q: got %q, want %q", source, d.Description, want)
+		}
+	}
+	d, err := ParseYAML([]byte("{id: h, description: Who? Me?}"))
+	if err != nil || d.Description != "Who? Me?" {
+		t.Errorf("a question in a flow mapping: got %+v, %v", d, err)
+	}
+	for source, want := range map[string]string{
+		"! important":       `line 2: YAML's "!"`,
+		"!!str 1":           `line 2: YAML's "!"`,
+		"{<<: {}}":          `line 2: YAML's "<<"`,
+		"Café #5":           `line 2: the text ends before "#5"`,
+		"one\n  Room #5\n":  `line 3: the text ends before "#5"`,
+		"a\ndescription: b": "line 3: description: is given twice",
+	} {
+		if _, err := ParseYAML([]byte("id: h\ndescription: " + source)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", source, err, want)
 		}
 	}
 }
@@ -237,7 +274,9 @@ func TestCheckText(t *testing.T) {
 	}{
 		{"", false, false},
 		{"x", true, true},
-		{" ", true, true},
+		{" ", false, true},
+		{"\t\n\u00a0\u3000\u200b\ufeff\u3164\u2800", false, false},
+		{"?", true, true},
 		{strings.Repeat("𝄞", MaxNameChars), true, true},
 		{strings.Repeat("𝄞", MaxNameChars+1), true, false},
 		{strings.Repeat("𝄞", MaxAnswerChars+1), false, false},

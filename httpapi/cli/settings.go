@@ -1,16 +1,16 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"go.yaml.in/yaml/v3"
+
+	"cairn/cluster/yamldoc"
 )
 
 // maxSettingsFile bounds a --config file, in bytes.
@@ -128,26 +128,25 @@ func readSettings(path string, known map[string]bool) (map[string]setting, error
 
 // parseSettings is readSettings on the file's bytes; path is for messages.
 func parseSettings(path string, data []byte, known map[string]bool) (map[string]setting, error) {
-	file, err := parser.ParseBytes(data, 0) // refuses a key that comes twice
-	if err != nil {
-		return nil, syntaxError(path, err)
+	docs, bad := yamldoc.Parse(data)
+	if bad != nil {
+		return nil, fmt.Errorf("%s:%d: %s", path, bad.Line, bad.Msg)
 	}
 	out := map[string]setting{}
-	for i, doc := range file.Docs {
-		if doc.Body == nil || doc.Body.Type() == ast.CommentType || doc.Body.Type() == ast.NullType {
-			continue
+	for i, doc := range docs {
+		if doc.Kind != yaml.MappingNode || i > 0 {
+			return nil, fmt.Errorf("%s:%d: want one mapping of settings, like \"addr: http://127.0.0.1:8080\"", path, doc.Line)
 		}
-		mapping, ok := doc.Body.(*ast.MappingNode)
-		if !ok || i > 0 {
-			return nil, fmt.Errorf("%s:%d: want one mapping of settings, like \"addr: http://127.0.0.1:8080\"", path, line(doc.Body))
-		}
-		for _, entry := range mapping.Values {
-			name := entry.Key.GetToken().Value
-			origin := fmt.Sprintf("%s:%d", path, line(entry.Key))
+		for entry := range slices.Chunk(doc.Content, 2) {
+			name := entry[0].Value
+			origin := fmt.Sprintf("%s:%d", path, entry[0].Line)
 			if !known[name] {
 				return nil, fmt.Errorf("%s: unknown setting %q; settings are called like the long flags", origin, name)
 			}
-			value, ok := plain(entry.Value)
+			if earlier, ok := out[name]; ok {
+				return nil, fmt.Errorf("%s: mapping key %q already defined at %s", origin, name, earlier.origin)
+			}
+			value, ok := plain(entry[1])
 			if !ok {
 				return nil, fmt.Errorf("%s: %q needs a plain value or a list of them", origin, name)
 			}
@@ -157,37 +156,19 @@ func parseSettings(path string, data []byte, known map[string]bool) (map[string]
 	return out, nil
 }
 
-// syntaxError says what is wrong and in which line. The parser's own text shows the lines around
-// it, too: there may be tokens, and a node's errors are in its log.
-func syntaxError(path string, err error) error {
-	e, ok := errors.AsType[yaml.Error](err)
-	if !ok || e.GetToken() == nil {
-		return fmt.Errorf("config %s is not YAML", path)
-	}
-	return fmt.Errorf("%s:%d: %s", path, e.GetToken().Position.Line, e.GetMessage())
-}
-
 // plain returns a scalar's text, or a sequence's texts joined by commas, which
 // is how list flags are written.
-func plain(n ast.Node) (string, bool) {
-	switch n := n.(type) {
-	case *ast.StringNode, *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode:
-		return n.GetToken().Value, true
-	case *ast.SequenceNode:
-		texts := make([]string, 0, len(n.Values))
-		for _, v := range n.Values {
-			if v.Type() == ast.SequenceType {
-				return "", false
-			}
-			text, ok := plain(v)
-			if !ok {
-				return "", false
-			}
-			texts = append(texts, text)
-		}
-		return strings.Join(texts, ","), true
+func plain(n *yaml.Node) (string, bool) {
+	values := []*yaml.Node{n}
+	if n.Kind == yaml.SequenceNode {
+		values = n.Content
 	}
-	return "", false
+	texts := make([]string, len(values))
+	for i, v := range values {
+		if v.Kind != yaml.ScalarNode || v.Tag == "!!null" || v.Style&yaml.TaggedStyle != 0 {
+			return "", false
+		}
+		texts[i] = v.Value
+	}
+	return strings.Join(texts, ","), true
 }
-
-func line(n ast.Node) int { return n.GetToken().Position.Line }
