@@ -23,7 +23,7 @@ func appendFolded(dst []rune, s string) []rune {
 			dst = append(dst, '\'')
 		case c == '"': // NFKD turns a double prime into two primes
 			dst = append(dst, '\'', '\'')
-		case unicode.Is(unicode.Dash, c):
+		case c >= utf8.RuneSelf && unicode.Is(unicode.Dash, c):
 			dst = append(dst, '-')
 		default:
 			dst = append(dst, c)
@@ -36,13 +36,14 @@ func appendFolded(dst []rune, s string) []rune {
 // whose compatibility decomposition would change the meaning of the text.
 func beforeDecomposition(s string) string {
 	out := make([]rune, 0, len(s))
+	afterLetter := false
 	for _, c := range s {
 		prev := last(out)
 		switch {
 		case isTag(c) && (prev == blackFlag || isTag(prev)):
 		case isInvisible(c):
 			continue
-		case (c == 'º' || c == '˚') && !unicode.IsLetter(prev) && !unicode.IsMark(prev): // 90º, but not Nº
+		case (c == 'º' || c == '˚') && !afterLetter: // 90º, but not Nº
 			c = '°'
 		case c == '´':
 			c = '\''
@@ -53,6 +54,9 @@ func beforeDecomposition(s string) string {
 			out = append(out, '_')
 		case '¼' <= c && c <= '¾', '⅐' <= c && c <= '⅟': // 1½ is not 11/2
 			out = append(out, ' ')
+		}
+		if !unicode.IsMark(c) {
+			afterLetter = unicode.IsLetter(c)
 		}
 		out = append(out, c)
 	}

@@ -46,6 +46,9 @@ func appendLoose(dst []byte, text []rune, list bool) []byte {
 const symbols = `#%&*/@\§¶†‡‰‱※〽`
 
 func isGap(c rune) bool {
+	if 'a' <= c && c <= 'z' || '0' <= c && c <= '9' { // most of every guess
+		return false
+	}
 	return isSpace(c) || unicode.IsPunct(c) && !strings.ContainsRune(symbols, c)
 }
 
