@@ -42,6 +42,9 @@ func (d *Document) Warnings() Problems {
 	if i := slices.IndexFunc(d.Clues, func(c Clue) bool { return len(c.Hints) > 0 }); i >= 0 {
 		w.add(0, under(at("clues", i), "hints"), "teams see that there are hints and what they cost; taking them is %s", notYet)
 	}
+	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.AttemptLimit > 0 }) {
+		w.add(0, "registration", "anyone can register up to %d teams, each with attempts of its own; set registration_code or a lower max_teams", d.TeamLimit())
+	}
 	return w
 }
 
