@@ -193,7 +193,7 @@ func (n *Node) rejoin() error {
 	if err != nil {
 		return err
 	}
-	req, err := n.joinRequest(n.id)
+	req, err := n.joinRequest()
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func (n *Node) rejoin() error {
 	err = errors.New("no member's address is known")
 	for _, a := range addresses {
 		var raw []byte
-		if raw, err = link.Join(n.ctx, n.conf.Dial, a, fingerprint, req); err != nil {
+		if raw, err = link.Join(n.ctx, n.conf.Dial, a, fingerprint, n.id.Key, req); err != nil {
 			continue
 		}
 		var resp joinResponse

@@ -378,9 +378,13 @@ func (c *control) runLead(r *leadRound, wait time.Duration) {
 }
 
 // serveControl and serveControlSync answer other nodes, as the leader.
-func (n *Node) serveControl(entry []byte) ([]byte, error) {
+func (n *Node) serveControl(from fsm.NodeID, entry []byte) ([]byte, error) {
 	if !n.control.group.Leads() {
 		return nil, n.controllerElsewhere()
+	}
+	cmd, _ := controller.Decode(entry) // leadEntry reports the error
+	if add, ok := cmd.(*controller.AddMember); ok && add.Token == "" && add.Member.ID != from {
+		return nil, fsm.Errorf(fsm.Forbidden, "node %s cannot announce node %.80q", from, add.Member.ID)
 	}
 	index, res, err := n.control.leadEntry(append([]byte(nil), entry...)) // the log keeps it
 	if err != nil {

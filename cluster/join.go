@@ -21,11 +21,10 @@ import (
 	"cairn/fsm/controller"
 )
 
-// joinRequest is what a joining node sends over the join protocol, which has
-// authenticated the member it talks to and nothing of the joiner: the token does.
+// joinRequest is what a joining node sends over the join protocol. Its public key is
+// not part of it: that comes from the TLS handshake, which proves possession.
 type joinRequest struct {
 	Token  string            `json:"token"`
-	Public []byte            `json:"public"` // PKIX
 	Member controller.Member `json:"member"`
 	Clock  fsm.Time          `json:"clock"` // when it was sent
 }
@@ -67,11 +66,11 @@ func (n *Node) join(ctx context.Context, asked *identity) (*identity, error) {
 		if foreign[addr] != nil {
 			continue
 		}
-		req, err := n.joinRequest(id)
+		req, err := n.joinRequest()
 		if err != nil {
 			return nil, err
 		}
-		raw, err := link.Join(ctx, n.conf.Dial, addr, fingerprint, req)
+		raw, err := link.Join(ctx, n.conf.Dial, addr, fingerprint, id.Key, req)
 		if err == nil {
 			return id, n.admitted(id, raw)
 		}
@@ -135,36 +134,19 @@ func nodeIDOf(public []byte, ms uint64) fsm.NodeID {
 	return fsm.NodeID(id.String())
 }
 
-// mayBe refuses a joiner that says it is a member and has not that member's key: the log
-// asks a member for no token, since it may only have lost the answer.
-func (n *Node) mayBe(ctx context.Context, id fsm.NodeID, public []byte) error {
-	if err := n.control.catchUp(ctx); err != nil {
-		return err
+// ownsID reports whether a node id was derived from the public key.
+func ownsID(pub *ecdsa.PublicKey, id fsm.NodeID) bool {
+	der, err := x509.MarshalPKIXPublicKey(pub)
+	if err != nil {
+		return false
 	}
-	if _, present := n.control.state().Member(id); !present {
-		return nil
-	}
-	if u, err := ulid.ParseStrict(string(id)); err == nil && nodeIDOf(public, u.Time()) == id {
-		return nil
-	}
-	return fsm.Errorf(fsm.Conflict, "node %s is a member already, with another key", id)
+	u, err := ulid.ParseStrict(string(id))
+	return err == nil && nodeIDOf(der, u.Time()) == id
 }
 
-// joinRequest is what this node sends to join under an identity.
-func (n *Node) joinRequest(id *identity) ([]byte, error) {
-	parsed, err := x509.ParsePKCS8PrivateKey(id.Key)
-	if err != nil {
-		return nil, fmt.Errorf("read the node's key: %w", err)
-	}
-	key, ok := parsed.(*ecdsa.PrivateKey)
-	if !ok {
-		return nil, fmt.Errorf("the node's key is a %T", parsed)
-	}
-	der, err := x509.MarshalPKIXPublicKey(&key.PublicKey)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(joinRequest{Token: n.conf.JoinToken, Public: der, Member: n.self(), Clock: n.wall()})
+// joinRequest encodes this node's request to join.
+func (n *Node) joinRequest() ([]byte, error) {
+	return json.Marshal(joinRequest{Token: n.conf.JoinToken, Member: n.self(), Clock: n.wall()})
 }
 
 func readJoined(raw []byte) (resp joinResponse, err error) {
@@ -188,7 +170,7 @@ func (n *Node) admitted(id *identity, raw []byte) error {
 }
 
 // handleJoin admits a node on behalf of the cluster.
-func (n *Node) handleJoin(ctx context.Context, remote string, raw []byte) ([]byte, error) {
+func (n *Node) handleJoin(ctx context.Context, remote string, pub *ecdsa.PublicKey, raw []byte) ([]byte, error) {
 	if !n.control.state().Founded() {
 		return nil, fsm.Errorf(fsm.Unavailable, "this node is starting; try again")
 	}
@@ -196,17 +178,7 @@ func (n *Node) handleJoin(ctx context.Context, remote string, raw []byte) ([]byt
 	if err := json.Unmarshal(raw, &req); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "the join request cannot be read")
 	}
-	token, err := n.joinToken(ctx, req.Token)
-	if err != nil {
-		n.log.Warn("a join was refused", "remote", remote, "err", err)
-		return nil, err
-	}
-	parsed, err := x509.ParsePKIXPublicKey(req.Public)
-	pub, ok := parsed.(*ecdsa.PublicKey)
-	if err != nil || !ok {
-		return nil, fsm.Errorf(fsm.Invalid, "the join request's public key cannot be read")
-	}
-	err = n.mayBe(ctx, req.Member.ID, req.Public)
+	token, err := n.authorizeJoin(ctx, pub, &req)
 	if err == nil {
 		err = n.welcome(ctx, remote, &req)
 	}
@@ -297,15 +269,22 @@ func elsewhere(addr string) bool {
 	})
 }
 
-// joinToken finds the stored token of a presented one, asking the controller
-// before it says no. Expiry and uses are judged when the member is added.
-func (n *Node) joinToken(ctx context.Context, presented string) (controller.Token, error) {
-	t, err := n.token(ctx, presented)
+// authorizeJoin checks that the joiner owns the id it claims and that its token admits
+// it now. It must precede every action on the request, including dialing the joiner.
+// AddMember checks the token again, because joins may race for its last use.
+func (n *Node) authorizeJoin(ctx context.Context, pub *ecdsa.PublicKey, req *joinRequest) (controller.Token, error) {
+	if !ownsID(pub, req.Member.ID) {
+		return controller.Token{}, fsm.Errorf(fsm.Forbidden, "node id %.80q does not belong to the key of the joining node", req.Member.ID)
+	}
+	if err := n.control.catchUp(ctx); err != nil { // the last use may have been spent on another node
+		return controller.Token{}, err
+	}
+	t, err := n.token(ctx, req.Token)
 	if err != nil {
 		return t, err
 	}
-	if t.Role != "join" {
-		return t, fsm.Errorf(fsm.Forbidden, "the token's role is %s: joining needs a join token", t.Role)
+	if err := n.control.state().CheckJoinToken(t.ID, req.Member.ID, n.now()); err != nil {
+		return t, err
 	}
 	return t, nil
 }

@@ -1,8 +1,10 @@
 package cluster
 
 import (
-	"crypto/x509"
+	"context"
 	"encoding/json"
+	"net"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,38 +14,89 @@ import (
 	"cairn/fsm/controller"
 )
 
-// TestJoinAsAnother: a join token that has expired, or has no use left, admits nobody,
-// whoever they say that they are.
-func TestJoinAsAnother(t *testing.T) {
+// TestJoinAuthorization: a join needs a usable token and the key of the claimed id.
+// A rejected join dials nothing and changes nothing.
+func TestJoinAuthorization(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t, 2)
+		var dials atomic.Int64
+		s := newSimTuned(t, 2, 1, func(_ *simNode, c *Config) {
+			dial := c.Dial
+			c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+				if addr == "target" {
+					dials.Add(1)
+				}
+				return dial(ctx, addr)
+			}
+		})
 		defer s.close()
-		n, victim := s.nodes[0].node, s.nodes[1]
-		_, token, err := n.CreateToken(t.Context(), "join", "", time.Minute, 1)
-		if err != nil {
-			t.Fatal(err)
+		defer s.net.listen("target").Close()
+		n, victim := s.nodes[0].node, s.nodes[1].node.id
+		token := func(ttl time.Duration, uses uint32) string {
+			_, text, err := n.CreateToken(t.Context(), "join", "", ttl, uses)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return text
 		}
-		time.Sleep(2 * time.Minute)
-		_, fingerprint, _ := link.ParseJoinToken(token)
-		_, pub, err := link.NewKey()
-		if err != nil {
-			t.Fatal(err)
-		}
-		der, _ := x509.MarshalPKIXPublicKey(pub)
-		thief := s.net.listen("thief")
-		join := func(id fsm.NodeID, name string) ([]byte, error) {
+		expired, once, valid := token(time.Second, 0), token(time.Hour, 1), token(time.Hour, 0)
+		time.Sleep(2 * time.Second)
+		_, fingerprint, _ := link.ParseJoinToken(valid)
+		join := func(token string, id fsm.NodeID, key []byte, address string) error {
 			req, _ := json.Marshal(joinRequest{
-				Token: token, Public: der, Clock: fsm.TimeOf(time.Now()),
-				Member: controller.Member{ID: id, Name: name, Address: "thief", HTTP: "thief:80", Version: "test", Level: controller.FeatureLevel},
+				Token: token, Clock: fsm.TimeOf(time.Now()),
+				Member: controller.Member{ID: id, Name: string(id), Address: address, Level: controller.FeatureLevel},
 			})
-			return link.Join(t.Context(), s.net.dialer("thief"), s.nodes[0].name, fingerprint, req)
+			_, err := link.Join(t.Context(), s.net.dialer("client"), "n0", fingerprint, key, req)
+			return err
 		}
-		if _, err := join("01NEWNODE", "new"); fsm.KindOf(err) != fsm.Unauthenticated {
-			t.Errorf("as a new node: %v", err)
+		defer s.net.listen("first").Close()
+		first, firstKey, _, _ := newNode()
+		for range 2 { // the second time as after a lost response
+			if err := join(once, first, firstKey, "first"); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if _, err := join(victim.id, victim.name); fsm.KindOf(err) != fsm.Conflict {
-			t.Errorf("as a member: %v, and with it that member's certificate and the cluster's key", err)
+		id, key, _, _ := newNode()
+		for _, tt := range []struct {
+			name, token string
+			id          fsm.NodeID
+			key         []byte
+			want        fsm.Kind
+		}{
+			{"expired token", expired, id, key, fsm.Unauthenticated},
+			{"used-up token", once, id, key, fsm.Forbidden},
+			{"admin token", s.told.AdminToken, id, key, fsm.Forbidden},
+			{"expired token, a member's id", expired, victim.Node, key, fsm.Forbidden},
+			{"used-up token, a member's id", once, victim.Node, key, fsm.Forbidden},
+			{"valid token, a member's id", valid, victim.Node, key, fsm.Forbidden},
+			{"valid token, a chosen id", valid, "01NEWNODE", key, fsm.Forbidden},
+			{"expired token, a member's id and key", expired, victim.Node, victim.Key, fsm.Unauthenticated},
+		} {
+			if err := join(tt.token, tt.id, tt.key, "target"); err == nil || fsm.KindOf(err) != tt.want {
+				t.Errorf("%s: got %v, want %v", tt.name, err, tt.want)
+			}
+			if dials.Swap(0) > 0 {
+				t.Errorf("%s: the address in the request was dialed", tt.name)
+			}
 		}
-		thief.Close()
+		if m, _ := n.control.state().Member(victim.Node); m.Address != "n1" || len(n.control.state().Members()) != 3 {
+			t.Errorf("the membership changed: %+v", n.control.state().Members())
+		}
+	})
+}
+
+// TestAnnounceAnother: a member announces only the node that its certificate names.
+func TestAnnounceAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 2, 1)
+		defer s.close()
+		lead := s.controllerLeader()
+		m := s.nodes[lead].node.self()
+		m.Address = "elsewhere"
+		n := s.nodes[1-lead].node
+		entry := controller.Encode(&controller.AddMember{Now: n.now(), Member: m})
+		if _, err := n.link.Call(t.Context(), m.ID, kindControl, controllerGroup, entry); fsm.KindOf(err) != fsm.Forbidden {
+			t.Errorf("got %v, want Forbidden", err)
+		}
 	})
 }

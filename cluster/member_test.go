@@ -362,10 +362,6 @@ func TestUnwelcome(t *testing.T) {
 		heir := s.net.listen(left) // somebody else's by now
 		defer heir.Close()
 		n := s.nodes[0].node
-		token, err := n.joinToken(t.Context(), s.told.JoinToken)
-		if err != nil || token.Role != "join" {
-			t.Fatal(err)
-		}
 		l := s.net.listen("here")
 		defer l.Close()
 		for _, tt := range []struct {

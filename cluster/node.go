@@ -331,7 +331,7 @@ func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32
 	}
 	switch kind {
 	case kindControl:
-		return n.serveControl(body)
+		return n.serveControl(from, body)
 	case kindControlSync:
 		return n.serveControlSync()
 	case kindReport:

@@ -73,7 +73,7 @@ func (t *Transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *r
 		return err
 	}
 	if p.Success {
-		t.peers.answered(q.Term, e.from, asked, t.now(), func(peer *Peer) { peer.Match = q.LastLogIndex })
+		t.peers.answered(q.Term, string(to), asked, t.now(), func(peer *Peer) { peer.Match = q.LastLogIndex })
 	}
 	return nil
 }

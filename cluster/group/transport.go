@@ -186,7 +186,7 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raf
 		}
 	}
 	if p.Term <= q.Term {
-		t.peers.answered(q.Term, e.from, asked, t.now(), func(peer *Peer) {
+		t.peers.answered(q.Term, string(to), asked, t.now(), func(peer *Peer) {
 			if heartbeat {
 				return
 			}

@@ -2,6 +2,7 @@ package link
 
 import (
 	"crypto/ecdsa"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"slices"
@@ -138,7 +139,8 @@ func (id *identity) clientTLS(node fsm.NodeID) *tls.Config {
 }
 
 // serverTLS is for the listener. A client that offers the join protocol and
-// nothing else is not asked for a certificate; everyone else must have one.
+// nothing else may present any certificate or none; everyone else must have one
+// of the cluster.
 func (id *identity) serverTLS() *tls.Config {
 	mutual := baseTLS(protoNode)
 	mutual.Certificates = []tls.Certificate{{Certificate: [][]byte{id.leaf.Raw}, PrivateKey: id.key}}
@@ -152,6 +154,9 @@ func (id *identity) serverTLS() *tls.Config {
 	join := baseTLS(protoJoin)
 	// The CA's certificate goes along: the joiner knows only its fingerprint.
 	join.Certificates = []tls.Certificate{{Certificate: [][]byte{id.leaf.Raw, id.ca.Raw}, PrivateKey: id.key}}
+	// crypto/tls verifies the client's signature of the handshake, which proves
+	// possession of the certificate's key in this session (RFC 8446, 4.4.3).
+	join.ClientAuth = tls.RequestClientCert
 
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -164,10 +169,23 @@ func (id *identity) serverTLS() *tls.Config {
 	}
 }
 
+// selfSigned wraps a joining node's key (PKCS #8 DER) in a certificate. The
+// server uses only its public key.
+func selfSigned(keyDER []byte) (tls.Certificate, error) {
+	key, err := parseKey(keyDER)
+	if err != nil {
+		return tls.Certificate{}, fsm.Errorf(fsm.Invalid, "this node's key cannot be read: %v", err)
+	}
+	template := &x509.Certificate{NotBefore: always, NotAfter: forever}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
+}
+
 // joinTLS is for a node that has no certificate yet. The server is genuine if
 // its certificate is signed by a CA with the token's fingerprint.
-func joinTLS(print string) *tls.Config {
+func joinTLS(print string, own ...tls.Certificate) *tls.Config {
 	conf := baseTLS(protoJoin)
+	conf.Certificates = own
 	conf.InsecureSkipVerify = true // the CA is known by its fingerprint only; see VerifyConnection
 	conf.VerifyConnection = func(cs tls.ConnectionState) error {
 		foreign := fsm.Errorf(fsm.Forbidden, "the node that answered does not belong to the cluster that the token is for: check the address and the token")

@@ -11,7 +11,8 @@
 // whoever has a certificate of its cluster and is let in by Config.Member, and
 // when it dials, only to the node it meant. A process without a certificate can
 // do one thing, [Join]: one bounded request with a token, to a server that has
-// proved to belong to the cluster that the token is for.
+// proved to belong to the cluster that the token is for. It presents a self-signed
+// client certificate, so the handshake proves possession of the key to be certified.
 //
 // [Link.Call] is request and answer over one connection per pair and direction;
 // [Link.Stream] is a connection of its own for bulk. A call ends with the remote

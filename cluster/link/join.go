@@ -2,6 +2,8 @@ package link
 
 import (
 	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -93,32 +95,49 @@ func (l *Link) answerJoin(tc *tls.Conn, remote string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	var pub *ecdsa.PublicKey
+	if certs := tc.ConnectionState().PeerCertificates; len(certs) > 0 {
+		pub, _ = certs[0].PublicKey.(*ecdsa.PublicKey)
+	}
+	if pub == nil || pub.Curve != elliptic.P256() {
+		return nil, fsm.Errorf(fsm.Unauthenticated, "a joining node must present a TLS client certificate for its ECDSA P-256 key")
+	}
 	if refusal := l.joins.enter(time.Now()); refusal != nil {
 		return nil, refusal
 	}
 	defer l.joins.leave()
 	ctx, cancel := context.WithTimeout(l.ctx, joinTimeout)
 	defer cancel()
-	return l.conf.Join(ctx, remote, req)
+	return l.conf.Join(ctx, remote, pub, req)
 }
 
 // Join sends a request to the node at addr and returns its answer. Nothing is
 // sent before the node has proved to belong to the cluster whose CA has the
 // fingerprint: Forbidden if it does not. Otherwise errors are the handler's, or
-// ErrUnsent and ErrLost as for calls. A join takes at most ten seconds.
-func Join(ctx context.Context, dial Dialer, addr, fingerprint string, req []byte) ([]byte, error) {
+// ErrUnsent and ErrLost as for calls. A join takes at most ten seconds. key is
+// the joining node's private key (see [NewKey]); the handshake proves possession of it.
+func Join(ctx context.Context, dial Dialer, addr, fingerprint string, key, req []byte) ([]byte, error) {
 	if len(req) > MaxJoinRequest {
 		return nil, fsm.Errorf(fsm.TooLarge, "a join request of %d bytes is over the limit of %d", len(req), MaxJoinRequest)
 	}
-	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
-	defer cancel()
-	tc, err := approach(ctx, dial, addr, fingerprint)
+	cert, err := selfSigned(key)
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	tc, err := approach(ctx, dial, addr, joinTLS(fingerprint, cert))
+	if err != nil {
+		return nil, err
+	}
+	return roundTrip(ctx, tc, header{typ: typeRequest}, req)
+}
+
+// roundTrip sends one request, reads a response of at most MaxJoinAnswer bytes and closes tc.
+func roundTrip(ctx context.Context, tc *tls.Conn, h header, req []byte) ([]byte, error) {
 	defer tc.Close()
 	defer context.AfterFunc(ctx, func() { tc.NetConn().Close() })()
-	if _, err := tc.Write(appendFrame(nil, header{typ: typeRequest}, req)); err != nil {
+	if _, err := tc.Write(appendFrame(nil, h, req)); err != nil {
 		return nil, lost(orEnd(ctx, err))
 	}
 	body, remote, err := readJoinAnswer(tc)
@@ -134,7 +153,7 @@ func Join(ctx context.Context, dial Dialer, addr, fingerprint string, req []byte
 // Recognize tells which node is at addr: Forbidden if it does not belong to the cluster
 // whose CA has the fingerprint, ErrUnsent if nobody answered.
 func Recognize(ctx context.Context, dial Dialer, addr, fingerprint string) (fsm.NodeID, error) {
-	tc, err := approach(ctx, dial, addr, fingerprint)
+	tc, err := approach(ctx, dial, addr, joinTLS(fingerprint))
 	if err != nil {
 		return "", err
 	}
@@ -148,14 +167,14 @@ func Recognize(ctx context.Context, dial Dialer, addr, fingerprint string) (fsm.
 	return nodeOf(certs[0], cluster)
 }
 
-// approach connects to a node as somebody who is to join, and has it prove itself.
-func approach(ctx context.Context, dial Dialer, addr, fingerprint string) (*tls.Conn, error) {
+// approach dials addr and completes the TLS handshake.
+func approach(ctx context.Context, dial Dialer, addr string, conf *tls.Config) (*tls.Conn, error) {
 	raw, err := dial(ctx, addr)
 	if err != nil {
 		return nil, unsent(fmt.Errorf("dial %s: %w", addr, err))
 	}
 	defer context.AfterFunc(ctx, func() { raw.Close() })()
-	tc := tls.Client(raw, joinTLS(fingerprint))
+	tc := tls.Client(raw, conf)
 	if err := tc.Handshake(); err != nil {
 		raw.Close()
 		if _, plain := errors.AsType[tls.RecordHeaderError](err); plain {

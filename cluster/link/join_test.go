@@ -3,6 +3,7 @@ package link
 import (
 	"bytes"
 	"context"
+	"crypto/ecdsa"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -21,15 +22,17 @@ import (
 	"cairn/fsm"
 )
 
+var joinKey, joinPublic, _ = NewKey()
+
 // joinTo joins over the rig's network.
 func joinTo(t *testing.T, r *rig, print string, req []byte) ([]byte, error) {
-	return Join(within(t, 30*time.Second), r.net.dial, "b", print, req)
+	return Join(within(t, 30*time.Second), r.net.dial, "b", print, joinKey, req)
 }
 
 func TestJoin(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	r.start("b", func(c *Config) {
-		c.Join = func(_ context.Context, _ string, req []byte) ([]byte, error) {
+		c.Join = func(_ context.Context, _ string, _ *ecdsa.PublicKey, req []byte) ([]byte, error) {
 			switch string(req) {
 			case "used":
 				return nil, fsm.Errorf(fsm.Unauthenticated, "the token has been used")
@@ -50,6 +53,36 @@ func TestJoin(t *testing.T) {
 		if _, err := joinTo(t, r, print, []byte(req)); fsm.KindOf(err) != want || errors.Is(err, ErrLost) {
 			t.Errorf("%.20q: got %v, want %v", req, err, want)
 		}
+	}
+}
+
+// TestJoinProvesPossession: the handler sees a public key only if the client signed
+// the handshake with its private key. Every handshake shows a member's certificate.
+func TestJoinProvesPossession(t *testing.T) {
+	r := newRig(t, newTCPNet())
+	var seen atomic.Pointer[ecdsa.PublicKey]
+	r.start("b", func(c *Config) {
+		c.Join = func(_ context.Context, _ string, pub *ecdsa.PublicKey, _ []byte) ([]byte, error) {
+			seen.Store(pub)
+			return nil, nil
+		}
+	})
+	member := must(parseCert(r.creds("a").Cert))
+	for name, certs := range map[string][]tls.Certificate{
+		"no certificate":         nil,
+		"a member's certificate": {{Certificate: [][]byte{member.Raw}, PrivateKey: must(parseKey(joinKey))}},
+	} {
+		ctx := within(t, 30*time.Second)
+		tc, err := approach(ctx, r.net.dial, "b", joinTLS(r.ca.Fingerprint(), certs...))
+		if err == nil {
+			_, err = roundTrip(ctx, tc, header{typ: typeRequest}, nil)
+		}
+		if err == nil || seen.Load() != nil {
+			t.Fatalf("%s: the handler was called (error %v)", name, err)
+		}
+	}
+	if _, err := joinTo(t, r, r.ca.Fingerprint(), nil); err != nil || !joinPublic.Equal(seen.Load()) {
+		t.Errorf("with its own key: error %v, and the handler saw %v", err, seen.Load())
 	}
 }
 
@@ -103,7 +136,7 @@ func TestJoinNeverTellsStrangers(t *testing.T) {
 	}
 	r := &rig{tb: t, ca: good.ca, net: newTCPNet()}
 	i := startImpostor(t, r, "b", server(forge(good.ca, key.Public(), func(*x509.Certificate) {}), b.Key, b.CA))
-	if _, err := Join(within(t, time.Second), r.net.dial, "b", good.ca.Fingerprint(), []byte(token)); !errors.Is(err, ErrLost) {
+	if _, err := Join(within(t, time.Second), r.net.dial, "b", good.ca.Fingerprint(), joinKey, []byte(token)); !errors.Is(err, ErrLost) {
 		t.Errorf("a true server that never answers properly: got %v, want ErrLost: the table shows nothing", err)
 	}
 	eventually(t, "the true server has the token", func() bool { return bytes.Contains(i.received(), []byte(token)) })
@@ -130,7 +163,7 @@ func TestJoinForeignIsForbidden(t *testing.T) {
 			break
 		}
 	}
-	if _, err := Join(within(t, time.Second), r.net.dial, "nowhere", r.ca.Fingerprint(), nil); !errors.Is(err, ErrUnsent) || fsm.KindOf(err) != fsm.Unavailable {
+	if _, err := Join(within(t, time.Second), r.net.dial, "nowhere", r.ca.Fingerprint(), joinKey, nil); !errors.Is(err, ErrUnsent) || fsm.KindOf(err) != fsm.Unavailable {
 		t.Errorf("nobody there: got %v, want Unavailable and ErrUnsent", err)
 	}
 }
@@ -143,7 +176,7 @@ func TestJoinAtHTTP(t *testing.T) {
 	dial := func(ctx context.Context, addr string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", addr)
 	}
-	_, err := Join(within(t, 10*time.Second), dial, s.Listener.Addr().String(), newRig(t, newTCPNet()).ca.Fingerprint(), nil)
+	_, err := Join(within(t, 10*time.Second), dial, s.Listener.Addr().String(), newRig(t, newTCPNet()).ca.Fingerprint(), joinKey, nil)
 	if !errors.Is(err, ErrUnsent) || !strings.Contains(err.Error(), "--cluster") {
 		t.Errorf("got %v, which does not say what to give instead", err)
 	}
@@ -156,7 +189,10 @@ func TestJoinBounded(t *testing.T) {
 		r := newRig(t, newMemNet())
 		var reached atomic.Bool
 		r.start("b", func(c *Config) {
-			c.Join = func(context.Context, string, []byte) ([]byte, error) { reached.Store(true); return nil, nil }
+			c.Join = func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
+				reached.Store(true)
+				return nil, nil
+			}
 		})
 		for name, send := range map[string][]byte{
 			"over the limit": appendFrame(nil, header{typ: typeRequest}, make([]byte, MaxJoinRequest+1))[:headerSize],
@@ -167,7 +203,7 @@ func TestJoinBounded(t *testing.T) {
 		} {
 			start := time.Now()
 			raw := must(r.net.dial(t.Context(), "b"))
-			tc := tls.Client(raw, joinTLS(r.ca.Fingerprint()))
+			tc := tls.Client(raw, joinTLS(r.ca.Fingerprint(), must(selfSigned(joinKey))))
 			if err := tc.Handshake(); err != nil {
 				t.Fatal(err)
 			}
@@ -197,7 +233,7 @@ func TestJoinLimits(t *testing.T) {
 		r := newRig(t, newMemNet())
 		var busy, most atomic.Int64
 		r.start("b", func(c *Config) {
-			c.Join = func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+			c.Join = func(ctx context.Context, _ string, _ *ecdsa.PublicKey, _ []byte) ([]byte, error) {
 				most.Store(max(most.Load(), busy.Add(1)))
 				defer busy.Add(-1)
 				<-time.After(500 * time.Millisecond)

@@ -2,6 +2,7 @@ package link
 
 import (
 	"context"
+	"crypto/ecdsa"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -32,9 +33,10 @@ type Handler func(ctx context.Context, from fsm.NodeID, kind uint8, group uint32
 // stream that was cut ends with another error.
 type StreamHandler func(from fsm.NodeID, kind uint8, group uint32, c net.Conn)
 
-// JoinHandler answers one request (at most 16 KiB) of somebody who has not
-// proved anything, with at most 1 MiB. ctx ends after ten seconds.
-type JoinHandler func(ctx context.Context, remote string, req []byte) ([]byte, error)
+// JoinHandler answers one request (at most 16 KiB) with at most 1 MiB. The client
+// has proved in this TLS session that it holds the private key of pub, an ECDSA
+// P-256 key, and nothing else. ctx ends after ten seconds.
+type JoinHandler func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error)
 
 // Dialer opens a connection to an address, until ctx ends.
 type Dialer func(ctx context.Context, addr string) (net.Conn, error)
@@ -81,7 +83,7 @@ func (c Config) WithDefaults() Config {
 		c.HandleStream = func(fsm.NodeID, uint8, uint32, net.Conn) {}
 	}
 	if c.Join == nil {
-		c.Join = func(context.Context, string, []byte) ([]byte, error) {
+		c.Join = func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
 			return nil, fsm.Errorf(fsm.Unavailable, "this node does not admit members yet: try again, or another address")
 		}
 	}

@@ -75,7 +75,8 @@ type Settings struct {
 // these happens to a new member: Unauthenticated if the token is unknown or
 // expired, Forbidden if it is of another role or used up, TooLarge beyond
 // MaxMembers, or it is alive with a use of the token counted. A member that is
-// present needs no token and counts no use: a joiner may have lost our answer.
+// present needs no token and counts no use, as a joiner may have lost the response;
+// a token that it does name must pass [State.CheckJoinToken].
 // One that has left is a Conflict for good, as is a member that speaks less
 // than the cluster's feature level.
 type AddMember struct {

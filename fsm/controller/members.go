@@ -23,11 +23,17 @@ func (t *tx) addMember(c *AddMember) Result {
 			return reject(fsm.Conflict, "the name %q is taken by node %s: give this node another, and remove that one then if it is gone for good", m.Name, id)
 		}
 	}
+	if old == nil || c.Token != "" {
+		if err := t.CheckJoinToken(c.Token, m.ID, c.Now); err != nil {
+			return rejected(err)
+		}
+	}
 	if old != nil {
 		return t.updateMember(old, &m)
 	}
-	if err := t.useJoinToken(c); err != nil {
-		return rejected(err)
+	if k := *t.tokens.get(c.Token); k.Limited {
+		k.Uses--
+		t.putToken(&k)
 	}
 	if err := t.roomForMember(); err != nil {
 		return rejected(err)
@@ -47,26 +53,24 @@ func (t *tx) updateMember(old, m *Member) Result {
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
 
-// useJoinToken checks the token that admits a new member and counts its use.
-func (t *tx) useJoinToken(c *AddMember) *fsm.Error {
-	if c.Token == "" {
-		return fsm.Errorf(fsm.NotFound, "node %s is not a member: join with a token", c.Member.ID)
+// CheckJoinToken returns nil if the token with the given id admits node at time now.
+// Otherwise the error is NotFound (no token given), Unauthenticated (unknown or
+// expired) or Forbidden (another role, or no use left). A present member needs no
+// remaining use: it may have spent the last one and lost the response.
+func (s *State) CheckJoinToken(id string, node fsm.NodeID, now fsm.Time) *fsm.Error {
+	if id == "" {
+		return fsm.Errorf(fsm.NotFound, "node %s is not a member: join with a token", node)
 	}
-	k := t.tokens.get(c.Token)
+	k, m := s.tokens.get(id), s.members.get(node)
 	switch {
 	case k == nil:
 		return fsm.Errorf(fsm.Unauthenticated, "the join token is not known here: it was revoked, or is of another cluster")
 	case k.Role != "join":
 		return fsm.Errorf(fsm.Forbidden, "this is an %s token: make a join token", k.Role)
-	case k.Expires != 0 && k.Expires <= c.Now:
+	case k.Expires != 0 && k.Expires <= now:
 		return fsm.Errorf(fsm.Unauthenticated, "the join token expired at %s: make another", k.Expires)
-	case k.Limited && k.Uses == 0:
+	case k.Limited && k.Uses == 0 && (m == nil || m.State == Left):
 		return fsm.Errorf(fsm.Forbidden, "the join token has no use left: make another")
-	}
-	if k.Limited {
-		used := *k
-		used.Uses--
-		t.putToken(&used)
 	}
 	return nil
 }

@@ -166,7 +166,7 @@ func (w *twin) add(c *AddMember) fsm.Kind {
 			return fsm.Conflict
 		}
 	}
-	if !known {
+	if !known || c.Token != "" {
 		k, ok := w.Tokens[c.Token]
 		switch {
 		case !ok:
@@ -175,12 +175,15 @@ func (w *twin) add(c *AddMember) fsm.Kind {
 			return fsm.Forbidden
 		case k.Expires != 0 && k.Expires <= c.Now:
 			return fsm.Unauthenticated
+		case known:
 		case k.Limited && k.Uses == 0:
 			return fsm.Forbidden
 		case k.Limited:
 			k.Uses--
 			w.Tokens[k.ID] = k
 		}
+	}
+	if !known {
 		old = Member{Since: c.Now, Joined: c.Now, Incarnation: w.next()}
 	}
 	m.State, m.Since, m.Joined, m.Incarnation, m.Duty = old.State, old.Since, old.Joined, old.Incarnation, old.Duty
