@@ -31,6 +31,8 @@ func (n *Node) establish(ctx context.Context) (*identity, error) {
 			return n.join(ctx, id)
 		case id != nil:
 			return nil, errors.New("this data directory asked to join a cluster and had no answer: start the node with a member's address and a join token, or use an empty directory")
+		case n.conf.JoinToken != "":
+			return nil, fmt.Errorf("%w, and a join token is set: name a member with --join, or unset the token to start a new cluster", err)
 		}
 		return n.newFounder()
 	}
@@ -74,7 +76,7 @@ func (n *Node) sameCluster(ctx context.Context, id *identity) error {
 	if err != nil {
 		return err
 	}
-	if n.conf.JoinToken != "" {
+	if n.conf.JoinToken != "" && len(n.conf.Join) > 0 {
 		_, fingerprint, err := link.ParseJoinToken(n.conf.JoinToken)
 		if err != nil {
 			return err

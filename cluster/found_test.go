@@ -93,3 +93,19 @@ func TestJoinAgain(t *testing.T) {
 		}
 	})
 }
+
+// TestTokenWithoutJoin: a member ignores a join token that comes without an address, and
+// an empty directory does not start a new cluster with one.
+func TestTokenWithoutJoin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		s.tune = func(_ *simNode, c *Config) { c.Join, c.JoinToken = nil, "cairn_j_stale" }
+		s.crash(0)
+		s.start(0)
+		s.nodes = append(s.nodes, &simNode{name: "empty", data: filepath.Join(t.TempDir(), "data")})
+		if err := s.tryStart(1); err == nil || !strings.Contains(err.Error(), "--join") {
+			t.Errorf("an empty directory: %v", err)
+		}
+	})
+}

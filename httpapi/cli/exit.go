@@ -91,7 +91,7 @@ func advice(cmd *cobra.Command, err error) string {
 		if cmd.Name() == "join" || cmd.Name() == "serve" {
 			return "Give a join token with --token or CAIRN_JOIN_TOKEN; \"cairn token create --role join\" makes one."
 		}
-		return "Give a token with --token or CAIRN_TOKEN. A founding node prints the admin token once, on its first start."
+		return "Give a token with --token or CAIRN_TOKEN. A founding node prints the admin token once, on its first start, or writes it to --admin-token-file."
 	case fsm.OutcomeUnknown:
 		return "It may or may not have happened. Look before you repeat it; a submission is safe to repeat with the same --key."
 	}

@@ -3,36 +3,49 @@ package cli
 import (
 	"fmt"
 	"os"
+	"strings"
 )
 
-// Founding tells the tokens of a new cluster, the only time they are known: on
-// Stderr, and in AdminTokenFile and JoinTokenFile where they are set. Those must
-// be new files, and only the owner can read them. What is to be done next comes with the
-// addresses at which clients and nodes reach this node, ready to be copied.
+// Founding outputs the tokens of a new cluster, the only time they are known, followed by
+// the next commands to run. If AdminTokenFile or JoinTokenFile is set, tokens go to those
+// files only (new, mode 0600) and none to Stderr, which is often a log: a join token grants
+// as much as an admin token.
 func (c ServeConfig) Founding(cluster, admin, join, web, peers string) error {
-	for _, f := range []struct{ path, token string }{{c.AdminTokenFile, admin}, {c.JoinTokenFile, join}} {
-		if f.path == "" {
-			continue
-		}
-		if err := writeToken(f.path, f.token); err != nil {
+	tokens := fmt.Sprintf("These tokens are told this once:\n\n  admin token  %s\n  join token   %s   (many uses, 24 hours)", admin, join)
+	if c.AdminTokenFile != "" || c.JoinTokenFile != "" {
+		var err error
+		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+shellQuote(c.Data)); err != nil {
 			return err
 		}
+		if join, err = storeToken(c.JoinTokenFile, join, "join"); err != nil {
+			return err
+		}
+		tokens = "No token is printed, because a token file was given."
 	}
 	_, err := fmt.Fprintf(c.Stderr, `
-Founded cluster %s. These tokens are told this once:
-
-  admin token  %s
-  join token   %s   (many uses, 24 hours)
+Founded cluster %s. %s
 
 Next, from another shell or machine:
 
-  export CAIRN_ADDR=http://%s CAIRN_TOKEN=%s
+  export CAIRN_ADDR=http://%s
+  export CAIRN_TOKEN=%s
   cairn status
   CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR
 
-`, cluster, admin, join, web, admin, join, peers)
+`, cluster, tokens, web, admin, join, peers)
 	return err
 }
+
+// storeToken writes a token to path and returns a shell expression that reads it. Without
+// a path the token is discarded, and the expression creates one with the given --role.
+func storeToken(path, token, role string) (string, error) {
+	if path == "" {
+		return `"$(cairn token create --role ` + role + ` -o json | jq -r .token)"`, nil
+	}
+	return `"$(cat ` + shellQuote(path) + `)"`, writeToken(path, token)
+}
+
+func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 func writeToken(path, token string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

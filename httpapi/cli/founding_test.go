@@ -2,6 +2,8 @@ package cli
 
 import (
 	"bytes"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -14,11 +16,36 @@ func TestFoundingSaysWhatIsNext(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"\n  export CAIRN_ADDR=http://192.0.2.1:8080 CAIRN_TOKEN=cairn_a_x\n",
+		"\n  export CAIRN_ADDR=http://192.0.2.1:8080\n  export CAIRN_TOKEN=cairn_a_x\n",
 		"\n  CAIRN_JOIN_TOKEN=cairn_j_x cairn join 192.0.2.1:7400 --data DIR\n",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing in:\n%s", want, out.String())
+		}
+	}
+}
+
+// TestFoundingWithTokenFile: with either token file, no token is written to stderr.
+func TestFoundingWithTokenFile(t *testing.T) {
+	for _, files := range [][2]string{{"a", "j"}, {"a", ""}, {"", "j"}} {
+		var out bytes.Buffer
+		tokens := [2]string{"cairn_a_x", "cairn_j_x"}
+		for i, name := range files {
+			if name != "" {
+				files[i] = filepath.Join(t.TempDir(), name)
+			}
+		}
+		c := ServeConfig{Stderr: &out, AdminTokenFile: files[0], JoinTokenFile: files[1]}
+		if err := c.Founding("c", tokens[0], tokens[1], "h:8080", "h:7400"); err != nil {
+			t.Fatal(err)
+		}
+		for i, path := range files {
+			if strings.Contains(out.String(), tokens[i]) {
+				t.Errorf("%q: a token is on stderr:\n%s", files, &out)
+			}
+			if got, err := os.ReadFile(path); path != "" && string(got) != tokens[i]+"\n" {
+				t.Errorf("%s holds %q, %v", path, got, err)
+			}
 		}
 	}
 }

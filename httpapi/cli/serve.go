@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"strings"
 	"time"
 
@@ -133,7 +134,7 @@ type ServeConfig struct {
 	StaticRoutes bool
 
 	// AdminTokenFile and JoinTokenFile are new files, mode 0600, for the tokens
-	// of a founding. Empty: the tokens are told on Stderr only.
+	// of a founding. If both are empty, the tokens are printed on Stderr instead.
 	AdminTokenFile, JoinTokenFile string
 	// ReadyFile is for Ready. Empty: nobody waits for it.
 	ReadyFile string
@@ -197,8 +198,6 @@ func (c ServeConfig) Validate() error {
 		return fmt.Errorf("--node-timeout must be at least %v, or every pause declares a node down", minNodeTimeout)
 	case c.ReassignAfter < 0:
 		return errors.New("--reassign-after must not be negative")
-	case len(c.Join) == 0 && c.JoinToken != "":
-		return errors.New("--token is for joining: name a member with --join, or use \"cairn join\"")
 	}
 	return nil
 }
@@ -226,7 +225,8 @@ func (a *app) serveCommand() *cobra.Command {
 		GroupID:     groupNode,
 		Long: `Run a node until it is stopped. On an empty directory it founds a cluster of one
 node and tells, once, on stderr, the admin token and a join token (many uses,
-24 hours). On a directory that belongs to a cluster it takes its place there.
+24 hours); with --admin-token-file or --join-token-file it prints neither. On a
+directory that belongs to a cluster it takes its place there.
 
 The first SIGTERM or Ctrl-C hands leaderships over and stops; a second one
 kills, which loses nothing either.`,
@@ -298,8 +298,8 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.MarkHidden(strings.TrimPrefix(admitAllFlag, "--"))
 	f.BoolVar(&cfg.StaticRoutes, strings.TrimPrefix(staticFlag, "--"), false, "ask whom the table names, whoever leads, for benchmarks")
 	f.MarkHidden(strings.TrimPrefix(staticFlag, "--"))
-	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "write the founding's admin token to this new `FILE`")
-	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "write the founding's join token to this new `FILE`")
+	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "write the founding's admin token to this new `FILE`, and no token to stderr")
+	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "write the founding's join token to this new `FILE`, and no token to stderr")
 	f.StringVar(&cfg.ReadyFile, "ready-file", "", "write the bound addresses to this `FILE` (JSON) once the node serves")
 }
 
@@ -334,8 +334,12 @@ func (p *prefixes) Set(list string) error {
 // serve checks the flags and runs the node. A founding setting that nobody
 // asked for is zero, so that a restart with default flags warns of nothing.
 func (a *app) serve(cmd *cobra.Command, cfg ServeConfig) error {
+	cfg.JoinToken = strings.TrimSpace(cfg.JoinToken) // a token from a file ends with a newline
 	if err := cfg.Validate(); err != nil {
 		return &usageError{err}
+	}
+	if files, _ := os.ReadDir(cfg.Data); len(files) == 0 && len(cfg.Join) == 0 && cfg.JoinToken != "" {
+		return usagef("a join token is set and the data directory is empty: name a member with --join, or unset --token and CAIRN_JOIN_TOKEN to start a new cluster")
 	}
 	f := cmd.Flags()
 	if !f.Changed("partitions") {
