@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -37,12 +38,13 @@ func (n *Node) alone() error {
 // one counts. Everybody else is told as well, and only when all who answer have
 // refused for strangerFor is there no current leader that would not.
 func (n *Node) announce() bool {
-	var since, looked time.Time // when they began to refuse; when lookAround was called last
+	var since time.Time // when they began to refuse
 	for attempt := 0; ; attempt++ {
-		if st := n.control.state(); st.Founded() {
-			n.keepMembers(st) // the others' appends may know addresses that the book has lost
-		}
+		n.keepMembers(n.control.state()) // the others' appends may know addresses that the book has lost
 		err := n.tellLeader()
+		if err != nil && !refusal(err) && n.discovery.failedWith(link.ErrUnlisted) {
+			err = fsm.Errorf(fsm.NotFound, "node %s is not in the cluster's member list", n.id.Node)
+		}
 		if refusal(err) && n.tellAll() {
 			err = nil
 		}
@@ -51,10 +53,6 @@ func (n *Node) announce() bool {
 			return true
 		case !refusal(err):
 			since = time.Time{}
-			if time.Since(looked) >= recognizeTimeout {
-				n.lookAround()
-				looked = time.Now()
-			}
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) >= strangerFor:
@@ -69,21 +67,29 @@ func (n *Node) announce() bool {
 	}
 }
 
-// lookAround asks who is at the addresses that this node was given to join through. When
-// most nodes came back elsewhere at once, nobody's book is right, and nobody can be elected
-// who would tell the others.
-func (n *Node) lookAround() {
+// lookAround identifies the nodes at the --join addresses and at hints, and records the
+// addresses of members that have moved there. An unknown node at a --join address is asked
+// for its member list, as all known members may have been replaced. It returns the errors
+// of those calls.
+func (n *Node) lookAround(hints ...string) error {
 	type move struct {
 		id  fsm.NodeID
 		was string
 	}
-	moves := make([]move, len(n.conf.Join))
+	addrs := slices.Concat(n.conf.Join, hints)
+	moves, errs := make([]move, len(addrs)), make([]error, len(addrs))
 	var all sync.WaitGroup
-	for i, addr := range n.conf.Join {
+	for i, addr := range addrs {
 		all.Go(func() {
 			id := n.whoIsAt(addr)
+			if id == "" || id == n.id.Node || n.book.current().Left[id] {
+				return
+			}
+			if i < len(n.conf.Join) && !n.book.member(id) {
+				errs[i] = n.refreshAt(id, addr)
+			}
 			was, _ := n.book.resolve(id)
-			if id == "" || id == n.id.Node || was == addr || !n.book.member(id) {
+			if was == addr || !n.book.member(id) {
 				return
 			}
 			if n.whoIsAt(was) != id { // else the other is a name for several
@@ -96,16 +102,13 @@ func (n *Node) lookAround() {
 	for i, m := range moves {
 		// Asking takes seconds, and it may have told everybody meanwhile.
 		if now, _ := n.book.resolve(m.id); m.id != "" && now == m.was {
-			moved[m.id] = n.conf.Join[i]
+			moved[m.id] = addrs[i]
 		}
 	}
-	if len(moved) == 0 {
-		return
+	if len(moved) > 0 {
+		n.learnAddresses(moved)
 	}
-	n.log.Warn("members are at other addresses than they were", "now", moved)
-	if err := n.book.learn(moved); err != nil {
-		n.log.Error("the members' addresses cannot be kept for the next start", "err", err)
-	}
+	return errors.Join(errs...)
 }
 
 // whoIsAt returns the member that answers at an address; empty if none does.
@@ -219,6 +222,7 @@ func (n *Node) rejoin() error {
 			err = fmt.Errorf("the member at %s is of the history that was given up", a)
 			continue
 		}
+		n.setMembers(resp.Members, true)
 		n.succeeded(as, "")
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/link"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
@@ -25,12 +26,15 @@ func (s *sim) another(via int) int {
 }
 
 // refusedNow reports how the controller's leader, as a node knows it, takes the
-// node.
+// node. Rejecting its certificate as unlisted counts as NotFound.
 func (s *sim) refusedNow(i int) error {
 	n := s.nodes[i].node
 	ctx, cancel := context.WithTimeout(s.t.Context(), attemptTimeout)
 	defer cancel()
 	_, _, err := n.control.commit(ctx, &controller.AddMember{Now: n.now(), Member: n.self()})
+	if err != nil && n.discovery.failedWith(link.ErrUnlisted) {
+		return fsm.Errorf(fsm.NotFound, "%v", link.ErrUnlisted)
+	}
 	return err
 }
 
@@ -67,8 +71,8 @@ func TestAnnounceToThePast(t *testing.T) {
 		s.net.cutFrom("n2", true)
 		s.start(2)
 		time.Sleep(2 * strangerFor)
-		if err := s.refusedNow(late); fsm.KindOf(err) != fsm.NotFound {
-			t.Fatalf("the old majority answers %v: this test shows nothing", err)
+		if !s.nodes[0].node.control.group.Leads() && !s.nodes[1].node.control.group.Leads() {
+			t.Fatal("the old majority has no leader: this test shows nothing")
 		}
 		s.net.cutFrom("n2", false)
 		s.until("everybody follows the heir", func() bool {

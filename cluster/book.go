@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"slices"
 	"sync"
 
 	"cairn/fsm"
@@ -12,108 +13,142 @@ import (
 	"cairn/store"
 )
 
-// book knows the members' addresses. It is kept on disk beside the controller's
-// log because of a start of the whole cluster at once: nobody can learn what is
-// committed before reaching a majority, and nobody could reach anybody if the
-// addresses were only in what is committed.
+// memberList is the membership as it is persisted and exchanged between nodes.
+type memberList struct {
+	Version uint64                `json:"version"` // the controller's MembersVersion
+	Address map[fsm.NodeID]string `json:"address"` // of every member
+	Left    map[fsm.NodeID]bool   `json:"left"`
+}
+
+func memberListOf(s *controller.State) memberList {
+	l := memberList{Version: s.MembersVersion(), Address: map[fsm.NodeID]string{}, Left: map[fsm.NodeID]bool{}}
+	for _, m := range s.Members() {
+		if m.State == controller.Left {
+			l.Left[m.ID] = true
+		} else {
+			l.Address[m.ID] = m.Address
+		}
+	}
+	return l
+}
+
+// book is the allow-list of the node port, and the members' addresses. It is persisted
+// beside the controller's log because a restarted node learns what is committed only
+// from a quorum, and must reach and authorize that quorum first.
 type book struct {
 	dir    *store.Dir
-	saving sync.Mutex // held while the book is written: the newest is written last
+	saving chan struct{} // a lock, so the newest list is written last; a mutex would stall simulated time
 
-	mu      sync.Mutex
-	address map[fsm.NodeID]string
-	left    map[fsm.NodeID]bool
-	version uint64 // of the member list that was last taken over
+	mu    sync.Mutex
+	list  memberList
+	dirty bool // list is not persisted yet
+	// configured are the nodes in the controller's Raft configuration at startup. They are
+	// allowed until the list is known to be current: the file may be damaged or lag the log.
+	configured []fsm.NodeID
 }
 
 func openBook(d *store.Dir) (*book, error) {
-	b := &book{dir: d, address: map[fsm.NodeID]string{}, left: map[fsm.NodeID]bool{}}
+	b := &book{dir: d, saving: make(chan struct{}, 1)}
 	raw, err := d.ReadFile(peersFile)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, store.ErrDamaged) {
-		// A damaged book is only a slower start: whoever is up dials this node.
-		return b, nil
+		return b, nil // see configured
 	}
 	if err != nil {
 		return nil, err
 	}
-	return b, json.Unmarshal(raw, &b.address)
+	return b, json.Unmarshal(raw, &b.list)
+}
+
+// current returns the list. Its maps are never modified.
+func (b *book) current() memberList {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.list
 }
 
 // resolve returns a node's address.
 func (b *book) resolve(n fsm.NodeID) (string, bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	a, ok := b.address[n]
+	a, ok := b.current().Address[n]
 	return a, ok
 }
 
-// member reports whether a node may speak: everybody who has not left. A node
-// that joined moments ago may not be in the list here yet, and its certificate
-// is proof enough.
+// member reports whether a node is on the allow-list.
 func (b *book) member(n fsm.NodeID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return !b.left[n]
+	return b.allows(n)
 }
 
-// nodes lists everybody known but self.
+// allows is member for a caller that holds mu.
+func (b *book) allows(n fsm.NodeID) bool {
+	_, listed := b.list.Address[n]
+	return listed || slices.Contains(b.configured, n) && !b.list.Left[n]
+}
+
+// nodes lists the members with a known address, except self.
 func (b *book) nodes(self fsm.NodeID) []fsm.NodeID {
+	return slices.DeleteFunc(slices.Collect(maps.Keys(b.current().Address)), func(n fsm.NodeID) bool { return n == self })
+}
+
+// allowConfigured sets configured.
+func (b *book) allowConfigured(nodes []fsm.NodeID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	var out []fsm.NodeID
-	for n := range b.address {
-		if n != self {
-			out = append(out, n)
-		}
-	}
-	return out
+	b.configured = nodes
 }
 
-// learn takes addresses over, before the first member list arrives.
+// learn changes members' addresses until the next list replaces them. It adds no member.
 func (b *book) learn(address map[fsm.NodeID]string) error {
 	b.mu.Lock()
-	maps.Copy(b.address, address)
+	next := map[fsm.NodeID]string{}
+	maps.Copy(next, b.list.Address)
+	for n, a := range address {
+		if b.allows(n) && next[n] != a {
+			next[n], b.dirty = a, true
+		}
+	}
+	b.list.Address = next
 	b.mu.Unlock()
 	return b.save()
 }
 
-// update takes a new member list over and returns who has left since the last. After an
-// error the list is not on the disk yet, and counts as new the next time.
-func (b *book) update(s *controller.State) (gone []fsm.NodeID, err error) {
+// update replaces the list with a newer one, so replaying the log never reverts it, and
+// returns the nodes that are no longer allowed. An authoritative list replaces any other:
+// after an unsafe recovery, the version held may be that of an abandoned history. After
+// an error the list is in effect, and the next call tries again to persist it.
+func (b *book) update(l memberList, authoritative bool) (gone []fsm.NodeID, err error) {
 	b.mu.Lock()
-	if s.MembersVersion() == b.version {
-		b.mu.Unlock()
-		return nil, nil
-	}
-	b.version = s.MembersVersion()
-	for _, m := range s.Members() {
-		if m.State == controller.Left {
-			if !b.left[m.ID] {
-				gone = append(gone, m.ID)
-			}
-			b.left[m.ID] = true
-			delete(b.address, m.ID)
-			continue
+	if authoritative || l.Version > b.list.Version {
+		before := slices.AppendSeq(slices.Clone(b.configured), maps.Keys(b.list.Address))
+		b.list, b.dirty = l, true
+		if authoritative {
+			b.configured = nil
 		}
-		b.address[m.ID] = m.Address
+		gone = slices.DeleteFunc(before, b.allows)
 	}
 	b.mu.Unlock()
-	if err = b.save(); err != nil {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.version = 0
-	}
-	return gone, err
+	return gone, b.save()
 }
 
+// save persists the list if it has changed.
 func (b *book) save() error {
-	b.saving.Lock()
-	defer b.saving.Unlock()
+	b.saving <- struct{}{}
+	defer func() { <-b.saving }()
 	b.mu.Lock()
-	raw, err := json.Marshal(b.address)
+	list, dirty := b.list, b.dirty
+	b.dirty = false
 	b.mu.Unlock()
-	if err != nil {
-		return err
+	if !dirty {
+		return nil
 	}
-	return b.dir.WriteFile(peersFile, raw)
+	raw, err := json.Marshal(list)
+	if err == nil {
+		err = b.dir.WriteFile(peersFile, raw)
+	}
+	if err != nil {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.dirty = true
+	}
+	return err
 }

@@ -157,6 +157,7 @@ func (n *Node) depart() {
 // all do that answer.
 func (n *Node) refused() (some, all bool) {
 	known := false
+	some = n.discovery.failedWith(link.ErrStranger) // also covers the --join addresses
 	for _, id := range n.book.nodes(n.id.Node) {
 		err := n.hello(id)
 		some = some || errors.Is(err, link.ErrStranger)

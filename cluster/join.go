@@ -31,12 +31,12 @@ type joinRequest struct {
 
 // joinResponse makes it a member.
 type joinResponse struct {
-	Cluster     string                `json:"cluster"`
-	Incarnation uint64                `json:"incarnation"`
-	CA          []byte                `json:"ca"`
-	Cert        []byte                `json:"cert"`
-	ClusterKey  [32]byte              `json:"cluster_key"`
-	Peers       map[fsm.NodeID]string `json:"peers"`
+	Cluster     string     `json:"cluster"`
+	Incarnation uint64     `json:"incarnation"`
+	CA          []byte     `json:"ca"`
+	Cert        []byte     `json:"cert"`
+	ClusterKey  [32]byte   `json:"cluster_key"`
+	Members     memberList `json:"members"`
 }
 
 // joinTold is how often, at most, the log has that an address admits nobody: it may be a
@@ -163,7 +163,7 @@ func (n *Node) admitted(id *identity, raw []byte) error {
 	}
 	id.Cluster, id.Incarnation = resp.Cluster, resp.Incarnation
 	id.CA, id.Cert, id.ClusterKey = resp.CA, resp.Cert, resp.ClusterKey
-	if err := n.book.learn(resp.Peers); err != nil {
+	if _, err := n.book.update(resp.Members, true); err != nil {
 		return err
 	}
 	return id.save(n.conf.Dir)
@@ -200,16 +200,12 @@ func (n *Node) handleJoin(ctx context.Context, remote string, pub *ecdsa.PublicK
 	}
 	resp := joinResponse{
 		Cluster: n.id.Cluster, Incarnation: res.Incarnation, CA: n.id.CA, ClusterKey: n.id.ClusterKey,
-		Peers: map[fsm.NodeID]string{},
+		Members: memberListOf(n.control.state()),
 	}
 	if resp.Cert, err = ca.Issue(pub, n.id.Cluster, req.Member.ID); err != nil {
 		return nil, err
 	}
-	for _, m := range n.control.state().Members() {
-		if m.State != controller.Left {
-			resp.Peers[m.ID] = m.Address
-		}
-	}
+	n.keepMembers(n.control.state()) // the joiner connects next
 	n.log.Info("a node joined", "member", req.Member.ID, "name", req.Member.Name, "address", req.Member.Address)
 	return json.Marshal(resp)
 }
@@ -310,6 +306,7 @@ func (n *Node) secrets(ctx context.Context) (*secrets, error) {
 // other members give it a new incarnation, then its log and snapshots are deleted, and it
 // starts empty and is filled again. The old incarnation never votes again.
 func (n *Node) renewController(ctx context.Context, damage error) error {
+	n.refreshMembers() // the book may be damaged too
 	if len(n.book.nodes(n.id.Node)) == 0 {
 		return fmt.Errorf("%w; and no other member is known that could fill it again: if this is the cluster's only node, restore its directory from a copy; otherwise never do that, but move the directory away and join again with an empty one", damage)
 	}
@@ -343,8 +340,10 @@ func (n *Node) finishRenewal() error {
 
 func (n *Node) askRenew(ctx context.Context) (uint64, error) {
 	for attempt := 0; ; attempt++ {
-		n.lookAround() // who could answer may have moved
 		others := n.book.nodes(n.id.Node)
+		if len(others) == 0 {
+			return 0, errors.New("no other member is left")
+		}
 		ask, cancel := context.WithTimeout(ctx, attemptTimeout) // one without a leader would take all the time
 		raw, err := n.link.Call(ask, others[attempt%len(others)], kindRenew, controllerGroup, nil)
 		cancel()
@@ -363,6 +362,7 @@ func (n *Node) askRenew(ctx context.Context) (uint64, error) {
 		if !pause(ctx, 6+attempt) {
 			return 0, errors.Join(ctx.Err(), err)
 		}
+		n.refreshMembers() // the members may have moved, or been replaced
 	}
 }
 

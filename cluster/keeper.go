@@ -12,13 +12,8 @@ import (
 	"cairn/fsm/controller"
 )
 
-const (
-	// keepEvery is how often the keeper looks without being told.
-	keepEvery = time.Second
-	// seekEvery is how often it is looked for members that are down at the addresses that this
-	// node was given to join through: they may have moved, and know nobody's new address.
-	seekEvery = 10 * time.Second
-)
+// keepEvery is how often the keeper looks without being told.
+const keepEvery = time.Second
 
 // keep brings this node to what the controller's state wishes of it: addresses,
 // replicas that are to run here, replicas that are to go. It looks after every
@@ -27,11 +22,12 @@ func (n *Node) keep() {
 	if !n.announce() || !n.current() {
 		return
 	}
+	n.setMembers(memberListOf(n.control.state()), true)
 	n.forgetAside()
 	n.dropGivenUp(n.control.state())
 	n.clock.ask()
 	n.caughtUp.Store(true)
-	compared, sought := false, time.Now()
+	compared := false
 	for {
 		select {
 		case <-n.ctx.Done():
@@ -51,10 +47,6 @@ func (n *Node) keep() {
 		}
 		n.keepMembers(st)
 		n.keepReplicas(st)
-		if time.Since(sought) >= seekEvery && slices.ContainsFunc(st.Members(), func(m controller.Member) bool { return m.State == controller.Down }) {
-			sought = time.Now()
-			n.goes(n.lookAround)
-		}
 	}
 }
 
@@ -88,16 +80,6 @@ func (n *Node) compareSettings(st *controller.State) {
 		if pair[0] != 0 && pair[0] != pair[1] {
 			warn(flag, pair[0], pair[1])
 		}
-	}
-}
-
-func (n *Node) keepMembers(st *controller.State) {
-	gone, err := n.book.update(st)
-	if err != nil {
-		n.log.Error("the members' addresses cannot be kept for the next start, trying again", "err", err)
-	}
-	for _, id := range gone {
-		n.link.Drop(id)
 	}
 }
 

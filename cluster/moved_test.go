@@ -87,7 +87,7 @@ func TestMoveOnFullDisk(t *testing.T) {
 		s.start(0)
 		full.Store(true)
 		n := s.nodes[1].node
-		if err := n.book.learn(map[fsm.NodeID]string{s.nodes[0].id: "n0"}); err == nil {
+		if err := n.book.learn(map[fsm.NodeID]string{s.nodes[0].id: "nowhere"}); err == nil {
 			t.Error("the disk is not full: this test shows nothing")
 		}
 		n.lookAround()

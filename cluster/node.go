@@ -60,7 +60,8 @@ type Node struct {
 	caughtUp atomic.Bool   // the controller's state was current once since the start, see serving
 	moved    chan struct{} // the controller's state changed; cap 1
 
-	disk diskProbe
+	disk      diskProbe
+	discovery discovery
 
 	handMu    sync.Mutex
 	handedAny time.Time         // when this node last handed a group over, see awaitTransfer
@@ -115,7 +116,7 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 	}
 	if n.link, err = link.New(link.Config{
 		Credentials: n.id.credentials(), Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.resolve,
-		Handle: n.handle, HandleStream: n.handleStream, Join: n.handleJoin, Member: n.book.member,
+		Handle: n.handle, HandleStream: n.handleStream, Join: n.handleJoin, Member: n.book.member, Reject: n.rejectPeer,
 		Events: n.linkEvents(),
 	}); err != nil {
 		return fmt.Errorf("open the node port: %w", err)
@@ -124,6 +125,9 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 		return err
 	}
 	if err := n.openControl(ctx); err != nil {
+		return err
+	}
+	if err := n.allowConfigured(); err != nil {
 		return err
 	}
 	n.goes(func() { // from here on others are answered
@@ -137,6 +141,7 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 	n.failover.begin()
 	n.goes(func() { n.control.nudgeLoop(n.ctx) })
 	n.goes(n.keep)
+	n.goes(n.discover)
 	n.goes(n.reconcile)
 	n.goes(n.place)
 	n.goes(n.complete)
@@ -344,6 +349,8 @@ func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32
 		return n.serveApplied(ctx, body)
 	case kindHello:
 		return n.serveHello(), nil
+	case kindMembers:
+		return n.serveMembers(from, string(body))
 	case kindNominate:
 		return nil, n.serveNominate(g, body)
 	case kindStateHash:

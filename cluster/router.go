@@ -35,6 +35,7 @@ const (
 	kindCheckpoint                                // a checkpoint is to be proposed -> its index, the group's members
 	kindStateHash                                 // -> what a replica has of a checkpoint
 	kindFollowed                                  // kindCommands, then the marks of those that are followed
+	kindMembers                                   // the caller's address -> the member list
 )
 
 // flagGathered is added to the kind of a call whose context is one of admit.Gathered, and makes that of its handler one.

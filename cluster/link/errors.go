@@ -25,6 +25,10 @@ var (
 // Forbidden without it is this node's own doubt about the peer.)
 var ErrStranger = errors.New("said by the peer")
 
+// ErrUnlisted means that the peer's member list has no record of this node. That is
+// briefly true of a node that has just joined.
+var ErrUnlisted = errors.New("rejected by the peer")
+
 // Reasons that events and error chains carry.
 var (
 	errClosed     = errors.New("link: closed")

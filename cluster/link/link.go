@@ -62,6 +62,10 @@ type Config struct {
 	// connection in both directions; nil lets every certificate of the
 	// cluster in. It must not block. When its answer becomes false, call Drop.
 	Member func(fsm.NodeID) bool
+	// Reject returns the error for a peer that connected and is not a Member. The
+	// peer sees Forbidden as ErrStranger and NotFound as ErrUnlisted. It must not
+	// block or return nil. A nil Reject always returns Forbidden.
+	Reject func(fsm.NodeID) error
 	// Events is told what happens.
 	Events EventListener
 }
@@ -73,6 +77,9 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Member == nil {
 		c.Member = func(fsm.NodeID) bool { return true }
+	}
+	if c.Reject == nil {
+		c.Reject = func(fsm.NodeID) error { return errNotMember }
 	}
 	if c.Handle == nil {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
@@ -271,6 +278,22 @@ func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint
 		return nil, unsent(err)
 	}
 	return c.call(ctx, kind, group, body)
+}
+
+// CallAt is Call for group 0 over a connection of its own to addr, with a response of at
+// most MaxJoinAnswer bytes. The peer must have node's certificate, but need not be a
+// Member: this is how a stale member list is refreshed.
+func (l *Link) CallAt(ctx context.Context, node fsm.NodeID, addr string, kind uint8, body []byte) ([]byte, error) {
+	tc, err := approach(ctx, l.conf.Dial, addr, l.id.clientTLS(node))
+	if err != nil {
+		return nil, err
+	}
+	defer context.AfterFunc(ctx, func() { tc.NetConn().Close() })()
+	if err := awaitReady(tc); err != nil {
+		tc.NetConn().Close()
+		return nil, unsent(orEnd(ctx, err))
+	}
+	return roundTrip(ctx, tc, header{typ: typeRequest, kind: kind}, body)
 }
 
 // peer returns the state of a node. Only one that can be resolved gets a state,

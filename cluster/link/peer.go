@@ -196,8 +196,11 @@ func awaitReady(tc *tls.Conn) error {
 		if err != nil {
 			return err
 		}
-		if fsm.KindOf(remote) == fsm.Forbidden {
+		switch remote.Kind {
+		case fsm.Forbidden:
 			return fmt.Errorf("%w (%w)", remote, ErrStranger)
+		case fsm.NotFound: // without the kind, which callers would take for the handler's
+			return fmt.Errorf("%s (%w)", remote.Msg, ErrUnlisted)
 		}
 		return remote
 	default:

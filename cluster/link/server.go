@@ -62,7 +62,7 @@ func (l *Link) admit(t *tracked, tc *tls.Conn, from fsm.NodeID) error {
 	err := l.conns.identify(t, from)
 	// Asked after the connection was registered as the node's, see Drop.
 	if err == nil && !l.conf.Member(from) {
-		err = errNotMember
+		err = l.conf.Reject(from)
 	}
 	if err != nil {
 		tc.Write(appendFrame(nil, header{typ: typeError}, encodeError(err)))
