@@ -43,7 +43,7 @@ func TestVersions(t *testing.T) {
 	if a := s.do(t, "PUT", "/v1/hunts/maze", org, maze); a.status != 428 || a.code(t) != "precondition_required" {
 		t.Errorf("PUT without If-Match: %d %s", a.status, a.body)
 	}
-	for _, foreign := range []string{`"abc"`, `W/"v1-1"`} {
+	for _, foreign := range []string{`"abc"`, `W/"v1-99"`, `"v1-1-x"`} {
 		if a := s.do(t, "PUT", "/v1/hunts/maze", org, maze, "If-Match", foreign); a.status != 412 {
 			t.Errorf("If-Match %s: %d %s", foreign, a.status, a.body)
 		}

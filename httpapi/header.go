@@ -76,6 +76,16 @@ func eTag(info *HuntInfo) string {
 	return `"v` + strconv.FormatUint(info.Version, 10) + "-" + strconv.FormatUint(uint64(info.Incarnation), 10) + `"`
 }
 
+// codingSuffix is what a compressing proxy such as Caddy or Apache appends to an ETag.
+var codingSuffix = regexp.MustCompile(`-(gzip|br|zstd|deflate)"$`)
+
+// originalTag undoes what compressing proxies do to an ETag: they mark it as weak, or append
+// the content coding. If-Match accepts the result too, although RFC 9110 asks for a strong
+// comparison there: the tag still names exactly one version, and the client has no other.
+func originalTag(tag string) string {
+	return codingSuffix.ReplaceAllLiteralString(strings.TrimPrefix(tag, "W/"), `"`)
+}
+
 // parseETag is the inverse of eTag.
 func parseETag(tag string) (version uint64, life fsm.Incarnation, ok bool) {
 	inner, ok := strings.CutPrefix(tag, `"v`)
@@ -106,7 +116,7 @@ func takesGzip(header string) bool {
 func notModified(header, tag string) bool {
 	for one := range strings.SplitSeq(header, ",") {
 		one = strings.TrimSpace(one)
-		if one == "*" || strings.TrimPrefix(one, "W/") == tag {
+		if one == "*" || originalTag(one) == tag {
 			return true
 		}
 	}
@@ -126,7 +136,7 @@ func (c *call) ifMatch() (version uint64, err error) {
 	if header == "*" {
 		return c.info.Version, nil
 	}
-	version, life, ok := parseETag(header)
+	version, life, ok := parseETag(originalTag(header))
 	switch {
 	case !ok && entityTag.MatchString(header):
 		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match is no version of this hunt; GET it for its ETag")

@@ -92,7 +92,7 @@ that were given after it.`,
 			}
 			etag := ifMatch
 			if etag != "" && etag != "*" && !strings.HasSuffix(etag, `"`) { // a shell took the quotes off
-				etag = `"` + etag + `"`
+				etag = `"` + strings.TrimPrefix(etag, "W/") + `"`
 			}
 			var before *rest.Hunt
 			if etag == "" {
