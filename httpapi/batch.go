@@ -105,7 +105,7 @@ func (t *submissionTask) check() error {
 	if !fsm.ValidID(string(t.in.Team)) {
 		return invalid("team", "must be the id of a team")
 	}
-	return checkSubmission(t.in.Clue, t.in.Answer, "")
+	return checkSubmission(t.in.Clue, t.in.Answer)
 }
 
 func (t *submissionTask) chain() (fsm.TeamID, bool) { return t.in.Team, t.err == nil }

@@ -62,7 +62,7 @@ func (a *api) boardRequest(c *call, q url.Values) (*boardRequest, error) {
 		out.query.Limit = 0
 	}
 	if out.query.Division != "" {
-		if err := checkDivision(out.query.Division); err != nil {
+		if err := cleanDivision(&out.query.Division); err != nil {
 			return nil, err
 		}
 	}

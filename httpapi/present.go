@@ -162,11 +162,22 @@ func checkText(path, s string) error {
 	return nil
 }
 
-// checkDivision is checkText for a division, whose name is kept as short as an
+// cleanName replaces a name with the form that is stored (see hunt.CleanName).
+func cleanName(path string, name *string) (err error) {
+	if *name, err = hunt.CleanName(*name); err != nil {
+		return invalid(path, err.Error())
+	}
+	return nil
+}
+
+// cleanDivision is cleanName for a division, whose name is kept as short as an
 // id: every board of it carries the name.
-func checkDivision(s string) error {
-	if len(s) > fsm.MaxID {
+func cleanDivision(name *string) error {
+	if err := cleanName("division", name); err != nil {
+		return err
+	}
+	if len(*name) > fsm.MaxID {
 		return invalid("division", "has more than "+strconv.Itoa(fsm.MaxID)+" bytes")
 	}
-	return checkText("division", s)
+	return nil
 }

@@ -14,17 +14,14 @@ import (
 var answers = sync.Pool{New: func() any { return new([]byte) }}
 
 // checkSubmission says what is wrong with an answer before anybody judges it.
-func checkSubmission(clue fsm.ClueID, answer, player string) error {
+func checkSubmission(clue fsm.ClueID, answer string) error {
 	if !fsm.ValidID(string(clue)) {
 		return invalid("clue", "must be the id of a clue")
 	}
 	if err := hunt.CheckAnswer(answer); err != nil {
 		return invalid("answer", err.Error())
 	}
-	if player == "" {
-		return nil
-	}
-	return checkText("player", player)
+	return nil
 }
 
 func (a *api) postSubmission(c *call) error {
@@ -42,7 +39,10 @@ func (a *api) postSubmission(c *call) error {
 			return err
 		}
 		in.Clue, in.Answer, in.Player = body.Clue, body.Answer, body.Player
-		return checkSubmission(in.Clue, in.Answer, in.Player)
+		if err := checkSubmission(in.Clue, in.Answer); err != nil || in.Player == "" {
+			return err
+		}
+		return cleanName("player", &in.Player)
 	})
 	if err != nil {
 		return err

@@ -36,11 +36,11 @@ const (
 // same partition and team. The hashes are keyed: ids are public, and must not
 // allow guesses of the key to be tested offline.
 func (a *api) newTeam(ctx context.Context, h HuntRef, by, key string, in *rest.NewTeam) (*partition.CreateTeam, error) {
-	if err := checkText("name", in.Name); err != nil {
+	if err := cleanName("name", &in.Name); err != nil {
 		return nil, err
 	}
 	if in.Division != "" {
-		if err := checkDivision(in.Division); err != nil {
+		if err := cleanDivision(&in.Division); err != nil {
 			return nil, err
 		}
 	}
@@ -286,12 +286,12 @@ func (a *api) patchTeam(c *call) error {
 func teamPatch(in *rest.TeamPatch) (cmd *partition.PatchTeam, err error) {
 	cmd = &partition.PatchTeam{Name: in.Name, Division: in.Division, Reason: in.Reason}
 	if in.Name != nil {
-		if err := checkText("name", *in.Name); err != nil {
+		if err := cleanName("name", in.Name); err != nil {
 			return nil, err
 		}
 	}
 	if in.Division != nil && *in.Division != "" { // empty: of no division
-		if err := checkDivision(*in.Division); err != nil {
+		if err := cleanDivision(in.Division); err != nil {
 			return nil, err
 		}
 	}
