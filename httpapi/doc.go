@@ -15,6 +15,6 @@
 // writes its answer. writeError is the only place where an
 // error becomes a response.
 //
-// Streams (submissions:batch, teams:batch) are answered while they are read:
-// see stream.go.
+// Batches (submissions:batch, teams:batch) are answered line by line, after the whole
+// body has arrived or, on a direct connection, while it is read: see stream.go.
 package httpapi

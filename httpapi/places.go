@@ -14,6 +14,8 @@ const (
 	// maxOperating is how many requests of operators may be in progress. They have
 	// places of their own: who is to help a node that is full must get in.
 	maxOperating = 64
+	// maxBatches is how many batches of more than bufferedShare bytes may be in memory, MaxBatch each.
+	maxBatches = 8
 	// maxAnswers is how many answers of smallBody bytes and more may be on their way.
 	maxAnswers = 1024
 	// maxAnswering is how many bytes such answers take together. What is asked for beyond
@@ -45,7 +47,7 @@ func (g *gate) leave() { g.in.Add(-1) }
 // gates are those of a node. Once it is known that a request has no token, it goes to the
 // strangers: whatever those do with their connections, who plays finds a place.
 type gates struct {
-	requests, strangers, streams, uploads, operating, answers gate
+	requests, strangers, streams, uploads, operating, answers, batches gate
 
 	answering atomic.Int64 // bytes of large answers on their way
 }
@@ -54,7 +56,7 @@ func newGates(cfg Config) *gates {
 	of := func(n int) gate { return gate{limit: int64(n), refused: cfg.Refused} }
 	return &gates{
 		requests: of(cfg.MaxRequests), strangers: of(max(1, cfg.MaxRequests/strangersShare)), streams: of(cfg.MaxStreams),
-		uploads: of(cfg.MaxUploads), operating: of(maxOperating), answers: of(maxAnswers),
+		uploads: of(cfg.MaxUploads), operating: of(maxOperating), answers: of(maxAnswers), batches: of(maxBatches),
 	}
 }
 

@@ -25,6 +25,7 @@ const (
 	MaxShortBody = 8 << 10  // bytes of any other JSON body: TooLarge
 	MaxHuntBody  = 16 << 20 // bytes of a hunt's document: TooLarge
 	MaxLine      = 64 << 10 // bytes of a line of a stream: that line is TooLarge
+	MaxBatch     = 16 << 20 // bytes of a batch that is read before it is answered: see stream.receive
 	MaxHeader    = 16 << 10 // bytes of a request's headers: 431 by net/http
 	DefaultPage  = 100      // rows of a page when none is asked for
 	MaxPage      = 1000     // rows of a page: Invalid

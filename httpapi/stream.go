@@ -24,6 +24,9 @@ const (
 	// flushBytes is how much of the answer gathers before it is sent even though
 	// more is at hand.
 	flushBytes = 32 << 10
+	// bufferedShare is how many bytes of its body any batch may buffer. A larger
+	// one needs a permit of gates.batches, or is Overloaded.
+	bufferedShare = 1 << 20
 )
 
 // task is one line of a stream.
@@ -43,7 +46,7 @@ type task interface {
 // is no line to parse, and the task has failed with it.
 type parser func(number int, line []byte, err error) task
 
-// stream answers a body of lines while it is read:
+// stream answers a body of lines, which receive may have buffered first:
 //
 //	read ──queue (Window, in order)──────────────> write
 //	  └──> one worker per team at work ──done──────┘
@@ -80,14 +83,68 @@ func (a *api) stream(c *call, parse parser) error {
 	defer cancel()
 	defer stopToo()
 	defer stop()
+	body, release, err := s.receive(c)
+	defer release()
+	if err != nil {
+		return err
+	}
 	c.w.Header()["Content-Type"] = []string{"application/x-ndjson"}
-	// A deadline that passed, of the stream or behind its end, would have ended the context of
-	// every later request on the connection.
-	c.w.Header()["Connection"] = []string{"close"}
+	if !s.received.Load() {
+		// A deadline that passed, of the stream or behind its end, would have ended the context of
+		// every later request on the connection.
+		c.w.Header()["Connection"] = []string{"close"}
+	}
 	c.w.WriteHeader(http.StatusOK)
-	s.workers.Go(func() { s.read(c.r.Body) })
+	s.workers.Go(func() { s.read(body) })
 	return s.write(c.w)
 }
+
+// receive returns the body of a batch, and a function that releases its memory permit.
+//
+// Over HTTP/1.1 most reverse proxies stop forwarding a request once its response begins, and
+// some still report success. So a body is buffered before the response begins if a proxy
+// forwarded it, or if it has a Content-Length of at most MaxBatch: nginx adds no header by
+// default, but sends a length. Any other body is streamed.
+//
+// The errors are TooLarge, for a forwarded body beyond MaxBatch, and Overloaded; no line was
+// run. A read error is returned by the body, after the bytes that did arrive.
+func (s *stream) receive(c *call) (body io.Reader, release func(), err error) {
+	release = func() {}
+	size := c.r.ContentLength
+	if !forwarded(c.r.Header) && (size < 0 || size > MaxBatch) {
+		return c.r.Body, release, nil
+	}
+	if size > MaxBatch {
+		return nil, release, errBatchTooLarge
+	}
+	var buf bytes.Buffer
+	in := &deadlineReader{s, c.r.Body, time.Now()}
+	if _, err = io.CopyN(&buf, in, bufferedShare+1); err == nil {
+		if err := c.gates.batches.enter(); err != nil {
+			return nil, release, err
+		}
+		release = c.gates.batches.leave
+		if _, err = io.CopyN(&buf, in, MaxBatch-bufferedShare); err == nil {
+			return nil, release, errBatchTooLarge
+		}
+	}
+	s.received.Store(err == io.EOF && !s.dismissed.Load())
+	return io.MultiReader(&buf, failedReader{err}), release, nil
+}
+
+var errBatchTooLarge = fsm.Errorf(fsm.TooLarge,
+	"a batch through a proxy can have at most %d bytes; no line was applied: split it, or use \"cairn replay\" or \"cairn team import\"", MaxBatch)
+
+// forwarded reports whether a request appears to have passed a proxy. The headers need not be
+// trusted: a client that forges one only has its own request buffered.
+func forwarded(h http.Header) bool {
+	return h["X-Forwarded-For"] != nil || h["Forwarded"] != nil || h["Via"] != nil
+}
+
+// failedReader returns its error from every Read.
+type failedReader struct{ err error }
+
+func (r failedReader) Read([]byte) (int, error) { return 0, r.err }
 
 type stream struct {
 	ctx      context.Context
@@ -99,6 +156,8 @@ type stream struct {
 	allowed  func(context.Context) error // says of each line whether the stream's token is still good
 	// dismissed is set once it is not: then no more is read.
 	dismissed atomic.Bool
+	// received is set once the whole body is in memory.
+	received atomic.Bool
 
 	queue   chan *slot // in the order of the lines; closed at the end of the body
 	ready   chan *slot // to a worker that is idle; closed likewise
@@ -335,5 +394,9 @@ func (r *deadlineReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// setReadDeadline cannot fail but for want of a connection, in tests.
-func (s *stream) setReadDeadline(t time.Time) { _ = s.rc.SetReadDeadline(t) }
+// setReadDeadline does nothing once the body is received, so that the connection can be reused.
+func (s *stream) setReadDeadline(t time.Time) {
+	if !s.received.Load() {
+		_ = s.rc.SetReadDeadline(t) // fails only without a connection, in tests
+	}
+}
