@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strconv"
@@ -16,8 +17,21 @@ import (
 // batchSubmissions judges the lines of a stream, each team's in their order.
 func (a *api) batchSubmissions(c *call) error {
 	open := &unsettled{keys: map[fsm.TeamID]string{}}
+	// A replay makes many short requests, so the controller is asked whether this node's copy
+	// of the hunt is outdated only once a line is NotFound. A streamed batch asks first: its
+	// client may send a line again on the same stream, where it could never succeed.
+	outdated := sync.OnceValue(func() error {
+		err := a.lookAgain(context.WithoutCancel(c.ctx), c.hunt, fsm.Errorf(fsm.NotFound, "there is no hunt %q", c.hunt.ID))
+		if fsm.KindOf(err) == fsm.NotFound {
+			return nil
+		}
+		return err
+	})
+	if streamed(c.r) && outdated() != nil {
+		return outdated()
+	}
 	return a.stream(c, func(_ int, line []byte, err error) task {
-		t := &submissionTask{api: a, call: c, open: open, err: err}
+		t := &submissionTask{api: a, call: c, open: open, outdated: outdated, err: err}
 		if err == nil {
 			t.parse(c.hunt, line)
 		}
@@ -74,6 +88,8 @@ type submissionTask struct {
 	in   Submission
 	out  *partition.Submission
 	err  error
+	// outdated returns Unavailable if the request is bound to a hunt that was deleted and created again.
+	outdated func() error
 }
 
 func (t *submissionTask) parse(h HuntRef, line []byte) {
@@ -122,6 +138,9 @@ func (t *submissionTask) run(ctx context.Context) {
 	}
 	begin := time.Now()
 	t.out, t.err = t.api.Cluster.Submit(ctx, t.in)
+	if t.err != nil && fsm.KindOf(t.err) == fsm.NotFound {
+		t.err = cmp.Or(t.outdated(), t.err)
+	}
 	t.open.note(&t.in, t.err)
 	t.api.metrics.submitted(t.call, t.out, t.err, time.Since(begin))
 }

@@ -99,3 +99,17 @@ func TestBatchMemory(t *testing.T) {
 		}
 	})
 }
+
+// TestBatchWithoutController: a finite batch does not wait for the controller, which would add
+// a round trip to each request of a replay.
+func TestBatchWithoutController(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	s.cluster.Fault = func(method string) error {
+		if method == "FreshHunt" {
+			t.Error("the controller was asked")
+		}
+		return nil
+	}
+	s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, batchLine("k", "red", "gate", "x"))
+}

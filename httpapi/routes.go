@@ -118,7 +118,7 @@ func huntRoutes() []route {
 		},
 		{
 			method: "POST", path: "/v1/hunts/{hunt}/submissions:batch", access: organize, summary: "Import many submissions",
-			in: rest.BatchLine{}, out: rest.BatchResult{}, status: ok200, stream: true, fresh: true, handle: (*api).batchSubmissions,
+			in: rest.BatchLine{}, out: rest.BatchResult{}, status: ok200, stream: true, handle: (*api).batchSubmissions,
 		},
 	}
 }

@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"context"
 	"io"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -89,11 +90,16 @@ func TestMadeAgain(t *testing.T) {
 		{"POST", "/teams", "", `{"name":"Grey"}`},
 		{"POST", "/teams/red/submissions", apitest.Organizer, `{"clue":"gate","answer":"friend"}`},
 		{"POST", "/teams:batch", apitest.Organizer, `{"id":"black","name":"Black"}`},
+		{"POST", "/submissions:batch", apitest.Organizer, batchLine("k", "red", "gate", "x")},
 	} {
 		a := s.do(t, tt.method, "/v1/hunts/maze"+tt.path, tt.token, tt.body)
 		if a.status >= 300 && a.code(t) != "unavailable" || strings.Contains(a.body, "not_found") {
 			t.Errorf("%s %s: %d %s", tt.method, tt.path, a.status, a.body)
 		}
+	}
+	w := httptest.NewRecorder()
+	if postBatch(s, w, strings.NewReader(batchLine("k", "red", "gate", "x")), -1, ""); w.Code != 503 {
+		t.Errorf("a streamed batch: %d %s", w.Code, w.Body)
 	}
 	if a := s.do(t, "GET", "/v1/hunts/maze/teams/nobody", apitest.Organizer, ""); a.code(t) != "unavailable" {
 		t.Errorf("of a team that nobody has heard of: %s", a.body)

@@ -110,11 +110,10 @@ func (a *api) stream(c *call, parse parser) error {
 // run. A read error is returned by the body, after the bytes that did arrive.
 func (s *stream) receive(c *call) (body io.Reader, release func(), err error) {
 	release = func() {}
-	size := c.r.ContentLength
-	if !forwarded(c.r.Header) && (size < 0 || size > MaxBatch) {
+	if streamed(c.r) {
 		return c.r.Body, release, nil
 	}
-	if size > MaxBatch {
+	if c.r.ContentLength > MaxBatch {
 		return nil, release, errBatchTooLarge
 	}
 	var buf bytes.Buffer
@@ -135,10 +134,11 @@ func (s *stream) receive(c *call) (body io.Reader, release func(), err error) {
 var errBatchTooLarge = fsm.Errorf(fsm.TooLarge,
 	"a batch through a proxy can have at most %d bytes; no line was applied: split it, or use \"cairn replay\" or \"cairn team import\"", MaxBatch)
 
-// forwarded reports whether a request appears to have passed a proxy. The headers need not be
+// streamed reports whether a batch is answered while its body is read. The headers need not be
 // trusted: a client that forges one only has its own request buffered.
-func forwarded(h http.Header) bool {
-	return h["X-Forwarded-For"] != nil || h["Forwarded"] != nil || h["Via"] != nil
+func streamed(r *http.Request) bool {
+	forwarded := r.Header["X-Forwarded-For"] != nil || r.Header["Forwarded"] != nil || r.Header["Via"] != nil
+	return !forwarded && (r.ContentLength < 0 || r.ContentLength > MaxBatch)
 }
 
 // failedReader returns its error from every Read.
