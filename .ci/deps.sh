@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Installs what some tests need of the system: iptables cuts networks, fuse3
 # mounts a file system that loses what was not synced, prometheus scrapes a
-# cluster and brings promtool, wrk loads one. Without them those tests are skipped.
+# cluster and brings promtool, wrk loads one, nginx is a reverse proxy in front of one.
+# Without them those tests are skipped.
 # go tells of skipped tests only with -v: "deps.sh look", with which "make test" begins,
 # says what will be, and installs nothing.
 set -euo pipefail
 
-packages=(iptables fuse3 prometheus wrk)
+packages=(iptables fuse3 prometheus wrk nginx)
 
 missing=()
 for p in "${packages[@]}"; do
@@ -32,10 +33,10 @@ if [ "$(id -u)" -ne 0 ]; then
 	exit 1
 fi
 
-# The package prometheus starts a daemon when it is installed, and again at every
+# The packages prometheus and nginx start a daemon when installed, and again at every
 # boot. The tests start their own and want none of that: policy-rc.d, which both
 # init scripts and systemd units ask, forbids it now, and update-rc.d, which knows
-# both too, for later. A prometheus that was there before is not touched.
+# both too, for later. One that was there before is not touched.
 policy=/usr/sbin/policy-rc.d
 if [ ! -e "$policy" ]; then
 	trap 'rm -f "$policy"' EXIT
@@ -44,4 +45,6 @@ if [ ! -e "$policy" ]; then
 fi
 apt-get update -q
 DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"
-case " ${missing[*]} " in *" prometheus "*) update-rc.d prometheus disable ;; esac
+for daemon in prometheus nginx; do
+	case " ${missing[*]} " in *" $daemon "*) update-rc.d "$daemon" disable ;; esac
+done

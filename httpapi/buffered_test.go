@@ -6,10 +6,12 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
 	"cairn/cluster"
+	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
@@ -103,13 +105,23 @@ func TestBatchMemory(t *testing.T) {
 // TestBatchWithoutController: a finite batch does not wait for the controller, which would add
 // a round trip to each request of a replay.
 func TestBatchWithoutController(t *testing.T) {
-	s := newServer(t)
+	c := &freshReads{}
+	s := newServer(t, func(cfg *httpapi.Config) { c.inner, cfg.Cluster = cfg.Cluster, c })
 	s.withMaze(t)
-	s.cluster.Fault = func(method string) error {
-		if method == "FreshHunt" {
-			t.Error("the controller was asked")
-		}
-		return nil
-	}
+	c.count.Store(0)
 	s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, batchLine("k", "red", "gate", "x"))
+	if n := c.count.Load(); n > 0 {
+		t.Errorf("the controller was asked %d times", n)
+	}
+}
+
+// freshReads counts the reads of a hunt that need the controller.
+type freshReads struct {
+	inner
+	count atomic.Int64
+}
+
+func (f *freshReads) FreshHunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, error) {
+	f.count.Add(1)
+	return f.inner.FreshHunt(ctx, id)
 }

@@ -25,7 +25,7 @@ const (
 	maxBenchTeams  = 100_000
 	benchTeams     = 4096
 	// batchWindow is how many lines of a batch are on the wire, and batchStreams
-	// the streams per node that they are spread over.
+	// the concurrent requests per node that they are spread over.
 	batchWindow  = 4096
 	batchStreams = 2
 	// warmup is left out of a measurement, and is a fifth of it at most.
@@ -93,7 +93,7 @@ cluster shows in full. What the cluster refused for want of room is counted apar
 		Args: cobra.NoArgs,
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			if f.batch && (f.rate > 0 || f.skew > 0 || f.direct || cmd.Flags().Changed("concurrency")) {
-				return usagef("--batch sends as fast as results come, on streams of its own: leave --rate, --skew, --direct and --concurrency out")
+				return usagef("--batch sends as fast as results come, in requests of its own: leave --rate, --skew, --direct and --concurrency out")
 			}
 			return nil
 		},

@@ -65,7 +65,7 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 	a.Stdin = &input{ctx: ctx, from: a.Stdin}
 	root := a.root()
 	entered := a.watchEntry(root)
-	root.SetArgs(args)
+	root.SetArgs(protectLastArgument(root, args))
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return exitOK

@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"net/http"
 	"os"
+	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -43,9 +42,6 @@ and each team's lines are judged in the file's order, whatever --workers says.
 A replay that was stopped is resumed by running it again: what is counted
 already comes back as replayed and changes nothing.
 
-A proxy on the way must pass requests on while they are sent (nginx:
-proxy_request_buffering off), or no line arrives: name a node itself with --addr.
-
 A file with a line that cannot be sent is refused whole, and standard input is read
 up to such a line: what a team answered later would be judged before it, and it never.
 
@@ -55,6 +51,7 @@ stderr with their number; a summary comes on stdout.`,
   cairn replay sample submissions.ndjson.gz --speed 60    # an hour a minute
   cairn replay sample big.ndjson --min-duration 10m --workers 8
   zcat *.gz | cairn replay sample -`,
+		Annotations:       map[string]string{freeLastArgument: ""},
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -64,7 +61,7 @@ stderr with their number; a summary comes on stdout.`,
 	f := cmd.Flags()
 	f.StringVar(&flags.speed, "speed", "max", "`N` times faster than real time, by \"at\"; max: as fast as possible")
 	f.DurationVar(&flags.atLeast, "min-duration", 0, "spread the lines evenly over at least this time")
-	f.IntVar(&flags.workers, "workers", 4, "streams that are open at once")
+	f.IntVar(&flags.workers, "workers", 4, "requests in flight at once")
 	f.DurationVar(&flags.giveUp, "give-up", 2*time.Minute, "stop when no line has had a result for so long")
 	return a.online(cmd)
 }
@@ -86,16 +83,16 @@ func (a *app) replay(ctx context.Context, hunt fsm.HuntID, path string, flags re
 		return err
 	}
 	defer closeIn()
-	streams, err := a.streams(hunt)
+	c, err := a.connect()
 	if err != nil {
 		return err
 	}
-	defer streams.close()
+	defer c.HTTP.CloseIdleConnections()
 
 	progress, start, done := newLive(newScreen(a.Stderr, a.Getenv)), time.Now(), 0
 	draw := func(columns int) string { return bar(columns, done, pace.Total, time.Since(start)) }
 	sum, err := replay.Run(ctx, in, replay.Config{
-		Stream: streams.stream, Workers: flags.workers, Pace: pace, GiveUp: flags.giveUp,
+		Send: sender(c, hunt), Workers: flags.workers, Pace: pace, GiveUp: flags.giveUp,
 		Result: func(line replay.Line, res rest.BatchResult) {
 			done++
 			if res.Error != nil {
@@ -124,7 +121,7 @@ func replayOutcome(sum *replay.Summary, err error) error {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("stopped with %d lines under way; run the same command again to go on", sum.Unanswered)
 	case errors.Is(err, replay.ErrStalled):
-		return fsm.Errorf(fsm.OutcomeUnknown, "%v: %d lines have none. Look at \"cairn status\", and whether a proxy on the way keeps requests back (see --help); then run the same command again to go on", err, sum.Unanswered)
+		return fsm.Errorf(fsm.OutcomeUnknown, "%v: %d lines have none. Look at \"cairn status\", then run the same command again to go on", err, sum.Unanswered)
 	case err != nil:
 		return fmt.Errorf("after %d lines: %w", sum.Lines, err)
 	case !sum.Complete():
@@ -223,92 +220,11 @@ func (a *app) checkLines(ctx context.Context, path string) (int, error) {
 	return lines, err
 }
 
-// streams opens batch streams to one node at a time: which one is the replay's
-// decision, so every address has a client of its own.
-type streams struct {
-	hunt    fsm.HuntID
-	clients []*client.Client
-}
-
-func (a *app) streams(hunt fsm.HuntID) (*streams, error) {
-	if _, err := a.connect(); err != nil {
-		return nil, err
+// sender sends a replay's requests. The replay chooses the node for each, so every address
+// has a client of its own.
+func sender(c *client.Client, hunt fsm.HuntID) replay.Send {
+	return func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
+		node := &client.Client{Addrs: []string{c.Addrs[address%len(c.Addrs)]}, Token: c.Token, HTTP: c.HTTP}
+		return node.SubmitBatch(ctx, hunt, slices.Values(lines), result)
 	}
-	s := &streams{hunt: hunt}
-	for _, addr := range a.addrs {
-		c, err := client.New([]string{addr}, a.token)
-		if err != nil {
-			return nil, &usageError{err}
-		}
-		s.clients = append(s.clients, c)
-	}
-	return s, nil
-}
-
-func (s *streams) close() {
-	for _, c := range s.clients {
-		c.HTTP.CloseIdleConnections()
-	}
-}
-
-// stream is a replay.Stream.
-func (s *streams) stream(ctx context.Context, address int, lines <-chan rest.BatchLine, result func(rest.BatchResult)) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	base := s.clients[address%len(s.clients)]
-	answered := make(chan struct{})
-	c := &client.Client{
-		Addrs: base.Addrs, Token: base.Token,
-		HTTP: &http.Client{
-			CheckRedirect: base.HTTP.CheckRedirect,
-			Transport:     &tapped{base: base.HTTP.Transport, ended: sync.OnceFunc(func() { close(answered) })},
-		},
-	}
-	feed := func(yield func(rest.BatchLine) bool) {
-		for {
-			select {
-			case line, ok := <-lines:
-				if !ok || !yield(line) {
-					return
-				}
-			case <-answered:
-				return
-			case <-ctx.Done():
-				return
-			}
-		}
-	}
-	return c.SubmitBatch(ctx, s.hunt, feed, func(r rest.BatchResult) error {
-		result(r)
-		return nil
-	})
-}
-
-// tapped tells when an answer has ended, well or badly. SubmitBatch waits for
-// its lines to end, and a replay, whose next line waits for the answer to the
-// last one, would wait for SubmitBatch.
-type tapped struct {
-	base  http.RoundTripper
-	ended func()
-}
-
-func (t *tapped) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := t.base.RoundTrip(req)
-	if err != nil {
-		t.ended()
-		return nil, err
-	}
-	resp.Body = &tappedBody{resp.Body, t.ended}
-	return resp, nil
-}
-
-type tappedBody struct {
-	io.ReadCloser
-	ended func()
-}
-
-// Close is called by the client however the answer ends.
-func (b *tappedBody) Close() error {
-	b.ended()
-	return b.ReadCloser.Close()
 }

@@ -47,7 +47,7 @@ func (f *flaky) roll() float64 {
 
 func (f *flaky) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	rc := http.NewResponseController(w)
-	rc.EnableFullDuplex()
+	body, _ := io.ReadAll(r.Body)
 	if f.roll() < 0.2 {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		fmt.Fprint(w, `{"code":"unavailable","status":503,"detail":"no quorum"}`)
@@ -55,7 +55,7 @@ func (f *flaky) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.WriteHeader(http.StatusOK)
 	rc.Flush()
-	in := bufio.NewScanner(r.Body)
+	in := bufio.NewScanner(bytes.NewReader(body))
 	for in.Scan() {
 		var line rest.BatchLine
 		if err := json.Unmarshal(in.Bytes(), &line); err != nil {

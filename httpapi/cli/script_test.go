@@ -138,17 +138,9 @@ func parseRoutes(text string) []route {
 
 func (s *scriptServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	rt := s.take(r.Method + " " + r.URL.RequestURI())
-	var body []byte
-	if strings.HasSuffix(r.URL.Path, ":batch") {
-		// A stream's body ends only after its answer: nobody may wait for it,
-		// not even net/http before it sends a refusal.
-		http.NewResponseController(w).EnableFullDuplex()
-		if rt.status == http.StatusOK {
-			s.note(r, answerLines(w, r, rt))
-			return
-		}
-	} else {
-		body, _ = io.ReadAll(r.Body)
+	body, _ := io.ReadAll(r.Body)
+	if strings.HasSuffix(r.URL.Path, ":batch") && rt.status == http.StatusOK {
+		rt.body += "\n" // a result counts only with its line end
 	}
 	s.note(r, body)
 	if rt.status == 0 { // the script wants the connection to break
@@ -159,22 +151,6 @@ func (s *scriptServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.WriteHeader(rt.status)
 	io.WriteString(w, rt.body)
-}
-
-// answerLines answers each line as it comes with the route's next line, as a
-// node does, and returns what came.
-func answerLines(w http.ResponseWriter, r *http.Request, rt route) []byte {
-	rc := http.NewResponseController(w)
-	w.WriteHeader(http.StatusOK)
-	rc.Flush()
-	var got []byte
-	answers := strings.Split(rt.body, "\n")
-	for in := bufio.NewScanner(r.Body); in.Scan() && len(answers) > 0; answers = answers[1:] {
-		got = append(append(got, in.Bytes()...), '\n')
-		io.WriteString(w, answers[0]+"\n")
-		rc.Flush()
-	}
-	return got
 }
 
 // note appends the request to the log.

@@ -19,9 +19,14 @@ func (a *app) submitCommand() *cobra.Command {
 		GroupID: groupHunt,
 		Long: `Submit one answer and say how it was judged. It exits 0 whatever the verdict.
 With a team's token the team is known; an organiser names it with --team. If the
-outcome stays unknown, the same command with the same --key counts it once.`,
+outcome stays unknown, the same command with the same --key counts it once.
+
+An answer may begin with a dash. If it looks like a flag (-h, -o, --word), put
+it last, after "--".`,
 		Example: `  CAIRN_TOKEN=cairn_t_... cairn submit sample lighthouse "keeper of the light"
-  cairn submit sample lighthouse 1899 --team red --key r-17`,
+  cairn submit sample lighthouse 1899 --team red --key r-17
+  cairn submit sample thermometer -40 --team red`,
+		Annotations:       map[string]string{freeLastArgument: ""},
 		Args:              cobra.ExactArgs(3),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {

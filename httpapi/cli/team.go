@@ -72,15 +72,25 @@ const (
 
 func (a *app) teamImport() *cobra.Command {
 	return &cobra.Command{
-		Use:   "import HUNT FILE.tsv",
+		Use:   "import HUNT FILE",
 		Short: "Register many teams and tell their tokens",
-		Long: `Register many teams from tab-separated values with a header line that names the
-columns "team" and "name". Quotes and blanks are part of a name. The file is
-checked whole before the first team is registered. On stdout comes a line of
-tab-separated values for every team: team, name, token, status. A team that an
-import made before keeps its token and has the status "exists", so an import that
-broke goes on, or can be run again; one that was made otherwise has "conflict".`,
-		Example:           "  cairn team import sample teams.tsv > tokens.tsv",
+		Long: `Register many teams from a file that a spreadsheet exported: values separated by
+tabs, commas or semicolons (or as a first line "sep=" declares), quoted as in CSV,
+in UTF-8 or UTF-16. The header line names the columns "team" (the id), "name" and,
+optionally, "division", in any order and case; other columns are ignored with a
+warning. Spaces are part of a name; direction controls are removed from it, with a
+warning. The file is checked whole before the first team is registered.
+
+On stdout comes a line of tab-separated values for every team: team, name, token,
+status and, if any team has one, division. Cells are quoted where needed, and one
+that a spreadsheet would evaluate as a formula gets a leading apostrophe. This output
+can be imported again, and gives the same names; -o json prints them unescaped.
+
+A team that an import made before keeps its token and has the status "exists", so
+an import that broke goes on, or can be run again; one that was made otherwise has
+"conflict".`,
+		Example:           "  cairn team import sample teams.csv > tokens.tsv",
+		Annotations:       map[string]string{freeLastArgument: ""},
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -88,25 +98,29 @@ broke goes on, or can be run again; one that was made otherwise has "conflict".`
 			if err != nil {
 				return err
 			}
-			teams, problems := parseTeams(data)
-			for _, p := range problems {
+			file := parseTeams(data)
+			for _, p := range slices.Concat(file.warnings, file.problems) {
 				fmt.Fprintf(a.Stderr, "%s: %s\n", args[1], printable(p))
 			}
-			if len(problems) > 0 {
-				return fsm.Errorf(fsm.Invalid, "%s has %s; no team was registered", args[1], count(len(problems), "bad line"))
+			if len(file.problems) > 0 {
+				return fsm.Errorf(fsm.Invalid, "%s has %s; no team was registered", args[1], count(len(file.problems), "bad line"))
 			}
-			return a.importTeams(ctx, c, fsm.HuntID(args[0]), teams)
+			return a.importTeams(ctx, c, fsm.HuntID(args[0]), file.teams)
 		}),
 	}
 }
 
-// importTeams registers teams over one stream, and over another from the first
-// team without an answer when it breaks.
+// importTeams registers teams. After a failed request it continues with the first
+// team that has no result.
 func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID, teams []rest.NewTeam) error {
 	out := bufio.NewWriter(a.Stdout)
 	defer out.Flush()
+	columns := []string{"team", "name", "token", "status"}
+	if slices.ContainsFunc(teams, func(t rest.NewTeam) bool { return t.Division != "" }) {
+		columns = append(columns, "division")
+	}
 	if a.output == "table" {
-		fmt.Fprintln(out, "team\tname\ttoken\tstatus")
+		writeRow(out, columns...) // an error recurs in Flush
 	}
 	progress, start := newLive(newScreen(a.Stderr, a.Getenv)), time.Now()
 	done, failed := 0, map[int]int{}            // by what the exit code would be
@@ -121,9 +135,6 @@ func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID
 				return err // it is sent again, and what follows
 			}
 		}
-		if done == len(teams) {
-			return fsm.Errorf(fsm.Internal, "the node answered more teams than were sent")
-		}
 		sent := teams[done]
 		done++
 		if line.Error != nil {
@@ -133,11 +144,14 @@ func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID
 		if line.Team != nil && line.Team.Name != sent.Name {
 			progress.printf("team %s is there already, as %s, and keeps that name (see \"cairn team update --help\")", sent.ID, printable(line.Team.Name))
 		}
+		if line.Team != nil && sent.Division != "" && line.Team.Division != sent.Division {
+			progress.printf("team %s exists and is not moved to division %s (see \"cairn team update --help\")", sent.ID, printable(sent.Division))
+		}
 		progress.status(draw)
 		if a.output == "json" {
 			return writeLine(out, line)
 		}
-		return writeTeam(out, sent, line)
+		return writeRow(out, teamRow(sent, line)[:len(columns)]...)
 	}
 	for ; done < len(teams); try++ {
 		before, heldBefore := done, held
@@ -182,16 +196,16 @@ func importOutcome(all int, by map[int]int) error {
 	return fsm.Errorf(fsm.Invalid, "%d of %d teams could not be registered", failed, all)
 }
 
-func writeTeam(out *bufio.Writer, sent rest.NewTeam, line rest.TeamLine) error {
-	name, status := sent.Name, line.Status
+// teamRow returns the cells of an import's output: team, name, token, status, division.
+func teamRow(sent rest.NewTeam, line rest.TeamLine) []string {
+	name, division, status := sent.Name, sent.Division, line.Status
 	if line.Team != nil {
-		name = line.Team.Name
+		name, division = line.Team.Name, line.Team.Division
 	}
 	if line.Error != nil {
 		status = line.Error.Code
 	}
-	_, err := fmt.Fprintf(out, "%s\t%s\t%s\t%s\n", sent.ID, name, line.Token, status)
-	return err
+	return []string{string(sent.ID), name, line.Token, status, division}
 }
 
 func (a *app) teamShow() *cobra.Command {

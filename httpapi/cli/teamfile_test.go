@@ -1,9 +1,13 @@
 package cli
 
 import (
+	"encoding/binary"
+	"encoding/csv"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"cairn/cluster/hunt"
@@ -11,8 +15,17 @@ import (
 	"cairn/httpapi/rest"
 )
 
+func utf16Text(order binary.AppendByteOrder, text string) string {
+	var b []byte
+	for _, unit := range utf16.Encode([]rune(text)) {
+		b = order.AppendUint16(b, unit)
+	}
+	return string(b)
+}
+
 func TestParseTeams(t *testing.T) {
 	team := func(id, name string) rest.NewTeam { return rest.NewTeam{ID: fsm.TeamID(id), Name: name} }
+	owls := []rest.NewTeam{team("a", `The "Wise" Owls`)}
 	for _, tt := range []struct {
 		name, text string
 		want       []rest.NewTeam
@@ -21,14 +34,32 @@ func TestParseTeams(t *testing.T) {
 		{"two teams", "team\tname\na\tA\nb\tB\n", []rest.NewTeam{team("a", "A"), team("b", "B")}, ""},
 		{"the columns the other way round", "name\tteam\nA\ta", []rest.NewTeam{team("a", "A")}, ""},
 		{"mark, CRLF and empty lines", "\ufeffteam\tname\r\n\r\na\tA\r\n", []rest.NewTeam{team("a", "A")}, ""},
-		{"quotes are part of a name", "team\tname\na\t\"A\"\nb\t\"\nc\t'c'", []rest.NewTeam{team("a", `"A"`), team("b", `"`), team("c", "'c'")}, ""},
+		{"quoted tabs", "team\tname\na\t" + `"The ""Wise"" Owls"`, owls, ""},
+		{"commas", "Team,Name\r\n" + `a,"The ""Wise"" Owls"`, owls, ""},
+		{"semicolons, all quoted", `"TEAM";"NAME"` + "\n" + `"a";"The ""Wise"" Owls"`, owls, ""},
+		{"bare quotes", "team,name\n" + `a,The "Wise" Owls`, owls, ""},
+		{"sep line", "\ufeffsep=|\r\nteam|name\r\n" + `a|The "Wise" Owls`, owls, ""},
+		{"UTF-16LE", utf16Text(binary.LittleEndian, "\ufeffTeam\tName\r\na\t🧭é\r\n"), []rest.NewTeam{team("a", "🧭é")}, ""},
+		{"UTF-16BE", utf16Text(binary.BigEndian, "\ufeffteam,name\na,🧭é"), []rest.NewTeam{team("a", "🧭é")}, ""},
+		{"UTF-16 without a mark", utf16Text(binary.BigEndian, "team;name\na;é"), []rest.NewTeam{team("a", "é")}, ""},
+		{"CR line ends", "team,name\ra,A\r", []rest.NewTeam{team("a", "A")}, ""},
+		{"comma in a name", "team;name\na;A, B\n", []rest.NewTeam{team("a", "A, B")}, ""},
+		{"padding", ",,\n team , name ,\na ,A,\n,,\n", []rest.NewTeam{team("a", "A")}, ""},
+		{"divisions", "team,name,Division\na,A,open\nb,B,\nc,C", []rest.NewTeam{{ID: "a", Name: "A", Division: "open"}, team("b", "B"), team("c", "C")}, ""},
+		{"unquoted tabs", "team\tname\na\t\"A\" team\nb\t\"\nc\t'c'", []rest.NewTeam{team("a", `"A" team`), team("b", `"`), team("c", "'c'")}, ""},
+		{"an apostrophe of the name", "team,name\na,'-'", []rest.NewTeam{team("a", "'-'")}, ""},
+		{"line numbers behind a cell of two lines", "sep=,\nteam,name,note\na,A,\"x\ny\"\n\nB,B", nil, `line 6: "B" cannot`},
+		{"unclosed quote", "team,name\na,\"A\nb,B", nil, "line 2: extraneous or missing"},
+		{"invisible name", "team,name\na,\u202e ", nil, "line 2: team a: invalid name: the name has no visible"},
+		{"invisible division", "team,name,division\na,A,\u202e", nil, "line 2: team a: invalid division"},
+		{"long division", "team,name,division\na,A," + strings.Repeat("d", 65), nil, "line 2: team a: the division has"},
 		{"blanks are part of a name", "team\tname\na\t   spaced   out   ", []rest.NewTeam{team("a", "   spaced   out   ")}, ""},
 		{"formulas, markup, scripts", "team\tname\na\t=CMD()\nb\t<b>\nc\t🧭🗺️\nd\t⠞⠗⠁⠊⠇", []rest.NewTeam{team("a", "=CMD()"), team("b", "<b>"), team("c", "🧭🗺️"), team("d", "⠞⠗⠁⠊⠇")}, ""},
 		{"only a header", "team\tname\n", nil, ""},
 		{"nothing", "", nil, "line 1: the header line is missing"},
-		{"no header", "a\tA\n", nil, `line 1: unknown or repeated column "a"`},
+		{"no header", "a\tA\n", nil, "line 1: the header line must name"},
 		{"one column", "team\n", nil, "line 1: the header line must name"},
-		{"repeated column", "team\tname\tname\n", nil, "line 1: unknown or repeated"},
+		{"repeated column", "team\tname\tname\n", nil, `line 1: column "name" is repeated`},
 		{"too many columns", "team\tname\na\tA\tx\n", nil, "line 2: 3 columns where the header has 2"},
 		{"too few columns", "team\tname\na\n", nil, "line 2: 1 column where the header has 2"},
 		{"bad id", "team\tname\nA\tA\n", nil, `line 2: "A" cannot be a team's id`},
@@ -41,7 +72,8 @@ func TestParseTeams(t *testing.T) {
 		{"not UTF-8", "team\tname\na\t\xff\n", nil, "line 2: not UTF-8"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got, problems := parseTeams([]byte(tt.text))
+			file := parseTeams([]byte(tt.text))
+			got, problems := file.teams, file.problems
 			switch {
 			case tt.problem != "":
 				if len(problems) == 0 || !strings.HasPrefix(problems[0], tt.problem) {
@@ -54,27 +86,53 @@ func TestParseTeams(t *testing.T) {
 	}
 }
 
+// TestImportRoundTrip: an import warns of what it changes or ignores, prints no cell that a
+// spreadsheet would evaluate, and reads its own output as the same teams.
+func TestImportRoundTrip(t *testing.T) {
+	addr := nodeWithHunt(t)
+	code, out, errs := runCairn(t, addr, "team", "import", "maze", written(t, "teams.csv",
+		"Team,Name,Email,Division\na,=CMD(),x,@home\nb,\" +1\"\nc,\"x,=1;\"\"y\"\"\"\nd,'=x\ne,\u202ereversed\n"))
+	if code != 0 || !strings.Contains(errs, "line 6: warning: team e: direction controls") || !strings.Contains(errs, `("Email") is ignored`) {
+		t.Fatalf("exit %d\n%s", code, errs)
+	}
+	r := csv.NewReader(strings.NewReader(out))
+	r.Comma = '\t'
+	rows, err := r.ReadAll()
+	var got []string
+	for _, row := range rows {
+		got = append(got, row[1]+"|"+row[4])
+	}
+	if want := []string{"name|division", "'=CMD()|'@home", "' +1|", `x,=1;"y"|`, "''=x|", "reversed|"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("printed %q, %v; want %q", got, err, want)
+	}
+	code, again, errs := runCairn(t, addr, "team", "import", "maze", written(t, "tokens.tsv", out))
+	if code != 0 || again != strings.ReplaceAll(out, "\tcreated", "\texists") || strings.Contains(errs, "team") {
+		t.Errorf("importing the output: exit %d\n%s%s", code, again, errs)
+	}
+}
+
 // FuzzParseTeams: whatever is accepted is valid, and survives being written and
 // read again.
 func FuzzParseTeams(f *testing.F) {
 	f.Add([]byte("team\tname\na\tA\nb\t\"B\"\n"))
 	f.Add([]byte("\ufeffname\tteam\r\n   x \ta\r\n"))
+	f.Add([]byte("team;name;division\na;'=1;''+2\nb;\" @\"\"x\";-,\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		teams, problems := parseTeams(data)
-		if len(problems) > 0 {
+		file := parseTeams(data)
+		if len(file.problems) > 0 {
 			return
 		}
 		var again strings.Builder
-		again.WriteString("team\tname\n")
-		for _, team := range teams {
+		writeRow(&again, "team", "name", "token", "status", "division")
+		for _, team := range file.teams {
 			if !fsm.ValidID(string(team.ID)) || hunt.CheckName(team.Name) != nil || !utf8.ValidString(team.Name) {
 				t.Fatalf("accepted %+v", team)
 			}
-			again.WriteString(string(team.ID) + "\t" + team.Name + "\n")
+			writeRow(&again, teamRow(team, rest.TeamLine{})...)
 		}
-		back, problems := parseTeams([]byte(again.String()))
-		if len(problems) > 0 || !reflect.DeepEqual(back, teams) {
-			t.Fatalf("%+v came back as %+v, %q", teams, back, problems)
+		back := parseTeams([]byte(again.String()))
+		if len(back.problems)+len(back.warnings) > 0 || !reflect.DeepEqual(back.teams, file.teams) {
+			t.Fatalf("%+v came back as %+v", file.teams, back)
 		}
 	})
 }

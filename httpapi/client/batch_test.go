@@ -10,6 +10,8 @@ import (
 	"net/http/httptrace"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -67,25 +69,49 @@ func TestBatchAll(t *testing.T) {
 	}
 }
 
-// TestBatchConversation: each line is sent only when the one before is answered,
-// so neither side may sit on a line.
-func TestBatchConversation(t *testing.T) {
-	ctx := context.Background()
-	_, c := withRed(t)
-	answered := make(chan struct{}, 1)
-	answered <- struct{}{}
-	talk := func(yield func(rest.BatchLine) bool) {
-		for i := range 20 {
-			<-answered
-			if !yield(rest.BatchLine{Key: fmt.Sprint("c", i), Team: "red", Clue: "gate", Answer: "x"}) {
-				return
-			}
+// TestBatchRequests: every request has a length, which nginx's default limit admits, and all use
+// one connection.
+func TestBatchRequests(t *testing.T) {
+	fake, _ := withRed(t)
+	h := httpapi.New(httpapi.Config{Cluster: fake})
+	var from sync.Map
+	ts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if from.Store(r.RemoteAddr, true); r.ContentLength <= 0 || r.ContentLength > 1<<20 {
+			t.Errorf("Content-Length is %d", r.ContentLength)
 		}
+		h.ServeHTTP(w, r)
+	}))
+	defer ts.Close()
+	lines := slices.Repeat([]rest.BatchLine{{Key: "k", Team: "red", Clue: "gate", Answer: strings.Repeat("🧭", 1000)}}, 600)
+	got, connections := 0, 0
+	err := dial(t, ts.URL).SubmitBatch(t.Context(), "maze", slices.Values(lines), func(rest.BatchResult) error { got++; return nil })
+	for range from.Range {
+		connections++
 	}
-	got := 0
-	err := c.SubmitBatch(ctx, "maze", talk, func(rest.BatchResult) error { got++; answered <- struct{}{}; return nil })
-	if got != 20 || err != nil {
-		t.Errorf("%d answers, %v", got, err)
+	if got != len(lines) || connections != 1 || err != nil {
+		t.Errorf("%d results over %d connections, %v", got, connections, err)
+	}
+}
+
+// TestBatchOrderAcrossRequests: no request follows one with a dated line that must be sent
+// again, because the team's next line would be judged first.
+func TestBatchOrderAcrossRequests(t *testing.T) {
+	fake, c := withRed(t)
+	var judged atomic.Int64
+	fake.Before = func(_ context.Context, in cluster.Submission) error {
+		if in.Key == "0" {
+			return fsm.Errorf(fsm.Unavailable, "an election")
+		}
+		judged.Add(1)
+		return nil
+	}
+	lines := slices.Collect(guesses)
+	for i := range lines {
+		lines[i].At = new(apitest.Start)
+	}
+	err := c.SubmitBatch(t.Context(), "maze", slices.Values(lines), func(rest.BatchResult) error { return nil })
+	if fsm.KindOf(err) != fsm.Unavailable || judged.Load() > 0 {
+		t.Errorf("%d later lines were judged, %v", judged.Load(), err)
 	}
 }
 
@@ -126,36 +152,23 @@ func TestBatchNodeDies(t *testing.T) {
 	ts := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: fake}))
 	defer ts.Close()
 	dying := dial(t, ts.URL)
-	got, sent, dead := 0, 0, make(chan struct{})
-	some := func(yield func(rest.BatchLine) bool) { // or all may be answered before the first is read
-		for line := range guesses {
-			if sent++; sent == batchLines/2 {
-				<-dead
-			}
-			if !yield(line) {
-				return
-			}
-		}
-	}
-	err := dying.SubmitBatch(ctx, "maze", some, func(rest.BatchResult) error {
-		if got++; got == 10 {
+	fake.Before = func(_ context.Context, in cluster.Submission) error {
+		if in.Key == "10" {
 			ts.CloseClientConnections()
-			close(dead)
 		}
 		return nil
-	})
+	}
+	got := 0
+	err := dying.SubmitBatch(ctx, "maze", guesses, func(rest.BatchResult) error { got++; return nil })
 	if !errors.Is(err, client.ErrLost) || got == batchLines {
 		t.Errorf("%d answers, %v", got, err)
 	}
 }
 
-// TestBatchNobody: no line is taken for nobody.
-func TestBatchNobody(t *testing.T) {
-	ctx := context.Background()
-	taken := false
-	err := dial(t, nobody(t)).SubmitBatch(ctx, "maze", func(func(rest.BatchLine) bool) { taken = true }, nil)
-	if !errors.Is(err, client.ErrUnreachable) || taken {
-		t.Errorf("got %v; lines taken: %v", err, taken)
+// TestBatchUnreachable: lines that reached no node are not reported as lost.
+func TestBatchUnreachable(t *testing.T) {
+	if err := dial(t, nobody(t)).SubmitBatch(t.Context(), "maze", guesses, nil); !errors.Is(err, client.ErrUnreachable) {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -294,6 +294,8 @@ func problemError(resp *http.Response, body []byte) error {
 		switch s := resp.StatusCode; {
 		case s == http.StatusTooManyRequests:
 			kind = fsm.RateLimited
+		case s == http.StatusRequestEntityTooLarge:
+			return fsm.Errorf(fsm.TooLarge, "a proxy at %s rejected the request as too large: raise its body limit (nginx: client_max_body_size)", resp.Request.URL.Host)
 		case s == http.StatusServiceUnavailable, (s == http.StatusBadGateway || s >= cdnStatus) && resp.Request.Method == http.MethodGet:
 			kind = fsm.Unavailable
 		case s == http.StatusBadGateway, s == http.StatusGatewayTimeout, s >= cdnStatus: // it may have been passed on

@@ -18,15 +18,15 @@ const (
 	batchBuf  = 64 << 10
 )
 
-// Batch sends submissions over the batch endpoint, on Streams streams with
-// Concurrency lines on the wire in all. A line's time runs from when it is
-// written to when its result is read.
+// Batch sends submissions over the batch endpoint, in Streams requests at a time with
+// Concurrency lines in all. A line's time runs from when its request is sent
+// to when its result is read.
 func Batch(ctx context.Context, cfg Config) (*Result, error) {
 	window := cfg.Concurrency / max(cfg.Streams, 1)
 	if cfg.Streams < 1 || window < 1 || len(cfg.Teams) < cfg.Concurrency {
 		return nil, fmt.Errorf("%d lines on %d streams need as many teams; there are %d", cfg.Concurrency, cfg.Streams, len(cfg.Teams))
 	}
-	hc := &http.Client{Transport: &http.Transport{DisableCompression: true, WriteBufferSize: batchBuf, ReadBufferSize: batchBuf}}
+	hc := &http.Client{Transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: cfg.Streams, WriteBufferSize: batchBuf, ReadBufferSize: batchBuf}}
 	defer hc.CloseIdleConnections()
 	from := time.Now().Add(cfg.Warmup)
 	s := &stage{cfg: cfg, from: from, until: from.Add(cfg.For), all: newTally()}
@@ -39,7 +39,7 @@ func Batch(ctx context.Context, cfg Config) (*Result, error) {
 		var wg sync.WaitGroup
 		for w := range errs {
 			wg.Go(func() {
-				b := &batch{stage: s, worker: w, sent: make(chan time.Time, window)}
+				b := &batch{stage: s, worker: w, window: window}
 				if errs[w] = b.run(ctx, hc); errs[w] != nil {
 					cancel()
 				}
@@ -71,80 +71,50 @@ func (s *stage) add(t *Tally) {
 	s.all.add(t)
 }
 
-// batch is one stream. sent holds the time of every line on the wire, in
-// order: it is the stream's window, too.
+// batch is one client: it has one request of window lines in flight.
 type batch struct {
 	stage  *stage
 	worker int
-	sent   chan time.Time
+	window int
 }
 
+// run sends requests until the time is up.
 func (b *batch) run(ctx context.Context, hc *http.Client) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	cfg := &b.stage.cfg
-	r, w := io.Pipe()
+	t := newTally()
+	defer b.stage.add(t)
+	// Client w has the teams w, w+streams, ... for itself.
+	mine := (len(cfg.Teams) - b.worker + cfg.Streams - 1) / cfg.Streams
+	for k := 0; time.Now().Before(b.stage.until); {
+		var body []byte
+		for end := k + b.window; k < end; k++ {
+			id := key{cfg.Run, b.worker, k}
+			body = append(body, `{"key":"`...)
+			body = id.append(body)
+			body = append(body, `","team":"`...)
+			body = append(body, cfg.Teams[b.worker+k%mine*cfg.Streams].ID...)
+			body = append(body, `","clue":"`...)
+			body = appendAnswer(body, cfg.Clue, id)
+			body = append(body, "}\n"...)
+		}
+		if err := b.post(ctx, hc, body, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// post sends one request and records its results in t.
+func (b *batch) post(ctx context.Context, hc *http.Client, body []byte, t *Tally) error {
+	cfg := &b.stage.cfg
 	url := cfg.Addrs[b.worker%len(cfg.Addrs)] + "/v1/hunts/" + string(cfg.Hunt) + "/submissions:batch"
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, r)
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
 	req.Header.Set("Authorization", "Bearer "+cfg.Token)
 	req.Header.Set("Content-Type", "application/x-ndjson")
-	written := make(chan error, 1)
-	go func() { written <- b.write(ctx, w) }()
-	err = b.read(hc, req)
-	cancel()
-	r.Close()
-	if werr := <-written; err == nil && !errors.Is(werr, io.ErrClosedPipe) {
-		err = werr
-	}
-	return err
-}
-
-// write sends lines until the time is up. It flushes only when the window is
-// full: then nothing more will come for a while.
-func (b *batch) write(ctx context.Context, w *io.PipeWriter) error {
-	defer close(b.sent)
-	defer w.Close()
-	cfg := &b.stage.cfg
-	out := bufio.NewWriterSize(w, batchBuf)
-	var line []byte
-	for k := 0; ; k++ {
-		now := time.Now()
-		if !now.Before(b.stage.until) {
-			return out.Flush()
-		}
-		select {
-		case b.sent <- now:
-		default:
-			if err := out.Flush(); err != nil {
-				return err
-			}
-			select {
-			case b.sent <- time.Now():
-			case <-ctx.Done():
-				return nil
-			}
-		}
-		// Stream w has the teams w, w+streams, ... for itself.
-		mine := (len(cfg.Teams) - b.worker + cfg.Streams - 1) / cfg.Streams
-		id := key{cfg.Run, b.worker, k}
-		line = append(line[:0], `{"key":"`...)
-		line = id.append(line)
-		line = append(line, `","team":"`...)
-		line = append(line, cfg.Teams[b.worker+k%mine*cfg.Streams].ID...)
-		line = append(line, `","clue":"`...)
-		line = appendAnswer(line, cfg.Clue, id)
-		line = append(line, "}\n"...)
-		if _, err := out.Write(line); err != nil {
-			return err
-		}
-	}
-}
-
-// read takes the results in.
-func (b *batch) read(hc *http.Client, req *http.Request) error {
+	begin := time.Now()
 	resp, err := hc.Do(req)
 	if err != nil {
 		return err
@@ -154,15 +124,10 @@ func (b *batch) read(hc *http.Client, req *http.Request) error {
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // for the message only
 		return fmt.Errorf("submissions:batch answered %s: %s", resp.Status, text)
 	}
-	t := newTally()
-	defer b.stage.add(t)
 	scan := bufio.NewScanner(resp.Body)
-	scan.Buffer(make([]byte, batchBuf), maxResult)
-	for scan.Scan() {
-		begin, ok := <-b.sent
-		if !ok {
-			return errors.New("more results than lines")
-		}
+	scan.Buffer(nil, maxResult)
+	results := 0
+	for ; scan.Scan(); results++ {
 		var bad error
 		if !bytes.Contains(scan.Bytes(), wanted[Submit]) {
 			bad = errors.New("another result")
@@ -176,8 +141,8 @@ func (b *batch) read(hc *http.Client, req *http.Request) error {
 	if err := scan.Err(); err != nil {
 		return err
 	}
-	if _, more := <-b.sent; more {
-		return errors.New("the answer ended before every line had its result")
+	if results != b.window {
+		return fmt.Errorf("the response has %d results for %d lines", results, b.window)
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ type Config struct {
 	Token       string                  // an organizer's, for batches
 	Leader      func(fsm.TeamID) string // base URL of the node that a team's submissions go to; nil: any
 	Concurrency int                     // clients, or lines on the wire of a batch
-	Streams     int                     // batches only: streams they are spread over
+	Streams     int                     // batches only: concurrent requests they are spread over
 	Rate        float64                 // operations a second in all; 0: as fast as answers come
 	Polite      bool                    // a client that was refused sends nothing until it may come back
 	Skew        float64                 // above 1: teams by Zipf's law with this exponent; else evenly

@@ -2,16 +2,16 @@
 // is counted exactly once and every team's lines are judged in the file's
 // order, however often connections break and nodes fail on the way.
 //
-// How. Lines are dealt to workers by a hash of their team. A worker keeps one
-// stream to submissions:batch open, with at most one line of a team on the
-// wire: only when a line has its result is the team's next one sent. So a line
+// Lines are dealt to workers by a hash of their team. A worker has one finite
+// request to submissions:batch in flight at a time, with at most one line of a
+// team: only when a line has its result is the team's next one sent. So a line
 // that must be sent again, with the same key, never finds a later one of its
 // team judged before it. What has no definite result (the connection broke, or
 // the answer was unavailable, overloaded or outcome_unknown) is sent again after
-// a growing pause; a broken stream is opened again at the next address.
+// a growing pause; after a failed request the next address is used.
 //
-//	Reader --> Pace --> worker 0: teams {a: 3 lines, d: 1} --> stream --> node
-//	               \--> worker 1: teams {b: 7 lines}       --> stream --> node
+//	Reader --> Pace --> worker 0: teams {a: 3 lines, d: 1} --> request {a, d} --> node
+//	               \--> worker 1: teams {b: 7 lines}       --> request {b}    --> node
 //
 // A run that was cut short is resumed by running it again: the keys make the
 // lines that are already counted come back as replayed.
@@ -37,30 +37,32 @@ import (
 const (
 	// MaxWorkers bounds Config.Workers.
 	MaxWorkers = 256
-	// window is how many lines a worker has on the wire at most.
+	// window is how many lines a request has at most.
 	window = 512
-	// maxQueued is how many lines a worker holds at most; the file is read no
-	// further until one has its result. It is larger than window so that a
-	// busy team at the file's head does not keep the others waiting.
+	// maxQueued is how many lines a worker holds at most, and maxInbox how many
+	// more may wait for it, as they do during a request; beyond that the file is
+	// read no further. Both are larger than window so that a busy team or a slow
+	// request does not keep the others waiting.
 	maxQueued = 16 * window
+	maxInbox  = 4 * window
 	// minPause and maxPause bound the growing pause before a line is sent
-	// again, and before a broken stream is opened again.
+	// again, and before the request that follows a failed one.
 	minPause = 25 * time.Millisecond
 	maxPause = 2 * time.Second
 )
 
-// Stream sends lines as they come to one node's submissions:batch and calls
-// result for each, in the same order, until lines is closed and every result
-// is in: nil. An error whose kind is definite (see fatal) says that the node
-// refuses all of it; any other says that the connection broke, and that lines
-// without a result may or may not have counted. address counts up from the
-// worker's number: a caller with n addresses takes it modulo n. It returns soon
-// after ctx ends, and result is not called after it has returned.
-type Stream func(ctx context.Context, address int, lines <-chan rest.BatchLine, result func(rest.BatchResult)) error
+// Send sends lines to one node's submissions:batch and calls result for each, in
+// the same order, on the calling goroutine. An error of result ends the call and
+// is returned. An error whose kind is definite (see fatal) means that the node
+// rejects the whole request; after any other, lines without a result may or may
+// not have counted. address counts up from the worker's number: a caller with n
+// addresses takes it modulo n. Send returns soon after ctx ends, and gives up on
+// a node that does not respond.
+type Send func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error
 
 // Config of a run.
 type Config struct {
-	Stream  Stream
+	Send    Send
 	Workers int // 1 to MaxWorkers
 	Pace    Pace
 	// GiveUp ends the run when no line has had a result for so long although
@@ -92,7 +94,7 @@ var ErrStalled = errors.New("no line had a result for too long")
 
 // Run sends all lines of in. The Summary is right whatever the error; a nil
 // error says that no line is unanswered. Errors: what in.Next returns, the
-// node's refusal of the whole stream, ErrStalled, or ctx's.
+// node's refusal of a whole request, ErrStalled, or ctx's.
 func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
 	r := &run{cfg: cfg, start: time.Now(), sum: Summary{Verdicts: map[string]int{}}}
 	g, ctx := errgroup.WithContext(ctx)

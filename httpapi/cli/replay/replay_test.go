@@ -51,8 +51,8 @@ func (c *cluster) locked(f func()) {
 
 var errBroken = fsm.Errorf(fsm.OutcomeUnknown, "the connection broke")
 
-// stream is a Stream.
-func (c *cluster) stream(ctx context.Context, address int, lines <-chan rest.BatchLine, result func(rest.BatchResult)) error {
+// stream is a Send.
+func (c *cluster) stream(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
 	refused := false
 	c.locked(func() {
 		c.streams++
@@ -67,37 +67,30 @@ func (c *cluster) stream(ctx context.Context, address int, lines <-chan rest.Bat
 			c.onWire[team] -= n
 		}
 	})
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case line, ok := <-lines:
-			if !ok {
-				return nil
+	c.locked(func() {
+		for _, line := range lines {
+			mine[line.Team]++
+			if c.onWire[line.Team]++; c.onWire[line.Team] > 1 {
+				c.tooMany = append(c.tooMany, line.Team)
 			}
-			var res *rest.BatchResult
-			broken := false
-			c.locked(func() {
-				mine[line.Team]++
-				if c.onWire[line.Team]++; c.onWire[line.Team] > 1 {
-					c.tooMany = append(c.tooMany, line.Team)
-				}
-				res, broken = c.judge(line)
-			})
-			time.Sleep(time.Millisecond) // of the bubble: what judging takes
-			if broken {
-				return errBroken
-			}
-			if c.silent {
-				continue
-			}
-			c.locked(func() {
-				mine[line.Team]--
-				c.onWire[line.Team]--
-			})
-			result(*res)
+		}
+	})
+	for _, line := range lines {
+		var res *rest.BatchResult
+		broken := false
+		c.locked(func() { res, broken = c.judge(line) })
+		took := time.Millisecond // of the bubble: what judging takes
+		if c.silent {
+			took = 20 * time.Second // until the client gives up
+		}
+		if err := wait(ctx, took); err != nil || broken || c.silent {
+			return errBroken
+		}
+		if err := result(*res); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // judge records a line or not, and says so or not.
@@ -187,7 +180,7 @@ func TestExactlyOnceInOrder(t *testing.T) {
 func runOnce(t *testing.T, c *cluster, text []byte, want map[fsm.TeamID][]string, workers int) string {
 	n := bytes.Count(text, []byte("\n"))
 	told := map[string]int{}
-	cfg := quiet(Config{Stream: c.stream, Workers: workers})
+	cfg := quiet(Config{Send: c.stream, Workers: workers})
 	cfg.Result = func(line Line, res rest.BatchResult) { told[line.Key]++ }
 	sum, err := Run(t.Context(), reader(t, text), cfg)
 	if err != nil || !sum.Complete() || sum.Lines != n || sum.Verdicts["incorrect"] != n {
@@ -218,7 +211,7 @@ func TestAgain(t *testing.T) {
 		text, _ := file(rand.New(rand.NewPCG(7, 0)), 200, 20)
 		c := newCluster(7, 0.3)
 		for i, want := range []int{-1, 200} {
-			sum, err := Run(t.Context(), reader(t, text), quiet(Config{Stream: c.stream, Workers: 3}))
+			sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: c.stream, Workers: 3}))
 			if err != nil || sum.Verdicts["incorrect"] != 200 || want >= 0 && sum.Replayed != want {
 				t.Errorf("run %d: %+v, %v", i, sum, err)
 			}
@@ -239,7 +232,7 @@ func TestBusyTeamDoesNotBlock(t *testing.T) {
 		}
 		c := newCluster(1, 0)
 		busy, before := 0, 0
-		cfg := quiet(Config{Stream: c.stream, Workers: 1})
+		cfg := quiet(Config{Send: c.stream, Workers: 1})
 		cfg.Result = func(line Line, _ rest.BatchResult) {
 			if line.Team == "busy" {
 				busy++
@@ -272,7 +265,7 @@ func TestStalls(t *testing.T) {
 				c := newCluster(7, 0)
 				prepare(c)
 				start := time.Now()
-				sum, err := Run(t.Context(), reader(t, text), quiet(Config{Stream: c.stream, Workers: 2, GiveUp: time.Minute}))
+				sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: c.stream, Workers: 2, GiveUp: time.Minute}))
 				if !errors.Is(err, ErrStalled) || sum.Complete() || sum.Unanswered != 50 {
 					t.Errorf("%+v, %v; want ErrStalled and 50 unanswered", sum, err)
 				}
@@ -294,13 +287,13 @@ func TestSilentStreamIsLeft(t *testing.T) {
 		text, want := file(rand.New(rand.NewPCG(7, 0)), 50, 20)
 		dead, good := newCluster(7, 0), newCluster(7, 0)
 		dead.silent = true
-		stream := func(ctx context.Context, address int, lines <-chan rest.BatchLine, result func(rest.BatchResult)) error {
+		stream := func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
 			if address == 0 {
 				return dead.stream(ctx, address, lines, result)
 			}
 			return good.stream(ctx, address, lines, result)
 		}
-		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Stream: stream, Workers: 1}))
+		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: stream, Workers: 1}))
 		if err != nil || !sum.Complete() {
 			t.Fatalf("%+v, %v", sum, err)
 		}
@@ -312,21 +305,38 @@ func TestSilentStreamIsLeft(t *testing.T) {
 	})
 }
 
+// TestTruncated: lines that a successful response leaves out, or that follow an error without
+// a key, are sent again.
+func TestTruncated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		text, _ := file(rand.New(rand.NewPCG(7, 0)), 50, 20)
+		c := newCluster(7, 0)
+		half := func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
+			if err := c.stream(ctx, address, lines[:(len(lines)+1)/2], result); err != nil || address%2 == 0 {
+				return err
+			}
+			return result(rest.BatchResult{Error: &rest.Problem{Code: "invalid", Detail: "the stream broke off"}})
+		}
+		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: half, Workers: 1}))
+		if err != nil || !sum.Complete() || sum.Verdicts["incorrect"] != 50 {
+			t.Errorf("%+v, %v", sum, err)
+		}
+	})
+}
+
 // TestEnds covers the ends that are no stall: each ends the run at once.
 func TestEnds(t *testing.T) {
-	refuse := func(kind fsm.Kind) Stream {
-		return func(context.Context, int, <-chan rest.BatchLine, func(rest.BatchResult)) error {
+	refuse := func(kind fsm.Kind) Send {
+		return func(context.Context, int, []rest.BatchLine, func(rest.BatchResult) error) error {
 			return fsm.Errorf(kind, "no")
 		}
 	}
-	nonsense := func(_ context.Context, _ int, lines <-chan rest.BatchLine, result func(rest.BatchResult)) error {
-		<-lines
-		result(rest.BatchResult{LineKey: "another", Submission: &rest.Submission{}})
-		return nil
+	nonsense := func(_ context.Context, _ int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
+		return result(rest.BatchResult{LineKey: "another", Submission: &rest.Submission{}})
 	}
 	for _, tt := range []struct {
 		name   string
-		stream Stream
+		stream Send
 		kind   fsm.Kind
 	}{
 		{"forbidden", refuse(fsm.Forbidden), fsm.Forbidden},
@@ -337,7 +347,7 @@ func TestEnds(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				text, _ := file(rand.New(rand.NewPCG(7, 0)), 5, 2)
 				start := time.Now()
-				sum, err := Run(t.Context(), reader(t, text), quiet(Config{Stream: tt.stream, Workers: 2}))
+				sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: tt.stream, Workers: 2}))
 				if err == nil || fsm.KindOf(err) != tt.kind || sum.Complete() {
 					t.Errorf("%+v, %v; want kind %v", sum, err, tt.kind)
 				}
@@ -354,7 +364,7 @@ func TestEnds(t *testing.T) {
 			c.silent = true
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			sum, err := Run(ctx, reader(t, text), quiet(Config{Stream: c.stream, Workers: 2}))
+			sum, err := Run(ctx, reader(t, text), quiet(Config{Send: c.stream, Workers: 2}))
 			if !errors.Is(err, context.DeadlineExceeded) || sum.Unanswered != 5 {
 				t.Errorf("%+v, %v", sum, err)
 			}
@@ -366,8 +376,8 @@ func TestEnds(t *testing.T) {
 // and its team goes on.
 func TestRefusedLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stream := func(_ context.Context, _ int, lines <-chan rest.BatchLine, result func(rest.BatchResult)) error {
-			for line := range lines {
+		stream := func(_ context.Context, _ int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
+			for _, line := range lines {
 				if line.Clue == "locked" {
 					result(rest.BatchResult{LineKey: line.Key, Error: &rest.Problem{Code: "clue_locked"}})
 				} else {
@@ -381,7 +391,7 @@ func TestRefusedLines(t *testing.T) {
 {"key":"3","team":"b","clue":"c","answer":
 `
 		var bad []string
-		cfg := quiet(Config{Stream: stream, Workers: 1})
+		cfg := quiet(Config{Send: stream, Workers: 1})
 		cfg.Bad = func(err *LineError) { bad = append(bad, err.Error()) }
 		sum, err := Run(t.Context(), reader(t, []byte(text)), cfg)
 		if err != nil || sum.Complete() || sum.Lines != 3 || sum.Errors != 2 || sum.Verdicts["correct"] != 1 || sum.Unanswered != 0 {
@@ -399,8 +409,8 @@ func TestPaused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refusals := []string{"hunt_paused", "internal"}
 		var judged []string
-		stream := func(_ context.Context, _ int, lines <-chan rest.BatchLine, result func(rest.BatchResult)) error {
-			for line := range lines {
+		stream := func(_ context.Context, _ int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
+			for _, line := range lines {
 				if len(refusals) > 0 {
 					result(rest.BatchResult{LineKey: line.Key, Error: &rest.Problem{Code: refusals[0]}})
 					refusals = refusals[1:]
@@ -414,7 +424,7 @@ func TestPaused(t *testing.T) {
 		text := `{"key":"1","team":"a","clue":"c","answer":"x"}
 {"key":"2","team":"a","clue":"c","answer":"x"}
 `
-		sum, err := Run(t.Context(), reader(t, []byte(text)), quiet(Config{Stream: stream, Workers: 1}))
+		sum, err := Run(t.Context(), reader(t, []byte(text)), quiet(Config{Send: stream, Workers: 1}))
 		if err != nil || !sum.Complete() || !slices.Equal(judged, []string{"1", "2"}) {
 			t.Errorf("judged %q: %+v, %v", judged, sum, err)
 		}
@@ -453,7 +463,7 @@ func TestPace(t *testing.T) {
 		start := time.Now()
 		pace := Pace{AtLeast: 10 * time.Minute, Total: 100}
 		// Slower than GiveUp between two lines: waiting for time is no stall.
-		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Stream: newCluster(1, 0).stream, Workers: 2, Pace: pace, GiveUp: time.Second}))
+		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: newCluster(1, 0).stream, Workers: 2, Pace: pace, GiveUp: time.Second}))
 		if took := time.Since(start); err != nil || !sum.Complete() || took < 590*time.Second || took > 601*time.Second {
 			t.Errorf("%+v, %v after %v", sum, err, took)
 		}

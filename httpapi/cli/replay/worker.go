@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -10,16 +11,13 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// worker replays its share of the teams. One goroutine runs it; the stream has
-// another and speaks to it through events.
+// worker replays its share of the teams, on one goroutine.
 //
-// Invariants, between two events:
+// Invariants, between two requests:
 //
-//  1. A team with lines is in exactly one of ready, resting and flight: so at
-//     most one line of a team is on the wire, and it is the team's first.
-//  2. flight holds the teams in the order in which their lines were sent, which
-//     is the order in which their results come.
-//  3. queued is the number of lines of all teams; there is no team without one.
+//  1. A team with lines is in exactly one of ready and resting: so a request
+//     has at most one line of a team, and it is the team's first.
+//  2. queued is the number of lines of all teams; there is no team without one.
 type worker struct {
 	run *run
 	in  chan Line
@@ -27,14 +25,10 @@ type worker struct {
 	teams   map[fsm.TeamID]*team
 	ready   []*team // the first line may be sent now
 	resting []*team // the first line must be sent again, later
-	flight  []*team
 	queued  int
 
-	stream  *stream   // nil: none is open
-	address int       // of the next stream
-	breaks  int       // streams that broke since the last result
-	heard   time.Time // of the stream, or of its first line
-	openAt  time.Time
+	address  int // of the next request
+	failures int // requests that failed since the last result
 }
 
 // team is a team with lines that have no result yet, in the file's order.
@@ -44,77 +38,47 @@ type team struct {
 	until time.Time
 }
 
-// stream is an open Stream. Its channels hold a whole window, so neither the
-// worker nor the stream ever waits for the other to read.
-type stream struct {
-	lines  chan rest.BatchLine
-	events chan event
-	cancel context.CancelFunc
-}
-
-// event is a result, or the end of the stream.
-type event struct {
-	result rest.BatchResult
-	ended  bool
-	err    error
-}
-
-const (
-	// tick is how often resting lines are looked at.
-	tick = 10 * time.Millisecond
-	// maxQuiet is how long a stream with lines on the wire may be silent: twice
-	// what a node takes for a line at most. Then its node hangs, or is gone
-	// without a word.
-	maxQuiet = 20 * time.Second
-	// goodbye is how long the end of a stream without open lines may take.
-	goodbye = time.Second
-)
+// tick is how often resting lines are looked at.
+const tick = 10 * time.Millisecond
 
 func newWorker(r *run, id int) *worker {
-	return &worker{run: r, in: make(chan Line, window), teams: map[fsm.TeamID]*team{}, address: id}
+	return &worker{run: r, in: make(chan Line, maxInbox), teams: map[fsm.TeamID]*team{}, address: id}
 }
 
 // loop returns nil when every line of the worker has a definite result, or why
 // that cannot come.
 func (w *worker) loop(ctx context.Context) error {
-	defer w.hangUp()
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
-	in := w.in
-	for {
-		if in == nil && w.queued == 0 {
-			return nil
+	for in := w.in; in != nil || w.queued > 0; {
+		for len(in) > 0 && w.queued < maxQueued {
+			w.enqueue(<-in)
 		}
-		w.send(ctx, time.Now())
+		if w.wakeUp(time.Now()); len(w.ready) > 0 {
+			if err := w.send(ctx); err != nil {
+				return err
+			}
+			continue
+		}
 		accept := in
 		if w.queued >= maxQueued {
 			accept = nil
 		}
-		var events chan event
-		if w.stream != nil {
-			events = w.stream.events
-		}
 		var wake <-chan time.Time
-		if len(w.resting) > 0 || len(w.flight) > 0 || len(w.ready) > 0 {
-			wake = ticker.C
+		if len(w.resting) > 0 {
+			wake = time.After(tick)
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case line, ok := <-accept:
-			if !ok {
+			if ok {
+				w.enqueue(line)
+			} else {
 				in = nil
-				continue
 			}
-			w.enqueue(line)
-		case ev := <-events:
-			if err := w.handle(ev, time.Now()); err != nil {
-				return err
-			}
-		case now := <-wake:
-			w.wakeUp(now)
+		case <-wake:
 		}
 	}
+	return nil
 }
 
 func (w *worker) enqueue(line Line) {
@@ -128,78 +92,63 @@ func (w *worker) enqueue(line Line) {
 	t.lines = append(t.lines, line)
 }
 
-// send puts lines of ready teams on the wire, and opens a stream for them if
-// none is open and the last one's pause is over.
-func (w *worker) send(ctx context.Context, now time.Time) {
-	if len(w.ready) == 0 || w.stream == nil && now.Before(w.openAt) {
-		return
-	}
-	if w.stream == nil {
-		w.stream = w.open(ctx)
-	}
-	for len(w.ready) > 0 && len(w.flight) < window {
-		t := w.ready[0]
-		w.ready = w.ready[1:]
-		if len(w.flight) == 0 {
-			w.heard = now
-		}
-		w.flight = append(w.flight, t)
-		w.stream.lines <- t.lines[0].BatchLine
-	}
-}
+var (
+	errMismatch  = errors.New("the node returned a result for a line that was not sent, or out of order")
+	errTruncated = errors.New("the response ended before every line had a result")
+)
 
-func (w *worker) open(ctx context.Context) *stream {
-	ctx, cancel := context.WithCancel(ctx)
-	s := &stream{
-		lines:  make(chan rest.BatchLine, window),
-		events: make(chan event, window+1),
-		cancel: cancel,
+// send makes one request with the first lines of ready teams. Its error ends the run.
+func (w *worker) send(ctx context.Context) error {
+	n := min(len(w.ready), window)
+	flight := w.ready[:n]
+	w.ready = w.ready[n:]
+	lines := make([]rest.BatchLine, n)
+	for i, t := range flight {
+		lines[i] = t.lines[0].BatchLine
 	}
-	address := w.address
-	go func() {
-		err := w.run.cfg.Stream(ctx, address, s.lines, func(r rest.BatchResult) {
-			select {
-			case s.events <- event{result: r}:
-			case <-ctx.Done(): // more results than lines: the worker has hung up
-			}
-		})
-		s.events <- event{ended: true, err: err}
-	}()
-	return s
-}
-
-// handle takes one event of the stream in. Its error ends the run.
-func (w *worker) handle(ev event, now time.Time) error {
-	if ev.ended {
-		w.stream.cancel()
-		w.stream = nil
-		if fatal(ev.err) {
-			return ev.err
+	err := w.run.cfg.Send(ctx, w.address, lines, func(res rest.BatchResult) error {
+		if res.Error != nil && res.LineKey == "" { // the node stops, or the request was cut off
+			return errors.New(res.Error.Detail)
 		}
-		if ev.err != nil {
-			w.run.trouble(ev.err.Error())
+		// Teams may use the same keys, so a result is matched by position and key.
+		if len(flight) == 0 || res.LineKey != flight[0].lines[0].Key {
+			return errMismatch
 		}
-		w.broken(now)
+		t := flight[0]
+		flight = flight[1:]
+		return w.handle(t, res)
+	})
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case fatal(err):
+		return err
+	case len(flight) == 0:
 		return nil
 	}
-	if p := ev.result.Error; p != nil && ev.result.LineKey == "" && again(fsm.KindByCode(p.Code)) {
-		return nil // the node stops: the stream's end comes next
+	w.run.trouble(cmp.Or(err, errTruncated).Error())
+	for _, t := range flight {
+		w.rest(t, 0)
 	}
-	if len(w.flight) == 0 || ev.result.LineKey != w.flight[0].lines[0].Key {
-		return errors.New("the node answered lines that were not sent, or out of order: it speaks another protocol")
+	w.address++
+	w.failures++
+	return wait(ctx, pause(w.failures))
+}
+
+// handle processes the result of a team's first line. Its error ends the run.
+func (w *worker) handle(t *team, res rest.BatchResult) error {
+	w.failures = 0
+	if p := res.Error; p != nil {
+		switch kind := fsm.KindByCode(p.Code); {
+		case again(kind) || kind == fsm.Internal && t.tries < triesInside:
+			w.run.trouble(p.Detail)
+			w.rest(t, time.Duration(p.RetryAfterMS)*time.Millisecond)
+			return nil
+		case kind == fsm.Unauthenticated:
+			return &fsm.Error{Kind: kind, Msg: p.Detail} // the token was revoked, for all that follow too
+		}
 	}
-	t := w.flight[0]
-	w.flight = w.flight[1:]
-	w.breaks, w.heard = 0, now
-	if p := ev.result.Error; p != nil && (again(fsm.KindByCode(p.Code)) || fsm.KindByCode(p.Code) == fsm.Internal && t.tries < triesInside) {
-		w.run.trouble(p.Detail)
-		w.rest(t, now, time.Duration(p.RetryAfterMS)*time.Millisecond)
-		return nil
-	}
-	if p := ev.result.Error; p != nil && fsm.KindByCode(p.Code) == fsm.Unauthenticated {
-		return &fsm.Error{Kind: fsm.Unauthenticated, Msg: p.Detail} // it was revoked, for all that follow too
-	}
-	w.settle(t, ev.result)
+	w.settle(t, res)
 	return nil
 }
 
@@ -216,32 +165,16 @@ func (w *worker) settle(t *team, res rest.BatchResult) {
 	w.run.settle(line, res)
 }
 
-// broken puts all that was on the wire aside, to be sent again through the next
-// address. A stream that ends although nothing is on the wire was idle.
-func (w *worker) broken(now time.Time) {
-	w.address++
-	w.breaks++
-	w.openAt = now.Add(pause(w.breaks))
-	for _, t := range w.flight {
-		w.rest(t, now, 0)
-	}
-	w.flight = nil
-}
-
 // rest keeps a team back until its first line may be sent again.
-func (w *worker) rest(t *team, now time.Time, atLeast time.Duration) {
+func (w *worker) rest(t *team, atLeast time.Duration) {
 	t.tries++
-	t.until = now.Add(max(pause(t.tries), min(atLeast, maxPause)))
+	t.until = time.Now().Add(max(pause(t.tries), min(atLeast, maxPause)))
 	w.resting = append(w.resting, t)
 	w.run.resent()
 }
 
-// wakeUp ends the rest of teams whose time has come, and a stream that has
-// been silent for too long.
+// wakeUp makes the resting teams ready whose pause is over.
 func (w *worker) wakeUp(now time.Time) {
-	if len(w.flight) > 0 && now.Sub(w.heard) > maxQuiet {
-		w.stream.cancel()
-	}
 	still := w.resting[:0]
 	for _, t := range w.resting {
 		if t.until.After(now) {
@@ -252,25 +185,6 @@ func (w *worker) wakeUp(now time.Time) {
 	}
 	clear(w.resting[len(still):])
 	w.resting = still
-}
-
-// hangUp ends the stream and waits until nothing of it runs any more.
-func (w *worker) hangUp() {
-	if w.stream == nil {
-		return
-	}
-	close(w.stream.lines)
-	if w.queued > 0 {
-		w.stream.cancel()
-	} else {
-		defer time.AfterFunc(goodbye, w.stream.cancel).Stop()
-	}
-	for ev := range w.stream.events {
-		if ev.ended {
-			break
-		}
-	}
-	w.stream.cancel()
 }
 
 // triesInside is how often a line is sent again on which a node failed inside, or for a reason that
@@ -287,13 +201,13 @@ func again(k fsm.Kind) bool {
 	return false
 }
 
-// fatal reports whether a stream ended in a way that another one would, too.
+// fatal reports whether a request failed in a way that another one would, too.
 func fatal(err error) bool {
 	if err == nil || again(fsm.KindOf(err)) {
 		return false
 	}
 	_, told := errors.AsType[*fsm.Error](err)
-	return told && fsm.KindOf(err) != fsm.Internal
+	return told && fsm.KindOf(err) != fsm.Internal || errors.Is(err, errMismatch)
 }
 
 // pause grows with every try and is jittered, so that what failed together does
