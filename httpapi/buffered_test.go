@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"cairn/cluster"
 	"cairn/fsm"
@@ -124,4 +125,27 @@ type freshReads struct {
 func (f *freshReads) FreshHunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, error) {
 	f.count.Add(1)
 	return f.inner.FreshHunt(ctx, id)
+}
+
+// TestBatchHeaderDelay: the response to a buffered batch does not begin the moment its body
+// ends, but a slow batch still shows progress.
+func TestBatchHeaderDelay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		s.withMaze(t)
+		next := make(chan struct{})
+		s.cluster.Before = func(context.Context, cluster.Submission) error { <-next; return nil }
+		body := batchLine("1", "red", "gate", "x") + batchLine("2", "red", "gate", "y")
+		w := httptest.NewRecorder()
+		go postBatch(s, w, strings.NewReader(body), len(body), "")
+		if synctest.Wait(); w.Flushed {
+			t.Error("the header was sent at once")
+		}
+		time.Sleep(time.Second)
+		next <- struct{}{}
+		if synctest.Wait(); strings.Count(w.Body.String(), "\n") != 1 {
+			t.Errorf("after a second, want the first result; got %q", w.Body)
+		}
+		close(next)
+	})
 }

@@ -24,6 +24,11 @@ const (
 	// flushBytes is how much of the answer gathers before it is sent even though
 	// more is at hand.
 	flushBytes = 32 << 10
+	// headerDelay is how long the response to a buffered batch is not flushed, unless it
+	// is complete or has flushBytes. A proxy built on Go's net/http reads the request body
+	// once more after it has forwarded the last byte, and aborts the response if that has
+	// begun in the meantime.
+	headerDelay = 500 * time.Millisecond
 	// bufferedShare is how many bytes of its body any batch may buffer. A larger
 	// one needs a permit of gates.batches, or is Overloaded.
 	bufferedShare = 1 << 20
@@ -325,21 +330,27 @@ func (s *stream) write(w io.Writer) (err error) {
 		}
 		buf = buf[:0]
 	}
-	send() // the header
+	begin := time.Now()
+	idle := func() {
+		if !s.received.Load() || time.Since(begin) >= headerDelay {
+			send()
+		}
+	}
+	idle() // the header
 	for {
 		var sl *slot
 		var ok bool
 		select {
 		case sl, ok = <-s.queue:
 		default:
-			send()
+			idle()
 			sl, ok = <-s.queue
 		}
 		if !ok {
 			send()
 			return err
 		}
-		s.await(sl, send)
+		s.await(sl, idle)
 		if buf = append(sl.task.append(buf), '\n'); len(buf) >= flushBytes {
 			send()
 		}
