@@ -61,7 +61,12 @@ func TestReverseProxy(t *testing.T) {
 				}
 				return nil
 			}
-			proxy := httptest.NewServer(p)
+			proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				// A MultiReader does not read its source again after EOF. That removes a race inside
+				// the proxy, whose last read of a fully forwarded body may follow a fast response.
+				r.Body = io.NopCloser(io.MultiReader(r.Body))
+				p.ServeHTTP(w, r)
+			}))
 			defer proxy.Close()
 			checkBatches(t, proxy.URL)
 			checkETags(t, proxy.URL)
