@@ -12,6 +12,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -119,15 +121,32 @@ func checkBatches(t *testing.T, proxy string) {
 		t.Errorf("replay printed %s", out)
 	}
 	const posted = 1200 // just below 1 MiB
-	for name, body := range map[string]io.Reader{
-		"with a length": strings.NewReader(submissions("l", posted)),
-		"chunked":       struct{ io.Reader }{strings.NewReader(submissions("c", posted))},
-	} {
-		resp, results := send(t, "POST", proxy+"/v1/hunts/maze/submissions:batch", body)
+	for _, name := range []string{"sized", "chunked"} {
+		body := submissions(name[:1], posted)
+		var headers []string
+		if name == "sized" {
+			headers = []string{"Content-Length", strconv.Itoa(len(body))}
+		}
+		resp, results := send(t, "POST", proxy+"/v1/hunts/maze/submissions:batch", slowUpload(body), headers...)
 		if n := strings.Count(results, `"incorrect"`); n != posted {
-			t.Errorf("a batch %s: %s, %d results for %d lines", name, resp.Status, n, posted)
+			t.Errorf("a %s batch: %s, %d results for %d lines", name, resp.Status, n, posted)
 		}
 	}
+}
+
+// slowUpload yields text in pieces, so that a response which does not wait for its end begins earlier.
+func slowUpload(text string) io.Reader {
+	r, w := io.Pipe()
+	go func() {
+		defer w.Close()
+		for piece := range slices.Chunk([]byte(text), 16<<10) {
+			if _, err := w.Write(piece); err != nil {
+				return
+			}
+			time.Sleep(2 * time.Millisecond)
+		}
+	}()
+	return r
 }
 
 // checkETags sends back the ETags that the proxy returned.
@@ -162,6 +181,9 @@ func send(t *testing.T, method, url string, body io.Reader, headers ...string) (
 	req.Header.Set("Authorization", "Bearer "+apitest.Admin)
 	for i := 0; i < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
+	}
+	if n, err := strconv.ParseInt(req.Header.Get("Content-Length"), 10, 64); err == nil {
+		req.ContentLength = n
 	}
 	transport := &http.Transport{ExpectContinueTimeout: time.Minute}
 	defer transport.CloseIdleConnections()
