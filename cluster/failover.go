@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,10 +15,11 @@ import (
 )
 
 // A group whose leader is gone elects another by itself after an election
-// timeout. Two things make it faster. A process that ended resets its
+// timeout. Three things make it faster. A process that ended resets its
 // connections, and its port refuses new ones: followers that see both stand for
-// election at once. And of a node that fell silent the controller's leader tells
-// a follower, see watcher.nominate.
+// election at once. If a node falls silent, the controller's leader nominates a
+// follower in each group that it led, see watcher.nominate. If the silent node is
+// the controller's leader, the controller's other voters do so, see monitorController.
 
 const (
 	helloTimeout = 500 * time.Millisecond
@@ -146,7 +148,94 @@ func (f *failover) stand(g *group.Group, gone fsm.NodeID) {
 // silence that makes a node suspect.
 const reachesFor = time.Second
 
-// serveNominate takes the controller leader's advice to stand for election.
+// monitorController detects a silent controller leader, which the watcher cannot do because it
+// runs on that node. Raft's own timers would take up to three heartbeat timeouts.
+func (f *failover) monitorController() {
+	n, g := f.node, f.node.control.group
+	for {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-n.tick(reportEvery / watchesPerBeat):
+		}
+		if leader := g.Leader(); !leader.IsZero() && g.Silence() >= f.probeAfter() && !n.stopping.Load() {
+			f.replaceController(leader.Node)
+		}
+	}
+}
+
+// probeAfter is the silence, two heartbeat intervals, after which the controller's leader is
+// probed. With the probe's helloTimeout it equals the silence that makes any other node suspect.
+func (f *failover) probeAfter() time.Duration { return f.node.conf.Timing.Heartbeat / 2 }
+
+// replaceController nominates successors in all groups led by the controller's leader, if that node
+// does not respond and a majority of the controller's voters have lost contact with it. Nomination
+// bypasses Raft's pre-vote, so without the majority one broken link would depose a healthy leader.
+func (f *failover) replaceController(silent fsm.NodeID) {
+	n, g := f.node, f.node.control.group
+	conf, err := g.Configuration()
+	if self, _ := conf.Has(g.Replica()); err != nil || !self.Voter {
+		return
+	}
+	ctx, cancel := context.WithTimeout(n.ctx, helloTimeout)
+	defer cancel()
+	peers := n.pollPeers(ctx)
+	if _, responded := peers[silent]; responded {
+		return
+	}
+	// Wait even if the call failed at once. Several voters poll at about the same time, and they
+	// choose the same candidates only if none of them has started an election yet.
+	<-ctx.Done()
+	agree, voters := countVoters(conf, peers, func(p peerStatus) bool { return p.Silence >= f.probeAfter() })
+	if 2*agree <= voters || g.Silence() < f.probeAfter() {
+		return
+	}
+	best := candidates{}
+	for _, p := range peers {
+		best.consider(controllerGroup, p.Controller, silent)
+		for _, r := range p.Report.Replicas {
+			best.consider(groupOf(r.Partition), r, silent)
+		}
+	}
+	n.nominate(silent, best)
+}
+
+// candidates holds, by group, the replica that should replace a silent leader.
+type candidates map[uint32]replicaReport
+
+// consider keeps r if it is a voter that follows the silent node and has the longest log so far.
+func (c candidates) consider(g uint32, r replicaReport, silent fsm.NodeID) {
+	if b, ok := c[g]; r.Voter && r.Leader.Node == silent &&
+		(!ok || cmp.Or(cmp.Compare(r.Term, b.Term), cmp.Compare(r.Last, b.Last), -cmp.Compare(r.Replica.Node, b.Replica.Node)) > 0) {
+		c[g] = r
+	}
+}
+
+// nominate asks each candidate to campaign.
+func (n *Node) nominate(silent fsm.NodeID, best candidates) {
+	ctx, cancel := context.WithTimeout(n.ctx, reportEvery/watchesPerBeat)
+	defer cancel()
+	var all sync.WaitGroup
+	for g, r := range best {
+		var m wire.Writer
+		m.Uvarint(r.Term)
+		m.String(r.Leader.String())
+		all.Go(func() {
+			if r.Replica.Node == n.id.Node {
+				_ = n.serveNominate(g, m.B)
+				return
+			}
+			// One that is lost leaves the group to its own election timeout.
+			_, _ = n.link.Call(ctx, r.Replica.Node, kindNominate, g, m.B)
+		})
+	}
+	all.Wait()
+	if len(best) > 0 {
+		n.log.Warn("a node is silent: other nodes stand for election in its groups", "member", silent, "groups", len(best))
+	}
+}
+
+// serveNominate handles a request to campaign, see nominate.
 func (n *Node) serveNominate(id uint32, body []byte) error {
 	r := wire.NewReader(body)
 	term, name := r.Uvarint(), r.String(maxReplicaName)

@@ -147,6 +147,7 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 	n.goes(n.complete)
 	n.goes(n.reports.send)
 	n.goes(n.watcher.run)
+	n.goes(n.failover.monitorController)
 	n.goes(func() { n.reports.stall.run(n.ctx) })
 	n.goes(n.depart)
 	if n.id.Founding {
@@ -343,6 +344,8 @@ func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32
 		return n.reports.receive(from, body)
 	case kindView:
 		return n.reports.serveView()
+	case kindStatus:
+		return packView(n.peerStatus())
 	case kindRenew:
 		return n.serveRenew(ctx, from)
 	case kindApplied:

@@ -66,7 +66,8 @@ type reports struct {
 	toldLost   time.Time         // when the last reply came that named any lost partitions
 	lostNow    []fsm.PartitionID // those, as the controller's leader
 
-	answered, lost atomic.Uint64 // heartbeats
+	answered, lost atomic.Uint64          // heartbeats
+	last           atomic.Pointer[report] // the latest one made here; nil before the first
 
 	making     sync.Mutex // a report, and guards what follows
 	packs      bool       // who answered last can read packed reports
@@ -98,6 +99,7 @@ func (rp *reports) once() {
 	defer rp.making.Unlock()
 	own := rp.own()
 	own.Stall = rp.stall.take()
+	rp.last.Store(&own)
 	rp.tell(&own)
 }
 
@@ -401,10 +403,7 @@ func (rp *reports) view(ctx context.Context) (map[fsm.NodeID]heard, error) {
 			out = rp.judged()
 			return nil
 		},
-		decode: func(raw []byte) (err error) {
-			out, err = unpackView(raw)
-			return err
-		},
+		decode: func(raw []byte) error { return unpackView(raw, &out) },
 	})
 	return out, err
 }

@@ -36,6 +36,7 @@ const (
 	kindStateHash                                 // -> what a replica has of a checkpoint
 	kindFollowed                                  // kindCommands, then the marks of those that are followed
 	kindMembers                                   // the caller's address -> the member list
+	kindStatus                                    // -> the node's peerStatus
 )
 
 // flagGathered is added to the kind of a call whose context is one of admit.Gathered, and makes that of its handler one.

@@ -168,7 +168,7 @@ func viewPartition(row controller.Partition, heard map[fsm.NodeID]heard, up map[
 // packView encodes what everybody told, deflated if it is too long for an answer, as that
 // of a few thousand partitions is. JSON begins with a brace, which no first block of several
 // that deflate writes does: it would be the last one.
-func packView(all map[fsm.NodeID]heard) ([]byte, error) {
+func packView(all any) ([]byte, error) {
 	raw, err := json.Marshal(all)
 	if err != nil || len(raw) <= link.MaxBody {
 		return raw, err
@@ -177,13 +177,13 @@ func packView(all map[fsm.NodeID]heard) ([]byte, error) {
 }
 
 // unpackView reads what packView wrote.
-func unpackView(raw []byte) (all map[fsm.NodeID]heard, err error) {
+func unpackView(raw []byte, into any) (err error) {
 	if !bytes.HasPrefix(raw, []byte("{")) {
 		if raw, err = inflate(raw); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return all, json.Unmarshal(raw, &all)
+	return json.Unmarshal(raw, into)
 }
 
 // Route is where a partition's leader serves clients, as far as is known here.

@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"cmp"
-	"context"
 	"maps"
 	"slices"
 	"sync"
@@ -11,7 +9,6 @@ import (
 	"cairn/cluster/health"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/wire"
 )
 
 // watchesPerBeat is how often the controller's leader looks at who is silent, for each
@@ -350,37 +347,14 @@ func (w *watcher) commit(what string, nodes []fsm.NodeID, cmd controller.Command
 // nominate has other nodes stand for election in the groups that a silent node
 // led: of each group the live voter whose log is longest.
 func (w *watcher) nominate(silent fsm.NodeID) {
-	reports := w.node.reports.list()
-	best := map[fsm.PartitionID]replicaReport{}
-	for id, h := range reports {
+	best := candidates{}
+	for id, h := range w.node.reports.list() {
 		if s, _ := w.state(id); id == silent || s != health.Alive {
 			continue
 		}
 		for _, r := range h.Report.Replicas {
-			if b, ok := best[r.Partition]; r.Voter && r.Leader.Node == silent &&
-				(!ok || cmp.Or(cmp.Compare(r.Term, b.Term), cmp.Compare(r.Last, b.Last), -cmp.Compare(r.Replica.Node, b.Replica.Node)) > 0) {
-				best[r.Partition] = r
-			}
+			best.consider(groupOf(r.Partition), r, silent)
 		}
 	}
-	ctx, cancel := context.WithTimeout(w.node.ctx, reportEvery/watchesPerBeat)
-	defer cancel()
-	var all sync.WaitGroup
-	for _, r := range best {
-		var m wire.Writer
-		m.Uvarint(r.Term)
-		m.String(r.Leader.String())
-		all.Go(func() {
-			if r.Replica.Node == w.node.id.Node {
-				_ = w.node.serveNominate(groupOf(r.Partition), m.B)
-				return
-			}
-			// One that is lost leaves the group to its own election timeout.
-			_, _ = w.node.link.Call(ctx, r.Replica.Node, kindNominate, groupOf(r.Partition), m.B)
-		})
-	}
-	all.Wait()
-	if len(best) > 0 {
-		w.node.log.Warn("a node is silent: other nodes stand for election in its groups", "member", silent, "groups", len(best))
-	}
+	w.node.nominate(silent, best)
 }
