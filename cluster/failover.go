@@ -265,7 +265,7 @@ func (n *Node) serveNominate(id uint32, body []byte) error {
 		}
 	}
 	if g.Nominate(term, leader) {
-		n.log.Info("the leader's node is silent: standing for election, as the controller advises", "group", g.Name(), "term", term, "leader", leader)
+		n.log.Info("the leader's node is silent: standing for election", "group", g.Name(), "term", term, "leader", leader)
 	}
 	return nil
 }

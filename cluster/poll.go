@@ -68,7 +68,7 @@ func countVoters(conf group.Configuration, peers map[fsm.NodeID]peerStatus, matc
 			continue
 		}
 		voters++
-		if p := peers[s.Replica.Node]; p.Controller.Replica == s.Replica && match(p) {
+		if p, ok := peers[s.Replica.Node]; ok && p.Controller.Replica == s.Replica && match(p) {
 			matching++
 		}
 	}

@@ -46,16 +46,28 @@ func (n *Node) Ready() []Check {
 		replicas = n.checkDamage()
 	}
 	return []Check{
-		check("controller", ruled || goesOn, "no leader of the controller is known"),
+		check("controller", ruled || goesOn, n.noController()),
 		check("table", n.caughtUp.Load(), "the present partition table has not arrived"),
 		replicas,
 		n.checkDisk(),
 		check("address", !n.reports.lastReply().Unheard, "other nodes cannot reach this one at "+n.conf.Advertise),
-		check("calls", goesOn || n.reports.unanswered() < silenceOf(n.control.state()), "this node hears others and cannot call the controller's leader: is something in the way of connections that it opens?"),
+		check("calls", !ruled || n.reports.unanswered() < silenceOf(n.control.state()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
 		n.checkClock(),
 		n.checkDuty(),
 		check("stopping", !n.stopping.Load(), "the node is stopping"),
 	}
+}
+
+// noController describes the lack of a controller leader. It calls no other node, so it is safe
+// to use for anonymous requests.
+func (n *Node) noController() string {
+	conf, _ := n.control.group.Configuration() // empty on error
+	_, voters := countVoters(conf, nil, nil)
+	text := fmt.Sprintf("no contact with a controller leader for %v", n.control.group.Silence().Round(time.Second))
+	if voters == 0 { // this node has just joined
+		return text
+	}
+	return fmt.Sprintf("%s: the quorum (%d of %d voters) is lost, or unreachable from this node", text, voters/2+1, voters)
 }
 
 // namedFor is how long it counts that another node named a leader of the controller. Each names a

@@ -106,7 +106,8 @@ func (n *Node) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, tt
 // has passed: whoever has not applied it by then no longer trusts its copy.
 const tokenLease = 5 * time.Second
 
-// RevokeToken removes a token. Once it returns nil, nobody honours the token.
+// RevokeToken removes a token. Once it returns nil, no node accepts the token, with the one
+// exception described at AuthenticateStale.
 func (n *Node) RevokeToken(ctx context.Context, id string) error {
 	if err := n.control.catchUp(ctx); err != nil {
 		return err
@@ -184,6 +185,30 @@ func (n *Node) token(ctx context.Context, presented string) (controller.Token, e
 		}
 	}
 }
+
+// AuthenticateStale is Authenticate for the requests that StaleView serves, and for no others. It
+// accepts an unexpired admin token from this node's copy of the controller's state however old that
+// is, since without a quorum no copy can be confirmed. A token revoked after this node lost contact
+// therefore passes; callers must call Authenticate too unless the view turns out to be local.
+//
+// A node that has not caught up since it started accepts no stored token this way: its copy is a
+// snapshot, which may hold tokens that were revoked long ago.
+func (n *Node) AuthenticateStale(ctx context.Context, presented string) (*Principal, error) {
+	t, ok := n.control.state().TokenByHash(link.HashToken(presented))
+	if ok && t.Role == "admin" && (t.Expires == 0 || t.Expires > n.now()) && n.caughtUp.Load() {
+		return &Principal{Role: t.Role, Expires: t.Expires}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
+	defer cancel()
+	p, err := n.Authenticate(ctx, presented)
+	if err != nil && fsm.KindOf(err) == fsm.Unavailable && n.control.group.Silence() >= reachesFor {
+		return nil, fsm.Errorf(fsm.Unavailable, "this node cannot verify the token: %s", n.noController())
+	}
+	return p, err
+}
+
+// verifyTimeout bounds how long AuthenticateStale waits for the controller.
+const verifyTimeout = 2 * time.Second
 
 // Authenticate resolves a bearer token.
 func (n *Node) Authenticate(ctx context.Context, presented string) (*Principal, error) {

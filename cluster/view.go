@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/group"
 	"cairn/cluster/health"
 	"cairn/cluster/link"
 	"cairn/fsm"
@@ -20,12 +21,13 @@ type View struct {
 	Leader     fsm.NodeID // of the controller
 	Nodes      []NodeView
 	Partitions []PartitionView
+	Local      *LocalView // nil unless the view was built without the controller's leader, see StaleView
 }
 
 // NodeView is a member with what it last told.
 type NodeView struct {
 	controller.Member
-	Status     string // alive, suspect, down, draining, left
+	Status     string // alive, suspect, down, draining, left; unreachable in a local view
 	Slow       bool   // it leads nothing because its disk, CPU or clock is not fit
 	Controller string // leader, voter, non_voter
 	Heard      bool   // whether the rest is known
@@ -41,7 +43,7 @@ type NodeView struct {
 type PartitionView struct {
 	controller.Partition
 	Leader  fsm.NodeID
-	State   string // ok, repairing, quorum_lost
+	State   string // ok, repairing, degraded, quorum_lost
 	Members []MemberView
 }
 
@@ -82,8 +84,20 @@ func (n *Node) View(ctx context.Context) (*View, error) {
 	if n.control.group.Leads() {
 		v.Leader = n.id.Node
 	}
+	v.fill(conf, heard, alive(v.State))
+	return v, nil
+}
+
+// fill adds the nodes and partitions, given the controller's configuration, the nodes'
+// reports, and which nodes count as up.
+func (v *View) fill(conf group.Configuration, heard map[fsm.NodeID]heard, up map[fsm.NodeID]bool) {
+	running := map[fsm.NodeID]bool{}
 	for _, m := range v.State.Members() {
 		nv := viewNode(m, heard[m.ID])
+		if v.Local != nil && m.State != controller.Left {
+			nv.Status = localStatus(m, up[m.ID])
+		}
+		running[m.ID] = nv.running()
 		s, _ := conf.Has(fsm.Replica{Node: m.ID, Incarnation: m.Incarnation})
 		switch {
 		case m.ID == v.Leader:
@@ -95,11 +109,49 @@ func (n *Node) View(ctx context.Context) (*View, error) {
 		}
 		v.Nodes = append(v.Nodes, nv)
 	}
-	up := alive(v.State)
 	for _, row := range v.State.Partitions() {
-		v.Partitions = append(v.Partitions, viewPartition(row, heard, up))
+		p := viewPartition(row, heard, up)
+		// Nothing is copied while the table still assigns a replica to a node that is down.
+		if p.State == "repairing" && slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !running[t.Replica.Node] }) {
+			p.State = "degraded"
+		}
+		v.Partitions = append(v.Partitions, p)
 	}
-	return v, nil
+}
+
+func (v NodeView) running() bool { return v.Status == "alive" || v.Status == "draining" }
+
+// FailureTolerance returns how many more nodes, whichever they are, can fail before the
+// controller or a partition loses its quorum. It is 0 if one has lost it already.
+func (v *View) FailureTolerance() int {
+	running := map[fsm.NodeID]bool{}
+	voters, live := 0, 0
+	for _, m := range v.Nodes {
+		running[m.ID] = m.running()
+		if m.Controller != "non_voter" {
+			voters++
+			if m.running() {
+				live++
+			}
+		}
+	}
+	tolerance := live - (voters/2 + 1)
+	for _, p := range v.Partitions {
+		if p.State == quorumLost {
+			return 0
+		}
+		voters, live = 0, 0
+		for _, m := range p.Members {
+			if m.Voter {
+				voters++
+				if running[m.Node] {
+					live++
+				}
+			}
+		}
+		tolerance = min(tolerance, live-(voters/2+1))
+	}
+	return max(tolerance, 0)
 }
 
 // viewNode joins a member with its last report.

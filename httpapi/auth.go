@@ -90,6 +90,9 @@ func (a *api) authenticate(c *call) (*Principal, error) {
 		return nil, errNoToken
 	}
 	c.token = token
+	if c.route.localView && c.consistency() == Stale {
+		return a.Cluster.AuthenticateStale(c.ctx, token)
+	}
 	return a.Cluster.Authenticate(c.ctx, token)
 }
 

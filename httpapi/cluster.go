@@ -95,6 +95,9 @@ type Tokens interface {
 	// expired or forged. A team token's signature and incarnation are checked
 	// here; its generation by the partition, in Submit, or by CheckTeam.
 	Authenticate(ctx context.Context, token string) (*Principal, error)
+	// AuthenticateStale is Authenticate, but may accept an admin token whose revocation this
+	// node has missed. Its result authorizes local views of the cluster and nothing else.
+	AuthenticateStale(ctx context.Context, token string) (*Principal, error)
 	// CheckTeam asks the partition whether a team principal's generation holds, for
 	// a stale read as of a few seconds ago.
 	CheckTeam(ctx context.Context, p *Principal, c Consistency) error
@@ -110,8 +113,10 @@ type Tokens interface {
 // Operator is the view of the cluster.
 type Operator interface {
 	Routing(ctx context.Context) (*rest.Routing, error)
-	Cluster(ctx context.Context) (*rest.Cluster, error)
-	Partitions(ctx context.Context) (*rest.Partitions, error)
+	// Cluster and Partitions need the controller's leader, unless c is Stale: then they fall
+	// back to this node's own view, and set Local.
+	Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
+	Partitions(ctx context.Context, c Consistency) (*rest.Partitions, error)
 	Snapshots(ctx context.Context) (*rest.Snapshots, error)
 	// Drain, Undrain, Leave and Remove change what is wanted of a node, named by
 	// its id, its name or the beginning of its id, and return it as it is then.

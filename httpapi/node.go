@@ -31,15 +31,30 @@ func (n Node) Routing(context.Context) (*rest.Routing, error) {
 	return out, nil
 }
 
+func (n Node) view(ctx context.Context, c Consistency) (*cluster.View, error) {
+	if c == Stale {
+		return n.StaleView(ctx)
+	}
+	return n.View(ctx)
+}
+
+func restLocal(l *cluster.LocalView) *rest.LocalView {
+	if l == nil {
+		return nil
+	}
+	return &rest.LocalView{Node: l.Node, QuorumLost: l.QuorumLost(), Voters: l.Voters, Reachable: l.Reachable, SilenceMS: l.Silence.Milliseconds()}
+}
+
 // Cluster is the cluster at a glance.
-func (n Node) Cluster(ctx context.Context) (*rest.Cluster, error) {
-	v, err := n.View(ctx)
+func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error) {
+	v, err := n.view(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	out := &rest.Cluster{
 		ID: v.State.Cluster(), FeatureLevel: v.State.Level(), ControllerLeader: v.Leader, Nodes: []rest.Node{},
 		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: len(v.State.Hunts()),
+		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local),
 	}
 	for _, m := range v.Nodes {
 		if m.ID == n.ID() {
@@ -195,12 +210,12 @@ func restCheckpoint(c *cluster.Comparison) rest.Checkpoint {
 }
 
 // Partitions lists the partitions as they are and as they are wished.
-func (n Node) Partitions(ctx context.Context) (*rest.Partitions, error) {
-	v, err := n.View(ctx)
+func (n Node) Partitions(ctx context.Context, c Consistency) (*rest.Partitions, error) {
+	v, err := n.view(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	out := &rest.Partitions{Partitions: []rest.Partition{}}
+	out := &rest.Partitions{Partitions: []rest.Partition{}, Local: restLocal(v.Local)}
 	for _, p := range v.Partitions {
 		out.Partitions = append(out.Partitions, restPartition(p))
 	}

@@ -20,7 +20,7 @@ var (
 	queryParams = map[string]huma.Param{
 		"page_size":   {Description: "Rows of the page.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
 		"page_token":  {Description: "next_page_token of the page before; absent: the first page.", Schema: text()},
-		"consistency": {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most.", Schema: text("strong", "stale")},
+		"consistency": {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own view, marked by local, if the controller does not respond.", Schema: text("strong", "stale")},
 		"division":    {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
 		"all":         {Description: "Return the whole leaderboard in one response, with every ranked team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean"}},
 		"rank":        {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},

@@ -37,17 +37,45 @@ func view[T any](c *call, get func(context.Context) (*T, error)) error {
 	return c.write(http.StatusOK, v)
 }
 
-func (a *api) getRouting(c *call) error    { return view(c, a.Cluster.Routing) }
-func (a *api) getCluster(c *call) error    { return view(c, a.Cluster.Cluster) }
-func (a *api) getPartitions(c *call) error { return view(c, a.Cluster.Partitions) }
-func (a *api) getSnapshots(c *call) error  { return view(c, a.Cluster.Snapshots) }
+func (a *api) getRouting(c *call) error   { return view(c, a.Cluster.Routing) }
+func (a *api) getSnapshots(c *call) error { return view(c, a.Cluster.Snapshots) }
 
-func (a *api) getNodes(c *call) error {
-	cl, err := a.Cluster.Cluster(c.ctx)
+func (a *api) getCluster(c *call) error {
+	cl, err := a.Cluster.Cluster(c.ctx, c.consistency())
 	if err != nil {
 		return err
 	}
-	return c.write(http.StatusOK, rest.Nodes{Nodes: cl.Nodes})
+	return a.writeView(c, cl, cl.Local)
+}
+
+func (a *api) getNodes(c *call) error {
+	cl, err := a.Cluster.Cluster(c.ctx, c.consistency())
+	if err != nil {
+		return err
+	}
+	return a.writeView(c, rest.Nodes{Nodes: cl.Nodes, Local: cl.Local}, cl.Local)
+}
+
+func (a *api) getPartitions(c *call) error {
+	parts, err := a.Cluster.Partitions(c.ctx, c.consistency())
+	if err != nil {
+		return err
+	}
+	return a.writeView(c, parts, parts.Local)
+}
+
+// writeView responds on a route with localView set. If the controller's leader was reached after
+// all, the token can be verified, and so it must be.
+func (a *api) writeView(c *call, body any, local *rest.LocalView) error {
+	if _, err := consistencyOf(c.r.URL.Query()); err != nil {
+		return err
+	}
+	if c.consistency() == Stale && local == nil {
+		if _, err := a.Cluster.Authenticate(c.ctx, c.token); err != nil {
+			return err
+		}
+	}
+	return c.write(http.StatusOK, body)
 }
 
 // change answers with what one of Operator's changes of a node returns.

@@ -54,6 +54,8 @@ type route struct {
 	early   bool     // refused before its body is read if there is no room for its hunt
 	exempt  bool     // served beyond MaxRequests too: who asks must know
 	handle  func(*api, *call) error
+
+	localView bool // with ?consistency=stale it is served without a quorum; the handler must use writeView
 }
 
 var (
@@ -176,11 +178,11 @@ func clusterRoutes() []route {
 		},
 		{
 			method: "GET", path: "/v1/cluster", access: admin, summary: "The cluster at a glance",
-			out: rest.Cluster{}, status: ok200, handle: (*api).getCluster,
+			query: read, out: rest.Cluster{}, status: ok200, localView: true, handle: (*api).getCluster,
 		},
 		{
 			method: "GET", path: "/v1/cluster/nodes", access: admin, summary: "The nodes",
-			out: rest.Nodes{}, status: ok200, handle: (*api).getNodes,
+			query: read, out: rest.Nodes{}, status: ok200, localView: true, handle: (*api).getNodes,
 		},
 		{
 			method: "POST", path: "/v1/cluster/nodes/{node}/drain", access: admin, summary: "Move leaderships away from a node and keep them away",
@@ -212,7 +214,7 @@ func clusterRoutes() []route {
 		},
 		{
 			method: "GET", path: "/v1/cluster/partitions", access: admin, summary: "The partitions: what is and what is wished",
-			out: rest.Partitions{}, status: ok200, handle: (*api).getPartitions,
+			query: read, out: rest.Partitions{}, status: ok200, localView: true, handle: (*api).getPartitions,
 		},
 		{
 			method: "GET", path: "/v1/cluster/snapshots", access: admin, summary: "The register of snapshots",

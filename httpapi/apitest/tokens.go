@@ -38,6 +38,11 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*cluster.Prin
 	return &cluster.Principal{Role: t.Role, Hunt: cluster.HuntRef{ID: t.Hunt}, Expires: t.Expires}, nil
 }
 
+// AuthenticateStale implements httpapi.Tokens.
+func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*cluster.Principal, error) {
+	return c.Authenticate(ctx, token)
+}
+
 func (c *Cluster) team(token string) (*cluster.Principal, error) {
 	parts := strings.Split(token, "!")
 	if len(parts) != 4 {
@@ -136,7 +141,7 @@ func (c *Cluster) Routing(ctx context.Context) (*rest.Routing, error) {
 }
 
 // Cluster implements httpapi.Operator.
-func (c *Cluster) Cluster(ctx context.Context) (*rest.Cluster, error) {
+func (c *Cluster) Cluster(ctx context.Context, _ cluster.Consistency) (*rest.Cluster, error) {
 	c.mu.Lock()
 	hunts := len(c.hunts)
 	c.mu.Unlock()
@@ -152,7 +157,7 @@ func (c *Cluster) Cluster(ctx context.Context) (*rest.Cluster, error) {
 
 // node returns the only node, after a change of which method tells.
 func (c *Cluster) node(ctx context.Context, method, node string) (*rest.Node, error) {
-	cl, err := c.Cluster(ctx)
+	cl, err := c.Cluster(ctx, cluster.Default)
 	if err := errors.Join(err, c.enter(ctx, method)); err != nil {
 		return nil, err
 	}
@@ -185,7 +190,7 @@ func (c *Cluster) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*
 	if _, err := c.node(ctx, "Transfer", to); err != nil {
 		return nil, err
 	}
-	parts, err := c.Partitions(ctx)
+	parts, err := c.Partitions(ctx, cluster.Default)
 	if err != nil {
 		return nil, err
 	}
@@ -219,7 +224,7 @@ func (c *Cluster) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) 
 }
 
 // Partitions implements httpapi.Operator.
-func (c *Cluster) Partitions(ctx context.Context) (*rest.Partitions, error) {
+func (c *Cluster) Partitions(ctx context.Context, _ cluster.Consistency) (*rest.Partitions, error) {
 	return &rest.Partitions{Partitions: []rest.Partition{{
 		ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: nodeID, Preferred: nodeID, State: "ok",
 		Replicas: []rest.ReplicaInfo{{Node: nodeID, Role: "voter", Applied: 7, CaughtUp: true}},

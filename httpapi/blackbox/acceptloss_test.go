@@ -55,7 +55,7 @@ func TestAcceptLoss(t *testing.T) {
 		t.Errorf("%d answers count, %d were given: %v", stats.Submissions["correct"], 2*len(c.teams), err)
 	}
 	eventually(t, settleWithin, "three replicas each again", func() error {
-		if out := c.cli("status"); strings.Contains(out.stdout, "quorum_lost") || strings.Contains(out.stdout, "repairing") {
+		if out := c.cli("status"); strings.Contains(out.stdout, "quorum_lost") || strings.Contains(out.stdout, "repairing") || strings.Contains(out.stdout, "degraded") {
 			return fmt.Errorf("%s", out.stdout)
 		}
 		return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -60,6 +61,9 @@ func TestQuorum(t *testing.T) {
 	})
 	c.Kill(2)
 	inTheDark(t, c, b, teams, tokens, full)
+	if r := c.cli("status"); r.code != 5 || !strings.Contains(r.stdout, "1 of 3 alive") || !strings.Contains(r.stderr, "the quorum is lost") {
+		t.Errorf("status without a quorum: exit %d\n%s%s", r.code, r.stdout, r.stderr)
+	}
 
 	c.revive(2)
 	b.resolve(t, c.at(1, c.AdminToken()))

@@ -149,13 +149,19 @@ func (a *app) bundle(ctx context.Context, c *client.Client, out io.Writer, now t
 // cluster takes what the cluster says, and each node.
 func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 	var nodes *rest.Nodes
+	status, statusErr := c.Status(ctx) // works without a quorum, when a bundle is needed most
+	if statusErr != nil {
+		status = &client.Status{}
+	} else {
+		nodes = &rest.Nodes{Nodes: status.Cluster.Nodes, Local: status.Cluster.Local}
+	}
 	for _, piece := range []struct {
 		name string
 		get  func(ctx context.Context) (any, error)
 	}{
-		{"cluster.json", func(ctx context.Context) (any, error) { return c.Cluster(ctx) }},
-		{"nodes.json", func(ctx context.Context) (v any, err error) { nodes, err = c.Nodes(ctx); return nodes, err }},
-		{"partitions.json", func(ctx context.Context) (any, error) { return c.Partitions(ctx) }},
+		{"cluster.json", func(context.Context) (any, error) { return status.Cluster, statusErr }},
+		{"nodes.json", func(context.Context) (any, error) { return nodes, statusErr }},
+		{"partitions.json", func(context.Context) (any, error) { return status.Partitions, statusErr }},
 		{"snapshots.json", func(ctx context.Context) (any, error) { return c.Snapshots(ctx) }},
 	} {
 		if err := b.add(ctx, piece.name, func(ctx context.Context) ([]byte, error) {

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -85,8 +86,13 @@ func advice(cmd *cobra.Command, err error) string {
 		if errors.Is(err, client.ErrUnreachable) || cmd.Name() == "log" || cmd.Name() == "join" {
 			return "" // see call; and a port that does not answer says nothing of a majority
 		}
-		return "Does a majority of the nodes run, and reach each other? \"cairn status\" says what is missing. If it is gone for good: " +
-			"\"cairn partitions recover --help\" while that answers, else \"cairn operator raft recover --help\"."
+		if errors.Is(err, errLocalView) {
+			return ""
+		}
+		if slices.Contains([]string{"status", "nodes", "partitions", "list-peers"}, cmd.Name()) { // "cairn status" would fail alike
+			return quorumAdvice
+		}
+		return "\"cairn status\" shows whether a quorum is lost, which nodes are down, and what to do."
 	case fsm.Unauthenticated:
 		if cmd.Name() == "join" || cmd.Name() == "serve" {
 			return "Give a join token with --token or CAIRN_JOIN_TOKEN; \"cairn token create --role join\" makes one."

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -38,12 +39,12 @@ configurations, as their leaders have them.`,
 		Example: "  cairn operator raft list-peers\n  cairn operator raft list-peers --group controller\n  cairn operator raft list-peers --group 7",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			peers, err := listPeers(ctx, c)
+			s, err := c.Status(ctx)
 			if err != nil {
 				return err
 			}
 			shown := []peer{}
-			for _, p := range peers {
+			for _, p := range listPeers(s) {
 				if only == "" || p.Group == only {
 					shown = append(shown, p)
 				}
@@ -51,30 +52,22 @@ configurations, as their leaders have them.`,
 			if len(shown) == 0 {
 				return fsm.Errorf(fsm.NotFound, "there is no group %q: it is controller, or a partition's number", only)
 			}
-			return a.emit(answer{map[string]any{"peers": shown}, func(p *page) { p.table(peerTable(shown)) }})
+			return cmp.Or(a.emit(answer{map[string]any{"peers": shown}, func(p *page) { p.table(peerTable(shown)) }}), localViewError(s))
 		}),
 	}
 	cmd.Flags().StringVar(&only, "group", "", "only this `GROUP`: controller, or a partition's number")
 	return cmd
 }
 
-func listPeers(ctx context.Context, c *client.Client) ([]peer, error) {
-	nodes, err := c.Nodes(ctx)
-	if err != nil {
-		return nil, err
-	}
-	parts, err := c.Partitions(ctx)
-	if err != nil {
-		return nil, err
-	}
+func listPeers(s *client.Status) []peer {
 	var peers []peer
-	for _, n := range nodes.Nodes {
+	for _, n := range s.Cluster.Nodes {
 		if n.State != "left" {
 			peers = append(peers, peer{Group: "controller", Node: n.ID, Name: n.Name, Role: n.Controller})
 		}
 	}
-	name := names(nodes.Nodes)
-	for _, p := range parts.Partitions {
+	name := names(s.Cluster.Nodes)
+	for _, p := range s.Partitions.Partitions {
 		for _, r := range p.Replicas {
 			role := r.Role
 			if r.Node == p.Leader {
@@ -85,7 +78,7 @@ func listPeers(ctx context.Context, c *client.Client) ([]peer, error) {
 			})
 		}
 	}
-	return peers, nil
+	return peers
 }
 
 func peerTable(peers []peer) *table {

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -22,22 +24,17 @@ func (a *app) statusCommand() *cobra.Command {
 		Short:   "Show the cluster at a glance",
 		GroupID: groupCluster,
 		Long: `Show the cluster at a glance: its size, what does not work, and its nodes.
-With -o json: the body of GET /v1/cluster.`,
+With -o json: the body of GET /v1/cluster.
+
+If the controller has no quorum, it shows what the responding node knows, says
+what to do, and exits 5. So do "cairn nodes" and "cairn partitions".`,
 		Example: `  cairn status
   cairn status --watch --addr http://10.0.0.1:8080,http://10.0.0.2:8080
   cairn status -o json`,
 		Args: cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			return a.show(ctx, watch, func(ctx context.Context) (answer, error) {
-				cl, err := c.Cluster(ctx)
-				if err != nil {
-					return answer{}, err
-				}
-				parts, err := c.Partitions(ctx)
-				if err != nil {
-					return answer{}, err
-				}
-				return answer{cl, func(p *page) { statusText(p, cl, parts.Partitions) }}, nil
+			return a.showStatus(ctx, c, watch, func(s *client.Status) answer {
+				return answer{s.Cluster, func(p *page) { statusText(p, s.Cluster, s.Partitions.Partitions) }}
 			})
 		}),
 	}
@@ -56,12 +53,8 @@ clock is not fit for that; the log of the controller's leader says which.`,
 		Example: "  cairn nodes\n  cairn nodes --watch",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			return a.show(ctx, watch, func(ctx context.Context) (answer, error) {
-				nodes, err := c.Nodes(ctx)
-				if err != nil {
-					return answer{}, err
-				}
-				return answer{nodes, func(p *page) { nodesText(p, nodes.Nodes) }}, nil
+			return a.showStatus(ctx, c, watch, func(s *client.Status) answer {
+				return answer{rest.Nodes{Nodes: s.Cluster.Nodes, Local: s.Cluster.Local}, func(p *page) { nodesText(p, s.Cluster.Nodes) }}
 			})
 		}),
 	}
@@ -77,20 +70,16 @@ func (a *app) partitionsCommand() *cobra.Command {
 		GroupID: groupCluster,
 		Long: `List the partitions and their replicas. Replicas are the group's real
 configuration; TARGET is shown where the partition table wishes another one.
-"*" marks the leader, "~" a non-voter, "!" a replica that is not caught up, with the entry it has applied.`,
+"*" marks the leader, "~" a non-voter, "!" a replica that is not caught up, with the entry it has applied.
+
+States: "ok"; "repairing" while a replica is copied or catches up; "degraded" while
+a replica's node is down and no other node has been assigned in its place;
+"quorum_lost" while most voters are down, and the partition is unavailable.`,
 		Example: "  cairn partitions\n  cairn partitions --watch",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			return a.show(ctx, watch, func(ctx context.Context) (answer, error) {
-				parts, err := c.Partitions(ctx)
-				if err != nil {
-					return answer{}, err
-				}
-				nodes, err := c.Nodes(ctx)
-				if err != nil {
-					return answer{}, err
-				}
-				return answer{parts, func(p *page) { p.table(partitionTable(parts.Partitions, names(nodes.Nodes))) }}, nil
+			return a.showStatus(ctx, c, watch, func(s *client.Status) answer {
+				return answer{s.Partitions, func(p *page) { p.table(partitionTable(s.Partitions.Partitions, names(s.Cluster.Nodes))) }}
 			})
 		}),
 	}
@@ -98,6 +87,58 @@ configuration; TARGET is shown where the partition table wishes another one.
 	cmd.AddCommand(a.recoverCommand())
 	return a.online(cmd)
 }
+
+// showStatus shows the cluster's state as render formats it. A local view is shown too, but
+// followed by an error, or under --watch preceded by the error's text.
+func (a *app) showStatus(ctx context.Context, c *client.Client, watch bool, render func(*client.Status) answer) error {
+	var problem error
+	err := a.show(ctx, watch, func(ctx context.Context) (answer, error) {
+		s, err := c.Status(ctx)
+		if err != nil {
+			return answer{}, err
+		}
+		ans, local := render(s), localViewError(s)
+		if !watch || local == nil {
+			problem = local
+			return ans, nil
+		}
+		return answer{ans.body, func(p *page) {
+			p.printf("%v\n\n", local)
+			ans.text(p)
+		}}, nil
+	})
+	return cmp.Or(err, problem)
+}
+
+// errLocalView is wrapped by the errors of localViewError, which include their own advice.
+var errLocalView = errors.New("this is the view of one node and may be out of date")
+
+// localViewError explains why s is a local view and what to do. It returns nil for other views.
+func localViewError(s *client.Status) error {
+	l := s.Local()
+	if l == nil {
+		return nil
+	}
+	self := nameOf(names(s.Cluster.Nodes), l.Node)
+	if !l.QuorumLost {
+		return fmt.Errorf("%w; %w.\nAn election may be under way. If this lasts, check the network between the nodes, and their logs",
+			fsm.Errorf(fsm.Unavailable, "%s reaches %d of %d controller voters, but no leader responds", self, l.Reachable, l.Voters), errLocalView)
+	}
+	var missing []string
+	for _, n := range s.Cluster.Nodes {
+		if n.State == "unreachable" {
+			missing = append(missing, n.Name)
+		}
+	}
+	return fmt.Errorf("%w; %w.\nUnreachable: %s.\n%s",
+		fsm.Errorf(fsm.Unavailable, "the quorum is lost: %s reaches %d of %d controller voters and needs %d", self, l.Reachable, l.Voters, l.Voters/2+1),
+		errLocalView, orDash(strings.Join(missing, ", ")), quorumAdvice)
+}
+
+// quorumAdvice says what to do when the controller has no quorum.
+const quorumAdvice = `Start the nodes that are down, on their data directories, or restore the network to them: service then resumes
+and nothing is lost. Do not restart the nodes that run.
+Only if the data of the others is gone for good, see "cairn operator raft recover --help".`
 
 func watchFlag(cmd *cobra.Command, watch *bool) {
 	cmd.Flags().BoolVarP(watch, "watch", "w", false, "look again every second until Ctrl-C")
@@ -123,7 +164,7 @@ func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
 	p.printf("cluster     %s, version %s, feature level %d\n", c.ID, c.Version, c.FeatureLevel)
 	p.printf("nodes       %d of %d alive\n", alive, members)
 	p.printf("partitions  %d of %d ok", states["ok"], c.Partitions)
-	for _, bad := range []string{"repairing", "quorum_lost"} {
+	for _, bad := range []string{"repairing", "degraded", "quorum_lost"} {
 		if n := states[bad]; n > 0 {
 			p.printf(", %d %s", n, bad)
 		}
@@ -131,13 +172,45 @@ func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
 	if leaderless > 0 {
 		p.printf(", %d without a leader", leaderless)
 	}
-	leader := names(c.Nodes)[c.ControllerLeader]
-	if leader == "" {
-		leader = "none known"
+	controller := "no leader known"
+	if c.Local != nil && c.Local.QuorumLost {
+		controller = fmt.Sprintf("quorum lost (%d of %d voters reachable)", c.Local.Reachable, c.Local.Voters)
+	} else if leader := names(c.Nodes)[c.ControllerLeader]; leader != "" {
+		controller = "led by " + leader
 	}
-	p.printf("\ncontroller  led by %s, table version %d\n", leader, c.TableVersion)
+	p.printf("\ncontroller  %s, table version %d\n", controller, c.TableVersion)
 	p.printf("hunts       %d\n\n", c.Hunts)
+	if c.Local == nil { // else localViewError says what to do
+		for _, w := range warnings(c, states, alive, members) {
+			p.printf("Warning: %s\n\n", w)
+		}
+	}
 	nodesText(p, c.Nodes)
+}
+
+// warnings returns what needs an operator's attention in a cluster whose controller has a leader.
+// states counts the partitions by state.
+func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out []string) {
+	const replicas = 3
+	switch {
+	case states["quorum_lost"] > 0:
+		out = append(out, "the quorum of "+count(states["quorum_lost"], "partition")+" is lost. Start the nodes that are down.\n"+
+			`Only if their data is gone for good, see "cairn partitions recover --help".`)
+	case c.FailureTolerance > 0:
+	case members < replicas:
+		out = append(out, "no redundancy: the failure of one node can stop the cluster. Run at least 3 nodes (\"cairn join --help\").")
+	default:
+		out = append(out, "no redundancy at the moment: the failure of one more node can stop partitions or the controller.")
+	}
+	switch {
+	case states["degraded"] == 0:
+	case alive < replicas:
+		out = append(out, "there is no node to repair onto. Start the nodes that are down, or add one (\"cairn join --help\").")
+	default:
+		out = append(out, "replicas are missing. Start the nodes that are down; otherwise their replicas are rebuilt\n"+
+			"after --reassign-after, on nodes that have disk space.")
+	}
+	return out
 }
 
 // nodesText lists the members. Those that have left are only counted: over the years there

@@ -141,7 +141,7 @@ groups:
           summary: "The controller of {{ $labels.job }} has had no leader for {{ $value | humanizeDuration }}"
           description: >-
             Teams play on where their partitions have leaders. No hunt can be changed, what fails now is not repaired, and
-            "cairn status" and the like get no answer. Most of the controller's voters (at most five nodes) are down or cut
+            "cairn status" shows only one node's view. Most of the controller's voters (at most five nodes) are down or cut
             off: start the nodes that are missing, which CairnNodeDown names, and restart no other one. Only if their
             disks are gone for good, see "cairn operator raft recover --help".
       - alert: CairnLeadersUnstable

@@ -54,6 +54,20 @@ type Cluster struct {
 	Partitions       int        `json:"partitions"`
 	TableVersion     uint64     `json:"table_version"`
 	Hunts            int        `json:"hunts"`
+	// FailureTolerance is how many more nodes, whichever they are, can fail before the controller
+	// or a partition loses its quorum.
+	FailureTolerance int        `json:"failure_tolerance"`
+	Local            *LocalView `json:"local,omitempty"`
+}
+
+// LocalView marks a response to ?consistency=stale that a node built without the controller's
+// leader, from its own copy of the cluster's state and from the nodes that it can reach.
+type LocalView struct {
+	Node       fsm.NodeID `json:"node"`             // the node that responded
+	QuorumLost bool       `json:"quorum_lost"`      // it reaches no majority of the controller's voters
+	Voters     int        `json:"voters"`           // of the controller
+	Reachable  int        `json:"reachable_voters"` // including the node itself
+	SilenceMS  int64      `json:"silence_ms"`       // since its last contact with a controller leader
 }
 
 // Node is a member of the cluster.
@@ -63,7 +77,7 @@ type Node struct {
 	Address    string     `json:"address"`
 	HTTP       string     `json:"http"`
 	Zone       string     `json:"zone,omitempty"`
-	State      string     `json:"state" enum:"alive,suspect,down,draining,left"`
+	State      string     `json:"state" enum:"alive,suspect,down,unreachable,draining,left"`
 	Duty       string     `json:"duty,omitempty" enum:"draining,leaving"` // what an operator asked for; absent: nothing
 	Slow       bool       `json:"slow,omitempty"`                         // leads nothing while its disk, CPU or clock is not fit
 	Controller string     `json:"controller" enum:"leader,voter,non_voter"`
@@ -88,7 +102,8 @@ type NewLeader struct {
 
 // Nodes lists the members.
 type Nodes struct {
-	Nodes []Node `json:"nodes"`
+	Nodes []Node     `json:"nodes"`
+	Local *LocalView `json:"local,omitempty"`
 }
 
 // Partition is a partition as it is (replicas) and as it is wished (target).
@@ -98,7 +113,7 @@ type Partition struct {
 	Epoch     uint64          `json:"epoch"`
 	Leader    fsm.NodeID      `json:"leader,omitempty"`
 	Preferred fsm.NodeID      `json:"preferred"`
-	State     string          `json:"state" enum:"ok,repairing,quorum_lost"`
+	State     string          `json:"state" enum:"ok,repairing,degraded,quorum_lost"`
 	Replicas  []ReplicaInfo   `json:"replicas"`
 	Target    []fsm.NodeID    `json:"target"`
 }
@@ -114,6 +129,7 @@ type ReplicaInfo struct {
 // Partitions lists all partitions.
 type Partitions struct {
 	Partitions []Partition `json:"partitions"`
+	Local      *LocalView  `json:"local,omitempty"`
 }
 
 // Recover is the body of a recovery with loss.
