@@ -89,10 +89,12 @@ func (n *Node) FreshHunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) 
 // Documents reads the document of a hunt of the list that it came with.
 type Documents func(controller.Hunt) ([]byte, error)
 
-// Hunts returns the whole catalogue, by id, as of now. All documents together may be
+// Hunts returns the whole catalogue, by id: as of now, or this node's copy for Stale. All documents together may be
 // gigabytes: they are read one by one.
-func (n *Node) Hunts(ctx context.Context) ([]controller.Hunt, Documents, error) {
-	if err := n.control.catchUp(ctx); err != nil {
+func (n *Node) Hunts(ctx context.Context, c Consistency) ([]controller.Hunt, Documents, error) {
+	if c == Stale {
+		n.lookFirst(ctx)
+	} else if err := n.control.catchUp(ctx); err != nil {
 		return nil, nil, err
 	}
 	st := n.control.state()

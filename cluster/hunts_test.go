@@ -145,7 +145,7 @@ func TestListCompilesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.hunts = newHuntCache()
-		list, documents, err := n.Hunts(t.Context())
+		list, documents, err := n.Hunts(t.Context(), Default)
 		if err != nil || len(list) != 1 {
 			t.Fatalf("%+v, %v", list, err)
 		}

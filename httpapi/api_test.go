@@ -306,7 +306,9 @@ func pages(t *testing.T, s *server, path string, size int) (rows string, n int) 
 }
 
 // TestStaleness: stale reads say how old, others do not.
-func TestStaleness(t *testing.T) {
+func TestStaleness(t *testing.T) { synctest.Test(t, testStaleness) } // a cached leaderboard ages
+
+func testStaleness(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	for _, path := range []string{"leaderboard", "stats", "teams", "teams/red", "teams/red/clues", "teams/red/submissions"} {
@@ -366,8 +368,8 @@ type withBadHunt struct{ *inMemory }
 
 type inMemory = apitest.Cluster // which has a method Cluster
 
-func (c withBadHunt) Hunts(ctx context.Context) ([]controller.Hunt, cluster.Documents, error) {
-	all, documents, err := c.inMemory.Hunts(ctx)
+func (c withBadHunt) Hunts(ctx context.Context, cons cluster.Consistency) ([]controller.Hunt, cluster.Documents, error) {
+	all, documents, err := c.inMemory.Hunts(ctx, cons)
 	return append(all, controller.Hunt{ID: "bad", Incarnation: 99, Version: 1}), documents, err
 }
 
@@ -414,8 +416,8 @@ func TestNodeNameWithSlash(t *testing.T) {
 // withSlowDocuments is a cluster whose documents take a while to read.
 type withSlowDocuments struct{ *inMemory }
 
-func (c withSlowDocuments) Hunts(ctx context.Context) ([]controller.Hunt, cluster.Documents, error) {
-	all, documents, err := c.inMemory.Hunts(ctx)
+func (c withSlowDocuments) Hunts(ctx context.Context, cons cluster.Consistency) ([]controller.Hunt, cluster.Documents, error) {
+	all, documents, err := c.inMemory.Hunts(ctx, cons)
 	return all, func(h controller.Hunt) ([]byte, error) {
 		time.Sleep(100 * time.Millisecond)
 		return documents(h)

@@ -63,12 +63,10 @@ func (a *api) authorize(c *call) error {
 	}
 	c.guest.Leave()
 	switch c.route.access {
-	case listHunts:
+	case listHunts, register: // their handlers decide
 		return nil
 	case readHunt:
 		return a.authorizeReader(c)
-	case register:
-		return a.authorizeRegistration(c)
 	}
 	if c.who == nil {
 		return errNoToken
@@ -150,11 +148,15 @@ func (a *api) loadHunt(c *call) error {
 	if c.info != nil {
 		return nil
 	}
-	if c.route.fresh {
+	if c.needsFresh() {
 		return a.refreshHunt(c)
 	}
 	return c.bindHunt(a.Cluster.Hunt)
 }
+
+// needsFresh reports whether the request must see the controller's current state.
+// Anonymous reads are served from this node's copy.
+func (c *call) needsFresh() bool { return c.route.fresh && c.who != nil }
 
 // refreshHunt is loadHunt with every change that was acknowledged before the request.
 func (a *api) refreshHunt(c *call) error { return c.bindHunt(a.Cluster.FreshHunt) }
@@ -169,7 +171,9 @@ func (c *call) bindHunt(load func(context.Context, fsm.HuntID) (*HuntInfo, error
 		return noHunt(c.hunt.ID)
 	}
 	info, err := load(c.ctx, c.hunt.ID)
-	if fsm.KindOf(err) == fsm.NotFound {
+	if fsm.KindOf(err) == fsm.NotFound && c.organizes() {
+		return fsm.Errorf(fsm.NotFound, "there is no hunt %s", c.hunt.ID)
+	} else if fsm.KindOf(err) == fsm.NotFound {
 		return noHunt(c.hunt.ID)
 	} else if err != nil {
 		return err
@@ -224,20 +228,11 @@ func (a *api) authorizeReader(c *call) error {
 			return a.Cluster.CheckTeam(c.ctx, c.who, c.consistency())
 		case visible(doc, c.who):
 			return nil
-		case c.route.fresh:
+		case c.needsFresh():
 			return noHunt(c.hunt.ID)
 		}
 	}
 	return noHunt(c.hunt.ID)
-}
-
-// authorizeRegistration loads the hunt; registerSelf decides on a request that
-// is not an organizer's, and needs the current registration settings for that.
-func (a *api) authorizeRegistration(c *call) error {
-	if c.organizes() {
-		return a.loadHunt(c)
-	}
-	return a.refreshHunt(c)
 }
 
 // organizes reports whether the request speaks for an organizer of the hunt.

@@ -191,7 +191,9 @@ func (t *teamTask) parse(h HuntRef, line []byte, key string) {
 		key = string(in.ID)
 	}
 	t.hunt = h
-	t.cmd, t.err = t.api.newTeam(context.WithoutCancel(t.call.ctx), h, byImport, key, &in)
+	if t.cmd, t.err = newTeam(byImport, &in); t.err == nil {
+		t.err = t.api.identify(context.WithoutCancel(t.call.ctx), t.cmd, h, byImport, key)
+	}
 }
 
 func (t *teamTask) chain() (team fsm.TeamID, run bool) {

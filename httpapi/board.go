@@ -16,6 +16,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -37,9 +38,8 @@ type boardKey struct {
 
 // boardRequest is a validated request for a page.
 type boardRequest struct {
-	query   BoardQuery
-	ranking string // identifies the meaning of rank keys
-	list    listing
+	query BoardQuery
+	list  listing
 }
 
 // top reports whether the first DefaultPage rows of the leaderboard contain the page.
@@ -83,8 +83,7 @@ func (a *api) boardRequest(c *call, q url.Values) (*boardRequest, error) {
 	}
 	out.query.Version = c.info.Version
 	// A token holds a rank key, which has no meaning under another ranking.
-	out.ranking = strings.Join(doc.Ranking, ",") + " " + string(doc.FinishClue)
-	out.list = listing{route: c.route.path, hunt: c.hunt, filter: out.ranking + " " + out.query.Division}
+	out.list = listing{route: c.route.path, hunt: c.hunt, filter: rankingOf(doc) + " " + out.query.Division}
 	out.query.After, err = out.list.placePosition(p.token)
 	return out, err
 }
@@ -95,7 +94,6 @@ func (a *api) getLeaderboard(c *call) error {
 		return err
 	}
 	cons := req.query.Consistency
-	key := boardKey{incarnation: c.hunt.Incarnation, ranking: req.ranking, whole: !req.top(), stale: cons == Stale}
 	if cons == Strong {
 		if c.who == nil {
 			return fsm.Errorf(fsm.Unauthenticated, "consistency=strong needs a token; without it the leaderboard is at most 1 s old")
@@ -105,20 +103,42 @@ func (a *api) getLeaderboard(c *call) error {
 				return err
 			}
 		}
-		if c.organizes() || req.top() {
-			b, err := a.fetchBoard(c.ctx, c.hunt, req.query)
-			if err != nil {
-				return err
-			}
-			return c.writePage(newBoardPage(b.encode(b.rows[""], b.more, req.list)))
-		}
-		// Anyone may be able to register a team, so teams share the expensive reads.
-		if err := a.boards.awaitExpiry(c.ctx, key); err != nil {
+	}
+	if cons == Strong && c.organizes() {
+		b, err := a.fetchBoard(c.ctx, c.hunt, req.query)
+		if err != nil {
 			return err
 		}
+		return c.writePage(newBoardPage(b.encode(b.rows[""], b.more, req.list)))
 	}
-	query, hunt := BoardQuery{Version: req.query.Version, Consistency: cons}, c.hunt // the fetch may outlive the call
-	if !key.whole {
+	b, err := a.sharedBoard(c, !req.top(), cons)
+	if err != nil {
+		return err
+	}
+	return c.writePage(b.page(req))
+}
+
+// rankingOf identifies the meaning of a hunt's rank keys.
+func rankingOf(doc *hunt.Document) string {
+	return strings.Join(doc.Ranking, ",") + " " + string(doc.FinishClue)
+}
+
+// sharedBoard returns the hunt's cached leaderboard. A strong read waits for the
+// next fetch: anyone may be able to register a team, so a team's token must not
+// buy a read of all partitions.
+func (a *api) sharedBoard(c *call, whole bool, cons Consistency) (*board, error) {
+	doc, err := a.hunts.document(c.info)
+	if err != nil {
+		return nil, err
+	}
+	key := boardKey{incarnation: c.hunt.Incarnation, ranking: rankingOf(doc), whole: whole, stale: cons == Stale}
+	if cons == Strong {
+		if err := a.boards.awaitExpiry(c.ctx, key); err != nil {
+			return nil, err
+		}
+	}
+	query, hunt := BoardQuery{Version: c.info.Version, Consistency: cons}, c.hunt // the fetch may outlive the call
+	if !whole {
 		query.Limit = DefaultPage
 	}
 	f, hit, err := a.boards.get(c.ctx, key, func(ctx context.Context) (*board, error) { return a.fetchBoard(ctx, hunt, query) })
@@ -128,10 +148,34 @@ func (a *api) getLeaderboard(c *call) error {
 	}
 	a.metrics.boards.WithLabelValues(result).Inc()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	c.setStaleness(cons, f.value.age+Staleness(time.Since(f.began).Truncate(time.Millisecond)))
-	return c.writePage(f.value.page(req))
+	return f.value, nil
+}
+
+// rank returns the rank of a team's place: exact for organizers, and otherwise
+// among the other teams of the cached leaderboard.
+func (a *api) rank(c *call, place partition.Place, cons Consistency) (int, error) {
+	if c.organizes() {
+		rank, age, err := a.Cluster.Rank(c.ctx, c.hunt, place, cons)
+		c.setStaleness(cons, age)
+		return rank, err
+	}
+	b, err := a.sharedBoard(c, true, cons)
+	if err != nil {
+		return 0, err
+	}
+	rank := 1
+	for _, row := range b.rows[""] {
+		if !row.place.Key.Less(place.Key) {
+			break
+		}
+		if row.place.Team != place.Team { // it may have scored since its place was read
+			rank++
+		}
+	}
+	return rank, nil
 }
 
 // board is a leaderboard with its rows encoded, so that cutting a page from it

@@ -250,9 +250,10 @@ func TestTeamsShareStrongReads(t *testing.T) {
 					t.Errorf("%d %s", a.status, a.body)
 				}
 			})
+			wg.Go(func() { s.must(t, nil, "GET", teamsPath+"/green?rank=true", token, "") })
 		}
 		wg.Wait()
-		if n := b.asked.Load(); n != 2 {
+		if n := b.asked.Load() + int64(s.cluster.Calls("Rank")); n != 2 {
 			t.Errorf("%d reads of the partitions, want 2", n)
 		}
 		s.must(t, nil, "POST", teamsPath+"/green/token", apitest.Organizer, "")

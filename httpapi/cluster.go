@@ -83,7 +83,7 @@ type Catalogue interface {
 	// FreshHunt is Hunt with every change that was acknowledged before the call.
 	FreshHunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error)
 	// Hunts lists all, with what reads their documents.
-	Hunts(ctx context.Context) ([]controller.Hunt, Documents, error)
+	Hunts(ctx context.Context, c Consistency) ([]controller.Hunt, Documents, error)
 	PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*HuntInfo, error)
 	SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*HuntInfo, error)
 	DeleteHunt(ctx context.Context, id fsm.HuntID) error

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -149,8 +150,8 @@ func TestMadeUpTeamID(t *testing.T) {
 	a := &api{Config: Config{Cluster: apitest.New()}}
 	h := HuntRef{ID: "maze", Incarnation: 1}
 	make := func(h HuntRef, by, key, name string) *partition.CreateTeam {
-		cmd, err := a.newTeam(t.Context(), h, by, key, &rest.NewTeam{Name: name})
-		if err != nil {
+		cmd, err := newTeam(by, &rest.NewTeam{Name: name})
+		if err := errors.Join(err, a.identify(t.Context(), cmd, h, by, key)); err != nil {
 			t.Fatal(err)
 		}
 		return cmd

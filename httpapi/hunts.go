@@ -300,7 +300,11 @@ func (a *api) getHunts(c *call) error {
 	if err != nil {
 		return err
 	}
-	all, documents, err := a.Cluster.Hunts(c.ctx)
+	cons := Default
+	if c.who == nil {
+		cons = Stale
+	}
+	all, documents, err := a.Cluster.Hunts(c.ctx, cons)
 	if err != nil {
 		return err
 	}

@@ -40,6 +40,11 @@ func TestPrivateHuntLooksMissing(t *testing.T) {
 				headers := []string{"Idempotency-Key", r.key, "X-Request-Id", "1"}
 				private := with.do(t, r.method, "/v1/hunts/secret"+r.path, token, r.body, headers...)
 				missing := without.do(t, r.method, "/v1/hunts/secret"+r.path, token, r.body, headers...)
+				for _, a := range []answer{private, missing} {
+					if a.header.Get("Idempotency-Key") != "" {
+						a.header.Set("Idempotency-Key", "random")
+					}
+				}
 				if !reflect.DeepEqual(private, missing) {
 					t.Errorf("%+v with token %q:\nprivate %+v\nmissing %+v", r, token, private, missing)
 				}

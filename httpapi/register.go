@@ -44,8 +44,9 @@ func (a *api) postTeam(c *call) error {
 	return c.write(status, out)
 }
 
-// readNewTeam reads a registration's key and body, and returns its command and
-// registration code.
+// readNewTeam reads a registration's key and body, loads the hunt, and returns the
+// command and the registration code. The hunt comes last, so that neither an error
+// in the request nor "100 Continue" reveals a private one.
 func (a *api) readNewTeam(c *call, by string) (cmd *partition.CreateTeam, code string, err error) {
 	key, err := c.idempotencyKey()
 	if err != nil {
@@ -62,8 +63,17 @@ func (a *api) readNewTeam(c *call, by string) (cmd *partition.CreateTeam, code s
 	if by == byPlayer && in.Kind != "" && in.Kind != kindWords[partition.Normal] {
 		return nil, "", fsm.Errorf(fsm.Forbidden, "only an organizer can register a %.20s team", in.Kind)
 	}
-	cmd, err = a.newTeam(c.ctx, c.hunt, by, key, &in)
-	return cmd, in.RegistrationCode, err
+	if cmd, err = newTeam(by, &in); err != nil {
+		return nil, "", err
+	}
+	load := a.loadHunt
+	if by == byPlayer { // this node may not have applied a change of the registration settings yet
+		load = a.refreshHunt
+	}
+	if err := load(c); err != nil {
+		return nil, "", err
+	}
+	return cmd, in.RegistrationCode, a.identify(c.ctx, cmd, c.hunt, by, key)
 }
 
 func (a *api) registerAsOrganizer(c *call) (*rest.TeamCreated, bool, error) {
@@ -77,16 +87,22 @@ func (a *api) registerAsOrganizer(c *call) (*rest.TeamCreated, bool, error) {
 // registerSelf handles a registration by anyone but the hunt's organizers. The
 // replay of one that succeeded still succeeds when a new one would be rejected.
 func (a *api) registerSelf(c *call) (out *rest.TeamCreated, created bool, err error) {
+	cmd, code, err := a.readNewTeam(c, byPlayer)
+	if err != nil {
+		return nil, false, err
+	}
 	doc, err := a.hunts.document(c.info)
 	if err != nil {
 		return nil, false, err
 	}
 	header := c.w.Header().Clone()
-	cmd, code, err := a.readNewTeam(c, byPlayer)
-	invited := doc.OpenRegistration && doc.AcceptsCode(code)
-	if err == nil {
-		out, created, err = a.admitTeam(c, doc, cmd, invited)
+	refund, rejection := a.invite(c, doc, code)
+	if rejection != nil {
+		out, created, err = a.replayTeam(c, cmd, rejection)
+	} else if out, created, err = a.admitTeam(c, doc, cmd); !created && fsm.KindOf(err) != fsm.OutcomeUnknown {
+		refund()
 	}
+	secret := !doc.OpenRegistration || doc.RegistrationCode != ""
 	switch {
 	case err == nil:
 		out.Team.Meta = nil
@@ -94,33 +110,38 @@ func (a *api) registerSelf(c *call) (out *rest.TeamCreated, created bool, err er
 			out.Token = ""
 		}
 		return out, created, nil
-	case !invited && !visible(doc, c.who):
-		clear(c.w.Header()) // the key and the rate limit would reveal the hunt
+	case rejection != nil && secret && !visible(doc, c.who):
+		clear(c.w.Header()) // the rate limit would reveal the hunt
 		maps.Copy(c.w.Header(), header)
 		return nil, false, noHunt(c.hunt.ID)
 	}
 	return nil, false, err
 }
 
-// admitTeam creates the team if the request is invited and within the limits of
-// its address and of the hunt. Otherwise it can only be a replay.
-func (a *api) admitTeam(c *call, doc *hunt.Document, cmd *partition.CreateTeam, invited bool) (*rest.TeamCreated, bool, error) {
-	if !doc.OpenRegistration {
-		if c.who != nil {
-			return a.replayTeam(c, cmd, errForbidden)
-		}
-		return a.replayTeam(c, cmd, errNoToken)
+// invite decides whether the request may create a team, and charges it to the
+// rate limit of its address. The charge comes before the code is compared, which
+// limits the guessing of codes.
+func (a *api) invite(c *call, doc *hunt.Document, code string) (refund func(), rejection error) {
+	switch {
+	case !doc.OpenRegistration && c.who != nil:
+		return nil, errForbidden
+	case !doc.OpenRegistration:
+		return nil, errNoToken
 	}
 	refund, err := a.limits.enrol(c)
-	if err != nil {
-		return a.replayTeam(c, cmd, err)
+	if err == nil && !doc.AcceptsCode(code) {
+		err = errRegistrationCode
 	}
-	if !invited { // no refund: this limits the guessing of codes
-		return a.replayTeam(c, cmd, errRegistrationCode)
+	return refund, err
+}
+
+// admitTeam creates the team unless the hunt is full.
+func (a *api) admitTeam(c *call, doc *hunt.Document, cmd *partition.CreateTeam) (*rest.TeamCreated, bool, error) {
+	if state, _ := hunt.ParseState(c.info.State); state == partition.Closed {
+		return a.replayTeam(c, cmd, partition.ErrRegistrationOver) // not "full"
 	}
 	count, err := a.teamCount(c.ctx, c.hunt)
 	if err != nil {
-		refund()
 		return nil, false, err
 	}
 	var out *rest.TeamCreated
@@ -133,7 +154,6 @@ func (a *api) admitTeam(c *call, doc *hunt.Document, cmd *partition.CreateTeam, 
 	}
 	if !created && fsm.KindOf(err) != fsm.OutcomeUnknown {
 		count.Add(-1)
-		refund()
 	}
 	return out, created, err
 }

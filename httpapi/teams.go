@@ -31,11 +31,8 @@ const (
 	idDigest  = 16 // characters, 80 bits
 )
 
-// newTeam makes the command for a team. A team without an id is given one
-// derived from who creates it, the key and the name, so that a retry reaches the
-// same partition and team. The hashes are keyed: ids are public, and must not
-// allow guesses of the key to be tested offline.
-func (a *api) newTeam(ctx context.Context, h HuntRef, by, key string, in *rest.NewTeam) (*partition.CreateTeam, error) {
+// newTeam validates a team and returns its command, to be completed by identify.
+func newTeam(by string, in *rest.NewTeam) (cmd *partition.CreateTeam, err error) {
 	if err := cleanName("name", &in.Name); err != nil {
 		return nil, err
 	}
@@ -44,31 +41,28 @@ func (a *api) newTeam(ctx context.Context, h HuntRef, by, key string, in *rest.N
 			return nil, err
 		}
 	}
-	cmd := &partition.CreateTeam{
-		Hunt: h.ID, Incarnation: h.Incarnation, Public: by == byPlayer,
-		Team: in.ID, Name: in.Name, Division: in.Division,
-	}
-	var err error
-	if cmd.Key, err = a.digest(ctx, keyDigest, "key", by, key); err != nil {
-		return nil, err
-	}
-	if in.Kind != "" {
-		if cmd.Kind, err = teamKind(in.Kind); err != nil {
-			return nil, err
-		}
-	}
-	if cmd.Team == "" {
-		life := strconv.FormatUint(uint64(h.Incarnation), 10)
-		id, err := a.digest(ctx, idDigest, "id", by, life, key, in.Name)
-		if err != nil {
-			return nil, err
-		}
-		cmd.Team = fsm.TeamID("t-" + id)
-	}
-	if !fsm.ValidID(string(cmd.Team)) {
+	if in.ID != "" && !fsm.ValidID(string(in.ID)) {
 		return nil, invalid("id", "must be 1 to 64 of a-z, 0-9, '.', '_' and '-', and begin with a letter or digit")
 	}
-	return cmd, nil
+	cmd = &partition.CreateTeam{Public: by == byPlayer, Team: in.ID, Name: in.Name, Division: in.Division}
+	if in.Kind != "" {
+		cmd.Kind, err = teamKind(in.Kind)
+	}
+	return cmd, err
+}
+
+// identify sets a command's hunt and key. A team without an id is given one
+// derived from who creates it, the key and the name, so that a retry reaches the
+// same partition and team. The hashes are keyed: ids are public, and must not
+// allow guesses of the key to be tested offline.
+func (a *api) identify(ctx context.Context, cmd *partition.CreateTeam, h HuntRef, by, key string) (err error) {
+	cmd.Hunt, cmd.Incarnation = h.ID, h.Incarnation
+	if cmd.Key, err = a.digest(ctx, keyDigest, "key", by, key); err != nil || cmd.Team != "" {
+		return err
+	}
+	id, err := a.digest(ctx, idDigest, "id", by, strconv.FormatUint(uint64(h.Incarnation), 10), key, cmd.Name)
+	cmd.Team = fsm.TeamID("t-" + id)
+	return err
 }
 
 // createTeam registers a team and makes its token.
@@ -226,11 +220,9 @@ func (a *api) getTeam(c *call) error {
 		if err != nil {
 			return err
 		}
-		var age Staleness
-		if out.Rank, age, err = a.Cluster.Rank(c.ctx, c.hunt, partition.Place{Key: t.Rank, Team: t.ID}, cons); err != nil {
+		if out.Rank, err = a.rank(c, partition.Place{Key: t.Rank, Team: t.ID}, cons); err != nil {
 			return err
 		}
-		c.setStaleness(cons, age)
 	}
 	return c.write(http.StatusOK, &out)
 }

@@ -22,7 +22,7 @@ import (
 // as long as a body may take.
 func TestWithheldBody(t *testing.T) {
 	url := listen(t, newServer(t))
-	for _, request := range []string{"GET /openapi.json", "POST /v1/hunts/none/teams"} {
+	for _, request := range []string{"GET /openapi.json", "POST /v1/hunts/none/state"} {
 		conn, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
 		if err != nil {
 			t.Fatal(err)

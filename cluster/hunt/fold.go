@@ -139,7 +139,7 @@ var variants = newReplacer(
 	// Apostrophes, including those that Unicode classifies as letters (Hawaiʻi).
 	`‘ '  ’ '  ′ '  ʹ '  ʻ '  ʼ '  ʽ '  ʾ '  ʿ '  “ "  ” "  ʺ "  ˮ "`,
 	// Separators and symbols. The Arabic tatweel only stretches a word.
-	"\u066B .  \u066C ,  \u060C ,  \u061B ;  \u066A %  \u0640 _  。 .  、 ,  ∶ :  ⁄ /  ∕ /  ∗ *  〜 ~",
+	"\u066B .  \u066C ,  \u060C ,  \u061B ;  \u066A %  \u0640 _  。 .  、 ,  ∶ :  ⁄ /  ∕ /  ∗ *  〜 ~  ♯ #",
 )
 
 // newReplacer builds a replacer from lists of old and new strings separated by spaces.

@@ -9,7 +9,7 @@ import (
 
 // appendLoose appends the Loose form of folded text, or its looseList form. The text
 // alternates between characters that always count and gaps: runs of spaces and
-// sentence punctuation. A gap is dropped, except for what belongs to a number.
+// sentence punctuation. A gap is dropped, except for what belongs to a number or a formula.
 func appendLoose(dst []byte, text []rune, list bool) []byte {
 	significant := 0
 	for _, c := range text {
@@ -17,6 +17,7 @@ func appendLoose(dst []byte, text []rune, list bool) []byte {
 			significant++
 		}
 	}
+	formula := isFormula(text)
 	for i := 0; i < len(text); {
 		if !isGap(text[i]) {
 			dst = utf8.AppendRune(dst, text[i])
@@ -31,6 +32,8 @@ func appendLoose(dst []byte, text []rune, list bool) []byte {
 		switch next := first(after); {
 		case unicode.IsDigit(last(before)) && unicode.IsDigit(next):
 			dst = appendSeparator(dst, gap, after, list)
+		case formula && (slices.ContainsFunc(gap, isFormulaPunct) || last(gap) == '!' && next == '='):
+			dst = appendFormulaGap(dst, gap, next)
 		case unicode.IsNumber(next) || unicode.Is(unicode.Sc, next) || next == '∞' || next == '√':
 			dst = appendNumberPrefix(dst, before, gap, next)
 		case significant == 1 && len(before) == 0 && last(gap) == '-', // -x
@@ -38,6 +41,38 @@ func appendLoose(dst []byte, text []rune, list bool) []byte {
 			dst = append(dst, '-')
 		}
 		i = end
+	}
+	return dst
+}
+
+// isFormula reports whether text has an operator between two operands: 2*(x-1) and
+// y = -x do, C++ and +1 555 do not.
+func isFormula(text []rune) bool {
+	operand := func(c rune) bool { return unicode.IsLetter(c) || unicode.IsNumber(c) }
+	start := slices.IndexFunc(text, operand)
+	if start < 0 {
+		return false
+	}
+	text = text[start:]
+	i := slices.IndexFunc(text, func(c rune) bool { return strings.ContainsRune("=+*^<>×÷≤≥", c) })
+	return i >= 0 && slices.ContainsFunc(text[i:], operand)
+}
+
+func isFormulaPunct(c rune) bool { return strings.ContainsRune("-()[]", c) }
+
+// appendFormulaGap appends the minus signs and brackets of a gap in a formula, the
+// ! of != and a leading decimal point.
+func appendFormulaGap(dst []byte, gap []rune, next rune) []byte {
+	for _, c := range gap {
+		if isFormulaPunct(c) {
+			dst = append(dst, byte(c))
+		}
+	}
+	switch {
+	case last(gap) == '!' && next == '=':
+		dst = append(dst, '!')
+	case last(gap) == '.' && unicode.IsDigit(next):
+		dst = append(dst, "0."...)
 	}
 	return dst
 }

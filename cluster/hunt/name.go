@@ -17,6 +17,9 @@ func CleanName(name string) (string, error) {
 			if unicode.Is(unicode.Bidi_Control, r) {
 				return -1
 			}
+			if unicode.In(r, unicode.Zl, unicode.Zp) { // a name is one line
+				return ' '
+			}
 			return r
 		}, name)
 	}

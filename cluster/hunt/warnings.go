@@ -17,6 +17,8 @@ var (
 	groupedNumber = regexp.MustCompile(`^-?[1-9]\d{0,2}(,\d{3})+$`)
 	// decimalComma is a number that other teams write with a point.
 	decimalComma = regexp.MustCompile(`^-?\d+,\d{1,2}$`)
+	// mathPunct finds punctuation that Loose ignores although it may be mathematical: x-1, 5!, [0,1).
+	mathPunct = regexp.MustCompile(`(^|\d)[a-z] ?- ?(\d|[a-z]$)|\d!|^[\[(]-?\d.*[\])]$`)
 	// strayField is a field at the start of a line of text. Indented too far in YAML,
 	// it becomes part of the text above it, where teams can read it.
 	strayField = regexp.MustCompile(`(?m)^(solution|points|answers|nudges|attempts|hints|unlock|prompt|title|round|` +
@@ -61,6 +63,8 @@ func warnAnswer(w *Problems, path string, c *Clue, a *Answer) {
 	switch form := a.Normalize.Apply(a.Value); {
 	case form == "":
 		w.add(0, path, "normalize: %v ignores all of %s, so a guess must be exactly that text", a.Normalize, quote(a.Value))
+	case a.Normalize == Loose && mathPunct.MatchString(a.Value) && !isFormula([]rune(a.Value)):
+		w.add(0, path, "%s also accepts %s; use normalize: case if the difference matters", quote(a.Value), quote(form))
 	case (a.Normalize == Letters || a.Normalize == Alnum) && form != Loose.Apply(a.Value):
 		w.add(0, path, "%s also accepts %s under normalize: %v; use loose if the difference matters", quote(a.Value), quote(form), a.Normalize)
 	}

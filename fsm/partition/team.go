@@ -114,6 +114,9 @@ func (g *game) team(id fsm.TeamID, generation uint32) (*team, *fsm.Error) {
 	return t, nil
 }
 
+// ErrRegistrationOver rejects a self-registration in a hunt that is closed or has ended.
+var ErrRegistrationOver = fsm.Errorf(fsm.HuntOver, "the hunt is over and takes no more teams")
+
 func (m *Machine) createTeam(c *CreateTeam) (*Team, bool, *fsm.Error) {
 	g, err := m.enter(c.Hunt, c.Incarnation, c.Team)
 	if err == nil {
@@ -134,7 +137,7 @@ func (m *Machine) createTeam(c *CreateTeam) (*Team, bool, *fsm.Error) {
 	case c.Public && !g.rules.Registration:
 		return nil, false, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organisers for a team")
 	case c.Public && (g.rules.State == Closed || g.rules.ended(m.now) && !g.rules.Unranked):
-		return nil, false, fsm.Errorf(fsm.HuntOver, "the hunt is over and takes no more teams")
+		return nil, false, ErrRegistrationOver
 	case g.teams.Len() >= MaxTeams:
 		return nil, false, fsm.Errorf(fsm.TooLarge, "the hunt has no room for another team")
 	}

@@ -351,7 +351,7 @@ func (c *Cluster) FreshHunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntIn
 }
 
 // Hunts implements httpapi.Catalogue.
-func (c *Cluster) Hunts(ctx context.Context) ([]controller.Hunt, cluster.Documents, error) {
+func (c *Cluster) Hunts(ctx context.Context, _ cluster.Consistency) ([]controller.Hunt, cluster.Documents, error) {
 	if err := c.enter(ctx, "Hunts"); err != nil {
 		return nil, nil, err
 	}

@@ -76,9 +76,10 @@ func (a *app) teamImport() *cobra.Command {
 		Short: "Register many teams and tell their tokens",
 		Long: `Register many teams from a file that a spreadsheet exported: values separated by
 tabs, commas or semicolons (or as a first line "sep=" declares), quoted as in CSV,
-in UTF-8 or UTF-16. The header line names the columns "team" (the id), "name" and,
-optionally, "division", in any order and case; other columns are ignored with a
-warning. Spaces are part of a name; direction controls are removed from it, with a
+in UTF-8 or UTF-16. The header line names the columns "team" (the id: a-z, 0-9, ".",
+"_", "-"), "name" and, optionally, "division", in any order and case;
+other columns are ignored with a warning.
+Spaces are part of a name; direction controls are removed from it, with a
 warning. The file is checked whole before the first team is registered.
 
 On stdout comes a line of tab-separated values for every team: team, name, token,

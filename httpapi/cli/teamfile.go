@@ -113,10 +113,7 @@ func (f *teamFile) readTeam(cells []string) {
 		f.reject("%s where the header has %d", count(len(cells), "column"), len(f.header))
 		return
 	}
-	t := rest.NewTeam{ID: fsm.TeamID(strings.TrimSpace(f.cell(cells, "team"))), Name: f.cell(cells, "name"), Division: f.cell(cells, "division")}
-	if strings.TrimSpace(t.Division) == "" {
-		t.Division = ""
-	}
+	t := rest.NewTeam{ID: fsm.TeamID(strings.TrimSpace(f.cell(cells, "team"))), Name: f.cell(cells, "name"), Division: strings.TrimSpace(f.cell(cells, "division"))}
 	switch earlier := f.defined[t.ID]; {
 	case !utf8.ValidString(string(t.ID) + t.Name + t.Division):
 		f.reject(`not UTF-8; save the file as "CSV UTF-8" or "Unicode Text"`)
