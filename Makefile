@@ -24,7 +24,7 @@ demo: build ## three nodes, forty teams, one minute (ARGS="--for 15s --kill")
 
 # Tests of real processes load the whole machine, and some measure it: they come after
 # the others, one package at a time, and always: go does not know of the binary they build.
-PROCESSES = ./httpapi/blackbox ./httpapi/faulttest
+PROCESSES = ./httpapi/e2e ./httpapi/faulttest
 OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list ./...)))
 
 # Still they leave it idle for half of their time. That goes to packages whose tests only compute,

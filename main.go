@@ -30,7 +30,7 @@ import (
 	"cairn/cluster/cores"
 	"cairn/cluster/door"
 	"cairn/cluster/garbage"
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/httpapi"
 	"cairn/httpapi/cli"
 	"cairn/httpapi/debug"
@@ -315,9 +315,9 @@ func inherit(ctx context.Context, data string, accept bool) (*cli.ControllerCopy
 	defer dir.Close()
 	var c cluster.ControllerCopy
 	if accept {
-		c, err = cluster.RecoverController(ctx, dir, link.DialTCP, time.Now())
+		c, err = cluster.RecoverController(ctx, dir, transport.DialTCP, time.Now())
 	} else {
-		c, err = cluster.ReadController(ctx, dir, link.DialTCP)
+		c, err = cluster.ReadController(ctx, dir, transport.DialTCP)
 	}
 	if err != nil {
 		return nil, err

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -42,7 +42,7 @@ func (n *Node) announce() bool {
 	for attempt := 0; ; attempt++ {
 		n.keepMembers(n.control.state()) // the others' appends may know addresses that the book has lost
 		err := n.tellLeader()
-		if err != nil && !refusal(err) && n.discovery.failedWith(link.ErrUnlisted) {
+		if err != nil && !refusal(err) && n.discovery.failedWith(transport.ErrUnlisted) {
 			err = fsm.Errorf(fsm.NotFound, "node %s is not in the cluster's member list", n.id.Node)
 		}
 		if refusal(err) && n.tellAll() {
@@ -113,13 +113,13 @@ func (n *Node) lookAround(hints ...string) error {
 
 // whoIsAt returns the member that answers at an address; empty if none does.
 func (n *Node) whoIsAt(addr string) fsm.NodeID {
-	fingerprint, err := link.Fingerprint(n.id.CA)
+	fingerprint, err := transport.Fingerprint(n.id.CA)
 	if err != nil || addr == "" {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, recognizeTimeout)
 	defer cancel()
-	id, _ := link.Recognize(ctx, n.conf.Dial, addr, fingerprint)
+	id, _ := transport.Recognize(ctx, n.conf.Dial, addr, fingerprint)
 	return id
 }
 
@@ -192,7 +192,7 @@ func (n *Node) unwanted(refused error) bool {
 // are treated as those of any node that comes back: they stay as long as their
 // groups have them.
 func (n *Node) rejoin() error {
-	_, fingerprint, err := link.ParseJoinToken(n.conf.JoinToken)
+	_, fingerprint, err := transport.ParseJoinToken(n.conf.JoinToken)
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func (n *Node) rejoin() error {
 	err = errors.New("no member's address is known")
 	for _, a := range addresses {
 		var raw []byte
-		if raw, err = link.Join(n.ctx, n.conf.Dial, a, fingerprint, n.id.Key, req); err != nil {
+		if raw, err = transport.Join(n.ctx, n.conf.Dial, a, fingerprint, n.id.Key, req); err != nil {
 			continue
 		}
 		var resp joinResponse

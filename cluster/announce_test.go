@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
@@ -32,8 +32,8 @@ func (s *sim) refusedNow(i int) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), attemptTimeout)
 	defer cancel()
 	_, _, err := n.control.commit(ctx, &controller.AddMember{Now: n.now(), Member: n.self()})
-	if err != nil && n.discovery.failedWith(link.ErrUnlisted) {
-		return fsm.Errorf(fsm.NotFound, "%v", link.ErrUnlisted)
+	if err != nil && n.discovery.failedWith(transport.ErrUnlisted) {
+		return fsm.Errorf(fsm.NotFound, "%v", transport.ErrUnlisted)
 	}
 	return err
 }

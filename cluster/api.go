@@ -59,7 +59,7 @@ type BoardPage struct {
 	More  bool // there are rows after the last
 }
 
-// HuntInfo is a catalogue entry with its document (JSON).
+// HuntInfo is a catalog entry with its document (JSON).
 type HuntInfo struct {
 	controller.Hunt
 	Document []byte

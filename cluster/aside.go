@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
@@ -25,33 +25,33 @@ import (
 const asideName = "controller-aside"
 
 // readCopy reads what is in conf's storage.
-func readCopy(conf group.Config) (*controller.State, group.Copy, error) {
+func readCopy(conf raftgroup.Config) (*controller.State, raftgroup.Copy, error) {
 	m := newControlMachine(func() {})
 	conf.Machine = m
-	have, err := group.Read(conf)
+	have, err := raftgroup.Read(conf)
 	return m.m.Load().State(), have, err
 }
 
 // asideConf is the storage of a copy that was put aside.
-func asideConf(dir *store.Dir, replica fsm.Replica) (group.Config, error) {
+func asideConf(dir *store.Dir, replica fsm.Replica) (raftgroup.Config, error) {
 	snaps, err := dir.Snapshots(asideName)
 	if err != nil {
-		return group.Config{}, fmt.Errorf("open the copy of the controller that was put aside: %w", err)
+		return raftgroup.Config{}, fmt.Errorf("open the copy of the controller that was put aside: %w", err)
 	}
-	return group.Config{Name: asideName, Replica: replica, Snapshots: snaps}, nil
+	return raftgroup.Config{Name: asideName, Replica: replica, Snapshots: snaps}, nil
 }
 
 // putAside writes this node's copy of the controller beside it, unless what is
 // there already is further on. The copy itself stays as it is: whatever moment a
 // crash comes at, one of the two is whole.
-func putAside(dir *store.Dir, conf group.Config) error {
+func putAside(dir *store.Dir, conf raftgroup.Config) error {
 	aside, err := asideConf(dir, conf.Replica)
 	if err != nil {
 		return err
 	}
 	m := newControlMachine(func() {})
 	conf.Machine = m
-	have, err := group.Read(conf)
+	have, err := raftgroup.Read(conf)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func putAside(dir *store.Dir, conf group.Config) error {
 		return err
 	}
 	aside.Machine = m
-	return group.Keep(aside, have)
+	return raftgroup.Keep(aside, have)
 }
 
 // further reports whether a is the state to go on from, of a copy and the one that
@@ -92,7 +92,7 @@ func (n *Node) forgetAside() {
 func (n *Node) putControllerAside() error {
 	log, snaps, err := n.openControlStorage()
 	if err == nil {
-		err = putAside(n.conf.Dir, group.Config{Name: "controller", Replica: n.id.replica(), Logs: log, Snapshots: snaps})
+		err = putAside(n.conf.Dir, raftgroup.Config{Name: "controller", Replica: n.id.replica(), Logs: log, Snapshots: snaps})
 	}
 	if errors.Is(err, store.ErrDamaged) {
 		n.log.Error("this node's copy of the controller is damaged: it is not kept", "err", err)

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 )
 
@@ -61,8 +61,8 @@ type churn struct {
 	leaders map[string]fsm.NodeID // "group/term"
 	epochs  map[*Node][]uint64
 	tables  map[*Node]uint64
-	confs   map[string]group.Configuration // the newest that was seen, by group
-	seen    map[fsm.NodeID]time.Time       // when a node ran last
+	confs   map[string]raftgroup.Configuration // the newest that was seen, by group
+	seen    map[fsm.NodeID]time.Time           // when a node ran last
 	did     map[string]int
 }
 
@@ -71,7 +71,7 @@ func newChurn(s *sim, rng *rand.Rand) *churn {
 		sim: s, rng: rng, look: 200 * time.Millisecond, did: map[string]int{},
 		acked: map[fsm.TeamID][]string{}, doubt: map[fsm.TeamID]map[string]bool{},
 		leaders: map[string]fsm.NodeID{}, epochs: map[*Node][]uint64{}, tables: map[*Node]uint64{},
-		confs: map[string]group.Configuration{}, seen: map[fsm.NodeID]time.Time{},
+		confs: map[string]raftgroup.Configuration{}, seen: map[fsm.NodeID]time.Time{},
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -100,7 +100,7 @@ func (c *churn) inspectVoters() {
 
 // keepsQuorum: no change of a group takes the majority away from its live voters. Who
 // died counts as live for a while: the change may have been decided before.
-func (c *churn) keepsQuorum(name string, conf group.Configuration) {
+func (c *churn) keepsQuorum(name string, conf raftgroup.Configuration) {
 	was, ok := c.confs[name]
 	if ok && conf.Index <= was.Index {
 		return
@@ -112,7 +112,7 @@ func (c *churn) keepsQuorum(name string, conf group.Configuration) {
 	}
 }
 
-func (c *churn) majority(conf group.Configuration) bool {
+func (c *churn) majority(conf raftgroup.Configuration) bool {
 	voters, live := 0, 0
 	for _, s := range conf.Servers {
 		if s.Voter {

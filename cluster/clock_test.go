@@ -105,7 +105,7 @@ func wrongClock(t *testing.T, of uint32, lasts time.Duration) {
 	}
 }
 
-// TestClockKeepsNoToken: a node that is cut off stops honouring a revoked token, though the
+// TestClockKeepsNoToken: a node that is cut off stops honoring a revoked token, though the
 // controller's leader had its clock an hour ahead for a moment, or its own is an hour late.
 func TestClockKeepsNoToken(t *testing.T) {
 	for _, tt := range []struct {

@@ -9,8 +9,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
-	"cairn/cluster/group"
-	"cairn/cluster/link"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/transport"
 	"cairn/store"
 )
 
@@ -21,7 +21,7 @@ type Config struct {
 	// Listener accepts other nodes; the node closes it. Dial opens connections to
 	// them; nil is TCP.
 	Listener net.Listener
-	Dial     link.Dialer
+	Dial     transport.Dialer
 	// Advertise is the host:port under which other nodes reach Listener, HTTP
 	// that under which clients reach the API.
 	Advertise, HTTP string
@@ -58,9 +58,9 @@ type Config struct {
 	// last and whether that node answers or not. It is for benchmarks.
 	StaticRoutes bool
 
-	// Timing of elections; zero means group.DefaultTiming.
-	Timing group.Timing
-	// Trailing is group.Config's; few entries, for tests, make many snapshots.
+	// Timing of elections; zero means raftgroup.DefaultTiming.
+	Timing raftgroup.Timing
+	// Trailing is raftgroup.Config's; few entries, for tests, make many snapshots.
 	Trailing int
 	// Now is the wall clock, for times that are stored, shown or compared between
 	// nodes; nil is time.Now. What is measured here goes by time.Now.
@@ -95,14 +95,14 @@ const (
 // WithDefaults returns c with the zero values filled in that have defaults and
 // are no settings of the cluster.
 func (c Config) WithDefaults() Config {
-	if c.Timing == (group.Timing{}) {
-		c.Timing = group.DefaultTiming
+	if c.Timing == (raftgroup.Timing{}) {
+		c.Timing = raftgroup.DefaultTiming
 	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}
 	if c.Dial == nil {
-		c.Dial = link.DialTCP
+		c.Dial = transport.DialTCP
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/wire"
@@ -56,7 +56,7 @@ func (c *controlMachine) Restore(r io.Reader) error {
 // control is this node's part in the controller group.
 type control struct {
 	node    *Node
-	group   *group.Group
+	group   *raftgroup.Group
 	machine *controlMachine
 	nudge   chan struct{}
 
@@ -143,7 +143,7 @@ func (c *control) reach(ctx context.Context, p position) error {
 		return !leader.IsZero() && leader != p.by && c.group.LastContact().After(began)
 	}
 	if err := c.group.WaitUnless(ctx, p.index, elsewhere); err != nil {
-		if errors.Is(err, group.ErrGivenUp) {
+		if errors.Is(err, raftgroup.ErrGivenUp) {
 			return errElsewhere
 		}
 		return err

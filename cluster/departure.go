@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -157,10 +157,10 @@ func (n *Node) depart() {
 // all do that answer.
 func (n *Node) refused() (some, all bool) {
 	known := false
-	some = n.discovery.failedWith(link.ErrStranger) // also covers the --join addresses
+	some = n.discovery.failedWith(transport.ErrStranger) // also covers the --join addresses
 	for _, id := range n.book.nodes(n.id.Node) {
 		err := n.hello(id)
-		some = some || errors.Is(err, link.ErrStranger)
+		some = some || errors.Is(err, transport.ErrStranger)
 		known = known || err == nil
 	}
 	return some, some && !known

@@ -8,14 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 )
 
 // callAs pings node i with the given credentials.
-func (s *sim) callAs(creds link.Credentials, i int) error {
+func (s *sim) callAs(creds transport.Credentials, i int) error {
 	s.t.Helper()
-	l, err := link.New(link.Config{
+	l, err := transport.New(transport.Config{
 		Credentials: creds, Listener: s.net.listen("caller"), Dial: s.net.dialer("caller"),
 		Resolve: func(fsm.NodeID) (string, bool) { return s.nodes[i].name, true },
 	})
@@ -52,12 +52,12 @@ func TestAllowList(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ca, err := link.LoadAuthority(n.id.CA, keys.CAKey)
+		ca, err := transport.LoadAuthority(n.id.CA, keys.CAKey)
 		if err != nil {
 			t.Fatal(err)
 		}
 		id, key, pub, _ := newNode()
-		outsider := link.Credentials{Cluster: n.id.Cluster, Node: id, CA: n.id.CA, Key: key}
+		outsider := transport.Credentials{Cluster: n.id.Cluster, Node: id, CA: n.id.CA, Key: key}
 		if outsider.Cert, err = ca.Issue(pub, n.id.Cluster, id); err != nil {
 			t.Fatal(err)
 		}
@@ -66,12 +66,12 @@ func TestAllowList(t *testing.T) {
 			if err := s.callAs(member, 0); err != nil {
 				t.Errorf("%s, a member: %v", when, err)
 			}
-			if err := s.callAs(removed, 0); !errors.Is(err, link.ErrStranger) {
+			if err := s.callAs(removed, 0); !errors.Is(err, transport.ErrStranger) {
 				t.Errorf("%s, a removed node: %v", when, err)
 			}
 			// A stale list must not make a new member shut down.
 			err := s.callAs(outsider, 0)
-			if !errors.Is(err, link.ErrUnsent) || errors.Is(err, link.ErrStranger) || errors.Is(err, link.ErrUnlisted) != current {
+			if !errors.Is(err, transport.ErrUnsent) || errors.Is(err, transport.ErrStranger) || errors.Is(err, transport.ErrUnlisted) != current {
 				t.Errorf("%s, a node that never joined: %v", when, err)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -80,7 +80,7 @@ func (f *failover) look(id fsm.NodeID) {
 }
 
 // ledBy returns the groups here that follow a leader on a node.
-func (f *failover) ledBy(id fsm.NodeID) (led []*group.Group) {
+func (f *failover) ledBy(id fsm.NodeID) (led []*raftgroup.Group) {
 	for _, g := range f.node.groups() {
 		if g.Leader().Node == id {
 			led = append(led, g)
@@ -110,7 +110,7 @@ func (f *failover) refuses(id fsm.NodeID) bool {
 }
 
 // stand has this node's replica stand for election when its turn comes.
-func (f *failover) stand(g *group.Group, gone fsm.NodeID) {
+func (f *failover) stand(g *raftgroup.Group, gone fsm.NodeID) {
 	leader, term := g.Leader(), g.Term()
 	conf, err := g.Configuration()
 	if err != nil || leader.Node != gone {

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/faulttest"
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/simtest"
 	"cairn/fsm"
 )
 
@@ -23,7 +23,7 @@ import (
 // story is a small cluster with one partition.
 type story struct {
 	*faultWorld
-	group func(i int) *group.Group // the partition's replica on node i, nil if it has none
+	group func(i int) *raftgroup.Group // the partition's replica on node i, nil if it has none
 }
 
 // tell sets the stage: some nodes, one partition and one team.
@@ -32,7 +32,7 @@ func tell(t *testing.T, nodes int, plot func(t *testing.T, s *story)) {
 		w := newFaultWorld(t, nodes, 1, 1, DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
 		defer w.close()
 		time.Sleep(20 * time.Second) // until nothing is moved to be in balance
-		plot(t, &story{faultWorld: w, group: func(i int) *group.Group {
+		plot(t, &story{faultWorld: w, group: func(i int) *raftgroup.Group {
 			if n := w.nodeAt(i); n != nil {
 				return n.localGroup(groupOf(0))
 			}
@@ -81,11 +81,11 @@ func (s *story) move(to int) {
 }
 
 // say submits through a node, which must accept.
-func (s *story) say(i int, answer, key string) faulttest.Result {
+func (s *story) say(i int, answer, key string) simtest.Result {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
-	r, err := s.Submit(ctx, i, faulttest.TeamID(0), "free", answer, key)
+	r, err := s.Submit(ctx, i, simtest.TeamID(0), "free", answer, key)
 	if err != nil {
 		s.t.Fatalf("%s through node %d: %v", key, i, err)
 	}
@@ -94,7 +94,7 @@ func (s *story) say(i int, answer, key string) faulttest.Result {
 
 // told is what a client is told some time.
 type told struct {
-	result faulttest.Result
+	result simtest.Result
 	err    error
 }
 
@@ -104,7 +104,7 @@ func (s *story) ask(i int, answer, key string) chan told {
 	go func() {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 20*time.Second)
 		defer cancel()
-		r, err := s.Submit(ctx, i, faulttest.TeamID(0), "free", answer, key)
+		r, err := s.Submit(ctx, i, simtest.TeamID(0), "free", answer, key)
 		out <- told{r, err}
 	}()
 	return out
@@ -115,7 +115,7 @@ func (s *story) record(i int) (keys map[string]int) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
-	list, err := s.History(ctx, i, faulttest.TeamID(0))
+	list, err := s.History(ctx, i, simtest.TeamID(0))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -164,14 +164,14 @@ func TestReadBehindEntryUnderWay(t *testing.T) {
 			t.Fatalf("this shows nothing: two leaders were wanted, and the old one leads %t, its successor %t", s.group(lead).Leads(), g.Leads())
 		}
 		type seen struct {
-			faulttest.State
+			simtest.State
 			err error
 		}
 		read := make(chan seen, 1)
 		go func() {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
-			st, err := s.Team(ctx, lead, faulttest.TeamID(0))
+			st, err := s.Team(ctx, lead, simtest.TeamID(0))
 			read <- seen{st, err}
 		}()
 		time.Sleep(10 * time.Millisecond)
@@ -370,14 +370,14 @@ func TestNewcomerCatchesUpFirst(t *testing.T) {
 }
 
 // votes reports whether a node's replica is a voter by a leader's configuration.
-func votes(g *group.Group, id fsm.NodeID) bool {
+func votes(g *raftgroup.Group, id fsm.NodeID) bool {
 	conf, err := g.Configuration()
-	return err == nil && slices.ContainsFunc(conf.Servers, func(m group.Server) bool { return m.Voter && m.Replica.Node == id })
+	return err == nil && slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool { return m.Voter && m.Replica.Node == id })
 }
 
-// TestLaggingCatalogue: a leader whose copy of the catalogue is behind the version that
+// TestLaggingCatalog: a leader whose copy of the catalog is behind the version that
 // its partition has installed judges nothing by the old one.
-func TestLaggingCatalogue(t *testing.T) {
+func TestLaggingCatalog(t *testing.T) {
 	tell(t, 3, func(t *testing.T, s *story) {
 		control := s.controllerLeader()
 		lead, late := (control+1)%3, (control+2)%3
@@ -389,8 +389,8 @@ func TestLaggingCatalogue(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if st := s.nodeAt(late).control.state(); func() bool { h, _ := st.Hunt(faulttest.HuntID); return h.Version >= version }() {
-			t.Fatal("this shows nothing: the catalogue is not behind")
+		if st := s.nodeAt(late).control.state(); func() bool { h, _ := st.Hunt(simtest.HuntID); return h.Version >= version }() {
+			t.Fatal("this shows nothing: the catalog is not behind")
 		}
 		s.move(late)
 		var both sync.WaitGroup
@@ -398,7 +398,7 @@ func TestLaggingCatalogue(t *testing.T) {
 			time.Sleep(time.Second)
 			s.net.repair()
 		})
-		r, err := s.Submit(ctx, lead, faulttest.TeamID(0), "dated-1", "edition b", "k")
+		r, err := s.Submit(ctx, lead, simtest.TeamID(0), "dated-1", "edition b", "k")
 		both.Wait()
 		if err != nil || r.Version != version || r.Verdict != "correct" {
 			t.Errorf("judged as %+v (%v), want it right, under version %d", r, err, version)

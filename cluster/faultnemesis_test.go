@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 )
 
 // nemesis is one kind of harm. do does it, at once or for some time, and undoes it.
@@ -45,7 +45,7 @@ var nemeses = map[string][]nemesis{
 		{"election", (*faultWorld).election},
 		{"snapshot", (*faultWorld).snapshot},
 		{"two leaders", (*faultWorld).twoLeaders},
-		{"lagging catalogue", (*faultWorld).lagCatalogue},
+		{"lagging catalog", (*faultWorld).lagCatalog},
 	},
 }
 
@@ -299,7 +299,7 @@ func (w *faultWorld) drain(rng *rand.Rand) string {
 
 // groups returns the replicas of a random group, the controller's among them, on nodes
 // that run.
-func (w *faultWorld) groups(rng *rand.Rand) (out []*group.Group) {
+func (w *faultWorld) groups(rng *rand.Rand) (out []*raftgroup.Group) {
 	which := uint32(rng.IntN(w.partitions + 1))
 	for _, i := range w.running() {
 		if l := w.alive(i); l != nil {
@@ -344,7 +344,7 @@ func (w *faultWorld) election(rng *rand.Rand) string {
 }
 
 // holder is the number of the node that runs a replica.
-func (w *faultWorld) holder(g *group.Group) int {
+func (w *faultWorld) holder(g *raftgroup.Group) int {
 	return slices.IndexFunc(w.nodes, func(sn *simNode) bool {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -356,7 +356,7 @@ func (w *faultWorld) holder(g *group.Group) int {
 // old news of the others before it hears of its successor.
 func (w *faultWorld) twoLeaders(rng *rand.Rand) string {
 	all := w.groups(rng)
-	lead := slices.IndexFunc(all, (*group.Group).Leads)
+	lead := slices.IndexFunc(all, (*raftgroup.Group).Leads)
 	if lead < 0 || len(all) < 3 {
 		return ""
 	}
@@ -384,9 +384,9 @@ func (w *faultWorld) twoLeaders(rng *rand.Rand) string {
 	return fmt.Sprintf("%s, %s beside %s: %t", old.Name(), others[0].Replica(), old.Replica(), stands)
 }
 
-// lagCatalogue keeps what the controller's leader sends from a node, and has that node
+// lagCatalog keeps what the controller's leader sends from a node, and has that node
 // lead partitions meanwhile.
-func (w *faultWorld) lagCatalogue(rng *rand.Rand) string {
+func (w *faultWorld) lagCatalog(rng *rand.Rand) string {
 	lead, late := -1, -1
 	for _, i := range w.some(rng) {
 		if l := w.alive(i); l != nil && !l.node.control.group.Leads() {

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
 
-// The organiser's side of the fault suite: what httpapi makes of each request, without HTTP.
-var _ faulttest.Office = (*faultWorld)(nil)
+// The organizer's side of the fault suite: what httpapi makes of each request, without HTTP.
+var _ simtest.Office = (*faultWorld)(nil)
 
 func (w *faultWorld) CreateHunt(ctx context.Context, i int, document []byte) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
@@ -20,7 +20,7 @@ func (w *faultWorld) CreateHunt(ctx context.Context, i int, document []byte) err
 	})
 }
 
-// office runs a call about a hunt of the catalogue as it is now.
+// office runs a call about a hunt of the catalog as it is now.
 func (w *faultWorld) office(ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) error) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		info, err := n.FreshHunt(ctx, id)
@@ -56,14 +56,14 @@ func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call fun
 
 func (w *faultWorld) Enrol(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
 	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*partition.Team, error) {
-		t, _, err := n.CreateTeam(ctx, &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: faulttest.Crew, Name: "T", Key: key})
+		t, _, err := n.CreateTeam(ctx, &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.Crew, Name: "T", Key: key})
 		return t, err
 	})
 }
 
 func (w *faultWorld) Renew(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
 	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*partition.Team, error) {
-		return n.RotateToken(ctx, &partition.RotateToken{Hunt: h.ID, Incarnation: h.Incarnation, Team: faulttest.Crew, Key: key})
+		return n.RotateToken(ctx, &partition.RotateToken{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.Crew, Key: key})
 	})
 }
 
@@ -73,19 +73,19 @@ func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bo
 		status = partition.Disqualified
 	}
 	return w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
-		_, err := n.PatchTeam(ctx, &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: faulttest.Crew, Status: &status})
+		_, err := n.PatchTeam(ctx, &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.Crew, Status: &status})
 		return err
 	})
 }
 
 // Say does not ask for the hunt: the token names its life.
-func (w *faultWorld) Say(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out faulttest.Result, err error) {
+func (w *faultWorld) Say(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out simtest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		who, err := n.Authenticate(ctx, token)
 		if err != nil {
 			return err
 		}
-		s, err := n.Submit(ctx, Submission{Hunt: who.Hunt, Team: who.Team, Generation: who.Generation, Clue: faulttest.Only, Answer: answer, Key: key})
+		s, err := n.Submit(ctx, Submission{Hunt: who.Hunt, Team: who.Team, Generation: who.Generation, Clue: simtest.Only, Answer: answer, Key: key})
 		if err == nil {
 			out = result(s)
 		}
@@ -129,16 +129,16 @@ func (w *faultWorld) Inspect(ctx context.Context, i int, _ fsm.HuntID, token str
 }
 
 // TestPausedEverywhere: a pause that was answered is one for a partition's leader too whose
-// copy of the catalogue is behind.
+// copy of the catalog is behind.
 func TestPausedEverywhere(t *testing.T) {
 	tell(t, 3, func(t *testing.T, s *story) {
 		lead, late := s.deafen()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if err := s.SwitchHunt(ctx, lead, faulttest.HuntID, "paused"); err != nil {
+		if err := s.SwitchHunt(ctx, lead, simtest.HuntID, "paused"); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Submit(ctx, late, faulttest.TeamID(0), "free", "wrong one", "k"); fsm.KindOf(err) != fsm.HuntPaused {
+		if _, err := s.Submit(ctx, late, simtest.TeamID(0), "free", "wrong one", "k"); fsm.KindOf(err) != fsm.HuntPaused {
 			t.Errorf("an answer in the pause came to %v", err)
 		}
 	})
@@ -150,12 +150,12 @@ func TestRevokedEverywhere(t *testing.T) {
 	tell(t, 3, func(t *testing.T, s *story) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		id, token, err := s.Hire(ctx, 0, faulttest.HuntID)
+		id, token, err := s.Hire(ctx, 0, simtest.HuntID)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i := range s.nodes {
-			if err := s.Inspect(ctx, i, faulttest.HuntID, token); err != nil {
+			if err := s.Inspect(ctx, i, simtest.HuntID, token); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -163,8 +163,8 @@ func TestRevokedEverywhere(t *testing.T) {
 		if err := s.Dismiss(ctx, lead, id); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Inspect(ctx, late, faulttest.HuntID, token); err == nil {
-			t.Error("a revoked token was honoured")
+		if err := s.Inspect(ctx, late, simtest.HuntID, token); err == nil {
+			t.Error("a revoked token was honored")
 		}
 	})
 }

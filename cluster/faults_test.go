@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 )
 
 // The fault suite in virtual time: the workload and the checkers of package faulttest
@@ -34,7 +34,7 @@ type faultSize struct {
 	seed                    uint64
 	nodes, most, partitions int
 	kinds                   []string
-	play                    faulttest.Workload
+	play                    simtest.Workload
 	calm                    time.Duration // between two harms of a kind, at most
 	look                    time.Duration // between two looks at the nodes
 	reassign                time.Duration // a node that is down is replaced after that
@@ -46,7 +46,7 @@ func sizeOf(seed uint64, only []string, quiet bool) faultSize {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	s := faultSize{seed: seed, nodes: 3 + 2*rng.IntN(2), partitions: 2 + rng.IntN(3), calm: 10 * time.Second, look: 200 * time.Millisecond, quiet: quiet}
 	s.reassign = []time.Duration{5 * time.Second, DefaultReassignAfter}[rng.IntN(2)]
-	s.play = faulttest.Workload{
+	s.play = simtest.Workload{
 		Seed: seed, Clients: 6, PerTeam: 2, Rounds: 2, Round: 20 * time.Second,
 		Pause: 500 * time.Millisecond, Timeout: 8 * time.Second, Editors: 2, Edits: 4 * time.Second, Looks: time.Second / 2,
 	}
@@ -84,7 +84,7 @@ func (s faultSize) label() string {
 
 // faultResult is what came of a run.
 type faultResult struct {
-	faulttest.Summary
+	simtest.Summary
 	virtual   time.Duration
 	elections int64
 	snapshots int64
@@ -115,7 +115,7 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	w.elect.Store(0)
 	dir, history := evidence(w.t, s.seed)
 	defer history.Close()
-	w.log = faulttest.NewLog(begin, history)
+	w.log = simtest.NewLog(begin, history)
 	w.dates = !slices.ContainsFunc(s.kinds, func(kind string) bool { // that keep nodes from comparing their clocks
 		return slices.Contains([]string{"partition", "silence", "delay", "disk"}, kind)
 	})
@@ -143,9 +143,9 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	if err != nil {
 		w.t.Error(err)
 	}
-	res = faultResult{Summary: faulttest.Summarize(ops), virtual: time.Since(begin), elections: w.elect.Load(), snapshots: w.snaps.Load(), caught: w.caught}
-	verdicts := faulttest.Check(ops, dir)
-	res.findings = faulttest.Findings(verdicts)
+	res = faultResult{Summary: simtest.Summarize(ops), virtual: time.Since(begin), elections: w.elect.Load(), snapshots: w.snaps.Load(), caught: w.caught}
+	verdicts := simtest.Check(ops, dir)
+	res.findings = simtest.Findings(verdicts)
 	for _, f := range res.findings {
 		w.t.Error(f)
 	}
@@ -165,8 +165,8 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 
 // floors are what a run must have had to prove anything: little, because a majority may have been
 // dead most of the time. (Of crashes, power cuts and members at once, one run in a hundred had 9.)
-func (s faultSize) floors() faulttest.Floors {
-	return faulttest.Floors{Acked: 2 * s.play.Rounds, Faults: 1}
+func (s faultSize) floors() simtest.Floors {
+	return simtest.Floors{Acked: 2 * s.play.Rounds, Faults: 1}
 }
 
 // evidence is where a history is written as it happens. The directory stays if the run fails, or
@@ -184,13 +184,13 @@ func evidence(t *testing.T, seed uint64) (dir string, history *os.File) {
 }
 
 // drawSeed leaves a picture of a run that failed.
-func drawSeed(dir string, s faultSize, ops []faulttest.Op, verdicts []faulttest.Verdict) error {
+func drawSeed(dir string, s faultSize, ops []simtest.Op, verdicts []simtest.Verdict) error {
 	file, err := os.Create(filepath.Join(dir, "timeline.html"))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	return faulttest.WriteTimeline(file, fmt.Sprintf("%s, seed %d", s.label(), s.seed), ops, verdicts)
+	return simtest.WriteTimeline(file, fmt.Sprintf("%s, seed %d", s.label(), s.seed), ops, verdicts)
 }
 
 // harm does one thing after another until ctx ends.
@@ -210,7 +210,7 @@ func (w *faultWorld) harm(ctx context.Context, rng *rand.Rand, from []nemesis, c
 		}
 		since := w.log.Now()
 		if did := n.do(w, rng); did != "" {
-			w.log.Add(faulttest.Op{Kind: faulttest.Fault, Text: n.name + ": " + did, Call: since, Return: w.log.Now()})
+			w.log.Add(simtest.Op{Kind: simtest.Fault, Text: n.name + ": " + did, Call: since, Return: w.log.Now()})
 		}
 		w.farewells()
 	}
@@ -299,7 +299,7 @@ func thin(rows []seedRow) string {
 	}{
 		{"submissions acknowledged under a fault", 5, sum.Summary.Under},
 		{"keys that were known", 5, sum.Summary.Replayed},
-		{"errands of organisers", 1, sum.Summary.Errands},
+		{"errands of organizers", 1, sum.Summary.Errands},
 		{"elections", 1, int(sum.Elections)},
 	} {
 		if x.have < x.least*sum.seeds {

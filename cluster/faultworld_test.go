@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/faulttest"
 	"cairn/cluster/hunt"
+	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/store"
@@ -24,7 +24,7 @@ import (
 // package faulttest. Everything of it is in one bubble.
 type faultWorld struct {
 	*churn
-	log      *faulttest.Log
+	log      *simtest.Log
 	root     string // of all directories
 	elect    atomic.Int64
 	snaps    atomic.Int64  // that were taken
@@ -70,14 +70,14 @@ func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Dur
 	w.settle()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	info, _, err := w.live(0).CreateHunt(ctx, faulttest.Document(0))
+	info, _, err := w.live(0).CreateHunt(ctx, simtest.Document(0))
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.hunt = HuntRef{info.ID, info.Incarnation}
 	for i := range teams {
 		if _, _, err := w.live(i).CreateTeam(ctx, &partition.CreateTeam{
-			Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: faulttest.TeamID(i), Name: "T", Key: "create",
+			Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: simtest.TeamID(i), Name: "T", Key: "create",
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -274,7 +274,7 @@ func (w *faultWorld) ask(ctx context.Context, i int, call func(context.Context, 
 	return err
 }
 
-func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (out faulttest.Result, err error) {
+func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (out simtest.Result, err error) {
 	w.mu.Lock()
 	w.busy++
 	close(w.begins)
@@ -301,7 +301,7 @@ func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fs
 
 // checkDate: what is recorded has the time at which it was, whatever single clocks say. A hunt
 // would else end early for all teams of a partition.
-func (w *faultWorld) checkDate(r faulttest.Result, began time.Time) {
+func (w *faultWorld) checkDate(r simtest.Result, began time.Time) {
 	w.mu.Lock()
 	judged := w.dates
 	w.mu.Unlock()
@@ -328,46 +328,46 @@ func (w *faultWorld) countClocks() {
 }
 
 // result is a submission as its team is told of it.
-func result(s *partition.Submission) faulttest.Result {
-	return faulttest.Result{
+func result(s *partition.Submission) simtest.Result {
+	return simtest.Result{
 		Number: int(s.Number), Key: s.Key, Clue: s.Clue, Verdict: s.Verdict.String(), At: s.At, Version: s.Version,
 		Points: s.Points, Score: s.Score, Solves: int(s.Solves), Attempts: int(s.Attempts), Replayed: s.Replayed,
 	}
 }
 
-func (w *faultWorld) Team(ctx context.Context, i int, team fsm.TeamID) (faulttest.State, error) {
+func (w *faultWorld) Team(ctx context.Context, i int, team fsm.TeamID) (simtest.State, error) {
 	s, _, err := w.readTeam(ctx, i, team, Default)
 	return s, err
 }
 
-func (w *faultWorld) Glance(ctx context.Context, i int, team fsm.TeamID) (faulttest.State, time.Duration, error) {
+func (w *faultWorld) Glance(ctx context.Context, i int, team fsm.TeamID) (simtest.State, time.Duration, error) {
 	return w.readTeam(ctx, i, team, Stale)
 }
 
-func (w *faultWorld) readTeam(ctx context.Context, i int, team fsm.TeamID, c Consistency) (out faulttest.State, age time.Duration, err error) {
+func (w *faultWorld) readTeam(ctx context.Context, i int, team fsm.TeamID, c Consistency) (out simtest.State, age time.Duration, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		t, old, err := n.Team(ctx, w.hunt, team, c)
 		if err != nil {
 			return err
 		}
 		age = time.Duration(old)
-		out = faulttest.State{Score: t.Score, Solves: int(t.Solves)}
+		out = simtest.State{Score: t.Score, Solves: int(t.Solves)}
 		for _, c := range t.Clues {
-			out.Clues = append(out.Clues, faulttest.ClueState{ID: c.ID, Attempts: int(c.Attempts), Solved: c.SolvedAt != 0})
+			out.Clues = append(out.Clues, simtest.ClueState{ID: c.ID, Attempts: int(c.Attempts), Solved: c.SolvedAt != 0})
 		}
 		return nil
 	})
 	return out, age, err
 }
 
-func (w *faultWorld) Board(ctx context.Context, i int) (rows []faulttest.Row, err error) {
+func (w *faultWorld) Board(ctx context.Context, i int) (rows []simtest.Row, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		page, _, err := n.Board(ctx, w.hunt, BoardQuery{Limit: maxPage - 1, Consistency: Strong})
 		if err != nil {
 			return err
 		}
 		for j, r := range page.Rows {
-			rows = append(rows, faulttest.Row{Rank: page.Ranks[j], Team: r.Team, Score: r.Score, Solves: int(r.Solves), LastSolve: r.LastSolve})
+			rows = append(rows, simtest.Row{Rank: page.Ranks[j], Team: r.Team, Score: r.Score, Solves: int(r.Solves), LastSolve: r.LastSolve})
 		}
 		return nil
 	})
@@ -387,7 +387,7 @@ func (w *faultWorld) Hunt(ctx context.Context, i int) (version uint64, number in
 
 func (w *faultWorld) Edit(ctx context.Context, i, number int, onto uint64) (version uint64, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		info, err := n.PutHunt(ctx, w.hunt.ID, onto, faulttest.Document(number))
+		info, err := n.PutHunt(ctx, w.hunt.ID, onto, simtest.Document(number))
 		if err == nil {
 			version = info.Version
 		}
@@ -396,10 +396,10 @@ func (w *faultWorld) Edit(ctx context.Context, i, number int, onto uint64) (vers
 	return version, err
 }
 
-func (w *faultWorld) Table(ctx context.Context, i int) (out faulttest.Table, err error) {
+func (w *faultWorld) Table(ctx context.Context, i int) (out simtest.Table, err error) {
 	err = w.ask(ctx, i, func(_ context.Context, n *Node) error {
 		st := n.control.state()
-		out = faulttest.Table{Life: w.lifeOf(n), Version: st.TableVersion()}
+		out = simtest.Table{Life: w.lifeOf(n), Version: st.TableVersion()}
 		for _, row := range st.Partitions() {
 			out.Epochs = append(out.Epochs, row.Epoch)
 		}
@@ -420,7 +420,7 @@ func (w *faultWorld) lifeOf(n *Node) int {
 	return 0
 }
 
-func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out []faulttest.Result, err error) {
+func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out []simtest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		for below := uint32(0); ; {
 			page, _, err := n.Submissions(ctx, w.hunt, team, below, maxPage, Default)
@@ -430,7 +430,7 @@ func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out [
 			for j := range page { // newest first
 				r := result(&page[j])
 				r.Answer, r.Replayed = page[j].Answer, false
-				out = append([]faulttest.Result{r}, out...)
+				out = append([]simtest.Result{r}, out...)
 				below = page[j].Number
 			}
 			if below <= 1 {
@@ -448,7 +448,7 @@ func documentOf(t *testing.T, info *HuntInfo) int {
 		t.Error(err)
 		return -1
 	}
-	return faulttest.NumberOf(doc.Title)
+	return simtest.NumberOf(doc.Title)
 }
 
 // controllerHash stands for the controller's state among those of partitions.
@@ -459,7 +459,7 @@ const controllerHash = -1
 const hashTries = 100
 
 // Hashes compares what the replicas' machines are, once they have applied the same.
-func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []faulttest.Hash, err error) {
+func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []simtest.Hash, err error) {
 	for try := range hashTries {
 		out = w.hashes()
 		if same(out) || !pause(ctx, try) {
@@ -469,21 +469,21 @@ func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []faulttest.Hash, e
 	return out, ctx.Err()
 }
 
-func (w *faultWorld) hashes() (out []faulttest.Hash) {
+func (w *faultWorld) hashes() (out []simtest.Hash) {
 	for _, i := range w.running() {
 		n := w.nodeAt(i)
 		sum := n.control.state().Hash()
-		out = append(out, faulttest.Hash{Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
+		out = append(out, simtest.Hash{Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
 		for _, r := range n.replicas.all() {
 			var sum [32]byte
 			r.machine.read(func(m *partition.Machine) { sum = m.Hash() })
-			out = append(out, faulttest.Hash{Partition: int(r.id), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
+			out = append(out, simtest.Hash{Partition: int(r.id), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
 		}
 	}
 	return out
 }
 
-func same(hashes []faulttest.Hash) bool {
+func same(hashes []simtest.Hash) bool {
 	first := map[int]string{}
 	for _, h := range hashes {
 		if first[h.Partition] == "" {

@@ -13,9 +13,9 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/cluster/admit"
-	"cairn/cluster/group"
-	"cairn/cluster/link"
+	"cairn/cluster/raftgroup"
 	"cairn/cluster/tracing"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -82,7 +82,7 @@ const (
 	askFor = 300 * time.Millisecond
 	// maxAnswers is how many bytes the results in a call's answer take; then there is room
 	// for errNoRoom in place of all others.
-	maxAnswers = link.MaxBody - 256*maxConvoy
+	maxAnswers = transport.MaxBody - 256*maxConvoy
 )
 
 // errNoRoom is the answer of commands whose results found no room: their routers ask again.
@@ -91,7 +91,7 @@ var errNoRoom = fsm.Errorf(fsm.OutcomeUnknown, "this was done together with too 
 func newForwarder(n *Node) *forwarder { return &forwarder{node: n, lanes: map[lane]*convoy{}} }
 
 // send brings one encoded command to a node and returns the result. Errors are
-// those of link.Call, or the leader's for this command. A submission, of which the hunt
+// those of transport.Call, or the leader's for this command. A submission, of which the hunt
 // is told, is refused where the lane stands (admit.Stands).
 func (f *forwarder) send(ctx context.Context, to fsm.NodeID, p fsm.PartitionID, body []byte, hunt fsm.HuntID) (partition.Result, error) {
 	ride := &passenger{hunt: hunt, body: body, mark: tracing.MarkOf(ctx), done: make(chan struct{}), came: time.Now()}
@@ -140,13 +140,13 @@ func (f *forwarder) giveUp(ride *passenger, why error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if ride.left {
-		return link.ErrLost
+		return transport.ErrLost
 	}
 	ride.gone = true
 	if !admit.HungUp(why, time.Since(ride.came)) {
 		f.node.conf.Events.Refused("deadline")
 	}
-	return link.ErrUnsent
+	return transport.ErrUnsent
 }
 
 // drive makes calls until nothing waits in the lane.
@@ -321,7 +321,7 @@ type job struct {
 	mark *tracing.Mark // nil: it is not followed
 	ctx  context.Context
 	span trace.Span
-	ride group.Ride
+	ride raftgroup.Ride
 	err  error
 }
 

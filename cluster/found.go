@@ -13,7 +13,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -72,12 +72,12 @@ const recognizeTimeout = time.Second
 // the token is of that one, or who answers at the addresses is. Nobody has to answer, for
 // this node may be the first that starts again.
 func (n *Node) sameCluster(ctx context.Context, id *identity) error {
-	own, err := link.Fingerprint(id.CA)
+	own, err := transport.Fingerprint(id.CA)
 	if err != nil {
 		return err
 	}
 	if n.conf.JoinToken != "" && len(n.conf.Join) > 0 {
-		_, fingerprint, err := link.ParseJoinToken(n.conf.JoinToken)
+		_, fingerprint, err := transport.ParseJoinToken(n.conf.JoinToken)
 		if err != nil {
 			return err
 		}
@@ -102,11 +102,11 @@ func (n *Node) foreign(ctx context.Context, fingerprint string) (addrs []string)
 	var all sync.WaitGroup
 	for i, addr := range n.conf.Join {
 		if addr == n.conf.Advertise { // nobody accepts there yet
-			errs[i] = link.ErrUnsent
+			errs[i] = transport.ErrUnsent
 			continue
 		}
 		all.Go(func() {
-			if _, errs[i] = link.Recognize(ctx, n.conf.Dial, addr, fingerprint); errs[i] == nil {
+			if _, errs[i] = transport.Recognize(ctx, n.conf.Dial, addr, fingerprint); errs[i] == nil {
 				cancel()
 			}
 		})
@@ -135,7 +135,7 @@ func (n *Node) newFounder() (*identity, error) {
 		Name: n.conf.Name, Zone: n.conf.Zone, Founding: true,
 	}
 	rand.Read(id.ClusterKey[:])
-	ca, err := link.NewAuthority(id.Cluster)
+	ca, err := transport.NewAuthority(id.Cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -260,7 +260,7 @@ func (n *Node) foundPartitions(ctx context.Context) error {
 	}
 	for _, id := range founded {
 		row, _ := n.control.state().Partition(id)
-		if err := n.replicas.get(id).initialise(ctx, row); err != nil {
+		if err := n.replicas.get(id).initialize(ctx, row); err != nil {
 			return err
 		}
 	}

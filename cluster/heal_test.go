@@ -374,7 +374,7 @@ func revoke(t *testing.T, s *sim, ctx context.Context, text string) {
 	}
 	for i := range 3 {
 		if _, err := s.live(i).Authenticate(ctx, text); fsm.KindOf(err) != fsm.Unauthenticated {
-			t.Errorf("node %d honours a revoked token: %v", i, err)
+			t.Errorf("node %d honors a revoked token: %v", i, err)
 		}
 	}
 	if err := s.live(1).RevokeToken(ctx, id); fsm.KindOf(err) != fsm.NotFound {

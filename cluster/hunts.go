@@ -132,7 +132,7 @@ func (c *huntCache) document(st *controller.State, h controller.Hunt) ([]byte, e
 func document(st *controller.State, h controller.Hunt) ([]byte, error) {
 	stored, ok := st.Document(h.Hash)
 	if !ok {
-		return nil, errors.New("its document is not in the catalogue")
+		return nil, errors.New("its document is not in the catalog")
 	}
 	return inflate(stored)
 }
@@ -159,7 +159,7 @@ func compile(st *controller.State, h controller.Hunt) (*compiled, error) {
 
 func (c *compiled) info() *HuntInfo { return &HuntInfo{Hunt: c.entry, Document: c.json} }
 
-// maxInflated bounds a document read from the catalogue.
+// maxInflated bounds a document read from the catalog.
 const maxInflated = 20 << 20
 
 func deflate(raw []byte) ([]byte, error) {
@@ -183,7 +183,7 @@ func inflate(stored []byte) ([]byte, error) {
 	return raw, err
 }
 
-// upload puts a document into the catalogue's store, chunk by chunk, and returns
+// upload puts a document into the catalog's store, chunk by chunk, and returns
 // its hash. Chunks that are there already (an earlier try) are sent again, which
 // changes nothing.
 func (n *Node) upload(ctx context.Context, raw []byte) ([32]byte, error) {
@@ -207,7 +207,7 @@ func (n *Node) upload(ctx context.Context, raw []byte) ([32]byte, error) {
 }
 
 // hunt returns the compiled present version of a hunt. A hunt that the local
-// catalogue lacks, or has only in an older incarnation than inc (0: any), is
+// catalog lacks, or has only in an older incarnation than inc (0: any), is
 // asked of the controller before NotFound is answered.
 func (n *Node) hunt(ctx context.Context, id fsm.HuntID, inc fsm.Incarnation) (*compiled, error) {
 	for synced := false; ; synced = true {

@@ -134,7 +134,7 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 	})
 }
 
-// TestListCompilesNothing: a catalogue of more hunts than are kept compiled is listed without.
+// TestListCompilesNothing: a catalog of more hunts than are kept compiled is listed without.
 func TestListCompilesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
@@ -231,7 +231,7 @@ func TestDeletedAndForgotten(t *testing.T) {
 }
 
 // TestNothingOfADeletedHunt: who asks about a hunt's past life, as a node does whose copy of
-// the catalogue is behind, is told that it is gone, and not that nobody plays.
+// the catalog is behind, is told that it is gone, and not that nobody plays.
 func TestNothingOfADeletedHunt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
@@ -264,7 +264,7 @@ func TestTooManyClueIDs(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
 		h, n := s.create(1), s.nodes[0].node
-		// The versions before, by a shorter way: the partition has each before the catalogue.
+		// The versions before, by a shorter way: the partition has each before the catalog.
 		version := uint64(1)
 		for ; version*partition.MaxClues < partition.MaxClueIDs; version++ {
 			rules := &partition.Rules{Clues: []partition.ClueRule{{ID: "a"}}}

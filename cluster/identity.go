@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/store"
 )
@@ -82,8 +82,8 @@ func (id *identity) save(d *store.Dir) error {
 	return d.WriteFile(identityFile, raw)
 }
 
-func (id *identity) credentials() link.Credentials {
-	return link.Credentials{Cluster: id.Cluster, Node: id.Node, CA: id.CA, Cert: id.Cert, Key: id.Key}
+func (id *identity) credentials() transport.Credentials {
+	return transport.Credentials{Cluster: id.Cluster, Node: id.Node, CA: id.CA, Cert: id.Cert, Key: id.Key}
 }
 
 // replica is the node's member of the controller group.

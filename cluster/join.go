@@ -16,7 +16,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -50,7 +50,7 @@ func (n *Node) join(ctx context.Context, asked *identity) (*identity, error) {
 	if n.conf.JoinToken == "" {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "to join a cluster needs a join token")
 	}
-	_, fingerprint, err := link.ParseJoinToken(n.conf.JoinToken)
+	_, fingerprint, err := transport.ParseJoinToken(n.conf.JoinToken)
 	if err != nil {
 		return nil, err
 	}
@@ -70,14 +70,14 @@ func (n *Node) join(ctx context.Context, asked *identity) (*identity, error) {
 		if err != nil {
 			return nil, err
 		}
-		raw, err := link.Join(ctx, n.conf.Dial, addr, fingerprint, id.Key, req)
+		raw, err := transport.Join(ctx, n.conf.Dial, addr, fingerprint, id.Key, req)
 		if err == nil {
 			return id, n.admitted(id, raw)
 		}
 		err = fmt.Errorf("join at %s: %w", addr, err)
 		switch fsm.KindOf(err) {
 		case fsm.Forbidden:
-			if !errors.Is(err, link.ErrUnsent) {
+			if !errors.Is(err, transport.ErrUnsent) {
 				return nil, err
 			}
 			foreign[addr] = err
@@ -117,7 +117,7 @@ func (n *Node) candidate(asked *identity) (*identity, error) {
 
 // newNode makes a node's key and the id that goes with it.
 func newNode() (id fsm.NodeID, key []byte, pub *ecdsa.PublicKey, err error) {
-	if key, pub, err = link.NewKey(); err != nil {
+	if key, pub, err = transport.NewKey(); err != nil {
 		return "", nil, nil, err
 	}
 	der, err := x509.MarshalPKIXPublicKey(pub)
@@ -194,7 +194,7 @@ func (n *Node) handleJoin(ctx context.Context, remote string, pub *ecdsa.PublicK
 	if err != nil {
 		return nil, err
 	}
-	ca, err := link.LoadAuthority(n.id.CA, keys.CAKey)
+	ca, err := transport.LoadAuthority(n.id.CA, keys.CAKey)
 	if err != nil {
 		return nil, err
 	}

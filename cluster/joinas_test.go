@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -40,13 +40,13 @@ func TestJoinAuthorization(t *testing.T) {
 		}
 		expired, once, valid := token(time.Second, 0), token(time.Hour, 1), token(time.Hour, 0)
 		time.Sleep(2 * time.Second)
-		_, fingerprint, _ := link.ParseJoinToken(valid)
+		_, fingerprint, _ := transport.ParseJoinToken(valid)
 		join := func(token string, id fsm.NodeID, key []byte, address string) error {
 			req, _ := json.Marshal(joinRequest{
 				Token: token, Clock: fsm.TimeOf(time.Now()),
 				Member: controller.Member{ID: id, Name: string(id), Address: address, Level: controller.FeatureLevel},
 			})
-			_, err := link.Join(t.Context(), s.net.dialer("client"), "n0", fingerprint, key, req)
+			_, err := transport.Join(t.Context(), s.net.dialer("client"), "n0", fingerprint, key, req)
 			return err
 		}
 		defer s.net.listen("first").Close()

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/store"
 )
 
@@ -18,11 +18,11 @@ import (
 // not fill its disk with a line for each of its tries.
 func TestJoinInVain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ca, err := link.NewAuthority("c")
+		ca, err := transport.NewAuthority("c")
 		if err != nil {
 			t.Fatal(err)
 		}
-		token, err := link.NewJoinToken("t", ca.Fingerprint())
+		token, err := transport.NewJoinToken("t", ca.Fingerprint())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -210,7 +210,7 @@ func (n *Node) letGo(r *replica, row controller.Partition) bool {
 // dropExcluded deletes a replica that a leader's configuration does not have. That may have been on
 // its way for so long that the replica is a member again and has acknowledged entries. These stand in
 // its log behind the configuration that added it: that decides, once nothing can come any more.
-func (n *Node) dropExcluded(r *replica, told group.Configuration) {
+func (n *Node) dropExcluded(r *replica, told raftgroup.Configuration) {
 	again := false
 	err := n.replicas.dropUnless(r, func() bool {
 		if again = r.group.AddedSince(told); !again {
@@ -231,11 +231,11 @@ func (n *Node) dropExcluded(r *replica, told group.Configuration) {
 // nil. Only then may its data go: until then it may be one of the copies that an acknowledged entry
 // counts on.
 // A leader of a history that was given up says nothing.
-func (n *Node) excluded(row controller.Partition, name fsm.Replica) *group.Configuration {
+func (n *Node) excluded(row controller.Partition, name fsm.Replica) *raftgroup.Configuration {
 	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout)
 	defer cancel()
 	told, err := n.groupConfig(ctx, row.ID)
-	if err != nil || !told.Committed || slices.ContainsFunc(told.Servers, func(s group.Server) bool { return row.GivenUp(s.Replica) }) {
+	if err != nil || !told.Committed || slices.ContainsFunc(told.Servers, func(s raftgroup.Server) bool { return row.GivenUp(s.Replica) }) {
 		return nil
 	}
 	if _, in := told.Has(name); in {

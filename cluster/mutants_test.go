@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 )
 
 // trial is a test that is to convict a mutant.
@@ -27,9 +27,9 @@ type trial struct {
 var (
 	directed = map[string]trial{
 		"no-fsync":         {"", "TestPowerCutOfAll", ""},
-		"fast-heartbeats":  {"group", "TestHeartbeatsDoNotLoseEntries", ""},
-		"disk-later":       {"group", "TestSendsAheadOfItsDisk", ""},
-		"rash-removal":     {"group", "TestConfigurationCommitted", ""},
+		"fast-heartbeats":  {"raftgroup", "TestHeartbeatsDoNotLoseEntries", ""},
+		"disk-later":       {"raftgroup", "TestSendsAheadOfItsDisk", ""},
+		"rash-removal":     {"raftgroup", "TestConfigurationCommitted", ""},
 		"dedup-off":        {"", "TestKeyOutlives", ""},
 		"stale-as-strong":  {"", "TestReadBehindEntryUnderWay", ""},
 		"no-catch-up":      {"", "TestNewcomerCatchesUpFirst", ""},
@@ -40,9 +40,9 @@ var (
 		"verify-leader":    {"", "TestReadBehindEntryUnderWay", ""},
 		"read-under-way":   {"", "TestReadBehindEntryUnderWay", ""},
 		"name-again":       {"", "TestWipedReplica", ""},
-		"nominate-anyone":  {"group", "TestNonVoterStands", ""},
+		"nominate-anyone":  {"raftgroup", "TestNonVoterStands", ""},
 		"time-back":        {"", "TestSkewedLeaders", ""},
-		"any-version":      {"", "TestLaggingCatalogue", ""},
+		"any-version":      {"", "TestLaggingCatalog", ""},
 		"new-key":          {"", "TestLostAnswer", ""},
 		"hasty-change":     {"", "TestPausedEverywhere", ""},
 		"hasty-revocation": {"", "TestRevokedEverywhere", ""},
@@ -60,7 +60,7 @@ var (
 // those as well that they can find, and says which they did. Most of them must be found: else
 // the checkers of histories do not bite.
 func TestMutants(t *testing.T) {
-	if os.Getenv(faulttest.MutantVariable) != "" {
+	if os.Getenv(simtest.MutantVariable) != "" {
 		t.Skip("this is a mutant")
 	}
 	b := buildMutants(t)
@@ -77,7 +77,7 @@ func TestMutants(t *testing.T) {
 	}
 	fmt.Printf("%-18s %-8s %-50s %s\n", "mutant", "after", "caught by", "how")
 	found := 0
-	for _, m := range faulttest.Mutants {
+	for _, m := range simtest.Mutants {
 		tr, known := directed[m.Name]
 		if !known {
 			t.Errorf("no story is to convict the mutant %s", m.Name)
@@ -101,7 +101,7 @@ func TestMutants(t *testing.T) {
 const mostTries = 6
 
 // convict has a mutant tried, and prints a line of the table.
-func (b builtMutants) convict(t *testing.T, m faulttest.Mutant, tr trial, limit time.Duration) (caught bool) {
+func (b builtMutants) convict(t *testing.T, m simtest.Mutant, tr trial, limit time.Duration) (caught bool) {
 	t.Helper()
 	begin := time.Now()
 	by, out, tries := "", "", 0
@@ -136,11 +136,11 @@ func buildMutants(t *testing.T) builtMutants {
 	if err != nil {
 		t.Fatal(err)
 	}
-	overlay, err := faulttest.Overlay(root, b.dir, faulttest.MutantChanges())
+	overlay, err := simtest.Overlay(root, b.dir, simtest.MutantChanges())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, pkg := range []string{"", "group"} {
+	for _, pkg := range []string{"", "raftgroup"} {
 		cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", b.program(pkg), "./"+filepath.Join("cluster", pkg))
 		cmd.Dir = root
 		if out, err := cmd.CombinedOutput(); err != nil {
@@ -165,7 +165,7 @@ func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Dura
 	defer cancel()
 	cmd := exec.CommandContext(ctx, b.program(tr.where), "-test.run", "^("+tr.run+")", "-test.failfast")
 	cmd.Dir = filepath.Join(".", tr.where)
-	cmd.Env = append(os.Environ(), faulttest.MutantVariable+"="+mutant, "CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
+	cmd.Env = append(os.Environ(), simtest.MutantVariable+"="+mutant, "CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
 	raw, err := cmd.CombinedOutput()
 	if err == nil {
 		return "", string(raw)

@@ -13,8 +13,8 @@ import (
 
 	"cairn/cluster/admit"
 	"cairn/cluster/cores"
-	"cairn/cluster/group"
-	"cairn/cluster/link"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/store"
 )
@@ -23,7 +23,7 @@ import (
 //
 //	requests --> router --+--> replicas (partition groups led here) --> store
 //	                      +--> link --> the leader's node
-//	control (controller group) --> members, table, catalogue, tokens
+//	control (controller group) --> members, table, catalog, tokens
 //	keeper: what the state wishes of this node --> replicas started and dropped
 //	reconciler: what the table wishes of groups led here --> one step at a time
 //	reports: what this node knows --> the controller's leader
@@ -39,7 +39,7 @@ type Node struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
-	link     *link.Link
+	link     *transport.Link
 	book     *book
 	router   *router
 	peers    peers
@@ -114,7 +114,7 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 	if n.replicas, err = newReplicas(n); err != nil {
 		return err
 	}
-	if n.link, err = link.New(link.Config{
+	if n.link, err = transport.New(transport.Config{
 		Credentials: n.id.credentials(), Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.resolve,
 		Handle: n.handle, HandleStream: n.handleStream, Join: n.handleJoin, Member: n.book.member, Reject: n.rejectPeer,
 		Events: n.linkEvents(),
@@ -197,9 +197,9 @@ func (n *Node) openControl(ctx context.Context) error {
 		return err
 	}
 	c := &control{node: n, machine: newControlMachine(n.pokeMoved), nudge: make(chan struct{}, 1), rounds: make(chan struct{}, maxRounds)}
-	c.group, err = group.Open(group.Config{
+	c.group, err = raftgroup.Open(raftgroup.Config{
 		ID: controllerGroup, Name: "controller", Replica: n.id.replica(), Machine: c.machine,
-		Logs: st, Stable: st, Snapshots: snaps, Link: n.link, Unsent: link.ErrUnsent,
+		Logs: st, Stable: st, Snapshots: snaps, Link: n.link, Unsent: transport.ErrUnsent,
 		Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal, Succeeded: n.succeeded,
 		OnLeader:     func(leads bool, term uint64) { n.leaderChanged("controller", leads, term); n.pokeMoved() },
 		SnapshotTook: func(d time.Duration) { n.conf.Events.SnapshotTook("controller", d) },
@@ -239,8 +239,8 @@ func (n *Node) pokeMoved() {
 }
 
 // groups are all that have a replica here, the controller's first.
-func (n *Node) groups() []*group.Group {
-	groups := []*group.Group{n.control.group}
+func (n *Node) groups() []*raftgroup.Group {
+	groups := []*raftgroup.Group{n.control.group}
 	for _, r := range n.replicas.all() {
 		groups = append(groups, r.group)
 	}
@@ -248,7 +248,7 @@ func (n *Node) groups() []*group.Group {
 }
 
 // localGroup returns this node's replica of a group, nil if it has none.
-func (n *Node) localGroup(g uint32) *group.Group {
+func (n *Node) localGroup(g uint32) *raftgroup.Group {
 	if g == controllerGroup {
 		return n.control.group
 	}
@@ -293,9 +293,9 @@ func (n *Node) stop() {
 // knock. How many were left out goes with the next.
 const refusalEvery = time.Second
 
-func (n *Node) linkEvents() link.EventListener {
+func (n *Node) linkEvents() transport.EventListener {
 	var told, skipped atomic.Int64 // when, in nanoseconds since 1970
-	return link.EventListener{
+	return transport.EventListener{
 		DialFailed: func(node fsm.NodeID, err error) {
 			n.log.Debug("a member cannot be reached", "member", node, "err", err)
 		},
@@ -325,12 +325,12 @@ func (n *Node) linkEvents() link.EventListener {
 
 // handle answers a call from another node.
 func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32, body []byte) ([]byte, error) {
-	if kind < uint8(group.KindEnd) {
+	if kind < uint8(raftgroup.KindEnd) {
 		local := n.localGroup(g)
 		if local == nil {
 			return nil, fsm.Errorf(fsm.NotFound, "no replica of group %d is here", g)
 		}
-		return local.Serve(ctx, from, group.Kind(kind), body)
+		return local.Serve(ctx, from, raftgroup.Kind(kind), body)
 	}
 	if kind&flagGathered != 0 {
 		ctx, kind = admit.Gathered(ctx), kind&^flagGathered
@@ -381,7 +381,7 @@ func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32
 // handleStream takes a snapshot that a leader sends.
 func (n *Node) handleStream(from fsm.NodeID, kind uint8, g uint32, c net.Conn) {
 	local := n.localGroup(g)
-	if local == nil || group.Kind(kind) != group.KindSnapshot {
+	if local == nil || raftgroup.Kind(kind) != raftgroup.KindSnapshot {
 		return
 	}
 	if err := local.ServeSnapshot(from, c); err != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/breaker"
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 )
 
@@ -18,7 +18,7 @@ type peers struct{ *breaker.Set }
 func (n *Node) hello(id fsm.NodeID) error {
 	ctx, cancel := context.WithTimeout(n.ctx, helloTimeout)
 	defer cancel()
-	_, err := n.link.Call(link.Urgent(ctx), id, kindHello, controllerGroup, nil)
+	_, err := n.link.Call(transport.Urgent(ctx), id, kindHello, controllerGroup, nil)
 	return err
 }
 
@@ -35,7 +35,7 @@ const (
 func (n *Node) fitness(id fsm.NodeID, within time.Duration) fitness {
 	ctx, cancel := context.WithTimeout(n.ctx, within)
 	defer cancel()
-	answer, err := n.link.Call(link.Urgent(ctx), id, kindHello, controllerGroup, nil)
+	answer, err := n.link.Call(transport.Urgent(ctx), id, kindHello, controllerGroup, nil)
 	switch {
 	case err != nil || len(answer) > 0 && answer[0] == byte(absent):
 		return absent
@@ -62,7 +62,7 @@ func (n *Node) newPeers() peers {
 			if n.conf.StaticRoutes { // no breaker opens without a probe that failed
 				return nil
 			}
-			_, err := n.link.Call(link.Urgent(ctx), to, kindHello, controllerGroup, nil)
+			_, err := n.link.Call(transport.Urgent(ctx), to, kindHello, controllerGroup, nil)
 			if err != nil && !unresponsive(err) {
 				return nil // it answers, if only to refuse
 			}

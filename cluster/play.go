@@ -140,7 +140,7 @@ func (r *replica) lead(ctx context.Context, cmd partition.Command) (partition.Re
 		if err != nil || res.Err == nil || res.Err.Kind != fsm.Stale {
 			return res, err
 		}
-		// Another leader's catalogue was ahead of ours, or the hunt was deleted.
+		// Another leader's catalog was ahead of ours, or the hunt was deleted.
 		if err := r.node.control.catchUp(ctx); err != nil {
 			return partition.Result{}, err
 		}

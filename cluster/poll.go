@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 )
 
@@ -62,7 +62,7 @@ func (n *Node) pollPeers(ctx context.Context) map[fsm.NodeID]peerStatus {
 
 // countVoters returns how many of the controller's voters responded to a poll and
 // satisfy match, and how many voters there are.
-func countVoters(conf group.Configuration, peers map[fsm.NodeID]peerStatus, match func(peerStatus) bool) (matching, voters int) {
+func countVoters(conf raftgroup.Configuration, peers map[fsm.NodeID]peerStatus, match func(peerStatus) bool) (matching, voters int) {
 	for _, s := range conf.Servers {
 		if !s.Voter {
 			continue

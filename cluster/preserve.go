@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/store"
@@ -57,12 +57,12 @@ func (rs *replicas) gather(p fsm.PartitionID, name fsm.Replica) error {
 	if err != nil {
 		return err
 	}
-	conf := group.Config{Name: snapshotName(p), Replica: name, Machine: &partitionMachine{m: partition.New()}, Logs: log, Snapshots: snaps}
-	have, err := group.Read(conf)
+	conf := raftgroup.Config{Name: snapshotName(p), Replica: name, Machine: &partitionMachine{m: partition.New()}, Logs: log, Snapshots: snaps}
+	have, err := raftgroup.Read(conf)
 	if err != nil || have.Index == 0 {
 		return err
 	}
-	return group.Keep(conf, have)
+	return raftgroup.Keep(conf, have)
 }
 
 // keepState stops a replica and sets its state aside, for people to look at. False: it is to be

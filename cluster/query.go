@@ -127,7 +127,7 @@ func (r *replica) serveQuery(ctx context.Context, body []byte) ([]byte, error) {
 }
 
 // answer looks one question up. NotFound if the hunt's life is known to be over: the caller's
-// copy of the catalogue is behind, and an empty board would be a wrong one.
+// copy of the catalog is behind, and an empty board would be a wrong one.
 func answer(m *partition.Machine, what question, h HuntRef, rd *wire.Reader, w *wire.Writer) error {
 	if in, ok := m.Installed(h.ID); ok && (in.Incarnation > h.Incarnation || in.Deleted && in.Incarnation == h.Incarnation) {
 		return fsm.Errorf(fsm.NotFound, "hunt %s does not exist any more", h.ID)
@@ -228,7 +228,7 @@ func (n *Node) askTeam(ctx context.Context, h HuntRef, team fsm.TeamID, generati
 	})
 	if fsm.KindOf(err) == fsm.NotFound {
 		// A partition that was never asked to install the hunt says that there is
-		// no such hunt; the caller was authorised for one that exists.
+		// no such hunt; the caller was authorized for one that exists.
 		err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, team)
 	}
 	return fresh, err

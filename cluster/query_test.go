@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -119,7 +119,7 @@ func TestStaleAfterRestart(t *testing.T) {
 				}
 			}
 			for n := range teams {
-				if _, err := w.Submit(t.Context(), i%3, faulttest.TeamID(n), "free", "wrong", fmt.Sprint("k", i)); err != nil {
+				if _, err := w.Submit(t.Context(), i%3, simtest.TeamID(n), "free", "wrong", fmt.Sprint("k", i)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -146,7 +146,7 @@ func TestStaleAfterRestart(t *testing.T) {
 					reads.Go(func() {
 						ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 						defer cancel()
-						team, age, err := w.nodeAt(late).Team(ctx, w.hunt, faulttest.TeamID(n), Stale)
+						team, age, err := w.nodeAt(late).Team(ctx, w.hunt, simtest.TeamID(n), Stale)
 						if err != nil {
 							return
 						}

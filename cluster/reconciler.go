@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/group"
 	"cairn/cluster/placement"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -102,7 +102,7 @@ func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placemen
 
 // step plans and takes one step of a group led here. It reports whether it
 // changed the configuration, in which case there may be another one to take.
-func (n *Node) step(g *group.Group, want []placement.Want, preferred fsm.NodeID) bool {
+func (n *Node) step(g *raftgroup.Group, want []placement.Want, preferred fsm.NodeID) bool {
 	s, view, err := n.nextStep(g, want, preferred)
 	if err == nil && s.Action == placement.Transfer {
 		if n.fitness(s.Replica.Node, helloTimeout) < needed(g, want) || !n.awaitTransfer(g.ID(), s.Replica.Node) {
@@ -140,7 +140,7 @@ func (n *Node) step(g *group.Group, want []placement.Want, preferred fsm.NodeID)
 
 // needed is how fit who takes over must be: a leader that is to go, or to vote no more,
 // cannot choose.
-func needed(g *group.Group, want []placement.Want) fitness {
+func needed(g *raftgroup.Group, want []placement.Want) fitness {
 	for _, w := range want {
 		if w.Replica == g.Replica() && w.Voter {
 			return fit
@@ -150,7 +150,7 @@ func needed(g *group.Group, want []placement.Want) fitness {
 }
 
 // nextStep looks at a group led here and plans one step.
-func (n *Node) nextStep(g *group.Group, want []placement.Want, preferred fsm.NodeID) (placement.Step, placement.Group, error) {
+func (n *Node) nextStep(g *raftgroup.Group, want []placement.Want, preferred fsm.NodeID) (placement.Step, placement.Group, error) {
 	view, err := observe(g, want, preferred, time.Now())
 	if err != nil {
 		return placement.Step{}, view, err
@@ -207,7 +207,7 @@ func (n *Node) reserveTransfer(g uint32, to fsm.NodeID, now time.Time) (wait tim
 }
 
 // observe is what the leader of a group knows of it, for placement.Next.
-func observe(g *group.Group, want []placement.Want, preferred fsm.NodeID, now time.Time) (placement.Group, error) {
+func observe(g *raftgroup.Group, want []placement.Want, preferred fsm.NodeID, now time.Time) (placement.Group, error) {
 	conf, err := g.Configuration()
 	if err != nil {
 		return placement.Group{}, err
@@ -249,8 +249,8 @@ func (r *replica) serveConfig(ctx context.Context) ([]byte, error) {
 }
 
 // groupConfig asks a partition's leader for its configuration.
-func (n *Node) groupConfig(ctx context.Context, p fsm.PartitionID) (group.Configuration, error) {
-	var conf group.Configuration
+func (n *Node) groupConfig(ctx context.Context, p fsm.PartitionID) (raftgroup.Configuration, error) {
+	var conf raftgroup.Configuration
 	take := func(raw []byte) error { return json.Unmarshal(raw, &conf) }
 	err := n.router.toPartition(ctx, p, call{
 		kind: kindConfig,

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -80,7 +80,7 @@ func emptyOf(h heard, row controller.Partition) fsm.Replica {
 
 // takeOver makes what a replica has the beginning of its partition's new history; if that
 // is nothing, the partition's range.
-func takeOver(row controller.Partition, c group.Config) error {
+func takeOver(row controller.Partition, c raftgroup.Config) error {
 	last, err := c.Logs.LastIndex()
 	if err != nil {
 		return err
@@ -90,14 +90,14 @@ func takeOver(row controller.Partition, c group.Config) error {
 		return err
 	}
 	if last > 0 || len(snaps) > 0 {
-		return group.Adopt(c, row.Adopter())
+		return raftgroup.Adopt(c, row.Adopter())
 	}
 	var begin partition.Batch
 	begin.Add(0, &partition.Init{Partition: row.ID, Range: row.Range, Epoch: row.Epoch})
 	if _, err := c.Machine.Apply(1, begin.Bytes()); err != nil {
 		return err
 	}
-	return group.Begin(c, group.Copy{Index: 1, Term: 1}, row.Adopter())
+	return raftgroup.Begin(c, raftgroup.Copy{Index: 1, Term: 1}, row.Adopter())
 }
 
 // refound founds a partition anew on this node, as the table says, and has the log
@@ -113,7 +113,7 @@ func (n *Node) refound(row controller.Partition) {
 		err = r.group.Bootstrap()
 	}
 	if err == nil {
-		err = r.initialise(ctx, row)
+		err = r.initialize(ctx, row)
 	}
 	if err == nil {
 		_, err = n.control.propose(ctx, &controller.Refounded{Partition: row.ID, Replica: name})

@@ -11,12 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 )
 
 // TestLeaderWithoutController: one broken link, between a node and the controller's
-// leader, and one crash leave a partition with a leader that learns nothing of the catalogue
+// leader, and one crash leave a partition with a leader that learns nothing of the catalog
 // and of the table. It must not stay so: a pause never reaches those who play there, and nobody
 // replaces the replica that died.
 func TestLeaderWithoutController(t *testing.T) {
@@ -46,7 +46,7 @@ func TestLeaderWithoutController(t *testing.T) {
 				t.Errorf("a minute after the hunt was paused an answer of %s is judged: %v", team(i), err)
 			}
 		}
-		if conf, err := s.nodes[last].node.replicas.get(p).group.Configuration(); err != nil || len(conf.Servers) != 3 || slices.ContainsFunc(conf.Servers, func(m group.Server) bool { return m.Replica.Node == s.nodes[leader].id }) {
+		if conf, err := s.nodes[last].node.replicas.get(p).group.Configuration(); err != nil || len(conf.Servers) != 3 || slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool { return m.Replica.Node == s.nodes[leader].id }) {
 			t.Errorf("four minutes after the crash the partition is not repaired: %+v, %v", conf, err)
 		}
 	})

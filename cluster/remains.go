@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -53,7 +53,7 @@ func (rs *replicas) inventory() error {
 		if err != nil {
 			return err
 		}
-		last, covered, whole, err := group.End(left)
+		last, covered, whole, err := raftgroup.End(left)
 		if err = errors.Join(err, left.Close()); err != nil {
 			return fmt.Errorf("see what is left of partition %d: %w", p, err)
 		}
@@ -100,8 +100,8 @@ func (rs *replicas) salvage(row controller.Partition) error {
 	var begin partition.Batch
 	begin.Add(0, &partition.Init{Partition: p, Range: row.Range, Epoch: row.Epoch})
 	m := &mender{partitionMachine: &partitionMachine{m: partition.New()}, rules: rs.node.presentRules}
-	conf := group.Config{Name: snapshotName(p), Replica: row.Adopt, Machine: m}
-	have, missing, err := group.Scrape(conf, left, begin.Bytes())
+	conf := raftgroup.Config{Name: snapshotName(p), Replica: row.Adopt, Machine: m}
+	have, missing, err := raftgroup.Scrape(conf, left, begin.Bytes())
 	if err == nil && have.Index == 0 {
 		err = fmt.Errorf("nothing of %s can be read: %w", row.Adopt, store.ErrDamaged)
 		rs.refuse(p, as, err)
@@ -113,7 +113,7 @@ func (rs *replicas) salvage(row controller.Partition) error {
 		return err
 	}
 	conf.Snapshots = left.Snapshots
-	if err := group.Begin(conf, have, as); err != nil {
+	if err := raftgroup.Begin(conf, have, as); err != nil {
 		return err
 	}
 	if err := rs.used.note(p, as); err != nil {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/cluster/group"
-	"cairn/cluster/link"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -72,8 +72,8 @@ func (p *partitionMachine) read(f func(m *partition.Machine)) {
 type replica struct {
 	node    *Node
 	id      fsm.PartitionID
-	group   *group.Group
-	queue   *group.Queue
+	group   *raftgroup.Group
+	queue   *raftgroup.Queue
 	machine *partitionMachine
 	reads   rateMeter // that were answered here as the leader
 
@@ -92,8 +92,8 @@ func (r *replica) close() {
 // name is never opened again once its data was dropped.
 type replicas struct {
 	node  *Node
-	pacer *group.Pacer
-	sends chan struct{} // see group.Config
+	pacer *raftgroup.Pacer
+	sends chan struct{} // see raftgroup.Config
 	hash  chan struct{} // see hasher
 	used  *used
 	left  leftovers
@@ -116,7 +116,7 @@ func newReplicas(n *Node) (*replicas, error) {
 		return nil, err
 	}
 	return &replicas{
-		node: n, pacer: group.NewPacer(), sends: make(chan struct{}, maxSends), hash: make(chan struct{}, maxHashing), used: u,
+		node: n, pacer: raftgroup.NewPacer(), sends: make(chan struct{}, maxSends), hash: make(chan struct{}, maxHashing), used: u,
 		left: leftovers{map[fsm.PartitionID]*replica{}, map[fsm.PartitionID]time.Time{}},
 		open: map[fsm.PartitionID]*replica{}, damaged: map[fsm.PartitionID]fsm.Replica{}, remains: map[fsm.PartitionID]replicaReport{}, refill: map[fsm.PartitionID]bool{},
 	}, nil
@@ -324,9 +324,9 @@ func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) er
 		installing: make(chan struct{}, 1),
 	}
 	gname := snapshotName(p)
-	r.group, err = group.Open(group.Config{
+	r.group, err = raftgroup.Open(raftgroup.Config{
 		ID: groupOf(p), Name: gname, Replica: name, Machine: r.machine,
-		Logs: log, Stable: log, Snapshots: snaps, Link: n.link, Unsent: link.ErrUnsent,
+		Logs: log, Stable: log, Snapshots: snaps, Link: n.link, Unsent: transport.ErrUnsent,
 		Sends: rs.sends, Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, Timely: n.clock.settled, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
 		OnLeader:     func(leads bool, term uint64) { n.leaderChanged(gname, leads, term) },
 		SnapshotTook: func(d time.Duration) { n.conf.Events.SnapshotTook(gname, d) },
@@ -335,8 +335,8 @@ func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) er
 		r.machine.hashes.close()
 		return err
 	}
-	naive := group.Naive{Entry: n.conf.EntryCommands, Unbounded: n.conf.AdmitAll}
-	r.queue = group.NewQueue(r.group, rs.pacer, naive, group.QueueEvents{
+	naive := raftgroup.Naive{Entry: n.conf.EntryCommands, Unbounded: n.conf.AdmitAll}
+	r.queue = raftgroup.NewQueue(r.group, rs.pacer, naive, raftgroup.QueueEvents{
 		Committed: n.conf.Events.Committed, Refused: n.conf.Events.Refused,
 	})
 	rs.mu.Lock()
@@ -429,7 +429,7 @@ func (rs *replicas) adopt(row controller.Partition) error {
 	if err := rs.used.note(p, as); err != nil {
 		return err
 	}
-	err = takeOver(row, group.Config{
+	err = takeOver(row, raftgroup.Config{
 		Name: snapshotName(p), Replica: old, Machine: &partitionMachine{m: partition.New()},
 		Logs: log, Snapshots: snaps, Fatal: rs.node.conf.Fatal,
 	})
@@ -455,9 +455,9 @@ func (rs *replicas) close() {
 	stopped.Wait()
 }
 
-// initialise gives a founded partition its range. Another Init is a Conflict,
+// initialize gives a founded partition its range. Another Init is a Conflict,
 // which is what a repeated one is to see.
-func (r *replica) initialise(ctx context.Context, row controller.Partition) error {
+func (r *replica) initialize(ctx context.Context, row controller.Partition) error {
 	cmd := &partition.Init{Partition: row.ID, Range: row.Range, Epoch: row.Epoch}
 	for attempt := 0; ; attempt++ {
 		res, err := r.queue.Do(ctx, cmd)

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/group"
 	"cairn/cluster/placement"
+	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 )
 
@@ -45,8 +45,8 @@ func (n *Node) handOver(timeout time.Duration) {
 
 // handOverRound reports whether another round is worth it.
 func (n *Node) handOverRound() bool {
-	var led []*group.Group
-	views := map[*group.Group]placement.Group{}
+	var led []*raftgroup.Group
+	views := map[*raftgroup.Group]placement.Group{}
 	ask := map[fsm.NodeID]bool{}
 	for _, g := range n.groups() {
 		if !g.Leads() {
@@ -93,7 +93,7 @@ func (n *Node) census(ask map[fsm.NodeID]bool) map[fsm.NodeID]fitness {
 
 // handOverGroup reports whether there is anybody who can take the group, now or soon. A
 // node that stops gives it to one that is not fit rather than to nobody.
-func (n *Node) handOverGroup(g *group.Group, v placement.Group, able map[fsm.NodeID]fitness) (hope bool) {
+func (n *Node) handOverGroup(g *raftgroup.Group, v placement.Group, able map[fsm.NodeID]fitness) (hope bool) {
 	best, found := placement.Member{}, false
 	for i := range v.Members {
 		m := v.Members[(i+int(g.ID()))%len(v.Members)] // not all to the same node

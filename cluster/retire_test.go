@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/group"
+	"cairn/cluster/raftgroup"
 )
 
 // TestRetire: a node that is about to stop leads nothing, and still brings what
@@ -102,7 +102,7 @@ func TestSlowHandsOver(t *testing.T) {
 		s.until("it leads something", func() bool { return s.member(1).Leading > 0 })
 		n := s.nodes[1].node
 		leads := func() bool {
-			return slices.ContainsFunc(n.groups(), func(g *group.Group) bool { return g.Leads() })
+			return slices.ContainsFunc(n.groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
 		now := time.Now()
 		n.reports.take(reply{Node: s.nodes[0].id, Clock: n.now(), Slow: true}, now, now, now)
@@ -145,7 +145,7 @@ func TestShunnedAgain(t *testing.T) {
 		time.Sleep(time.Minute)
 		n := s.nodes[1].node
 		leads := func() bool {
-			return slices.ContainsFunc(n.groups(), func(g *group.Group) bool { return g.Leads() })
+			return slices.ContainsFunc(n.groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
 		for since := time.Now(); time.Since(since) < 2*unfitFor; time.Sleep(200 * time.Millisecond) {
 			n.reports.shun(time.Now(), "the test says so")

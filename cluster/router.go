@@ -12,31 +12,31 @@ import (
 
 	"cairn/cluster/admit"
 	"cairn/cluster/breaker"
-	"cairn/cluster/group"
-	"cairn/cluster/link"
+	"cairn/cluster/raftgroup"
 	"cairn/cluster/tracing"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 )
 
 // Kinds of calls between nodes, after Raft's own.
 const (
-	kindControl     = uint8(group.KindEnd) + iota // a controller command -> position, result
-	kindControlSync                               // -> position that includes all acknowledged before
-	kindCommands                                  // partition commands -> results, see forwarder
-	kindQuery                                     // a partition query -> freshness, answer
-	kindEnsure                                    // a hunt's version is to be applied -> nothing
-	kindConfig                                    // a group's committed configuration
-	kindReport                                    // a node's report to the controller's leader
-	kindView                                      // the reports that the controller's leader has
-	kindRenew                                     // a new incarnation for a damaged controller replica
-	kindApplied                                   // -> nothing, once the controller's log is applied up to a position
-	kindHello                                     // -> nothing, or its fitness to lead: the process answers
-	kindNominate                                  // a replica is to stand for election, see Group.Nominate
-	kindCheckpoint                                // a checkpoint is to be proposed -> its index, the group's members
-	kindStateHash                                 // -> what a replica has of a checkpoint
-	kindFollowed                                  // kindCommands, then the marks of those that are followed
-	kindMembers                                   // the caller's address -> the member list
-	kindStatus                                    // -> the node's peerStatus
+	kindControl     = uint8(raftgroup.KindEnd) + iota // a controller command -> position, result
+	kindControlSync                                   // -> position that includes all acknowledged before
+	kindCommands                                      // partition commands -> results, see forwarder
+	kindQuery                                         // a partition query -> freshness, answer
+	kindEnsure                                        // a hunt's version is to be applied -> nothing
+	kindConfig                                        // a group's committed configuration
+	kindReport                                        // a node's report to the controller's leader
+	kindView                                          // the reports that the controller's leader has
+	kindRenew                                         // a new incarnation for a damaged controller replica
+	kindApplied                                       // -> nothing, once the controller's log is applied up to a position
+	kindHello                                         // -> nothing, or its fitness to lead: the process answers
+	kindNominate                                      // a replica is to stand for election, see Group.Nominate
+	kindCheckpoint                                    // a checkpoint is to be proposed -> its index, the group's members
+	kindStateHash                                     // -> what a replica has of a checkpoint
+	kindFollowed                                      // kindCommands, then the marks of those that are followed
+	kindMembers                                       // the caller's address -> the member list
+	kindStatus                                        // -> the node's peerStatus
 )
 
 // flagGathered is added to the kind of a call whose context is one of admit.Gathered, and makes that of its handler one.
@@ -117,7 +117,7 @@ func (r *router) route(ctx context.Context, g uint32, c call) error {
 			if c.once {
 				return fsm.Errorf(fsm.OutcomeUnknown, "the leader did not tell what came of this: look, and repeat it if it was not done")
 			}
-		case errors.Is(err, link.ErrUnsent), kind == fsm.Unavailable, sent && kind == fsm.Overloaded:
+		case errors.Is(err, transport.ErrUnsent), kind == fsm.Unavailable, sent && kind == fsm.Overloaded:
 			r.remember(g, "")
 		case sent && !settles(kind):
 			return fsm.Errorf(fsm.OutcomeUnknown, "an earlier try may have been done; the last one was refused: %v", err)
@@ -196,13 +196,13 @@ func (n *Node) called(ctx context.Context, err error) {
 // it could not be reached, or did not answer in time. What it answered, even that it
 // does not know, and a call that a limit kept here, say nothing against it.
 func unresponsive(err error) bool {
-	return errors.Is(err, link.ErrLost) || errors.Is(err, link.ErrUnsent) && !crowded(err)
+	return errors.Is(err, transport.ErrLost) || errors.Is(err, transport.ErrUnsent) && !crowded(err)
 }
 
 // crowded reports whether a limit of this node kept a call here. That is no answer either:
 // most wait for a node that gives none.
 func crowded(err error) bool {
-	return errors.Is(err, link.ErrUnsent) && fsm.KindOf(err) == fsm.Overloaded
+	return errors.Is(err, transport.ErrUnsent) && fsm.KindOf(err) == fsm.Overloaded
 }
 
 func (r *router) ask(ctx context.Context, g uint32, to fsm.NodeID, c call) error {
@@ -219,11 +219,11 @@ func forwardResult(ctx context.Context, err error) string {
 	switch {
 	case err == nil:
 		return "ok"
-	case crowded(err), errors.Is(err, link.ErrUnsent) && ctx.Err() != nil:
+	case crowded(err), errors.Is(err, transport.ErrUnsent) && ctx.Err() != nil:
 		return "refused"
 	case errors.Is(err, breaker.ErrOpen):
 		return "cut_off"
-	case errors.Is(err, link.ErrUnsent):
+	case errors.Is(err, transport.ErrUnsent):
 		return "unreachable"
 	case fsm.KindOf(err) == fsm.NotLeader:
 		return "not_leader"

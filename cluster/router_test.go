@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt"
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -59,10 +59,10 @@ func TestAfterALostTry(t *testing.T) {
 			want  error
 		}{
 			{tries: []error{refused(fsm.Overloaded)}, want: refused(fsm.Overloaded)},
-			{tries: []error{link.ErrLost, refused(fsm.Overloaded), nil}},
-			{tries: []error{link.ErrLost, refused(fsm.HuntPaused)}, want: refused(fsm.HuntPaused)},
-			{tries: []error{link.ErrLost, refused(fsm.Unauthenticated)}, want: refused(fsm.OutcomeUnknown)},
-			{tries: []error{refused(fsm.Unavailable), link.ErrLost}, once: true, want: refused(fsm.OutcomeUnknown)},
+			{tries: []error{transport.ErrLost, refused(fsm.Overloaded), nil}},
+			{tries: []error{transport.ErrLost, refused(fsm.HuntPaused)}, want: refused(fsm.HuntPaused)},
+			{tries: []error{transport.ErrLost, refused(fsm.Unauthenticated)}, want: refused(fsm.OutcomeUnknown)},
+			{tries: []error{refused(fsm.Unavailable), transport.ErrLost}, once: true, want: refused(fsm.OutcomeUnknown)},
 		} {
 			n := 0
 			try := func() error {
@@ -149,7 +149,7 @@ func TestNothingIsUndone(t *testing.T) {
 	})
 }
 
-// TestChangedSinceALostTry: an organiser whose new document was taken, and changed by another
+// TestChangedSinceALostTry: an organizer whose new document was taken, and changed by another
 // one since, is not told that it was refused because the answer was lost.
 func TestChangedSinceALostTry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 )
 
 // secrets is what the cluster keeps sealed in the controller's state: every
@@ -20,7 +20,7 @@ type secrets struct {
 // sealed binds the ciphertext to its cluster and use.
 func sealed(cluster string) []byte { return []byte("cairn/secrets/1/" + cluster) }
 
-func newSecrets(a *link.Authority) *secrets {
+func newSecrets(a *transport.Authority) *secrets {
 	s := &secrets{CAKey: a.Key(), TeamKeys: make([][32]byte, 1)}
 	rand.Read(s.TeamKeys[0][:])
 	rand.Read(s.HashKey[:])
@@ -32,11 +32,11 @@ func (s *secrets) seal(clusterKey [32]byte, cluster string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return link.Seal(clusterKey, raw, sealed(cluster)), nil
+	return transport.Seal(clusterKey, raw, sealed(cluster)), nil
 }
 
 func openSecrets(clusterKey [32]byte, cluster string, box []byte) (*secrets, error) {
-	raw, err := link.Unseal(clusterKey, box, sealed(cluster))
+	raw, err := transport.Unseal(clusterKey, box, sealed(cluster))
 	if err != nil {
 		return nil, fmt.Errorf("open the cluster's secrets: %w", err)
 	}

@@ -12,20 +12,20 @@ import (
 	"time"
 
 	"cairn/cluster/cores"
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 )
 
 // seedRow is what came of one seed: a line of the results file.
 type seedRow struct {
-	Seed      uint64            `json:"seed"`
-	Nemesis   string            `json:"nemesis"`
-	Quiet     bool              `json:"quiet"`
-	Failed    bool              `json:"failed"`
-	Virtual   time.Duration     `json:"virtual"`
-	Elections int64             `json:"elections"`
-	Snapshots int64             `json:"snapshots"`
-	Caught    int               `json:"caught"` // submissions under way when a process died
-	Summary   faulttest.Summary `json:"summary"`
+	Seed      uint64          `json:"seed"`
+	Nemesis   string          `json:"nemesis"`
+	Quiet     bool            `json:"quiet"`
+	Failed    bool            `json:"failed"`
+	Virtual   time.Duration   `json:"virtual"`
+	Elections int64           `json:"elections"`
+	Snapshots int64           `json:"snapshots"`
+	Caught    int             `json:"caught"` // submissions under way when a process died
+	Summary   simtest.Summary `json:"summary"`
 }
 
 // seedBook has the rows of this run and, if CAIRN_FAULTS_DIR names a directory, of all

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/group"
-	"cairn/cluster/link"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
@@ -54,7 +54,7 @@ const answersWithin = 2 * time.Second
 
 // ReadController reads a stopped node's copy of the controller, and knocks at the
 // other voters' addresses.
-func ReadController(ctx context.Context, dir *store.Dir, dial link.Dialer) (ControllerCopy, error) {
+func ReadController(ctx context.Context, dir *store.Dir, dial transport.Dialer) (ControllerCopy, error) {
 	s, err := openSuccession(dir)
 	if err != nil {
 		return ControllerCopy{}, err
@@ -68,7 +68,7 @@ func ReadController(ctx context.Context, dir *store.Dir, dial link.Dialer) (Cont
 // more. It refuses (Conflict) while a majority of the voters could still decide.
 // A crash leaves it undone or to be completed by another call; until then the
 // node does not start.
-func RecoverController(ctx context.Context, dir *store.Dir, dial link.Dialer, now time.Time) (ControllerCopy, error) {
+func RecoverController(ctx context.Context, dir *store.Dir, dial transport.Dialer, now time.Time) (ControllerCopy, error) {
 	s, err := openSuccession(dir)
 	if err != nil {
 		return ControllerCopy{}, err
@@ -107,9 +107,9 @@ func (c ControllerCopy) mayRecover() error {
 type succession struct {
 	dir     *store.Dir
 	id      *identity
-	conf    group.Config
+	conf    raftgroup.Config
 	machine *controlMachine
-	have    group.Copy
+	have    raftgroup.Copy
 	aside   bool // it is the one that was put aside
 }
 
@@ -123,7 +123,7 @@ func openSuccession(dir *store.Dir) (*succession, error) {
 	if id.Resuming > 0 {
 		old.Incarnation = id.Resuming
 	}
-	s.conf = group.Config{Name: "controller", Replica: old, Machine: s.machine}
+	s.conf = raftgroup.Config{Name: "controller", Replica: old, Machine: s.machine}
 	if id.Renewing { // what was not put aside is half gone
 		return s, s.openAside(errors.New("this node's copy of the controller was being replaced when it stopped, and is worth nothing: choose another node's"))
 	}
@@ -135,7 +135,7 @@ func openSuccession(dir *store.Dir) (*succession, error) {
 	if id.Resuming > 0 {
 		// The log may be the old one, the new one, or gone. If the new history's
 		// snapshot is there, that is all that is needed.
-		if s.have, err = group.Read(s.conf); err != nil || s.have.Of(id.replica()) {
+		if s.have, err = raftgroup.Read(s.conf); err != nil || s.have.Of(id.replica()) {
 			return s, err
 		}
 		s.machine.m.Store(controller.New())
@@ -157,7 +157,7 @@ func (s *succession) openLog(old fsm.Replica) error {
 		return err
 	}
 	s.conf.Logs = log
-	s.have, err = group.Read(s.conf)
+	s.have, err = raftgroup.Read(s.conf)
 	return err
 }
 
@@ -170,7 +170,7 @@ func (s *succession) openAside(unusable error) error {
 		return errors.Join(unusable, err)
 	}
 	conf.Machine = newControlMachine(func() {})
-	have, err := group.Read(conf)
+	have, err := raftgroup.Read(conf)
 	if err != nil {
 		return errors.Join(unusable, err)
 	}
@@ -187,7 +187,7 @@ func (s *succession) openAside(unusable error) error {
 
 func (s *succession) state() *controller.State { return s.machine.m.Load().State() }
 
-func (s *succession) describe(ctx context.Context, dial link.Dialer) ControllerCopy {
+func (s *succession) describe(ctx context.Context, dial transport.Dialer) ControllerCopy {
 	st := s.state()
 	c := ControllerCopy{
 		Cluster: s.id.Cluster, Node: s.id.Node, Index: s.have.Index, Term: s.have.Term,
@@ -203,7 +203,7 @@ func (s *succession) describe(ctx context.Context, dial link.Dialer) ControllerC
 	servers := s.have.Configuration.Servers
 	if s.aside && s.id.Heir != "" {
 		// Those of the copy's own configuration have given it up, as this node has.
-		servers = []group.Server{{Replica: fsm.Replica{Node: s.id.Heir}, Voter: true}}
+		servers = []raftgroup.Server{{Replica: fsm.Replica{Node: s.id.Heir}, Voter: true}}
 	}
 	for _, v := range servers {
 		if v.Voter {
@@ -221,7 +221,7 @@ func (s *succession) describe(ctx context.Context, dial link.Dialer) ControllerC
 	return c
 }
 
-func answers(ctx context.Context, dial link.Dialer, address string) bool {
+func answers(ctx context.Context, dial transport.Dialer, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
 	conn, err := dial(ctx, address)
@@ -262,7 +262,7 @@ func (s *succession) take(now time.Time) error {
 		if err := s.makeRoom(); err != nil {
 			return err
 		}
-		if err := group.Begin(s.conf, s.have, s.id.replica()); err != nil {
+		if err := raftgroup.Begin(s.conf, s.have, s.id.replica()); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"cairn/cluster/door"
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/wire"
@@ -41,12 +41,12 @@ func newToken(role string, hunt fsm.HuntID, at time.Time, ttl time.Duration) (co
 
 // newJoinToken makes a join token, which carries the CA's fingerprint.
 func (n *Node) newJoinToken(at time.Time, ttl time.Duration, uses uint32) (controller.Token, string, error) {
-	fingerprint, err := link.Fingerprint(n.id.CA)
+	fingerprint, err := transport.Fingerprint(n.id.CA)
 	if err != nil {
 		return controller.Token{}, "", err
 	}
 	id := newID()
-	text, err := link.NewJoinToken(id, fingerprint)
+	text, err := transport.NewJoinToken(id, fingerprint)
 	if err != nil {
 		return controller.Token{}, "", err
 	}
@@ -55,7 +55,7 @@ func (n *Node) newJoinToken(at time.Time, ttl time.Duration, uses uint32) (contr
 
 func stored(id, text, role string, hunt fsm.HuntID, at time.Time, ttl time.Duration, uses uint32) controller.Token {
 	t := controller.Token{
-		ID: id, Role: role, Hunt: hunt, Hash: link.HashToken(text), Created: fsm.TimeOf(at), Uses: uses, Limited: uses > 0,
+		ID: id, Role: role, Hunt: hunt, Hash: transport.HashToken(text), Created: fsm.TimeOf(at), Uses: uses, Limited: uses > 0,
 	}
 	if ttl > 0 {
 		t.Expires = fsm.TimeOf(at.Add(ttl))
@@ -170,7 +170,7 @@ func (n *Node) ListTokens(ctx context.Context) ([]controller.Token, error) {
 // token finds a presented token, asking the controller before it says no, and
 // before it says yes from a copy that is too old.
 func (n *Node) token(ctx context.Context, presented string) (controller.Token, error) {
-	hash := link.HashToken(presented)
+	hash := transport.HashToken(presented)
 	age, bounded := n.control.group.Staleness(maxClockSkew)
 	for synced := false; ; synced = true {
 		t, ok := n.control.state().TokenByHash(hash)
@@ -194,7 +194,7 @@ func (n *Node) token(ctx context.Context, presented string) (controller.Token, e
 // A node that has not caught up since it started accepts no stored token this way: its copy is a
 // snapshot, which may hold tokens that were revoked long ago.
 func (n *Node) AuthenticateStale(ctx context.Context, presented string) (*Principal, error) {
-	t, ok := n.control.state().TokenByHash(link.HashToken(presented))
+	t, ok := n.control.state().TokenByHash(transport.HashToken(presented))
 	if ok && t.Role == "admin" && (t.Expires == 0 || t.Expires > n.now()) && n.caughtUp.Load() {
 		return &Principal{Role: t.Role, Expires: t.Expires}, nil
 	}
@@ -288,7 +288,7 @@ func mac(key [32]byte, message []byte) []byte {
 	return m.Sum(nil)[:macBytes]
 }
 
-var errForged = fsm.Errorf(fsm.Unauthenticated, "the team token is not valid; ask the organiser for a new one")
+var errForged = fsm.Errorf(fsm.Unauthenticated, "the team token is not valid; ask the organizer for a new one")
 
 func (n *Node) authenticateTeam(ctx context.Context, presented string) (*Principal, error) {
 	keys, err := n.secrets(ctx)

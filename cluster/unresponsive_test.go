@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/link"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 )
 
@@ -22,9 +22,9 @@ func TestUnresponsive(t *testing.T) {
 		want bool
 	}{
 		{"an answer", nil, false},
-		{"it cannot be reached", link.ErrUnsent, true},
-		{"no answer in time", fmt.Errorf("%w (%w)", link.ErrLost, context.DeadlineExceeded), true},
-		{"a limit of this node", fmt.Errorf("%w: %w", busy, link.ErrUnsent), false},
+		{"it cannot be reached", transport.ErrUnsent, true},
+		{"no answer in time", fmt.Errorf("%w (%w)", transport.ErrLost, context.DeadlineExceeded), true},
+		{"a limit of this node", fmt.Errorf("%w: %w", busy, transport.ErrUnsent), false},
 		{"it says that it does not know", fsm.Errorf(fsm.OutcomeUnknown, "no quorum"), false},
 		{"it refuses", busy, false},
 	} {

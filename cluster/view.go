@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/group"
 	"cairn/cluster/health"
-	"cairn/cluster/link"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -90,7 +90,7 @@ func (n *Node) View(ctx context.Context) (*View, error) {
 
 // fill adds the nodes and partitions, given the controller's configuration, the nodes'
 // reports, and which nodes count as up.
-func (v *View) fill(conf group.Configuration, heard map[fsm.NodeID]heard, up map[fsm.NodeID]bool) {
+func (v *View) fill(conf raftgroup.Configuration, heard map[fsm.NodeID]heard, up map[fsm.NodeID]bool) {
 	running := map[fsm.NodeID]bool{}
 	for _, m := range v.State.Members() {
 		nv := viewNode(m, heard[m.ID])
@@ -222,7 +222,7 @@ func viewPartition(row controller.Partition, heard map[fsm.NodeID]heard, up map[
 // that deflate writes does: it would be the last one.
 func packView(all any) ([]byte, error) {
 	raw, err := json.Marshal(all)
-	if err != nil || len(raw) <= link.MaxBody {
+	if err != nil || len(raw) <= transport.MaxBody {
 		return raw, err
 	}
 	return deflate(raw)

@@ -17,7 +17,7 @@ const watchesPerBeat = 2
 
 // relieveEvery is how often others stand for election in the groups of a node that stays
 // silent: whoever it still reaches may elect it again, and it learns nothing of the table
-// and the catalogue.
+// and the catalog.
 const relieveEvery = 5 * time.Second
 
 // watcher is the controller leader's eye on the nodes: it feeds reports to the

@@ -2,7 +2,7 @@
 // the slot function, time, and the one taxonomy of errors.
 //
 // The machines live below it: [cairn/fsm/controller] owns membership, the
-// partition table and the hunt catalogue; [cairn/fsm/partition] owns the teams
+// partition table and the hunt catalog; [cairn/fsm/partition] owns the teams
 // and submissions of a range of slots. Both speak the encoding of
 // [cairn/fsm/wire].
 //

@@ -20,7 +20,7 @@ const (
 	NotFound                         // the named thing does not exist
 	Conflict                         // the request lost to the current state
 	HuntNotOpen                      // the hunt is a draft, or has not started
-	HuntPaused                       // the organiser paused the hunt
+	HuntPaused                       // the organizer paused the hunt
 	HuntOver                         // the hunt ended, or was closed
 	AttemptsExhausted                // no attempt is left on this clue
 	PreconditionFailed               // If-Match names another version

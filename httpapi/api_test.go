@@ -38,7 +38,7 @@ func TestVersions(t *testing.T) {
 		return s.do(t, "PUT", "/v1/hunts/maze", org, strings.Replace(maze, "the way out", tag[2:3], 1), "If-Match", tag)
 	}
 	if get(first) != 304 || get(`"x"`) != 200 {
-		t.Error("If-None-Match is not honoured")
+		t.Error("If-None-Match is not honored")
 	}
 	if a := s.do(t, "PUT", "/v1/hunts/maze", org, maze); a.status != 428 || a.code(t) != "precondition_required" {
 		t.Errorf("PUT without If-Match: %d %s", a.status, a.body)
@@ -71,7 +71,7 @@ func TestVersions(t *testing.T) {
 	if a := put(first); a.status != 412 {
 		t.Errorf("PUT with the tag of an earlier life: %d %s", a.status, a.body)
 	}
-	if a := put(`"v1-99"`); a.status != 412 { // the catalogue is asked anew for a PUT: there is no such life
+	if a := put(`"v1-99"`); a.status != 412 { // the catalog is asked anew for a PUT: there is no such life
 		t.Errorf("PUT with the tag of another hunt: %d %s", a.status, a.body)
 	}
 }
@@ -346,7 +346,7 @@ func TestCluesBeforeTheStart(t *testing.T) {
 	}
 }
 
-// TestReasonIsForStaff: why a hunt is paused was written for the organisers.
+// TestReasonIsForStaff: why a hunt is paused was written for the organizers.
 func TestReasonIsForStaff(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)

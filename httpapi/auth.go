@@ -142,7 +142,7 @@ func (a *api) resolve(c *call) error {
 	return a.loadHunt(c)
 }
 
-// loadHunt fetches the catalogue's entry of the path's hunt. A token of an
+// loadHunt fetches the catalog's entry of the path's hunt. A token of an
 // earlier life of the id is not a token of this hunt.
 func (a *api) loadHunt(c *call) error {
 	if c.info != nil {

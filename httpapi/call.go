@@ -43,7 +43,7 @@ type call struct {
 	token string     // as it was sent, without what is around it
 	who   *Principal // nil: no token was sent
 	hunt  HuntRef    // set by authorize where the path names a hunt
-	info  *HuntInfo  // of hunt; nil for a team, which needs no catalogue: see loadHunt
+	info  *HuntInfo  // of hunt; nil for a team, which needs no catalog: see loadHunt
 	team  fsm.TeamID // set by authorize where the path names a team
 	age   Staleness  // of the oldest stale read so far
 	// judged: it is a submission whose outcome is counted already.

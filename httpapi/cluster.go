@@ -12,12 +12,12 @@ import (
 )
 
 // Cluster is what the handlers need of the node they run in. Every method
-// honours ctx's deadline, and every error is an *fsm.Error or wraps one: what
+// honors ctx's deadline, and every error is an *fsm.Error or wraps one: what
 // has no definite answer by the deadline is OutcomeUnknown if something was
 // sent, Unavailable if nothing was.
 type Cluster interface {
 	Play
-	Catalogue
+	Catalog
 	Tokens
 	Operator
 }
@@ -43,7 +43,7 @@ const (
 
 // Play is the game: operations on one team go to the team's partition, those
 // on a hunt to all partitions. hunt is the id and incarnation that the caller
-// was authorised for.
+// was authorized for.
 type Play interface {
 	// Overloaded returns the Overloaded with which a request of a team of the hunt
 	// would be refused later, so that nothing needs to be spent on it. It has waited for so long.
@@ -73,11 +73,11 @@ type Play interface {
 	Stats(ctx context.Context, h HuntRef, c Consistency) (*partition.Stats, Staleness, error)
 }
 
-// Catalogue is the controller's catalogue of hunts. A hunt that the local copy
+// Catalog is the controller's catalog of hunts. A hunt that the local copy
 // lacks is asked of the controller before NotFound is answered. Put, SetState
 // and Delete return when every partition has applied the change; if one cannot
 // confirm in time, OutcomeUnknown, and the change completes by itself.
-type Catalogue interface {
+type Catalog interface {
 	CreateHunt(ctx context.Context, document []byte) (info *HuntInfo, created bool, err error)
 	Hunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error)
 	// FreshHunt is Hunt with every change that was acknowledged before the call.

@@ -56,7 +56,7 @@ func newHunts() *hunts {
 	}
 }
 
-// document returns the parsed document of a catalogue entry. When a hunt changes, everybody
+// document returns the parsed document of a catalog entry. When a hunt changes, everybody
 // who plays it asks for that at once: one of them reads it, and the others wait.
 func (h *hunts) document(info *HuntInfo) (*hunt.Document, error) {
 	v := huntVersion{info.Incarnation, info.Version}
@@ -85,7 +85,7 @@ func (h *hunts) parse(v huntVersion, info *HuntInfo) (*hunt.Document, error) {
 	}()
 	d, err := hunt.ParseStored(info.Document)
 	if err != nil { // it was valid when it was accepted
-		return nil, fmt.Errorf("read the catalogue's document of hunt %s version %d: %v", info.ID, info.Version, err)
+		return nil, fmt.Errorf("read the catalog's document of hunt %s version %d: %v", info.ID, info.Version, err)
 	}
 	h.documents.put(v, d, int64(len(info.Document)))
 	return d, nil
@@ -233,7 +233,7 @@ func (a *api) postHunt(c *call) error {
 		if !c.organizes() {
 			return fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", c.who.Hunt.ID)
 		}
-		// The catalogue keeps the document; the buffer is used again.
+		// The catalog keeps the document; the buffer is used again.
 		info, created, err := a.Cluster.CreateHunt(c.ctx, slices.Clone(document))
 		if err != nil {
 			return err

@@ -105,7 +105,7 @@ func (ending) InTime(_ fsm.HuntID, after time.Duration) time.Duration {
 	return min(after, 3*time.Second)
 }
 
-// TestHuntRate: the teams of a hunt share a quota, which is not that of its organisers nor of another hunt. Those
+// TestHuntRate: the teams of a hunt share a quota, which is not that of its organizers nor of another hunt. Those
 // beyond it are told times one after the other, but none behind the hunt's end.
 func TestHuntRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// Node is a cluster.Node as the handlers' Cluster: the game, the catalogue and
+// Node is a cluster.Node as the handlers' Cluster: the game, the catalog and
 // the tokens are the node's own methods, the operator's view is put into the
 // API's words here.
 type Node struct{ *cluster.Node }

@@ -167,7 +167,7 @@ func newRateLimit(name string, rate int) *rateLimit {
 func newRegisterLimit(rate int) *rateLimit {
 	minutes := int(RegisterWindow / time.Minute)
 	return newWindow("register", rate*minutes, RegisterWindow,
-		fmt.Sprintf("more than %d teams a minute from this address for %d minutes; nothing was done: try again later, or ask the organisers for a team", rate, minutes))
+		fmt.Sprintf("more than %d teams a minute from this address for %d minutes; nothing was done: try again later, or ask the organizers for a team", rate, minutes))
 }
 
 // newWindow returns a limit of so many requests in a window; nil for none.

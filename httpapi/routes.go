@@ -50,7 +50,7 @@ type route struct {
 	stream  bool     // NDJSON both ways; in and out are of a line
 	plain   string   // media type of an answer that is not JSON
 	hidden  bool     // not part of the API: left out of the OpenAPI document
-	fresh   bool     // the catalogue's entry must be the present one, not this node's copy
+	fresh   bool     // the catalog's entry must be the present one, not this node's copy
 	early   bool     // refused before its body is read if there is no room for its hunt
 	exempt  bool     // served beyond MaxRequests too: who asks must know
 	handle  func(*api, *call) error

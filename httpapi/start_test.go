@@ -14,7 +14,7 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// lagging is a node whose copy of the catalogue is behind, as Hunt may be and FreshHunt is not.
+// lagging is a node whose copy of the catalog is behind, as Hunt may be and FreshHunt is not.
 type lagging struct {
 	*inMemory
 	old *cluster.HuntInfo

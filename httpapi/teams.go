@@ -113,7 +113,7 @@ func (a *api) getTeams(c *call) error {
 	return c.write(http.StatusOK, &out)
 }
 
-// A partition has a hunt's new version some milliseconds after the catalogue has: until then a
+// A partition has a hunt's new version some milliseconds after the catalog has: until then a
 // clue that this version locks would be shown, with its new text.
 const (
 	installPause = 20 * time.Millisecond // the first, and each is twice the one before
@@ -157,7 +157,7 @@ func (a *api) readTeam(c *call) (*partition.Team, *hunt.Document, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if t.Version > c.info.Version && cons != Stale { // this node's catalogue is behind what the team plays by
+	if t.Version > c.info.Version && cons != Stale { // this node's catalog is behind what the team plays by
 		if c.info, err = a.Cluster.FreshHunt(c.ctx, c.hunt.ID); err != nil {
 			return nil, nil, err
 		}

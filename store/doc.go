@@ -23,7 +23,7 @@
 //     it.
 //   - What was acknowledged is read back as it was written, or not at all.
 //     Every byte that matters is under a checksum, and every checksum is vouched
-//     for by another one, up to one that can only be right or recognisably wrong.
+//     for by another one, up to one that can only be right or recognizably wrong.
 //     There is one limit: what a crash leaves of the last batch in the newest
 //     segment is forgotten, and a disk that clears a sector there leaves the same.
 //     Damage found while opening is ErrDamaged: the caller throws the replica away

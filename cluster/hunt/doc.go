@@ -1,4 +1,4 @@
-// Package hunt is the hunt document: what an organiser writes, and what a node
+// Package hunt is the hunt document: what an organizer writes, and what a node
 // makes of it.
 //
 // A document comes as JSON ([Parse]) or YAML ([ParseYAML]). Both are read into

@@ -32,7 +32,7 @@ const (
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
 const DefaultMaxTeams = 500
 
-// Document is a hunt as its organiser wrote it, defaults filled in. It is not
+// Document is a hunt as its organizer wrote it, defaults filled in. It is not
 // changed once it is made, and may then be used by many goroutines.
 type Document struct {
 	ID               fsm.HuntID
@@ -42,7 +42,7 @@ type Document struct {
 	OpenRegistration bool     // teams may register themselves
 	RegistrationCode string   // required of teams that register themselves; empty: none
 	MaxTeams         int      // self-registration stops at this many teams; 0: DefaultMaxTeams
-	State            string   // the organiser's switch at creation; see ParseState
+	State            string   // the organizer's switch at creation; see ParseState
 	StartsAt         fsm.Time // zero: started already
 	EndsAt           fsm.Time // zero: never
 	UnrankedAfterEnd bool     // submissions after the end are recorded unranked; else refused

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestNormalizationVectors: the table is a promise to organisers. A change of it
+// TestNormalizationVectors: the table is a promise to organizers. A change of it
 // means that answers which were accepted are not any more.
 func TestNormalizationVectors(t *testing.T) {
 	text, err := os.ReadFile(hunts + "normalize.txt")

@@ -12,7 +12,7 @@ import (
 // default, so it stays right if clues get points later.
 var rankingWithoutPoints = []string{"points", "last_score", "solves", "last_solve"}
 
-// Prepare reads a document that an organiser posts, and returns it with the form in which
+// Prepare reads a document that an organizer posts, and returns it with the form in which
 // it is to be stored. Beside what Parse refuses it refuses what no partition could install
 // and what could not be read again. What it adds it writes into the document, so that all
 // who read that see the same hunt. It replaces the document before, nil for none: a hunt that

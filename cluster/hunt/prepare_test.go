@@ -9,7 +9,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestRankingWithoutPoints: who solves more leads, unless the organiser wants something else.
+// TestRankingWithoutPoints: who solves more leads, unless the organizer wants something else.
 func TestRankingWithoutPoints(t *testing.T) {
 	for _, tt := range []struct{ fields, want string }{
 		{`"clues":[{"id":"a","answers":["x"]}]`, "points last_score solves last_solve"},
@@ -40,7 +40,7 @@ func TestStoredIsReadable(t *testing.T) {
 	}
 }
 
-// TestPointsAddedLater: an organiser reads a hunt without points back, gives its clues
+// TestPointsAddedLater: an organizer reads a hunt without points back, gives its clues
 // points, and puts it: they count.
 func TestPointsAddedLater(t *testing.T) {
 	_, stored, err := Prepare([]byte(`{"id":"h","clues":[{"id":"a","answers":["x"]}]}`), nil)
@@ -56,7 +56,7 @@ func TestPointsAddedLater(t *testing.T) {
 	}
 }
 
-// TestBonusInAHuntWithoutPoints: an organiser adds a clue with points to the file of a hunt
+// TestBonusInAHuntWithoutPoints: an organizer adds a clue with points to the file of a hunt
 // that has none, in mid-game. All others stay ranked by what they solved.
 func TestBonusInAHuntWithoutPoints(t *testing.T) {
 	before, _, err := Prepare([]byte(`{"id":"h","clues":[{"id":"a","answers":["x"]}]}`), nil)

@@ -8,7 +8,7 @@ import (
 )
 
 // TestReadme: the hunt in the README is a good one and has every field there is, as
-// nothing else tells an organiser what they are called.
+// nothing else tells an organizer what they are called.
 func TestReadme(t *testing.T) {
 	readme, err := os.ReadFile("../../README.md")
 	if err != nil {

@@ -52,14 +52,14 @@ func (s *State) checkEmpty() error {
 	bare := State{nextReplica: 1, nextHunt: 1}
 	if rows > 0 || s.version != 0 || s.level != 0 || s.slotVersion != 0 || s.created != 0 || s.settings != bare.settings ||
 		len(s.ca)+len(s.secrets) > 0 || s.nextReplica != bare.nextReplica || s.nextHunt != bare.nextHunt ||
-		s.tableVersion|s.membersVersion|s.catalogueVersion != 0 {
+		s.tableVersion|s.membersVersion|s.catalogVersion != 0 {
 		return broken(1, "the cluster is not founded and the state is not empty")
 	}
 	return nil
 }
 
 func (s *State) checkVersions() error {
-	if v := max(s.tableVersion, s.membersVersion, s.catalogueVersion); v > s.version {
+	if v := max(s.tableVersion, s.membersVersion, s.catalogVersion); v > s.version {
 		return broken(2, "something changed at %d, after the last change at %d", v, s.version)
 	}
 	return nil

@@ -10,7 +10,7 @@ const (
 	MaxMembers    = 1024      // left ones counted; the one that left first is forgotten to make room
 	MaxPartitions = 4096
 	MaxReplicas   = 64        // of one partition, wished
-	MaxHunts      = 10_000    // in the catalogue, deleted ones not counted
+	MaxHunts      = 10_000    // in the catalog, deleted ones not counted
 	MaxDeleted    = 10_000    // deleted hunts that some partition has not confirmed
 	MaxDocument   = 16 << 20  // bytes of a hunt's document, stored (deflated)
 	MaxDocuments  = 1 << 30   // bytes of all documents that hunts refer to
@@ -242,7 +242,7 @@ type PutChunk struct {
 	Data  []byte
 }
 
-// CreateHunt puts a complete uploaded document into the catalogue as version 1
+// CreateHunt puts a complete uploaded document into the catalog as version 1
 // of a new incarnation. The same hash for the same id again answers the hunt
 // as it is (Created false), another one is a Conflict. A document that is not here whole,
 // perhaps because newer uploads pushed it out, is Unavailable: upload it again.
@@ -262,7 +262,7 @@ type PutHunt struct {
 	Hash      [32]byte
 }
 
-// SetHuntState sets the organiser's switch and raises the version; the same
+// SetHuntState sets the organizer's switch and raises the version; the same
 // state again changes nothing.
 type SetHuntState struct {
 	Now    fsm.Time
@@ -271,7 +271,7 @@ type SetHuntState struct {
 	Reason string
 }
 
-// DeleteHunt removes a hunt from the catalogue. Its incarnation is kept as
+// DeleteHunt removes a hunt from the catalog. Its incarnation is kept as
 // deleted until every partition has confirmed: partitions are told from there.
 // An Incarnation names the life that is meant: if that one is gone already,
 // nothing changes, and a later life of the id is safe from a retry. The tokens of

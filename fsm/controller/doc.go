@@ -1,5 +1,5 @@
 // Package controller is the state machine of the controller group, which every
-// node is in: members, the partition table, the hunt catalogue, tokens, the
+// node is in: members, the partition table, the hunt catalog, tokens, the
 // register of snapshots, and the cluster's settings.
 //
 // A [Machine] applies entries, each one encoded [Command], and publishes after

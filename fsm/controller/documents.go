@@ -13,7 +13,7 @@ import (
 type document struct {
 	total int
 	data  []byte // the first len(data) bytes of total
-	refs  int    // hunts of the catalogue that refer to it
+	refs  int    // hunts of the catalog that refer to it
 	idle  uint64 // the State version since which none does; 0 while one does
 }
 

@@ -158,7 +158,7 @@ func TestMembersMakeRoom(t *testing.T) {
 	}
 }
 
-// TestTablesAreBounded fills the catalogue, the deleted hunts and the tokens.
+// TestTablesAreBounded fills the catalog, the deleted hunts and the tokens.
 func TestTablesAreBounded(t *testing.T) {
 	m := founded(t)
 	data := []byte("one document for all")

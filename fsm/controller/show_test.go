@@ -15,7 +15,7 @@ func show(s *State, what string) string {
 	case "cluster":
 		say("%s founded=%t level=%d slots=%d created=%s %+v", s.Cluster(), s.Founded(), s.Level(), s.SlotVersion(), s.Created(), s.Settings())
 	case "versions":
-		say("%d: table %d, members %d, catalogue %d", s.Version(), s.TableVersion(), s.MembersVersion(), s.CatalogueVersion())
+		say("%d: table %d, members %d, catalog %d", s.Version(), s.TableVersion(), s.MembersVersion(), s.CatalogVersion())
 	case "members":
 		for _, m := range s.Members() {
 			say("%s %s %s%s level=%d %s %s since %s incarnation=%d", m.ID, m.Name, m.Address, m.Zone, m.Level, m.State, m.Duty, m.Since, m.Incarnation)

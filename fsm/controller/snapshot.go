@@ -116,7 +116,7 @@ func (s *State) fields(c *codec) {
 	c.uint64(&s.version)
 	c.uint64(&s.tableVersion)
 	c.uint64(&s.membersVersion)
-	c.uint64(&s.catalogueVersion)
+	c.uint64(&s.catalogVersion)
 	c.string(&s.cluster)
 	c.time(&s.created)
 	c.uint32(&s.slotVersion)

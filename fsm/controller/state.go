@@ -110,7 +110,7 @@ type TargetReplica struct {
 	Voter   bool
 }
 
-// Hunt is a catalogue entry.
+// Hunt is a catalog entry.
 type Hunt struct {
 	ID          fsm.HuntID
 	Incarnation fsm.Incarnation

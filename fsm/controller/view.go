@@ -15,7 +15,7 @@ import (
 // Invariants, checked by check:
 //  1. before Found everything is empty;
 //  2. version is raised by every effective change, and the versions of table,
-//     members and catalogue are the version of their last change;
+//     members and catalog are the version of their last change;
 //  3. partition i stands at i, the ranges cover every slot once and in order,
 //     and slots agrees with them;
 //  4. a target has 1..MaxReplicas replicas in strict order of node, at least
@@ -27,7 +27,7 @@ import (
 //     speaks the cluster's feature level;
 //  7. hunt incarnations, deleted ones included, are distinct and below
 //     nextHunt, and a document is of its hunt's version or an older one;
-//     byIncarnation holds the catalogue's;
+//     byIncarnation holds the catalog's;
 //  8. a hunt's document is here whole; a document counts the hunts that refer
 //     to it, is idle exactly when there are none, and at most MaxUploads are;
 //  9. held is the size of the documents that hunts refer to;
@@ -37,10 +37,10 @@ import (
 //     begins with an incarnation below nextReplica, out of an older replica;
 //  13. a partition that is being founded anew wishes its founder and nobody else.
 type State struct {
-	version          uint64
-	tableVersion     uint64
-	membersVersion   uint64
-	catalogueVersion uint64
+	version        uint64
+	tableVersion   uint64
+	membersVersion uint64
+	catalogVersion uint64
 
 	cluster     string
 	created     fsm.Time
@@ -107,9 +107,9 @@ func (s *State) TableVersion() uint64 { return s.tableVersion }
 // MembersVersion is raised by every change of a member, to Version.
 func (s *State) MembersVersion() uint64 { return s.membersVersion }
 
-// CatalogueVersion is raised by every change of the catalogue or of the deleted
+// CatalogVersion is raised by every change of the catalog or of the deleted
 // hunts, to Version.
-func (s *State) CatalogueVersion() uint64 { return s.catalogueVersion }
+func (s *State) CatalogVersion() uint64 { return s.catalogVersion }
 
 // Member returns a member, also one that has left.
 func (s *State) Member(id fsm.NodeID) (Member, bool) { return value(s.members.get(id)) }
@@ -137,16 +137,16 @@ func (s *State) PartitionOf(slot fsm.Slot) fsm.PartitionID {
 	return s.slots[slot]
 }
 
-// Hunt returns a hunt of the catalogue.
+// Hunt returns a hunt of the catalog.
 func (s *State) Hunt(id fsm.HuntID) (Hunt, bool) { return value(s.hunts.get(id)) }
 
-// HuntByIncarnation returns the hunt of the catalogue that lives as inc; a
+// HuntByIncarnation returns the hunt of the catalog that lives as inc; a
 // deleted one is not found.
 func (s *State) HuntByIncarnation(inc fsm.Incarnation) (Hunt, bool) {
 	return value(s.byIncarnation.get(inc))
 }
 
-// Hunts returns the catalogue by id.
+// Hunts returns the catalog by id.
 func (s *State) Hunts() []Hunt { return s.hunts.values() }
 
 // Deleted returns the deleted hunts that have not been forgotten, by

@@ -113,10 +113,10 @@ type Submit struct {
 	Incarnation fsm.Incarnation
 	Version     uint64
 	Team        fsm.TeamID
-	Generation  uint32 // of the team's token; 0 when an organiser submits
+	Generation  uint32 // of the team's token; 0 when an organizer submits
 	Clue        fsm.ClueID
 	Match       Match
-	Digest      uint64 // first 8 bytes of SHA-256 of the normalised answer
+	Digest      uint64 // first 8 bytes of SHA-256 of the normalized answer
 	Answer      string // raw
 	Reply       string // of the answer or nudge that matched
 	Key         string

@@ -44,7 +44,7 @@ type Machine struct {
 
 // Info is what a partition knows of itself.
 type Info struct {
-	Initialised bool // Init was applied; the rest is zero before
+	Initialized bool // Init was applied; the rest is zero before
 	Partition   fsm.PartitionID
 	Range       fsm.Range
 	Epoch       uint64
@@ -88,7 +88,7 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 
 func (m *Machine) apply(c Command) (res Result, fatal error) {
 	var err *fsm.Error
-	if _, ok := c.(*Init); !ok && !m.info.Initialised {
+	if _, ok := c.(*Init); !ok && !m.info.Initialized {
 		return Result{Err: m.unavailable()}, nil
 	}
 	switch c := c.(type) {
@@ -122,13 +122,13 @@ func (m *Machine) unavailable() *fsm.Error {
 }
 
 func (m *Machine) init(c *Init) *fsm.Error {
-	if m.info.Initialised {
+	if m.info.Initialized {
 		return fsm.Errorf(fsm.Conflict, "partition %d has its range already", m.info.Partition)
 	}
 	if c.Range.First > c.Range.Last {
 		return fsm.Errorf(fsm.Invalid, "slots %d to %d are no range", c.Range.First, c.Range.Last)
 	}
-	m.info = Info{Initialised: true, Partition: c.Partition, Range: c.Range, Epoch: c.Epoch}
+	m.info = Info{Initialized: true, Partition: c.Partition, Range: c.Range, Epoch: c.Epoch}
 	return nil
 }
 
@@ -223,7 +223,7 @@ func (m *Machine) enter(id fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID) (*g
 // holds reports whether a team's slot is of this partition. An id that is too
 // long to be one is of none.
 func (m *Machine) holds(hunt fsm.HuntID, team fsm.TeamID) bool {
-	return m.info.Initialised && len(hunt) <= fsm.MaxID && len(team) <= fsm.MaxID &&
+	return m.info.Initialized && len(hunt) <= fsm.MaxID && len(team) <= fsm.MaxID &&
 		m.info.Range.Contains(fsm.SlotOf(hunt, team))
 }
 

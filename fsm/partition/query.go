@@ -167,7 +167,7 @@ func (m *Machine) CheckRepeat(c *Submit) error {
 }
 
 // CheckGeneration reports whether a token of this generation speaks for a team
-// now: Unauthenticated if it is void. Generation 0 is an organiser's and only
+// now: Unauthenticated if it is void. Generation 0 is an organizer's and only
 // asks for the team.
 func (m *Machine) CheckGeneration(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, generation uint32) error {
 	g, _, err := m.lookup(hunt, inc, id)

@@ -83,13 +83,13 @@ func (s *snapshotReader) head() (hunts uint64, err error) {
 		return 0, err
 	}
 	s.m.info = Info{
-		Initialised: r.Bool(), Partition: fsm.PartitionID(r.Int(1<<16 - 1)),
+		Initialized: r.Bool(), Partition: fsm.PartitionID(r.Int(1<<16 - 1)),
 		Range: fsm.Range{First: fsm.Slot(r.Int(fsm.Slots - 1)), Last: fsm.Slot(r.Int(fsm.Slots - 1))},
 		Epoch: r.Uvarint(),
 	}
 	s.m.now = fsm.Time(r.Varint())
 	hunts = r.Uvarint()
-	if i := s.m.info; !i.Initialised && (i != Info{} || hunts > 0) || i.Range.First > i.Range.Last {
+	if i := s.m.info; !i.Initialized && (i != Info{} || hunts > 0) || i.Range.First > i.Range.Last {
 		r.Fail("state without a range")
 	}
 	return hunts, r.Done()

@@ -43,7 +43,7 @@ func TestRestoreRefuses(t *testing.T) {
 		{"key that is none", tamper(func(r *record) { r.key = "" })},
 		{"not of this partition", func(m *Machine, _ *game, _ *team) { m.info.Range = fsm.Range{First: 1, Last: 1} }},
 		{"without a range", func(m *Machine, _ *game, _ *team) { m.info.Range = fsm.Range{First: 2, Last: 1} }},
-		{"without a range", func(m *Machine, _ *game, _ *team) { m.info.Initialised = false }},
+		{"without a range", func(m *Machine, _ *game, _ *team) { m.info.Initialized = false }},
 		{"stands behind", func(_ *Machine, g *game, tm *team) { g.teams.Set("zzz", tm) }},
 		{"unknown kind", func(_ *Machine, _ *game, tm *team) { tm.kind = Test + 1 }},
 		{"unknown kind", func(_ *Machine, _ *game, tm *team) { tm.generation = 0 }},

@@ -11,7 +11,7 @@ const (
 	MaxCriteria = len(RankKey{})
 )
 
-// State is the organiser's switch of a hunt; with Open the schedule decides.
+// State is the organizer's switch of a hunt; with Open the schedule decides.
 type State uint8
 
 const (

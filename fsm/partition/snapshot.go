@@ -12,7 +12,7 @@ import (
 
 // A snapshot is a magic string and frames, each a u32 length and as many bytes:
 //
-//	head   initialised bool, partition, first slot, last slot, epoch uvarint, log time varint, hunts uvarint
+//	head   initialized bool, partition, first slot, last slot, epoch uvarint, log time varint, hunts uvarint
 //	hunt   id string, deleted uvarint, incarnation uvarint (0: nothing installed, and nothing follows),
 //	       version uvarint, packed rules bytes, dictionary (count, then string each), teams uvarint
 //	team   id, name string, kind, status u8, division, meta string, created varint, generation uvarint,
@@ -128,7 +128,7 @@ func (s *snapshotWriter) frame(tail []byte) {
 }
 
 func (s *snapshotWriter) head(f *Frozen) {
-	s.w.Bool(f.info.Initialised)
+	s.w.Bool(f.info.Initialized)
 	s.w.Uvarint(uint64(f.info.Partition))
 	s.w.Uvarint(uint64(f.info.Range.First))
 	s.w.Uvarint(uint64(f.info.Range.Last))

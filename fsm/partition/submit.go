@@ -80,7 +80,7 @@ func (m *Machine) admit(g *game, t *team, c *Submit) (fsm.Time, *fsm.Error) {
 	case c.Version != g.version:
 		return 0, fsm.Errorf(fsm.Stale, "matched under version %d, %d is installed", c.Version, g.version)
 	case t.status == Disqualified:
-		return 0, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organisers", t.id)
+		return 0, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.id)
 	}
 	switch g.rules.State {
 	case Open: // the schedule decides

@@ -64,7 +64,7 @@ func (c *clueTally) offer(at fsm.Time, id fsm.TeamID) {
 }
 
 // recountFirsts corrects the first solves after t began or ceased to count. It
-// looks at every team only if t held a first solve: an organiser's change, and
+// looks at every team only if t held a first solve: an organizer's change, and
 // a price that no submission pays.
 func (g *game) recountFirsts(t *team) {
 	if t.counted() {

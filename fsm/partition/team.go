@@ -102,7 +102,7 @@ func (t *team) fold(rec *record, encoded []byte) {
 }
 
 // team finds a team and checks the generation of the token it is addressed
-// with: NotFound, Unauthenticated. Generation 0 is an organiser's and passes.
+// with: NotFound, Unauthenticated. Generation 0 is an organizer's and passes.
 func (g *game) team(id fsm.TeamID, generation uint32) (*team, *fsm.Error) {
 	t, ok := g.teams.Get(id)
 	if !ok {
@@ -135,7 +135,7 @@ func (m *Machine) createTeam(c *CreateTeam) (*Team, bool, *fsm.Error) {
 	}
 	switch {
 	case c.Public && !g.rules.Registration:
-		return nil, false, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organisers for a team")
+		return nil, false, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organizers for a team")
 	case c.Public && (g.rules.State == Closed || g.rules.ended(m.now) && !g.rules.Unranked):
 		return nil, false, ErrRegistrationOver
 	case g.teams.Len() >= MaxTeams:
@@ -165,7 +165,7 @@ func (c *CreateTeam) validate() *fsm.Error {
 }
 
 func (m *Machine) patchTeam(c *PatchTeam) (*Team, *fsm.Error) {
-	g, t, err := m.organise(c.Hunt, c.Incarnation, c.Team)
+	g, t, err := m.organize(c.Hunt, c.Incarnation, c.Team)
 	if err == nil {
 		err = c.validate()
 	}
@@ -217,7 +217,7 @@ func deref(s *string) string {
 }
 
 func (m *Machine) rotateToken(c *RotateToken) (*Team, *fsm.Error) {
-	g, t, err := m.organise(c.Hunt, c.Incarnation, c.Team)
+	g, t, err := m.organize(c.Hunt, c.Incarnation, c.Team)
 	if err != nil {
 		return nil, err
 	}
@@ -232,8 +232,8 @@ func (m *Machine) rotateToken(c *RotateToken) (*Team, *fsm.Error) {
 	return g.view(t), nil
 }
 
-// organise finds the team of an organiser's command.
-func (m *Machine) organise(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*game, *team, *fsm.Error) {
+// organize finds the team of an organizer's command.
+func (m *Machine) organize(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*game, *team, *fsm.Error) {
 	g, err := m.enter(hunt, inc, id)
 	if err != nil {
 		return nil, nil, err

@@ -290,7 +290,7 @@ func (c *Cluster) Stats(ctx context.Context, h cluster.HuntRef, cons cluster.Con
 	return &s, freshness(cons), nil
 }
 
-// CreateHunt implements httpapi.Catalogue.
+// CreateHunt implements httpapi.Catalog.
 func (c *Cluster) CreateHunt(ctx context.Context, document []byte) (*cluster.HuntInfo, bool, error) {
 	if err := c.enter(ctx, "CreateHunt"); err != nil {
 		return nil, false, err
@@ -332,7 +332,7 @@ func (c *Cluster) install(e *entry, doc *hunt.Document) error {
 
 func copied(e *entry) *cluster.HuntInfo { info := e.info; return &info }
 
-// Hunt implements httpapi.Catalogue.
+// Hunt implements httpapi.Catalog.
 func (c *Cluster) Hunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, error) {
 	if err := c.enter(ctx, "Hunt"); err != nil {
 		return nil, err
@@ -345,12 +345,12 @@ func (c *Cluster) Hunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, e
 	return nil, noHunt(id)
 }
 
-// FreshHunt implements httpapi.Catalogue: here nothing is ever stale.
+// FreshHunt implements httpapi.Catalog: here nothing is ever stale.
 func (c *Cluster) FreshHunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, error) {
 	return c.Hunt(ctx, id)
 }
 
-// Hunts implements httpapi.Catalogue.
+// Hunts implements httpapi.Catalog.
 func (c *Cluster) Hunts(ctx context.Context, _ cluster.Consistency) ([]controller.Hunt, cluster.Documents, error) {
 	if err := c.enter(ctx, "Hunts"); err != nil {
 		return nil, nil, err
@@ -367,7 +367,7 @@ func (c *Cluster) Hunts(ctx context.Context, _ cluster.Consistency) ([]controlle
 	}, nil
 }
 
-// PutHunt implements httpapi.Catalogue.
+// PutHunt implements httpapi.Catalog.
 func (c *Cluster) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*cluster.HuntInfo, error) {
 	return c.change(ctx, "PutHunt", id, func(e *entry) error {
 		if e.info.Version != ifVersion {
@@ -378,7 +378,7 @@ func (c *Cluster) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, 
 	})
 }
 
-// SetHuntState implements httpapi.Catalogue.
+// SetHuntState implements httpapi.Catalog.
 func (c *Cluster) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*cluster.HuntInfo, error) {
 	return c.change(ctx, "SetHuntState", id, func(e *entry) error {
 		e.info.State, e.info.Reason, e.info.Turned = state, reason, c.now+1
@@ -408,7 +408,7 @@ func (c *Cluster) change(ctx context.Context, method string, id fsm.HuntID, edit
 	return copied(e), c.install(e, doc)
 }
 
-// DeleteHunt implements httpapi.Catalogue.
+// DeleteHunt implements httpapi.Catalog.
 func (c *Cluster) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
 	if err := c.enter(ctx, "DeleteHunt"); err != nil {
 		return err

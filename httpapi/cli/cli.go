@@ -106,7 +106,7 @@ func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "cairn",
 		Short: "A treasure-hunt engine that runs as a cluster",
-		Long: `Cairn is a treasure-hunt engine that runs as a cluster: organisers create
+		Long: `Cairn is a treasure-hunt engine that runs as a cluster: organizers create
 hunts, teams submit answers to clues, and every answer is judged, scored and
 remembered exactly once, whichever node fails.
 

@@ -83,7 +83,7 @@ counted exactly once. Ctrl-C ends it early; either way nothing is left behind.`,
 	f.IntVar(&flags.nodes, "nodes", 3, "`N` nodes")
 	f.DurationVar(&flags.lasts, "for", time.Minute, "how long the teams play")
 	f.IntVar(&flags.teams, "teams", 40, "`N` teams")
-	f.Uint64Var(&flags.seed, "seed", 1, "`N` that the teams' behaviour follows from")
+	f.Uint64Var(&flags.seed, "seed", 1, "`N` that the teams' behavior follows from")
 	f.BoolVar(&flags.kill, "kill", false, "kill a random node every few seconds and start it again")
 	return cmd
 }

@@ -179,7 +179,7 @@ func allHunts(ctx context.Context, c *client.Client) (*rest.Hunts, error) {
 func (a *app) huntShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show HUNT",
-		Short:             "Show a hunt and, to organisers, how it goes",
+		Short:             "Show a hunt and, to organizers, how it goes",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -343,7 +343,7 @@ func fileFlag(cmd *cobra.Command, file *string) {
 }
 
 // readHunt reads and checks a hunt's file, and tells every problem in it on
-// stderr. JSON is recognised by its name or, on standard input, by its "{".
+// stderr. JSON is recognized by its name or, on standard input, by its "{".
 func (a *app) readHunt(path string) (*hunt.Document, error) {
 	data, err := a.readFile(path, maxDocument)
 	if err != nil {

@@ -18,7 +18,7 @@ const maxSettingsFile = 1 << 20
 
 // settingName is the annotation of a flag whose setting is not called like the
 // flag. The --token of "cairn join" is a join token: taking it from CAIRN_TOKEN,
-// where an organiser keeps another secret, would send that to a stranger.
+// where an organizer keeps another secret, would send that to a stranger.
 const settingName = "cairn_setting"
 
 // ownSettings is the annotation of a command that runs for long, as a node does: its own

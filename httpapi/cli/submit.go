@@ -18,7 +18,7 @@ func (a *app) submitCommand() *cobra.Command {
 		Short:   "Submit one answer",
 		GroupID: groupHunt,
 		Long: `Submit one answer and say how it was judged. It exits 0 whatever the verdict.
-With a team's token the team is known; an organiser names it with --team. If the
+With a team's token the team is known; an organizer names it with --team. If the
 outcome stays unknown, the same command with the same --key counts it once.
 
 An answer may begin with a dash. If it looks like a flag (-h, -o, --word), put
@@ -49,7 +49,7 @@ it last, after "--".`,
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVar(&team, "team", "", "the `TEAM` that submits (organisers)")
+	f.StringVar(&team, "team", "", "the `TEAM` that submits (organizers)")
 	f.StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
 	f.StringVar(&player, "player", "", "`NAME` of the player, kept in the history")
 	return a.online(cmd)

@@ -57,7 +57,7 @@ func path(segments ...string) string {
 	return p
 }
 
-// CreateHunt puts a hunt, a JSON document, into the catalogue. Created is false
+// CreateHunt puts a hunt, a JSON document, into the catalog. Created is false
 // if the same document was there already; another one is a Conflict.
 func (c *Client) CreateHunt(ctx context.Context, document []byte) (h *rest.Hunt, created bool, err error) {
 	r, err := c.do(ctx, call{method: http.MethodPost, path: path("hunts"), raw: document, safe: true, out: &h})
@@ -82,7 +82,7 @@ func (c *Client) PutHunt(ctx context.Context, hunt fsm.HuntID, etag string, docu
 	return h, r.header.Get("ETag"), err
 }
 
-// SetHuntState sets the organiser's switch: draft, open, paused or closed. It is not sent
+// SetHuntState sets the organizer's switch: draft, open, paused or closed. It is not sent
 // again once it may have been done: others may have set it since.
 func (c *Client) SetHuntState(ctx context.Context, hunt fsm.HuntID, in rest.HuntState) (h *rest.Hunt, err error) {
 	_, err = c.do(ctx, call{method: http.MethodPost, path: path("hunts", string(hunt), "state"), body: in, out: &h})

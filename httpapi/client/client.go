@@ -17,7 +17,7 @@
 // A request is sent again, on the next node, when nothing was done, or when
 // doing it twice is the same as doing it once: reads, and writes that carry an
 // idempotency key or set an absolute state. Everything else is tried once.
-// Pauses are jittered, grow, and honour Retry-After and the context.
+// Pauses are jittered, grow, and honor Retry-After and the context.
 package client
 
 import (

@@ -15,23 +15,23 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 )
 
 // row is what came of one run: a line of the results file.
 type row struct {
-	Commit  string            `json:"commit"`
-	Nemesis string            `json:"nemesis"`
-	Mutant  string            `json:"mutant,omitempty"`
-	Race    bool              `json:"race,omitempty"` // the nodes had the race detector
-	Seed    uint64            `json:"seed"`
-	Time    string            `json:"time"`
-	Date    string            `json:"date"`
-	Wall    string            `json:"wall"`
-	Healed  string            `json:"healed"` // how long it took to be whole at the end
-	Summary faulttest.Summary `json:"summary"`
+	Commit  string          `json:"commit"`
+	Nemesis string          `json:"nemesis"`
+	Mutant  string          `json:"mutant,omitempty"`
+	Race    bool            `json:"race,omitempty"` // the nodes had the race detector
+	Seed    uint64          `json:"seed"`
+	Time    string          `json:"time"`
+	Date    string          `json:"date"`
+	Wall    string          `json:"wall"`
+	Healed  string          `json:"healed"` // how long it took to be whole at the end
+	Summary simtest.Summary `json:"summary"`
 
-	Workloads map[faulttest.Kind]faulttest.Tally `json:"workloads"`
+	Workloads map[simtest.Kind]simtest.Tally `json:"workloads"`
 
 	Counts    map[string]int `json:"counts"`
 	Anomalies map[string]int `json:"anomalies"` // by checker
@@ -142,7 +142,7 @@ func (b *book) print(t *testing.T) {
 	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	kinds := tabwriter.NewWriter(&out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(kinds, "operations/acknowledged/unknown\t")
-	for _, kind := range faulttest.Workloads {
+	for _, kind := range simtest.Workloads {
 		fmt.Fprintf(kinds, "%s\t", kind)
 	}
 	fmt.Fprintln(kinds)
@@ -156,7 +156,7 @@ func (b *book) print(t *testing.T) {
 			r.name(), r.Time, s.Faults, s.Ops, s.Acked, s.Under, s.BeforeRate, s.UnderRate, s.BetweenRate, s.Unknown, s.Refused,
 			s.None, r.Counts["leader changes"], r.Counts[dropped], r.Healed, anomalies(r.Anomalies))
 		fmt.Fprintf(kinds, "%s\t", r.name())
-		for _, kind := range faulttest.Workloads {
+		for _, kind := range simtest.Workloads {
 			by := r.Workloads[kind]
 			fmt.Fprintf(kinds, "%d/%d/%d\t", by.Ops, by.Acked, by.Unknown)
 		}

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"testing"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 )
 
 // root is the module's.
@@ -26,7 +26,7 @@ type programs struct {
 	current string // this tree's
 	old     string // of an older commit; empty: there is none
 
-	always []faulttest.Change // in all but the old one: the mutants', if MUTANT names one
+	always []simtest.Change // in all but the old one: the mutants', if MUTANT names one
 
 	mu    sync.Mutex
 	clock string // with a clock that can be moved; empty: not built yet
@@ -36,14 +36,14 @@ var builds programs
 
 // snapshots are taken often: a run of some minutes would see none, and no replica filled
 // from one.
-var snapshots = faulttest.Change{File: "cluster/group/config.go", Old: "const DefaultTrailing = 2048", New: "const DefaultTrailing = 64"}
+var snapshots = simtest.Change{File: "cluster/raftgroup/config.go", Old: "const DefaultTrailing = 2048", New: "const DefaultTrailing = 64"}
 
 // make builds what every run needs, in dir.
 func (p *programs) make(dir string) error {
 	p.dir, p.current = dir, filepath.Join(dir, "cairn")
-	p.always = []faulttest.Change{snapshots}
+	p.always = []simtest.Change{snapshots}
 	if os.Getenv("MUTANT") != "" {
-		p.always = append(p.always, faulttest.MutantChanges()...)
+		p.always = append(p.always, simtest.MutantChanges()...)
 	}
 	if err := build(context.Background(), root, p.current, p.always); err != nil {
 		return err
@@ -55,7 +55,7 @@ func (p *programs) make(dir string) error {
 }
 
 // build builds the program of the module at root, with changes, as the file to.
-func build(ctx context.Context, root, to string, changes []faulttest.Change) error {
+func build(ctx context.Context, root, to string, changes []simtest.Change) error {
 	dir, err := os.MkdirTemp(filepath.Dir(to), "overlay-")
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func build(ctx context.Context, root, to string, changes []faulttest.Change) err
 	if err != nil {
 		return err
 	}
-	overlay, err := faulttest.Overlay(tree, dir, changes)
+	overlay, err := simtest.Overlay(tree, dir, changes)
 	if err != nil {
 		return err
 	}

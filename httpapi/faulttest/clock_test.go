@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 )
 
 // clockVariable names the file that tells a node how far its wall clock is off, in
@@ -19,9 +19,9 @@ const clockVariable = "FAULTS_CLOCK"
 // that asks for the time, the standard library's checks of certificates included, is
 // told another. Time that was measured is not, as it is with a real clock that jumps:
 // the monotonic clock goes on.
-var clockChanges = []faulttest.Change{
+var clockChanges = []simtest.Change{
 	{
-		File: faulttest.Goroot + "src/time/time.go",
+		File: simtest.Goroot + "src/time/time.go",
 		Old:  "	sec, nsec, mono := runtimeNow()\n	if mono == 0 {",
 		New: `	sec, nsec, mono := runtimeNow()
 	if skew := FaultSkew.Load(); skew != 0 {
@@ -35,7 +35,7 @@ var clockChanges = []faulttest.Change{
 	if mono == 0 {`,
 	},
 	{
-		File: faulttest.Goroot + "src/time/faultskew.go", New: `package time
+		File: simtest.Goroot + "src/time/faultskew.go", New: `package time
 
 import "sync/atomic"
 

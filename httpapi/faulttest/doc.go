@@ -9,11 +9,11 @@
 //     a clock that can be moved (an overlay of the standard library). Nodes are the
 //     program as it is built from this tree; nothing in its source knows of this suite.
 //   - Players are processes too, each in a namespace of its own. They play
-//     cluster/faulttest's workload, and each writes the history of what it saw.
+//     cluster/simtest's workload, and each writes the history of what it saw.
 //   - The nemesis hurts the rig: a quiet time, then faults of random length with
 //     pauses between them, all drawn from the seed. Then everything is healed, and
 //     every node is asked for everything.
-//   - The checkers of cluster/faulttest judge the histories. A run fails on any
+//   - The checkers of cluster/simtest judge the histories. A run fails on any
 //     finding; if a node ended by itself that had no reason to, or said panic; if
 //     the cluster did not heal; and if too little happened to prove anything.
 //

@@ -18,7 +18,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/faulttest/netns"
@@ -146,7 +146,7 @@ func faults(t *testing.T, p *plan, book *book) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	r := newRig(t, p, dir, faulttest.NewLog(begun, file))
+	r := newRig(t, p, dir, simtest.NewLog(begun, file))
 	r.open(w)
 	r.say("%s begin to play", w)
 	r.meter.begin()
@@ -177,13 +177,13 @@ func (r *rig) convict(row *row) {
 }
 
 // open makes the hunt and all teams.
-func (r *rig) open(w faulttest.Workload) {
+func (r *rig) open(w simtest.Workload) {
 	r.t.Helper()
 	cl, ctx := r.admin(50, r.wanted()...), r.ctx
-	if _, _, err := cl.CreateHunt(ctx, faulttest.Document(0)); err != nil {
+	if _, _, err := cl.CreateHunt(ctx, simtest.Document(0)); err != nil {
 		r.t.Fatal(err)
 	}
-	_, etag, err := cl.Hunt(ctx, faulttest.HuntID)
+	_, etag, err := cl.Hunt(ctx, simtest.HuntID)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -193,11 +193,11 @@ func (r *rig) open(w faulttest.Workload) {
 	}
 	teams := make([]rest.NewTeam, w.Teams())
 	for i := range teams {
-		teams[i] = rest.NewTeam{ID: faulttest.TeamID(i), Name: fmt.Sprint("Team ", i)}
+		teams[i] = rest.NewTeam{ID: simtest.TeamID(i), Name: fmt.Sprint("Team ", i)}
 	}
 	cl.Timeout = startWithin / 2
 	r.known.Tokens = map[fsm.TeamID]string{}
-	err = cl.CreateTeams(ctx, faulttest.HuntID, slices.Values(teams), func(l rest.TeamLine) error {
+	err = cl.CreateTeams(ctx, simtest.HuntID, slices.Values(teams), func(l rest.TeamLine) error {
 		if l.Error != nil {
 			return client.ProblemError(l.Error)
 		}
@@ -211,7 +211,7 @@ func (r *rig) open(w faulttest.Workload) {
 
 // judge waits until the cluster is whole, asks it for everything, and holds the
 // histories against its promises.
-func (r *rig) judge(p *plan, w faulttest.Workload) *row {
+func (r *rig) judge(p *plan, w simtest.Workload) *row {
 	row := &row{
 		Commit: commit(), Nemesis: p.name, Mutant: p.mutant, Race: racing(), Seed: p.seed, Time: p.lasts.String(),
 		Date: time.Now().UTC().Format(time.RFC3339), Without: machine.without,
@@ -234,13 +234,13 @@ func (r *rig) judge(p *plan, w faulttest.Workload) *row {
 		say("history", "%v", err)
 	}
 	r.finish(p, row, say)
-	verdicts := faulttest.Check(ops, r.dir)
+	verdicts := simtest.Check(ops, r.dir)
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
 			say(v.Checker, "%s", f)
 		}
 	}
-	row.Summary, row.Workloads = faulttest.Summarize(ops), faulttest.Tallies(ops)
+	row.Summary, row.Workloads = simtest.Summarize(ops), simtest.Tallies(ops)
 	for _, f := range r.floors(p, w).Missing(row.Summary) {
 		say("floors", "%s", f)
 	}
@@ -254,7 +254,7 @@ func (r *rig) judge(p *plan, w faulttest.Workload) *row {
 }
 
 // audit asks every node that should run for everything.
-func (r *rig) audit(p *plan, w faulttest.Workload, within time.Duration) {
+func (r *rig) audit(p *plan, w simtest.Workload, within time.Duration) {
 	ctx, cancel := context.WithTimeout(r.ctx, within)
 	defer cancel()
 	w.Timeout = auditTimeout
@@ -267,9 +267,9 @@ func (r *rig) audit(p *plan, w faulttest.Workload, within time.Duration) {
 func (r *rig) mixed(p *plan) bool { return r.has&p.needs&older != 0 }
 
 // floors are what a run must have had.
-func (r *rig) floors(p *plan, w faulttest.Workload) faulttest.Floors {
+func (r *rig) floors(p *plan, w simtest.Workload) simtest.Floors {
 	seconds := int(w.For().Seconds())
-	f := faulttest.Floors{Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4}
+	f := simtest.Floors{Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4}
 	if p.dark {
 		f.Acked, f.Since, f.Under = 2*seconds, seconds, 0
 	}
@@ -322,11 +322,11 @@ func (r *rig) finish(p *plan, row *row, say func(checker, format string, args ..
 }
 
 // draw leaves a picture of a run that found something.
-func (r *rig) draw(p *plan, ops []faulttest.Op, verdicts []faulttest.Verdict) {
+func (r *rig) draw(p *plan, ops []simtest.Op, verdicts []simtest.Verdict) {
 	path := filepath.Join(r.dir, "timeline.html")
 	file, err := os.Create(path)
 	if err == nil {
-		err = faulttest.WriteTimeline(file, fmt.Sprintf("%s, seed %d", p.name, p.seed), ops, verdicts)
+		err = simtest.WriteTimeline(file, fmt.Sprintf("%s, seed %d", p.name, p.seed), ops, verdicts)
 		file.Close()
 	}
 	if err != nil {

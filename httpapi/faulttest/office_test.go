@@ -6,32 +6,32 @@ import (
 	"context"
 	"slices"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
-var _ faulttest.Office = (*remote)(nil)
+var _ simtest.Office = (*remote)(nil)
 
-func (r *remote) organiser(node int) *client.Client { return r.at(node, r.Admin) }
+func (r *remote) organizer(node int) *client.Client { return r.at(node, r.Admin) }
 
 func (r *remote) CreateHunt(ctx context.Context, node int, document []byte) error {
-	_, _, err := r.organiser(node).CreateHunt(ctx, document)
+	_, _, err := r.organizer(node).CreateHunt(ctx, document)
 	return err
 }
 
 func (r *remote) DeleteHunt(ctx context.Context, node int, hunt fsm.HuntID) error {
-	return r.organiser(node).DeleteHunt(ctx, hunt)
+	return r.organizer(node).DeleteHunt(ctx, hunt)
 }
 
 func (r *remote) SwitchHunt(ctx context.Context, node int, hunt fsm.HuntID, state string) error {
-	_, err := r.organiser(node).SetHuntState(ctx, hunt, rest.HuntState{State: state, Reason: "the weather"})
+	_, err := r.organizer(node).SetHuntState(ctx, hunt, rest.HuntState{State: state, Reason: "the weather"})
 	return err
 }
 
 func (r *remote) Enrol(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error) {
-	t, _, err := r.organiser(node).CreateTeam(ctx, hunt, rest.NewTeam{ID: faulttest.Crew, Name: "The crew"}, key)
+	t, _, err := r.organizer(node).CreateTeam(ctx, hunt, rest.NewTeam{ID: simtest.Crew, Name: "The crew"}, key)
 	if err != nil {
 		return "", err
 	}
@@ -39,7 +39,7 @@ func (r *remote) Enrol(ctx context.Context, node int, hunt fsm.HuntID, key strin
 }
 
 func (r *remote) Renew(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error) {
-	t, err := r.organiser(node).RotateToken(ctx, hunt, faulttest.Crew, key)
+	t, err := r.organizer(node).RotateToken(ctx, hunt, simtest.Crew, key)
 	if err != nil {
 		return "", err
 	}
@@ -51,20 +51,20 @@ func (r *remote) Disqualify(ctx context.Context, node int, hunt fsm.HuntID, on b
 	if on {
 		status = "disqualified"
 	}
-	_, err := r.organiser(node).PatchTeam(ctx, hunt, faulttest.Crew, rest.TeamPatch{Status: &status})
+	_, err := r.organizer(node).PatchTeam(ctx, hunt, simtest.Crew, rest.TeamPatch{Status: &status})
 	return err
 }
 
-func (r *remote) Say(ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string) (faulttest.Result, error) {
-	s, err := r.at(node, token).Submit(ctx, hunt, faulttest.Crew, rest.NewSubmission{Clue: faulttest.Only, Answer: answer}, key)
+func (r *remote) Say(ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string) (simtest.Result, error) {
+	s, err := r.at(node, token).Submit(ctx, hunt, simtest.Crew, rest.NewSubmission{Clue: simtest.Only, Answer: answer}, key)
 	if err != nil {
-		return faulttest.Result{}, err
+		return simtest.Result{}, err
 	}
 	return resultOf(s)
 }
 
 func (r *remote) Listed(ctx context.Context, node int, hunt fsm.HuntID) (int, error) {
-	b, err := r.organiser(node).Leaderboard(ctx, hunt, "", client.Page{Consistency: client.Strong})
+	b, err := r.organizer(node).Leaderboard(ctx, hunt, "", client.Page{Consistency: client.Strong})
 	if err != nil {
 		return 0, err
 	}
@@ -72,7 +72,7 @@ func (r *remote) Listed(ctx context.Context, node int, hunt fsm.HuntID) (int, er
 }
 
 func (r *remote) Hire(ctx context.Context, node int, hunt fsm.HuntID) (id, token string, err error) {
-	t, err := r.organiser(node).CreateToken(ctx, rest.NewToken{Role: "organizer", Hunt: hunt})
+	t, err := r.organizer(node).CreateToken(ctx, rest.NewToken{Role: "organizer", Hunt: hunt})
 	if err != nil {
 		return "", "", err
 	}
@@ -80,7 +80,7 @@ func (r *remote) Hire(ctx context.Context, node int, hunt fsm.HuntID) (id, token
 }
 
 func (r *remote) Dismiss(ctx context.Context, node int, id string) error {
-	return r.organiser(node).RevokeToken(ctx, id)
+	return r.organizer(node).RevokeToken(ctx, id)
 }
 
 func (r *remote) Inspect(ctx context.Context, node int, hunt fsm.HuntID, token string) error {
@@ -88,12 +88,12 @@ func (r *remote) Inspect(ctx context.Context, node int, hunt fsm.HuntID, token s
 	return err
 }
 
-// stream sends an answer as an organiser's batch does, twice: both lines must be answered
+// stream sends an answer as an organizer's batch does, twice: both lines must be answered
 // alike. What one of them was told counts if the other failed.
-func (r *remote) stream(ctx context.Context, node int, line rest.BatchLine) (out faulttest.Result, err error) {
-	var told []faulttest.Result
+func (r *remote) stream(ctx context.Context, node int, line rest.BatchLine) (out simtest.Result, err error) {
+	var told []simtest.Result
 	var refused error
-	lost := r.organiser(node).SubmitBatch(ctx, faulttest.HuntID, slices.Values([]rest.BatchLine{line, line}), func(b rest.BatchResult) error {
+	lost := r.organizer(node).SubmitBatch(ctx, simtest.HuntID, slices.Values([]rest.BatchLine{line, line}), func(b rest.BatchResult) error {
 		if b.Error != nil {
 			refused = worse(refused, client.ProblemError(b.Error))
 			return nil
@@ -115,7 +115,7 @@ func (r *remote) stream(ctx context.Context, node int, line rest.BatchLine) (out
 
 // worse is the error that tells less of what became of an answer.
 func worse(a, b error) error {
-	if o, _ := faulttest.OutcomeOf(a); a != nil && (b == nil || o == faulttest.Unknown) {
+	if o, _ := simtest.OutcomeOf(a); a != nil && (b == nil || o == simtest.Unknown) {
 		return a
 	}
 	return b

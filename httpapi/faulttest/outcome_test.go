@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 )
 
 // TestOutcomes: what a client may conclude from a node that it could not reach, and
@@ -33,20 +33,20 @@ func TestOutcomes(t *testing.T) {
 	defer r.http.CloseIdleConnections()
 	for node, want := range []struct {
 		what         string
-		submit, read faulttest.Outcome
+		submit, read simtest.Outcome
 	}{
-		{"nobody listens", faulttest.None, faulttest.None},
-		{"no answer", faulttest.Unknown, faulttest.None},
-		{"the connection breaks", faulttest.Unknown, faulttest.None},
-		{"no JSON", faulttest.Unknown, faulttest.Unknown},
+		{"nobody listens", simtest.None, simtest.None},
+		{"no answer", simtest.Unknown, simtest.None},
+		{"the connection breaks", simtest.Unknown, simtest.None},
+		{"no JSON", simtest.Unknown, simtest.Unknown},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second/2)
 		_, err := r.Submit(ctx, node, "team", "free", "answer", "key")
-		if got, code := faulttest.OutcomeOf(err); got != want.submit {
+		if got, code := simtest.OutcomeOf(err); got != want.submit {
 			t.Errorf("%s: a submission is %s (%s, %v), want %s", want.what, got, code, err, want.submit)
 		}
 		_, err = r.Team(ctx, node, "team")
-		if got, code := faulttest.OutcomeOf(err); got != want.read {
+		if got, code := simtest.OutcomeOf(err); got != want.read {
 			t.Errorf("%s: a read is %s (%s, %v), want %s", want.what, got, code, err, want.read)
 		}
 		cancel()

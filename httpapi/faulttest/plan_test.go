@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 	"cairn/httpapi/faulttest/netns"
 	"cairn/store/lazyfs"
 )
@@ -36,7 +36,7 @@ type plan struct {
 	lasts time.Duration
 
 	// mutant is which deliberate fault the nodes' program is to have, of
-	// faulttest.Mutants. Then the suite is on trial: it has to find it.
+	// simtest.Mutants. Then the suite is on trial: it has to find it.
 	mutant string
 }
 
@@ -232,7 +232,7 @@ func TestNemesesHaveNames(t *testing.T) {
 	}
 	for _, tr := range trials {
 		_, known := nemesisNamed(tr.nemesis)
-		if !known || !slices.ContainsFunc(faulttest.Mutants, func(m faulttest.Mutant) bool { return m.Name == tr.mutant }) {
+		if !known || !slices.ContainsFunc(simtest.Mutants, func(m simtest.Mutant) bool { return m.Name == tr.mutant }) {
 			t.Errorf("there is no %+v", tr)
 		}
 	}

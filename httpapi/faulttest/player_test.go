@@ -21,7 +21,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 )
 
 const (
@@ -44,8 +44,8 @@ const (
 )
 
 // workloadOf is what is played for a time.
-func workloadOf(seed uint64, lasts time.Duration) faulttest.Workload {
-	w := faulttest.Workload{
+func workloadOf(seed uint64, lasts time.Duration) simtest.Workload {
+	w := simtest.Workload{
 		Seed: seed, Clients: clients, PerTeam: clientsOfTeam, Round: roundLasts, Rounds: 1,
 		Pause: movePause, Timeout: callTimeout, Editors: 2, Edits: 4 * time.Second, Looks: time.Second / 2,
 	}
@@ -57,12 +57,12 @@ func workloadOf(seed uint64, lasts time.Duration) faulttest.Workload {
 
 // part is what a player is told.
 type part struct {
-	Known    known              `json:"known"`
-	Workload faulttest.Workload `json:"workload"`
-	Count    int                `json:"count"`
-	Old      bool               `json:"old"`   // see remote
-	Begin    int64              `json:"begin"` // of the run, on the system's monotonic clock, in nanoseconds
-	History  string             `json:"history"`
+	Known    known            `json:"known"`
+	Workload simtest.Workload `json:"workload"`
+	Count    int              `json:"count"`
+	Old      bool             `json:"old"`   // see remote
+	Begin    int64            `json:"begin"` // of the run, on the system's monotonic clock, in nanoseconds
+	History  string           `json:"history"`
 }
 
 // monotonic is the clock that all processes share and nothing moves.
@@ -89,16 +89,16 @@ func playPart(path string) error {
 		return err
 	}
 	out := bufio.NewWriterSize(file, 1<<16)
-	log := faulttest.NewLog(time.Now().Add(-time.Duration(monotonic()-p.Begin)), out)
+	log := simtest.NewLog(time.Now().Add(-time.Duration(monotonic()-p.Begin)), out)
 	r := &remote{known: p.Known, asked: nodeTimeout, old: p.Old, http: &http.Client{Transport: &http.Transport{
 		DialContext: (&net.Dialer{}).DialContext, MaxIdleConnsPerHost: clients, IdleConnTimeout: 30 * time.Second,
 	}}}
-	var organiser sync.WaitGroup
+	var organizer sync.WaitGroup
 	if p.Workload.First == 0 && !p.Old {
-		organiser.Go(func() { p.Workload.Organise(context.Background(), r, log) })
+		organizer.Go(func() { p.Workload.Organise(context.Background(), r, log) })
 	}
 	p.Workload.Run(context.Background(), r, log, p.Count)
-	organiser.Wait()
+	organizer.Wait()
 	if _, err := log.Ops(); err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func playPart(path string) error {
 }
 
 // play runs the players until they are through, and returns their errors.
-func (r *rig) play(w faulttest.Workload, begin int64, old bool) (wait func() error) {
+func (r *rig) play(w simtest.Workload, begin int64, old bool) (wait func() error) {
 	done := make(chan error, players)
 	for i := range players {
 		first := i * w.Clients / players
@@ -174,7 +174,7 @@ func (r *rig) player(i int, part string, lasts time.Duration) error {
 }
 
 // histories reads what all players and the rig wrote down.
-func (r *rig) histories() ([]faulttest.Op, error) {
+func (r *rig) histories() ([]simtest.Op, error) {
 	ops, err := r.log.Ops()
 	if err != nil {
 		return nil, err
@@ -184,7 +184,7 @@ func (r *rig) histories() ([]faulttest.Op, error) {
 		if err != nil {
 			return nil, err
 		}
-		more, err := faulttest.ReadOps(file)
+		more, err := simtest.ReadOps(file)
 		file.Close()
 		if err != nil {
 			return nil, err

@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -47,7 +47,7 @@ type remote struct {
 	old      bool  // one of them is of an older program, which has no checkpoints, and defects
 }
 
-var _ faulttest.Cluster = (*remote)(nil)
+var _ simtest.Cluster = (*remote)(nil)
 
 // at is the client of one node with a token.
 func (r *remote) at(node int, token string) *client.Client {
@@ -56,44 +56,44 @@ func (r *remote) at(node int, token string) *client.Client {
 
 func (r *remote) Nodes() int { return len(r.URLs) }
 
-// Submit sends one answer in four as an organiser's batch.
-func (r *remote) Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (faulttest.Result, error) {
+// Submit sends one answer in four as an organizer's batch.
+func (r *remote) Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (simtest.Result, error) {
 	if r.sent.Add(1)%4 == 0 && !r.old {
 		return r.stream(ctx, node, rest.BatchLine{Key: key, Team: team, Clue: clue, Answer: answer})
 	}
-	s, err := r.at(node, r.Tokens[team]).Submit(ctx, faulttest.HuntID, team, rest.NewSubmission{Clue: clue, Answer: answer}, key)
+	s, err := r.at(node, r.Tokens[team]).Submit(ctx, simtest.HuntID, team, rest.NewSubmission{Clue: clue, Answer: answer}, key)
 	if err != nil {
-		return faulttest.Result{}, err
+		return simtest.Result{}, err
 	}
 	return resultOf(s)
 }
 
 // resultOf is a submission as the history has it. An answer that is not what it
 // should be is nobody's idea of "unavailable".
-func resultOf(s *rest.Submission) (faulttest.Result, error) {
+func resultOf(s *rest.Submission) (simtest.Result, error) {
 	n, err := strconv.Atoi(s.Submission)
 	if err != nil {
-		return faulttest.Result{}, fsm.Errorf(fsm.Invalid, "a submission is called %q", s.Submission)
+		return simtest.Result{}, fsm.Errorf(fsm.Invalid, "a submission is called %q", s.Submission)
 	}
-	return faulttest.Result{
+	return simtest.Result{
 		Number: n, Key: s.Key, Clue: s.Clue, Answer: s.Answer, Verdict: s.Verdict, At: s.At, Version: s.HuntVersion,
 		Points: s.Points, Score: s.Score, Solves: int(s.Solves), Attempts: int(s.Attempts), Replayed: s.Replayed,
 	}, nil
 }
 
-func (r *remote) Team(ctx context.Context, node int, team fsm.TeamID) (faulttest.State, error) {
-	t, err := r.at(node, r.Tokens[team]).Team(ctx, faulttest.HuntID, team, false, client.Default)
+func (r *remote) Team(ctx context.Context, node int, team fsm.TeamID) (simtest.State, error) {
+	t, err := r.at(node, r.Tokens[team]).Team(ctx, simtest.HuntID, team, false, client.Default)
 	if err != nil {
-		return faulttest.State{}, err
+		return simtest.State{}, err
 	}
 	return stateOf(t), nil
 }
 
 // Glance asks by itself: the Go client does not tell how old an answer is.
-func (r *remote) Glance(ctx context.Context, node int, team fsm.TeamID) (out faulttest.State, age time.Duration, err error) {
+func (r *remote) Glance(ctx context.Context, node int, team fsm.TeamID) (out simtest.State, age time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.asked)
 	defer cancel()
-	url := fmt.Sprintf("%s/v1/hunts/%s/teams/%s?consistency=stale", r.URLs[node], faulttest.HuntID, team)
+	url := fmt.Sprintf("%s/v1/hunts/%s/teams/%s?consistency=stale", r.URLs[node], simtest.HuntID, team)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return out, 0, err
@@ -119,25 +119,25 @@ func (r *remote) Glance(ctx context.Context, node int, team fsm.TeamID) (out fau
 	return stateOf(&t), age, err
 }
 
-func stateOf(t *rest.Team) faulttest.State {
-	out := faulttest.State{Score: t.Score, Solves: int(t.Solves)}
+func stateOf(t *rest.Team) simtest.State {
+	out := simtest.State{Score: t.Score, Solves: int(t.Solves)}
 	for _, c := range t.Clues {
-		out.Clues = append(out.Clues, faulttest.ClueState{ID: c.ID, Attempts: int(c.Attempts), Solved: c.State == "solved"})
+		out.Clues = append(out.Clues, simtest.ClueState{ID: c.ID, Attempts: int(c.Attempts), Solved: c.State == "solved"})
 	}
 	return out
 }
 
-func (r *remote) Board(ctx context.Context, node int) ([]faulttest.Row, error) {
-	b, err := r.at(node, r.Admin).Leaderboard(ctx, faulttest.HuntID, "", client.Page{Size: pageSize, Consistency: client.Strong})
+func (r *remote) Board(ctx context.Context, node int) ([]simtest.Row, error) {
+	b, err := r.at(node, r.Admin).Leaderboard(ctx, simtest.HuntID, "", client.Page{Size: pageSize, Consistency: client.Strong})
 	if err != nil {
 		return nil, err
 	}
 	if b.NextPageToken != "" {
 		return nil, fsm.Errorf(fsm.Invalid, "the board has more than %d teams, and no strong board is two answers", pageSize)
 	}
-	rows := make([]faulttest.Row, len(b.Leaderboard))
+	rows := make([]simtest.Row, len(b.Leaderboard))
 	for i, row := range b.Leaderboard {
-		rows[i] = faulttest.Row{Rank: row.Rank, Team: row.Team, Score: row.Score, Solves: int(row.Solves)}
+		rows[i] = simtest.Row{Rank: row.Rank, Team: row.Team, Score: row.Score, Solves: int(row.Solves)}
 		if row.LastSolve != nil {
 			rows[i].LastSolve = *row.LastSolve
 		}
@@ -146,16 +146,16 @@ func (r *remote) Board(ctx context.Context, node int) ([]faulttest.Row, error) {
 }
 
 func (r *remote) Hunt(ctx context.Context, node int) (version uint64, number int, err error) {
-	h, _, err := r.at(node, r.Admin).Hunt(ctx, faulttest.HuntID)
+	h, _, err := r.at(node, r.Admin).Hunt(ctx, simtest.HuntID)
 	if err != nil {
 		return 0, 0, err
 	}
-	return h.Version, faulttest.NumberOf(h.Title), nil
+	return h.Version, simtest.NumberOf(h.Title), nil
 }
 
 func (r *remote) Edit(ctx context.Context, node, number int, onto uint64) (version uint64, err error) {
 	etag := fmt.Sprintf(`"v%d-%d"`, onto, r.known.Hunt)
-	h, _, err := r.at(node, r.Admin).PutHunt(ctx, faulttest.HuntID, etag, faulttest.Document(number))
+	h, _, err := r.at(node, r.Admin).PutHunt(ctx, simtest.HuntID, etag, simtest.Document(number))
 	if err != nil {
 		return 0, err
 	}
@@ -164,16 +164,16 @@ func (r *remote) Edit(ctx context.Context, node, number int, onto uint64) (versi
 
 // Table asks for the node's copy of the routing table. The answer is of the life in
 // which the node was before and is after: who starts it counts first.
-func (r *remote) Table(ctx context.Context, node int) (faulttest.Table, error) {
+func (r *remote) Table(ctx context.Context, node int) (simtest.Table, error) {
 	before := r.life(node)
 	t, err := r.at(node, r.Admin).Routing(ctx)
 	if err != nil {
-		return faulttest.Table{}, err
+		return simtest.Table{}, err
 	}
 	if after := r.life(node); after != before {
-		return faulttest.Table{}, fsm.Errorf(fsm.Unavailable, "the node was started meanwhile")
+		return simtest.Table{}, fsm.Errorf(fsm.Unavailable, "the node was started meanwhile")
 	}
-	table := faulttest.Table{Life: before, Version: t.Version}
+	table := simtest.Table{Life: before, Version: t.Version}
 	for _, p := range t.Partitions {
 		if !r.old { // an older program does not tell
 			table.Epochs = append(table.Epochs, p.Epoch)
@@ -194,13 +194,13 @@ func (r *remote) life(node int) int {
 
 func lifeFile(dir string, node int) string { return filepath.Join(dir, strconv.Itoa(node)) }
 
-func (r *remote) History(ctx context.Context, node int, team fsm.TeamID) ([]faulttest.Result, error) {
+func (r *remote) History(ctx context.Context, node int, team fsm.TeamID) ([]simtest.Result, error) {
 	return r.history(ctx, node, team, client.Default)
 }
 
-func (r *remote) history(ctx context.Context, node int, team fsm.TeamID, c client.Consistency) (out []faulttest.Result, err error) {
+func (r *remote) history(ctx context.Context, node int, team fsm.TeamID, c client.Consistency) (out []simtest.Result, err error) {
 	for p := (client.Page{Size: pageSize, Consistency: c}); ; {
-		list, err := r.at(node, r.Admin).Submissions(ctx, faulttest.HuntID, team, p)
+		list, err := r.at(node, r.Admin).Submissions(ctx, simtest.HuntID, team, p)
 		if err != nil {
 			return nil, err
 		}
@@ -222,7 +222,7 @@ func (r *remote) history(ctx context.Context, node int, team fsm.TeamID, c clien
 // those of everything that stale reads tell of each partition's teams, through each of
 // the nodes: one that has a replica answers from it. Replicas that are behind get time
 // to catch up; those that stay different, or do not tell, are told.
-func (r *remote) Hashes(ctx context.Context, node int) ([]faulttest.Hash, error) {
+func (r *remote) Hashes(ctx context.Context, node int) ([]simtest.Hash, error) {
 	look := r.checkpoint
 	if r.old {
 		look = r.hashes
@@ -241,7 +241,7 @@ func (r *remote) Hashes(ctx context.Context, node int) ([]faulttest.Hash, error)
 
 // differ reports whether two replicas told different hashes. Of states behind one entry that
 // is final: the next one's may well be the same.
-func differ(hashes []faulttest.Hash) bool {
+func differ(hashes []simtest.Hash) bool {
 	sums := map[int]string{}
 	for _, h := range hashes {
 		if first := sums[h.Partition]; h.Sum != "" && first != "" && first != h.Sum {
@@ -255,7 +255,7 @@ func differ(hashes []faulttest.Hash) bool {
 
 // checkpoint has all replicas hash their states once, and says whether all told the
 // same.
-func (r *remote) checkpoint(ctx context.Context, node int) (out []faulttest.Hash, same bool, err error) {
+func (r *remote) checkpoint(ctx context.Context, node int) (out []simtest.Hash, same bool, err error) {
 	list, err := r.at(node, r.Admin).Checkpoint(ctx, nil)
 	if err != nil {
 		return nil, false, err
@@ -263,10 +263,10 @@ func (r *remote) checkpoint(ctx context.Context, node int) (out []faulttest.Hash
 	same = true
 	for _, p := range list.Partitions {
 		if len(p.Replicas) == 0 {
-			out, same = append(out, faulttest.Hash{Partition: int(p.ID), Node: "no replica: " + p.Detail}), false
+			out, same = append(out, simtest.Hash{Partition: int(p.ID), Node: "no replica: " + p.Detail}), false
 		}
 		for _, replica := range p.Replicas {
-			out = append(out, faulttest.Hash{Partition: int(p.ID), Node: string(replica.Node), Sum: replica.Hash})
+			out = append(out, simtest.Hash{Partition: int(p.ID), Node: string(replica.Node), Sum: replica.Hash})
 			same = same && replica.Hash != "" && p.Agree
 		}
 	}
@@ -274,7 +274,7 @@ func (r *remote) checkpoint(ctx context.Context, node int) (out []faulttest.Hash
 }
 
 // hashes reads all once, and says whether all are the same.
-func (r *remote) hashes(ctx context.Context, node int) (out []faulttest.Hash, same bool, err error) {
+func (r *remote) hashes(ctx context.Context, node int) (out []simtest.Hash, same bool, err error) {
 	table, err := r.at(node, r.Admin).Routing(ctx)
 	if err != nil {
 		return nil, false, err
@@ -292,7 +292,7 @@ func (r *remote) hashes(ctx context.Context, node int) (out []faulttest.Hash, sa
 	for n, i := range r.replicas {
 		for _, p := range table.Partitions {
 			same = same && sums[n][p.ID] == sums[0][p.ID]
-			out = append(out, faulttest.Hash{Partition: int(p.ID), Node: r.URLs[i], Sum: sums[n][p.ID]})
+			out = append(out, simtest.Hash{Partition: int(p.ID), Node: r.URLs[i], Sum: sums[n][p.ID]})
 		}
 	}
 	return out, same, nil
@@ -311,8 +311,8 @@ func (r *remote) sums(ctx context.Context, node int, table *rest.Routing) (map[f
 			return nil, err
 		}
 		raw, err := json.Marshal(struct {
-			faulttest.State
-			H []faulttest.Result
+			simtest.State
+			H []simtest.Result
 		}{state, history})
 		if err != nil {
 			return nil, err
@@ -330,7 +330,7 @@ func (r *remote) sums(ctx context.Context, node int, table *rest.Routing) (map[f
 
 // partitionOf is the partition of a team of the hunt.
 func partitionOf(table *rest.Routing, team fsm.TeamID) fsm.PartitionID {
-	slot := fsm.SlotOf(faulttest.HuntID, team)
+	slot := fsm.SlotOf(simtest.HuntID, team)
 	for _, p := range table.Partitions {
 		if p.Slots[0] <= slot && slot <= p.Slots[1] {
 			return p.ID

@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/cluster/faulttest"
+	"cairn/cluster/simtest"
 	"cairn/httpapi/cli/local"
 	"cairn/httpapi/client"
 	"cairn/httpapi/faulttest/netns"
@@ -51,7 +51,7 @@ type rig struct {
 	known known
 	t     *testing.T
 	dir   string
-	log   *faulttest.Log
+	log   *simtest.Log
 	has   need
 	nodes []*member // those that there may be
 	http  *http.Client
@@ -85,7 +85,7 @@ type member struct {
 }
 
 // newRig starts a cluster for a run and ends it with the test.
-func newRig(t *testing.T, p *plan, dir string, log *faulttest.Log) *rig {
+func newRig(t *testing.T, p *plan, dir string, log *simtest.Log) *rig {
 	t.Helper()
 	r := &rig{t: t, dir: dir, log: log, has: available(p), known: known{Lives: filepath.Join(dir, "lives")}, newer: map[int]bool{}}
 	r.ctx, r.stop = context.WithCancel(context.Background())
@@ -143,7 +143,7 @@ func (r *rig) settleDown(most int, p *plan) {
 	}
 	r.links.network, r.known.URLs = r.network, r.known.URLs[:most]
 	for i := range r.places {
-		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i), faulttest.MutantVariable+"="+p.mutant)
+		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i), simtest.MutantVariable+"="+p.mutant)
 	}
 }
 

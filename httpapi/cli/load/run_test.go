@@ -25,7 +25,7 @@ import (
 // service is how long the stub takes.
 const service = time.Millisecond
 
-// stub is a server whose behaviour is known.
+// stub is a server whose behavior is known.
 type stub struct {
 	begin              time.Time
 	stallFrom, stallTo time.Duration                            // since begin: who comes meanwhile waits to its end

@@ -1,0 +1,107 @@
+package raftgroup
+
+import (
+	"testing"
+	"time"
+
+	"cairn/fsm"
+)
+
+// TestProgressOfTerm: what followers answered counts in the term they answered in,
+// and not a moment longer or shorter: a leader that forgot the first answer of its
+// term would call that follower behind until the next append, a second later.
+func TestProgressOfTerm(t *testing.T) {
+	p := newProgress()
+	start := time.Unix(100, 0)
+	matched := func(term uint64, replica string, index uint64) {
+		p.answered(term, replica, start.Add(-time.Second), start, func(peer *Peer) { peer.Match = index })
+	}
+	matched(3, "a", 7)
+	if got := p.Peer(3, "a"); got != (Peer{Match: 7, Answered: start, Asked: start.Add(-time.Second), Since: start}) {
+		t.Errorf("in its term: %+v", got)
+	}
+	if got := p.Peer(4, "a"); got != (Peer{}) {
+		t.Errorf("of a term in which nobody answered yet: %+v", got)
+	}
+	matched(4, "b", 9)
+	matched(3, "b", 5) // an answer that took long
+	matched(3, "a", 8)
+	if a, b := p.Peer(4, "a"), p.Peer(4, "b"); a.Match != 0 || b.Match != 9 {
+		t.Errorf("after the next term began: a %d, b %d; want nothing of the last one", a.Match, b.Match)
+	}
+	matched(4, "b", 2)
+	if got := p.Peer(4, "b").Match; got != 2 {
+		t.Errorf("a log that was cut back matches to %d, want 2", got)
+	}
+}
+
+// TestProgressForgotten: what a follower was asked before it was forgotten counts for nothing,
+// however late it answers. It may have dropped its data in between.
+func TestProgressForgotten(t *testing.T) {
+	p := newProgress()
+	at := func(s int64) time.Time { return time.Unix(100+s, 0) }
+	answer := func(term uint64, asked, now int64, match uint64) uint64 {
+		p.answered(term, "a", at(asked), at(now), func(peer *Peer) { peer.Match = match })
+		return p.Peer(term, "a").Match
+	}
+	answer(3, 0, 1, 7)
+	p.forget("a", at(2))
+	for _, c := range []struct {
+		term       uint64
+		asked, now int64
+		says, want uint64
+	}{
+		{3, 1, 3, 7, 0}, // it was on its way
+		{3, 2, 3, 7, 0}, // at the same moment
+		{3, 3, 4, 1, 1},
+		{3, 1, 5, 7, 1},
+		{4, 1, 6, 8, 8}, // another term has its own
+	} {
+		if got := answer(c.term, c.asked, c.now, c.says); got != c.want {
+			t.Errorf("asked at %d and answered at %d in term %d: matches to %d, want %d", c.asked, c.now, c.term, got, c.want)
+		}
+	}
+}
+
+func TestProgressContact(t *testing.T) {
+	p := newProgress()
+	start := time.Unix(100, 0)
+	for _, c := range []struct{ at, since time.Duration }{
+		{0, 0},
+		{contactGap, 0},                      // no gap
+		{2*contactGap + 1, 2*contactGap + 1}, // a gap
+		{3 * contactGap, 2*contactGap + 1},
+	} {
+		p.answered(1, "a", start, start.Add(c.at), func(*Peer) {})
+		if got := p.Peer(1, "a"); !got.Answered.Equal(start.Add(c.at)) || !got.Since.Equal(start.Add(c.since)) {
+			t.Errorf("an answer after %v: %+v, want contact since %v", c.at, got, c.since)
+		}
+	}
+}
+
+func TestProgressBehind(t *testing.T) {
+	p := newProgress()
+	if n, ok := p.behind(0); n != 0 || ok {
+		t.Errorf("before any leader spoke: %d behind, %v", n, ok)
+	}
+	p.heard(10, 5, time.Unix(100, 0))
+	for applied, want := range map[uint64]uint64{0: 10, 7: 3, 10: 0, 12: 0} {
+		if n, ok := p.behind(applied); n != want || !ok {
+			t.Errorf("applied %d: %d behind, %v; want %d", applied, n, ok, want)
+		}
+	}
+}
+
+// TestAgeAcrossClocks: an append from a leader whose clock is far ahead may have been on its way for any
+// time: nobody is told how old the state is.
+func TestAgeAcrossClocks(t *testing.T) {
+	const skew = 250 * time.Millisecond
+	now := time.Unix(1000, 0)
+	for ahead, want := range map[time.Duration]bool{-time.Minute: true, 0: true, skew: true, skew + time.Millisecond: false, time.Minute: false} {
+		p := newProgress()
+		p.heard(7, fsm.TimeOf(now.Add(ahead)), now)
+		if age, ok := p.age(7, now, now, skew); ok != want || ok && age < -ahead {
+			t.Errorf("the leader's clock is %v ahead: %v, %v", ahead, age, ok)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package simtest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestMutantsFit: every place that a mutant changes is in the source, once.
+func TestMutantsFit(t *testing.T) {
+	names := map[string]bool{}
+	for _, m := range Mutants {
+		if names[m.Name] || m.Name == "" || m.Does == "" {
+			t.Errorf("mutant %q has no name of its own, or does nothing", m.Name)
+		}
+		names[m.Name] = true
+	}
+	if _, err := Overlay("../..", t.TempDir(), MutantChanges()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestOverlay builds a module that prints a word, with changes.
+func TestOverlay(t *testing.T) {
+	root := t.TempDir()
+	for name, text := range map[string]string{
+		"go.mod":  "module cairn\n\ngo 1.26\n",
+		"main.go": "package main\n\nfunc main() { println(word) }\n",
+		"word.go": "package main\n\nconst word = \"right\"\n",
+	} {
+		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		name string
+		list []Change
+		want string // printed, or in the error
+	}{
+		{"none", nil, "right"},
+		{"one", []Change{{"word.go", "right", "wrong"}}, "wrong"},
+		{"one after the other", []Change{{"word.go", "right", "wrong"}, {"word.go", "wrong", "bad"}}, "bad"},
+		{"a new file", []Change{{"word.go", `"right"`, "other"}, {"other.go", "", "package main\n\nconst other = \"new\"\n"}}, "new"},
+		{"not there", []Change{{"word.go", "nothing", "x"}}, `word.go: 0 places with "nothing"`},
+		{"twice", []Change{{"main.go", "main", ""}}, "2 places"},
+		{"no file", []Change{{"none.go", "x", ""}}, "no such file"},
+		{"made again", []Change{{"word.go", "", "x"}}, "exists"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			dir := t.TempDir()
+			overlay, err := Overlay(root, dir, c.list)
+			if err != nil {
+				if !strings.Contains(err.Error(), c.want) {
+					t.Errorf("%v, want %q", err, c.want)
+				}
+				return
+			}
+			run := exec.Command("go", "run", "-overlay", overlay, ".")
+			run.Dir = root
+			if out, err := run.CombinedOutput(); err != nil || strings.TrimSpace(string(out)) != c.want {
+				t.Errorf("it says %q (%v), want %q", out, err, c.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,34 @@
+package transport
+
+import (
+	"net"
+	"testing"
+	"testing/synctest"
+)
+
+// TestStrangersKeepNobodyOut: a member gets in however many strangers hold connections
+// open and say nothing.
+func TestStrangersKeepNobodyOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, newMemNet())
+		b := r.start("b", nil)
+		var raws []net.Conn
+		for range maxStrangers {
+			raws = append(raws, must(r.net.dial(t.Context(), "b")))
+		}
+		synctest.Wait()
+		if err := ask(t, r.start("a", nil), "b"); err != nil {
+			t.Errorf("a member beside %d silent strangers: %v", maxStrangers, err)
+		}
+		for range 10 * maxStrangers {
+			raws = append(raws, must(r.net.dial(t.Context(), "b")))
+		}
+		synctest.Wait()
+		if n := openConns(b); n > maxStrangers+1 {
+			t.Errorf("%d connections open", n)
+		}
+		for _, c := range raws {
+			c.Close()
+		}
+	})
+}

@@ -1,0 +1,119 @@
+package e2e
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
+	"google.golang.org/protobuf/proto"
+
+	"cairn/httpapi/rest"
+)
+
+// collector takes traces, as an OpenTelemetry collector does.
+type collector struct {
+	mu    sync.Mutex
+	spans []span
+}
+
+type span struct {
+	*otlp.Span
+	node string
+}
+
+func (c *collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	data := new(otlp.TracesData)
+	if err := errors.Join(err, proto.Unmarshal(body, data)); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, from := range data.ResourceSpans {
+		node := ""
+		for _, a := range from.Resource.Attributes {
+			if a.Key == "service.instance.id" {
+				node = a.Value.GetStringValue()
+			}
+		}
+		for _, scope := range from.ScopeSpans {
+			for _, s := range scope.Spans {
+				c.spans = append(c.spans, span{s, node})
+			}
+		}
+	}
+}
+
+// tree lists what a span consists of, each with its node, as a text.
+func (c *collector) tree(parent []byte) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var list func(parent []byte, indent string) string
+	list = func(parent []byte, indent string) string {
+		children := slices.DeleteFunc(slices.Clone(c.spans), func(s span) bool { return !slices.Equal(s.ParentSpanId, parent) })
+		slices.SortFunc(children, func(a, b span) int { return int(a.StartTimeUnixNano) - int(b.StartTimeUnixNano) })
+		var b strings.Builder
+		for _, s := range children {
+			fmt.Fprintf(&b, "%s%s: %s", indent, s.node, s.Name)
+			for _, e := range s.Events {
+				b.WriteString(", " + e.Name)
+			}
+			b.WriteString("\n" + list(s.SpanId, indent+"  "))
+		}
+		return b.String()
+	}
+	return list(parent, "")
+}
+
+// TestTraces: of a submission whose sender asks for it a collector learns what each node
+// did for it, also the one that judged it.
+func TestTraces(t *testing.T) {
+	besideAnother(t)
+	var got collector
+	server := httptest.NewServer(&got)
+	t.Cleanup(server.Close)
+	c := start(t, 3, "--traces", server.URL, "--traces-share", "0", "--partitions", "1") // of several some change their leader soon
+	doc := []byte(`{"id":"attic","title":"Attic","clues":[{"id":"box","title":"Box","points":1,"answers":["a"]}]}`)
+	if _, _, err := c.admin().CreateHunt(t.Context(), doc); err != nil {
+		t.Fatal(err)
+	}
+	team, _, err := c.admin().CreateTeam(t.Context(), "attic", rest.NewTeam{ID: "owls", Name: "Owls"}, "k")
+	if err != nil {
+		t.Fatal(err)
+	}
+	leader := c.leader("attic", "owls")
+	asked := (leader + 1) % c.Nodes()
+	const trace, mine = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
+	const path = "/v1/hunts/attic/teams/owls/submissions"
+	status, _, body := c.send(asked, "POST", path, team.Token, strings.NewReader(`{"clue":"box","answer":"a"}`),
+		"Traceparent", "00-"+trace+"-"+mine+"-01", "Idempotency-Key", "k")
+	if status != http.StatusOK {
+		t.Fatalf("%d: %s", status, body)
+	}
+	parent, _ := hex.DecodeString(mine)
+	want := fmt.Sprintf(`%[1]s: POST /v1/hunts/{hunt}/teams/{team}/submissions
+  %[1]s: admit
+  %[1]s: ask
+    %[2]s: judge, committed
+`, c.Name(asked), c.Name(leader))
+	eventually(t, settleWithin, "the collector has all", func() error {
+		if tree := got.tree(parent); tree != want {
+			return fmt.Errorf("it has\n%s want\n%s", tree, want)
+		}
+		return nil
+	})
+	for _, s := range got.spans {
+		if hex.EncodeToString(s.TraceId) != trace {
+			t.Errorf("%s has %s, of another trace, though no other request was to be followed", s.node, s.Name)
+		}
+	}
+}
