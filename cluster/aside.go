@@ -56,7 +56,7 @@ func putAside(dir *store.Dir, conf raftgroup.Config) error {
 		return err
 	}
 	state := m.m.Load().State()
-	if old, _, err := readCopy(aside); err == nil && !further(state, old) || !state.Founded() {
+	if old, _, err := readCopy(aside); err == nil && !further(state, old) || !state.Bootstrapped() {
 		return nil
 	}
 	if err := dir.DropSnapshots(asideName); err != nil {
@@ -73,13 +73,13 @@ func putAside(dir *store.Dir, conf raftgroup.Config) error {
 // was put aside before it. A recovery raises the version by more than anything
 // else, so what it began is further than what it began with.
 func further(a, b *controller.State) bool {
-	return a.Founded() && (!b.Founded() || a.Version() >= b.Version())
+	return a.Bootstrapped() && (!b.Bootstrapped() || a.Version() >= b.Version())
 }
 
 // forgetAside drops what was put aside, once the new history is on this node's own
 // disk.
 func (n *Node) forgetAside() {
-	if !n.control.state().Founded() {
+	if !n.control.state().Bootstrapped() {
 		return
 	}
 	if err := n.conf.Dir.DropSnapshots(asideName); err != nil {
@@ -94,7 +94,7 @@ func (n *Node) putControllerAside() error {
 	if err == nil {
 		err = putAside(n.conf.Dir, raftgroup.Config{Name: "controller", Replica: n.id.replica(), Logs: log, Snapshots: snaps})
 	}
-	if errors.Is(err, store.ErrDamaged) {
+	if errors.Is(err, store.ErrCorrupt) {
 		n.log.Error("this node's copy of the controller is damaged: it is not kept", "err", err)
 		return nil
 	}

@@ -118,7 +118,7 @@ func (s *sim) hasController(i int) bool {
 	has := false
 	err := s.offline(i, func(sn *simNode) error {
 		c, err := openSuccession(sn.dir)
-		has = err == nil && !c.aside && c.state().Founded()
+		has = err == nil && !c.aside && c.state().Bootstrapped()
 		return err
 	})
 	if err != nil {

@@ -50,7 +50,7 @@ type book struct {
 func openBook(d *store.Dir) (*book, error) {
 	b := &book{dir: d, saving: make(chan struct{}, 1)}
 	raw, err := d.ReadFile(peersFile)
-	if errors.Is(err, os.ErrNotExist) || errors.Is(err, store.ErrDamaged) {
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, store.ErrCorrupt) {
 		return b, nil // see configured
 	}
 	if err != nil {

@@ -181,7 +181,7 @@ func (c *churn) isWhole() bool {
 		if m.State == controller.Left {
 			continue
 		}
-		if m.Duty == controller.Draining {
+		if m.AdminState == controller.Draining {
 			_ = c.live(0).Drain(c.t.Context(), m.ID, false)
 		}
 		if members++; m.Status != "alive" {

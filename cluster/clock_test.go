@@ -324,7 +324,7 @@ func TestPatienceByOneClock(t *testing.T) {
 		time.Sleep(2 * DefaultReassignAfter)
 		wishes := func() (n int) {
 			for _, row := range s.live(0).control.state().Partitions() {
-				if row.Wishes(s.nodes[3].id) {
+				if row.HasTarget(s.nodes[3].id) {
 					n++
 				}
 			}

@@ -230,7 +230,7 @@ func (c *control) commit(ctx context.Context, cmd controller.Command) (at positi
 	entry := controller.Encode(cmd)
 	once := false
 	switch cmd.(type) {
-	case *controller.SetHuntState, *controller.SetDuty:
+	case *controller.SetHuntState, *controller.SetAdminState:
 		once = true
 	}
 	err = c.node.router.toController(ctx, call{

@@ -22,7 +22,7 @@ func (n *Node) farewells(st *controller.State) {
 	}
 	held := n.reports.holders()
 	for _, m := range st.Members() {
-		if m.State == controller.Left || m.Duty != controller.Leaving || held[m.ID] || wished(st, m.ID) {
+		if m.State == controller.Left || m.AdminState != controller.Leaving || held[m.ID] || wished(st, m.ID) {
 			continue
 		}
 		if m.ID == n.id.Node {
@@ -39,7 +39,7 @@ func (n *Node) farewells(st *controller.State) {
 // wished reports whether the table wishes a replica on a node.
 func wished(st *controller.State, id fsm.NodeID) bool {
 	return slices.ContainsFunc(st.Partitions(), func(p controller.Partition) bool {
-		return p.Wishes(id)
+		return p.HasTarget(id)
 	})
 }
 
@@ -128,7 +128,7 @@ func (n *Node) depart() {
 		}
 		m, ok := n.control.state().Member(n.id.Node) // not ok: not even its own log is known to be true
 		left := ok && m.State == controller.Left
-		leaves := ok && m.Duty == controller.Leaving && len(n.replicas.all()) == 0
+		leaves := ok && m.AdminState == controller.Leaving && len(n.replicas.all()) == 0
 		alone := !n.control.group.Leads() && time.Since(n.control.group.LastContact()) > aliveFor
 		every = departEvery
 		if leaves {

@@ -50,13 +50,13 @@ func (n *Node) Find(ctx context.Context, what string) (controller.Member, error)
 // come back.
 func (n *Node) Drain(ctx context.Context, id fsm.NodeID, on bool) error {
 	m, ok := n.control.state().Member(id)
-	if ok && m.Duty == controller.Leaving && on {
+	if ok && m.AdminState == controller.Leaving && on {
 		return fsm.Errorf(fsm.Conflict, "node %s is leaving; undrain it to make it stay", m.Name)
 	}
 	duty := controller.Serving
 	if on {
 		duty = controller.Draining
-		if m.Duty == duty {
+		if m.AdminState == duty {
 			return nil
 		}
 		v, err := n.View(ctx)
@@ -73,26 +73,26 @@ func (n *Node) Drain(ctx context.Context, id fsm.NodeID, on bool) error {
 // tell gives a member a duty, and takes it back (Conflict) if no other is left to go on:
 // all may be told at one moment, and whoever looked before saw the others serve. Of those
 // the last one in the log sees what the others were told.
-func (n *Node) tell(ctx context.Context, id fsm.NodeID, duty controller.Duty) error {
+func (n *Node) tell(ctx context.Context, id fsm.NodeID, duty controller.AdminState) error {
 	before, _ := n.control.state().Member(id)
-	_, err := n.control.propose(ctx, &controller.SetDuty{Now: n.now(), Node: id, Duty: duty})
+	_, err := n.control.propose(ctx, &controller.SetAdminState{Now: n.now(), Node: id, AdminState: duty})
 	if err != nil || duty == controller.Serving || slices.ContainsFunc(n.control.state().Members(), func(m controller.Member) bool {
-		return m.ID != id && m.State == controller.Alive && m.Duty < duty // it does more
+		return m.ID != id && m.State == controller.Alive && m.AdminState < duty // it does more
 	}) {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout) // whoever asked may be about to give up
 	defer cancel()
-	if _, err := n.control.propose(ctx, &controller.SetDuty{Now: n.now(), Node: id, Duty: before.Duty}); err != nil {
+	if _, err := n.control.propose(ctx, &controller.SetAdminState{Now: n.now(), Node: id, AdminState: before.AdminState}); err != nil {
 		return err
 	}
-	return fsm.Errorf(fsm.Conflict, "all nodes were told to be %s at one moment: node %s stays %s, try again in turn", duty, before.Name, before.Duty)
+	return fsm.Errorf(fsm.Conflict, "all nodes were told to be %s at one moment: node %s stays %s, try again in turn", duty, before.Name, before.AdminState)
 }
 
 // mayDrain refuses that a node leads nothing where no other can lead instead.
 func (v *View) mayDrain(id fsm.NodeID) error {
 	others := slices.ContainsFunc(v.Nodes, func(m NodeView) bool {
-		return m.ID != id && m.State == controller.Alive && m.Duty == controller.Serving
+		return m.ID != id && m.State == controller.Alive && m.AdminState == controller.Serving
 	})
 	if !others {
 		return fsm.Errorf(fsm.Conflict, "no other node serves: clients would be sent away from all of them")
@@ -174,7 +174,7 @@ func (n *Node) tryDismiss(ctx context.Context, id fsm.NodeID, may func(*View, No
 func (v *View) roomWithout(id fsm.NodeID) error {
 	members, live, dead := 0, 0, []string(nil)
 	for _, m := range v.Nodes {
-		if m.ID == id || m.State == controller.Left || m.Duty == controller.Leaving {
+		if m.ID == id || m.State == controller.Left || m.AdminState == controller.Leaving {
 			continue
 		}
 		members++
@@ -198,7 +198,7 @@ func (v *View) mayGo(id fsm.NodeID) error {
 	others := 0
 	for _, m := range v.Nodes {
 		status[m.ID] = m.Status
-		if m.ID != id && m.Status == "alive" || m.ID != id && m.Status == "draining" && m.Duty != controller.Leaving {
+		if m.ID != id && m.Status == "alive" || m.ID != id && m.Status == "draining" && m.AdminState != controller.Leaving {
 			others++
 		}
 	}
@@ -238,11 +238,11 @@ func partitions(ids []string) string {
 // leader, and the live, caught-up voters elsewhere are a majority of the voters
 // elsewhere. A partition whose only voter is there is copied first.
 func (p *PartitionView) quorumWithout(id fsm.NodeID, status map[fsm.NodeID]string) bool {
-	held := p.Wishes(id)
+	held := p.HasTarget(id)
 	voters, live := 0, 0
 	for _, m := range p.Members {
 		held = held || m.Node == id
-		if m.Node == id || !m.Voter || !m.CaughtUp && !p.Wishes(m.Node) { // a dead one goes once its successor is filled
+		if m.Node == id || !m.Voter || !m.CaughtUp && !p.HasTarget(m.Node) { // a dead one goes once its successor is filled
 			continue
 		}
 		voters++
@@ -317,7 +317,7 @@ func (n *Node) prefer(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) err
 func handTo(row controller.Partition, to fsm.NodeID) (c controller.TargetChange, voter bool) {
 	c = controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: to}
 	for _, t := range row.Target {
-		c.Target = append(c.Target, controller.Wish{Node: t.Replica.Node, Voter: t.Voter})
+		c.Target = append(c.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
 		voter = voter || t.Replica.Node == to && t.Voter
 	}
 	return c, voter

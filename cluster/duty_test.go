@@ -123,8 +123,8 @@ func TestNotAllAtOnce(t *testing.T) {
 				serving := 0
 				for i, err := range errs {
 					m, _ := s.live(0).control.state().Member(s.nodes[i].id)
-					if serves := m.Duty == controller.Serving; serves != (err != nil) {
-						t.Errorf("node %d is %s, and was told %v", i, m.Duty, err)
+					if serves := m.AdminState == controller.Serving; serves != (err != nil) {
+						t.Errorf("node %d is %s, and was told %v", i, m.AdminState, err)
 					} else if serves {
 						serving++
 					}

@@ -204,7 +204,7 @@ func (n *Node) commitFound(ctx context.Context, t *foundingTokens) error {
 	if err := n.waitState(ctx); err != nil {
 		return err
 	}
-	if n.control.state().Founded() { // a crash came between the commit and the telling
+	if n.control.state().Bootstrapped() { // a crash came between the commit and the telling
 		for _, token := range t.stored {
 			if _, err := n.control.propose(ctx, &controller.CreateToken{Now: n.now(), Token: token}); err != nil {
 				return err
@@ -216,7 +216,7 @@ func (n *Node) commitFound(ctx context.Context, t *foundingTokens) error {
 	if err != nil {
 		return err
 	}
-	_, err = n.control.propose(ctx, &controller.Found{
+	_, err = n.control.propose(ctx, &controller.Bootstrap{
 		Cluster: n.id.Cluster, Now: n.now(), Member: n.self(),
 		Partitions: cmp.Or(n.conf.Partitions, DefaultPartitions),
 		Settings: controller.Settings{
@@ -246,7 +246,7 @@ func (n *Node) waitState(ctx context.Context) error { return n.control.catchUp(c
 func (n *Node) foundPartitions(ctx context.Context) error {
 	var founded []fsm.PartitionID
 	for _, row := range n.control.state().Partitions() {
-		if row.Founded {
+		if row.Bootstrapped {
 			continue
 		}
 		r, err := n.replicas.create(row.ID, row.Target[0].Replica)
@@ -267,6 +267,6 @@ func (n *Node) foundPartitions(ctx context.Context) error {
 	if len(founded) == 0 {
 		return nil
 	}
-	_, err := n.control.propose(ctx, &controller.MarkFounded{Partitions: founded})
+	_, err := n.control.propose(ctx, &controller.MarkBootstrapped{Partitions: founded})
 	return err
 }

@@ -58,7 +58,7 @@ func (n *Node) Gauges() Gauges {
 		switch s, known := n.watcher.state(m.ID); {
 		case known && m.State == controller.Alive && s != health.Alive:
 			g.Nodes["suspect"]++
-		case m.State == controller.Alive && m.Duty != controller.Serving:
+		case m.State == controller.Alive && m.AdminState != controller.Serving:
 			g.Nodes["draining"]++
 		default:
 			g.Nodes[m.State.String()]++

@@ -25,7 +25,7 @@ func TestGivenBack(t *testing.T) {
 		}
 		table := func() []controller.Partition { return s.nodes[lead].node.control.state().Partitions() }
 		to := (lead + 1) % len(s.nodes)
-		at := slices.IndexFunc(table(), func(row controller.Partition) bool { return !row.Wishes(s.nodes[to].id) })
+		at := slices.IndexFunc(table(), func(row controller.Partition) bool { return !row.HasTarget(s.nodes[to].id) })
 		if at < 0 {
 			t.Fatal("every partition is on every node")
 		}
@@ -40,7 +40,7 @@ func TestGivenBack(t *testing.T) {
 			if r.Replica == old {
 				node = s.nodes[to].id
 			}
-			c.Target = append(c.Target, controller.Wish{Node: node, Voter: true})
+			c.Target = append(c.Target, controller.DesiredReplica{Node: node, Voter: true})
 		}
 		s.crash(to) // nobody knows yet
 		s.do("move it", func(ctx context.Context) error {
@@ -50,8 +50,8 @@ func TestGivenBack(t *testing.T) {
 		fewest, gone := 3, false
 		s.until("the row is wished on the first node again", func() bool {
 			fewest = min(fewest, s.votersOf(row.ID))
-			gone = gone || !table()[at].Wishes(old.Node)
-			return table()[at].Wishes(old.Node) && !table()[at].Wishes(s.nodes[to].id)
+			gone = gone || !table()[at].HasTarget(old.Node)
+			return table()[at].HasTarget(old.Node) && !table()[at].HasTarget(s.nodes[to].id)
 		})
 		s.until("the group is as wished", func() bool {
 			fewest = min(fewest, s.votersOf(row.ID))

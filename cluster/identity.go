@@ -58,7 +58,7 @@ func readIdentity(d *store.Dir) (*identity, error) {
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return nil, errNoIdentity
-	case errors.Is(err, store.ErrDamaged):
+	case errors.Is(err, store.ErrCorrupt):
 		return nil, fmt.Errorf("%w: this node cannot prove who it is any more. In a cluster of three or more nodes its data is on "+
 			"the others: move the data directory away and join again with an empty one. With fewer, keep it: it may be the only whole copy", err)
 	case err != nil:

@@ -37,7 +37,7 @@ func (n *Node) keep() {
 		}
 		n.unwedgeControl()
 		st := n.control.state()
-		if !st.Founded() || n.stopping.Load() {
+		if !st.Bootstrapped() || n.stopping.Load() {
 			continue
 		}
 		if !compared {
@@ -89,7 +89,7 @@ func (n *Node) keepReplicas(st *controller.State) {
 	wished := map[fsm.PartitionID]fsm.Replica{}
 	for _, row := range st.Partitions() {
 		for _, t := range row.Target {
-			if t.Replica.Node == n.id.Node && row.Founded {
+			if t.Replica.Node == n.id.Node && row.Bootstrapped {
 				wished[row.ID] = t.Replica
 			}
 		}
@@ -101,7 +101,7 @@ func (n *Node) keepReplicas(st *controller.State) {
 			n.adopt(row)
 			continue
 		}
-		if row.GivenUp(damaged) || n.lastResort(p) {
+		if row.Fenced(damaged) || n.lastResort(p) {
 			continue // dropGivenUp could not set it aside yet, or nobody can fill its successor
 		}
 		if wished[p].Incarnation > damaged.Incarnation && n.keepLast(p) || wished[p].IsZero() && n.excluded(row, damaged) != nil {
@@ -114,13 +114,13 @@ func (n *Node) keepReplicas(st *controller.State) {
 		switch {
 		case name == row.Adopt:
 			n.adopt(row)
-		case wished[r.id] != name && row.Founded && n.letGo(r, row):
+		case wished[r.id] != name && row.Bootstrapped && n.letGo(r, row):
 		default:
 			n.unwedge(r)
 		}
 	}
 	for _, row := range st.Partitions() {
-		if !row.Founded && row.Refounder().Node == n.id.Node {
+		if !row.Bootstrapped && row.Bootstrapper().Node == n.id.Node {
 			n.refound(row)
 		}
 	}
@@ -235,7 +235,7 @@ func (n *Node) excluded(row controller.Partition, name fsm.Replica) *raftgroup.C
 	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout)
 	defer cancel()
 	told, err := n.groupConfig(ctx, row.ID)
-	if err != nil || !told.Committed || slices.ContainsFunc(told.Servers, func(s raftgroup.Server) bool { return row.GivenUp(s.Replica) }) {
+	if err != nil || !told.Committed || slices.ContainsFunc(told.Servers, func(s raftgroup.Server) bool { return row.Fenced(s.Replica) }) {
 		return nil
 	}
 	if _, in := told.Has(name); in {

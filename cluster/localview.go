@@ -85,7 +85,7 @@ func localStatus(m controller.Member, responded bool) string {
 	switch {
 	case !responded:
 		return "unreachable"
-	case m.Duty != controller.Serving:
+	case m.AdminState != controller.Serving:
 		return "draining"
 	}
 	return "alive"

@@ -187,7 +187,7 @@ func (n *Node) openControl(ctx context.Context) error {
 		}
 	}
 	st, snaps, err := n.openControlStorage()
-	if errors.Is(err, store.ErrDamaged) {
+	if errors.Is(err, store.ErrCorrupt) {
 		if err := n.renewController(ctx, err); err != nil {
 			return err
 		}

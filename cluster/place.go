@@ -20,7 +20,7 @@ func (n *Node) place() {
 		case <-n.tick(reconcileEvery):
 		}
 		st := n.control.state()
-		if !n.control.group.Leads() || !st.Founded() || n.stopping.Load() {
+		if !n.control.group.Leads() || !st.Bootstrapped() || n.stopping.Load() {
 			continue
 		}
 		n.raiseLevel(st)
@@ -33,7 +33,7 @@ func (n *Node) place() {
 func (n *Node) placeOnce(st *controller.State, now time.Time) {
 	table := st.Partitions()
 	for _, row := range table {
-		if !row.Founded && row.Base == 0 {
+		if !row.Bootstrapped && row.Base == 0 {
 			return // the founder is still at it
 		}
 	}
@@ -69,10 +69,10 @@ func (n *Node) placementView(st *controller.State, reports map[fsm.NodeID]heard,
 		away := min(n.clock.Now().Sub(m.Since.Std()), now.Sub(n.began))
 		up[m.ID] = !down
 		v.Nodes = append(v.Nodes, placement.Node{
-			ID: m.ID, Zone: m.Zone, Leaving: m.Duty == controller.Leaving,
+			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == controller.Leaving,
 			// One that is back and has yet to stay is spared: it has what it had.
-			Dead: down && (m.Duty == controller.Leaving || !wished(st, m.ID) || n.watcher.gone(m.ID, away, now, patience)),
-			Shun: down || m.Duty == controller.Draining || unfit[m.ID],
+			Dead: down && (m.AdminState == controller.Leaving || !wished(st, m.ID) || n.watcher.gone(m.ID, away, now, patience)),
+			Shun: down || m.AdminState == controller.Draining || unfit[m.ID],
 			CPU:  reports[m.ID].Report.Load,
 			Busy: busy[m.ID],
 			Full: reports[m.ID].Report.Full,
@@ -82,7 +82,7 @@ func (n *Node) placementView(st *controller.State, reports map[fsm.NodeID]heard,
 	for i, row := range table {
 		v.Rate[i], v.Steady[i] = rates[row.ID].now, rates[row.ID].steady
 		r, ok := led[row.ID]
-		if !row.Founded { // it is founded anew where the operator's recovery said, or by another one
+		if !row.Bootstrapped { // it is founded anew where the operator's recovery said, or by another one
 			v.Lost[i], v.Moving[i] = true, true
 			continue
 		}
@@ -138,7 +138,7 @@ func voters(row controller.Partition, reports map[fsm.NodeID]heard) []fsm.Replic
 	var newest replicaReport
 	for _, h := range reports {
 		for _, r := range h.Report.Replicas {
-			if r.Partition == row.ID && !row.GivenUp(r.Replica) && h.Age < aliveFor && len(r.Voters) > 0 && r.Config >= newest.Config {
+			if r.Partition == row.ID && !row.Fenced(r.Replica) && h.Age < aliveFor && len(r.Voters) > 0 && r.Config >= newest.Config {
 				newest = r
 			}
 		}
@@ -189,12 +189,12 @@ func renewals(table []controller.Partition, reports map[fsm.NodeID]heard) []plac
 	}
 	var out []placement.Change
 	for _, row := range table {
-		if !row.Founded {
+		if !row.Bootstrapped {
 			continue
 		}
 		c := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
 		for _, t := range row.Target {
-			c.Target = append(c.Target, controller.Wish{Node: t.Replica.Node, Voter: t.Voter})
+			c.Target = append(c.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
 			if damaged[t.Replica] {
 				c.Renew = append(c.Renew, t.Replica.Node)
 			}
@@ -225,14 +225,14 @@ const targetsPerEntry = 512
 func (n *Node) commitTargets(st *controller.State, reports map[fsm.NodeID]heard, changes []placement.Change) {
 	led := leaders(reports)
 	for part := range slices.Chunk(changes, targetsPerEntry) {
-		back := &controller.GiveBack{}
+		back := &controller.ReuseReplicas{}
 		reasons := map[string]int{}
 		for _, c := range part {
 			back.Changes = append(back.Changes, c.TargetChange)
 			reasons[c.Reason]++
 			row, _ := st.Partition(c.Partition)
 			for _, r := range placement.GiveBack(row, c.TargetChange, kept(led[c.Partition], reports)) {
-				back.Keep = append(back.Keep, controller.Kept{Partition: c.Partition, Replica: r})
+				back.Keep = append(back.Keep, controller.ReusedReplica{Partition: c.Partition, Replica: r})
 			}
 		}
 		var cmd controller.Command = back

@@ -75,7 +75,7 @@ func (n *Node) partitionOf(ctx context.Context, h fsm.HuntID, t fsm.TeamID) (fsm
 // table returns the controller's state, waiting for it on a node that has just
 // started and heard nothing yet.
 func (n *Node) table(ctx context.Context) (*controller.State, error) {
-	if st := n.control.state(); st.Founded() {
+	if st := n.control.state(); st.Bootstrapped() {
 		return st, nil
 	}
 	err := n.control.catchUp(ctx)

@@ -38,10 +38,10 @@ func (rs *replicas) preserve(p fsm.PartitionID, r *replica) error {
 		return nil
 	}
 	snaps, err := rs.node.conf.Dir.Snapshots(snapshotName(p))
-	if err == nil && errors.Is(snaps.Verify(0, 0), store.ErrDamaged) {
+	if err == nil && errors.Is(snaps.Verify(0, 0), store.ErrCorrupt) {
 		err = r.group.Rewrite()
 	}
-	if store.Full(err) {
+	if store.IsDiskFull(err) {
 		return err
 	}
 	delete(rs.left.rotten, p)
@@ -84,7 +84,7 @@ func (rs *replicas) keepState(p fsm.PartitionID, name fsm.Replica) bool {
 	if err == nil {
 		err = rs.gather(p, name)
 	}
-	if err != nil && !store.Full(err) {
+	if err != nil && !store.IsDiskFull(err) {
 		rs.node.log.Warn("only the newest snapshot of a given-up replica can be kept", "partition", p, "err", err)
 		err = nil
 	}

@@ -109,7 +109,7 @@ func check(name string, ok bool, detail string) Check {
 
 func (n *Node) checkDuty() Check {
 	m, _ := n.control.state().Member(n.id.Node)
-	return check("duty", m.Duty == controller.Serving, "the node is "+m.Duty.String())
+	return check("duty", m.AdminState == controller.Serving, "the node is "+m.AdminState.String())
 }
 
 // givenUp are the damaged replicas that wait to be set aside, maybe for room on the disk, or for an
@@ -117,7 +117,7 @@ func (n *Node) checkDuty() Check {
 func (n *Node) givenUp() map[fsm.PartitionID]bool {
 	st, out := n.control.state(), map[fsm.PartitionID]bool{}
 	for p, name := range n.replicas.damage() {
-		if row, _ := st.Partition(p); row.GivenUp(name) || n.lastResort(p) {
+		if row, _ := st.Partition(p); row.Fenced(name) || n.lastResort(p) {
 			out[p] = true
 		}
 	}
@@ -186,7 +186,7 @@ func (n *Node) checkDisk() Check {
 	if time.Since(n.disk.at) > time.Second {
 		n.disk.err = n.conf.Dir.WriteFile("probe", []byte(time.Now().UTC().Format(time.RFC3339Nano)))
 		n.disk.at = time.Now()
-		if store.Full(n.disk.err) {
+		if store.IsDiskFull(n.disk.err) {
 			n.disk.err = nil
 		}
 	}

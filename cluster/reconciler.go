@@ -37,7 +37,7 @@ func (n *Node) reconcile() {
 			continue
 		}
 		st := n.control.state()
-		if !st.Founded() {
+		if !st.Bootstrapped() {
 			continue
 		}
 		var round sync.WaitGroup
@@ -46,7 +46,7 @@ func (n *Node) reconcile() {
 			if !n.caughtUp.Load() {
 				break // the table may be of long ago, and wish for replicas that are no more
 			}
-			if r := n.replicas.get(row.ID); r != nil && r.group.Leads() && row.Founded {
+			if r := n.replicas.get(row.ID); r != nil && r.group.Leads() && row.Bootstrapped {
 				round.Go(func() { r.stepTowards(row) })
 			}
 		}
@@ -94,7 +94,7 @@ func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placemen
 		}
 		nodes = append(nodes, placement.ControllerNode{
 			Replica: fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}, Zone: m.Zone, Joined: m.Joined,
-			Alive: m.State == controller.Alive, Unfit: unfit[m.ID], Draining: m.Duty == controller.Draining, Leaving: m.Duty == controller.Leaving,
+			Alive: m.State == controller.Alive, Unfit: unfit[m.ID], Draining: m.AdminState == controller.Draining, Leaving: m.AdminState == controller.Leaving,
 		})
 	}
 	return nodes
@@ -158,7 +158,7 @@ func (n *Node) nextStep(g *raftgroup.Group, want []placement.Want, preferred fsm
 	for i := range view.Members {
 		m := &view.Members[i]
 		row, _ := n.control.state().Member(m.Replica.Node)
-		m.Leaving = row.Duty == controller.Leaving
+		m.Leaving = row.AdminState == controller.Leaving
 	}
 	return placement.Next(view), view, nil
 }

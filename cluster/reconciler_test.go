@@ -26,7 +26,7 @@ func TestDeadNewcomer(t *testing.T) {
 		join(2, "n2")
 		s.until("the new node is to have a replica", func() bool {
 			row, _ := s.nodes[0].node.control.state().Partition(0)
-			return row.Wishes(s.nodes[2].id)
+			return row.HasTarget(s.nodes[2].id)
 		})
 		if s.votersOf(0) != 1 {
 			t.Fatal("they vote already: this shows nothing")

@@ -82,13 +82,13 @@ func (n *Node) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Recov
 
 // hope says why a partition may go on without a loss; empty: it cannot.
 func hope(row controller.Partition, heard map[fsm.NodeID]heard, up map[fsm.NodeID]bool) string {
-	if led, ok := leaders(heard)[row.ID]; ok && !row.GivenUp(led.Replica) {
+	if led, ok := leaders(heard)[row.ID]; ok && !row.Fenced(led.Replica) {
 		return "has a leader"
 	}
 	if adopts(row, heard[row.Adopt.Node]) && up[row.Adopt.Node] {
 		return "is being recovered"
 	}
-	if !row.Founded && up[cmp.Or(row.Refounder().Node, row.Preferred)] {
+	if !row.Bootstrapped && up[cmp.Or(row.Bootstrapper().Node, row.Preferred)] {
 		return "is being founded"
 	}
 	if majority(voters(row, heard), heard, up) {
@@ -142,7 +142,7 @@ func longest(row controller.Partition, heard map[fsm.NodeID]heard) replicaReport
 	var best replicaReport
 	for _, h := range heard {
 		for _, r := range h.Report.Replicas {
-			if r.Partition != row.ID || h.Age >= aliveFor || r.Last == 0 || row.GivenUp(r.Replica) {
+			if r.Partition != row.ID || h.Age >= aliveFor || r.Last == 0 || row.Fenced(r.Replica) {
 				continue
 			}
 			longer := r.LastTerm > best.LastTerm || r.LastTerm == best.LastTerm && r.Last > best.Last
@@ -161,7 +161,7 @@ func (n *Node) Recover(ctx context.Context, plan []Recovery) error {
 	if len(plan) == 0 {
 		return nil
 	}
-	cmd, anew := &controller.Recover{}, &controller.Refound{}
+	cmd, anew := &controller.Recover{}, &controller.Recreate{}
 	for _, r := range plan {
 		if r.Founder != "" {
 			n.log.Warn("a partition of which nothing is left is founded anew", "partition", r.Partition, "founder", r.Founder, "given_up", fmt.Sprint(r.GivenUp))
@@ -169,7 +169,7 @@ func (n *Node) Recover(ctx context.Context, plan []Recovery) error {
 				cmd.Partitions = append(cmd.Partitions, controller.Recovery{Partition: r.Partition, Epoch: r.Epoch, Survivor: r.Empty})
 				continue
 			}
-			anew.Partitions = append(anew.Partitions, controller.Refounding{Partition: r.Partition, Epoch: r.Epoch, Node: r.Founder})
+			anew.Partitions = append(anew.Partitions, controller.Recreation{Partition: r.Partition, Epoch: r.Epoch, Node: r.Founder})
 			continue
 		}
 		n.log.Warn("a partition is recovered with loss", "partition", r.Partition, "survivor", r.Survivor, "last", r.Last, "given_up", fmt.Sprint(r.GivenUp))
@@ -207,7 +207,7 @@ func (n *Node) dropGivenUp(st *controller.State) {
 		gone[p] = r.group.Replica()
 	}
 	for p, name := range gone {
-		if row, _ := st.Partition(p); !row.GivenUp(name) || name == row.Adopt {
+		if row, _ := st.Partition(p); !row.Fenced(name) || name == row.Adopt {
 			continue
 		}
 		// It may have more than the survivor, which may be lost before others have copies of that.
@@ -234,7 +234,7 @@ func (n *Node) adopt(row controller.Partition) {
 // that was given up while this node was away; and before the log says that the
 // partition is founded, it could have to be founded again.
 func (n *Node) serving(p fsm.PartitionID) *replica {
-	if row, ok := n.control.state().Partition(p); !ok || !row.Founded || !n.caughtUp.Load() {
+	if row, ok := n.control.state().Partition(p); !ok || !row.Bootstrapped || !n.caughtUp.Load() {
 		return nil
 	}
 	return n.replicas.get(p)

@@ -37,9 +37,9 @@ func planRefounding(row controller.Partition, st *controller.State, heard map[fs
 			if out.Empty.IsZero() {
 				out.Empty = emptyOf(h, row)
 			}
-		case row.Wishes(m.ID):
+		case row.HasTarget(m.ID):
 			lacks = m.Name
-		case m.Duty == controller.Serving && (out.Founder == "" || len(h.Report.Replicas) < fewest):
+		case m.AdminState == controller.Serving && (out.Founder == "" || len(h.Report.Replicas) < fewest):
 			out.Founder, fewest = m.ID, len(h.Report.Replicas)
 		}
 	}
@@ -71,7 +71,7 @@ func allHeard(row controller.Partition, st *controller.State, heard map[fsm.Node
 // zero if there is none.
 func emptyOf(h heard, row controller.Partition) fsm.Replica {
 	for _, r := range h.Report.Replicas {
-		if r.Partition == row.ID && !row.GivenUp(r.Replica) {
+		if r.Partition == row.ID && !row.Fenced(r.Replica) {
 			return r.Replica
 		}
 	}
@@ -107,7 +107,7 @@ func takeOver(row controller.Partition, c raftgroup.Config) error {
 func (n *Node) refound(row controller.Partition) {
 	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout)
 	defer cancel()
-	began, name := time.Now(), row.Refounder()
+	began, name := time.Now(), row.Bootstrapper()
 	r, err := n.replicas.found(row.ID, name)
 	if err == nil {
 		err = r.group.Bootstrap()
@@ -116,7 +116,7 @@ func (n *Node) refound(row controller.Partition) {
 		err = r.initialize(ctx, row)
 	}
 	if err == nil {
-		_, err = n.control.propose(ctx, &controller.Refounded{Partition: row.ID, Replica: name})
+		_, err = n.control.propose(ctx, &controller.MarkRecreated{Partition: row.ID, Replica: name})
 	}
 	if err != nil {
 		n.log.Error("founding a partition anew failed, trying again", "partition", row.ID, "as", name, "err", err)

@@ -68,14 +68,14 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 // bystander is a live node that has nothing of a row and does not lead the controller.
 func (s *sim) bystander(gone controller.Partition) int {
 	lead := s.controllerLeader()
-	return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node != nil && n != s.nodes[lead] && !gone.Wishes(n.id) })
+	return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node != nil && n != s.nodes[lead] && !gone.HasTarget(n.id) })
 }
 
 // emptied tells which rows of a table are wished on nodes of gone only.
 func emptied(table []controller.Partition, gone controller.Partition) map[fsm.PartitionID]bool {
 	out := map[fsm.PartitionID]bool{}
 	for _, row := range table {
-		out[row.ID] = !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !gone.Wishes(t.Replica.Node) })
+		out[row.ID] = !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !gone.HasTarget(t.Replica.Node) })
 	}
 	return out
 }
@@ -103,7 +103,7 @@ func TestRefound(t *testing.T) {
 		})
 		plan, err := s.plan()
 		at := slices.IndexFunc(plan, func(r Recovery) bool { return r.Partition == gone.ID })
-		if err != nil || at < 0 || plan[at].Founder == "" || len(plan[at].GivenUp) != 3 || gone.Wishes(plan[at].Founder) {
+		if err != nil || at < 0 || plan[at].Founder == "" || len(plan[at].GivenUp) != 3 || gone.HasTarget(plan[at].Founder) {
 			t.Fatalf("nothing of partition %d is left, and the plan is %+v, %v", gone.ID, plan, err)
 		}
 		empty := emptied(s.live(0).control.state().Partitions(), gone)
@@ -176,7 +176,7 @@ func (s *sim) halfFounded(i int, p fsm.PartitionID) bool {
 	for range 1000 {
 		n := s.nodes[i].node
 		known, _ := n.control.state().Partition(p)
-		if n.replicas.get(p) != nil && n.caughtUp.Load() && !known.Founded {
+		if n.replicas.get(p) != nil && n.caughtUp.Load() && !known.Bootstrapped {
 			if n.serving(p) != nil {
 				s.t.Error("it answers before the log says that it is founded")
 			}
@@ -202,8 +202,8 @@ func TestRefoundThroughCrashes(t *testing.T) {
 		}
 		decide := func(i int) {
 			s.do("decide", func(ctx context.Context) error {
-				_, err := s.live(founder+1).control.propose(ctx, &controller.Refound{
-					Partitions: []controller.Refounding{{Partition: gone.ID, Epoch: row().Epoch, Node: s.nodes[i].id}},
+				_, err := s.live(founder+1).control.propose(ctx, &controller.Recreate{
+					Partitions: []controller.Recreation{{Partition: gone.ID, Epoch: row().Epoch, Node: s.nodes[i].id}},
 				})
 				return err
 			})
@@ -232,7 +232,7 @@ func TestRefoundThroughCrashes(t *testing.T) {
 		s.net.slow(s.nodes[second].name, 0)
 		founded := func() bool {
 			r := row()
-			return r.Founded && r.Refounder().Node == s.nodes[second].id
+			return r.Bootstrapped && r.Bootstrapper().Node == s.nodes[second].id
 		}
 		s.until("it is founded by the second", founded)
 		s.start(founder)

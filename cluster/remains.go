@@ -49,7 +49,7 @@ func (rs *replicas) refuse(p fsm.PartitionID, name fsm.Replica, damage error) {
 // inventory notes what is left of the replicas that were refused.
 func (rs *replicas) inventory() error {
 	for p, name := range rs.damage() {
-		left, err := rs.node.conf.Dir.Remains(groupOf(p))
+		left, err := rs.node.conf.Dir.Salvage(groupOf(p))
 		if err != nil {
 			return err
 		}
@@ -92,7 +92,7 @@ func (rs *replicas) salvage(row controller.Partition) error {
 	if err != nil {
 		return err
 	}
-	left, err := dir.Remains(groupOf(p))
+	left, err := dir.Salvage(groupOf(p))
 	if err != nil {
 		return err
 	}
@@ -103,13 +103,13 @@ func (rs *replicas) salvage(row controller.Partition) error {
 	conf := raftgroup.Config{Name: snapshotName(p), Replica: row.Adopt, Machine: m}
 	have, missing, err := raftgroup.Scrape(conf, left, begin.Bytes())
 	if err == nil && have.Index == 0 {
-		err = fmt.Errorf("nothing of %s can be read: %w", row.Adopt, store.ErrDamaged)
+		err = fmt.Errorf("nothing of %s can be read: %w", row.Adopt, store.ErrCorrupt)
 		rs.refuse(p, as, err)
 	}
 	if err != nil {
 		return err
 	}
-	if err := left.PutAside(); err != nil {
+	if err := left.QuarantineCorruptSnapshots(); err != nil {
 		return err
 	}
 	conf.Snapshots = left.Snapshots
@@ -225,7 +225,7 @@ func mostLeft(row controller.Partition, heard map[fsm.NodeID]heard, whole replic
 	var best replicaReport
 	for _, h := range heard {
 		for _, r := range h.Report.Remains {
-			if r.Partition != row.ID || h.Age >= aliveFor || row.GivenUp(r.Replica) {
+			if r.Partition != row.ID || h.Age >= aliveFor || row.Fenced(r.Replica) {
 				continue
 			}
 			if !whole.Replica.IsZero() && (r.Applied <= whole.Last || r.LastTerm < whole.LastTerm) {

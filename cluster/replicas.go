@@ -161,7 +161,7 @@ func (rs *replicas) openAll() error {
 		return fmt.Errorf("delete the snapshots of replicas that were dropped: %w", err)
 	}
 	logs, err := rs.node.conf.Dir.Logs()
-	if errors.Is(err, store.ErrDamaged) {
+	if errors.Is(err, store.ErrCorrupt) {
 		return rs.quarantineAll(err)
 	}
 	if err != nil {
@@ -178,7 +178,7 @@ func (rs *replicas) openAll() error {
 			continue
 		}
 		err = rs.openOne(p, name, false)
-		if errors.Is(err, store.ErrDamaged) {
+		if errors.Is(err, store.ErrCorrupt) {
 			rs.refuse(p, name, err)
 			err = logs.Quarantine(info.Group)
 		}
@@ -197,7 +197,7 @@ func (rs *replicas) openAll() error {
 func (rs *replicas) sweep() error {
 	dir := rs.node.conf.Dir
 	known, err := dir.Replicas()
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, store.ErrDamaged) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, store.ErrCorrupt) {
 		return nil // it says nothing of anybody, and Logs says what is wrong
 	}
 	if err != nil || len(known) == 0 { // an empty one may be there in place of one that was damaged
@@ -416,7 +416,7 @@ func (rs *replicas) adopt(row controller.Partition) error {
 		return err
 	}
 	log, snaps, err := rs.openStorage(p, old, false)
-	if errors.Is(err, store.ErrDamaged) {
+	if errors.Is(err, store.ErrCorrupt) {
 		return rs.salvage(row)
 	}
 	if errors.Is(err, fs.ErrNotExist) {

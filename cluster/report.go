@@ -237,7 +237,7 @@ func (rp *reports) clockAgainst() (time.Duration, fsm.NodeID) {
 
 func (rp *reports) own() report {
 	n := rp.node
-	out := report{Node: n.id.Node, Clock: n.now(), CPU: rp.cpu.Read(), Damaged: n.replicas.damage(), Remains: n.replicas.remaining(), Full: n.conf.Dir.Tight()}
+	out := report{Node: n.id.Node, Clock: n.now(), CPU: rp.cpu.Read(), Damaged: n.replicas.damage(), Remains: n.replicas.remaining(), Full: n.conf.Dir.LowOnSpace()}
 	out.Offset, out.Against = rp.clockAgainst()
 	out.Load = rp.load.add(out.CPU, time.Now())
 	commits, committing := n.conf.Dir.Commits()
@@ -439,7 +439,7 @@ func (rp *reports) registerSnapshots() {
 	for _, h := range rp.list() {
 		for _, r := range h.Report.Replicas {
 			row, _ := c.state().Partition(r.Partition)
-			if s := r.Snapshot; s != nil && !row.GivenUp(r.Replica) && s.Index > known[r.Partition] && s.Index > newest[r.Partition].Index {
+			if s := r.Snapshot; s != nil && !row.Fenced(r.Replica) && s.Index > known[r.Partition] && s.Index > newest[r.Partition].Index {
 				taken := *s // others read the report at this moment
 				taken.Taken = h.Report.Clock
 				newest[r.Partition] = taken

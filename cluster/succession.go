@@ -141,7 +141,7 @@ func openSuccession(dir *store.Dir) (*succession, error) {
 		s.machine.m.Store(controller.New())
 	}
 	err = s.openLog(old)
-	if err != nil && !errors.Is(err, store.ErrDamaged) {
+	if err != nil && !errors.Is(err, store.ErrCorrupt) {
 		return nil, err
 	}
 	return s, s.openAside(err)
@@ -176,7 +176,7 @@ func (s *succession) openAside(unusable error) error {
 	}
 	m := conf.Machine.(*controlMachine)
 	switch old := m.m.Load().State(); {
-	case !old.Founded():
+	case !old.Bootstrapped():
 		return unusable
 	case unusable == nil && further(s.state(), old):
 		return nil
@@ -235,7 +235,7 @@ func answers(ctx context.Context, dial transport.Dialer, address string) bool {
 // take makes the copy the new history. The name is noted first: from then on the
 // node only starts when all is done.
 func (s *succession) take(now time.Time) error {
-	if !s.state().Founded() {
+	if !s.state().Bootstrapped() {
 		return errors.New("this node has no copy of the controller's state: nothing can be recovered from it")
 	}
 	if !s.have.Of(s.id.replica()) || s.id.Resuming == 0 {

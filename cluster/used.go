@@ -37,7 +37,7 @@ func openUsed(d *store.Dir) (*used, error) {
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return u, nil
-	case errors.Is(err, store.ErrDamaged):
+	case errors.Is(err, store.ErrCorrupt):
 		u.lost = true
 		return u, nil
 	case err != nil:

@@ -175,7 +175,7 @@ func status(m controller.Member, h heard) string {
 		return m.State.String()
 	case h.Report.Node == "" || h.State != health.Alive:
 		return max(h.State, health.Suspect).String()
-	case m.Duty != controller.Serving:
+	case m.AdminState != controller.Serving:
 		return "draining"
 	}
 	return m.State.String()
@@ -189,7 +189,7 @@ func viewPartition(row controller.Partition, heard map[fsm.NodeID]heard, up map[
 	applied := map[fsm.Replica]uint64{}
 	for id, h := range heard {
 		for _, r := range h.Report.Replicas {
-			if r.Partition != row.ID || row.GivenUp(r.Replica) {
+			if r.Partition != row.ID || row.Fenced(r.Replica) {
 				continue
 			}
 			applied[r.Replica] = r.Applied

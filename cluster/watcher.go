@@ -49,11 +49,11 @@ func (w *watcher) run() {
 		case <-w.node.tick(beat(w.node.control.state()) / watchesPerBeat):
 		}
 		st := w.node.control.state()
-		if was := alone; st.Founded() && !w.node.stopping.Load() {
+		if was := alone; st.Bootstrapped() && !w.node.stopping.Load() {
 			alone = w.node.control.group.Silence() >= leaderlessFor
 			w.tellAlone(was, alone)
 		}
-		if !w.node.control.group.Leads() || !st.Founded() || w.node.stopping.Load() {
+		if !w.node.control.group.Leads() || !st.Bootstrapped() || w.node.stopping.Load() {
 			w.rest()
 			continue
 		}

@@ -32,7 +32,7 @@ func TestBegun(t *testing.T) {
 		{"test teams play before", "paused", start, start - 5, partition.Test, true},
 		{"put off until later, though it was played", "paused", start, start - 5, partition.Normal, true},
 	} {
-		info := &HuntInfo{Hunt: controller.Hunt{State: c.state, Created: created, Turned: c.turned}}
+		info := &HuntInfo{Hunt: controller.Hunt{State: c.state, Created: created, Transitioned: c.turned}}
 		team := &partition.Team{Kind: c.kind, Clues: make([]partition.Clue, 2)}
 		if strings.Contains(c.name, "played") {
 			team.Clues[1].Attempts = 1

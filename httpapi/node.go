@@ -70,8 +70,8 @@ func restNode(m cluster.NodeView) rest.Node {
 		ID: m.ID, Name: m.Name, Address: m.Address, HTTP: m.HTTP, Zone: m.Zone,
 		State: m.Status, Controller: m.Controller, Version: m.Version,
 	}
-	if m.Duty != controller.Serving {
-		out.Duty = m.Duty.String()
+	if m.AdminState != controller.Serving {
+		out.Duty = m.AdminState.String()
 	}
 	out.Slow = m.Slow
 	if m.Heard {

@@ -198,7 +198,7 @@ func begun(doc *hunt.Document, info *HuntInfo, t *partition.Team, now fsm.Time) 
 // its start begins when it is opened, unless the team in question has played.
 func started(h *controller.Hunt, starts, now fsm.Time, played bool) bool {
 	state, _ := hunt.ParseState(h.State)
-	return state != partition.Draft && starts <= now && (state == partition.Open || played || h.Turned > max(starts, h.Created))
+	return state != partition.Draft && starts <= now && (state == partition.Open || played || h.Transitioned > max(starts, h.Created))
 }
 
 func (a *api) getTeam(c *call) error {

@@ -318,8 +318,8 @@ func TestRotWhileRunning(t *testing.T) {
 		t.Errorf("a changed entry was returned: %v %q", g.GetLog(1, &l), l.Data)
 	}()
 	<-done
-	if err := f.get(); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("OnFatal got %v, want ErrDamaged", err)
+	if err := f.get(); !errors.Is(err, ErrCorrupt) {
+		t.Fatalf("OnFatal got %v, want ErrCorrupt", err)
 	}
 }
 
@@ -349,8 +349,8 @@ func TestWrongPlace(t *testing.T) {
 				t.Errorf("another entry was returned: %v", g.GetLog(7, new(raft.Log)))
 			}()
 			<-done
-			if err := f.get(); !errors.Is(err, ErrDamaged) {
-				t.Fatalf("OnFatal got %v, want ErrDamaged", err)
+			if err := f.get(); !errors.Is(err, ErrCorrupt) {
+				t.Fatalf("OnFatal got %v, want ErrCorrupt", err)
 			}
 		})
 	}

@@ -59,7 +59,7 @@ var (
 
 // OpenController opens the controller's log for a replica, or makes an empty one
 // if the node has none, and verifies every entry. It fails if the log there is of
-// another replica, and with ErrDamaged if it is not whole: DropController, and
+// another replica, and with ErrCorrupt if it is not whole: DropController, and
 // join the controller under a new name.
 func (d *Dir) OpenController(replica string) (*ControllerStore, error) {
 	if err := checkReplica(replica); err != nil {

@@ -21,7 +21,7 @@ func TestControllerBelongsToOneReplica(t *testing.T) {
 		t.Fatalf("opened twice: %v", err)
 	}
 	for range 2 { // while it is open, and after a restart
-		if _, err := d.OpenController("node.2"); err == nil || errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "node.1") {
+		if _, err := d.OpenController("node.2"); err == nil || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "node.1") {
 			t.Fatalf("another replica's log: %v", err)
 		}
 		must(t, d.Close())
@@ -46,8 +46,8 @@ func TestControllerLost(t *testing.T) {
 		must(t, d.Close())
 		must(t, os.Remove(filepath.Join(path, controllerDir, part)))
 		d = open(t, path, Options{})
-		if _, err := d.OpenController("node.1"); !errors.Is(err, ErrDamaged) {
-			t.Fatalf("without %s: %v, want ErrDamaged", part, err)
+		if _, err := d.OpenController("node.1"); !errors.Is(err, ErrCorrupt) {
+			t.Fatalf("without %s: %v, want ErrCorrupt", part, err)
 		}
 	}
 }
@@ -123,8 +123,8 @@ func TestControllerRecordIsHidden(t *testing.T) {
 	must(t, c.bolt.DeleteRange(15, witnessIndex-1)) // behind the decorator's back
 	must(t, d.Close())
 	d = open(t, path, Options{})
-	if _, err := d.OpenController("node.1"); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("a log without its end: %v, want ErrDamaged", err)
+	if _, err := d.OpenController("node.1"); !errors.Is(err, ErrCorrupt) {
+		t.Fatalf("a log without its end: %v, want ErrCorrupt", err)
 	}
 	must(t, d.DropController())
 	c, err = d.OpenController("node.1")
@@ -132,8 +132,8 @@ func TestControllerRecordIsHidden(t *testing.T) {
 	must(t, c.bolt.DeleteRange(witnessIndex, witnessIndex))
 	must(t, d.Close())
 	d = open(t, path, Options{})
-	if _, err := d.OpenController("node.1"); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("a log without its record: %v, want ErrDamaged", err)
+	if _, err := d.OpenController("node.1"); !errors.Is(err, ErrCorrupt) {
+		t.Fatalf("a log without its record: %v, want ErrCorrupt", err)
 	}
 }
 

@@ -88,7 +88,7 @@ func childMain(dir string) {
 		wg.Go(func() { childWork(fmt.Sprint(group), g, say, check) })
 	}
 	wg.Go(func() {
-		if err := childSnapshots(d, s, say); !Full(err) { // which a log meets too, and there it is the end
+		if err := childSnapshots(d, s, say); !IsDiskFull(err) { // which a log meets too, and there it is the end
 			check(err)
 		}
 	})

@@ -120,7 +120,7 @@ type Dir struct {
 // Open opens the data directory at path, or makes one of an absent or empty
 // directory, with mode 0700, unless it must exist. It fails with ErrLocked if another process has it
 // open, with ErrForeign if something else is in it or a later version wrote it,
-// and with ErrDamaged if its VERSION file is.
+// and with ErrCorrupt if its VERSION file is.
 func Open(path string, o Options) (*Dir, error) {
 	if o.Existing {
 		if _, err := os.Stat(filepath.Join(path, versionFile)); err != nil {
@@ -186,7 +186,7 @@ func (d disk) prepare(path string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return d.furnishEmpty(path)
 	}
-	if errors.Is(err, ErrDamaged) {
+	if errors.Is(err, ErrCorrupt) {
 		return fmt.Errorf("%w. It only says that the layout is version %d: if the rest of the directory is whole, restore "+
 			"the file from another node's directory; otherwise move the directory away and join the cluster again with an empty one", err, Format)
 	}

@@ -66,16 +66,16 @@ func TestOpenRefuses(t *testing.T) {
 		}, ErrForeign, "before the first release"},
 		{"a version that is no number", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, versionFile), []byte("one\n")))
-		}, ErrDamaged, "one"},
+		}, ErrCorrupt, "one"},
 		{"a version without its checksum", func(t *testing.T, path string) {
 			must(t, os.WriteFile(filepath.Join(path, versionFile), []byte("1\n"), 0o600))
-		}, ErrDamaged, versionFile},
+		}, ErrCorrupt, versionFile},
 		{"a missing part", func(t *testing.T, path string) {
 			d, err := Open(path, Options{})
 			must(t, err)
 			must(t, d.Close())
 			must(t, os.Remove(filepath.Join(path, snapshotsDir)))
-		}, ErrDamaged, snapshotsDir},
+		}, ErrCorrupt, snapshotsDir},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -176,8 +176,8 @@ func TestFiles(t *testing.T) {
 	// One file in the place of another is damage too.
 	must(t, d.WriteFile("node.crt", []byte("certificate")))
 	must(t, os.Rename(filepath.Join(path, filesDir, "node.crt"), filepath.Join(path, filesDir, "node.key")))
-	if _, err := d.ReadFile("node.key"); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("a renamed file: %v, want ErrDamaged", err)
+	if _, err := d.ReadFile("node.key"); !errors.Is(err, ErrCorrupt) {
+		t.Fatalf("a renamed file: %v, want ErrCorrupt", err)
 	}
 }
 
@@ -205,8 +205,8 @@ func FuzzUnseal(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		data, err := unseal("name", b)
 		if err != nil {
-			if !errors.Is(err, ErrDamaged) {
-				t.Fatalf("%v, want ErrDamaged", err)
+			if !errors.Is(err, ErrCorrupt) {
+				t.Fatalf("%v, want ErrCorrupt", err)
 			}
 			return
 		}

@@ -26,7 +26,7 @@
 //     for by another one, up to one that can only be right or recognizably wrong.
 //     There is one limit: what a crash leaves of the last batch in the newest
 //     segment is forgotten, and a disk that clears a sector there leaves the same.
-//     Damage found while opening is ErrDamaged: the caller throws the replica away
+//     Damage found while opening is ErrCorrupt: the caller throws the replica away
 //     and gets a new one. Damage found later ends the process, and the restart
 //     finds it again.
 //   - An error of the disk ends the process (Options.OnFatal). After a failed

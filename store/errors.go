@@ -6,9 +6,9 @@ import (
 	"syscall"
 )
 
-// ErrDamaged says that what is on disk is not what was written there. Whatever
+// ErrCorrupt says that what is on disk is not what was written there. Whatever
 // returned it must not be used; its message names the file and the finding.
-var ErrDamaged = errors.New("damaged on disk")
+var ErrCorrupt = errors.New("damaged on disk")
 
 // ErrLocked says that another process has the data directory open.
 var ErrLocked = errors.New("the data directory is in use")
@@ -17,16 +17,16 @@ var ErrLocked = errors.New("the data directory is in use")
 // data of a later format.
 var ErrForeign = errors.New("not a data directory this program can use")
 
-// damagedf makes an ErrDamaged about what, which is a file or a part of one.
+// damagedf makes an ErrCorrupt about what, which is a file or a part of one.
 func damagedf(what, format string, args ...any) error {
-	return fmt.Errorf("%s is %w: %s", what, ErrDamaged, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%s is %w: %s", what, ErrCorrupt, fmt.Sprintf(format, args...))
 }
 
-// unreadable makes an ErrDamaged of the error of a disk that cannot read what is there: that
+// unreadable makes an ErrCorrupt of the error of a disk that cannot read what is there: that
 // is how most rot shows, since disks have checksums of their own.
 func unreadable(what string, err error) error {
 	if errors.Is(err, syscall.EIO) {
-		return fmt.Errorf("%s is %w: it cannot be read: %w", what, ErrDamaged, err)
+		return fmt.Errorf("%s is %w: it cannot be read: %w", what, ErrCorrupt, err)
 	}
 	return err
 }

@@ -38,7 +38,7 @@ func seal(name string, data []byte) []byte {
 	return binary.BigEndian.AppendUint32(out, sealSum(name, out))
 }
 
-// unseal returns the data of a sealed file, or ErrDamaged.
+// unseal returns the data of a sealed file, or ErrCorrupt.
 func unseal(name string, sealed []byte) ([]byte, error) {
 	end := len(sealed) - sealSize
 	switch {
@@ -59,7 +59,7 @@ func sealSum(name string, sealed []byte) uint32 {
 }
 
 // readSealed reads a sealed file. An error that is not fs.ErrNotExist or
-// ErrDamaged is the disk's.
+// ErrCorrupt is the disk's.
 func readSealed(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -97,13 +97,13 @@ func checkName(name string) error {
 }
 
 // ReadFile returns the content of a small file: fs.ErrNotExist if there is
-// none, ErrDamaged if it is not what WriteFile wrote.
+// none, ErrCorrupt if it is not what WriteFile wrote.
 func (d *Dir) ReadFile(name string) ([]byte, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
 	data, err := readSealed(filepath.Join(d.path, filesDir, name))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrDamaged) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrCorrupt) {
 		d.fail(fmt.Errorf("read %s: %w", name, err))
 	}
 	return data, err
@@ -133,7 +133,7 @@ func (d *Dir) WriteFile(name string, data []byte) error {
 	defer d.watch.end(d.watch.begin(opFileWrite))
 	path := filepath.Join(d.path, filesDir, name)
 	err := d.disk.writeSynced(path+tempSuffix, seal(name, data))
-	if Full(err) {
+	if IsDiskFull(err) {
 		return errors.Join(fmt.Errorf("write %s: %w", name, err), d.disk.Remove(path+tempSuffix))
 	}
 	if err == nil {

@@ -122,14 +122,14 @@ func writeSnapshot(t testing.TB, s *Snapshots, index uint64, content string) {
 }
 
 // observe opens a directory and tells what each part of it says. A part that is
-// refused is absent; errors other than ErrDamaged and ErrForeign are told.
+// refused is absent; errors other than ErrCorrupt and ErrForeign are told.
 func observe(path string) (parts map[string]string) {
 	parts = map[string]string{}
 	note := func(part, what string, err error) {
 		switch {
 		case err == nil:
 			parts[part] = what
-		case !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrForeign):
+		case !errors.Is(err, ErrCorrupt) && !errors.Is(err, ErrForeign):
 			parts[part] = "unexpected error: " + err.Error()
 		}
 	}

@@ -27,7 +27,7 @@ func fullDisk(t *testing.T, size string) (path string, fill func(ballast string)
 		for err == nil {
 			_, err = f.Write(make([]byte, 4096))
 		}
-		if !Full(err) {
+		if !IsDiskFull(err) {
 			t.Fatal(err)
 		}
 	}
@@ -82,15 +82,15 @@ func TestFullDisk(t *testing.T) {
 	go func() { // which a fatal error ends
 		defer close(done)
 		must(t, d.WriteFile("probe", []byte("old")))
-		if err := snapshot(1000); !Full(err) {
+		if err := snapshot(1000); !IsDiskFull(err) {
 			t.Errorf("a snapshot larger than the disk: %v", err)
 		}
 		appends(20) // into the next segment
 		ballast := fill()
-		if err := d.WriteFile("probe", []byte("new")); !Full(err) {
+		if err := d.WriteFile("probe", []byte("new")); !IsDiskFull(err) {
 			t.Errorf("a file on a full disk: %v", err)
 		}
-		if err := snapshot(1); !Full(err) {
+		if err := snapshot(1); !IsDiskFull(err) {
 			t.Errorf("a snapshot on a full disk: %v", err)
 		}
 		if b, err := d.ReadFile("probe"); string(b) != "old" {

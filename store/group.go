@@ -144,7 +144,7 @@ func (g *GroupLog) find(index uint64) ([]byte, place, error) {
 func (g *GroupLog) read(index uint64, at place) ([]byte, error) {
 	defer g.logs.dir.watch.end(g.logs.dir.watch.begin(opLogRead))
 	v, err := g.logs.journal.Read(at.segment, at.addr, int(at.size))
-	if errors.Is(err, journal.ErrDamaged) {
+	if errors.Is(err, journal.ErrCorrupt) {
 		err = damagedf(logsDir, "%v", err)
 	}
 	if err != nil {

@@ -51,7 +51,7 @@ type Logs struct {
 var errDropped = fmt.Errorf("store: the group's log was dropped: %w", fs.ErrClosed)
 
 // Logs opens the partitions' log, or returns it if it is open. Everything in it
-// is verified first. ErrDamaged means that no group's log can be used (see
+// is verified first. ErrCorrupt means that no group's log can be used (see
 // QuarantineLogs); damage that concerns one group only is told by Groups and by
 // that group's Open.
 func (d *Dir) Logs() (*Logs, error) {
@@ -181,7 +181,7 @@ func (l *Logs) Create(group uint32, replica string) (*GroupLog, error) {
 }
 
 // Open returns the log of a replica that was created before, the same each time:
-// fs.ErrNotExist if the node has none of that group and name, ErrDamaged if it
+// fs.ErrNotExist if the node has none of that group and name, ErrCorrupt if it
 // was found damaged, or lies in quarantine.
 func (l *Logs) Open(group uint32, replica string) (*GroupLog, error) {
 	l.admin.Lock()
@@ -212,7 +212,7 @@ func (l *Logs) Drop(group uint32) error {
 
 // Quarantine deletes a group's log, because it or a snapshot is damaged, and
 // remembers the replica's name, so that nobody uses it again. Its Raft must have
-// stopped. What could be read is kept, see Remains.
+// stopped. What could be read is kept, see Salvage.
 func (l *Logs) Quarantine(group uint32) error {
 	l.admin.Lock()
 	defer l.admin.Unlock()

@@ -104,7 +104,7 @@ func TestQuarantine(t *testing.T) {
 	must(t, err)
 	must(t, l.Quarantine(1))
 	for range 2 { // now, and after a restart
-		if _, err := l.Open(1, "node.1"); !errors.Is(err, ErrDamaged) {
+		if _, err := l.Open(1, "node.1"); !errors.Is(err, ErrCorrupt) {
 			t.Fatalf("Open of a quarantined replica: %v", err)
 		}
 		if _, err := l.Create(1, "node.1"); err == nil {
@@ -240,8 +240,8 @@ func TestLostLogs(t *testing.T) {
 			test.damage(t, path)
 
 			d = open(t, path, Options{})
-			if _, err := d.Logs(); !errors.Is(err, ErrDamaged) {
-				t.Fatalf("Logs: %v, want ErrDamaged", err)
+			if _, err := d.Logs(); !errors.Is(err, ErrCorrupt) {
+				t.Fatalf("Logs: %v, want ErrCorrupt", err)
 			}
 			for range 2 { // a crash in the middle leads to a second time
 				lost, err := d.QuarantineLogs()
@@ -311,8 +311,8 @@ func TestLostSegment(t *testing.T) {
 				l, err = d.Logs()
 				must(t, err)
 				for _, info := range l.Groups() {
-					if _, err := l.Open(info.Group, info.Replica); !errors.Is(err, ErrDamaged) || !errors.Is(info.Err, ErrDamaged) {
-						t.Fatalf("group %d: %v and %v, want ErrDamaged", info.Group, err, info.Err)
+					if _, err := l.Open(info.Group, info.Replica); !errors.Is(err, ErrCorrupt) || !errors.Is(info.Err, ErrCorrupt) {
+						t.Fatalf("group %d: %v and %v, want ErrCorrupt", info.Group, err, info.Err)
 					}
 				}
 				if n := len(l.Groups()); n != groups {
@@ -372,10 +372,10 @@ func TestOneGroupDamaged(t *testing.T) {
 			for i := range uint64(2) { // the rotten segment is the newest, and then it is not
 				d, l = openLogs(t, path)
 				_, err := l.Open(1, "node.1")
-				if !errors.Is(err, ErrDamaged) || i == 0 && !strings.Contains(err.Error(), test.says) {
-					t.Fatalf("Open: %v, want ErrDamaged of %s", err, test.says)
+				if !errors.Is(err, ErrCorrupt) || i == 0 && !strings.Contains(err.Error(), test.says) {
+					t.Fatalf("Open: %v, want ErrCorrupt of %s", err, test.says)
 				}
-				if infos := l.Groups(); infos[0].Err != nil || !errors.Is(infos[1].Err, ErrDamaged) {
+				if infos := l.Groups(); infos[0].Err != nil || !errors.Is(infos[1].Err, ErrCorrupt) {
 					t.Fatalf("the register says %v", infos)
 				}
 				healthy, err = l.Open(0, "node.1")
@@ -455,7 +455,7 @@ func TestDamageBehindASnapshot(t *testing.T) {
 				must(t, err)
 				g, err = l.Open(1, "node.1")
 				if test.first == 0 {
-					if !errors.Is(err, ErrDamaged) {
+					if !errors.Is(err, ErrCorrupt) {
 						t.Errorf("it opens: %v", err)
 					}
 				} else {

@@ -45,7 +45,7 @@ func (d *Dir) quarantineLogs() ([]GroupInfo, error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		r = register{}
-	case errors.Is(err, ErrDamaged):
+	case errors.Is(err, ErrCorrupt):
 		if err := d.moveAside(registerFile, n); err != nil {
 			return nil, err
 		}

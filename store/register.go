@@ -18,7 +18,7 @@ type GroupInfo struct {
 	// Quarantined: its data was damaged and thrown away. The name must not be
 	// used again: it has voted, and acknowledged, what it no longer knows.
 	Quarantined bool
-	// Err is what was found wrong when the log was opened (ErrDamaged), or nil.
+	// Err is what was found wrong when the log was opened (ErrCorrupt), or nil.
 	Err error
 	// was is the replica's name before a Rename that may not have reached the log.
 	was string
@@ -117,7 +117,7 @@ func checkReplica(replica string) error {
 }
 
 // Replicas returns the register, by group, also when the log itself is damaged;
-// ErrDamaged if the register is.
+// ErrCorrupt if the register is.
 func (d *Dir) Replicas() ([]GroupInfo, error) {
 	r, err := d.readRegister()
 	if err != nil {

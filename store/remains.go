@@ -59,7 +59,7 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 	}
 	if err = errors.Join(err, f.Close()); err != nil || n == 0 {
 		removed := d.disk.Remove(path + tempSuffix)
-		if covered := d.covered(group); Full(err) && removed == nil && first <= covered {
+		if covered := d.covered(group); IsDiskFull(err) && removed == nil && first <= covered {
 			return d.saveEntries(group, covered+1, last, read) // the others are in a snapshot
 		}
 		return errors.Join(err, removed)
@@ -130,10 +130,10 @@ func (g *GroupLog) saveWhole() error {
 	})
 }
 
-// Remains is what is left of a group whose replica here is damaged: the newest snapshot that is whole,
+// Salvage is what is left of a group whose replica here is damaged: the newest snapshot that is whole,
 // as a raft.SnapshotStore to read from, and the entries of the log that could be read, some of which may
 // be missing. Close it.
-type Remains struct {
+type Salvage struct {
 	*Snapshots
 	group   uint32
 	f       *os.File
@@ -148,8 +148,8 @@ type span struct {
 	size uint32
 }
 
-// Remains opens what is left of a group, which may be nothing.
-func (d *Dir) Remains(group uint32) (*Remains, error) {
+// Salvage opens what is left of a group, which may be nothing.
+func (d *Dir) Salvage(group uint32) (*Salvage, error) {
 	if d.opts.SnapshotsOf == nil {
 		return nil, errors.New("store: nobody has said where a group's snapshots are")
 	}
@@ -157,7 +157,7 @@ func (d *Dir) Remains(group uint32) (*Remains, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Remains{Snapshots: s, group: group, entries: map[uint64]span{}}
+	r := &Salvage{Snapshots: s, group: group, entries: map[uint64]span{}}
 	r.f, err = os.Open(filepath.Join(s.path, entriesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, nil
@@ -170,7 +170,7 @@ func (d *Dir) Remains(group uint32) (*Remains, error) {
 }
 
 // scan notes where the entries are, up to a place that cannot be read.
-func (r *Remains) scan() {
+func (r *Salvage) scan() {
 	b := bufio.NewReaderSize(r.f, snapshotBuffer)
 	head := make([]byte, entryHead)
 	for at := int64(entryHead); ; {
@@ -194,23 +194,23 @@ func (r *Remains) scan() {
 }
 
 // List returns the newest snapshot that is whole, or nothing if there is none.
-func (r *Remains) List() ([]*raft.SnapshotMeta, error) {
+func (r *Salvage) List() ([]*raft.SnapshotMeta, error) {
 	ids, err := r.ids()
 	for _, id := range ids {
 		meta, content, err := r.Open(id)
 		if err == nil {
 			return []*raft.SnapshotMeta{meta}, content.Close()
 		}
-		if !errors.Is(err, ErrDamaged) {
+		if !errors.Is(err, ErrCorrupt) {
 			return nil, err
 		}
 	}
 	return nil, err
 }
 
-// PutAside moves the snapshots that are newer than the one that is whole, and so damaged, to
+// QuarantineCorruptSnapshots moves the snapshots that are newer than the one that is whole, and so damaged, to
 // quarantine/: the next one that is made is the newest then, and making it does not delete the whole one.
-func (r *Remains) PutAside() error {
+func (r *Salvage) QuarantineCorruptSnapshots() error {
 	whole, err := r.List()
 	if err != nil {
 		return err
@@ -229,10 +229,10 @@ func (r *Remains) PutAside() error {
 }
 
 // Entries are the indexes of the first and the last entry that are left; 0, 0 if none is.
-func (r *Remains) Entries() (first, last uint64) { return r.first, r.last }
+func (r *Salvage) Entries() (first, last uint64) { return r.first, r.last }
 
 // GetLog reads an entry: raft.ErrLogNotFound if it is missing.
-func (r *Remains) GetLog(index uint64, l *raft.Log) error {
+func (r *Salvage) GetLog(index uint64, l *raft.Log) error {
 	s, ok := r.entries[index]
 	if !ok {
 		return raft.ErrLogNotFound
@@ -249,7 +249,7 @@ func (r *Remains) GetLog(index uint64, l *raft.Log) error {
 }
 
 // Release moves the entries to quarantine/ as well: all that could be made of them is in a snapshot.
-func (r *Remains) Release() error {
+func (r *Salvage) Release() error {
 	to := filepath.Join(r.dir.path, quarantineDir, r.name+"-"+entriesFile)
 	err := r.dir.disk.Rename(filepath.Join(r.path, entriesFile), to)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -259,7 +259,7 @@ func (r *Remains) Release() error {
 }
 
 // Close closes the file of the entries.
-func (r *Remains) Close() error {
+func (r *Salvage) Close() error {
 	if r.f == nil {
 		return nil
 	}

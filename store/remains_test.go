@@ -58,16 +58,16 @@ func TestRemains(t *testing.T) {
 				if test.snapshot { // the log does not know of that: its owner does
 					must(t, l.Quarantine(1))
 				}
-				if _, err := l.Open(1, "node.1"); !errors.Is(err, ErrDamaged) {
+				if _, err := l.Open(1, "node.1"); !errors.Is(err, ErrCorrupt) {
 					t.Errorf("it opens: %v", err)
 				}
 				wantRemains(t, d, whole, last, map[bool]uint64{true: hit}[test.entry])
 				must(t, d.Close())
 			}
 			d = open(t, path, o)
-			left, err := d.Remains(1)
+			left, err := d.Salvage(1)
 			must(t, err)
-			must(t, left.PutAside())
+			must(t, left.QuarantineCorruptSnapshots())
 			sink, err := left.Create(1, last, 1, raft.Configuration{}, 0, nil) // a crash may come before it is whole
 			must(t, err)
 			wantRemains(t, d, whole, last, map[bool]uint64{true: hit}[test.entry])
@@ -80,7 +80,7 @@ func TestRemains(t *testing.T) {
 // there but one; 0: none is missing.
 func wantRemains(t *testing.T, d *Dir, whole, last, missing uint64) {
 	t.Helper()
-	left, err := d.Remains(1)
+	left, err := d.Salvage(1)
 	must(t, err)
 	defer left.Close()
 	list, err := left.List()
@@ -114,7 +114,7 @@ func TestScrapsAreNotWhole(t *testing.T) {
 	d = open(t, path, Options{})
 	l, err := d.Logs()
 	must(t, err)
-	if _, err := l.Open(0, "node.1"); !errors.Is(err, ErrDamaged) {
+	if _, err := l.Open(0, "node.1"); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("it opens: %v", err)
 	}
 }

@@ -18,8 +18,8 @@ import (
 // have the same partitions and run out of it in the same moment, and without snapshots
 // they can go on for as long as it takes somebody to look.
 
-// Full reports whether an error only says that the disk has no room, or the user no quota.
-func Full(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
+// IsDiskFull reports whether an error only says that the disk has no room, or the user no quota.
+func IsDiskFull(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
 
 const (
 	// reserveFile only takes room. It is given up when the disk has none left for a small file
@@ -44,7 +44,7 @@ func (d *Dir) setAside() {
 // writeVital is writeSealed for files that the logs cannot do without.
 func (d *Dir) writeVital(path string, data []byte) error {
 	err := d.disk.writeSealed(path, data)
-	if !Full(err) {
+	if !IsDiskFull(err) {
 		return err
 	}
 	d.reserve.Lock()
@@ -65,9 +65,9 @@ func (d *Dir) Free() (uint64, error) {
 	return disk.Bavail * uint64(disk.Bsize), nil
 }
 
-// Tight reports whether the disk has so little left that snapshots leave it to the logs, or hardly
+// LowOnSpace reports whether the disk has so little left that snapshots leave it to the logs, or hardly
 // more than when one did not fit.
-func (d *Dir) Tight() bool {
+func (d *Dir) LowOnSpace() bool {
 	free, err := d.Free()
 	short := d.short.Load()
 	return err == nil && (free < d.room() || free < short+short/8)
@@ -76,7 +76,7 @@ func (d *Dir) Tight() bool {
 // room is what the next two segments of the logs take.
 func (d *Dir) room() uint64 { return 2 * uint64(cmp.Or(d.opts.Segment, journal.DefaultSize)) }
 
-// leaveRoom refuses (see Full) to write more of a snapshot, of which so much is written, when the
+// leaveRoom refuses (see IsDiskFull) to write more of a snapshot, of which so much is written, when the
 // disk has less than the next two segments of the logs take.
 func (s *Snapshots) leaveRoom(written uint64) error { return s.leave(s.dir.room(), written) }
 

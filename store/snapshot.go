@@ -134,7 +134,7 @@ func (s *Snapshots) ids() ([]string, error) {
 	return ids, nil
 }
 
-// List returns the newest snapshot, or nothing if there is none; ErrDamaged if
+// List returns the newest snapshot, or nothing if there is none; ErrCorrupt if
 // its header is.
 func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 	defer s.dir.watch.end(s.dir.watch.begin(opSnapshotRead))
@@ -150,8 +150,8 @@ func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 }
 
 // Open verifies a whole snapshot, and returns it for reading if it is what was
-// written, ErrDamaged otherwise. Damage that happens after the check gives
-// ErrDamaged instead of the last bytes.
+// written, ErrCorrupt otherwise. Damage that happens after the check gives
+// ErrCorrupt instead of the last bytes.
 func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	f, meta, at, err := openSnapshot(s.path, id)
 	if err != nil {
@@ -186,7 +186,7 @@ func (s *Snapshots) content(f *os.File, meta *raft.SnapshotMeta, at int64) (*con
 }
 
 // Verify checks the newest snapshot whole, and that a log with the entries
-// first..last (0, 0: none) goes on from it. ErrDamaged means that the replica
+// first..last (0, 0: none) goes on from it. ErrCorrupt means that the replica
 // cannot be started.
 func (s *Snapshots) Verify(first, last uint64) error {
 	return again(func() error { return s.verify(first, last) })
@@ -279,7 +279,7 @@ func (k *sink) try(step func() error) error {
 	if err != nil {
 		err = fmt.Errorf("write a snapshot of %s: %w", k.store.name, err)
 	}
-	if err != nil && !Full(err) {
+	if err != nil && !IsDiskFull(err) {
 		k.store.dir.fail(err)
 	}
 	return err

@@ -182,7 +182,7 @@ func TestSnapshotVerify(t *testing.T) {
 		first, last uint64
 		ok          bool
 	}{{0, 0, true}, {1, 30, true}, {1, 200, true}, {100, 200, true}, {101, 200, true}, {102, 200, false}} {
-		if err := s.Verify(test.first, test.last); (err == nil) != test.ok || err != nil && !errors.Is(err, ErrDamaged) {
+		if err := s.Verify(test.first, test.last); (err == nil) != test.ok || err != nil && !errors.Is(err, ErrCorrupt) {
 			t.Errorf("a log %d..%d behind a snapshot of 100: %v", test.first, test.last, err)
 		}
 	}
@@ -196,11 +196,11 @@ func TestSnapshotVerify(t *testing.T) {
 		"cut": b[:len(b)-1], "longer": append(bytes.Clone(b), 0), "empty": nil,
 	} {
 		must(t, os.WriteFile(file, bad, 0o600))
-		if err := s.Verify(0, 0); !errors.Is(err, ErrDamaged) {
-			t.Errorf("%s: Verify says %v, want ErrDamaged", name, err)
+		if err := s.Verify(0, 0); !errors.Is(err, ErrCorrupt) {
+			t.Errorf("%s: Verify says %v, want ErrCorrupt", name, err)
 		}
-		if _, _, err := s.Open(ids[0]); !errors.Is(err, ErrDamaged) {
-			t.Errorf("%s: Open says %v, want ErrDamaged", name, err)
+		if _, _, err := s.Open(ids[0]); !errors.Is(err, ErrCorrupt) {
+			t.Errorf("%s: Open says %v, want ErrCorrupt", name, err)
 		}
 		if metas, err := s.List(); err == nil && metas[0].Index != 100 {
 			t.Errorf("%s: raft is offered a snapshot of %d", name, metas[0].Index)
@@ -211,8 +211,8 @@ func TestSnapshotVerify(t *testing.T) {
 	_, content, err := s.Open(ids[0])
 	must(t, err)
 	must(t, os.WriteFile(file, bytes.Replace(b, []byte("new"), []byte("nww"), 1), 0o600))
-	if _, err := io.ReadAll(content); !errors.Is(err, ErrDamaged) {
-		t.Errorf("content that changed while it was read: %v, want ErrDamaged", err)
+	if _, err := io.ReadAll(content); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("content that changed while it was read: %v, want ErrCorrupt", err)
 	}
 	must(t, content.Close())
 	// Who knows the size, as a leader that sends it does, may never ask for the end.
@@ -220,8 +220,8 @@ func TestSnapshotVerify(t *testing.T) {
 	meta, content, err := s.Open(ids[0])
 	must(t, err)
 	must(t, os.WriteFile(file, bytes.Replace(b, []byte("new"), []byte("nww"), 1), 0o600))
-	if sent, err := io.ReadAll(io.LimitReader(content, meta.Size)); !errors.Is(err, ErrDamaged) {
-		t.Errorf("of content that changed %q is sent, with the error %v, want ErrDamaged", sent, err)
+	if sent, err := io.ReadAll(io.LimitReader(content, meta.Size)); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("of content that changed %q is sent, with the error %v, want ErrCorrupt", sent, err)
 	}
 	must(t, content.Close())
 }

@@ -147,7 +147,7 @@ func openSnapshot(dir, id string) (f *os.File, meta *raft.SnapshotMeta, content 
 	return f, meta, content, nil
 }
 
-// contentReader reads a snapshot's content and gives ErrDamaged instead of its last
+// contentReader reads a snapshot's content and gives ErrCorrupt instead of its last
 // bytes if it is not what was written: who knows the size may ask for no more, and
 // who was sent it all would take it for whole.
 type contentReader struct {

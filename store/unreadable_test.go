@@ -66,7 +66,7 @@ func TestUnreadableSector(t *testing.T) {
 		t.Fatalf("one bad sector, and no partition can be opened: %v", err)
 	}
 	for group := range uint32(3) {
-		if _, err := l.Open(group, "node.1"); (err == nil) != (group != 1) || err != nil && !errors.Is(err, ErrDamaged) {
+		if _, err := l.Open(group, "node.1"); (err == nil) != (group != 1) || err != nil && !errors.Is(err, ErrCorrupt) {
 			t.Errorf("the log of group %d: %v", group, err)
 		}
 	}
@@ -111,7 +111,7 @@ func TestDiskWasAway(t *testing.T) {
 		must(t, d.Close())
 		for range 2 { // a node that cannot start is started again
 			d = open(t, path, Options{FS: away{reads: &reads}})
-			if l, err = d.Logs(); err == nil || errors.Is(err, ErrDamaged) {
+			if l, err = d.Logs(); err == nil || errors.Is(err, ErrCorrupt) {
 				break
 			}
 			must(t, d.Close())
@@ -133,7 +133,7 @@ func TestReadsAgain(t *testing.T) {
 			}
 			return nil
 		})
-		if n != tries || errors.Is(err, ErrDamaged) != (fails >= tries) {
+		if n != tries || errors.Is(err, ErrCorrupt) != (fails >= tries) {
 			t.Errorf("a disk that fails %d times was read %d times: %v", fails, n, err)
 		}
 	}
@@ -152,10 +152,10 @@ func TestUnreadableFile(t *testing.T) {
 		must(t, os.Remove(filepath.Join(path, name)))
 		must(t, os.Symlink(unreadable, filepath.Join(path, name)))
 	}
-	if err := s.Verify(0, 0); !errors.Is(err, ErrDamaged) {
-		t.Errorf("a snapshot: %v, want ErrDamaged", err)
+	if err := s.Verify(0, 0); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("a snapshot: %v, want ErrCorrupt", err)
 	}
-	if _, err := readSealed(filepath.Join(path, filesDir, "identity")); !errors.Is(err, ErrDamaged) {
-		t.Errorf("a small file: %v, want ErrDamaged", err)
+	if _, err := readSealed(filepath.Join(path, filesDir, "identity")); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("a small file: %v, want ErrCorrupt", err)
 	}
 }

@@ -12,12 +12,12 @@ import (
 // would have a voter less until they are copied.
 func GiveBack(row controller.Partition, c controller.TargetChange, members []Member) (back []fsm.Replica) {
 	for _, w := range c.Target {
-		if row.Wishes(w.Node) {
+		if row.HasTarget(w.Node) {
 			continue
 		}
 		var newest fsm.Replica
 		for _, m := range members {
-			if m.Replica.Node == w.Node && m.Alive && !row.GivenUp(m.Replica) && m.Replica.Incarnation > newest.Incarnation {
+			if m.Replica.Node == w.Node && m.Alive && !row.Fenced(m.Replica) && m.Replica.Incarnation > newest.Incarnation {
 				newest = m.Replica
 			}
 		}

@@ -63,7 +63,7 @@ func (m *rows) live() (voters, live int) {
 func (m *rows) wish(nodes []fsm.NodeID) {
 	c := controller.TargetChange{Preferred: nodes[0]}
 	for _, n := range nodes {
-		c.Target = append(c.Target, controller.Wish{Node: n, Voter: true})
+		c.Target = append(c.Target, controller.DesiredReplica{Node: n, Voter: true})
 	}
 	back := GiveBack(m.row, c, m.view())
 	var target []controller.TargetReplica

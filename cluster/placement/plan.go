@@ -425,7 +425,7 @@ func (p *planner) changes() []Change {
 		c.Partition, c.Epoch, c.Preferred = wish.ID, wish.Epoch, p.nodes[r.leader].ID
 		slices.Sort(r.set)
 		for _, n := range r.set {
-			c.Target = append(c.Target, controller.Wish{Node: p.nodes[n].ID, Voter: p.voter(i, n)})
+			c.Target = append(c.Target, controller.DesiredReplica{Node: p.nodes[n].ID, Voter: p.voter(i, n)})
 		}
 		if c.Reason == "" {
 			c.Reason = ReasonJoin

@@ -16,7 +16,7 @@ func (w *whole) missed(id fsm.NodeID) bool {
 	live, dead := 0, 0
 	for _, m := range w.present() {
 		switch {
-		case m.ID == id || m.Duty == controller.Leaving:
+		case m.ID == id || m.AdminState == controller.Leaving:
 		case w.up[m.ID]:
 			live++
 		default:
@@ -33,7 +33,7 @@ func (w *whole) event(zones []string) {
 	members := w.present()
 	m := members[rapid.IntRange(0, len(members)-1).Draw(w.t, "who")]
 	what := rapid.SampledFrom([]string{"join", "join", "die", "die", "return", "return", "damage", "leave", "drain", "serve"}).Draw(w.t, "event")
-	duty := func(d controller.Duty) { w.do(&controller.SetDuty{Now: w.now, Node: m.ID, Duty: d}) }
+	duty := func(d controller.AdminState) { w.do(&controller.SetAdminState{Now: w.now, Node: m.ID, AdminState: d}) }
 	w.note("%s: %s", m.ID, what)
 	switch {
 	case what == "join" && len(members) < 9:
@@ -51,7 +51,7 @@ func (w *whole) event(zones []string) {
 		w.up[m.ID] = true
 	case what == "leave" && w.up[m.ID] == (m.State == controller.Alive) && !w.missed(m.ID):
 		duty(controller.Leaving)
-	case what == "drain" && m.Duty == controller.Serving:
+	case what == "drain" && m.AdminState == controller.Serving:
 		duty(controller.Draining)
 	case what == "serve":
 		duty(controller.Serving)
@@ -91,7 +91,7 @@ func TestWholeComesToRest(t *testing.T) {
 func (w *whole) mustBeWhole() {
 	stay, live := 0, 0
 	for _, m := range w.present() {
-		if m.Duty != controller.Leaving {
+		if m.AdminState != controller.Leaving {
 			stay++
 			if w.up[m.ID] {
 				live++

@@ -40,11 +40,11 @@ type copies struct {
 func newWhole(t *rapid.T, partitions, fill int) *whole {
 	w := &whole{t: t, m: controller.New(), up: map[fsm.NodeID]bool{}, downAt: map[fsm.NodeID]int{}, fill: fill}
 	founder := w.member("")
-	w.do(&controller.Found{
+	w.do(&controller.Bootstrap{
 		Cluster: "C", Now: 1, Partitions: partitions, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
 		Member: founder, Tokens: []controller.Token{{ID: "j", Role: "join", Hash: [32]byte{1}}},
 	})
-	founded := &controller.MarkFounded{}
+	founded := &controller.MarkBootstrapped{}
 	for _, row := range w.m.State().Partitions() {
 		founded.Partitions = append(founded.Partitions, row.ID)
 		r := row.Target[0].Replica
@@ -205,15 +205,15 @@ func (w *whole) view() (v View, renew []controller.TargetChange) {
 	for _, m := range w.present() {
 		down := m.State == controller.Down
 		v.Nodes = append(v.Nodes, Node{
-			ID: m.ID, Zone: m.Zone, Leaving: m.Duty == controller.Leaving, Shun: down || m.Duty == controller.Draining,
-			Dead: down && (m.Duty == controller.Leaving || w.turns-w.downAt[m.ID] >= 3),
+			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == controller.Leaving, Shun: down || m.AdminState == controller.Draining,
+			Dead: down && (m.AdminState == controller.Leaving || w.turns-w.downAt[m.ID] >= 3),
 		})
 	}
 	for i, row := range v.Table {
 		g := w.groups[i]
 		c := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
 		for _, t := range row.Target {
-			c.Target = append(c.Target, controller.Wish{Node: t.Replica.Node, Voter: t.Voter})
+			c.Target = append(c.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
 			if w.up[t.Replica.Node] && g.damaged[t.Replica.Node] == t.Replica {
 				c.Renew = append(c.Renew, t.Replica.Node)
 			}
@@ -242,12 +242,12 @@ func (w *whole) place() bool {
 		w.do(&controller.SetTargets{Changes: renew})
 		return true
 	}
-	cmd := &controller.GiveBack{}
+	cmd := &controller.ReuseReplicas{}
 	for _, c := range Plan(v) {
 		w.note("partition %d: %s, %v led by %s", c.Partition, c.Reason, c.Target, c.Preferred)
 		cmd.Changes = append(cmd.Changes, c.TargetChange)
 		for _, r := range GiveBack(v.Table[c.Partition], c.TargetChange, w.look(w.groups[c.Partition])) {
-			cmd.Keep = append(cmd.Keep, controller.Kept{Partition: c.Partition, Replica: r})
+			cmd.Keep = append(cmd.Keep, controller.ReusedReplica{Partition: c.Partition, Replica: r})
 		}
 	}
 	if len(cmd.Changes) > 0 {
@@ -260,7 +260,7 @@ func (w *whole) place() bool {
 func (w *whole) holds(id fsm.NodeID) bool {
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
-		if row.Wishes(id) || w.up[id] && !g.runs[id].IsZero() || slices.ContainsFunc(w.look(g), func(m Member) bool { return m.Replica.Node == id }) {
+		if row.HasTarget(id) || w.up[id] && !g.runs[id].IsZero() || slices.ContainsFunc(w.look(g), func(m Member) bool { return m.Replica.Node == id }) {
 			return true
 		}
 	}
@@ -282,7 +282,7 @@ func (w *whole) turn() bool {
 	}
 	changed := w.place()
 	for _, m := range w.present() {
-		if m.Duty == controller.Leaving && !w.holds(m.ID) {
+		if m.AdminState == controller.Leaving && !w.holds(m.ID) {
 			w.do(&controller.RemoveMember{Now: w.now, Node: m.ID})
 			w.up[m.ID] = false
 		}

@@ -37,7 +37,7 @@ func newWorld(partitions int) *world {
 	for i := range partitions {
 		w.next++
 		w.table = append(w.table, controller.Partition{
-			ID: fsm.PartitionID(i), Preferred: name(0), Founded: true,
+			ID: fsm.PartitionID(i), Preferred: name(0), Bootstrapped: true,
 			Target: []controller.TargetReplica{{Replica: fsm.Replica{Node: name(0), Incarnation: w.next}, Voter: true}},
 		})
 	}
@@ -213,7 +213,7 @@ func (w *world) leaver(row controller.Partition, c Change) *Node {
 }
 
 func wishes(c Change, id fsm.NodeID) bool {
-	return slices.ContainsFunc(c.Target, func(w controller.Wish) bool { return w.Node == id })
+	return slices.ContainsFunc(c.Target, func(w controller.DesiredReplica) bool { return w.Node == id })
 }
 
 func (w *world) sameSet(row controller.Partition, c Change) bool {

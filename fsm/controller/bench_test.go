@@ -35,9 +35,9 @@ func full(b *testing.B) *Machine {
 func BenchmarkApply(b *testing.B) {
 	states := [2]string{"paused", "open"}
 	for name, command := range map[string]func(i int) Command{
-		"member": func(i int) Command { return &SetDuty{Now: 3, Node: "m7", Duty: Duty(i % 2)} },
+		"member": func(i int) Command { return &SetAdminState{Now: 3, Node: "m7", AdminState: AdminState(i % 2)} },
 		"targets": func(i int) Command {
-			return &SetTargets{[]TargetChange{{Partition: 1, Epoch: uint64(i + 1), Target: []Wish{{"m1", true}, {"m2", true}, {"m3", true}}, Preferred: "m1"}}}
+			return &SetTargets{[]TargetChange{{Partition: 1, Epoch: uint64(i + 1), Target: []DesiredReplica{{"m1", true}, {"m2", true}, {"m3", true}}, Preferred: "m1"}}}
 		},
 		"hunt": func(i int) Command { return &SetHuntState{Now: 3, Hunt: "h05000", State: states[i%2]} },
 		"register": func(i int) Command {

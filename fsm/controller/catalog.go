@@ -29,7 +29,7 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 	}
 	h := &Hunt{
 		ID: c.Hunt, Incarnation: t.nextHunt, Version: 1, Document: 1,
-		State: c.State, Hash: c.Hash, Created: c.Now, Turned: c.Now,
+		State: c.State, Hash: c.Hash, Created: c.Now, Transitioned: c.Now,
 	}
 	t.nextHunt++
 	t.storeHunt(h)
@@ -94,7 +94,7 @@ func (t *tx) setHuntState(c *SetHuntState) Result {
 func (t *tx) turn(h *Hunt, state string, now fsm.Time) {
 	const open = "open"
 	if t.level < LevelTurned || (h.State == open) != (state == open) {
-		h.Turned = now
+		h.Transitioned = now
 	}
 	h.State = state
 }
@@ -120,7 +120,7 @@ func (t *tx) deleteHunt(c *DeleteHunt) Result {
 	t.hunts = t.hunts.without(old.ID)
 	t.byIncarnation = t.byIncarnation.without(old.Incarnation)
 	gone := *old
-	gone.Turned = c.Now
+	gone.Transitioned = c.Now
 	t.deleted = t.deleted.with(gone.Incarnation, &gone)
 	t.dropTokens(old.ID) // its organizers are not those of the id's next life
 	t.catalogVersion = t.version

@@ -29,7 +29,7 @@ func (s *State) derive() {
 
 // check returns an error that names the invariant of State that is broken.
 func (s *State) check() error {
-	if !s.Founded() {
+	if !s.Bootstrapped() {
 		return s.checkEmpty()
 	}
 	for _, check := range []func() error{
@@ -95,7 +95,7 @@ func (s *State) checkTarget(p *Partition) error {
 		if i > 0 && p.Target[i-1].Replica.Node >= r.Replica.Node {
 			return broken(4, "the target of partition %d is out of order", p.ID)
 		}
-		if p.GivenUp(r.Replica) {
+		if p.Fenced(r.Replica) {
 			return broken(12, "partition %d wishes %s, which was given up", p.ID, r.Replica)
 		}
 		leads = leads || r.Voter && r.Replica.Node == p.Preferred
@@ -103,7 +103,7 @@ func (s *State) checkTarget(p *Partition) error {
 	if p.Base >= s.nextReplica || p.Adopt.Incarnation >= max(p.Base, 1) || (p.Base == 0) != p.Adopt.IsZero() {
 		return broken(12, "partition %d begins with %d out of %s", p.ID, p.Base, p.Adopt)
 	}
-	if p.Base > 0 && !p.Founded && (p.Adopt.Incarnation != 0 || len(p.Target) != 1 || p.Target[0].Replica != p.first()) {
+	if p.Base > 0 && !p.Bootstrapped && (p.Adopt.Incarnation != 0 || len(p.Target) != 1 || p.Target[0].Replica != p.first()) {
 		return broken(13, "partition %d is being founded anew by %s, and wished on %v", p.ID, p.first(), p.Target)
 	}
 	if n := len(p.Target); !leads || n < 1 || n > MaxReplicas {
@@ -142,7 +142,7 @@ func distinctBelow(ns []uint64, limit uint64) bool {
 func (s *State) checkMembers() error {
 	names := map[string]bool{}
 	for id, m := range s.members.all() {
-		if m.State > Left || m.Duty > Leaving || m.validate() != nil {
+		if m.State > Left || m.AdminState > Leaving || m.validate() != nil {
 			return broken(6, "member %s is not valid", id)
 		}
 		if m.State == Left {

@@ -120,7 +120,7 @@ func (c *codec) member(v *Member)                { v.fields(c) }
 func (c *codec) token(v *Token)                  { v.fields(c) }
 func (c *codec) snapshot(v *Snapshot)            { v.fields(c) }
 func (c *codec) targetReplica(v *TargetReplica)  { c.replica(&v.Replica); c.bool(&v.Voter) }
-func (c *codec) wish(v *Wish)                    { c.node(&v.Node); c.bool(&v.Voter) }
+func (c *codec) wish(v *DesiredReplica)          { c.node(&v.Node); c.bool(&v.Voter) }
 func (c *codec) settings(v *Settings)            { c.int64(&v.NodeTimeout); c.int64(&v.ReassignAfter) }
 
 func (c *codec) slots(v *fsm.Range) { c.uint16((*uint16)(&v.First)); c.uint16((*uint16)(&v.Last)) }
@@ -167,7 +167,7 @@ func (m *Member) fields(c *codec) {
 	c.string(&m.Version)
 	c.uint32(&m.Level)
 	c.u8((*uint8)(&m.State))
-	c.u8((*uint8)(&m.Duty))
+	c.u8((*uint8)(&m.AdminState))
 	c.time(&m.Since)
 	c.uint64(&m.Incarnation)
 	c.time(&m.Joined)
@@ -179,7 +179,7 @@ func (p *Partition) fields(c *codec) {
 	c.uint64(&p.Epoch)
 	list(c, &p.Target, (*codec).targetReplica)
 	c.node(&p.Preferred)
-	c.bool(&p.Founded)
+	c.bool(&p.Bootstrapped)
 	c.uint64(&p.Base)
 	c.replica(&p.Adopt)
 }
@@ -193,7 +193,7 @@ func (h *Hunt) fields(c *codec) {
 	c.string(&h.Reason)
 	c.hash(&h.Hash)
 	c.time(&h.Created)
-	c.time(&h.Turned)
+	c.time(&h.Transitioned)
 }
 
 func (k *Token) fields(c *codec) {

@@ -29,9 +29,9 @@ const (
 const (
 	LevelFirst      = 1 // what the first release speaks
 	LevelCheckpoint = 2 // partition.Checkpoint
-	LevelRefound    = 2 // Refound, Refounded, GiveBack
+	LevelRefound    = 2 // Recreate, MarkRecreated, ReuseReplicas
 	LevelFollow     = 3 // calls between nodes say which commands are followed
-	LevelTurned     = 4 // Hunt.Turned is of a change of state only; another reason is a change; a hunt's tokens need the hunt
+	LevelTurned     = 4 // Hunt.Transitioned is of a change of state only; another reason is a change; a hunt's tokens need the hunt
 	LevelGather     = 5 // calls between nodes say which are a crowd's
 
 	// FeatureLevel is the newest level this code speaks.
@@ -44,12 +44,12 @@ type Command interface {
 	fields(*codec)
 }
 
-// Found is the first command of a cluster; a second one is a Conflict. The
+// Bootstrap is the first command of a cluster; a second one is a Conflict. The
 // founder is its first member, holds every partition as the only voter, and is
 // the controller's first voter. Replica incarnations are given out here: the
 // founder's controller replica is 1, its replica of partition p is 2+p. The
 // cluster's feature level is the founder's.
-type Found struct {
+type Bootstrap struct {
 	Cluster    string // ULID
 	Now        fsm.Time
 	Member     Member // ID, Name, Address, HTTP, Zone, Version, Level (0 reads as 1); the rest is set here
@@ -81,7 +81,7 @@ type Settings struct {
 // than the cluster's feature level.
 type AddMember struct {
 	Now    fsm.Time
-	Member Member // as in Found
+	Member Member // as in Bootstrap
 	Token  string // id of the token
 }
 
@@ -114,12 +114,12 @@ type NodeUp struct {
 	Nodes []fsm.NodeID
 }
 
-// SetDuty records what an operator wants of a member. One that leaves may be
+// SetAdminState records what an operator wants of a member. One that leaves may be
 // told to stay as long as it has not left. One that has left is a Conflict.
-type SetDuty struct {
-	Now  fsm.Time
-	Node fsm.NodeID
-	Duty Duty
+type SetAdminState struct {
+	Now        fsm.Time
+	Node       fsm.NodeID
+	AdminState AdminState
 }
 
 // SetTargets changes the wished replicas of partitions, all or none. A target
@@ -134,32 +134,32 @@ type SetTargets struct{ Changes []TargetChange }
 type TargetChange struct {
 	Partition fsm.PartitionID
 	Epoch     uint64
-	Target    []Wish
+	Target    []DesiredReplica
 	Preferred fsm.NodeID // leader wished; one of the target's voters
 	// Renew lists nodes of the target whose replica is to be replaced by a new
 	// incarnation, because the old one is damaged or lost.
 	Renew []fsm.NodeID
 }
 
-// GiveBack is SetTargets in which nodes get back the replicas that they still
+// ReuseReplicas is SetTargets in which nodes get back the replicas that they still
 // have: a table that wished something else for a while, and wishes them again
 // before they were taken apart, need not have them made anew. Each is of a
 // partition that is changed, on a node of its new target that the row has no
 // replica on, was given out and not given up (Invalid), and is nobody's else
 // (Conflict). LevelRefound.
-type GiveBack struct {
+type ReuseReplicas struct {
 	Changes []TargetChange
-	Keep    []Kept
+	Keep    []ReusedReplica
 }
 
-// Kept is one replica that a node gets back.
-type Kept struct {
+// ReusedReplica is one replica that a node gets back.
+type ReusedReplica struct {
 	Partition fsm.PartitionID
 	Replica   fsm.Replica
 }
 
-// Wish is one wished replica of a TargetChange.
-type Wish struct {
+// DesiredReplica is one wished replica of a TargetChange.
+type DesiredReplica struct {
 	Node  fsm.NodeID
 	Voter bool
 }
@@ -180,28 +180,28 @@ type Recovery struct {
 	Survivor  fsm.Replica
 }
 
-// Refound founds partitions anew, empty, of which no replica is left: all of them
+// Recreate founds partitions anew, empty, of which no replica is left: all of them
 // or none. Everything that was in them is gone. Each gets a new history, whose only
 // replica for now is a new incarnation on Node that begins with nothing; all
 // replicas of before are given up, for ever. A row so changed counts as not founded
-// until Refounded, and may be founded anew again while it does. Epoch is the one
+// until MarkRecreated, and may be founded anew again while it does. Epoch is the one
 // it was planned from. Conflict: the epoch moved, the table wishes a replica on a
 // member that is alive, Node is not alive, or the cluster's founder is still at it.
 // LevelRefound.
-type Refound struct{ Partitions []Refounding }
+type Recreate struct{ Partitions []Recreation }
 
-// Refounding is one partition's part of Refound.
-type Refounding struct {
+// Recreation is one partition's part of Recreate.
+type Recreation struct {
 	Partition fsm.PartitionID
 	Epoch     uint64
 	Node      fsm.NodeID
 }
 
-// Refounded records that a replica has bootstrapped the group of a partition that
-// is founded anew, so that it never does again. Only the one that Refound named
+// MarkRecreated records that a replica has bootstrapped the group of a partition that
+// is founded anew, so that it never does again. Only the one that Recreate named
 // may say so: Conflict if it was given up meanwhile. It raises the epoch; repeating
 // it changes nothing. LevelRefound.
-type Refounded struct {
+type MarkRecreated struct {
 	Partition fsm.PartitionID
 	Replica   fsm.Replica
 }
@@ -224,10 +224,10 @@ type Resume struct {
 // MaxSkip bounds Resume: counters stay far from their end.
 const MaxSkip = 1 << 52
 
-// MarkFounded records that the founder bootstrapped a partition's group, so
+// MarkBootstrapped records that the founder bootstrapped a partition's group, so
 // that nobody ever does again. It raises the epoch of those it changes. Conflict
-// for one that is founded anew: see Refounded.
-type MarkFounded struct{ Partitions []fsm.PartitionID }
+// for one that is founded anew: see MarkRecreated.
+type MarkBootstrapped struct{ Partitions []fsm.PartitionID }
 
 // PutChunk stores one part of a document (deflated JSON) under the SHA-256 of
 // the whole. Chunks come in order; a repeated chunk changes nothing. Documents

@@ -42,13 +42,13 @@ const (
 
 // blank makes an empty command of each kind.
 var blank = [kindEnd]func() Command{
-	kindFound:             func() Command { return new(Found) },
+	kindFound:             func() Command { return new(Bootstrap) },
 	kindAddMember:         func() Command { return new(AddMember) },
 	kindRemoveMember:      func() Command { return new(RemoveMember) },
 	kindRenewMember:       func() Command { return new(RenewMember) },
 	kindNodeDown:          func() Command { return new(NodeDown) },
 	kindSetTargets:        func() Command { return new(SetTargets) },
-	kindMarkFounded:       func() Command { return new(MarkFounded) },
+	kindMarkFounded:       func() Command { return new(MarkBootstrapped) },
 	kindPutChunk:          func() Command { return new(PutChunk) },
 	kindCreateHunt:        func() Command { return new(CreateHunt) },
 	kindPutHunt:           func() Command { return new(PutHunt) },
@@ -60,12 +60,12 @@ var blank = [kindEnd]func() Command{
 	kindRegisterSnapshots: func() Command { return new(RegisterSnapshots) },
 	kindSetFeatureLevel:   func() Command { return new(SetFeatureLevel) },
 	kindNodeUp:            func() Command { return new(NodeUp) },
-	kindSetDuty:           func() Command { return new(SetDuty) },
+	kindSetDuty:           func() Command { return new(SetAdminState) },
 	kindRecover:           func() Command { return new(Recover) },
 	kindResume:            func() Command { return new(Resume) },
-	kindRefound:           func() Command { return new(Refound) },
-	kindRefounded:         func() Command { return new(Refounded) },
-	kindGiveBack:          func() Command { return new(GiveBack) },
+	kindRefound:           func() Command { return new(Recreate) },
+	kindRefounded:         func() Command { return new(MarkRecreated) },
+	kindGiveBack:          func() Command { return new(ReuseReplicas) },
 }
 
 // Encode returns the log entry of a command: a version byte, a kind byte and
@@ -100,13 +100,13 @@ func Decode(entry []byte) (Command, error) {
 	return c, nil
 }
 
-func (*Found) kind() kind             { return kindFound }
+func (*Bootstrap) kind() kind         { return kindFound }
 func (*AddMember) kind() kind         { return kindAddMember }
 func (*RemoveMember) kind() kind      { return kindRemoveMember }
 func (*RenewMember) kind() kind       { return kindRenewMember }
 func (*NodeDown) kind() kind          { return kindNodeDown }
 func (*SetTargets) kind() kind        { return kindSetTargets }
-func (*MarkFounded) kind() kind       { return kindMarkFounded }
+func (*MarkBootstrapped) kind() kind  { return kindMarkFounded }
 func (*PutChunk) kind() kind          { return kindPutChunk }
 func (*CreateHunt) kind() kind        { return kindCreateHunt }
 func (*PutHunt) kind() kind           { return kindPutHunt }
@@ -118,14 +118,14 @@ func (*RevokeToken) kind() kind       { return kindRevokeToken }
 func (*RegisterSnapshots) kind() kind { return kindRegisterSnapshots }
 func (*SetFeatureLevel) kind() kind   { return kindSetFeatureLevel }
 func (*NodeUp) kind() kind            { return kindNodeUp }
-func (*SetDuty) kind() kind           { return kindSetDuty }
+func (*SetAdminState) kind() kind     { return kindSetDuty }
 func (*Recover) kind() kind           { return kindRecover }
 func (*Resume) kind() kind            { return kindResume }
-func (*Refound) kind() kind           { return kindRefound }
-func (*Refounded) kind() kind         { return kindRefounded }
-func (*GiveBack) kind() kind          { return kindGiveBack }
+func (*Recreate) kind() kind          { return kindRefound }
+func (*MarkRecreated) kind() kind     { return kindRefounded }
+func (*ReuseReplicas) kind() kind     { return kindGiveBack }
 
-func (f *Found) fields(c *codec) {
+func (f *Bootstrap) fields(c *codec) {
 	c.string(&f.Cluster)
 	c.time(&f.Now)
 	c.member(&f.Member)
@@ -162,10 +162,10 @@ func (n *NodeUp) fields(c *codec) {
 	c.nodes(&n.Nodes)
 }
 
-func (d *SetDuty) fields(c *codec) {
+func (d *SetAdminState) fields(c *codec) {
 	c.time(&d.Now)
 	c.node(&d.Node)
-	c.u8((*uint8)(&d.Duty))
+	c.u8((*uint8)(&d.AdminState))
 }
 
 func (s *SetTargets) fields(c *codec) {
@@ -188,22 +188,22 @@ func (r *Recover) fields(c *codec) {
 	})
 }
 
-func (r *Refound) fields(c *codec) {
-	list(c, &r.Partitions, func(c *codec, r *Refounding) {
+func (r *Recreate) fields(c *codec) {
+	list(c, &r.Partitions, func(c *codec, r *Recreation) {
 		c.partition(&r.Partition)
 		c.uint64(&r.Epoch)
 		c.node(&r.Node)
 	})
 }
 
-func (r *Refounded) fields(c *codec) {
+func (r *MarkRecreated) fields(c *codec) {
 	c.partition(&r.Partition)
 	c.replica(&r.Replica)
 }
 
-func (g *GiveBack) fields(c *codec) {
+func (g *ReuseReplicas) fields(c *codec) {
 	list(c, &g.Changes, func(c *codec, t *TargetChange) { t.fields(c) })
-	list(c, &g.Keep, func(c *codec, k *Kept) {
+	list(c, &g.Keep, func(c *codec, k *ReusedReplica) {
 		c.partition(&k.Partition)
 		c.replica(&k.Replica)
 	})
@@ -215,7 +215,7 @@ func (r *Resume) fields(c *codec) {
 	c.uint64(&r.Skip)
 }
 
-func (m *MarkFounded) fields(c *codec) { c.partitions(&m.Partitions) }
+func (m *MarkBootstrapped) fields(c *codec) { c.partitions(&m.Partitions) }
 
 func (p *PutChunk) fields(c *codec) {
 	c.hash(&p.Hash)

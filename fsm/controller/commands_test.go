@@ -70,7 +70,7 @@ func (r *random) change(s *State) TargetChange {
 		c.Epoch = p.Epoch
 	}
 	for range r.n(4) {
-		c.Target = append(c.Target, Wish{r.node(), r.often(3)})
+		c.Target = append(c.Target, DesiredReplica{r.node(), r.often(3)})
 	}
 	if len(c.Target) > 0 {
 		c.Preferred = c.Target[r.n(len(c.Target))].Node
@@ -99,9 +99,9 @@ func (r *random) recovery(s *State) *Recover {
 
 // refounding has members that the row is wished on count as down, for the most part.
 func (r *random) refounding(s *State) Command {
-	c := &Refound{}
+	c := &Recreate{}
 	for range r.n(3) {
-		v := Refounding{Partition: r.partition(), Epoch: 1, Node: r.node()}
+		v := Recreation{Partition: r.partition(), Epoch: 1, Node: r.node()}
 		if p, ok := s.Partition(v.Partition); ok && r.often(5) {
 			v.Epoch = p.Epoch
 			if down := p.Target[0].Replica.Node; r.n(2) == 0 {
@@ -113,20 +113,20 @@ func (r *random) refounding(s *State) Command {
 	return c
 }
 
-func (r *random) refounded(s *State) *Refounded {
-	c := &Refounded{Partition: r.partition(), Replica: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))}}
+func (r *random) refounded(s *State) *MarkRecreated {
+	c := &MarkRecreated{Partition: r.partition(), Replica: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))}}
 	if p, ok := s.Partition(c.Partition); ok && r.often(4) {
-		c.Replica = p.Refounder()
+		c.Replica = p.Bootstrapper()
 	}
 	return c
 }
 
 // giveBack names incarnations of the past.
-func (r *random) giveBack(s *State) *GiveBack {
-	c := &GiveBack{Changes: []TargetChange{r.change(s)}}
+func (r *random) giveBack(s *State) *ReuseReplicas {
+	c := &ReuseReplicas{Changes: []TargetChange{r.change(s)}}
 	for range r.n(3) {
 		ch := c.Changes[0]
-		k := Kept{ch.Partition, fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))}}
+		k := ReusedReplica{ch.Partition, fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))}}
 		if len(ch.Target) > 0 && r.often(4) {
 			k.Replica.Node = ch.Target[r.n(len(ch.Target))].Node
 		}
@@ -172,7 +172,7 @@ func (r *random) memberCommand() Command {
 	case 1:
 		return &NodeUp{Now: r.now, Nodes: nodes}
 	default:
-		return &SetDuty{Now: r.now, Node: r.node(), Duty: Duty(r.n(4))}
+		return &SetAdminState{Now: r.now, Node: r.node(), AdminState: AdminState(r.n(4))}
 	}
 }
 
@@ -197,7 +197,7 @@ func (r *random) command(s *State) Command {
 		}
 		return c
 	case 7:
-		return &MarkFounded{Partitions: []fsm.PartitionID{r.partition(), r.partition()}}
+		return &MarkBootstrapped{Partitions: []fsm.PartitionID{r.partition(), r.partition()}}
 	case 8, 9:
 		return r.chunk()
 	case 10, 11:
@@ -242,8 +242,8 @@ func (r *random) rare(s *State) Command {
 }
 
 // randomFound founds the world that command draws from.
-func randomFound(now fsm.Time) *Found {
-	return &Found{
+func randomFound(now fsm.Time) *Bootstrap {
+	return &Bootstrap{
 		Cluster: "c", Now: now, Partitions: randomPartitions, Settings: Settings{1, 1}, CA: []byte("ca"), Secrets: []byte("sealed"),
 		Member: Member{ID: "n0", Name: "name-n0", Address: "a:1"},
 		Tokens: []Token{{ID: "join", Role: "join", Hash: [32]byte{1}}, {ID: "admin", Role: "admin", Hash: [32]byte{2}}},

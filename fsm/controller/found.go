@@ -7,8 +7,8 @@ import (
 )
 
 // found makes the cluster out of one node.
-func (t *tx) found(c *Found) Result {
-	if t.Founded() {
+func (t *tx) found(c *Bootstrap) Result {
+	if t.Bootstrapped() {
 		return reject(fsm.Conflict, "the cluster is already founded, as %s", t.cluster)
 	}
 	if err := c.validate(); err != nil {
@@ -16,7 +16,7 @@ func (t *tx) found(c *Found) Result {
 	}
 	m := c.Member
 	m.Level = max(m.Level, 1)
-	m.State, m.Since, m.Joined, m.Incarnation, m.Duty = Alive, c.Now, c.Now, t.replica(), Serving
+	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = Alive, c.Now, c.Now, t.replica(), Serving
 
 	t.cluster, t.created, t.settings = c.Cluster, c.Now, c.Settings
 	t.slotVersion, t.level = fsm.SlotVersion, m.Level
@@ -38,7 +38,7 @@ func (t *tx) found(c *Found) Result {
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
 
-func (c *Found) validate() *fsm.Error {
+func (c *Bootstrap) validate() *fsm.Error {
 	switch {
 	case c.Now <= 0:
 		return errNoTime

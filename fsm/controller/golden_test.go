@@ -22,17 +22,17 @@ func goldenCommands() []Command {
 	hash := [32]byte{0: 0xab, 31: 0xcd}
 	member := Member{
 		ID: "01NODE", Name: "north", Address: "10.0.0.1:7400", HTTP: "10.0.0.1:8080", Zone: "z", Version: "v1",
-		Level: 1, State: Down, Since: now, Duty: Draining, Incarnation: 300, Joined: now - 1,
+		Level: 1, State: Down, Since: now, AdminState: Draining, Incarnation: 300, Joined: now - 1,
 	}
 	token := Token{ID: "k1", Role: "organizer", Hunt: "h", Hash: hash, Created: now, Expires: now + 1, Uses: 2, Limited: true}
 	return []Command{
-		&Found{"01CLUSTER", now, member, 16, Settings{5_000_000, 30_000_000}, []byte("ca"), []byte("sealed"), []Token{token}},
+		&Bootstrap{"01CLUSTER", now, member, 16, Settings{5_000_000, 30_000_000}, []byte("ca"), []byte("sealed"), []Token{token}},
 		&AddMember{now, member, "k1"},
 		&RemoveMember{now, "01NODE"},
 		&RenewMember{now, "01NODE"},
 		&NodeDown{now, []fsm.NodeID{"01NODE", "02NODE"}},
-		&SetTargets{[]TargetChange{{7, 3, []Wish{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}},
-		&MarkFounded{[]fsm.PartitionID{0, 300}},
+		&SetTargets{[]TargetChange{{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}},
+		&MarkBootstrapped{[]fsm.PartitionID{0, 300}},
 		&PutChunk{hash, 1 << 20, 200 << 10, []byte("part")},
 		&CreateHunt{now, "h", hash, "open"},
 		&PutHunt{now, "h", 4, hash},
@@ -44,12 +44,12 @@ func goldenCommands() []Command {
 		&RegisterSnapshots{[]Snapshot{{3, fsm.Replica{Node: "01NODE", Incarnation: 5}, 1000, 2, 4096, now}}},
 		&SetFeatureLevel{1},
 		&NodeUp{now, []fsm.NodeID{"01NODE"}},
-		&SetDuty{now, "01NODE", Leaving},
+		&SetAdminState{now, "01NODE", Leaving},
 		&Recover{[]Recovery{{7, 3, fsm.Replica{Node: "01NODE", Incarnation: 5}}}},
 		&Resume{now, "01NODE", 1 << 20},
-		&Refound{[]Refounding{{7, 3, "01NODE"}}},
-		&Refounded{7, fsm.Replica{Node: "01NODE", Incarnation: 5}},
-		&GiveBack{[]TargetChange{{7, 3, []Wish{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}, []Kept{{7, fsm.Replica{Node: "01NODE", Incarnation: 5}}}},
+		&Recreate{[]Recreation{{7, 3, "01NODE"}}},
+		&MarkRecreated{7, fsm.Replica{Node: "01NODE", Incarnation: 5}},
+		&ReuseReplicas{[]TargetChange{{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}, []ReusedReplica{{7, fsm.Replica{Node: "01NODE", Incarnation: 5}}}},
 	}
 }
 
@@ -153,8 +153,8 @@ func goldenState(t testing.TB) *State {
 	hash := sha256.Sum256(doc)
 	for _, c := range []Command{
 		&AddMember{2, Member{ID: "n1", Name: "one", Address: "b:1"}, "join"},
-		&SetTargets{[]TargetChange{{0, 1, []Wish{{"n1", true}, {"n0", false}}, "n1", nil}}},
-		&MarkFounded{[]fsm.PartitionID{0}},
+		&SetTargets{[]TargetChange{{0, 1, []DesiredReplica{{"n1", true}, {"n0", false}}, "n1", nil}}},
+		&MarkBootstrapped{[]fsm.PartitionID{0}},
 		&PutChunk{hash, len(doc), 0, doc},
 		&PutChunk{[32]byte{1}, 100, 0, []byte("a part")},
 		&CreateHunt{3, "gone", hash, "draft"},

@@ -47,7 +47,7 @@ func TestLimitsNeverStop(t *testing.T) {
 		change(&c.Member)
 		return c
 	}
-	found := func(change func(*Found)) *Found {
+	found := func(change func(*Bootstrap)) *Bootstrap {
 		c := randomFound(1)
 		change(c)
 		return c
@@ -56,17 +56,17 @@ func TestLimitsNeverStop(t *testing.T) {
 	for name, tc := range map[string]struct {
 		c    Command
 		kind fsm.Kind
-		bare bool // before Found
+		bare bool // before Bootstrap
 	}{
-		"no partitions":            {found(func(c *Found) { c.Partitions = 0 }), fsm.Invalid, true},
-		"too many partitions":      {found(func(c *Found) { c.Partitions = MaxPartitions + 1 }), fsm.Invalid, true},
-		"negative partitions":      {found(func(c *Found) { c.Partitions = -1 }), fsm.Invalid, true},
-		"long secrets":             {found(func(c *Found) { c.Secrets = []byte(long) }), fsm.TooLarge, true},
-		"long CA":                  {found(func(c *Found) { c.CA = []byte(long) }), fsm.TooLarge, true},
-		"no timeouts":              {found(func(c *Found) { c.Settings = Settings{} }), fsm.Invalid, true},
-		"no time":                  {found(func(c *Found) { c.Now = 0 }), fsm.Invalid, true},
-		"no cluster id":            {found(func(c *Found) { c.Cluster = "" }), fsm.Invalid, true},
-		"a bad first token":        {found(func(c *Found) { c.Tokens[0].Role = "king" }), fsm.Invalid, true},
+		"no partitions":            {found(func(c *Bootstrap) { c.Partitions = 0 }), fsm.Invalid, true},
+		"too many partitions":      {found(func(c *Bootstrap) { c.Partitions = MaxPartitions + 1 }), fsm.Invalid, true},
+		"negative partitions":      {found(func(c *Bootstrap) { c.Partitions = -1 }), fsm.Invalid, true},
+		"long secrets":             {found(func(c *Bootstrap) { c.Secrets = []byte(long) }), fsm.TooLarge, true},
+		"long CA":                  {found(func(c *Bootstrap) { c.CA = []byte(long) }), fsm.TooLarge, true},
+		"no timeouts":              {found(func(c *Bootstrap) { c.Settings = Settings{} }), fsm.Invalid, true},
+		"no time":                  {found(func(c *Bootstrap) { c.Now = 0 }), fsm.Invalid, true},
+		"no cluster id":            {found(func(c *Bootstrap) { c.Cluster = "" }), fsm.Invalid, true},
+		"a bad first token":        {found(func(c *Bootstrap) { c.Tokens[0].Role = "king" }), fsm.Invalid, true},
 		"long name":                {member(func(m *Member) { m.Name = long }), fsm.Invalid, false},
 		"long address":             {member(func(m *Member) { m.Address = long }), fsm.Invalid, false},
 		"long HTTP":                {member(func(m *Member) { m.HTTP = long }), fsm.Invalid, false},
@@ -81,18 +81,18 @@ func TestLimitsNeverStop(t *testing.T) {
 		"negative offset":          {&PutChunk{Total: 9, Off: -1, Data: doc}, fsm.Invalid, false},
 		"overflowing offset":       {&PutChunk{Total: 9, Off: 1<<63 - 1, Data: doc}, fsm.Invalid, false},
 		"huge entry":               {&PutChunk{Total: MaxDocument, Data: make([]byte, MaxEntry)}, fsm.TooLarge, false},
-		"duty 200":                 {&SetDuty{Now: 2, Node: "n0", Duty: 200}, fsm.Invalid, false},
+		"duty 200":                 {&SetAdminState{Now: 2, Node: "n0", AdminState: 200}, fsm.Invalid, false},
 		"nobody is down":           {&NodeDown{Now: 2}, fsm.Invalid, false},
 		"a stranger is down":       {&NodeDown{Now: 2, Nodes: []fsm.NodeID{"n0", "nobody"}}, fsm.NotFound, false},
 		"no changes":               {&SetTargets{}, fsm.Invalid, false},
-		"too many replicas":        {&SetTargets{Changes: []TargetChange{{Epoch: 1, Target: make([]Wish, MaxReplicas+1)}}}, fsm.Invalid, false},
+		"too many replicas":        {&SetTargets{Changes: []TargetChange{{Epoch: 1, Target: make([]DesiredReplica, MaxReplicas+1)}}}, fsm.Invalid, false},
 		"nothing to recover":       {&Recover{}, fsm.Invalid, false},
 		"resume without a skip":    {&Resume{Now: 2, Node: "n0"}, fsm.Invalid, false},
 		"resume with a huge skip":  {&Resume{Now: 2, Node: "n0", Skip: MaxSkip + 1}, fsm.Invalid, false},
 		"resume a stranger's copy": {&Resume{Now: 2, Node: "nobody", Skip: 1}, fsm.NotFound, false},
 		"resume at no time":        {&Resume{Node: "n0", Skip: 1}, fsm.Invalid, false},
 		"recover 65535":            {&Recover{Partitions: []Recovery{{Partition: 65535, Epoch: 1}}}, fsm.NotFound, false},
-		"partition 65535":          {&MarkFounded{Partitions: []fsm.PartitionID{65535}}, fsm.NotFound, false},
+		"partition 65535":          {&MarkBootstrapped{Partitions: []fsm.PartitionID{65535}}, fsm.NotFound, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := New()
@@ -114,11 +114,11 @@ func TestRefoundLimits(t *testing.T) {
 		c    Command
 		kind fsm.Kind
 	}{
-		"nothing to found anew": {&Refound{}, fsm.Invalid},
-		"found 65535 anew":      {&Refound{Partitions: []Refounding{{Partition: 65535, Epoch: 1}}}, fsm.NotFound},
-		"65535 is founded anew": {&Refounded{Partition: 65535}, fsm.NotFound},
-		"give back nothing":     {&GiveBack{}, fsm.Invalid},
-		"give back 65535":       {&GiveBack{Keep: []Kept{{Partition: 65535}}}, fsm.NotFound},
+		"nothing to found anew": {&Recreate{}, fsm.Invalid},
+		"found 65535 anew":      {&Recreate{Partitions: []Recreation{{Partition: 65535, Epoch: 1}}}, fsm.NotFound},
+		"65535 is founded anew": {&MarkRecreated{Partition: 65535}, fsm.NotFound},
+		"give back nothing":     {&ReuseReplicas{}, fsm.Invalid},
+		"give back 65535":       {&ReuseReplicas{Keep: []ReusedReplica{{Partition: 65535}}}, fsm.NotFound},
 	} {
 		m := founded(t)
 		before := m.State()

@@ -30,7 +30,7 @@ func (m *Machine) State() *State { return m.state.Load() }
 //   - it cannot be decoded, or raises the feature level above FeatureLevel: an
 //     error, and the replica must stop, for it would diverge from the others.
 //
-// Before Found every other command is Unavailable. The entry is not retained.
+// Before Bootstrap every other command is Unavailable. The entry is not retained.
 func (m *Machine) Apply(entry []byte) (Result, error) {
 	if len(entry) > MaxEntry {
 		return reject(fsm.TooLarge, "the command has %d bytes; an entry has at most %d", len(entry), MaxEntry), nil
@@ -68,10 +68,10 @@ func errLevel(level uint32) error {
 type tx struct{ State }
 
 func (t *tx) apply(c Command) Result {
-	if c, ok := c.(*Found); ok {
+	if c, ok := c.(*Bootstrap); ok {
 		return t.found(c)
 	}
-	if !t.Founded() {
+	if !t.Bootstrapped() {
 		return reject(fsm.Unavailable, "the cluster is not founded yet: try again when it is")
 	}
 	switch c := c.(type) {
@@ -85,21 +85,21 @@ func (t *tx) apply(c Command) Result {
 		return t.setStates(c.Now, c.Nodes, Down)
 	case *NodeUp:
 		return t.setStates(c.Now, c.Nodes, Alive)
-	case *SetDuty:
+	case *SetAdminState:
 		return t.setDuty(c)
 	case *SetTargets:
 		return t.setTargets(c.Changes, nil)
-	case *GiveBack:
+	case *ReuseReplicas:
 		return t.giveBack(c)
 	case *Recover:
 		return t.recover(c)
-	case *Refound:
+	case *Recreate:
 		return t.refound(c)
-	case *Refounded:
+	case *MarkRecreated:
 		return t.refounded(c)
 	case *Resume:
 		return t.resume(c)
-	case *MarkFounded:
+	case *MarkBootstrapped:
 		return t.markFounded(c)
 	case *PutChunk:
 		return t.putChunk(c)

@@ -38,14 +38,14 @@ func (t *tx) addMember(c *AddMember) Result {
 	if err := t.roomForMember(); err != nil {
 		return rejected(err)
 	}
-	m.State, m.Since, m.Joined, m.Incarnation, m.Duty = Alive, c.Now, c.Now, t.replica(), Serving
+	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = Alive, c.Now, c.Now, t.replica(), Serving
 	t.putMember(&m)
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
 
 // updateMember takes over what a member says of itself; the rest stays.
 func (t *tx) updateMember(old, m *Member) Result {
-	m.State, m.Since, m.Joined, m.Incarnation, m.Duty = old.State, old.Since, old.Joined, old.Incarnation, old.Duty
+	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = old.State, old.Since, old.Joined, old.Incarnation, old.AdminState
 	if *m == *old {
 		return Result{Incarnation: m.Incarnation}
 	}
@@ -107,7 +107,7 @@ func (t *tx) removeMember(c *RemoveMember) Result {
 		return Result{}
 	}
 	for _, p := range t.partitions {
-		if p.Wishes(c.Node) {
+		if p.HasTarget(c.Node) {
 			return reject(fsm.Conflict, "partition %d wishes a replica on node %s: move its replicas away first", p.ID, c.Node)
 		}
 	}
@@ -156,22 +156,22 @@ func (t *tx) setStates(now fsm.Time, nodes []fsm.NodeID, state MemberState) Resu
 	return Result{Changed: changed}
 }
 
-func (t *tx) setDuty(c *SetDuty) Result {
+func (t *tx) setDuty(c *SetAdminState) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
-	if c.Duty > Leaving {
-		return reject(fsm.Invalid, "a member cannot be told to be %s", c.Duty)
+	if c.AdminState > Leaving {
+		return reject(fsm.Invalid, "a member cannot be told to be %s", c.AdminState)
 	}
 	old, err := t.present(c.Node)
 	if err != nil {
 		return rejected(err)
 	}
-	if old.Duty == c.Duty {
+	if old.AdminState == c.AdminState {
 		return Result{}
 	}
 	m := *old
-	m.Duty = c.Duty
+	m.AdminState = c.AdminState
 	t.putMember(&m)
 	return Result{Changed: true}
 }

@@ -22,9 +22,9 @@ func (t *tx) recover(c *Recover) Result {
 			return reject(fsm.Invalid, "partition %d is named twice in one command", r.Partition)
 		case row.Epoch != r.Epoch:
 			return reject(fsm.Conflict, "partition %d is at epoch %d, its recovery was planned from %d: look again", r.Partition, row.Epoch, r.Epoch)
-		case !row.Founded:
+		case !row.Bootstrapped:
 			return reject(fsm.Conflict, "partition %d is not founded yet", r.Partition)
-		case r.Survivor.Incarnation == 0 || r.Survivor.Incarnation >= t.nextReplica || row.GivenUp(r.Survivor):
+		case r.Survivor.Incarnation == 0 || r.Survivor.Incarnation >= t.nextReplica || row.Fenced(r.Survivor):
 			return reject(fsm.Invalid, "replica %s of partition %d has never run, or was given up", r.Survivor, r.Partition)
 		}
 		if _, err := t.present(r.Survivor.Node); err != nil {
@@ -40,7 +40,7 @@ func (t *tx) recover(c *Recover) Result {
 	return Result{Changed: true}
 }
 
-func (t *tx) refound(c *Refound) Result {
+func (t *tx) refound(c *Recreate) Result {
 	if len(c.Partitions) == 0 {
 		return reject(fsm.Invalid, "the command founds no partition")
 	}
@@ -56,14 +56,14 @@ func (t *tx) refound(c *Refound) Result {
 			return reject(fsm.Invalid, "partition %d is named twice in one command", r.Partition)
 		case row.Epoch != r.Epoch:
 			return reject(fsm.Conflict, "partition %d is at epoch %d, its founding was planned from %d: look again", r.Partition, row.Epoch, r.Epoch)
-		case !row.Founded && row.Base == 0:
+		case !row.Bootstrapped && row.Base == 0:
 			return reject(fsm.Conflict, "partition %d is not founded yet", r.Partition)
 		}
 		if err := t.mayRefound(row, r.Node); err != nil {
 			return rejected(err)
 		}
-		row.Base, row.Adopt, row.Founded = t.replica(), fsm.Replica{Node: r.Node}, false
-		row.Target = []TargetReplica{{Replica: row.Refounder(), Voter: true}}
+		row.Base, row.Adopt, row.Bootstrapped = t.replica(), fsm.Replica{Node: r.Node}, false
+		row.Target = []TargetReplica{{Replica: row.Bootstrapper(), Voter: true}}
 		row.Preferred = r.Node
 		row.Epoch++
 		t.snapshots = t.snapshots.without(row.ID) // of the old history
@@ -87,19 +87,19 @@ func (t *tx) mayRefound(row *Partition, node fsm.NodeID) *fsm.Error {
 	return err
 }
 
-func (t *tx) refounded(c *Refounded) Result {
+func (t *tx) refounded(c *MarkRecreated) Result {
 	if int(c.Partition) >= len(t.partitions) {
 		return rejected(errNoPartition(c.Partition))
 	}
 	rows := slices.Clone(t.partitions)
 	row := &rows[c.Partition]
 	switch {
-	case c.Replica.IsZero() || row.Refounder() != c.Replica:
+	case c.Replica.IsZero() || row.Bootstrapper() != c.Replica:
 		return reject(fsm.Conflict, "replica %s does not found partition %d anew", c.Replica, c.Partition)
-	case row.Founded:
+	case row.Bootstrapped:
 		return Result{}
 	}
-	row.Founded = true
+	row.Bootstrapped = true
 	row.Epoch++
 	t.putTable(rows)
 	return Result{Changed: true}

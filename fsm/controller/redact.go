@@ -7,7 +7,7 @@ import "fmt"
 // String methods, for %d and %#v would go round those.
 
 // Format prints who founded what, and no secret.
-func (f Found) Format(s fmt.State, _ rune) {
+func (f Bootstrap) Format(s fmt.State, _ rune) {
 	fmt.Fprintf(s, "found cluster %q at %s by node %q with %d partitions and %d tokens",
 		f.Cluster, f.Now, f.Member.ID, f.Partitions, len(f.Tokens))
 }

@@ -18,7 +18,7 @@ func TestNothingPrintsSecrets(t *testing.T) {
 		t.Fatal(res.Err)
 	}
 	for name, v := range map[string]any{
-		"*Found": c, "Found": *c, "[]Command": []Command{c},
+		"*Bootstrap": c, "Bootstrap": *c, "[]Command": []Command{c},
 		"Token": token, "*Token": &token, "[]Token": m.State().Tokens(),
 		"*CreateToken": &CreateToken{1, token}, "CreateToken": CreateToken{1, token},
 		"*State": m.State(), "State": *m.State(), "*Machine": m,

@@ -179,7 +179,7 @@ func (s *script) change(f []string) TargetChange {
 	for _, w := range f[1:] {
 		node := fsm.NodeID(strings.Trim(w, "-*?!"))
 		if !strings.HasPrefix(w, "-") { // -n1! renews a node outside the target
-			c.Target = append(c.Target, Wish{node, !strings.Contains(w, "?")})
+			c.Target = append(c.Target, DesiredReplica{node, !strings.Contains(w, "?")})
 		}
 		if strings.Contains(w, "*") {
 			c.Preferred = node
@@ -235,7 +235,7 @@ func (s *script) command(l line) Command {
 	switch l.verb {
 	case "found":
 		admin := s.token(parseLine("token first role=admin ttl=" + l.opts["admin"]))
-		return &Found{
+		return &Bootstrap{
 			Cluster: "c1", Now: s.now, Member: scriptMember(l), Partitions: l.num("partitions", 2),
 			Settings: Settings{NodeTimeout: 5_000_000, ReassignAfter: 30_000_000}, CA: []byte("ca"), Secrets: []byte("sealed"),
 			Tokens: []Token{admin, s.token(parseLine("token join role=join ttl=24h"))},
@@ -249,19 +249,19 @@ func (s *script) command(l line) Command {
 	case "member":
 		return s.states(l)
 	case "duty":
-		duties := map[string]Duty{"serving": Serving, "draining": Draining, "leaving": Leaving, "idle": 9}
-		return &SetDuty{Now: s.now, Node: node, Duty: duties[l.word(1)]}
+		duties := map[string]AdminState{"serving": Serving, "draining": Draining, "leaving": Leaving, "idle": 9}
+		return &SetAdminState{Now: s.now, Node: node, AdminState: duties[l.word(1)]}
 	case "recover":
 		return s.recovery(l)
 	case "refound": // PARTITION@EPOCH NODE, and so on
 		return s.refounding(l)
 	case "refounded":
 		pn, _ := strconv.Atoi(l.word(0))
-		return &Refounded{Partition: fsm.PartitionID(pn), Replica: s.replica(l.word(1))}
+		return &MarkRecreated{Partition: fsm.PartitionID(pn), Replica: s.replica(l.word(1))}
 	case "resume":
 		return &Resume{Now: s.now, Node: node, Skip: uint64(l.num("skip", 0))}
 	case "founded":
-		c := &MarkFounded{}
+		c := &MarkBootstrapped{}
 		for _, w := range l.words {
 			n, _ := strconv.Atoi(w)
 			c.Partitions = append(c.Partitions, fsm.PartitionID(n))
@@ -320,23 +320,23 @@ func (s *script) replica(name string) fsm.Replica {
 	return r
 }
 
-func (s *script) refounding(l line) *Refound {
-	c := &Refound{}
+func (s *script) refounding(l line) *Recreate {
+	c := &Recreate{}
 	for i := 0; i+1 < len(l.words); i += 2 {
 		p, epoch, _ := strings.Cut(l.word(i), "@")
 		pn, _ := strconv.Atoi(p)
 		en, _ := strconv.ParseUint(epoch, 10, 64)
-		c.Partitions = append(c.Partitions, Refounding{fsm.PartitionID(pn), en, fsm.NodeID(l.word(i + 1))})
+		c.Partitions = append(c.Partitions, Recreation{fsm.PartitionID(pn), en, fsm.NodeID(l.word(i + 1))})
 	}
 	return c
 }
 
-func (s *script) giveBack(changes []TargetChange, keep []string) *GiveBack {
-	c := &GiveBack{Changes: changes}
+func (s *script) giveBack(changes []TargetChange, keep []string) *ReuseReplicas {
+	c := &ReuseReplicas{Changes: changes}
 	for _, w := range keep {
 		p, name, _ := strings.Cut(w, ":")
 		pn, _ := strconv.Atoi(p)
-		c.Keep = append(c.Keep, Kept{fsm.PartitionID(pn), s.replica(name)})
+		c.Keep = append(c.Keep, ReusedReplica{fsm.PartitionID(pn), s.replica(name)})
 	}
 	return c
 }

@@ -13,12 +13,12 @@ func show(s *State, what string) string {
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	switch what {
 	case "cluster":
-		say("%s founded=%t level=%d slots=%d created=%s %+v", s.Cluster(), s.Founded(), s.Level(), s.SlotVersion(), s.Created(), s.Settings())
+		say("%s founded=%t level=%d slots=%d created=%s %+v", s.Cluster(), s.Bootstrapped(), s.Level(), s.SlotVersion(), s.Created(), s.Settings())
 	case "versions":
 		say("%d: table %d, members %d, catalog %d", s.Version(), s.TableVersion(), s.MembersVersion(), s.CatalogVersion())
 	case "members":
 		for _, m := range s.Members() {
-			say("%s %s %s%s level=%d %s %s since %s incarnation=%d", m.ID, m.Name, m.Address, m.Zone, m.Level, m.State, m.Duty, m.Since, m.Incarnation)
+			say("%s %s %s%s level=%d %s %s since %s incarnation=%d", m.ID, m.Name, m.Address, m.Zone, m.Level, m.State, m.AdminState, m.Since, m.Incarnation)
 		}
 	case "table":
 		for _, p := range s.Partitions() {
@@ -30,7 +30,7 @@ func show(s *State, what string) string {
 		}
 	case "deleted":
 		for _, h := range s.Deleted() {
-			say("%s deleted %s", describeHunt(h), h.Turned)
+			say("%s deleted %s", describeHunt(h), h.Transitioned)
 		}
 	case "documents":
 		names := map[string]string{}
@@ -63,7 +63,7 @@ func show(s *State, what string) string {
 
 func describeRow(p Partition) string {
 	s := fmt.Sprintf("%d slots %d..%d epoch=%d", p.ID, p.Range.First, p.Range.Last, p.Epoch)
-	if p.Founded {
+	if p.Bootstrapped {
 		s += " founded"
 	}
 	if p.Base > 0 {

@@ -25,18 +25,18 @@ func (s MemberState) String() string {
 	return words[s]
 }
 
-// Duty is what an operator wants of a member, whether it is there or not.
+// AdminState is what an operator wants of a member, whether it is there or not.
 // Stored: append only.
-type Duty uint8
+type AdminState uint8
 
 const (
-	Serving  Duty = iota // it holds replicas and leads
-	Draining             // it holds replicas and leads nothing
-	Leaving              // its replicas go elsewhere, and then it leaves
+	Serving  AdminState = iota // it holds replicas and leads
+	Draining                   // it holds replicas and leads nothing
+	Leaving                    // its replicas go elsewhere, and then it leaves
 )
 
 // String returns the API's word.
-func (d Duty) String() string {
+func (d AdminState) String() string {
 	words := [...]string{"serving", "draining", "leaving"}
 	if int(d) >= len(words) {
 		return fmt.Sprintf("duty %d", uint8(d))
@@ -55,7 +55,7 @@ type Member struct {
 	Level       uint32 // newest feature level it speaks, at least 1
 	State       MemberState
 	Since       fsm.Time // of State
-	Duty        Duty
+	AdminState  AdminState
 	Incarnation uint64 // of its controller replica
 	Joined      fsm.Time
 }
@@ -63,13 +63,13 @@ type Member struct {
 // Partition is one row of the table. The table is the wish; a group's committed
 // Raft configuration is the fact.
 type Partition struct {
-	ID        fsm.PartitionID
-	Range     fsm.Range
-	Epoch     uint64          // raised by every change of the row
-	Target    []TargetReplica // in order of node
-	Preferred fsm.NodeID
-	Founded   bool
-	// Base and Adopt are of the last recovery with loss, see Recover and Refound.
+	ID           fsm.PartitionID
+	Range        fsm.Range
+	Epoch        uint64          // raised by every change of the row
+	Target       []TargetReplica // in order of node
+	Preferred    fsm.NodeID
+	Bootstrapped bool
+	// Base and Adopt are of the last recovery with loss, see Recover and Recreate.
 	// Replicas of an incarnation below Base belong to a history that was given up:
 	// they never speak for the partition again. The first of the new one is Base on
 	// Adopt's node. It takes over what Adopt has, or, if Adopt has no incarnation,
@@ -87,9 +87,9 @@ func (p *Partition) Adopter() fsm.Replica {
 	return p.first()
 }
 
-// Refounder is the replica that begins with nothing; zero if the partition was not
+// Bootstrapper is the replica that begins with nothing; zero if the partition was not
 // founded anew, or was recovered since.
-func (p *Partition) Refounder() fsm.Replica {
+func (p *Partition) Bootstrapper() fsm.Replica {
 	if p.Base == 0 || p.Adopt.Incarnation != 0 {
 		return fsm.Replica{}
 	}
@@ -101,8 +101,8 @@ func (p *Partition) first() fsm.Replica {
 	return fsm.Replica{Node: p.Adopt.Node, Incarnation: p.Base}
 }
 
-// GivenUp reports whether a replica belongs to a history that was given up.
-func (p *Partition) GivenUp(r fsm.Replica) bool { return r.Incarnation < p.Base }
+// Fenced reports whether a replica belongs to a history that was given up.
+func (p *Partition) Fenced(r fsm.Replica) bool { return r.Incarnation < p.Base }
 
 // TargetReplica is a wished replica.
 type TargetReplica struct {
@@ -120,9 +120,9 @@ type Hunt struct {
 	Reason      string // of the last change of state
 	Hash        [32]byte
 	Created     fsm.Time
-	// Turned is when it was opened last, or ceased to be open, or else when it was made. Below
+	// Transitioned is when it was opened last, or ceased to be open, or else when it was made. Below
 	// LevelTurned every change counted.
-	Turned fsm.Time
+	Transitioned fsm.Time
 }
 
 // Token is an admin, organizer or join token. The secret itself is not here.

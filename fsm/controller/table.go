@@ -7,8 +7,8 @@ import (
 	"cairn/fsm"
 )
 
-// Wishes reports whether the partition wishes a replica on a node.
-func (p *Partition) Wishes(node fsm.NodeID) bool { return p.replicaOn(node) != nil }
+// HasTarget reports whether the partition wishes a replica on a node.
+func (p *Partition) HasTarget(node fsm.NodeID) bool { return p.replicaOn(node) != nil }
 
 func (p *Partition) replicaOn(node fsm.NodeID) *TargetReplica {
 	for i := range p.Target {
@@ -20,7 +20,7 @@ func (p *Partition) replicaOn(node fsm.NodeID) *TargetReplica {
 }
 
 // setTargets changes rows; kept are the replicas that nodes get back.
-func (t *tx) setTargets(changes []TargetChange, kept []Kept) Result {
+func (t *tx) setTargets(changes []TargetChange, kept []ReusedReplica) Result {
 	if len(changes) == 0 {
 		return reject(fsm.Invalid, "the command changes no partition")
 	}
@@ -38,7 +38,7 @@ func (t *tx) setTargets(changes []TargetChange, kept []Kept) Result {
 			return reject(fsm.Conflict, "partition %d is at epoch %d, the change was planned from %d: plan again",
 				ch.Partition, row.Epoch, ch.Epoch)
 		}
-		if row.Base > 0 && !row.Founded {
+		if row.Base > 0 && !row.Bootstrapped {
 			return reject(fsm.Conflict, "partition %d is being founded anew", ch.Partition)
 		}
 		if err := t.validTarget(ch); err != nil {
@@ -55,13 +55,13 @@ func (t *tx) setTargets(changes []TargetChange, kept []Kept) Result {
 // target builds a new target: what the row has on a node stays, unless it is to
 // be renewed; what it lacks is what the node gets back, or gets the next
 // incarnation.
-func (t *tx) target(row *Partition, ch *TargetChange, kept []Kept) []TargetReplica {
+func (t *tx) target(row *Partition, ch *TargetChange, kept []ReusedReplica) []TargetReplica {
 	wishes := slices.Clone(ch.Target)
-	slices.SortFunc(wishes, func(a, b Wish) int { return cmp.Compare(a.Node, b.Node) })
+	slices.SortFunc(wishes, func(a, b DesiredReplica) int { return cmp.Compare(a.Node, b.Node) })
 	out := make([]TargetReplica, len(wishes))
 	for i, w := range wishes {
 		old := row.replicaOn(w.Node)
-		back := slices.IndexFunc(kept, func(k Kept) bool { return k.Partition == row.ID && k.Replica.Node == w.Node })
+		back := slices.IndexFunc(kept, func(k ReusedReplica) bool { return k.Partition == row.ID && k.Replica.Node == w.Node })
 		switch {
 		case back >= 0:
 			out[i] = TargetReplica{kept[back].Replica, w.Voter}
@@ -74,9 +74,9 @@ func (t *tx) target(row *Partition, ch *TargetChange, kept []Kept) []TargetRepli
 	return out
 }
 
-func (t *tx) giveBack(c *GiveBack) Result {
+func (t *tx) giveBack(c *ReuseReplicas) Result {
 	for i, k := range c.Keep {
-		if slices.ContainsFunc(c.Keep[:i], func(o Kept) bool {
+		if slices.ContainsFunc(c.Keep[:i], func(o ReusedReplica) bool {
 			return o.Replica.Incarnation == k.Replica.Incarnation || o.Partition == k.Partition && o.Replica.Node == k.Replica.Node
 		}) {
 			return reject(fsm.Invalid, "replica %s is given back twice, or its node gets two", k.Replica)
@@ -89,17 +89,17 @@ func (t *tx) giveBack(c *GiveBack) Result {
 }
 
 // mayKeep checks one replica that is to be given back.
-func (t *tx) mayKeep(changes []TargetChange, k Kept) *fsm.Error {
+func (t *tx) mayKeep(changes []TargetChange, k ReusedReplica) *fsm.Error {
 	if int(k.Partition) >= len(t.partitions) {
 		return errNoPartition(k.Partition)
 	}
 	row := &t.partitions[k.Partition]
 	i := slices.IndexFunc(changes, func(ch TargetChange) bool { return ch.Partition == k.Partition })
 	switch {
-	case i < 0 || !slices.ContainsFunc(changes[i].Target, func(w Wish) bool { return w.Node == k.Replica.Node }) ||
-		slices.Contains(changes[i].Renew, k.Replica.Node) || row.Wishes(k.Replica.Node):
+	case i < 0 || !slices.ContainsFunc(changes[i].Target, func(w DesiredReplica) bool { return w.Node == k.Replica.Node }) ||
+		slices.Contains(changes[i].Renew, k.Replica.Node) || row.HasTarget(k.Replica.Node):
 		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d is given back to a node that is to have another, or none", k.Replica, k.Partition)
-	case k.Replica.Incarnation == 0 || k.Replica.Incarnation >= t.nextReplica || row.GivenUp(k.Replica):
+	case k.Replica.Incarnation == 0 || k.Replica.Incarnation >= t.nextReplica || row.Fenced(k.Replica):
 		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d has never run, or was given up", k.Replica, k.Partition)
 	case t.taken(k.Replica.Incarnation):
 		return fsm.Errorf(fsm.Conflict, "replica %s of partition %d is another's incarnation", k.Replica, k.Partition)
@@ -130,7 +130,7 @@ func (t *tx) validTarget(ch *TargetChange) *fsm.Error {
 		if _, err := t.present(w.Node); err != nil {
 			return fsm.Errorf(err.Kind, "partition %d: %s", ch.Partition, err.Msg)
 		}
-		if slices.ContainsFunc(ch.Target[:i], func(o Wish) bool { return o.Node == w.Node }) {
+		if slices.ContainsFunc(ch.Target[:i], func(o DesiredReplica) bool { return o.Node == w.Node }) {
 			return fsm.Errorf(fsm.Invalid, "partition %d: node %s is in the target twice", ch.Partition, w.Node)
 		}
 		leads = leads || w.Voter && w.Node == ch.Preferred
@@ -139,14 +139,14 @@ func (t *tx) validTarget(ch *TargetChange) *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "partition %d: the preferred leader %.80q must be a voter of the target", ch.Partition, ch.Preferred)
 	}
 	for _, node := range ch.Renew {
-		if !slices.ContainsFunc(ch.Target, func(w Wish) bool { return w.Node == node }) {
+		if !slices.ContainsFunc(ch.Target, func(w DesiredReplica) bool { return w.Node == node }) {
 			return fsm.Errorf(fsm.Invalid, "partition %d: node %.80q is to be renewed and is not in the target", ch.Partition, node)
 		}
 	}
 	return nil
 }
 
-func (t *tx) markFounded(c *MarkFounded) Result {
+func (t *tx) markFounded(c *MarkBootstrapped) Result {
 	rows := slices.Clone(t.partitions)
 	changed := false
 	for _, id := range c.Partitions {
@@ -154,11 +154,11 @@ func (t *tx) markFounded(c *MarkFounded) Result {
 			return rejected(errNoPartition(id))
 		}
 		row := &rows[id]
-		if row.Base > 0 && !row.Founded {
-			return reject(fsm.Conflict, "partition %d is being founded anew, by %s", id, row.Refounder())
+		if row.Base > 0 && !row.Bootstrapped {
+			return reject(fsm.Conflict, "partition %d is being founded anew, by %s", id, row.Bootstrapper())
 		}
-		if !row.Founded {
-			row.Founded = true
+		if !row.Bootstrapped {
+			row.Bootstrapped = true
 			row.Epoch++
 			changed = true
 		}

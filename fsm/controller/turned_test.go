@@ -35,8 +35,8 @@ func TestTurned(t *testing.T) {
 			if res := apply(t, m, c); res.Err != nil {
 				t.Fatalf("%T: %v", c, res.Err)
 			}
-			if h, _ := m.State().Hunt("h"); h.Turned != want[i] {
-				t.Errorf("level %d, after %T at %d: %d, want %d", level, c, (i+1)*10, h.Turned, want[i])
+			if h, _ := m.State().Hunt("h"); h.Transitioned != want[i] {
+				t.Errorf("level %d, after %T at %d: %d, want %d", level, c, (i+1)*10, h.Transitioned, want[i])
 			}
 		}
 	}

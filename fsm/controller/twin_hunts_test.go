@@ -22,7 +22,7 @@ func (w *twin) doHunt(c Command) fsm.Kind {
 			return fsm.NotFound
 		case h.State != c.State || w.Level >= 4 && c.Reason != "" && c.Reason != h.Reason:
 			if w.Level < 4 || h.State != c.State && (c.State == "open" || h.State == "open") {
-				h.Turned = c.Now
+				h.Transitioned = c.Now
 			}
 			h.State, h.Reason = c.State, c.Reason
 			h.Version++
@@ -88,7 +88,7 @@ func (w *twin) create(c *CreateHunt) fsm.Kind {
 		return fsm.Unavailable
 	}
 	w.answer(Hunt{
-		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now, Turned: c.Now,
+		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now, Transitioned: c.Now,
 	})
 	w.Life++
 	w.Created = true
@@ -114,7 +114,7 @@ func (w *twin) put(c *PutHunt) fsm.Kind {
 	h.Version++
 	h.Document, h.Hash = h.Version, c.Hash
 	if w.Level < 4 {
-		h.Turned = c.Now
+		h.Transitioned = c.Now
 	}
 	w.answer(h)
 	w.age()
@@ -143,7 +143,7 @@ func (w *twin) deleteHunt(c *DeleteHunt) fsm.Kind {
 			delete(w.Tokens, id)
 		}
 	}
-	h.Turned = c.Now
+	h.Transitioned = c.Now
 	w.Deleted[h.Incarnation] = h
 	w.age()
 	return fine

@@ -13,12 +13,12 @@ func (w *twin) doRecovery(c Command) fsm.Kind {
 		return w.recover(c)
 	case *Resume:
 		return w.resume(c)
-	case *Refound:
+	case *Recreate:
 		return w.refound(c)
-	case *Refounded:
+	case *MarkRecreated:
 		return w.refounded(c)
 	default:
-		return w.giveBack(c.(*GiveBack))
+		return w.giveBack(c.(*ReuseReplicas))
 	}
 }
 
@@ -31,7 +31,7 @@ func (w *twin) recover(c *Recover) fsm.Kind {
 			return fsm.NotFound
 		case seen[r.Partition]:
 			return fsm.Invalid
-		case p.Epoch != r.Epoch || !p.Founded:
+		case p.Epoch != r.Epoch || !p.Bootstrapped:
 			return fsm.Conflict
 		case r.Survivor.Incarnation < max(p.Base, 1) || r.Survivor.Incarnation >= w.Replica:
 			return fsm.Invalid
@@ -77,7 +77,7 @@ func (w *twin) resume(c *Resume) fsm.Kind {
 	for id, h := range w.Hunts {
 		h.Version += c.Skip
 		if w.Level < 4 {
-			h.Turned = c.Now
+			h.Transitioned = c.Now
 		}
 		w.Hunts[id] = h
 	}
@@ -88,7 +88,7 @@ func (w *twin) resume(c *Resume) fsm.Kind {
 	return fine
 }
 
-func (w *twin) refound(c *Refound) fsm.Kind {
+func (w *twin) refound(c *Recreate) fsm.Kind {
 	seen := map[fsm.PartitionID]bool{}
 	for _, r := range c.Partitions {
 		p, ok := w.Table[r.Partition]
@@ -97,7 +97,7 @@ func (w *twin) refound(c *Refound) fsm.Kind {
 			return fsm.NotFound
 		case seen[r.Partition]:
 			return fsm.Invalid
-		case p.Epoch != r.Epoch || !p.Founded && p.Base == 0:
+		case p.Epoch != r.Epoch || !p.Bootstrapped && p.Base == 0:
 			return fsm.Conflict
 		}
 		for _, t := range p.Target {
@@ -112,7 +112,7 @@ func (w *twin) refound(c *Refound) fsm.Kind {
 			return fsm.Conflict
 		}
 		seen[r.Partition] = true
-		p.Base, p.Adopt, p.Founded = w.next(), fsm.Replica{Node: r.Node}, false
+		p.Base, p.Adopt, p.Bootstrapped = w.next(), fsm.Replica{Node: r.Node}, false
 		p.Target = []TargetReplica{{fsm.Replica{Node: r.Node, Incarnation: p.Base}, true}}
 		p.Preferred = r.Node
 		p.Epoch++
@@ -125,7 +125,7 @@ func (w *twin) refound(c *Refound) fsm.Kind {
 	return fine
 }
 
-func (w *twin) refounded(c *Refounded) fsm.Kind {
+func (w *twin) refounded(c *MarkRecreated) fsm.Kind {
 	p, ok := w.Table[c.Partition]
 	switch {
 	case !ok:
@@ -133,15 +133,15 @@ func (w *twin) refounded(c *Refounded) fsm.Kind {
 	case p.Base == 0 || p.Adopt.Incarnation > 0 || c.Replica != fsm.Replica{Node: p.Adopt.Node, Incarnation: p.Base}:
 		return fsm.Conflict
 	}
-	if !p.Founded {
-		p.Founded = true
+	if !p.Bootstrapped {
+		p.Bootstrapped = true
 		p.Epoch++
 		w.Table[p.ID] = p
 	}
 	return fine
 }
 
-func (w *twin) giveBack(c *GiveBack) fsm.Kind {
+func (w *twin) giveBack(c *ReuseReplicas) fsm.Kind {
 	used := map[uint64]bool{}
 	for _, m := range w.Members {
 		used[m.Incarnation] = true
@@ -161,7 +161,7 @@ func (w *twin) giveBack(c *GiveBack) fsm.Kind {
 		p, ok := w.Table[k.Partition]
 		inc, node := k.Replica.Incarnation, k.Replica.Node
 		_, twice := keep[k.Partition][node]
-		is := func(w Wish) bool { return w.Node == node }
+		is := func(w DesiredReplica) bool { return w.Node == node }
 		has := func(t TargetReplica) bool { return t.Replica.Node == node }
 		switch {
 		case given[inc] || twice:

@@ -33,7 +33,7 @@ type twin struct {
 	Created    bool
 }
 
-func newTwin(c *Found) *twin {
+func newTwin(c *Bootstrap) *twin {
 	m := c.Member
 	m.Level, m.Since, m.Joined, m.Incarnation = 1, c.Now, c.Now, 1
 	w := &twin{
@@ -84,7 +84,7 @@ func (w *twin) apply(c Command) (*twin, fsm.Kind) {
 
 func (w *twin) do(c Command) fsm.Kind {
 	switch c := c.(type) {
-	case *Found:
+	case *Bootstrap:
 		return fsm.Conflict
 	case *AddMember:
 		return w.add(c)
@@ -96,26 +96,26 @@ func (w *twin) do(c Command) fsm.Kind {
 		return w.states(c.Nodes, Down, c.Now)
 	case *NodeUp:
 		return w.states(c.Nodes, Alive, c.Now)
-	case *SetDuty:
-		if c.Duty > Leaving {
+	case *SetAdminState:
+		if c.AdminState > Leaving {
 			return fsm.Invalid
 		}
-		return w.alter(c.Node, func(m *Member) { m.Duty = c.Duty })
+		return w.alter(c.Node, func(m *Member) { m.AdminState = c.AdminState })
 	case *SetTargets:
 		return w.targets(c.Changes, nil)
-	case *Recover, *Resume, *Refound, *Refounded, *GiveBack:
+	case *Recover, *Resume, *Recreate, *MarkRecreated, *ReuseReplicas:
 		return w.doRecovery(c)
-	case *MarkFounded:
+	case *MarkBootstrapped:
 		for _, id := range c.Partitions {
 			p, ok := w.Table[id]
 			if !ok {
 				return fsm.NotFound
 			}
-			if !p.Founded {
+			if !p.Bootstrapped {
 				if p.Base > 0 {
 					return fsm.Conflict
 				}
-				p.Founded = true
+				p.Bootstrapped = true
 				p.Epoch++
 			}
 			w.Table[id] = p
@@ -186,7 +186,7 @@ func (w *twin) add(c *AddMember) fsm.Kind {
 	if !known {
 		old = Member{Since: c.Now, Joined: c.Now, Incarnation: w.next()}
 	}
-	m.State, m.Since, m.Joined, m.Incarnation, m.Duty = old.State, old.Since, old.Joined, old.Incarnation, old.Duty
+	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = old.State, old.Since, old.Joined, old.Incarnation, old.AdminState
 	w.Members[m.ID] = m
 	w.Incarnated = m.Incarnation
 	return fine
@@ -251,7 +251,7 @@ func (w *twin) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm.
 			return fsm.NotFound
 		case seen[ch.Partition]:
 			return fsm.Invalid
-		case p.Epoch != ch.Epoch || p.Base > 0 && !p.Founded:
+		case p.Epoch != ch.Epoch || p.Base > 0 && !p.Bootstrapped:
 			return fsm.Conflict
 		case len(ch.Target) == 0:
 			return fsm.Invalid

@@ -13,7 +13,7 @@ import (
 // lists themselves are the caller's.
 //
 // Invariants, checked by check:
-//  1. before Found everything is empty;
+//  1. before Bootstrap everything is empty;
 //  2. version is raised by every effective change, and the versions of table,
 //     members and catalog are the version of their last change;
 //  3. partition i stands at i, the ranges cover every slot once and in order,
@@ -68,8 +68,8 @@ type State struct {
 	snapshots sorted[fsm.PartitionID, Snapshot]
 }
 
-// Founded reports whether Found was applied. Until then everything is empty.
-func (s *State) Founded() bool { return s.cluster != "" }
+// Bootstrapped reports whether Bootstrap was applied. Until then everything is empty.
+func (s *State) Bootstrapped() bool { return s.cluster != "" }
 
 // Cluster returns the cluster's id.
 func (s *State) Cluster() string { return s.cluster }
@@ -80,7 +80,7 @@ func (s *State) Created() fsm.Time { return s.created }
 // CA returns the certificate of the cluster's authority, PEM.
 func (s *State) CA() []byte { return s.ca }
 
-// Secrets returns what Found sealed with the cluster key.
+// Secrets returns what Bootstrap sealed with the cluster key.
 func (s *State) Secrets() []byte { return s.secrets }
 
 // Settings returns the cluster's settings.
@@ -129,7 +129,7 @@ func (s *State) Partition(id fsm.PartitionID) (Partition, bool) {
 func (s *State) Partitions() []Partition { return slices.Clone(s.partitions) }
 
 // PartitionOf returns the partition of a slot: one load, for every request
-// asks. Before Found it is 0, a partition that does not exist yet.
+// asks. Before Bootstrap it is 0, a partition that does not exist yet.
 func (s *State) PartitionOf(slot fsm.Slot) fsm.PartitionID {
 	if s.slots == nil {
 		return 0

@@ -310,7 +310,7 @@ func (c *Cluster) CreateHunt(ctx context.Context, document []byte) (*cluster.Hun
 	}
 	c.lives++
 	e := &entry{info: cluster.HuntInfo{
-		Hunt:     controller.Hunt{ID: doc.ID, Incarnation: c.lives, Version: 1, State: doc.State, Hash: hash, Created: c.now, Turned: c.now},
+		Hunt:     controller.Hunt{ID: doc.ID, Incarnation: c.lives, Version: 1, State: doc.State, Hash: hash, Created: c.now, Transitioned: c.now},
 		Document: document,
 	}}
 	c.hunts[doc.ID] = e
@@ -381,7 +381,7 @@ func (c *Cluster) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, 
 // SetHuntState implements httpapi.Catalog.
 func (c *Cluster) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*cluster.HuntInfo, error) {
 	return c.change(ctx, "SetHuntState", id, func(e *entry) error {
-		e.info.State, e.info.Reason, e.info.Turned = state, reason, c.now+1
+		e.info.State, e.info.Reason, e.info.Transitioned = state, reason, c.now+1
 		return nil
 	})
 }

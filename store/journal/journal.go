@@ -13,8 +13,8 @@ import (
 // DefaultSize of a segment, in bytes.
 const DefaultSize = 16 << 20
 
-// ErrDamaged says that what is in a segment is not what was written.
-var ErrDamaged = errors.New("damaged")
+// ErrCorrupt says that what is in a segment is not what was written.
+var ErrCorrupt = errors.New("damaged")
 
 // ErrGone says that a segment is not part of the journal, or not any more.
 var ErrGone = errors.New("the segment is gone")
@@ -223,7 +223,7 @@ func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 }
 
 // Read returns n bytes from an address on: ErrGone if the segment was dropped,
-// ErrDamaged if a sector is not what was written.
+// ErrCorrupt if a sector is not what was written.
 func (j *Journal) Read(segment, addr uint32, n int) ([]byte, error) {
 	f := j.file(segment)
 	if f == nil {
@@ -247,7 +247,7 @@ func read(f File, segment, addr uint32, n int) ([]byte, error) {
 	b := make([]byte, (last-first+1)*SectorSize)
 	switch _, err := f.ReadAt(b, int64(first)*SectorSize); {
 	case errors.Is(err, io.EOF):
-		return nil, fmt.Errorf("segment %d ends before byte %d: %w", segment, (last+1)*SectorSize, ErrDamaged)
+		return nil, fmt.Errorf("segment %d ends before byte %d: %w", segment, (last+1)*SectorSize, ErrCorrupt)
 	case err != nil:
 		return nil, err
 	}
@@ -255,7 +255,7 @@ func read(f File, segment, addr uint32, n int) ([]byte, error) {
 	for at := first; at <= last; at++ {
 		s := b[(at-first)*SectorSize:][:SectorSize]
 		if classify(s, segment, at).kind != written {
-			return nil, fmt.Errorf("sector %d of segment %d: %w", at, segment, ErrDamaged)
+			return nil, fmt.Errorf("sector %d of segment %d: %w", at, segment, ErrCorrupt)
 		}
 		out = append(out, s[sectorHeader:]...)
 	}

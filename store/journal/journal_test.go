@@ -291,13 +291,13 @@ func TestReadDamage(t *testing.T) {
 		want    error
 	}{
 		{4, Content - 4, nil},
-		{4, Content - 3, ErrDamaged},
-		{Content + 5, 1, ErrDamaged},
+		{4, Content - 3, ErrCorrupt},
+		{Content + 5, 1, ErrCorrupt},
 		{2 * Content, Content, nil},
-		{2*Content - 1, 10, ErrDamaged},
-		{5 * Content, 10, ErrDamaged}, // nothing was written there
-		{7 * Content, 2 * Content, ErrDamaged},
-		{100 * Content, 10, ErrDamaged},
+		{2*Content - 1, 10, ErrCorrupt},
+		{5 * Content, 10, ErrCorrupt}, // nothing was written there
+		{7 * Content, 2 * Content, ErrCorrupt},
+		{100 * Content, 10, ErrCorrupt},
 	} {
 		if _, err := j.Read(1, uint32(test.addr), test.n); !errors.Is(err, test.want) {
 			t.Errorf("%d bytes at %d: %v, want %v", test.n, test.addr, err, test.want)
