@@ -57,17 +57,6 @@ lint: ## format, vet, staticcheck and the rules of the tree
 deps: ## what some tests need of the system (as root)
 	.ci/deps.sh
 
-bench: build ## measure a cluster of three nodes on this machine (ARGS="--for 10s")
-	./cairn bench cluster $(ARGS)
-
-scale: build ## clusters of 3 to 31 nodes under one load, with a plot (ARGS="--nodes 3,9")
-	./cairn bench scale --baseline --plot scale.svg $(ARGS)
-
-bench-mission: build ## Cairn against every event on every node, and in trouble, with a plot (ARGS="--soak 0"), then offered more than it can do, and beside a hot team and hunt
-	./cairn bench mission --plot mission.svg $(ARGS)
-	./cairn bench overload --plot overload.svg
-	./cairn bench fairness --plot fairness.svg
-
 sim: ## the long tests with their figures and seeds: faults, crashes, the real hunt at its pace
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 60m $(OTHERS)
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 90m -p 1 $(PROCESSES)

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math"
 	"net"
 	"net/http"
 	"os"
@@ -43,9 +42,8 @@ import (
 //go:embed testdata/hunts/sample.yaml
 var sample []byte
 
-// servers are the commands that run a node, and those that run what "bench cluster" compares
-// nodes with.
-var servers = []string{"serve", "join", "group", "noop"}
+// servers are the commands that run a node.
+var servers = []string{"serve", "join"}
 
 func main() {
 	if slices.ContainsFunc(os.Args[1:], func(arg string) bool { return slices.Contains(servers, arg) }) {
@@ -251,9 +249,6 @@ func apiServer(conf cli.ServeConfig, api httpapi.Config) (*http.Server, *httpapi
 	api.Stopping = stopping
 	api.Version, api.HideMetrics = conf.Version, conf.Metrics != ""
 	api.Limits = httpapi.Limits{Team: conf.TeamRate, Hunt: conf.HuntRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Proxies: conf.Proxies}
-	if conf.AdmitAll {
-		api.MaxRequests = math.MaxInt
-	}
 	s := httpapi.Server(conf.HTTP, httpapi.New(api))
 	s.RegisterOnShutdown(stop)
 	conns := httpapi.NewConns(api.Registry, connections(conf.Connections))
@@ -352,7 +347,6 @@ func nodeConfig(conf cli.ServeConfig, dir *store.Dir, web, peers net.Listener) c
 		Name: conf.Name, Zone: conf.Zone, Version: conf.Version,
 		Join: conf.Join, JoinToken: conf.JoinToken, ExpectCluster: conf.ExpectCluster,
 		Partitions: conf.Partitions, NodeTimeout: conf.NodeTimeout, ReassignAfter: conf.ReassignAfter,
-		Replicas: conf.Replicas, AdmitAll: conf.AdmitAll, EntryCommands: conf.EntryCommands, StaticRoutes: conf.StaticRoutes,
 	}
 }
 

@@ -42,21 +42,11 @@ type Config struct {
 	// means no opinion.
 	Partitions                 int
 	NodeTimeout, ReassignAfter time.Duration
-	// Replicas is how many voters this node, as the controller's leader, wishes
-	// each partition: up to controller.MaxReplicas. Less than three means three; more is
-	// for benchmarks.
-	Replicas int
-	// EntryCommands is how many commands a log entry holds at most; zero means what
-	// fits. One is for benchmarks.
-	EntryCommands int
 	// Level is the newest feature level that this node says it speaks. Zero means
 	// controller.FeatureLevel; a lower one is for tests of mixed releases.
 	Level uint32
 	// AdmitAll works on whatever comes, and lets any number wait. It is for benchmarks.
 	AdmitAll bool
-	// StaticRoutes asks whom the table names as a partition's leader, whoever led it
-	// last and whether that node answers or not. It is for benchmarks.
-	StaticRoutes bool
 
 	// Timing of elections; zero means raftgroup.DefaultTiming.
 	Timing raftgroup.Timing

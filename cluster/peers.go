@@ -59,9 +59,6 @@ func (n *Node) serveHello() []byte {
 func (n *Node) newPeers() peers {
 	return peers{breaker.New(n.ctx, breaker.Config{
 		Probe: func(ctx context.Context, to fsm.NodeID) error {
-			if n.conf.StaticRoutes { // no breaker opens without a probe that failed
-				return nil
-			}
 			_, err := n.link.Call(transport.Urgent(ctx), to, kindHello, controllerGroup, nil)
 			if err != nil && !unresponsive(err) {
 				return nil // it answers, if only to refuse

@@ -54,7 +54,7 @@ func (n *Node) placeOnce(st *controller.State, now time.Time) {
 func (n *Node) placementView(st *controller.State, reports map[fsm.NodeID]heard, now time.Time) placement.View {
 	table := st.Partitions()
 	v := placement.View{
-		Table: table, Replicas: n.conf.Replicas, Lost: make([]bool, len(table)), Moving: make([]bool, len(table)), Missing: make([][]fsm.NodeID, len(table)),
+		Table: table, Lost: make([]bool, len(table)), Moving: make([]bool, len(table)), Missing: make([][]fsm.NodeID, len(table)),
 		Rate: make([]float64, len(table)), Steady: make([]float64, len(table)),
 	}
 	unfit, busy := n.watcher.unfit(), n.watcher.busyNodes()

@@ -335,7 +335,7 @@ func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) er
 		r.machine.hashes.close()
 		return err
 	}
-	naive := raftgroup.Naive{Entry: n.conf.EntryCommands, Unbounded: n.conf.AdmitAll}
+	naive := raftgroup.Naive{Unbounded: n.conf.AdmitAll}
 	r.queue = raftgroup.NewQueue(r.group, rs.pacer, naive, raftgroup.QueueEvents{
 		Committed: n.conf.Events.Committed, Refused: n.conf.Events.Refused,
 	})

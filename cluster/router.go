@@ -266,9 +266,9 @@ func (s *search) refused(by, hint fsm.NodeID) {
 
 // candidate is the n-th guess who leads: what the local replica believes, else
 // who led when last asked, else the preferred leader, else the wished replicas in
-// turn. With static routes it is what the table says alone.
+// turn.
 func (r *router) candidate(g uint32, n int) fsm.NodeID {
-	if n == 0 && !r.node.conf.StaticRoutes {
+	if n == 0 {
 		if local := r.node.localGroup(g); local != nil {
 			if leader := local.Leader().Node; leader != "" {
 				return leader

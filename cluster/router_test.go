@@ -83,39 +83,33 @@ func TestAfterALostTry(t *testing.T) {
 	})
 }
 
-// TestStaticRoutes: who led a partition last is asked first the next time, except by what a
-// benchmark compares with.
-func TestStaticRoutes(t *testing.T) {
-	for _, static := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			s := newSimTuned(t, 4, 1, func(_ *simNode, c *Config) { c.StaticRoutes = static })
-			defer s.close()
-			row, _ := s.nodes[0].node.control.state().Partition(0)
-			n := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.get(0) == nil })].node
-			other := row.Target[0].Replica.Node
-			if other == row.Preferred {
-				other = row.Target[1].Replica.Node
-			}
-			var asked []fsm.NodeID
-			for range 2 {
-				if err := n.router.toPartition(t.Context(), 0, call{remote: func(_ context.Context, to fsm.NodeID) error {
-					if asked = append(asked, to); to != other {
-						return &fsm.Error{Kind: fsm.NotLeader, Msg: string(other)}
-					}
-					return nil
-				}}); err != nil {
-					t.Error(err)
+// TestLastLeaderFirst checks that the last known leader of a partition is tried first.
+func TestLastLeaderFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 4, 1)
+		defer s.close()
+		row, _ := s.nodes[0].node.control.state().Partition(0)
+		n := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.get(0) == nil })].node
+		other := row.Target[0].Replica.Node
+		if other == row.Preferred {
+			other = row.Target[1].Replica.Node
+		}
+		var asked []fsm.NodeID
+		for range 2 {
+			if err := n.router.toPartition(t.Context(), 0, call{remote: func(_ context.Context, to fsm.NodeID) error {
+				if asked = append(asked, to); to != other {
+					return &fsm.Error{Kind: fsm.NotLeader, Msg: string(other)}
 				}
+				return nil
+			}}); err != nil {
+				t.Error(err)
 			}
-			want := []fsm.NodeID{row.Preferred, other, other}
-			if static {
-				want = []fsm.NodeID{row.Preferred, other, row.Preferred, other}
-			}
-			if !slices.Equal(asked, want) {
-				t.Errorf("static routes %v: asked %v, want %v", static, asked, want)
-			}
-		})
-	}
+		}
+		want := []fsm.NodeID{row.Preferred, other, other}
+		if !slices.Equal(asked, want) {
+			t.Errorf("asked %v, want %v", asked, want)
+		}
+	})
 }
 
 // TestNothingIsUndone: a change whose answer was lost is not made again over one that was

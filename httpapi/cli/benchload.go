@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strconv"
 	"time"
 
@@ -23,7 +22,12 @@ import (
 
 // Limits and defaults of "bench load".
 const (
-	loadClients  = 256
+	loadClients    = 256
+	maxConcurrency = 10_000
+	maxBenchTeams  = 100_000
+	benchTeams     = 4096
+	// warmup is the longest warm-up phase. It is at most a fifth of the measurement.
+	warmup       = 2 * time.Second
 	maxLoadHunts = 1000
 	// loadPatience is how long after the last phase what is due is still sent.
 	loadPatience = 15 * time.Second
@@ -40,7 +44,6 @@ type loadFlags struct {
 	polite                bool
 	direct                bool
 	nodes                 int
-	plot                  string
 }
 
 // plan checks the flags, and is the load but for the cluster and its hunts.
@@ -100,6 +103,10 @@ func (f *loadFlags) schedule() ([]load.Phase, error) {
 	return phases, load.CheckPhases(phases)
 }
 
+func (a *app) benchCommand() *cobra.Command {
+	return group("bench", "Generate load and measure a cluster", groupTools, a.benchLoad())
+}
+
 func (a *app) benchLoad() *cobra.Command {
 	var f loadFlags
 	cmd := &cobra.Command{
@@ -133,7 +140,7 @@ Requests:
   clues   the clues of a team
   board   the first page of a hunt's leaderboard, without a token
   team    a team with its state`,
-		Example: `  cairn bench load --phases "warm:10s@500, burst:5s@4000, calm:20s@500" --plot load.svg
+		Example: `  cairn bench load --phases "warm:10s@500, burst:5s@4000, calm:20s@500"
   cairn bench load --rate 800 --burst 5x/1s/10s --for 1m --mix submit=80,clues=10,board=9,team=1
   cairn bench load --nodes 3 --phases "warm:5s@64c,peak:10s@512c" --hunts 20 --hunt-skew 1.2 --skew 1.1`,
 		Args: cobra.NoArgs,
@@ -163,18 +170,25 @@ Requests:
 	flags.Uint64Var(&f.seed, "seed", 1, "`N` that the choice of requests, hunts and teams follows from")
 	flags.BoolVar(&f.direct, "direct", false, "send what concerns a team to the node that leads its partition")
 	flags.IntVar(&f.nodes, "nodes", 0, "start a cluster of `N` nodes on this machine and load that")
-	flags.StringVar(&f.plot, "plot", "", "also draw throughput and latency over time into this SVG `FILE`")
 	return a.online(cmd)
 }
 
 // loadLocal loads a new cluster of child processes.
 func (a *app) loadLocal(ctx context.Context, f *loadFlags, plan load.Plan) error {
 	fmt.Fprintf(a.Stderr, "Starting %d nodes ...\n", f.nodes)
-	cl, c, remove, err := a.startBench(ctx, "cairn-load-", f.nodes, nil)
+	cl, remove, err := startLocal(ctx, "cairn-load-", local.Config{Nodes: f.nodes, Flags: local.NoRateLimits()})
 	if err != nil {
 		return err
 	}
 	defer remove()
+	if err := settle(ctx, cl); err != nil {
+		return err
+	}
+	c, err := client.New(cl.URLs(), cl.AdminToken())
+	if err != nil {
+		return err
+	}
+	defer c.HTTP.CloseIdleConnections()
 	return a.load(ctx, c, f, plan, cl.PIDs())
 }
 
@@ -221,11 +235,6 @@ func (a *app) load(ctx context.Context, c *client.Client, f *loadFlags, plan loa
 		return err
 	}
 	out := reportOf(plan, r, used)
-	if f.plot != "" {
-		if err := os.WriteFile(f.plot, []byte(loadPlot(out)), 0o644); err != nil {
-			return err
-		}
-	}
 	return a.reportLoad(out)
 }
 

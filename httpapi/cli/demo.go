@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -141,9 +140,6 @@ func startLocal(ctx context.Context, prefix string, cfg local.Config) (cl *local
 	}
 	if cfg.Dir, err = os.MkdirTemp("", prefix); err != nil {
 		return nil, nil, err
-	}
-	if i := slices.Index(cfg.Flags, replicasFlag); i >= 0 {
-		cfg.Replicas, _ = strconv.Atoi(cfg.Flags[i+1])
 	}
 	cl, err = local.Start(ctx, cfg)
 	if err != nil {

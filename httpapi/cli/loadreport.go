@@ -214,3 +214,5 @@ func (m *meter) cores(lasts time.Duration) (self, their *float64) {
 	}
 	return self, their
 }
+
+func millis(ms float64) string { return micros(int64(ms * 1e3)) }

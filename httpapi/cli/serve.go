@@ -28,7 +28,6 @@ const (
 // Limits of what a cluster may be founded with.
 const (
 	maxPartitions  = 1024
-	maxReplicas    = 64 // see replicasFlag
 	minNodeTimeout = 500 * time.Millisecond
 	// minReassignAfter is little for a restart, and enough for tests.
 	minReassignAfter = time.Second
@@ -50,14 +49,6 @@ const (
 	maxRate             = 1_000_000
 	// DefaultConnections is how many connections of clients may be open.
 	DefaultConnections = 16_384
-)
-
-// Hidden flags.
-const (
-	replicasFlag = "--bench-replicas"
-	admitAllFlag = "--bench-admit-all"
-	entryFlag    = "--bench-entry"
-	staticFlag   = "--bench-static-routes"
 )
 
 // ServeConfig is what "serve" and "join" read from their flags: all that a node
@@ -120,19 +111,6 @@ type ServeConfig struct {
 	// Connections is how many connections of clients may be open.
 	Connections int
 
-	// Replicas is how many voters a partition gets; 0 means three. It is for "bench
-	// scale --baseline", and hidden.
-	Replicas int
-	// EntryCommands is how many commands a log entry holds; 0 means what fits. It
-	// is for "bench mission", hidden.
-	EntryCommands int
-	// AdmitAll refuses nobody for want of room: any number of requests waits. It is
-	// for "bench mission" and "bench overload --baseline", hidden.
-	AdmitAll bool
-	// StaticRoutes has requests go the same way whoever leads and answers. It is for
-	// "bench mission", hidden.
-	StaticRoutes bool
-
 	// AdminTokenFile and JoinTokenFile are new files, mode 0600, for the tokens
 	// of a founding. If both are empty, the tokens are printed on Stderr instead.
 	AdminTokenFile, JoinTokenFile string
@@ -186,14 +164,10 @@ func (c ServeConfig) Validate() error {
 		return fmt.Errorf("--name must be at most %d bytes without blanks or control characters", maxNodeName)
 	case c.Partitions < 0 || c.Partitions > maxPartitions:
 		return fmt.Errorf("--partitions must be 1 to %d; 2 to 4 for each machine you expect is a good number", maxPartitions)
-	case c.Replicas < 0 || c.Replicas > maxReplicas:
-		return fmt.Errorf("--bench-replicas must be 1 to %d", maxReplicas)
 	case c.Connections < 1:
 		return errors.New("--connections must be at least 1")
 	case c.Linger < 0:
 		return errors.New("--linger must not be negative")
-	case c.EntryCommands < 0:
-		return errors.New("--bench-entry must not be negative")
 	case c.NodeTimeout != 0 && c.NodeTimeout < minNodeTimeout:
 		return fmt.Errorf("--node-timeout must be at least %v, or every pause declares a node down", minNodeTimeout)
 	case c.ReassignAfter < 0:
@@ -290,14 +264,6 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "`N` connections of clients at most; less if the system permits fewer files")
 	f.DurationVar(&cfg.Linger, "linger", 0, "when told to stop, serve on for so long and be not ready: until load balancers know")
 	f.Var((*prefixes)(&cfg.Proxies), "proxy", "networks `CIDR[,CIDR...]` of proxies whose X-Forwarded-For is believed")
-	f.IntVar(&cfg.Replicas, strings.TrimPrefix(replicasFlag, "--"), 0, "`N` voters of each partition instead of three, for benchmarks")
-	f.MarkHidden(strings.TrimPrefix(replicasFlag, "--"))
-	f.IntVar(&cfg.EntryCommands, strings.TrimPrefix(entryFlag, "--"), 0, "`N` commands in a log entry at most, for benchmarks")
-	f.MarkHidden(strings.TrimPrefix(entryFlag, "--"))
-	f.BoolVar(&cfg.AdmitAll, strings.TrimPrefix(admitAllFlag, "--"), false, "refuse nobody for want of room, for benchmarks")
-	f.MarkHidden(strings.TrimPrefix(admitAllFlag, "--"))
-	f.BoolVar(&cfg.StaticRoutes, strings.TrimPrefix(staticFlag, "--"), false, "ask whom the table names, whoever leads, for benchmarks")
-	f.MarkHidden(strings.TrimPrefix(staticFlag, "--"))
 	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "write the founding's admin token to this new `FILE`, and no token to stderr")
 	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "write the founding's join token to this new `FILE`, and no token to stderr")
 	f.StringVar(&cfg.ReadyFile, "ready-file", "", "write the bound addresses to this `FILE` (JSON) once the node serves")

@@ -36,7 +36,7 @@ func TestWrk(t *testing.T) {
 	if _, err := exec.LookPath("wrk"); err != nil {
 		t.Skip("SKIPPED: wrk is not there, which loads a node as a stranger would; make deps installs it")
 	}
-	c := start(t, 3, "--bench-admit-all", "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0")
+	c := start(t, 3, "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0")
 	hunt := quiz("wrk", 1)
 	teams, tokens := c.open(hunt, 64)
 	for _, id := range teams[:40] { // so that there is a board
@@ -186,10 +186,9 @@ func (c *cluster) counted(hunt fsm.HuntID, want int) {
 // say, every request of a calm one is accepted, and the nodes have seen them all.
 func TestBenchLoad(t *testing.T) {
 	c := start(t, 3)
-	plot := filepath.Join(t.TempDir(), "load.svg")
 	const submissions = `method="POST",route="/v1/hunts/{hunt}/teams/{team}/submissions"`
 	out := c.mustCLI("bench", "load", "--phases", "calm:2s@100,burst:1s@400,closed:1s@8c", "--mix", "submit=70,clues=10,board=10,team=10",
-		"--hunts", "3", "--hunt-skew", "1.5", "--skew", "1.2", "--teams", "300", "-c", "64", "--direct", "--plot", plot, "-o", "json")
+		"--hunts", "3", "--hunt-skew", "1.5", "--skew", "1.2", "--teams", "300", "-c", "64", "--direct", "-o", "json")
 	var report struct {
 		Phases []struct {
 			Phase                              string
@@ -232,8 +231,5 @@ func TestBenchLoad(t *testing.T) {
 	}
 	if all != 0 || seen != submitted {
 		t.Errorf("the series misses %d requests; of %d submissions the nodes saw %d", all, submitted, seen)
-	}
-	if svg, err := os.ReadFile(plot); err != nil || !strings.Contains(string(svg), "burst 400/s") {
-		t.Errorf("the plot: %.200s, %v", svg, err)
 	}
 }

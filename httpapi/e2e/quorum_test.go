@@ -32,7 +32,7 @@ const (
 // TestQuorum takes two of three nodes away, one by one, and brings them back.
 func TestQuorum(t *testing.T) {
 	besideAnother(t)
-	c := start(t, 3, "--partitions", "4", "--bench-admit-all") // overloaded is no answer to what is asked here
+	c := start(t, 3, "--partitions", "4")
 	doc := quiz("quorum", 40)
 	teams, tokens := c.open(doc, 12)
 	b := newBooks(doc.id())

@@ -42,10 +42,13 @@ type Config struct {
 	Flags  []string // more flags of "serve" and "join"
 	CPUs   []int    // on which the nodes run; none: on all
 
-	Replicas int // how many of a partition Settled waits for, if Flags ask for more than three
-
 	Place func(node int) Place // where a node runs; nil: on loopback, at any port
 	HTTP  *http.Client         // reaches the nodes, if this process does not by itself
+}
+
+// NoRateLimits returns the node flags that disable per-principal rate limits, for load tests.
+func NoRateLimits() []string {
+	return []string{"--team-rate", "0", "--staff-rate", "0", "--address-rate", "0"}
 }
 
 // Place is where a node runs.
@@ -254,7 +257,7 @@ func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 	if err != nil {
 		return err.Error()
 	}
-	want := max(3, c.cfg.Replicas)
+	want := 3
 	if c.Nodes() < want {
 		want = 1
 	}
