@@ -119,7 +119,7 @@ func (n *Node) whoIsAt(addr string) fsm.NodeID {
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, recognizeTimeout)
 	defer cancel()
-	id, _ := transport.Recognize(ctx, n.conf.Dial, addr, fingerprint)
+	id, _ := transport.Identify(ctx, n.conf.Dial, addr, fingerprint)
 	return id
 }
 

@@ -25,10 +25,10 @@ import (
 const asideName = "controller-aside"
 
 // readCopy reads what is in conf's storage.
-func readCopy(conf raftgroup.Config) (*controller.State, raftgroup.Copy, error) {
+func readCopy(conf raftgroup.Config) (*controller.State, raftgroup.DiskState, error) {
 	m := newControlMachine(func() {})
 	conf.Machine = m
-	have, err := raftgroup.Read(conf)
+	have, err := raftgroup.Replay(conf)
 	return m.m.Load().State(), have, err
 }
 
@@ -51,7 +51,7 @@ func putAside(dir *store.Dir, conf raftgroup.Config) error {
 	}
 	m := newControlMachine(func() {})
 	conf.Machine = m
-	have, err := raftgroup.Read(conf)
+	have, err := raftgroup.Replay(conf)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func putAside(dir *store.Dir, conf raftgroup.Config) error {
 		return err
 	}
 	aside.Machine = m
-	return raftgroup.Keep(aside, have)
+	return raftgroup.SaveSnapshot(aside, have)
 }
 
 // further reports whether a is the state to go on from, of a copy and the one that

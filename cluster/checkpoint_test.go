@@ -215,7 +215,7 @@ func TestLevelRises(t *testing.T) {
 			}
 		})
 		defer s.close()
-		followed := []*passenger{{mark: &tracing.Mark{}}}
+		followed := []*passenger{{mark: &tracing.SpanRef{}}}
 		refused := func(names string) {
 			t.Helper()
 			if s.live(1).forward.marks(followed) != nil {

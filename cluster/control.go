@@ -143,7 +143,7 @@ func (c *control) reach(ctx context.Context, p position) error {
 		return !leader.IsZero() && leader != p.by && c.group.LastContact().After(began)
 	}
 	if err := c.group.WaitUnless(ctx, p.index, elsewhere); err != nil {
-		if errors.Is(err, raftgroup.ErrGivenUp) {
+		if errors.Is(err, raftgroup.ErrWaitAborted) {
 			return errElsewhere
 		}
 		return err

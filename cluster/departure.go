@@ -157,10 +157,10 @@ func (n *Node) depart() {
 // all do that answer.
 func (n *Node) refused() (some, all bool) {
 	known := false
-	some = n.discovery.failedWith(transport.ErrStranger) // also covers the --join addresses
+	some = n.discovery.failedWith(transport.ErrNotMember) // also covers the --join addresses
 	for _, id := range n.book.nodes(n.id.Node) {
 		err := n.hello(id)
-		some = some || errors.Is(err, transport.ErrStranger)
+		some = some || errors.Is(err, transport.ErrNotMember)
 		known = known || err == nil
 	}
 	return some, some && !known

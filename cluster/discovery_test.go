@@ -66,12 +66,12 @@ func TestAllowList(t *testing.T) {
 			if err := s.callAs(member, 0); err != nil {
 				t.Errorf("%s, a member: %v", when, err)
 			}
-			if err := s.callAs(removed, 0); !errors.Is(err, transport.ErrStranger) {
+			if err := s.callAs(removed, 0); !errors.Is(err, transport.ErrNotMember) {
 				t.Errorf("%s, a removed node: %v", when, err)
 			}
 			// A stale list must not make a new member shut down.
 			err := s.callAs(outsider, 0)
-			if !errors.Is(err, transport.ErrUnsent) || errors.Is(err, transport.ErrStranger) || errors.Is(err, transport.ErrUnlisted) != current {
+			if !errors.Is(err, transport.ErrUnsent) || errors.Is(err, transport.ErrNotMember) || errors.Is(err, transport.ErrUnlisted) != current {
 				t.Errorf("%s, a node that never joined: %v", when, err)
 			}
 		}

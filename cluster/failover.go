@@ -139,7 +139,7 @@ func (f *failover) stand(g *raftgroup.Group, gone fsm.NodeID) {
 		case <-time.After(standGap):
 		}
 	}
-	if g.Nominate(term, leader) {
+	if g.Campaign(term, leader) {
 		f.node.log.Info("the leader's node is gone: standing for election", "group", g.Name(), "term", term, "leader", leader)
 	}
 }
@@ -158,7 +158,7 @@ func (f *failover) monitorController() {
 			return
 		case <-n.tick(reportEvery / watchesPerBeat):
 		}
-		if leader := g.Leader(); !leader.IsZero() && g.Silence() >= f.probeAfter() && !n.stopping.Load() {
+		if leader := g.Leader(); !leader.IsZero() && g.SinceLeaderContact() >= f.probeAfter() && !n.stopping.Load() {
 			f.replaceController(leader.Node)
 		}
 	}
@@ -187,7 +187,7 @@ func (f *failover) replaceController(silent fsm.NodeID) {
 	// choose the same candidates only if none of them has started an election yet.
 	<-ctx.Done()
 	agree, voters := countVoters(conf, peers, func(p peerStatus) bool { return p.Silence >= f.probeAfter() })
-	if 2*agree <= voters || g.Silence() < f.probeAfter() {
+	if 2*agree <= voters || g.SinceLeaderContact() < f.probeAfter() {
 		return
 	}
 	best := candidates{}
@@ -264,7 +264,7 @@ func (n *Node) serveNominate(id uint32, body []byte) error {
 			return nil
 		}
 	}
-	if g.Nominate(term, leader) {
+	if g.Campaign(term, leader) {
 		n.log.Info("the leader's node is silent: standing for election", "group", g.Name(), "term", term, "leader", leader)
 	}
 	return nil

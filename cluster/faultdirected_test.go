@@ -155,7 +155,7 @@ func TestReadBehindEntryUnderWay(t *testing.T) {
 		first := s.ask(lead, "wrong one", "first")
 		time.Sleep(10 * time.Millisecond)
 		g := s.group(next)
-		if !g.Nominate(g.Term(), s.group(lead).Replica()) {
+		if !g.Campaign(g.Term(), s.group(lead).Replica()) {
 			t.Fatal("this shows nothing: the successor does not stand")
 		}
 		time.Sleep(100 * time.Millisecond)
@@ -201,7 +201,7 @@ func TestIsolatedLeaderTellsNothing(t *testing.T) {
 		first := s.ask(lead, "wrong one", "first")
 		g := s.group(others[0])
 		time.Sleep(10 * time.Millisecond)
-		if !g.Nominate(g.Term(), s.group(lead).Replica()) {
+		if !g.Campaign(g.Term(), s.group(lead).Replica()) {
 			t.Fatal("this shows nothing: the successor does not stand")
 		}
 		time.Sleep(100 * time.Millisecond)

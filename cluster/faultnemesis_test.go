@@ -336,7 +336,7 @@ func (w *faultWorld) transfer(rng *rand.Rand) string {
 // election has a follower stand though its leader is well.
 func (w *faultWorld) election(rng *rand.Rand) string {
 	for _, g := range w.groups(rng) {
-		if !g.Leads() && g.Nominate(g.Term(), g.Leader()) {
+		if !g.Leads() && g.Campaign(g.Term(), g.Leader()) {
 			return fmt.Sprintf("%s, %s", g.Name(), g.Replica())
 		}
 	}
@@ -375,7 +375,7 @@ func (w *faultWorld) twoLeaders(rng *rand.Rand) string {
 		hold(i, true)
 	}
 	time.Sleep(span(rng, 0, 300*time.Millisecond))
-	stands := others[0].Nominate(others[0].Term(), old.Replica())
+	stands := others[0].Campaign(others[0].Term(), old.Replica())
 	time.Sleep(span(rng, 20*time.Millisecond, time.Second))
 	for i := len(others) - 1; i >= 0; i-- { // the successor last
 		hold(i, false)
@@ -407,7 +407,7 @@ func (w *faultWorld) lagCatalog(rng *rand.Rand) string {
 	time.Sleep(span(rng, 0, 5*time.Second))
 	moved := 0
 	for _, r := range l.node.replicas.all() {
-		if r.group.Nominate(r.group.Term(), r.group.Leader()) {
+		if r.group.Campaign(r.group.Term(), r.group.Leader()) {
 			moved++
 		}
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // The organizer's side of the fault suite: what httpapi makes of each request, without HTTP.
-var _ simtest.Office = (*faultWorld)(nil)
+var _ simtest.Admin = (*faultWorld)(nil)
 
 func (w *faultWorld) CreateHunt(ctx context.Context, i int, document []byte) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
@@ -54,16 +54,16 @@ func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call fun
 	return token, err
 }
 
-func (w *faultWorld) Enrol(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
+func (w *faultWorld) RegisterTeam(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
 	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*partition.Team, error) {
-		t, _, err := n.CreateTeam(ctx, &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.Crew, Name: "T", Key: key})
+		t, _, err := n.CreateTeam(ctx, &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Name: "T", Key: key})
 		return t, err
 	})
 }
 
-func (w *faultWorld) Renew(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
+func (w *faultWorld) RotateToken(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
 	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*partition.Team, error) {
-		return n.RotateToken(ctx, &partition.RotateToken{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.Crew, Key: key})
+		return n.RotateToken(ctx, &partition.RotateToken{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Key: key})
 	})
 }
 
@@ -73,19 +73,19 @@ func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bo
 		status = partition.Disqualified
 	}
 	return w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
-		_, err := n.PatchTeam(ctx, &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.Crew, Status: &status})
+		_, err := n.PatchTeam(ctx, &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Status: &status})
 		return err
 	})
 }
 
 // Say does not ask for the hunt: the token names its life.
-func (w *faultWorld) Say(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out simtest.Result, err error) {
+func (w *faultWorld) SubmitAs(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out simtest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		who, err := n.Authenticate(ctx, token)
 		if err != nil {
 			return err
 		}
-		s, err := n.Submit(ctx, Submission{Hunt: who.Hunt, Team: who.Team, Generation: who.Generation, Clue: simtest.Only, Answer: answer, Key: key})
+		s, err := n.Submit(ctx, Submission{Hunt: who.Hunt, Team: who.Team, Generation: who.Generation, Clue: simtest.AdminClue, Answer: answer, Key: key})
 		if err == nil {
 			out = result(s)
 		}
@@ -94,7 +94,7 @@ func (w *faultWorld) Say(ctx context.Context, i int, _ fsm.HuntID, token, answer
 	return out, err
 }
 
-func (w *faultWorld) Listed(ctx context.Context, i int, id fsm.HuntID) (teams int, err error) {
+func (w *faultWorld) CountTeams(ctx context.Context, i int, id fsm.HuntID) (teams int, err error) {
 	err = w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		page, _, err := n.Board(ctx, h, BoardQuery{Limit: maxPage - 1, Consistency: Strong})
 		if err == nil {
@@ -105,7 +105,7 @@ func (w *faultWorld) Listed(ctx context.Context, i int, id fsm.HuntID) (teams in
 	return teams, err
 }
 
-func (w *faultWorld) Hire(ctx context.Context, i int, hunt fsm.HuntID) (id, token string, err error) {
+func (w *faultWorld) CreateToken(ctx context.Context, i int, hunt fsm.HuntID) (id, token string, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		t, text, err := n.CreateToken(ctx, "organizer", hunt, 0, 0)
 		id, token = t.ID, text
@@ -114,11 +114,11 @@ func (w *faultWorld) Hire(ctx context.Context, i int, hunt fsm.HuntID) (id, toke
 	return id, token, err
 }
 
-func (w *faultWorld) Dismiss(ctx context.Context, i int, id string) error {
+func (w *faultWorld) RevokeToken(ctx context.Context, i int, id string) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.RevokeToken(ctx, id) })
 }
 
-func (w *faultWorld) Inspect(ctx context.Context, i int, _ fsm.HuntID, token string) error {
+func (w *faultWorld) ListTeams(ctx context.Context, i int, _ fsm.HuntID, token string) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		who, err := n.Authenticate(ctx, token)
 		if err == nil {
@@ -150,20 +150,20 @@ func TestRevokedEverywhere(t *testing.T) {
 	tell(t, 3, func(t *testing.T, s *story) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		id, token, err := s.Hire(ctx, 0, simtest.HuntID)
+		id, token, err := s.CreateToken(ctx, 0, simtest.HuntID)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i := range s.nodes {
-			if err := s.Inspect(ctx, i, simtest.HuntID, token); err != nil {
+			if err := s.ListTeams(ctx, i, simtest.HuntID, token); err != nil {
 				t.Fatal(err)
 			}
 		}
 		lead, late := s.deafen()
-		if err := s.Dismiss(ctx, lead, id); err != nil {
+		if err := s.RevokeToken(ctx, lead, id); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Inspect(ctx, late, simtest.HuntID, token); err == nil {
+		if err := s.ListTeams(ctx, late, simtest.HuntID, token); err == nil {
 			t.Error("a revoked token was honored")
 		}
 	})

@@ -48,12 +48,12 @@ func sizeOf(seed uint64, only []string, quiet bool) faultSize {
 	s.reassign = []time.Duration{5 * time.Second, DefaultReassignAfter}[rng.IntN(2)]
 	s.play = simtest.Workload{
 		Seed: seed, Clients: 6, PerTeam: 2, Rounds: 2, Round: 20 * time.Second,
-		Pause: 500 * time.Millisecond, Timeout: 8 * time.Second, Editors: 2, Edits: 4 * time.Second, Looks: time.Second / 2,
+		Pause: 500 * time.Millisecond, Timeout: 8 * time.Second, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
 	}
 	if quiet {
 		s.nodes, s.partitions, s.calm, s.look = 3, 2, 10*time.Minute, 10*time.Second
 		s.play.Rounds, s.play.Round, s.play.Pause = 9, 20*time.Minute, 30*time.Second
-		s.play.Edits, s.play.Looks = 10*time.Minute, 5*time.Minute
+		s.play.Edits, s.play.TablePoll = 10*time.Minute, 5*time.Minute
 	}
 	s.most = s.nodes
 	kinds := slices.Clone(only)
@@ -124,8 +124,8 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	var observers, playing, harm sync.WaitGroup
 	observers.Go(func() { w.observe(ctx) })
 	playing.Go(func() { s.play.Run(ctx, w, w.log, s.play.Clients) })
-	playing.Go(func() { s.play.Organise(ctx, w, w.log) })
-	harmed, calm := context.WithTimeout(ctx, s.play.For()*9/10)
+	playing.Go(func() { s.play.RunAdmin(ctx, w, w.log) })
+	harmed, calm := context.WithTimeout(ctx, s.play.Duration()*9/10)
 	defer calm()
 	for i, kind := range s.kinds {
 		rng := rand.New(rand.NewPCG(s.seed, uint64(10+i)))
@@ -165,8 +165,8 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 
 // floors are what a run must have had to prove anything: little, because a majority may have been
 // dead most of the time. (Of crashes, power cuts and members at once, one run in a hundred had 9.)
-func (s faultSize) floors() simtest.Floors {
-	return simtest.Floors{Acked: 2 * s.play.Rounds, Faults: 1}
+func (s faultSize) floors() simtest.Minimums {
+	return simtest.Minimums{Acked: 2 * s.play.Rounds, Faults: 1}
 }
 
 // evidence is where a history is written as it happens. The directory stays if the run fails, or
@@ -184,7 +184,7 @@ func evidence(t *testing.T, seed uint64) (dir string, history *os.File) {
 }
 
 // drawSeed leaves a picture of a run that failed.
-func drawSeed(dir string, s faultSize, ops []simtest.Op, verdicts []simtest.Verdict) error {
+func drawSeed(dir string, s faultSize, ops []simtest.Op, verdicts []simtest.CheckResult) error {
 	file, err := os.Create(filepath.Join(dir, "timeline.html"))
 	if err != nil {
 		return err
@@ -299,7 +299,7 @@ func thin(rows []seedRow) string {
 	}{
 		{"submissions acknowledged under a fault", 5, sum.Summary.Under},
 		{"keys that were known", 5, sum.Summary.Replayed},
-		{"errands of organizers", 1, sum.Summary.Errands},
+		{"errands of organizers", 1, sum.Summary.AdminTasks},
 		{"elections", 1, int(sum.Elections)},
 	} {
 		if x.have < x.least*sum.seeds {

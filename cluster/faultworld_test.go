@@ -340,7 +340,7 @@ func (w *faultWorld) Team(ctx context.Context, i int, team fsm.TeamID) (simtest.
 	return s, err
 }
 
-func (w *faultWorld) Glance(ctx context.Context, i int, team fsm.TeamID) (simtest.State, time.Duration, error) {
+func (w *faultWorld) StaleTeam(ctx context.Context, i int, team fsm.TeamID) (simtest.State, time.Duration, error) {
 	return w.readTeam(ctx, i, team, Stale)
 }
 

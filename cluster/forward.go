@@ -64,7 +64,7 @@ type passenger struct {
 	hunt   fsm.HuntID // that a submission is for; empty: it is none
 	beside bool       // see convoy
 	body   []byte
-	mark   *tracing.Mark // nil: it is not followed
+	mark   *tracing.SpanRef // nil: it is not followed
 	done   chan struct{}
 	res    partition.Result
 	err    error
@@ -94,7 +94,7 @@ func newForwarder(n *Node) *forwarder { return &forwarder{node: n, lanes: map[la
 // those of transport.Call, or the leader's for this command. A submission, of which the hunt
 // is told, is refused where the lane stands (admit.Stands).
 func (f *forwarder) send(ctx context.Context, to fsm.NodeID, p fsm.PartitionID, body []byte, hunt fsm.HuntID) (partition.Result, error) {
-	ride := &passenger{hunt: hunt, body: body, mark: tracing.MarkOf(ctx), done: make(chan struct{}), came: time.Now()}
+	ride := &passenger{hunt: hunt, body: body, mark: tracing.RefOf(ctx), done: make(chan struct{}), came: time.Now()}
 	ride.late, _ = ctx.Deadline()
 	l := lane{to, p, flagsOf(ctx)}
 	f.mu.Lock()
@@ -242,7 +242,7 @@ func (f *forwarder) call(l lane, riders []*passenger, size int) {
 	}
 	if followed := f.marks(riders); followed != nil {
 		kind = kindFollowed
-		w.Bytes(tracing.AppendMarks(nil, followed))
+		w.Bytes(tracing.AppendRefs(nil, followed))
 	}
 	ctx, cancel := awaited(f.node.ctx, riders)
 	defer cancel()
@@ -281,12 +281,12 @@ func awaited(ctx context.Context, riders []*passenger) (context.Context, context
 
 // marks returns the riders' marks; nil if none is followed, or members may not
 // understand it.
-func (f *forwarder) marks(riders []*passenger) []*tracing.Mark {
+func (f *forwarder) marks(riders []*passenger) []*tracing.SpanRef {
 	isFollowed := func(r *passenger) bool { return r.mark != nil }
 	if !slices.ContainsFunc(riders, isFollowed) || f.node.control.state().Level() < controller.LevelFollow {
 		return nil
 	}
-	marks := make([]*tracing.Mark, len(riders))
+	marks := make([]*tracing.SpanRef, len(riders))
 	for i, r := range riders {
 		marks[i] = r.mark
 	}
@@ -318,7 +318,7 @@ func understood(r *wire.Reader) error {
 // job is a forwarded command at the leader.
 type job struct {
 	cmd  partition.Command
-	mark *tracing.Mark // nil: it is not followed
+	mark *tracing.SpanRef // nil: it is not followed
 	ctx  context.Context
 	span trace.Span
 	ride raftgroup.Ride
@@ -337,7 +337,7 @@ func readJobs(body []byte, followed bool) ([]job, error) {
 		jobs[i].cmd = cmd
 	}
 	if followed {
-		marks, err := tracing.ReadMarks(rd.Bytes(tracing.MarkSize*len(jobs)), len(jobs))
+		marks, err := tracing.ReadRefs(rd.Bytes(tracing.RefSize*len(jobs)), len(jobs))
 		if err != nil {
 			return nil, err
 		}

@@ -106,7 +106,7 @@ func (n *Node) foreign(ctx context.Context, fingerprint string) (addrs []string)
 			continue
 		}
 		all.Go(func() {
-			if _, errs[i] = transport.Recognize(ctx, n.conf.Dial, addr, fingerprint); errs[i] == nil {
+			if _, errs[i] = transport.Identify(ctx, n.conf.Dial, addr, fingerprint); errs[i] == nil {
 				cancel()
 			}
 		})

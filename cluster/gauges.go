@@ -42,7 +42,7 @@ type ReplicaGauges struct {
 func (n *Node) Gauges() Gauges {
 	st := n.control.state()
 	g := Gauges{
-		ControllerContact: n.control.group.Silence(),
+		ControllerContact: n.control.group.SinceLeaderContact(),
 		Partitions:        len(st.Partitions()), TableVersion: st.TableVersion(),
 		Nodes: map[string]int{}, ClockOffset: n.reports.clockOffset(),
 	}
@@ -67,7 +67,7 @@ func (n *Node) Gauges() Gauges {
 	for _, r := range n.replicas.all() {
 		g.Replicas = append(g.Replicas, ReplicaGauges{
 			Partition: strconv.Itoa(int(r.id)), Group: r.group.Name(), Leads: r.group.Leads(),
-			Applied: r.group.Applied(), Depth: r.queue.Depth(), Contact: r.group.Silence(),
+			Applied: r.group.Applied(), Depth: r.queue.Depth(), Contact: r.group.SinceLeaderContact(),
 		})
 	}
 	return g

@@ -169,7 +169,7 @@ func (n *Node) startReplica(row controller.Partition, name fsm.Replica) {
 
 // unwedge restarts a group that a leadership transfer keeps from writing.
 func (n *Node) unwedge(r *replica) {
-	if !r.group.Stuck() {
+	if !r.group.ConfirmWedged() {
 		return
 	}
 	n.log.Error("a leadership transfer never ended; restarting the group", "group", r.group.Name())
@@ -181,7 +181,7 @@ func (n *Node) unwedge(r *replica) {
 // unwedgeControl has this node opened again if it is the controller's group that cannot
 // write: everything here looks at its state.
 func (n *Node) unwedgeControl() {
-	if !n.control.group.Stuck() {
+	if !n.control.group.ConfirmWedged() {
 		return
 	}
 	n.anew.Do(func() {

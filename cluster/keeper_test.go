@@ -19,7 +19,7 @@ func TestOldLeaderExcludesNobody(t *testing.T) {
 			s.net.hold(s.nodes[i].name, s.nodes[lead].name, true) // they hear it and are not heard
 		}
 		next := s.group(others[0])
-		if !next.Nominate(next.Term(), s.group(lead).Replica()) {
+		if !next.Campaign(next.Term(), s.group(lead).Replica()) {
 			t.Fatal("this shows nothing: the successor does not stand")
 		}
 		time.Sleep(50 * time.Millisecond)

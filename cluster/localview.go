@@ -59,7 +59,7 @@ func (n *Node) localView(ctx context.Context) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &View{State: n.control.state(), Local: &LocalView{Node: n.id.Node, Silence: n.control.group.Silence()}}
+	v := &View{State: n.control.state(), Local: &LocalView{Node: n.id.Node, Silence: n.control.group.SinceLeaderContact()}}
 	v.Local.Reachable, v.Local.Voters = countVoters(conf, peers, func(peerStatus) bool { return true })
 	reports, up := map[fsm.NodeID]heard{}, map[fsm.NodeID]bool{}
 	for id, p := range peers {

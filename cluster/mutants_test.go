@@ -119,7 +119,7 @@ func (b builtMutants) convict(t *testing.T, m simtest.Mutant, tr trial, limit ti
 	if caught = by != ""; !caught {
 		by = "SURVIVED"
 		if limit == 0 {
-			t.Errorf("%s (%s) survived %s, told %d times:\n%s", m.Name, m.Does, tr.run, tries, out)
+			t.Errorf("%s (%s) survived %s, told %d times:\n%s", m.Name, m.Description, tr.run, tries, out)
 		}
 	}
 	fmt.Printf("%-18s %-8s %-50s %.200s\n", m.Name, time.Since(begin).Round(100*time.Millisecond), name, by)

@@ -200,9 +200,9 @@ func (n *Node) openControl(ctx context.Context) error {
 	c.group, err = raftgroup.Open(raftgroup.Config{
 		ID: controllerGroup, Name: "controller", Replica: n.id.replica(), Machine: c.machine,
 		Logs: st, Stable: st, Snapshots: snaps, Link: n.link, Unsent: transport.ErrUnsent,
-		Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal, Succeeded: n.succeeded,
-		OnLeader:     func(leads bool, term uint64) { n.leaderChanged("controller", leads, term); n.pokeMoved() },
-		SnapshotTook: func(d time.Duration) { n.conf.Events.SnapshotTook("controller", d) },
+		Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal, OnSuperseded: n.succeeded,
+		OnLeader:   func(leads bool, term uint64) { n.leaderChanged("controller", leads, term); n.pokeMoved() },
+		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook("controller", d) },
 	})
 	if err != nil {
 		return err
@@ -303,8 +303,8 @@ func (n *Node) linkEvents() transport.EventListener {
 			n.log.Info("the connection to a member ended", "member", node, "err", err)
 			n.failover.hungUp(node)
 		},
-		Hungup: n.failover.hungUp,
-		Refused: func(remote string, err error) {
+		InboundClosed: n.failover.hungUp,
+		Rejected: func(remote string, err error) {
 			level := slog.LevelWarn
 			if errors.Is(err, io.EOF) { // it said nothing: somebody looked whether there is a port
 				level = slog.LevelDebug

@@ -55,7 +55,7 @@ func (n *Node) placementView(st *controller.State, reports map[fsm.NodeID]heard,
 	table := st.Partitions()
 	v := placement.View{
 		Table: table, Lost: make([]bool, len(table)), Moving: make([]bool, len(table)), Missing: make([][]fsm.NodeID, len(table)),
-		Rate: make([]float64, len(table)), Steady: make([]float64, len(table)),
+		Rate: make([]float64, len(table)), LongTermRate: make([]float64, len(table)),
 	}
 	unfit, busy := n.watcher.unfit(), n.watcher.busyNodes()
 	up := map[fsm.NodeID]bool{}
@@ -71,16 +71,16 @@ func (n *Node) placementView(st *controller.State, reports map[fsm.NodeID]heard,
 		v.Nodes = append(v.Nodes, placement.Node{
 			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == controller.Leaving,
 			// One that is back and has yet to stay is spared: it has what it had.
-			Dead: down && (m.AdminState == controller.Leaving || !wished(st, m.ID) || n.watcher.gone(m.ID, away, now, patience)),
-			Shun: down || m.AdminState == controller.Draining || unfit[m.ID],
-			CPU:  reports[m.ID].Report.Load,
-			Busy: busy[m.ID],
-			Full: reports[m.ID].Report.Full,
+			Dead:   down && (m.AdminState == controller.Leaving || !wished(st, m.ID) || n.watcher.gone(m.ID, away, now, patience)),
+			Barred: down || m.AdminState == controller.Draining || unfit[m.ID],
+			CPU:    reports[m.ID].Report.Load,
+			Busy:   busy[m.ID],
+			Full:   reports[m.ID].Report.Full,
 		})
 	}
 	led, rates := leaders(reports), rates(reports)
 	for i, row := range table {
-		v.Rate[i], v.Steady[i] = rates[row.ID].now, rates[row.ID].steady
+		v.Rate[i], v.LongTermRate[i] = rates[row.ID].now, rates[row.ID].steady
 		r, ok := led[row.ID]
 		if !row.Bootstrapped { // it is founded anew where the operator's recovery said, or by another one
 			v.Lost[i], v.Moving[i] = true, true
@@ -231,7 +231,7 @@ func (n *Node) commitTargets(st *controller.State, reports map[fsm.NodeID]heard,
 			back.Changes = append(back.Changes, c.TargetChange)
 			reasons[c.Reason]++
 			row, _ := st.Partition(c.Partition)
-			for _, r := range placement.GiveBack(row, c.TargetChange, kept(led[c.Partition], reports)) {
+			for _, r := range placement.ReusableReplicas(row, c.TargetChange, kept(led[c.Partition], reports)) {
 				back.Keep = append(back.Keep, controller.ReusedReplica{Partition: c.Partition, Replica: r})
 			}
 		}

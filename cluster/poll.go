@@ -23,7 +23,7 @@ func (n *Node) peerStatus() peerStatus {
 	g := n.control.group
 	out := peerStatus{
 		Controller: replicaReport{Replica: g.Replica(), Leads: g.Leads(), Leader: g.Leader(), Term: g.Term(), Last: g.Last()},
-		Silence:    g.Silence(),
+		Silence:    g.SinceLeaderContact(),
 	}
 	if conf, err := g.Configuration(); err == nil {
 		self, _ := conf.Has(g.Replica())

@@ -39,7 +39,7 @@ func (rs *replicas) preserve(p fsm.PartitionID, r *replica) error {
 	}
 	snaps, err := rs.node.conf.Dir.Snapshots(snapshotName(p))
 	if err == nil && errors.Is(snaps.Verify(0, 0), store.ErrCorrupt) {
-		err = r.group.Rewrite()
+		err = r.group.RewriteSnapshot()
 	}
 	if store.IsDiskFull(err) {
 		return err
@@ -58,11 +58,11 @@ func (rs *replicas) gather(p fsm.PartitionID, name fsm.Replica) error {
 		return err
 	}
 	conf := raftgroup.Config{Name: snapshotName(p), Replica: name, Machine: &partitionMachine{m: partition.New()}, Logs: log, Snapshots: snaps}
-	have, err := raftgroup.Read(conf)
+	have, err := raftgroup.Replay(conf)
 	if err != nil || have.Index == 0 {
 		return err
 	}
-	return raftgroup.Keep(conf, have)
+	return raftgroup.SaveSnapshot(conf, have)
 }
 
 // keepState stops a replica and sets its state aside, for people to look at. False: it is to be

@@ -63,7 +63,7 @@ func (n *Node) Ready() []Check {
 func (n *Node) noController() string {
 	conf, _ := n.control.group.Configuration() // empty on error
 	_, voters := countVoters(conf, nil, nil)
-	text := fmt.Sprintf("no contact with a controller leader for %v", n.control.group.Silence().Round(time.Second))
+	text := fmt.Sprintf("no contact with a controller leader for %v", n.control.group.SinceLeaderContact().Round(time.Second))
 	if voters == 0 { // this node has just joined
 		return text
 	}
@@ -158,7 +158,7 @@ func (n *Node) serves(p fsm.PartitionID, wish controller.TargetReplica) bool {
 	if r == nil || time.Since(r.group.LastContact()) > silenceOf(n.control.state()) {
 		return false
 	}
-	behind, ok := r.group.Behind()
+	behind, ok := r.group.ApplyLag()
 	return ok && behind <= closeBehind
 }
 

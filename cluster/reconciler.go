@@ -56,9 +56,9 @@ func (n *Node) reconcile() {
 
 // stepTowards takes steps as long as each of them changes something.
 func (r *replica) stepTowards(row controller.Partition) {
-	want := make([]placement.Want, len(row.Target))
+	want := make([]placement.DesiredReplica, len(row.Target))
 	for i, t := range row.Target {
-		want[i] = placement.Want{Replica: t.Replica, Voter: t.Voter}
+		want[i] = placement.DesiredReplica{Replica: t.Replica, Voter: t.Voter}
 	}
 	for r.node.step(r.group, want, row.Preferred) {
 	}
@@ -78,7 +78,7 @@ func (n *Node) stepController(st *controller.State) {
 		}
 		votes := func(r fsm.Replica) bool { s, ok := conf.Has(r); return ok && s.Voter }
 		nodes := controllerNodes(st, n.watcher.unfit())
-		want := placement.ControllerWant(nodes, votes)
+		want := placement.DesiredControllerMembers(nodes, votes)
 		if !n.step(g, want, placement.ControllerPreferred(nodes, votes, g.Replica())) {
 			return
 		}
@@ -102,7 +102,7 @@ func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placemen
 
 // step plans and takes one step of a group led here. It reports whether it
 // changed the configuration, in which case there may be another one to take.
-func (n *Node) step(g *raftgroup.Group, want []placement.Want, preferred fsm.NodeID) bool {
+func (n *Node) step(g *raftgroup.Group, want []placement.DesiredReplica, preferred fsm.NodeID) bool {
 	s, view, err := n.nextStep(g, want, preferred)
 	if err == nil && s.Action == placement.Transfer {
 		if n.fitness(s.Replica.Node, helloTimeout) < needed(g, want) || !n.awaitTransfer(g.ID(), s.Replica.Node) {
@@ -134,13 +134,13 @@ func (n *Node) step(g *raftgroup.Group, want []placement.Want, preferred fsm.Nod
 		n.log.Warn("a step of reconciliation failed; planning again", "group", g.Name(), "step", s.Action, "replica", s.Replica, "err", err)
 		return false
 	}
-	n.log.Info("reconciled", "group", g.Name(), "step", s.Action, "replica", s.Replica, "why", s.Why)
+	n.log.Info("reconciled", "group", g.Name(), "step", s.Action, "replica", s.Replica, "why", s.Reason)
 	return s.Action != placement.Transfer
 }
 
 // needed is how fit who takes over must be: a leader that is to go, or to vote no more,
 // cannot choose.
-func needed(g *raftgroup.Group, want []placement.Want) fitness {
+func needed(g *raftgroup.Group, want []placement.DesiredReplica) fitness {
 	for _, w := range want {
 		if w.Replica == g.Replica() && w.Voter {
 			return fit
@@ -150,7 +150,7 @@ func needed(g *raftgroup.Group, want []placement.Want) fitness {
 }
 
 // nextStep looks at a group led here and plans one step.
-func (n *Node) nextStep(g *raftgroup.Group, want []placement.Want, preferred fsm.NodeID) (placement.Step, placement.Group, error) {
+func (n *Node) nextStep(g *raftgroup.Group, want []placement.DesiredReplica, preferred fsm.NodeID) (placement.Step, placement.Group, error) {
 	view, err := observe(g, want, preferred, time.Now())
 	if err != nil {
 		return placement.Step{}, view, err
@@ -207,26 +207,26 @@ func (n *Node) reserveTransfer(g uint32, to fsm.NodeID, now time.Time) (wait tim
 }
 
 // observe is what the leader of a group knows of it, for placement.Next.
-func observe(g *raftgroup.Group, want []placement.Want, preferred fsm.NodeID, now time.Time) (placement.Group, error) {
+func observe(g *raftgroup.Group, want []placement.DesiredReplica, preferred fsm.NodeID, now time.Time) (placement.Group, error) {
 	conf, err := g.Configuration()
 	if err != nil {
 		return placement.Group{}, err
 	}
 	v := placement.Group{
-		Self: g.Replica(), ConfigIndex: conf.Index, Committed: conf.Committed, Want: want, Preferred: preferred,
-		Keep: g.ID() != controllerGroup,
+		Self: g.Replica(), ConfigIndex: conf.Index, Committed: conf.Committed, Desired: want, Preferred: preferred,
+		KeepLiveVoters: g.ID() != controllerGroup,
 	}
 	last := g.Last()
 	for _, s := range conf.Servers {
-		m := placement.Member{Replica: s.Replica, Voter: s.Voter, Alive: true, Steady: true, CaughtUp: true, Match: last}
+		m := placement.Member{Replica: s.Replica, Voter: s.Voter, Alive: true, Stable: true, CaughtUp: true, Match: last}
 		if s.Replica != g.Replica() {
 			peer := g.Peer(s.Replica)
 			m.Match = peer.Match
-			m.Alive = now.Sub(peer.Answered) < aliveFor
-			m.Steady = m.Alive && now.Sub(peer.Since) >= steadyFor
+			m.Alive = now.Sub(peer.LastResponse) < aliveFor
+			m.Stable = m.Alive && now.Sub(peer.ResponsiveSince) >= steadyFor
 			// A replica that has nothing yet is never close, however short the log is.
 			m.CaughtUp = m.Alive && peer.Match > 0 && peer.Match+closeBehind >= last
-			m.KeepsPace = m.Alive && peer.Match > 0 && now.Sub(peer.Level) < paceFor
+			m.KeepsPace = m.Alive && peer.Match > 0 && now.Sub(peer.CaughtUpAt) < paceFor
 		}
 		v.Members = append(v.Members, m)
 	}

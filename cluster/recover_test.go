@@ -174,7 +174,7 @@ func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine 
 		t.Fatal(err)
 	}
 	m := &partitionMachine{m: partition.New()}
-	if _, err := raftgroup.Read(raftgroup.Config{Name: snapshotName(p), Machine: m, Snapshots: snaps}); err != nil {
+	if _, err := raftgroup.Replay(raftgroup.Config{Name: snapshotName(p), Machine: m, Snapshots: snaps}); err != nil {
 		t.Fatal(err)
 	}
 	return m.m

@@ -90,14 +90,14 @@ func takeOver(row controller.Partition, c raftgroup.Config) error {
 		return err
 	}
 	if last > 0 || len(snaps) > 0 {
-		return raftgroup.Adopt(c, row.Adopter())
+		return raftgroup.ForceSingleVoter(c, row.Adopter())
 	}
 	var begin partition.Batch
 	begin.Add(0, &partition.Init{Partition: row.ID, Range: row.Range, Epoch: row.Epoch})
 	if _, err := c.Machine.Apply(1, begin.Bytes()); err != nil {
 		return err
 	}
-	return raftgroup.Begin(c, raftgroup.Copy{Index: 1, Term: 1}, row.Adopter())
+	return raftgroup.WriteSingleVoterSnapshot(c, raftgroup.DiskState{Index: 1, Term: 1}, row.Adopter())
 }
 
 // refound founds a partition anew on this node, as the table says, and has the log

@@ -13,7 +13,7 @@ func TestRefusedAreCounted(t *testing.T) {
 	n := &Node{log: slog.New(slog.NewTextHandler(&out, nil)), ctx: t.Context(), failover: &failover{}}
 	events := n.linkEvents()
 	for range 10_000 {
-		events.Refused("192.0.2.1:4711", errors.New("handshake: no TLS"))
+		events.Rejected("192.0.2.1:4711", errors.New("handshake: no TLS"))
 	}
 	if lines := bytes.Count(out.Bytes(), []byte("\n")); lines > 10 {
 		t.Errorf("%d lines, %d bytes", lines, out.Len())

@@ -69,7 +69,7 @@ func (s *sim) cutOff(links, before time.Duration) (p fsm.PartitionID, crashed, o
 	s.crash(crashed)
 	time.Sleep(before)
 	if g := s.nodes[first].node.replicas.get(p).group; !g.Leads() {
-		g.Nominate(g.Term(), g.Leader()) // as any voter may be elected
+		g.Campaign(g.Term(), g.Leader()) // as any voter may be elected
 	}
 	return p, crashed, other
 }

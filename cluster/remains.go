@@ -53,7 +53,7 @@ func (rs *replicas) inventory() error {
 		if err != nil {
 			return err
 		}
-		last, covered, whole, err := raftgroup.End(left)
+		last, covered, whole, err := raftgroup.SalvageExtent(left)
 		if err = errors.Join(err, left.Close()); err != nil {
 			return fmt.Errorf("see what is left of partition %d: %w", p, err)
 		}
@@ -101,7 +101,7 @@ func (rs *replicas) salvage(row controller.Partition) error {
 	begin.Add(0, &partition.Init{Partition: p, Range: row.Range, Epoch: row.Epoch})
 	m := &mender{partitionMachine: &partitionMachine{m: partition.New()}, rules: rs.node.presentRules}
 	conf := raftgroup.Config{Name: snapshotName(p), Replica: row.Adopt, Machine: m}
-	have, missing, err := raftgroup.Scrape(conf, left, begin.Bytes())
+	have, missing, err := raftgroup.Salvage(conf, left, begin.Bytes())
 	if err == nil && have.Index == 0 {
 		err = fmt.Errorf("nothing of %s can be read: %w", row.Adopt, store.ErrCorrupt)
 		rs.refuse(p, as, err)
@@ -113,7 +113,7 @@ func (rs *replicas) salvage(row controller.Partition) error {
 		return err
 	}
 	conf.Snapshots = left.Snapshots
-	if err := raftgroup.Begin(conf, have, as); err != nil {
+	if err := raftgroup.WriteSingleVoterSnapshot(conf, have, as); err != nil {
 		return err
 	}
 	if err := rs.used.note(p, as); err != nil {

@@ -327,9 +327,9 @@ func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) er
 	r.group, err = raftgroup.Open(raftgroup.Config{
 		ID: groupOf(p), Name: gname, Replica: name, Machine: r.machine,
 		Logs: log, Stable: log, Snapshots: snaps, Link: n.link, Unsent: transport.ErrUnsent,
-		Sends: rs.sends, Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, Timely: n.clock.settled, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
-		OnLeader:     func(leads bool, term uint64) { n.leaderChanged(gname, leads, term) },
-		SnapshotTook: func(d time.Duration) { n.conf.Events.SnapshotTook(gname, d) },
+		SnapshotSlots: rs.sends, Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, ClockValid: n.clock.settled, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
+		OnLeader:   func(leads bool, term uint64) { n.leaderChanged(gname, leads, term) },
+		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(gname, d) },
 	})
 	if err != nil {
 		r.machine.hashes.close()

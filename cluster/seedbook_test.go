@@ -106,10 +106,10 @@ func (s *seedSum) add(r *seedRow) {
 	s.Summary.Acked += r.Summary.Acked
 	s.Summary.Under += r.Summary.Under
 	s.Summary.Unknown += r.Summary.Unknown
-	s.Summary.None += r.Summary.None
+	s.Summary.NotApplied += r.Summary.NotApplied
 	s.Summary.Replayed += r.Summary.Replayed
 	s.Summary.Faults += r.Summary.Faults
-	s.Summary.Errands += r.Summary.Errands
+	s.Summary.AdminTasks += r.Summary.AdminTasks
 }
 
 // table shows the sums by nemesis, those of quiet hours by themselves, and of everything.
@@ -134,7 +134,7 @@ func (b *seedBook) table() string {
 	for _, name := range sortedKeys(sums) {
 		s := sums[name]
 		fmt.Fprintf(&out, "%-28s %6d %9.2f %9d %9d %9d %8d %9d %8d %9d %9d %8d %7d %6d\n", name, s.seeds, s.Virtual.Hours(), s.Summary.Ops,
-			s.Summary.Acked, s.Summary.Under, s.Summary.Unknown, s.Summary.None, s.Summary.Errands, s.Elections, s.Snapshots, s.Summary.Faults, s.Caught, s.failed)
+			s.Summary.Acked, s.Summary.Under, s.Summary.Unknown, s.Summary.NotApplied, s.Summary.AdminTasks, s.Elections, s.Snapshots, s.Summary.Faults, s.Caught, s.failed)
 	}
 	return out.String()
 }

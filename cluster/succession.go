@@ -109,7 +109,7 @@ type succession struct {
 	id      *identity
 	conf    raftgroup.Config
 	machine *controlMachine
-	have    raftgroup.Copy
+	have    raftgroup.DiskState
 	aside   bool // it is the one that was put aside
 }
 
@@ -135,7 +135,7 @@ func openSuccession(dir *store.Dir) (*succession, error) {
 	if id.Resuming > 0 {
 		// The log may be the old one, the new one, or gone. If the new history's
 		// snapshot is there, that is all that is needed.
-		if s.have, err = raftgroup.Read(s.conf); err != nil || s.have.Of(id.replica()) {
+		if s.have, err = raftgroup.Replay(s.conf); err != nil || s.have.HasOnly(id.replica()) {
 			return s, err
 		}
 		s.machine.m.Store(controller.New())
@@ -157,7 +157,7 @@ func (s *succession) openLog(old fsm.Replica) error {
 		return err
 	}
 	s.conf.Logs = log
-	s.have, err = raftgroup.Read(s.conf)
+	s.have, err = raftgroup.Replay(s.conf)
 	return err
 }
 
@@ -170,7 +170,7 @@ func (s *succession) openAside(unusable error) error {
 		return errors.Join(unusable, err)
 	}
 	conf.Machine = newControlMachine(func() {})
-	have, err := raftgroup.Read(conf)
+	have, err := raftgroup.Replay(conf)
 	if err != nil {
 		return errors.Join(unusable, err)
 	}
@@ -238,7 +238,7 @@ func (s *succession) take(now time.Time) error {
 	if !s.state().Bootstrapped() {
 		return errors.New("this node has no copy of the controller's state: nothing can be recovered from it")
 	}
-	if !s.have.Of(s.id.replica()) || s.id.Resuming == 0 {
+	if !s.have.HasOnly(s.id.replica()) || s.id.Resuming == 0 {
 		resume := &controller.Resume{Now: fsm.TimeOf(now), Node: s.id.Node, Skip: s.skip(now)}
 		res, err := s.machine.m.Load().Apply(controller.Encode(resume))
 		if err == nil && res.Err != nil {
@@ -262,7 +262,7 @@ func (s *succession) take(now time.Time) error {
 		if err := s.makeRoom(); err != nil {
 			return err
 		}
-		if err := raftgroup.Begin(s.conf, s.have, s.id.replica()); err != nil {
+		if err := raftgroup.WriteSingleVoterSnapshot(s.conf, s.have, s.id.replica()); err != nil {
 			return err
 		}
 	}

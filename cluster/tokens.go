@@ -201,7 +201,7 @@ func (n *Node) AuthenticateStale(ctx context.Context, presented string) (*Princi
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	p, err := n.Authenticate(ctx, presented)
-	if err != nil && fsm.KindOf(err) == fsm.Unavailable && n.control.group.Silence() >= reachesFor {
+	if err != nil && fsm.KindOf(err) == fsm.Unavailable && n.control.group.SinceLeaderContact() >= reachesFor {
 		return nil, fsm.Errorf(fsm.Unavailable, "this node cannot verify the token: %s", n.noController())
 	}
 	return p, err

@@ -50,7 +50,7 @@ func (w *watcher) run() {
 		}
 		st := w.node.control.state()
 		if was := alone; st.Bootstrapped() && !w.node.stopping.Load() {
-			alone = w.node.control.group.Silence() >= leaderlessFor
+			alone = w.node.control.group.SinceLeaderContact() >= leaderlessFor
 			w.tellAlone(was, alone)
 		}
 		if !w.node.control.group.Leads() || !st.Bootstrapped() || w.node.stopping.Load() {
@@ -105,7 +105,7 @@ func (w *watcher) look(st *controller.State, now time.Time) (v health.Verdict, n
 		}
 	}
 	w.listen(st, now)
-	if v = w.detector.Look(members, now); w.deaf(st, v, now) {
+	if v = w.detector.Check(members, now); w.deaf(st, v, now) {
 		w.fresh, w.suspects = nil, map[fsm.NodeID]bool{w.node.id.Node: true} // so that nothing is moved, see unsure
 		return health.Verdict{}, nil, true
 	}
@@ -122,7 +122,7 @@ func (w *watcher) look(st *controller.State, now time.Time) (v health.Verdict, n
 	w.suspects = suspects
 	w.forget(members)
 	if len(w.fresh) > 0 {
-		slow, busy := w.detector.Judge(w.samples, w.fresh, now)
+		slow, busy := w.detector.Classify(w.samples, w.fresh, now)
 		w.fresh = nil
 		w.slow = w.tell(w.slow, slow, "a node has become slow, or its clock is off: its leaderships go elsewhere")
 		w.busy = w.tell(w.busy, busy, "a node is busier than others: some of its leaderships go elsewhere")
@@ -157,8 +157,8 @@ func (w *watcher) listen(st *controller.State, now time.Time) {
 	for _, m := range st.Members() {
 		r := fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}
 		peer := g.Peer(r)
-		at := peer.Answered
-		if !in[r] || peer.Filling || m.ID == w.node.id.Node || w.answered[m.ID].IsZero() {
+		at := peer.LastResponse
+		if !in[r] || peer.SendingSnapshot || m.ID == w.node.id.Node || w.answered[m.ID].IsZero() {
 			at = now
 		}
 		if at.After(w.answered[m.ID]) {
@@ -187,7 +187,7 @@ func (w *watcher) deaf(st *controller.State, v health.Verdict, now time.Time) bo
 		}
 		others++
 		r := fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}
-		answered := g.Peer(r).Answered
+		answered := g.Peer(r).LastResponse
 		if slices.Contains(v.Suspects, m.ID) && now.Sub(answered) < answeredLately && answered.Sub(w.reported[m.ID]) > 2*beat(st) {
 			silent++
 			if s, _ := conf.Has(r); s.Voter {
@@ -231,7 +231,7 @@ func (w *watcher) heard(r *report, now time.Time) reply {
 	if !w.answers(r.Node, now) { // as if it were silent
 		return reply{Node: w.node.id.Node, Clock: w.node.wall(), Unheard: true}
 	}
-	w.detector.Heard(r.Node, now)
+	w.detector.RecordHeartbeat(r.Node, now)
 	delete(w.offsets, r.Node)
 	if r.Against == "" || r.Against == w.node.id.Node { // "": an earlier release
 		w.offsets[r.Node] = r.Offset
@@ -323,7 +323,7 @@ func (w *watcher) state(id fsm.NodeID) (health.State, bool) {
 func (w *watcher) gone(id fsm.NodeID, away time.Duration, now time.Time, patience time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.detector != nil && w.detector.Gone(id, away, now, patience)
+	return w.detector != nil && w.detector.Dead(id, away, now, patience)
 }
 
 // record commits who is down and who is up again.

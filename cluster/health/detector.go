@@ -30,7 +30,7 @@ type Config struct {
 	// UpAfter is how long a node that was down must be heard before it is up
 	// again. It doubles with each time that it goes down, up to UpAfterMost, and
 	// is forgotten after ForgetFlaps without.
-	UpAfter, UpAfterMost, ForgetFlaps time.Duration
+	UpAfter, MaxUpAfter, ForgetFlaps time.Duration
 	// PauseAfter: looks that are further apart mean that this process was
 	// stopped, and the time between them is nobody else's silence.
 	PauseAfter time.Duration
@@ -40,7 +40,7 @@ type Config struct {
 func Default(every, timeout time.Duration) Config {
 	return Config{
 		SuspectAfter: min(3*every, timeout/2), DownAfter: timeout, Grace: timeout,
-		UpAfter: 2 * time.Second, UpAfterMost: 2 * time.Minute, ForgetFlaps: 10 * time.Minute,
+		UpAfter: 2 * time.Second, MaxUpAfter: 2 * time.Minute, ForgetFlaps: 10 * time.Minute,
 		PauseAfter: min(time.Second, timeout/4),
 	}
 }
@@ -85,7 +85,7 @@ func (d *Detector) node(id fsm.NodeID, now time.Time) *node {
 }
 
 // Heard takes a heartbeat that arrived.
-func (d *Detector) Heard(id fsm.NodeID, now time.Time) {
+func (d *Detector) RecordHeartbeat(id fsm.NodeID, now time.Time) {
 	n := d.node(id, now)
 	if !n.known || n.since.IsZero() || now.Sub(n.heard) >= d.conf.SuspectAfter {
 		n.since = now
@@ -109,7 +109,7 @@ type Verdict struct {
 
 // Look judges the members, and forgets nodes that are none. Call it several times
 // in each interval of heartbeats.
-func (d *Detector) Look(members []Member, now time.Time) Verdict {
+func (d *Detector) Check(members []Member, now time.Time) Verdict {
 	d.excuse(now)
 	known := map[fsm.NodeID]bool{}
 	var v Verdict
@@ -155,7 +155,7 @@ func (d *Detector) State(id fsm.NodeID, now time.Time) State {
 // Gone reports whether a node that by the log has been down for the time away is not heard and
 // has been down for long enough: by the log, or by what was seen here, for all clocks may have
 // been set back since the log was written.
-func (d *Detector) Gone(id fsm.NodeID, away time.Duration, now time.Time, patience time.Duration) bool {
+func (d *Detector) Dead(id fsm.NodeID, away time.Duration, now time.Time, patience time.Duration) bool {
 	silence := now.Sub(d.node(id, now).heard)
 	return silence >= d.conf.SuspectAfter && max(silence-d.conf.DownAfter, away) >= patience
 }
@@ -193,8 +193,8 @@ func (d *Detector) back(n *node, now time.Time) bool {
 	}
 	need := d.conf.UpAfter
 	for range n.flaps - 1 {
-		if need = 2 * need; need >= d.conf.UpAfterMost {
-			need = d.conf.UpAfterMost
+		if need = 2 * need; need >= d.conf.MaxUpAfter {
+			need = d.conf.MaxUpAfter
 			break
 		}
 	}

@@ -33,7 +33,7 @@ func (s *story) live(span time.Duration, talk ...fsm.NodeID) {
 		s.now = s.now.Add(100 * time.Millisecond)
 		if s.now.Sub(start)%(500*time.Millisecond) == 0 {
 			for _, id := range talk {
-				s.d.Heard(id, s.now)
+				s.d.RecordHeartbeat(id, s.now)
 			}
 		}
 		s.look()
@@ -45,7 +45,7 @@ func (s *story) look() {
 	for _, id := range s.nodes {
 		members = append(members, Member{id, s.down[id]})
 	}
-	v := s.d.Look(members, s.now)
+	v := s.d.Check(members, s.now)
 	at := s.now.Sub(start)
 	for _, id := range v.Down {
 		s.down[id] = true
@@ -177,7 +177,7 @@ func (s *story) judge(span time.Duration, samples map[fsm.NodeID]Sample) (slow [
 	for end := s.now.Add(span); s.now.Before(end); {
 		s.now = s.now.Add(500 * time.Millisecond)
 		for id := range samples { // they come one by one
-			slow, _ = s.d.Judge(samples, []fsm.NodeID{id}, s.now)
+			slow, _ = s.d.Classify(samples, []fsm.NodeID{id}, s.now)
 		}
 	}
 	return slow
@@ -230,7 +230,7 @@ func TestBusy(t *testing.T) {
 		for end := s.now.Add(span); s.now.Before(end); {
 			s.now = s.now.Add(500 * time.Millisecond)
 			samples := map[fsm.NodeID]Sample{"a": {CPU: a}, "b": {CPU: b}, "c": {CPU: c}, "d": {CPU: d}}
-			_, out = s.d.Judge(samples, []fsm.NodeID{"a", "b", "c", "d"}, s.now)
+			_, out = s.d.Classify(samples, []fsm.NodeID{"a", "b", "c", "d"}, s.now)
 		}
 		return fmt.Sprint(out)
 	}
@@ -269,7 +269,7 @@ func TestSlowSeldom(t *testing.T) {
 					stall = stopped
 				}
 			}
-			if slow, _ := s.d.Judge(map[fsm.NodeID]Sample{"a": {}, "b": {}, "c": {Stall: stall}}, fresh, s.now); len(slow) > 0 {
+			if slow, _ := s.d.Classify(map[fsm.NodeID]Sample{"a": {}, "b": {}, "c": {Stall: stall}}, fresh, s.now); len(slow) > 0 {
 				break
 			}
 		}
@@ -278,7 +278,7 @@ func TestSlowSeldom(t *testing.T) {
 		}
 	}
 	s := newStory("a", "b", "c")
-	s.d.Judge(map[fsm.NodeID]Sample{"a": {}, "b": {}, "c": {Stall: 10 * time.Second}}, []fsm.NodeID{"c"}, s.now)
+	s.d.Classify(map[fsm.NodeID]Sample{"a": {}, "b": {}, "c": {Stall: 10 * time.Second}}, []fsm.NodeID{"c"}, s.now)
 	if slow := s.judge(10*time.Second, map[fsm.NodeID]Sample{"a": {}, "b": {}, "c": {}}); len(slow) > 0 {
 		t.Errorf("%v after one long pause", slow)
 	}

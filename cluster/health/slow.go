@@ -60,7 +60,7 @@ var (
 // Judge returns the nodes that are unfit to lead, and those that are busier than others
 // and should lead less, in order of id. It takes the last sample of every node, and which
 // of them are new: the others are only what the new ones are compared with.
-func (d *Detector) Judge(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, now time.Time) (slow, busy []fsm.NodeID) {
+func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, now time.Time) (slow, busy []fsm.NodeID) {
 	var syncs, stalls []time.Duration
 	var cpus []float64
 	for _, s := range samples {

@@ -46,7 +46,7 @@ const MaxControllerVoters = 5
 // drops one, or replaces one. Beside fewer than three voters it adds up to three
 // at once, because Next promotes two newcomers together. So a majority of the
 // present voters is wished whenever there are three or more.
-func ControllerWant(members []ControllerNode, votes func(fsm.Replica) bool) []Want {
+func DesiredControllerMembers(members []ControllerNode, votes func(fsm.Replica) bool) []DesiredReplica {
 	present, eligible, stay := 0, 0, 0
 	rank, voter := make([]int, len(members)), make([]bool, len(members))
 	for i, m := range members {
@@ -83,9 +83,9 @@ func ControllerWant(members []ControllerNode, votes func(fsm.Replica) bool) []Wa
 			voter[i] = true
 		}
 	}
-	out := make([]Want, len(members))
+	out := make([]DesiredReplica, len(members))
 	for i, m := range members {
-		out[i] = Want{m.Replica, voter[i]}
+		out[i] = DesiredReplica{m.Replica, voter[i]}
 	}
 	return out
 }

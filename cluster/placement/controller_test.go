@@ -39,7 +39,7 @@ func controllersOf(spec string) (members []ControllerNode, voters map[fsm.Replic
 }
 
 // wantedVoters names the wished voters, in order of input.
-func wantedVoters(want []Want) string {
+func wantedVoters(want []DesiredReplica) string {
 	s := ""
 	for _, w := range want {
 		if w.Voter {
@@ -115,7 +115,7 @@ func TestControllerWant(t *testing.T) {
 	} {
 		t.Run(tt.why, func(t *testing.T) {
 			members, voters := controllersOf(tt.members)
-			want := ControllerWant(members, func(r fsm.Replica) bool { return voters[r] })
+			want := DesiredControllerMembers(members, func(r fsm.Replica) bool { return voters[r] })
 			if got := wantedVoters(want); got != tt.want {
 				t.Errorf("%s: voters %s, want %s", tt.members, got, tt.want)
 			}
@@ -135,7 +135,7 @@ func TestControllerWantConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members, voters := controllersOf("a*")
 		step := func() bool {
-			want := ControllerWant(members, func(r fsm.Replica) bool { return voters[r] })
+			want := DesiredControllerMembers(members, func(r fsm.Replica) bool { return voters[r] })
 			added, dropped := 0, 0
 			for _, w := range want {
 				switch {

@@ -10,7 +10,7 @@ import (
 // of the configuration that answer. Wished again under their own names they need
 // not be made anew; under new ones they would have to leave first, and the group
 // would have a voter less until they are copied.
-func GiveBack(row controller.Partition, c controller.TargetChange, members []Member) (back []fsm.Replica) {
+func ReusableReplicas(row controller.Partition, c controller.TargetChange, members []Member) (back []fsm.Replica) {
 	for _, w := range c.Target {
 		if row.HasTarget(w.Node) {
 			continue

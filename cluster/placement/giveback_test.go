@@ -41,7 +41,7 @@ func (m *rows) fresh(n fsm.NodeID) fsm.Replica {
 func (m *rows) view() (out []Member) {
 	for r, votes := range m.members {
 		alive := !m.dead[r.Node] && m.runs[r.Node] == r
-		out = append(out, Member{Replica: r, Voter: votes, Alive: alive, Steady: alive, CaughtUp: alive})
+		out = append(out, Member{Replica: r, Voter: votes, Alive: alive, Stable: alive, CaughtUp: alive})
 	}
 	slices.SortFunc(out, func(a, b Member) int { return int(a.Replica.Incarnation) - int(b.Replica.Incarnation) })
 	return out
@@ -65,7 +65,7 @@ func (m *rows) wish(nodes []fsm.NodeID) {
 	for _, n := range nodes {
 		c.Target = append(c.Target, controller.DesiredReplica{Node: n, Voter: true})
 	}
-	back := GiveBack(m.row, c, m.view())
+	back := ReusableReplicas(m.row, c, m.view())
 	var target []controller.TargetReplica
 	for _, n := range nodes {
 		r := fsm.Replica{}
@@ -99,9 +99,9 @@ func (m *rows) start() {
 
 func (m *rows) step(t *rapid.T) {
 	m.start()
-	g := Group{Self: m.leader, Members: m.view(), Committed: true, Preferred: m.row.Preferred, Keep: true}
+	g := Group{Self: m.leader, Members: m.view(), Committed: true, Preferred: m.row.Preferred, KeepLiveVoters: true}
 	for _, w := range m.row.Target {
-		g.Want = append(g.Want, Want{w.Replica, w.Voter})
+		g.Desired = append(g.Desired, DesiredReplica{w.Replica, w.Voter})
 	}
 	_, before := m.live()
 	s := Next(g)

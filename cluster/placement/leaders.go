@@ -75,7 +75,7 @@ func (p *planner) unfit(n int) int {
 		return 3
 	case node.Leaving:
 		return 2
-	case node.Shun:
+	case node.Barred:
 		return 1
 	}
 	return 0

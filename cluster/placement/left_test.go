@@ -17,13 +17,13 @@ func TestLeftWithAVote(t *testing.T) {
 			votes[left] = true
 			g := Group{Self: nodes[0].Replica, ConfigIndex: 1, Committed: true}
 			for _, m := range append(nodes, ControllerNode{Replica: left, Alive: true}) {
-				g.Members = append(g.Members, Member{Replica: m.Replica, Voter: votes[m.Replica], Alive: m.Alive, Steady: m.Alive, CaughtUp: m.Alive, Match: 1})
+				g.Members = append(g.Members, Member{Replica: m.Replica, Voter: votes[m.Replica], Alive: m.Alive, Stable: m.Alive, CaughtUp: m.Alive, Match: 1})
 			}
 			if !stands(g, left) {
 				continue
 			}
 			seen++
-			g.Want = ControllerWant(nodes, func(r fsm.Replica) bool { return votes[r] })
+			g.Desired = DesiredControllerMembers(nodes, func(r fsm.Replica) bool { return votes[r] })
 			s := Next(g)
 			if after := taken(g, s); !stands(after, left) {
 				t.Errorf("%v: %v %s leaves no majority once %s is gone", g.Members, s.Action, s.Replica.Node, left.Node)

@@ -27,11 +27,11 @@ func (a Action) String() string {
 type Step struct {
 	Action  Action
 	Replica fsm.Replica
-	Why     string
+	Reason  string
 }
 
 // Want is one wished replica of a group.
-type Want struct {
+type DesiredReplica struct {
 	Replica fsm.Replica
 	Voter   bool
 }
@@ -41,7 +41,7 @@ type Member struct {
 	Replica  fsm.Replica
 	Voter    bool
 	Alive    bool   // answers appends
-	Steady   bool   // has done so for a while: leadership may go there unprompted
+	Stable   bool   // has done so for a while: leadership may go there unprompted
 	Match    uint64 // its log equals the leader's up to here
 	CaughtUp bool   // Match is close to the leader's last entry
 	Leaving  bool   // its node is to go: if it is dead, for good
@@ -59,12 +59,12 @@ type Group struct {
 	Members     []Member // the configuration, Self among them (alive, caught up)
 	ConfigIndex uint64
 	Committed   bool // the configuration's entry is
-	Want        []Want
+	Desired     []DesiredReplica
 	Preferred   fsm.NodeID
 	// Keep has a live voter stay while a wished one is not alive. Not for the
 	// controller: a member that leaves the cluster ends whether or not its group has
 	// let it go.
-	Keep bool
+	KeepLiveVoters bool
 }
 
 // Next returns the next step that brings a group closer to what is wished.
@@ -89,11 +89,11 @@ type Group struct {
 //  6. At rest, leadership goes to the preferred node, if it has been steady.
 func Next(g Group) Step {
 	if !g.Committed {
-		return Step{Why: "a change is not committed yet"}
+		return Step{Reason: "a change is not committed yet"}
 	}
 	for _, m := range g.Members {
 		if w, _ := g.wanted(m.Replica); w.Voter && m.Voter && m.Alive && m.Match < g.ConfigIndex {
-			return Step{Why: "a live voter has not got the last change"}
+			return Step{Reason: "a live voter has not got the last change"}
 		}
 	}
 	for _, decide := range []func(Group) (Step, bool){removeDead, giveWay, add, promote, retire, prefer} {
@@ -101,16 +101,16 @@ func Next(g Group) Step {
 			return s
 		}
 	}
-	return Step{Why: "as wished"}
+	return Step{Reason: "as wished"}
 }
 
-func (g Group) wanted(r fsm.Replica) (Want, bool) {
-	for _, w := range g.Want {
+func (g Group) wanted(r fsm.Replica) (DesiredReplica, bool) {
+	for _, w := range g.Desired {
 		if w.Replica == r {
 			return w, true
 		}
 	}
-	return Want{}, false
+	return DesiredReplica{}, false
 }
 
 func (g Group) member(r fsm.Replica) (Member, bool) {
@@ -139,7 +139,7 @@ func (g Group) quorumWithout(r fsm.Replica) bool {
 
 // missing reports whether a wished voter is not alive.
 func (g Group) missing() bool {
-	for _, w := range g.Want {
+	for _, w := range g.Desired {
 		if m, ok := g.member(w.Replica); w.Voter && (!ok || !m.Alive) {
 			return true
 		}
@@ -152,7 +152,7 @@ func removeDead(g Group) (Step, bool) {
 		if _, wanted := g.wanted(m.Replica); wanted || m.Replica == g.Self || m.Alive && !g.succeeded(m.Replica) {
 			continue
 		}
-		if g.Keep && m.Voter && !m.Leaving && !g.succeeded(m.Replica) && g.filling() {
+		if g.KeepLiveVoters && m.Voter && !m.Leaving && !g.succeeded(m.Replica) && g.filling() {
 			continue
 		}
 		if !m.Voter || g.quorumWithout(m.Replica) {
@@ -174,7 +174,7 @@ func (g Group) filling() bool {
 			}
 		}
 	}
-	return voters%2 == 1 && dead == 1 && slices.ContainsFunc(g.Want, func(w Want) bool {
+	return voters%2 == 1 && dead == 1 && slices.ContainsFunc(g.Desired, func(w DesiredReplica) bool {
 		m, _ := g.member(w.Replica)
 		return w.Voter && !m.Voter && !m.mayVote()
 	})
@@ -183,7 +183,7 @@ func (g Group) filling() bool {
 // succeeded reports whether a later replica of the same node is wished: then
 // this one's data is gone, however recently it answered.
 func (g Group) succeeded(r fsm.Replica) bool {
-	for _, w := range g.Want {
+	for _, w := range g.Desired {
 		if w.Replica.Node == r.Node && w.Replica.Incarnation > r.Incarnation {
 			return true
 		}
@@ -205,7 +205,7 @@ func giveWay(g Group) (Step, bool) {
 }
 
 func add(g Group) (Step, bool) {
-	for _, w := range g.Want {
+	for _, w := range g.Desired {
 		if _, ok := g.member(w.Replica); !ok {
 			return Step{AddNonvoter, w.Replica, "it is wished and missing"}, true
 		}
@@ -231,9 +231,9 @@ func promote(g Group) (Step, bool) {
 	case len(ready) == 0 && len(late) == 0:
 		return Step{}, false
 	case len(ready) == 0:
-		return Step{Why: "a wished voter has not caught up"}, true
+		return Step{Reason: "a wished voter has not caught up"}, true
 	case voters%2 == 1 && len(late) > 0 && len(ready) == 1 && voters < 3:
-		return Step{Why: "two newcomers are to be promoted together and one has not caught up"}, true
+		return Step{Reason: "two newcomers are to be promoted together and one has not caught up"}, true
 	}
 	if s, ok := g.dismiss(true, false); ok && s.Action == Demote && voters%2 == 1 {
 		return s, true
@@ -267,9 +267,9 @@ func (g Group) dismiss(demoted, live bool) (Step, bool) {
 		case wanted != demoted || m.Replica == g.Self || wanted && (w.Voter || !m.Voter) || m.Alive && !live:
 			continue
 		case m.Voter && !g.quorumWithout(m.Replica):
-			return Step{Why: "a member can only leave while the others have a live majority"}, true
-		case g.Keep && m.Voter && m.Alive && g.missing():
-			return Step{Why: "a live voter stays while a wished one is not alive"}, true
+			return Step{Reason: "a member can only leave while the others have a live majority"}, true
+		case g.KeepLiveVoters && m.Voter && m.Alive && g.missing():
+			return Step{Reason: "a live voter stays while a wished one is not alive"}, true
 		case wanted:
 			return Step{Demote, m.Replica, "it is wished as a non-voter"}, true
 		default:
@@ -290,7 +290,7 @@ func (g Group) succeed() Step {
 		}
 	}
 	if !found {
-		return Step{Why: "the leader is to leave and nobody can take over yet"}
+		return Step{Reason: "the leader is to leave and nobody can take over yet"}
 	}
 	return Step{Transfer, best, "the leader is no longer wished here"}
 }
@@ -300,7 +300,7 @@ func prefer(g Group) (Step, bool) {
 		return Step{}, false
 	}
 	for _, m := range g.Members {
-		if m.Replica.Node == g.Preferred && m.Voter && m.Alive && m.Steady && m.CaughtUp {
+		if m.Replica.Node == g.Preferred && m.Voter && m.Alive && m.Stable && m.CaughtUp {
 			return Step{Transfer, m.Replica, "it is the preferred leader"}, true
 		}
 	}

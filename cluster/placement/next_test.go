@@ -16,19 +16,19 @@ func rep(name string) fsm.Replica { return fsm.Replica{Node: fsm.NodeID(name), I
 func members(spec ...string) []Member {
 	var out []Member
 	for _, s := range spec {
-		m := Member{Replica: rep(s[:1]), Alive: true, Steady: true, CaughtUp: true, Match: 10}
+		m := Member{Replica: rep(s[:1]), Alive: true, Stable: true, CaughtUp: true, Match: 10}
 		for _, c := range s[1:] {
 			switch c {
 			case '*':
 				m.Voter = true
 			case '!':
-				m.Alive, m.Steady, m.CaughtUp = false, false, false
+				m.Alive, m.Stable, m.CaughtUp = false, false, false
 			case '-':
 				m.CaughtUp, m.Match = false, 5
 			case '+':
 				m.KeepsPace = true
 			case '~':
-				m.Steady = false
+				m.Stable = false
 			}
 		}
 		out = append(out, m)
@@ -36,10 +36,10 @@ func members(spec ...string) []Member {
 	return out
 }
 
-func wants(spec ...string) []Want {
-	var out []Want
+func wants(spec ...string) []DesiredReplica {
+	var out []DesiredReplica
 	for _, s := range spec {
-		out = append(out, Want{rep(s[:1]), len(s) > 1})
+		out = append(out, DesiredReplica{rep(s[:1]), len(s) > 1})
 	}
 	return out
 }
@@ -86,10 +86,10 @@ func TestNext(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := Next(Group{
 				Self: rep(tt.members[0][:1]), Members: members(tt.members...), ConfigIndex: 5, Committed: true,
-				Want: wants(tt.want...), Preferred: fsm.NodeID(tt.prefer), Keep: true,
+				Desired: wants(tt.want...), Preferred: fsm.NodeID(tt.prefer), KeepLiveVoters: true,
 			})
 			if got := fmt.Sprintf("%s %s", s.Action, s.Replica.Node); got != tt.step {
-				t.Errorf("got %q (%s), want %q", got, s.Why, tt.step)
+				t.Errorf("got %q (%s), want %q", got, s.Reason, tt.step)
 			}
 		})
 	}
@@ -101,7 +101,7 @@ func TestNextRemovesThePredecessor(t *testing.T) {
 	later := fsm.Replica{Node: "c", Incarnation: 2}
 	g := Group{
 		Self: rep("a"), Members: members("a*", "b*", "c*"), ConfigIndex: 5, Committed: true,
-		Want: append(wants("a*", "b*"), Want{later, true}),
+		Desired: append(wants("a*", "b*"), DesiredReplica{later, true}),
 	}
 	if s := Next(g); s.Action != Remove || s.Replica != rep("c") {
 		t.Errorf("got %v of %v, want the old replica removed first", s.Action, s.Replica)
@@ -114,7 +114,7 @@ func TestNextGivesWay(t *testing.T) {
 	later := fsm.Replica{Node: "a", Incarnation: 2}
 	g := Group{
 		Self: rep("a"), Members: members("a*", "b*", "c*"), ConfigIndex: 5, Committed: true,
-		Want: append(wants("b*", "c*"), Want{later, true}),
+		Desired: append(wants("b*", "c*"), DesiredReplica{later, true}),
 	}
 	if s := Next(g); s.Action != Transfer || s.Replica == rep("a") {
 		t.Errorf("got %v of %v, want the leader to hand over", s.Action, s.Replica)
@@ -128,14 +128,14 @@ func TestNextGivesWay(t *testing.T) {
 // TestNextLetsGo: a member of the controller that leaves goes, dead voters or not: it
 // ends soon, and would count among the voters then.
 func TestNextLetsGo(t *testing.T) {
-	g := Group{Self: rep("a"), Members: members("a*", "b*", "c*!", "d*"), ConfigIndex: 5, Committed: true, Want: wants("a*", "c*", "d*", "b")}
+	g := Group{Self: rep("a"), Members: members("a*", "b*", "c*!", "d*"), ConfigIndex: 5, Committed: true, Desired: wants("a*", "c*", "d*", "b")}
 	if s := Next(g); s.Action != Demote || s.Replica != rep("b") {
 		t.Errorf("got %v of %v, want the one that leaves demoted", s.Action, s.Replica)
 	}
 }
 
 func TestNextWaitsForTheLastChange(t *testing.T) {
-	g := Group{Self: rep("a"), Members: members("a*", "b*"), ConfigIndex: 11, Committed: true, Want: wants("a*", "b*", "c*")}
+	g := Group{Self: rep("a"), Members: members("a*", "b*"), ConfigIndex: 11, Committed: true, Desired: wants("a*", "b*", "c*")}
 	if s := Next(g); s.Action != Wait {
 		t.Errorf("a live voter lacks the last change and still: %v", s)
 	}
@@ -212,10 +212,10 @@ func (m *model) mayDie(name string) bool {
 func (m *model) step(t *rapid.T) {
 	g := Group{Self: rep(m.leader), Committed: true}
 	for n, votes := range m.voters {
-		g.Members = append(g.Members, Member{Replica: rep(n), Voter: votes, Alive: !m.dead[n], Steady: !m.dead[n], CaughtUp: !m.dead[n]})
+		g.Members = append(g.Members, Member{Replica: rep(n), Voter: votes, Alive: !m.dead[n], Stable: !m.dead[n], CaughtUp: !m.dead[n]})
 	}
 	for _, n := range m.wished {
-		g.Want = append(g.Want, Want{rep(n), true})
+		g.Desired = append(g.Desired, DesiredReplica{rep(n), true})
 	}
 	g.Preferred = fsm.NodeID(m.wished[0])
 	s := Next(g)

@@ -23,7 +23,7 @@ type Node struct {
 	Leaving bool
 	// Shun: no leaderships, and no new replicas for the sake of balance, while
 	// others can have them (draining, down for a short time, too slow).
-	Shun bool
+	Barred bool
 	// Full: its disk has no room for a new replica.
 	Full bool
 	// Busy: it should lead less than others, for a while at least.
@@ -52,7 +52,7 @@ type View struct {
 	// and kept over elections, by which leaderships are evened out. Steady is that of
 	// commands over many minutes, for replicas: to move one costs more than a burst is worth.
 	// Nil: unknown, all alike.
-	Rate, Steady []float64
+	Rate, LongTermRate []float64
 }
 
 // Change is one row to change, and why.
@@ -94,7 +94,7 @@ const (
 	HotCPU = 1.5
 	// Burden is what counts as led by a busy node beyond what it leads, in the mean of
 	// what nodes lead.
-	Burden = 0.25
+	BusyPenalty = 0.25
 )
 
 // Plan returns the rows to change, in order of partition. At rest it returns
@@ -220,7 +220,7 @@ func (p *planner) readNodes() {
 			stay++
 		}
 		p.alive[i] = !node.Dead && !node.Leaving
-		if p.takes[i] = p.alive[i] && !node.Shun; p.takes[i] {
+		if p.takes[i] = p.alive[i] && !node.Barred; p.takes[i] {
 			takers++
 		}
 		if p.alive[i] {
@@ -250,7 +250,7 @@ func (p *planner) readRows() {
 	for i, node := range p.nodes {
 		number[node.ID] = i
 	}
-	p.now, p.steady = p.relative(p.view.Rate), p.relative(p.view.Steady)
+	p.now, p.steady = p.relative(p.view.Rate), p.relative(p.view.LongTermRate)
 	room := make([]int, 0, (Voters+2)*len(p.view.Table))
 	p.rows = make([]row, len(p.view.Table))
 	for i := range p.view.Table {
@@ -303,8 +303,8 @@ func (p *planner) burden() {
 	}
 	for n, node := range p.nodes {
 		if node.Busy {
-			p.leads[n] += int(math.Round(Burden * float64(len(p.rows)) / float64(len(p.nodes))))
-			p.leadRate[n] += Burden * sum / float64(len(p.nodes))
+			p.leads[n] += int(math.Round(BusyPenalty * float64(len(p.rows)) / float64(len(p.nodes))))
+			p.leadRate[n] += BusyPenalty * sum / float64(len(p.nodes))
 		}
 	}
 }

@@ -23,7 +23,7 @@ func nodesOf(spec string) []Node {
 			case '-':
 				n.Leaving = true
 			case '~':
-				n.Shun = true
+				n.Barred = true
 			case '#':
 				n.Full = true
 			case '/':
@@ -130,7 +130,7 @@ func TestPlanExamples(t *testing.T) {
 		{"nor in an idle cluster", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{4, 4, 0, 0, 0, 0}, ""},
 	} {
 		t.Run(tt.why, func(t *testing.T) {
-			v := View{Nodes: nodesOf(tt.nodes), Table: rowsOf(tt.table), Lost: tt.lost, Moving: tt.moving, Rate: tt.rate, Steady: tt.rate}
+			v := View{Nodes: nodesOf(tt.nodes), Table: rowsOf(tt.table), Lost: tt.lost, Moving: tt.moving, Rate: tt.rate, LongTermRate: tt.rate}
 			if got := planned(Plan(v)); got != tt.want {
 				t.Errorf("nodes %s, table %s:\n got %s\nwant %s", tt.nodes, tt.table, got, tt.want)
 			}
@@ -170,7 +170,7 @@ func TestPlanBurst(t *testing.T) {
 	if got, want := planned(Plan(v)), "0:a*B*c* load"; got != want {
 		t.Errorf("a burst: got %s, want %s", got, want)
 	}
-	v.Steady = v.Rate
+	v.LongTermRate = v.Rate
 	if got := planned(Plan(v)); !strings.Contains(got, "balance") {
 		t.Errorf("a load that lasts: got %s, want replicas to move", got)
 	}

@@ -21,7 +21,7 @@ func (w *world) rest() string {
 		if !n.Dead && !n.Leaving {
 			usable++
 			zones[w.zone(&n)] = true
-			shunned = shunned || n.Shun
+			shunned = shunned || n.Barred
 		}
 	}
 	fixed := false
@@ -56,7 +56,7 @@ func (w *world) restRow(row controller.Partition, usable, want, zones int) strin
 		spanned[w.zone(n)] = true
 		if t.Voter {
 			voters++
-			if !n.Dead && !n.Leaving && !n.Shun {
+			if !n.Dead && !n.Leaving && !n.Barred {
 				fit++
 			}
 		}
@@ -70,7 +70,7 @@ func (w *world) restRow(row controller.Partition, usable, want, zones int) strin
 		return fmt.Sprintf("not %d replicas on nodes that live and stay", want)
 	case usable < want && len(row.Target) < usable:
 		return "not every usable node has a replica"
-	case fit > 0 && (leader.Dead || leader.Leaving || leader.Shun):
+	case fit > 0 && (leader.Dead || leader.Leaving || leader.Barred):
 		return "the wrong leader"
 	case usable >= want && len(spanned) < min(want, zones):
 		return "a zone too few"
@@ -84,7 +84,7 @@ func (w *world) even(anywhere, shunned bool) string {
 	load, leads := w.loads()
 	for _, a := range w.nodes {
 		for _, b := range w.nodes {
-			if a.Dead || a.Leaving || b.Dead || b.Leaving || b.Shun || !anywhere && w.zone(&a) != w.zone(&b) {
+			if a.Dead || a.Leaving || b.Dead || b.Leaving || b.Barred || !anywhere && w.zone(&a) != w.zone(&b) {
 				continue
 			}
 			if load[a.ID]-load[b.ID] > 1 {
@@ -182,7 +182,7 @@ func TestPlanChurn(t *testing.T) {
 			case 4:
 				n.Dead, n.Leaving = true, true
 			case 5:
-				n.Shun = !n.Shun
+				n.Barred = !n.Barred
 			case 6:
 				if w.depart(); len(w.nodes) == 0 {
 					w.join(1, zones[0])
@@ -270,7 +270,7 @@ func TestPlanStable(t *testing.T) {
 			case 0:
 				w.nodes[i].Dead = true
 			case 1:
-				w.nodes[i].Shun = true
+				w.nodes[i].Barred = true
 			case 2:
 				w.nodes[i].Leaving = true
 			}

@@ -95,7 +95,7 @@ func (w *whole) present() []controller.Member {
 func (w *whole) look(g *copies) (out []Member) {
 	for r, votes := range g.members {
 		alive := w.up[r.Node] && g.runs[r.Node] == r
-		out = append(out, Member{Replica: r, Voter: votes, Alive: alive, Steady: alive, CaughtUp: alive && g.filled[r] >= w.fill})
+		out = append(out, Member{Replica: r, Voter: votes, Alive: alive, Stable: alive, CaughtUp: alive && g.filled[r] >= w.fill})
 	}
 	slices.SortFunc(out, func(a, b Member) int { return int(a.Replica.Incarnation) - int(b.Replica.Incarnation) })
 	return out
@@ -134,9 +134,9 @@ func (w *whole) reconcile(row controller.Partition, g *copies) {
 		if steps > 20 {
 			w.fail("partition %d goes round in circles", row.ID)
 		}
-		v := Group{Self: g.leader, Members: w.look(g), Committed: true, Preferred: row.Preferred, Keep: true}
+		v := Group{Self: g.leader, Members: w.look(g), Committed: true, Preferred: row.Preferred, KeepLiveVoters: true}
 		for _, t := range row.Target {
-			v.Want = append(v.Want, Want{t.Replica, t.Voter})
+			v.Desired = append(v.Desired, DesiredReplica{t.Replica, t.Voter})
 		}
 		s := Next(v)
 		switch s.Action {
@@ -151,7 +151,7 @@ func (w *whole) reconcile(row controller.Partition, g *copies) {
 		case Transfer:
 			g.leader = s.Replica
 		}
-		w.note("partition %d: %v %v, %s", row.ID, s.Action, s.Replica, s.Why)
+		w.note("partition %d: %v %v, %s", row.ID, s.Action, s.Replica, s.Reason)
 		if !w.majority(g, "") {
 			w.fail("partition %d lost its majority by that", row.ID)
 		}
@@ -205,7 +205,7 @@ func (w *whole) view() (v View, renew []controller.TargetChange) {
 	for _, m := range w.present() {
 		down := m.State == controller.Down
 		v.Nodes = append(v.Nodes, Node{
-			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == controller.Leaving, Shun: down || m.AdminState == controller.Draining,
+			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == controller.Leaving, Barred: down || m.AdminState == controller.Draining,
 			Dead: down && (m.AdminState == controller.Leaving || w.turns-w.downAt[m.ID] >= 3),
 		})
 	}
@@ -246,7 +246,7 @@ func (w *whole) place() bool {
 	for _, c := range Plan(v) {
 		w.note("partition %d: %s, %v led by %s", c.Partition, c.Reason, c.Target, c.Preferred)
 		cmd.Changes = append(cmd.Changes, c.TargetChange)
-		for _, r := range GiveBack(v.Table[c.Partition], c.TargetChange, w.look(w.groups[c.Partition])) {
+		for _, r := range ReusableReplicas(v.Table[c.Partition], c.TargetChange, w.look(w.groups[c.Partition])) {
 			cmd.Keep = append(cmd.Keep, controller.ReusedReplica{Partition: c.Partition, Replica: r})
 		}
 	}

@@ -73,7 +73,7 @@ func (w *world) depart() {
 }
 
 func (w *world) view() View {
-	v := View{Nodes: w.nodes, Table: w.table, Lost: make([]bool, len(w.table)), Moving: make([]bool, len(w.table)), Rate: w.rate, Steady: w.rate}
+	v := View{Nodes: w.nodes, Table: w.table, Lost: make([]bool, len(w.table)), Moving: make([]bool, len(w.table)), Rate: w.rate, LongTermRate: w.rate}
 	dead := slices.ContainsFunc(w.nodes, func(n Node) bool { return n.Dead })
 	for i, row := range w.table {
 		v.Moving[i] = w.left[i] > 0
@@ -102,7 +102,7 @@ func (w *world) apply(changes []Change) (made int) {
 	for _, c := range changes {
 		row := &w.table[c.Partition]
 		old := row.Target
-		if n := w.node(row.Preferred); n != nil && c.Preferred != row.Preferred && !n.Dead && !n.Leaving && !n.Shun {
+		if n := w.node(row.Preferred); n != nil && c.Preferred != row.Preferred && !n.Dead && !n.Leaving && !n.Barred {
 			w.handed++
 		}
 		row.Target, row.Preferred, row.Epoch = nil, c.Preferred, row.Epoch+1

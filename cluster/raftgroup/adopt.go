@@ -9,35 +9,35 @@ import (
 )
 
 // Copy is what a stopped replica has on its disk.
-type Copy struct {
+type DiskState struct {
 	Index, Term   uint64 // of its last entry, committed or not; 0: it is empty
 	Configuration Configuration
 }
 
 // Of reports whether the copy is one whose only member is r.
-func (c Copy) Of(r fsm.Replica) bool {
+func (c DiskState) HasOnly(r fsm.Replica) bool {
 	return len(c.Configuration.Servers) == 1 && c.Configuration.Servers[0] == Server{r, true}
 }
 
 // Read brings a new machine to the end of what a stopped replica has on its disk:
 // everything in its log is applied, whether it is known to be committed or not.
 // Machine, Logs (nil: there is none), Snapshots, Replica and Name of c are used.
-func Read(c Config) (Copy, error) {
+func Replay(c Config) (DiskState, error) {
 	a := c.applier()
 	newest, err := restoreNewest(a, c.Snapshots)
 	if err != nil {
-		return Copy{}, fmt.Errorf("restore %s of %s: %w", c.Replica, c.Name, err)
+		return DiskState{}, fmt.Errorf("restore %s of %s: %w", c.Replica, c.Name, err)
 	}
 	conf, err := configuration(newest.ConfigurationIndex, newest.Configuration)
 	if err != nil {
-		return Copy{}, err
+		return DiskState{}, err
 	}
-	have := Copy{newest.Index, newest.Term, conf}
+	have := DiskState{newest.Index, newest.Term, conf}
 	if c.Logs == nil {
 		return have, nil
 	}
 	if err := replay(a, c.Logs, &have); err != nil {
-		return Copy{}, fmt.Errorf("replay the log of %s of %s: %w", c.Replica, c.Name, err)
+		return DiskState{}, fmt.Errorf("replay the log of %s of %s: %w", c.Replica, c.Name, err)
 	}
 	return have, nil
 }
@@ -45,7 +45,7 @@ func Read(c Config) (Copy, error) {
 // Begin writes the machine of c as the beginning of a new history behind have,
 // whose only voter is the replica named as. The term is kept, so that the new
 // history's entries lie behind the old one's. The log is left as it is.
-func Begin(c Config, have Copy, as fsm.Replica) error {
+func WriteSingleVoterSnapshot(c Config, have DiskState, as fsm.Replica) error {
 	if have.Index == 0 {
 		return fmt.Errorf("replica %s of %s is empty: there is nothing to adopt", c.Replica, c.Name)
 	}
@@ -58,7 +58,7 @@ func Begin(c Config, have Copy, as fsm.Replica) error {
 
 // Keep writes the machine of c, which Read brought to have, as a snapshot that
 // Read finds have in again: what is in a log elsewhere is kept without it.
-func Keep(c Config, have Copy) error {
+func SaveSnapshot(c Config, have DiskState) error {
 	if err := persist(c, have); err != nil {
 		return fmt.Errorf("keep what %s of %s has: %w", c.Replica, c.Name, err)
 	}
@@ -67,7 +67,7 @@ func Keep(c Config, have Copy) error {
 
 // Rewrite writes the state of a stopped replica as a snapshot, from memory: the file of its newest
 // one may have rotted since it was read.
-func (g *Group) Rewrite() error {
+func (g *Group) RewriteSnapshot() error {
 	at, last := g.Applied(), new(raft.Log)
 	if newest := g.LastSnapshot(); newest != nil && newest.Index == at {
 		last.Term = newest.Term
@@ -79,20 +79,20 @@ func (g *Group) Rewrite() error {
 	if err != nil {
 		return err
 	}
-	return Keep(g.conf, Copy{at, last.Term, conf})
+	return SaveSnapshot(g.conf, DiskState{at, last.Term, conf})
 }
 
 // Adopt is Read, Begin, and removing what the snapshot holds from the log.
 //
 // A crash leaves either the old configuration or one of which the old name is
 // no member; adopting again completes it.
-func Adopt(c Config, as fsm.Replica) error {
-	have, err := Read(c)
+func ForceSingleVoter(c Config, as fsm.Replica) error {
+	have, err := Replay(c)
 	if err != nil {
 		return err
 	}
-	if !have.Of(as) {
-		if err := Begin(c, have, as); err != nil {
+	if !have.HasOnly(as) {
+		if err := WriteSingleVoterSnapshot(c, have, as); err != nil {
 			return err
 		}
 	}
@@ -100,7 +100,7 @@ func Adopt(c Config, as fsm.Replica) error {
 }
 
 // Left is what is left of a damaged replica.
-type Left interface {
+type DamagedStore interface {
 	raft.SnapshotStore             // List offers the newest that is whole
 	Entries() (first, last uint64) // 0, 0: none
 	GetLog(index uint64, l *raft.Log) error
@@ -109,10 +109,10 @@ type Left interface {
 // End is the last entry that is left, in a snapshot or alone; its index is 0 if there is nothing. Covered
 // is how many entries there are until then, those that a snapshot has included, and whole the index up to
 // which none is missing.
-func End(left Left) (end Copy, covered, whole uint64, err error) {
+func SalvageExtent(left DamagedStore) (end DiskState, covered, whole uint64, err error) {
 	list, err := left.List()
 	if err != nil {
-		return Copy{}, 0, 0, err
+		return DiskState{}, 0, 0, err
 	}
 	if len(list) > 0 {
 		end.Index, end.Term = list[0].Index, list[0].Term
@@ -135,7 +135,7 @@ func End(left Left) (end Copy, covered, whole uint64, err error) {
 // Scrape brings a new machine to the end of what is left of a damaged replica, and tells how many
 // entries are missing before that. Without a snapshot the machine starts with begin, an entry: the
 // first ones may be among them. Machine, Replica and Name of c are used.
-func Scrape(c Config, left Left, begin []byte) (have Copy, missing uint64, err error) {
+func Salvage(c Config, left DamagedStore, begin []byte) (have DiskState, missing uint64, err error) {
 	c.Snapshots = left
 	a := c.applier()
 	newest, err := restoreNewest(a, left)
@@ -146,7 +146,7 @@ func Scrape(c Config, left Left, begin []byte) (have Copy, missing uint64, err e
 		_, err = c.Machine.Apply(0, begin)
 	}
 	if err != nil {
-		return Copy{}, 0, fmt.Errorf("restore what is left of %s of %s: %w", c.Replica, c.Name, err)
+		return DiskState{}, 0, fmt.Errorf("restore what is left of %s of %s: %w", c.Replica, c.Name, err)
 	}
 	have.Index, have.Term = newest.Index, newest.Term
 	_, last := left.Entries()
@@ -203,7 +203,7 @@ func restoreNewest(a *applier, snaps raft.SnapshotStore) (raft.SnapshotMeta, err
 
 // replay applies the entries behind what a copy has so far, unless they are of another
 // history: terms never fall.
-func replay(a *applier, logs raft.LogStore, have *Copy) error {
+func replay(a *applier, logs raft.LogStore, have *DiskState) error {
 	last, err := logs.LastIndex()
 	if err != nil {
 		return err
@@ -232,7 +232,7 @@ func replay(a *applier, logs raft.LogStore, have *Copy) error {
 }
 
 // persist writes the machine of c as a snapshot of have.
-func persist(c Config, have Copy) error {
+func persist(c Config, have DiskState) error {
 	a := c.applier()
 	a.reach(have.Index)
 	state, err := a.Snapshot()

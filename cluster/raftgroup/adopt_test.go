@@ -47,7 +47,7 @@ func adopt(t *testing.T, snapshot bool) {
 	}
 	for range 3 { // the second and third as after a crash
 		conf.Machine = &counter{}
-		if err := Adopt(conf, as); err != nil {
+		if err := ForceSingleVoter(conf, as); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -78,7 +78,7 @@ func adopt(t *testing.T, snapshot bool) {
 // TestAdoptNothing: an empty replica is no survivor.
 func TestAdoptNothing(t *testing.T) {
 	m := newMember(0)
-	err := Adopt(Config{Name: "g", Machine: m.sums, Logs: m.logs, Snapshots: m.snaps}, fsm.Replica{Node: "n0", Incarnation: 2})
+	err := ForceSingleVoter(Config{Name: "g", Machine: m.sums, Logs: m.logs, Snapshots: m.snaps}, fsm.Replica{Node: "n0", Incarnation: 2})
 	if err == nil {
 		t.Error("an empty replica was adopted")
 	}
@@ -90,7 +90,7 @@ func TestReadOneHistory(t *testing.T) {
 	m := newMember(0)
 	conf := Config{Name: "g", Replica: fsm.Replica{Node: m.node, Incarnation: 1}, Machine: m.sums, Logs: m.logs, Snapshots: m.snaps}
 	m.sums.sum = 7
-	if err := Keep(conf, Copy{Index: 3, Term: 2}); err != nil {
+	if err := SaveSnapshot(conf, DiskState{Index: 3, Term: 2}); err != nil {
 		t.Fatal(err)
 	}
 	for i := uint64(1); i <= 5; i++ {
@@ -98,7 +98,7 @@ func TestReadOneHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	have, err := Read(conf)
+	have, err := Replay(conf)
 	if sum, _ := m.sums.total(); err != nil || have.Index != 3 || have.Term != 2 || sum != 7 {
 		t.Errorf("it has %+v and %d, %v", have, sum, err)
 	}

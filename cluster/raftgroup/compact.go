@@ -130,8 +130,8 @@ func (g *Group) snapshot() error {
 		g.conf.Logger.Warn("taking a snapshot failed, trying again", "group", g.conf.Name, "err", err)
 		return err
 	}
-	if g.conf.SnapshotTook != nil {
-		g.conf.SnapshotTook(time.Since(start))
+	if g.conf.OnSnapshot != nil {
+		g.conf.OnSnapshot(time.Since(start))
 	}
 	g.rememberSnapshot()
 	last, err := strconv.ParseUint(g.raft.Stats()["last_snapshot_index"], 10, 64)

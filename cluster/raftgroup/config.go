@@ -29,7 +29,7 @@ type Config struct {
 	Unsent error
 	// Sends is shared by the node's groups: its capacity is how many snapshots the
 	// node sends at once, and others wait. Nil: no limit.
-	Sends chan struct{}
+	SnapshotSlots chan struct{}
 	// Timing of elections; the zero value means DefaultTiming.
 	Timing Timing
 	// Trailing is how many entries the log keeps behind a snapshot, for followers that lag;
@@ -39,7 +39,7 @@ type Config struct {
 	Now func() time.Time
 	// Timely reports whether Now can be relied on. Until then a Queue takes no commands, for
 	// time never runs back in a partition. Nil: always.
-	Timely func() bool
+	ClockValid func() bool
 	// Phase shifts when heartbeats leave, see cores.Next.
 	Phase time.Duration
 	// Logger receives what raft logs, at its own levels.
@@ -53,9 +53,9 @@ type Config struct {
 	OnLeader func(leading bool, term uint64)
 	// Succeeded is told when a peer on another node takes this replica for a later
 	// one of its own node, if set. It must return quickly, and is told again and again.
-	Succeeded func(as fsm.Replica, by fsm.NodeID)
+	OnSuperseded func(as fsm.Replica, by fsm.NodeID)
 	// SnapshotTook is told how long a snapshot took, if set.
-	SnapshotTook func(time.Duration)
+	OnSnapshot func(time.Duration)
 }
 
 // Timing of a group's elections. The lease must not exceed the heartbeat

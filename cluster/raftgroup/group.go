@@ -70,7 +70,7 @@ func Open(c Config) (*Group, error) {
 	}
 	g.fsm.restored = g.snapshots.Store
 	g.trans = NewTransport(c.ID, c.Replica, c.Link, c.Unsent, c.Timing.Heartbeat/beatsPerTimeout)
-	g.trans.sends, g.trans.later, g.trans.wall, g.trans.phase = c.Sends, c.Succeeded, c.Now, c.Phase
+	g.trans.sends, g.trans.later, g.trans.wall, g.trans.phase = c.SnapshotSlots, c.OnSuperseded, c.Now, c.Phase
 	g.log = newAheadLog(c.Logs, g.mayRunAhead, g.writeFailed)
 	g.fsm.logs, g.trans.settle, g.trans.agreed, g.trans.termOf = g.log, g.log.settle, g.agreed, g.termOf
 	r, err := raft.NewRaft(c.raft(), g.fsm, watchedLog{g.log, &g.fsm.configs}, &votes{StableStore: c.Stable}, g.snaps, g.trans)
@@ -263,7 +263,7 @@ func (g *Group) LastContact() time.Time {
 }
 
 // Silence is for how long this replica has not heard from a leader, since it was opened.
-func (g *Group) Silence() time.Duration {
+func (g *Group) SinceLeaderContact() time.Duration {
 	at := g.LastContact()
 	if at.Before(g.began) {
 		at = g.began
@@ -297,7 +297,7 @@ func (g *Group) LastTerm() uint64 {
 func (g *Group) Commit() uint64 { return g.raft.CommitIndex() }
 
 // ErrGivenUp is the answer of WaitUnless when it was told to wait no more.
-var ErrGivenUp = errors.New("given up")
+var ErrWaitAborted = errors.New("given up")
 
 // giveUpEvery is how often WaitUnless asks whether to give up.
 const giveUpEvery = 50 * time.Millisecond
@@ -321,7 +321,7 @@ func (g *Group) WaitUnless(ctx context.Context, index uint64, giveUp func(began 
 		case <-moved:
 		case <-look.C:
 			if giveUp(began) {
-				return ErrGivenUp
+				return ErrWaitAborted
 			}
 		case <-ctx.Done():
 			look.Stop()
@@ -375,7 +375,7 @@ func (g *Group) ledFor() (age time.Duration, ok bool) {
 
 // Behind is how many committed entries this replica has yet to apply, as far as it knows;
 // ok is false until a leader has told it since it was opened.
-func (g *Group) Behind() (entries uint64, ok bool) {
+func (g *Group) ApplyLag() (entries uint64, ok bool) {
 	if g.Leads() {
 		return 0, true
 	}
@@ -433,7 +433,7 @@ func (g *Group) notLeader() *fsm.Error {
 
 // Stuck is Wedged, made sure of: a transfer that only failed lets the next entry through, and
 // there may have been none since.
-func (g *Group) Stuck() bool {
+func (g *Group) ConfirmWedged() bool {
 	if !g.Wedged() {
 		return false
 	}

@@ -84,21 +84,21 @@ func TestSecondStands(t *testing.T) {
 		}
 		w.isolate(old.node, true)
 		leader, term := old.group.Replica(), old.group.Term()
-		if !behind.group.Nominate(term, leader) {
+		if !behind.group.Campaign(term, leader) {
 			t.Fatal("the first follower does not stand")
 		}
 		time.Sleep(250 * time.Millisecond)
 		if behind.group.Leads() || ahead.group.Term() <= term {
 			t.Fatal("the first follower has won, or has not stood: the test shows nothing")
 		}
-		if !ahead.group.Nominate(term, leader) {
+		if !ahead.group.Campaign(term, leader) {
 			t.Error("the second follower does not stand")
 		}
 		time.Sleep(100 * time.Millisecond)
 		if !ahead.group.Leads() {
 			t.Error("the second follower does not lead")
 		}
-		if ahead.group.Nominate(term, leader) || behind.group.Nominate(term, leader) {
+		if ahead.group.Campaign(term, leader) || behind.group.Campaign(term, leader) {
 			t.Error("a leader, or one that follows another, stands")
 		}
 	})
@@ -120,7 +120,7 @@ func TestNonVoterStands(t *testing.T) {
 		}
 		until(t, func() bool { return late.group.Leader() == old.Replica() && late.group.Applied() == old.Applied() })
 		term := old.Term()
-		if late.group.Nominate(term, old.Replica()) {
+		if late.group.Campaign(term, old.Replica()) {
 			t.Error("it says that it stands")
 		}
 		time.Sleep(time.Second)
@@ -389,7 +389,7 @@ func TestSilence(t *testing.T) {
 		w.start(t, all[3])
 		time.Sleep(10 * time.Second)
 		for i, most := range []time.Duration{0, time.Second, time.Second, 10 * time.Second} {
-			if got := all[i].group.Silence(); got > most || i == 3 && got < most {
+			if got := all[i].group.SinceLeaderContact(); got > most || i == 3 && got < most {
 				t.Errorf("%s has heard no leader for %v, want %v", all[i].node, got, most)
 			}
 		}

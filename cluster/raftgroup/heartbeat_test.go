@@ -295,7 +295,7 @@ func TestLeaseOfTheReplaced(t *testing.T) {
 		w.mu.Lock()
 		w.cut[[2]fsm.NodeID{old.node, next.node}], w.cut[[2]fsm.NodeID{next.node, old.node}] = true, true
 		w.mu.Unlock()
-		next.group.Nominate(old.group.Term(), old.group.Replica())
+		next.group.Campaign(old.group.Term(), old.group.Replica())
 		until(t, func() bool { return next.group.Leads() })
 		time.Sleep(10 * time.Second)
 		if old.group.Leads() {

@@ -98,12 +98,12 @@ func (g *Group) TransferTo(r fsm.Replica) error {
 	// The library leaves a note to whoever sends the peer entries, who takes it between two
 	// appends, or rather goes on with the next one, by chance. As long as the first note is
 	// there a second one has no room, and the transfer waits for ever if this leadership ends.
-	if peer := g.trans.peers.Peer(term, name); peer.Filling || peer.Missed && !peer.Owes.IsZero() && peer.Taken < noteTaken {
+	if peer := g.trans.peers.Peer(term, name); peer.SendingSnapshot || peer.TransferFailed && !peer.PendingSince.IsZero() && peer.AppendsSinceTransfer < noteTaken {
 		return fmt.Errorf("replica %s takes a snapshot, or no entries since a transfer to it failed", name)
 	}
 	err := g.await(g.raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(name)))
 	if err != nil {
-		g.trans.peers.update(term, name, func(p *Peer) { p.Missed, p.Taken = true, 0 })
+		g.trans.peers.update(term, name, func(p *Peer) { p.TransferFailed, p.AppendsSinceTransfer = true, 0 })
 	}
 	return err
 }
@@ -120,7 +120,7 @@ func (g *Group) TransferTo(r fsm.Replica) error {
 //
 // Raft itself does not look: TimeoutNow to a non-voter, or to the leader, deposes
 // a healthy leader.
-func (g *Group) Nominate(term uint64, leader fsm.Replica) bool {
+func (g *Group) Campaign(term uint64, leader fsm.Replica) bool {
 	conf, err := g.Configuration()
 	if err != nil {
 		return false

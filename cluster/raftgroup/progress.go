@@ -26,15 +26,15 @@ type Progress struct {
 
 // Peer is one follower as its leader sees it.
 type Peer struct {
-	Match    uint64    // index up to which its log equals the leader's; falls when the log is cut
-	Answered time.Time // when it last answered an append; zero: never
-	Asked    time.Time // when that append was sent
-	Level    time.Time // its log has all that was committed then; zero: never seen
-	Since    time.Time // since when it answers without a gap of more than contactGap
-	Filling  bool      // a snapshot is on its way to it: it answers nothing else meanwhile
-	Owes     time.Time // since when it owes the answer to an append that is no heartbeat; zero: it does not
-	Missed   bool      // a transfer of the leadership to it failed,
-	Taken    int       // and so many appends it has answered since
+	Match                uint64    // index up to which its log equals the leader's; falls when the log is cut
+	LastResponse         time.Time // when it last answered an append; zero: never
+	LastRequest          time.Time // when that append was sent
+	CaughtUpAt           time.Time // its log has all that was committed then; zero: never seen
+	ResponsiveSince      time.Time // since when it answers without a gap of more than contactGap
+	SendingSnapshot      bool      // a snapshot is on its way to it: it answers nothing else meanwhile
+	PendingSince         time.Time // since when it owes the answer to an append that is no heartbeat; zero: it does not
+	TransferFailed       bool      // a transfer of the leadership to it failed,
+	AppendsSinceTransfer int       // and so many appends it has answered since
 }
 
 // contactGap is the silence after which a follower's contact counts as new.
@@ -65,10 +65,10 @@ func (p *Progress) answered(term uint64, replica string, asked, now time.Time, s
 		if !asked.After(p.forgot[replica]) {
 			return
 		}
-		if now.Sub(peer.Answered) > contactGap {
-			peer.Since = now
+		if now.Sub(peer.LastResponse) > contactGap {
+			peer.ResponsiveSince = now
 		}
-		peer.Answered, peer.Asked = now, asked
+		peer.LastResponse, peer.LastRequest = now, asked
 		says(peer)
 	})
 }
@@ -76,8 +76,8 @@ func (p *Progress) answered(term uint64, replica string, asked, now time.Time, s
 // owes notes that an append other than a heartbeat is sent to a follower.
 func (p *Progress) owes(term uint64, replica string, now time.Time) {
 	p.update(term, replica, func(peer *Peer) {
-		if peer.Owes.IsZero() {
-			peer.Owes = now
+		if peer.PendingSince.IsZero() {
+			peer.PendingSince = now
 		}
 	})
 }
@@ -123,7 +123,7 @@ func (p *Progress) Peer(term uint64, replica string) Peer {
 	if term == p.term {
 		peer = p.peers[replica]
 	}
-	peer.Filling = p.fills[replica] > 0
+	peer.SendingSnapshot = p.fills[replica] > 0
 	return peer
 }
 
@@ -132,7 +132,7 @@ func (p *Progress) Peer(term uint64, replica string) Peer {
 func (p *Progress) asked(replica string) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.peers[replica].Asked
+	return p.peers[replica].LastRequest
 }
 
 // behind returns how many entries that the leader had committed, by its newest append,

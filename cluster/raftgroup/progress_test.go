@@ -17,7 +17,7 @@ func TestProgressOfTerm(t *testing.T) {
 		p.answered(term, replica, start.Add(-time.Second), start, func(peer *Peer) { peer.Match = index })
 	}
 	matched(3, "a", 7)
-	if got := p.Peer(3, "a"); got != (Peer{Match: 7, Answered: start, Asked: start.Add(-time.Second), Since: start}) {
+	if got := p.Peer(3, "a"); got != (Peer{Match: 7, LastResponse: start, LastRequest: start.Add(-time.Second), ResponsiveSince: start}) {
 		t.Errorf("in its term: %+v", got)
 	}
 	if got := p.Peer(4, "a"); got != (Peer{}) {
@@ -73,7 +73,7 @@ func TestProgressContact(t *testing.T) {
 		{3 * contactGap, 2*contactGap + 1},
 	} {
 		p.answered(1, "a", start, start.Add(c.at), func(*Peer) {})
-		if got := p.Peer(1, "a"); !got.Answered.Equal(start.Add(c.at)) || !got.Since.Equal(start.Add(c.since)) {
+		if got := p.Peer(1, "a"); !got.LastResponse.Equal(start.Add(c.at)) || !got.ResponsiveSince.Equal(start.Add(c.since)) {
 			t.Errorf("an answer after %v: %+v, want contact since %v", c.at, got, c.since)
 		}
 	}

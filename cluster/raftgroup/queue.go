@@ -198,7 +198,7 @@ func (q *Queue) start(ctx context.Context, c partition.Command, whose int) (Ride
 	if !q.group.Leads() {
 		return Ride{}, q.group.notLeader()
 	}
-	if timely := q.group.conf.Timely; c != nil && timely != nil && !timely() {
+	if timely := q.group.conf.ClockValid; c != nil && timely != nil && !timely() {
 		return Ride{}, errUntimely
 	}
 	it := &item{command: c, whose: whose, size: weight(c), at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, answer: make(chan answer, 1)}

@@ -190,11 +190,11 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raf
 			if heartbeat {
 				return
 			}
-			peer.Owes, peer.Taken = time.Time{}, peer.Taken+1
+			peer.PendingSince, peer.AppendsSinceTransfer = time.Time{}, peer.AppendsSinceTransfer+1
 			if match := q.PrevLogEntry + uint64(len(q.Entries)); p.Success {
 				peer.Match = match
 				if knows && match >= q.LeaderCommitIndex {
-					peer.Level = start
+					peer.CaughtUpAt = start
 				}
 			}
 		})
@@ -258,7 +258,7 @@ const beatsPerTimeout = 4
 // its heartbeat at once: a new leader must be heard of.
 func (t *Transport) awaitBeat(term uint64, to string) {
 	now := t.now()
-	if t.beat <= 0 || now.Sub(t.peers.Peer(term, to).Answered) >= t.beat {
+	if t.beat <= 0 || now.Sub(t.peers.Peer(term, to).LastResponse) >= t.beat {
 		return
 	}
 	beat := time.NewTimer(cores.Next(t.beat, t.phase))

@@ -254,7 +254,7 @@ func (w *world) startAs(t *testing.T, m *member, name fsm.Replica) {
 	var err error
 	m.group, err = Open(Config{
 		ID: 1, Name: "g", Replica: name, Machine: m.sums,
-		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent, Sends: w.sends,
+		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent, SnapshotSlots: w.sends,
 		Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) },
 	})
 	if err != nil {

@@ -38,7 +38,7 @@ func TestHistoriesAreConvicted(t *testing.T) {
 		return Op{Kind: ReadBoard, Outcome: OK, Call: from, Return: from + 1, Board: rows}
 	}
 	hunt := func(kind Kind, at time.Duration, version uint64, number int) Op {
-		return Op{Kind: kind, Outcome: OK, Version: version, Onto: version - 1, Number: number, Call: at, Return: at + 1}
+		return Op{Kind: kind, Outcome: OK, Version: version, BaseVersion: version - 1, Number: number, Call: at, Return: at + 1}
 	}
 	look := func(at time.Duration, node, life int, version uint64, epochs ...uint64) Op {
 		return Op{Kind: ReadTable, Node: node, Outcome: OK, Call: at, Return: at + 1, Table: &Table{life, version, epochs}}
@@ -52,7 +52,7 @@ func TestHistoriesAreConvicted(t *testing.T) {
 		op.Clue, op.Answer = r.Clue, r.Answer
 		return []Op{
 			hunt(ReadHunt, 1, 1, 0),
-			{Kind: Edit, Outcome: Unknown, Number: 1, Onto: 1, Call: 3, Return: 4},
+			{Kind: Edit, Outcome: Unknown, Number: 1, BaseVersion: 1, Call: 3, Return: 4},
 			op,
 			hunt(Edit, 30, 3, 2), hunt(ReadHunt, 32, 3, 2),
 		}
@@ -65,7 +65,7 @@ func TestHistoriesAreConvicted(t *testing.T) {
 	}{
 		"nothing is wrong": {"", audited([]Op{submit(1, 2, &solved, OK), board(3, one), hunt(ReadHunt, 4, 1, 0)}, solved)},
 		"what was denied shows before it is sent again": {"linear", audited([]Op{
-			submit(1, 2, nil, None), board(3, one), submit(5, 6, &again, OK),
+			submit(1, 2, nil, NotApplied), board(3, one), submit(5, 6, &again, OK),
 		}, solved)},
 		"another team has the points":                         {"linear", audited([]Op{submit(1, 2, &solved, OK), board(3, Row{1, "b", points[free], 1, 5})}, solved)},
 		"points show and vanish":                              {"linear", audited([]Op{submit(1, 20, &solved, OK), board(3, one), board(5)}, solved)},
@@ -83,7 +83,7 @@ func TestHistoriesAreConvicted(t *testing.T) {
 			if all := Findings(verdicts); tt.by == "" && len(all) > 0 {
 				t.Errorf("convicted: %q", all)
 			}
-			if i := slices.IndexFunc(verdicts, func(v Verdict) bool { return v.Checker == tt.by }); tt.by != "" && len(verdicts[i].Findings) == 0 {
+			if i := slices.IndexFunc(verdicts, func(v CheckResult) bool { return v.Checker == tt.by }); tt.by != "" && len(verdicts[i].Findings) == 0 {
 				t.Errorf("%s found nothing; all findings: %q", tt.by, Findings(verdicts))
 			}
 		})

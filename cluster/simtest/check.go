@@ -3,7 +3,7 @@ package simtest
 import "fmt"
 
 // Verdict is what one checker says of a history.
-type Verdict struct {
+type CheckResult struct {
 	Checker  string
 	Findings []string // what breaks the promise; none: it holds
 }
@@ -43,21 +43,21 @@ const maxFindings = 20
 // Check judges a whole history, with its audit: one verdict of each checker, in
 // order. Pictures of what no order explains go to the directory pictures, if it is not
 // empty. It sorts ops.
-func Check(ops []Op, pictures string) []Verdict {
+func Check(ops []Op, pictures string) []CheckResult {
 	e := newEvidence(ops)
-	out := make([]Verdict, len(checkers))
+	out := make([]CheckResult, len(checkers))
 	for i, c := range checkers {
 		found := c.check(e, pictures)
 		if n := len(found); n > maxFindings {
 			found = append(found[:maxFindings:maxFindings], fmt.Sprintf("and %d more", n-maxFindings))
 		}
-		out[i] = Verdict{c.name, found}
+		out[i] = CheckResult{c.name, found}
 	}
 	return out
 }
 
 // Findings are all findings of some verdicts, each with its checker's name.
-func Findings(verdicts []Verdict) (out []string) {
+func Findings(verdicts []CheckResult) (out []string) {
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
 			out = append(out, v.Checker+": "+f)

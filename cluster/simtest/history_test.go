@@ -66,8 +66,8 @@ func TestLogIsReadBack(t *testing.T) {
 // TestOutcomes: what says that nothing was done is not what leaves it open.
 func TestOutcomes(t *testing.T) {
 	for kind, want := range map[fsm.Kind]Outcome{
-		fsm.OutcomeUnknown: Unknown, fsm.Internal: Unknown, fsm.Unavailable: None, fsm.Overloaded: None,
-		fsm.ClueLocked: Refused, fsm.AttemptsExhausted: Refused, fsm.NotFound: Wrong, fsm.KeyReused: Wrong, fsm.Unauthenticated: Wrong,
+		fsm.OutcomeUnknown: Unknown, fsm.Internal: Unknown, fsm.Unavailable: NotApplied, fsm.Overloaded: NotApplied,
+		fsm.ClueLocked: Rejected, fsm.AttemptsExhausted: Rejected, fsm.NotFound: Unexpected, fsm.KeyReused: Unexpected, fsm.Unauthenticated: Unexpected,
 	} {
 		if got, code := OutcomeOf(fsm.Errorf(kind, "x")); got != want || code != kind.String() {
 			t.Errorf("%v: %v (%s), want %v", kind, got, code, want)
@@ -100,7 +100,7 @@ func TestSummary(t *testing.T) {
 	if by := Tallies(ops); len(by) != 2 || by[Submit] != (Tally{Ops: 5, Acked: 5}) || by[ReadTeam] != (Tally{Ops: 1, Unknown: 1}) {
 		t.Errorf("by workload: %+v", by)
 	}
-	if missing := (Floors{Acked: 6, Under: 1, Faults: 2}).Missing(got); len(missing) != 1 || !strings.Contains(missing[0], "5 submissions acknowledged,") {
+	if missing := (Minimums{Acked: 6, Under: 1, Faults: 2}).Missing(got); len(missing) != 1 || !strings.Contains(missing[0], "5 submissions acknowledged,") {
 		t.Errorf("missing: %q", missing)
 	}
 }
@@ -124,7 +124,7 @@ func TestTimeline(t *testing.T) {
 		{Kind: Fault, Text: "cut <n1>", Call: time.Second, Return: 3 * time.Second},
 		{Kind: Submit, Outcome: Unknown, Return: 2 * time.Second},
 	}
-	if err := WriteTimeline(&b, "seed 7", ops, []Verdict{{"kept", []string{"k is lost"}}}); err != nil {
+	if err := WriteTimeline(&b, "seed 7", ops, []CheckResult{{"kept", []string{"k is lost"}}}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"cut &lt;n1&gt; (2.0 s)", "kept: k is lost", "1 submissions acknowledged, 1 unknown", `class="unknown"`} {

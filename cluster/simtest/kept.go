@@ -114,7 +114,7 @@ func checkAnswers(e *evidence) (findings []string) {
 				say("%s: %s was counted %d times: so many answers were not replayed", team, key, fresh)
 			}
 			for _, a := range e.attempts[team][key] {
-				if first != nil && a.Outcome == Refused && a.Call > first.Return {
+				if first != nil && a.Outcome == Rejected && a.Call > first.Return {
 					say("%s: %s was refused (%s) at %v, after it had been acknowledged at %v", team, key, a.Code, a.Call, first.Return)
 				}
 			}

@@ -68,7 +68,7 @@ func (e *evidence) moves(team fsm.TeamID) (out []porcupine.Operation) {
 	}
 	for i := range e.ops {
 		op := &e.ops[i]
-		read := (op.Kind == ReadTeam || op.Kind == Glance) && op.Outcome == OK
+		read := (op.Kind == ReadTeam || op.Kind == StaleRead) && op.Outcome == OK
 		if op.Kind == ReadBoard && op.Outcome == OK { // a strong board reads every team
 			row := Row{Team: team}
 			if at := slices.IndexFunc(op.Board, func(r Row) bool { return r.Team == team }); at >= 0 {
@@ -76,7 +76,7 @@ func (e *evidence) moves(team fsm.TeamID) (out []porcupine.Operation) {
 			}
 			out = append(out, porcupine.Operation{ClientId: op.Client, Input: move{op: op, row: row}, Call: int64(op.Call), Return: int64(op.Return)})
 		}
-		refused := op.Kind == Submit && op.Outcome == Refused
+		refused := op.Kind == Submit && op.Outcome == Rejected
 		if op.Team == team && (read || refused) {
 			out = append(out, porcupine.Operation{
 				ClientId: op.Client, Input: move{op: op, clue: clueIndex(op.Clue)}, Call: int64(op.Call - op.Age), Return: int64(op.Return),

@@ -82,7 +82,7 @@ func (s teamState) step(m move) (bool, teamState) {
 		return s.shows(m.op.State), s
 	case m.op.Kind == ReadBoard:
 		return m.row.Score == s.score && m.row.Solves == s.solves, s
-	case m.op.Outcome == Refused:
+	case m.op.Outcome == Rejected:
 		return s.refuses(m.clue, m.op.Code), s
 	case !s.unlocked(m.clue) || s.exhausted(m.clue):
 		return false, s
@@ -133,7 +133,7 @@ func (s teamState) String() string {
 }
 
 // reads reports whether it is a read of the team.
-func (m move) reads() bool { return m.op.Kind == ReadTeam || m.op.Kind == Glance }
+func (m move) reads() bool { return m.op.Kind == ReadTeam || m.op.Kind == StaleRead }
 
 func (m move) String() string {
 	switch {
@@ -141,7 +141,7 @@ func (m move) String() string {
 		return "read"
 	case m.op.Kind == ReadBoard:
 		return "board"
-	case m.op.Outcome == Refused:
+	case m.op.Outcome == Rejected:
 		return fmt.Sprintf("%s %q refused: %s", m.op.Clue, m.op.Answer, m.op.Code)
 	}
 	return fmt.Sprintf("%s %q (%s)", m.op.Clue, m.op.Answer, m.op.Key)

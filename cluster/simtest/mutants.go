@@ -7,9 +7,9 @@ package simtest
 // mutant.On has, which reads it from the environment (see MutantVariable). Nothing in
 // the source knows of them: they come in through an overlay (go help build).
 type Mutant struct {
-	Name string
-	Does string // what is wrong with it
-	Make []Change
+	Name        string
+	Description string // what is wrong with it
+	Changes     []Change
 }
 
 // MutantChanges are what makes this module a program with all mutants. Their code asks
@@ -17,7 +17,7 @@ type Mutant struct {
 func MutantChanges() []Change {
 	changes := []Change{{MutantFile, "", MutantSource}}
 	for _, m := range Mutants {
-		changes = append(changes, m.Make...)
+		changes = append(changes, m.Changes...)
 	}
 	return changes
 }

@@ -12,7 +12,7 @@ import (
 
 // Office is what an organizer asks of a cluster that has a hunt with one team, Crew: one
 // node, once, as in Cluster.
-type Office interface {
+type Admin interface {
 	Nodes() int
 	// CreateHunt makes a hunt of a document, DeleteHunt ends it with all that is in it.
 	CreateHunt(ctx context.Context, node int, document []byte) error
@@ -20,25 +20,25 @@ type Office interface {
 	// SwitchHunt opens or pauses it.
 	SwitchHunt(ctx context.Context, node int, hunt fsm.HuntID, state string) error
 	// Enrol creates the team and Renew makes its older tokens void; both return its token.
-	Enrol(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error)
-	Renew(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error)
+	RegisterTeam(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error)
+	RotateToken(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error)
 	// Disqualify does so, or forgives.
 	Disqualify(ctx context.Context, node int, hunt fsm.HuntID, on bool) error
 	// Say submits an answer to the hunt's clue with a team's token.
-	Say(ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string) (Result, error)
+	SubmitAs(ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string) (Result, error)
 	// Listed is how many teams a strong board has.
-	Listed(ctx context.Context, node int, hunt fsm.HuntID) (int, error)
+	CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int, error)
 	// Hire makes an organizer's token for the hunt, Dismiss revokes it, and Inspect reads the
 	// hunt's teams with it.
-	Hire(ctx context.Context, node int, hunt fsm.HuntID) (id, token string, err error)
-	Dismiss(ctx context.Context, node int, id string) error
-	Inspect(ctx context.Context, node int, hunt fsm.HuntID, token string) error
+	CreateToken(ctx context.Context, node int, hunt fsm.HuntID) (id, token string, err error)
+	RevokeToken(ctx context.Context, node int, id string) error
+	ListTeams(ctx context.Context, node int, hunt fsm.HuntID, token string) error
 }
 
 // Crew is the team of an organizer's hunt, and Only its clue.
 const (
-	Crew fsm.TeamID = "crew"
-	Only fsm.ClueID = "only"
+	AdminTeam fsm.TeamID = "crew"
+	AdminClue fsm.ClueID = "only"
 )
 
 // career is one hunt from its creation to its second end, with what its organizer holds.
@@ -53,7 +53,7 @@ type career struct {
 // whether it had.
 type task struct {
 	what       string
-	do         func(ctx context.Context, o Office, node int, c *career) (got string, err error)
+	do         func(ctx context.Context, o Admin, node int, c *career) (got string, err error)
 	want       string
 	repeatable bool
 }
@@ -64,8 +64,8 @@ const gone = "unauthenticated|not_found"
 var tasks = []task{
 	create,
 	{"enrol", enrol, done, true},
-	{"hire", func(ctx context.Context, o Office, node int, c *career) (_ string, err error) {
-		c.staff, c.badge, err = o.Hire(ctx, node, c.hunt)
+	{"hire", func(ctx context.Context, o Admin, node int, c *career) (_ string, err error) {
+		c.staff, c.badge, err = o.CreateToken(ctx, node, c.hunt)
 		return done, err
 	}, done, true},
 	say("a wrong answer", "no", "1", "#1 incorrect"),
@@ -80,20 +80,20 @@ var tasks = []task{
 	listed("0"),
 	disqualify(false),
 	listed("1"),
-	{"renew the team's token", func(ctx context.Context, o Office, node int, c *career) (string, error) {
-		token, err := o.Renew(ctx, node, c.hunt, "renew")
+	{"renew the team's token", func(ctx context.Context, o Admin, node int, c *career) (string, error) {
+		token, err := o.RotateToken(ctx, node, c.hunt, "renew")
 		if err == nil {
 			c.void, c.team = c.team, token
 		}
 		return done, err
 	}, done, true},
-	{"a void token", func(ctx context.Context, o Office, node int, c *career) (string, error) {
-		return told(o.Say(ctx, node, c.hunt, c.void, "no", "1"))
+	{"a void token", func(ctx context.Context, o Admin, node int, c *career) (string, error) {
+		return told(o.SubmitAs(ctx, node, c.hunt, c.void, "no", "1"))
 	}, "unauthenticated", true},
 	say("the new token", right, "2", "#2 correct again"),
 	inspect("the organizer's token", done),
-	{"dismiss", func(ctx context.Context, o Office, node int, c *career) (string, error) {
-		return done, o.Dismiss(ctx, node, c.staff)
+	{"dismiss", func(ctx context.Context, o Admin, node int, c *career) (string, error) {
+		return done, o.RevokeToken(ctx, node, c.staff)
 	}, done + "|not_found", false}, // until the first try is answered a node that is cut off may honor it
 	inspect("a revoked token", "unauthenticated"),
 	end,
@@ -110,22 +110,22 @@ var tasks = []task{
 const done = "done"
 
 var (
-	create = task{"create", func(ctx context.Context, o Office, node int, c *career) (string, error) {
+	create = task{"create", func(ctx context.Context, o Admin, node int, c *career) (string, error) {
 		return done, o.CreateHunt(ctx, node, smallHunt(c.hunt))
 	}, done, false}
-	end = task{"delete", func(ctx context.Context, o Office, node int, c *career) (string, error) {
+	end = task{"delete", func(ctx context.Context, o Admin, node int, c *career) (string, error) {
 		return done, o.DeleteHunt(ctx, node, c.hunt)
 	}, done + "|not_found", false} // it may be deleted, and nobody heard of it
 )
 
-func enrol(ctx context.Context, o Office, node int, c *career) (_ string, err error) {
-	c.team, err = o.Enrol(ctx, node, c.hunt, "enrol")
+func enrol(ctx context.Context, o Admin, node int, c *career) (_ string, err error) {
+	c.team, err = o.RegisterTeam(ctx, node, c.hunt, "enrol")
 	return done, err
 }
 
 func say(what, answer, key, want string) task {
-	return task{what, func(ctx context.Context, o Office, node int, c *career) (string, error) {
-		return told(o.Say(ctx, node, c.hunt, c.team, answer, key))
+	return task{what, func(ctx context.Context, o Admin, node int, c *career) (string, error) {
+		return told(o.SubmitAs(ctx, node, c.hunt, c.team, answer, key))
 	}, want, true}
 }
 
@@ -141,33 +141,33 @@ func told(r Result, err error) (string, error) {
 const again = " again"
 
 func turn(state string) task {
-	return task{"turn to " + state, func(ctx context.Context, o Office, node int, c *career) (string, error) {
+	return task{"turn to " + state, func(ctx context.Context, o Admin, node int, c *career) (string, error) {
 		return done, o.SwitchHunt(ctx, node, c.hunt, state)
 	}, done, false}
 }
 
 func disqualify(on bool) task {
-	return task{fmt.Sprint("disqualify ", on), func(ctx context.Context, o Office, node int, c *career) (string, error) {
+	return task{fmt.Sprint("disqualify ", on), func(ctx context.Context, o Admin, node int, c *career) (string, error) {
 		return done, o.Disqualify(ctx, node, c.hunt, on)
 	}, done, false}
 }
 
 func listed(want string) task {
-	return task{"the board", func(ctx context.Context, o Office, node int, c *career) (string, error) {
-		n, err := o.Listed(ctx, node, c.hunt)
+	return task{"the board", func(ctx context.Context, o Admin, node int, c *career) (string, error) {
+		n, err := o.CountTeams(ctx, node, c.hunt)
 		return fmt.Sprint(n), err
 	}, want, true}
 }
 
 func inspect(what, want string) task {
-	return task{what, func(ctx context.Context, o Office, node int, c *career) (string, error) {
-		return done, o.Inspect(ctx, node, c.hunt, c.badge)
+	return task{what, func(ctx context.Context, o Admin, node int, c *career) (string, error) {
+		return done, o.ListTeams(ctx, node, c.hunt, c.badge)
 	}, want, true}
 }
 
 func smallHunt(id fsm.HuntID) []byte {
 	doc, err := json.Marshal(map[string]any{"id": id, "title": "Small", "clues": []any{
-		map[string]any{"id": Only, "title": "A clue", "points": 5, "answers": []string{right}},
+		map[string]any{"id": AdminClue, "title": "A clue", "points": 5, "answers": []string{right}},
 	}})
 	if err != nil {
 		panic(err) // of plain maps and texts
@@ -177,8 +177,8 @@ func smallHunt(id fsm.HuntID) []byte {
 
 // Organise runs one small hunt after another through its whole life until the workload's time
 // is over. What came of each task is judged at once and written down, as an Errand.
-func (w Workload) Organise(ctx context.Context, o Office, log *Log) {
-	ctx, cancel := context.WithTimeout(ctx, w.For())
+func (w Workload) RunAdmin(ctx context.Context, o Admin, log *Log) {
+	ctx, cancel := context.WithTimeout(ctx, w.Duration())
 	defer cancel()
 	c := newClient(w, nil, nil, log, w.Clients+w.Editors+2)
 	for n := 0; ctx.Err() == nil; n++ {
@@ -188,12 +188,12 @@ func (w Workload) Organise(ctx context.Context, o Office, log *Log) {
 
 // career does all tasks, until one has come to something else than it must. If that may be of a
 // repetition which nobody heard of it is no finding: another hunt begins.
-func (c *client) career(ctx context.Context, o Office, hunt fsm.HuntID) {
+func (c *client) career(ctx context.Context, o Admin, hunt fsm.HuntID) {
 	mine := &career{hunt: hunt}
 	doubt := false
 	for i := range tasks {
 		t := &tasks[i]
-		op := Op{Kind: Errand, Text: string(hunt) + ": " + t.what, Call: c.log.Now(), Client: c.id}
+		op := Op{Kind: AdminTask, Text: string(hunt) + ": " + t.what, Call: c.log.Now(), Client: c.id}
 		got, unheard := c.settle(ctx, o, t, mine, &op)
 		if got == "" {
 			return
@@ -207,7 +207,7 @@ func (c *client) career(ctx context.Context, o Office, hunt fsm.HuntID) {
 		case doubt:
 			op.Outcome = Unknown
 		default:
-			op.Outcome = Wrong
+			op.Outcome = Unexpected
 		}
 		op.Return, op.Code = c.log.Now(), got
 		if c.log.Add(op); !wanted {
@@ -218,7 +218,7 @@ func (c *client) career(ctx context.Context, o Office, hunt fsm.HuntID) {
 
 // settle does a task, again and again through any node, until somebody says what came of it, or
 // ctx ends: then it is empty. unheard: there was a try of which nobody knows.
-func (c *client) settle(ctx context.Context, o Office, t *task, mine *career, op *Op) (got string, unheard bool) {
+func (c *client) settle(ctx context.Context, o Admin, t *task, mine *career, op *Op) (got string, unheard bool) {
 	for c.wait(ctx, c.Pause) {
 		op.Node = c.rng.IntN(o.Nodes())
 		call, cancel := context.WithTimeout(context.Background(), c.Timeout)
@@ -229,7 +229,7 @@ func (c *client) settle(ctx context.Context, o Office, t *task, mine *career, op
 			return got, unheard
 		case Unknown:
 			unheard = true
-		case Refused, Wrong:
+		case Rejected, Unexpected:
 			return code, unheard
 		}
 	}

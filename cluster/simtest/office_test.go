@@ -89,12 +89,12 @@ func (b *bureau) SwitchHunt(_ context.Context, _ int, id fsm.HuntID, state strin
 
 func (b *bureau) token(h *toyHunt) string { return fmt.Sprintf("%d-%d", h.life, h.generation) }
 
-func (b *bureau) Enrol(_ context.Context, _ int, id fsm.HuntID, _ string) (token string, err error) {
+func (b *bureau) RegisterTeam(_ context.Context, _ int, id fsm.HuntID, _ string) (token string, err error) {
 	err = b.do(id, func(h *toyHunt) error { h.enrolled, token = true, b.token(h); return nil })
 	return token, err
 }
 
-func (b *bureau) Renew(_ context.Context, _ int, id fsm.HuntID, key string) (token string, err error) {
+func (b *bureau) RotateToken(_ context.Context, _ int, id fsm.HuntID, key string) (token string, err error) {
 	err = b.do(id, func(h *toyHunt) error {
 		if h.renewed != key && b.bug != "renews nothing" {
 			h.generation, h.renewed = h.generation+1, key
@@ -109,7 +109,7 @@ func (b *bureau) Disqualify(_ context.Context, _ int, id fsm.HuntID, on bool) er
 	return b.do(id, func(h *toyHunt) error { h.barred = on && b.bug != "disqualifies nobody"; return nil })
 }
 
-func (b *bureau) Say(_ context.Context, _ int, id fsm.HuntID, token, answer, key string) (r Result, err error) {
+func (b *bureau) SubmitAs(_ context.Context, _ int, id fsm.HuntID, token, answer, key string) (r Result, err error) {
 	err = b.do(id, func(h *toyHunt) error {
 		r, err = h.answers[key], nil
 		r.Replayed = true
@@ -133,7 +133,7 @@ func (b *bureau) Say(_ context.Context, _ int, id fsm.HuntID, token, answer, key
 	return r, err
 }
 
-func (b *bureau) Listed(_ context.Context, _ int, id fsm.HuntID) (teams int, err error) {
+func (b *bureau) CountTeams(_ context.Context, _ int, id fsm.HuntID) (teams int, err error) {
 	err = b.do(id, func(h *toyHunt) error {
 		if h.solved && (!h.barred || b.bug == "lists who is disqualified") {
 			teams = 1
@@ -143,12 +143,12 @@ func (b *bureau) Listed(_ context.Context, _ int, id fsm.HuntID) (teams int, err
 	return teams, err
 }
 
-func (b *bureau) Hire(_ context.Context, _ int, id fsm.HuntID) (_, token string, err error) {
+func (b *bureau) CreateToken(_ context.Context, _ int, id fsm.HuntID) (_, token string, err error) {
 	err = b.do(id, func(h *toyHunt) error { token = fmt.Sprint("staff-", b.calls); b.staff[token] = h; return nil })
 	return token, token, err
 }
 
-func (b *bureau) Dismiss(_ context.Context, _ int, id string) error {
+func (b *bureau) RevokeToken(_ context.Context, _ int, id string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.bug != "honors revoked tokens" {
@@ -157,7 +157,7 @@ func (b *bureau) Dismiss(_ context.Context, _ int, id string) error {
 	return nil
 }
 
-func (b *bureau) Inspect(_ context.Context, _ int, _ fsm.HuntID, token string) error {
+func (b *bureau) ListTeams(_ context.Context, _ int, _ fsm.HuntID, token string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.staff[token] == nil {
@@ -172,7 +172,7 @@ func organized(t *testing.T, bug string) (ops []Op) {
 	synctest.Test(t, func(t *testing.T) {
 		log := NewLog(time.Now(), nil)
 		w := Workload{Seed: 7, Rounds: 1, Round: 10 * time.Minute, Pause: time.Second, Timeout: time.Second}
-		w.Organise(t.Context(), newBureau(bug), log)
+		w.RunAdmin(t.Context(), newBureau(bug), log)
 		ops, _ = log.Ops()
 	})
 	return ops
@@ -183,7 +183,7 @@ func TestOrganizers(t *testing.T) {
 	ops := organized(t, "")
 	ends := 0
 	for _, op := range ops {
-		if op.Outcome == Wrong {
+		if op.Outcome == Unexpected {
 			t.Errorf("%s came to %s", op.Text, op.Code)
 		}
 		if strings.HasSuffix(op.Text, ": "+end.what) {

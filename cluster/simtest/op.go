@@ -18,11 +18,11 @@ type Kind string
 const (
 	Submit     Kind = "submit"     // an answer: Team, Clue, Answer, Key -> Result
 	ReadTeam   Kind = "team"       // a default read of a team: Team -> State
-	Glance     Kind = "glance"     // a stale read of a team: Team -> State, Age
+	StaleRead  Kind = "glance"     // a stale read of a team: Team -> State, Age
 	ReadBoard  Kind = "board"      // a strong board: -> Board
 	Edit       Kind = "edit"       // the hunt's document becomes another: Number, Onto -> Version
 	ReadHunt   Kind = "hunt"       // -> Version, Number
-	Errand     Kind = "errand"     // an organizer's task: Text; Wrong if it came to something else than it must, which is the Code
+	AdminTask  Kind = "errand"     // an organizer's task: Text; Wrong if it came to something else than it must, which is the Code
 	ReadTable  Kind = "table"      // the partition table as one node has it: -> Table
 	History    Kind = "history"    // all of a team's submissions, at the end: Team -> Results
 	FinalBoard Kind = "finalboard" // a strong board, at the end: -> Board
@@ -34,11 +34,11 @@ const (
 type Outcome string
 
 const (
-	OK      Outcome = "ok"      // done, or read
-	Refused Outcome = "refused" // by the rules of the game, which tells of the state: see Code
-	None    Outcome = "none"    // nothing was done, says the cluster
-	Unknown Outcome = "unknown" // it may have happened, or may yet
-	Wrong   Outcome = "wrong"   // an answer that this workload can never get
+	OK         Outcome = "ok"      // done, or read
+	Rejected   Outcome = "refused" // by the rules of the game, which tells of the state: see Code
+	NotApplied Outcome = "none"    // nothing was done, says the cluster
+	Unknown    Outcome = "unknown" // it may have happened, or may yet
+	Unexpected Outcome = "wrong"   // an answer that this workload can never get
 )
 
 // Op is one call of one client, or a fault. Times are since the run's beginning.
@@ -53,12 +53,12 @@ type Op struct {
 	Code    string  `json:"code,omitempty"` // of the error
 	Text    string  `json:"text,omitempty"` // of the error, or the fault
 
-	Team   fsm.TeamID `json:"team,omitempty"`
-	Clue   fsm.ClueID `json:"clue,omitempty"`
-	Answer string     `json:"answer,omitempty"`
-	Key    string     `json:"key,omitempty"`
-	Number int        `json:"number,omitempty"` // of the document, see Document
-	Onto   uint64     `json:"onto,omitempty"`   // the version that an Edit is to replace
+	Team        fsm.TeamID `json:"team,omitempty"`
+	Clue        fsm.ClueID `json:"clue,omitempty"`
+	Answer      string     `json:"answer,omitempty"`
+	Key         string     `json:"key,omitempty"`
+	Number      int        `json:"number,omitempty"` // of the document, see Document
+	BaseVersion uint64     `json:"onto,omitempty"`   // the version that an Edit is to replace
 
 	Result  *Result       `json:"result,omitempty"`
 	State   *State        `json:"state,omitempty"`
@@ -140,11 +140,11 @@ func OutcomeOf(err error) (o Outcome, code string) {
 	case fsm.OutcomeUnknown, fsm.Internal:
 		o = Unknown
 	case fsm.Unavailable, fsm.Overloaded, fsm.RateLimited, fsm.NotLeader:
-		o = None
+		o = NotApplied
 	case fsm.ClueLocked, fsm.AttemptsExhausted, fsm.PreconditionFailed:
-		o = Refused
+		o = Rejected
 	default:
-		o = Wrong
+		o = Unexpected
 	}
 	return o, kind.String()
 }

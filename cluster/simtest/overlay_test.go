@@ -12,7 +12,7 @@ import (
 func TestMutantsFit(t *testing.T) {
 	names := map[string]bool{}
 	for _, m := range Mutants {
-		if names[m.Name] || m.Name == "" || m.Does == "" {
+		if names[m.Name] || m.Name == "" || m.Description == "" {
 			t.Errorf("mutant %q has no name of its own, or does nothing", m.Name)
 		}
 		names[m.Name] = true

@@ -25,7 +25,7 @@ type Cluster interface {
 	// Team is a default read.
 	Team(ctx context.Context, node int, team fsm.TeamID) (State, error)
 	// Glance is a stale read of a team, with how old it may be at most.
-	Glance(ctx context.Context, node int, team fsm.TeamID) (State, time.Duration, error)
+	StaleTeam(ctx context.Context, node int, team fsm.TeamID) (State, time.Duration, error)
 	// Board is a strong board, whole.
 	Board(ctx context.Context, node int) ([]Row, error)
 	// Hunt is a default read of the hunt, and Edit a change of it that is made only
@@ -45,17 +45,17 @@ type Cluster interface {
 // time, some of them for the same one; teams change, so that no history grows too
 // long to be judged.
 type Workload struct {
-	Seed    uint64
-	First   int           // number of the first client: those of one run differ
-	Clients int           // who play
-	PerTeam int           // clients of a team at a time
-	Rounds  int           // teams that a client plays for, one after the other
-	Round   time.Duration // and for how long
-	Pause   time.Duration // of a client between two moves, on average
-	Timeout time.Duration // of a call
-	Editors int           // clients that edit the hunt, each with documents of its own,
-	Edits   time.Duration // and how long each of them pauses before an edit, on average
-	Looks   time.Duration // between two looks at all nodes' tables, on average
+	Seed      uint64
+	First     int           // number of the first client: those of one run differ
+	Clients   int           // who play
+	PerTeam   int           // clients of a team at a time
+	Rounds    int           // teams that a client plays for, one after the other
+	Round     time.Duration // and for how long
+	Pause     time.Duration // of a client between two moves, on average
+	Timeout   time.Duration // of a call
+	Editors   int           // clients that edit the hunt, each with documents of its own,
+	Edits     time.Duration // and how long each of them pauses before an edit, on average
+	TablePoll time.Duration // between two looks at all nodes' tables, on average
 }
 
 // part is what the clients of one Run share: the newest version of the hunt that one of them
@@ -79,13 +79,13 @@ func (w Workload) Teams() int { return w.sides() * w.Rounds }
 func (w Workload) sides() int { return (w.Clients + w.PerTeam - 1) / w.PerTeam }
 
 // For is how long the workload takes.
-func (w Workload) For() time.Duration { return time.Duration(w.Rounds) * w.Round }
+func (w Workload) Duration() time.Duration { return time.Duration(w.Rounds) * w.Round }
 
 // Run plays until the last round is over or ctx ends, and returns when no call is
 // under way. The clients of several processes each run a part: clients of First to
 // First+n of the same Workload.
 func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
-	ctx, cancel := context.WithTimeout(ctx, w.For())
+	ctx, cancel := context.WithTimeout(ctx, w.Duration())
 	defer cancel()
 	var all sync.WaitGroup
 	p := &part{}
@@ -137,7 +137,7 @@ func (c *client) play(ctx context.Context) {
 		case r < 5:
 			c.readHunt()
 		case r < 12:
-			c.call(Op{Kind: Glance, Node: c.node(), Team: team}, c.glance)
+			c.call(Op{Kind: StaleRead, Node: c.node(), Team: team}, c.glance)
 		case r < 30:
 			c.call(Op{Kind: ReadTeam, Node: c.node(), Team: team}, c.team)
 		default:
@@ -200,7 +200,7 @@ func (c *client) team(ctx context.Context, op *Op) error {
 }
 
 func (c *client) glance(ctx context.Context, op *Op) error {
-	s, age, err := c.cluster.Glance(ctx, op.Node, op.Team)
+	s, age, err := c.cluster.StaleTeam(ctx, op.Node, op.Team)
 	op.State, op.Age = &s, age
 	return err
 }
@@ -252,7 +252,7 @@ func (c *client) edit(ctx context.Context) {
 			before = onto
 		}
 		// A document is tried once: who reads it knows that this call made it.
-		op := Op{Kind: Edit, Node: c.node(), Number: number, Onto: onto}
+		op := Op{Kind: Edit, Node: c.node(), Number: number, BaseVersion: onto}
 		number += c.Editors
 		c.call(op, func(ctx context.Context, op *Op) (err error) {
 			op.Version, err = c.cluster.Edit(ctx, op.Node, op.Number, onto)
@@ -266,7 +266,7 @@ func (c *client) edit(ctx context.Context) {
 
 // observe looks at every node's table.
 func (c *client) observe(ctx context.Context) {
-	for c.wait(ctx, c.Looks) {
+	for c.wait(ctx, c.TablePoll) {
 		for node := range c.cluster.Nodes() {
 			c.call(Op{Kind: ReadTable, Node: node}, func(ctx context.Context, op *Op) error {
 				t, err := c.cluster.Table(ctx, op.Node)
@@ -339,5 +339,5 @@ func (c *client) insist(ctx context.Context, op Op, do func(context.Context, *Op
 
 // String is the workload on one line, for reports.
 func (w Workload) String() string {
-	return strconv.Itoa(w.Clients) + " clients, " + strconv.Itoa(w.Teams()) + " teams, " + w.For().String()
+	return strconv.Itoa(w.Clients) + " clients, " + strconv.Itoa(w.Teams()) + " teams, " + w.Duration().String()
 }

@@ -9,14 +9,14 @@ import (
 
 // Summary is what happened in a run.
 type Summary struct {
-	Ops      int `json:"operations"` // calls of clients, without looks at tables and the audit
-	Acked    int `json:"acknowledged"`
-	None     int `json:"nothing_done"`
-	Unknown  int `json:"unknown"`
-	Refused  int `json:"refused"`
-	Replayed int `json:"replayed"` // acknowledgements of a key that was known
-	Faults   int `json:"faults"`
-	Errands  int `json:"errands"` // of organizers, that came to what they must
+	Ops        int `json:"operations"` // calls of clients, without looks at tables and the audit
+	Acked      int `json:"acknowledged"`
+	NotApplied int `json:"nothing_done"`
+	Unknown    int `json:"unknown"`
+	Rejected   int `json:"refused"`
+	Replayed   int `json:"replayed"` // acknowledgements of a key that was known
+	Faults     int `json:"faults"`
+	AdminTasks int `json:"errands"` // of organizers, that came to what they must
 	// Submissions acknowledged before the first fault, while at least one was under
 	// way, and otherwise after it; and the rates of these times, in a second.
 	Before, Under, Between             int
@@ -39,15 +39,15 @@ func Summarize(ops []Op) (s Summary) {
 		s.Ops++
 		last = max(last, op.Return)
 		switch op.Outcome {
-		case None:
-			s.None++
+		case NotApplied:
+			s.NotApplied++
 		case Unknown:
 			s.Unknown++
-		case Refused:
-			s.Refused++
+		case Rejected:
+			s.Rejected++
 		}
-		if op.Kind == Errand && op.Outcome == OK {
-			s.Errands++
+		if op.Kind == AdminTask && op.Outcome == OK {
+			s.AdminTasks++
 		}
 		if op.Kind == Submit && op.Outcome == OK {
 			s.Acked++
@@ -70,7 +70,7 @@ func Summarize(ops []Op) (s Summary) {
 }
 
 // Workloads are the kinds of calls that clients make while there are faults.
-var Workloads = []Kind{Submit, ReadTeam, Glance, ReadBoard, ReadHunt, Edit, Errand}
+var Workloads = []Kind{Submit, ReadTeam, StaleRead, ReadBoard, ReadHunt, Edit, AdminTask}
 
 // Tally is what became of the calls of one kind.
 type Tally struct {
@@ -142,7 +142,7 @@ func spans(ops []Op) (out []span) {
 }
 
 // Floors are what a run must have had to prove anything.
-type Floors struct {
+type Minimums struct {
 	Acked    int // submissions
 	Since    int // of them, since the first fault
 	Under    int // of them, begun and acknowledged under a fault
@@ -151,7 +151,7 @@ type Floors struct {
 }
 
 // Missing says which floors a run did not reach.
-func (f Floors) Missing(s Summary) (out []string) {
+func (f Minimums) Missing(s Summary) (out []string) {
 	for _, x := range []struct {
 		what        string
 		least, have int

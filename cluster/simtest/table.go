@@ -99,10 +99,10 @@ func checkHashes(e *evidence) (findings []string) {
 func checkSense(e *evidence) (findings []string) {
 	for i := range e.ops {
 		op := &e.ops[i]
-		if op.Outcome == Wrong || op.Code == "internal" {
+		if op.Outcome == Unexpected || op.Code == "internal" {
 			findings = append(findings, fmt.Sprintf("node %d answered a call (%s) at %v with %s: %s", op.Node, op.Kind, op.Return, op.Code, op.Text))
 		}
-		if op.Outcome == Refused && op.Kind == Submit && op.Code == "precondition_failed" {
+		if op.Outcome == Rejected && op.Kind == Submit && op.Code == "precondition_failed" {
 			findings = append(findings, fmt.Sprintf("node %d answered a submission with %s", op.Node, op.Code))
 		}
 	}

@@ -46,7 +46,7 @@ type mark struct {
 
 // WriteTimeline draws a run as a page: how many calls ended when, and how, above the
 // faults; and below them what was found.
-func WriteTimeline(w io.Writer, title string, ops []Op, verdicts []Verdict) error {
+func WriteTimeline(w io.Writer, title string, ops []Op, verdicts []CheckResult) error {
 	end := time.Duration(1)
 	for i := range ops {
 		end = max(end, ops[i].Return)
@@ -80,9 +80,9 @@ func bars(ops []Op, end time.Duration) (out []bar, peak int) {
 		}
 		b := &out[min(int(int64(op.Return)*timelineBars/int64(end)), timelineBars-1)]
 		switch op.Outcome {
-		case None:
+		case NotApplied:
 			b.None++
-		case Unknown, Wrong:
+		case Unknown, Unexpected:
 			b.Unknown++
 		default:
 			b.OK++

@@ -127,7 +127,7 @@ func (t *toy) Team(_ context.Context, _ int, id fsm.TeamID) (State, error) {
 	return team.state.told(), nil
 }
 
-func (t *toy) Glance(_ context.Context, _ int, id fsm.TeamID) (State, time.Duration, error) {
+func (t *toy) StaleTeam(_ context.Context, _ int, id fsm.TeamID) (State, time.Duration, error) {
 	defer t.enter()()
 	team := t.team(id)
 	if t.has("is older than it says", 3) {
@@ -225,7 +225,7 @@ func playedOn(t *testing.T, c Cluster) []Op {
 	t.Helper()
 	w := Workload{
 		Seed: 7, Clients: 6, PerTeam: 3, Rounds: 2, Round: 20 * time.Second,
-		Pause: 50 * time.Millisecond, Timeout: time.Second, Editors: 2, Edits: 4 * time.Second, Looks: time.Second / 2,
+		Pause: 50 * time.Millisecond, Timeout: time.Second, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
 	}
 	log := NewLog(time.Now(), nil)
 	w.Run(t.Context(), c, log, w.Clients)
@@ -244,7 +244,7 @@ func TestToyIsInnocent(t *testing.T) {
 		t.Error(f)
 	}
 	s := Summarize(ops)
-	if s.Acked < 1000 || s.Unknown < 20 || s.Replayed < 50 || s.Refused < 20 {
+	if s.Acked < 1000 || s.Unknown < 20 || s.Replayed < 50 || s.Rejected < 20 {
 		t.Errorf("%+v: too little of something to test the checkers with", s)
 	}
 	t.Logf("%+v", s)
@@ -276,7 +276,7 @@ func TestToysAreConvicted(t *testing.T) {
 			t.Parallel()
 			verdicts := Check(played(t, bug), t.TempDir())
 			for _, name := range by {
-				i := slices.IndexFunc(verdicts, func(v Verdict) bool { return v.Checker == name })
+				i := slices.IndexFunc(verdicts, func(v CheckResult) bool { return v.Checker == name })
 				if len(verdicts[i].Findings) == 0 {
 					t.Errorf("%s found nothing; all findings: %q", name, Findings(verdicts))
 				}

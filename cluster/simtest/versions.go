@@ -52,8 +52,8 @@ func (e *evidence) onTop() (findings []string) {
 		case op.Kind != Edit || !there:
 		case op.Outcome != OK && op.Outcome != Unknown:
 			findings = append(findings, fmt.Sprintf("document %d is version %d of the hunt, though node %d refused it (%s) at %v", op.Number, version, op.Node, op.Code, op.Return))
-		case version != op.Onto+1:
-			findings = append(findings, fmt.Sprintf("document %d was to replace version %d of the hunt at %v, and is version %d", op.Number, op.Onto, op.Call, version))
+		case version != op.BaseVersion+1:
+			findings = append(findings, fmt.Sprintf("document %d was to replace version %d of the hunt at %v, and is version %d", op.Number, op.BaseVersion, op.Call, version))
 		}
 	}
 	return findings

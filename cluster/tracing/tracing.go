@@ -48,23 +48,23 @@ func Committed(ctx context.Context, index uint64, commands int) {
 }
 
 // Mark is what one node tells another of a request that is followed.
-type Mark struct {
+type SpanRef struct {
 	Trace trace.TraceID
 	Span  trace.SpanID // the part that the other node's is a part of
 }
 
 // MarkOf returns the mark of a request; nil for one that is not followed.
-func MarkOf(ctx context.Context) *Mark {
+func RefOf(ctx context.Context) *SpanRef {
 	s := trace.SpanFromContext(ctx)
 	if !s.IsRecording() {
 		return nil
 	}
-	return &Mark{s.SpanContext().TraceID(), s.SpanContext().SpanID()}
+	return &SpanRef{s.SpanContext().TraceID(), s.SpanContext().SpanID()}
 }
 
 // Resume begins another node's part of a request with its mark; without one, nothing.
 // It must be ended with End, in any case.
-func (m *Mark) Resume(ctx context.Context, p trace.TracerProvider, name string) (context.Context, trace.Span) {
+func (m *SpanRef) Resume(ctx context.Context, p trace.TracerProvider, name string) (context.Context, trace.Span) {
 	if m == nil {
 		return ctx, noop.Span{}
 	}
@@ -73,10 +73,10 @@ func (m *Mark) Resume(ctx context.Context, p trace.TracerProvider, name string) 
 }
 
 // MarkSize is the length of a mark's encoding, in bytes.
-const MarkSize = 4 + len(trace.TraceID{}) + len(trace.SpanID{})
+const RefSize = 4 + len(trace.TraceID{}) + len(trace.SpanID{})
 
 // AppendMarks encodes the marks of a call's commands, nil for those that have none.
-func AppendMarks(b []byte, marks []*Mark) []byte {
+func AppendRefs(b []byte, marks []*SpanRef) []byte {
 	for i, m := range marks {
 		if m != nil {
 			b = binary.LittleEndian.AppendUint32(b, uint32(i))
@@ -88,17 +88,17 @@ func AppendMarks(b []byte, marks []*Mark) []byte {
 
 // ReadMarks decodes the marks of a call with so many commands. The error wraps
 // wire.ErrMalformed.
-func ReadMarks(b []byte, commands int) ([]*Mark, error) {
-	if len(b)%MarkSize != 0 {
+func ReadRefs(b []byte, commands int) ([]*SpanRef, error) {
+	if len(b)%RefSize != 0 {
 		return nil, wire.ErrMalformed
 	}
-	marks := make([]*Mark, commands)
-	for ; len(b) > 0; b = b[MarkSize:] {
+	marks := make([]*SpanRef, commands)
+	for ; len(b) > 0; b = b[RefSize:] {
 		i := binary.LittleEndian.Uint32(b)
 		if i >= uint32(commands) || marks[i] != nil {
 			return nil, wire.ErrMalformed
 		}
-		m := &Mark{}
+		m := &SpanRef{}
 		copy(m.Trace[:], b[4:])
 		copy(m.Span[:], b[4+len(m.Trace):])
 		marks[i] = m

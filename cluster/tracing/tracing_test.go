@@ -18,7 +18,7 @@ func TestAcrossNodes(t *testing.T) {
 	here, there := tracetest.NewSpanRecorder(), tracetest.NewSpanRecorder()
 	ctx, request := trace.NewTracerProvider(trace.WithSpanProcessor(here)).Tracer(Scope).Start(t.Context(), "request")
 	ctx, ask := Start(ctx, "ask")
-	marks, err := ReadMarks(AppendMarks(nil, []*Mark{nil, MarkOf(ctx), nil}), 3)
+	marks, err := ReadRefs(AppendRefs(nil, []*SpanRef{nil, RefOf(ctx), nil}), 3)
 	if err != nil || marks[0] != nil || marks[2] != nil {
 		t.Fatalf("marks %v: %v", marks, err)
 	}
@@ -46,10 +46,10 @@ func TestNotFollowed(t *testing.T) {
 	if n := testing.AllocsPerRun(100, func() {
 		ctx, s := Start(ctx, "ask")
 		Committed(ctx, 1, 1)
-		if MarkOf(ctx) != nil {
+		if RefOf(ctx) != nil {
 			t.Error("it has a mark")
 		}
-		_, there := (*Mark)(nil).Resume(ctx, nil, "judge")
+		_, there := (*SpanRef)(nil).Resume(ctx, nil, "judge")
 		End(there, nil)
 		End(s, nil)
 	}); n > 0 {
@@ -58,15 +58,15 @@ func TestNotFollowed(t *testing.T) {
 }
 
 func FuzzReadMarks(f *testing.F) {
-	f.Add(AppendMarks(nil, []*Mark{{Span: [8]byte{1}}, nil, {Trace: [16]byte{2}}}))
-	f.Add(make([]byte, 2*MarkSize)) // the same command twice
+	f.Add(AppendRefs(nil, []*SpanRef{{Span: [8]byte{1}}, nil, {Trace: [16]byte{2}}}))
+	f.Add(make([]byte, 2*RefSize)) // the same command twice
 	f.Fuzz(func(t *testing.T, b []byte) {
-		marks, err := ReadMarks(b, 3)
+		marks, err := ReadRefs(b, 3)
 		if err != nil {
 			return
 		}
-		again, err := ReadMarks(AppendMarks(nil, marks), 3)
-		if err != nil || !slices.EqualFunc(marks, again, func(a, b *Mark) bool { return a == b || a != nil && b != nil && *a == *b }) {
+		again, err := ReadRefs(AppendRefs(nil, marks), 3)
+		if err != nil || !slices.EqualFunc(marks, again, func(a, b *SpanRef) bool { return a == b || a != nil && b != nil && *a == *b }) {
 			t.Errorf("%v became %v: %v", marks, again, err)
 		}
 	})

@@ -23,7 +23,7 @@ var (
 
 // ErrStranger means that the peer, which is a member, said that this node is none. (A
 // Forbidden without it is this node's own doubt about the peer.)
-var ErrStranger = errors.New("said by the peer")
+var ErrNotMember = errors.New("said by the peer")
 
 // ErrUnlisted means that the peer's member list has no record of this node. That is
 // briefly true of a node that has just joined.

@@ -21,10 +21,10 @@ type EventListener struct {
 	// silent, or was closed by Drop or Close.
 	Disconnected func(node fsm.NodeID, err error)
 	// Hungup: a connection that node had opened to this one ended.
-	Hungup func(node fsm.NodeID)
+	InboundClosed func(node fsm.NodeID)
 	// Refused: somebody connected and was turned away. No byte of theirs
 	// beyond the handshake was looked at, except for a join's request.
-	Refused func(remote string, err error)
+	Rejected func(remote string, err error)
 	// AcceptFailed: the listener could not accept; Serve tries again.
 	AcceptFailed func(err error)
 }
@@ -40,11 +40,11 @@ func (e EventListener) withDefaults() EventListener {
 	if e.Disconnected == nil {
 		e.Disconnected = func(fsm.NodeID, error) {}
 	}
-	if e.Hungup == nil {
-		e.Hungup = func(fsm.NodeID) {}
+	if e.InboundClosed == nil {
+		e.InboundClosed = func(fsm.NodeID) {}
 	}
-	if e.Refused == nil {
-		e.Refused = func(string, error) {}
+	if e.Rejected == nil {
+		e.Rejected = func(string, error) {}
 	}
 	if e.AcceptFailed == nil {
 		e.AcceptFailed = func(error) {}

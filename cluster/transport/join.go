@@ -17,8 +17,8 @@ import (
 // Limits of joining. Everything here is done for somebody who has proved
 // nothing, so all of it is small.
 const (
-	MaxJoinRequest = 16 << 10 // bytes
-	MaxJoinAnswer  = 1 << 20  // bytes
+	MaxJoinRequest  = 16 << 10 // bytes
+	MaxJoinResponse = 1 << 20  // bytes
 	// joinTimeout bounds one join, on both sides, handshake included.
 	joinTimeout = 10 * time.Second
 	// maxJoins is how many join requests are handled at a time.
@@ -70,11 +70,11 @@ func (l *Link) serveJoin(tc *tls.Conn, remote string) {
 	tc.SetDeadline(time.Now().Add(joinTimeout))
 	body, err := l.answerJoin(tc, remote)
 	answer := header{typ: typeResponse}
-	if err == nil && len(body) > MaxJoinAnswer {
-		err = fsm.Errorf(fsm.TooLarge, "the answer to a join of %d bytes is over the limit of %d", len(body), MaxJoinAnswer)
+	if err == nil && len(body) > MaxJoinResponse {
+		err = fsm.Errorf(fsm.TooLarge, "the answer to a join of %d bytes is over the limit of %d", len(body), MaxJoinResponse)
 	}
 	if err != nil {
-		l.conf.Events.Refused(remote, fmt.Errorf("join: %w", err))
+		l.conf.Events.Rejected(remote, fmt.Errorf("join: %w", err))
 		answer.typ, body = typeError, encodeError(err)
 	}
 	tc.Write(appendFrame(nil, answer, body)) // the joiner finds out by itself
@@ -152,7 +152,7 @@ func roundTrip(ctx context.Context, tc *tls.Conn, h header, req []byte) ([]byte,
 
 // Recognize tells which node is at addr: Forbidden if it does not belong to the cluster
 // whose CA has the fingerprint, ErrUnsent if nobody answered.
-func Recognize(ctx context.Context, dial Dialer, addr, fingerprint string) (fsm.NodeID, error) {
+func Identify(ctx context.Context, dial Dialer, addr, fingerprint string) (fsm.NodeID, error) {
 	tc, err := approach(ctx, dial, addr, joinTLS(fingerprint))
 	if err != nil {
 		return "", err
@@ -186,7 +186,7 @@ func approach(ctx context.Context, dial Dialer, addr string, conf *tls.Config) (
 }
 
 func readJoinAnswer(r io.Reader) (body []byte, remote *fsm.Error, err error) {
-	h, err := readHeader(r, MaxJoinAnswer)
+	h, err := readHeader(r, MaxJoinResponse)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -37,7 +37,7 @@ func TestJoin(t *testing.T) {
 			case "used":
 				return nil, fsm.Errorf(fsm.Unauthenticated, "the token has been used")
 			case "huge":
-				return make([]byte, MaxJoinAnswer+1), nil
+				return make([]byte, MaxJoinResponse+1), nil
 			}
 			return append([]byte("welcome "), req...), nil
 		}
@@ -146,16 +146,16 @@ func TestJoinNeverTellsStrangers(t *testing.T) {
 func TestJoinForeignIsForbidden(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	refused := make(chan error, 8)
-	r.start("b", func(c *Config) { c.Events.Refused = func(_ string, err error) { refused <- err } })
+	r.start("b", func(c *Config) { c.Events.Rejected = func(_ string, err error) { refused <- err } })
 	_, err := joinTo(t, r, newRig(t, newTCPNet()).ca.Fingerprint(), nil)
 	if fsm.KindOf(err) != fsm.Forbidden || !errors.Is(err, ErrUnsent) {
 		t.Errorf("got %v, want Forbidden and ErrUnsent", err)
 	}
 	other := newRig(t, newTCPNet()).ca.Fingerprint()
-	if _, err := Recognize(within(t, time.Second), r.net.dial, "b", other); fsm.KindOf(err) != fsm.Forbidden {
+	if _, err := Identify(within(t, time.Second), r.net.dial, "b", other); fsm.KindOf(err) != fsm.Forbidden {
 		t.Errorf("a node of another cluster: got %v, want Forbidden", err)
 	}
-	if id, err := Recognize(within(t, time.Second), r.net.dial, "b", r.ca.Fingerprint()); err != nil || id != "b" {
+	if id, err := Identify(within(t, time.Second), r.net.dial, "b", r.ca.Fingerprint()); err != nil || id != "b" {
 		t.Errorf("a node of the same cluster: %q, %v", id, err)
 	}
 	for err = range refused { // the last one only looked: nobody is to be told of it, see linkEvents
@@ -211,7 +211,7 @@ func TestJoinBounded(t *testing.T) {
 				tc.Write(send)
 			}
 			// Either it is answered with an error, or the server hangs up.
-			h, err := readHeader(tc, MaxJoinAnswer)
+			h, err := readHeader(tc, MaxJoinResponse)
 			if err == nil && h.typ != typeError {
 				t.Errorf("%s: answered with type %d", name, h.typ)
 			}

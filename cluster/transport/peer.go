@@ -198,7 +198,7 @@ func awaitReady(tc *tls.Conn) error {
 		}
 		switch remote.Kind {
 		case fsm.Forbidden:
-			return fmt.Errorf("%w (%w)", remote, ErrStranger)
+			return fmt.Errorf("%w (%w)", remote, ErrNotMember)
 		case fsm.NotFound: // without the kind, which callers would take for the handler's
 			return fmt.Errorf("%s (%w)", remote.Msg, ErrUnlisted)
 		}

@@ -28,14 +28,14 @@ func (l *Link) accept(raw net.Conn) {
 	t, err := l.conns.accept(raw)
 	if err != nil {
 		raw.Close()
-		l.conf.Events.Refused(remote, err)
+		l.conf.Events.Rejected(remote, err)
 		return
 	}
 	defer l.conns.remove(t)
 	raw.SetDeadline(time.Now().Add(handshakeTimeout))
 	tc := tls.Server(&hangup{Conn: raw}, l.serverTLS)
 	if err := tc.Handshake(); err != nil {
-		l.conf.Events.Refused(remote, fmt.Errorf("handshake: %w", err))
+		l.conf.Events.Rejected(remote, fmt.Errorf("handshake: %w", err))
 		return
 	}
 	cs := tc.ConnectionState()
@@ -49,11 +49,11 @@ func (l *Link) accept(raw net.Conn) {
 		err = l.admit(t, tc, from)
 	}
 	if err != nil {
-		l.conf.Events.Refused(remote, err)
+		l.conf.Events.Rejected(remote, err)
 		return
 	}
 	l.serve(tc, from)
-	l.conf.Events.Hungup(from)
+	l.conf.Events.InboundClosed(from)
 }
 
 // admit tells a peer that proved its name whether it is welcome. A refusal

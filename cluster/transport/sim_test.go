@@ -318,7 +318,7 @@ func TestHandshakeTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
 		var refused atomic.Int64
-		b := r.start("b", func(c *Config) { c.Events.Refused = func(string, error) { refused.Add(1) } })
+		b := r.start("b", func(c *Config) { c.Events.Rejected = func(string, error) { refused.Add(1) } })
 		start := time.Now()
 		var raws []net.Conn
 		for range maxStrangers {

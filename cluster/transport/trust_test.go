@@ -53,7 +53,7 @@ func TestListenerRefuses(t *testing.T) {
 			reached.Add(1)
 			return nil, nil
 		}
-		c.Events.Refused = func(string, error) { refused.Add(1) }
+		c.Events.Rejected = func(string, error) { refused.Add(1) }
 	})
 	good := r.creds("a")
 	key := must(parseKey(good.Key))
@@ -95,7 +95,7 @@ func TestListenerRefuses(t *testing.T) {
 func TestListenerIsProbed(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	refused := make(chan error, 1)
-	r.start("b", func(c *Config) { c.Events.Refused = func(_ string, err error) { refused <- err } })
+	r.start("b", func(c *Config) { c.Events.Rejected = func(_ string, err error) { refused <- err } })
 	for _, said := range []string{"", "\x16\x03\x01"} {
 		raw := must(r.net.dial(t.Context(), "b"))
 		if _, err := raw.Write([]byte(said)); err != nil {

@@ -153,8 +153,8 @@ func (b *book) print(t *testing.T) {
 		}
 		s := r.Summary
 		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%.0f/%.0f/%.0f\t%d\t%d\t%d\t%d\t%d\t%s\t%s\t\n",
-			r.name(), r.Time, s.Faults, s.Ops, s.Acked, s.Under, s.BeforeRate, s.UnderRate, s.BetweenRate, s.Unknown, s.Refused,
-			s.None, r.Counts["leader changes"], r.Counts[dropped], r.Healed, anomalies(r.Anomalies))
+			r.name(), r.Time, s.Faults, s.Ops, s.Acked, s.Under, s.BeforeRate, s.UnderRate, s.BetweenRate, s.Unknown, s.Rejected,
+			s.NotApplied, r.Counts["leader changes"], r.Counts[dropped], r.Healed, anomalies(r.Anomalies))
 		fmt.Fprintf(kinds, "%s\t", r.name())
 		for _, kind := range simtest.Workloads {
 			by := r.Workloads[kind]

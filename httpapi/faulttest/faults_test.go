@@ -150,7 +150,7 @@ func faults(t *testing.T, p *plan, book *book) {
 	r.open(w)
 	r.say("%s begin to play", w)
 	r.meter.begin()
-	until := r.log.Now() + w.For()
+	until := r.log.Now() + w.Duration()
 	played := r.play(w, begin, r.mixed(p))
 	r.haunt(p, until)
 	if err := played(); err != nil {
@@ -267,9 +267,9 @@ func (r *rig) audit(p *plan, w simtest.Workload, within time.Duration) {
 func (r *rig) mixed(p *plan) bool { return r.has&p.needs&older != 0 }
 
 // floors are what a run must have had.
-func (r *rig) floors(p *plan, w simtest.Workload) simtest.Floors {
-	seconds := int(w.For().Seconds())
-	f := simtest.Floors{Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4}
+func (r *rig) floors(p *plan, w simtest.Workload) simtest.Minimums {
+	seconds := int(w.Duration().Seconds())
+	f := simtest.Minimums{Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4}
 	if p.dark {
 		f.Acked, f.Since, f.Under = 2*seconds, seconds, 0
 	}
@@ -322,7 +322,7 @@ func (r *rig) finish(p *plan, row *row, say func(checker, format string, args ..
 }
 
 // draw leaves a picture of a run that found something.
-func (r *rig) draw(p *plan, ops []simtest.Op, verdicts []simtest.Verdict) {
+func (r *rig) draw(p *plan, ops []simtest.Op, verdicts []simtest.CheckResult) {
 	path := filepath.Join(r.dir, "timeline.html")
 	file, err := os.Create(path)
 	if err == nil {

@@ -12,7 +12,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-var _ simtest.Office = (*remote)(nil)
+var _ simtest.Admin = (*remote)(nil)
 
 func (r *remote) organizer(node int) *client.Client { return r.at(node, r.Admin) }
 
@@ -30,16 +30,16 @@ func (r *remote) SwitchHunt(ctx context.Context, node int, hunt fsm.HuntID, stat
 	return err
 }
 
-func (r *remote) Enrol(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error) {
-	t, _, err := r.organizer(node).CreateTeam(ctx, hunt, rest.NewTeam{ID: simtest.Crew, Name: "The crew"}, key)
+func (r *remote) RegisterTeam(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error) {
+	t, _, err := r.organizer(node).CreateTeam(ctx, hunt, rest.NewTeam{ID: simtest.AdminTeam, Name: "The crew"}, key)
 	if err != nil {
 		return "", err
 	}
 	return t.Token, nil
 }
 
-func (r *remote) Renew(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error) {
-	t, err := r.organizer(node).RotateToken(ctx, hunt, simtest.Crew, key)
+func (r *remote) RotateToken(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error) {
+	t, err := r.organizer(node).RotateToken(ctx, hunt, simtest.AdminTeam, key)
 	if err != nil {
 		return "", err
 	}
@@ -51,19 +51,19 @@ func (r *remote) Disqualify(ctx context.Context, node int, hunt fsm.HuntID, on b
 	if on {
 		status = "disqualified"
 	}
-	_, err := r.organizer(node).PatchTeam(ctx, hunt, simtest.Crew, rest.TeamPatch{Status: &status})
+	_, err := r.organizer(node).PatchTeam(ctx, hunt, simtest.AdminTeam, rest.TeamPatch{Status: &status})
 	return err
 }
 
-func (r *remote) Say(ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string) (simtest.Result, error) {
-	s, err := r.at(node, token).Submit(ctx, hunt, simtest.Crew, rest.NewSubmission{Clue: simtest.Only, Answer: answer}, key)
+func (r *remote) SubmitAs(ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string) (simtest.Result, error) {
+	s, err := r.at(node, token).Submit(ctx, hunt, simtest.AdminTeam, rest.NewSubmission{Clue: simtest.AdminClue, Answer: answer}, key)
 	if err != nil {
 		return simtest.Result{}, err
 	}
 	return resultOf(s)
 }
 
-func (r *remote) Listed(ctx context.Context, node int, hunt fsm.HuntID) (int, error) {
+func (r *remote) CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int, error) {
 	b, err := r.organizer(node).Leaderboard(ctx, hunt, "", client.Page{Consistency: client.Strong})
 	if err != nil {
 		return 0, err
@@ -71,7 +71,7 @@ func (r *remote) Listed(ctx context.Context, node int, hunt fsm.HuntID) (int, er
 	return len(b.Leaderboard), nil
 }
 
-func (r *remote) Hire(ctx context.Context, node int, hunt fsm.HuntID) (id, token string, err error) {
+func (r *remote) CreateToken(ctx context.Context, node int, hunt fsm.HuntID) (id, token string, err error) {
 	t, err := r.organizer(node).CreateToken(ctx, rest.NewToken{Role: "organizer", Hunt: hunt})
 	if err != nil {
 		return "", "", err
@@ -79,11 +79,11 @@ func (r *remote) Hire(ctx context.Context, node int, hunt fsm.HuntID) (id, token
 	return t.ID, t.Secret, nil
 }
 
-func (r *remote) Dismiss(ctx context.Context, node int, id string) error {
+func (r *remote) RevokeToken(ctx context.Context, node int, id string) error {
 	return r.organizer(node).RevokeToken(ctx, id)
 }
 
-func (r *remote) Inspect(ctx context.Context, node int, hunt fsm.HuntID, token string) error {
+func (r *remote) ListTeams(ctx context.Context, node int, hunt fsm.HuntID, token string) error {
 	_, err := r.at(node, token).Teams(ctx, hunt, client.Page{})
 	return err
 }

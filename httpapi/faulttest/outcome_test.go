@@ -35,9 +35,9 @@ func TestOutcomes(t *testing.T) {
 		what         string
 		submit, read simtest.Outcome
 	}{
-		{"nobody listens", simtest.None, simtest.None},
-		{"no answer", simtest.Unknown, simtest.None},
-		{"the connection breaks", simtest.Unknown, simtest.None},
+		{"nobody listens", simtest.NotApplied, simtest.NotApplied},
+		{"no answer", simtest.Unknown, simtest.NotApplied},
+		{"the connection breaks", simtest.Unknown, simtest.NotApplied},
 		{"no JSON", simtest.Unknown, simtest.Unknown},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second/2)

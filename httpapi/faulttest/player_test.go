@@ -47,7 +47,7 @@ const (
 func workloadOf(seed uint64, lasts time.Duration) simtest.Workload {
 	w := simtest.Workload{
 		Seed: seed, Clients: clients, PerTeam: clientsOfTeam, Round: roundLasts, Rounds: 1,
-		Pause: movePause, Timeout: callTimeout, Editors: 2, Edits: 4 * time.Second, Looks: time.Second / 2,
+		Pause: movePause, Timeout: callTimeout, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
 	}
 	sides := w.Teams()
 	w.Round = max(roundLasts, lasts*time.Duration(sides)/mostTeams)
@@ -95,7 +95,7 @@ func playPart(path string) error {
 	}}}
 	var organizer sync.WaitGroup
 	if p.Workload.First == 0 && !p.Old {
-		organizer.Go(func() { p.Workload.Organise(context.Background(), r, log) })
+		organizer.Go(func() { p.Workload.RunAdmin(context.Background(), r, log) })
 	}
 	p.Workload.Run(context.Background(), r, log, p.Count)
 	organizer.Wait()
@@ -126,7 +126,7 @@ func (r *rig) play(w simtest.Workload, begin int64, old bool) (wait func() error
 		if err != nil {
 			r.t.Fatal(err)
 		}
-		r.all.Go(func() { done <- r.player(i, path, w.For()) })
+		r.all.Go(func() { done <- r.player(i, path, w.Duration()) })
 	}
 	return func() error {
 		var first error
@@ -197,7 +197,7 @@ func (r *rig) histories() ([]simtest.Op, error) {
 func TestWorkloadsFitTheirTime(t *testing.T) {
 	for _, lasts := range []time.Duration{time.Second, 30 * time.Second, 5 * time.Minute, 3 * time.Hour} {
 		w := workloadOf(1, lasts)
-		if w.For() < lasts || w.For() > lasts+w.Round || w.Teams() > mostTeams+w.Teams()/w.Rounds {
+		if w.Duration() < lasts || w.Duration() > lasts+w.Round || w.Teams() > mostTeams+w.Teams()/w.Rounds {
 			t.Errorf("%v: %v of rounds of %v", lasts, w, w.Round)
 		}
 	}

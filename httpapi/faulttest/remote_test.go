@@ -90,7 +90,7 @@ func (r *remote) Team(ctx context.Context, node int, team fsm.TeamID) (simtest.S
 }
 
 // Glance asks by itself: the Go client does not tell how old an answer is.
-func (r *remote) Glance(ctx context.Context, node int, team fsm.TeamID) (out simtest.State, age time.Duration, err error) {
+func (r *remote) StaleTeam(ctx context.Context, node int, team fsm.TeamID) (out simtest.State, age time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.asked)
 	defer cancel()
 	url := fmt.Sprintf("%s/v1/hunts/%s/teams/%s?consistency=stale", r.URLs[node], simtest.HuntID, team)
@@ -302,7 +302,7 @@ func (r *remote) hashes(ctx context.Context, node int) (out []simtest.Hash, same
 func (r *remote) sums(ctx context.Context, node int, table *rest.Routing) (map[fsm.PartitionID]string, error) {
 	texts := map[fsm.PartitionID][]byte{}
 	for _, team := range sorted(r.Tokens) {
-		state, _, err := r.Glance(ctx, node, team)
+		state, _, err := r.StaleTeam(ctx, node, team)
 		if err != nil {
 			return nil, err
 		}
