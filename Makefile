@@ -29,7 +29,7 @@ OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list ./...
 
 # Still they leave it idle for half of their time. That goes to packages whose tests only compute,
 # or run in virtual time, and so do not mind waiting for a core.
-PATIENT = ./cluster ./cluster/admit ./cluster/placement ./fsm/controller ./fsm/partition
+PATIENT = ./cluster ./cluster/placement ./fsm/controller ./fsm/partition
 
 test: ## vet, and all tests
 	@.ci/deps.sh look

@@ -27,7 +27,6 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/cgroup"
 	"cairn/cluster/cores"
-	"cairn/cluster/door"
 	"cairn/cluster/garbage"
 	"cairn/cluster/transport"
 	"cairn/httpapi"
@@ -168,8 +167,7 @@ func serve(told context.Context, conf cli.ServeConfig) error {
 		Cluster: httpapi.Node{Node: node}, Logger: log, Registry: registry, Refused: metrics.Events.Refused, Tracer: tracer,
 	})
 	defer garbage.Follow(conns.Open)()
-	entrance := door.New(runtime.NumCPU(), httpapi.Glance(node))
-	go serveClients(api, entrance.Listener(web, conns.Asked), fail)
+	go serveClients(api, web, fail)
 	debugAddr, stopBeside, err := serveBeside(conf, recent, registry)
 	if err != nil {
 		return err
@@ -184,7 +182,7 @@ func serve(told context.Context, conf cli.ServeConfig) error {
 	if told.Err() == nil { // it has left, or has failed
 		conf.Linger = 0
 	}
-	sendAway(api, conns, entrance, node, conf.Linger)
+	sendAway(api, conns, node, conf.Linger)
 	if err := context.Cause(ctx); !errors.Is(err, context.Canceled) {
 		return err
 	}
@@ -200,11 +198,10 @@ func serveClients(api *http.Server, l net.Listener, fail context.CancelCauseFunc
 // sendAway ends the service of clients so that they notice least: leaderships go
 // first, load balancers get the time to see that this node is not ready, and the port
 // closes last.
-func sendAway(api *http.Server, conns *httpapi.Conns, entrance *door.Door, node *cluster.Node, linger time.Duration) {
+func sendAway(api *http.Server, conns *httpapi.Conns, node *cluster.Node, linger time.Duration) {
 	conns.Leave()
 	node.Retire()
 	time.Sleep(linger)
-	entrance.Close()
 	stop, cancel := context.WithTimeout(context.Background(), grace)
 	defer cancel()
 	if err := api.Shutdown(stop); err != nil {

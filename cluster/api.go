@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -20,6 +21,14 @@ const (
 	// Stale reads come from any replica; Staleness says how old at most.
 	Stale
 )
+
+// class returns the admission class of a read.
+func (c Consistency) class() admission.Class {
+	if c == Stale {
+		return admission.StaleRead
+	}
+	return admission.Player
+}
 
 // Staleness bounds the age of a read's state: zero for a linearizable read.
 type Staleness time.Duration
@@ -40,6 +49,7 @@ type Submission struct {
 	Key        string
 	Player     string
 	At         fsm.Time // of an import; 0: now
+	Class      admission.Class
 }
 
 // BoardQuery asks for Limit rows after a place (nil: from the top).

@@ -64,7 +64,6 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 		conf := Config{
 			Dir: dir, Listener: ln, Advertise: ln.Addr().String(), HTTP: "127.0.0.1:1", Name: fmt.Sprint("n", i),
 			Version: "bench", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { b.Error(err) },
-			AdmitAll: true,
 		}
 		if i > 0 {
 			conf.Join, conf.JoinToken = []string{nodes[0].conf.Advertise}, told.JoinToken

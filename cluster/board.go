@@ -8,14 +8,11 @@ import (
 	"strings"
 	"sync"
 
-	"cairn/cluster/admit"
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
-
-// everyPartition stands for all of them where a request is admitted.
-const everyPartition fsm.PartitionID = math.MaxUint16
 
 // askAll asks every partition one question and hands each answer to take, never
 // two at once. The freshness is that of the stalest answer. For admission this is one
@@ -37,7 +34,7 @@ func (n *Node) askAll(ctx context.Context, c Consistency, q query, take func(p f
 		fresh = max(fresh, f)
 		return err
 	}
-	err := n.gated(ctx, n.gateOf(c), admit.Flow{Hunt: q.hunt.ID, Partition: everyPartition}, func(ctx context.Context) error { return n.allPartitions(ctx, ask) })
+	err := n.scheduler.Do(ctx, admission.Request{Class: c.class(), Hunt: q.hunt.ID, Partition: admission.AllPartitions}, func() error { return n.allPartitions(ctx, ask) })
 	return fresh, err
 }
 
@@ -138,7 +135,7 @@ func (n *Node) allRows(ctx context.Context, h HuntRef, q BoardQuery) (pages []pa
 		pages, fresh = append(pages, partition.Pages(teams, q.Division)...), max(fresh, age)
 		return err
 	}
-	err = n.gated(ctx, n.gateOf(q.Consistency), admit.Flow{Hunt: h.ID, Partition: everyPartition}, func(ctx context.Context) error {
+	err = n.scheduler.Do(ctx, admission.Request{Class: q.Consistency.class(), Hunt: h.ID, Partition: admission.AllPartitions}, func() error {
 		return n.allPartitions(ctx, func(p fsm.PartitionID) error { return scan(ctx, p) })
 	})
 	return pages, fresh, err

@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"cairn/cluster/admit"
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -81,13 +81,13 @@ func TestBoardsAreAdmitted(t *testing.T) {
 		s := newSimOf(t, 1, 4)
 		defer s.close()
 		n, h := s.live(0), s.create(1)
-		var all []*admit.Pass
-		for range n.gate.Stats().Limit {
-			pass, err := n.gate.Enter(t.Context(), admit.Flow{})
+		var permits []admission.Permit
+		for {
+			permit, err := n.scheduler.Acquire(t.Context(), admission.Request{Partition: admission.AllPartitions})
 			if err != nil {
-				t.Fatal(err)
+				break
 			}
-			all = append(all, pass)
+			permits = append(permits, permit)
 		}
 		board := func(ctx context.Context) error {
 			_, _, err := n.Board(ctx, h, BoardQuery{Limit: 1, Consistency: Strong})
@@ -96,10 +96,10 @@ func TestBoardsAreAdmitted(t *testing.T) {
 		if err := board(t.Context()); fsm.KindOf(err) != fsm.Overloaded {
 			t.Errorf("a board of a full node: %v", err)
 		}
-		for _, pass := range all {
-			time.AfterFunc(500*time.Millisecond, func() { pass.Leave(true) })
+		for _, permit := range permits {
+			time.AfterFunc(500*time.Millisecond, func() { permit.Release(nil) })
 		}
-		if err := board(admit.Patient(t.Context())); err != nil {
+		if err := board(t.Context()); err != nil {
 			t.Errorf("one that waits: %v", err)
 		}
 	})

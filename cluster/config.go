@@ -45,8 +45,6 @@ type Config struct {
 	// Level is the newest feature level that this node says it speaks. Zero means
 	// controller.FeatureLevel; a lower one is for tests of mixed releases.
 	Level uint32
-	// AdmitAll works on whatever comes, and lets any number wait. It is for benchmarks.
-	AdmitAll bool
 
 	// Timing of elections; zero means raftgroup.DefaultTiming.
 	Timing raftgroup.Timing

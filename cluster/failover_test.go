@@ -28,7 +28,7 @@ func TestFrozenNode(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := newSimTuned(t, tt.nodes, 2*tt.nodes, func(_ *simNode, c *Config) { c.AdmitAll = true })
+				s := newSimOf(t, tt.nodes, 2*tt.nodes)
 				defer s.close()
 				const teams = 48
 				h := s.create(teams)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"math/bits"
 	"slices"
 	"sync"
@@ -12,7 +11,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"cairn/cluster/admit"
+	"cairn/cluster/admission"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/tracing"
 	"cairn/cluster/transport"
@@ -39,35 +38,30 @@ type forwarder struct {
 	lanes map[lane]*convoy
 }
 
-// lane is a partition and the node that is believed to lead it. What is gathered has one of its own, with as many calls
-// as its admission lets in: they take long on purpose, and who waited here for one would be dated late, and miss a tick.
+// lane is a partition and the node that is believed to lead it.
 type lane struct {
-	to    fsm.NodeID
-	p     fsm.PartitionID
-	flags uint8 // of its calls
+	to fsm.NodeID
+	p  fsm.PartitionID
 }
 
 // convoy is what waits in a lane. Guarded by the forwarder's mutex.
 type convoy struct {
 	waiting []*passenger
 	calls   int // under way
-	beside  int // wait though the lane stands, see admit.Few
 }
 
 // passenger is one command on its way; done is closed when res and err are set. Guarded by
 // the forwarder's mutex: left and gone.
 type passenger struct {
-	left   bool // in a call
-	came   time.Time
-	late   time.Time  // when its caller gives up; zero: never
-	gone   bool       // its caller has given up before that: it must not be sent any more
-	hunt   fsm.HuntID // that a submission is for; empty: it is none
-	beside bool       // see convoy
-	body   []byte
-	mark   *tracing.SpanRef // nil: it is not followed
-	done   chan struct{}
-	res    partition.Result
-	err    error
+	left bool // in a call
+	came time.Time
+	late time.Time // when its caller gives up; zero: never
+	gone bool      // its caller has given up before that: it must not be sent any more
+	body []byte
+	mark *tracing.SpanRef // nil: it is not followed
+	done chan struct{}
+	res  partition.Result
+	err  error
 }
 
 const (
@@ -91,34 +85,24 @@ var errNoRoom = fsm.Errorf(fsm.OutcomeUnknown, "this was done together with too 
 func newForwarder(n *Node) *forwarder { return &forwarder{node: n, lanes: map[lane]*convoy{}} }
 
 // send brings one encoded command to a node and returns the result. Errors are
-// those of transport.Call, or the leader's for this command. A submission, of which the hunt
-// is told, is refused where the lane stands (admit.Stands).
-func (f *forwarder) send(ctx context.Context, to fsm.NodeID, p fsm.PartitionID, body []byte, hunt fsm.HuntID) (partition.Result, error) {
-	ride := &passenger{hunt: hunt, body: body, mark: tracing.RefOf(ctx), done: make(chan struct{}), came: time.Now()}
+// those of transport.Call, or the leader's for this command.
+func (f *forwarder) send(ctx context.Context, to fsm.NodeID, p fsm.PartitionID, body []byte) (partition.Result, error) {
+	ride := &passenger{body: body, mark: tracing.RefOf(ctx), done: make(chan struct{}), came: time.Now()}
 	ride.late, _ = ctx.Deadline()
-	l := lane{to, p, flagsOf(ctx)}
+	l := lane{to, p}
 	f.mu.Lock()
 	c := f.lanes[l]
 	if c == nil {
 		c = &convoy{}
 		f.lanes[l] = c
 	}
-	full := len(c.waiting) >= maxWaiting
-	// Where the node may be gone another one leads soon, and all that wait here go there.
-	stands := hunt != "" && !f.node.conf.AdmitAll && c.stands(ride.came) && !f.node.peers.Doubted(to)
-	ride.beside = stands && c.isBeside(hunt)
-	if full && !f.node.conf.AdmitAll || stands && !ride.beside {
+	if len(c.waiting) >= maxWaiting {
 		f.mu.Unlock()
-		if full { // else whoever sent it counts that
-			f.node.conf.Events.Refused("queue_full")
-		}
-		return partition.Result{}, &fsm.Error{Kind: fsm.Overloaded, Msg: "too many commands wait for this partition's leader; try again"}
+		f.node.conf.Events.Refused(admission.ReasonQueueFull)
+		return partition.Result{}, admission.Reject("too many commands are queued for this partition's leader; the request was not applied")
 	}
 	c.waiting = append(c.waiting, ride)
-	if ride.beside {
-		c.beside++
-	}
-	drive := c.calls < callsPerLane || l.flags == flagGathered
+	drive := c.calls < callsPerLane
 	if drive {
 		c.calls++
 	}
@@ -143,8 +127,8 @@ func (f *forwarder) giveUp(ride *passenger, why error) error {
 		return transport.ErrLost
 	}
 	ride.gone = true
-	if !admit.HungUp(why, time.Since(ride.came)) {
-		f.node.conf.Events.Refused("deadline")
+	if errors.Is(why, context.DeadlineExceeded) {
+		f.node.conf.Events.Refused(admission.ReasonDeadline)
 	}
 	return transport.ErrUnsent
 }
@@ -171,34 +155,11 @@ func (f *forwarder) drive(l lane, c *convoy) {
 	}
 }
 
-// stands is admit.Stands of the lane. Those beside its crowd do not count.
-func (c *convoy) stands(now time.Time) bool {
-	return len(c.waiting) > 0 && admit.Stands(len(c.waiting)-c.beside, now.Sub(c.waiting[0].came))
-}
-
-// isBeside reports whether one more submission of a hunt may wait though the lane stands: the crowd is
-// another's.
-func (c *convoy) isBeside(hunt fsm.HuntID) bool {
-	return c.beside < admit.MaxBeside && admit.Few(hunt, c.hunts())
-}
-
-// hunts are those of the submissions that wait; empty for other commands.
-func (c *convoy) hunts() iter.Seq[fsm.HuntID] {
-	return func(yield func(fsm.HuntID) bool) {
-		for _, r := range c.waiting {
-			if !yield(r.hunt) {
-				return
-			}
-		}
-	}
-}
-
 // board takes what fits into one call out of the lane, and its size. They have about as much
 // time as the first of them: the leader goes by that of the call, and would else do what nobody
 // waits for any more.
 func (c *convoy) board() (riders []*passenger, size int) {
 	stay := c.waiting[:0]
-	c.beside = 0
 	for _, r := range c.waiting {
 		switch {
 		case r.gone:
@@ -209,9 +170,6 @@ func (c *convoy) board() (riders []*passenger, size int) {
 			riders = append(riders, r)
 		default:
 			stay = append(stay, r)
-			if r.beside {
-				c.beside++
-			}
 		}
 	}
 	clear(c.waiting[len(stay):])
@@ -247,7 +205,7 @@ func (f *forwarder) call(l lane, riders []*passenger, size int) {
 	ctx, cancel := awaited(f.node.ctx, riders)
 	defer cancel()
 	err := f.node.peers.Do(ctx, l.to, attemptTimeout, func(ctx context.Context) error {
-		body, err := f.node.link.Call(ctx, l.to, kind|l.flags, groupOf(l.p), w.B)
+		body, err := f.node.link.Call(ctx, l.to, kind, groupOf(l.p), w.B)
 		if err == nil {
 			err = readResults(body, riders)
 		}

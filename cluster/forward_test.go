@@ -32,7 +32,7 @@ func TestUnreadableAnswer(t *testing.T) {
 // one call are more than fits into an answer.
 func TestLargeResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) { c.AdmitAll = true })
+		s := newSimOf(t, 3, 1)
 		defer s.close()
 		h := s.create(0)
 		time.Sleep(20 * time.Second)
@@ -90,15 +90,6 @@ func TestBoard(t *testing.T) {
 		if !slices.Equal(got, want) || size != sum {
 			t.Errorf("call %d takes %d commands of %d bytes, want %d of %d", i+1, len(got), size, len(want), sum)
 		}
-	}
-	for range 70 {
-		join(time.Second, 1)
-	}
-	if early, late := c.stands(now.Add(time.Millisecond)), c.stands(now.Add(time.Second)); early || !late {
-		t.Errorf("with 70 waiting it stands at once: %v, after a second: %v", early, late)
-	}
-	if c.isBeside("") || !c.isBeside("quiet") {
-		t.Errorf("one more of the hunt that all wait for may: %v, one of another: %v", c.isBeside(""), c.isBeside("quiet"))
 	}
 }
 

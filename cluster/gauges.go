@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/cluster/admit"
+	"cairn/cluster/admission"
 	"cairn/cluster/health"
 	"cairn/fsm/controller"
 )
@@ -23,10 +23,9 @@ type Gauges struct {
 	Messages, Bytes   uint64         // sent to other nodes so far
 	Writes            uint64         // that carried them
 	Heartbeats, Lost  uint64         // sent to the controller's leader so far: answered, and not
-	Admission         admit.Stats    // of what goes to leaders
-	Glances           admit.Stats    // and of stale reads
-	CutOff            int            // members to which no calls are made, because they do not answer
-	Free              uint64         // bytes that the data directory's disk has left; 0 if that is not known
+	Admission         admission.Stats
+	CutOff            int    // members to which no calls are made, because they do not answer
+	Free              uint64 // bytes that the data directory's disk has left; 0 if that is not known
 }
 
 // ReplicaGauges are those of one replica here.
@@ -49,7 +48,7 @@ func (n *Node) Gauges() Gauges {
 	g.Messages, g.Bytes = n.link.Sent()
 	g.Writes = n.link.Writes()
 	g.Heartbeats, g.Lost = n.reports.answered.Load(), n.reports.lost.Load()
-	g.Admission, g.Glances, g.CutOff = n.gate.Stats(), n.glances.Stats(), n.peers.Count()
+	g.Admission, g.CutOff = n.scheduler.Stats(), n.peers.Count()
 	g.Free, _ = n.conf.Dir.Free()
 	for _, s := range NodeStates {
 		g.Nodes[s] = 0

@@ -108,16 +108,6 @@ func (c *huntCache) keep(v huntVersion, m *making) {
 	c.hunts[v.hunt] = m.made
 }
 
-// end is when a hunt ends, if it does and this node has played it: else zero.
-func (c *huntCache) end(hunt fsm.Incarnation) fsm.Time {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if have := c.hunts[hunt]; have != nil {
-		return have.document.EndsAt
-	}
-	return 0
-}
-
 // document returns a hunt's document, without compiling it.
 func (c *huntCache) document(st *controller.State, h controller.Hunt) ([]byte, error) {
 	c.mu.Lock()

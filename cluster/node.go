@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/admit"
+	"cairn/cluster/admission"
 	"cairn/cluster/cores"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
@@ -39,26 +39,25 @@ type Node struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
-	link     *transport.Link
-	book     *book
-	router   *router
-	peers    peers
-	forward  *forwarder
-	gate     *admit.Gate
-	glances  *admit.Gate // for stale reads, see gateOf
-	control  *control
-	replicas *replicas
-	hunts    *huntCache
-	reports  *reports
-	watcher  *watcher
-	failover *failover
-	keys     atomic.Pointer[secrets]
-	stopping atomic.Bool
-	anew     sync.Once       // see succeeded
-	valid    context.Context // ends when this node's copy of the controller does not count any more
-	void     context.CancelFunc
-	caughtUp atomic.Bool   // the controller's state was current once since the start, see serving
-	moved    chan struct{} // the controller's state changed; cap 1
+	link      *transport.Link
+	book      *book
+	router    *router
+	peers     peers
+	forward   *forwarder
+	scheduler *admission.Scheduler
+	control   *control
+	replicas  *replicas
+	hunts     *huntCache
+	reports   *reports
+	watcher   *watcher
+	failover  *failover
+	keys      atomic.Pointer[secrets]
+	stopping  atomic.Bool
+	anew      sync.Once       // see succeeded
+	valid     context.Context // ends when this node's copy of the controller does not count any more
+	void      context.CancelFunc
+	caughtUp  atomic.Bool   // the controller's state was current once since the start, see serving
+	moved     chan struct{} // the controller's state changed; cap 1
 
 	disk      diskProbe
 	discovery discovery
@@ -109,7 +108,8 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 	}
 	n.log = n.log.With("node", n.conf.Name)
 	n.router, n.forward, n.hunts = newRouter(n), newForwarder(n), newHuntCache()
-	n.gate, n.glances, n.peers = admit.New(n.conf.Events.Refused), admit.New(n.conf.Events.Refused), n.newPeers()
+	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Refused})
+	n.peers = n.newPeers()
 	n.reports, n.watcher, n.failover = newReports(n), &watcher{node: n}, newFailover(n)
 	if n.replicas, err = newReplicas(n); err != nil {
 		return err
@@ -331,9 +331,6 @@ func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32
 			return nil, fsm.Errorf(fsm.NotFound, "no replica of group %d is here", g)
 		}
 		return local.Serve(ctx, from, raftgroup.Kind(kind), body)
-	}
-	if kind&flagGathered != 0 {
-		ctx, kind = admit.Gathered(ctx), kind&^flagGathered
 	}
 	switch kind {
 	case kindControl:

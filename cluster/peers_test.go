@@ -159,7 +159,7 @@ func TestOneOf(t *testing.T) {
 // may. Those that this node itself refuses for that are no sign of life.
 func TestStoppedNodeOfMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSimTuned(t, 3, simPartitions, func(_ *simNode, c *Config) { c.AdmitAll = true })
+		s := newSimOf(t, 3, simPartitions)
 		defer s.close()
 		h := s.create(16)
 		stopped := s.spread()

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"cairn/cluster/admit"
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -17,7 +17,7 @@ func (n *Node) Submit(ctx context.Context, in Submission) (*partition.Submission
 	if err := hunt.CheckAnswer(in.Answer); err != nil {
 		return nil, err
 	}
-	res, err := n.command(ctx, in.Hunt.ID, in.Team, &partition.Submit{
+	res, err := n.command(ctx, in.Class, in.Hunt.ID, in.Team, &partition.Submit{
 		Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation,
 		Clue: in.Clue, Answer: in.Answer, Key: in.Key, Player: in.Player, At: in.At,
 	})
@@ -32,7 +32,7 @@ func (n *Node) CreateTeam(ctx context.Context, cmd *partition.CreateTeam) (*part
 	if err := hunt.CheckName(cmd.Name); err != nil {
 		return nil, false, err
 	}
-	res, err := n.command(ctx, cmd.Hunt, cmd.Team, cmd)
+	res, err := n.command(ctx, admission.Player, cmd.Hunt, cmd.Team, cmd)
 	if err != nil {
 		return nil, false, err
 	}
@@ -46,7 +46,7 @@ func (n *Node) PatchTeam(ctx context.Context, cmd *partition.PatchTeam) (*partit
 			return nil, err
 		}
 	}
-	res, err := n.command(ctx, cmd.Hunt, cmd.Team, cmd)
+	res, err := n.command(ctx, admission.Player, cmd.Hunt, cmd.Team, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (n *Node) PatchTeam(ctx context.Context, cmd *partition.PatchTeam) (*partit
 // RotateToken makes a team's older tokens void. The command's key must be set:
 // a retry after a lost answer must not rotate again.
 func (n *Node) RotateToken(ctx context.Context, cmd *partition.RotateToken) (*partition.Team, error) {
-	res, err := n.command(ctx, cmd.Hunt, cmd.Team, cmd)
+	res, err := n.command(ctx, admission.Player, cmd.Hunt, cmd.Team, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (n *Node) table(ctx context.Context) (*controller.State, error) {
 }
 
 // command brings a command to the leader of its team's partition.
-func (n *Node) command(ctx context.Context, h fsm.HuntID, t fsm.TeamID, cmd partition.Command) (partition.Result, error) {
+func (n *Node) command(ctx context.Context, class admission.Class, h fsm.HuntID, t fsm.TeamID, cmd partition.Command) (partition.Result, error) {
 	p, err := n.partitionOf(ctx, h, t)
 	if err != nil {
 		return partition.Result{}, err
@@ -91,10 +91,6 @@ func (n *Node) command(ctx context.Context, h fsm.HuntID, t fsm.TeamID, cmd part
 	var res partition.Result
 	var body []byte // encoded when another node is asked
 	_, once := cmd.(*partition.PatchTeam)
-	played := fsm.HuntID("")
-	if _, is := cmd.(*partition.Submit); is {
-		played = h
-	}
 	c := call{
 		once: once,
 		local: func(ctx context.Context) (err error) {
@@ -109,11 +105,11 @@ func (n *Node) command(ctx context.Context, h fsm.HuntID, t fsm.TeamID, cmd part
 			if body == nil {
 				body = partition.EncodeCommand(cmd)
 			}
-			res, err = n.forward.send(ctx, to, p, body, played)
+			res, err = n.forward.send(ctx, to, p, body)
 			return err
 		},
 	}
-	err = n.played(ctx, n.gate, admit.Flow{Hunt: h, Team: t, Partition: p}, func(ctx context.Context) error { return n.router.toPartition(ctx, p, c) })
+	err = n.scheduler.Do(ctx, admission.Request{Class: class, Hunt: h, Team: t, Partition: p}, func() error { return n.router.toPartition(ctx, p, c) })
 	if err != nil {
 		return res, err
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/admit"
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -82,7 +82,7 @@ func (n *Node) ask(ctx context.Context, p fsm.PartitionID, c Consistency, q quer
 			return fresh, nil
 		}
 	}
-	return fresh, readError(n.router.toPartition(ctx, p, call{kind: kindQuery | flagsOf(ctx), body: w.B, local: local, decode: take}))
+	return fresh, readError(n.router.toPartition(ctx, p, call{kind: kindQuery, body: w.B, local: local, decode: take}))
 }
 
 // readError: a read that got no answer changed nothing, so its outcome is never
@@ -108,11 +108,7 @@ func (r *replica) serveQuery(ctx context.Context, body []byte) ([]byte, error) {
 		}
 		w.Varint(age.Microseconds())
 	} else {
-		read := r.queue.Read
-		if what == askTeam || what == askGeneration || what == askSubmissions { // what a team asks for
-			read = r.queue.Look
-		}
-		if err := read(ctx); err != nil {
+		if err := r.queue.Read(ctx); err != nil {
 			return nil, err
 		}
 		r.reads.events.Add(1)
@@ -222,7 +218,7 @@ func (n *Node) askTeam(ctx context.Context, h HuntRef, team fsm.TeamID, generati
 		}
 	}
 	var fresh Staleness
-	err = n.played(ctx, n.gateOf(c), admit.Flow{Hunt: h.ID, Team: team, Partition: p}, func(ctx context.Context) (err error) {
+	err = n.scheduler.Do(ctx, admission.Request{Class: c.class(), Hunt: h.ID, Team: team, Partition: p}, func() (err error) {
 		fresh, err = n.ask(ctx, p, c, q)
 		return err
 	})

@@ -50,7 +50,7 @@ func TestStaleWithoutQuorum(t *testing.T) {
 func TestLargePages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rows = maxPage + 9
-		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) { c.AdmitAll = true })
+		s := newSimOf(t, 3, 1)
 		defer s.close()
 		h := s.create(1)
 		time.Sleep(20 * time.Second)

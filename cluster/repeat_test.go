@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/admit"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -20,7 +19,7 @@ func TestStuckKey(t *testing.T) {
 		defer s.close()
 		n, h := s.live(0), s.create(1)
 		submit := func(clue fsm.ClueID, answer, key string) (*partition.Submission, error) {
-			return n.Submit(admit.Patient(t.Context()), Submission{Hunt: h, Team: team(0), Clue: clue, Answer: answer, Key: key})
+			return n.Submit(t.Context(), Submission{Hunt: h, Team: team(0), Clue: clue, Answer: answer, Key: key})
 		}
 		var all sync.WaitGroup
 		for page := range 100 {
@@ -56,7 +55,7 @@ func TestStuckKey(t *testing.T) {
 // the same call from another node does not wait for each of them.
 func TestStuckPageHoldsUpNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) { c.AdmitAll = true })
+		s := newSimOf(t, 3, 1)
 		defer s.close()
 		h := s.create(2)
 		time.Sleep(20 * time.Second)

@@ -335,8 +335,7 @@ func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) er
 		r.machine.hashes.close()
 		return err
 	}
-	naive := raftgroup.Naive{Unbounded: n.conf.AdmitAll}
-	r.queue = raftgroup.NewQueue(r.group, rs.pacer, naive, raftgroup.QueueEvents{
+	r.queue = raftgroup.NewQueue(r.group, rs.pacer, raftgroup.QueueEvents{
 		Committed: n.conf.Events.Committed, Refused: n.conf.Events.Refused,
 	})
 	rs.mu.Lock()

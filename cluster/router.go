@@ -10,7 +10,6 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 
-	"cairn/cluster/admit"
 	"cairn/cluster/breaker"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/tracing"
@@ -38,17 +37,6 @@ const (
 	kindMembers                                       // the caller's address -> the member list
 	kindStatus                                        // -> the node's peerStatus
 )
-
-// flagGathered is added to the kind of a call whose context is one of admit.Gathered, and makes that of its handler one.
-const flagGathered = uint8(0x80)
-
-// flagsOf is what is added to the kind of a call for a team.
-func flagsOf(ctx context.Context) uint8 {
-	if admit.IsGathered(ctx) {
-		return flagGathered
-	}
-	return 0
-}
 
 const (
 	attemptTimeout = 3 * time.Second // one node's share of a request's time

@@ -14,7 +14,6 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"cairn/cluster/door"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -215,7 +214,6 @@ func (n *Node) Authenticate(ctx context.Context, presented string) (*Principal, 
 	if strings.HasPrefix(presented, teamPrefix) {
 		return n.authenticateTeam(ctx, presented)
 	}
-	door.Of(ctx).Leave() // others may have to be asked
 	if strings.HasPrefix(presented, keyPrefix) {
 		return n.authenticateKey(presented)
 	}
@@ -314,7 +312,6 @@ func (n *Node) authenticateTeam(ctx context.Context, presented string) (*Princip
 		if synced {
 			return nil, fsm.Errorf(fsm.Unauthenticated, "the token's hunt does not exist any more")
 		}
-		door.Of(ctx).Leave()
 		if err := n.control.catchUp(ctx); err != nil {
 			return nil, err
 		}

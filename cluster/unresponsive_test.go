@@ -68,7 +68,6 @@ func TestLostCallCountsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var silent atomic.Int64
 		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) {
-			c.AdmitAll = true
 			c.Events.Unresponsive = func() { silent.Add(1) }
 		})
 		defer s.close()

@@ -29,7 +29,6 @@ var (
 //	RateLimited      more than its Limits were sent with the token, or without
 //	Unauthenticated  a token was sent and is not valid; or none, and one is needed
 //	RateLimited      the teams of the token's hunt have sent more than its Limits together
-//	Overloaded       there is no room for the hunt; only where the route says so
 //	Forbidden        the token is valid and not for this, whether it exists or not
 //	NotFound         the token would allow it, but there is no such hunt
 //
@@ -37,7 +36,6 @@ var (
 // hunt is NotFound on the routes that need no token.
 func (a *api) authorize(c *call) error {
 	if c.route.access == open {
-		c.guest.Leave()
 		if c.route.exempt {
 			return nil
 		}
@@ -56,12 +54,6 @@ func (a *api) authorize(c *call) error {
 	}
 	c.hunt.ID = fsm.HuntID(chi.URLParam(c.r, "hunt"))
 	c.team = fsm.TeamID(chi.URLParam(c.r, "team"))
-	if c.route.early && c.who != nil && !c.glances() {
-		if err := a.Cluster.Overloaded(c.hunt.ID, c.team, c.waited); err != nil {
-			return err
-		}
-	}
-	c.guest.Leave()
 	switch c.route.access {
 	case listHunts, register: // their handlers decide
 		return nil

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
@@ -94,7 +95,7 @@ type submissionTask struct {
 
 func (t *submissionTask) parse(h HuntRef, line []byte) {
 	in, err := decodeBatchLine(line)
-	t.in = Submission{Hunt: h, Team: in.Team, Clue: in.Clue, Answer: in.Answer, Key: in.Key}
+	t.in = Submission{Hunt: h, Team: in.Team, Clue: in.Clue, Answer: in.Answer, Key: in.Key, Class: admission.Bulk}
 	if in.At != nil {
 		t.in.At = *in.At
 	}

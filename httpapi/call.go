@@ -17,7 +17,6 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
-	"cairn/cluster/door"
 	"cairn/fsm"
 )
 
@@ -25,11 +24,8 @@ import (
 type call struct {
 	w     *response
 	r     *http.Request
-	guest *door.Guest     // whose it is; nil: it came through no door
 	began time.Time       // when it came
 	ctx   context.Context // ends at the request's deadline
-	// waited is how long it did at the door.
-	waited time.Duration
 	// budget is how long the request, or each line of a stream, may take.
 	budget time.Duration
 	route  *route
@@ -38,7 +34,6 @@ type call struct {
 	gates  *gates
 	place  *gate // where the request has a place now; nil: nowhere
 	answer int64 // its bytes, if they are many
-	floods bool  // its sender is far beyond its own limit
 
 	token string     // as it was sent, without what is around it
 	who   *Principal // nil: no token was sent
@@ -89,9 +84,7 @@ func (w *response) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 func (a *api) serve(rt *route) http.HandlerFunc {
 	observe := a.metrics.requestObserver(rt)
 	return func(w http.ResponseWriter, r *http.Request) {
-		c := &call{w: &response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream}, r: r, guest: door.Of(r.Context()), route: rt, id: a.requestID.of(r), gates: a.gates}
-		c.began = c.guest.Began()
-		c.waited = time.Since(c.began)
+		c := &call{w: &response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream}, r: r, began: time.Now(), route: rt, id: a.requestID.of(r), gates: a.gates}
 		defer a.follow(c)()
 		c.setHeaders()
 		defer func() {
@@ -244,7 +237,6 @@ func (a *api) admit(c *call) error {
 // cut, so that nobody takes the part for the whole.
 func (a *api) finish(c *call, err error) {
 	if c.w.status == 0 {
-		a.refusals.hold(c, err)
 		if c.w.unread && c.r.Header.Get("Expect") == "" {
 			c.drain()
 		}

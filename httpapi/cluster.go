@@ -45,14 +45,6 @@ const (
 // on a hunt to all partitions. hunt is the id and incarnation that the caller
 // was authorized for.
 type Play interface {
-	// Overloaded returns the Overloaded with which a request of a team of the hunt
-	// would be refused later, so that nothing needs to be spent on it. It has waited for so long.
-	Overloaded(hunt fsm.HuntID, team fsm.TeamID, waited time.Duration) error
-	// Retry returns when a client is to come back after an Overloaded that does not say it. It
-	// goes by how full the node is now: ask when the refusal is about to be sent.
-	Retry(hunt fsm.HuntID, c Consistency, client uint64) time.Duration
-	// InTime shortens the time after which a team is told to come back, if its hunt would be over by then.
-	InTime(hunt fsm.HuntID, after time.Duration) time.Duration
 	// Now is the time that the cluster's leaders go by, whatever this machine's clock says.
 	Now() fsm.Time
 	// Submit judges and records one answer. The key makes it exactly-once.

@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"cairn/cluster/door"
 )
 
 // Conns bounds a server's open connections. Where one more would be too many, the
@@ -55,10 +53,7 @@ func (c *Conns) Open() int {
 
 // Bound makes s tell c of its connections. Call it before s serves.
 func (c *Conns) Bound(s *http.Server) {
-	s.ConnState = func(conn net.Conn, state http.ConnState) {
-		door.State(conn, state)
-		c.note(conn, state)
-	}
+	s.ConnState = c.note
 	serve := s.Handler
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c.leaving.Load() {
@@ -72,16 +67,6 @@ func (c *Conns) Bound(s *http.Server) {
 // client then goes elsewhere, where one whose idle connection is closed may just have
 // sent a request.
 func (c *Conns) Leave() { c.leaving.Store(true) }
-
-// Asked says that a connection has sent a request, which may have to wait until the server knows it; or,
-// if it is not whole, that it does nothing until the rest comes.
-func (c *Conns) Asked(conn net.Conn, whole bool) {
-	if whole {
-		c.note(conn, http.StateActive)
-	} else {
-		c.note(conn, http.StateIdle)
-	}
-}
 
 func (c *Conns) note(conn net.Conn, state http.ConnState) {
 	if spare := c.change(conn, state); spare != nil {

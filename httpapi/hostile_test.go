@@ -95,12 +95,6 @@ func (f *fired) Authenticate(ctx context.Context, token string) (*cluster.Princi
 type asked struct {
 	inner
 	fresh []cluster.Consistency
-	early int // times that it could refuse a request before anything was done for it
-}
-
-func (a *asked) Overloaded(h fsm.HuntID, t fsm.TeamID, waited time.Duration) error {
-	a.early++
-	return a.inner.Overloaded(h, t, waited)
 }
 
 func (a *asked) CheckTeam(ctx context.Context, p *cluster.Principal, c cluster.Consistency) error {
@@ -109,20 +103,17 @@ func (a *asked) CheckTeam(ctx context.Context, p *cluster.Principal, c cluster.C
 }
 
 // TestFreshnessOfTokens: only a read that may be stale is answered to a token that was valid a
-// moment ago, and only that is not refused early: a submission says in vain that it may be stale.
+// moment ago: a submission says in vain that it may be stale.
 func TestFreshnessOfTokens(t *testing.T) {
 	a := &asked{}
 	s := newServer(t, func(c *httpapi.Config) { a.inner = c.Cluster; c.Cluster = a })
 	red, _ := s.withMaze(t)
-	a.fresh, a.early = nil, 0
+	a.fresh = nil
 	for _, query := range []string{"", "?consistency=stale", "?consistency=strong"} {
 		s.must(t, nil, "GET", "/v1/hunts/maze/teams/red"+query, red, "")
 	}
 	for _, query := range []string{"", "?consistency=stale"} {
 		s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions"+query, red, `{"clue":"gate","answer":"no"}`)
-	}
-	if a.early != 2 {
-		t.Errorf("%d of 2 submissions could be refused early", a.early)
 	}
 	if want := []cluster.Consistency{cluster.Default, cluster.Stale, cluster.Default}; !slices.Equal(a.fresh, want) {
 		t.Errorf("checked with %v, want %v", a.fresh, want)

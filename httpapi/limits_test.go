@@ -1,15 +1,12 @@
 package httpapi_test
 
 import (
-	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
@@ -96,73 +93,4 @@ func TestLinesAreNotCounted(t *testing.T) {
 			t.Fatalf("a line: %+v", r.Error)
 		}
 	}
-}
-
-// ending is a cluster whose hunts end soon.
-type ending struct{ inner }
-
-func (ending) InTime(_ fsm.HuntID, after time.Duration) time.Duration {
-	return min(after, 3*time.Second)
-}
-
-// TestHuntRate: the teams of a hunt share a quota, which is not that of its organizers nor of another hunt. Those
-// beyond it are told times one after the other, but none behind the hunt's end.
-func TestHuntRate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newServer(t, func(c *httpapi.Config) { c.Limits, c.Cluster = httpapi.Limits{Hunt: 1}, ending{c.Cluster} })
-		red, blue := s.withMaze(t)
-		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, secret)
-		green := s.team(t, "secret", "green")
-		if a := s.must(t, nil, "GET", "/v1/hunts/maze/teams/red", red, ""); a.header.Get("RateLimit") != "" {
-			t.Errorf("a team is told how busy its hunt is: %v", a.header)
-		}
-		for _, after := range []string{"1", "2", "3", "3"} {
-			a := s.do(t, "GET", "/v1/hunts/maze/teams/blue", blue, "", "Cairn-Timeout", "2ms") // or it is held back
-			if a.status != 429 || a.code(t) != "rate_limited" || a.header.Get("Retry-After") != after || a.header.Get("RateLimit-Policy") != `"hunt";q=1;w=1` {
-				t.Errorf("beyond the quota, want %s s: %d %v %s", after, a.status, a.header, a.body)
-			}
-		}
-		s.must(t, nil, "GET", "/v1/hunts/maze/teams/blue", apitest.Organizer, "")
-		s.must(t, nil, "GET", "/v1/hunts/secret/teams/green", green, "")
-		time.Sleep(time.Second)
-		s.must(t, nil, "GET", "/v1/hunts/maze/teams/blue", blue, "")
-	})
-}
-
-// TestFloodIsPaced: the refusals of a team with very many clients take long, whatever it says of its time, and do not
-// come back together; those of another team hardly wait for them.
-func TestFloodIsPaced(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Team: 1} })
-		red, blue := s.withMaze(t)
-		ask := func(team, token string, headers ...string) time.Duration {
-			began := time.Now()
-			s.do(t, "GET", "/v1/hunts/maze/teams/"+team, token, "", headers...)
-			return time.Since(began)
-		}
-		took := make([]time.Duration, 400)
-		var all sync.WaitGroup
-		for i := range took {
-			all.Go(func() { took[i] = ask("red", red, "Cairn-Timeout", "1ms") })
-		}
-		synctest.Wait()
-		for range 5 {
-			ask("blue", blue)
-		}
-		if other := ask("blue", blue); other == 0 || other > 400*time.Millisecond {
-			t.Errorf("another team's refusal took %v", other)
-		}
-		all.Wait()
-		slices.Sort(took)
-		if middle, last := took[200], took[399]; middle < 2*time.Second || last > 4*time.Second || took[350] == last {
-			t.Errorf("the flood's took %v in the middle, %v at most", middle, last)
-		}
-		time.Sleep(httpapi.RateWindow)
-		for range 5 {
-			ask("red", red)
-		}
-		if again := ask("red", red); again == 0 || again > 300*time.Millisecond {
-			t.Errorf("after the flood one takes %v", again)
-		}
-	})
 }

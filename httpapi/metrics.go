@@ -7,7 +7,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/cluster/admit"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -98,12 +97,16 @@ func (m *metrics) requestObserver(rt *route) func(status int, took time.Duration
 	}
 }
 
+// minClientTimeout separates two kinds of disconnect. A client that disconnects sooner
+// has canceled its request; one that disconnects later has timed out, which is a failure.
+const minClientTimeout = time.Second
+
 // submitted counts one submission and measures it, unless its client has hung up.
 func (m *metrics) submitted(c *call, s *partition.Submission, err error, took time.Duration) {
 	outcome := outcomeRecorded
 	switch {
 	case err != nil:
-		if outcome = outcomeOf(err); outcome != outcomeInternal && admit.HungUp(c.r.Context().Err(), took) {
+		if outcome = outcomeOf(err); outcome != outcomeInternal && c.r.Context().Err() != nil && took < minClientTimeout {
 			return
 		}
 	case c.route.stream:

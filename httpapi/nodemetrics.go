@@ -8,7 +8,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"cairn/cluster"
-	"cairn/cluster/admit"
 	"cairn/store"
 )
 
@@ -131,11 +130,9 @@ var (
 	descWrites  = desc("cairn_peer_writes_total", "Batches in which these messages were sent: one holds all that waits for a node, of whichever partitions.")
 	descBytes   = desc("cairn_peer_sent_bytes_total", "Bytes of these messages, before TLS.")
 	descBeats   = desc("cairn_heartbeats_total", "Heartbeats that this node sent to the controller's leader: answered, or lost.", "result")
-	descLimit   = desc("cairn_admission_limit", "Requests of clients that this node works on at once, at most; it follows how long they take. Stale reads have places of their own.", "reads")
-	descBusy    = desc("cairn_admission_in_flight", "Requests of clients that this node works on.", "reads")
-	descWaiting = desc("cairn_admission_waiting", "Requests of clients that wait for a place.", "reads")
-	descLate    = desc("cairn_admission_late", "Requests that wait for partitions which do not answer, beside the limit.", "reads")
-	descGather  = desc("cairn_admission_gathered", "Requests of a large hunt that wait for a common entry, beside the limit, to make way for a smaller hunt.")
+	descLimit   = desc("cairn_admission_limit", "Adaptive limit on the client requests in flight.")
+	descBusy    = desc("cairn_admission_in_flight", "Client requests that hold a permit.")
+	descWaiting = desc("cairn_admission_waiting", "Client requests queued for a permit.")
 	descCutOff  = desc("cairn_breakers_open", "Members to which this node makes no calls, because they do not answer.")
 	descFree    = desc("cairn_disk_free_bytes", "What the disk of the data directory has left.")
 	descClock   = desc("cairn_clock_offset_seconds", "How far this node's clock is ahead of the controller leader's.")
@@ -144,7 +141,7 @@ var (
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock,
-		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descLate, descCutOff, descFree,
+		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree,
 	} {
 		ch <- d
 	}
@@ -173,13 +170,9 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(descParts, float64(g.Partitions))
 	gauge(descTable, float64(g.TableVersion))
 	gauge(descClock, g.ClockOffset.Seconds())
-	for kind, s := range map[string]admit.Stats{"fresh": g.Admission, "stale": g.Glances} {
-		gauge(descLimit, float64(s.Limit), kind)
-		gauge(descBusy, float64(s.Busy), kind)
-		gauge(descWaiting, float64(s.Waiting), kind)
-		gauge(descLate, float64(s.Late), kind)
-	}
-	gauge(descGather, float64(g.Admission.Gathered))
+	gauge(descLimit, float64(g.Admission.Limit))
+	gauge(descBusy, float64(g.Admission.InFlight))
+	gauge(descWaiting, float64(g.Admission.Queued))
 	gauge(descCutOff, float64(g.CutOff))
 	gauge(descFree, float64(g.Free))
 	count := func(d *prometheus.Desc, n uint64, labels ...string) {

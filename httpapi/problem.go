@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -121,12 +122,8 @@ func fieldErrors(err error) []rest.FieldError {
 // problemOf is the body for what a request, or a line of its stream, failed with. What went wrong
 // inside is logged under the request's id.
 func (a *api) problemOf(c *call, err error) *rest.Problem {
-	switch e, ok := errors.AsType[*fsm.Error](err); {
-	case ok && e.Kind == fsm.Overloaded && e.After == 0:
-		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.Retry(c.hunt.ID, c.consistency(), a.limits.client(c))}
-	case ok && e.Kind == fsm.RateLimited && c.who != nil && c.who.Role == roleTeam:
-		left := max(e.After-time.Since(c.began), time.Millisecond) // it was held back meanwhile
-		err = &fsm.Error{Kind: e.Kind, Msg: e.Msg, After: a.Cluster.InTime(c.who.Hunt.ID, left)}
+	if e, ok := errors.AsType[*fsm.Error](err); ok && e.Kind == fsm.Overloaded && e.After == 0 {
+		err = admission.Reject(e.Msg)
 	}
 	if fsm.KindOf(err) == fsm.Internal {
 		a.log(c).Error("request failed", "error", err)

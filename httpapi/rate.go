@@ -55,7 +55,6 @@ const (
 type limits struct {
 	team, staff, address, register *rateLimit // nil: none
 	hunt                           *quota     // nil: none
-	excess                         *rateLimit // of what senders ask beyond theirs, see floodRate
 	proxies                        []netip.Prefix
 	refused                        func(reason string)
 }
@@ -64,7 +63,7 @@ func newLimits(l Limits, refused func(string)) limits {
 	return limits{
 		team: newRateLimit("team", l.Team), staff: newRateLimit("staff", l.Staff), address: newRateLimit("address", l.Address),
 		register: newRegisterLimit(l.Register), hunt: newQuota(l.Hunt),
-		excess: newRateLimit("excess", floodRate), proxies: l.Proxies, refused: refused,
+		proxies: l.Proxies, refused: refused,
 	}
 }
 
@@ -122,7 +121,6 @@ func (l *limits) network(c *call) string {
 
 func (l *limits) take(c *call, limit *rateLimit, key uint64) error {
 	state := limit.take(key, time.Since(limit.start))
-	c.floods = !state.ok && !l.excess.take(key, time.Since(l.excess.start)).ok
 	return l.tell(c, limit, state)
 }
 

@@ -189,40 +189,6 @@ func TestEnrol(t *testing.T) {
 	}
 }
 
-// TestClients: who is refused is known again by its connection, and has so many of them at most.
-func TestClients(t *testing.T) {
-	l := newLimits(Limits{}, func(string) {})
-	client := func(token, from string) uint64 {
-		c := &call{r: httptest.NewRequest("GET", "/", nil), token: token}
-		if c.r.RemoteAddr = from; token != "" {
-			c.who = &Principal{Role: roleTeam}
-		}
-		return l.client(c)
-	}
-	for _, token := range []string{"", "a"} {
-		seen := map[uint64]bool{}
-		for port := range 5000 {
-			seen[client(token, fmt.Sprint("192.0.2.1:", port))] = true
-		}
-		if len(seen) > clientsEach || len(seen) < clientsEach/2 {
-			t.Errorf("token %q: 5000 connections are %d clients", token, len(seen))
-		}
-	}
-	if client("a", "192.0.2.1:5") == client("b", "192.0.2.1:5") || client("", "192.0.2.1:5") == client("", "192.0.2.2:5") {
-		t.Error("two senders are one client")
-	}
-	l.proxies = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
-	behind := func(proxy, from string) uint64 {
-		c := &call{r: httptest.NewRequest("GET", "/", nil), token: "a", who: &Principal{Role: roleTeam}}
-		c.r.RemoteAddr = proxy
-		c.r.Header.Set("X-Forwarded-For", from)
-		return l.client(c)
-	}
-	if behind("10.0.0.1:5", "192.0.2.1") != behind("10.0.0.2:77", "192.0.2.1") {
-		t.Error("over two connections of proxies one client is two")
-	}
-}
-
 // TestClientAddr: only proxies are believed about whom they forward for.
 func TestClientAddr(t *testing.T) {
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8")}

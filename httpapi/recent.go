@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/admit"
 	"cairn/fsm"
 )
 
@@ -60,7 +59,7 @@ func (r *recent[K, V]) get(ctx context.Context, key K, fetch func(context.Contex
 		r.fetching++
 		f = &fetched[V]{began: time.Now(), done: make(chan struct{}), expired: make(chan struct{})}
 		r.latest[key] = f
-		go r.run(admit.Patient(context.WithoutCancel(ctx)), key, f, fetch)
+		go r.run(context.WithoutCancel(ctx), key, f, fetch)
 	}
 	r.mu.Unlock()
 	if err := r.wait(ctx, f.done); err != nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
-	"cairn/cluster/door"
 	"cairn/fsm"
 )
 
@@ -137,7 +136,6 @@ type api struct {
 	asked      *rateLimit // of requests that are followed because they say so
 	slow       slowLog
 	gates      *gates
-	refusals   refusals
 	requestID  requestIDs
 	openAPI    func() []byte // made at the first request for it
 	scrape     http.Handler  // the metrics
@@ -187,6 +185,5 @@ func Server(addr string, h http.Handler) *http.Server {
 		WriteTimeout:      writeTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    MaxHeader,
-		ConnContext:       door.Context,
 	}
 }

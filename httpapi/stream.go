@@ -13,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/admit"
 	"cairn/fsm"
 )
 
@@ -72,7 +71,7 @@ func (a *api) stream(c *call, parse parser) error {
 	// came whole are judged all the same: each has its deadline, and write stops
 	// the work when the client does not take the answers. Lines wait for their turn:
 	// while they do no more are read, and so the client waits.
-	ctx, cancel := context.WithCancel(admit.Patient(context.WithoutCancel(c.r.Context())))
+	ctx, cancel := context.WithCancel(context.WithoutCancel(c.r.Context()))
 	s := &stream{
 		ctx: ctx, stop: cancel, stopping: a.Stopping, rc: rc, timeout: c.budget, parse: parse, allowed: a.stillValid(c.token),
 		queue: make(chan *slot, a.Window), ready: make(chan *slot), last: map[fsm.TeamID]*slot{},

@@ -3,8 +3,6 @@ package raftgroup
 import (
 	"sync"
 	"time"
-
-	"cairn/cluster/admit"
 )
 
 // Pacer makes the entries of this node's groups leave in waves. An entry alone
@@ -30,8 +28,7 @@ import (
 // entries take: a group that has lost its quorum leaves its one late entry behind
 // and stalls nobody for long.
 type Pacer struct {
-	now  func() time.Time
-	born time.Time // what ticks are counted from
+	now func() time.Time
 
 	mu    sync.Mutex
 	limit int          // waves
@@ -79,13 +76,7 @@ const (
 )
 
 // NewPacer returns a pacer that begins with one wave at a time.
-func NewPacer() *Pacer { return &Pacer{now: time.Now, born: time.Now(), limit: 1} }
-
-// untilTick is how long it is until what has gathered leaves: that of all of the node's groups together, like a
-// wave. Other nodes have other ticks.
-func (p *Pacer) untilTick() time.Duration {
-	return admit.GatherFor - p.now().Sub(p.born)%admit.GatherFor
-}
+func NewPacer() *Pacer { return &Pacer{now: time.Now, limit: 1} }
 
 // Acquire waits for the next wave and returns the function that ends this
 // entry's part in it; calling it again does nothing. done says whether the entry

@@ -2,19 +2,17 @@ package raftgroup
 
 import (
 	"context"
-	"iter"
+	"errors"
 	"sync"
 	"time"
 
-	"cairn/cluster/admit"
 	"cairn/cluster/tracing"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
 
 // Limits of one partition's queue. Beyond them a request is refused with
-// Overloaded, which means that nothing was done; so is what players ask for where the queue
-// stands (admit.Stands).
+// Overloaded, which means that nothing was done.
 const (
 	MaxQueued      = 16384   // requests waiting
 	MaxQueuedBytes = 8 << 20 // of commands waiting
@@ -22,8 +20,7 @@ const (
 
 // Queue feeds a partition's group. It is where commands become batches: the
 // next entry is everything that queued while the last one was being committed,
-// so batches grow with load and a lone request never waits. Only a crowd beside a
-// smaller hunt does (admit.Gathered): fewer entries leave the cores to that one.
+// so batches grow with load and a lone request never waits.
 //
 // Reads ride along. A read that joins the queue is answered once an entry
 // proposed after its arrival has been applied here: only then is it certain that
@@ -36,12 +33,9 @@ type Queue struct {
 	pacer  *Pacer
 	now    func() time.Time
 	events QueueEvents
-	naive  Naive
 
 	mu     sync.Mutex
 	items  []*item
-	crowd  [asks]int // of them, whose they are
-	urgent int       // of them, how many are not gathered
 	bytes  int
 	waited time.Duration // see TakeWait
 	closed bool
@@ -59,21 +53,9 @@ type QueueEvents struct {
 	Refused func(reason string)
 }
 
-// Whose a request is. Players' submissions and reads are counted apart, so that none keep the
-// other out.
-const (
-	own     = iota // the cluster's, and changes by organizers: it waits whoever else does
-	submits        // a submission
-	looks          // a read of one team
-	apart          // a submission that waits though the queue stands: see admit.Few
-	asks
-)
-
 // item is one request in the queue. A nil command is a read.
 type item struct {
 	command partition.Command
-	whose   int
-	urgent  bool // it is not gathered
 	size    int
 	at      time.Time // when it was admitted
 	clock   fsm.Time  // what the wall clock said then
@@ -88,17 +70,10 @@ type answer struct {
 	err    error
 }
 
-// Naive is what a queue can do without, for comparisons. The zero value is for
-// everything else.
-type Naive struct {
-	Entry     int  // commands in a log entry, at most; 0: what fits
-	Unbounded bool // no limit of the queue holds
-}
-
 // NewQueue starts the queue of a group. Close it before the group.
-func NewQueue(g *Group, p *Pacer, naive Naive, events QueueEvents) *Queue {
+func NewQueue(g *Group, p *Pacer, events QueueEvents) *Queue {
 	q := &Queue{
-		group: g, pacer: p, now: time.Now, events: events, naive: naive,
+		group: g, pacer: p, now: time.Now, events: events,
 		wake: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	go q.run()
@@ -152,13 +127,8 @@ func (q *Queue) Do(ctx context.Context, c partition.Command) (partition.Result, 
 
 // Read returns when this replica's state includes everything acknowledged
 // before the call. Errors are those of Do; none of them needs the read's outcome.
-func (q *Queue) Read(ctx context.Context) error { return q.read(ctx, own) }
-
-// Look is Read for what is asked about one team, mostly by its players.
-func (q *Queue) Look(ctx context.Context) error { return q.read(ctx, looks) }
-
-func (q *Queue) read(ctx context.Context, whose int) error {
-	r, err := q.start(ctx, nil, whose)
+func (q *Queue) Read(ctx context.Context) error {
+	r, err := q.Start(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -182,27 +152,18 @@ type Ride struct {
 	it *item
 }
 
+var errUntimely = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "this node has just started, and the others have yet to say whether its clock is right; nothing was done"}
+
 // Start is the first half of Do: it queues a command. Who has several queues
 // them all before waiting for the first.
 func (q *Queue) Start(ctx context.Context, c partition.Command) (Ride, error) {
-	whose := own
-	if _, played := c.(*partition.Submit); played {
-		whose = submits
-	}
-	return q.start(ctx, c, whose)
-}
-
-var errUntimely = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "this node has just started, and the others have yet to say whether its clock is right; nothing was done"}
-
-func (q *Queue) start(ctx context.Context, c partition.Command, whose int) (Ride, error) {
 	if !q.group.Leads() {
 		return Ride{}, q.group.notLeader()
 	}
 	if timely := q.group.conf.ClockValid; c != nil && timely != nil && !timely() {
 		return Ride{}, errUntimely
 	}
-	it := &item{command: c, whose: whose, size: weight(c), at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, answer: make(chan answer, 1)}
-	it.urgent = !admit.IsGathered(ctx)
+	it := &item{command: c, size: weight(c), at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, answer: make(chan answer, 1)}
 	return Ride{q, it}, q.admit(it)
 }
 
@@ -238,21 +199,13 @@ func (q *Queue) hasLeft(it *item) bool {
 
 func (q *Queue) admit(it *item) error {
 	q.mu.Lock()
-	full := !q.naive.Unbounded && (len(q.items) >= MaxQueued || q.bytes+it.size > MaxQueuedBytes)
-	stands := !q.naive.Unbounded && q.stands(it)
-	if stands && q.isBeside(it) {
-		it.whose, stands = apart, false
-	}
+	full := len(q.items) >= MaxQueued || q.bytes+it.size > MaxQueuedBytes
 	closed := q.closed
-	if !full && !stands && !closed {
+	if !full && !closed {
 		q.items = append(q.items, it)
-		q.crowd[it.whose]++
 		q.bytes += it.size
-		if it.urgent {
-			q.urgent++
-		}
 	}
-	first := len(q.items) == 1 || it.urgent && q.urgent == 1
+	first := len(q.items) == 1
 	q.mu.Unlock()
 	switch {
 	case closed:
@@ -260,36 +213,11 @@ func (q *Queue) admit(it *item) error {
 	case full:
 		q.refuse("queue_full")
 		return errFull
-	case stands: // whoever sent it counts that, unless it waits and comes again
-		return errFull
 	}
 	if first {
 		q.poke()
 	}
 	return nil
-}
-
-// stands reports whether a crowd of its kind keeps an item out. The caller holds mu.
-func (q *Queue) stands(it *item) bool {
-	return it.whose != own && len(q.items) > 0 && admit.Stands(q.crowd[it.whose], it.at.Sub(q.items[0].at))
-}
-
-// isBeside reports whether an item may wait though the queue stands: the crowd is another hunt's. The
-// caller holds mu.
-func (q *Queue) isBeside(it *item) bool {
-	c, submitted := it.command.(*partition.Submit)
-	return submitted && q.crowd[apart] < admit.MaxBeside && admit.Few(c.Hunt, q.submitted())
-}
-
-// submitted are the hunts of the submissions that wait. The caller holds mu.
-func (q *Queue) submitted() iter.Seq[fsm.HuntID] {
-	return func(yield func(fsm.HuntID) bool) {
-		for _, it := range q.items {
-			if c, is := it.command.(*partition.Submit); is && !yield(c.Hunt) {
-				return
-			}
-		}
-	}
 }
 
 func (q *Queue) refuse(reason string) {
@@ -311,7 +239,7 @@ func (q *Queue) run() {
 	var batch partition.Batch
 	for range q.wake {
 		for q.Depth() > 0 {
-			release := q.turn()
+			release := q.pacer.Acquire()
 			done := false
 			if items := q.take(&batch); len(items) > 0 {
 				done = q.commit(&batch, items)
@@ -322,31 +250,6 @@ func (q *Queue) run() {
 			return
 		}
 	}
-}
-
-// turn waits until the next entry may leave, and returns what Pacer.Acquire does. What is gathered waits for the
-// node's next tick, or for somebody who is not and takes it along. Ticks are a pace of their own: in a wave
-// their large entries would make the others wait.
-func (q *Queue) turn() (release func(done bool)) {
-	var tick <-chan time.Time
-	for !q.hurries() {
-		if tick == nil {
-			tick = time.After(q.pacer.untilTick())
-		}
-		select {
-		case <-q.wake:
-		case <-tick:
-			return func(bool) {}
-		}
-	}
-	return q.pacer.Acquire()
-}
-
-// hurries reports whether what waits is not to gather any more.
-func (q *Queue) hurries() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.urgent > 0 || q.closed
 }
 
 // isOver reports whether nothing is left and nothing comes: who was admitted just before the end
@@ -369,11 +272,8 @@ func (q *Queue) take(b *partition.Batch) (items []*item) {
 	}
 	n := 0
 	for _, it := range q.items {
-		if q.naive.Entry > 0 && len(items) == q.naive.Entry {
-			break
-		}
 		if err := it.ctx.Err(); err != nil {
-			if !admit.HungUp(err, q.now().Sub(it.at)) {
+			if errors.Is(err, context.DeadlineExceeded) {
 				q.refuse("deadline")
 			}
 			it.answer <- answer{err: errLate}
@@ -387,10 +287,6 @@ func (q *Queue) take(b *partition.Batch) (items []*item) {
 			it.left = true
 		}
 		q.bytes -= it.size
-		q.crowd[it.whose]--
-		if it.urgent {
-			q.urgent--
-		}
 		n++
 	}
 	q.items = append(q.items[:0:0], q.items[n:]...)

@@ -3,16 +3,13 @@ package raftgroup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/admit"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -56,10 +53,7 @@ type queued struct {
 	}
 }
 
-func newQueued(t *testing.T, p *Pacer) *queued { return newQueuedOf(t, p, Naive{}) }
-
-// newQueuedOf can do without some of what a queue does.
-func newQueuedOf(t *testing.T, p *Pacer, naive Naive) *queued {
+func newQueued(t *testing.T, p *Pacer) *queued {
 	t.Helper()
 	s := &queued{w: newWorld(), g: &game{m: partition.New(), checkpoints: map[uint64]int{}}}
 	lead := newMember(0)
@@ -78,7 +72,7 @@ func newQueuedOf(t *testing.T, p *Pacer, naive Naive) *queued {
 		t.Fatal(err)
 	}
 	until(t, lead.group.Leads)
-	s.q = NewQueue(lead.group, p, naive, QueueEvents{
+	s.q = NewQueue(lead.group, p, QueueEvents{
 		Committed: func(n int, waited time.Duration) {
 			s.ev.Lock()
 			defer s.ev.Unlock()
@@ -169,35 +163,6 @@ func TestQueuedAlone(t *testing.T) {
 	})
 }
 
-// TestBoundedEntries: with a bound an entry holds no more, and nothing is lost.
-func TestBoundedEntries(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newQueuedOf(t, NewPacer(), Naive{Entry: 3})
-		defer s.close(t)
-		s.joined(t)
-		var all sync.WaitGroup
-		for range 100 {
-			all.Go(func() {
-				if _, err := s.q.Do(t.Context(), submit("k")); err != nil {
-					t.Error(err)
-				}
-			})
-		}
-		all.Wait()
-		s.ev.Lock()
-		defer s.ev.Unlock()
-		sum := 0
-		for _, n := range s.ev.sizes {
-			if sum += n; n > 3 {
-				t.Errorf("an entry holds %d commands, at most 3 may be", n)
-			}
-		}
-		if sum != 101 { // with the one that made the partition
-			t.Errorf("%d commands were committed, want 101", sum)
-		}
-	})
-}
-
 // TestReadsShareABarrier: reads alone cost one empty entry together, change
 // nothing, and a leader that was cut off answers none of them.
 func TestReadsShareABarrier(t *testing.T) {
@@ -233,110 +198,11 @@ func TestReadsShareABarrier(t *testing.T) {
 // not fit is refused at once, what waited past its deadline was never proposed.
 func TestQueueIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		got, refused := fill(t, Naive{})
+		got, refused := fill(t)
 		if got[fsm.OutcomeUnknown] > partition.MaxBatch || got[fsm.Overloaded]+got[fsm.OutcomeUnknown] != moreThanWait {
 			t.Errorf("outcomes: %v", got)
 		}
 		if refused["queue_full"] < partition.MaxBatch || refused["deadline"] < MaxQueued/2 || refused["queue_full"]+refused["deadline"] != got[fsm.Overloaded] {
-			t.Errorf("refused or dropped: %v", refused)
-		}
-	})
-}
-
-// TestQueueStands: where a crowd of submissions waits since half a second, one more is refused at
-// once. Reads, and a few submissions, wait on.
-func TestQueueStands(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newQueued(t, NewPacer())
-		defer s.close(t)
-		s.joined(t)
-		s.w.isolate("n0", true)
-		var all sync.WaitGroup
-		join := func(n int) {
-			for range n {
-				all.Go(func() {
-					if _, err := s.q.Do(t.Context(), submit("k")); err != nil {
-						t.Error(err)
-					}
-				})
-			}
-			synctest.Wait()
-		}
-		join(1) // is on its way
-		join(10)
-		time.Sleep(600 * time.Millisecond)
-		join(54)
-		if d := s.q.Depth(); d != 64 {
-			t.Fatalf("%d wait, want 64", d)
-		}
-		if _, err := s.q.Do(t.Context(), submit("k")); fsm.KindOf(err) != fsm.Overloaded {
-			t.Errorf("one more: %v", err)
-		}
-		s.besideTheCrowd(t, &all)
-		look := func() {
-			if err := s.q.Look(t.Context()); err != nil {
-				t.Errorf("a read: %v", err)
-			}
-		}
-		for range 64 {
-			all.Go(look)
-		}
-		synctest.Wait()
-		if err := s.q.Look(t.Context()); fsm.KindOf(err) != fsm.Overloaded {
-			t.Errorf("a read beside a crowd of them: %v", err)
-		}
-		all.Go(func() {
-			if err := s.q.Read(t.Context()); err != nil {
-				t.Errorf("a read of the cluster's own: %v", err)
-			}
-		})
-		synctest.Wait()
-		s.w.isolate("n0", false)
-		all.Wait()
-		if _, err := s.q.Do(t.Context(), submit("k")); err != nil {
-			t.Errorf("afterwards: %v", err)
-		}
-	})
-}
-
-// besideTheCrowd has submissions of hunts that have no crowd join a queue that stands: a few of each, and
-// not any number of all. They tell all when they are done.
-func (s *queued) besideTheCrowd(t *testing.T, all *sync.WaitGroup) {
-	quiet := func(hunt string) error {
-		c := submit("k")
-		c.Hunt = fsm.HuntID(hunt)
-		_, err := s.q.Do(t.Context(), c)
-		return err
-	}
-	for range 4 { // of a hunt that has no crowd
-		all.Go(func() {
-			if err := quiet("quiet"); err != nil {
-				t.Errorf("beside another hunt's crowd: %v", err)
-			}
-		})
-	}
-	synctest.Wait()
-	if err := quiet("quiet"); fsm.KindOf(err) != fsm.Overloaded {
-		t.Errorf("the fifth of a hunt: %v", err)
-	}
-	var refused atomic.Int64
-	for i := range 100 {
-		all.Go(func() {
-			if quiet(fmt.Sprint(i)) != nil {
-				refused.Add(1)
-			}
-		})
-	}
-	synctest.Wait()
-	if n := refused.Load(); n != 4+100-admit.MaxBeside {
-		t.Errorf("of 100 other hunts %d were kept out", n)
-	}
-}
-
-// TestUnboundedQueue: what a benchmark compares with refuses nobody, and all wait in vain.
-func TestUnboundedQueue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		if _, refused := fill(t, Naive{Unbounded: true}); refused["queue_full"] > 0 || refused["deadline"] < MaxQueued {
 			t.Errorf("refused or dropped: %v", refused)
 		}
 	})
@@ -348,8 +214,8 @@ const moreThanWait = MaxQueued + 2*partition.MaxBatch
 
 // fill asks a leader that cannot commit, for a second, and returns how many got each answer
 // and how many the queue refused or dropped, by reason.
-func fill(t *testing.T, naive Naive) (got map[fsm.Kind]int, refused map[string]int) {
-	s := newQueuedOf(t, NewPacer(), naive)
+func fill(t *testing.T) (got map[fsm.Kind]int, refused map[string]int) {
+	s := newQueued(t, NewPacer())
 	defer s.close(t)
 	s.joined(t)
 	s.w.isolate("n0", true)

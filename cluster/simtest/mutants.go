@@ -139,14 +139,14 @@ var Mutants = []Mutant{
 	{
 		"verify-leader", "a default read asks raft whether this replica leads (VerifyLeader), instead of riding the log",
 		[]Change{{
-			"cluster/raftgroup/queue.go", "	r, err := q.start(ctx, nil, whose)\n",
+			"cluster/raftgroup/queue.go", "	r, err := q.Start(ctx, nil)\n",
 			`	if mutant.On("verify-leader") {
 		if !q.group.Leads() || q.group.await(q.group.raft.VerifyLeader()) != nil {
 			return q.group.notLeader()
 		}
 		return nil
 	}
-	r, err := q.start(ctx, nil, whose)
+	r, err := q.Start(ctx, nil)
 `,
 		}},
 	},
@@ -160,7 +160,6 @@ var Mutants = []Mutant{
 		var rest []*item
 		for _, it := range q.items {
 			if it.command == nil {
-				q.crowd[it.whose]--
 				it.answer <- answer{}
 			} else {
 				rest = append(rest, it)

@@ -80,9 +80,6 @@ func New() *Cluster {
 	return c
 }
 
-// Retry is when whoever is refused is to come back, if nothing else is said.
-const Retry = 3 * time.Second
-
 // Calls is how often a method was called.
 func (c *Cluster) Calls(method string) int {
 	c.mu.Lock()
@@ -121,17 +118,6 @@ func (c *Cluster) must(cmd partition.Command) {
 		panic(r.Err)
 	}
 }
-
-// Overloaded implements httpapi.Play.
-func (c *Cluster) Overloaded(fsm.HuntID, fsm.TeamID, time.Duration) error {
-	return c.enter(context.Background(), "Overloaded")
-}
-
-// Retry implements httpapi.Play: it is [Retry].
-func (c *Cluster) Retry(fsm.HuntID, cluster.Consistency, uint64) time.Duration { return Retry }
-
-// InTime implements httpapi.Play: no hunt is about to end.
-func (c *Cluster) InTime(_ fsm.HuntID, after time.Duration) time.Duration { return after }
 
 // Now implements httpapi.Play: the time of the last command.
 func (c *Cluster) Now() fsm.Time {

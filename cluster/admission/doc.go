@@ -1,0 +1,34 @@
+// Package admission protects a node from overload. It has three mechanisms, and every
+// other queue or buffer in the system has only a plain bound.
+//
+//  1. RateLimiter limits the request rate of each principal.
+//  2. Scheduler limits the requests in flight and orders those that wait.
+//  3. Reject and the scheduler's backoff give each rejection a jittered retry delay.
+//
+// Only the node that receives a request from a client admits it. Forwarded requests
+// and the cluster's own traffic bypass the scheduler.
+//
+// # Scheduler
+//
+// The concurrency limit adapts to latency: it falls while most writes and linearizable
+// reads take longer than 250 ms, and rises while they are faster and requests are
+// queued. The target is generous because throughput comes from batching, and a limit
+// that kept latency near its minimum would keep log entries small. The cost is that a
+// cluster whose commits always take longer than the target runs at MinLimit.
+//
+// Requests are grouped into lanes by partition and class. A lane may hold only as many
+// permits as are still free (the dynamic threshold of Choudhury and Hahne, 1998). One
+// busy lane thus gets half of the limit and n busy lanes get 1/(n+1) each, so partitions
+// without a leader cannot take all permits, and no failure detection is needed. The same
+// rule keeps an import from starving players, and the reverse.
+//
+// Within a lane, requests wait in a fair queue: round robin over hunts, then over the
+// teams of a hunt, then first in, first out. A request that has waited for MaxWait is
+// rejected. Nothing is rejected on a prediction.
+//
+// Invariants:
+//
+//  1. A rejected request was never started, so a retry is safe.
+//  2. A lane has waiters only while it is at its cap.
+//  3. At most MaxQueued requests wait, not counting the Bulk class.
+package admission

@@ -1,0 +1,64 @@
+package admission
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"cairn/fsm"
+)
+
+const (
+	// A retry delay is uniform between minRetry and a ceiling, which is in the range
+	// from minCeiling to maxCeiling.
+	minRetry   = time.Second
+	minCeiling = 2 * time.Second
+	maxCeiling = 32 * time.Second
+
+	backoffWindow = time.Second
+	// admittedPerRejected is the lowest tolerated ratio of admissions to rejections. A
+	// rejection costs up to half as much CPU time as a submission.
+	admittedPerRejected = 10
+)
+
+// Reject returns the Overloaded error for a request that exceeds a plain bound. Its
+// retry delay is between one and two seconds.
+func Reject(message string) *fsm.Error { return reject(message, minCeiling) }
+
+func reject(message string, ceiling time.Duration) *fsm.Error {
+	return &fsm.Error{Kind: fsm.Overloaded, Msg: message, After: minRetry + rand.N(ceiling-minRetry)}
+}
+
+// backoff adapts the ceiling of the retry delay so that rejecting retries does not use
+// up the node's capacity. The ceiling doubles after each window with too many
+// rejections, and falls by a quarter after any other window.
+type backoff struct {
+	ceiling            time.Duration
+	start              time.Time // of the current window
+	admitted, rejected int       // in the current window
+}
+
+func (b *backoff) admit(now time.Time) {
+	b.advance(now)
+	b.admitted++
+}
+
+func (b *backoff) reject(now time.Time, message string) error {
+	b.advance(now)
+	b.rejected++
+	return reject(message, b.ceiling)
+}
+
+func (b *backoff) advance(now time.Time) {
+	windows := now.Sub(b.start) / backoffWindow
+	if windows == 0 {
+		return
+	}
+	if b.rejected*admittedPerRejected > b.admitted {
+		b.ceiling = min(2*b.ceiling, maxCeiling)
+		windows--
+	}
+	for ; windows > 0 && b.ceiling > minCeiling; windows-- {
+		b.ceiling = max(b.ceiling*3/4, minCeiling)
+	}
+	b.start, b.admitted, b.rejected = now, 0, 0
+}

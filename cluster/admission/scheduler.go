@@ -1,0 +1,302 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/fsm"
+)
+
+// Class says how a request is scheduled. Each class has its own lanes.
+type Class uint8
+
+const (
+	// Player is an interactive write or linearizable read.
+	Player Class = iota
+	// Bulk is one item of an import. It waits until its context ends, which applies
+	// backpressure to the sender. The caller must bound the number of such requests.
+	Bulk
+	// StaleRead is a read that does not wait for the log. Its latency does not affect
+	// the concurrency limit.
+	StaleRead
+	// Operator is a change by an organizer or admin. It may exceed the concurrency limit
+	// by OperatorReserve requests per partition.
+	Operator
+)
+
+// AllPartitions is the partition of a request that fans out.
+const AllPartitions = fsm.PartitionID(math.MaxUint16)
+
+// Limits of a scheduler.
+const (
+	// MaxWait is how long a request may be queued before it is rejected.
+	MaxWait = time.Second
+	// MaxQueued is how many requests may be queued. One more displaces the newest
+	// request of the team with the most requests, in the largest hunt of the longest lane.
+	MaxQueued = 4096
+	// OperatorReserve is the lowest cap of an Operator lane. Other lanes have a lowest
+	// cap of one.
+	OperatorReserve = 8
+)
+
+// Reasons passed to Config.Rejected.
+const (
+	ReasonQueueFull = "queue_full" // a queue or another bound was full
+	ReasonDeadline  = "deadline"   // the request was queued for too long
+	ReasonRate      = "rate"       // the principal exceeded its rate limit
+)
+
+// Request describes a request to the scheduler. Hunt and Team may be empty.
+type Request struct {
+	Class     Class
+	Hunt      fsm.HuntID
+	Team      fsm.TeamID
+	Partition fsm.PartitionID
+}
+
+// Config configures a Scheduler. The callbacks may be nil and must not block.
+type Config struct {
+	// Admitted receives the queueing time of each admitted request that is not Bulk.
+	Admitted func(waited time.Duration)
+	// Rejected receives the reason of each rejection. A request that its client cancels
+	// is not reported.
+	Rejected func(reason string)
+}
+
+// Scheduler limits the client requests that a node has in flight. It is safe for
+// concurrent use and starts no goroutines.
+type Scheduler struct {
+	conf Config
+
+	mu       sync.Mutex
+	limit    adaptiveLimit
+	backoff  backoff
+	lanes    map[laneKey]*lane // never shrinks: four per partition at most
+	backlog  []*lane           // the lanes that have waiters
+	inFlight int
+	queued   int // waiters that count against MaxQueued
+}
+
+type laneKey struct {
+	partition fsm.PartitionID
+	class     Class
+}
+
+// lane holds the requests of one class to one partition.
+type lane struct {
+	class    Class
+	inFlight int
+	queue    fairQueue
+}
+
+// waiter is a queued request.
+type waiter struct {
+	lane   *lane
+	leaf   *fairQueue // nil once it has left the queue
+	result chan error // receives nil for a permit, or the rejection
+}
+
+// NewScheduler returns an idle scheduler.
+func NewScheduler(conf Config) *Scheduler {
+	if conf.Admitted == nil {
+		conf.Admitted = func(time.Duration) {}
+	}
+	if conf.Rejected == nil {
+		conf.Rejected = func(string) {}
+	}
+	return &Scheduler{
+		conf: conf, limit: adaptiveLimit{value: initialLimit}, backoff: backoff{ceiling: minCeiling},
+		lanes: map[laneKey]*lane{},
+	}
+}
+
+// Stats is a snapshot of a scheduler's state.
+type Stats struct {
+	Limit    int // the concurrency limit
+	InFlight int // permits held
+	Queued   int // waiting requests of all classes
+}
+
+// Stats returns the current state.
+func (s *Scheduler) Stats() Stats {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	stats := Stats{Limit: s.limit.value, InFlight: s.inFlight}
+	for _, l := range s.backlog {
+		stats.Queued += l.queue.size
+	}
+	return stats
+}
+
+// Do runs f with a permit, and returns the error of Acquire or of f. It releases the
+// permit even if f panics.
+func (s *Scheduler) Do(ctx context.Context, r Request, f func() error) error {
+	permit, err := s.Acquire(ctx, r)
+	if err != nil {
+		return err
+	}
+	err = errPanicked
+	defer func() { permit.Release(err) }()
+	err = f()
+	return err
+}
+
+var errPanicked = errors.New("request panicked")
+
+// Acquire blocks until a permit is free. It returns an Overloaded error with a retry
+// delay if the request has waited for MaxWait, was displaced from a full queue, or ctx
+// has ended. The caller must release the permit exactly once.
+func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
+	arrived := time.Now()
+	granted := arrived
+	l, w := s.enter(r, arrived)
+	if w != nil {
+		if err := s.await(ctx, w); err != nil {
+			return Permit{}, err
+		}
+		granted = time.Now()
+	}
+	if r.Class != Bulk {
+		s.conf.Admitted(granted.Sub(arrived))
+	}
+	return Permit{s, l, granted}, nil
+}
+
+// enter grants a permit in the request's lane, or queues the request and returns its waiter.
+func (s *Scheduler) enter(r Request, now time.Time) (*lane, *waiter) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key := laneKey{r.Partition, r.Class}
+	l := s.lanes[key]
+	if l == nil {
+		l = &lane{class: r.Class}
+		s.lanes[key] = l
+	}
+	if s.belowCap(l) {
+		s.grant(l, now)
+		return l, nil
+	}
+	w := &waiter{lane: l, result: make(chan error, 1)}
+	if w.leaf = l.queue.push(w, string(r.Hunt), string(r.Team)); l.queue.size == 1 {
+		s.backlog = append(s.backlog, l)
+	}
+	if l.class != Bulk {
+		s.queued++
+	}
+	if s.queued > MaxQueued {
+		s.shed(s.longestLane().queue.victim(), ReasonQueueFull, now)
+	}
+	return l, w
+}
+
+func (s *Scheduler) await(ctx context.Context, w *waiter) error {
+	var timeout <-chan time.Time
+	if w.lane.class != Bulk {
+		t := time.NewTimer(MaxWait)
+		defer t.Stop()
+		timeout = t.C
+	}
+	select {
+	case err := <-w.result:
+		return err
+	case <-timeout:
+	case <-ctx.Done():
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case w.leaf == nil: // granted or displaced in the meantime
+	case errors.Is(ctx.Err(), context.Canceled):
+		s.dequeue(w)
+		return Reject("the request was canceled while queued and was not applied")
+	default:
+		s.shed(w, ReasonDeadline, time.Now())
+	}
+	return <-w.result
+}
+
+// Permit is the right to have one request in flight.
+type Permit struct {
+	scheduler *Scheduler
+	lane      *lane
+	granted   time.Time
+}
+
+// Release returns the permit. err is the outcome of the request.
+func (p Permit) Release(err error) {
+	s, now := p.scheduler, time.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p.lane.inFlight--
+	s.inFlight--
+	// Failures are not sampled: a request that waited in vain for a leader says nothing
+	// about load.
+	if err == nil && p.lane.class != StaleRead {
+		s.limit.observe(now, now.Sub(p.granted), p.lane.queue.size > 0)
+	}
+	for l := s.nextLane(); l != nil; l = s.nextLane() {
+		w := l.queue.next()
+		s.dequeue(w)
+		s.grant(l, now)
+		w.result <- nil
+	}
+}
+
+// The methods below require s.mu.
+
+// belowCap reports whether l may take one more permit.
+func (s *Scheduler) belowCap(l *lane) bool {
+	reserve := 1
+	if l.class == Operator {
+		reserve = OperatorReserve
+	}
+	return l.inFlight < max(s.limit.value-s.inFlight, reserve)
+}
+
+func (s *Scheduler) grant(l *lane, now time.Time) {
+	l.inFlight++
+	s.inFlight++
+	s.backoff.admit(now)
+}
+
+// nextLane returns the lane with the fewest permits among those that have waiters and
+// are below their cap, or nil.
+func (s *Scheduler) nextLane() (next *lane) {
+	for _, l := range s.backlog {
+		if s.belowCap(l) && (next == nil || l.inFlight < next.inFlight) {
+			next = l
+		}
+	}
+	return next
+}
+
+// longestLane returns the lane with the most waiters that count against MaxQueued.
+func (s *Scheduler) longestLane() (longest *lane) {
+	for _, l := range s.backlog {
+		if l.class != Bulk && (longest == nil || l.queue.size > longest.queue.size) {
+			longest = l
+		}
+	}
+	return longest
+}
+
+func (s *Scheduler) dequeue(w *waiter) {
+	w.leaf.remove()
+	w.leaf = nil
+	if w.lane.class != Bulk {
+		s.queued--
+	}
+	if w.lane.queue.size == 0 {
+		s.backlog = slices.DeleteFunc(s.backlog, func(l *lane) bool { return l == w.lane })
+	}
+}
+
+func (s *Scheduler) shed(w *waiter, reason string, now time.Time) {
+	s.dequeue(w)
+	s.conf.Rejected(reason)
+	w.result <- s.backoff.reject(now, "the node is overloaded; the request was not applied")
+}
