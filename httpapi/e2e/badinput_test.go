@@ -56,7 +56,7 @@ func TestBadInput(t *testing.T) {
 		{"team's token organizes", "GET", hunts + "/bad/stats", tokens["t1"], "", 403, "forbidden", "token"},
 		{"forged token", "GET", mine, forged(tokens["t1"]), "", 401, "unauthenticated", "token"},
 		{"no token", "GET", mine, "", "", 401, "unauthenticated", "token"},
-		{"body over 1 MiB", "POST", teams, admin, `{"id":"new","name":"` + strings.Repeat("x", 1<<20) + `"}`, 413, "too_large", "1048576"},
+		{"body over the limit", "POST", teams, admin, `{"id":"new","name":"` + strings.Repeat("x", 1<<20) + `"}`, 413, "too_large", "8192"},
 	} {
 		t.Run(strings.ReplaceAll(r.name, " ", "_"), func(t *testing.T) {
 			headers := []string{"If-Match", "*", "Idempotency-Key", "bad"}
