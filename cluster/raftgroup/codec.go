@@ -12,16 +12,16 @@ import (
 // Limits of a decoded message.
 const (
 	maxReplicaName = 128
-	maxEntries     = 128       // of one append
-	maxEntryData   = 1 << 20   // of one entry
-	maxConfig      = 256 << 10 // an encoded configuration
+	maxEntries     = 128       // per AppendEntries
+	maxEntryData   = 1 << 20   // bytes per entry
+	maxConfig      = 256 << 10 // bytes per encoded configuration
 )
 
-// envelope opens every Raft message between two replicas:
+// envelope is the prefix of every Raft message:
 //
-//	string  to     replica the message is for: another incarnation refuses it
-//	string  from   replica that sends it
-//	varint  sent   sender's wall clock, microseconds: bounds the age of stale reads
+//	string  to     destination replica; any other incarnation rejects the message
+//	string  from   source replica
+//	varint  sent   sender's wall clock in microseconds; bounds the age of stale reads
 //	...            the message
 type envelope struct {
 	to, from string
@@ -38,7 +38,7 @@ func readEnvelope(r *wire.Reader) envelope {
 	return envelope{r.String(maxReplicaName), r.String(maxReplicaName), fsm.Time(r.Varint())}
 }
 
-// header is the part of every Raft message that the envelope already tells.
+// header builds the Raft RPC header, which is not sent separately.
 func (e envelope) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(e.from), Addr: []byte(e.from)}
 }
@@ -58,7 +58,7 @@ func appendLog(w *wire.Writer, l *raft.Log) {
 
 func readLog(r *wire.Reader) *raft.Log {
 	l := &raft.Log{Index: r.Uvarint(), Term: r.Uvarint(), Type: raft.LogType(r.U8())}
-	// The reader's buffer is the connection's: raft keeps entries, so copy.
+	// Raft retains entries, and the buffer belongs to the connection, so copy.
 	l.Data = append([]byte(nil), r.Bytes(maxEntryData)...)
 	if ext := r.Bytes(maxEntryData); len(ext) > 0 {
 		l.Extensions = append([]byte(nil), ext...)
@@ -134,7 +134,7 @@ func readPreVote(r *wire.Reader, e envelope) *raft.RequestPreVoteRequest {
 	}
 }
 
-// A vote and a pre-vote are answered alike: term, granted.
+// appendGrant encodes the response to a vote or pre-vote request.
 func appendGrant(w *wire.Writer, term uint64, granted bool) {
 	w.Uvarint(term)
 	w.Bool(granted)

@@ -64,10 +64,10 @@ func TestLargestConfiguration(t *testing.T) {
 	envelope{"a.1", "b.2", 7}.append(&w)
 	appendSnapshotRequest(&w, q)
 	var sent bytes.Buffer
-	if err := writeHead(&sent, w.B); err != nil {
+	if err := writeHeader(&sent, w.B); err != nil {
 		t.Fatal(err)
 	}
-	head, err := readHead(&sent)
+	head, err := readHeader(&sent)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,109 +12,112 @@ import (
 	"cairn/cluster/cores"
 )
 
-// Snapshots are taken when the log has grown enough to pay for writing the
-// whole state: by bytes, because entries are batches of very different size,
-// and by entries, because each costs time at a restart.
+// A snapshot is taken when the log has grown enough to justify writing the whole state. Growth is
+// measured in bytes, because batches vary widely in size, and in entries, because each one slows a
+// restart.
+//
+// The entry threshold scales with the size of the last snapshot, because read barriers add entries
+// without changing the state.
 const (
-	snapshotEvery = 5 * time.Second // how often growth is looked at
-	snapshotAgain = time.Minute     // after one that failed: a full disk is not to be kept busy
-	snapshotBytes = 8 << 20         // applied since the last one
-	snapshotTimes = 4               // entries since the last one, for each that is kept behind it,
-	snapshotShare = 1 << 10         // and for so many bytes of it, since reads are entries too and change nothing,
-	snapshotMost  = 4               // but no more than so many times as many
+	snapshotCheckInterval = 5 * time.Second // between checks of the log's growth
+	snapshotRetryDelay    = time.Minute     // after a failure, to spare a full disk
+	snapshotBytes         = 8 << 20         // minimum byte threshold
+	snapshotMinFactor     = 4               // minimum entry threshold, as a multiple of Config.Trailing
+	snapshotBytesPerEntry = 1 << 10         // snapshot bytes per entry of the threshold
+	snapshotMaxFactor     = 4               // maximum entry threshold, as a multiple of the minimum
 )
 
 func (g *Group) snapshotLoop(ctx context.Context) {
 	defer g.running.Done()
 	g.rememberSnapshot()
-	wait := time.Duration(snapshotEvery)
+	wait := time.Duration(snapshotCheckInterval)
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(cores.Next(wait, g.conf.Phase)):
 		}
-		wait = snapshotEvery
+		wait = snapshotCheckInterval
 		select {
-		case <-g.snaps.unread:
-			g.conf.Logger.Error("the newest snapshot cannot be read: writing another one", "group", g.conf.Name)
-			_, _, _ = g.Propose(nil) // a leader's: raft takes no snapshot where nothing was applied since the start
+		case <-g.snaps.unreadable:
+			g.conf.Logger.Error("the newest snapshot is unreadable; writing a new one", "group", g.conf.Name)
+			_, _, _ = g.Propose(nil) // Raft takes no snapshot until an entry has been applied since startup
 		default:
-			if !g.grown() {
+			if !g.snapshotDue() {
 				continue
 			}
 		}
 		if g.Snapshot() != nil {
-			wait = snapshotAgain
+			wait = snapshotRetryDelay
 		}
 	}
 }
 
-// openings are raft's snapshots, which tell of one that cannot be opened. The state in
-// memory is whole; a leader without a snapshot can fill nobody, and one that starts again
-// has lost its replica.
-type openings struct {
+// watchedSnapshots signals when Raft fails to list or open a snapshot, so that a new one is
+// written from the intact in-memory state. Without a readable snapshot, a leader cannot initialize
+// followers and a restart loses the replica.
+type watchedSnapshots struct {
 	raft.SnapshotStore
-	unread chan struct{}
+	unreadable chan struct{}
 }
 
-func newOpenings(s raft.SnapshotStore) openings { return openings{s, make(chan struct{}, 1)} }
+func newWatchedSnapshots(s raft.SnapshotStore) watchedSnapshots {
+	return watchedSnapshots{s, make(chan struct{}, 1)}
+}
 
-// List lists for raft, which opens what it is offered.
-func (o openings) List() ([]*raft.SnapshotMeta, error) {
+func (o watchedSnapshots) List() ([]*raft.SnapshotMeta, error) {
 	list, err := o.SnapshotStore.List()
-	return list, o.note(err)
+	return list, o.signal(err)
 }
 
-// Open opens a snapshot for raft.
-func (o openings) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+func (o watchedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, content, err := o.SnapshotStore.Open(id)
-	return meta, content, o.note(err)
+	return meta, content, o.signal(err)
 }
 
-func (o openings) note(err error) error {
+func (o watchedSnapshots) signal(err error) error {
 	if err != nil {
 		select {
-		case o.unread <- struct{}{}:
+		case o.unreadable <- struct{}{}:
 		default:
 		}
 	}
 	return err
 }
 
-// grown reports whether a snapshot pays: the log behind the last one is large,
-// and larger than half of that snapshot.
-func (g *Group) grown() bool {
-	if g.overtaken.Load() {
+// snapshotDue reports whether the log since the last snapshot exceeds the byte or the entry
+// threshold. The byte threshold is at least half the size of that snapshot.
+func (g *Group) snapshotDue() bool {
+	if g.snapshotOutdated.Load() {
 		return true
 	}
 	size, index := int64(0), uint64(0)
 	if last := g.LastSnapshot(); last != nil {
 		size, index = last.Size, last.Index
 	}
-	least := snapshotTimes * uint64(g.conf.Trailing)
-	entries := min(max(least, uint64(size)/snapshotShare), snapshotMost*least)
-	late := func(n uint64) uint64 { return later(n, g.conf.Replica.Incarnation) }
-	return uint64(g.fsm.bytes.Load()) > late(uint64(max(snapshotBytes, size/2))) || g.Applied()-min(index, g.Applied()) > late(entries)
+	minimum := snapshotMinFactor * uint64(g.conf.Trailing)
+	entries := min(max(minimum, uint64(size)/snapshotBytesPerEntry), snapshotMaxFactor*minimum)
+	staggered := func(n uint64) uint64 { return stagger(n, g.conf.Replica.Incarnation) }
+	return uint64(g.fsm.bytes.Load()) > staggered(uint64(max(snapshotBytes, size/2))) || g.Applied()-min(index, g.Applied()) > staggered(entries)
 }
 
-// later is up to half as much again, another part of that for each replica. Partitions with as much
-// to do would else all write their snapshots at once, and each on all of its nodes.
-func later(n, incarnation uint64) uint64 {
-	const golden = 0x9e3779b97f4a7c15 // 2^64 over the golden ratio: its multiples are spread evenly
+// stagger increases n by up to 50%, depending on the incarnation. Otherwise equally loaded
+// partitions would take their snapshots at the same time, on all replicas.
+func stagger(n, incarnation uint64) uint64 {
+	const golden = 0x9e3779b97f4a7c15 // 2^64 divided by the golden ratio; its multiples are evenly distributed
 	return n + n/2*(incarnation*golden>>56)/256
 }
 
-// Snapshot writes the machine's state and cuts the log behind it. The machine
-// goes on meanwhile.
+// Snapshot saves the machine's state and compacts the log. Entries continue to be applied
+// meanwhile.
 //
-// A snapshot that this replica was sent while it wrote its own is newer, and raft takes its
-// own for the newest all the same (hashicorp/raft issue 248): as a leader it would not know the
-// term of the entry before its log, and send whoever it fills the same snapshot for ever. One
-// more mends that.
+// If a newer snapshot is installed while this one is being written, Raft still records the local
+// one as the newest (hashicorp/raft issue 248). As leader it would then not know the term of the
+// entry preceding its log, and would resend the same snapshot forever. A second snapshot corrects
+// this.
 func (g *Group) Snapshot() error {
 	err := g.snapshot()
-	if err == nil && g.overtaken.Load() {
+	if err == nil && g.snapshotOutdated.Load() {
 		err = g.snapshot()
 	}
 	return err
@@ -127,7 +130,7 @@ func (g *Group) snapshot() error {
 		return nil
 	}
 	if err != nil {
-		g.conf.Logger.Warn("taking a snapshot failed, trying again", "group", g.conf.Name, "err", err)
+		g.conf.Logger.Warn("snapshot failed; will retry", "group", g.conf.Name, "err", err)
 		return err
 	}
 	if g.conf.OnSnapshot != nil {
@@ -136,7 +139,7 @@ func (g *Group) snapshot() error {
 	g.rememberSnapshot()
 	last, err := strconv.ParseUint(g.raft.Stats()["last_snapshot_index"], 10, 64)
 	newest := g.LastSnapshot()
-	g.overtaken.Store(err == nil && newest != nil && last < newest.Index)
+	g.snapshotOutdated.Store(err == nil && newest != nil && last < newest.Index)
 	return nil
 }
 
@@ -146,5 +149,5 @@ func (g *Group) rememberSnapshot() {
 	}
 }
 
-// LastSnapshot describes the newest snapshot; nil if there is none.
+// LastSnapshot returns the metadata of the newest snapshot, or nil if there is none.
 func (g *Group) LastSnapshot() *raft.SnapshotMeta { return g.snapshots.Load() }

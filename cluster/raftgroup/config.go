@@ -12,84 +12,82 @@ import (
 
 // Config describes one replica. All fields without a default are required.
 type Config struct {
-	// ID numbers the group on the wire and on disk.
+	// ID identifies the group on the wire and on disk.
 	ID uint32
-	// Name is for logs: "controller" or "p0007".
+	// Name identifies the group in logs, such as "controller" or "p0007".
 	Name string
 	// Replica is this member's name in the group.
 	Replica fsm.Replica
-	// Machine is the state; the group owns it from Open on.
+	// Machine is the replicated state. Open takes ownership of it.
 	Machine Machine
 	// Logs, Stable and Snapshots are the replica's storage.
 	Logs      raft.LogStore
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
-	// Link carries messages; Unsent is what its errors wrap when nothing was sent.
+	// Link carries messages. Its errors wrap Unsent when nothing was sent.
 	Link   Link
 	Unsent error
-	// Sends is shared by the node's groups: its capacity is how many snapshots the
-	// node sends at once, and others wait. Nil: no limit.
+	// SnapshotSlots is a semaphore, shared by the node's groups, that limits concurrent outgoing
+	// snapshots. Nil means no limit.
 	SnapshotSlots chan struct{}
-	// Timing of elections; the zero value means DefaultTiming.
+	// Timing holds the election timeouts. The zero value means DefaultTiming.
 	Timing Timing
-	// Trailing is how many entries the log keeps behind a snapshot, for followers that lag;
-	// zero means DefaultTrailing. There is a snapshot every four times as many, or earlier.
+	// Trailing is the number of entries kept after compaction for lagging followers. Zero means
+	// DefaultTrailing. It also scales the number of entries between snapshots, 4 to 24 times
+	// Trailing.
 	Trailing int
-	// Now is the wall clock, for the times of commands and of appends; nil is time.Now.
+	// Now is the wall clock that timestamps commands and messages. Nil means time.Now.
 	Now func() time.Time
-	// Timely reports whether Now can be relied on. Until then a Queue takes no commands, for
-	// time never runs back in a partition. Nil: always.
+	// ClockValid reports whether Now can be trusted. Until it can, a Queue rejects commands,
+	// because a partition's time never moves back. Nil means always.
 	ClockValid func() bool
 	// Phase shifts when heartbeats leave, see cores.Next.
 	Phase time.Duration
-	// Logger receives what raft logs, at its own levels.
+	// Logger receives the library's log messages.
 	Logger *slog.Logger
-	// Fatal is told when the replica cannot go on; it must not return normally
-	// in production (the process ends).
+	// Fatal is called when the replica cannot continue. In production it must end the process.
 	Fatal func(error)
-	// OnLeader is called, never concurrently, when this replica gains (true) or
-	// loses leadership, with the term that it leads in: 0 if it does not, or no more by
-	// now. It must return quickly.
+	// OnLeader is called when this replica gains or loses leadership. term is the term in which it
+	// leads, or 0 if it no longer does. Calls are serialized and must return quickly.
 	OnLeader func(leading bool, term uint64)
-	// Succeeded is told when a peer on another node takes this replica for a later
-	// one of its own node, if set. It must return quickly, and is told again and again.
+	// OnSuperseded, if set, is called for every message that a peer addresses to a later
+	// incarnation of this replica. It must return quickly.
 	OnSuperseded func(as fsm.Replica, by fsm.NodeID)
-	// SnapshotTook is told how long a snapshot took, if set.
+	// OnSnapshot, if set, receives the duration of each snapshot.
 	OnSnapshot func(time.Duration)
 }
 
-// Timing of a group's elections. The lease must not exceed the heartbeat
-// timeout, and that not the election timeout.
+// Timing holds a group's election timeouts. Lease <= Heartbeat <= Election must hold.
 //
-// The defaults are long because heartbeats share the main loop with the disk
-// (see the package comment): a stalled disk must not look like a dead leader.
+// The defaults are long because heartbeats share Raft's main loop with disk writes (see the
+// package comment), and a stalled disk must not look like a failed leader.
 type Timing struct {
-	Heartbeat time.Duration // a follower without contact for that long campaigns
-	Election  time.Duration // a candidate without a verdict for that long tries again
-	Lease     time.Duration // a leader without a quorum's contact for that long steps down
+	Heartbeat time.Duration // a follower campaigns after this long without contact
+	Election  time.Duration // a candidate retries after this long without a result
+	Lease     time.Duration // a leader steps down after this long without contact with a quorum
 }
 
-// DefaultTiming is what measurements advise for real disks.
+// DefaultTiming tolerates the stalls measured on real disks.
 var DefaultTiming = Timing{Heartbeat: 2 * time.Second, Election: 2 * time.Second, Lease: 1500 * time.Millisecond}
 
-// Validate reports what is wrong with t.
+// Validate returns an error if the timeouts are out of order or the lease is too short.
 func (t Timing) Validate() error {
 	if t.Lease > t.Heartbeat || t.Heartbeat > t.Election {
 		return errors.New("raft timing: lease <= heartbeat <= election must hold")
 	}
 	if t.Lease < 50*time.Millisecond {
-		return errors.New("raft timing: a lease below 50ms cannot be kept")
+		return errors.New("raft timing: the lease must be at least 50ms")
 	}
 	return nil
 }
 
-// DefaultTrailing: see Config.Trailing.
+// DefaultTrailing is the default of Config.Trailing.
 const DefaultTrailing = 2048
 
 const (
-	commitTimeout = time.Second // idle appends, much of the idle traffic
-	appendBytes   = 2 << 20     // of entries in one append, if they are several; a frame has at most 4 MiB
-	never         = 1 << 62     // for raft's own snapshots: ours go by bytes
+	commitTimeout = time.Second // interval of empty appends, which are much of the idle traffic
+	appendBytes   = 2 << 20     // limit of an append with several entries; a frame holds at most 4 MiB
+	never         = 1 << 62     // disables the library's snapshot trigger in favor of snapshotLoop
 )
 
 func (c Config) raft() *raft.Config {
@@ -100,7 +98,7 @@ func (c Config) raft() *raft.Config {
 	rc.MaxAppendEntries = maxEntries
 	rc.TrailingLogs = uint64(c.Trailing)
 	rc.SnapshotThreshold, rc.SnapshotInterval = never, 24*time.Hour
-	rc.ShutdownOnRemove = false // the node decides, once it has seen the committed configuration
+	rc.ShutdownOnRemove = false // the node closes the replica once the removal is committed
 	rc.NoLegacyTelemetry = true
 	rc.Logger = newRaftLogger(c.Logger.With("group", c.Name))
 	return rc

@@ -124,7 +124,7 @@ func TestConfigs(t *testing.T) {
 		{"a snapshot goes beyond it", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.configs.commit(7, conf("c"), 20) }, 7, true},
 		{"read again", func(w watchedLog) { w.StoreLog(entry(5, "a")); w.GetLog(5, new(raft.Log)) }, 5, true},
 	} {
-		w := watchedLog{raft.NewInmemStore(), &configs{}}
+		w := watchedLog{raft.NewInmemStore(), &configTracker{}}
 		w.configs.commit(5, conf("a"), 5)
 		tt.do(w)
 		if got, sure := w.configs.newest(); got.index != tt.want || sure != tt.sure {
@@ -136,7 +136,7 @@ func TestConfigs(t *testing.T) {
 // TestNewestNeverGoesBack: who asks while a configuration is committed hears of that one,
 // not of the one before: a group may have one voter by now.
 func TestNewestNeverGoesBack(t *testing.T) {
-	var c configs
+	var c configTracker
 	var readers sync.WaitGroup
 	var done atomic.Bool
 	for range 4 {
@@ -152,7 +152,7 @@ func TestNewestNeverGoesBack(t *testing.T) {
 		})
 	}
 	for i := uint64(1); i <= 50_000; i++ {
-		c.saw(&raft.Log{Index: i, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{})})
+		c.observe(&raft.Log{Index: i, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{})})
 		c.commit(i, raft.Configuration{}, i)
 	}
 	done.Store(true)

@@ -23,30 +23,29 @@ type Group struct {
 	raft  *raft.Raft
 	trans *Transport
 	fsm   *applier
-	log   *aheadLog
+	log   *asyncLog
 
-	opened    atomic.Pointer[raft.Raft] // raft, for its own main loop, which runs before Open has it
-	leading   atomic.Bool
-	since     atomic.Uint64 // newest entry when this replica began to lead
-	wedged    atomic.Int64  // unix nanoseconds since when writes are refused by a stuck transfer; 0: they are not
-	stood     atomic.Uint64 // newest term in which Nominate was obeyed
-	snapshots atomic.Pointer[raft.SnapshotMeta]
-	snaps     openings
-	overtaken atomic.Bool // see Snapshot
-	began     time.Time
-	cancel    context.CancelFunc
-	running   sync.WaitGroup
-	closed    chan struct{} // once raft has stopped
-	ended     sync.Once     // closes closed
+	opened           atomic.Pointer[raft.Raft] // same as raft, for callbacks from the main loop, which starts before NewRaft returns
+	leading          atomic.Bool
+	leaderStartIndex atomic.Uint64 // last index when this replica became leader
+	wedged           atomic.Int64  // Unix nanoseconds since when a stuck transfer has blocked writes, or 0
+	campaignTerm     atomic.Uint64 // newest term in which Campaign started an election
+	snapshots        atomic.Pointer[raft.SnapshotMeta]
+	snaps            watchedSnapshots
+	snapshotOutdated atomic.Bool // Raft's snapshot index is outdated; see Snapshot
+	openedAt         time.Time
+	cancel           context.CancelFunc
+	running          sync.WaitGroup
+	closed           chan struct{} // closed once Raft has stopped
+	closeOnce        sync.Once     // closes closed
 }
 
-// observations is how many changes of leadership may queue. Beyond it raft drops them,
-// and watch reads the present state anyway.
+// observations is the buffer size for state changes. Raft drops any beyond it, which is harmless
+// because watch reads the current state.
 const observations = 64
 
-// Open starts the replica: it restores the newest snapshot, then follows, campaigns or
-// idles as its configuration says. Entries behind the snapshot are applied once a leader
-// says that they are committed. A new replica without a configuration idles until a
+// Open restores the newest snapshot and starts the replica. Entries after the snapshot are applied
+// once a leader reports them committed. A new replica without a configuration is idle until a
 // leader adds it.
 func Open(c Config) (*Group, error) {
 	if c.Timing == (Timing{}) {
@@ -61,23 +60,23 @@ func Open(c Config) (*Group, error) {
 	if err := c.Timing.Validate(); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(undoHalfBootstrap(c), keepTerm(c)); err != nil {
+	if err := errors.Join(undoPartialBootstrap(c), raiseTermToSnapshot(c)); err != nil {
 		return nil, fmt.Errorf("start replica %s of %s: %w", c.Replica, c.Name, err)
 	}
 	g := &Group{
 		conf: c, fsm: &applier{machine: c.Machine, fatal: c.Fatal, snaps: c.Snapshots},
-		snaps: newOpenings(c.Snapshots), began: time.Now(), closed: make(chan struct{}),
+		snaps: newWatchedSnapshots(c.Snapshots), openedAt: time.Now(), closed: make(chan struct{}),
 	}
 	g.fsm.restored = g.snapshots.Store
 	g.trans = NewTransport(c.ID, c.Replica, c.Link, c.Unsent, c.Timing.Heartbeat/beatsPerTimeout)
-	g.trans.sends, g.trans.later, g.trans.wall, g.trans.phase = c.SnapshotSlots, c.OnSuperseded, c.Now, c.Phase
-	g.log = newAheadLog(c.Logs, g.mayRunAhead, g.writeFailed)
-	g.fsm.logs, g.trans.settle, g.trans.agreed, g.trans.termOf = g.log, g.log.settle, g.agreed, g.termOf
-	r, err := raft.NewRaft(c.raft(), g.fsm, watchedLog{g.log, &g.fsm.configs}, &votes{StableStore: c.Stable}, g.snaps, g.trans)
+	g.trans.snapshotSlots, g.trans.onSuperseded, g.trans.wall, g.trans.phase = c.SnapshotSlots, c.OnSuperseded, c.Now, c.Phase
+	g.log = newAsyncLog(c.Logs, g.canWriteAsync, g.writeFailed)
+	g.fsm.logs, g.trans.waitDurable, g.trans.committedPrefix, g.trans.termOf = g.log, g.log.waitDurable, g.committedPrefix, g.termOf
+	r, err := raft.NewRaft(c.raft(), g.fsm, watchedLog{g.log, &g.fsm.configs}, &voteStore{StableStore: c.Stable}, g.snaps, g.trans)
 	if err != nil {
 		g.trans.Close()
-		if g.fsm.refused != nil { // as text: a read that failed once must not look like damage
-			err = fmt.Errorf("%w: %v", err, g.fsm.refused)
+		if g.fsm.restoreErr != nil { // not wrapped: a transient read error must not be classified as corruption
+			err = fmt.Errorf("%w: %v", err, g.fsm.restoreErr)
 		}
 		return nil, fmt.Errorf("start replica %s of %s: %w", c.Replica, c.Name, err)
 	}
@@ -93,20 +92,21 @@ func Open(c Config) (*Group, error) {
 	g.running.Add(2)
 	go g.watch(ctx, seen)
 	go g.snapshotLoop(ctx)
-	g.standAlone()
+	g.campaignIfOnlyVoter()
 	return g, nil
 }
 
-// agreed is the index of the last entry that this replica has, in its log or a snapshot, and
-// knows to be committed: all up to it are also those of every leader from the present term on.
-func (g *Group) agreed() (index, term uint64) {
+// committedPrefix returns the current term and the last index that this replica both holds, in its
+// log or a snapshot, and knows to be committed. Every leader from that term on has the same
+// entries up to that index.
+func (g *Group) committedPrefix() (index, term uint64) {
 	if r := g.opened.Load(); r != nil {
 		return r.AppliedIndex(), r.CurrentTerm()
 	}
 	return 0, 0
 }
 
-// termOf is the term of an entry in the log, 0 if it is not there.
+// termOf returns the term of a log entry, or 0 if the log does not contain it.
 func (g *Group) termOf(index uint64) uint64 {
 	var l raft.Log
 	if index == 0 || g.log.GetLog(index, &l) != nil {
@@ -115,22 +115,21 @@ func (g *Group) termOf(index uint64) uint64 {
 	return l.Term
 }
 
-// Bootstrap makes this replica the only voter of a new group. Only the founder
-// of a group calls it, once; on a replica that has any state it does nothing.
+// Bootstrap makes this replica the only voter of a new group. Only the group's initial replica
+// calls it. It does nothing if the replica has any state.
 func (g *Group) Bootstrap() error {
 	self := raft.Server{ID: raft.ServerID(g.conf.Replica.String()), Address: g.trans.LocalAddr()}
 	err := g.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{self}}).Error()
 	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
 		return err
 	}
-	g.standAlone()
+	g.campaignIfOnlyVoter()
 	return nil
 }
 
-// standAlone makes a replica that is its group's only voter campaign at once: it
-// has nobody to wait for, and a group of one would otherwise start with a pause
-// of up to two heartbeat timeouts.
-func (g *Group) standAlone() {
+// campaignIfOnlyVoter starts an election immediately if this replica is the only voter. Otherwise
+// a single-voter group would wait up to two heartbeat timeouts at startup.
+func (g *Group) campaignIfOnlyVoter() {
 	conf, err := g.Configuration()
 	if err != nil {
 		return
@@ -145,20 +144,20 @@ func (g *Group) standAlone() {
 	}
 }
 
-// Close stops the replica. What it acknowledged is on disk.
+// Close stops the replica. Everything that it acknowledged is durable.
 func (g *Group) Close() error {
 	g.cancel()
-	g.trans.Close() // before Shutdown, which waits for calls under way
+	g.trans.Close() // must precede Shutdown, which waits for calls in flight
 	err := g.raft.Shutdown().Error()
-	g.log.settle(everything) // whoever opens the log next finds it at rest; a write that failed was told
-	g.ended.Do(func() { close(g.closed) })
+	g.log.waitDurable(allEntries) // leave no write in flight for the next Open; writeFailed has reported any error
+	g.closeOnce.Do(func() { close(g.closed) })
 	g.running.Wait()
 	return err
 }
 
-// mayRunAhead reports whether this replica leads a group that one voter cannot decide
-// for. Raft's main loop asks, when it stores entries.
-func (g *Group) mayRunAhead() bool {
+// canWriteAsync reports whether this replica leads a group with more than one voter. Raft's main
+// loop calls it when storing entries.
+func (g *Group) canWriteAsync() bool {
 	r := g.opened.Load()
 	if r == nil || r.State() != raft.Leader {
 		return false
@@ -173,17 +172,16 @@ func (g *Group) mayRunAhead() bool {
 	return voters > 1
 }
 
-// writeFailed ends a replica that has told others of entries which it cannot store itself.
+// writeFailed stops a leader that cannot persist entries that it may already have replicated.
 func (g *Group) writeFailed(err error) {
-	if g.trans.ctx.Err() == nil { // else the log was closed before a write that nobody waits for
-		g.conf.Fatal(fmt.Errorf("%s: entries that were sent cannot be written here: %w", g.conf.Name, err))
+	if g.trans.ctx.Err() == nil { // during shutdown, the log may be closed before a background write
+		g.conf.Fatal(fmt.Errorf("%s: cannot persist entries that may already be replicated: %w", g.conf.Name, err))
 	}
 }
 
-// await is what Error of one of raft's futures returns, ended by Close. Raft
-// leaves futures unanswered whose entries were committed but not yet applied when
-// it shut down. It waits for an answer or for the end of the channel that a
-// future has in ShutdownCh, but gives entries none.
+// await is like f.Error, but also returns when the group is closed. Raft never completes a future
+// whose entry was committed but not applied at shutdown. Error also waits on the future's
+// ShutdownCh, which Raft leaves nil for log entries, so await sets it.
 func (g *Group) await(f raft.Future) error {
 	v := reflect.Indirect(reflect.ValueOf(f))
 	if end := v.FieldByName("ShutdownCh"); end.IsValid() && end.IsNil() {
@@ -192,18 +190,18 @@ func (g *Group) await(f raft.Future) error {
 	return f.Error()
 }
 
-// watch tells OnLeader of this replica's leadership. Raft changes its state before it sends
-// word of that, and drops word only while more is waiting: whoever looks again after each
-// ends with the present state.
+// watch reports leadership changes to OnLeader. Raft changes its state before it sends an
+// observation, and drops one only if others are queued. Rereading the state after each observation
+// therefore always ends with the current one.
 func (g *Group) watch(ctx context.Context, seen <-chan raft.Observation) {
 	defer g.running.Done()
 	for {
 		if leads := g.Leads(); g.leading.Load() != leads {
 			if leads {
-				g.since.Store(g.raft.LastIndex())
+				g.leaderStartIndex.Store(g.raft.LastIndex())
 			}
 			g.leading.Store(leads)
-			g.led(leads)
+			g.leadershipChanged(leads)
 		}
 		select {
 		case <-ctx.Done():
@@ -213,48 +211,48 @@ func (g *Group) watch(ctx context.Context, seen <-chan raft.Observation) {
 	}
 }
 
-func (g *Group) led(leads bool) {
+func (g *Group) leadershipChanged(leads bool) {
 	g.wedged.Store(0)
 	if !leads {
-		if age, ok := g.ledFor(); ok { // then it had everything committed
-			g.trans.peers.heard(g.Commit(), fsm.TimeOf(g.conf.Now().Add(-age)), g.trans.now().Add(-age))
+		if age, ok := g.sinceQuorumContact(); ok { // it had every committed entry at that time
+			g.trans.peers.recordAppend(g.Commit(), fsm.TimeOf(g.conf.Now().Add(-age)), g.trans.now().Add(-age))
 		}
 	}
 	if g.conf.OnLeader != nil {
-		g.conf.OnLeader(leads, g.ledTerm())
+		g.conf.OnLeader(leads, g.leaderTerm())
 	}
 }
 
-// ledTerm is the term that this replica leads in; 0 if it does not, or that changes at this
-// moment. (Raft steps down before it enters another term.)
-func (g *Group) ledTerm() uint64 {
+// leaderTerm returns the term in which this replica leads, or 0 if it does not lead or the term is
+// changing. Raft steps down before it enters a new term.
+func (g *Group) leaderTerm() uint64 {
 	if term := g.Term(); g.Leads() && g.Term() == term {
 		return term
 	}
 	return 0
 }
 
-// Replica is this member's name; Name and ID are the group's.
+// Replica returns this member's name. Name and ID identify the group.
 func (g *Group) Replica() fsm.Replica { return g.conf.Replica }
 func (g *Group) Name() string         { return g.conf.Name }
 func (g *Group) ID() uint32           { return g.conf.ID }
 
-// Leads reports whether this replica believes to lead. Only a committed entry
-// proves that it does.
+// Leads reports whether this replica is in the leader state. It may already have been deposed;
+// only committing an entry proves otherwise.
 func (g *Group) Leads() bool { return g.raft.State() == raft.Leader }
 
-// Leader is the replica this one believes to lead; zero if it knows none.
+// Leader returns the last known leader, or the zero value if there is none.
 func (g *Group) Leader() fsm.Replica {
 	_, id := g.raft.LeaderWithID()
 	r, _ := fsm.ParseReplica(string(id))
 	return r
 }
 
-// Term is the current term.
+// Term returns the current term.
 func (g *Group) Term() uint64 { return g.raft.CurrentTerm() }
 
-// LastContact is when this follower last heard from a leader, zero if it never has; now
-// on the leader.
+// LastContact returns the time of the last message from a leader, or zero if there was none. On
+// the leader it returns the current time.
 func (g *Group) LastContact() time.Time {
 	if g.Leads() {
 		return time.Now()
@@ -262,24 +260,24 @@ func (g *Group) LastContact() time.Time {
 	return g.raft.LastContact()
 }
 
-// Silence is for how long this replica has not heard from a leader, since it was opened.
+// SinceLeaderContact returns the time since the last message from a leader, or since Open if that
+// is more recent.
 func (g *Group) SinceLeaderContact() time.Duration {
 	at := g.LastContact()
-	if at.Before(g.began) {
-		at = g.began
+	if at.Before(g.openedAt) {
+		at = g.openedAt
 	}
 	return time.Since(at)
 }
 
-// Applied is the index up to which the machine's state is current, Last that of
-// the newest entry in the log.
+// Applied returns the last index applied to the machine. Last returns the last index in the log.
 func (g *Group) Applied() uint64 { return g.fsm.index() }
 func (g *Group) Last() uint64    { return g.raft.LastIndex() }
 
-// through is Applied, or the end of the committed entries behind it that do not concern the
-// machine: the ones that begin a term, which raft keeps to itself. Without them a quiet
-// follower would lag from one election to the next entry.
-func (g *Group) through() uint64 {
+// effectiveApplied is Applied, advanced over committed no-op entries. Raft appends one at the
+// start of each term and does not pass it to the machine, so an idle follower would otherwise
+// appear to lag until the next command.
+func (g *Group) effectiveApplied() uint64 {
 	at := g.Applied()
 	for l := new(raft.Log); at < g.Commit() && g.log.GetLog(at+1, l) == nil && l.Type == raft.LogNoop; {
 		at++
@@ -287,124 +285,124 @@ func (g *Group) through() uint64 {
 	return at
 }
 
-// LastTerm is the term of the newest entry. It formats all of raft's statistics.
+// LastTerm returns the term of the last entry. It is slow, because it formats all of Raft's
+// statistics.
 func (g *Group) LastTerm() uint64 {
 	term, _ := strconv.ParseUint(g.raft.Stats()["last_log_term"], 10, 64)
 	return term
 }
 
-// Commit is the newest index this replica knows to be committed.
+// Commit returns the highest index that this replica knows to be committed.
 func (g *Group) Commit() uint64 { return g.raft.CommitIndex() }
 
-// ErrGivenUp is the answer of WaitUnless when it was told to wait no more.
-var ErrWaitAborted = errors.New("given up")
+// ErrWaitAborted is returned by WaitUnless when its callback ends the wait.
+var ErrWaitAborted = errors.New("wait aborted")
 
-// giveUpEvery is how often WaitUnless asks whether to give up.
-const giveUpEvery = 50 * time.Millisecond
+// abortPollInterval is how often WaitUnless calls its callback.
+const abortPollInterval = 50 * time.Millisecond
 
-// Wait returns when the machine has applied index, or ctx ends.
+// Wait blocks until the machine has applied index or ctx is done.
 func (g *Group) Wait(ctx context.Context, index uint64) error {
 	return g.WaitUnless(ctx, index, func(time.Time) bool { return false })
 }
 
-// WaitUnless is Wait, and ends with ErrGivenUp once giveUp, told when the waiting
-// began, says so.
-func (g *Group) WaitUnless(ctx context.Context, index uint64, giveUp func(began time.Time) bool) error {
-	began := time.Now()
+// WaitUnless is like Wait, but periodically calls abort with the start time of the wait, and
+// returns ErrWaitAborted if it returns true.
+func (g *Group) WaitUnless(ctx context.Context, index uint64, abort func(start time.Time) bool) error {
+	start := time.Now()
 	for {
 		applied, moved := g.fsm.position()
 		if applied >= index {
 			return nil
 		}
-		look := time.NewTimer(giveUpEvery)
+		poll := time.NewTimer(abortPollInterval)
 		select {
 		case <-moved:
-		case <-look.C:
-			if giveUp(began) {
+		case <-poll.C:
+			if abort(start) {
 				return ErrWaitAborted
 			}
 		case <-ctx.Done():
-			look.Stop()
+			poll.Stop()
 			return ctx.Err()
 		}
-		look.Stop()
+		poll.Stop()
 	}
 }
 
-// Staleness bounds the age of this replica's state: everything committed that
-// long ago is in it. A leader's is as old as the last word of a quorum. A follower's
-// is as old as the last append whose commits are applied, plus the lease (a leader cut
-// off may send for that long after its successor was elected) plus skew, the
-// most that two clocks of the cluster may differ. ok is false when there is no
-// bound, yet or because they differ by more.
+// Staleness bounds the age of this replica's state, which includes everything committed that long
+// ago. On a leader, it is the time since a quorum confirmed its leadership. On a follower, it is
+// the age of the last append whose commit index is applied, plus the lease (a deposed leader may
+// keep sending for that long), plus skew, the maximum difference between two clocks. ok is false
+// if there is no bound yet or the clocks differ by more than skew.
 func (g *Group) Staleness(skew time.Duration) (age time.Duration, ok bool) {
 	if g.Leads() {
-		age, ok = g.ledFor()
+		age, ok = g.sinceQuorumContact()
 		return age, ok && g.leading.Load()
 	}
-	age, ok = g.trans.peers.age(g.through(), g.conf.Now(), g.trans.now(), skew)
+	age, ok = g.trans.peers.age(g.effectiveApplied(), g.conf.Now(), g.trans.now(), skew)
 	return max(0, age) + g.conf.Timing.Lease + skew, ok
 }
 
-// ledFor returns how long ago this leader certainly led: when it sent the append that a
-// quorum has answered last. Raft's own lease says less: a process that was stopped for an
-// hour believes to lead until it looks. ok is false while it has yet to apply what its
-// predecessors committed.
-func (g *Group) ledFor() (age time.Duration, ok bool) {
+// sinceQuorumContact returns the time since this leader sent the last append that a quorum
+// responded to. Raft's own lease is weaker: a process that was paused for an hour stays leader
+// until its next check. ok is false until the entries committed by previous leaders are applied.
+func (g *Group) sinceQuorumContact() (age time.Duration, ok bool) {
 	conf, err := g.Configuration()
-	if err != nil || g.through() < g.since.Load() {
+	if err != nil || g.effectiveApplied() < g.leaderStartIndex.Load() {
 		return 0, false
 	}
-	now, asked := g.trans.now(), []time.Time{}
+	now, sent := g.trans.now(), []time.Time{}
 	for _, s := range conf.Servers {
 		switch {
 		case !s.Voter:
 		case s.Replica == g.Replica():
-			asked = append(asked, now)
+			sent = append(sent, now)
 		default:
-			asked = append(asked, g.trans.peers.asked(s.Replica.String()))
+			sent = append(sent, g.trans.peers.lastRequest(s.Replica.String()))
 		}
 	}
-	if len(asked) == 0 {
+	if len(sent) == 0 {
 		return 0, false
 	}
-	slices.SortFunc(asked, time.Time.Compare)
-	last := asked[(len(asked)-1)/2] // a majority has answered this or a later one
+	slices.SortFunc(sent, time.Time.Compare)
+	last := sent[(len(sent)-1)/2] // a majority has responded to a request sent at or after this time
 	return now.Sub(last), !last.IsZero()
 }
 
-// Behind is how many committed entries this replica has yet to apply, as far as it knows;
-// ok is false until a leader has told it since it was opened.
+// ApplyLag returns the number of entries known to be committed but not yet applied. ok is false
+// until a leader has sent its commit index.
 func (g *Group) ApplyLag() (entries uint64, ok bool) {
 	if g.Leads() {
 		return 0, true
 	}
-	return g.trans.peers.behind(g.through())
+	return g.trans.peers.applyLag(g.effectiveApplied())
 }
 
-// Peer is what this leader knows of a follower, of its present term.
+// Peer returns this leader's view of a follower in the current term.
 func (g *Group) Peer(r fsm.Replica) Peer { return g.trans.peers.Peer(g.Term(), r.String()) }
 
-// Serve handles a message from a peer's replica; ServeSnapshot a stream.
+// Serve handles a Raft message from a peer and returns the response.
 func (g *Group) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body []byte) ([]byte, error) {
 	return g.trans.Serve(ctx, from, kind, body)
 }
 
-// ServeSnapshot receives a snapshot that a leader sends, and closes conn.
+// ServeSnapshot receives a snapshot from a leader and closes conn.
 func (g *Group) ServeSnapshot(from fsm.NodeID, conn net.Conn) error {
 	return g.trans.ServeSnapshot(from, conn)
 }
 
-// enqueueTimeout bounds the wait for raft's main loop to take an entry.
+// enqueueTimeout bounds the wait for Raft's main loop to accept an entry.
 const enqueueTimeout = 2 * time.Second
 
-// Propose appends one entry and returns its index and what Apply returned for it
-// here. An entry without data is a barrier. Errors:
+// Propose appends one entry and returns its index and the local result of Apply. An empty entry is
+// a barrier. Errors:
 //
-//   - NotLeader: not appended; the message names the leader if one is known;
-//   - OutcomeUnknown: it may yet be committed, by this leader's successor.
+//   - NotLeader: the entry was not appended. The error names the leader, if known.
+//   - OutcomeUnknown: a later leader may still commit the entry.
 //
-// The entry must not be changed afterwards, whatever the answer: it may still be on its way.
+// The caller must not modify entry afterwards, even after an error, because it may still be in
+// flight.
 func (g *Group) Propose(entry []byte) (index uint64, result any, err error) {
 	f := g.raft.Apply(entry, enqueueTimeout)
 	err = g.await(f)
@@ -431,8 +429,8 @@ func (g *Group) notLeader() *fsm.Error {
 	return &fsm.Error{Kind: fsm.NotLeader, Msg: string(leader)}
 }
 
-// Stuck is Wedged, made sure of: a transfer that only failed lets the next entry through, and
-// there may have been none since.
+// ConfirmWedged is like Wedged, but verifies a positive result by proposing a barrier. Wedged
+// alone is also true after a failed transfer if nothing has been proposed since.
 func (g *Group) ConfirmWedged() bool {
 	if !g.Wedged() {
 		return false
@@ -441,9 +439,8 @@ func (g *Group) ConfirmWedged() bool {
 	return g.Wedged()
 }
 
-// Wedged reports whether a leadership transfer that never ended has kept this
-// leader from writing for two election timeouts (the library's issue 696). The
-// cure is to close the group and open it again.
+// Wedged reports whether an unfinished leadership transfer has blocked this leader's writes for
+// two election timeouts (hashicorp/raft issue 696). To recover, close and reopen the group.
 func (g *Group) Wedged() bool {
 	since := g.wedged.Load()
 	return since != 0 && g.Leads() && time.Since(time.Unix(0, since)) > 2*g.conf.Timing.Election

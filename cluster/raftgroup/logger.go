@@ -12,12 +12,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// raftLogger passes what raft logs on to slog. Raft blocks on its logger, so
-// the handler behind it must not block (main gives a non-blocking one).
+// raftLogger adapts slog to the library's logger. Raft logs synchronously, so the slog handler
+// must not block.
 //
-// What raft calls an error is mostly a peer that does not answer, which is
-// every restart's normal state: those are told at debug here, because the node
-// reports members that are silent itself.
+// Most errors that Raft logs are about an unresponsive peer, which is normal during a restart.
+// They are lowered to debug level, because the node reports unresponsive members itself.
 type raftLogger struct {
 	l    *slog.Logger
 	name string
@@ -31,11 +30,11 @@ func newRaftLogger(l *slog.Logger) *raftLogger { return &raftLogger{l: l} }
 func (r *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	to := slog.LevelDebug
 	switch {
-	case level >= hclog.Error && chatter(msg):
-	case slices.Contains(args, any(raft.ErrLogNotFound)): // it was compacted: the peer gets a snapshot
+	case level >= hclog.Error && isExpected(msg):
+	case slices.Contains(args, any(raft.ErrLogNotFound)): // compacted; the peer will get a snapshot
 	case level >= hclog.Error:
 		to = slog.LevelError
-	case level == hclog.Warn && !chatter(msg):
+	case level == hclog.Warn && !isExpected(msg):
 		to = slog.LevelInfo
 	}
 	if r.l.Enabled(context.Background(), to) {
@@ -43,9 +42,7 @@ func (r *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	}
 }
 
-// expected are raft's complaints about a peer or a vote, beside those that begin
-// with "rejecting ": normal around every restart, and told by the node itself in
-// a better way.
+// expected lists the library's messages about peers and votes that are normal during a restart.
 var expected = map[string]bool{
 	"failed to heartbeat to": true, "failed to appendEntries to": true, "failed to make requestVote RPC": true,
 	"appendEntries rejected, sending older logs": true, "failed to install snapshot": true,
@@ -57,7 +54,7 @@ var expected = map[string]bool{
 	"skipping application of old log": true,
 }
 
-func chatter(msg string) bool { return expected[msg] || strings.HasPrefix(msg, "rejecting ") }
+func isExpected(msg string) bool { return expected[msg] || strings.HasPrefix(msg, "rejecting ") }
 
 func (r *raftLogger) Trace(string, ...any)           {}
 func (r *raftLogger) Debug(msg string, args ...any)  { r.Log(hclog.Debug, msg, args...) }

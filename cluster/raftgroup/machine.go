@@ -15,35 +15,34 @@ import (
 // Machine is the replicated state of one group. Apply, Freeze and Restore are
 // called by one goroutine.
 type Machine interface {
-	// Apply applies one entry, which stands at an index of the log, and returns
-	// what its proposer is to learn. An error means that this replica cannot go
-	// on: see package fsm.
+	// Apply applies the entry at a log index and returns the result for its proposer. An error is
+	// fatal for this replica; see package fsm.
 	Apply(index uint64, entry []byte) (any, error)
-	// Freeze returns a copy that later calls of Apply do not disturb and that
-	// another goroutine may write. It must be quick.
+	// Freeze returns a point-in-time view that later calls of Apply do not change and that another
+	// goroutine may serialize. It must be fast.
 	Freeze() io.WriterTo
-	// Restore replaces the state by one that a frozen copy wrote.
+	// Restore replaces the state with one that a frozen view wrote.
 	Restore(io.Reader) error
 }
 
-// applier adapts a Machine to raft.FSM. It also knows how far the machine is:
-// raft's own applied index counts what was handed over, not what was applied.
+// applier adapts a Machine to raft.FSM and tracks the applied index. Raft's own applied index
+// counts entries that were dispatched, not applied.
 type applier struct {
 	machine Machine
 	fatal   func(error)
-	configs configs
-	snaps   raft.SnapshotStore // where Restore's snapshots are
-	logs    raft.LogStore      // the entries before and behind them; nil: they are left as they are
-	// restored is told of the snapshot that the state is now of, if set.
+	configs configTracker
+	snaps   raft.SnapshotStore // source of the snapshots passed to Restore
+	logs    raft.LogStore      // checked for conflicts after Restore; nil skips the check
+	// restored, if set, is called with the snapshot that was restored.
 	restored func(*raft.SnapshotMeta)
 
-	refused error // why the machine takes no snapshot, at the start: raft only logs it
+	restoreErr error // why Restore failed; at startup Raft only logs the cause
 
 	bytes atomic.Int64 // applied since the last snapshot
 
-	mu      sync.Mutex
-	applied uint64
-	moved   chan struct{} // closed when applied grows, if somebody waits
+	mu       sync.Mutex
+	applied  uint64
+	advanced chan struct{} // closed when applied advances; nil if there are no waiters
 }
 
 var (
@@ -51,46 +50,46 @@ var (
 	_ raft.ConfigurationStore = (*applier)(nil)
 )
 
-// Apply applies a command. An entry without data is a barrier of our own: it
-// changes nothing, and moves the applied index where a raft barrier would not.
+// Apply applies a command. An empty entry is a barrier: unlike raft.Barrier, it advances the
+// applied index.
 func (a *applier) Apply(l *raft.Log) any {
 	var result any
 	if len(l.Data) > 0 {
 		var err error
 		if result, err = a.machine.Apply(l.Index, l.Data); err != nil {
-			a.fatal(fmt.Errorf("entry %d cannot be applied, so this replica must stop: %w", l.Index, err))
+			a.fatal(fmt.Errorf("cannot apply entry %d; stopping the replica: %w", l.Index, err))
 			return err
 		}
 		a.bytes.Add(int64(len(l.Data)))
 	}
-	a.reach(l.Index)
+	a.setApplied(l.Index)
 	return result
 }
 
-// StoreConfiguration is told of configuration entries, in order with Apply.
+// StoreConfiguration receives committed configuration entries, in order with Apply.
 func (a *applier) StoreConfiguration(index uint64, conf raft.Configuration) {
 	a.configs.commit(index, conf, index)
-	a.reach(index)
+	a.setApplied(index)
 }
 
-func (a *applier) reach(index uint64) {
+func (a *applier) setApplied(index uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.applied = index
-	if a.moved != nil {
-		close(a.moved)
-		a.moved = nil
+	if a.advanced != nil {
+		close(a.advanced)
+		a.advanced = nil
 	}
 }
 
-// position returns the applied index and a channel that closes when it grows.
+// position returns the applied index and a channel that is closed when it advances.
 func (a *applier) position() (uint64, <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.moved == nil {
-		a.moved = make(chan struct{})
+	if a.advanced == nil {
+		a.advanced = make(chan struct{})
 	}
-	return a.applied, a.moved
+	return a.applied, a.advanced
 }
 
 func (a *applier) index() uint64 {
@@ -112,17 +111,17 @@ func (a *applier) Restore(r io.ReadCloser) error {
 	if _, err := io.ReadFull(r, index[:]); err != nil {
 		return err
 	}
-	all, err := a.snaps.List() // before the state is another one, which raft would not know of
+	all, err := a.snaps.List() // list first: Raft assumes that a failed Restore left the state unchanged
 	if err != nil {
 		return err
 	}
 	if err := a.machine.Restore(r); err != nil {
-		a.refused = err
+		a.restoreErr = err
 		return err
 	}
 	applied := binary.LittleEndian.Uint64(index[:])
 	if len(all) > 0 && a.logs != nil {
-		if err := a.forget(all[0]); err != nil {
+		if err := a.dropConflictingPrefix(all[0]); err != nil {
 			return err
 		}
 	}
@@ -131,15 +130,15 @@ func (a *applier) Restore(r io.ReadCloser) error {
 		a.restored(all[0])
 	}
 	a.restoredFrom(all, applied)
-	a.reach(applied)
+	a.setApplied(applied)
 	return nil
 }
 
-// forget deletes what the log has up to the newest snapshot, unless it is of the same
-// history (Raft, section 7). Raft leaves it there; as the next leader this replica would
-// send it to who lacks entries, until its own first one is written. What lies behind the
-// snapshot raft replaces at the next append.
-func (a *applier) forget(newest *raft.SnapshotMeta) error {
+// dropConflictingPrefix deletes the log up to the newest snapshot, unless the log contains the
+// snapshot's last entry (Raft paper, section 7). The library keeps those entries, and as leader
+// this replica could send them to a lagging follower before its first own entry is written. The
+// next append replaces the entries after the snapshot.
+func (a *applier) dropConflictingPrefix(newest *raft.SnapshotMeta) error {
 	var last raft.Log
 	err := a.logs.GetLog(newest.Index, &last)
 	if err == nil && last.Term == newest.Term {
@@ -155,10 +154,10 @@ func (a *applier) forget(newest *raft.SnapshotMeta) error {
 	return a.logs.DeleteRange(first, newest.Index)
 }
 
-// restoredFrom notes the configuration of the snapshot that was restored: the oldest one
-// that reaches so far.
+// restoredFrom records the configuration of the restored snapshot, which is the oldest one that
+// covers applied.
 func (a *applier) restoredFrom(all []*raft.SnapshotMeta, applied uint64) {
-	for _, s := range slices.Backward(all) { // the newest is first
+	for _, s := range slices.Backward(all) { // all is sorted newest first
 		if s.Index >= applied {
 			a.configs.commit(s.ConfigurationIndex, s.Configuration, s.Index)
 			break
@@ -166,8 +165,8 @@ func (a *applier) restoredFrom(all []*raft.SnapshotMeta, applied uint64) {
 	}
 }
 
-// frozen is a snapshot being written: the applied index (u64), then the machine.
-// The index is written because raft does not tell it to Restore.
+// frozen is a snapshot being written: the applied index (u64), then the machine. The index is
+// included because Raft does not pass it to Restore.
 type frozen struct {
 	applied uint64
 	state   io.WriterTo

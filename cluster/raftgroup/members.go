@@ -14,16 +14,16 @@ type Server struct {
 	Voter   bool
 }
 
-// Configuration is a group's newest configuration in this replica's log.
-// Committed tells whether its entry is known to be committed.
+// Configuration is the newest configuration in a replica's log. Committed reports whether its
+// entry is known to be committed.
 type Configuration struct {
 	Servers   []Server
 	Index     uint64
 	Committed bool
-	Term      uint64 // in which its leader tells of it; 0: nobody was asked for it
+	Term      uint64 // term of the leader that reported it; 0 if it was read locally
 }
 
-// Has returns a member's entry.
+// Has returns the server for r, if r is a member.
 func (c Configuration) Has(r fsm.Replica) (Server, bool) {
 	for _, s := range c.Servers {
 		if s.Replica == r {
@@ -41,14 +41,14 @@ func (g *Group) Configuration() (Configuration, error) {
 	return c, err
 }
 
-// AddedSince reports whether this replica is a member by a configuration that is newer than one
-// that a leader told of. An older one of a leader that was replaced does not count, wherever it stands. It
-// may be asked when the group is closed.
-func (g *Group) AddedSince(told Configuration) bool {
-	return g.fsm.configs.has(raft.ServerID(g.conf.Replica.String()), told.Index, told.Term)
+// AddedSince reports whether this replica is a member of a configuration newer than one that a
+// leader reported. An uncommitted configuration from an earlier term does not count, whatever its
+// index. It may be called after Close.
+func (g *Group) AddedSince(reported Configuration) bool {
+	return g.fsm.configs.has(raft.ServerID(g.conf.Replica.String()), reported.Index, reported.Term)
 }
 
-// configuration reads Raft's servers as replicas.
+// configuration converts the library's configuration.
 func configuration(index uint64, conf raft.Configuration) (Configuration, error) {
 	c := Configuration{Index: index}
 	for _, s := range conf.Servers {
@@ -61,12 +61,11 @@ func configuration(index uint64, conf raft.Configuration) (Configuration, error)
 	return c, nil
 }
 
-// AddNonvoter, AddVoter, Demote and Remove change the configuration by one
-// member. prev is the index of the configuration that the change was planned
-// from: if it moved, nothing happens and an error is returned. They return once
-// the change is committed.
+// AddNonvoter adds a non-voter and returns once the change is committed. prev is the index of the
+// configuration that the change was planned from. If the configuration has changed since, nothing
+// happens and an error is returned.
 func (g *Group) AddNonvoter(r fsm.Replica, prev uint64) error {
-	g.trans.peers.forget(r.String(), g.trans.now()) // it may have been a member and have dropped its data since
+	g.trans.peers.reset(r.String(), g.trans.now()) // it may be a former member that has since deleted its data
 	return g.await(g.raft.AddNonvoter(raft.ServerID(r.String()), raft.ServerAddress(r.String()), prev, changeTimeout))
 }
 
@@ -85,21 +84,22 @@ func (g *Group) Remove(r fsm.Replica, prev uint64) error {
 	return g.await(g.raft.RemoveServer(raft.ServerID(r.String()), prev, changeTimeout))
 }
 
-// changeTimeout bounds the wait for raft's main loop to take a change.
+// changeTimeout bounds the wait for Raft's main loop to accept a change.
 const changeTimeout = enqueueTimeout
 
-// noteTaken is after how many appends a note is taken, but for one chance in a thousand.
-const noteTaken = 10
+// transferDrainAppends is the number of appends after which the library has consumed a pending
+// transfer signal with a probability of 99.9%.
+const transferDrainAppends = 10
 
-// TransferTo hands leadership to a voter that is caught up. Only one transfer at
-// a time, and only to a live peer: the library can wedge otherwise, see Wedged.
+// TransferTo transfers leadership to a voter that is caught up. Run one transfer at a time, and
+// only to a live peer, or the library can block; see Wedged.
 func (g *Group) TransferTo(r fsm.Replica) error {
 	term, name := g.Term(), r.String()
-	// The library leaves a note to whoever sends the peer entries, who takes it between two
-	// appends, or rather goes on with the next one, by chance. As long as the first note is
-	// there a second one has no room, and the transfer waits for ever if this leadership ends.
-	if peer := g.trans.peers.Peer(term, name); peer.SendingSnapshot || peer.TransferFailed && !peer.PendingSince.IsZero() && peer.AppendsSinceTransfer < noteTaken {
-		return fmt.Errorf("replica %s takes a snapshot, or no entries since a transfer to it failed", name)
+	// The library signals the peer's replication goroutine through a one-slot channel, which
+	// competes with the next append in a select. While the signal of a failed transfer is still
+	// there, a second transfer cannot send its own, and blocks forever if leadership is lost.
+	if peer := g.trans.peers.Peer(term, name); peer.SendingSnapshot || peer.TransferFailed && !peer.PendingSince.IsZero() && peer.AppendsSinceTransfer < transferDrainAppends {
+		return fmt.Errorf("replica %s is receiving a snapshot or has not recovered from a failed leadership transfer", name)
 	}
 	err := g.await(g.raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(name)))
 	if err != nil {
@@ -108,18 +108,15 @@ func (g *Group) TransferTo(r fsm.Replica) error {
 	return err
 }
 
-// Nominate makes this replica stand for election, if it is a voter that follows
-// the given leader in the given term, or in a later one knows no leader; and it
-// has not done so in its present term before. Whoever calls it has reason to
-// believe that the leader is gone: if it is not, a follower with a log as long
-// takes its place, which costs a pause and nothing else. It reports whether the
-// replica stands.
+// Campaign starts an election and reports whether it did. The caller suspects that leader, elected
+// in term, has failed. A wrong suspicion costs only a leader change.
 //
-// A later term without a leader is that of another who stood and lacks entries
-// that this replica has: it cannot win, and has only raised the term.
+// The replica must be a voter in the follower state that has not campaigned in its current term.
+// It must either follow leader in term, or be in a later term without a leader. The latter happens
+// when a candidate with a shorter log has raised the term but cannot win.
 //
-// Raft itself does not look: TimeoutNow to a non-voter, or to the leader, deposes
-// a healthy leader.
+// The library checks none of this: TimeoutNow sent to a non-voter or to the leader deposes a
+// healthy leader.
 func (g *Group) Campaign(term uint64, leader fsm.Replica) bool {
 	conf, err := g.Configuration()
 	if err != nil {
@@ -127,11 +124,11 @@ func (g *Group) Campaign(term uint64, leader fsm.Replica) bool {
 	}
 	self, in := conf.Has(g.conf.Replica)
 	now, follows := g.Term(), g.Leader()
-	orphan := now == term && follows == leader || now > term && follows.IsZero()
-	if !in || !self.Voter || leader == g.conf.Replica || g.raft.State() != raft.Follower || !orphan {
+	leaderless := now == term && follows == leader || now > term && follows.IsZero()
+	if !in || !self.Voter || leader == g.conf.Replica || g.raft.State() != raft.Follower || !leaderless {
 		return false
 	}
-	if last := g.stood.Load(); last >= now || !g.stood.CompareAndSwap(last, now) {
+	if last := g.campaignTerm.Load(); last >= now || !g.campaignTerm.CompareAndSwap(last, now) {
 		return false
 	}
 	g.trans.campaign()

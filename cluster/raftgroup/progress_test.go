@@ -14,7 +14,7 @@ func TestProgressOfTerm(t *testing.T) {
 	p := newProgress()
 	start := time.Unix(100, 0)
 	matched := func(term uint64, replica string, index uint64) {
-		p.answered(term, replica, start.Add(-time.Second), start, func(peer *Peer) { peer.Match = index })
+		p.recordResponse(term, replica, start.Add(-time.Second), start, func(peer *Peer) { peer.Match = index })
 	}
 	matched(3, "a", 7)
 	if got := p.Peer(3, "a"); got != (Peer{Match: 7, LastResponse: start, LastRequest: start.Add(-time.Second), ResponsiveSince: start}) {
@@ -41,11 +41,11 @@ func TestProgressForgotten(t *testing.T) {
 	p := newProgress()
 	at := func(s int64) time.Time { return time.Unix(100+s, 0) }
 	answer := func(term uint64, asked, now int64, match uint64) uint64 {
-		p.answered(term, "a", at(asked), at(now), func(peer *Peer) { peer.Match = match })
+		p.recordResponse(term, "a", at(asked), at(now), func(peer *Peer) { peer.Match = match })
 		return p.Peer(term, "a").Match
 	}
 	answer(3, 0, 1, 7)
-	p.forget("a", at(2))
+	p.reset("a", at(2))
 	for _, c := range []struct {
 		term       uint64
 		asked, now int64
@@ -72,7 +72,7 @@ func TestProgressContact(t *testing.T) {
 		{2*contactGap + 1, 2*contactGap + 1}, // a gap
 		{3 * contactGap, 2*contactGap + 1},
 	} {
-		p.answered(1, "a", start, start.Add(c.at), func(*Peer) {})
+		p.recordResponse(1, "a", start, start.Add(c.at), func(*Peer) {})
 		if got := p.Peer(1, "a"); !got.LastResponse.Equal(start.Add(c.at)) || !got.ResponsiveSince.Equal(start.Add(c.since)) {
 			t.Errorf("an answer after %v: %+v, want contact since %v", c.at, got, c.since)
 		}
@@ -81,12 +81,12 @@ func TestProgressContact(t *testing.T) {
 
 func TestProgressBehind(t *testing.T) {
 	p := newProgress()
-	if n, ok := p.behind(0); n != 0 || ok {
+	if n, ok := p.applyLag(0); n != 0 || ok {
 		t.Errorf("before any leader spoke: %d behind, %v", n, ok)
 	}
-	p.heard(10, 5, time.Unix(100, 0))
+	p.recordAppend(10, 5, time.Unix(100, 0))
 	for applied, want := range map[uint64]uint64{0: 10, 7: 3, 10: 0, 12: 0} {
-		if n, ok := p.behind(applied); n != want || !ok {
+		if n, ok := p.applyLag(applied); n != want || !ok {
 			t.Errorf("applied %d: %d behind, %v; want %d", applied, n, ok, want)
 		}
 	}
@@ -99,7 +99,7 @@ func TestAgeAcrossClocks(t *testing.T) {
 	now := time.Unix(1000, 0)
 	for ahead, want := range map[time.Duration]bool{-time.Minute: true, 0: true, skew: true, skew + time.Millisecond: false, time.Minute: false} {
 		p := newProgress()
-		p.heard(7, fsm.TimeOf(now.Add(ahead)), now)
+		p.recordAppend(7, fsm.TimeOf(now.Add(ahead)), now)
 		if age, ok := p.age(7, now, now, skew); ok != want || ok && age < -ahead {
 			t.Errorf("the leader's clock is %v ahead: %v, %v", ahead, age, ok)
 		}

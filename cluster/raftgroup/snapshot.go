@@ -16,26 +16,26 @@ import (
 	"cairn/fsm/wire"
 )
 
-// A snapshot travels on a stream of its own:
+// Each snapshot is sent on its own stream:
 //
-//	u32    length of the head
-//	head   envelope, snapshot request
-//	bytes  request.Size bytes of content
+//	u32     length of the header
+//	header  envelope, snapshot request
+//	bytes   request.Size bytes of content
 //
-// and is answered with a u32 length and envelope, term, success.
+// The response is a u32 length followed by envelope, term and success.
 
-const maxHead = maxConfig + 1<<10
+const maxHeader = maxConfig + 1<<10
 
-// InstallSnapshot streams a snapshot to a follower and waits for its verdict.
+// InstallSnapshot streams a snapshot to a follower and waits for the response.
 func (t *Transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, p *raft.InstallSnapshotResponse, data io.Reader) error {
 	peer, err := fsm.ParseReplica(string(to))
 	if err != nil {
 		return err
 	}
-	if t.sends != nil {
+	if t.snapshotSlots != nil {
 		select {
-		case t.sends <- struct{}{}:
-			defer func() { <-t.sends }()
+		case t.snapshotSlots <- struct{}{}:
+			defer func() { <-t.snapshotSlots }()
 		case <-t.ctx.Done():
 			return t.ctx.Err()
 		}
@@ -46,14 +46,14 @@ func (t *Transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *r
 	}
 	defer conn.Close()
 	defer context.AfterFunc(t.ctx, func() { conn.Close() })()
-	defer t.peers.filling(string(to))()
+	defer t.peers.beginSnapshot(string(to))()
 
 	var w wire.Writer
-	asked := t.now()
+	sent := t.now()
 	t.envelope(to).append(&w)
 	appendSnapshotRequest(&w, q)
-	out := &patient{Conn: conn}
-	if err := writeHead(out, w.B); err != nil {
+	out := &idleTimeoutConn{Conn: conn}
+	if err := writeHeader(out, w.B); err != nil {
 		return err
 	}
 	if n, err := io.Copy(out, io.LimitReader(data, q.Size)); err != nil {
@@ -61,19 +61,19 @@ func (t *Transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *r
 	} else if n != q.Size {
 		return fmt.Errorf("snapshot holds %d of %d bytes", n, q.Size)
 	}
-	out.idle = restoreTimeout // the follower is silent meanwhile
-	head, err := readHead(out)
+	out.idle = restoreTimeout // the follower sends nothing while it restores
+	header, err := readHeader(out)
 	if err != nil {
 		return err
 	}
-	r := wire.NewReader(head)
+	r := wire.NewReader(header)
 	e := readEnvelope(r)
 	*p = raft.InstallSnapshotResponse{RPCHeader: e.header(), Term: r.Uvarint(), Success: r.Bool()}
 	if err := r.Done(); err != nil {
 		return err
 	}
 	if p.Success {
-		t.peers.answered(q.Term, string(to), asked, t.now(), func(peer *Peer) { peer.Match = q.LastLogIndex })
+		t.peers.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) { peer.Match = q.LastLogIndex })
 	}
 	return nil
 }
@@ -82,15 +82,15 @@ func (t *Transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *r
 func (t *Transport) ServeSnapshot(from fsm.NodeID, conn net.Conn) error {
 	defer conn.Close()
 	defer context.AfterFunc(t.ctx, func() { conn.Close() })()
-	in := &patient{Conn: conn}
-	head, err := readHead(in)
+	in := &idleTimeoutConn{Conn: conn}
+	header, err := readHeader(in)
 	if err != nil {
 		return err
 	}
-	r := wire.NewReader(head)
+	r := wire.NewReader(header)
 	e := readEnvelope(r)
 	q := readSnapshotRequest(r, e)
-	if err := t.admit(from, e, r.Done()); err != nil {
+	if err := t.validate(from, e, r.Done()); err != nil {
 		return err
 	}
 	if q.Size < 0 {
@@ -103,95 +103,95 @@ func (t *Transport) ServeSnapshot(from fsm.NodeID, conn net.Conn) error {
 	var w wire.Writer
 	t.envelope(raft.ServerAddress(e.from)).append(&w)
 	appendSnapshotResponse(&w, resp)
-	return writeHead(in, w.B)
+	return writeHeader(in, w.B)
 }
 
-// errOlder is the error of a snapshot that ends before what this replica has.
-var errOlder = errors.New("the snapshot is older than what is here")
+// errStaleSnapshot aborts the installation of a snapshot that this replica already covers.
+var errStaleSnapshot = errors.New("the snapshot is older than the local state")
 
-// restore has raft put a snapshot in the place of what is here, unless that has it all, applied
-// or in its log: a leader that heard no answer to an append sends one, or sends it again. Raft
-// would go back to it, and could not go on without the entries that its log has no more; and it
-// would forget a configuration that stands in the log behind it. Only in its main loop
-// is it certain how far this replica is, so the first read of the content looks.
+// restore installs a snapshot, unless this replica already has all of its entries, applied or in
+// the log. A leader sends such a snapshot when it misses a response. Raft would roll back to it,
+// then stall on entries that were compacted, and forget any later configuration in the log. The
+// replica's position is stable only in Raft's main loop, so the check runs on the first read of
+// the content.
 func (t *Transport) restore(q *raft.InstallSnapshotRequest, content io.Reader) (*raft.InstallSnapshotResponse, error) {
-	older := false // also where raft got no further than to find no room for it
-	first := &firstRead{content, func() error {
-		agreed, term := t.agreed()
-		if q.Term >= term && (q.LastLogIndex <= agreed || t.termOf(q.LastLogIndex) == q.LastLogTerm) {
-			older = true
-			return errOlder
+	stale := false // also set if Raft failed to create the snapshot and only drains the content
+	first := &checkedReader{content, func() error {
+		prefix, term := t.committedPrefix()
+		if q.Term >= term && (q.LastLogIndex <= prefix || t.termOf(q.LastLogIndex) == q.LastLogTerm) {
+			stale = true
+			return errStaleSnapshot
 		}
 		return nil
 	}}
 	resp, err := t.consume(t.ctx, raft.RPC{Command: q, Reader: first})
-	if err != nil && (resp == nil || !older) {
+	if err != nil && (resp == nil || !stale) {
 		return nil, err
 	}
 	p := resp.(*raft.InstallSnapshotResponse)
 	if err != nil {
 		p.Success = true
-		err = t.settle(q.LastLogIndex)
+		err = t.waitDurable(q.LastLogIndex)
 	}
 	return p, err
 }
 
-// firstRead looks at something before the first read, which fails if that does. Raft then reads
-// the rest, and drops it.
-type firstRead struct {
+// checkedReader runs check before the first read, and fails that read if check fails. Raft then
+// discards the rest of the content.
+type checkedReader struct {
 	io.Reader
-	look func() error
+	check func() error
 }
 
-func (f *firstRead) Read(b []byte) (int, error) {
-	if look := f.look; look != nil {
-		f.look = nil
-		if err := look(); err != nil {
+func (f *checkedReader) Read(b []byte) (int, error) {
+	if check := f.check; check != nil {
+		f.check = nil
+		if err := check(); err != nil {
 			return 0, err
 		}
 	}
 	return f.Reader.Read(b)
 }
 
-func writeHead(w io.Writer, head []byte) error {
-	b := binary.LittleEndian.AppendUint32(nil, uint32(len(head)))
-	_, err := w.Write(append(b, head...))
+func writeHeader(w io.Writer, header []byte) error {
+	b := binary.LittleEndian.AppendUint32(nil, uint32(len(header)))
+	_, err := w.Write(append(b, header...))
 	return err
 }
 
-func readHead(r io.Reader) ([]byte, error) {
+func readHeader(r io.Reader) ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
 		return nil, err
 	}
 	n := binary.LittleEndian.Uint32(size[:])
-	if n > maxHead {
-		return nil, fmt.Errorf("snapshot head of %d bytes is over the limit of %d", n, maxHead)
+	if n > maxHeader {
+		return nil, fmt.Errorf("snapshot header of %d bytes exceeds the limit of %d", n, maxHeader)
 	}
-	head := make([]byte, n)
-	_, err := io.ReadFull(r, head)
-	return head, err
+	header := make([]byte, n)
+	_, err := io.ReadFull(r, header)
+	return header, err
 }
 
-// patient is a connection that fails after a time without progress.
-type patient struct {
+// idleTimeoutConn fails a read or write that makes no progress for some time.
+type idleTimeoutConn struct {
 	net.Conn
-	idle time.Duration // 0: snapshotIdle
+	idle time.Duration // 0 means snapshotIdle
 }
 
-func (p *patient) wait() time.Time {
+func (p *idleTimeoutConn) deadline() time.Time {
 	if p.idle == 0 {
 		return time.Now().Add(snapshotIdle)
 	}
 	return time.Now().Add(p.idle)
 }
 
-func (p *patient) Read(b []byte) (int, error) {
-	p.SetReadDeadline(p.wait())
+func (p *idleTimeoutConn) Read(b []byte) (int, error) {
+	p.SetReadDeadline(p.deadline())
 	return p.Conn.Read(b)
 }
 
-func (p *patient) Write(b []byte) (int, error) {
-	p.SetWriteDeadline(p.wait())
+func (p *idleTimeoutConn) Write(b []byte) (int, error) {
+	p.SetWriteDeadline(p.deadline())
 	return p.Conn.Write(b)
 }

@@ -57,7 +57,7 @@ func TestSnapshotsAreSpread(t *testing.T) {
 	const replicas, least = 300, 8192
 	var tenths [10]int
 	for i := range uint64(replicas) {
-		n := later(least, i+1)
+		n := stagger(least, i+1)
 		if n < least || n >= least*3/2 {
 			t.Fatalf("replica %d waits for %d entries", i+1, n)
 		}

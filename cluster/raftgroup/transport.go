@@ -29,21 +29,20 @@ const (
 	KindEnd
 )
 
-// Timeouts of calls between replicas. A call that misses its timeout is as if
-// it was never answered, which Raft is made for.
+// Timeouts of calls between replicas. Raft treats a call that times out as a lost message.
 const (
 	appendTimeout   = 8 * time.Second
-	voteTimeout     = 4 * time.Second  // the longest that an election lasts: a slow disk takes seconds for a vote
-	standTimeout    = 2 * time.Second  // to tell a replica to stand; a leader takes no entries meanwhile
-	snapshotIdle    = 30 * time.Second // of silence on a snapshot's stream
-	restoreTimeout  = 2 * time.Minute  // for a follower to restore one; it holds up the node's others
-	unreachableWait = 30 * time.Second // an append waits that long for its peer to come back
+	voteTimeout     = 4 * time.Second  // the longest election; persisting a vote can take seconds on a slow disk
+	transferTimeout = 2 * time.Second  // for TimeoutNow; the leader accepts no entries meanwhile
+	snapshotIdle    = 30 * time.Second // without progress on a snapshot stream
+	restoreTimeout  = 2 * time.Minute  // for a follower to restore a snapshot; occupies a snapshot slot
+	unreachableWait = 30 * time.Second // how long an append is retried while its peer is unreachable
 	redialMin       = 20 * time.Millisecond
 	redialMax       = 200 * time.Millisecond
 )
 
-// Link is what the transport needs of the channel between nodes. Call returns
-// an error that wraps Unsent when provably nothing reached the peer.
+// Link sends messages to other nodes. Call returns an error that wraps Config.Unsent if the peer
+// provably received nothing.
 type Link interface {
 	Call(ctx context.Context, to fsm.NodeID, kind uint8, group uint32, body []byte) ([]byte, error)
 	Stream(ctx context.Context, to fsm.NodeID, kind uint8, group uint32) (net.Conn, error)
@@ -52,27 +51,27 @@ type Link interface {
 // Transport is the raft.Transport of one group over the shared Link. Server ids
 // and addresses are replica names ("node.incarnation").
 type Transport struct {
-	group  uint32
-	local  fsm.Replica
-	link   Link
-	unsent error // what Link's errors wrap when nothing was sent
-	now    func() time.Time
-	wall   func() time.Time                    // what the clock says
-	beat   time.Duration                       // between the beats that heartbeats wait for; 0: they never wait
-	phase  time.Duration                       // of the node's beats
-	later  func(as fsm.Replica, by fsm.NodeID) // told of a message to a later replica of this node; or nil
-	sends  chan struct{}                       // a slot for each snapshot that the node may send at once; nil: no limit
-	peers  *Progress
-	settle func(index uint64) error    // see aheadLog
-	agreed func() (index, term uint64) // see Group.agreed
-	termOf func(index uint64) uint64   // of an entry in the log; 0: it is not there
-	proven atomic.Pointer[committed]   // an entry of this leader's own, of the newest term in which one was committed
-	rpcs   chan raft.RPC
-	ctx    context.Context
-	stop   context.CancelFunc
+	group           uint32
+	local           fsm.Replica
+	link            Link
+	unsent          error // wrapped by Link's errors when nothing was sent
+	now             func() time.Time
+	wall            func() time.Time                    // timestamps envelopes
+	beat            time.Duration                       // interval to which heartbeats are aligned; 0 disables alignment
+	phase           time.Duration                       // of the node's beats
+	onSuperseded    func(as fsm.Replica, by fsm.NodeID) // see Config.OnSuperseded; may be nil
+	snapshotSlots   chan struct{}                       // see Config.SnapshotSlots; may be nil
+	peers           *Progress
+	waitDurable     func(index uint64) error    // see asyncLog
+	committedPrefix func() (index, term uint64) // see Group.committedPrefix
+	termOf          func(index uint64) uint64   // see Group.termOf
+	ownCommit       atomic.Pointer[committed]   // a committed entry from the newest term in which this leader committed one
+	rpcs            chan raft.RPC
+	ctx             context.Context
+	stop            context.CancelFunc
 }
 
-// committed is an entry of the log.
+// committed is the position of a committed entry.
 type committed struct{ term, index uint64 }
 
 var (
@@ -81,18 +80,18 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// NewTransport returns the transport of one replica. unsent is the error that
-// the link wraps when nothing was sent; beat is how often heartbeats leave.
+// NewTransport returns the transport of one replica. unsent is the error that the link wraps when
+// nothing was sent, and beat is the heartbeat interval.
 func NewTransport(group uint32, local fsm.Replica, l Link, unsent error, beat time.Duration) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
 	return &Transport{
 		group: group, local: local, link: l, unsent: unsent, now: time.Now, wall: time.Now, beat: beat,
-		peers: newProgress(), settle: func(uint64) error { return nil }, agreed: func() (index, term uint64) { return 0, 0 },
+		peers: newProgress(), waitDurable: func(uint64) error { return nil }, committedPrefix: func() (index, term uint64) { return 0, 0 },
 		termOf: func(uint64) uint64 { return 0 }, rpcs: make(chan raft.RPC), ctx: ctx, stop: stop,
 	}
 }
 
-// Close ends every call under way. Raft calls it again at shutdown.
+// Close cancels all calls in flight. Raft calls it again at shutdown.
 func (t *Transport) Close() error {
 	t.stop()
 	return nil
@@ -107,7 +106,7 @@ func (t *Transport) DecodePeer(b []byte) raft.ServerAddress                  { r
 // SetHeartbeatHandler ignores the fast path: see the package comment.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
-// AppendEntriesPipeline refuses pipelining: see the package comment.
+// AppendEntriesPipeline disables pipelining: see the package comment.
 func (t *Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
@@ -116,7 +115,7 @@ func (t *Transport) envelope(to raft.ServerAddress) envelope {
 	return envelope{to: string(to), from: t.local.String(), sent: fsm.TimeOf(t.wall())}
 }
 
-// call sends one message and returns a reader of the answer behind its envelope.
+// call sends one message and returns the response's body and envelope.
 func (t *Transport) call(to raft.ServerAddress, kind Kind, timeout time.Duration, body []byte) (*wire.Reader, envelope, error) {
 	peer, err := fsm.ParseReplica(string(to))
 	if err != nil {
@@ -132,9 +131,9 @@ func (t *Transport) call(to raft.ServerAddress, kind Kind, timeout time.Duration
 	return r, readEnvelope(r), nil
 }
 
-// AppendEntries sends one append. A heartbeat (no previous entry) fails at once
-// when the peer cannot be reached; any other append waits for it, see the
-// package comment. A node that starts answers before it has read its replicas.
+// AppendEntries sends one append. A heartbeat, which has no previous entry, fails immediately if
+// the peer is unreachable. Any other append is retried (see the package comment), also after
+// NotFound, which a starting node returns until it has opened its replicas.
 func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse) error {
 	heartbeat := q.PrevLogEntry == 0 && len(q.Entries) == 0
 	if heartbeat {
@@ -142,17 +141,17 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raf
 	}
 	trim(q)
 	var w wire.Writer
-	mine := t.envelope(to)
-	knows := !heartbeat && t.knows(q.Term, q.LeaderCommitIndex)
-	if !heartbeat && !knows {
-		mine.sent = 0
+	env := t.envelope(to)
+	current := !heartbeat && t.commitIsCurrent(q.Term, q.LeaderCommitIndex)
+	if !heartbeat && !current {
+		env.sent = 0
 	}
-	mine.append(&w)
+	env.append(&w)
 	appendAppend(&w, q)
 	start := t.now()
-	asked := start
+	sent := start
 	if !heartbeat {
-		t.peers.owes(q.Term, string(to), start)
+		t.peers.recordRequest(q.Term, string(to), start)
 	}
 	r, e, err := t.call(to, KindAppend, appendTimeout, w.B)
 	for err != nil && !heartbeat && (errors.Is(err, t.unsent) || fsm.KindOf(err) == fsm.NotFound) && t.now().Sub(start) < unreachableWait {
@@ -162,12 +161,13 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raf
 			return t.ctx.Err()
 		}
 		if fsm.KindOf(err) == fsm.NotFound {
-			// Each try goes over the line, at every group's pace: entries only once they are taken.
-			if err = t.knock(to, q); err != nil {
+			// These retries reach the network, for every group, so send the entries only after a
+			// probe has succeeded.
+			if err = t.probe(to, q); err != nil {
 				continue
 			}
 		}
-		asked = t.now()
+		sent = t.now()
 		r, e, err = t.call(to, KindAppend, appendTimeout, w.B)
 	}
 	if err != nil {
@@ -178,22 +178,22 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raf
 		return err
 	}
 	if heartbeat && p.Term > q.Term {
-		return errReplaced
+		return errStaleTerm
 	}
 	if p.Success && len(q.Entries) > 0 {
-		if err := t.settle(q.Entries[len(q.Entries)-1].Index); err != nil {
+		if err := t.waitDurable(q.Entries[len(q.Entries)-1].Index); err != nil {
 			return err
 		}
 	}
 	if p.Term <= q.Term {
-		t.peers.answered(q.Term, string(to), asked, t.now(), func(peer *Peer) {
+		t.peers.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) {
 			if heartbeat {
 				return
 			}
 			peer.PendingSince, peer.AppendsSinceTransfer = time.Time{}, peer.AppendsSinceTransfer+1
 			if match := q.PrevLogEntry + uint64(len(q.Entries)); p.Success {
 				peer.Match = match
-				if knows && match >= q.LeaderCommitIndex {
+				if current && match >= q.LeaderCommitIndex {
 					peer.CaughtUpAt = start
 				}
 			}
@@ -202,30 +202,30 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raf
 	return nil
 }
 
-// knows reports whether a leader's commit index has everything that was committed before it led:
-// not until an entry of its own term is (Raft, section 5.4.2). A follower that counted by an
-// earlier one would believe to be up to date with the state of long ago, as when all have
-// started again.
+// commitIsCurrent reports whether a leader's commit index covers everything committed in earlier
+// terms, which requires a committed entry of its own term (Raft paper, section 5.4.2). A follower
+// that relied on an earlier commit index, as after a restart of all nodes, would report an old
+// state as fresh.
 //
-// An append may carry an index that was read before that of another one.
-func (t *Transport) knows(term, index uint64) bool {
-	if p := t.proven.Load(); p != nil && p.term == term && p.index <= index {
+// Concurrent appends may call it with indexes out of order.
+func (t *Transport) commitIsCurrent(term, index uint64) bool {
+	if p := t.ownCommit.Load(); p != nil && p.term == term && p.index <= index {
 		return true
 	}
 	if t.termOf(index) != term {
 		return false
 	}
-	t.proven.Store(&committed{term, index})
+	t.ownCommit.Store(&committed{term, index})
 	return true
 }
 
-// errReplaced is what became of a heartbeat that a follower of a later leader refused. Raft takes
-// any answer to one for a sign that it still leads, and looks at the term of other answers only:
-// while a snapshot is on its way there are none.
-var errReplaced = errors.New("the follower is in a later term")
+// errStaleTerm replaces the response to a heartbeat that a follower in a later term rejected. Raft
+// counts any heartbeat response toward its lease and checks the term only in other responses, of
+// which there are none while a snapshot is in flight.
+var errStaleTerm = errors.New("the follower is in a later term")
 
-// knock sends a heartbeat where an append found no replica, to see whether there is one now.
-func (t *Transport) knock(to raft.ServerAddress, q *raft.AppendEntriesRequest) error {
+// probe sends a heartbeat to check whether the peer has opened the replica.
+func (t *Transport) probe(to raft.ServerAddress, q *raft.AppendEntriesRequest) error {
 	var w wire.Writer
 	t.envelope(to).append(&w)
 	appendAppend(&w, &raft.AppendEntriesRequest{Term: q.Term})
@@ -233,9 +233,8 @@ func (t *Transport) knock(to raft.ServerAddress, q *raft.AppendEntriesRequest) e
 	return err
 }
 
-// trim cuts entries off the end of an append that would be too large. Raft bounds
-// only their number; what was sent it reads from q afterwards, and goes on behind
-// it at once.
+// trim drops trailing entries from an oversized append, because Raft limits only their number.
+// Raft reads q afterwards to see what was sent, and sends the rest immediately.
 func trim(q *raft.AppendEntriesRequest) {
 	size := 0
 	for i, l := range q.Entries {
@@ -247,15 +246,14 @@ func trim(q *raft.AppendEntriesRequest) {
 	}
 }
 
-// beatsPerTimeout is how many beats there are in a heartbeat timeout, and three
-// quarters as many in a lease of the default length.
+// beatsPerTimeout is the number of heartbeat intervals in a heartbeat timeout. The default lease
+// spans three.
 const beatsPerTimeout = 4
 
-// awaitBeat holds a heartbeat back until the node's next beat. Raft sends one for
-// each group and follower, at a random moment of every tenth to fifth of the
-// heartbeat timeout. All those of a node that leave at once share a write, and so
-// do their answers. A follower that has been silent for longer than a beat gets
-// its heartbeat at once: a new leader must be heard of.
+// awaitBeat delays a heartbeat until the node's next tick. Raft sends one per group and follower
+// at random intervals of 10 to 20% of the heartbeat timeout; aligning them lets the heartbeats,
+// and their responses, share a network write. A follower that has not responded for an interval
+// gets its heartbeat immediately, so that it learns of a new leader quickly.
 func (t *Transport) awaitBeat(term uint64, to string) {
 	now := t.now()
 	if t.beat <= 0 || now.Sub(t.peers.Peer(term, to).LastResponse) >= t.beat {
@@ -296,7 +294,7 @@ func (t *Transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, q *ra
 func (t *Transport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, _ *raft.TimeoutNowRequest, p *raft.TimeoutNowResponse) error {
 	var w wire.Writer
 	t.envelope(to).append(&w)
-	r, e, err := t.call(to, KindTimeoutNow, standTimeout, w.B)
+	r, e, err := t.call(to, KindTimeoutNow, transferTimeout, w.B)
 	if err != nil {
 		return err
 	}
@@ -304,7 +302,7 @@ func (t *Transport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, _ *raft.T
 	return r.Done()
 }
 
-// Serve handles one message from a peer and returns the answer.
+// Serve handles one message from a peer and returns the response.
 func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body []byte) ([]byte, error) {
 	r := wire.NewReader(body)
 	e := readEnvelope(r)
@@ -321,13 +319,13 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 	default:
 		return nil, fmt.Errorf("raft message of unknown kind %d", kind)
 	}
-	if err := t.admit(from, e, r.Done()); err != nil {
+	if err := t.validate(from, e, r.Done()); err != nil {
 		return nil, err
 	}
 	var resp any
 	var err error
 	if q, ok := command.(*raft.AppendEntriesRequest); ok {
-		resp, err = t.take(ctx, q, e)
+		resp, err = t.handleAppend(ctx, q, e)
 	} else {
 		resp, err = t.consume(ctx, raft.RPC{Command: command})
 	}
@@ -348,21 +346,22 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 	return w.B, nil
 }
 
-// take has raft take an append, and returns when what came with it lasts.
-func (t *Transport) take(ctx context.Context, q *raft.AppendEntriesRequest, e envelope) (any, error) {
+// handleAppend passes AppendEntries to Raft and returns once the entries are durable.
+func (t *Transport) handleAppend(ctx context.Context, q *raft.AppendEntriesRequest, e envelope) (any, error) {
 	prev, committed, last := q.PrevLogEntry, q.LeaderCommitIndex, q.PrevLogEntry+uint64(len(q.Entries))
-	// Raft would commit whatever is here up to the leader's commit index, and what lies behind
-	// this append may be another leader's (Raft, figure 2: the index of the last new entry).
+	// Cap the commit index at the last new entry (Raft paper, figure 2). The library would also
+	// commit later local entries, which may be from another leader.
 	q.LeaderCommitIndex = min(committed, last)
 	resp, err := t.consume(ctx, raft.RPC{Command: q})
 	if err != nil {
 		return nil, err
 	}
-	agreed, term := t.agreed()
-	if !resp.(*raft.AppendEntriesResponse).Success && q.Term >= term && prev <= agreed {
-		// Raft looks for what it has in the log only, which may begin behind it.
-		q.Entries = q.Entries[min(agreed-prev, last-prev):]
-		q.PrevLogEntry, q.PrevLogTerm = 0, 0 // then it asks for no entry before
+	prefix, term := t.committedPrefix()
+	if !resp.(*raft.AppendEntriesResponse).Success && q.Term >= term && prev <= prefix {
+		// The previous entry is committed here but may have been compacted, and Raft looks only in
+		// the log. Retry without the entries known to match.
+		q.Entries = q.Entries[min(prefix-prev, last-prev):]
+		q.PrevLogEntry, q.PrevLogTerm = 0, 0 // skips the consistency check
 		if resp, err = t.consume(ctx, raft.RPC{Command: q}); err != nil {
 			return nil, err
 		}
@@ -371,40 +370,40 @@ func (t *Transport) take(ctx context.Context, q *raft.AppendEntriesRequest, e en
 		return resp, nil
 	}
 	if last > prev {
-		if err := t.settle(last); err != nil {
+		if err := t.waitDurable(last); err != nil {
 			return nil, err
 		}
 	}
-	if prev > 0 && e.sent != 0 { // 0: see knows
-		t.peers.heard(committed, e.sent, t.now())
+	if prev > 0 && e.sent != 0 { // sent is 0 unless commitIsCurrent
+		t.peers.recordAppend(committed, e.sent, t.now())
 	}
 	return resp, nil
 }
 
-// admit refuses what was not meant for this replica: a message to an earlier
-// incarnation must not reach a later one, which has not seen what that one
-// acknowledged; and nobody speaks for another node.
-func (t *Transport) admit(from fsm.NodeID, e envelope, decode error) error {
+// validate rejects a message that is malformed, claims to come from another node, or is addressed
+// to another incarnation. A later incarnation must not accept messages for an earlier one, because
+// it lacks what that one acknowledged.
+func (t *Transport) validate(from fsm.NodeID, e envelope, decode error) error {
 	if decode != nil {
 		return decode
 	}
 	sender, err := fsm.ParseReplica(e.from)
 	if err != nil || sender.Node != from {
-		return fsm.Errorf(fsm.Forbidden, "node %s speaks as replica %q", from, e.from)
+		return fsm.Errorf(fsm.Forbidden, "node %s claims to be replica %q", from, e.from)
 	}
 	if e.to != t.local.String() {
-		if r, err := fsm.ParseReplica(e.to); t.later != nil && err == nil && r.Node == t.local.Node && r.Incarnation > t.local.Incarnation {
-			t.later(r, from)
+		if r, err := fsm.ParseReplica(e.to); t.onSuperseded != nil && err == nil && r.Node == t.local.Node && r.Incarnation > t.local.Incarnation {
+			t.onSuperseded(r, from)
 		}
-		return fsm.Errorf(fsm.NotFound, "replica %s is not here; %s is", e.to, t.local)
+		return fsm.Errorf(fsm.NotFound, "replica %s not found; this node has %s", e.to, t.local)
 	}
 	return nil
 }
 
-// consume hands a message to Raft's main loop and waits for its answer.
+// consume passes a message to Raft's main loop and waits for the response.
 func (t *Transport) consume(ctx context.Context, rpc raft.RPC) (any, error) {
-	answer := make(chan raft.RPCResponse, 1)
-	rpc.RespChan = answer
+	done := make(chan raft.RPCResponse, 1)
+	rpc.RespChan = done
 	select {
 	case t.rpcs <- rpc:
 	case <-ctx.Done():
@@ -413,7 +412,7 @@ func (t *Transport) consume(ctx context.Context, rpc raft.RPC) (any, error) {
 		return nil, t.ctx.Err()
 	}
 	select {
-	case a := <-answer:
+	case a := <-done:
 		return a.Response, a.Error
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -422,11 +421,11 @@ func (t *Transport) consume(ctx context.Context, rpc raft.RPC) (any, error) {
 	}
 }
 
-// campaign tells this replica's own Raft to stand for election now. The caller
-// must know that it is a voter and has no leader: Raft does not ask.
+// campaign makes the local Raft start an election now. The caller must ensure that the replica is
+// a voter without a leader, because Raft does not check.
 func (t *Transport) campaign() {
 	own := envelope{to: t.local.String(), from: t.local.String()}
-	ctx, cancel := context.WithTimeout(t.ctx, standTimeout)
+	ctx, cancel := context.WithTimeout(t.ctx, transferTimeout)
 	defer cancel()
 	t.consume(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: own.header()}})
 }

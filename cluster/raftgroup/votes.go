@@ -2,16 +2,16 @@ package raftgroup
 
 import "github.com/hashicorp/raft"
 
-// votes writes a vote's candidate before its term. Raft writes them the other way round (its
-// issue 661), and takes the candidate of an earlier vote for that of the new term if a crash
-// comes in between: it gets the vote whatever its log lacks. An old term harms nothing: the
-// current one, which lasts already, is behind it.
-type votes struct {
+// voteStore persists a vote's candidate before its term. The library uses the opposite order (its
+// issue 661): after a crash between the writes, the previous candidate appears to hold the vote of
+// the new term, and is granted it without a log check. A new candidate with an old term is
+// harmless, because the current term is already durable and higher.
+type voteStore struct {
 	raft.StableStore
-	term uint64 // of the vote under way; raft's main loop only
+	term uint64 // of the vote being written; used only by Raft's main loop
 }
 
-func (v *votes) SetUint64(key []byte, n uint64) error {
+func (v *voteStore) SetUint64(key []byte, n uint64) error {
 	if string(key) == "LastVoteTerm" {
 		v.term = n
 		return nil
@@ -19,7 +19,7 @@ func (v *votes) SetUint64(key []byte, n uint64) error {
 	return v.StableStore.SetUint64(key, n)
 }
 
-func (v *votes) Set(key, value []byte) error {
+func (v *voteStore) Set(key, value []byte) error {
 	err := v.StableStore.Set(key, value)
 	if err == nil && string(key) == "LastVoteCand" {
 		err = v.StableStore.SetUint64([]byte("LastVoteTerm"), v.term)
@@ -27,10 +27,11 @@ func (v *votes) Set(key, value []byte) error {
 	return err
 }
 
-// undoHalfBootstrap makes a replica new again whose bootstrap a crash cut in two. Raft writes the
-// term before the configuration, and bootstraps nobody who has a term: the group would never have
-// a leader. Who has no entry, no snapshot and gave no vote has promised nothing in term 1.
-func undoHalfBootstrap(c Config) error {
+// undoPartialBootstrap resets a replica that crashed during bootstrap. Raft writes the term before
+// the configuration and does not bootstrap a replica that has a term, so the group could never
+// elect a leader. The reset is safe: a replica in term 1 with no entry, snapshot or vote has made
+// no promise.
+func undoPartialBootstrap(c Config) error {
 	if last, err := c.Logs.LastIndex(); err != nil || last > 0 {
 		return err
 	}
@@ -38,10 +39,10 @@ func undoHalfBootstrap(c Config) error {
 		return err
 	}
 	if term, err := c.Stable.GetUint64([]byte("CurrentTerm")); err != nil || term != 1 {
-		return nil //nolint:nilerr // raft reads it next, and tells what is wrong
+		return nil //nolint:nilerr // Raft reads the key next and reports the error
 	}
 	if voted, err := c.Stable.GetUint64([]byte("LastVoteTerm")); voted > 0 || err != nil && err.Error() != "not found" {
-		return nil //nolint:nilerr // the same
+		return nil //nolint:nilerr // as above
 	}
 	return c.Stable.SetUint64([]byte("CurrentTerm"), 0)
 }

@@ -115,7 +115,7 @@ func TestAnswersWhenItLasts(t *testing.T) {
 		tr := NewTransport(1, local, nil, errUnsent, 0)
 		defer tr.Close()
 		lasts := make(chan struct{})
-		tr.settle = func(index uint64) error {
+		tr.waitDurable = func(index uint64) error {
 			if index != 5 {
 				t.Errorf("it waits for entry %d, and was sent 5", index)
 			}
@@ -151,20 +151,20 @@ func TestAheadLog(t *testing.T) {
 		}
 		return logs
 	}
-	for name, then := range map[string]func(a *aheadLog) error{
-		"delete": func(a *aheadLog) error { return a.DeleteRange(3, 4) },
-		"change of the voters": func(a *aheadLog) error {
+	for name, then := range map[string]func(a *asyncLog) error{
+		"delete": func(a *asyncLog) error { return a.DeleteRange(3, 4) },
+		"change of the voters": func(a *asyncLog) error {
 			return a.StoreLog(&raft.Log{Index: 5, Term: 1, Type: raft.LogConfiguration})
 		},
-		"behind a snapshot": func(a *aheadLog) error { return a.StoreLogs(entries(101, 101)) },
-		"as a follower": func(a *aheadLog) error {
-			a.may = func() bool { return false }
+		"behind a snapshot": func(a *asyncLog) error { return a.StoreLogs(entries(101, 101)) },
+		"as a follower": func(a *asyncLog) error {
+			a.allowed = func() bool { return false }
 			return a.StoreLogs(entries(5, 5))
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := &slowLog{InmemCommitTrackingStore: raft.NewInmemCommitTrackingStore()}
-			a := newAheadLog(disk, func() bool { return true }, func(err error) { t.Error(err) })
+			a := newAsyncLog(disk, func() bool { return true }, func(err error) { t.Error(err) })
 			release := disk.hold()
 			for _, logs := range [][]*raft.Log{entries(1, 2), entries(3, 4)} {
 				if err := a.StoreLogs(logs); err != nil {
@@ -182,7 +182,7 @@ func TestAheadLog(t *testing.T) {
 			if len(done) > 0 {
 				t.Errorf("%s did not wait for what is being written", name)
 			}
-			if last := a.settle(0); last != nil {
+			if last := a.waitDurable(0); last != nil {
 				t.Errorf("%s: %v before anything failed", name, last)
 			}
 			release()
@@ -205,12 +205,12 @@ func (brokenLog) StoreLogs([]*raft.Log) error { return errors.New("no room") }
 func TestAheadLogFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told []string
-		a := newAheadLog(brokenLog{raft.NewInmemStore()}, func() bool { return true }, func(err error) { told = append(told, err.Error()) })
+		a := newAsyncLog(brokenLog{raft.NewInmemStore()}, func() bool { return true }, func(err error) { told = append(told, err.Error()) })
 		if err := a.StoreLog(&raft.Log{Index: 1}); err != nil {
 			t.Errorf("the write is not known to fail yet: %v", err)
 		}
 		synctest.Wait()
-		if a.settle(everything) == nil || a.StoreLog(&raft.Log{Index: 2}) == nil {
+		if a.waitDurable(allEntries) == nil || a.StoreLog(&raft.Log{Index: 2}) == nil {
 			t.Error("the log goes on after a write that failed")
 		}
 		if !slices.Equal(told, []string{"no room"}) {

@@ -8,20 +8,20 @@ import (
 	"cairn/fsm"
 )
 
-// Copy is what a stopped replica has on its disk.
+// DiskState describes the durable state of a stopped replica.
 type DiskState struct {
-	Index, Term   uint64 // of its last entry, committed or not; 0: it is empty
+	Index, Term   uint64 // of the last entry, committed or not; 0 if the replica is empty
 	Configuration Configuration
 }
 
-// Of reports whether the copy is one whose only member is r.
+// HasOnly reports whether r is the only member, and a voter.
 func (c DiskState) HasOnly(r fsm.Replica) bool {
 	return len(c.Configuration.Servers) == 1 && c.Configuration.Servers[0] == Server{r, true}
 }
 
-// Read brings a new machine to the end of what a stopped replica has on its disk:
-// everything in its log is applied, whether it is known to be committed or not.
-// Machine, Logs (nil: there is none), Snapshots, Replica and Name of c are used.
+// Replay restores the newest snapshot of a stopped replica into a new machine and applies the rest
+// of its log, including entries that are not known to be committed. It uses the Machine, Logs
+// (which may be nil), Snapshots, Replica and Name of c.
 func Replay(c Config) (DiskState, error) {
 	a := c.applier()
 	newest, err := restoreNewest(a, c.Snapshots)
@@ -42,12 +42,12 @@ func Replay(c Config) (DiskState, error) {
 	return have, nil
 }
 
-// Begin writes the machine of c as the beginning of a new history behind have,
-// whose only voter is the replica named as. The term is kept, so that the new
-// history's entries lie behind the old one's. The log is left as it is.
+// WriteSingleVoterSnapshot saves c.Machine as a snapshot at the position of have, with as as the
+// only voter. It keeps the term, so that new entries order after the old ones, and does not modify
+// the log.
 func WriteSingleVoterSnapshot(c Config, have DiskState, as fsm.Replica) error {
 	if have.Index == 0 {
-		return fmt.Errorf("replica %s of %s is empty: there is nothing to adopt", c.Replica, c.Name)
+		return fmt.Errorf("replica %s of %s is empty: there is no state to recover", c.Replica, c.Name)
 	}
 	have.Configuration = Configuration{Servers: []Server{{as, true}}, Index: have.Index}
 	if err := persist(c, have); err != nil {
@@ -56,23 +56,23 @@ func WriteSingleVoterSnapshot(c Config, have DiskState, as fsm.Replica) error {
 	return nil
 }
 
-// Keep writes the machine of c, which Read brought to have, as a snapshot that
-// Read finds have in again: what is in a log elsewhere is kept without it.
+// SaveSnapshot saves c.Machine, for which Replay returned have, as a snapshot. A later Replay
+// returns the same state without the log.
 func SaveSnapshot(c Config, have DiskState) error {
 	if err := persist(c, have); err != nil {
-		return fmt.Errorf("keep what %s of %s has: %w", c.Replica, c.Name, err)
+		return fmt.Errorf("save a snapshot of replica %s of %s: %w", c.Replica, c.Name, err)
 	}
 	return nil
 }
 
-// Rewrite writes the state of a stopped replica as a snapshot, from memory: the file of its newest
-// one may have rotted since it was read.
+// RewriteSnapshot saves the in-memory state of a stopped replica as a snapshot. It replaces a
+// snapshot file that may have been corrupted since it was read.
 func (g *Group) RewriteSnapshot() error {
 	at, last := g.Applied(), new(raft.Log)
 	if newest := g.LastSnapshot(); newest != nil && newest.Index == at {
 		last.Term = newest.Term
 	} else if err := g.log.GetLog(at, last); err != nil {
-		return fmt.Errorf("the last entry that %s of %s applied: %w", g.conf.Replica, g.conf.Name, err)
+		return fmt.Errorf("read the last applied entry of replica %s of %s: %w", g.conf.Replica, g.conf.Name, err)
 	}
 	applied := g.fsm.configs.applied()
 	conf, err := configuration(applied.index, applied.conf)
@@ -82,10 +82,11 @@ func (g *Group) RewriteSnapshot() error {
 	return SaveSnapshot(g.conf, DiskState{at, last.Term, conf})
 }
 
-// Adopt is Read, Begin, and removing what the snapshot holds from the log.
+// ForceSingleVoter turns a stopped replica into the only voter of its group, under the name as. It
+// replays the log, writes a snapshot with the new configuration and clears the log.
 //
-// A crash leaves either the old configuration or one of which the old name is
-// no member; adopting again completes it.
+// A crash leaves either the old configuration or one that excludes the old name. Calling it again
+// completes the operation.
 func ForceSingleVoter(c Config, as fsm.Replica) error {
 	have, err := Replay(c)
 	if err != nil {
@@ -99,60 +100,61 @@ func ForceSingleVoter(c Config, as fsm.Replica) error {
 	return clearLog(c.Logs)
 }
 
-// Left is what is left of a damaged replica.
+// DamagedStore gives access to the readable parts of a corrupt replica.
 type DamagedStore interface {
-	raft.SnapshotStore             // List offers the newest that is whole
-	Entries() (first, last uint64) // 0, 0: none
+	raft.SnapshotStore             // List returns the newest intact snapshot
+	Entries() (first, last uint64) // 0, 0 if there are none
 	GetLog(index uint64, l *raft.Log) error
 }
 
-// End is the last entry that is left, in a snapshot or alone; its index is 0 if there is nothing. Covered
-// is how many entries there are until then, those that a snapshot has included, and whole the index up to
-// which none is missing.
-func SalvageExtent(left DamagedStore) (end DiskState, covered, whole uint64, err error) {
-	list, err := left.List()
+// SalvageExtent reports how much of a corrupt replica is readable. end is the position of the last
+// readable entry or snapshot, with index 0 if there is none. covered counts the readable entries,
+// including those in the snapshot. No entry is missing up to the index contiguous.
+func SalvageExtent(damaged DamagedStore) (end DiskState, covered, contiguous uint64, err error) {
+	list, err := damaged.List()
 	if err != nil {
 		return DiskState{}, 0, 0, err
 	}
 	if len(list) > 0 {
 		end.Index, end.Term = list[0].Index, list[0].Term
 	}
-	covered, whole = end.Index, end.Index
-	_, last := left.Entries()
+	covered, contiguous = end.Index, end.Index
+	_, last := damaged.Entries()
 	for i := end.Index + 1; i <= last; i++ {
 		var entry raft.Log
-		if left.GetLog(i, &entry) == nil {
+		if damaged.GetLog(i, &entry) == nil {
 			end.Index, end.Term = i, entry.Term
 			covered++
-			if whole == i-1 {
-				whole = i
+			if contiguous == i-1 {
+				contiguous = i
 			}
 		}
 	}
-	return end, covered, whole, nil
+	return end, covered, contiguous, nil
 }
 
-// Scrape brings a new machine to the end of what is left of a damaged replica, and tells how many
-// entries are missing before that. Without a snapshot the machine starts with begin, an entry: the
-// first ones may be among them. Machine, Replica and Name of c are used.
-func Salvage(c Config, left DamagedStore, begin []byte) (have DiskState, missing uint64, err error) {
-	c.Snapshots = left
+// Salvage applies everything readable in a corrupt replica to a new machine, and returns the
+// number of entries that it had to skip. Without a snapshot it first applies the entry initial,
+// because the entries that initialized the machine may be lost. It uses the Machine, Replica and
+// Name of c.
+func Salvage(c Config, damaged DamagedStore, initial []byte) (have DiskState, missing uint64, err error) {
+	c.Snapshots = damaged
 	a := c.applier()
-	newest, err := restoreNewest(a, left)
+	newest, err := restoreNewest(a, damaged)
 	if err == nil {
 		have.Configuration, err = configuration(newest.ConfigurationIndex, newest.Configuration)
 	}
 	if err == nil && newest.Index == 0 {
-		_, err = c.Machine.Apply(0, begin)
+		_, err = c.Machine.Apply(0, initial)
 	}
 	if err != nil {
-		return DiskState{}, 0, fmt.Errorf("restore what is left of %s of %s: %w", c.Replica, c.Name, err)
+		return DiskState{}, 0, fmt.Errorf("salvage replica %s of %s: %w", c.Replica, c.Name, err)
 	}
 	have.Index, have.Term = newest.Index, newest.Term
-	_, last := left.Entries()
+	_, last := damaged.Entries()
 	for i := have.Index + 1; i <= last; i++ {
 		var entry raft.Log
-		if left.GetLog(i, &entry) != nil || entry.Term < have.Term {
+		if damaged.GetLog(i, &entry) != nil || entry.Term < have.Term {
 			missing++
 			continue
 		}
@@ -167,28 +169,27 @@ func Salvage(c Config, left DamagedStore, begin []byte) (have DiskState, missing
 	return have, missing, nil
 }
 
-// keepTerm sees to it that a replica is in no earlier term than its newest snapshot: a log that was made
-// for what Scrape found is in none.
-func keepTerm(c Config) error {
+// raiseTermToSnapshot ensures that the current term is at least that of the newest snapshot. The
+// stable store of a salvaged replica starts without a term.
+func raiseTermToSnapshot(c Config) error {
 	list, err := c.Snapshots.List()
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	key := []byte("CurrentTerm") // raft's
+	key := []byte("CurrentTerm") // the library's key
 	if term, err := c.Stable.GetUint64(key); err == nil && term >= list[0].Term {
 		return nil
 	}
 	return c.Stable.SetUint64(key, list[0].Term)
 }
 
-// applier is for a machine that no Raft runs. An entry that cannot be applied is
-// an error of replay, and ends nothing.
+// applier returns an applier for offline use. An entry that cannot be applied yields an error and
+// does not stop the process.
 func (c Config) applier() *applier {
 	return &applier{machine: c.Machine, fatal: func(error) {}, snaps: c.Snapshots}
 }
 
-// restoreNewest brings the machine to the newest snapshot; without one it is
-// left as it is.
+// restoreNewest restores the newest snapshot, if there is one.
 func restoreNewest(a *applier, snaps raft.SnapshotStore) (raft.SnapshotMeta, error) {
 	list, err := snaps.List()
 	if err != nil || len(list) == 0 {
@@ -198,11 +199,11 @@ func restoreNewest(a *applier, snaps raft.SnapshotStore) (raft.SnapshotMeta, err
 	if err != nil {
 		return raft.SnapshotMeta{}, err
 	}
-	return *meta, a.Restore(content) // closes it
+	return *meta, a.Restore(content) // Restore closes content
 }
 
-// replay applies the entries behind what a copy has so far, unless they are of another
-// history: terms never fall.
+// replay applies the entries after have. It stops where the term decreases, because such entries
+// are left over from a divergent log.
 func replay(a *applier, logs raft.LogStore, have *DiskState) error {
 	last, err := logs.LastIndex()
 	if err != nil {
@@ -231,10 +232,10 @@ func replay(a *applier, logs raft.LogStore, have *DiskState) error {
 	return nil
 }
 
-// persist writes the machine of c as a snapshot of have.
+// persist saves c.Machine as a snapshot with the position and configuration of have.
 func persist(c Config, have DiskState) error {
 	a := c.applier()
-	a.reach(have.Index)
+	a.setApplied(have.Index)
 	state, err := a.Snapshot()
 	if err != nil {
 		return err
@@ -247,11 +248,11 @@ func persist(c Config, have DiskState) error {
 		}
 		conf.Servers = append(conf.Servers, server)
 	}
-	sink, err := c.Snapshots.Create(raft.SnapshotVersionMax, have.Index, have.Term, conf, have.Configuration.Index, &Transport{}) // it encodes names only
+	sink, err := c.Snapshots.Create(raft.SnapshotVersionMax, have.Index, have.Term, conf, have.Configuration.Index, &Transport{}) // the transport only encodes names
 	if err != nil {
 		return err
 	}
-	return state.Persist(sink) // closes it
+	return state.Persist(sink) // Persist closes sink
 }
 
 func clearLog(logs raft.LogStore) error {

@@ -1,0 +1,155 @@
+package raftgroup
+
+import (
+	"errors"
+	"math"
+	"sync"
+
+	"github.com/hashicorp/raft"
+)
+
+// asyncLog lets a leader replicate entries in parallel with its own disk write, so that a commit
+// waits for the slower of two disks instead of both in sequence (Ongaro's thesis, 10.2.1). Raft
+// counts an entry as stored when StoreLogs returns, but must not commit it before it is durable.
+// Callers therefore wait for pending writes
+//
+//   - before Raft learns that a follower has the entry, which every commit with
+//     several voters requires (Transport.AppendEntries);
+//   - before this replica acknowledges entries as a follower, because it may have
+//     stored some of them as the previous leader (Transport.Serve);
+//   - before any other change to the log.
+//
+// Writes are synchronous in a group with one voter and for configuration changes.
+type asyncLog struct {
+	raft.LogStore
+	allowed func() bool // reports whether writes may be asynchronous now
+	onError func(error) // called when a background write fails
+
+	mu      sync.Mutex
+	written sync.Cond
+	pending []*raft.Log // accepted but not yet durable, in index order
+	writing bool
+	err     error // first write error; all later writes fail with it
+}
+
+func newAsyncLog(l raft.LogStore, allowed func() bool, onError func(error)) *asyncLog {
+	a := &asyncLog{LogStore: l, allowed: allowed, onError: onError}
+	a.written.L = &a.mu
+	return a
+}
+
+func (a *asyncLog) StoreLog(l *raft.Log) error { return a.StoreLogs([]*raft.Log{l}) }
+
+func (a *asyncLog) StoreLogs(logs []*raft.Log) error {
+	if !a.allowed() || hasConfiguration(logs) || !a.contiguous(logs[0].Index) {
+		if err := a.waitDurable(allEntries); err != nil {
+			return err
+		}
+		return a.LogStore.StoreLogs(logs)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.err != nil {
+		return a.err
+	}
+	a.pending = append(a.pending, logs...)
+	if !a.writing {
+		a.writing = true
+		go a.write()
+	}
+	return nil
+}
+
+// contiguous reports whether index directly follows the pending entries. An installed snapshot can
+// leave a gap.
+func (a *asyncLog) contiguous(index uint64) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	n := len(a.pending)
+	return n == 0 || index == a.pending[n-1].Index+1
+}
+
+func hasConfiguration(logs []*raft.Log) bool {
+	for _, l := range logs {
+		if l.Type == raft.LogConfiguration {
+			return true
+		}
+	}
+	return false
+}
+
+// write persists pending entries until none remain.
+func (a *asyncLog) write() {
+	for logs := a.next(nil, nil); len(logs) > 0; {
+		err := errWriteAborted
+		func() {
+			defer func() { logs = a.next(logs, err) }() // also runs if a simulated crash exits this goroutine
+			if err = a.LogStore.StoreLogs(logs); err != nil {
+				a.onError(err)
+			}
+		}()
+	}
+}
+
+// errWriteAborted is the error of a write that never returned.
+var errWriteAborted = errors.New("the log write was aborted")
+
+// next records the result of a write and returns the next batch. An empty batch stops the writer.
+func (a *asyncLog) next(written []*raft.Log, err error) []*raft.Log {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.written.Broadcast()
+	if a.pending = a.pending[len(written):]; len(a.pending) == 0 {
+		a.pending = nil
+	}
+	a.err = err
+	a.writing = err == nil && len(a.pending) > 0
+	if !a.writing {
+		return nil
+	}
+	return a.pending
+}
+
+// allEntries makes waitDurable wait for every entry stored so far.
+const allEntries = math.MaxUint64
+
+// waitDurable blocks until the entries stored so far, up to index, are durable.
+func (a *asyncLog) waitDurable(index uint64) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if n := len(a.pending); n > 0 {
+		index = min(index, a.pending[n-1].Index)
+	}
+	for a.err == nil && len(a.pending) > 0 && a.pending[0].Index <= index {
+		a.written.Wait()
+	}
+	return a.err
+}
+
+func (a *asyncLog) GetLog(index uint64, l *raft.Log) error {
+	a.mu.Lock()
+	if len(a.pending) > 0 && index >= a.pending[0].Index && index-a.pending[0].Index < uint64(len(a.pending)) {
+		*l = *a.pending[index-a.pending[0].Index]
+		a.mu.Unlock()
+		return nil
+	}
+	a.mu.Unlock()
+	return a.LogStore.GetLog(index, l)
+}
+
+func (a *asyncLog) LastIndex() (uint64, error) {
+	a.mu.Lock()
+	if n := len(a.pending); n > 0 {
+		defer a.mu.Unlock()
+		return a.pending[n-1].Index, nil
+	}
+	a.mu.Unlock()
+	return a.LogStore.LastIndex()
+}
+
+func (a *asyncLog) DeleteRange(from, to uint64) error {
+	if err := a.waitDurable(allEntries); err != nil {
+		return err
+	}
+	return a.LogStore.DeleteRange(from, to)
+}
