@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -70,10 +69,10 @@ func (c *Comparison) different() (nodes []fsm.NodeID) {
 // is no such partition; then nothing was done. What fails of one partition is in
 // its Comparison.
 func (n *Node) Checkpoint(ctx context.Context, ids []fsm.PartitionID) ([]Comparison, error) {
-	if err := n.speaks(ctx, controller.LevelCheckpoint, "checkpoints"); err != nil {
+	st, err := n.table(ctx)
+	if err != nil {
 		return nil, err
 	}
-	st := n.control.state()
 	for _, id := range ids {
 		if _, ok := st.Partition(id); !ok {
 			return nil, fsm.Errorf(fsm.NotFound, "there is no partition %d", id)
@@ -178,9 +177,6 @@ func (n *Node) mark(ctx context.Context, p fsm.PartitionID) (out mark, err error
 
 // serveCheckpoint proposes a checkpoint as the leader.
 func (r *replica) serveCheckpoint(ctx context.Context) ([]byte, error) {
-	if err := r.node.speaks(ctx, controller.LevelCheckpoint, "checkpoints"); err != nil {
-		return nil, err
-	}
 	index, res, err := r.queue.DoAt(ctx, &partition.Checkpoint{})
 	if err == nil && res.Err != nil {
 		err = res.Err

@@ -12,9 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/tracing"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
 
@@ -203,64 +201,6 @@ func TestNobodyKnowsWhoIsRight(t *testing.T) {
 	})
 }
 
-// TestLevelRises: a cluster with a node of an earlier release refuses checkpoints,
-// writes none into any log, and says which node; nor does it tell that node which
-// commands are followed. When that one is upgraded, the level rises by itself.
-func TestLevelRises(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		old := map[string]bool{"n0": true, "n2": true}
-		s := newSimTuned(t, 3, 1, func(sn *simNode, c *Config) {
-			if old[sn.name] {
-				c.Level = controller.LevelFirst
-			}
-		})
-		defer s.close()
-		followed := []*passenger{{mark: &tracing.SpanRef{}}}
-		refused := func(names string) {
-			t.Helper()
-			if s.live(1).forward.marks(followed) != nil {
-				t.Error("an older node is told which commands are followed")
-			}
-			last := s.live(0).replicas.get(0).group.Last()
-			for i := range 3 {
-				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-				_, err := s.live(i).Checkpoint(ctx, nil)
-				cancel()
-				if fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "upgrade "+names+",") {
-					t.Errorf("at level %d: %v", s.live(i).control.state().Level(), err)
-				}
-				if r := s.live(i).replicas.get(0); r.group.Leads() {
-					if _, err := r.serveCheckpoint(t.Context()); fsm.KindOf(err) != fsm.Conflict {
-						t.Errorf("asked by another node, the leader proposes one: %v", err)
-					}
-				}
-			}
-			if now := s.live(0).replicas.get(0).group.Last(); now != last {
-				t.Errorf("the log went from %d to %d", last, now)
-			}
-		}
-		refused("n0 and n2")
-		for _, i := range []int{2, 0} {
-			old[s.nodes[i].name] = false
-			s.crash(i)
-			s.start(i)
-			s.settle()
-			if i == 2 {
-				time.Sleep(10 * time.Second)
-				refused("n0")
-			}
-		}
-		s.until("the level has risen", func() bool { return s.live(1).control.state().Level() == controller.FeatureLevel })
-		s.agreed(1)
-		if s.live(1).forward.marks(followed) == nil {
-			t.Error("nobody is told which commands are followed")
-		}
-		if _, err := s.live(0).Checkpoint(t.Context(), []fsm.PartitionID{7}); fsm.KindOf(err) != fsm.NotFound {
-			t.Errorf("a partition that there is not: %v", err)
-		}
-	})
-}
-
 // TestSlowHashIsMissing: a replica that has no time to hash is missing, and who
 // asked is answered before they stop waiting. When it has time, it hashes what is
 // newest.
@@ -380,6 +320,16 @@ func TestHasherLimits(t *testing.T) {
 		h.take(21, m.Freeze())
 		if got := states(20, 21); got != "--" {
 			t.Errorf("closed, it has %s", got)
+		}
+	})
+}
+
+func TestCheckpointOfUnknownPartition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		if _, err := s.live(0).Checkpoint(t.Context(), []fsm.PartitionID{7}); fsm.KindOf(err) != fsm.NotFound {
+			t.Errorf("got %v, want NotFound", err)
 		}
 	})
 }

@@ -191,7 +191,7 @@ func wrongClockLeads(t *testing.T, nodes int) {
 			}
 		}
 	}
-	if leads(); led > 0 || !w.nodes[wrong].node.reports.lastReply().ClockOff {
+	if leads(); led > 0 || !w.nodes[wrong].node.reports.lastReply().ClockOff() {
 		t.Fatalf("its clock is an hour ahead, and it leads %d partitions", led)
 	}
 	w.die(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)

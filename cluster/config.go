@@ -42,9 +42,6 @@ type Config struct {
 	// means no opinion.
 	Partitions                 int
 	NodeTimeout, ReassignAfter time.Duration
-	// Level is the newest feature level that this node says it speaks. Zero means
-	// controller.FeatureLevel; a lower one is for tests of mixed releases.
-	Level uint32
 
 	// Timing of elections; zero means raftgroup.DefaultTiming.
 	Timing raftgroup.Timing

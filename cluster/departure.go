@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -53,20 +54,20 @@ func (rp *reports) holders() map[fsm.NodeID]bool {
 	st := rp.node.control.state()
 	list := rp.list()
 	for id, h := range list {
-		if h.Age < aliveFor && len(h.Report.Replicas)+len(h.Report.Remains) > 0 {
+		if h.Age < aliveFor && len(h.Message.Replicas)+len(h.Message.Salvageable) > 0 {
 			out[id] = true
 		}
 	}
-	led, up := leaders(list), alive(st)
+	led, up := list.Leaders(), heartbeat.Up(st)
 	for _, row := range st.Partitions() {
 		leader, ok := led[row.ID]
-		known := voters(row, list)
+		known := list.Voters(row)
 		switch {
 		case ok:
 			for _, m := range leader.Members {
 				out[m.Replica.Node] = true
 			}
-		case majority(known, list, up):
+		case list.HasQuorum(known, up):
 			for _, m := range st.Members() {
 				out[m.ID] = true
 			}
@@ -92,9 +93,9 @@ func (rp *reports) holders() map[fsm.NodeID]bool {
 }
 
 // entries reports whether somebody who is heard has an entry of a partition's log.
-func entries(p fsm.PartitionID, reports map[fsm.NodeID]heard) bool {
+func entries(p fsm.PartitionID, reports heartbeat.Table) bool {
 	for _, h := range reports {
-		if h.Age < aliveFor && slices.ContainsFunc(h.Report.Replicas, func(r replicaReport) bool { return r.Partition == p && r.Last > 0 }) {
+		if h.Age < aliveFor && slices.ContainsFunc(h.Message.Replicas, func(r heartbeat.Replica) bool { return r.Partition == p && r.Last > 0 }) {
 			return true
 		}
 	}

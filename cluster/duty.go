@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/placement"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -98,7 +99,7 @@ func (v *View) mayDrain(id fsm.NodeID) error {
 		return fsm.Errorf(fsm.Conflict, "no other node serves: clients would be sent away from all of them")
 	}
 	for _, p := range v.Partitions {
-		wished := voters(p.Partition, nil)
+		wished := heartbeat.TargetVoters(p.Partition)
 		others := slices.ContainsFunc(p.Members, func(m MemberView) bool { return m.Voter && m.Node != id })
 		if len(wished) == 1 && wished[0].Node == id || len(p.Members) > 0 && !others {
 			return fsm.Errorf(fsm.Conflict, "this node has the only vote in partition %d, and cannot hand it over: add a third node first and wait until it has copies, or let this one leave", p.ID)

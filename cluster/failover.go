@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/wire"
@@ -156,7 +157,7 @@ func (f *failover) monitorController() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.tick(reportEvery / watchesPerBeat):
+		case <-n.tick(heartbeat.DefaultInterval / watchesPerBeat):
 		}
 		if leader := g.Leader(); !leader.IsZero() && g.SinceLeaderContact() >= f.probeAfter() && !n.stopping.Load() {
 			f.replaceController(leader.Node)
@@ -186,14 +187,14 @@ func (f *failover) replaceController(silent fsm.NodeID) {
 	// Wait even if the call failed at once. Several voters poll at about the same time, and they
 	// choose the same candidates only if none of them has started an election yet.
 	<-ctx.Done()
-	agree, voters := countVoters(conf, peers, func(p peerStatus) bool { return p.Silence >= f.probeAfter() })
+	agree, voters := heartbeat.CountVoters(conf, peers, func(p heartbeat.PeerStatus) bool { return p.Silence >= f.probeAfter() })
 	if 2*agree <= voters || g.SinceLeaderContact() < f.probeAfter() {
 		return
 	}
 	best := candidates{}
 	for _, p := range peers {
 		best.consider(controllerGroup, p.Controller, silent)
-		for _, r := range p.Report.Replicas {
+		for _, r := range p.Message.Replicas {
 			best.consider(groupOf(r.Partition), r, silent)
 		}
 	}
@@ -201,10 +202,10 @@ func (f *failover) replaceController(silent fsm.NodeID) {
 }
 
 // candidates holds, by group, the replica that should replace a silent leader.
-type candidates map[uint32]replicaReport
+type candidates map[uint32]heartbeat.Replica
 
 // consider keeps r if it is a voter that follows the silent node and has the longest log so far.
-func (c candidates) consider(g uint32, r replicaReport, silent fsm.NodeID) {
+func (c candidates) consider(g uint32, r heartbeat.Replica, silent fsm.NodeID) {
 	if b, ok := c[g]; r.Voter && r.Leader.Node == silent &&
 		(!ok || cmp.Or(cmp.Compare(r.Term, b.Term), cmp.Compare(r.Last, b.Last), -cmp.Compare(r.Replica.Node, b.Replica.Node)) > 0) {
 		c[g] = r
@@ -213,7 +214,7 @@ func (c candidates) consider(g uint32, r replicaReport, silent fsm.NodeID) {
 
 // nominate asks each candidate to campaign.
 func (n *Node) nominate(silent fsm.NodeID, best candidates) {
-	ctx, cancel := context.WithTimeout(n.ctx, reportEvery/watchesPerBeat)
+	ctx, cancel := context.WithTimeout(n.ctx, heartbeat.DefaultInterval/watchesPerBeat)
 	defer cancel()
 	var all sync.WaitGroup
 	for g, r := range best {

@@ -16,7 +16,6 @@ import (
 	"cairn/cluster/tracing"
 	"cairn/cluster/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -241,7 +240,7 @@ func awaited(ctx context.Context, riders []*passenger) (context.Context, context
 // understand it.
 func (f *forwarder) marks(riders []*passenger) []*tracing.SpanRef {
 	isFollowed := func(r *passenger) bool { return r.mark != nil }
-	if !slices.ContainsFunc(riders, isFollowed) || f.node.control.state().Level() < controller.LevelFollow {
+	if !slices.ContainsFunc(riders, isFollowed) {
 		return nil
 	}
 	marks := make([]*tracing.SpanRef, len(riders))

@@ -232,7 +232,7 @@ func (n *Node) commitFound(ctx context.Context, t *foundingTokens) error {
 func (n *Node) self() controller.Member {
 	return controller.Member{
 		ID: n.id.Node, Name: n.conf.Name, Address: n.conf.Advertise, HTTP: n.conf.HTTP,
-		Zone: n.conf.Zone, Version: n.conf.Version, Level: cmp.Or(n.conf.Level, controller.FeatureLevel),
+		Zone: n.conf.Zone, Version: n.conf.Version, Level: controller.FeatureLevel,
 	}
 }
 

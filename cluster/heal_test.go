@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -74,7 +75,7 @@ func TestDamageHeals(t *testing.T) {
 					}
 					return part != "controller" || s.nodes[2].node.id.Incarnation != member
 				})
-				time.Sleep(aliveFor + reportEvery) // until reports tell of what is gone
+				time.Sleep(aliveFor + heartbeat.DefaultInterval) // until reports tell of what is gone
 				s.settle()
 				// The healed node must be worth a vote: the other follower goes.
 				s.crash(1)
@@ -200,7 +201,7 @@ func TestLostBook(t *testing.T) {
 			t.Fatal("there is no book of addresses")
 		}
 		s.start(1)
-		time.Sleep(aliveFor + reportEvery)
+		time.Sleep(aliveFor + heartbeat.DefaultInterval)
 		s.settle()
 		s.crash(2)
 		for i := range 2 {

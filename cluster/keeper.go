@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -144,7 +145,7 @@ func (n *Node) keepLast(p fsm.PartitionID) bool {
 	if _, err := n.groupConfig(ctx, p); err == nil {
 		return true
 	}
-	if slices.ContainsFunc(n.replicas.remaining(), func(r replicaReport) bool { return r.Partition == p }) {
+	if slices.ContainsFunc(n.replicas.remaining(), func(r heartbeat.Replica) bool { return r.Partition == p }) {
 		return false
 	}
 	if err := n.conf.Dir.KeepSnapshots(snapshotName(p)); err != nil {

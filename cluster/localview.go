@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -60,13 +61,13 @@ func (n *Node) localView(ctx context.Context) (*View, error) {
 		return nil, err
 	}
 	v := &View{State: n.control.state(), Local: &LocalView{Node: n.id.Node, Silence: n.control.group.SinceLeaderContact()}}
-	v.Local.Reachable, v.Local.Voters = countVoters(conf, peers, func(peerStatus) bool { return true })
-	reports, up := map[fsm.NodeID]heard{}, map[fsm.NodeID]bool{}
+	v.Local.Reachable, v.Local.Voters = heartbeat.CountVoters(conf, peers, func(heartbeat.PeerStatus) bool { return true })
+	reports, up := heartbeat.Table{}, map[fsm.NodeID]bool{}
 	for id, p := range peers {
-		reports[id], up[id] = heard{Report: p.Report}, true
+		reports[id], up[id] = heartbeat.Received{Message: p.Message}, true
 	}
 	// A leader that lost its quorum steps down only when its lease ends.
-	own := reports[n.id.Node].Report.Replicas
+	own := reports[n.id.Node].Message.Replicas
 	for i, r := range own {
 		var voters []fsm.Replica
 		for _, m := range r.Members {
@@ -74,7 +75,7 @@ func (n *Node) localView(ctx context.Context) (*View, error) {
 				voters = append(voters, m.Replica)
 			}
 		}
-		own[i].Leads = r.Leads && majority(voters, reports, up)
+		own[i].Leads = r.Leads && reports.HasQuorum(voters, up)
 	}
 	v.fill(conf, reports, up)
 	return v, nil

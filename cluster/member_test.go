@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -106,7 +107,7 @@ func TestReassignment(t *testing.T) {
 		s.crash(4)
 		down := time.Now()
 		s.until("the log says that it is down", func() bool { return s.member(4).State == controller.Down })
-		if silent := time.Since(down); silent < DefaultNodeTimeout-reportEvery || silent > 3*DefaultNodeTimeout {
+		if silent := time.Since(down); silent < DefaultNodeTimeout-heartbeat.DefaultInterval || silent > 3*DefaultNodeTimeout {
 			t.Errorf("it took %v to find out", silent)
 		}
 		time.Sleep(DefaultReassignAfter - 10*time.Second)

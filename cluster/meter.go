@@ -2,103 +2,31 @@ package cluster
 
 import (
 	"context"
-	"math"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"cairn/cluster/cores"
-	"cairn/cluster/placement"
 	"cairn/fsm"
 )
 
-// rateMeter tells how many events a second there were of late. Events are counted
-// from any goroutine; what is read is smoothed over about rateOver. A rate that is at
-// least stepRatio times another for stepAfter replaces it at once: a partition that
-// becomes hot is not to wait until the mean of a minute says so. Beside it there is a
-// steady rate, smoothed over steadyOver.
-type rateMeter struct {
-	events atomic.Int64
-
-	mu   sync.Mutex
-	at   time.Time
-	seen int64
-	rate eventRate
-
-	stepAt   time.Time // since when it was so; zero: it is not
-	stepSeen int64     // events until then
-	stepUp   bool      // more than before, not less
-}
-
-// eventRate is how many events a second there are.
-type eventRate struct{ now, steady float64 }
-
-const (
-	// rateOver is the time over which a rate is smoothed: balance follows trends, not
-	// bursts.
-	rateOver   = time.Minute
-	steadyOver = 10 * time.Minute
-	// stepRatio: what differs by less the planner takes for noise.
-	stepRatio = 1 + placement.Noise
-	stepAfter = 5 * time.Second
-	// stepEvents is by how many events a step differs from what was expected, at least, and
-	// stepSigmas by how many standard deviations (Poisson's). With fewer, chance makes steps.
-	stepEvents = 30
-	stepSigmas = 5
-)
-
-func (m *rateMeter) read(now time.Time) eventRate {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	span := now.Sub(m.at)
-	if m.at.IsZero() || span <= 0 {
-		m.at, m.seen = now, m.events.Load()
-		return m.rate
-	}
-	events := m.events.Load()
-	present := float64(events-m.seen) / span.Seconds()
-	m.step(now, events, present)
-	m.rate.now += min(1, float64(span)/float64(rateOver)) * (present - m.rate.now)
-	m.rate.steady += min(1, float64(span)/float64(steadyOver)) * (present - m.rate.steady)
-	m.at, m.seen = now, events
-	return m.rate
-}
-
-// step looks for a step. Present is the rate since the last reading.
-func (m *rateMeter) step(now time.Time, events int64, present float64) {
-	was := m.rate.now
-	if max(present, was) < stepRatio*min(present, was) || present == was {
-		m.stepAt = time.Time{}
-		return
-	}
-	if up := present > was; m.stepAt.IsZero() || up != m.stepUp { // a burst and the silence after it are no step
-		m.stepAt, m.stepSeen, m.stepUp = m.at, m.seen, up
-	}
-	lasts := now.Sub(m.stepAt).Seconds()
-	differs := math.Abs(float64(events-m.stepSeen) - was*lasts)
-	if lasts >= stepAfter.Seconds() && differs >= max(stepEvents, stepSigmas*math.Sqrt(was*lasts)) {
-		m.rate.now, m.stepAt = float64(events-m.stepSeen)/lasts, time.Time{}
-	}
-}
-
-// loadMeter smooths the CPU in use over about rateOver.
+// loadMeter smooths the CPU in use over about time.Minute.
 type loadMeter struct {
 	began, at time.Time
 	load      float64
 }
 
 // add takes what was in use since the last call, and returns the mean; 0 until it is one
-// of half of rateOver, for a node that has just started does more or less than usual.
+// of half of time.Minute, for a node that has just started does more or less than usual.
 func (m *loadMeter) add(cpu float64, now time.Time) float64 {
 	if m.began.IsZero() {
 		m.began, m.at = now, now
 		return 0
 	}
 	age := now.Sub(m.began)
-	m.load += min(1, float64(now.Sub(m.at))/float64(min(age, rateOver))) * (cpu - m.load)
+	m.load += min(1, float64(now.Sub(m.at))/float64(min(age, time.Minute))) * (cpu - m.load)
 	m.at = now
-	if age < rateOver/2 {
+	if age < time.Minute/2 {
 		return 0
 	}
 	return m.load

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/placement"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -51,7 +52,7 @@ func (n *Node) placeOnce(st *controller.State, now time.Time) {
 }
 
 // placementView is the cluster as the planner sees it.
-func (n *Node) placementView(st *controller.State, reports map[fsm.NodeID]heard, now time.Time) placement.View {
+func (n *Node) placementView(st *controller.State, reports heartbeat.Table, now time.Time) placement.View {
 	table := st.Partitions()
 	v := placement.View{
 		Table: table, Lost: make([]bool, len(table)), Moving: make([]bool, len(table)), Missing: make([][]fsm.NodeID, len(table)),
@@ -73,27 +74,27 @@ func (n *Node) placementView(st *controller.State, reports map[fsm.NodeID]heard,
 			// One that is back and has yet to stay is spared: it has what it had.
 			Dead:   down && (m.AdminState == controller.Leaving || !wished(st, m.ID) || n.watcher.gone(m.ID, away, now, patience)),
 			Barred: down || m.AdminState == controller.Draining || unfit[m.ID],
-			CPU:    reports[m.ID].Report.Load,
+			CPU:    reports[m.ID].Message.Load,
 			Busy:   busy[m.ID],
-			Full:   reports[m.ID].Report.Full,
+			Full:   reports[m.ID].Message.Full,
 		})
 	}
-	led, rates := leaders(reports), rates(reports)
+	led, rates := reports.Leaders(), rates(reports)
 	for i, row := range table {
-		v.Rate[i], v.LongTermRate[i] = rates[row.ID].now, rates[row.ID].steady
+		v.Rate[i], v.LongTermRate[i] = rates[row.ID].Recent, rates[row.ID].Steady
 		r, ok := led[row.ID]
 		if !row.Bootstrapped { // it is founded anew where the operator's recovery said, or by another one
 			v.Lost[i], v.Moving[i] = true, true
 			continue
 		}
 		if !ok {
-			v.Lost[i] = !majority(voters(row, reports), reports, up)
+			v.Lost[i] = !reports.HasQuorum(reports.Voters(row), up)
 			v.Moving[i] = true // nobody says that it is not
 			continue
 		}
-		v.Moving[i] = !sameMembers(r.Members, row.Target)
+		v.Moving[i] = !r.Converged(row.Target)
 		for _, t := range row.Target {
-			if !slices.ContainsFunc(r.Members, func(m memberReport) bool { return m.Replica == t.Replica && (m.Voter || m.CaughtUp) }) {
+			if !slices.ContainsFunc(r.Members, func(m heartbeat.Member) bool { return m.Replica == t.Replica && (m.Voter || m.CaughtUp) }) {
 				v.Missing[i] = append(v.Missing[i], t.Replica.Node)
 			}
 		}
@@ -101,89 +102,31 @@ func (n *Node) placementView(st *controller.State, reports map[fsm.NodeID]heard,
 	return v
 }
 
-// leaders returns what the leader of each partition last told, if that is fresh:
-// of two who believe to lead, the one in the later term.
-func leaders(reports map[fsm.NodeID]heard) map[fsm.PartitionID]replicaReport {
-	led := map[fsm.PartitionID]replicaReport{}
-	for _, h := range reports {
-		for _, r := range h.Report.Replicas {
-			if was, ok := led[r.Partition]; r.Leads && h.Age < aliveFor && (!ok || r.Term > was.Term) {
-				led[r.Partition] = r
-			}
-		}
-	}
-	return led
-}
-
 // rates returns the events a second of each partition: every replica applies
 // them all, so the highest account is that of one which was there all the time,
 // whoever led. Reads are for the leader alone, and no reason to move a replica.
-func rates(reports map[fsm.NodeID]heard) map[fsm.PartitionID]eventRate {
-	out := map[fsm.PartitionID]eventRate{}
+func rates(reports heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
+	out := map[fsm.PartitionID]heartbeat.Rate{}
 	for _, h := range reports {
-		for _, r := range h.Report.Replicas {
+		for _, r := range h.Message.Replicas {
 			if h.Age < aliveFor {
 				was := out[r.Partition]
-				out[r.Partition] = eventRate{max(was.now, r.Rate+r.Reads), max(was.steady, cmp.Or(r.Steady, r.Rate))}
+				out[r.Partition] = heartbeat.Rate{Recent: max(was.Recent, r.Rate+r.Reads), Steady: max(was.Steady, cmp.Or(r.Steady, r.Rate))}
 			}
 		}
 	}
 	return out
 }
 
-// voters returns the voters of a group without a leader: those of the newest
-// configuration that a member tells of, for the table may wish others already;
-// those that the table wishes if no member tells.
-func voters(row controller.Partition, reports map[fsm.NodeID]heard) []fsm.Replica {
-	var newest replicaReport
-	for _, h := range reports {
-		for _, r := range h.Report.Replicas {
-			if r.Partition == row.ID && !row.Fenced(r.Replica) && h.Age < aliveFor && len(r.Voters) > 0 && r.Config >= newest.Config {
-				newest = r
-			}
-		}
-	}
-	if len(newest.Voters) > 0 {
-		return newest.Voters
-	}
-	var wished []fsm.Replica
-	for _, t := range row.Target {
-		if t.Voter {
-			wished = append(wished, t.Replica)
-		}
-	}
-	return wished
-}
-
-// majority reports whether most voters run, or may: of a node that is up and was not heard
-// for a moment that is not known. One that was heard and did not tell of a replica has
-// refused it, because it is damaged, or lost it; one that has nothing never had a vote.
-func majority(voters []fsm.Replica, heard map[fsm.NodeID]heard, up map[fsm.NodeID]bool) bool {
-	live := 0
-	for _, r := range voters {
-		h, told := heard[r.Node]
-		if up[r.Node] && (!told || h.Age >= aliveFor || mayVote(h, r)) {
-			live++
-		}
-	}
-	return live > len(voters)/2
-}
-
-// mayVote reports whether a node told of a replica that can vote: one without a single entry
-// knows of no group.
-func mayVote(h heard, name fsm.Replica) bool {
-	return slices.ContainsFunc(h.Report.Replicas, func(r replicaReport) bool { return r.Replica == name && r.Last > 0 })
-}
-
 // renewals are the rows whose replica on some node was reported damaged under
 // the very name that the table wishes.
-func renewals(table []controller.Partition, reports map[fsm.NodeID]heard) []placement.Change {
+func renewals(table []controller.Partition, reports heartbeat.Table) []placement.Change {
 	damaged := map[fsm.Replica]bool{}
 	for _, h := range reports {
 		if h.Age > aliveFor {
 			continue
 		}
-		for _, r := range h.Report.Damaged {
+		for _, r := range h.Message.Damaged {
 			damaged[r] = true
 		}
 	}
@@ -208,9 +151,9 @@ func renewals(table []controller.Partition, reports map[fsm.NodeID]heard) []plac
 
 // kept are the members that a group's leader tells of whose nodes say that they run
 // them.
-func kept(led replicaReport, reports map[fsm.NodeID]heard) (out []placement.Member) {
+func kept(led heartbeat.Replica, reports heartbeat.Table) (out []placement.Member) {
 	for _, m := range led.Members {
-		if h := reports[m.Replica.Node]; h.Age < aliveFor && runs(h, m.Replica) {
+		if h := reports[m.Replica.Node]; h.Age < aliveFor && h.Runs(m.Replica) {
 			out = append(out, placement.Member{Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp})
 		}
 	}
@@ -222,8 +165,8 @@ const targetsPerEntry = 512
 
 // commitTargets commits a plan: as one entry, unless it is beyond targetsPerEntry.
 // Nodes get back what they still have of a row.
-func (n *Node) commitTargets(st *controller.State, reports map[fsm.NodeID]heard, changes []placement.Change) {
-	led := leaders(reports)
+func (n *Node) commitTargets(st *controller.State, reports heartbeat.Table, changes []placement.Change) {
+	led := reports.Leaders()
 	for part := range slices.Chunk(changes, targetsPerEntry) {
 		back := &controller.ReuseReplicas{}
 		reasons := map[string]int{}
@@ -236,7 +179,7 @@ func (n *Node) commitTargets(st *controller.State, reports map[fsm.NodeID]heard,
 			}
 		}
 		var cmd controller.Command = back
-		if len(back.Keep) == 0 || st.Level() < controller.LevelRefound {
+		if len(back.Keep) == 0 {
 			cmd = &controller.SetTargets{Changes: back.Changes}
 		}
 		_, res, err := n.control.lead(cmd)

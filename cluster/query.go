@@ -111,7 +111,7 @@ func (r *replica) serveQuery(ctx context.Context, body []byte) ([]byte, error) {
 		if err := r.queue.Read(ctx); err != nil {
 			return nil, err
 		}
-		r.reads.events.Add(1)
+		r.reads.Add(1)
 		w.Varint(0)
 	}
 	var err error

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
@@ -19,17 +20,6 @@ type Check struct {
 	Detail string
 }
 
-// leaderlessFor is how long the controller may be without a leader before nobody counts as
-// ready: an election must not take all nodes at once out of a load balancer.
-const leaderlessFor = 10 * time.Second
-
-// silenceOf is the same for a partition, of the nodes that have replicas of it. By then the
-// log says whether its majority is down, even if the controller had to elect first and its
-// new leader gave everybody time.
-func silenceOf(st *controller.State) time.Duration {
-	return leaderlessFor + 2*time.Duration(st.Settings().NodeTimeout)*time.Microsecond
-}
-
 // Ready tells whether this node can serve: it knows the controller's leader and the
 // present table, the replicas that it had have what their leaders have, its disk writes,
 // others reach it, its clock is right, and it is not draining, leaving or stopping. Whoever
@@ -39,7 +29,7 @@ func silenceOf(st *controller.State) time.Duration {
 // nor a partition that lost its majority, nor a replica that is made here because another
 // node is gone, nor the end of the controller's majority, as long as teams are served here.
 func (n *Node) Ready() []Check {
-	ruled := time.Since(n.control.group.LastContact()) < leaderlessFor
+	ruled := time.Since(n.control.group.LastContact()) < heartbeat.LeaderlessTimeout
 	goesOn := !ruled && n.leaderless() && n.inTouch()
 	replicas := n.checkReplicas()
 	if goesOn { // nobody can say what is to be expected of them
@@ -50,8 +40,8 @@ func (n *Node) Ready() []Check {
 		check("table", n.caughtUp.Load(), "the present partition table has not arrived"),
 		replicas,
 		n.checkDisk(),
-		check("address", !n.reports.lastReply().Unheard, "other nodes cannot reach this one at "+n.conf.Advertise),
-		check("calls", !ruled || n.reports.unanswered() < silenceOf(n.control.state()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
+		check("address", !n.reports.lastReply().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
+		check("calls", !ruled || n.reports.unanswered() < heartbeat.PartitionTimeout(n.control.state()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
 		n.checkClock(),
 		n.checkDuty(),
 		check("stopping", !n.stopping.Load(), "the node is stopping"),
@@ -62,7 +52,7 @@ func (n *Node) Ready() []Check {
 // to use for anonymous requests.
 func (n *Node) noController() string {
 	conf, _ := n.control.group.Configuration() // empty on error
-	_, voters := countVoters(conf, nil, nil)
+	_, voters := heartbeat.CountVoters(conf, nil, nil)
 	text := fmt.Sprintf("no contact with a controller leader for %v", n.control.group.SinceLeaderContact().Round(time.Second))
 	if voters == 0 { // this node has just joined
 		return text
@@ -86,7 +76,7 @@ func (n *Node) leaderless() bool {
 func (n *Node) inTouch() bool {
 	for _, r := range n.replicas.all() {
 		conf, err := r.group.Configuration()
-		if err == nil && len(conf.Servers) > 1 && time.Since(r.group.LastContact()) < leaderlessFor {
+		if err == nil && len(conf.Servers) > 1 && time.Since(r.group.LastContact()) < heartbeat.LeaderlessTimeout {
 			return true
 		}
 	}
@@ -97,7 +87,7 @@ func (n *Node) checkClock() Check {
 	if !n.clock.settled() {
 		return check("clock", false, "the other nodes have yet to say whether this node's clock is right")
 	}
-	return check("clock", !n.reports.lastReply().ClockOff, fmt.Sprintf("this node's clock is off by more than %v: it leads nothing", maxClockSkew))
+	return check("clock", !n.reports.lastReply().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v: it leads nothing", maxClockSkew))
 }
 
 func check(name string, ok bool, detail string) Check {
@@ -134,11 +124,11 @@ func (n *Node) checkReplicas() Check {
 		return damage
 	}
 	st, givenUp := n.control.state(), n.givenUp()
-	up, lost := alive(st), n.reports.lastReply().Lost // the log knows of nodes that are gone, and nothing of damage
+	up, lost := heartbeat.Up(st), n.reports.lastReply().Lost // the log knows of nodes that are gone, and nothing of damage
 	missing := 0
 	for _, row := range st.Partitions() {
 		for _, t := range row.Target {
-			if t.Replica.Node == n.id.Node && !givenUp[row.ID] && !slices.Contains(lost, row.ID) && majority(voters(row, nil), nil, up) && !n.serves(row.ID, t) {
+			if t.Replica.Node == n.id.Node && !givenUp[row.ID] && !slices.Contains(lost, row.ID) && heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up) && !n.serves(row.ID, t) {
 				missing++
 			}
 		}
@@ -155,7 +145,7 @@ func (n *Node) serves(p fsm.PartitionID, wish controller.TargetReplica) bool {
 	}
 	n.replicas.refilled(p)
 	r := n.replicas.get(p)
-	if r == nil || time.Since(r.group.LastContact()) > silenceOf(n.control.state()) {
+	if r == nil || time.Since(r.group.LastContact()) > heartbeat.PartitionTimeout(n.control.state()) {
 		return false
 	}
 	behind, ok := r.group.ApplyLag()

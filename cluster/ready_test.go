@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cairn/cluster/heartbeat"
 )
 
 // unready returns what a node says is missing.
@@ -48,7 +50,7 @@ func TestReadyThroughElections(t *testing.T) {
 		if !leaderless {
 			t.Error("there was a leader all the time: this test shows nothing")
 		}
-		time.Sleep(2 * leaderlessFor)
+		time.Sleep(2 * heartbeat.LeaderlessTimeout)
 		if len(unready(s.nodes[lead].node)) == 0 {
 			t.Error("a node that is cut off says that it is ready")
 		}
@@ -178,7 +180,7 @@ func TestUnreadyAwayFromTheController(t *testing.T) {
 		for _, on := range [][2]int{{lead, away}, {away, lead}} {
 			s.net.hold(s.nodes[on[0]].name, s.nodes[on[1]].name, true)
 		}
-		time.Sleep(leaderlessFor + 5*time.Second)
+		time.Sleep(heartbeat.LeaderlessTimeout + 5*time.Second)
 		for range 300 {
 			if missing := unready(s.nodes[away].node); !slices.Contains(missing, "controller") {
 				t.Fatalf("it misses only %v", missing)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -40,7 +41,7 @@ func (n *Node) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Recov
 		return nil, readError(err)
 	}
 	st := n.control.state()
-	up := alive(st)
+	up := heartbeat.Up(st)
 	named := len(ids) > 0
 	if !named {
 		for _, row := range st.Partitions() {
@@ -81,8 +82,8 @@ func (n *Node) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Recov
 }
 
 // hope says why a partition may go on without a loss; empty: it cannot.
-func hope(row controller.Partition, heard map[fsm.NodeID]heard, up map[fsm.NodeID]bool) string {
-	if led, ok := leaders(heard)[row.ID]; ok && !row.Fenced(led.Replica) {
+func hope(row controller.Partition, heard heartbeat.Table, up map[fsm.NodeID]bool) string {
+	if led, ok := heard.Leaders()[row.ID]; ok && !row.Fenced(led.Replica) {
 		return "has a leader"
 	}
 	if adopts(row, heard[row.Adopt.Node]) && up[row.Adopt.Node] {
@@ -91,7 +92,7 @@ func hope(row controller.Partition, heard map[fsm.NodeID]heard, up map[fsm.NodeI
 	if !row.Bootstrapped && up[cmp.Or(row.Bootstrapper().Node, row.Preferred)] {
 		return "is being founded"
 	}
-	if majority(voters(row, heard), heard, up) {
+	if heard.HasQuorum(heard.Voters(row), up) {
 		return "has a majority of its voters, or is waiting for nodes that are not down yet"
 	}
 	return ""
@@ -100,15 +101,10 @@ func hope(row controller.Partition, heard map[fsm.NodeID]heard, up map[fsm.NodeI
 // adopts reports whether a node has yet to make what a replica of it has the beginning of a
 // partition's new history. It tells of no replica meanwhile, but for a damaged one that it goes on
 // from, for seconds if that is large, and for as long as its disk is full.
-func adopts(row controller.Partition, h heard) bool {
-	damaged := h.Report.Damaged[row.ID]
+func adopts(row controller.Partition, h heartbeat.Received) bool {
+	damaged := h.Message.Damaged[row.ID]
 	wished := slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return t.Replica == row.Adopter() })
-	return row.Base > 0 && wished && !runs(h, row.Adopter()) && (damaged.IsZero() || damaged == row.Adopt)
-}
-
-// runs reports whether a node told of a replica.
-func runs(h heard, name fsm.Replica) bool {
-	return slices.ContainsFunc(h.Report.Replicas, func(r replicaReport) bool { return r.Replica == name })
+	return row.Base > 0 && wished && !h.Runs(row.Adopter()) && (damaged.IsZero() || damaged == row.Adopt)
 }
 
 // errNothingLeft means that no node that is up has anything of a partition.
@@ -118,7 +114,7 @@ var errNothingLeft = errors.New("nothing is left")
 // would prefer (Raft, section 5.4.1); errNothingLeft if there is none.
 //
 // It is a damaged replica if there is no other, or if that has all that the others have, and more.
-func planRecovery(row controller.Partition, heard map[fsm.NodeID]heard) (Recovery, error) {
+func planRecovery(row controller.Partition, heard heartbeat.Table) (Recovery, error) {
 	best := longest(row, heard)
 	left := mostLeft(row, heard, best)
 	damaged := !left.Replica.IsZero()
@@ -129,7 +125,7 @@ func planRecovery(row controller.Partition, heard map[fsm.NodeID]heard) (Recover
 		return Recovery{}, errNothingLeft
 	}
 	out := Recovery{Partition: row.ID, Survivor: best.Replica, Last: best.Last, Damaged: damaged, Epoch: row.Epoch}
-	for _, v := range voters(row, heard) {
+	for _, v := range heard.Voters(row) {
 		if v.Node != best.Replica.Node { // a damaged one may be wished under its next name
 			out.GivenUp = append(out.GivenUp, v)
 		}
@@ -138,10 +134,10 @@ func planRecovery(row controller.Partition, heard map[fsm.NodeID]heard) (Recover
 }
 
 // longest is the replica of a partition with the longest log; zero if nobody who is heard has an entry.
-func longest(row controller.Partition, heard map[fsm.NodeID]heard) replicaReport {
-	var best replicaReport
+func longest(row controller.Partition, heard heartbeat.Table) heartbeat.Replica {
+	var best heartbeat.Replica
 	for _, h := range heard {
-		for _, r := range h.Report.Replicas {
+		for _, r := range h.Message.Replicas {
 			if r.Partition != row.ID || h.Age >= aliveFor || r.Last == 0 || row.Fenced(r.Replica) {
 				continue
 			}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -190,7 +191,7 @@ func TestRecoverWhatCanBe(t *testing.T) {
 		// Nobody knows of one that is silent whether it has something.
 		lead, silent := s.controllerLeader(), s.bystander(gone)
 		s.net.isolate(s.nodes[silent].name, true)
-		time.Sleep(aliveFor + reportEvery)
+		time.Sleep(aliveFor + heartbeat.DefaultInterval)
 		if m, _ := s.nodes[lead].node.control.state().Member(s.nodes[silent].id); m.State == controller.Down {
 			t.Fatal("the silent node counts as down already: this test shows nothing")
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -18,12 +19,9 @@ import (
 // A replica without anything took the place of one whose data was damaged, and nobody
 // will ever fill it. Then the partition begins with that one, for its node may be among
 // few others, or alone.
-func planRefounding(row controller.Partition, st *controller.State, heard map[fsm.NodeID]heard) (Recovery, error) {
+func planRefounding(row controller.Partition, st *controller.State, heard heartbeat.Table) (Recovery, error) {
 	if err := allHeard(row, st, heard); err != nil {
 		return Recovery{}, err
-	}
-	if st.Level() < controller.LevelRefound {
-		return Recovery{}, fsm.Errorf(fsm.Conflict, "nothing of partition %d is left, and it is only founded anew once every node speaks feature level %d: upgrade them, and start or remove those that are down", row.ID, controller.LevelRefound)
 	}
 	out := Recovery{Partition: row.ID, Epoch: row.Epoch}
 	fewest, lacks := 0, ""
@@ -39,8 +37,8 @@ func planRefounding(row controller.Partition, st *controller.State, heard map[fs
 			}
 		case row.HasTarget(m.ID):
 			lacks = m.Name
-		case m.AdminState == controller.Serving && (out.Founder == "" || len(h.Report.Replicas) < fewest):
-			out.Founder, fewest = m.ID, len(h.Report.Replicas)
+		case m.AdminState == controller.Serving && (out.Founder == "" || len(h.Message.Replicas) < fewest):
+			out.Founder, fewest = m.ID, len(h.Message.Replicas)
 		}
 	}
 	switch {
@@ -58,9 +56,9 @@ func planRefounding(row controller.Partition, st *controller.State, heard map[fs
 }
 
 // allHeard refuses (Conflict) as long as a node may have a whole replica of a partition and has yet to say.
-func allHeard(row controller.Partition, st *controller.State, heard map[fsm.NodeID]heard) error {
+func allHeard(row controller.Partition, st *controller.State, heard heartbeat.Table) error {
 	for _, m := range st.Members() {
-		if h := heard[m.ID]; m.State == controller.Alive && (h.Report.Node == "" || h.Age >= aliveFor) {
+		if h := heard[m.ID]; m.State == controller.Alive && (h.Message.Node == "" || h.Age >= aliveFor) {
 			return fsm.Errorf(fsm.Conflict, "node %s is not heard and does not count as down yet: it may have a replica of partition %d", m.Name, row.ID)
 		}
 	}
@@ -69,8 +67,8 @@ func allHeard(row controller.Partition, st *controller.State, heard map[fsm.Node
 
 // emptyOf is the replica of a partition, nothing of which is left, that a node tells of;
 // zero if there is none.
-func emptyOf(h heard, row controller.Partition) fsm.Replica {
-	for _, r := range h.Report.Replicas {
+func emptyOf(h heartbeat.Received, row controller.Partition) fsm.Replica {
+	for _, r := range h.Message.Replicas {
 		if r.Partition == row.ID && !row.Fenced(r.Replica) {
 			return r.Replica
 		}

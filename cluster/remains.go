@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -59,7 +60,7 @@ func (rs *replicas) inventory() error {
 		}
 		if last.Index > 0 {
 			rs.mu.Lock()
-			rs.remains[p] = replicaReport{Partition: p, Replica: name, Last: last.Index, LastTerm: last.Term, Applied: whole, Covered: covered}
+			rs.remains[p] = heartbeat.Replica{Partition: p, Replica: name, Last: last.Index, LastTerm: last.Term, Applied: whole, Covered: covered}
 			rs.mu.Unlock()
 		}
 	}
@@ -67,7 +68,7 @@ func (rs *replicas) inventory() error {
 }
 
 // remaining are the damaged replicas of which something can be read, in order of partition.
-func (rs *replicas) remaining() []replicaReport {
+func (rs *replicas) remaining() []heartbeat.Replica {
 	rs.mu.RLock()
 	defer rs.mu.RUnlock()
 	return sortedValues(rs.remains)
@@ -75,7 +76,7 @@ func (rs *replicas) remaining() []replicaReport {
 
 // lastResort reports whether a damaged replica here may be all that there is of its partition.
 func (n *Node) lastResort(p fsm.PartitionID) bool {
-	remains := slices.ContainsFunc(n.replicas.remaining(), func(r replicaReport) bool { return r.Partition == p })
+	remains := slices.ContainsFunc(n.replicas.remaining(), func(r heartbeat.Replica) bool { return r.Partition == p })
 	return remains && slices.Contains(n.reports.lastReply().Lost, p)
 }
 
@@ -221,10 +222,10 @@ func (n *Node) presentRules(id fsm.HuntID, inc fsm.Incarnation) []byte {
 
 // mostLeft is the damaged replica of a partition of which most can be read, of those that have all that
 // the best whole one has, and more; zero if there is none.
-func mostLeft(row controller.Partition, heard map[fsm.NodeID]heard, whole replicaReport) replicaReport {
-	var best replicaReport
+func mostLeft(row controller.Partition, heard heartbeat.Table, whole heartbeat.Replica) heartbeat.Replica {
+	var best heartbeat.Replica
 	for _, h := range heard {
-		for _, r := range h.Report.Remains {
+		for _, r := range h.Message.Salvageable {
 			if r.Partition != row.ID || h.Age >= aliveFor || row.Fenced(r.Replica) {
 				continue
 			}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -26,9 +27,9 @@ import (
 type partitionMachine struct {
 	mu     sync.RWMutex
 	m      *partition.Machine
-	opened fsm.Time  // what is older is no load: it was done before, and is only told again
-	rate   rateMeter // of the rest
-	hashes *hasher   // nil: nobody will ask for any
+	opened fsm.Time            // what is older is no load: it was done before, and is only told again
+	rate   heartbeat.RateMeter // of the rest
+	hashes *hasher             // nil: nobody will ask for any
 }
 
 func (p *partitionMachine) Apply(index uint64, entry []byte) (any, error) {
@@ -36,7 +37,7 @@ func (p *partitionMachine) Apply(index uint64, entry []byte) (any, error) {
 	defer p.mu.Unlock()
 	results, err := p.m.Apply(entry)
 	if p.m.LogTime() >= p.opened {
-		p.rate.events.Add(int64(len(results)))
+		p.rate.Add(len(results))
 	}
 	if err == nil && p.hashes != nil && slices.ContainsFunc(results, func(r partition.Result) bool { return r.Checkpoint }) {
 		p.hashes.take(index, p.m.Freeze())
@@ -75,7 +76,7 @@ type replica struct {
 	group   *raftgroup.Group
 	queue   *raftgroup.Queue
 	machine *partitionMachine
-	reads   rateMeter // that were answered here as the leader
+	reads   heartbeat.RateMeter // that were answered here as the leader
 
 	installing chan struct{} // cap 1: one install of a hunt at a time, see install
 }
@@ -101,9 +102,9 @@ type replicas struct {
 	mu      sync.RWMutex
 	open    map[fsm.PartitionID]*replica
 	closed  bool
-	damaged map[fsm.PartitionID]fsm.Replica   // refused at start, waiting for a new incarnation
-	remains map[fsm.PartitionID]replicaReport // what is left of them
-	refill  map[fsm.PartitionID]bool          // what was here at the start, until it, or its successor, is whole
+	damaged map[fsm.PartitionID]fsm.Replica       // refused at start, waiting for a new incarnation
+	remains map[fsm.PartitionID]heartbeat.Replica // what is left of them
+	refill  map[fsm.PartitionID]bool              // what was here at the start, until it, or its successor, is whole
 }
 
 // maxSends is how many snapshots a node sends at once: repair must leave the disk
@@ -118,7 +119,7 @@ func newReplicas(n *Node) (*replicas, error) {
 	return &replicas{
 		node: n, pacer: raftgroup.NewPacer(), sends: make(chan struct{}, maxSends), hash: make(chan struct{}, maxHashing), used: u,
 		left: leftovers{map[fsm.PartitionID]*replica{}, map[fsm.PartitionID]time.Time{}},
-		open: map[fsm.PartitionID]*replica{}, damaged: map[fsm.PartitionID]fsm.Replica{}, remains: map[fsm.PartitionID]replicaReport{}, refill: map[fsm.PartitionID]bool{},
+		open: map[fsm.PartitionID]*replica{}, damaged: map[fsm.PartitionID]fsm.Replica{}, remains: map[fsm.PartitionID]heartbeat.Replica{}, refill: map[fsm.PartitionID]bool{},
 	}, nil
 }
 

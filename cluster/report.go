@@ -10,39 +10,14 @@ import (
 	"time"
 
 	"cairn/cluster/cores"
-	"cairn/cluster/health"
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/placement"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
 
-// reportEvery is how often a node tells the controller's leader how it is, its
-// heartbeat, and more often if the node timeout has less than beatsInTimeout of them.
-const (
-	reportEvery    = 500 * time.Millisecond
-	beatsInTimeout = 10
-)
-
-// beat is the time between two heartbeats.
-func beat(st *controller.State) time.Duration {
-	timeout := time.Duration(st.Settings().NodeTimeout) * time.Microsecond
-	if timeout == 0 { // nothing has arrived here yet
-		return reportEvery
-	}
-	return min(reportEvery, timeout/beatsInTimeout)
-}
-
 // registerEvery is how often the register of snapshots is brought up to date.
 const registerEvery = time.Second
-
-// heard is a report with the time it arrived.
-type heard struct {
-	Report report        `json:"report"`
-	Age    time.Duration `json:"age"`
-	State  health.State  `json:"state"` // of the node, as the detector sees it
-	Unfit  bool          `json:"unfit"` // to lead
-	at     time.Time
-}
 
 // reports sends this node's report and, on the controller's leader, keeps what
 // everybody told. They are never replicated: a new leader hears from all within
@@ -53,12 +28,13 @@ type reports struct {
 	load loadMeter
 
 	mu     sync.Mutex
-	heard  map[fsm.NodeID]heard
+	heard  heartbeat.Table
+	at     map[fsm.NodeID]time.Time
 	stall  stallMeter
 	clock  clockFilter
-	offset time.Duration // see clockOffset
-	reply  reply         // the last one
-	back   time.Time     // when that came
+	offset time.Duration      // see clockOffset
+	reply  heartbeat.Response // the last one
+	back   time.Time          // when that came
 	// unfitUntil is until when this node takes no leaderships because a leader of the
 	// controller found it unfit: the next one has yet to find out.
 	unfitUntil time.Time
@@ -66,16 +42,17 @@ type reports struct {
 	toldLost   time.Time         // when the last reply came that named any lost partitions
 	lostNow    []fsm.PartitionID // those, as the controller's leader
 
-	answered, lost atomic.Uint64          // heartbeats
-	last           atomic.Pointer[report] // the latest one made here; nil before the first
+	answered, lost atomic.Uint64                     // heartbeats
+	last           atomic.Pointer[heartbeat.Message] // the latest one made here; nil before the first
 
 	making     sync.Mutex // a report, and guards what follows
-	packs      bool       // who answered last can read packed reports
 	commits    int64      // when the last report was made
 	committing time.Duration
 }
 
-func newReports(n *Node) *reports { return &reports{node: n, heard: map[fsm.NodeID]heard{}} }
+func newReports(n *Node) *reports {
+	return &reports{node: n, heard: heartbeat.Table{}, at: map[fsm.NodeID]time.Time{}}
+}
 
 func (rp *reports) send() {
 	registered := time.Now()
@@ -83,7 +60,7 @@ func (rp *reports) send() {
 		select {
 		case <-rp.node.ctx.Done():
 			return
-		case <-rp.node.tick(beat(rp.node.control.state())):
+		case <-rp.node.tick(heartbeat.Interval(rp.node.control.state())):
 		}
 		rp.once()
 		if now := time.Now(); now.Sub(registered) >= registerEvery {
@@ -106,17 +83,16 @@ func (rp *reports) once() {
 // tell sends one report; one that is lost is followed by the next. The answer
 // carries the leader's clock: half the round trip later, it is compared with
 // this node's.
-func (rp *reports) tell(own *report) {
+func (rp *reports) tell(own *heartbeat.Message) {
 	n := rp.node
 	var raw []byte
 	if !n.control.group.Leads() { // else it tells itself
-		raw = rp.encode(own)
+		raw = own.Encode()
 	}
-	ctx, cancel := context.WithTimeout(rp.node.ctx, beat(rp.node.control.state()))
+	ctx, cancel := context.WithTimeout(rp.node.ctx, heartbeat.Interval(rp.node.control.state()))
 	defer cancel()
 	n.clock.Now() // see there
 	asked, clock := time.Now(), n.conf.Now()
-	rp.packs = false // unless the answer says so: it may come from another node next time
 	err := rp.node.router.toController(ctx, call{
 		kind: kindReport, body: raw,
 		local: func(context.Context) error {
@@ -127,11 +103,10 @@ func (rp *reports) tell(own *report) {
 			return err
 		},
 		decode: func(body []byte) error {
-			var got reply
+			var got heartbeat.Response
 			if err := json.Unmarshal(body, &got); err != nil {
 				return err
 			}
-			rp.packs = got.Packing == packing
 			rp.take(got, clock, asked, time.Now())
 			return nil
 		},
@@ -146,10 +121,10 @@ func (rp *reports) tell(own *report) {
 // take keeps a reply to what was asked when the clock said so, and with it how far this node's clock is ahead: what the
 // sample with the shortest round trip of the last minute says (as NTP's clock
 // filter, RFC 5905 section 10).
-func (rp *reports) take(got reply, clock, asked, back time.Time) {
+func (rp *reports) take(got heartbeat.Response, clock, asked, back time.Time) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	if got.Unheard && !rp.reply.Unheard {
+	if got.Unreachable && !rp.reply.Unreachable {
 		rp.node.log.Error("other nodes cannot reach this one, so it counts as silent: is the address right, and open to them?", "advertise", rp.node.conf.Advertise)
 	}
 	if got.Slow {
@@ -164,7 +139,7 @@ func (rp *reports) take(got reply, clock, asked, back time.Time) {
 	switch {
 	case len(got.Lost) > 0:
 		rp.toldLost = back
-	case back.Sub(rp.toldLost) < silenceOf(rp.node.control.state()): // a new leader of the controller has yet to find out
+	case back.Sub(rp.toldLost) < heartbeat.PartitionTimeout(rp.node.control.state()): // a new leader of the controller has yet to find out
 		got.Lost = rp.reply.Lost
 	}
 	rp.reply, rp.back = got, back
@@ -174,7 +149,7 @@ func (rp *reports) take(got reply, clock, asked, back time.Time) {
 }
 
 // lastReply is what the controller's leader answered last.
-func (rp *reports) lastReply() reply {
+func (rp *reports) lastReply() heartbeat.Response {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	return rp.reply
@@ -235,9 +210,9 @@ func (rp *reports) clockAgainst() (time.Duration, fsm.NodeID) {
 	return rp.offset, cmp.Or(rp.clock.from, rp.node.id.Node)
 }
 
-func (rp *reports) own() report {
+func (rp *reports) own() heartbeat.Message {
 	n := rp.node
-	out := report{Node: n.id.Node, Clock: n.now(), CPU: rp.cpu.Read(), Damaged: n.replicas.damage(), Remains: n.replicas.remaining(), Full: n.conf.Dir.LowOnSpace()}
+	out := heartbeat.Message{Node: n.id.Node, Clock: n.now(), CPU: rp.cpu.Read(), Damaged: n.replicas.damage(), Salvageable: n.replicas.remaining(), Full: n.conf.Dir.LowOnSpace()}
 	out.Offset, out.Against = rp.clockAgainst()
 	out.Load = rp.load.add(out.CPU, time.Now())
 	commits, committing := n.conf.Dir.Commits()
@@ -254,13 +229,13 @@ func (rp *reports) own() report {
 	return out
 }
 
-func (r *replica) report() replicaReport {
-	out := replicaReport{
+func (r *replica) report() heartbeat.Replica {
+	out := heartbeat.Replica{
 		Partition: r.id, Replica: r.group.Replica(), Leads: r.group.Leads(),
 		Term: r.group.Term(), Applied: r.group.Applied(), Last: r.group.Last(), Leader: r.group.Leader(),
 	}
-	rate := r.machine.rate.read(time.Now())
-	out.Rate, out.Steady, out.Reads = rate.now, rate.steady, r.reads.read(time.Now()).now
+	rate := r.machine.rate.Read(time.Now())
+	out.Rate, out.Steady, out.Reads = rate.Recent, rate.Steady, r.reads.Read(time.Now()).Recent
 	if out.Leader.IsZero() {
 		out.LastTerm = r.group.LastTerm()
 	}
@@ -286,14 +261,14 @@ func (r *replica) report() replicaReport {
 		return out
 	}
 	for _, m := range v.Members {
-		out.Members = append(out.Members, memberReport{m.Replica, m.Voter, m.Alive, m.Match, m.CaughtUp || m.KeepsPace})
+		out.Members = append(out.Members, heartbeat.Member{Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp || m.KeepsPace})
 	}
 	return out
 }
 
 // receive takes another node's report as the controller's leader.
 func (rp *reports) receive(from fsm.NodeID, raw []byte) ([]byte, error) {
-	r, err := decodeReport(raw)
+	r, err := heartbeat.Decode(raw)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "the report cannot be read: %v", err)
 	}
@@ -304,18 +279,17 @@ func (rp *reports) receive(from fsm.NodeID, raw []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer.Packing = packing
 	return json.Marshal(answer)
 }
 
 // hear keeps a report, which nobody changes any more, as the controller's leader.
-func (rp *reports) hear(r *report) (reply, error) {
+func (rp *reports) hear(r *heartbeat.Message) (heartbeat.Response, error) {
 	if !rp.node.control.group.Leads() {
-		return reply{}, rp.node.controllerElsewhere()
+		return heartbeat.Response{}, rp.node.controllerElsewhere()
 	}
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	rp.heard[r.Node] = heard{Report: *r, at: time.Now()}
+	rp.heard[r.Node], rp.at[r.Node] = heartbeat.Received{Message: *r}, time.Now()
 	answer := rp.node.watcher.heard(r, time.Now())
 	answer.Lost = rp.lostNow
 	return answer, nil
@@ -337,7 +311,7 @@ func (rp *reports) noteLost(v placement.View) {
 func (rp *reports) forget(st *controller.State) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	maps.DeleteFunc(rp.heard, func(id fsm.NodeID, _ heard) bool {
+	maps.DeleteFunc(rp.heard, func(id fsm.NodeID, _ heartbeat.Received) bool {
 		m, ok := st.Member(id)
 		return ok && m.State == controller.Left
 	})
@@ -353,12 +327,12 @@ func (n *Node) controllerElsewhere() error {
 }
 
 // list returns what everybody told, with ages.
-func (rp *reports) list() map[fsm.NodeID]heard {
+func (rp *reports) list() heartbeat.Table {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	out := make(map[fsm.NodeID]heard, len(rp.heard))
+	out := make(heartbeat.Table, len(rp.heard))
 	for id, h := range rp.heard {
-		h.Age = time.Since(h.at)
+		h.Age = time.Since(rp.at[id])
 		out[id] = h
 	}
 	return out
@@ -367,10 +341,10 @@ func (rp *reports) list() map[fsm.NodeID]heard {
 // judged is list with what the failure detector makes of it. A new leader of the controller
 // first hears from everybody, for a moment: who was not heard yet would look like one that
 // is in trouble.
-func (rp *reports) judged() map[fsm.NodeID]heard {
+func (rp *reports) judged() heartbeat.Table {
 	const look = 50 * time.Millisecond
 	c, w := rp.node.control, rp.node.watcher
-	for waited := time.Duration(0); waited < 3*reportEvery && c.group.Leads() && !w.informed(c.state(), time.Now()); waited += look {
+	for waited := time.Duration(0); waited < 3*heartbeat.DefaultInterval && c.group.Leads() && !w.informed(c.state(), time.Now()); waited += look {
 		time.Sleep(look)
 	}
 	out := rp.list()
@@ -392,8 +366,8 @@ func (rp *reports) serveView() ([]byte, error) {
 }
 
 // view asks the controller's leader for what it heard.
-func (rp *reports) view(ctx context.Context) (map[fsm.NodeID]heard, error) {
-	var out map[fsm.NodeID]heard
+func (rp *reports) view(ctx context.Context) (heartbeat.Table, error) {
+	var out heartbeat.Table
 	err := rp.node.router.toController(ctx, call{
 		kind: kindView,
 		local: func(context.Context) error {
@@ -406,22 +380,6 @@ func (rp *reports) view(ctx context.Context) (map[fsm.NodeID]heard, error) {
 		decode: func(raw []byte) error { return unpackView(raw, &out) },
 	})
 	return out, err
-}
-
-func sameMembers(members []memberReport, target []controller.TargetReplica) bool {
-	if len(members) != len(target) {
-		return false
-	}
-	voter := map[fsm.Replica]bool{}
-	for _, m := range members {
-		voter[m.Replica] = m.Voter
-	}
-	for _, t := range target {
-		if v, ok := voter[t.Replica]; !ok || v != t.Voter {
-			return false
-		}
-	}
-	return true
 }
 
 // registerSnapshots records, as the controller's leader, snapshots newer than
@@ -437,11 +395,11 @@ func (rp *reports) registerSnapshots() {
 	}
 	newest := map[fsm.PartitionID]controller.Snapshot{}
 	for _, h := range rp.list() {
-		for _, r := range h.Report.Replicas {
+		for _, r := range h.Message.Replicas {
 			row, _ := c.state().Partition(r.Partition)
 			if s := r.Snapshot; s != nil && !row.Fenced(r.Replica) && s.Index > known[r.Partition] && s.Index > newest[r.Partition].Index {
 				taken := *s // others read the report at this moment
-				taken.Taken = h.Report.Clock
+				taken.Taken = h.Message.Clock
 				newest[r.Partition] = taken
 			}
 		}

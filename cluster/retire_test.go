@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 )
 
@@ -105,7 +106,7 @@ func TestSlowHandsOver(t *testing.T) {
 			return slices.ContainsFunc(n.groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
 		now := time.Now()
-		n.reports.take(reply{Node: s.nodes[0].id, Clock: n.now(), Slow: true}, now, now, now)
+		n.reports.take(heartbeat.Response{Node: s.nodes[0].id, Clock: n.now(), Slow: true}, now, now, now)
 		time.Sleep(time.Second)
 		for time.Since(now) < unfitFor {
 			if leads() {

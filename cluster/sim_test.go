@@ -54,7 +54,6 @@ type simNode struct {
 	via    string      // whom it joins through; empty: the first node
 	bare   bool        // it is started without a token
 	fatal  func(error) // Config.Fatal; nil: the test fails
-	level  uint32      // Config.Level
 }
 
 const simPartitions = 4
@@ -111,7 +110,7 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 		Dir: dir, Listener: s.net.listen(sn.name), Dial: s.net.dialer(sn.name), Advertise: sn.name, HTTP: sn.name + ":80",
 		Name: cmp.Or(sn.called, sn.name), Version: "test", Partitions: s.partitions, Logger: slog.New(slog.DiscardHandler),
 		Phase: rand.N(time.Second),
-		Fatal: sn.fatal, Level: sn.level,
+		Fatal: sn.fatal,
 		Left:  func() { sn.left.Store(true) },
 		Again: func() { sn.anew.Store(true) },
 	}

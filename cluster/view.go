@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/health"
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -50,15 +51,6 @@ type PartitionView struct {
 // quorumLost is the state of a partition most of whose voters are down: nobody can lead it.
 const quorumLost = "quorum_lost"
 
-// alive are the members that the log has as up.
-func alive(st *controller.State) map[fsm.NodeID]bool {
-	up := map[fsm.NodeID]bool{}
-	for _, m := range st.Members() {
-		up[m.ID] = m.State == controller.Alive
-	}
-	return up
-}
-
 // MemberView is one member of a group's configuration.
 type MemberView struct {
 	Node     fsm.NodeID
@@ -84,13 +76,13 @@ func (n *Node) View(ctx context.Context) (*View, error) {
 	if n.control.group.Leads() {
 		v.Leader = n.id.Node
 	}
-	v.fill(conf, heard, alive(v.State))
+	v.fill(conf, heard, heartbeat.Up(v.State))
 	return v, nil
 }
 
 // fill adds the nodes and partitions, given the controller's configuration, the nodes'
 // reports, and which nodes count as up.
-func (v *View) fill(conf raftgroup.Configuration, heard map[fsm.NodeID]heard, up map[fsm.NodeID]bool) {
+func (v *View) fill(conf raftgroup.Configuration, heard heartbeat.Table, up map[fsm.NodeID]bool) {
 	running := map[fsm.NodeID]bool{}
 	for _, m := range v.State.Members() {
 		nv := viewNode(m, heard[m.ID])
@@ -155,10 +147,10 @@ func (v *View) FailureTolerance() int {
 }
 
 // viewNode joins a member with its last report.
-func viewNode(m controller.Member, h heard) NodeView {
-	v := NodeView{Member: m, Heard: h.Report.Node != "", Age: h.Age, Slow: h.Unfit}
-	v.CPU, v.Queue, v.Wait, v.Replicas = h.Report.CPU, h.Report.Queue, h.Report.Wait, len(h.Report.Replicas)
-	for _, r := range h.Report.Replicas {
+func viewNode(m controller.Member, h heartbeat.Received) NodeView {
+	v := NodeView{Member: m, Heard: h.Message.Node != "", Age: h.Age, Slow: h.Unfit}
+	v.CPU, v.Queue, v.Wait, v.Replicas = h.Message.CPU, h.Message.Queue, h.Message.Wait, len(h.Message.Replicas)
+	for _, r := range h.Message.Replicas {
 		if r.Leads && h.Age < aliveFor { // else others lead by now
 			v.Leading++
 		}
@@ -169,11 +161,11 @@ func viewNode(m controller.Member, h heard) NodeView {
 
 // status is the API's word for a member: what the log says of it, and of one that
 // is up what the failure detector sees now.
-func status(m controller.Member, h heard) string {
+func status(m controller.Member, h heartbeat.Received) string {
 	switch {
 	case m.State != controller.Alive:
 		return m.State.String()
-	case h.Report.Node == "" || h.State != health.Alive:
+	case h.Message.Node == "" || h.State != health.Alive:
 		return max(h.State, health.Suspect).String()
 	case m.AdminState != controller.Serving:
 		return "draining"
@@ -183,12 +175,12 @@ func status(m controller.Member, h heard) string {
 
 // viewPartition joins a row with the newest report of a leader of it. Without a leader its
 // members are the voters that anybody knows of.
-func viewPartition(row controller.Partition, heard map[fsm.NodeID]heard, up map[fsm.NodeID]bool) PartitionView {
+func viewPartition(row controller.Partition, heard heartbeat.Table, up map[fsm.NodeID]bool) PartitionView {
 	v := PartitionView{Partition: row, State: "repairing"}
-	var leader replicaReport
+	var leader heartbeat.Replica
 	applied := map[fsm.Replica]uint64{}
 	for id, h := range heard {
-		for _, r := range h.Report.Replicas {
+		for _, r := range h.Message.Replicas {
 			if r.Partition != row.ID || row.Fenced(r.Replica) {
 				continue
 			}
@@ -203,14 +195,14 @@ func viewPartition(row controller.Partition, heard map[fsm.NodeID]heard, up map[
 	}
 	caught := !slices.ContainsFunc(v.Members, func(m MemberView) bool { return !m.CaughtUp })
 	if v.Leader == "" {
-		known := voters(row, heard)
+		known := heard.Voters(row)
 		for _, r := range known {
 			v.Members = append(v.Members, MemberView{Node: r.Node, Voter: true, Applied: applied[r]})
 		}
-		if !majority(known, heard, up) {
+		if !heard.HasQuorum(known, up) {
 			v.State = quorumLost
 		}
-	} else if caught && sameMembers(leader.Members, row.Target) {
+	} else if caught && leader.Converged(row.Target) {
 		v.State = "ok"
 	}
 	slices.SortFunc(v.Members, func(a, b MemberView) int { return cmp.Compare(a.Node, b.Node) })

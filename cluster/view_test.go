@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
@@ -48,7 +49,7 @@ func TestFoundedIsWhole(t *testing.T) {
 		defer s.close()
 		s.stored = func(*simNode) store.Options {
 			disk := crashfs.New(scratch(t))
-			disk.Slow(reportEvery / 5) // so that the founding takes longer than a report
+			disk.Slow(heartbeat.DefaultInterval / 5) // so that the founding takes longer than a report
 			return store.Options{FS: disk, OnFatal: func(err error) { t.Error(err) }}
 		}
 		s.start(0)
@@ -63,8 +64,8 @@ func TestFoundedIsWhole(t *testing.T) {
 // TestSilentLeadsNothing: what a node led when it was heard last is led by others once it is
 // silent, and the nodes' leaderships are together no more than there are partitions.
 func TestSilentLeadsNothing(t *testing.T) {
-	h := heard{Report: report{Node: "a", Replicas: []replicaReport{{Leads: true}, {}}}}
-	for age, want := range map[time.Duration]int{reportEvery: 1, 2 * aliveFor: 0} {
+	h := heartbeat.Received{Message: heartbeat.Message{Node: "a", Replicas: []heartbeat.Replica{{Leads: true}, {}}}}
+	for age, want := range map[time.Duration]int{heartbeat.DefaultInterval: 1, 2 * aliveFor: 0} {
 		h.Age = age
 		if v := viewNode(controller.Member{ID: "a"}, h); v.Leading != want || v.Replicas != 2 {
 			t.Errorf("heard %v ago: it leads %d of %d replicas, want %d of 2", age, v.Leading, v.Replicas, want)
@@ -119,13 +120,13 @@ func TestViewOfTheMost(t *testing.T) {
 			for i := range 3 {
 				id := fsm.NodeID(fmt.Sprintf("01KCX3ABCDEFGHJKMNPQRS%04d", (p+i)%nodes))
 				name := fsm.Replica{Node: id, Incarnation: uint64(3*p + i)}
-				h := heard{Report: rp.heard[id].Report, at: time.Now()}
-				h.Report.Node = id
-				h.Report.Replicas = append(h.Report.Replicas, replicaReport{
+				h := heartbeat.Received{Message: rp.heard[id].Message}
+				h.Message.Node = id
+				h.Message.Replicas = append(h.Message.Replicas, heartbeat.Replica{
 					Partition: fsm.PartitionID(p), Replica: name, Leader: name, Term: 3, Last: 1 << 20, Applied: 1 << 20, Rate: 100.0 / 7, Steady: 100.0 / 3,
 					Snapshot: &controller.Snapshot{Partition: fsm.PartitionID(p), Replica: name, Index: 1 << 20, Size: 1 << 20},
 				})
-				rp.heard[id] = h
+				rp.heard[id], rp.at[id] = h, time.Now()
 			}
 		}
 		rp.mu.Unlock()

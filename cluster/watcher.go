@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/health"
+	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -46,11 +47,11 @@ func (w *watcher) run() {
 		select {
 		case <-w.node.ctx.Done():
 			return
-		case <-w.node.tick(beat(w.node.control.state()) / watchesPerBeat):
+		case <-w.node.tick(heartbeat.Interval(w.node.control.state()) / watchesPerBeat):
 		}
 		st := w.node.control.state()
 		if was := alone; st.Bootstrapped() && !w.node.stopping.Load() {
-			alone = w.node.control.group.SinceLeaderContact() >= leaderlessFor
+			alone = w.node.control.group.SinceLeaderContact() >= heartbeat.LeaderlessTimeout
 			w.tellAlone(was, alone)
 		}
 		if !w.node.control.group.Leads() || !st.Bootstrapped() || w.node.stopping.Load() {
@@ -94,7 +95,7 @@ func (w *watcher) look(st *controller.State, now time.Time) (v health.Verdict, n
 	defer w.mu.Unlock()
 	if w.detector == nil {
 		timeout := time.Duration(st.Settings().NodeTimeout) * time.Microsecond
-		w.detector, w.began = health.New(health.Default(beat(st), timeout), now), now
+		w.detector, w.began = health.New(health.Default(heartbeat.Interval(st), timeout), now), now
 		w.samples, w.offsets = map[fsm.NodeID]health.Sample{}, map[fsm.NodeID]time.Duration{}
 		w.relieved, w.answered, w.reported = map[fsm.NodeID]time.Time{}, map[fsm.NodeID]time.Time{}, map[fsm.NodeID]time.Time{}
 	}
@@ -188,7 +189,7 @@ func (w *watcher) deaf(st *controller.State, v health.Verdict, now time.Time) bo
 		others++
 		r := fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}
 		answered := g.Peer(r).LastResponse
-		if slices.Contains(v.Suspects, m.ID) && now.Sub(answered) < answeredLately && answered.Sub(w.reported[m.ID]) > 2*beat(st) {
+		if slices.Contains(v.Suspects, m.ID) && now.Sub(answered) < answeredLately && answered.Sub(w.reported[m.ID]) > 2*heartbeat.Interval(st) {
 			silent++
 			if s, _ := conf.Has(r); s.Voter {
 				heirs++
@@ -218,30 +219,30 @@ func (w *watcher) forget(members []health.Member) {
 }
 
 // heard takes a report.
-func (w *watcher) heard(r *report, now time.Time) reply {
+func (w *watcher) heard(r *heartbeat.Message, now time.Time) heartbeat.Response {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.detector == nil {
-		return reply{Node: w.node.id.Node, Clock: w.node.wall()}
+		return heartbeat.Response{Node: w.node.id.Node, Clock: w.node.wall()}
 	}
 	if now.Sub(w.reported[r.Node]) > aliveFor-answeredLately { // it was away, or this process was, and has had no time to answer
 		w.answered[r.Node] = now
 	}
 	w.reported[r.Node] = now
 	if !w.answers(r.Node, now) { // as if it were silent
-		return reply{Node: w.node.id.Node, Clock: w.node.wall(), Unheard: true}
+		return heartbeat.Response{Node: w.node.id.Node, Clock: w.node.wall(), Unreachable: true}
 	}
 	w.detector.RecordHeartbeat(r.Node, now)
 	delete(w.offsets, r.Node)
-	if r.Against == "" || r.Against == w.node.id.Node { // "": an earlier release
+	if r.Against == w.node.id.Node {
 		w.offsets[r.Node] = r.Offset
 	}
 	ahead, compared := w.clockAhead(r.Node)
 	w.samples[r.Node] = health.Sample{Sync: r.Sync, Stall: r.Stall, CPU: r.Load, ClockOff: ahead != 0}
 	w.fresh = append(w.fresh, r.Node)
-	return reply{
+	return heartbeat.Response{
 		Node: w.node.id.Node, Clock: w.node.wall(), Slow: w.slow[r.Node],
-		ClockOff: ahead != 0, Compared: compared, Ahead: ahead, TooFew: !compared && w.tooFew(),
+		Compared: compared, Ahead: ahead, TooFew: !compared && w.tooFew(),
 	}
 }
 
@@ -303,7 +304,7 @@ func (w *watcher) informed(st *controller.State, now time.Time) bool {
 	if w.detector == nil {
 		return false
 	}
-	return now.Sub(w.began) >= 2*beat(st) || !slices.ContainsFunc(st.Members(), func(m controller.Member) bool {
+	return now.Sub(w.began) >= 2*heartbeat.Interval(st) || !slices.ContainsFunc(st.Members(), func(m controller.Member) bool {
 		return m.State == controller.Alive && w.reported[m.ID].IsZero()
 	})
 }
@@ -352,7 +353,7 @@ func (w *watcher) nominate(silent fsm.NodeID) {
 		if s, _ := w.state(id); id == silent || s != health.Alive {
 			continue
 		}
-		for _, r := range h.Report.Replicas {
+		for _, r := range h.Message.Replicas {
 			best.consider(groupOf(r.Partition), r, silent)
 		}
 	}

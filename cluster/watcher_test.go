@@ -116,7 +116,7 @@ func TestRestartIsHeard(t *testing.T) {
 			time.Sleep(time.Duration(away) * time.Second)
 			s.start(2)
 			for range 40 {
-				if s.nodes[2].node.reports.lastReply().Unheard {
+				if s.nodes[2].node.reports.lastReply().Unreachable {
 					t.Fatalf("it is, after %d s", away)
 				}
 				time.Sleep(50 * time.Millisecond)

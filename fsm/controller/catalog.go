@@ -59,7 +59,6 @@ func (t *tx) putHunt(c *PutHunt) Result {
 	t.release(old.Hash)
 	h := *old
 	h.Hash = c.Hash
-	t.turn(&h, h.State, c.Now)
 	h.Version++
 	h.Document = h.Version
 	t.storeHunt(&h)
@@ -79,7 +78,7 @@ func (t *tx) setHuntState(c *SetHuntState) Result {
 	if old == nil {
 		return rejected(errNoHunt(c.Hunt))
 	}
-	if old.State == c.State && (c.Reason == "" || c.Reason == old.Reason || t.level < LevelTurned) {
+	if old.State == c.State && (c.Reason == "" || c.Reason == old.Reason) {
 		return huntResult(old, false)
 	}
 	h := *old
@@ -93,7 +92,7 @@ func (t *tx) setHuntState(c *SetHuntState) Result {
 // turn gives a hunt a state, perhaps the one that it has.
 func (t *tx) turn(h *Hunt, state string, now fsm.Time) {
 	const open = "open"
-	if t.level < LevelTurned || (h.State == open) != (state == open) {
+	if (h.State == open) != (state == open) {
 		h.Transitioned = now
 	}
 	h.State = state

@@ -23,20 +23,10 @@ const (
 	MaxSecret     = 4 << 10 // bytes of the CA's certificate, and of the sealed secrets
 )
 
-// Feature levels, each named for what it introduces. What a level introduces is
-// proposed only once the cluster's level has reached it, which it does when every
-// member speaks it. Append only.
-const (
-	LevelFirst      = 1 // what the first release speaks
-	LevelCheckpoint = 2 // partition.Checkpoint
-	LevelRefound    = 2 // Recreate, MarkRecreated, ReuseReplicas
-	LevelFollow     = 3 // calls between nodes say which commands are followed
-	LevelTurned     = 4 // Hunt.Transitioned is of a change of state only; another reason is a change; a hunt's tokens need the hunt
-	LevelGather     = 5 // calls between nodes say which are a crowd's
-
-	// FeatureLevel is the newest level this code speaks.
-	FeatureLevel = LevelGather
-)
+// FeatureLevel is the highest feature level that this build supports. A release that adds a
+// command or changes the effect of one increments it, and uses the change only once
+// [State.Level] has reached the new value, which requires every member to support it.
+const FeatureLevel = 1
 
 // Command is one of the command structs below. Every entry carries one.
 type Command interface {
@@ -146,7 +136,7 @@ type TargetChange struct {
 // before they were taken apart, need not have them made anew. Each is of a
 // partition that is changed, on a node of its new target that the row has no
 // replica on, was given out and not given up (Invalid), and is nobody's else
-// (Conflict). LevelRefound.
+// (Conflict).
 type ReuseReplicas struct {
 	Changes []TargetChange
 	Keep    []ReusedReplica
@@ -187,7 +177,6 @@ type Recovery struct {
 // until MarkRecreated, and may be founded anew again while it does. Epoch is the one
 // it was planned from. Conflict: the epoch moved, the table wishes a replica on a
 // member that is alive, Node is not alive, or the cluster's founder is still at it.
-// LevelRefound.
 type Recreate struct{ Partitions []Recreation }
 
 // Recreation is one partition's part of Recreate.
@@ -200,7 +189,7 @@ type Recreation struct {
 // MarkRecreated records that a replica has bootstrapped the group of a partition that
 // is founded anew, so that it never does again. Only the one that Recreate named
 // may say so: Conflict if it was given up meanwhile. It raises the epoch; repeating
-// it changes nothing. LevelRefound.
+// it changes nothing.
 type MarkRecreated struct {
 	Partition fsm.PartitionID
 	Replica   fsm.Replica

@@ -37,7 +37,6 @@ func (t *tx) resume(c *Resume) Result {
 	for _, old := range t.hunts.all() {
 		h := *old
 		h.Version += c.Skip
-		t.turn(&h, h.State, c.Now)
 		t.storeHunt(&h)
 	}
 	rows := slices.Clone(t.partitions)

@@ -120,8 +120,7 @@ type Hunt struct {
 	Reason      string // of the last change of state
 	Hash        [32]byte
 	Created     fsm.Time
-	// Transitioned is when it was opened last, or ceased to be open, or else when it was made. Below
-	// LevelTurned every change counted.
+	// Transitioned is when it was opened last, or ceased to be open, or else when it was made.
 	Transitioned fsm.Time
 }
 

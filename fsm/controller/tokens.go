@@ -19,7 +19,7 @@ func (t *tx) createToken(c *CreateToken) Result {
 	if t.byHash.get(string(k.Hash[:])) != nil {
 		return reject(fsm.Conflict, "another token has the same secret: make a new one")
 	}
-	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil && t.level >= LevelTurned {
+	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil {
 		return rejected(errNoHunt(k.Hunt)) // it would be good for the id's next life
 	}
 	if t.tokens.len() >= MaxTokens {

@@ -8,36 +8,31 @@ import (
 )
 
 // TestTurned: what is done to a hunt that is paused does not look as if it had been open until
-// then, once every member sees it so.
+// then.
 func TestTurned(t *testing.T) {
-	for level, want := range map[uint32][]fsm.Time{
-		LevelFollow: {10, 20, 30, 40, 50, 60, 70},
-		LevelTurned: {10, 10, 30, 30, 30, 30, 70},
+	want := []fsm.Time{10, 10, 30, 30, 30, 30, 70}
+	f := randomFound(1)
+	m := New()
+	apply(t, m, f)
+	for i := range 3 {
+		doc := randomDocument(i)
+		apply(t, m, &PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
+	}
+	hash := func(i int) [32]byte { return sha256.Sum256(randomDocument(i)) }
+	for i, c := range []Command{
+		&CreateHunt{Now: 10, Hunt: "h", Hash: hash(0), State: "open"},
+		&PutHunt{Now: 20, Hunt: "h", IfVersion: 1, Hash: hash(1)},
+		&SetHuntState{Now: 30, Hunt: "h", State: "paused"},
+		&PutHunt{Now: 40, Hunt: "h", IfVersion: 3, Hash: hash(2)},
+		&SetHuntState{Now: 50, Hunt: "h", State: "closed"},
+		&Resume{Now: 60, Node: f.Member.ID, Skip: 5},
+		&SetHuntState{Now: 70, Hunt: "h", State: "open"},
 	} {
-		f := randomFound(1)
-		f.Member.Level = level
-		m := New()
-		apply(t, m, f)
-		for i := range 3 {
-			doc := randomDocument(i)
-			apply(t, m, &PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
+		if res := apply(t, m, c); res.Err != nil {
+			t.Fatalf("%T: %v", c, res.Err)
 		}
-		hash := func(i int) [32]byte { return sha256.Sum256(randomDocument(i)) }
-		for i, c := range []Command{
-			&CreateHunt{Now: 10, Hunt: "h", Hash: hash(0), State: "open"},
-			&PutHunt{Now: 20, Hunt: "h", IfVersion: 1, Hash: hash(1)},
-			&SetHuntState{Now: 30, Hunt: "h", State: "paused"},
-			&PutHunt{Now: 40, Hunt: "h", IfVersion: 3, Hash: hash(2)},
-			&SetHuntState{Now: 50, Hunt: "h", State: "closed"},
-			&Resume{Now: 60, Node: f.Member.ID, Skip: 5},
-			&SetHuntState{Now: 70, Hunt: "h", State: "open"},
-		} {
-			if res := apply(t, m, c); res.Err != nil {
-				t.Fatalf("%T: %v", c, res.Err)
-			}
-			if h, _ := m.State().Hunt("h"); h.Transitioned != want[i] {
-				t.Errorf("level %d, after %T at %d: %d, want %d", level, c, (i+1)*10, h.Transitioned, want[i])
-			}
+		if h, _ := m.State().Hunt("h"); h.Transitioned != want[i] {
+			t.Errorf("after %T at %d: %d, want %d", c, (i+1)*10, h.Transitioned, want[i])
 		}
 	}
 }

@@ -20,8 +20,8 @@ func (w *twin) doHunt(c Command) fsm.Kind {
 			return fsm.Invalid
 		case !ok:
 			return fsm.NotFound
-		case h.State != c.State || w.Level >= 4 && c.Reason != "" && c.Reason != h.Reason:
-			if w.Level < 4 || h.State != c.State && (c.State == "open" || h.State == "open") {
+		case h.State != c.State || c.Reason != "" && c.Reason != h.Reason:
+			if h.State != c.State && (c.State == "open" || h.State == "open") {
 				h.Transitioned = c.Now
 			}
 			h.State, h.Reason = c.State, c.Reason
@@ -113,9 +113,6 @@ func (w *twin) put(c *PutHunt) fsm.Kind {
 	}
 	h.Version++
 	h.Document, h.Hash = h.Version, c.Hash
-	if w.Level < 4 {
-		h.Transitioned = c.Now
-	}
 	w.answer(h)
 	w.age()
 	return fine

@@ -76,9 +76,6 @@ func (w *twin) resume(c *Resume) fsm.Kind {
 	}
 	for id, h := range w.Hunts {
 		h.Version += c.Skip
-		if w.Level < 4 {
-			h.Transitioned = c.Now
-		}
 		w.Hunts[id] = h
 	}
 	for id, p := range w.Table {

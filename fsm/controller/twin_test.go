@@ -314,7 +314,7 @@ func (w *twin) newToken(c *CreateToken) fsm.Kind {
 			return fsm.Conflict
 		}
 	}
-	if _, there := w.Hunts[k.Hunt]; w.Level >= 4 && k.Hunt != "" && !there {
+	if _, there := w.Hunts[k.Hunt]; k.Hunt != "" && !there {
 		return fsm.NotFound
 	}
 	k.Created = c.Now
