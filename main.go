@@ -15,19 +15,15 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
-	"runtime"
-	"slices"
 	"syscall"
 	"time"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 	"golang.org/x/sys/unix"
 
 	"cairn/cluster"
-	"cairn/cluster/cgroup"
-	"cairn/cluster/cores"
-	"cairn/cluster/garbage"
 	"cairn/cluster/transport"
 	"cairn/httpapi"
 	"cairn/httpapi/cli"
@@ -41,13 +37,7 @@ import (
 //go:embed testdata/hunts/sample.yaml
 var sample []byte
 
-// servers are the commands that run a node.
-var servers = []string{"serve", "join"}
-
 func main() {
-	if slices.ContainsFunc(os.Args[1:], func(arg string) bool { return slices.Contains(servers, arg) }) {
-		cores.LoosenTimers() // before anything was read or opened
-	}
 	ctx, stop := signal.NotifyContext(untilHangUp(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {
 		// Ctrl-C ends the "tee" behind a pipe as well. What is said to it from now on is lost,
@@ -101,11 +91,8 @@ const grace = 15 * time.Second
 
 // serveOn runs a node, and runs it anew when it asks for that.
 func serveOn(ctx context.Context, conf cli.ServeConfig) error {
-	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(cores.Threads(runtime.NumCPU(), cgroup.Cores()))
-		go cores.Govern(ctx)
-	}
-	defer runtime.KeepAlive(garbage.Allow())
+	// Set GOMEMLIMIT to 90% of the cgroup's memory limit, unless the operator has set it.
+	memlimit.Set() //nolint:errcheck // without cgroups there is no limit to apply
 	for {
 		switch err := serve(ctx, conf); {
 		case !errors.Is(err, errAnew):
@@ -166,7 +153,6 @@ func serve(told context.Context, conf cli.ServeConfig) error {
 	api, conns := apiServer(conf, httpapi.Config{
 		Cluster: httpapi.Node{Node: node}, Logger: log, Registry: registry, Refused: metrics.Events.Refused, Tracer: tracer,
 	})
-	defer garbage.Follow(conns.Open)()
 	go serveClients(api, web, fail)
 	debugAddr, stopBeside, err := serveBeside(conf, recent, registry)
 	if err != nil {

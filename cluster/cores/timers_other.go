@@ -1,6 +1,0 @@
-//go:build !linux
-
-package cores
-
-// LoosenTimers does nothing here: it is about how Linux wakes threads.
-func LoosenTimers() {}
