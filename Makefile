@@ -1,14 +1,13 @@
-# Everything a developer does here. "make" alone lists it.
+# Developer tasks. Run "make" to list them.
 
 GO   ?= go
 ARGS ?=
 
-# Tools are pinned in a module of their own, so that they are not Cairn's
-# dependencies.
+# Tools are pinned in a separate module, so that they are not dependencies of Cairn.
 TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo test test-patient test-timed race lint deps bench scale bench-mission sim seeds jepsen jepsen-short fuzz clean
+.PHONY: help build run demo test test-full race lint deps sim seeds jepsen jepsen-short fuzz clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -19,61 +18,51 @@ build: ## build ./cairn
 run: build ## run a node on ./data (ARGS="--http :8081")
 	./cairn serve --data ./data $(ARGS)
 
-demo: build ## three nodes, forty teams, one minute (ARGS="--for 15s --kill")
+demo: build ## run a one-minute demo with three nodes and forty teams (ARGS="--for 15s --kill")
 	./cairn demo $(ARGS)
 
-# Tests of real processes load the whole machine, and some measure it: they come after
-# the others, one package at a time, and always: go does not know of the binary they build.
+test: ## fast tier: vet, unit and simulation tests, and smoke tests on one real cluster
+	@GO=$(GO) .ci/test.sh fast
+
+test-full: ## the tests that "make test" omits: mutants, long simulations, process and fault tests
+	@GO=$(GO) .ci/test.sh full
+
+# Process tests use the whole machine, so they run one package at a time. They are never
+# cached, because go test does not track the binary that they build.
 PROCESSES = ./httpapi/e2e ./httpapi/faulttest
 OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list ./...)))
 
-# Still they leave it idle for half of their time. That goes to packages whose tests only compute,
-# or run in virtual time, and so do not mind waiting for a core.
-PATIENT = ./cluster ./cluster/placement ./fsm/controller ./fsm/partition
-
-test: ## vet, and all tests
-	@.ci/deps.sh look
-	$(GO) vet ./...
-	@$(MAKE) --no-print-directory -j 2 test-patient test-timed
-
-test-patient:
-	@nice -n 19 $(GO) test -vet=off -timeout 30m $(PATIENT)
-
-test-timed:
-	@$(GO) test -vet=off $(filter-out $(PATIENT),$(OTHERS))
-	@$(GO) test -vet=off -count 1 -p 1 $(PROCESSES)
-
-race: ## all tests with the race detector
+race: ## run both tiers with the race detector
 	$(GO) test -race -timeout 40m $(OTHERS)
 	$(GO) test -race -count 1 -timeout 40m -p 1 $(PROCESSES)
 
-lint: ## format, vet, staticcheck and the rules of the tree
+lint: ## check formatting, vet, staticcheck and the repository layout
 	@out="$$($(TOOL) gofumpt -l -extra $$(git ls-files -- '*.go'))"; \
 	  if [ -n "$$out" ]; then echo "gofumpt would change:"; echo "$$out"; exit 1; fi
 	$(GO) vet ./...
 	$(TOOL) staticcheck ./...
 	$(GO) test -count 1 -run "Tidy|TopLevel" ./fsm
 
-deps: ## what some tests need of the system (as root)
+deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh
 
-sim: ## the long tests with their figures and seeds: faults, crashes, the real hunt at its pace
+sim: ## run the long form of every test, verbosely
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 60m $(OTHERS)
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 90m -p 1 $(PROCESSES)
 
-seeds: ## faults in virtual time, a table at the end (TIME=10m NEMESIS=power,clock QUIET=1)
+seeds: ## simulate random faults in virtual time (TIME=10m NEMESIS=power,clock QUIET=1)
 	TIME=$(or $(TIME),10m) $(GO) test ./cluster -count 1 -run TestFaultSeeds -v -timeout 0
 
-jepsen: ## hurt clusters in every way, TIME=5m each, and judge them (NEMESIS=halves SEED=7 RACE=1, or MUTANT=every TIME=1m)
+jepsen: ## inject each fault into real processes and check the histories (TIME=5m NEMESIS=halves SEED=7 RACE=1 MUTANT=every)
 	NEMESIS="$(or $(NEMESIS),every)" SEED="$(SEED)" TIME="$(or $(TIME),5m)" \
 	  $(GO) test -count 1 -v -timeout 0 -run 'TestFaults$$' ./httpapi/faulttest
 
-jepsen-short: ## one short run of a mix of faults; it is in "make test" too
+jepsen-short: ## one short run with mixed faults, as in "make test-full"
 	NEMESIS= SEED="$(SEED)" TIME= $(GO) test -count 1 -v -run 'TestFaults$$' ./httpapi/faulttest
 
 fuzz: ## fuzz every decoder (FUZZTIME=10s each)
 	.ci/fuzz.sh $(FUZZTIME)
 
-clean: ## remove what the targets above made
-	rm -rf cairn bin data scale.svg load.svg mission.svg overload.svg fairness.svg
+clean: ## remove build outputs
+	rm -rf cairn bin data *.svg
 	$(GO) clean -testcache

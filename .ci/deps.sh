@@ -1,10 +1,8 @@
 #!/usr/bin/env bash
-# Installs what some tests need of the system: iptables cuts networks, fuse3
-# mounts a file system that loses what was not synced, prometheus scrapes a
-# cluster and brings promtool, wrk loads one, nginx is a reverse proxy in front of one.
-# Without them those tests are skipped.
-# go tells of skipped tests only with -v: "deps.sh look", with which "make test" begins,
-# says what will be, and installs nothing.
+# Installs the system packages that some tests need: iptables for network partitions, fuse3 for
+# a file system that drops unsynced writes, prometheus (with promtool), wrk and nginx.
+# Tests whose package is missing are skipped. Because go test reports skips only with -v,
+# "deps.sh check" prints what will be skipped, and installs nothing.
 set -euo pipefail
 
 packages=(iptables fuse3 prometheus wrk nginx)
@@ -13,15 +11,15 @@ missing=()
 for p in "${packages[@]}"; do
 	dpkg-query -W -f '${Status}' "$p" 2>/dev/null | grep -q 'ok installed' || missing+=("$p")
 done
-if [ "${1:-}" = look ]; then
-	command -v dpkg-query >/dev/null || missing=("what this system may lack of ${packages[*]}")
-	[ ${#missing[@]} -eq 0 ] || echo "SKIPPED for want of ${missing[*]}: the tests that need them. To install them: make deps"
+if [ "${1:-}" = check ]; then
+	command -v dpkg-query >/dev/null || missing=("possibly some of ${packages[*]}")
+	[ ${#missing[@]} -eq 0 ] || echo "SKIPPED: tests that need ${missing[*]}. Install them with: make deps"
 	unshare --map-root-user --net true 2>/dev/null || [ "$(id -u)" -eq 0 ] ||
-		echo "SKIPPED for want of root or user namespaces: faults of disks. Networks are cut by relays on loopback instead"
+		echo "SKIPPED: disk faults, which need root or user namespaces. Network faults use loopback relays instead."
 	exit 0
 fi
 if [ ${#missing[@]} -eq 0 ]; then
-	echo "Everything is there: ${packages[*]}"
+	echo "Already installed: ${packages[*]}"
 	exit 0
 fi
 if ! command -v apt-get >/dev/null; then
@@ -29,14 +27,13 @@ if ! command -v apt-get >/dev/null; then
 	exit 1
 fi
 if [ "$(id -u)" -ne 0 ]; then
-	echo "Not root. Run this: sudo $0" >&2
+	echo "Root is required. Run: sudo $0" >&2
 	exit 1
 fi
 
-# The packages prometheus and nginx start a daemon when installed, and again at every
-# boot. The tests start their own and want none of that: policy-rc.d, which both
-# init scripts and systemd units ask, forbids it now, and update-rc.d, which knows
-# both too, for later. One that was there before is not touched.
+# The prometheus and nginx packages start a daemon on installation and at boot, but the tests
+# start their own. policy-rc.d prevents the former and update-rc.d the latter. Packages that
+# were already installed are left unchanged.
 policy=/usr/sbin/policy-rc.d
 if [ ! -e "$policy" ]; then
 	trap 'rm -f "$policy"' EXIT

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs every fuzz test of the tree for a while: .ci/fuzz.sh [time each, 10s].
+# Runs every fuzz test. Usage: .ci/fuzz.sh [time per test, default 10s].
 set -euo pipefail
 cd "$(dirname "$0")/.."
 each="${1:-10s}"

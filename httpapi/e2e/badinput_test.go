@@ -21,10 +21,9 @@ import (
 // goodLines and goodLinesLong are how many good lines a bad one stands among.
 const goodLines, goodLinesLong = 20_000, 1_000_000
 
-// TestBadInput sends what must not be taken: each is answered with a problem that
+// smokeBadInput sends what must not be taken: each is answered with a problem that
 // tells what is wrong, and leaves nothing behind.
-func TestBadInput(t *testing.T) {
-	c := start(t, 1, "--partitions", "4")
+func smokeBadInput(t *testing.T, c *cluster) {
 	doc := quiz("bad", 3)
 	_, tokens := c.open(doc, 2)
 	admin := c.AdminToken()

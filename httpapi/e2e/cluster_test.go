@@ -51,6 +51,12 @@ type cluster struct {
 func start(t *testing.T, nodes int, flags ...string) *cluster {
 	t.Helper()
 	skipShort(t)
+	return launch(t, nodes, flags...)
+}
+
+// launch is like start, but also runs under -short.
+func launch(t *testing.T, nodes int, flags ...string) *cluster {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), startWithin)
 	defer cancel()
 	c := &cluster{t: t, dir: t.TempDir(), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
@@ -67,7 +73,7 @@ func start(t *testing.T, nodes int, flags ...string) *cluster {
 func skipShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("runs real processes")
+		t.Skip("runs in make test-full")
 	}
 }
 

@@ -58,9 +58,6 @@ func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
 	flag.Parse()
-	if testing.Short() {
-		return m.Run() // everything is skipped, see start
-	}
 	dir, err := os.MkdirTemp("", "cairn-e2e-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

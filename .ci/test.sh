@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# Runs one tier of the tests. Usage: .ci/test.sh fast|full
+#
+# The tiers are complementary. "full" runs the tests listed in .ci/slow-tests and the packages
+# that start real processes; "fast" runs everything else, and those packages with -short.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+go="${GO:-go}"
+
+processes=(./httpapi/e2e ./httpapi/faulttest)
+slow_tests=$(awk '/^Test/ { print $1 }' .ci/slow-tests)
+slow=$(paste -sd '|' <<<"$slow_tests")
+
+# Filters the process packages out of a list of directories.
+in_process() { grep -vxF "$(printf '%s\n' "${processes[@]}")"; }
+
+# Prints the directories that declare a test whose name matches the pattern.
+declaring() { grep -rlE --include='*_test.go' "^func ($1)\(" . | sed 's|/[^/]*$||' | sort -u; }
+
+fast() {
+	local status=0
+	"$go" vet ./...
+	"$go" test -vet=off -skip "^($slow)\$" $("$go" list ./... | sed 's|^cairn|.|' | in_process) || status=1
+	"$go" test -vet=off -count 1 -short "${processes[@]}" || status=1
+	echo
+	echo "NOT RUN in the fast tier; \"make test-full\" runs them:"
+	sed -n 's/^Test/  &/p' .ci/slow-tests
+	echo "  ${processes[*]}: all process and fault tests except TestSmoke"
+	return $status
+}
+
+full() {
+	local status=0 name
+	for name in $slow_tests; do
+		declaring "$name" >/dev/null || echo "WARNING: .ci/slow-tests lists $name, which does not exist"
+	done
+	# Process tests leave the CPUs idle about half of the time. The slow tests are CPU-bound or
+	# run in virtual time, so they can use that time at the lowest priority.
+	nice -n 19 "$go" test -vet=off -timeout 30m -run "^($slow)\$" $(declaring "$slow" | in_process) &
+	"$go" test -vet=off -timeout 20m -count 1 -p 1 -skip '^TestSmoke$' "${processes[@]}" || status=1
+	wait $! || status=1
+	return $status
+}
+
+case "${1:-}" in
+fast | full)
+	trap '.ci/deps.sh check' EXIT
+	"$1"
+	;;
+*)
+	echo "usage: $0 fast|full" >&2
+	exit 2
+	;;
+esac

@@ -1,0 +1,80 @@
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// TestSmoke is the only test of this package in the fast tier. Its steps share one cluster of
+// three nodes, and each uses its own hunt.
+func TestSmoke(t *testing.T) {
+	shared := launch(t, 3, "--partitions", "4")
+	for _, step := range []struct {
+		name string
+		run  func(*testing.T, *cluster)
+	}{
+		{"BadInput", smokeBadInput},
+		{"Retry", smokeRetry},
+		{"CLI", smokeCLI},
+		{"LeaderCrash", smokeLeaderCrash},
+	} {
+		t.Run(step.name, func(t *testing.T) {
+			c := *shared
+			c.t = t
+			step.run(t, &c)
+		})
+	}
+}
+
+// smokeRetry sends the same submission through every node and checks that it counts once.
+func smokeRetry(t *testing.T, c *cluster) {
+	doc := quiz("retry", 1)
+	teams, tokens := c.open(doc, 8)
+	b := newBooks(doc.id())
+	for _, team := range teams {
+		for i := range c.Nodes() {
+			eventually(t, electWithin, "submit through "+c.Name(i), func() error {
+				return b.submit(t.Context(), c.at(i, tokens[team]), team, rest.NewSubmission{Clue: "c1", Answer: right}, "key")
+			})
+		}
+	}
+	b.audit(t, c.admin(), client.Strong)
+}
+
+func smokeCLI(t *testing.T, c *cluster) {
+	c.open(quiz("cli", 1), 1)
+	if out := c.mustCLI("submit", "cli", "c1", right, "--team", "t1", "-o", "json"); !strings.Contains(out, `"correct"`) {
+		t.Errorf("submit printed %s", out)
+	}
+	if out := c.mustCLI("leaderboard", "cli", "--strong"); !strings.Contains(out, "t1") {
+		t.Errorf("leaderboard printed %s", out)
+	}
+	if out := c.mustCLI("nodes"); !strings.Contains(out, c.Name(2)) {
+		t.Errorf("nodes printed %s", out)
+	}
+}
+
+// smokeLeaderCrash kills a partition's leader and checks that acknowledged writes survive, that
+// the partition accepts new ones, and that the node rejoins.
+func smokeLeaderCrash(t *testing.T, c *cluster) {
+	doc := quiz("crash", 1)
+	teams, tokens := c.open(doc, 8)
+	b := newBooks(doc.id())
+	submitAll := func(answer string) {
+		for _, team := range teams {
+			eventually(t, electWithin, "submit "+answer, func() error {
+				return b.submit(t.Context(), c.any(tokens[team]), team, rest.NewSubmission{Clue: "c1", Answer: answer}, answer)
+			})
+		}
+	}
+	submitAll("wrong")
+	victim := max(c.leader(doc.id(), teams[0]), 0) // any node will do during an election
+	c.Kill(victim)
+	submitAll(right)
+	c.revive(victim)
+	c.settle()
+	b.audit(t, c.admin(), client.Strong)
+}
