@@ -17,6 +17,12 @@ in_process() { grep -vxF "$(printf '%s\n' "${processes[@]}")"; }
 # Prints the directories that declare a test whose name matches the pattern.
 declaring() { grep -rlE --include='*_test.go' "^func ($1)\(" . | sed 's|/[^/]*$||' | sort -u; }
 
+# go test shows skipped tests only with -v, so the reasons are printed at the end of each tier.
+report_skipped() {
+	.ci/deps.sh check
+	[ -d ../shared/data/gph2022 ] || echo "SKIPPED: THE REAL HUNT IS NOT TESTED, because ../shared/data/gph2022 is absent."
+}
+
 fast() {
 	local status=0
 	"$go" vet ./...
@@ -44,7 +50,7 @@ full() {
 
 case "${1:-}" in
 fast | full)
-	trap '.ci/deps.sh check' EXIT
+	trap report_skipped EXIT
 	"$1"
 	;;
 *)

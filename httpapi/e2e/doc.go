@@ -9,7 +9,7 @@
 //   - Faults follow from a seed, which is printed; CAIRN_SEED=N sets it.
 //   - CAIRN_LONG=1 runs the long forms, see longForm and form.
 //   - Tests of anything but speed run while others do, see besideAnother.
-//   - CAIRN_GPH_DATA=DIR names the real hunt's data.
+//   - The real hunt is read from ../shared/data, next to the repository.
 //   - Whatever waits polls a condition until a deadline that is generous: a
 //     busy machine makes the tests slower, not wrong.
 package e2e

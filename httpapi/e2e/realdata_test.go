@@ -16,12 +16,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-const (
-	// wholeHunt is where the real hunt's data lies unless CAIRN_GPH_DATA says.
-	wholeHunt = "../../../shared/data/gph2022"
-	// excerpt is a part of it that is always here.
-	excerpt = "../../testdata/gph"
-)
+// realData is the directory of the real hunt, which is not part of the repository.
+const realData = "../../../shared/data/gph2022"
 
 // What the whole data is known to hold, from its published statistics.
 const (
@@ -31,8 +27,8 @@ const (
 	wholeRanked    = 682
 )
 
-// realHunt is a hunt as it was in life: what was sent, and what came of it.
-type realHunt struct {
+// recordedHunt is a hunt as it was in life: what was sent, and what came of it.
+type recordedHunt struct {
 	dir                string
 	id                 fsm.HuntID
 	lines              map[fsm.TeamID][]rest.BatchLine // each team's, in their order
@@ -42,33 +38,29 @@ type realHunt struct {
 	checks             int        // how often a cluster was held against it
 }
 
-func (h *realHunt) total() int               { return h.correct + h.incorrect }
-func (h *realHunt) file(name string) string  { return filepath.Join(h.dir, name) }
-func (h *realHunt) path(under string) string { return "/v1/hunts/" + string(h.id) + under }
+func (h *recordedHunt) total() int               { return h.correct + h.incorrect }
+func (h *recordedHunt) file(name string) string  { return filepath.Join(h.dir, name) }
+func (h *recordedHunt) path(under string) string { return "/v1/hunts/" + string(h.id) + under }
 
-// loadRealHunt reads the whole data if it is on this machine. If it is not, it
-// says so, even to who does not ask for a test's log, and reads the excerpt.
-func loadRealHunt(t *testing.T) *realHunt {
+// loadRealHunt reads the real hunt. If its data is absent, it prints a warning and returns the
+// generated hunt instead.
+func loadRealHunt(t *testing.T) *recordedHunt {
 	t.Helper()
-	dir := os.Getenv("CAIRN_GPH_DATA")
-	if dir == "" {
-		dir = wholeHunt
+	if _, err := os.Stat(filepath.Join(realData, "hunt.json")); errors.Is(err, os.ErrNotExist) {
+		fmt.Fprintf(os.Stderr, "\n*** %s: THE REAL HUNT IS NOT TESTED: there is no data at %s.\n*** Replaying a generated hunt instead.\n\n", t.Name(), realData)
+		return generateHunt(t)
 	}
-	if _, err := os.Stat(filepath.Join(dir, "hunt.json")); errors.Is(err, os.ErrNotExist) {
-		fmt.Fprintf(os.Stderr, "\n*** %s: THE REAL HUNT IS NOT TESTED: there is no data at %s.\n*** Only the excerpt is played. CAIRN_GPH_DATA=DIR names the data.\n\n", t.Name(), dir)
-		return readRealHunt(t, excerpt)
-	}
-	h := readRealHunt(t, dir)
+	h := readRecordedHunt(t, realData)
 	if h.teams != wholeTeams || h.correct != wholeCorrect || h.incorrect != wholeIncorrect || len(h.board) != wholeRanked {
 		t.Fatalf("%s holds %d teams, %d correct and %d incorrect answers, %d ranks: this is not the whole data",
-			dir, h.teams, h.correct, h.incorrect, len(h.board))
+			realData, h.teams, h.correct, h.incorrect, len(h.board))
 	}
 	return h
 }
 
-func readRealHunt(t *testing.T, dir string) *realHunt {
+func readRecordedHunt(t *testing.T, dir string) *recordedHunt {
 	t.Helper()
-	h := &realHunt{dir: dir, lines: map[fsm.TeamID][]rest.BatchLine{}}
+	h := &recordedHunt{dir: dir, lines: map[fsm.TeamID][]rest.BatchLine{}}
 	right, err := h.readDocument()
 	if err == nil {
 		err = h.readLines(right)
@@ -88,7 +80,7 @@ func readRealHunt(t *testing.T, dir string) *realHunt {
 }
 
 // readDocument returns the right answers by clue.
-func (h *realHunt) readDocument() (map[fsm.ClueID]string, error) {
+func (h *recordedHunt) readDocument() (map[fsm.ClueID]string, error) {
 	raw, err := os.ReadFile(h.file("hunt.json"))
 	if err != nil {
 		return nil, err
@@ -113,7 +105,7 @@ func (h *realHunt) readDocument() (map[fsm.ClueID]string, error) {
 	return right, nil
 }
 
-func (h *realHunt) readLines(right map[fsm.ClueID]string) error {
+func (h *recordedHunt) readLines(right map[fsm.ClueID]string) error {
 	f, err := os.Open(h.file("submissions.ndjson.gz"))
 	if err != nil {
 		return err
@@ -142,7 +134,7 @@ func (h *realHunt) readLines(right map[fsm.ClueID]string) error {
 
 // readRanks reads rank, team, solves, last solve and finish; the last is empty
 // for a team that did not finish in time.
-func (h *realHunt) readRanks() error {
+func (h *recordedHunt) readRanks() error {
 	raw, err := os.ReadFile(h.file("expected_ranks.tsv"))
 	if err != nil {
 		return err

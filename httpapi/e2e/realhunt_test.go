@@ -103,7 +103,7 @@ func TestRealHuntFullSpeed(t *testing.T) {
 }
 
 // create creates the hunt and imports its teams, by the command line.
-func (h *realHunt) create(c *cluster) {
+func (h *recordedHunt) create(c *cluster) {
 	c.t.Helper()
 	c.mustCLI("hunt", "create", "-f", h.file("hunt.json"))
 	out := strings.Split(strings.TrimSpace(c.mustCLI("team", "import", string(h.id), h.file("teams.tsv"))), "\n")
@@ -138,7 +138,7 @@ func (c *cluster) replay(hunt fsm.HuntID, file string, flags ...string) replayed
 }
 
 // replay sends every submission of the hunt.
-func (h *realHunt) replay(c *cluster, flags ...string) replayed {
+func (h *recordedHunt) replay(c *cluster, flags ...string) replayed {
 	c.t.Helper()
 	sum := c.replay(h.id, h.file("submissions.ndjson.gz"), flags...)
 	if sum.Lines != h.total() || sum.Errors+sum.Unanswered != 0 || sum.Verdicts["correct"] != h.correct || sum.Verdicts["incorrect"] != h.incorrect {
@@ -198,7 +198,7 @@ func (c *cluster) controllerLeader(ctx context.Context) (int, error) {
 // check compares everything that every node says of the hunt with what is known
 // of it, and returns the strong board, the same bytes from every node. In the short
 // form the histories come from one node, the next one at each check.
-func (h *realHunt) check(c *cluster) []byte {
+func (h *recordedHunt) check(c *cluster) []byte {
 	c.t.Helper()
 	h.checks++
 	var board []byte
@@ -217,7 +217,7 @@ func (h *realHunt) check(c *cluster) []byte {
 	return board
 }
 
-func (h *realHunt) checkStats(c *cluster, node int) {
+func (h *recordedHunt) checkStats(c *cluster, node int) {
 	c.t.Helper()
 	for _, cons := range []client.Consistency{client.Default, client.Strong} {
 		s, err := c.at(node, c.AdminToken()).Stats(c.t.Context(), h.id, cons)
@@ -237,7 +237,7 @@ func (h *realHunt) checkStats(c *cluster, node int) {
 }
 
 // checkBoard reads the board in pages of an odd size and in the largest ones.
-func (h *realHunt) checkBoard(c *cluster, node int) {
+func (h *recordedHunt) checkBoard(c *cluster, node int) {
 	c.t.Helper()
 	for _, size := range []int{oddPage, 1000} {
 		var rows []rest.Row
@@ -267,7 +267,7 @@ func (h *realHunt) checkBoard(c *cluster, node int) {
 // checkHistories reads every team's history: each line once, in its place. So many
 // readers may be refused for a moment, as by any node that has much to do: they ask
 // it again.
-func (h *realHunt) checkHistories(c *cluster, node int) {
+func (h *recordedHunt) checkHistories(c *cluster, node int) {
 	c.t.Helper()
 	cl := c.at(node, c.AdminToken())
 	cl.Attempts = client.DefaultAttempts

@@ -19,6 +19,7 @@ func TestSmoke(t *testing.T) {
 		{"BadInput", smokeBadInput},
 		{"Retry", smokeRetry},
 		{"CLI", smokeCLI},
+		{"Replay", smokeReplay},
 		{"LeaderCrash", smokeLeaderCrash},
 	} {
 		t.Run(step.name, func(t *testing.T) {
@@ -55,6 +56,14 @@ func smokeCLI(t *testing.T, c *cluster) {
 	if out := c.mustCLI("nodes"); !strings.Contains(out, c.Name(2)) {
 		t.Errorf("nodes printed %s", out)
 	}
+}
+
+// smokeReplay imports the generated hunt and checks its ranks, statistics and histories.
+func smokeReplay(t *testing.T, c *cluster) {
+	h := generateHunt(t)
+	h.create(c)
+	h.replay(c)
+	h.check(c)
 }
 
 // smokeLeaderCrash kills a partition's leader and checks that acknowledged writes survive, that
