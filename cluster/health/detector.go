@@ -7,7 +7,7 @@ import (
 	"cairn/fsm"
 )
 
-// State of a node as the detector sees it.
+// State is a node's liveness according to the detector.
 type State uint8
 
 const (
@@ -16,116 +16,114 @@ const (
 	Down
 )
 
-// String returns the API's word.
+// String returns the name used in the API.
 func (s State) String() string { return [...]string{"alive", "suspect", "down"}[s] }
 
-// Config of a Detector. Every field must be set; Default does.
+// Config configures a Detector. Every field must be set; see Default.
 type Config struct {
-	// SuspectAfter and DownAfter are the silences that make a node suspect and
-	// down: more than the time between two heartbeats, the second more than the first.
+	// SuspectAfter and DownAfter are the times without a heartbeat after which a node is suspect
+	// and down. The heartbeat interval < SuspectAfter < DownAfter must hold.
 	SuspectAfter, DownAfter time.Duration
-	// Grace is added to every silence that began before this leader did: nodes
-	// must find it first.
+	// Grace is the time that nodes get to discover a new leader before their silence counts.
 	Grace time.Duration
-	// UpAfter is how long a node that was down must be heard before it is up
-	// again. It doubles with each time that it goes down, up to UpAfterMost, and
-	// is forgotten after ForgetFlaps without.
+	// UpAfter is how long a down node must send heartbeats before it is up again. It doubles each
+	// time the node goes down, up to MaxUpAfter, and resets after ForgetFlaps without a failure.
 	UpAfter, MaxUpAfter, ForgetFlaps time.Duration
-	// PauseAfter: looks that are further apart mean that this process was
-	// stopped, and the time between them is nobody else's silence.
+	// PauseAfter is the gap between two calls of Check from which this process is assumed to have
+	// been paused. Such a gap does not count against other nodes.
 	PauseAfter time.Duration
 }
 
-// Default is what a node uses, for a heartbeat interval and a node timeout.
-func Default(every, timeout time.Duration) Config {
+// Default returns the configuration for a heartbeat interval and a node timeout.
+func Default(interval, timeout time.Duration) Config {
 	return Config{
-		SuspectAfter: min(3*every, timeout/2), DownAfter: timeout, Grace: timeout,
+		SuspectAfter: min(3*interval, timeout/2), DownAfter: timeout, Grace: timeout,
 		UpAfter: 2 * time.Second, MaxUpAfter: 2 * time.Minute, ForgetFlaps: 10 * time.Minute,
 		PauseAfter: min(time.Second, timeout/4),
 	}
 }
 
-// Detector follows the nodes of one cluster during one leadership.
+// Detector tracks the nodes of a cluster during one term of the controller's leader.
 type Detector struct {
-	conf   Config
-	began  time.Time
-	looked time.Time
-	nodes  map[fsm.NodeID]*node
+	conf      Config
+	start     time.Time
+	lastCheck time.Time
+	nodes     map[fsm.NodeID]*node
 }
 
-// node is what is remembered of one.
+// node is the detector's state for one node.
 type node struct {
-	known bool      // whether there was a heartbeat
-	heard time.Time // last heartbeat, or the end of the grace; a silence is counted from here
-	since time.Time // since when it is heard without a silence of SuspectAfter
-	down  bool      // as the log has it
-	flaps int       // how often it went down of late
-	fell  time.Time // when it did last
-	slow  habit
-	busy  habit
+	known       bool      // a heartbeat has arrived
+	lastSeen    time.Time // last heartbeat, or the end of the grace period
+	upSince     time.Time // start of the current run of heartbeats without a gap of SuspectAfter
+	down        bool      // as recorded in the log
+	flaps       int       // recent failures
+	lastFailure time.Time // time of the last failure
+	slow        condition
+	busy        condition
 }
 
-// New begins with everybody in grace.
+// New returns a detector whose grace period starts at now.
 func New(c Config, now time.Time) *Detector {
-	return &Detector{conf: c, began: now, looked: now, nodes: map[fsm.NodeID]*node{}}
+	return &Detector{conf: c, start: now, lastCheck: now, nodes: map[fsm.NodeID]*node{}}
 }
 
-// node returns what is remembered of one; of one that is new, that it was just there.
+// node returns the state for id. An unknown node counts as just seen.
 func (d *Detector) node(id fsm.NodeID, now time.Time) *node {
 	n := d.nodes[id]
 	if n == nil {
-		heard := d.began.Add(d.conf.Grace)
-		if now.After(heard) {
-			heard = now
+		lastSeen := d.start.Add(d.conf.Grace)
+		if now.After(lastSeen) {
+			lastSeen = now
 		}
-		n = &node{heard: heard, since: d.began, slow: habit{calm: d.began}, busy: habit{calm: d.began}}
+		n = &node{lastSeen: lastSeen, upSince: d.start, slow: condition{lastBad: d.start}, busy: condition{lastBad: d.start}}
 		d.nodes[id] = n
 	}
 	return n
 }
 
-// Heard takes a heartbeat that arrived.
+// RecordHeartbeat records the arrival of a heartbeat.
 func (d *Detector) RecordHeartbeat(id fsm.NodeID, now time.Time) {
 	n := d.node(id, now)
-	if !n.known || n.since.IsZero() || now.Sub(n.heard) >= d.conf.SuspectAfter {
-		n.since = now
+	if !n.known || n.upSince.IsZero() || now.Sub(n.lastSeen) >= d.conf.SuspectAfter {
+		n.upSince = now
 	}
-	n.known, n.heard = true, now
+	n.known, n.lastSeen = true, now
 }
 
-// Member is a node as the log has it.
+// Member is a node's status as recorded in the controller's log.
 type Member struct {
 	ID   fsm.NodeID
 	Down bool
 }
 
-// Verdict is what to do now.
+// Verdict is the result of Check. Each list is sorted by id.
 type Verdict struct {
-	// Down and Up are the nodes to record as such, in order of id.
+	// Down and Up are the nodes whose recorded status should change.
 	Down, Up []fsm.NodeID
-	// Suspects are the silent nodes that the log has as up, in order of id.
+	// Suspects are the silent nodes that are recorded as up.
 	Suspects []fsm.NodeID
 }
 
-// Look judges the members, and forgets nodes that are none. Call it several times
-// in each interval of heartbeats.
+// Check evaluates the members and discards the state of all other nodes. Call it several times per
+// heartbeat interval.
 func (d *Detector) Check(members []Member, now time.Time) Verdict {
-	d.excuse(now)
+	d.discountPause(now)
 	known := map[fsm.NodeID]bool{}
 	var v Verdict
 	for _, m := range members {
 		known[m.ID] = true
 		n := d.node(m.ID, now)
 		n.down = m.Down
-		silence := now.Sub(n.heard)
+		silence := now.Sub(n.lastSeen)
 		switch {
 		case !m.Down && silence >= d.conf.DownAfter:
 			v.Down = append(v.Down, m.ID)
 			v.Suspects = append(v.Suspects, m.ID)
-			d.fell(n, now)
+			d.recordFailure(n, now)
 		case !m.Down && silence >= d.conf.SuspectAfter:
 			v.Suspects = append(v.Suspects, m.ID)
-		case m.Down && d.back(n, now):
+		case m.Down && d.recovered(n, now):
 			v.Up = append(v.Up, m.ID)
 		}
 	}
@@ -140,55 +138,55 @@ func (d *Detector) Check(members []Member, now time.Time) Verdict {
 	return v
 }
 
-// State tells what a node is at a moment, whatever the log has.
+// State returns a node's state at now. A node can be Down before the log records it.
 func (d *Detector) State(id fsm.NodeID, now time.Time) State {
 	switch n := d.node(id, now); {
-	case n.down || now.Sub(n.heard) >= d.conf.DownAfter:
+	case n.down || now.Sub(n.lastSeen) >= d.conf.DownAfter:
 		return Down
-	case now.Sub(n.heard) >= d.conf.SuspectAfter:
+	case now.Sub(n.lastSeen) >= d.conf.SuspectAfter:
 		return Suspect
 	default:
 		return Alive
 	}
 }
 
-// Gone reports whether a node that by the log has been down for the time away is not heard and
-// has been down for long enough: by the log, or by what was seen here, for all clocks may have
-// been set back since the log was written.
-func (d *Detector) Dead(id fsm.NodeID, away time.Duration, now time.Time, patience time.Duration) bool {
-	silence := now.Sub(d.node(id, now).heard)
-	return silence >= d.conf.SuspectAfter && max(silence-d.conf.DownAfter, away) >= patience
+// Dead reports whether a node is silent and has been down for at least timeout. downFor is the
+// downtime according to the log. The locally observed silence also counts, because clocks may have
+// been set back since the log entry was written.
+func (d *Detector) Dead(id fsm.NodeID, downFor time.Duration, now time.Time, timeout time.Duration) bool {
+	silence := now.Sub(d.node(id, now).lastSeen)
+	return silence >= d.conf.SuspectAfter && max(silence-d.conf.DownAfter, downFor) >= timeout
 }
 
-// excuse takes a pause of this process itself off everybody's silence.
-func (d *Detector) excuse(now time.Time) {
-	pause := now.Sub(d.looked)
-	d.looked = now
+// discountPause restarts every node's silence if this process was paused.
+func (d *Detector) discountPause(now time.Time) {
+	pause := now.Sub(d.lastCheck)
+	d.lastCheck = now
 	if pause < d.conf.PauseAfter {
 		return
 	}
 	for _, n := range d.nodes {
-		if n.heard.Before(now) {
-			n.heard = now
+		if n.lastSeen.Before(now) {
+			n.lastSeen = now
 		}
 	}
 }
 
-// fell counts one more fall, once: the log may take a while to say so.
-func (d *Detector) fell(n *node, now time.Time) {
-	if n.since.IsZero() {
+// recordFailure counts a failure once, although Check reports it until the log records it.
+func (d *Detector) recordFailure(n *node, now time.Time) {
+	if n.upSince.IsZero() {
 		return
 	}
-	if now.Sub(n.fell) > d.conf.ForgetFlaps {
+	if now.Sub(n.lastFailure) > d.conf.ForgetFlaps {
 		n.flaps = 0
 	}
 	n.flaps++
-	n.fell, n.since = now, time.Time{}
+	n.lastFailure, n.upSince = now, time.Time{}
 }
 
-// back reports whether a node that is down has been heard for long enough.
-func (d *Detector) back(n *node, now time.Time) bool {
-	if !n.known || n.since.IsZero() || now.Sub(n.heard) >= d.conf.SuspectAfter {
+// recovered reports whether a down node has sent heartbeats for long enough.
+func (d *Detector) recovered(n *node, now time.Time) bool {
+	if !n.known || n.upSince.IsZero() || now.Sub(n.lastSeen) >= d.conf.SuspectAfter {
 		return false
 	}
 	need := d.conf.UpAfter
@@ -198,5 +196,5 @@ func (d *Detector) back(n *node, now time.Time) bool {
 			break
 		}
 	}
-	return n.heard.Sub(n.since) >= need
+	return n.lastSeen.Sub(n.upSince) >= need
 }

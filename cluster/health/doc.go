@@ -1,14 +1,12 @@
-// Package health decides, from the heartbeats that the controller's leader gets,
-// which nodes are there and which are fit to lead. It only decides: time is an
-// argument, and the same calls give the same answers.
+// Package health is the failure detector of the controller's leader. From heartbeats it decides
+// which nodes are up and which are fit to lead. It is deterministic: time is an argument.
 //
-// A node is Alive, Suspect (silent for a moment: whoever it led elects now) or
-// Down (silent for so long that the log records it). What is asked of a heartbeat
-// is more than that it comes: a node whose disk or CPU has become slow answers
-// pings and commits nothing. Such a node is Slow and should lead nothing.
+// A node is Alive, Suspect (briefly silent, so the groups that it leads should hold elections) or
+// Down (silent long enough to be recorded in the log). Liveness is not sufficient for leadership:
+// a node with a slow disk or a starved CPU still sends heartbeats but cannot commit.
+// [Detector.Classify] reports such nodes as slow.
 //
-// Everything here errs on the side of leaving a node alone: after a change of the
-// controller's leader, after a pause of the leader itself, while a node that goes
-// up and down has not stayed up for longer than the last time, and when most
-// nodes are slow alike, which is the machine's or the network's business.
+// The detector avoids false positives. It allows a grace period after a leader change or a pause
+// of its own process, and it reports no node as slow if most are equally slow. A flapping node
+// must stay up longer after each failure before it counts as up again.
 package health

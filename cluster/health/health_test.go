@@ -210,7 +210,7 @@ func TestSlow(t *testing.T) {
 	if slow := s.judge(time.Minute, with(good)); len(slow) > 0 {
 		t.Errorf("%v after one hiccup", slow)
 	}
-	for lapse, calm := range []time.Duration{slowTerms.calm, 2 * slowTerms.calm, 4 * slowTerms.calm} {
+	for lapse, calm := range []time.Duration{slowHysteresis.clearAfter, 2 * slowHysteresis.clearAfter, 4 * slowHysteresis.clearAfter} {
 		s.judge(5*time.Second, with(disk))
 		if slow := s.judge(calm-time.Second, with(good)); len(slow) != 1 {
 			t.Errorf("lapse %d: trusted again after less than %v", lapse, calm)
@@ -243,10 +243,10 @@ func TestBusy(t *testing.T) {
 		{time.Minute, 0.02, 0.02, 0.02, 0.2, "[]"}, // nothing to speak of
 		{5 * time.Second, 1, 1, 1, 2, "[]"},
 		{time.Minute, 1, 1, 1, 2, "[d]"},
-		{busyTerms.calm - time.Second, 1, 1, 1, 1, "[d]"},
+		{busyHysteresis.clearAfter - time.Second, 1, 1, 1, 1, "[d]"},
 		{2 * time.Second, 1, 1, 1, 1, "[]"},
 		{time.Minute, 1, 1, 1, 2, "[d]"},
-		{2*busyTerms.calm - time.Second, 1, 1, 1, 1, "[d]"},
+		{2*busyHysteresis.clearAfter - time.Second, 1, 1, 1, 1, "[d]"},
 		{2 * time.Second, 1, 1, 1, 1, "[]"},
 	} {
 		if got := busy(tt.span, tt.a, tt.b, tt.c, tt.d); got != tt.want {

@@ -8,58 +8,57 @@ import (
 	"cairn/fsm"
 )
 
-// Sample is what a heartbeat tells of a node's fitness. How long commands queue is not
-// part of it: that grows with a partition's load and with its followers' disks, wherever
-// it is led.
+// Sample holds the performance measurements of one heartbeat. It omits queueing time, which
+// depends on a partition's load and its followers' disks and not on which node leads it.
 type Sample struct {
-	// Sync is the mean time that a commit of the node's log took since the last
-	// heartbeat, or what the one under way has taken if that is more; 0: there was none.
+	// Sync is the mean latency of log commits since the last heartbeat, or the age of the commit
+	// in progress if that is greater. It is 0 if there were none.
 	Sync time.Duration
-	// Stall is the longest time since then for which the process did not get to
-	// run when it should have: it was stopped, or starved of CPU.
+	// Stall is the longest scheduling delay since the last heartbeat, caused by a pause or by CPU
+	// starvation.
 	Stall time.Duration
-	// CPU is how many cores the process used over the last minute; 0: unknown.
+	// CPU is the number of cores used over the last minute, or 0 if unknown.
 	CPU float64
-	// ClockOff: its clock is wrong.
+	// ClockOff reports that the node's clock is wrong.
 	ClockOff bool
 }
 
-// Thresholds. A node is judged against the others: on a machine that is slow or busy as a
-// whole, nobody is.
+// Thresholds. Each node is compared with the median, so a cluster that is uniformly slow or busy
+// has no outliers.
 const (
-	// badSync and badStall are what is bad whatever the others do not suffer too.
+	// badSync and badStall are the absolute minimums for a bad sample.
 	badSync  = 50 * time.Millisecond
 	badStall = 300 * time.Millisecond
-	// badTimes: and that many times the median of the others.
-	badTimes = 5
-	// stallUnit of a stall counts as a bad sample, up to stallMost of them: who is stopped
-	// for long tells of it seldom.
-	stallUnit = 500 * time.Millisecond
-	stallMost = 3
-	// busyCPU cores are much, if the median of all is less by busyTimes.
-	busyCPU   = 0.25
-	busyTimes = 1.5
+	// badFactor is the minimum ratio of a bad sample to the median.
+	badFactor = 5
+	// Each stallUnit of a stall counts as one bad sample, up to maxStallSamples, because a stalled
+	// node sends few samples.
+	stallUnit       = 500 * time.Millisecond
+	maxStallSamples = 3
+	// A node is busy if it uses at least busyCPU cores and busyFactor times the median.
+	busyCPU    = 0.25
+	busyFactor = 1.5
 )
 
-// terms are how patient one is with a bad habit.
-type terms struct {
-	window time.Duration // that many bad samples within the window make it one,
-	count  int
-	over   time.Duration // if the first and the last are so far apart
-	calm   time.Duration // and so long without any end it; doubled with every lapse
-	most   time.Duration // up to this
+// hysteresis defines when a condition is set and cleared.
+type hysteresis struct {
+	window        time.Duration // the condition is set by count bad samples within this window
+	count         int
+	minSpan       time.Duration // minimum time between the first and the last of them
+	clearAfter    time.Duration // time without bad samples that clears it; doubles with each relapse
+	maxClearAfter time.Duration // upper bound of clearAfter
 }
 
 var (
-	slowTerms = terms{window: 9 * time.Second, count: 4, over: 1500 * time.Millisecond, calm: 15 * time.Second, most: 5 * time.Minute}
-	// busyTerms are slow: leaderships are exchanged for it, and what a node gives away
-	// makes it less busy.
-	busyTerms = terms{window: 30 * time.Second, count: 20, over: 9 * time.Second, calm: 5 * time.Minute, most: 2 * time.Hour}
+	slowHysteresis = hysteresis{window: 9 * time.Second, count: 4, minSpan: 1500 * time.Millisecond, clearAfter: 15 * time.Second, maxClearAfter: 5 * time.Minute}
+	// busyHysteresis reacts slowly: the condition moves leaderships away, which itself makes the
+	// node less busy.
+	busyHysteresis = hysteresis{window: 30 * time.Second, count: 20, minSpan: 9 * time.Second, clearAfter: 5 * time.Minute, maxClearAfter: 2 * time.Hour}
 )
 
-// Judge returns the nodes that are unfit to lead, and those that are busier than others
-// and should lead less, in order of id. It takes the last sample of every node, and which
-// of them are new: the others are only what the new ones are compared with.
+// Classify returns the nodes that are too slow to lead and those that are busy and should lead
+// less, sorted by id. samples holds every node's latest sample. Only those of the nodes in fresh
+// are evaluated; the rest contribute to the medians.
 func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, now time.Time) (slow, busy []fsm.NodeID) {
 	var syncs, stalls []time.Duration
 	var cpus []float64
@@ -72,9 +71,9 @@ func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, n
 			cpus = append(cpus, s.CPU)
 		}
 	}
-	syncLimit := max(badSync, badTimes*median(syncs))
-	stallLimit := max(badStall, badTimes*median(stalls))
-	cpuLimit := max(busyCPU, busyTimes*median(cpus))
+	syncLimit := max(badSync, badFactor*median(syncs))
+	stallLimit := max(badStall, badFactor*median(stalls))
+	cpuLimit := max(busyCPU, busyFactor*median(cpus))
 	for _, id := range fresh {
 		s, n := samples[id], d.node(id, now)
 		bad := 0
@@ -82,14 +81,14 @@ func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, n
 			bad = 1
 		}
 		if s.Stall >= stallLimit {
-			bad = int(min(max(1, s.Stall/stallUnit), stallMost))
+			bad = int(min(max(1, s.Stall/stallUnit), maxStallSamples))
 		}
-		n.slow.judge(slowTerms, bad, now)
+		n.slow.observe(slowHysteresis, bad, now)
 		bad = 0
 		if s.CPU >= cpuLimit {
 			bad = 1
 		}
-		n.busy.judge(busyTerms, bad, now)
+		n.busy.observe(busyHysteresis, bad, now)
 	}
 	for id, n := range d.nodes {
 		if n.slow.on {
@@ -104,33 +103,33 @@ func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, n
 	return slow, busy
 }
 
-// habit is what a node does again and again, in one respect.
-type habit struct {
-	on     bool
-	bad    []time.Time
-	calm   time.Time // since when it is no worse than others
-	lapses int       // how often it fell back of late
+// condition tracks whether a node persistently produces bad samples of one kind.
+type condition struct {
+	on       bool
+	bad      []time.Time
+	lastBad  time.Time // time of the last bad sample
+	episodes int       // how often the condition was set recently
 }
 
-// judge takes a sample that counts as so many bad ones.
-func (h *habit) judge(t terms, bad int, now time.Time) {
+// observe records a sample that counts as the given number of bad samples.
+func (h *condition) observe(t hysteresis, bad int, now time.Time) {
 	h.bad = slices.DeleteFunc(h.bad, func(at time.Time) bool { return now.Sub(at) > t.window })
 	for range bad {
 		h.bad = append(h.bad, now)
-		h.calm = now
+		h.lastBad = now
 	}
 	switch {
-	case !h.on && len(h.bad) >= t.count && now.Sub(h.bad[0]) >= t.over:
+	case !h.on && len(h.bad) >= t.count && now.Sub(h.bad[0]) >= t.minSpan:
 		h.on = true
-		h.lapses++
-	case h.on && now.Sub(h.calm) >= min(t.calm<<min(h.lapses-1, 10), t.most):
+		h.episodes++
+	case h.on && now.Sub(h.lastBad) >= min(t.clearAfter<<min(h.episodes-1, 10), t.maxClearAfter):
 		h.on = false
-	case !h.on && now.Sub(h.calm) >= 4*t.most:
-		h.lapses = 0
+	case !h.on && now.Sub(h.lastBad) >= 4*t.maxClearAfter:
+		h.episodes = 0
 	}
 }
 
-// median is the lower one of an even number, 0 of none.
+// median returns the lower median, or zero if values is empty. It sorts values.
 func median[V cmp.Ordered](values []V) V {
 	if len(values) == 0 {
 		var none V

@@ -6,30 +6,29 @@ import (
 	"slices"
 )
 
-// arrange evens out where this plan's new replicas go: they are not there yet, so
-// it costs nothing.
-func (p *planner) arrange() {
+// balanceNew evens out the replicas that this plan adds. They have not been copied yet, so
+// reassigning them is free.
+func (p *planner) balanceNew() {
 	h := p.replicaHops(true)
 	if h == nil {
 		return
 	}
-	s := newSearch(p.count, p.rate, h.has, p.room, h)
+	s := newSearch(p.count, p.rate, h.has, p.hasSpace, h)
 	for path := s.chain(); path != nil; path = s.chain() {
 		if p.moveAlong(h, path, len(path)) == 0 {
 			s.done[path[0]] = true
 		} else {
-			s.restart() // who shares the row may give to who left it
+			s.restart() // the row's other nodes can now move it to the node that it left
 		}
 	}
 }
 
-// balance evens replicas out, first their counts and then their rates, within the
-// limit; rates only while nothing is on the move, for those of a partition that
-// moves or elects are least to be trusted. It reports whether replicas move, or
-// would without the limit.
+// balance evens out replica counts and then replica rates, within MaxMoving. Rates are balanced
+// only while nothing is moving, because moves and elections distort them. It reports whether
+// replicas are moving or would be without the limit.
 func (p *planner) balance() bool {
 	h := p.replicaHops(false)
-	s := newSearch(p.count, p.rate, p.alive, p.room, h)
+	s := newSearch(p.count, p.rate, p.alive, p.hasSpace, h)
 	for path := s.chain(); path != nil; path = s.chain() {
 		if p.moving >= MaxMoving {
 			return true
@@ -41,8 +40,8 @@ func (p *planner) balance() bool {
 	if p.waiting > 0 {
 		return true
 	}
-	return p.exchange(&side{
-		count: p.count, rate: p.rate, rows: p.steady, gives: p.alive, takes: p.room,
+	return p.exchange(&resource{
+		count: p.count, rate: p.rate, rows: p.longTerm, gives: p.alive, takes: p.hasSpace,
 		partners: func(int) []int { return nil },
 		can:      func(a, b int) []int { return h.rows(a, b) },
 		move: func(i, a, b int) {
@@ -52,15 +51,14 @@ func (p *planner) balance() bool {
 	}, MaxMoving-p.moving)
 }
 
-// moveAlong moves a replica over each hand-over of a chain, the last first, and
-// returns how many it moved: at most limit, and none if the chain needs one row
-// twice. The rest of a chain that was cut short is a chain itself, for the next
-// plan.
+// moveAlong moves one replica along each edge of a path, last edge first, and returns the number
+// moved: at most limit, and none if the path needs a row twice. The remainder of a truncated path
+// is a valid path for the next plan.
 func (p *planner) moveAlong(h *replicaHops, path []int, limit int) int {
 	var rows []int
 	for k := len(path) - 1; k > 0 && len(rows) < limit; k-- {
 		from, to := path[k-1], path[k]
-		i := p.best(h.rows(from, to), rows, to, p.steady, p.rate[from]-p.rate[to], func(i int) bool { return p.rows[i].leader == from })
+		i := p.best(h.rows(from, to), rows, to, p.longTerm, p.rate[from]-p.rate[to], func(i int) bool { return p.rows[i].leader == from })
 		if i < 0 {
 			return 0
 		}
@@ -74,9 +72,9 @@ func (p *planner) moveAlong(h *replicaHops, path []int, limit int) int {
 	return len(rows)
 }
 
-// best returns the row whose hand-over to a node is best: one that is not costly,
-// then the one that evens the nodes' difference in rate out, then any, but always
-// the same. Rows in used are out. -1: none.
+// best returns the best row to move to a node, or -1. It skips the rows in used, prefers those
+// that are not costly and then the one that best evens out the difference in rate, and breaks ties
+// deterministically.
 func (p *planner) best(rows, used []int, to int, rate []float64, difference float64, costly func(i int) bool) int {
 	best, bestCost, bestLeft := -1, false, 0.0
 	for _, i := range rows {
@@ -92,19 +90,18 @@ func (p *planner) best(rows, used []int, to int, rate []float64, difference floa
 	return best
 }
 
-// replicaHops hands replicas over. A row may go where it covers as many zones as
-// before.
+// replicaHops is the graph of replica moves that do not reduce a row's zone coverage.
 type replicaHops struct {
-	p      *planner
-	fresh  bool    // only what this plan adds; otherwise only rows that are free
-	has    []bool  // nodes with anything to give
-	zones  []int   // that have a node not reached yet
-	unseen [][]int // those nodes, of each zone
+	p         *planner
+	fresh     bool    // move only replicas that this plan adds; otherwise only those of free rows
+	has       []bool  // nodes to which this plan adds a replica
+	zones     []int   // zones with an unvisited node
+	unvisited [][]int // unvisited nodes, by zone
 }
 
-// replicaHops returns nil if there is nothing fresh.
+// replicaHops returns nil if fresh is set and this plan adds no replica.
 func (p *planner) replicaHops(fresh bool) *replicaHops {
-	h := &replicaHops{p: p, fresh: fresh, has: make([]bool, len(p.nodes)), unseen: make([][]int, slices.Max(p.zone)+1)}
+	h := &replicaHops{p: p, fresh: fresh, has: make([]bool, len(p.nodes)), unvisited: make([][]int, slices.Max(p.zone)+1)}
 	some := false
 	for i := range p.rows {
 		for _, n := range p.rows[i].fresh {
@@ -117,16 +114,15 @@ func (p *planner) replicaHops(fresh bool) *replicaHops {
 	return h
 }
 
-// may reports whether row i may leave node n.
-func (h *replicaHops) may(i, n int) bool {
+// movable reports whether row i may move off node n.
+func (h *replicaHops) movable(i, n int) bool {
 	if h.fresh {
 		return slices.Contains(h.p.rows[i].fresh, n)
 	}
 	return h.p.rows[i].free()
 }
 
-// fits reports whether row i covers as many zones as before, or as it can, when
-// its replica on node n is in zone z instead.
+// fits reports whether row i keeps its zone coverage if its replica on node n moves to zone z.
 func (h *replicaHops) fits(i, n, z int) bool {
 	p, set := h.p, h.p.rows[i].set
 	need := min(p.spanned(set, -1), len(set), p.zones)
@@ -134,11 +130,11 @@ func (h *replicaHops) fits(i, n, z int) bool {
 	return others >= need || !slices.ContainsFunc(set, func(o int) bool { return o != n && p.zone[o] == z })
 }
 
-// rows returns the rows that node n can hand to node m.
+// rows returns the rows that can move from node n to node m.
 func (h *replicaHops) rows(n, m int) []int {
 	var out []int
 	for _, i := range h.p.on[n] {
-		if h.may(i, n) && !slices.Contains(h.p.rows[i].set, m) && h.fits(i, n, h.p.zone[m]) {
+		if h.movable(i, n) && !slices.Contains(h.p.rows[i].set, m) && h.fits(i, n, h.p.zone[m]) {
 			out = append(out, i)
 		}
 	}
@@ -147,17 +143,17 @@ func (h *replicaHops) rows(n, m int) []int {
 
 func (h *replicaHops) begin(open func(n int) bool) {
 	h.zones = h.zones[:0]
-	for z := range h.unseen {
-		h.unseen[z] = h.unseen[z][:0]
+	for z := range h.unvisited {
+		h.unvisited[z] = h.unvisited[z][:0]
 	}
 	for n, z := range h.p.zone {
 		if !open(n) {
 			continue
 		}
-		if len(h.unseen[z]) == 0 {
+		if len(h.unvisited[z]) == 0 {
 			h.zones = append(h.zones, z)
 		}
-		h.unseen[z] = append(h.unseen[z], n)
+		h.unvisited[z] = append(h.unvisited[z], n)
 	}
 }
 
@@ -166,13 +162,13 @@ func (h *replicaHops) from(n int, reach func(m int)) {
 		if len(h.zones) == 0 {
 			return
 		}
-		if !h.may(i, n) {
+		if !h.movable(i, n) {
 			continue
 		}
 		set := h.p.rows[i].set
 		h.zones = slices.DeleteFunc(h.zones, func(z int) bool {
 			if h.fits(i, n, z) {
-				h.unseen[z] = slices.DeleteFunc(h.unseen[z], func(m int) bool {
+				h.unvisited[z] = slices.DeleteFunc(h.unvisited[z], func(m int) bool {
 					if slices.Contains(set, m) {
 						return false
 					}
@@ -180,56 +176,56 @@ func (h *replicaHops) from(n int, reach func(m int)) {
 					return true
 				})
 			}
-			return len(h.unseen[z]) == 0
+			return len(h.unvisited[z]) == 0
 		})
 	}
 }
 
-// side is what exchange evens: replicas or leaderships.
-type side struct {
-	count        []int // of each node
+// resource is what exchange balances: replicas or leaderships.
+type resource struct {
+	count        []int // by node
 	rate         []float64
-	rows         []float64 // rate of each row
+	rows         []float64 // rate by row
 	gives, takes []bool
-	partners     func(a int) []int    // nodes with which node a may exchange; nil: any
-	can          func(a, b int) []int // rows that node a can give to node b
+	partners     func(a int) []int    // nodes with which node a may exchange; nil means all
+	can          func(a, b int) []int // rows that can move from node a to node b
 	move         func(i, a, b int)
 }
 
-// maxPartners is with how many nodes, the quietest first, a busy one is compared.
+// maxPartners is the number of nodes, least loaded first, that a busy node is compared with.
 const maxPartners = 32
 
-// exchange lets busy nodes give rows to quiet ones, each for a quieter row, or
-// for none if the busy one has more of them. Counts stay as even as they are. It
-// changes at most room rows and reports whether it changed any.
-func (p *planner) exchange(s *side, room int) bool {
+// exchange swaps rows of busy nodes for less loaded rows of idle ones, or moves a row without a
+// swap if the busy node has more rows. Counts stay as even as before. It changes at most budget
+// rows and reports whether it changed any.
+func (p *planner) exchange(s *resource, budget int) bool {
 	moved := false
-	for room > 0 {
-		t, ok := p.bestTrade(s, room > 1)
+	for budget > 0 {
+		t, ok := p.bestTrade(s, budget > 1)
 		if !ok {
 			break
 		}
 		moved = true
 		s.move(t.give, t.from, t.to)
-		room--
+		budget--
 		if t.take >= 0 {
 			s.move(t.take, t.to, t.from)
-			room--
+			budget--
 		}
 	}
 	return moved
 }
 
-// trade is an exchange of rows between a busy node and a quiet one.
+// trade is an exchange of rows between a busy node and an idle one.
 type trade struct {
 	from, to   int
-	give, take int     // take −1: nothing
-	gain       float64 // by which the higher of the two rates sinks, in mean partitions
+	give, take int     // take is -1 if nothing moves back
+	gain       float64 // reduction of the higher rate, in units of the mean partition rate
 }
 
 // bestTrade returns the best trade of the busiest node that has one.
-func (p *planner) bestTrade(s *side, swap bool) (trade, bool) {
-	var order []int // the quietest first
+func (p *planner) bestTrade(s *resource, swap bool) (trade, bool) {
+	var order []int // by ascending rate
 	sum := 0.0
 	for n := range s.rate {
 		if s.gives[n] {
@@ -268,8 +264,8 @@ func (p *planner) bestTrade(s *side, swap bool) (trade, bool) {
 	return trade{}, false
 }
 
-// trade returns the best trade between two nodes; one without gain if none pays.
-func (p *planner) trade(s *side, a, b int, swap bool) trade {
+// trade returns the best trade between two nodes, with zero gain if none is worthwhile.
+func (p *planner) trade(s *resource, a, b int, swap bool) trade {
 	best := trade{from: a, to: b, take: -1}
 	give := s.can(a, b)
 	var take []int
@@ -283,7 +279,7 @@ func (p *planner) trade(s *side, a, b int, swap bool) trade {
 		if j >= 0 {
 			back = s.rows[j]
 		}
-		if gain := pays(s.rate[a], s.rate[b], s.rows[i], back); gain > best.gain {
+		if gain := tradeGain(s.rate[a], s.rate[b], s.rows[i], back); gain > best.gain {
 			best.give, best.take, best.gain = i, j, gain
 		}
 	}
@@ -291,8 +287,8 @@ func (p *planner) trade(s *side, a, b int, swap bool) trade {
 		if s.count[a] > s.count[b] {
 			try(i, -1)
 		}
-		// The nearest row that pays is beside the ideal, or beside a bound if the
-		// ideal is beyond it.
+		// The best row to take back is next to the ideal rate, clamped to the range of rates that
+		// yield a gain.
 		r := s.rows[i]
 		low := max(r-2*half+MinGain, s.rate[b]-(s.rate[a]-r)/margin)
 		high := min(r-MinGain, r/margin)
@@ -304,15 +300,13 @@ func (p *planner) trade(s *side, a, b int, swap bool) trade {
 	return best
 }
 
-// margin is by how much one measured rate must exceed another to be higher in
-// truth.
+// margin is the ratio by which a measured rate must exceed another to be higher despite noise.
 const margin = (1 + Noise) / (1 - Noise)
 
-// pays returns what is gained if the busier of two nodes gives a row and takes
-// another back; 0 if that is less than MinGain, or if noise may have feigned it:
-// what is given must be higher than what comes back, and the rest of the giver
-// higher than the rest of the taker.
-func pays(busy, quiet, give, back float64) float64 {
+// tradeGain returns the gain if the busy node gives one row and takes another back. It returns 0
+// if the gain is below MinGain or could be due to noise: the given row must exceed the returned
+// one by margin, and so must the giver's remaining rate exceed the taker's.
+func tradeGain(busy, quiet, give, back float64) float64 {
 	if give <= margin*back || busy-give <= margin*(quiet-back) {
 		return 0
 	}

@@ -5,33 +5,33 @@ import (
 	"slices"
 )
 
-// search evens whole numbers out: it finds chains of hand-overs from the nodes
-// with the most to nodes with at least two fewer. Each node of a chain hands one
-// thing to the next, so only the ends change.
+// search balances integer loads. It finds chains of moves from the most loaded nodes to nodes
+// whose load is at least two lower. Each node in a chain passes one item to the next, so only the
+// loads at the ends change.
 //
-// A chain exists whenever the numbers can be evened out further, so if none is
-// left they are as even as what may move allows. (The residual paths of a flow
-// with convex costs: Ahuja, Magnanti, Orlin, Network Flows, chapter 14.)
+// A chain exists whenever the loads can be balanced further, so without one they are optimal for
+// the allowed moves. Chains are the augmenting paths of a convex cost flow (Ahuja, Magnanti and
+// Orlin, Network Flows, chapter 14).
 type search struct {
 	load  []int
-	tie   []float64 // decides among equal loads: the lowest receives
+	tie   []float64 // among equal loads, the node with the lowest value receives
 	gives []bool
 	takes []bool
-	depth int // hand-overs of the longest chain
+	depth int // maximum number of moves in a chain
 	hops  hops
-	done  []bool // no chain leads on from here, and none will
-	via   []int  // the node before; -1: not reached
+	done  []bool // no chain starts at or passes through this node
+	via   []int  // predecessor in the search; -1 if unvisited
 
-	top  int // chains from all fuller nodes,
-	next int // and from those as full before this one, are found
+	top  int // load of the nodes being searched; all higher loads are done
+	next int // next node to search at that load
 }
 
-// hops is what may be handed over.
+// hops is the graph of allowed moves.
 type hops interface {
-	// begin starts a search among the nodes that are open.
+	// begin starts a search among the open nodes.
 	begin(open func(n int) bool)
-	// from calls reach for every open node that node n can hand something to.
-	// Nodes that were reached before may be left out.
+	// from calls reach for every open node to which node n can move an item. It may omit nodes
+	// that were already reached.
 	from(n int, reach func(m int))
 }
 
@@ -42,15 +42,14 @@ func newSearch(load []int, tie []float64, gives, takes []bool, h hops) *search {
 	return s
 }
 
-// restart forgets what is done: a hand-over opened a new way for a node to give.
+// restart discards the progress so far, after a move has created new edges.
 func (s *search) restart() {
 	clear(s.done)
 	s.top, s.next = math.MaxInt, len(s.load)
 }
 
-// chain returns the nodes of a shortest chain, from the fullest; nil if none is
-// left. Once the hand-overs are made it may be called again: no node becomes as
-// full as those that are done.
+// chain returns a shortest chain from a most loaded node, or nil if there is none. It may be
+// called again after the moves are made, because no node reaches the load of those that are done.
 func (s *search) chain() []int {
 	for {
 		for ; s.next < len(s.load); s.next++ {
@@ -68,8 +67,8 @@ func (s *search) chain() []int {
 	}
 }
 
-// lower goes on with the next fullest nodes. It reports whether any node has two
-// fewer than they.
+// lower advances to the next highest load. It reports whether any node's load is at least two
+// below that.
 func (s *search) lower() bool {
 	top, least := -1, math.MaxInt
 	for n, load := range s.load {
@@ -84,9 +83,9 @@ func (s *search) lower() bool {
 	return top-2 >= least
 }
 
-// explore searches breadth first and takes the emptiest node of the first layer
-// that has one with two fewer than the start. If there is none, nothing that was
-// reached leads to one either: all of it is done.
+// explore searches breadth first for a node whose load is at least two below that of from, and
+// picks the least loaded one at the smallest depth. If there is none, every visited node is done
+// as well.
 func (s *search) explore(from int) []int {
 	for n := range s.via {
 		s.via[n] = -1
@@ -133,7 +132,7 @@ func (s *search) emptier(a, b int) bool {
 	return a < b
 }
 
-// path follows a chain back from its end.
+// path reconstructs the chain that ends at to.
 func (s *search) path(to int) []int {
 	path := []int{to}
 	for n := to; s.via[n] != n; {

@@ -7,51 +7,49 @@ import (
 	"cairn/fsm"
 )
 
-// ControllerNode is one member of the cluster as a member of the controller's
-// group.
+// ControllerNode is a cluster member as a candidate for the controller group.
 type ControllerNode struct {
 	Replica fsm.Replica
 	Zone    string
 	Joined  fsm.Time
 	Alive   bool
-	// Unfit: it is slow, or its clock is wrong. It is to lead nothing, and to vote only
-	// while too few others can.
+	// Unfit means that the node is slow or its clock is wrong. It should not lead, and should vote
+	// only if too few others can.
 	Unfit bool
-	// Draining: it is to lead nothing.
+	// Draining means that the node should not lead.
 	Draining bool
-	// Leaving: it is to go, and to vote only while too few others can.
+	// Leaving means that the node is being decommissioned. It should vote only if too few others
+	// can.
 	Leaving bool
 }
 
-// leads reports whether a member may lead.
-func (m *ControllerNode) leads() bool { return !m.Unfit && !m.Draining && !m.Leaving }
+// canLead reports whether the member is eligible for leadership.
+func (m *ControllerNode) canLead() bool { return !m.Unfit && !m.Draining && !m.Leaving }
 
-// MaxControllerVoters is the most voters of the controller's group: each costs
-// every entry a round trip, and five survive two deaths.
+// MaxControllerVoters limits the voters of the controller group. Each voter adds a round trip to
+// every entry, and five tolerate two failures.
 const MaxControllerVoters = 5
 
-// ControllerWant returns the wished members of the controller's group, in order
-// of input: everybody, with 1 voter for one or two members that do not leave, 3
-// for three or four, 5 from five on; less if present voters and living members
-// are too few, but always an odd number. It does not sink while more than half of
-// those who would stay are dead or leave.
+// DesiredControllerMembers returns the desired configuration of the controller group, in input
+// order. Every node is a member. There is 1 voter for one or two members that are not leaving, 3
+// for three or four, and 5 for more. The number is lower, but still odd, if there are too few
+// current voters and live members. It does not decrease unless a majority of the remaining voters
+// would be alive and staying.
 //
-// The voters are those who do well, whoever votes already before the others; then
-// unfit ones, likewise, for a slow vote is better than none; then the dead who
-// vote, and last those who leave. Among equals the zone with the fewest comes
-// first, then the longest-standing. So nobody who does well is replaced, and death
-// alone never shrinks the group.
+// Voters are chosen from healthy nodes, then unfit ones (a slow vote is better than none), then
+// dead voters, then leaving voters. Within a class, the least represented zone comes first, then
+// current voters, then the oldest member. A healthy voter is therefore replaced only to improve
+// zone coverage, and a failure alone never shrinks the group.
 //
-// The wish differs from the present voters by one step: it adds one voter, or
-// drops one, or replaces one. Beside fewer than three voters it adds up to three
-// at once, because Next promotes two newcomers together. So a majority of the
-// present voters is wished whenever there are three or more.
+// The result differs from the current voters by one step: it adds, removes or replaces one voter.
+// With fewer than three voters it grows to three at once, because Next promotes two replicas
+// together. With three or more, it always retains a majority of the current voters.
 func DesiredControllerMembers(members []ControllerNode, votes func(fsm.Replica) bool) []DesiredReplica {
 	present, eligible, stay := 0, 0, 0
 	rank, voter := make([]int, len(members)), make([]bool, len(members))
 	for i, m := range members {
 		voter[i] = votes(m.Replica)
-		rank[i] = standing(m, voter[i])
+		rank[i] = voterRank(m, voter[i])
 		if voter[i] {
 			present++
 		}
@@ -63,10 +61,10 @@ func DesiredControllerMembers(members []ControllerNode, votes func(fsm.Replica) 
 		}
 	}
 	number := odd(min(MaxControllerVoters, stay, eligible))
-	best := elect(members, rank, number)
-	if number < present && !mostly(best, rank) {
+	best := chooseVoters(members, rank, number)
+	if number < present && !liveMajority(best, rank) {
 		number = odd(present)
-		best = elect(members, rank, number)
+		best = chooseVoters(members, rank, number)
 	}
 	in := slices.DeleteFunc(slices.Clone(best), func(i int) bool { return voter[i] })
 	step := 1
@@ -90,16 +88,16 @@ func DesiredControllerMembers(members []ControllerNode, votes func(fsm.Replica) 
 	return out
 }
 
-// ControllerPreferred returns who is to lead the controller's group instead of its
-// leader: the longest-standing voter that lives and may lead, if the leader
-// may not; else nobody, for a leader that does well is not replaced.
+// ControllerPreferred returns the node that should take over leadership of the controller group:
+// the oldest live voter that can lead. It returns "" if the current leader can lead or there is no
+// such voter.
 func ControllerPreferred(members []ControllerNode, votes func(fsm.Replica) bool, leader fsm.Replica) fsm.NodeID {
 	best := -1
 	for i, m := range members {
-		if m.Replica == leader && m.leads() {
+		if m.Replica == leader && m.canLead() {
 			return ""
 		}
-		if m.leads() && m.Alive && votes(m.Replica) && (best < 0 || seniority(m, members[best]) < 0) {
+		if m.canLead() && m.Alive && votes(m.Replica) && (best < 0 || seniority(m, members[best]) < 0) {
 			best = i
 		}
 	}
@@ -109,19 +107,19 @@ func ControllerPreferred(members []ControllerNode, votes func(fsm.Replica) bool,
 	return members[best].Replica.Node
 }
 
-// The standing of a member that is to vote, the best first.
+// Ranks of candidates for a vote, best first.
 const (
-	wellVoter = iota
-	well
+	healthyVoter = iota
+	healthy
 	unfitVoter
 	unfit
 	deadVoter
 	leavingVoter
-	noVoter // and is not to
+	noVoter // not eligible
 )
 
-// standing ranks who is to vote.
-func standing(m ControllerNode, votes bool) int {
+// voterRank returns a member's rank as a candidate for a vote.
+func voterRank(m ControllerNode, votes bool) int {
 	switch {
 	case m.Leaving && votes:
 		return leavingVoter
@@ -130,7 +128,7 @@ func standing(m ControllerNode, votes bool) int {
 	case !m.Alive:
 		return deadVoter
 	}
-	rank := well
+	rank := healthy
 	if m.Unfit {
 		rank = unfit
 	}
@@ -140,25 +138,23 @@ func standing(m ControllerNode, votes bool) int {
 	return rank
 }
 
-// mostly reports whether more than half of some members live and stay.
-func mostly(some, rank []int) bool {
+// liveMajority reports whether more than half of the given members are alive and not leaving.
+func liveMajority(members, rank []int) bool {
 	live := 0
-	for _, i := range some {
+	for _, i := range members {
 		if rank[i] <= unfit {
 			live++
 		}
 	}
-	return live > len(some)/2
+	return live > len(members)/2
 }
 
-// odd returns the highest odd number up to n, at least 1.
+// odd returns the largest odd number that is at most n, but at least 1.
 func odd(n int) int { return max(1, (n-1)/2*2+1) }
 
-// elect returns the best number members, the best first: each is the best of the
-// rest, given the zones of those before it. Of those who can vote, whoever does is
-// replaced only for the sake of a zone with fewer: the loss of one must not be the
-// loss of the controller.
-func elect(members []ControllerNode, rank []int, number int) []int {
+// chooseVoters greedily picks the best number members, best first. Zone coverage takes precedence
+// over keeping a healthy voter, so that the loss of one zone does not stop the controller.
+func chooseVoters(members []ControllerNode, rank []int, number int) []int {
 	var out []int
 	zones := map[string]int{}
 	for len(out) < number {
@@ -167,7 +163,7 @@ func elect(members []ControllerNode, rank []int, number int) []int {
 			if rank[i] >= noVoter || slices.Contains(out, i) {
 				continue
 			}
-			if best < 0 || cmp.Or(max(rank[i], well)-max(rank[best], well), zones[m.Zone]-zones[members[best].Zone], rank[i]-rank[best], seniority(m, members[best])) < 0 {
+			if best < 0 || cmp.Or(max(rank[i], healthy)-max(rank[best], healthy), zones[m.Zone]-zones[members[best].Zone], rank[i]-rank[best], seniority(m, members[best])) < 0 {
 				best = i
 			}
 		}
@@ -180,14 +176,13 @@ func elect(members []ControllerNode, rank []int, number int) []int {
 	return out
 }
 
-// seniority is negative if a has been a member for longer than b.
+// seniority is negative if a joined before b.
 func seniority(a, b ControllerNode) int {
 	return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.Replica.Node, b.Replica.Node))
 }
 
-// worst returns the voter to drop: not among the best, dead rather than
-// alive (it counts in the quorum and answers nothing), of the lowest standing,
-// the youngest. -1: all are among the best.
+// worst returns the voter to remove, or -1 if all are in best. It prefers a dead one, which raises
+// the quorum without contributing to it, then the worst rank, then the newest member.
 func worst(members []ControllerNode, rank []int, voter []bool, best []int) int {
 	out := -1
 	for i, m := range members {

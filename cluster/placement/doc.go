@@ -1,40 +1,35 @@
-// Package placement decides where replicas and leaders belong and how a group
-// gets there. It only decides: every function is pure, and the same view gives
-// the same answer.
+// Package placement decides where replicas and leaders belong and how a group gets there. All
+// functions are pure and deterministic.
 //
-// [Plan] compares the table with the members and says which rows to change: the
-// controller's leader commits them. [Next] compares one group's committed
-// configuration with its row and says the next single step: the group's leader
-// takes it, looks again, and plans again. [ControllerWant] says who should vote
-// in the controller's own group. Nothing remembers a plan, so a crash at any
-// point loses nothing.
+// [Plan] compares the partition table with the members and returns the rows to change, which the
+// controller's leader commits. [Next] compares a group's committed configuration with its row and
+// returns one step, which the group's leader executes before calling Next again.
+// [DesiredControllerMembers] chooses the voters of the controller group. No plan is stored, so a
+// crash at any point loses nothing.
 //
-// # What comes first
+// # Priorities
 //
-// Plan pursues five ends, each only as far as it does not harm the ones before:
+// Plan pursues five goals, each only as far as it does not harm the earlier ones:
 //
-//  1. Copies: every row has as many replicas as the members allow, on nodes that
-//     live and stay.
-//  2. Zones: a row covers as many zones as it can, up to three.
-//  3. Counts of replicas: no two nodes differ by more than one.
-//  4. Rates of replicas: at equal counts, a node that does clearly more than
-//     others, for many minutes, gives a busy partition for a quiet one.
-//  5. Leaderships: first their counts, then their rates, in the same way but within
-//     seconds, for they cost little; also while replicas of other rows are copied.
+//  1. Replication: every row has as many replicas as the members allow, on nodes
+//     that are alive and not leaving.
+//  2. Zones: a row covers as many zones as possible, up to three.
+//  3. Replica counts: no two nodes differ by more than one.
+//  4. Replica rates: a node whose load has been clearly above the others' for many
+//     minutes swaps a busy partition for an idle one.
+//  5. Leaderships: counts, then rates. Transfers are cheap, so they happen within
+//     seconds, even while replicas of other rows are being copied.
 //
-// So measured load decides which partitions a node holds, not how many: disk,
-// memory and the work after a node's death stay even whatever the load does. A
-// leader counts twice, as one of the replicas and as one of the leaderships. A node
-// whose CPU is much busier than that of others leads a little less; who counts as such
-// is decided elsewhere, with patience.
+// Measured load therefore decides which partitions a node holds, but not how many. Disk use,
+// memory use and the recovery work after a failure stay balanced under any load. A leader counts
+// both as a replica and as a leadership. A node that package health reports as busy gets slightly
+// fewer leaderships.
 //
-// # Why it comes to rest
+// # Convergence
 //
-// Each change improves one of the five and leaves the ones before it as they
-// were. The first three and the counts of leaderships are whole numbers and
-// known exactly. An exchange by rate must pay even if every rate that speaks for
-// it was measured [Noise] too high and every one that speaks against it [Noise]
-// too low. So it lowers the true sum of squares whatever the noise was, which
-// can happen only so often: rates that vary by no more than that cannot keep a
-// table moving.
+// Each change improves one goal and leaves the earlier ones unchanged. The first three goals and
+// the leadership counts are exact integers. An exchange by rate must be a gain even if every rate
+// in its favor was measured [Noise] too high and every other one [Noise] too low. It therefore
+// lowers the true sum of squared rates, which can happen only finitely often. Rates that vary by
+// no more than Noise cannot keep the table changing.
 package placement

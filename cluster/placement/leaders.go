@@ -2,15 +2,16 @@ package placement
 
 import "slices"
 
-// lead chooses a preferred leader for every row and evens the leaderships out:
-// first their counts, without a limit, then their rates, at most MaxMoving at
-// once. While replicas are on the move counts are evened by direct hand-overs only:
-// the rest would be undone when they arrive. Rates cannot wait for that, which may take
-// minutes. But a row that is being copied keeps its leader, for a new one would begin the
-// copy again: its node gives other rows away.
-func (p *planner) lead(moving bool) {
+// placeLeaders chooses a preferred leader for every row and balances leaderships: first their
+// counts, without a limit, then their rates, at most MaxMoving at once.
+//
+// While replicas are moving, counts are balanced by direct transfers only, because longer chains
+// would be undone when the replicas arrive. Rates are still balanced, since a move can take
+// minutes. A row that is being copied keeps its leader, because a new leader would restart the
+// copy.
+func (p *planner) placeLeaders(moving bool) {
 	for i := range p.rows {
-		p.seat(i)
+		p.chooseLeader(i)
 	}
 	h := &leaderHops{p: p}
 	s := newSearch(p.leads, p.leadRate, p.takes, p.takes, h)
@@ -18,21 +19,21 @@ func (p *planner) lead(moving bool) {
 		s.depth = 1
 	}
 	for path := s.chain(); path != nil; path = s.chain() {
-		if !p.handAlong(h, path) {
+		if !p.transferAlong(h, path) {
 			s.done[path[0]] = true
 		}
 	}
-	h.resting = moving
-	p.exchange(&side{
-		count: p.leads, rate: p.leadRate, rows: p.now, gives: p.takes, takes: p.takes,
+	h.freeOnly = moving
+	p.exchange(&resource{
+		count: p.leads, rate: p.leadRate, rows: p.recent, gives: p.takes, takes: p.takes,
 		partners: h.partners, can: h.rows,
-		move: func(i, _, b int) { p.hand(i, b); p.rows[i].rated = true },
+		move: func(i, _, b int) { p.setLeader(i, b); p.rows[i].rated = true },
 	}, MaxMoving)
 }
 
-// seat gives a row a preferred leader that may lead it, and keeps the one that
-// it has if nobody is better.
-func (p *planner) seat(i int) {
+// chooseLeader gives a row an eligible preferred leader. It keeps the current one unless another
+// is better.
+func (p *planner) chooseLeader(i int) {
 	r := &p.rows[i]
 	if r.fixed {
 		return
@@ -40,7 +41,7 @@ func (p *planner) seat(i int) {
 	keeps := slices.Contains(r.set, r.leader)
 	if len(r.set) < Voters {
 		if n := p.soleVoter(i); n != r.leader {
-			p.hand(i, n)
+			p.setLeader(i, n)
 		}
 		return
 	}
@@ -56,7 +57,7 @@ func (p *planner) seat(i int) {
 		if stays && !p.votes(i, n) {
 			continue
 		}
-		if best < 0 || p.worse(i, n) < p.worse(i, best) || p.worse(i, n) == p.worse(i, best) && best != r.leader && p.idler(n, best) {
+		if best < 0 || p.leaderRank(i, n) < p.leaderRank(i, best) || p.leaderRank(i, n) == p.leaderRank(i, best) && best != r.leader && p.leadsLess(n, best) {
 			best = n
 		}
 	}
@@ -64,11 +65,11 @@ func (p *planner) seat(i int) {
 		best = r.set[0]
 	}
 	if best != r.leader {
-		p.hand(i, best)
+		p.setLeader(i, best)
 	}
 }
 
-// unfit ranks how little a node is to lead: 0 may, 1 shunned, 2 leaving, 3 dead.
+// unfit ranks a node for leadership: 0 eligible, 1 barred, 2 leaving, 3 dead.
 func (p *planner) unfit(n int) int {
 	switch node := &p.nodes[n]; {
 	case node.Dead:
@@ -81,9 +82,9 @@ func (p *planner) unfit(n int) int {
 	return 0
 }
 
-// worse ranks the candidates of a row: who may lead comes first, and then who has
-// the data already.
-func (p *planner) worse(i, n int) int {
+// leaderRank ranks node n as the leader of row i, lowest first: by eligibility, then by whether it
+// already has the data.
+func (p *planner) leaderRank(i, n int) int {
 	rank := 2 * p.unfit(n)
 	if slices.Contains(p.rows[i].fresh, n) {
 		rank++
@@ -91,16 +92,16 @@ func (p *planner) worse(i, n int) int {
 	return rank
 }
 
-// idler reports whether node a leads less than node b.
-func (p *planner) idler(a, b int) bool {
+// leadsLess reports whether node a has a lower leadership load than node b.
+func (p *planner) leadsLess(a, b int) bool {
 	if p.leads[a] != p.leads[b] {
 		return p.leads[a] < p.leads[b]
 	}
 	return p.leadRate[a] < p.leadRate[b]
 }
 
-// soleVoter returns the node that votes, alone, in a row of one or two replicas:
-// who does already, unless the row changes and that one is to go.
+// soleVoter returns the only voter of a row with one or two replicas. It keeps the current voter,
+// unless the row is changing and that node is dead or leaving.
 func (p *planner) soleVoter(i int) int {
 	r := &p.rows[i]
 	rank := func(n int) int {
@@ -116,19 +117,19 @@ func (p *planner) soleVoter(i int) int {
 	}
 	best := r.set[0]
 	for _, n := range r.set[1:] {
-		if rank(n) < rank(best) || rank(n) == rank(best) && p.idler(n, best) {
+		if rank(n) < rank(best) || rank(n) == rank(best) && p.leadsLess(n, best) {
 			best = n
 		}
 	}
 	return best
 }
 
-// handAlong hands a leadership over at each step of a chain. It does nothing and
-// returns false if the chain needs one row twice.
-func (p *planner) handAlong(h *leaderHops, path []int) bool {
+// transferAlong transfers one leadership along each edge of a path. It does nothing and returns
+// false if the path needs a row twice.
+func (p *planner) transferAlong(h *leaderHops, path []int) bool {
 	var rows []int
 	for k, n := range path[1:] {
-		i := p.best(h.rows(path[k], n), rows, n, p.now, p.leadRate[path[k]]-p.leadRate[n], func(i int) bool {
+		i := p.best(h.rows(path[k], n), rows, n, p.recent, p.leadRate[path[k]]-p.leadRate[n], func(i int) bool {
 			return slices.Contains(p.rows[i].fresh, n)
 		})
 		if i < 0 {
@@ -137,25 +138,25 @@ func (p *planner) handAlong(h *leaderHops, path []int) bool {
 		rows = append(rows, i)
 	}
 	for k, i := range rows {
-		p.hand(i, path[k+1])
+		p.setLeader(i, path[k+1])
 	}
 	return true
 }
 
-// leaderHops hands leaderships over, within the rows of three voters.
+// leaderHops is the graph of leadership transfers within rows of three voters.
 type leaderHops struct {
-	p       *planner
-	resting bool // not those whose replicas this plan changes
+	p        *planner
+	freeOnly bool // exclude rows whose replicas this plan changes
 }
 
-// may reports whether a row's leadership may move.
-func (h *leaderHops) may(r *row) bool { return r.settled() && (!h.resting || r.free()) }
+// movable reports whether a row's leadership may move.
+func (h *leaderHops) movable(r *row) bool { return r.settled() && (!h.freeOnly || r.free()) }
 
-// rows returns the rows whose leadership node n can hand to node m.
+// rows returns the rows whose leadership can move from node n to node m.
 func (h *leaderHops) rows(n, m int) []int {
 	var out []int
 	for _, i := range h.p.led[n] {
-		if r := &h.p.rows[i]; h.may(r) && slices.Contains(r.set, m) {
+		if r := &h.p.rows[i]; h.movable(r) && slices.Contains(r.set, m) {
 			out = append(out, i)
 		}
 	}
@@ -166,7 +167,7 @@ func (h *leaderHops) begin(func(int) bool) {}
 
 func (h *leaderHops) from(n int, reach func(m int)) {
 	for _, i := range h.p.led[n] {
-		if r := &h.p.rows[i]; h.may(r) {
+		if r := &h.p.rows[i]; h.movable(r) {
 			for _, m := range r.set {
 				reach(m)
 			}
@@ -174,7 +175,7 @@ func (h *leaderHops) from(n int, reach func(m int)) {
 	}
 }
 
-// partners returns the nodes that have replicas of what node a leads.
+// partners returns the nodes to which node a can transfer a leadership.
 func (h *leaderHops) partners(a int) []int {
 	out := []int{}
 	h.from(a, func(m int) {

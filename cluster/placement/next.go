@@ -10,101 +10,100 @@ import (
 type Action uint8
 
 const (
-	Wait        Action = iota // nothing now; look again later
-	AddNonvoter               // start copying to a new replica
-	Promote                   // make a non-voter that caught up a voter
+	Wait        Action = iota // nothing to do now
+	AddNonvoter               // start replicating to a new replica
+	Promote                   // make a non-voter that has caught up a voter
 	Demote                    // make a voter a non-voter
 	Remove                    // remove a member
-	Transfer                  // hand leadership to a voter
+	Transfer                  // transfer leadership to a voter
 )
 
-// String names the action for logs.
+// String returns the action's name for logs.
 func (a Action) String() string {
 	return [...]string{"wait", "add_nonvoter", "promote", "demote", "remove", "transfer"}[a]
 }
 
-// Step is one change of a group. Why says for whom reads the log.
+// Step is one change to a group. Reason explains it in logs.
 type Step struct {
 	Action  Action
 	Replica fsm.Replica
 	Reason  string
 }
 
-// Want is one wished replica of a group.
+// DesiredReplica is one member of a group's desired configuration.
 type DesiredReplica struct {
 	Replica fsm.Replica
 	Voter   bool
 }
 
-// Member is one member of a group's configuration as its leader sees it.
+// Member is a leader's view of one member of its group.
 type Member struct {
 	Replica  fsm.Replica
 	Voter    bool
-	Alive    bool   // answers appends
-	Stable   bool   // has done so for a while: leadership may go there unprompted
-	Match    uint64 // its log equals the leader's up to here
+	Alive    bool   // responds to appends
+	Stable   bool   // has been alive long enough for an optional leadership transfer
+	Match    uint64 // last index known to match the leader's log
 	CaughtUp bool   // Match is close to the leader's last entry
-	Leaving  bool   // its node is to go: if it is dead, for good
-	// KeepsPace: it had all that was committed a moment ago. On a slow disk it comes no closer
-	// while there is much to do.
+	Leaving  bool   // its node is being removed, so if dead it will not return
+	// KeepsPace means that it recently had every committed entry. Under load, a replica on a slow
+	// disk may never get closer than that.
 	KeepsPace bool
 }
 
-// mayVote reports whether a member's log is near enough to count in a quorum.
+// mayVote reports whether a member's log is recent enough for promotion.
 func (m Member) mayVote() bool { return m.Alive && (m.CaughtUp || m.KeepsPace) }
 
-// Group is what a leader knows of its group.
+// Group is a leader's view of its group.
 type Group struct {
 	Self        fsm.Replica
-	Members     []Member // the configuration, Self among them (alive, caught up)
+	Members     []Member // the configuration, including Self, which is alive and caught up
 	ConfigIndex uint64
-	Committed   bool // the configuration's entry is
+	Committed   bool // the configuration's entry is committed
 	Desired     []DesiredReplica
 	Preferred   fsm.NodeID
-	// Keep has a live voter stay while a wished one is not alive. Not for the
-	// controller: a member that leaves the cluster ends whether or not its group has
-	// let it go.
+	// KeepLiveVoters retains live voters while a desired voter is not alive. It is false for the
+	// controller group, because a decommissioned node stops whether or not the group has removed
+	// it.
 	KeepLiveVoters bool
 }
 
-// Next returns the next step that brings a group closer to what is wished.
+// Next returns the next step toward the desired configuration. The rules apply in this order:
 //
-// Order, and why:
-//
-//  1. One change at a time: while the last one is not committed, or a live voter
-//     that is to stay has not got it, wait. (A voter that missed it may refuse its new
-//     peer's vote.)
-//  2. A dead member that is no longer wished goes first: it answers nothing. Only while
-//     the rest keeps a live majority; and with Keep a single one, of an odd number of voters, not
-//     before its successor has caught up: until then it costs no quorum, and may come back
-//     with all that it had.
-//     A leader whose own node is wished under a later name hands over for the
-//     same reason: its successor cannot start before it has gone.
-//  3. Missing replicas are added as non-voters, which cost no quorum.
-//  4. They are promoted once they have caught up; two newcomers back to back, so
-//     that the number of voters is even for as short as possible. A dead one that is to
-//     lose its vote loses it first: else the newcomer would be needed for each quorum at once.
-//  5. Only when every wished voter votes does anybody else leave, and with Keep no
-//     live voter before they are alive; a leader that is to leave hands over first.
-//  6. At rest, leadership goes to the preferred node, if it has been steady.
+//  1. Make one change at a time. Wait until the last change is committed and every
+//     live voter that stays has it, since a voter without it may reject vote
+//     requests from its new peer.
+//  2. Remove dead members that are no longer desired, provided that the rest keep a
+//     live majority. With KeepLiveVoters, the only dead one among an odd number of
+//     voters stays until its replacement has caught up: it does not raise the
+//     quorum, and may return with its data. If a later incarnation is desired on
+//     the leader's own node, transfer leadership, because that replica cannot start
+//     until the old one is removed.
+//  3. Add missing replicas as non-voters, which do not affect the quorum.
+//  4. Promote them once they have caught up. Two new replicas are promoted back to
+//     back, to minimize the time with an even number of voters. A dead voter that
+//     is to be demoted goes first, or every quorum would need the new voter.
+//  5. Remove or demote the others only after all desired voters vote, and with
+//     KeepLiveVoters only while those are alive. A leader that is no longer desired
+//     transfers leadership first.
+//  6. Transfer leadership to the preferred node once it is stable.
 func Next(g Group) Step {
 	if !g.Committed {
-		return Step{Reason: "a change is not committed yet"}
+		return Step{Reason: "the last change is not committed yet"}
 	}
 	for _, m := range g.Members {
-		if w, _ := g.wanted(m.Replica); w.Voter && m.Voter && m.Alive && m.Match < g.ConfigIndex {
-			return Step{Reason: "a live voter has not got the last change"}
+		if w, _ := g.desired(m.Replica); w.Voter && m.Voter && m.Alive && m.Match < g.ConfigIndex {
+			return Step{Reason: "a live voter has not received the last change"}
 		}
 	}
-	for _, decide := range []func(Group) (Step, bool){removeDead, giveWay, add, promote, retire, prefer} {
+	for _, decide := range []func(Group) (Step, bool){removeDead, yieldToSuccessor, add, promote, removeExtra, prefer} {
 		if s, ok := decide(g); ok {
 			return s
 		}
 	}
-	return Step{Reason: "as wished"}
+	return Step{Reason: "the configuration is as desired"}
 }
 
-func (g Group) wanted(r fsm.Replica) (DesiredReplica, bool) {
+func (g Group) desired(r fsm.Replica) (DesiredReplica, bool) {
 	for _, w := range g.Desired {
 		if w.Replica == r {
 			return w, true
@@ -137,8 +136,8 @@ func (g Group) quorumWithout(r fsm.Replica) bool {
 	return live > voters/2
 }
 
-// missing reports whether a wished voter is not alive.
-func (g Group) missing() bool {
+// desiredVoterDown reports whether a desired voter is absent or not alive.
+func (g Group) desiredVoterDown() bool {
 	for _, w := range g.Desired {
 		if m, ok := g.member(w.Replica); w.Voter && (!ok || !m.Alive) {
 			return true
@@ -149,27 +148,27 @@ func (g Group) missing() bool {
 
 func removeDead(g Group) (Step, bool) {
 	for _, m := range g.Members {
-		if _, wanted := g.wanted(m.Replica); wanted || m.Replica == g.Self || m.Alive && !g.succeeded(m.Replica) {
+		if _, desired := g.desired(m.Replica); desired || m.Replica == g.Self || m.Alive && !g.superseded(m.Replica) {
 			continue
 		}
-		if g.KeepLiveVoters && m.Voter && !m.Leaving && !g.succeeded(m.Replica) && g.filling() {
+		if g.KeepLiveVoters && m.Voter && !m.Leaving && !g.superseded(m.Replica) && g.awaitingReplacement() {
 			continue
 		}
 		if !m.Voter || g.quorumWithout(m.Replica) {
-			return Step{Remove, m.Replica, "it is dead and no longer wished"}, true
+			return Step{Remove, m.Replica, "it is dead and no longer desired"}, true
 		}
 	}
 	return Step{}, false
 }
 
-// filling reports whether the number of voters is odd, one of them dead and not wished any more, and a
-// wished one has yet to catch up before it votes.
-func (g Group) filling() bool {
+// awaitingReplacement reports whether the number of voters is odd, exactly one of them is dead and
+// no longer desired, and a desired voter has not caught up yet.
+func (g Group) awaitingReplacement() bool {
 	voters, dead := 0, 0
 	for _, m := range g.Members {
 		if m.Voter {
 			voters++
-			if _, wanted := g.wanted(m.Replica); !wanted && !m.Alive {
+			if _, desired := g.desired(m.Replica); !desired && !m.Alive {
 				dead++
 			}
 		}
@@ -180,9 +179,9 @@ func (g Group) filling() bool {
 	})
 }
 
-// succeeded reports whether a later replica of the same node is wished: then
-// this one's data is gone, however recently it answered.
-func (g Group) succeeded(r fsm.Replica) bool {
+// superseded reports whether a later incarnation of r is desired. If so, the data of r is gone,
+// however recently it responded.
+func (g Group) superseded(r fsm.Replica) bool {
 	for _, w := range g.Desired {
 		if w.Replica.Node == r.Node && w.Replica.Incarnation > r.Incarnation {
 			return true
@@ -191,14 +190,14 @@ func (g Group) succeeded(r fsm.Replica) bool {
 	return false
 }
 
-// giveWay hands over when the leader's node is wished again, under a new name.
-func giveWay(g Group) (Step, bool) {
-	if _, wanted := g.wanted(g.Self); wanted || !g.succeeded(g.Self) {
+// yieldToSuccessor transfers leadership if a later incarnation of the leader is desired.
+func yieldToSuccessor(g Group) (Step, bool) {
+	if _, desired := g.desired(g.Self); desired || !g.superseded(g.Self) {
 		return Step{}, false
 	}
 	for _, m := range g.Members {
-		if w, _ := g.wanted(m.Replica); w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self {
-			return Step{Transfer, m.Replica, "the leader's successor on its node waits for it to go"}, true
+		if w, _ := g.desired(m.Replica); w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self {
+			return Step{Transfer, m.Replica, "a new replica on the leader's node is waiting for the leader's removal"}, true
 		}
 	}
 	return Step{}, false
@@ -207,7 +206,7 @@ func giveWay(g Group) (Step, bool) {
 func add(g Group) (Step, bool) {
 	for _, w := range g.Desired {
 		if _, ok := g.member(w.Replica); !ok {
-			return Step{AddNonvoter, w.Replica, "it is wished and missing"}, true
+			return Step{AddNonvoter, w.Replica, "it is desired and not a member"}, true
 		}
 	}
 	return Step{}, false
@@ -217,7 +216,7 @@ func promote(g Group) (Step, bool) {
 	voters := 0
 	var ready, late []Member
 	for _, m := range g.Members {
-		w, _ := g.wanted(m.Replica)
+		w, _ := g.desired(m.Replica)
 		switch {
 		case m.Voter:
 			voters++
@@ -231,68 +230,69 @@ func promote(g Group) (Step, bool) {
 	case len(ready) == 0 && len(late) == 0:
 		return Step{}, false
 	case len(ready) == 0:
-		return Step{Reason: "a wished voter has not caught up"}, true
+		return Step{Reason: "a desired voter has not caught up"}, true
 	case voters%2 == 1 && len(late) > 0 && len(ready) == 1 && voters < 3:
-		return Step{Reason: "two newcomers are to be promoted together and one has not caught up"}, true
+		return Step{Reason: "two new replicas must be promoted together and one has not caught up"}, true
 	}
-	if s, ok := g.dismiss(true, false); ok && s.Action == Demote && voters%2 == 1 {
+	if s, ok := g.shrink(true, false); ok && s.Action == Demote && voters%2 == 1 {
 		return s, true
 	}
 	return Step{Promote, ready[0].Replica, "it has caught up"}, true
 }
 
-func retire(g Group) (Step, bool) {
-	self, ok := g.wanted(g.Self)
+func removeExtra(g Group) (Step, bool) {
+	self, ok := g.desired(g.Self)
 	leads := ok && self.Voter
-	// Who goes for good goes before those that stay lose their votes: it may be about to stop, and
-	// what is left must not count on it. Dead ones are no help to anybody.
-	if s, ok := g.dismiss(true, false); ok {
+	// Demote dead voters first, then remove members, then demote live voters. A member that is
+	// being removed may be about to stop, so the quorum must not come to depend on it.
+	if s, ok := g.shrink(true, false); ok {
 		return s, true
 	}
-	if s, ok := g.dismiss(false, true); ok {
+	if s, ok := g.shrink(false, true); ok {
 		return s, true
 	}
 	if !leads {
-		return g.succeed(), true
+		return g.transferAway(), true
 	}
-	return g.dismiss(true, true)
+	return g.shrink(true, true)
 }
 
-// dismiss is the step by which the first member goes that is not wished any more, or, with
-// demoted, that is wished and loses its vote; dead ones only unless live. False if there is none.
-func (g Group) dismiss(demoted, live bool) (Step, bool) {
+// shrink returns the step that removes the first member that is no longer desired or, if demoted
+// is set, demotes the first voter that is desired as a non-voter. It skips live members unless
+// live is set, and returns false if there is no such member.
+func (g Group) shrink(demoted, live bool) (Step, bool) {
 	for _, m := range g.Members {
-		w, wanted := g.wanted(m.Replica)
+		w, desired := g.desired(m.Replica)
 		switch {
-		case wanted != demoted || m.Replica == g.Self || wanted && (w.Voter || !m.Voter) || m.Alive && !live:
+		case desired != demoted || m.Replica == g.Self || desired && (w.Voter || !m.Voter) || m.Alive && !live:
 			continue
 		case m.Voter && !g.quorumWithout(m.Replica):
-			return Step{Reason: "a member can only leave while the others have a live majority"}, true
-		case g.KeepLiveVoters && m.Voter && m.Alive && g.missing():
-			return Step{Reason: "a live voter stays while a wished one is not alive"}, true
-		case wanted:
-			return Step{Demote, m.Replica, "it is wished as a non-voter"}, true
+			return Step{Reason: "a voter cannot leave unless the others have a live majority"}, true
+		case g.KeepLiveVoters && m.Voter && m.Alive && g.desiredVoterDown():
+			return Step{Reason: "a live voter stays while a desired voter is down"}, true
+		case desired:
+			return Step{Demote, m.Replica, "it is desired as a non-voter"}, true
 		default:
-			return Step{Remove, m.Replica, "it is no longer wished"}, true
+			return Step{Remove, m.Replica, "it is no longer desired"}, true
 		}
 	}
 	return Step{}, false
 }
 
-// succeed has a leader that is to leave hand over.
-func (g Group) succeed() Step {
+// transferAway transfers leadership away from a leader that is no longer a desired voter.
+func (g Group) transferAway() Step {
 	best, found := fsm.Replica{}, false
 	for _, m := range g.Members {
-		if w, _ := g.wanted(m.Replica); w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self {
+		if w, _ := g.desired(m.Replica); w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self {
 			if !found || m.Replica.Node == g.Preferred {
 				best, found = m.Replica, true
 			}
 		}
 	}
 	if !found {
-		return Step{Reason: "the leader is to leave and nobody can take over yet"}
+		return Step{Reason: "the leader must step down but no voter can take over yet"}
 	}
-	return Step{Transfer, best, "the leader is no longer wished here"}
+	return Step{Transfer, best, "the leader is no longer a desired voter"}
 }
 
 func prefer(g Group) (Step, bool) {

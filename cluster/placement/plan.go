@@ -9,114 +9,113 @@ import (
 	"cairn/fsm/controller"
 )
 
-// Node is one member as the planner sees it.
+// Node is the planner's view of one member.
 type Node struct {
 	ID fsm.NodeID
-	// Zone is where it is. Once others name theirs, a node that names none counts as a
-	// zone of its own: zones are given to nodes one after the other, and the first would
-	// else get a replica of every row.
+	// Zone is the node's failure domain. If any node has a zone, each node without one counts as
+	// its own zone. Otherwise, while zones are being rolled out, the first node with a zone would
+	// get a replica of every row.
 	Zone string
-	// Dead: it has been down for so long that its replicas are to be replaced.
+	// Dead means that the node has been down long enough for its replicas to be replaced.
 	Dead bool
-	// Leaving: its replicas are to be moved away. It lives and leaves, or it is
-	// Dead as well and is removed by force.
+	// Leaving means that the node is being decommissioned. Together with Dead, it is being removed
+	// by force.
 	Leaving bool
-	// Shun: no leaderships, and no new replicas for the sake of balance, while
-	// others can have them (draining, down for a short time, too slow).
+	// Barred means that the node gets no leaderships, and no replicas for balance, as long as
+	// other nodes can take them. It is draining, briefly down, or slow.
 	Barred bool
-	// Full: its disk has no room for a new replica.
+	// Full means that the disk has no space for a new replica.
 	Full bool
-	// Busy: it should lead less than others, for a while at least.
+	// Busy means that the node should lead fewer partitions than others.
 	Busy bool
-	// CPU in use, cores, over a minute (0: unknown).
+	// CPU is the number of cores used over the last minute, or 0 if unknown.
 	CPU float64
 }
 
-// View is what Plan looks at. Slices by partition may be shorter than the table:
-// what is missing is false or 0.
+// View is the input of Plan. Slices indexed by partition may be shorter than the table; missing
+// elements are zero.
 type View struct {
-	// Nodes are all members that have not left, in any order. A replica on any
-	// other node is gone: it is replaced like a dead one, and never kept.
+	// Nodes lists the current members in any order. A replica on any other node is replaced like a
+	// dead one, and is never kept.
 	Nodes []Node
-	// Table is the partition table, by id.
+	// Table is the partition table, indexed by id.
 	Table []controller.Partition
-	// Lost are the partitions without a live majority: never changed.
+	// Lost marks the partitions without a live majority. Plan never changes them.
 	Lost []bool
-	// Moving are the partitions whose group has not yet become what the table
-	// wishes. They count as if they had arrived.
+	// Moving marks the partitions whose configuration does not match the table yet. They are
+	// counted as if it did.
 	Moving []bool
-	// Missing are, of each partition, the nodes to which a wished replica has yet to come. From
-	// one that is Full it goes elsewhere.
+	// Missing lists, by partition, the nodes on which a desired replica does not exist yet. If
+	// such a node is Full, the replica is placed elsewhere.
 	Missing [][]fsm.NodeID
-	// Rate is the measured events a second of each partition, best over a minute
-	// and kept over elections, by which leaderships are evened out. Steady is that of
-	// commands over many minutes, for replicas: to move one costs more than a burst is worth.
-	// Nil: unknown, all alike.
+	// Rate is each partition's events per second, ideally averaged over a minute and preserved
+	// across elections; it balances leaderships. LongTermRate is commands per second over many
+	// minutes; it balances replicas, which are too costly to move for a burst. Nil means that all
+	// partitions count as equal.
 	Rate, LongTermRate []float64
 }
 
-// Change is one row to change, and why.
+// Change is a change to one row and its reason.
 type Change struct {
 	controller.TargetChange
 	Reason string
 }
 
-// Reasons of a Change. A row that changes for several has the first of them.
+// Reasons for a Change. If several apply, the first is used.
 const (
-	ReasonRepair  = "repair"  // a replica is on a dead node, or its leader is
-	ReasonLeave   = "leave"   // a node leaves
-	ReasonJoin    = "join"    // there are nodes for a replica that the row lacked, or for a vote
-	ReasonZone    = "zone"    // two replicas share a zone and need not
-	ReasonBalance = "balance" // a node has more than others
-	ReasonLeader  = "leader"  // only the preferred leader changes: it may not lead, or leads more than others
-	ReasonLoad    = "load"    // only the preferred leader changes: it has more to do than others
+	ReasonRepair  = "repair"  // a replica or the leader is on a dead node
+	ReasonLeave   = "leave"   // a node is being decommissioned
+	ReasonJoin    = "join"    // new nodes allow another replica or voter
+	ReasonZone    = "zone"    // two replicas share a zone unnecessarily
+	ReasonBalance = "balance" // a node has more replicas than others
+	ReasonLeader  = "leader"  // only the preferred leader changes: it is ineligible or leads more partitions than others
+	ReasonLoad    = "load"    // only the preferred leader changes: its load is higher than others'
 )
 
 // Limits and sizes.
 const (
-	Voters     = 3 // of a partition, once there are as many nodes
-	MaxMoving  = 4 // partitions on the move at once while one is moved for zones or balance
-	MaxLeaving = 8 // the same while one is moved off a live node that leaves
+	Voters     = 3 // per partition, given enough nodes
+	MaxMoving  = 4 // no move for zones or balance starts while this many partitions are moving
+	MaxLeaving = 8 // the same limit for moves off a live node that is leaving
 
-	// Noise is how far off a measured rate may be, either way. A node gives by rate
-	// only if its own is above the mean by Noise, and the rest of it above that of
-	// the node that takes by (1+Noise)/(1-Noise), 1.5 times. At rest the busiest
-	// node of many partitions has about 1.2 to 1.3 times the mean.
+	// Noise is the assumed relative error of a measured rate. A node gives up a partition by rate
+	// only if its rate exceeds the mean by Noise, and its remaining rate exceeds the receiver's by
+	// a factor of (1+Noise)/(1-Noise), or 1.5. With many partitions, the busiest node converges to
+	// 1.2 to 1.3 times the mean.
 	Noise = 0.2
-	// MinGain is what an exchange by rate lowers the busier node's rate by at
-	// least, in mean partitions: a copy costs more than a smaller gain is worth.
+	// MinGain is the minimum reduction of the busier node's rate that justifies an exchange, in
+	// units of the mean partition rate.
 	MinGain = 0.5
-	// QuietRate is the least that counts as a mean partition, events a second:
-	// in an idle cluster differences are not worth a move.
+	// QuietRate is the lower bound on the mean partition rate, in events per second. It prevents
+	// moves in an idle cluster.
 	QuietRate = 10
-	// HotCPU times the mean CPU makes a node the last choice for a new replica
-	// among nodes that are otherwise equal. It moves no replica by itself.
+	// HotCPU is the multiple of the mean CPU use above which a node is the last choice among
+	// equals for a new replica. It never causes a move by itself.
 	HotCPU = 1.5
-	// Burden is what counts as led by a busy node beyond what it leads, in the mean of
-	// what nodes lead.
+	// BusyPenalty is the extra leadership load attributed to a Busy node, as a fraction of the
+	// mean per node.
 	BusyPenalty = 0.25
 )
 
-// Plan returns the rows to change, in order of partition. At rest it returns
-// nothing.
+// Plan returns the rows to change, in partition order. It returns nothing once the table has
+// converged.
 //
-//   - A row has min(Voters, members that do not leave) replicas on different
-//     nodes: one voter with one node, one voter and one non-voter copy with two
-//     (a second voter would only add a way to lose the quorum), three voters from
-//     three on. A dead node is a member: death alone never shrinks a group.
-//   - What is on a dead node is replaced at once, in all rows; so is what is
-//     missing. With nowhere to go the dead replica stays.
-//   - What is on a live node that leaves follows, at most MaxLeaving at a time.
-//   - Then zones and balance, at most MaxMoving at a time. As few replicas move as
-//     evenness needs.
-//   - Preferred leaders are never on dead nodes nor on those that leave, on
-//     shunned ones only if no other voter lives, and even over the others.
+//   - A row has min(Voters, members not leaving) replicas on distinct nodes: one
+//     voter with one node, a voter and a non-voter with two (a second voter would
+//     only add a way to lose the quorum), and three voters with more. Dead nodes
+//     count as members, so a failure alone never shrinks a group.
+//   - Dead and missing replicas are replaced immediately, in all rows. A dead
+//     replica stays if no node can take its place.
+//   - Replicas then move off live nodes that are leaving, within MaxLeaving.
+//   - Zones and balance follow, within MaxMoving and with as few moves as possible.
+//   - Preferred leaders are balanced. They are never on dead or leaving nodes, and
+//     on barred nodes only if no other voter is alive.
 //
-// One change of a row replaces at most one replica that lives, so the rest keep
-// a majority. A row that is Moving changes only for dead or missing replicas and
-// dead leaders. With all members leaving nothing changes.
+// A change replaces at most one live replica of a row, so the others keep a majority. A Moving row
+// changes only for dead or missing replicas and dead leaders. If all members are leaving, nothing
+// changes.
 //
-// It takes milliseconds for 1,000 nodes and 4,096 partitions.
+// Planning for 1,000 nodes and 4,096 partitions takes milliseconds.
 func Plan(v View) []Change {
 	p := newPlanner(v)
 	if p.want == 0 {
@@ -128,58 +127,58 @@ func Plan(v View) []Change {
 	for i := range p.rows {
 		p.leave(i)
 	}
-	p.arrange()
+	p.balanceNew()
 	p.trim()
 	p.spread()
-	p.lead(p.balance())
+	p.placeLeaders(p.balance())
 	return p.changes()
 }
 
-// planner works on numbers: nodes in order of id, rows in order of partition.
+// planner refers to nodes by their index in id order, and to rows by partition.
 //
 // Invariants:
 //
-//  1. count, rate and on agree with the rows' sets; leads, leadRate and led with
-//     their leaders, but for the burden.
-//  2. A row's set has no node twice.
+//  1. count, rate and on agree with the rows' sets. leads, leadRate and led agree
+//     with their leaders, apart from BusyPenalty.
+//  2. A row's set has no duplicates.
 //  3. A fixed row never changes.
 type planner struct {
-	view  View
-	nodes []Node
-	zone  []int     // of each node
-	zones int       // that have a usable node
-	alive []bool    // usable: neither dead nor leaving
-	takes []bool    // usable and not shunned; all usable ones if all are shunned
-	room  []bool    // those of them that are not full: they can have new replicas
-	busy  []float64 // CPU of each node, in the mean of all; 0: unknown
-	rows  []row
-	want  int // replicas of a row
+	view     View
+	nodes    []Node
+	zone     []int     // by node
+	zones    int       // number of zones with a usable node
+	alive    []bool    // usable: neither dead nor leaving
+	takes    []bool    // usable and not barred; every usable node if all are barred
+	hasSpace []bool    // takes and not full, so it can receive replicas
+	busy     []float64 // CPU use relative to the mean; 0 if unknown
+	rows     []row
+	want     int // replicas per row
 
-	now    []float64 // rate of each row, in mean partitions
-	steady []float64 // and its steady rate
+	recent   []float64 // Rate by row, relative to the mean
+	longTerm []float64 // LongTermRate by row, relative to the mean
 
-	count []int     // replicas of each node
-	rate  []float64 // and their steady rates
-	on    [][]int   // the rows they belong to
+	count []int     // replicas by node
+	rate  []float64 // long-term rate by node
+	on    [][]int   // rows by node
 
-	leads    []int     // preferred leaderships of each node
-	leadRate []float64 // and their rates, and the node's burden
+	leads    []int     // preferred leaderships by node
+	leadRate []float64 // their rate, plus the penalty of a busy node
 	led      [][]int
 
 	waiting int // rows that were moving before this plan
-	moving  int // those, and the rows whose replicas this plan changes
+	moving  int // waiting, plus the rows whose replicas this plan changes
 }
 
 // row is one partition.
 type row struct {
-	set    []int // its nodes
-	fresh  []int // those of them that this plan added
-	gone   int   // replicas on nodes that are no members
-	leader int   // preferred node, -1: none
-	fixed  bool  // lost: it never changes
+	set    []int // nodes with a replica
+	fresh  []int // subset that this plan added
+	gone   int   // replicas on nodes that are no longer members
+	leader int   // preferred node, or -1
+	fixed  bool  // lost, so it never changes
 	moving bool
-	reason string // why its replicas changed in this plan; empty: they did not
-	rated  bool   // its leadership moved by rate in this plan
+	reason string // why this plan changed its replicas; empty if it did not
+	rated  bool   // this plan moved its leadership by rate
 }
 
 // free reports whether a row's replicas may move for leave, zones or balance.
@@ -234,9 +233,9 @@ func (p *planner) readNodes() {
 	if takers == 0 {
 		copy(p.takes, p.alive)
 	}
-	p.room = slices.Clone(p.takes)
+	p.hasSpace = slices.Clone(p.takes)
 	for i, node := range p.nodes {
-		p.room[i] = p.room[i] && !node.Full
+		p.hasSpace[i] = p.hasSpace[i] && !node.Full
 	}
 	for i, node := range p.nodes {
 		if cpu > 0 && p.alive[i] {
@@ -250,55 +249,55 @@ func (p *planner) readRows() {
 	for i, node := range p.nodes {
 		number[node.ID] = i
 	}
-	p.now, p.steady = p.relative(p.view.Rate), p.relative(p.view.LongTermRate)
-	room := make([]int, 0, (Voters+2)*len(p.view.Table))
+	p.recent, p.longTerm = p.relative(p.view.Rate), p.relative(p.view.LongTermRate)
+	buf := make([]int, 0, (Voters+2)*len(p.view.Table))
 	p.rows = make([]row, len(p.view.Table))
 	for i := range p.view.Table {
-		wish, r := &p.view.Table[i], &p.rows[i]
+		part, r := &p.view.Table[i], &p.rows[i]
 		r.leader = -1
 		r.fixed = i < len(p.view.Lost) && p.view.Lost[i]
 		if r.moving = !r.fixed && i < len(p.view.Moving) && p.view.Moving[i]; r.moving {
 			p.waiting++
 		}
-		from := len(room)
-		for _, t := range wish.Target {
+		from := len(buf)
+		for _, t := range part.Target {
 			n, ok := number[t.Replica.Node]
 			if !ok {
 				r.gone++
 				continue
 			}
-			room = append(room, n)
+			buf = append(buf, n)
 			p.count[n]++
-			if t.Replica.Node == wish.Preferred {
+			if t.Replica.Node == part.Preferred {
 				r.leader = n
 				p.leads[n]++
 			}
 		}
-		r.set = slices.Clip(room[from:])
+		r.set = slices.Clip(buf[from:])
 	}
 	p.moving = p.waiting
 	p.on, p.led = lists(p.count), lists(p.leads)
 	for i := range p.rows {
 		r := &p.rows[i]
 		for _, n := range r.set {
-			p.rate[n] += p.steady[i]
+			p.rate[n] += p.longTerm[i]
 			p.on[n] = append(p.on[n], i)
 		}
 		if n := r.leader; n >= 0 {
-			p.leadRate[n] += p.now[i]
+			p.leadRate[n] += p.recent[i]
 			p.led[n] = append(p.led[n], i)
 		}
 	}
-	p.burden()
+	p.penalizeBusy()
 }
 
-// burden has a node that is busier than others count as if it led more: clients may prefer
-// it, or its partitions cost more than their rates say. So it gets fewer leaderships, and
-// the quieter ones. The burden does not depend on what the node leads: plans come to rest
-// as without it.
-func (p *planner) burden() {
+// penalizeBusy adds BusyPenalty to the leadership load of busy nodes, so that they get fewer and
+// less loaded leaderships. Clients may prefer such a node, or its partitions may cost more than
+// their rates suggest. The penalty does not depend on what the node leads, so it does not affect
+// convergence.
+func (p *planner) penalizeBusy() {
 	sum := 0.0
-	for _, rate := range p.now {
+	for _, rate := range p.recent {
 		sum += rate
 	}
 	for n, node := range p.nodes {
@@ -309,22 +308,22 @@ func (p *planner) burden() {
 	}
 }
 
-// lists returns empty lists with room for so many each, and some more.
+// lists returns empty slices with capacity for count[i] elements and a few more, from one
+// allocation.
 func lists(count []int) [][]int {
 	const more = 4
 	sum := 0
 	for _, n := range count {
 		sum += n + more
 	}
-	room, out := make([]int, sum), make([][]int, len(count))
+	buf, out := make([]int, sum), make([][]int, len(count))
 	for i, n := range count {
-		out[i], room = room[:0:n+more], room[n+more:]
+		out[i], buf = buf[:0:n+more], buf[n+more:]
 	}
 	return out
 }
 
-// relative returns the partitions' rates in mean partitions: all 0 if they are
-// unknown.
+// relative returns the partitions' rates relative to their mean. Unknown rates are 0.
 func (p *planner) relative(rate []float64) []float64 {
 	out := make([]float64, len(p.view.Table))
 	sum := 0.0
@@ -345,16 +344,16 @@ func (p *planner) relative(rate []float64) []float64 {
 func (p *planner) add(i, n int) {
 	p.rows[i].set = append(p.rows[i].set, n)
 	p.count[n]++
-	p.rate[n] += p.steady[i]
+	p.rate[n] += p.longTerm[i]
 	p.on[n] = append(p.on[n], i)
 }
 
-// drop takes the replica of row i off node n.
+// drop removes the replica of row i from node n.
 func (p *planner) drop(i, n int) {
 	r := &p.rows[i]
 	r.set, r.fresh = without(r.set, n), without(r.fresh, n)
 	p.count[n]--
-	p.rate[n] -= p.steady[i]
+	p.rate[n] -= p.longTerm[i]
 	p.on[n] = without(p.on[n], i)
 }
 
@@ -365,7 +364,7 @@ func (p *planner) replace(i, n, m int) {
 	p.rows[i].fresh = append(p.rows[i].fresh, m)
 }
 
-// touch remembers why this plan changed the replicas of row i.
+// touch records why this plan changed the replicas of row i.
 func (p *planner) touch(i int, reason string) {
 	r := &p.rows[i]
 	if r.reason != "" {
@@ -377,21 +376,21 @@ func (p *planner) touch(i int, reason string) {
 	}
 }
 
-// hand gives the leadership of row i to node n.
-func (p *planner) hand(i, n int) {
+// setLeader makes node n the preferred leader of row i.
+func (p *planner) setLeader(i, n int) {
 	r := &p.rows[i]
 	if old := r.leader; old >= 0 {
 		p.leads[old]--
-		p.leadRate[old] -= p.now[i]
+		p.leadRate[old] -= p.recent[i]
 		p.led[old] = without(p.led[old], i)
 	}
 	r.leader = n
 	p.leads[n]++
-	p.leadRate[n] += p.now[i]
+	p.leadRate[n] += p.recent[i]
 	p.led[n] = append(p.led[n], i)
 }
 
-// without removes x from a list, in place, if it is there.
+// without removes x from list in place, if present.
 func without(list []int, x int) []int {
 	if k := slices.Index(list, x); k >= 0 {
 		return slices.Delete(list, k, k+1)
@@ -406,20 +405,20 @@ func (p *planner) votes(i, n int) bool {
 	})
 }
 
-// changes compares the outcome with the table.
+// changes returns the rows that differ from the table.
 func (p *planner) changes() []Change {
 	var out []Change
 	for i := range p.rows {
-		r, wish := &p.rows[i], &p.view.Table[i]
+		r, part := &p.rows[i], &p.view.Table[i]
 		if r.fixed {
 			continue
 		}
-		members := p.asWished(i)
-		if members && wish.Preferred == p.nodes[r.leader].ID {
+		members := p.matchesTable(i)
+		if members && part.Preferred == p.nodes[r.leader].ID {
 			continue
 		}
 		c := Change{Reason: r.reason}
-		c.Partition, c.Epoch, c.Preferred = wish.ID, wish.Epoch, p.nodes[r.leader].ID
+		c.Partition, c.Epoch, c.Preferred = part.ID, part.Epoch, p.nodes[r.leader].ID
 		slices.Sort(r.set)
 		for _, n := range r.set {
 			c.Target = append(c.Target, controller.DesiredReplica{Node: p.nodes[n].ID, Voter: p.voter(i, n)})
@@ -427,7 +426,7 @@ func (p *planner) changes() []Change {
 		if c.Reason == "" {
 			c.Reason = ReasonJoin
 			if members {
-				c.Reason = p.whyLeader(wish.Preferred, r.rated)
+				c.Reason = p.leaderReason(part.Preferred, r.rated)
 			}
 		}
 		out = append(out, c)
@@ -435,7 +434,7 @@ func (p *planner) changes() []Change {
 	return out
 }
 
-// voter reports whether node n, which has a replica of row i, is to vote.
+// voter reports whether the replica of row i on node n should vote.
 func (p *planner) voter(i, n int) bool {
 	r := &p.rows[i]
 	if r.moving && r.reason == "" {
@@ -444,9 +443,8 @@ func (p *planner) voter(i, n int) bool {
 	return len(r.set) >= Voters || n == r.leader
 }
 
-// asWished reports whether the table wishes the replicas and votes of row i
-// already.
-func (p *planner) asWished(i int) bool {
+// matchesTable reports whether row i has the same replicas and voters as in the table.
+func (p *planner) matchesTable(i int) bool {
 	r, target := &p.rows[i], p.view.Table[i].Target
 	if len(r.set) != len(target) {
 		return false
@@ -462,8 +460,8 @@ func (p *planner) asWished(i int) bool {
 	return true
 }
 
-// whyLeader says why a row's leadership leaves its preferred leader.
-func (p *planner) whyLeader(id fsm.NodeID, rated bool) string {
+// leaderReason returns the reason for replacing a row's preferred leader.
+func (p *planner) leaderReason(id fsm.NodeID, rated bool) string {
 	n, ok := slices.BinarySearchFunc(p.nodes, id, func(n Node, id fsm.NodeID) int { return cmp.Compare(n.ID, id) })
 	switch {
 	case !ok || p.nodes[n].Dead:

@@ -2,9 +2,8 @@ package placement
 
 import "slices"
 
-// repair replaces what is on dead nodes and nodes that are no members, and fills
-// a row up to the wished number of replicas, without a limit. What cannot be
-// replaced stays, as long as there is a member to name.
+// repair replaces replicas on dead or removed nodes and fills the row to the desired size, without
+// a concurrency limit. A replica that cannot be replaced stays as long as its node is a member.
 func (p *planner) repair(i int) {
 	r := &p.rows[i]
 	if r.fixed {
@@ -19,12 +18,12 @@ func (p *planner) repair(i int) {
 		if p.nodes[n].Leaving {
 			reason = ReasonLeave
 		}
-		if p.spared(r.set, n) {
+		if p.redundant(r.set, n) {
 			p.drop(i, n)
 			p.touch(i, reason)
 			k--
 		} else if m := p.pick(i, n); m >= 0 {
-			p.replace(i, n, m) // the newcomer is last
+			p.replace(i, n, m) // appends m to the set
 			p.touch(i, reason)
 			k--
 		}
@@ -44,20 +43,20 @@ func (p *planner) repair(i int) {
 	}
 	switch {
 	case len(r.set) == 0:
-		r.fixed = true // all its nodes are gone and there is no other
+		r.fixed = true // all its nodes were removed and no other is available
 	case r.gone > 0:
 		p.touch(i, reason)
 	}
 }
 
-// stuck reports whether a row's replica has yet to come to node n, whose disk has no room.
+// stuck reports whether row i is waiting to create a replica on node n, whose disk is full.
 func (p *planner) stuck(i, n int) bool {
 	return p.nodes[n].Full && i < len(p.view.Missing) && slices.Contains(p.view.Missing[i], p.nodes[n].ID)
 }
 
-// spared reports whether a row that loses its replica on node n, which is dead or full,
-// has as many as wished nevertheless, not counting those that leave.
-func (p *planner) spared(set []int, n int) bool {
+// redundant reports whether a row has enough replicas without the one on node n, not counting
+// leaving nodes.
+func (p *planner) redundant(set []int, n int) bool {
 	stay := 0
 	for _, m := range set {
 		if m != n && !p.nodes[m].Leaving {
@@ -67,8 +66,8 @@ func (p *planner) spared(set []int, n int) bool {
 	return stay >= p.want
 }
 
-// leave moves one replica of a row off a live node that leaves; with nowhere to
-// go the row shrinks, if it is to and a usable replica stays.
+// leave moves one replica of a row off a live node that is leaving. If the row has more replicas
+// than desired and a usable one remains, it drops the replica instead.
 func (p *planner) leave(i int) {
 	r := &p.rows[i]
 	if p.moving >= MaxLeaving || !r.free() {
@@ -95,28 +94,27 @@ func (p *planner) leave(i int) {
 	}
 }
 
-// pick returns the best usable node for a new replica of row i, which takes the
-// place of that on node n (-1: of none): in a zone that the row does not use yet,
-// not full, not shunned, with the fewest replicas, not hot, with the lowest rate; of equals
-// any, but always the same. It returns -1 if every usable node has a replica already.
+// pick returns the best usable node with free space for a new replica of row i, replacing the one
+// on node n (-1 for none). It prefers, in order, an unused zone, a node that is not barred, fewer
+// replicas, a CPU that is not hot, and a lower rate. Ties are broken deterministically. It returns
+// -1 if there is no candidate.
 func (p *planner) pick(i, n int) int {
 	set := p.rows[i].set
-	best, bestCrowd := -1, 0
+	best, bestOverlap := -1, 0
 	for m := range p.nodes {
 		if !p.alive[m] || p.nodes[m].Full || slices.Contains(set, m) {
 			continue
 		}
-		crowd := p.crowd(set, n, m)
-		if best < 0 || crowd < bestCrowd || crowd == bestCrowd && p.roomier(i, m, best) {
-			best, bestCrowd = m, crowd
+		overlap := p.zoneOverlap(set, n, m)
+		if best < 0 || overlap < bestOverlap || overlap == bestOverlap && p.betterTarget(i, m, best) {
+			best, bestOverlap = m, overlap
 		}
 	}
 	return best
 }
 
-// roomier reports whether node a is a better place for a replica of row i than
-// node b.
-func (p *planner) roomier(i, a, b int) bool {
+// betterTarget reports whether node a is better than node b for a replica of row i.
+func (p *planner) betterTarget(i, a, b int) bool {
 	switch {
 	case p.takes[a] != p.takes[b]:
 		return p.takes[a]
@@ -130,32 +128,31 @@ func (p *planner) roomier(i, a, b int) bool {
 	return scatter(i, a) < scatter(i, b)
 }
 
-// scatter orders equals differently for each row, so that the rows of a node have
-// many different neighbours: they share the work when it dies.
+// scatter is a tie-breaker that differs by row. It spreads a node's rows over many peers, which
+// then share the recovery work if the node fails.
 func scatter(i, n int) uint64 {
 	x := uint64(i)*0x9e3779b97f4a7c15 + uint64(n)*0xc2b2ae3d27d4eb4f
 	x = (x ^ x>>29) * 0xbf58476d1ce4e5b9
 	return x ^ x>>32
 }
 
-// crowd says how many of a row's replicas other than that on node n share the
-// zone of node m. Those that are to go anyway count a quarter of the others.
-func (p *planner) crowd(set []int, n, m int) int {
-	crowd := 0
+// zoneOverlap weighs the replicas in set, other than the one on node n, that share the zone of
+// node m: 4 for a usable replica, and 1 for one that is dead or leaving.
+func (p *planner) zoneOverlap(set []int, n, m int) int {
+	overlap := 0
 	for _, o := range set {
 		switch {
 		case o == n || p.zone[o] != p.zone[m]:
 		case p.alive[o]:
-			crowd += 4
+			overlap += 4
 		default:
-			crowd++
+			overlap++
 		}
 	}
-	return crowd
+	return overlap
 }
 
-// trim takes one replica off every row that has more than wished, from its most
-// crowded zone and the fullest node there, within the limit of balance.
+// trim removes one replica from each row that has too many, within MaxMoving.
 func (p *planner) trim() {
 	for i := range p.rows {
 		r := &p.rows[i]
@@ -163,15 +160,15 @@ func (p *planner) trim() {
 			continue
 		}
 		if slices.ContainsFunc(r.set, func(n int) bool { return !p.alive[n] }) {
-			continue // that one goes first
+			continue // repair or leave removes that one first
 		}
 		p.drop(i, p.spare(r, 0))
 		p.touch(i, ReasonBalance)
 	}
 }
 
-// spread moves a replica of every row that has two in one zone, while there is a
-// zone that it does not use, within the limit of balance.
+// spread moves one replica of each row that has two in one zone to an unused zone, within
+// MaxMoving.
 func (p *planner) spread() {
 	for i := range p.rows {
 		r := &p.rows[i]
@@ -185,31 +182,31 @@ func (p *planner) spread() {
 		if n < 0 {
 			continue
 		}
-		if m := p.pick(i, n); m >= 0 && p.crowd(r.set, n, m) == 0 {
+		if m := p.pick(i, n); m >= 0 && p.zoneOverlap(r.set, n, m) == 0 {
 			p.replace(i, n, m)
 			p.touch(i, ReasonZone)
 		}
 	}
 }
 
-// spare returns the usable node that a row can do without most easily: in the
-// most crowded zone, at least so crowded, the fullest, not the leader. -1: none.
-func (p *planner) spare(r *row, least int) int {
-	best, bestCrowd := -1, 0
+// spare returns the usable node that a row needs least, or -1. It prefers the highest zoneOverlap,
+// which must reach minOverlap, then the most replicas, then a follower.
+func (p *planner) spare(r *row, minOverlap int) int {
+	best, bestOverlap := -1, 0
 	for _, n := range r.set {
-		crowd := p.crowd(r.set, n, n)
-		if !p.alive[n] || crowd < least {
+		overlap := p.zoneOverlap(r.set, n, n)
+		if !p.alive[n] || overlap < minOverlap {
 			continue
 		}
-		if best < 0 || crowd > bestCrowd || crowd == bestCrowd && (p.count[n] > p.count[best] ||
+		if best < 0 || overlap > bestOverlap || overlap == bestOverlap && (p.count[n] > p.count[best] ||
 			p.count[n] == p.count[best] && best == r.leader) {
-			best, bestCrowd = n, crowd
+			best, bestOverlap = n, overlap
 		}
 	}
 	return best
 }
 
-// spanned returns how many zones a row's replicas other than that on node n use.
+// spanned returns the number of zones that set covers without node n.
 func (p *planner) spanned(set []int, n int) int {
 	zones := 0
 	for k, m := range set {

@@ -1,6 +1,5 @@
-// Package tracing follows single requests through a node and on to the leader of their
-// partition, for who wants to know where the time of one went. Most requests are not
-// followed, and pay one look into their context for each part.
+// Package tracing records OpenTelemetry spans for sampled requests, on the receiving node and on
+// the partition's leader. For a request that is not sampled, each span costs one context lookup.
 package tracing
 
 import (
@@ -16,11 +15,10 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Scope names the spans' origin, as OpenTelemetry asks for.
+// Scope is the OpenTelemetry instrumentation scope.
 const Scope = "cairn"
 
-// Start begins a part of a request, if the request is followed. It must be ended with
-// End, in any case.
+// Start starts a child span if the request is sampled. The caller must always call End.
 func Start(ctx context.Context, name string) (context.Context, trace.Span) {
 	parent := trace.SpanFromContext(ctx)
 	if !parent.IsRecording() {
@@ -29,8 +27,8 @@ func Start(ctx context.Context, name string) (context.Context, trace.Span) {
 	return parent.TracerProvider().Tracer(Scope).Start(ctx, name)
 }
 
-// End ends a part of a request; err says why it did not succeed, or is nil. Only its kind
-// is told: texts name teams.
+// End ends a span and, if err is not nil, records its kind. It omits the message, which may name a
+// team.
 func End(s trace.Span, err error) {
 	if err != nil && s.IsRecording() {
 		s.SetStatus(codes.Error, fsm.KindOf(err).String())
@@ -38,7 +36,7 @@ func End(s trace.Span, err error) {
 	s.End()
 }
 
-// Committed notes on a request that an entry of so many commands was committed with it.
+// Committed adds an event with the index and batch size of the entry that held the request.
 func Committed(ctx context.Context, index uint64, commands int) {
 	if s := trace.SpanFromContext(ctx); s.IsRecording() {
 		s.AddEvent("committed", trace.WithAttributes(
@@ -47,13 +45,13 @@ func Committed(ctx context.Context, index uint64, commands int) {
 	}
 }
 
-// Mark is what one node tells another of a request that is followed.
+// SpanRef propagates a sampled request's span to another node.
 type SpanRef struct {
 	Trace trace.TraceID
-	Span  trace.SpanID // the part that the other node's is a part of
+	Span  trace.SpanID // parent of the remote span
 }
 
-// MarkOf returns the mark of a request; nil for one that is not followed.
+// RefOf returns a reference to the current span, or nil if the request is not sampled.
 func RefOf(ctx context.Context) *SpanRef {
 	s := trace.SpanFromContext(ctx)
 	if !s.IsRecording() {
@@ -62,8 +60,8 @@ func RefOf(ctx context.Context) *SpanRef {
 	return &SpanRef{s.SpanContext().TraceID(), s.SpanContext().SpanID()}
 }
 
-// Resume begins another node's part of a request with its mark; without one, nothing.
-// It must be ended with End, in any case.
+// Resume starts a span whose parent is the remote span m. If m is nil, the span is a no-op. The
+// caller must always call End.
 func (m *SpanRef) Resume(ctx context.Context, p trace.TracerProvider, name string) (context.Context, trace.Span) {
 	if m == nil {
 		return ctx, noop.Span{}
@@ -72,12 +70,13 @@ func (m *SpanRef) Resume(ctx context.Context, p trace.TracerProvider, name strin
 	return p.Tracer(Scope).Start(trace.ContextWithRemoteSpanContext(ctx, parent), name, trace.WithSpanKind(trace.SpanKindServer))
 }
 
-// MarkSize is the length of a mark's encoding, in bytes.
+// RefSize is the encoded size of a SpanRef in bytes.
 const RefSize = 4 + len(trace.TraceID{}) + len(trace.SpanID{})
 
-// AppendMarks encodes the marks of a call's commands, nil for those that have none.
-func AppendRefs(b []byte, marks []*SpanRef) []byte {
-	for i, m := range marks {
+// AppendRefs encodes the span references of a batch of commands. refs[i] is nil if command i is
+// not sampled.
+func AppendRefs(b []byte, refs []*SpanRef) []byte {
+	for i, m := range refs {
 		if m != nil {
 			b = binary.LittleEndian.AppendUint32(b, uint32(i))
 			b = append(append(b, m.Trace[:]...), m.Span[:]...)
@@ -86,22 +85,22 @@ func AppendRefs(b []byte, marks []*SpanRef) []byte {
 	return b
 }
 
-// ReadMarks decodes the marks of a call with so many commands. The error wraps
-// wire.ErrMalformed.
+// ReadRefs decodes the span references of a batch with the given number of commands. Its error
+// wraps wire.ErrMalformed.
 func ReadRefs(b []byte, commands int) ([]*SpanRef, error) {
 	if len(b)%RefSize != 0 {
 		return nil, wire.ErrMalformed
 	}
-	marks := make([]*SpanRef, commands)
+	refs := make([]*SpanRef, commands)
 	for ; len(b) > 0; b = b[RefSize:] {
 		i := binary.LittleEndian.Uint32(b)
-		if i >= uint32(commands) || marks[i] != nil {
+		if i >= uint32(commands) || refs[i] != nil {
 			return nil, wire.ErrMalformed
 		}
 		m := &SpanRef{}
 		copy(m.Trace[:], b[4:])
 		copy(m.Span[:], b[4+len(m.Trace):])
-		marks[i] = m
+		refs[i] = m
 	}
-	return marks, nil
+	return refs, nil
 }

@@ -18,30 +18,28 @@ import (
 	"cairn/fsm"
 )
 
-// Certificates have no well-defined end (RFC 5280, 4.1.2.5), and began before
-// any clock. An end would protect nobody: what keeps a removed node out is the
-// list of members, and who has a node's key has the cluster's too, which signs
-// new ones. It would only stop every node on one day, and those whose clock is
-// wrong on any.
+// Certificates are valid from the Unix epoch and never expire (RFC 5280, 4.1.2.5). Expiry would
+// add no protection: the member list excludes removed nodes, and an attacker with a node's key
+// also has the cluster key, which can issue new certificates. It would only stop all nodes on the
+// same day, or any node with a wrong clock.
 var (
-	always  = time.Unix(0, 0).UTC()
-	forever = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+	notBefore = time.Unix(0, 0).UTC()
+	notAfter  = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 )
 
-// maxName is the length of the longest cluster or node id, in bytes.
+// maxName is the maximum length of a cluster or node id, in bytes.
 const maxName = 64
 
-// fingerprintBytes of the SHA-256 of the CA's certificate are kept: a second
-// certificate with the same 160 bits is out of anybody's reach, and the whole
-// hash would only make the token longer.
+// fingerprintBytes is the length of the truncated SHA-256 of the CA certificate. 160 bits resist
+// second preimages, and more would only lengthen the join token.
 const fingerprintBytes = 20
 
-// text is the alphabet of fingerprints and secrets: lower case, no character
-// that a terminal would not select with a double click.
+// text encodes fingerprints and secrets in lowercase characters that a double click selects as one
+// word.
 var text = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
-// Authority is a cluster's certificate authority: the only key that admits
-// nodes. It is made once, by the founder, and kept sealed (see [Seal]).
+// Authority is a cluster's certificate authority. It is created at bootstrap, and its key is
+// stored encrypted (see [Seal]).
 type Authority struct {
 	cluster string
 	cert    *x509.Certificate
@@ -49,26 +47,26 @@ type Authority struct {
 	keyDER  []byte
 }
 
-// NewAuthority makes the authority of a new cluster: an ECDSA P-256 key and a
-// self-signed certificate without an end that names the cluster. The cluster's id
-// is 1 to 64 letters, digits, '_' or '-'; otherwise Invalid.
+// NewAuthority creates the authority of a new cluster: an ECDSA P-256 key and a self-signed
+// certificate that names the cluster and never expires. It returns Invalid unless the id is 1 to
+// 64 letters, digits, '_' or '-'.
 func NewAuthority(cluster string) (*Authority, error) {
 	if !validName(cluster) {
 		return nil, invalidName("cluster", cluster)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make the cluster's CA key: %w", err)
+		return nil, fmt.Errorf("generate the CA key: %w", err)
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "cairn cluster " + cluster},
 		URIs:                  []*url.URL{authorityURI(cluster)},
-		NotBefore:             always,
-		NotAfter:              forever,
+		NotBefore:             notBefore,
+		NotAfter:              notAfter,
 		KeyUsage:              x509.KeyUsageCertSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
-		MaxPathLenZero:        true, // it signs nodes, and nodes sign nothing
+		MaxPathLenZero:        true, // no intermediate CAs
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
@@ -81,12 +79,12 @@ func NewAuthority(cluster string) (*Authority, error) {
 	return LoadAuthority(encodePEM(der), keyDER)
 }
 
-// LoadAuthority reads what CertPEM and Key returned. Errors are Invalid: not
-// one PEM certificate, not a CA of a cluster, not the certificate's key.
+// LoadAuthority parses the results of CertPEM and Key. It returns Invalid if either is malformed
+// or they do not match, and Forbidden if the certificate is not a cluster's CA.
 func LoadAuthority(certPEM, key []byte) (*Authority, error) {
 	cert, err := parseCert(certPEM)
 	if err != nil {
-		return nil, fsm.Errorf(fsm.Invalid, "the CA's certificate cannot be read: %v", err)
+		return nil, fsm.Errorf(fsm.Invalid, "cannot parse the CA certificate: %v", err)
 	}
 	cluster, err := clusterOf(cert)
 	if err != nil {
@@ -94,35 +92,34 @@ func LoadAuthority(certPEM, key []byte) (*Authority, error) {
 	}
 	private, err := parseKey(key)
 	if err != nil {
-		return nil, fsm.Errorf(fsm.Invalid, "the CA's key cannot be read: %v", err)
+		return nil, fsm.Errorf(fsm.Invalid, "cannot parse the CA key: %v", err)
 	}
 	if !private.PublicKey.Equal(cert.PublicKey) {
-		return nil, fsm.Errorf(fsm.Invalid, "the CA's key does not belong to its certificate")
+		return nil, fsm.Errorf(fsm.Invalid, "the CA key does not match its certificate")
 	}
 	return &Authority{cluster: cluster, cert: cert, key: private, keyDER: key}, nil
 }
 
-// CertPEM returns the CA's certificate, PEM. It is public.
+// CertPEM returns the CA certificate in PEM form. It is public.
 func (a *Authority) CertPEM() []byte { return encodePEM(a.cert.Raw) }
 
-// Key returns the CA's private key, PKCS #8 DER. Whoever has it can make
-// members: it leaves the process only sealed.
+// Key returns the CA's private key in PKCS #8 DER form. It can issue member certificates, so it
+// must leave the process only encrypted.
 func (a *Authority) Key() []byte { return a.keyDER }
 
-// Cluster returns the id of the cluster that the CA's certificate names.
+// Cluster returns the cluster id in the CA certificate.
 func (a *Authority) Cluster() string { return a.cluster }
 
-// Fingerprint returns what [Fingerprint] returns for the CA's certificate.
+// Fingerprint returns the [Fingerprint] of the CA certificate.
 func (a *Authority) Fingerprint() string { return fingerprint(a.cert) }
 
-// Issue signs a node's certificate, PEM: one URI name
-// cairn://<cluster>/node/<id>, for both ends of a connection, without an end.
-// The only thing taken from the node is its public key, which must be ECDSA on
-// P-256, as [NewKey] makes it: names, uses and times are the cluster's to say.
-// Errors are Invalid.
+// Issue returns a PEM certificate for a node. It has the single URI name
+// cairn://<cluster>/node/<id>, is valid for client and server authentication, and never expires.
+// The node supplies only its public key, which must be ECDSA P-256 (see [NewKey]). Bad arguments
+// yield Invalid.
 func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID) ([]byte, error) {
 	if cluster != a.cluster {
-		return nil, fsm.Errorf(fsm.Invalid, "this authority is cluster %s's and cannot admit a node to %s", a.cluster, cluster)
+		return nil, fsm.Errorf(fsm.Invalid, "the CA of cluster %s cannot issue certificates for cluster %s", a.cluster, cluster)
 	}
 	if !validName(string(node)) {
 		return nil, invalidName("node", string(node))
@@ -133,8 +130,8 @@ func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID)
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "cairn node " + string(node)},
 		URIs:                  []*url.URL{nodeURI(cluster, node)},
-		NotBefore:             always,
-		NotAfter:              forever,
+		NotBefore:             notBefore,
+		NotAfter:              notAfter,
 		KeyUsage:              x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,
@@ -146,27 +143,26 @@ func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID)
 	return encodePEM(der), nil
 }
 
-// NewKey makes a node's key pair: the private key as PKCS #8 DER, for
-// [Credentials], and the public key, for [Authority.Issue]. It travels as
-// x509.MarshalPKIXPublicKey writes it.
+// NewKey generates a node's key pair. It returns the private key in PKCS #8 DER form for
+// [Credentials], and the public key for [Authority.Issue].
 func NewKey() (key []byte, pub *ecdsa.PublicKey, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make a node's key: %w", err)
+		return nil, nil, fmt.Errorf("generate a node key: %w", err)
 	}
 	key, err = x509.MarshalPKCS8PrivateKey(private)
 	if err != nil {
-		return nil, nil, fmt.Errorf("encode a node's key: %w", err)
+		return nil, nil, fmt.Errorf("encode a node key: %w", err)
 	}
 	return key, &private.PublicKey, nil
 }
 
-// Fingerprint returns the first 160 bits of the SHA-256 of a certificate (PEM),
-// 32 characters of lower-case base32. Errors are Invalid.
+// Fingerprint returns the first 160 bits of the SHA-256 of a PEM certificate, as 32 characters of
+// lowercase base32. It returns Invalid for a malformed certificate.
 func Fingerprint(certPEM []byte) (string, error) {
 	cert, err := parseCert(certPEM)
 	if err != nil {
-		return "", fsm.Errorf(fsm.Invalid, "the CA's certificate cannot be read: %v", err)
+		return "", fsm.Errorf(fsm.Invalid, "cannot parse the CA certificate: %v", err)
 	}
 	return fingerprint(cert), nil
 }
@@ -176,8 +172,8 @@ func fingerprint(cert *x509.Certificate) string {
 	return text.EncodeToString(sum[:fingerprintBytes])
 }
 
-// The names in certificates. The scheme's host is the cluster and its path the
-// role, so that a certificate of one cluster or role cannot be read as another's.
+// uriScheme is the scheme of the names in certificates. The host is the cluster and the path is
+// the role, so a certificate is valid for only one of each.
 const uriScheme = "cairn"
 
 func authorityURI(cluster string) *url.URL {
@@ -210,23 +206,23 @@ func nodeOf(cert *x509.Certificate, cluster string) (fsm.NodeID, error) {
 	}
 	node, ok := strings.CutPrefix(name, uriScheme+"://"+cluster+"/node/")
 	if !ok || cert.IsCA || !validName(node) {
-		return "", fsm.Errorf(fsm.Forbidden, "the certificate %q is not that of a node of cluster %s", name, cluster)
+		return "", fsm.Errorf(fsm.Forbidden, "the certificate %q does not identify a node of cluster %s", name, cluster)
 	}
 	return fsm.NodeID(node), nil
 }
 
-// onlyName returns a certificate's one URI name. A second name of any kind
-// would leave open which of them was checked.
+// onlyName returns a certificate's URI name. It rejects additional names of any type, which would
+// make the identity ambiguous.
 func onlyName(cert *x509.Certificate) (string, error) {
 	others := len(cert.DNSNames) + len(cert.IPAddresses) + len(cert.EmailAddresses)
 	if len(cert.URIs) != 1 || others != 0 {
-		return "", fsm.Errorf(fsm.Forbidden, "a certificate of this cluster carries exactly one URI name, this one %d and %d others", len(cert.URIs), others)
+		return "", fsm.Errorf(fsm.Forbidden, "a cluster certificate must have exactly one URI name; this one has %d, and %d other names", len(cert.URIs), others)
 	}
 	return cert.URIs[0].String(), nil
 }
 
-// validName reports whether s may be the id of a cluster or a node: nothing
-// that a URI would escape, and no '.', which separates a replica's incarnation.
+// validName reports whether s is a valid cluster or node id. It excludes characters that a URI
+// would escape, and '.', which precedes the incarnation in a replica name.
 func validName(s string) bool {
 	if len(s) == 0 || len(s) > maxName {
 		return false
@@ -254,7 +250,7 @@ func encodePEM(der []byte) []byte {
 func parseCert(certPEM []byte) (*x509.Certificate, error) {
 	block, rest := pem.Decode(certPEM)
 	if block == nil || block.Type != certBlock || len(rest) > 0 {
-		return nil, fmt.Errorf("it is not exactly one PEM block %q", certBlock)
+		return nil, fmt.Errorf("expected exactly one PEM block of type %q", certBlock)
 	}
 	return x509.ParseCertificate(block.Bytes)
 }
@@ -266,7 +262,7 @@ func parseKey(der []byte) (*ecdsa.PrivateKey, error) {
 	}
 	private, ok := key.(*ecdsa.PrivateKey)
 	if !ok || private.Curve != elliptic.P256() {
-		return nil, fmt.Errorf("it is a %T, not ECDSA on P-256", key)
+		return nil, fmt.Errorf("expected an ECDSA P-256 key, got %T", key)
 	}
 	return private, nil
 }

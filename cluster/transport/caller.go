@@ -10,43 +10,40 @@ import (
 )
 
 const (
-	// maxCalls is how many calls may wait on one connection, and how many
-	// requests of one connection are served at a time: the caller's Link
-	// refuses the next one before the other node has to.
+	// maxCalls limits the calls in flight on one connection. Both sides use the same limit, so the
+	// caller rejects excess calls before the server has to.
 	maxCalls = 4096
-	// spareCalls is how many urgent ones may wait beside them.
+	// spareCalls is the number of additional slots for Urgent calls.
 	spareCalls = 16
-	// readBuffer of each connection, in bytes: two TLS records.
+	// readBuffer is the size of a connection's read buffer: two TLS records.
 	readBuffer = 32 << 10
 )
 
-// callConn is the dialling end of the connection for calls to one node. Three
-// goroutines: read delivers answers, write empties the outbox, watch listens for
-// silence. The first of them that fails ends the connection, once, and with it
-// every call that waits.
+// callConn is the dialing end of the connection for calls to one node. It runs three goroutines:
+// read delivers responses, write flushes the outbox, and the keepalive detects silence. The first
+// to fail closes the connection and fails all pending calls.
 //
-// A goroutine of its own writes, and not the caller that finds the outbox idle:
-// a write can hang for writeTimeout when the other node's process is stopped,
-// and a caller must return when its context ends. DESIGN.md has the price.
+// Callers do not write themselves, because a write to a paused process can block for writeTimeout
+// and a call must return when its context is done.
 type callConn struct {
-	peer   *peer
-	tls    *tls.Conn
-	track  *tracked
-	opened time.Time
-	out    outbox
-	heard  pulse
-	kick   chan struct{} // tells write that there is something to flush
-	done   chan struct{} // closed by fail
+	peer      *peer
+	tls       *tls.Conn
+	track     *tracked
+	opened    time.Time
+	out       outbox
+	keepalive keepalive
+	kick      chan struct{} // signals write to flush
+	done      chan struct{} // closed by fail
 
 	mu      sync.Mutex
-	waiting map[uint64]chan<- answer // by id; nil: the connection failed
+	waiting map[uint64]chan<- callResult // by request id; nil after the connection has failed
 	lastID  uint64
 }
 
-// answer is what a call gets, exactly once, from whoever removes its channel from
-// waiting; the channel has room for it. broken: the connection failed with err,
-// and the verdict depends on whether the request had been sent.
-type answer struct {
+// callResult is delivered to a call exactly once, by the goroutine that removes its buffered
+// channel from waiting. If broken is set, the connection failed with err, and the outcome depends
+// on whether the request was sent.
+type callResult struct {
 	body   []byte
 	err    error
 	broken bool
@@ -61,20 +58,19 @@ func newCallConn(p *peer, tc *tls.Conn, t *tracked) *callConn {
 		out:     outbox{conn: tc, sent: &p.link.sent},
 		kick:    make(chan struct{}, 1),
 		done:    make(chan struct{}),
-		waiting: map[uint64]chan<- answer{},
+		waiting: map[uint64]chan<- callResult{},
 	}
 }
 
-// start runs the connection's goroutines. The caller is counted in the Link's
-// wait group.
+// start starts the connection's goroutines. The caller must be counted in the Link's wait group.
 func (c *callConn) start() {
 	wg := &c.peer.link.wg
 	wg.Go(func() { c.fail(c.read()) })
 	wg.Go(func() { c.fail(c.write()) })
-	wg.Go(func() { c.fail(c.heard.watch(c.done, callerPatience, c.ping)) })
+	wg.Go(func() { c.fail(c.keepalive.watch(c.done, callerIdleTicks, c.ping)) })
 }
 
-// call sends a request and waits for its answer.
+// call sends a request and waits for its response.
 func (c *callConn) call(ctx context.Context, kind uint8, group uint32, body []byte) ([]byte, error) {
 	h := header{typ: typeRequest, kind: kind, group: group}
 	if end, ok := ctx.Deadline(); ok {
@@ -83,8 +79,8 @@ func (c *callConn) call(ctx context.Context, kind uint8, group uint32, body []by
 	if err := ctx.Err(); err != nil {
 		return nil, unsent(err)
 	}
-	answered := make(chan answer, 1)
-	id, err := c.register(ctx, answered)
+	result := make(chan callResult, 1)
+	id, err := c.register(ctx, result)
 	if err != nil {
 		return nil, unsent(err)
 	}
@@ -98,19 +94,20 @@ func (c *callConn) call(ctx context.Context, kind uint8, group uint32, body []by
 		c.kick <- struct{}{}
 	}
 	select {
-	case a := <-answered:
-		return c.verdict(a, at)
+	case a := <-result:
+		return c.outcome(a, at)
 	case <-ctx.Done():
 	}
-	if c.remove(id) == nil { // it is being answered at this moment
-		return c.verdict(<-answered, at)
+	if c.remove(id) == nil { // the result is being delivered
+		return c.outcome(<-result, at)
 	}
 	c.control(header{typ: typeCancel, id: id})
 	return nil, lost(ctx.Err())
 }
 
-// verdict turns an answer into Call's result. at is the request's position.
-func (c *callConn) verdict(a answer, at uint64) ([]byte, error) {
+// outcome converts a callResult to the return values of Call. at is the request's position in the
+// outbox.
+func (c *callConn) outcome(a callResult, at uint64) ([]byte, error) {
 	switch {
 	case !a.broken:
 		return a.body, a.err
@@ -121,46 +118,46 @@ func (c *callConn) verdict(a answer, at uint64) ([]byte, error) {
 	}
 }
 
-// urgency marks a context.
-type urgency struct{}
+// urgentKey is the context key that Urgent sets.
+type urgentKey struct{}
 
-// Urgent returns a context whose calls are made even if too many wait: for asking
-// whether a node answers at all, which those that wait cannot tell.
-func Urgent(ctx context.Context) context.Context { return context.WithValue(ctx, urgency{}, true) }
+// Urgent returns a context whose calls may exceed the limit on calls in flight. It is for liveness
+// probes, which must get through when a connection is saturated.
+func Urgent(ctx context.Context) context.Context { return context.WithValue(ctx, urgentKey{}, true) }
 
-// register makes a call wait under a new id.
-func (c *callConn) register(ctx context.Context, answered chan<- answer) (id uint64, err error) {
+// register adds a pending call and returns its id.
+func (c *callConn) register(ctx context.Context, result chan<- callResult) (id uint64, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
 	case c.waiting == nil:
 		return 0, errClosed
-	case len(c.waiting) >= maxCalls && (ctx.Value(urgency{}) == nil || len(c.waiting) >= maxCalls+spareCalls):
+	case len(c.waiting) >= maxCalls && (ctx.Value(urgentKey{}) == nil || len(c.waiting) >= maxCalls+spareCalls):
 		return 0, errBusy
 	}
 	c.lastID++
-	c.waiting[c.lastID] = answered
+	c.waiting[c.lastID] = result
 	return c.lastID, nil
 }
 
-// remove takes a call out of waiting. nil: somebody else did, or its caller.
-func (c *callConn) remove(id uint64) chan<- answer {
+// remove removes a pending call and returns its channel, or nil if it was already removed.
+func (c *callConn) remove(id uint64) chan<- callResult {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	answered := c.waiting[id]
+	result := c.waiting[id]
 	delete(c.waiting, id)
-	return answered
+	return result
 }
 
-// read delivers answers until the connection fails.
+// read delivers responses until the connection fails.
 func (c *callConn) read() error {
-	r := bufio.NewReaderSize(c.heard.reader(c.tls), readBuffer)
+	r := bufio.NewReaderSize(c.keepalive.reader(c.tls), readBuffer)
 	for {
 		h, err := readHeader(r, MaxBody)
 		if err != nil {
 			return err
 		}
-		var a answer
+		var a callResult
 		switch h.typ {
 		case typePong:
 			continue
@@ -174,13 +171,13 @@ func (c *callConn) read() error {
 		if err != nil {
 			return err
 		}
-		if answered := c.remove(h.id); answered != nil { // else its caller gave up
-			answered <- a
+		if result := c.remove(h.id); result != nil { // nil if the call was canceled
+			result <- a
 		}
 	}
 }
 
-// write flushes whenever a put found the outbox idle.
+// write flushes the outbox each time it is signaled.
 func (c *callConn) write() error {
 	for {
 		select {
@@ -196,7 +193,7 @@ func (c *callConn) write() error {
 
 func (c *callConn) ping() { c.control(header{typ: typePing}) }
 
-// control sends a frame that nobody waits for.
+// control sends a frame without blocking.
 func (c *callConn) control(h header) {
 	first, err := c.out.putControl(h, nil)
 	if err != nil {
@@ -206,8 +203,8 @@ func (c *callConn) control(h header) {
 	}
 }
 
-// fail ends the connection: its peer dials anew for the next call, and every
-// call that waits is told. Only the first call of fail has an effect.
+// fail closes the connection and fails all pending calls. The next call dials again. Only the
+// first call of fail has an effect.
 func (c *callConn) fail(cause error) {
 	c.mu.Lock()
 	waiting := c.waiting
@@ -216,13 +213,12 @@ func (c *callConn) fail(cause error) {
 	if waiting == nil {
 		return
 	}
-	c.out.close() // from here on it is settled which requests were taken
+	c.out.close() // the set of requests that may have been sent is now final
 	close(c.done)
 	c.peer.link.conns.remove(c.track)
-	// Before the calls learn of it: one that tries again must not meet this
-	// connection.
+	// Detach the connection before failing the calls, so that a retry does not pick it again.
 	c.peer.broken(c, cause)
-	for _, answered := range waiting {
-		answered <- answer{err: cause, broken: true}
+	for _, result := range waiting {
+		result <- callResult{err: cause, broken: true}
 	}
 }

@@ -24,8 +24,8 @@ func TestDialWithoutNames(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	const name = "cairn-1.example:7400"
-	reached.Store(name, l.Addr().String())
-	defer reached.Delete(name)
+	lastResolved.Store(name, l.Addr().String())
+	defer lastResolved.Delete(name)
 	conn, err := DialTCP(ctx, name)
 	if err != nil {
 		t.Fatal(err)

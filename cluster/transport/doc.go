@@ -1,57 +1,56 @@
-// Package transport is the channel between the nodes of a cluster, and the authority
-// that decides who is one of them.
+// Package transport connects the nodes of a cluster over mutual TLS and issues their certificates.
 //
-//	        Authority ── Issue ──> Credentials
-//	                                    │
+//	Authority ── Issue ──> Credentials
+//	                            │
 //	Call, Stream ──> Link ── TLS 1.3, mutual, "cairn/1" ──> Link ──> Handler, StreamHandler
 //	Join ──────────────── TLS 1.3, "cairn-join/1" ────────> Link ──> JoinHandler
 //
-// A cluster has one [Authority], made by its founder. A node's certificate names
-// the cluster and the node, and nothing else makes a node: a [Link] talks to
-// whoever has a certificate of its cluster and is let in by Config.Member, and
-// when it dials, only to the node it meant. A process without a certificate can
-// do one thing, [Join]: one bounded request with a token, to a server that has
-// proved to belong to the cluster that the token is for. It presents a self-signed
-// client certificate, so the handshake proves possession of the key to be certified.
+// A cluster has one [Authority], created at bootstrap. A node's certificate names the cluster and
+// the node. A [Link] accepts a peer that has a certificate of its cluster and passes
+// Config.Member, and when it dials it also checks the node id.
 //
-// [Link.Call] is request and answer over one connection per pair and direction;
-// [Link.Stream] is a connection of its own for bulk. A call ends with the remote
-// handler's answer or error, with [ErrUnsent] (the node never saw it) or with
-// [ErrLost] (nobody knows): DESIGN.md has the truth table.
+// A process without a cluster certificate can only [Join]: it sends one bounded request with a
+// token, after the server has proved that it belongs to the token's cluster. The joining node
+// presents a self-signed client certificate, so the handshake proves possession of the key to be
+// certified.
+//
+// [Link.Call] multiplexes requests over one connection per node pair and direction. [Link.Stream]
+// opens a dedicated connection for bulk data. A call returns the remote handler's response or
+// error, [ErrUnsent] (the node never received it) or [ErrLost] (the outcome is unknown). DESIGN.md
+// lists the cases.
 //
 // # Frames
 //
-// After the handshake the accepting side sends one frame: ready, or error with
-// the reason and closes. Only then does the dialling side speak. Its first frame
-// may be stream: what follows, in both directions, is the stream's own.
-// Otherwise both sides exchange the frames below, integers little endian:
+// After the handshake, the accepting side sends a ready frame, or sends an error frame and closes.
+// The dialing side waits for it. If its own first frame is a stream frame, the rest of the
+// connection is raw stream data in both directions. Otherwise both sides exchange the frames
+// below. Integers are little endian.
 //
 //	offset  size  field
 //	0       4     length of the rest: 18 + body, at most 4 MiB (4,194,304)
 //	4       1     type
-//	5       8     id of the request, chosen by the caller, not in use
-//	13      1     kind       } for the handlers, not looked at here
-//	14      4     group      }
-//	18      4     deadline: milliseconds the caller still waits, 0: no limit
+//	5       8     request id, chosen by the caller, unique among those in flight
+//	13      1     kind   } passed to the handler
+//	14      4     group  }
+//	18      4     deadline: remaining milliseconds, 0 for none
 //	22      …     body
 //
-//	type          from       fields used                   body
-//	1 request     dialling   id, kind, group, deadline     the request
-//	2 response    accepting  id                            the answer
-//	3 error       accepting  id (0 instead of ready)       error, below
-//	4 cancel      dialling   id                            none
-//	5 ping        dialling   none                          none
-//	6 pong        accepting  none                          none
-//	7 stream      dialling   kind, group                   none
-//	8 ready       accepting  none                          none
+//	type        from       fields used                body
+//	1 request   dialing    id, kind, group, deadline  the request
+//	2 response  accepting  id                         the response
+//	3 error     accepting  id (0 instead of ready)    an error, see below
+//	4 cancel    dialing    id                         none
+//	5 ping      dialing    none                       none
+//	6 pong      accepting  none                       none
+//	7 stream    dialing    kind, group                none
+//	8 ready     accepting  none                       none
 //
-// A field that a type does not use is zero. An error's body, in the encoding of
-// [cairn/fsm/wire]: uvarint kind (of [cairn/fsm.Kind]), varint nanoseconds of
-// After, string message of at most 4,096 bytes.
+// Unused fields must be zero. An error's body is an [cairn/fsm.Error] in the encoding of
+// [cairn/fsm/wire], with a message of at most 4,096 bytes; see encodeError.
 //
-// The join protocol is one request frame (body at most 16 KiB, id, kind, group
-// and deadline 0) and one response or error frame (at most 1 MiB).
+// The join protocol is one request frame (at most 16 KiB, with id, kind, group and deadline 0) and
+// one response or error frame (at most 1 MiB).
 //
-// A frame that breaks these rules ends its connection. A change of them is a new
-// protocol name ("cairn/2"), negotiated by TLS.
+// An invalid frame closes its connection. An incompatible change needs a new ALPN protocol name,
+// such as "cairn/2".
 package transport

@@ -8,43 +8,42 @@ import (
 	"cairn/fsm"
 )
 
-// The two ways in which a call can end without the remote node's verdict.
-// Match them with errors.Is; fsm.KindOf gives Unavailable and OutcomeUnknown
-// for them (or Overloaded, where a limit of this node refused the call).
+// Errors of a call that ends without a response. Match them with errors.Is. fsm.KindOf returns
+// Unavailable and OutcomeUnknown for them, or Overloaded if a local limit rejected the call.
 var (
-	// ErrUnsent means that not one byte of the request was written: the node
-	// did not and will not see it. It is safe to send it again, anywhere.
+	// ErrUnsent means that no byte of the request was written. The node will never receive it, so
+	// it is safe to retry on any node.
 	ErrUnsent error = &fsm.Error{Kind: fsm.Unavailable, Msg: "the node cannot be reached and nothing was sent: try again"}
 
-	// ErrLost means that the request, or part of it, may have been written
-	// and no answer came: it may have been handled, or may still be.
-	ErrLost error = &fsm.Error{Kind: fsm.OutcomeUnknown, Msg: "the connection to the node was lost before it answered: the outcome is unknown, retry with the same key"}
+	// ErrLost means that the request may have been written and no response arrived. It may have
+	// been handled, or may still be.
+	ErrLost error = &fsm.Error{Kind: fsm.OutcomeUnknown, Msg: "the connection to the node was lost before it responded: the outcome is unknown, retry with the same key"}
 )
 
-// ErrStranger means that the peer, which is a member, said that this node is none. (A
-// Forbidden without it is this node's own doubt about the peer.)
-var ErrNotMember = errors.New("said by the peer")
+// ErrNotMember means that the peer, itself a member, rejected this node as a non-member. A
+// Forbidden error without it means that this node rejected the peer.
+var ErrNotMember = errors.New("reported by the peer")
 
 // ErrUnlisted means that the peer's member list has no record of this node. That is
 // briefly true of a node that has just joined.
 var ErrUnlisted = errors.New("rejected by the peer")
 
-// Reasons that events and error chains carry.
+// Causes that appear in events and error chains.
 var (
-	errClosed     = errors.New("link: closed")
-	errUnknown    = errors.New("link: no address is known for the node")
-	errNotMember  = fsm.Errorf(fsm.Forbidden, "the node is not a member of the cluster: if it was removed, its data directory cannot be used again")
-	errHangup     = fmt.Errorf("link: the connection ended without a goodbye: %w", io.ErrUnexpectedEOF)
-	errSilent     = errors.New("link: the peer has been silent for too long")
-	errSlowReader = errors.New("link: the peer does not read its answers")
-	errStrangers  = errors.New("link: too many connections that have not authenticated")
-	errPeerConns  = fsm.Errorf(fsm.Overloaded, "the node has too many connections open to this one")
-	errBusy       = fsm.Errorf(fsm.Overloaded, "too many calls to the node are waiting: try again")
+	errClosed                 = errors.New("transport: closed")
+	errNoAddress              = errors.New("transport: no address is known for the node")
+	errNotMember              = fsm.Errorf(fsm.Forbidden, "the node is not a member of the cluster: if it was removed, its data directory cannot be used again")
+	errTruncated              = fmt.Errorf("transport: the connection ended without a TLS close_notify: %w", io.ErrUnexpectedEOF)
+	errKeepalive              = errors.New("transport: keepalive timeout")
+	errSlowReader             = errors.New("transport: the peer is not reading")
+	errTooManyUnauthenticated = errors.New("transport: too many unauthenticated connections")
+	errPeerConns              = fsm.Errorf(fsm.Overloaded, "the node has too many connections open to this one")
+	errBusy                   = fsm.Errorf(fsm.Overloaded, "too many calls to the node are in flight: try again")
 )
 
-// unsent marks an error as ErrUnsent. The cause comes first, so that a kind it
-// carries (Overloaded, say) is the one that fsm.KindOf finds.
+// unsent wraps cause with ErrUnsent. The cause comes first, so that fsm.KindOf finds its kind,
+// such as Overloaded, if it has one.
 func unsent(cause error) error { return fmt.Errorf("%w: %w", cause, ErrUnsent) }
 
-// lost marks an error as ErrLost, which stays its kind.
+// lost wraps cause with ErrLost, whose kind takes precedence.
 func lost(cause error) error { return fmt.Errorf("%w (%w)", ErrLost, cause) }

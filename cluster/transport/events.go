@@ -6,30 +6,30 @@ import (
 	"cairn/fsm"
 )
 
-// EventListener is told what happens on a Link; logs, metrics and the failure
-// detector subscribe. A nil func is not called. They are called without locks,
-// from many goroutines at once, and must not block: a connection waits for them.
+// EventListener receives a Link's events, for logs, metrics and failure detection. Any function
+// may be nil. They are called concurrently and without locks, and must not block, because the
+// connection waits for them.
 type EventListener struct {
-	// Connected: a connection for calls to node is open, after so long a
-	// handshake.
+	// Connected is called when a connection for calls to node is open, with the duration of the
+	// dial and handshake.
 	Connected func(node fsm.NodeID, took time.Duration)
-	// DialFailed: a connection to node could not be opened. The error chain
-	// holds the cause, syscall.ECONNREFUSED for example.
+	// DialFailed is called when a connection to node cannot be opened. err wraps the cause, such
+	// as syscall.ECONNREFUSED.
 	DialFailed func(node fsm.NodeID, err error)
-	// Disconnected: the connection for calls to node broke (syscall.ECONNRESET,
-	// or io.ErrUnexpectedEOF: its process ended, or its Link was closed), fell
-	// silent, or was closed by Drop or Close.
+	// Disconnected is called when the connection for calls to node ends: by a reset
+	// (syscall.ECONNRESET), the peer's exit or Close (io.ErrUnexpectedEOF), a keepalive timeout,
+	// or a local Drop or Close.
 	Disconnected func(node fsm.NodeID, err error)
-	// Hungup: a connection that node had opened to this one ended.
+	// InboundClosed is called when a connection that node opened ends.
 	InboundClosed func(node fsm.NodeID)
-	// Refused: somebody connected and was turned away. No byte of theirs
-	// beyond the handshake was looked at, except for a join's request.
+	// Rejected is called when an inbound connection is rejected. Nothing after the handshake was
+	// read from it, except for a join request.
 	Rejected func(remote string, err error)
-	// AcceptFailed: the listener could not accept; Serve tries again.
+	// AcceptFailed is called when the listener fails to accept. Serve retries.
 	AcceptFailed func(err error)
 }
 
-// withDefaults fills the funcs that are nil with ones that do nothing.
+// withDefaults replaces nil functions with no-ops.
 func (e EventListener) withDefaults() EventListener {
 	if e.Connected == nil {
 		e.Connected = func(fsm.NodeID, time.Duration) {}

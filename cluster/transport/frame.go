@@ -14,31 +14,31 @@ import (
 // Sizes of a frame; doc.go has the layout.
 const (
 	lengthSize = 4
-	headerSize = 22 // with the length
-	// MaxFrame is the largest value of a frame's length field: it is compared
-	// before a byte is allocated for the frame.
+	headerSize = 22 // including the length field
+	// MaxFrame is the largest value of a frame's length field. It is checked before any
+	// allocation.
 	MaxFrame = 4 << 20
-	// MaxBody is the longest body of a request or an answer, in bytes.
+	// MaxBody is the maximum size of a request or response body, in bytes.
 	MaxBody = MaxFrame - (headerSize - lengthSize)
 )
 
-// frameType says what a frame is. On the wire: append only.
+// frameType identifies a frame on the wire. Only append to this list.
 type frameType uint8
 
 const (
-	typeRequest  frameType = 1 + iota
-	typeResponse           // a request's answer
-	typeError              // a request's answer that is an error; instead of ready: why not
-	typeCancel             // the caller no longer waits
-	typePing               // the caller has heard nothing for a while
+	typeRequest frameType = 1 + iota
+	typeResponse
+	typeError  // an error response, or a rejection in place of ready
+	typeCancel // the caller has stopped waiting
+	typePing   // keepalive on an idle connection
 	typePong
-	typeStream // first frame of a stream; whatever follows is not frames
-	typeReady  // first frame of the accepting side: the peer is welcome
+	typeStream // first frame of a stream; the rest is raw data
+	typeReady  // first frame of the accepting side if it accepts the peer
 	typeEnd
 )
 
-// shape says which fields a type uses. The others must be zero, so that a frame
-// has one encoding and their values stay free for later versions.
+// shape lists the fields that a frame type uses. The others must be zero, which keeps the encoding
+// canonical and reserves them for later versions.
 type shape struct{ id, target, deadline, body bool }
 
 var shapes = [typeEnd]shape{
@@ -58,13 +58,12 @@ type header struct {
 	id       uint64
 	kind     uint8
 	group    uint32
-	deadline uint32 // milliseconds left, 0: none
+	deadline uint32 // remaining milliseconds; 0 for none
 	size     int    // of the body
 }
 
-// errFrame is wrapped by every error of a frame that breaks the format. The
-// connection it came over cannot be used any more: where the next frame begins
-// is unknown.
+// errFrame is wrapped by every error about a malformed frame. The connection must be closed,
+// because the start of the next frame is unknown.
 var errFrame = fmt.Errorf("frame: %w", wire.ErrMalformed)
 
 // appendFrame appends the encoding of h and body to b. h.size is not used.
@@ -97,13 +96,13 @@ func parseHeader(b *[headerSize]byte, maxBody int) (header, error) {
 	}
 	s := shapes[h.typ]
 	if !s.id && h.id != 0 || !s.target && (h.kind != 0 || h.group != 0) || !s.deadline && h.deadline != 0 || !s.body && h.size != 0 {
-		return header{}, fmt.Errorf("%w: a field that type %d does not use is set", errFrame, h.typ)
+		return header{}, fmt.Errorf("%w: type %d has a nonzero unused field", errFrame, h.typ)
 	}
 	return h, nil
 }
 
-// readHeader reads one header. io.EOF means that the peer stopped between two
-// frames, io.ErrUnexpectedEOF that it stopped within one.
+// readHeader reads one header. It returns io.EOF at a frame boundary and io.ErrUnexpectedEOF
+// within a header.
 func readHeader(r io.Reader, maxBody int) (header, error) {
 	var b [headerSize]byte
 	if _, err := io.ReadFull(r, b[:]); err != nil {
@@ -121,8 +120,7 @@ func readBody(r io.Reader, h header) ([]byte, error) {
 	return body, nil
 }
 
-// readFull is io.ReadFull for the inside of a frame, where even an end before
-// the first byte is an unexpected one.
+// readFull is io.ReadFull for use within a frame, where any EOF is unexpected.
 func readFull(r io.Reader, b []byte) error {
 	_, err := io.ReadFull(r, b)
 	if err == io.EOF {
@@ -131,8 +129,8 @@ func readFull(r io.Reader, b []byte) error {
 	return err
 }
 
-// deadlineIn returns the deadline field for what is left of a call's time:
-// whole milliseconds, rounded up, at least 1.
+// deadlineIn converts a call's remaining time to the deadline field: milliseconds, rounded up, at
+// least 1.
 func deadlineIn(left time.Duration) uint32 {
 	ms := left / time.Millisecond
 	if left%time.Millisecond > 0 {
@@ -141,7 +139,7 @@ func deadlineIn(left time.Duration) uint32 {
 	return uint32(min(max(ms, 1), math.MaxUint32))
 }
 
-// maxErrorMsg is the longest message that travels, in bytes; the rest is cut.
+// maxErrorMsg is the length in bytes to which error messages are truncated.
 const maxErrorMsg = 4 << 10
 
 // maxErrorBody is the longest body of an error frame: kind, After and message
@@ -175,11 +173,11 @@ func decodeError(b []byte) (*fsm.Error, error) {
 	return e, nil
 }
 
-// readRemote reads the body of an error frame: the error that it carries, or
-// the one that reading it met.
+// readRemote reads the body of an error frame. It returns the peer's error as remote, and a
+// failure to read it as err.
 func readRemote(r io.Reader, h header) (remote *fsm.Error, err error) {
 	if h.size > maxErrorBody {
-		return nil, fmt.Errorf("%w: an error of %d bytes", errFrame, h.size)
+		return nil, fmt.Errorf("%w: error body of %d bytes", errFrame, h.size)
 	}
 	body, err := readBody(r, h)
 	if err != nil {

@@ -73,7 +73,7 @@ func TestJoinProvesPossession(t *testing.T) {
 		"a member's certificate": {{Certificate: [][]byte{member.Raw}, PrivateKey: must(parseKey(joinKey))}},
 	} {
 		ctx := within(t, 30*time.Second)
-		tc, err := approach(ctx, r.net.dial, "b", joinTLS(r.ca.Fingerprint(), certs...))
+		tc, err := dialTLS(ctx, r.net.dial, "b", joinTLS(r.ca.Fingerprint(), certs...))
 		if err == nil {
 			_, err = roundTrip(ctx, tc, header{typ: typeRequest}, nil)
 		}
@@ -291,10 +291,10 @@ func errOr(err error) error {
 // TestJoinGateRate is the token bucket alone, against the arithmetic.
 func TestJoinGateRate(t *testing.T) {
 	now := time.Unix(0, 0)
-	g := newJoinGate(now)
+	g := newJoinLimiter(now)
 	let := func() (n int) {
-		for g.enter(now) == nil {
-			g.leave()
+		for g.acquire(now) == nil {
+			g.release()
 			n++
 		}
 		return n

@@ -13,64 +13,60 @@ import (
 )
 
 const (
-	// handshakeTimeout bounds everything from dialling, or accepting, to the
-	// frame that says ready.
+	// handshakeTimeout bounds the time from dialing or accepting to the ready frame.
 	handshakeTimeout = 5 * time.Second
-	// acceptRetry is the pause after the listener failed to accept.
+	// acceptRetry is the delay after a failed Accept.
 	acceptRetry = 100 * time.Millisecond
 )
 
-// Handler answers one request. It runs in its own goroutine; requests of one
-// connection run at the same time and in no order. ctx ends with the caller's
-// deadline, when the caller gives up, and when the connection or the Link
-// closes. body is valid until the handler returns; the result is not kept
-// beyond the write. An error travels as the *fsm.Error in its chain.
+// Handler serves one request in its own goroutine, so requests on one connection are concurrent
+// and unordered. ctx is done at the caller's deadline, when the caller cancels, or when the
+// connection or the Link closes. body is valid only until the handler returns, and the result is
+// not retained after it is written. An error is sent as the *fsm.Error in its chain.
 type Handler func(ctx context.Context, from fsm.NodeID, kind uint8, group uint32, body []byte) ([]byte, error)
 
-// StreamHandler owns a stream that a node opened, in its own goroutine; the
-// stream is closed when it returns. Close and Drop close it from outside. io.EOF
-// means that the other end closed it properly after everything it wrote; a
-// stream that was cut ends with another error.
+// StreamHandler serves an inbound stream in its own goroutine. The stream is closed when the
+// handler returns, or by Close or Drop. A read returns io.EOF only if the peer closed the stream
+// cleanly; a truncated stream yields another error.
 type StreamHandler func(from fsm.NodeID, kind uint8, group uint32, c net.Conn)
 
-// JoinHandler answers one request (at most 16 KiB) with at most 1 MiB. The client
-// has proved in this TLS session that it holds the private key of pub, an ECDSA
-// P-256 key, and nothing else. ctx ends after ten seconds.
+// JoinHandler serves one join request of at most 16 KiB with a response of at most 1 MiB. The
+// client has proved only that it holds the private key of pub, an ECDSA P-256 key. ctx is done
+// after ten seconds.
 type JoinHandler func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error)
 
-// Dialer opens a connection to an address, until ctx ends.
+// Dialer opens a connection to addr. ctx bounds the dial.
 type Dialer func(ctx context.Context, addr string) (net.Conn, error)
 
-// Config is what a Link is made of.
+// Config configures a Link.
 type Config struct {
-	// Credentials prove who this node is.
+	// Credentials authenticate this node.
 	Credentials Credentials
-	// Listener accepts the other nodes. The Link closes it.
+	// Listener accepts connections from other nodes. The Link closes it.
 	Listener net.Listener
-	// Resolve returns the address of a node, asked at every dial. It must not
-	// block.
+	// Resolve returns a node's address. It is called for every dial and must not block.
 	Resolve func(fsm.NodeID) (addr string, ok bool)
-	// Dial opens connections; nil is TCP.
+	// Dial opens connections. Nil means DialTCP.
 	Dial Dialer
-	// Handle answers calls; nil refuses them.
+	// Handle serves calls. Nil rejects them.
 	Handle Handler
-	// HandleStream takes streams; nil closes them.
+	// HandleStream serves streams. Nil closes them.
 	HandleStream StreamHandler
-	// Join answers joining nodes; nil refuses them.
+	// Join serves join requests. Nil rejects them.
 	Join JoinHandler
-	// Member reports whether a node may be talked to, asked of every new
-	// connection in both directions; nil lets every certificate of the
-	// cluster in. It must not block. When its answer becomes false, call Drop.
+	// Member reports whether connections to and from a node are allowed. It is called for every
+	// new connection and must not block. Nil allows every certificate of the cluster. Call Drop
+	// when the result for a node becomes false.
 	Member func(fsm.NodeID) bool
-	// Reject returns the error for a peer that connected and is not a Member. The
-	// peer sees Forbidden as ErrStranger and NotFound as ErrUnlisted. It must not
-	// block or return nil. A nil Reject always returns Forbidden.
+	// Reject returns the error for a peer that connected and is not a Member. The peer sees
+	// Forbidden as ErrNotMember and NotFound as ErrUnlisted. It must not block or return nil. A
+	// nil Reject always returns Forbidden.
 	Reject func(fsm.NodeID) error
-	// Events is told what happens.
+	// Events receives connection events.
 	Events EventListener
 }
 
-// WithDefaults returns c with what may be nil filled in.
+// WithDefaults returns c with defaults for its optional fields.
 func (c Config) WithDefaults() Config {
 	if c.Dial == nil {
 		c.Dial = DialTCP
@@ -83,7 +79,7 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Handle == nil {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
-			return nil, fsm.Errorf(fsm.Unavailable, "this node does not answer calls yet")
+			return nil, fsm.Errorf(fsm.Unavailable, "this node does not serve calls yet")
 		}
 	}
 	if c.HandleStream == nil {
@@ -91,14 +87,14 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Join == nil {
 		c.Join = func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
-			return nil, fsm.Errorf(fsm.Unavailable, "this node does not admit members yet: try again, or another address")
+			return nil, fsm.Errorf(fsm.Unavailable, "this node does not accept join requests yet: try again, or use another address")
 		}
 	}
 	c.Events = c.Events.withDefaults()
 	return c
 }
 
-// Validate checks that nothing is missing and that the credentials hold now.
+// Validate checks the required fields and the credentials.
 func (c Config) Validate() error {
 	if c.Listener == nil || c.Resolve == nil {
 		return fsm.Errorf(fsm.Invalid, "a link needs a Listener and Resolve")
@@ -106,49 +102,49 @@ func (c Config) Validate() error {
 	return c.Credentials.Validate()
 }
 
-// resolveWithin is how long a name may take to lead somewhere that did before. A first name
-// server that is silent takes all the time that a connection may take, again and again.
-const resolveWithin = 1500 * time.Millisecond
+// resolveTimeout is how long DialTCP waits for DNS before it falls back to the last known address.
+// Otherwise an unresponsive first name server would use up the timeout of every dial.
+const resolveTimeout = 1500 * time.Millisecond
 
-// reached has where each address led last. Whoever answers there has to prove who it is.
-var reached sync.Map // of string to string
+// lastResolved caches the IP address that each address last resolved to. A stale entry is safe,
+// because the peer is authenticated.
+var lastResolved sync.Map // string to string
 
-// DialTCP is the Dialer of a real network.
+// DialTCP is the default Dialer.
 func DialTCP(ctx context.Context, addr string) (net.Conn, error) {
-	if last, known := reached.Load(addr); known && !resolves(ctx, addr) {
+	if last, known := lastResolved.Load(addr); known && !resolves(ctx, addr) {
 		addr = last.(string)
 	}
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	reached.Store(addr, conn.RemoteAddr().String())
+	lastResolved.Store(addr, conn.RemoteAddr().String())
 	return conn, nil
 }
 
-// resolves reports whether somebody says within resolveWithin where an address is, or that it is
-// nowhere.
+// resolves reports whether DNS responds for addr within resolveTimeout, with either a result or an
+// error.
 func resolves(ctx context.Context, addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil || net.ParseIP(host) != nil {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, resolveWithin)
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	_, err = net.DefaultResolver.LookupHost(ctx, host)
 	return err == nil || ctx.Err() == nil
 }
 
-// Link is a node's end of the channel to all others. All methods may be called
-// at the same time.
+// Link is a node's endpoint for communication with all other nodes. It is safe for concurrent use.
 type Link struct {
 	conf      Config
 	id        *identity
 	serverTLS *tls.Config
 	conns     *registry
-	joins     *joinGate
+	joins     *joinLimiter
 
-	ctx    context.Context // of every handler and dial; ends with Close
+	ctx    context.Context // parent of all handler and dial contexts; canceled by Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // every goroutine of the Link
 	sent   traffic
@@ -158,15 +154,15 @@ type Link struct {
 	closed bool
 }
 
-// Sent is how many frames (requests, answers, pings) and bytes of them were
-// queued for other nodes so far, without streams and what TLS adds.
+// Sent returns the number of frames and bytes queued for other nodes so far, excluding streams and
+// TLS overhead.
 func (l *Link) Sent() (frames, bytes uint64) { return l.sent.frames.Load(), l.sent.bytes.Load() }
 
-// Writes is in how many batches those frames were written: one takes all that waits for a connection.
+// Writes returns the number of writes that carried those frames.
 func (l *Link) Writes() uint64 { return l.sent.writes.Load() }
 
-// New makes a Link. It owns the listener from now on, but accepts only in Serve;
-// calls can be made at once.
+// New returns a Link that owns conf.Listener. Calls can be made immediately, but connections are
+// accepted only in Serve.
 func New(conf Config) (*Link, error) {
 	conf = conf.WithDefaults()
 	if err := conf.Validate(); err != nil {
@@ -181,16 +177,16 @@ func New(conf Config) (*Link, error) {
 		id:        id,
 		serverTLS: id.serverTLS(),
 		conns:     newRegistry(),
-		joins:     newJoinGate(time.Now()),
+		joins:     newJoinLimiter(time.Now()),
 		peers:     map[fsm.NodeID]*peer{},
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l, nil
 }
 
-// Serve accepts connections until Close, and returns nil then. A failure to
-// accept (too many open files, say) is reported and tried again; only a listener
-// that somebody else closed ends Serve with an error.
+// Serve accepts connections until Close, and then returns nil. Accept errors, such as too many
+// open files, are reported and retried. It returns an error only if the listener is closed by
+// other code.
 func (l *Link) Serve() error {
 	if !l.enter() {
 		return nil
@@ -215,17 +211,16 @@ func (l *Link) Serve() error {
 	}
 }
 
-// Close closes the listener and every connection and stream, ends the contexts
-// of all handlers, and waits for them and for every goroutine of the Link. It
-// must not be called from a handler. Calls under way end with ErrLost or
-// ErrUnsent.
+// Close closes the listener and all connections and streams, cancels all handlers, and waits for
+// every goroutine of the Link. Calls in flight return ErrLost or ErrUnsent. It must not be called
+// from a handler.
 func (l *Link) Close() {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
 	l.conf.Listener.Close()
-	// Before the contexts end: what a handler says because its context ended is
-	// no answer, and must not reach the caller as one.
+	// Close the connections first, so that a handler's cancellation error cannot reach the caller
+	// as a response.
 	l.conns.close()
 	l.cancel()
 	l.wg.Wait()
@@ -237,16 +232,15 @@ func (l *Link) isClosed() bool {
 	return l.closed
 }
 
-// Drop cuts every connection and stream with a node, in both directions. Call it
-// after Member has begun to refuse the node: a connection that is being opened
-// at the same moment is then either cut here or refused there.
+// Drop closes every connection and stream to and from a node. Call it after Member has started to
+// reject the node, so that a connection being opened concurrently is either closed here or
+// rejected there.
 func (l *Link) Drop(node fsm.NodeID) {
-	l.conns.cut(node)
+	l.conns.closeNode(node)
 }
 
-// enter counts the caller as a goroutine that Close waits for (until it calls
-// wg.Done), unless the Link is closed. Goroutines that are counted may start
-// others without asking.
+// enter adds the caller to the Link's wait group, unless the Link is closed. The caller must call
+// wg.Done. A counted goroutine may add others directly.
 func (l *Link) enter() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -257,14 +251,13 @@ func (l *Link) enter() bool {
 	return true
 }
 
-// Call sends a request to a node and waits for its answer, which the caller
-// owns. Any number of calls run at the same time, over one connection, in no
-// order; body is not kept. kind and group are the callers' business. Without a
-// verdict of the remote handler the error is ErrUnsent or ErrLost: see there.
-// The remote handler's context ends when ctx does.
+// Call sends a request to a node and returns the response, which the caller owns. Concurrent calls
+// share one connection and are unordered. body is not retained, and kind and group are passed to
+// the remote handler, whose context ends with ctx. Without a response, the error wraps ErrUnsent
+// or ErrLost.
 //
-// Limits: body and answer MaxBody (TooLarge), maxCalls at a time to one node
-// (Overloaded).
+// Requests and responses are limited to MaxBody (TooLarge), and calls in flight to one node to
+// maxCalls (Overloaded).
 func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint32, body []byte) ([]byte, error) {
 	if len(body) > MaxBody {
 		return nil, fsm.Errorf(fsm.TooLarge, "a request between nodes of %d bytes is over the limit of %d", len(body), MaxBody)
@@ -280,30 +273,30 @@ func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint
 	return c.call(ctx, kind, group, body)
 }
 
-// CallAt is Call for group 0 over a connection of its own to addr, with a response of at
-// most MaxJoinAnswer bytes. The peer must have node's certificate, but need not be a
-// Member: this is how a stale member list is refreshed.
+// CallAt is like Call for group 0, but uses a new connection to addr and limits the response to
+// MaxJoinResponse bytes. The peer must have node's certificate but need not be a Member, so that a
+// stale member list can be refreshed.
 func (l *Link) CallAt(ctx context.Context, node fsm.NodeID, addr string, kind uint8, body []byte) ([]byte, error) {
-	tc, err := approach(ctx, l.conf.Dial, addr, l.id.clientTLS(node))
+	tc, err := dialTLS(ctx, l.conf.Dial, addr, l.id.clientTLS(node))
 	if err != nil {
 		return nil, err
 	}
 	defer context.AfterFunc(ctx, func() { tc.NetConn().Close() })()
 	if err := awaitReady(tc); err != nil {
 		tc.NetConn().Close()
-		return nil, unsent(orEnd(ctx, err))
+		return nil, unsent(preferCtxErr(ctx, err))
 	}
 	return roundTrip(ctx, tc, header{typ: typeRequest, kind: kind}, body)
 }
 
-// peer returns the state of a node. Only one that can be resolved gets a state,
-// so there are no more of them than members there ever were.
+// peer returns the dialing state of a node. State is created only for nodes that resolve, which
+// bounds it by the number of past and present members.
 func (l *Link) peer(node fsm.NodeID) (*peer, error) {
 	if p, err := l.known(node); p != nil || err != nil {
 		return p, err
 	}
-	if _, ok := l.conf.Resolve(node); !ok { // not under the lock: it is the caller's code
-		return nil, errUnknown
+	if _, ok := l.conf.Resolve(node); !ok { // a callback, so called without the lock
+		return nil, errNoAddress
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -10,50 +10,48 @@ import (
 )
 
 const (
-	// maxPending is how many bytes may wait to be written on a connection.
-	// Beyond it whoever has more to send waits, until its context ends.
+	// maxPending limits the bytes queued on a connection. Beyond it, senders block until there is
+	// space or their context is done.
 	maxPending = 8 << 20
-	// maxControl is the same for frames that nobody can wait for (cancel,
-	// ping, refusals): beyond it the connection is given up.
+	// maxControl is the limit for frames whose senders cannot block: cancellations, pings and
+	// rejections. Beyond it, the connection is closed.
 	maxControl = 2 * maxPending
-	// maxSpare is the capacity above which a written buffer is not kept: an
-	// idle connection should not hold the memory of its busiest moment.
+	// maxSpare is the largest buffer kept for reuse, so that an idle connection does not hold its
+	// peak memory.
 	maxSpare = 64 << 10
-	// writeTimeout bounds one write: a peer that takes nothing for so long
-	// is gone, or might as well be.
+	// writeTimeout bounds one write. A peer that reads nothing for this long is treated as failed.
 	writeTimeout = 10 * time.Second
 )
 
-// outbox is the sending half of a connection. Frames that are put while a write
-// is under way go out together in the next one: load makes the batches, and a
-// lone frame never waits.
+// outbox is the sending half of a connection. Frames queued during a write are sent together in
+// the next one, so batches grow with load and a single frame is not delayed.
 //
 // Invariants:
 //
-//  1. When pending is not empty, flushing is set: whoever found it unset was
-//     told by put to flush.
-//  2. The bytes of a frame at position at >= taken have not been written and,
-//     once closed, never will be.
+//  1. If pending is not empty, flushing is set: put instructs the caller that set
+//     it to flush.
+//  2. A frame at a position >= taken has not been written and, once the outbox is
+//     closed, never will be.
 type outbox struct {
 	conn net.Conn
-	sent *traffic // nil: not counted
+	sent *traffic // optional
 
 	mu       sync.Mutex
-	pending  []byte        // whole frames that no write has taken
+	pending  []byte        // whole frames not yet passed to a write
 	spare    []byte        // a buffer to swap with pending
 	queued   uint64        // bytes ever appended to pending
-	taken    uint64        // of these, how many a write has begun with
-	flushing bool          // somebody flushes
-	closed   bool          // nothing is taken any more
-	room     chan struct{} // closed when pending is taken; nil: nobody waits
+	taken    uint64        // bytes ever passed to a write
+	flushing bool          // a goroutine is responsible for flushing
+	closed   bool          // no further writes start
+	room     chan struct{} // closed when pending is taken; nil if there are no waiters
 }
 
-// traffic counts what a Link queues to be sent, and the writes that carry it.
+// traffic counts the frames and bytes that a Link queues, and the writes that carry them.
 type traffic struct{ frames, bytes, writes atomic.Uint64 }
 
-// put queues a frame, waiting for room while too much is pending. It returns
-// the frame's position for wasTaken, and whether the caller must see to it that
-// flush is called. An error (ctx's, or errClosed) means that nothing was queued.
+// put queues a frame, blocking while the outbox is full. It returns the frame's position for
+// wasTaken, and whether the caller must arrange a flush. After an error (ctx.Err() or errClosed),
+// nothing was queued.
 func (o *outbox) put(ctx context.Context, h header, body []byte) (at uint64, first bool, err error) {
 	o.mu.Lock()
 	for !o.closed && len(o.pending) > 0 && len(o.pending)+headerSize+len(body) > maxPending {
@@ -77,8 +75,8 @@ func (o *outbox) put(ctx context.Context, h header, body []byte) (at uint64, fir
 	return at, first, nil
 }
 
-// putControl queues a frame at once, and reports whether the caller must flush.
-// errSlowReader: the peer has not read for so long that not even this fits.
+// putControl queues a frame without blocking, and reports whether the caller must arrange a flush.
+// It returns errSlowReader if maxControl would be exceeded.
 func (o *outbox) putControl(h header, body []byte) (first bool, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -104,13 +102,13 @@ func (o *outbox) queue(h header, body []byte) (at uint64, first bool) {
 	return at, first
 }
 
-// flush writes until nothing is pending. After an error the connection's stream
-// is broken in an unknown place, so the caller must give the connection up.
+// flush writes until nothing is pending. After an error the caller must close the connection,
+// because a frame may be partly written.
 func (o *outbox) flush() error {
 	var written []byte
 	for {
-		// Whoever can run may have a frame for this connection too, and a write
-		// costs much more than a frame.
+		// Yield so that runnable goroutines can add their frames. A write costs much more than a
+		// frame.
 		runtime.Gosched()
 		o.mu.Lock()
 		if written != nil && cap(written) <= maxSpare {
@@ -130,7 +128,7 @@ func (o *outbox) flush() error {
 		if o.sent != nil {
 			o.sent.writes.Add(1)
 		}
-		// An error here is the connection's end, and Write reports it too.
+		// This fails only on a closed connection, which Write reports too.
 		_ = o.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
 		if _, err := o.conn.Write(written); err != nil {
 			return err
@@ -138,7 +136,7 @@ func (o *outbox) flush() error {
 	}
 }
 
-// close makes every put fail, now and later. It does not close the connection.
+// close makes all pending and future puts fail. It does not close the connection.
 func (o *outbox) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -147,15 +145,15 @@ func (o *outbox) close() {
 	o.wake()
 }
 
-// wasTaken reports whether a write has begun with the frame that put placed at
-// a position: if not, and the outbox is closed, it was never sent.
+// wasTaken reports whether the frame at a position was passed to a write. If not, and the outbox
+// is closed, it was never sent.
 func (o *outbox) wasTaken(at uint64) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return at < o.taken
 }
 
-// wake lets those that wait for room look again. The caller holds mu.
+// wake wakes the senders that are waiting for space. The caller holds mu.
 func (o *outbox) wake() {
 	if o.room != nil {
 		close(o.room)

@@ -12,27 +12,26 @@ import (
 	"cairn/fsm"
 )
 
-// Pauses between attempts to connect to a node that does not answer. Calls
-// within a pause fail at once.
+// Backoff between attempts to connect to a node. Calls fail immediately during the backoff.
 const (
 	backoffMin = 50 * time.Millisecond
 	backoffMax = time.Second
-	// shortLived is the age below which a connection that breaks counts as a
-	// failed attempt, or a node that accepts and dies would be dialled in a loop.
+	// shortLived is the age below which a broken connection counts as a failed attempt. It
+	// prevents a tight redial loop against a node that accepts and then fails.
 	shortLived = time.Second
 )
 
-// peer is the dialling side's state of one node: at most one connection for
-// calls, opened by the first call that needs it.
+// peer is the dialing side's state for one node: at most one connection for calls, opened on
+// demand.
 type peer struct {
 	link *Link
 	node fsm.NodeID
 
 	mu       sync.Mutex
-	conn     *callConn // open
-	dial     *attempt  // under way
-	failures int       // in a row
-	retry    time.Time // not before
+	conn     *callConn // nil unless connected
+	dial     *attempt  // nil unless dialing
+	failures int       // consecutive
+	retry    time.Time // earliest time of the next attempt
 	cause    error     // of the last failure
 }
 
@@ -43,8 +42,8 @@ type attempt struct {
 	err  error
 }
 
-// connect returns the open connection, or opens it. It waits until ctx ends;
-// the dial itself goes on for whoever comes next.
+// connect returns the open connection, dialing if necessary. If ctx is done first, the dial
+// continues for later calls.
 func (p *peer) connect(ctx context.Context) (*callConn, error) {
 	p.mu.Lock()
 	if c := p.conn; c != nil {
@@ -56,7 +55,7 @@ func (p *peer) connect(ctx context.Context) (*callConn, error) {
 		if wait := time.Until(p.retry); wait > 0 {
 			cause := p.cause
 			p.mu.Unlock()
-			return nil, fmt.Errorf("link: no connection to node %s, next attempt in %v: %w", p.node, wait.Round(time.Millisecond), cause)
+			return nil, fmt.Errorf("transport: no connection to node %s, next attempt in %v: %w", p.node, wait.Round(time.Millisecond), cause)
 		}
 		if !p.link.enter() {
 			p.mu.Unlock()
@@ -75,7 +74,7 @@ func (p *peer) connect(ctx context.Context) (*callConn, error) {
 	}
 }
 
-// run makes an attempt and, if it succeeds, starts the connection.
+// run dials and, on success, starts the connection.
 func (p *peer) run(a *attempt) {
 	defer p.link.wg.Done()
 	start := time.Now()
@@ -104,7 +103,7 @@ func (p *peer) run(a *attempt) {
 	c.start()
 }
 
-// broken is told by a connection that it takes no more calls.
+// broken detaches a failed connection.
 func (p *peer) broken(c *callConn, cause error) {
 	p.mu.Lock()
 	if p.conn == c {
@@ -119,44 +118,43 @@ func (p *peer) broken(c *callConn, cause error) {
 	p.link.conf.Events.Disconnected(p.node, cause)
 }
 
-// failed begins a pause. The caller holds mu.
+// failed starts a backoff. The caller holds mu.
 func (p *peer) failed(cause error) {
 	p.cause = cause
 	p.retry = time.Now().Add(backoff(p.failures, rand.Float64()))
 	p.failures++
 }
 
-// backoff returns the pause after a failure that followed n others: it doubles
-// from backoffMin to backoffMax, and its second half is random (jitter in
-// [0, 1)), so that nodes that lost the same peer do not come back as one.
+// backoff returns the delay after n earlier consecutive failures. It doubles from backoffMin to
+// backoffMax. Its second half is scaled by jitter, in [0, 1), so that nodes that lost the same
+// peer do not redial in step.
 func backoff(n int, jitter float64) time.Duration {
 	pause := backoffMax
-	if n < 10 { // beyond, the shift would be past backoffMax anyway
+	if n < 10 { // avoids overflow; larger shifts exceed backoffMax anyway
 		pause = min(backoffMin<<n, backoffMax)
 	}
 	return pause/2 + time.Duration(jitter*float64(pause/2))
 }
 
-// open dials a node and returns once it has said that it is ready: until then
-// nothing of a request has been sent, and being refused is not yet an unknown
-// outcome. The connection is registered; its owner removes it.
+// open dials a node and waits for its ready frame. No request is sent before that, so a rejection
+// is never an unknown outcome. The caller must remove the connection from the registry.
 func (l *Link) open(ctx context.Context, node fsm.NodeID) (*tls.Conn, *tracked, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	addr, ok := l.conf.Resolve(node)
 	if !ok {
-		return nil, nil, errUnknown
+		return nil, nil, errNoAddress
 	}
 	raw, err := l.conf.Dial(ctx, addr)
 	if err != nil {
 		return nil, nil, fmt.Errorf("dial node %s at %s: %w", node, addr, err)
 	}
-	t, err := l.conns.dialled(raw, node)
+	t, err := l.conns.dialed(raw, node)
 	if err != nil {
 		raw.Close()
 		return nil, nil, err
 	}
-	tc, err := l.greet(ctx, raw, node)
+	tc, err := l.clientHandshake(ctx, raw, node)
 	if err != nil {
 		l.conns.remove(t)
 		return nil, nil, fmt.Errorf("connect to node %s at %s: %w", node, addr, err)
@@ -164,20 +162,20 @@ func (l *Link) open(ctx context.Context, node fsm.NodeID) (*tls.Conn, *tracked, 
 	return tc, t, nil
 }
 
-// greet does the dialling side of the handshake.
-func (l *Link) greet(ctx context.Context, raw net.Conn, node fsm.NodeID) (*tls.Conn, error) {
-	// Asked after the connection was registered, see Drop.
+// clientHandshake performs the dialing side of the handshake.
+func (l *Link) clientHandshake(ctx context.Context, raw net.Conn, node fsm.NodeID) (*tls.Conn, error) {
+	// Checked after the connection is registered; see Drop.
 	if !l.conf.Member(node) {
 		return nil, errNotMember
 	}
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
-	tc := tls.Client(&hangup{Conn: raw}, l.id.clientTLS(node))
+	tc := tls.Client(&strictEOFConn{Conn: raw}, l.id.clientTLS(node))
 	err := tc.Handshake()
 	if err == nil {
 		err = awaitReady(tc)
 	}
 	if !stop() {
-		return nil, ctx.Err() // which closed the connection
+		return nil, ctx.Err() // the connection was closed when ctx ended
 	}
 	return tc, err
 }
@@ -186,7 +184,7 @@ func (l *Link) greet(ctx context.Context, raw net.Conn, node fsm.NodeID) (*tls.C
 func awaitReady(tc *tls.Conn) error {
 	h, err := readHeader(tc, maxErrorBody)
 	if err != nil {
-		return fmt.Errorf("wait to be accepted: %w", err)
+		return fmt.Errorf("wait for the ready frame: %w", err)
 	}
 	switch h.typ {
 	case typeReady:
@@ -199,11 +197,11 @@ func awaitReady(tc *tls.Conn) error {
 		switch remote.Kind {
 		case fsm.Forbidden:
 			return fmt.Errorf("%w (%w)", remote, ErrNotMember)
-		case fsm.NotFound: // without the kind, which callers would take for the handler's
+		case fsm.NotFound: // drop the kind, which callers would attribute to the handler
 			return fmt.Errorf("%s (%w)", remote.Msg, ErrUnlisted)
 		}
 		return remote
 	default:
-		return fmt.Errorf("%w: type %d in place of ready", errFrame, h.typ)
+		return fmt.Errorf("%w: expected ready, got type %d", errFrame, h.typ)
 	}
 }

@@ -8,60 +8,58 @@ import (
 )
 
 const (
-	// maxStrangers is how many accepted connections may be open at once whose
-	// peer has not proved to be a member (joiners stay among them). For the next
-	// one that which came first is closed: refused, members would be kept out by
-	// whoever holds so many open.
-	maxStrangers = 256
-	// maxPerPeer is how many connections one member may have open to this
-	// node: one for calls, the rest streams.
+	// maxUnauthenticated limits inbound connections that have not authenticated as a member,
+	// including joins. Beyond it the oldest is closed. Rejecting the newest instead would let an
+	// attacker lock members out by holding connections open.
+	maxUnauthenticated = 256
+	// maxPerPeer limits the inbound connections from one member: one for calls, the rest for
+	// streams.
 	maxPerPeer = 16
 )
 
-// registry knows every open connection, so that Drop and Close can cut it.
+// registry tracks every open connection, so that Drop and Close can close it.
 //
-// Invariants: strangers is the number of accepted connections without a node,
-// and members[n] that of accepted connections of node n. A registered connection
-// is closed by remove, and by nothing else but Drop and Close.
+// Invariants: unauthenticated is the number of inbound connections without a node, and members[n]
+// is the number of inbound connections from node n.
 type registry struct {
-	mu        sync.Mutex
-	open      map[*tracked]struct{}
-	strangers int
-	members   map[fsm.NodeID]int
-	accepted  uint64 // ever
-	closed    bool
+	mu              sync.Mutex
+	open            map[*tracked]struct{}
+	unauthenticated int
+	members         map[fsm.NodeID]int
+	accepted        uint64 // total so far
+	closed          bool
 }
 
-// tracked is one open connection. Its mutable fields belong to the registry.
+// tracked is one open connection. The registry's mutex guards its mutable fields.
 type tracked struct {
-	raw      net.Conn // below TLS: closing it never waits for the peer
+	raw      net.Conn // below TLS, so closing it never blocks on the peer
 	accepted bool
-	number   uint64     // of those accepted
-	node     fsm.NodeID // empty: not known yet
+	number   uint64     // sequence number among accepted connections
+	node     fsm.NodeID // empty until authenticated
 }
 
 func newRegistry() *registry {
 	return &registry{open: map[*tracked]struct{}{}, members: map[fsm.NodeID]int{}}
 }
 
-// accept registers a connection of a stranger.
+// accept registers an inbound connection as unauthenticated.
 func (r *registry) accept(raw net.Conn) (*tracked, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
 		return nil, errClosed
 	}
-	if r.strangers >= maxStrangers {
+	if r.unauthenticated >= maxUnauthenticated {
 		r.evict()
 	}
 	r.accepted++
 	t := &tracked{raw: raw, accepted: true, number: r.accepted}
 	r.open[t] = struct{}{}
-	r.strangers++
+	r.unauthenticated++
 	return t, nil
 }
 
-// evict closes and forgets the stranger that came first. The caller holds mu.
+// evict closes and removes the oldest unauthenticated connection. The caller holds mu.
 func (r *registry) evict() {
 	var first *tracked
 	for t := range r.open {
@@ -71,11 +69,11 @@ func (r *registry) evict() {
 	}
 	first.raw.Close()
 	delete(r.open, first)
-	r.strangers--
+	r.unauthenticated--
 }
 
-// dialled registers a connection to a node.
-func (r *registry) dialled(raw net.Conn, node fsm.NodeID) (*tracked, error) {
+// dialed registers an outbound connection.
+func (r *registry) dialed(raw net.Conn, node fsm.NodeID) (*tracked, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
@@ -86,23 +84,23 @@ func (r *registry) dialled(raw net.Conn, node fsm.NodeID) (*tracked, error) {
 	return t, nil
 }
 
-// identify records who an accepted connection belongs to.
+// identify records the authenticated node of an inbound connection.
 func (r *registry) identify(t *tracked, node fsm.NodeID) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if _, ok := r.open[t]; !ok {
-		return errStrangers
+		return errTooManyUnauthenticated
 	}
 	if r.members[node] >= maxPerPeer {
 		return errPeerConns
 	}
-	r.strangers--
+	r.unauthenticated--
 	r.members[node]++
 	t.node = node
 	return nil
 }
 
-// remove closes a connection and forgets it. Repeating it is harmless.
+// remove closes and unregisters a connection. It is idempotent.
 func (r *registry) remove(t *tracked) {
 	t.raw.Close()
 	r.mu.Lock()
@@ -114,7 +112,7 @@ func (r *registry) remove(t *tracked) {
 	switch {
 	case !t.accepted:
 	case t.node == "":
-		r.strangers--
+		r.unauthenticated--
 	case r.members[t.node] == 1:
 		delete(r.members, t.node)
 	default:
@@ -122,9 +120,8 @@ func (r *registry) remove(t *tracked) {
 	}
 }
 
-// cut closes every connection of a node, in both directions. Their owners
-// notice and remove them.
-func (r *registry) cut(node fsm.NodeID) {
+// closeNode closes every connection to or from a node. Their owners then remove them.
+func (r *registry) closeNode(node fsm.NodeID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for t := range r.open {
@@ -134,7 +131,7 @@ func (r *registry) cut(node fsm.NodeID) {
 	}
 }
 
-// close closes every connection and refuses new ones.
+// close closes every connection and rejects new ones.
 func (r *registry) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

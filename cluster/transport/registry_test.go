@@ -62,7 +62,7 @@ func (m *registryTwin) Accept(t *rapid.T) {
 
 func (m *registryTwin) Dial(t *rapid.T) {
 	c, n := &nopConn{}, anyNode.Draw(t, "node")
-	if tr, err := m.real.dialled(c, n); (err == nil) == m.closed {
+	if tr, err := m.real.dialed(c, n); (err == nil) == m.closed {
 		t.Fatalf("closed %v, dialled: %v", m.closed, err)
 	} else if err == nil {
 		m.all = append(m.all, &twin{tr, c, false, n})
@@ -94,7 +94,7 @@ func (m *registryTwin) Remove(t *rapid.T) {
 
 func (m *registryTwin) Cut(t *rapid.T) {
 	n := anyNode.Draw(t, "node")
-	m.real.cut(n)
+	m.real.closeNode(n)
 	if open := m.count(func(c *twin) bool { return c.node == n && !c.conn.closed }); open != 0 {
 		t.Fatalf("cut, with %d open", open)
 	}
@@ -110,8 +110,8 @@ func (m *registryTwin) Close(t *rapid.T) {
 // Check holds the registry's invariants against the list.
 func (m *registryTwin) Check(t *rapid.T) {
 	r := m.real
-	if want := m.count(func(c *twin) bool { return c.accepted && c.node == "" }); r.strangers != want {
-		t.Fatalf("%d strangers, want %d", r.strangers, want)
+	if want := m.count(func(c *twin) bool { return c.accepted && c.node == "" }); r.unauthenticated != want {
+		t.Fatalf("%d strangers, want %d", r.unauthenticated, want)
 	}
 	for _, n := range []fsm.NodeID{"a", "b"} {
 		if want := m.count(func(c *twin) bool { return c.accepted && c.node == n }); r.members[n] != want {

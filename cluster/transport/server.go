@@ -14,15 +14,14 @@ import (
 )
 
 const (
-	// maxServed is how many bytes of requests of one connection may be in
-	// handlers at a time; beyond it, or beyond maxCalls, the answer is
-	// Overloaded. A request alone is always let through.
+	// maxServed limits the request bytes in handlers per connection. Beyond it, or beyond
+	// maxCalls, requests are rejected with Overloaded. A single request is always admitted.
 	maxServed = 64 << 20
-	// maxPooled is the capacity up to which a request's buffer is used again.
+	// maxPooled is the largest request buffer that is reused.
 	maxPooled = 64 << 10
 )
 
-// accept sees an accepted connection through to its end.
+// accept serves an inbound connection until it closes.
 func (l *Link) accept(raw net.Conn) {
 	remote := raw.RemoteAddr().String()
 	t, err := l.conns.accept(raw)
@@ -33,7 +32,7 @@ func (l *Link) accept(raw net.Conn) {
 	}
 	defer l.conns.remove(t)
 	raw.SetDeadline(time.Now().Add(handshakeTimeout))
-	tc := tls.Server(&hangup{Conn: raw}, l.serverTLS)
+	tc := tls.Server(&strictEOFConn{Conn: raw}, l.serverTLS)
 	if err := tc.Handshake(); err != nil {
 		l.conf.Events.Rejected(remote, fmt.Errorf("handshake: %w", err))
 		return
@@ -43,7 +42,7 @@ func (l *Link) accept(raw net.Conn) {
 		l.serveJoin(tc, remote)
 		return
 	}
-	// The handshake has verified this certificate, so its name is the peer's.
+	// The handshake has verified this certificate.
 	from, err := nodeOf(cs.PeerCertificates[0], l.id.cluster)
 	if err == nil {
 		err = l.admit(t, tc, from)
@@ -56,11 +55,11 @@ func (l *Link) accept(raw net.Conn) {
 	l.conf.Events.InboundClosed(from)
 }
 
-// admit tells a peer that proved its name whether it is welcome. A refusal
-// carries its reason: the peer has sent nothing yet, and waits for this frame.
+// admit sends the ready frame to an authenticated peer, or an error frame with the reason for
+// rejecting it.
 func (l *Link) admit(t *tracked, tc *tls.Conn, from fsm.NodeID) error {
 	err := l.conns.identify(t, from)
-	// Asked after the connection was registered as the node's, see Drop.
+	// Checked after the connection is registered under the node; see Drop.
 	if err == nil && !l.conf.Member(from) {
 		err = l.conf.Reject(from)
 	}
@@ -72,41 +71,40 @@ func (l *Link) admit(t *tracked, tc *tls.Conn, from fsm.NodeID) error {
 	return err
 }
 
-// serve reads the first frame, which decides what the connection is for.
+// serve reads the first frame, which selects between a stream and calls.
 func (l *Link) serve(tc *tls.Conn, from fsm.NodeID) {
-	tc.SetDeadline(time.Now().Add(serverPatience * beat))
+	tc.SetDeadline(time.Now().Add(serverIdleTicks * keepaliveTick))
 	h, err := readHeader(tc, MaxBody)
 	if err != nil {
-		return // the peer has gone, or has nothing to say
+		return // the peer disconnected or sent nothing
 	}
 	tc.SetDeadline(time.Time{})
 	if h.typ == typeStream {
-		defer tc.Close() // says goodbye, where the registry only hangs up
+		defer tc.Close() // sends close_notify, which the registry does not
 		l.conf.HandleStream(from, h.kind, h.group, tc)
 		return
 	}
 	newServerConn(l, tc, from).run(h)
 }
 
-// serverConn is the accepting end of a connection for calls. One goroutine
-// reads, each request has its own, and whichever of them finds the outbox idle
-// writes.
+// serverConn is the accepting end of a connection for calls. One goroutine reads, each request has
+// its own, and the handler that finds the outbox idle flushes it.
 type serverConn struct {
-	link  *Link
-	tls   *tls.Conn
-	from  fsm.NodeID
-	out   outbox
-	heard pulse
+	link      *Link
+	tls       *tls.Conn
+	from      fsm.NodeID
+	out       outbox
+	keepalive keepalive
 
-	ctx context.Context // of every request; ends with the connection
+	ctx context.Context // parent of the requests' contexts; canceled when the connection closes
 	end context.CancelFunc
 
 	mu      sync.Mutex
 	serving map[uint64]context.CancelFunc // by request id
-	bytes   int                           // of their bodies
+	bytes   int                           // total size of their bodies
 }
 
-// request is one that is being served. Its body returns to the pool.
+// request is a request being served. Its body is pooled.
 type request struct {
 	header
 	body *[]byte
@@ -118,16 +116,15 @@ func newServerConn(l *Link, tc *tls.Conn, from fsm.NodeID) *serverConn {
 	return s
 }
 
-// run serves until the connection fails. h is the header of the first frame.
-// When it returns, handlers may still be running: their context has ended, and
-// Close waits for them.
+// run serves until the connection fails. h is the header of the first frame. Handlers may still be
+// running when it returns; they are canceled, and Close waits for them.
 func (s *serverConn) run(h header) {
 	defer s.fail()
 	s.link.wg.Go(func() {
-		s.heard.watch(s.ctx.Done(), serverPatience, func() {})
+		s.keepalive.watch(s.ctx.Done(), serverIdleTicks, func() {})
 		s.fail()
 	})
-	r := bufio.NewReaderSize(s.heard.reader(s.tls), readBuffer)
+	r := bufio.NewReaderSize(s.keepalive.reader(s.tls), readBuffer)
 	for {
 		if err := s.receive(r, h); err != nil {
 			return
@@ -139,16 +136,15 @@ func (s *serverConn) run(h header) {
 	}
 }
 
-// fail ends the connection: the reader and the flusher find it closed, and the
-// handlers' contexts end, in this order: what a handler says because its context
-// ended must not go out as an answer.
+// fail closes the connection and then cancels the handlers. In this order, a handler's
+// cancellation error cannot be sent as a response.
 func (s *serverConn) fail() {
 	s.out.close()
-	s.tls.NetConn().Close() // without TLS's goodbye, which can wait for the peer
+	s.tls.NetConn().Close() // skips close_notify, which can block on the peer
 	s.end()
 }
 
-// receive handles one frame. An error ends the connection.
+// receive handles one frame. An error closes the connection.
 func (s *serverConn) receive(r io.Reader, h header) error {
 	switch h.typ {
 	case typeRequest:
@@ -159,7 +155,7 @@ func (s *serverConn) receive(r io.Reader, h header) error {
 	case typePing:
 		return s.control(header{typ: typePong}, nil)
 	default:
-		return fmt.Errorf("%w: type %d from the dialling side", errFrame, h.typ)
+		return fmt.Errorf("%w: type %d from the dialing side", errFrame, h.typ)
 	}
 }
 
@@ -173,8 +169,8 @@ func (s *serverConn) request(r io.Reader, h header) error {
 	if err := s.begin(h, cancel); err != nil {
 		cancel()
 		putBody(req.body)
-		if refusal, ok := err.(*fsm.Error); ok {
-			return s.control(header{typ: typeError, id: h.id}, encodeError(refusal))
+		if rejection, ok := err.(*fsm.Error); ok {
+			return s.control(header{typ: typeError, id: h.id}, encodeError(rejection))
 		}
 		return err
 	}
@@ -182,7 +178,8 @@ func (s *serverConn) request(r io.Reader, h header) error {
 	return nil
 }
 
-// context is a request's: its deadline is the caller's, less the way here.
+// context returns a request's context. Its timeout is the caller's remaining time when the request
+// was queued.
 func (s *serverConn) context(deadline uint32) (context.Context, context.CancelFunc) {
 	if deadline == 0 {
 		return context.WithCancel(s.ctx)
@@ -190,28 +187,28 @@ func (s *serverConn) context(deadline uint32) (context.Context, context.CancelFu
 	return context.WithTimeout(s.ctx, time.Duration(deadline)*time.Millisecond)
 }
 
-// handle runs the handler and answers.
+// handle runs the handler and sends the response.
 func (s *serverConn) handle(ctx context.Context, cancel context.CancelFunc, req *request) {
 	out, err := s.link.conf.Handle(ctx, s.from, req.kind, req.group, *req.body)
 	putBody(req.body)
 	s.finish(req.header)
-	answer := header{typ: typeResponse, id: req.id}
+	resp := header{typ: typeResponse, id: req.id}
 	if err == nil && len(out) > MaxBody {
-		err = fsm.Errorf(fsm.TooLarge, "an answer between nodes of %d bytes is over the limit of %d", len(out), MaxBody)
+		err = fsm.Errorf(fsm.TooLarge, "a response between nodes of %d bytes is over the limit of %d", len(out), MaxBody)
 	}
 	if err != nil {
-		answer.typ, out = typeError, encodeError(err)
+		resp.typ, out = typeError, encodeError(err)
 	}
-	// Waits while the peer reads too slowly, as long as the call has time; if the peer
-	// stops, a write fails, and with it this connection and its context.
-	_, first, err := s.out.put(ctx, answer, out)
+	// This blocks on a slow reader until the call's deadline. If the peer stops reading, a write
+	// times out and closes the connection, which cancels ctx.
+	_, first, err := s.out.put(ctx, resp, out)
 	cancel()
 	if err == nil && first {
 		s.flush()
 	}
 }
 
-// begin counts a request in. The error is an *fsm.Error if it is refused.
+// begin registers a request. It returns an *fsm.Error if a limit rejects it.
 func (s *serverConn) begin(h header, cancel context.CancelFunc) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -220,7 +217,7 @@ func (s *serverConn) begin(h header, cancel context.CancelFunc) error {
 	}
 	n := len(s.serving)
 	if n >= maxCalls || n > 0 && s.bytes+h.size > maxServed {
-		return &fsm.Error{Kind: fsm.Overloaded, Msg: "this node is serving too many requests of the node that asked: try again"}
+		return &fsm.Error{Kind: fsm.Overloaded, Msg: "too many requests from the calling node are in flight: try again"}
 	}
 	s.serving[h.id] = cancel
 	s.bytes += h.size
@@ -234,7 +231,7 @@ func (s *serverConn) finish(h header) {
 	s.bytes -= h.size
 }
 
-// cancel ends a request's context. It may have been answered by now.
+// cancel cancels a request, if it is still being served.
 func (s *serverConn) cancel(id uint64) {
 	s.mu.Lock()
 	cancel := s.serving[id]
@@ -244,8 +241,8 @@ func (s *serverConn) cancel(id uint64) {
 	}
 }
 
-// control sends a frame from the reading goroutine, which must not be the one
-// that writes: a peer that reads slowly would keep us from reading.
+// control queues a frame from the reading goroutine. It flushes in another goroutine, so that a
+// slow peer cannot block reading.
 func (s *serverConn) control(h header, body []byte) error {
 	first, err := s.out.putControl(h, body)
 	if err == nil && first {
@@ -260,7 +257,7 @@ func (s *serverConn) flush() {
 	}
 }
 
-// bodies are the buffers of small requests.
+// bodies pools the buffers of small requests.
 var bodies = sync.Pool{New: func() any { return new([]byte) }}
 
 func getBody(size int) *[]byte {

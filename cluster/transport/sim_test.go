@@ -35,10 +35,10 @@ func TestSilence(t *testing.T) {
 		n.hole.Store(true)
 		start := time.Now()
 		err := ask(t, a, "b")
-		if took := time.Since(start); !errors.Is(err, ErrLost) || took > (callerPatience+1)*beat || took < (callerPatience-1)*beat {
-			t.Errorf("after %v: %v, want ErrLost after about %v", took, err, callerPatience*beat)
+		if took := time.Since(start); !errors.Is(err, ErrLost) || took > (callerIdleTicks+1)*keepaliveTick || took < (callerIdleTicks-1)*keepaliveTick {
+			t.Errorf("after %v: %v, want ErrLost after about %v", took, err, callerIdleTicks*keepaliveTick)
 		}
-		if !errors.Is(cause, errSilent) {
+		if !errors.Is(cause, errKeepalive) {
 			t.Errorf("Disconnected for %v", cause)
 		}
 		n.hole.Store(false)
@@ -70,7 +70,7 @@ func TestIdle(t *testing.T) {
 			t.Errorf("%d connections, %d lost, want one that stays", connected.Load(), lost.Load())
 		}
 		n.hole.Store(true)
-		time.Sleep((serverPatience + 1) * beat)
+		time.Sleep((serverIdleTicks + 1) * keepaliveTick)
 		synctest.Wait()
 		if lost.Load() != 1 || openConns(a) != 0 || openConns(b) != 0 {
 			t.Errorf("lost %d, open %d and %d: a dead connection is kept", lost.Load(), openConns(a), openConns(b))
@@ -235,13 +235,13 @@ func TestStalledNode(t *testing.T) {
 		if got := <-hurried; !errors.Is(got.err, ErrLost) || got.took != time.Second {
 			t.Errorf("a caller with a second: %v after %v", got.err, got.took)
 		}
-		if got := <-written; !errors.Is(got.err, ErrLost) || got.took > (callerPatience+1)*beat {
+		if got := <-written; !errors.Is(got.err, ErrLost) || got.took > (callerIdleTicks+1)*keepaliveTick {
 			t.Errorf("being written: %v after %v, want ErrLost", got.err, got.took)
 		}
 		if got := <-behind; !errors.Is(got.err, ErrUnsent) {
 			t.Errorf("behind it: %v, want ErrUnsent", got.err)
 		}
-		if got := <-waiting; !errors.Is(got.err, ErrUnsent) || got.took > (callerPatience+1)*beat {
+		if got := <-waiting; !errors.Is(got.err, ErrUnsent) || got.took > (callerIdleTicks+1)*keepaliveTick {
 			t.Errorf("waiting for room: %v after %v, want ErrUnsent", got.err, got.took)
 		}
 	})
@@ -321,11 +321,11 @@ func TestHandshakeTimeout(t *testing.T) {
 		b := r.start("b", func(c *Config) { c.Events.Rejected = func(string, error) { refused.Add(1) } })
 		start := time.Now()
 		var raws []net.Conn
-		for range maxStrangers {
+		for range maxUnauthenticated {
 			raws = append(raws, must(r.net.dial(t.Context(), "b")))
 			synctest.Wait() // b takes them in this order
 		}
-		if n := openConns(b); n != maxStrangers || refused.Load() != 0 {
+		if n := openConns(b); n != maxUnauthenticated || refused.Load() != 0 {
 			t.Errorf("%d open, %d refused", n, refused.Load())
 		}
 		extra := must(r.net.dial(t.Context(), "b"))

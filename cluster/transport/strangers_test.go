@@ -13,18 +13,18 @@ func TestStrangersKeepNobodyOut(t *testing.T) {
 		r := newRig(t, newMemNet())
 		b := r.start("b", nil)
 		var raws []net.Conn
-		for range maxStrangers {
+		for range maxUnauthenticated {
 			raws = append(raws, must(r.net.dial(t.Context(), "b")))
 		}
 		synctest.Wait()
 		if err := ask(t, r.start("a", nil), "b"); err != nil {
-			t.Errorf("a member beside %d silent strangers: %v", maxStrangers, err)
+			t.Errorf("a member beside %d silent strangers: %v", maxUnauthenticated, err)
 		}
-		for range 10 * maxStrangers {
+		for range 10 * maxUnauthenticated {
 			raws = append(raws, must(r.net.dial(t.Context(), "b")))
 		}
 		synctest.Wait()
-		if n := openConns(b); n > maxStrangers+1 {
+		if n := openConns(b); n > maxUnauthenticated+1 {
 			t.Errorf("%d connections open", n)
 		}
 		for _, c := range raws {

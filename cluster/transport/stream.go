@@ -10,11 +10,12 @@ import (
 	"cairn/fsm"
 )
 
-// Stream opens a dedicated connection to a node, for what does not fit a call
-// (snapshots): the node's HandleStream gets the other end, with kind and group.
-// ctx bounds the opening only. The caller closes the stream, which has the
-// methods of *tls.Conn (CloseWrite among them); Drop and Close cut it. Deadlines
-// on it are the caller's affair. Errors are ErrUnsent: the stream was not opened.
+// Stream opens a dedicated connection to a node for bulk data, such as a snapshot. The node's
+// HandleStream receives the other end, with kind and group. ctx bounds only the opening, and all
+// errors wrap ErrUnsent.
+//
+// The caller sets deadlines on the stream and closes it; Drop and Close also close it. It has the
+// methods of *tls.Conn, including CloseWrite.
 func (l *Link) Stream(ctx context.Context, node fsm.NodeID, kind uint8, group uint32) (net.Conn, error) {
 	if !l.enter() {
 		return nil, unsent(errClosed)
@@ -37,32 +38,32 @@ func (l *Link) Stream(ctx context.Context, node fsm.NodeID, kind uint8, group ui
 	return &stream{Conn: tc, registry: l.conns, track: t}, nil
 }
 
-// hangup is a connection below TLS whose end is not io.EOF. crypto/tls takes an
-// end between two records for a proper one; but only a close_notify proves that
-// nothing is missing, and anybody on the way can send a FIN. Of who said nothing at all
-// nothing is missing: somebody looked whether there is a port.
-type hangup struct {
+// strictEOFConn sits below TLS and turns io.EOF into errTruncated. crypto/tls treats an EOF
+// between two records as a clean close, but an on-path attacker can send a FIN; only close_notify
+// proves that nothing is missing. An EOF before the first byte stays io.EOF, since it is only a
+// port probe.
+type strictEOFConn struct {
 	net.Conn
-	heard bool
+	received bool
 }
 
-func (c *hangup) Read(b []byte) (int, error) {
+func (c *strictEOFConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.heard = c.heard || n > 0
-	if err == io.EOF && c.heard {
-		err = errHangup
+	c.received = c.received || n > 0
+	if err == io.EOF && c.received {
+		err = errTruncated
 	}
 	return n, err
 }
 
-// stream is a dialled stream, which leaves the registry when it is closed.
+// stream is an outbound stream, which unregisters itself on Close.
 type stream struct {
 	*tls.Conn
 	registry *registry
 	track    *tracked
 }
 
-// Close says goodbye, so that the other end reads io.EOF, and closes.
+// Close sends close_notify, so that the peer reads io.EOF, and closes the connection.
 func (s *stream) Close() error {
 	err := s.Conn.Close()
 	s.registry.remove(s.track)

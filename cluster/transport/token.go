@@ -8,17 +8,17 @@ import (
 	"cairn/fsm"
 )
 
-// A join token is cairn_j_<id>.<fingerprint>.<secret>: the id under which the
-// controller knows it, the fingerprint of the cluster's CA (so that the joiner
-// knows whom it talks to before it sends anything), and 256 random bits.
+// A join token has the form cairn_j_<id>.<fingerprint>.<secret>. The id identifies it in the
+// controller, the CA fingerprint lets the joining node authenticate the cluster before sending
+// anything, and the secret is 256 random bits.
 const (
 	joinPrefix  = "cairn_j_"
 	secretBytes = 32
 )
 
-// NewJoinToken makes a join token with a fresh secret. The id is an id of the
-// API without '.', the fingerprint one that [Fingerprint] made; otherwise
-// Invalid. The cluster keeps only [HashToken] of it.
+// NewJoinToken returns a join token with a new secret. It returns Invalid unless id is a valid API
+// id without '.' and fingerprint is a result of [Fingerprint]. The cluster stores only the token's
+// [HashToken].
 func NewJoinToken(id, fingerprint string) (string, error) {
 	secret := make([]byte, secretBytes)
 	rand.Read(secret) // never fails
@@ -29,27 +29,26 @@ func NewJoinToken(id, fingerprint string) (string, error) {
 	return token, nil
 }
 
-// ParseJoinToken splits a join token. Its error is Invalid and never contains
-// any of the token, which may be a real one with a character missing.
+// ParseJoinToken splits a join token. Its error is Invalid and never quotes the input, which may
+// be a real token with a typo.
 func ParseJoinToken(token string) (id, fingerprint string, err error) {
 	rest, ok := strings.CutPrefix(token, joinPrefix)
 	parts := strings.Split(rest, ".")
 	if !ok || len(parts) != 3 {
-		return "", "", fsm.Errorf(fsm.Invalid, "a join token looks like %s<id>.<fingerprint>.<secret>: copy it whole", joinPrefix)
+		return "", "", fsm.Errorf(fsm.Invalid, "a join token has the form %s<id>.<fingerprint>.<secret>: check that it was copied completely", joinPrefix)
 	}
 	id, fingerprint = parts[0], parts[1]
 	if !fsm.ValidID(id) || !isText(fingerprint, fingerprintBytes) || !isText(parts[2], secretBytes) {
-		return "", "", fsm.Errorf(fsm.Invalid, "a part of the join token is damaged or missing: copy it whole")
+		return "", "", fsm.Errorf(fsm.Invalid, "the join token is malformed: check that it was copied completely")
 	}
 	return id, fingerprint, nil
 }
 
-// HashToken returns what the cluster stores and looks up in place of a token:
-// the SHA-256 of the whole string. A slow hash would add nothing to a secret of
-// 256 random bits.
+// HashToken returns the SHA-256 of a token, which the cluster stores in its place. A slow hash is
+// unnecessary for a secret of 256 random bits.
 func HashToken(token string) [sha256.Size]byte { return sha256.Sum256([]byte(token)) }
 
-// isText reports whether s is the one encoding of n bytes.
+// isText reports whether s is the canonical encoding of n bytes.
 func isText(s string, n int) bool {
 	b, err := text.DecodeString(s)
 	return err == nil && len(b) == n && text.EncodeToString(b) == s

@@ -1,0 +1,28 @@
+package placement
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// ReusableReplicas returns, for the nodes that a change adds to a row, the replicas that those
+// nodes still have as live members of the group from an earlier assignment. Reusing one avoids a
+// copy. Under a new name the old replica would have to be removed first, and the group would lack
+// a voter until the copy completes.
+func ReusableReplicas(row controller.Partition, c controller.TargetChange, members []Member) (reusable []fsm.Replica) {
+	for _, w := range c.Target {
+		if row.HasTarget(w.Node) {
+			continue
+		}
+		var newest fsm.Replica
+		for _, m := range members {
+			if m.Replica.Node == w.Node && m.Alive && !row.Fenced(m.Replica) && m.Replica.Incarnation > newest.Incarnation {
+				newest = m.Replica
+			}
+		}
+		if !newest.IsZero() {
+			reusable = append(reusable, newest)
+		}
+	}
+	return reusable
+}
