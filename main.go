@@ -151,7 +151,7 @@ func serve(told context.Context, conf cli.ServeConfig) error {
 	metrics.Watch(node)
 
 	api, conns := apiServer(conf, httpapi.Config{
-		Cluster: httpapi.Node{Node: node}, Logger: log, Registry: registry, Refused: metrics.Events.Refused, Tracer: tracer,
+		Cluster: httpapi.Node{Node: node}, Logger: log, Registry: registry, Rejected: metrics.Events.Refused, Tracer: tracer,
 	})
 	go serveClients(api, web, fail)
 	debugAddr, stopBeside, err := serveBeside(conf, recent, registry)
@@ -231,7 +231,7 @@ func apiServer(conf cli.ServeConfig, api httpapi.Config) (*http.Server, *httpapi
 	stopping, stop := context.WithCancel(context.Background())
 	api.Stopping = stopping
 	api.Version, api.HideMetrics = conf.Version, conf.Metrics != ""
-	api.Limits = httpapi.Limits{Team: conf.TeamRate, Hunt: conf.HuntRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Proxies: conf.Proxies}
+	api.Limits = httpapi.Limits{Team: conf.TeamRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Proxies: conf.Proxies}
 	s := httpapi.Server(conf.HTTP, httpapi.New(api))
 	s.RegisterOnShutdown(stop)
 	conns := httpapi.NewConns(api.Registry, connections(conf.Connections))

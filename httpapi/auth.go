@@ -28,7 +28,6 @@ var (
 //
 //	RateLimited      more than its Limits were sent with the token, or without
 //	Unauthenticated  a token was sent and is not valid; or none, and one is needed
-//	RateLimited      the teams of the token's hunt have sent more than its Limits together
 //	Forbidden        the token is valid and not for this, whether it exists or not
 //	NotFound         the token would allow it, but there is no such hunt
 //
@@ -47,9 +46,6 @@ func (a *api) authorize(c *call) error {
 		return err
 	}
 	if err != nil {
-		return err
-	}
-	if err := a.limits.share(c); err != nil {
 		return err
 	}
 	c.hunt.ID = fsm.HuntID(chi.URLParam(c.r, "hunt"))

@@ -148,7 +148,7 @@ func (t *submissionTask) run(ctx context.Context) {
 
 func (t *submissionTask) append(b []byte) []byte {
 	if t.err != nil {
-		return appendJSON(b, rest.BatchError{Key: t.in.Key, Error: *t.api.problemOf(t.call, t.err)})
+		return appendJSON(b, rest.BatchError{Key: t.in.Key, Error: *t.call.problem(t.err)})
 	}
 	out := restSubmission(t.out)
 	return rest.AppendSubmission(b, &out)
@@ -225,7 +225,7 @@ func (t *teamTask) renewToken(ctx context.Context) error {
 
 func (t *teamTask) append(b []byte) []byte {
 	if t.err != nil {
-		return appendJSON(b, rest.TeamLine{Error: t.api.problemOf(t.call, t.err)})
+		return appendJSON(b, rest.TeamLine{Error: t.call.problem(t.err)})
 	}
 	status := "exists"
 	if t.created {

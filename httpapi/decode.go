@@ -51,9 +51,9 @@ func (c *call) withBody(use func([]byte) error) error {
 		_ = rc.SetReadDeadline(c.began.Add(readTimeout)) // an error leaves the server's own
 		defer func() { _ = rc.SetReadDeadline(c.began.Add(c.budget + readTimeout)) }()
 	}
-	err := c.lend(func() error {
+	err := c.withoutSlot(func() error {
 		if _, err := buf.ReadFrom(http.MaxBytesReader(c.w, c.r.Body, limit)); err != nil {
-			c.judged = true // it is no failure of the cluster
+			c.counted = true // it is no failure of the cluster
 			return bodyError(err, limit)
 		}
 		c.w.unread = false

@@ -332,7 +332,7 @@ func (a *api) huntsPage(c *call, all []controller.Hunt, documents Documents, siz
 			return nil, fsm.Errorf(fsm.Unavailable, "the hunts could not all be read in time; ask again")
 		}
 		if err != nil { // one bad hunt must not hide the others
-			a.log(c).Error("a hunt cannot be read and is not listed", "error", err)
+			c.log().Error("a hunt cannot be read and is not listed", "error", err)
 			continue
 		}
 		if !view.Public && (c.who == nil || !allowed(readHunt, c.who, view.ID, "")) {

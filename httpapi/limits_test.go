@@ -19,7 +19,7 @@ func TestRateLimits(t *testing.T) {
 		var refused atomic.Int64
 		s := newServer(t, func(c *httpapi.Config) {
 			c.Limits = httpapi.Limits{Team: 2, Address: 1}
-			c.Refused = func(reason string) {
+			c.Rejected = func(reason string) {
 				if reason != "rate" {
 					t.Errorf("refused for %q", reason)
 				}

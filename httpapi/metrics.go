@@ -74,8 +74,8 @@ func newMetrics(reg prometheus.Registerer, table []route) *metrics {
 	return m
 }
 
-// statusGone is what proxies call the answer to a client that has gone.
-const statusGone = 499
+// statusClientClosed is what proxies call the answer to a client that has gone.
+const statusClientClosed = 499
 
 // requestObserver returns what measures the requests of a row. An answer that
 // was never written is one that the client gave up on.
@@ -89,7 +89,7 @@ func (m *metrics) requestObserver(rt *route) func(status int, took time.Duration
 		o := usual
 		if status != http.StatusOK {
 			if status == 0 {
-				status = statusGone
+				status = statusClientClosed
 			}
 			o = m.requests.WithLabelValues(method, rt.path, strconv.Itoa(status))
 		}
@@ -120,11 +120,11 @@ func (m *metrics) submitted(c *call, s *partition.Submission, err error, took ti
 	m.submissions[outcome].Observe(took.Seconds())
 }
 
-// unjudged counts a submission that the cluster failed before it could judge it: there was
+// failedEarly counts a submission that the cluster failed before it could judge it: there was
 // no room, or nobody could tell whose token it is. What was the sender's mistake until then
 // is not counted.
-func (m *metrics) unjudged(c *call, err error) {
-	if o := outcomeOf(err); c.route.access == submit && !c.judged && o != outcomeRefused {
+func (m *metrics) failedEarly(c *call, err error) {
+	if o := outcomeOf(err); c.route.access == submit && !c.counted && o != outcomeRefused {
 		m.submitted(c, nil, err, time.Since(c.began))
 	}
 }

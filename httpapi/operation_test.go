@@ -60,7 +60,7 @@ func TestPanicIsAnAnswer(t *testing.T) {
 func TestTooManyRequests(t *testing.T) {
 	var refused []string
 	s := newServer(t, func(c *httpapi.Config) {
-		c.MaxRequests, c.MaxStreams, c.Refused = 1, 1, func(reason string) { refused = append(refused, reason) }
+		c.MaxRequests, c.MaxStreams, c.Rejected = 1, 1, func(reason string) { refused = append(refused, reason) }
 	})
 	s.withMaze(t)
 	inside, release := make(chan struct{}), make(chan struct{})

@@ -119,25 +119,25 @@ func fieldErrors(err error) []rest.FieldError {
 	return out
 }
 
-// problemOf is the body for what a request, or a line of its stream, failed with. What went wrong
+// problem is the body for what a request, or a line of its stream, failed with. What went wrong
 // inside is logged under the request's id.
-func (a *api) problemOf(c *call, err error) *rest.Problem {
+func (c *call) problem(err error) *rest.Problem {
 	if e, ok := errors.AsType[*fsm.Error](err); ok && e.Kind == fsm.Overloaded && e.After == 0 {
 		err = admission.Reject(e.Msg)
 	}
 	if fsm.KindOf(err) == fsm.Internal {
-		a.log(c).Error("request failed", "error", err)
+		c.log().Error("request failed", "error", err)
 	}
 	return problem(err)
 }
 
 // writeError is the only place where an error becomes a response.
-func (a *api) writeError(c *call, err error) {
+func (c *call) writeError(err error) {
 	if c.route.method == http.MethodGet && fsm.KindOf(err) == fsm.OutcomeUnknown {
 		// A read changes nothing, so nothing is unknown about it.
 		err = fsm.Errorf(fsm.Unavailable, "no answer in time; try again")
 	}
-	p := a.problemOf(c, err)
+	p := c.problem(err)
 	switch fsm.KindOf(err) {
 	case fsm.Overloaded, fsm.RateLimited, fsm.Unavailable, fsm.NotLeader, fsm.Stale:
 		if c.r.Header.Get(keyHeader) != "" { // refused before anybody looked for it

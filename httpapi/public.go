@@ -74,7 +74,7 @@ func (a *api) getDocsFile(c *call) error {
 	case ".js":
 		return c.writeDocs(name, "text/javascript; charset=utf-8")
 	}
-	return a.noRoute(c)
+	return noRoute(a, c)
 }
 
 func (c *call) writeDocs(name, media string) error {

@@ -23,7 +23,7 @@ const (
 // at most one successful fetch per key every recentAge, however many requests
 // arrive, so keys must not contain anything that a client can choose freely.
 type recent[K comparable, V any] struct {
-	rejected func(reason string) // see Config.Refused
+	rejected func(reason string) // see Config.Rejected
 
 	mu       sync.Mutex
 	latest   map[K]*fetched[V] // entries are removed after recentAge

@@ -128,7 +128,7 @@ func (a *api) invite(c *call, doc *hunt.Document, code string) (refund func(), r
 	case !doc.OpenRegistration:
 		return nil, errNoToken
 	}
-	refund, err := a.limits.enrol(c)
+	refund, err := a.limits.register(c)
 	if err == nil && !doc.AcceptsCode(code) {
 		err = errRegistrationCode
 	}

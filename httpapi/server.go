@@ -66,10 +66,10 @@ type Config struct {
 	Window int
 	// Limits bound how much one client may send. Default: none do.
 	Limits Limits
-	// Refused is told of each request that was refused before anything was done for it:
+	// Rejected is told of each request that was refused before anything was done for it:
 	// by Limits, with "rate", or because there are too many, with "queue_full". Default:
 	// nobody is.
-	Refused func(reason string)
+	Rejected func(reason string)
 	// Stopping ends when the server stops: streams end then, with a line that says so.
 	// Default: never.
 	Stopping context.Context
@@ -92,7 +92,7 @@ func (c Config) WithDefaults() Config {
 		c.Version = "dev"
 	}
 	if c.MaxRequests == 0 {
-		c.MaxRequests = 4096
+		c.MaxRequests = 8192
 	}
 	if c.MaxStreams == 0 {
 		c.MaxStreams = 64
@@ -106,8 +106,8 @@ func (c Config) WithDefaults() Config {
 	if c.Stopping == nil {
 		c.Stopping = context.Background()
 	}
-	if c.Refused == nil {
-		c.Refused = func(string) {}
+	if c.Rejected == nil {
+		c.Rejected = func(string) {}
 	}
 	return c
 }
@@ -119,7 +119,7 @@ func (c Config) Validate() error {
 		return errors.New("httpapi: a Cluster is required")
 	case c.MaxRequests < 1 || c.MaxStreams < 1 || c.MaxUploads < 1 || c.Window < 1:
 		return errors.New("httpapi: MaxRequests, MaxStreams, MaxUploads and Window must be positive")
-	case max(c.Limits.Team, c.Limits.Hunt, c.Limits.Staff, c.Limits.Address) > MaxRate:
+	case max(c.Limits.Team, c.Limits.Staff, c.Limits.Address) > MaxRate:
 		return fmt.Errorf("httpapi: a limit is at most %d requests a second", MaxRate)
 	}
 	return nil
@@ -132,14 +132,17 @@ type api struct {
 	hunts      *hunts
 	boards     *recent[boardKey, *board]
 	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
-	limits     limits
-	asked      *rateLimit // of requests that are followed because they say so
-	slow       slowLog
-	gates      *gates
-	requestID  requestIDs
+	limits     *rateLimits
 	openAPI    func() []byte // made at the first request for it
 	scrape     http.Handler  // the metrics
-	router     chi.Routes
+}
+
+func (a *api) handle(c *call) error {
+	err := c.route.handle(a, c)
+	if c.info != nil && !c.route.fresh {
+		err = a.lookAgain(c.ctx, c.hunt, err)
+	}
+	return err
 }
 
 // New returns the handler of every route. It panics if cfg is not valid, which
@@ -154,23 +157,20 @@ func New(cfg Config) http.Handler {
 		Config:     cfg,
 		metrics:    newMetrics(cfg.Registry, table),
 		hunts:      newHunts(),
-		boards:     newRecent[boardKey, *board](cfg.Refused),
-		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](cfg.Refused),
-		limits:     newLimits(cfg.Limits, cfg.Refused),
-		asked:      newRateLimit("traces", maxAsked),
-		gates:      newGates(cfg),
-		requestID:  newRequestIDs(),
+		boards:     newRecent[boardKey, *board](cfg.Rejected),
+		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](cfg.Rejected),
+		limits:     newRateLimits(cfg.Limits, cfg.Rejected),
 		openAPI:    sync.OnceValue(func() []byte { return openAPI(table, cfg.Version) }),
 		scrape:     Metrics(cfg.Registry),
 	}
+	p := newPipeline(cfg, a.metrics)
 	r := chi.NewRouter()
 	r.Use(middleware.GetHead)
 	for i := range table {
-		r.Method(table[i].method, table[i].path, a.serve(&table[i]))
+		r.Method(table[i].method, table[i].path, p.serve(&table[i], a))
 	}
-	r.NotFound(a.serve(&route{path: "other", access: open, handle: (*api).noRoute}))
-	r.MethodNotAllowed(a.serve(&route{path: "other", access: open, handle: (*api).noMethod}))
-	a.router = r
+	r.NotFound(p.serve(&route{path: "other", access: open, handle: noRoute}, a))
+	r.MethodNotAllowed(p.serve(&route{path: "other", access: open, handle: noMethod(r)}, a))
 	return r
 }
 

@@ -123,10 +123,10 @@ func (s *stream) receive(c *call) (body io.Reader, release func(), err error) {
 	var buf bytes.Buffer
 	in := &deadlineReader{s, c.r.Body, time.Now()}
 	if _, err = io.CopyN(&buf, in, bufferedShare+1); err == nil {
-		if err := c.gates.batches.enter(); err != nil {
+		if err := c.slots.batches.acquire(s.ctx); err != nil {
 			return nil, release, err
 		}
-		release = c.gates.batches.leave
+		release = c.slots.batches.release
 		if _, err = io.CopyN(&buf, in, MaxBatch-bufferedShare); err == nil {
 			return nil, release, errBatchTooLarge
 		}

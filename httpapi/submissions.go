@@ -53,7 +53,7 @@ func (a *api) postSubmission(c *call) error {
 	begin := time.Now() // how long its body took says nothing of the cluster
 	s, err := a.Cluster.Submit(c.ctx, in)
 	a.metrics.submitted(c, s, err, time.Since(begin))
-	c.judged = true
+	c.counted = true
 	if err != nil {
 		return err
 	}

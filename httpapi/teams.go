@@ -270,7 +270,7 @@ func (a *api) patchTeam(c *call) error {
 		return err
 	}
 	if in.Reason != "" {
-		a.log(c).Info("a team was changed", "hunt", c.hunt.ID, "team", c.team, "reason", in.Reason)
+		c.log().Info("a team was changed", "hunt", c.hunt.ID, "team", c.team, "reason", in.Reason)
 	}
 	return c.write(http.StatusOK, restTeam(t))
 }

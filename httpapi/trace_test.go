@@ -14,7 +14,7 @@ import (
 
 const goodTrace = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 
-// TestTraceID: only what the standard calls valid is taken over.
+// TestTraceID checks that only a valid traceparent header is used.
 func TestTraceID(t *testing.T) {
 	const id = "4bf92f3577b34da6a3ce929d0e0e4736"
 	for v, want := range map[string]string{
@@ -51,29 +51,29 @@ func FuzzTraceID(f *testing.F) {
 	})
 }
 
-// TestSlowRequests: the log is told of slow requests with their ids, once a second
-// and of how many besides.
+// TestSlowRequests checks that slow requests are logged with their ids, at most once per
+// second, with the number of skipped lines.
 func TestSlowRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		a := &api{Config: Config{Logger: slog.New(slog.NewTextHandler(&out, nil))}}
+		logger := slog.New(slog.NewTextHandler(&out, nil))
 		r := httptest.NewRequest("GET", "/v1/hunts", nil)
 		r.Header.Set("Traceparent", goodTrace)
-		c := &call{w: &response{status: 200}, r: r, route: &route{path: "/v1/hunts"}, id: "abc-1"}
+		c := &call{w: &response{status: 200}, r: r, route: &route{path: "/v1/hunts"}, id: "abc-1", logger: logger}
 		var s slowLog
-		s.note(a, c, slowRequest-1)
+		s.observe(c, slowRequest-1)
 		for range 5 {
-			s.note(a, c, slowRequest)
+			s.observe(c, slowRequest)
 		}
 		time.Sleep(slowEvery)
-		s.note(a, c, slowRequest)
-		time.Sleep(slowEvery) // else it would not be told anyway
-		s.note(a, &call{w: c.w, r: r, route: &route{stream: true}}, time.Hour)
+		s.observe(c, slowRequest)
+		time.Sleep(slowEvery) // so that the rate limit does not hide the next line
+		s.observe(&call{w: c.w, r: r, route: &route{stream: true}}, time.Hour)
 		lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 		if len(lines) != 2 {
 			t.Fatalf("%d lines:\n%s", len(lines), &out)
 		}
-		for i, want := range []string{"others=0", "others=4"} {
+		for i, want := range []string{"skipped=0", "skipped=4"} {
 			for _, part := range []string{want, "level=WARN", "request=abc-1", "trace=4bf92f3577b34da6a3ce929d0e0e4736", "route=/v1/hunts", "took=2s"} {
 				if !strings.Contains(lines[i], part) {
 					t.Errorf("line %d lacks %s: %s", i, part, lines[i])

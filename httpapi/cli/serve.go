@@ -97,8 +97,6 @@ type ServeConfig struct {
 	// takes from a team's token, another token, and an address without a valid
 	// one. Zero: any number.
 	TeamRate, StaffRate, AddressRate int
-	// HuntRate is the same for all teams of a hunt together.
-	HuntRate int
 	// RegisterRate is how many teams a minute may register themselves from such an
 	// address. Zero: any number.
 	RegisterRate int
@@ -147,7 +145,6 @@ func (c ServeConfig) Validate() error {
 		rate int
 	}{
 		{"--team-rate", c.TeamRate},
-		{"--hunt-rate", c.HuntRate},
 		{"--staff-rate", c.StaffRate},
 		{"--address-rate", c.AddressRate},
 		{"--register-rate", c.RegisterRate},
@@ -257,7 +254,6 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "silence after which a node is down; set at the founding")
 	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter, "downtime after which a node's replicas move; set at the founding")
 	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "`N` requests a second from a team's token, at most; 0: any number")
-	f.IntVar(&cfg.HuntRate, "hunt-rate", 0, "`N` requests a second from all teams of a hunt together, at most; 0: any number")
 	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate, "`N` requests a second from an organizer's or admin's token, at most; 0: any number")
 	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate, "`N` requests a second without a token from an address, at most; 0: any number")
 	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate, "`N` teams a minute may register themselves from an address, at most; 0: any number")
