@@ -7,33 +7,33 @@ import (
 	"time"
 )
 
-// Kind is the class of an error. Values are sent between nodes, of
-// other releases too: append new kinds at the end, never reorder.
+// Kind classifies an error. Values are sent between nodes that may run different releases: append
+// new kinds and never reorder.
 type Kind uint8
 
 const (
 	Internal             Kind = iota // unclassified; details are for operators only
 	Invalid                          // the request can never succeed as written
-	Unauthenticated                  // no token, or one that is not valid
+	Unauthenticated                  // the token is missing or invalid
 	Forbidden                        // the token does not allow this
 	ClueLocked                       // the team has not unlocked the clue
-	NotFound                         // the named thing does not exist
-	Conflict                         // the request lost to the current state
-	HuntNotOpen                      // the hunt is a draft, or has not started
+	NotFound                         // the resource does not exist
+	Conflict                         // the request conflicts with the current state
+	HuntNotOpen                      // the hunt is a draft or has not started
 	HuntPaused                       // the organizer paused the hunt
-	HuntOver                         // the hunt ended, or was closed
-	AttemptsExhausted                // no attempt is left on this clue
-	PreconditionFailed               // If-Match names another version
+	HuntOver                         // the hunt ended or was closed
+	AttemptsExhausted                // no attempts are left on this clue
+	PreconditionFailed               // If-Match does not match the current version
 	PreconditionRequired             // If-Match is missing
-	TooLarge                         // over a named limit of size
-	KeyReused                        // the idempotency key belongs to another request
+	TooLarge                         // a size limit is exceeded
+	KeyReused                        // the idempotency key was used for a different request
 	Cooldown                         // wait before the next attempt
 	RateLimited                      // wait before the next request
-	Overloaded                       // a queue is full; nothing was done
-	Unavailable                      // no quorum, no leader; nothing was done
-	OutcomeUnknown                   // it may or may not have happened; retry with the same key
-	Stale                            // matched under another hunt version; match again (never leaves the cluster)
-	NotLeader                        // this replica does not lead; ask another (never leaves the cluster)
+	Overloaded                       // a queue is full; the request was not applied
+	Unavailable                      // no quorum or no leader; the request was not applied
+	OutcomeUnknown                   // the request may have been applied; retry with the same key
+	Stale                            // matched under another hunt version; match again (internal to the cluster)
+	NotLeader                        // this replica is not the leader; try another (internal to the cluster)
 	kindEnd
 )
 
@@ -47,7 +47,7 @@ var codes = [kindEnd]string{
 	"unavailable", "outcome_unknown", "stale", "not_leader",
 }
 
-// String returns the stable code that the API shows.
+// String returns the stable error code used in the API.
 func (k Kind) String() string {
 	if k >= kindEnd {
 		return "internal"
@@ -65,23 +65,23 @@ func KindByCode(code string) Kind {
 	return Internal
 }
 
-// Error is the one error type that carries a class. Msg is for the person who
-// made the request: it says what is wrong and what to do.
+// Error is an error with a Kind. Msg is shown to the client and says what is wrong and how to fix
+// it.
 type Error struct {
 	Kind  Kind
 	Msg   string
-	After time.Duration // when to try again; zero where the kind has no such advice
+	After time.Duration // suggested retry delay; zero if there is none
 }
 
 func (e *Error) Error() string { return e.Msg }
 
-// Errorf makes an *Error. It does not wrap: what goes into Msg is shown to users.
+// Errorf returns a new *Error. It does not wrap errors, because Msg is shown to users.
 func Errorf(k Kind, format string, args ...any) *Error {
 	return &Error{Kind: k, Msg: fmt.Sprintf(format, args...)}
 }
 
-// AsError returns the first *Error in err's chain, or one of err's kind and text: what
-// travels between nodes.
+// AsError returns the first *Error in err's chain, or a new one with err's kind and text. This is
+// the form in which errors are sent between nodes.
 func AsError(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
@@ -89,9 +89,9 @@ func AsError(err error) *Error {
 	return &Error{Kind: KindOf(err), Msg: err.Error()}
 }
 
-// KindOf returns the kind of the first *Error in err's chain. A context that
-// ended without another verdict is OutcomeUnknown (whatever was under way may
-// still happen), anything else Internal: a kind too that only a later release knows.
+// KindOf returns the kind of the first *Error in err's chain, or Internal if this release does not
+// know that kind. Without an *Error, a canceled or expired context is OutcomeUnknown, because the
+// operation may still complete, and any other error is Internal.
 func KindOf(err error) Kind {
 	if e, ok := errors.AsType[*Error](err); ok {
 		if e.Kind >= kindEnd {

@@ -35,9 +35,9 @@ func TestValidID(t *testing.T) {
 		{"é", false},
 		{"aé", false},
 		{"a~", false},
-		{"a`", false}, // beside 'a'
-		{"a{", false}, // beside 'z'
-		{"a:", false}, // beside '9'
+		{"a`", false}, // adjacent to 'a'
+		{"a{", false}, // adjacent to 'z'
+		{"a:", false}, // adjacent to '9'
 	} {
 		if got := ValidID(tc.id); got != tc.want {
 			t.Errorf("ValidID(%q) = %t", tc.id, got)
@@ -45,9 +45,8 @@ func TestValidID(t *testing.T) {
 	}
 }
 
-// TestSlotVectors pins slot function version 1. These never change: another
-// value would send a team to a partition that does not know it. They were
-// computed by another implementation of XXH64.
+// TestSlotVectors pins version 1 of the slot function. A different value would route a team to a
+// partition that does not have it. The vectors come from an independent implementation of XXH64.
 func TestSlotVectors(t *testing.T) {
 	if SlotVersion != 1 {
 		t.Fatal("a new slot function needs vectors of its own; those of version 1 stay")
@@ -74,8 +73,8 @@ func TestSlotVectors(t *testing.T) {
 	}
 }
 
-// TestSlotOfSpreads plays a large hunt: no slot range of 16 may have 5 % more
-// or fewer teams than its share.
+// TestSlotOfSpreads checks that each of 16 slot ranges gets within 5% of its share of a large
+// hunt's teams.
 func TestSlotOfSpreads(t *testing.T) {
 	const teams, parts = 100_000, 16
 	var count [parts]int
@@ -121,9 +120,9 @@ func TestKindCodes(t *testing.T) {
 		}
 	}
 	if Kind(Kinds).String() != "internal" || KindByCode("no such code") != Internal {
-		t.Error("what is unknown must read as internal")
+		t.Error("an unknown kind must map to internal")
 	}
-	// The numbers are in logs: these pin both ends and the middle.
+	// The numeric values are sent between nodes; pin both ends and the middle.
 	for k, code := range map[Kind]string{0: "internal", 6: "conflict", 13: "too_large", 18: "unavailable", 21: "not_leader"} {
 		if k.String() != code {
 			t.Errorf("kind %d is %s and must stay %s", k, k, code)
@@ -143,7 +142,7 @@ func TestKindOf(t *testing.T) {
 		{fmt.Errorf("submit: %w", context.DeadlineExceeded), OutcomeUnknown},
 		{context.Canceled, OutcomeUnknown},
 		{errors.New("x"), Internal},
-		{Errorf(kindEnd, "from a newer node"), Internal}, // whoever looks the kind up in a table has no more of them
+		{Errorf(kindEnd, "from a newer node"), Internal}, // tables indexed by kind have no entry for it
 		{nil, Internal},
 	} {
 		if got := KindOf(tc.err); got != tc.want {
@@ -157,7 +156,7 @@ func TestKindOf(t *testing.T) {
 
 func TestTimeRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		// Years 0 to 9999, what RFC 3339 can write.
+		// Years 0 to 9999, the range of RFC 3339.
 		at := Time(rapid.Int64Range(-62_167_219_200_000_000, 253_402_300_799_999_999).Draw(t, "at"))
 		text, err := at.MarshalText()
 		if err != nil || len(text) != len("2006-01-02T15:04:05.000000Z") {

@@ -6,25 +6,24 @@ import (
 	"strings"
 )
 
-// Typed identifiers: a TeamID cannot be passed where a ClueID belongs. Hunt,
-// team and clue ids match [a-z0-9][a-z0-9._-]{0,63}; see ValidID.
+// Identifier types. Hunt, team and clue IDs match [a-z0-9][a-z0-9._-]{0,63}; see ValidID.
 type (
 	HuntID string
 	TeamID string
 	ClueID string
-	// NodeID is a node's identity, a ULID made at its first start.
+	// NodeID is a ULID generated when a node first starts.
 	NodeID string
 	// PartitionID numbers partitions from 0.
 	PartitionID uint16
-	// Incarnation tells one life of a hunt id from the next: it is given out by
-	// the controller, starts at 1, and is never used twice in a cluster.
+	// Incarnation distinguishes hunts that successively use the same ID. The controller allocates
+	// incarnations from 1 and never reuses one.
 	Incarnation uint64
 )
 
-// MaxID is the length of the longest hunt, team or clue id, in bytes.
+// MaxID is the maximum length of a hunt, team or clue ID in bytes.
 const MaxID = 64
 
-// ValidID reports whether s may be the id of a hunt, a team, a clue or a round.
+// ValidID reports whether s is a valid hunt, team, clue or round ID.
 func ValidID(s string) bool {
 	if len(s) == 0 || len(s) > MaxID {
 		return false
@@ -39,26 +38,26 @@ func ValidID(s string) bool {
 	return true
 }
 
-// Replica names one node's member of one Raft group. It is Raft's server id
-// and its server address ("node.incarnation"): the transport finds the node in
-// the member list, so a node may change its address without a configuration
-// change. Incarnations are given out by the controller, one counter for the
-// whole cluster, and never used twice: a replica that lost its disk comes back
-// under another name and cannot vote twice in one term.
+// Replica identifies a member of a Raft group. Its string form, "node.incarnation", is both the
+// Raft server ID and the server address. The transport resolves the node through the member list,
+// so a node can change its address without a configuration change.
+//
+// The controller allocates incarnations from one cluster-wide counter and never reuses one. A
+// replica that lost its disk therefore returns under a new ID and cannot vote twice in one term.
 type Replica struct {
 	Node        NodeID
 	Incarnation uint64
 }
 
-// String returns "node.incarnation", the form ParseReplica reads.
+// String returns "node.incarnation".
 func (r Replica) String() string {
 	return string(r.Node) + "." + strconv.FormatUint(r.Incarnation, 10)
 }
 
-// IsZero reports whether r names no replica.
+// IsZero reports whether r is unset.
 func (r Replica) IsZero() bool { return r.Node == "" }
 
-// ParseReplica reads the form that String writes.
+// ParseReplica is the inverse of Replica.String.
 func ParseReplica(s string) (Replica, error) {
 	node, inc, ok := strings.Cut(s, ".")
 	n, err := strconv.ParseUint(inc, 10, 64)

@@ -15,9 +15,8 @@ import (
 	"testing"
 )
 
-// The tidy test keeps what a linter does not know of this repository: its
-// layout, the sizes of files and functions, the direction of imports, and that
-// the state machines are pure. It reads every Go file of the module.
+// These tests enforce the repository's conventions on every Go file: layout, file and function
+// sizes, import direction, and purity of the state machines.
 
 const (
 	maxFileLines = 500
@@ -36,16 +35,16 @@ var topLevel = []string{
 // fsm, and everyone testdata, which embeds files and imports nothing.
 var layers = []string{"", "httpapi", "cluster", "store"}
 
-// impure are the imports that would let something else than the log into a
-// state machine. The tables of unicode and x/text change with their releases.
+// impure lists the imports that would make a state machine nondeterministic. The tables of unicode
+// and x/text change between releases.
 var impure = []string{
 	"os", "net", "syscall", "io/ioutil", "math/rand", "crypto/rand", "unicode", "golang.org/x/text", "testing", "log", "runtime",
 }
 
-// clock are the functions of package time that read or follow the clock.
+// clock lists the functions of package time that depend on the clock.
 var clock = []string{"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "Tick", "NewTicker", "NewTimer"}
 
-// dumps are package names that say nothing of what is inside.
+// dumps lists package names that are too generic.
 var dumps = []string{"util", "utils", "common", "helper", "helpers", "types", "misc", "shared", "base"}
 
 // source is one parsed Go file. Its name is its path in the module.
@@ -54,7 +53,7 @@ type source struct {
 	lines  int
 	fset   *token.FileSet
 	file   *ast.File
-	bubble bool // a test of its folder runs in bubbles of synctest
+	bubble bool // a test in its directory uses synctest
 }
 
 func (s *source) isTest() bool { return strings.HasSuffix(s.name, "_test.go") }
@@ -79,7 +78,7 @@ func (s *source) imports(pkg string) bool {
 func importPath(i *ast.ImportSpec) string {
 	p, err := strconv.Unquote(i.Path.Value)
 	if err != nil {
-		panic(err) // the parser has read it
+		panic(err) // already validated by the parser
 	}
 	return p
 }
@@ -93,7 +92,7 @@ func parse(name string, text []byte) (*source, error) {
 	return &source{name: name, lines: strings.Count(string(text), "\n"), fset: fset, file: file}, err
 }
 
-// sizes reports files and functions that are too long to read at once.
+// sizes reports files and functions that exceed the length limits.
 func sizes(s *source) (problems []string) {
 	if ast.IsGenerated(s.file) {
 		return nil
@@ -147,8 +146,7 @@ func mayImport(from, to string) bool {
 	return above >= 0 && below > above
 }
 
-// purity reports what would make Apply depend on anything but its state and
-// the command: in the files of fsm that are not tests.
+// purity reports sources of nondeterminism in the non-test files under fsm.
 func purity(s *source) (problems []string) {
 	if s.layer() != "fsm" || s.isTest() {
 		return nil
@@ -166,9 +164,8 @@ func purity(s *source) (problems []string) {
 	return problems
 }
 
-// sleeps reports tests that hope. Two sleeps are fine: the pause of a poll, in a
-// loop, and any in a folder whose tests run in bubbles of synctest, where time
-// goes on only when all wait.
+// sleeps reports tests that call time.Sleep to wait for something. Sleeping is allowed in a
+// polling loop, and in directories whose tests use synctest's virtual time.
 func sleeps(s *source) (problems []string) {
 	if !s.isTest() || s.bubble || s.imports("testing/synctest") {
 		return nil
@@ -219,8 +216,7 @@ func timeCalls(s *source, names []string) (found []token.Pos) {
 	return found
 }
 
-// names reports packages whose name is a dumping ground, and promises to do
-// something later.
+// names reports generic package names and comments that defer work.
 func names(s *source) (problems []string) {
 	if slices.Contains(dumps, s.file.Name.Name) || slices.Contains(dumps, path.Base(path.Dir(s.name))) {
 		problems = append(problems, s.at(s.file.Package, "package %s says nothing of what is inside: name it by what it provides", s.file.Name.Name))
@@ -329,7 +325,7 @@ func TestTopLevel(t *testing.T) {
 	}
 }
 
-// TestTidyRules shows each rule a file that breaks it and one that does not.
+// TestTidyRules checks each rule against a violating and a conforming file.
 func TestTidyRules(t *testing.T) {
 	long := "package p\nfunc f() {\n" + strings.Repeat("\t_ = 0\n", maxFuncLines-2) + "}\n"
 	longer := strings.Replace(long, "{\n", "{\n\t_ = 1\n", 1)
@@ -350,9 +346,9 @@ func TestTidyRules(t *testing.T) {
 		{"down", "httpapi/a.go", `package a; import ("cairn/cluster/transport"; "cairn/httpapi/rest"; "cairn/fsm"; "cairn/testdata")`, direction, 0},
 		{"up", "cluster/a.go", `package a; import "cairn/httpapi/rest"`, direction, 1},
 		{"up from the bottom", "store/a_test.go", `package a; import "cairn/cluster"`, direction, 1},
-		{"store knows no machine", "store/a.go", `package a; import "cairn/fsm"`, direction, 1},
-		{"fsm knows nobody", "fsm/a/a.go", `package a; import ("cairn/store"; "cairn/cluster"; "cairn/httpapi"; "cairn/fsm/wire")`, direction, 3},
-		{"testdata knows nobody", "testdata/a.go", `package a; import "cairn/fsm"`, direction, 1},
+		{"store does not import fsm", "store/a.go", `package a; import "cairn/fsm"`, direction, 1},
+		{"fsm imports no other layer", "fsm/a/a.go", `package a; import ("cairn/store"; "cairn/cluster"; "cairn/httpapi"; "cairn/fsm/wire")`, direction, 3},
+		{"testdata imports no other layer", "testdata/a.go", `package a; import "cairn/fsm"`, direction, 1},
 		{"raft at home", "cluster/a.go", `package a; import "github.com/hashicorp/raft"`, direction, 0},
 		{"raft abroad", "httpapi/a.go", `package a; import ("github.com/hashicorp/raft"; "github.com/hashicorp/raft-boltdb/v2")`, direction, 2},
 		{"another module", "httpapi/a.go", `package a; import "cairnery/raft"`, direction, 0},

@@ -5,30 +5,29 @@ import (
 	"time"
 )
 
-// Time is an instant in microseconds since the Unix epoch, UTC: the resolution
-// of the log and of the API. The zero Time means "absent" wherever a time is
-// optional.
+// Time is an instant in microseconds since the Unix epoch, the resolution of the log and the API.
+// Where a time is optional, zero means absent.
 type Time int64
 
-// TimeOf converts t, dropping what is finer than a microsecond.
+// TimeOf converts t, truncating it to microseconds.
 func TimeOf(t time.Time) Time { return Time(t.UnixMicro()) }
 
 // Std converts to the standard library's time, in UTC.
 func (t Time) Std() time.Time { return time.UnixMicro(int64(t)).UTC() }
 
-// TimeLayout is RFC 3339 with exactly six digits of a second's fraction.
+// TimeLayout is RFC 3339 with exactly six fractional digits.
 const TimeLayout = "2006-01-02T15:04:05.000000Z"
 
-// String returns the API's form of t.
+// String formats t with TimeLayout.
 func (t Time) String() string { return t.Std().Format(TimeLayout) }
 
-// MarshalText writes the API's form.
+// MarshalText formats t with TimeLayout.
 func (t Time) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-// UnmarshalText reads RFC 3339 with any zone and any fraction.
+// UnmarshalText parses RFC 3339 with any zone offset and precision.
 func (t *Time) UnmarshalText(b []byte) error {
 	p, err := time.Parse(time.RFC3339Nano, string(b))
-	if y := p.UTC().Year(); err != nil || y < 0 || y > 9999 { // a zone may carry it beyond what String can write
+	if y := p.UTC().Year(); err != nil || y < 0 || y > 9999 { // a zone offset can push the year outside TimeLayout's range
 		return fmt.Errorf("%.40q is not a time in RFC 3339, as in 2026-05-01T18:00:00Z", b)
 	}
 	*t = TimeOf(p)

@@ -1,17 +1,15 @@
-// Package hunt is the hunt document: what an organizer writes, and what a node
-// makes of it.
+// Package hunt parses, validates and compiles hunt documents.
 //
-// A document comes as JSON ([Parse]) or YAML ([ParseYAML]). Both are read into
-// one tree of values, and the tree is read strictly: an unknown field, a field
-// given twice or a wrong type is a problem, and so is everything that
-// [Document.Validate] finds. A reader of an [*Error] sees all of them at once,
-// each with its path and line.
+// A document is JSON ([Parse]) or YAML ([ParseYAML]). Both are parsed into the same tree, which is
+// decoded strictly: unknown fields, duplicate fields and wrong types are errors, as is everything
+// that [Document.Validate] finds. An [*Error] lists all problems at once, each with its path and
+// line.
 //
-// From a valid document a node makes two things, and neither contains the other:
+// A valid document compiles into two disjoint parts:
 //
 //	Document ── Rules ──> partition.Rules   replicated: points, unlocks, limits; no text
 //	         └─ NewMatcher ──> Matcher      on the leader: answers, nudges, replies
 //
-// Matching needs Unicode tables, which change with the Go release, so it happens
-// before a submission is proposed and its outcome travels in the command.
+// Matching needs Unicode tables, which change between Go releases. It therefore runs before a
+// submission is proposed, and the command carries its outcome.
 package hunt

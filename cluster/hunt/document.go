@@ -8,32 +8,31 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Limits of a document. Beyond MaxDocument or MaxRules it is TooLarge; beyond any other
-// it is Invalid, with the path of what is too large.
+// Limits of a document. Exceeding MaxDocument or MaxRules is TooLarge. Exceeding any other is
+// Invalid, with the path of the offending value.
 const (
 	MaxDocument       = 16 << 20 // bytes of the whole document
-	MaxValues         = 500_000  // JSON values in it: bounds the memory of reading it
-	MaxNesting        = 64       // lists and objects within each other
+	MaxValues         = 500_000  // JSON values per document; bounds the parser's memory
+	MaxNesting        = 64       // depth of nested lists and objects
 	MaxClues          = 2_000
 	MaxTeams          = 1_000_000 // largest max_teams
 	MaxRounds         = 500
-	MaxAnswers        = 1_000     // answers of a clue; nudges likewise
-	MaxHints          = 100       // of a clue
+	MaxAnswers        = 1_000     // answers per clue, and nudges per clue
+	MaxHints          = 100       // per clue
 	MaxText           = 64 << 10  // bytes of a description, prompt, solution or hint
 	MaxNameChars      = 200       // characters of a name or title
 	MaxAnswerChars    = 1_000     // characters of an answer
-	MaxPoints         = 1_000_000 // of a clue; a hint's cost likewise
+	MaxPoints         = 1_000_000 // a clue's points, and a hint's cost
 	MaxAttempts       = 1_000_000 // attempt limit of a clue
-	MaxConditionDepth = 16        // conditions within each other
-	MaxConditions     = 250_000   // conditions of all clues, rounds spelled out
-	MaxRules          = 240 << 10 // bytes of the encoded rules: one log entry holds them
+	MaxConditionDepth = 16        // depth of nested conditions
+	MaxConditions     = 250_000   // conditions of all clues, with rounds expanded
+	MaxRules          = 240 << 10 // bytes of encoded rules, which must fit in one log entry
 )
 
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
 const DefaultMaxTeams = 500
 
-// Document is a hunt as its organizer wrote it, defaults filled in. It is not
-// changed once it is made, and may then be used by many goroutines.
+// Document is a parsed hunt with defaults applied. It is immutable and safe for concurrent use.
 type Document struct {
 	ID               fsm.HuntID
 	Title            string // up to MaxNameChars; empty: show the id
@@ -42,18 +41,18 @@ type Document struct {
 	OpenRegistration bool     // teams may register themselves
 	RegistrationCode string   // required of teams that register themselves; empty: none
 	MaxTeams         int      // self-registration stops at this many teams; 0: DefaultMaxTeams
-	State            string   // the organizer's switch at creation; see ParseState
-	StartsAt         fsm.Time // zero: started already
+	State            string   // initial state; see ParseState
+	StartsAt         fsm.Time // zero: already started
 	EndsAt           fsm.Time // zero: never
-	UnrankedAfterEnd bool     // submissions after the end are recorded unranked; else refused
-	Ranking          []string // of points, solves, finish, last_solve, last_score; most important first
+	UnrankedAfterEnd bool     // record late submissions as unranked instead of rejecting them
+	Ranking          []string // any of points, solves, finish, last_solve, last_score; most significant first
 	FinishClue       fsm.ClueID
 	Rounds           []Round
 	Clues            []Clue
 
-	Normalize Normalization // default of answers and nudges
+	Normalize Normalization // default for answers and nudges
 
-	chosen bool // the ranking is in the document: no default takes its place
+	explicitRanking bool // the document sets a ranking, so no default replaces it
 
 	indexOnce sync.Once
 	index     map[fsm.ClueID]int
@@ -75,19 +74,19 @@ type Clue struct {
 	Solution     string // Markdown, shown once the hunt is closed
 	Points       int64
 	Answers      []Answer // accepted
-	Nudges       []Answer // near-answers: they cost no attempt and are answered with their reply
+	Nudges       []Answer // near misses, which return their reply and cost no attempt
 	Unlock       Condition
 	Hints        []Hint
-	AttemptLimit int // wrong answers allowed; 0: any number
+	AttemptLimit int // wrong answers allowed; 0: unlimited
 }
 
-// Answer is an accepted text, or a near-answer.
+// Answer is an accepted answer or a nudge.
 type Answer struct {
 	Value     string
-	Normalize Normalization // in effect: its own, or else the default for Value in its hunt
-	Reply     string        // shown to who gives it; at most partition.MaxReply bytes
+	Normalize Normalization // effective setting: explicit, or the hunt's default for Value
+	Reply     string        // shown to the submitting team; at most partition.MaxReply bytes
 
-	explicit bool // Normalize is in the document, and stays there even if it equals the default
+	explicit bool // the document sets Normalize, which is kept even if it equals the default
 }
 
 // Hint is listed with its clue. Taking hints is not part of this version.
@@ -97,27 +96,26 @@ type Hint struct {
 	Cost int64  // points
 }
 
-// Condition says when something unlocks for a team. The zero Condition always
-// holds. The operators are those of the compiled form, with one more way to
-// write AtLeast: Round in place of Of.
+// Condition determines when a clue or round unlocks for a team. The zero Condition always holds.
+// The operators are those of the compiled form, except that AtLeast may use Round instead of Of.
 type Condition struct {
 	Op    partition.CondOp
 	Clue  fsm.ClueID  // Solved
-	K     int         // AtLeast: how many, from 1
+	K     int         // AtLeast: the required number, at least 1
 	Of    []Condition // All, Any, AtLeast
-	Round string      // AtLeast: of the clues of this round
+	Round string      // AtLeast: count the clues of this round
 }
 
-// States, in the order of partition.State.
+// states are the state names, indexed by partition.State.
 var states = [...]string{"open", "draft", "paused", "closed"}
 
-// defaultRanking is the ranking of a document that gives none.
+// defaultRanking applies to a document that sets no ranking.
 var defaultRanking = []string{"points", "last_score"}
 
-// criteria are the words of a ranking, in the order of partition.Criterion.
+// criteria are the names of the ranking criteria, indexed by partition.Criterion.
 var criteria = [...]string{"points", "solves", "finish", "last_solve", "last_score"}
 
-// ParseState returns the state of a word of the API; ok is false for any other word.
+// ParseState returns the state with the given API name, and whether there is one.
 func ParseState(word string) (s partition.State, ok bool) {
 	for i, w := range states {
 		if w == word {
@@ -127,12 +125,12 @@ func ParseState(word string) (s partition.State, ok bool) {
 	return 0, false
 }
 
-// newDocument returns a document of nothing but defaults.
+// newDocument returns a document with all defaults.
 func newDocument() *Document {
 	return &Document{Public: true, State: states[partition.Open], Ranking: defaultRanking}
 }
 
-// Clue returns the clue with an id; nil if there is none.
+// Clue returns the clue with the given ID, or nil.
 func (d *Document) Clue(id fsm.ClueID) *Clue {
 	d.indexOnce.Do(func() {
 		d.index = make(map[fsm.ClueID]int, len(d.Clues))

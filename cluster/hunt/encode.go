@@ -9,10 +9,10 @@ import (
 	"cairn/fsm/partition"
 )
 
-// JSON returns the document's canonical form: fields in the order of Document,
-// what is the default left out (but for a ranking and an answer's normalize, which have several), a text answer
-// and a solved clue in their short form, no white space. Two documents that mean the same have the same bytes,
-// and Parse of them gives the same document again.
+// JSON returns the document's canonical form: fields in the order of Document, no white space, and
+// the short forms of text answers and solved conditions. Defaults are omitted, except an explicit
+// ranking or answer normalization, whose defaults depend on context. Equivalent documents have
+// equal bytes, and Parse returns the same document from them.
 func (d *Document) JSON() []byte {
 	w := writer{b: make([]byte, 0, 4096), normalize: d.Normalize}
 	w.object(func() {
@@ -33,7 +33,7 @@ func (d *Document) JSON() []byte {
 		if d.UnrankedAfterEnd {
 			w.raw("after_end", `"unranked"`)
 		}
-		if d.chosen || !slices.Equal(d.Ranking, defaultRanking) {
+		if d.explicitRanking || !slices.Equal(d.Ranking, defaultRanking) {
 			elements(&w, "ranking", d.Ranking, func(s *string) { w.quote(*s) })
 		}
 		w.text("finish_clue", string(d.FinishClue), "")
@@ -44,8 +44,7 @@ func (d *Document) JSON() []byte {
 	return w.b
 }
 
-// writer appends JSON. Every field but the first of an object, and every element
-// but the first of a list, is preceded by a comma: the byte before tells.
+// writer appends JSON. It looks at the last byte written to decide whether a field needs a comma.
 type writer struct {
 	b         []byte
 	normalize Normalization // the hunt's default
@@ -162,9 +161,9 @@ func (w *writer) raw(name, value string) {
 	w.b = append(w.b, value...)
 }
 
-// text, number and time leave a default out: usual, zero, absent.
-func (w *writer) text(name, value, usual string) {
-	if value != usual {
+// text, number and time omit a field that has its default value.
+func (w *writer) text(name, value, def string) {
+	if value != def {
 		w.name(name)
 		w.quote(value)
 	}
@@ -188,10 +187,10 @@ func (w *writer) quote(s string) {
 	if err := e.Encode(s); err != nil {
 		panic("hunt: a string cannot be encoded: " + err.Error())
 	}
-	w.b = w.b[:len(w.b)-1] // the encoder ends with a line break
+	w.b = w.b[:len(w.b)-1] // drop the encoder's trailing newline
 }
 
-// Write appends p, for the encoder.
+// Write implements io.Writer for the encoder.
 func (w *writer) Write(p []byte) (int, error) {
 	w.b = append(w.b, p...)
 	return len(p), nil

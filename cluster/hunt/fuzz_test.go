@@ -12,7 +12,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// seeds adds every hunt of testdata with one of the extensions.
+// seeds adds every hunt in testdata that has the given extension.
 func seeds(f *testing.F, extension string) {
 	paths, err := filepath.Glob(hunts + "*" + extension)
 	if err != nil {
@@ -43,8 +43,8 @@ func FuzzParseYAML(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) { checkParsed(t, data, ParseYAML) })
 }
 
-// checkParsed: a document is refused with its reasons, or it is sound: it has
-// one canonical form, compiles, and accepts its own answers.
+// checkParsed checks that a document is either rejected with reasons, or has a stable canonical
+// form, compiles and accepts its own answers.
 func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error)) {
 	d, err := parse(data)
 	if err != nil {
@@ -84,7 +84,7 @@ func FuzzNormalize(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		for n := range normalizationEnd {
-			n.Apply(s) // must not panic, whatever it is
+			n.Apply(s) // must not panic on any input
 			s = strings.ToValidUTF8(s, "")
 			if !utf8.ValidString(n.Apply(s)) {
 				t.Fatalf("%v of %+q is not valid UTF-8", n, s)

@@ -11,22 +11,20 @@ import (
 	"cairn/fsm"
 )
 
-// Parse reads a hunt from JSON. The error is TooLarge beyond MaxDocument, and
-// else an *Error that lists every problem of the document.
+// Parse parses a hunt from JSON. It returns TooLarge beyond MaxDocument, and otherwise an *Error
+// that lists every problem in the document.
 func Parse(data []byte) (*Document, error) {
 	return parse(data, readJSON, (*Document).Validate)
 }
 
-// ParseStored is Parse for a document that was accepted before, as Prepare returned it. What
-// is left of a text changes with the tables of Unicode and with the release: an answer that
-// now matches nothing, or a nudge that is now an answer, does not make a hunt unreadable that
-// is being played.
+// ParseStored parses a document that Prepare accepted earlier. It skips the checks that depend on
+// normalization, which changes with the Unicode tables and between releases. An answer that has
+// become blank, or a nudge that now equals an answer, must not make a running hunt unreadable.
 func ParseStored(data []byte) (*Document, error) {
 	return parse(data, readJSON, func(d *Document) Problems { return d.validate(true) })
 }
 
-// parse reads a document in the syntax of one reader. A reader returns either a
-// tree, or the problem that kept it from making one.
+// parse decodes and validates a document. syntax returns either a tree or a syntax error.
 func parse(data []byte, syntax func([]byte) (*node, *Problem), validate func(*Document) Problems) (*Document, error) {
 	if len(data) > MaxDocument {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
@@ -53,8 +51,8 @@ func parse(data []byte, syntax func([]byte) (*node, *Problem), validate func(*Do
 	return d, nil
 }
 
-// readJSON checks the syntax of the whole first: json.Decoder's tokens say less
-// precisely what is wrong, and not at all that something follows the value.
+// readJSON checks the syntax of the whole input first, because json.Decoder.Token gives less
+// precise errors and does not detect trailing data.
 func readJSON(data []byte) (*node, *Problem) {
 	var whole json.RawMessage
 	if err := json.Unmarshal(data, &whole); err != nil {
@@ -76,17 +74,17 @@ func jsonProblem(data []byte, err error) *Problem {
 	}
 	detail := "is not JSON: " + syntax.Error()
 	if strings.Contains(detail, "unexpected end") {
-		detail = "is not JSON: it ends in the middle"
+		detail = "is not JSON: unexpected end of input"
 	}
 	seen := data[:min(int(syntax.Offset), len(data))]
 	return &Problem{Detail: detail, Line: 1 + bytes.Count(seen, []byte("\n"))}
 }
 
-// jsonBuilder makes a tree from text whose syntax is known to be right.
+// jsonBuilder builds a tree from syntactically valid JSON.
 type jsonBuilder struct {
 	data   []byte
 	dec    *json.Decoder
-	off    int // up to where lines were counted
+	off    int // offset up to which lines are counted
 	line   int
 	values int
 }
@@ -102,12 +100,12 @@ func (b *jsonBuilder) value(n *node, depth int) *Problem {
 	b.off = end
 	n.line = b.line
 	b.values++
-	if p := tooMuch(b.values, depth, b.line); p != nil {
+	if p := checkTreeSize(b.values, depth, b.line); p != nil {
 		return p
 	}
 	switch v := token.(type) {
 	case bool:
-		n.kind, n.truth = boolNode, v
+		n.kind, n.boolean = boolNode, v
 	case json.Number:
 		n.kind, n.text = numberNode, v.String()
 	case string:
@@ -143,8 +141,8 @@ func (b *jsonBuilder) inside(n *node, depth int) *Problem {
 	return nil
 }
 
-// tooMuch refuses a tree that would be too large or too deep to walk.
-func tooMuch(values, depth, line int) *Problem {
+// checkTreeSize rejects a tree that is too large or too deep to traverse.
+func checkTreeSize(values, depth, line int) *Problem {
 	switch {
 	case values > MaxValues:
 		return &Problem{Detail: fmt.Sprintf("has too many values; a hunt has at most %d", MaxValues), Line: line}

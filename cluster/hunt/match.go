@@ -9,8 +9,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Matcher compares answers with what one version of a hunt accepts. It does not
-// change, and is safe for concurrent use.
+// Matcher matches guesses against the answers of one version of a hunt. It is immutable and safe
+// for concurrent use.
 type Matcher struct{ clues map[fsm.ClueID]*clueMatcher }
 
 // NewMatcher prepares the answers of a valid document for lookup.
@@ -22,17 +22,17 @@ func NewMatcher(d *Document) *Matcher {
 	return m
 }
 
-// Match judges an answer that passed CheckAnswer; ok is false if the hunt has no
-// such clue. Answers win over nudges, and what is listed first over what is
-// listed later; reply is the winner's.
+// Match matches an answer that passed CheckAnswer; ok is false if the hunt has no such clue.
+// Answers take precedence over nudges, and earlier entries over later ones. reply belongs to the
+// entry that matched.
 //
-// Wrong guesses with equal digests are duplicates. The digest is the first 8 bytes
-// (big-endian) of the SHA-256 of the guess, normalized like the clue's most forgiving
-// answer; if that leaves nothing, of the trimmed guess. A correct guess may share the
-// digest of a wrong one ("Fe" and "fe"), so the match takes precedence over the digest.
+// Wrong guesses with equal digests are duplicates. The digest is the first 8 bytes (big-endian) of
+// the SHA-256 of the guess, normalized like the clue's most lenient answer, or only trimmed if
+// that leaves nothing. A correct guess may share the digest of a wrong one ("Fe" and "fe"), so the
+// match takes precedence over the digest.
 //
-// The work is the same for a right answer and a wrong one of the same length:
-// one lookup for each normalization that the clue uses, and one hash.
+// Correct and wrong guesses of the same length take the same work: one lookup per normalization
+// that the clue uses, and one hash.
 func (m *Matcher) Match(clue fsm.ClueID, answer string) (match partition.Match, digest uint64, reply string, ok bool) {
 	c := m.clues[clue]
 	if c == nil {
@@ -48,7 +48,7 @@ type clueMatcher struct {
 	known    [looseList + 1]map[string]known // nil where the clue does not use it
 }
 
-// known is what a normal form stands for.
+// known is the answer or nudge that a normal form maps to.
 type known struct {
 	rank  int // answers first, then nudges, each in the document's order
 	match partition.Match
@@ -89,17 +89,17 @@ func (c *clueMatcher) index(n Normalization, key string, k known) {
 }
 
 func (c *clueMatcher) match(answer string) (match partition.Match, reply string, digest uint64) {
-	var room [256]byte // most answers are matched without an allocation
+	var buf [256]byte // most answers are matched without an allocation
 	best := known{rank: -1, match: partition.Wrong}
 	for n, table := range c.known {
 		if table == nil {
 			continue
 		}
-		k, ok := table[string(Normalization(n).appendKey(room[:0], answer))]
+		k, ok := table[string(Normalization(n).appendKey(buf[:0], answer))]
 		if ok && (best.rank < 0 || k.rank < best.rank) {
 			best = k
 		}
 	}
-	sum := sha256.Sum256(c.digestBy.appendKey(room[:0], answer))
+	sum := sha256.Sum256(c.digestBy.appendKey(buf[:0], answer))
 	return best.match, best.reply, binary.BigEndian.Uint64(sum[:])
 }

@@ -35,7 +35,7 @@ func TestMatch(t *testing.T) {
 		{"mixed", "f-o-o", partition.Correct, ""},
 		{"mixed", "Bar!", partition.Correct, "exactly"},
 		{"mixed", "Bar", partition.Nudged, "mind the case"},
-		{"mixed", " baz ", partition.Nudged, "near"}, // both nudges fit; the first listed speaks
+		{"mixed", " baz ", partition.Nudged, "near"}, // both nudges match; the first one wins
 		{"mixed", "Baz", partition.Nudged, "nearer"},
 		{"mixed", "foobar", partition.Wrong, ""},
 		{"mixed", "🙂", partition.Wrong, ""},
@@ -57,7 +57,7 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-// TestDigest: digests are in the log for ever, so their definition is, too.
+// TestDigest pins the digest function, because digests are persisted in the log.
 func TestDigest(t *testing.T) {
 	m := NewMatcher(mustParse(t, riddles))
 	digest := func(clue, answer string) uint64 {
@@ -76,10 +76,10 @@ func TestDigest(t *testing.T) {
 		{"number", "a", "b", false},
 		{"number", "🙂", "🙃", false},
 		{"number", "-1", "1", false},
-		{"number", "?", "!", false}, // nothing is left of either, and yet they differ
+		{"number", "?", "!", false}, // both normalize to nothing but still differ
 		{"number", "?", " ?\u200b", true},
-		{"number", "year 1", "year 2", false}, // a nudge is more forgiving, but is no answer
-		{"anchor", "Creme", "creme", true},    // the most forgiving answer decides
+		{"number", "year 1", "year 2", false}, // a nudge's normalization does not affect the digest
+		{"anchor", "Creme", "creme", true},    // the most lenient answer decides
 		{"mixed", "tin", "Tin ", true},
 		{"mixed", "bar!", "Bar!", true}, // although the second is correct
 		{"probe", "probe 1", "probe 3", true},
@@ -91,12 +91,12 @@ func TestDigest(t *testing.T) {
 	}
 }
 
-// shortText draws texts that often differ by no more than a normalization drops.
+// shortText generates strings that often differ only in what a normalization ignores.
 func shortText(least int) *rapid.Generator[string] {
 	return rapid.StringOfN(rapid.SampledFrom([]rune("aAbBéß1 !")), least, 3, -1)
 }
 
-// anyAnswer draws an answer of any normalization.
+// anyAnswer generates an answer with any normalization.
 var anyAnswer = rapid.Custom(func(t *rapid.T) Answer {
 	return Answer{
 		Value:     shortText(0).Draw(t, "value"),
@@ -110,8 +110,8 @@ func equalUnder(n Normalization, a, b string) bool {
 	return cmp.Or(n.Apply(a), Trim.Apply(a)) == cmp.Or(n.Apply(b), Trim.Apply(b))
 }
 
-// TestDuplicates: two guesses have one digest exactly if the most forgiving answer cannot
-// tell them apart.
+// TestDuplicates checks that two guesses share a digest exactly when they are equal under the most
+// lenient answer's normalization.
 func TestDuplicates(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		answers := rapid.SliceOfN(anyAnswer, 1, 5).Draw(t, "answers")
@@ -133,7 +133,7 @@ func TestDuplicates(t *testing.T) {
 	})
 }
 
-// TestVerdicts judges the guesses of a table against an answer that has no normalize setting.
+// TestVerdicts matches a table of guesses against answers with the default normalization.
 func TestVerdicts(t *testing.T) {
 	t.Run("own", func(t *testing.T) { checkVerdicts(t, hunts+"answers.tsv") })
 	t.Run("shared", func(t *testing.T) {
@@ -204,8 +204,8 @@ func TestDefaultNormalization(t *testing.T) {
 	}
 }
 
-// TestMatchAgainstTwin compares the lookup with going through the lists.
-func TestMatchAgainstTwin(t *testing.T) {
+// TestMatchAgainstModel compares the indexed lookup with a linear search.
+func TestMatchAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		answers := rapid.SliceOfN(anyAnswer, 0, 5).Draw(t, "answers")
 		nudges := rapid.SliceOfN(anyAnswer, 0, 5).Draw(t, "nudges")
@@ -248,7 +248,7 @@ func TestMatcherIsShared(t *testing.T) {
 	all.Wait()
 }
 
-// TestMatchAllocates keeps the usual case free of garbage.
+// TestMatchAllocates checks that the common case does not allocate.
 func TestMatchAllocates(t *testing.T) {
 	m := NewMatcher(mustParse(t, riddles))
 	if n := testing.AllocsPerRun(100, func() { m.Match("mixed", "A fairly long wrong answer, 42") }); n != 0 {

@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestNormalizationVectors: the table is a promise to organizers. A change of it
-// means that answers which were accepted are not any more.
+// TestNormalizationVectors pins behavior that organizers rely on: changing the table can reject
+// answers that used to be accepted.
 func TestNormalizationVectors(t *testing.T) {
 	text, err := os.ReadFile(hunts + "normalize.txt")
 	if err != nil {
@@ -43,9 +43,9 @@ func TestNormalizationVectors(t *testing.T) {
 	}
 }
 
-// TestEveryCharacter walks all assigned characters. The alnum form of one is its own
-// form, has only letters, marks and numbers, and is empty for no letter but those read
-// as punctuation or a degree sign. Case never matters, and the digits of every script are 0 to 9.
+// TestEveryCharacter checks all assigned characters. The alnum form is idempotent, contains only
+// letters, marks and numbers, and drops no letter except those treated as punctuation or a degree
+// sign. Case is ignored, and the digits of every script map to 0 to 9.
 func TestEveryCharacter(t *testing.T) {
 	digits := 0
 	for c := rune(0); c <= unicode.MaxRune; c++ {
@@ -84,14 +84,14 @@ func TestEveryCharacter(t *testing.T) {
 	}
 }
 
-// anyText draws texts in which the awkward is common.
+// anyText generates strings rich in edge cases.
 func anyText() *rapid.Generator[string] {
 	awkward := rapid.SampledFrom([]rune("aZ0 \t\n!-.,/²ºйเ\u0e49\u0e34ßẞİıςΣσé\u0301\u0308\u0345ﬁﬃＡ１½Ⅷ등\u1103\u1173日ﾊﾞטָّ٣हि🙂Ꭰꭰ\u200d\ufe0f\u00ad\u034f\U00011133"))
 	return rapid.StringOfN(rapid.OneOf(awkward, rapid.Rune()), 0, 60, -1)
 }
 
-// TestIgnoredDifferences: no normalization but Exact depends on how a text is composed or
-// on blanks at its ends, and the forgiving ones ignore an invisible character anywhere.
+// TestIgnoredDifferences checks that all normalizations except Exact ignore Unicode composition
+// and surrounding white space, and that the lenient ones ignore invisible characters anywhere.
 func TestIgnoredDifferences(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyText().Draw(t, "text")
@@ -111,7 +111,7 @@ func TestIgnoredDifferences(t *testing.T) {
 	})
 }
 
-// TestASCIIPath: the path for ASCII text and the one for all text agree.
+// TestASCIIPath checks that the ASCII fast path agrees with the general one.
 func TestASCIIPath(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := rapid.StringOf(rapid.RuneFrom(nil, unicode.ASCII_Hex_Digit, ascii)).Draw(t, "text")

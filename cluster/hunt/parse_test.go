@@ -59,8 +59,8 @@ func golden(t *testing.T, path string, got []byte) {
 	}
 }
 
-// TestBadHunts keeps what the author of a bad hunt is told: every problem of
-// every file in testdata/hunts/bad, with its line and path, in order.
+// TestBadHunts compares the problems reported for each file in testdata/hunts/bad, including
+// lines, paths and order, with golden files.
 func TestBadHunts(t *testing.T) {
 	paths, err := filepath.Glob(hunts + "bad/*")
 	if err != nil {
@@ -91,7 +91,7 @@ func TestBadHunts(t *testing.T) {
 	}
 }
 
-// TestSample keeps the sample in both syntaxes equal, and the JSON readable.
+// TestSample checks that the YAML and JSON samples are equivalent.
 func TestSample(t *testing.T) {
 	d, err := parseFile(t, hunts+"sample.yaml")
 	if err != nil {
@@ -114,7 +114,7 @@ func TestSample(t *testing.T) {
 	}
 }
 
-// TestCanonical: what means the same has the same bytes, however it is written.
+// TestCanonical checks that equivalent documents encode to the same bytes.
 func TestCanonical(t *testing.T) {
 	long := `{
 		"clues": [{"answers": [{"kind": "text", "value": "\u0078"}], "points": 0, "title": "", "id": "a"},
@@ -150,8 +150,8 @@ func many(n int, format string) string {
 	return strings.Join(parts, ",")
 }
 
-// TestLimits: one more than each limit is refused with the path of what is too
-// large, and the limit itself is accepted.
+// TestLimits checks that each limit is accepted, and that exceeding it by one is rejected with the
+// offending path.
 func TestLimits(t *testing.T) {
 	clue := func(fields string) string { return `{"id":"h","clues":[{"id":"a","answers":["x"],` + fields + `}]}` }
 	nested := func(n int) string {
@@ -189,8 +189,8 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestTooMuch: what cannot be read, or would cost too much, is refused at once.
-func TestTooMuch(t *testing.T) {
+// TestOversized checks that unreadable or too expensive documents are rejected early.
+func TestOversized(t *testing.T) {
 	for _, tt := range []struct {
 		name, text string
 		kind       fsm.Kind
@@ -216,17 +216,17 @@ func TestTooMuch(t *testing.T) {
 	}
 }
 
-// TestYAMLPiles: text that would make the parser recurse without end is rejected.
-func TestYAMLPiles(t *testing.T) {
+// TestYAMLDeepNesting checks that input causing unbounded parser recursion is rejected.
+func TestYAMLDeepNesting(t *testing.T) {
 	for _, pile := range []string{"[", "{", "- ", "? ", "!a ", "&a ", "*a ", "<<: "} {
 		text := strings.Repeat(pile, 50_000)
 		if _, err := ParseYAML([]byte(text)); fsm.KindOf(err) != fsm.Invalid {
-			t.Errorf("%q piled up: got %v, want Invalid", pile, err)
+			t.Errorf("%q nested deeply: got %v, want Invalid", pile, err)
 		}
 	}
 }
 
-// TestYAMLText: a text is read as it is written, significant spaces included.
+// TestYAMLText checks that strings are preserved, including significant spaces.
 func TestYAMLText(t *testing.T) {
 	for source, want := range map[string]string{
 		"|-\n  one \n  two  \n":     "one \ntwo  ",
@@ -270,7 +270,7 @@ func TestYAMLText(t *testing.T) {
 func TestCheckText(t *testing.T) {
 	for _, tt := range []struct {
 		text         string
-		answer, name bool // accepted as
+		answer, name bool // whether it is a valid answer, and a valid name
 	}{
 		{"", false, false},
 		{"x", true, true},

@@ -9,7 +9,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestRankingWithoutPoints: who solves more leads, unless the organizer wants something else.
+// TestRankingWithoutPoints checks that teams rank by solves unless the document sets a ranking.
 func TestRankingWithoutPoints(t *testing.T) {
 	for _, tt := range []struct{ fields, want string }{
 		{`"clues":[{"id":"a","answers":["x"]}]`, "points last_score solves last_solve"},
@@ -29,8 +29,8 @@ func TestRankingWithoutPoints(t *testing.T) {
 	}
 }
 
-// TestStoredIsReadable: what is longer where it is stored than where it is posted is
-// refused, or nobody could read the hunt again.
+// TestStoredIsReadable checks that a document is rejected if only its stored form exceeds the size
+// limit, because it could not be parsed again.
 func TestStoredIsReadable(t *testing.T) {
 	prompt := strings.Repeat("\u2028", MaxText/3) // 3 bytes, and 6 when escaped
 	posted := `{"id":"h","clues":[` + many(140, `{"id":"c%d","answers":["x"],"prompt":"`+prompt+`"}`) + `]}`
@@ -40,8 +40,8 @@ func TestStoredIsReadable(t *testing.T) {
 	}
 }
 
-// TestPointsAddedLater: an organizer reads a hunt without points back, gives its clues
-// points, and puts it: they count.
+// TestPointsAddedLater checks that points count when they are added to the stored form of a hunt
+// that had none.
 func TestPointsAddedLater(t *testing.T) {
 	_, stored, err := Prepare([]byte(`{"id":"h","clues":[{"id":"a","answers":["x"]}]}`), nil)
 	if err != nil {
@@ -56,8 +56,8 @@ func TestPointsAddedLater(t *testing.T) {
 	}
 }
 
-// TestBonusInAHuntWithoutPoints: an organizer adds a clue with points to the file of a hunt
-// that has none, in mid-game. All others stay ranked by what they solved.
+// TestBonusInAHuntWithoutPoints checks that teams stay ranked by solves when a clue with points is
+// added to a running hunt that had none.
 func TestBonusInAHuntWithoutPoints(t *testing.T) {
 	before, _, err := Prepare([]byte(`{"id":"h","clues":[{"id":"a","answers":["x"]}]}`), nil)
 	if err != nil {
@@ -79,12 +79,12 @@ func TestBonusInAHuntWithoutPoints(t *testing.T) {
 	}
 }
 
-// TestStoredBeforeATableChanged: a hunt that was accepted when its texts were still told apart
-// is read and played on.
+// TestStoredBeforeATableChanged checks that a stored hunt stays playable after a normalization
+// change makes two of its texts equal.
 func TestStoredBeforeATableChanged(t *testing.T) {
 	stored := []byte(`{"id":"h","clues":[{"id":"a","answers":["Hawaii","ʻ"],"nudges":[{"value":"Hawaiʻi","reply":"plainer"}]}]}`)
 	if _, err := Parse(stored); err == nil {
-		t.Fatal("this shows nothing: it would be accepted anew")
+		t.Fatal("the test is vacuous: Parse still accepts the document")
 	}
 	d, err := ParseStored(stored)
 	if err != nil {

@@ -8,21 +8,21 @@ import (
 	"cairn/fsm"
 )
 
-// maxProblems is how many problems are listed. Nobody reads more, and a hostile
-// document must not make its own refusal large.
+// maxProblems caps the problems reported, so that a malicious document cannot cause a large
+// response.
 const maxProblems = 100
 
-// shownProblems is how many of them fit into the text of the error.
+// shownProblems is the number of problems included in the error message.
 const shownProblems = 5
 
-// Problem is one thing that is wrong with a document.
+// Problem is one error or warning about a document.
 type Problem struct {
 	Path   string // as in clues[3].unlock.all[0]; empty for the whole document
-	Detail string // what is wrong, and what to do where that is not plain
-	Line   int    // of the source, from 1; 0 where there is no source
+	Detail string // what is wrong and, unless obvious, how to fix it
+	Line   int    // 1-based source line; 0 if unknown
 }
 
-// String gives the problem on one line.
+// String formats the problem on one line.
 func (p Problem) String() string {
 	out := p.Detail
 	if p.Path != "" {
@@ -34,8 +34,7 @@ func (p Problem) String() string {
 	return out
 }
 
-// Problems are all problems of one document, in the order of their lines; at
-// most 100 are kept.
+// Problems lists up to 100 problems of one document, ordered by line.
 type Problems []Problem
 
 func (p *Problems) add(line int, path, format string, args ...any) {
@@ -44,7 +43,7 @@ func (p *Problems) add(line int, path, format string, args ...any) {
 	}
 }
 
-// err is nil if there are no problems.
+// err returns nil if there are no problems.
 func (p Problems) err() error {
 	if len(p) == 0 {
 		return nil
@@ -53,8 +52,8 @@ func (p Problems) err() error {
 	return &Error{Problems: p}
 }
 
-// Error says that a document is not a valid hunt. It wraps an *fsm.Error of
-// kind Invalid with the same text.
+// Error reports an invalid hunt document. It wraps an *fsm.Error of kind Invalid with the same
+// text.
 type Error struct{ Problems Problems }
 
 func (e *Error) Error() string {
@@ -79,5 +78,5 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Unwrap gives the error its kind.
+// Unwrap returns the error as an *fsm.Error of kind Invalid.
 func (e *Error) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }

@@ -10,9 +10,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// reader turns a tree into a document. It judges shape: which fields there are,
-// and of which type. What the values mean is judged by Validate, which does not
-// ask where the document came from.
+// reader decodes a tree into a document. It checks field names and types only. Validate checks the
+// values, independently of the source format.
 type reader struct{ problems Problems }
 
 // field reads one value.
@@ -22,17 +21,16 @@ func (r *reader) problem(n *node, path, format string, args ...any) {
 	r.problems.add(n.line, path, format, args...)
 }
 
-// explains reports whether a problem found in the shape lies at, above or below
-// path: then whatever Validate finds there is most likely its consequence.
+// explains reports whether a decoding problem exists at, above or below path. If so, a validation
+// problem at path is most likely a consequence of it.
 func (r *reader) explains(path string) bool {
 	return slices.ContainsFunc(r.problems, func(p Problem) bool {
 		return within(p.Path, path) || within(path, p.Path)
 	})
 }
 
-// within reports whether inner is outer or lies inside it. The empty path, of
-// the document itself, contains no other: an unknown field at the top explains
-// nothing further down.
+// within reports whether the path inner equals outer or is nested in it. The empty root path
+// contains no other path, so that an unknown top-level field does not suppress other problems.
 func within(inner, outer string) bool {
 	rest, ok := strings.CutPrefix(inner, outer)
 	return ok && (rest == "" || rest[0] == '.' || rest[0] == '[')
@@ -40,12 +38,12 @@ func within(inner, outer string) bool {
 
 func (r *reader) document(n *node) *Document {
 	d := newDocument()
-	d.chosen = n.child("ranking") != nil
+	d.explicitRanking = n.child("ranking") != nil
 	r.object(n, "", map[string]field{
 		"id":                text(r, &d.ID),
 		"title":             text(r, &d.Title),
 		"description":       text(r, &d.Description),
-		"public":            r.truth(&d.Public),
+		"public":            r.boolean(&d.Public),
 		"registration":      r.choice(&d.OpenRegistration, "closed", "open"),
 		"registration_code": r.registrationCode(&d.RegistrationCode),
 		"max_teams":         r.maxTeams(&d.MaxTeams),
@@ -100,8 +98,8 @@ func (r *reader) clue(to *Clue, n *node, path string) {
 	})
 }
 
-// answer reads a bare text or {"kind","value","normalize","reply"}. The kinds
-// to come have fields of their own, which are known here by name only.
+// answer reads a string or {"kind","value","normalize","reply"}. Reserved kinds are reported as
+// unsupported before their fields are examined.
 func (r *reader) answer(to *Answer, n *node, path string) {
 	if n.kind == textNode {
 		to.Value = n.text
@@ -112,7 +110,7 @@ func (r *reader) answer(to *Answer, n *node, path string) {
 		return
 	}
 	if n.kind != objectNode {
-		r.problem(n, path, "is %v; it must be a text in quotes, or an object with a value", n.kind)
+		r.problem(n, path, "is %v; it must be a quoted string or an object with a value", n.kind)
 		return
 	}
 	to.explicit = n.child("normalize") != nil
@@ -124,7 +122,7 @@ func (r *reader) answer(to *Answer, n *node, path string) {
 		"reply":     text(r, &to.Reply),
 	})
 	if kind != "text" {
-		r.problem(n, under(path, "kind"), "is %s; the kind of an answer is text", quote(kind))
+		r.problem(n, under(path, "kind"), "is %s; the only supported kind is text", quote(kind))
 	}
 }
 
@@ -143,9 +141,8 @@ func (r *reader) attempts(to *int) field {
 	}
 }
 
-// limit reads an attempt limit. Zero would read as "no attempt at all" to one
-// person and "no limit" to another, so it is refused here, where it can still be
-// told from an absent one.
+// limit reads an attempt limit. Zero could mean either "no attempts" or "unlimited", so it is
+// rejected here, where it can still be distinguished from an absent field.
 func (r *reader) limit(to *int) field {
 	return func(n *node, path string) {
 		integer(r, to)(n, path)
@@ -155,7 +152,7 @@ func (r *reader) limit(to *int) field {
 	}
 }
 
-// unlock reads a condition. Its form is told by the fields it has.
+// unlock reads a condition. The fields present determine its operator.
 func (r *reader) unlock(to *Condition) field {
 	return func(n *node, path string) { r.condition(to, n, path) }
 }
@@ -193,7 +190,7 @@ func (r *reader) condition(to *Condition, n *node, path string) {
 	})
 }
 
-// object reads an object of known fields; those of nil are for a later version.
+// object reads an object with the known fields. A nil field is reserved for a later version.
 func (r *reader) object(n *node, path string, known map[string]field) {
 	if n.kind != objectNode {
 		r.wrongType(n, path, objectNode)
@@ -215,7 +212,7 @@ func (r *reader) object(n *node, path string, known map[string]field) {
 	}
 }
 
-// fields names, in order, the known ones that can be used.
+// fields returns the sorted names of the supported fields.
 func fields(known map[string]field) []string {
 	var names []string
 	for name, read := range known {
@@ -227,8 +224,8 @@ func fields(known map[string]field) []string {
 	return names
 }
 
-// list reads a list whose elements are read by one function. An element with a
-// problem keeps its place, so that the paths of the others stay true.
+// list reads a list by calling element for each item. An invalid item keeps its index, so that the
+// paths of the others remain correct.
 func list[T any](r *reader, to *[]T, element func(*T, *node, string)) field {
 	return func(n *node, path string) {
 		if n.kind != listNode {
@@ -267,17 +264,17 @@ func integer[T ~int | ~int64](r *reader, to *T) field {
 	}
 }
 
-func (r *reader) truth(to *bool) field {
+func (r *reader) boolean(to *bool) field {
 	return func(n *node, path string) {
 		if n.kind != boolNode {
 			r.wrongType(n, path, boolNode)
 			return
 		}
-		*to = n.truth
+		*to = n.boolean
 	}
 }
 
-// choice reads one of two words: no is the default.
+// choice reads one of two words as a bool.
 func (r *reader) choice(to *bool, no, yes string) field {
 	return func(n *node, path string) {
 		if n.text != no && n.text != yes || n.kind != textNode {
@@ -315,7 +312,7 @@ func (r *reader) ranking(to *[]string) field {
 	return list(r, to, func(to *string, n *node, path string) { text(r, to)(n, path) })
 }
 
-// notYet is said of what the API has a name for and this version does not do.
+// notYet describes a feature that the format reserves but does not implement.
 const notYet = "not supported by this version yet"
 
 func (r *reader) wrongType(n *node, path string, want nodeKind) {
@@ -323,13 +320,13 @@ func (r *reader) wrongType(n *node, path string, want nodeKind) {
 	case n.kind == nullNode:
 		r.problem(n, path, "has no value; give one or leave it out")
 	case want == textNode && n.text != "":
-		r.problem(n, path, "is %v; it must be a text: put it in quotes", n.kind)
+		r.problem(n, path, "is %v; it must be a string: put it in quotes", n.kind)
 	default:
 		r.problem(n, path, "is %v; it must be %v", n.kind, want)
 	}
 }
 
-// quote shows what a user wrote, cut to a length that suits a message.
+// quote quotes user input, truncated for use in a message.
 func quote(s string) string {
 	const shown = 64
 	if len(s) > shown {

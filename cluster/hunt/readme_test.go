@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestReadme: the hunt in the README is a good one and has every field there is, as
-// nothing else tells an organizer what they are called.
+// TestReadme checks that the README's example hunt is valid and uses every field, because it is
+// the only reference for field names.
 func TestReadme(t *testing.T) {
 	readme, err := os.ReadFile("../../README.md")
 	if err != nil {

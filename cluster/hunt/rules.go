@@ -7,10 +7,10 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Rules compiles a valid document into what Apply needs. The document's own
-// state is only where a hunt begins; state is the one that holds now. A round's
-// condition is joined into those of its clues, and "k of a round" is spelled
-// out. The error is TooLarge if the encoding would not fit into a log entry.
+// Rules compiles a valid document into the rules that Apply uses. state is the hunt's current
+// state; the document holds only the initial one. Each round's condition is merged into those of
+// its clues, and "k of a round" is expanded. It returns TooLarge if the encoded rules would not
+// fit in a log entry.
 func (d *Document) Rules(state partition.State) (*partition.Rules, error) {
 	c := newCompiler(d)
 	rules := &partition.Rules{

@@ -45,9 +45,9 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// TestCompiledAgainstTwin: a valid document survives its own canonical form, and
-// its compiled conditions unlock what the written ones do, whatever is solved.
-func TestCompiledAgainstTwin(t *testing.T) {
+// TestCompiledAgainstModel checks that a valid document round-trips through its canonical form,
+// and that compiled and source conditions agree for any set of solved clues.
+func TestCompiledAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawDocument(t, true)
 		if again, err := Parse(d.JSON()); err != nil || !bytes.Equal(again.JSON(), d.JSON()) {
@@ -89,8 +89,8 @@ func compiledHolds(r *partition.Rules, c partition.Cond, solved map[fsm.ClueID]b
 	return true
 }
 
-// TestRulesTooLarge: conditions that do not deflate are refused, with advice,
-// before they could reach a log.
+// TestRulesTooLarge checks that incompressible conditions are rejected, with advice, before they
+// reach a log.
 func TestRulesTooLarge(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	d := newDocument()
@@ -113,8 +113,8 @@ func TestRulesTooLarge(t *testing.T) {
 	}
 }
 
-// TestLargestUsualHunt: 2,000 clues in forty rounds, each of which needs most of
-// the one before, must fit.
+// TestLargestUsualHunt checks that 2,000 clues fit, in forty rounds that each require most of the
+// previous one.
 func TestLargestUsualHunt(t *testing.T) {
 	d := newDocument()
 	d.ID = "large"

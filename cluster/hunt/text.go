@@ -9,14 +9,13 @@ import (
 	"cairn/fsm"
 )
 
-// pasted are the control characters that an answer may contain: answers are
-// copied from documents and chats.
+// pasted lists the control characters allowed in an answer, because answers are often pasted from
+// documents and chats.
 const pasted = "\t\n\r"
 
-// CheckAnswer says whether an answer may be submitted: 1 to 1,000 characters of
-// valid UTF-8. Tabs and line breaks are allowed; other control characters are
-// Invalid: whoever reads the history cannot see them, and a terminal obeys them.
-// A blank answer, which has only white space and invisible characters, is Invalid too.
+// CheckAnswer returns Invalid unless answer is 1 to 1,000 characters of valid UTF-8 and contains
+// more than white space and invisible characters. Tabs and line breaks are allowed. Other control
+// characters are not, because they are invisible in the history and terminals interpret them.
 func CheckAnswer(answer string) error {
 	if answer != "" && trim(answer) == "" {
 		return invalid("the answer", "is blank")
@@ -24,10 +23,8 @@ func CheckAnswer(answer string) error {
 	return invalid("the answer", lineProblem(answer, 1, MaxAnswerChars, pasted))
 }
 
-// CheckName says whether a team, or anything else with a name, may be called
-// that: 1 to 200 characters of any Unicode without control characters, else
-// Invalid. Joiners, emoji sequences and writing directions are no control
-// characters.
+// CheckName returns Invalid unless name is 1 to 200 characters of valid UTF-8 without control
+// characters. Joiners, emoji sequences and direction marks do not count as control characters.
 func CheckName(name string) error {
 	return invalid("the name", lineProblem(name, 1, MaxNameChars, ""))
 }
@@ -39,8 +36,8 @@ func invalid(what, problem string) error {
 	return fsm.Errorf(fsm.Invalid, "%s %s", what, problem)
 }
 
-// lineProblem says what is wrong with a short text; nothing if it is empty. It
-// must have least to most characters and no control characters but the allowed.
+// lineProblem describes why s is invalid, or returns "". s must have between least and most
+// characters, and no control characters other than those in allowed.
 func lineProblem(s string, least, most int, allowed string) string {
 	if !utf8.ValidString(s) {
 		return "is not valid UTF-8"

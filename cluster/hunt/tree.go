@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// node is a value of a document, whatever the syntax it was written in. Lines
-// are kept so that a problem found much later can say where it is.
+// node is a JSON or YAML value. It keeps its line number so that validation can report where a
+// problem is.
 type node struct {
-	kind  nodeKind
-	line  int
-	text  string   // a text's value, a number's literal
-	truth bool     // a boolean's value
-	keys  []string // of an object, in the order of the source, duplicates included
-	elems []node   // of a list, or the values of an object
+	kind    nodeKind
+	line    int
+	text    string   // string value or number literal
+	boolean bool     // boolean value
+	keys    []string // object keys in source order, including duplicates
+	elems   []node   // list elements or object values
 }
 
 type nodeKind uint8
@@ -28,11 +28,11 @@ const (
 )
 
 func (k nodeKind) String() string {
-	return [...]string{"null", "true or false", "a number", "a text", "a list", "an object"}[k]
+	return [...]string{"null", "true or false", "a number", "a string", "a list", "an object"}[k]
 }
 
-// lineOf returns the line of the value at a path, or of the innermost value on
-// the way to it that exists: a missing field is reported where it should be.
+// lineOf returns the line of the value at path. For a missing value it returns the line of the
+// closest existing ancestor.
 func (n *node) lineOf(path string) int {
 	for path != "" {
 		step, rest := cutStep(path)
@@ -57,7 +57,7 @@ func cutStep(path string) (step, rest string) {
 	return path, ""
 }
 
-// child returns the value one step down: a field's name, or an index in brackets.
+// child returns the child selected by step, which is a field name or a bracketed index.
 func (n *node) child(step string) *node {
 	if strings.HasPrefix(step, "[") {
 		i, err := strconv.Atoi(strings.Trim(step, "[]"))

@@ -9,15 +9,14 @@ import (
 	"cairn/fsm/partition"
 )
 
-// unlockGraph answers which clues a team that solves everything it sees will
-// ever see. Every condition is a gate that opens when need of its inputs are
-// open: "all" needs all of n, "any" needs one, "solved" is the clue's own gate,
-// and a clue needs its condition and its round's. Opening gates from the ones
-// that need nothing reaches the fixpoint in time linear in the inputs, because
-// nothing ever closes.
+// unlockGraph computes which clues a team can reach by solving every clue it unlocks. Each
+// condition is a gate that opens when need of its inputs are open: "all" needs all of them, "any"
+// needs one, "solved" is the clue's own gate, and a clue needs both its own condition and its
+// round's. Gates never close, so propagating from the gates that need nothing reaches the fixpoint
+// in linear time.
 //
-// Gate i is clue i's for i < clues. References to things that do not exist are
-// left out, as if they were open: they are problems of their own.
+// The first gates are those of the clues, in document order. References to unknown clues or rounds
+// count as open, because they are reported separately.
 type unlockGraph struct {
 	doc    *Document
 	gates  []gate
@@ -62,7 +61,7 @@ func newUnlockGraph(d *Document) *unlockGraph {
 	return g
 }
 
-// add makes the gate of a condition and returns its number.
+// add creates the gate for a condition and returns its index.
 func (g *unlockGraph) add(c *Condition) int {
 	var made gate
 	switch {
@@ -89,13 +88,12 @@ func (g *unlockGraph) add(c *Condition) int {
 			made.need = c.K - spare
 		}
 	}
-	made.need = min(made.need, len(made.inputs)) // k > n is a problem of its own
+	made.need = min(made.need, len(made.inputs)) // k > n is reported separately
 	g.gates = append(g.gates, made)
 	return len(g.gates) - 1
 }
 
-// allOf makes a gate that needs all of its inputs; those that are open anyway
-// are left out.
+// allOf returns a gate that needs all of its inputs, omitting alwaysOpen.
 func allOf(inputs ...int) gate {
 	inputs = slices.DeleteFunc(inputs, func(i int) bool { return i == alwaysOpen })
 	return gate{need: len(inputs), inputs: inputs}
@@ -127,11 +125,11 @@ func (g *unlockGraph) openAll() {
 	}
 }
 
-// blocker returns a clue that keeps clue i locked and is locked itself.
+// blocker returns a locked clue that keeps clue i locked.
 func (g *unlockGraph) blocker(i int) int {
 	for {
-		shut := slices.IndexFunc(g.gates[i].inputs, func(in int) bool { return !g.gates[in].open })
-		if i = g.gates[i].inputs[shut]; i < len(g.doc.Clues) {
+		closed := slices.IndexFunc(g.gates[i].inputs, func(in int) bool { return !g.gates[in].open })
+		if i = g.gates[i].inputs[closed]; i < len(g.doc.Clues) {
 			return i
 		}
 	}
@@ -142,7 +140,7 @@ func (g *unlockGraph) blocker(i int) int {
 func (d *Document) validateReach(p *Problems) {
 	g := newUnlockGraph(d)
 	inCycle := map[int]bool{}
-	seenFrom := make([]int, len(d.Clues)) // the walk that visited a clue, from 1
+	seenFrom := make([]int, len(d.Clues)) // 1-based number of the walk that visited each clue
 	for start := range d.Clues {
 		i := start
 		for ; !g.gates[i].open && seenFrom[i] == 0; i = g.blocker(i) {
@@ -155,13 +153,13 @@ func (d *Document) validateReach(p *Problems) {
 	}
 	for i := range d.Clues {
 		if !g.gates[i].open && !inCycle[i] {
-			p.add(0, under(at("clues", i), "unlock"), "can never be unlocked: it needs %s, which never is",
+			p.add(0, under(at("clues", i), "unlock"), "can never be unlocked: it needs %s, which is unreachable",
 				d.Clues[g.blocker(i)].ID)
 		}
 	}
 }
 
-// shownCycle is how many clues of a cycle are named.
+// shownCycle is the maximum number of clues listed for a cycle.
 const shownCycle = 12
 
 func (g *unlockGraph) reportCycle(in int, inCycle map[int]bool, p *Problems) {
@@ -178,5 +176,5 @@ func (g *unlockGraph) reportCycle(in int, inCycle map[int]bool, p *Problems) {
 		ids = append(ids[:shownCycle], fmt.Sprintf("… (%d more)", more))
 	}
 	ids = append(ids, ids[0])
-	p.add(0, under(at("clues", first), "unlock"), "waits for itself: %s", strings.Join(ids, " needs "))
+	p.add(0, under(at("clues", first), "unlock"), "has a dependency cycle: %s", strings.Join(ids, " needs "))
 }

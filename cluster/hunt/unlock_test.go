@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawDocument makes a document of up to ten clues in rounds of three, with
-// conditions of every form. If reachable, a condition refers only to earlier
-// clues and rounds, so that the document is valid; else to any.
+// drawDocument generates a document of up to ten clues in rounds of three, with all forms of
+// condition. If reachable is set, conditions refer only to earlier clues and rounds, so the
+// document is valid.
 func drawDocument(t *rapid.T, reachable bool) *Document {
 	d := newDocument()
 	d.ID = "h"
@@ -69,7 +69,7 @@ func drawCondition(t *rapid.T, to, n, depth int) Condition {
 	return c
 }
 
-// holds evaluates a condition as its definition reads.
+// holds is the reference evaluation of a condition.
 func holds(d *Document, c Condition, solved map[fsm.ClueID]bool) bool {
 	n := 0
 	for _, of := range c.Of {
@@ -106,9 +106,9 @@ func unlocked(d *Document, clue Clue, solved map[fsm.ClueID]bool) bool {
 	return holds(d, clue.Unlock, solved)
 }
 
-// TestReachAgainstTwin compares the gates with solving what is unlocked until
-// nothing more unlocks; every clue that stays locked must be in a problem.
-func TestReachAgainstTwin(t *testing.T) {
+// TestReachAgainstModel compares unlockGraph with repeatedly solving every unlocked clue. Each
+// clue that stays locked must be reported.
+func TestReachAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawDocument(t, false)
 		solved := map[fsm.ClueID]bool{}
@@ -147,8 +147,8 @@ func pathIndex(t *rapid.T, path string) (i int) {
 	return i
 }
 
-// TestLongChain: two thousand clues in a row, the last one first, and the same
-// closed to a ring, are judged without recursion and in linear time.
+// TestLongChain checks that a chain of 2,000 clues in reverse order, and the same chain closed
+// into a cycle, are validated without recursion and in linear time.
 func TestLongChain(t *testing.T) {
 	d := newDocument()
 	d.ID = "chain"
@@ -158,7 +158,7 @@ func TestLongChain(t *testing.T) {
 			Unlock: Condition{Op: partition.Solved, Clue: clueID((i + 1) % MaxClues)},
 		})
 	}
-	want := "clues[0].unlock: waits for itself: c0 needs c1 needs c2 needs c3 needs c4 needs c5 needs c6 " +
+	want := "clues[0].unlock: has a dependency cycle: c0 needs c1 needs c2 needs c3 needs c4 needs c5 needs c6 " +
 		"needs c7 needs c8 needs c9 needs c10 needs c11 needs … (1988 more) needs c0"
 	if problems := d.Validate(); len(problems) != 1 || problems[0].String() != want {
 		t.Errorf("a ring: got %.500v", problems)

@@ -10,12 +10,12 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Validate returns what is wrong with the document's meaning; nothing for a
-// document that Parse returned. It changes nothing.
+// Validate returns the document's semantic problems without modifying it. A document returned by
+// Parse has none.
 func (d *Document) Validate() Problems { return d.validate(false) }
 
-// validate is Validate; of a document that was accepted before it does not ask again what is
-// left of its texts, see ParseStored.
+// validate implements Validate. If accepted is set, it skips the checks that depend on
+// normalization; see ParseStored.
 func (d *Document) validate(accepted bool) Problems {
 	v := validator{doc: d, accepted: accepted, rounds: map[string]int{}, clues: map[fsm.ClueID]bool{}}
 	for _, round := range d.Rounds {
@@ -31,7 +31,7 @@ func (d *Document) validate(accepted bool) Problems {
 	v.counted("rounds", len(d.Rounds), MaxRounds)
 	v.counted("clues", len(d.Clues), MaxClues)
 	if len(d.Clues) > MaxClues || len(d.Rounds) > MaxRounds {
-		return v.problems // one mistake, not thousands
+		return v.problems // avoid thousands of follow-up problems
 	}
 	seen := map[string]string{}
 	for i := range d.Rounds {
@@ -44,8 +44,8 @@ func (d *Document) validate(accepted bool) Problems {
 	for i := range d.Clues {
 		v.clue(at("clues", i), &d.Clues[i], seen)
 	}
-	if n := v.spelledOut(); n > MaxConditions {
-		v.problem("clues", "have %d unlock conditions with rounds spelled out; at most %d are allowed", n, MaxConditions)
+	if n := v.expandedConditions(); n > MaxConditions {
+		v.problem("clues", "have %d unlock conditions after expanding rounds; at most %d are allowed", n, MaxConditions)
 	} else {
 		d.validateReach(&v.problems)
 	}
@@ -159,8 +159,8 @@ func (v *validator) answer(path string, a *Answer) {
 	}
 }
 
-// condition checks one condition and those inside it. Reaching the clues that it
-// names is checked for the whole document at once.
+// condition checks a condition recursively. Reachability is checked separately, for the whole
+// document.
 func (v *validator) condition(path string, c *Condition, depth int) {
 	switch {
 	case depth > MaxConditionDepth:
@@ -221,13 +221,13 @@ func (v *validator) known(path string, clue fsm.ClueID) {
 	}
 }
 
-// spelledOut counts the conditions that the compiled rules will hold.
-func (v *validator) spelledOut() int {
+// expandedConditions counts the conditions in the compiled rules.
+func (v *validator) expandedConditions() int {
 	rounds, total := map[string]int{}, 0
 	for i := range v.doc.Rounds {
 		n := v.count(&v.doc.Rounds[i].Unlock)
 		rounds[v.doc.Rounds[i].ID] = n
-		total += n // once for validateReach, which looks at rounds without clues too
+		total += n // validateReach also visits rounds that have no clues
 	}
 	for i := range v.doc.Clues {
 		c := &v.doc.Clues[i]
@@ -247,7 +247,7 @@ func (v *validator) count(c *Condition) int {
 	return n
 }
 
-// id checks the id of the thing at path; seen maps the ids so far to their paths.
+// id checks the ID of the object at path. seen maps the IDs seen so far to their paths.
 func (v *validator) id(path, id string, seen map[string]string) {
 	where := under(path, "id")
 	first, twice := seen[id]
@@ -255,10 +255,10 @@ func (v *validator) id(path, id string, seen map[string]string) {
 	case id == "":
 		v.problem(where, "is missing")
 	case !fsm.ValidID(id):
-		v.problem(where, "%s is not an id: use 1 to %d of a-z, 0-9, dot, underscore and hyphen, a letter or digit first",
+		v.problem(where, "%s is not a valid id: use 1 to %d of a-z, 0-9, dot, underscore and hyphen, starting with a letter or digit",
 			quote(id), fsm.MaxID)
 	case twice:
-		v.problem(where, "%s is the id of %s already", id, first)
+		v.problem(where, "%s is already the id of %s", id, first)
 	default:
 		seen[id] = path
 	}

@@ -27,8 +27,8 @@ var (
 	umlauts = newReplacer("ä ae  ö oe  ü ue  Ä AE  Ö OE  Ü UE")
 )
 
-// Warnings lists what a valid document does that its author may not expect: at most
-// 100, without line numbers. They quote answers, so only organizers may see them.
+// Warnings returns up to 100 likely mistakes in a valid document, without line numbers. Warnings
+// quote answers, so only organizers may see them.
 func (d *Document) Warnings() Problems {
 	var w Problems
 	warnStrayField(&w, "description", d.Description)

@@ -10,10 +10,9 @@ import (
 	"cairn/cluster/yamldoc"
 )
 
-// ParseYAML reads a hunt from YAML: the same document in another syntax, read
-// as strictly. One document a file; no anchors, aliases, merge keys and tags, so
-// that what is read is what is written. A text that looks like a number, true,
-// false or null needs quotes. The errors are those of Parse.
+// ParseYAML is Parse for YAML. The input must be a single document without anchors, aliases, merge
+// keys or tags, so that every value appears where it applies. A string that looks like a number,
+// true, false or null must be quoted.
 func ParseYAML(data []byte) (*Document, error) {
 	return parse(data, readYAML, (*Document).Validate)
 }
@@ -39,13 +38,13 @@ func readYAML(data []byte) (*node, *Problem) {
 	return &root, nil
 }
 
-// yamlBuilder makes a tree from a parsed document.
+// yamlBuilder builds a tree from a parsed YAML document.
 type yamlBuilder struct {
 	lines  [][]rune // of the source; columns count characters
 	values int
 }
 
-// source returns the rest of a line from a column on. Both count from 1.
+// source returns a line from the given column on. Both are 1-based.
 func (b *yamlBuilder) source(line, column int) []rune {
 	if line > len(b.lines) || column > len(b.lines[line-1]) {
 		return nil
@@ -56,7 +55,7 @@ func (b *yamlBuilder) source(line, column int) []rune {
 func (b *yamlBuilder) value(n *node, from *yaml.Node, depth int) *Problem {
 	n.line = from.Line
 	b.values++
-	if p := tooMuch(b.values, depth, n.line); p != nil {
+	if p := checkTreeSize(b.values, depth, n.line); p != nil {
 		return p
 	}
 	if feature := b.unsupported(from); feature != "" {
@@ -118,7 +117,7 @@ func (b *yamlBuilder) scalar(n *node, from *yaml.Node) *Problem {
 	case "!!null":
 		n.kind = nullNode
 	case "!!bool":
-		n.kind, n.truth, n.text = boolNode, strings.EqualFold(from.Value, "true"), from.Value
+		n.kind, n.boolean, n.text = boolNode, strings.EqualFold(from.Value, "true"), from.Value
 	case "!!int", "!!float":
 		n.kind, n.text = numberNode, from.Value
 	default: // timestamps too
@@ -130,9 +129,9 @@ func (b *yamlBuilder) scalar(n *node, from *yaml.Node) *Problem {
 	return nil
 }
 
-// misread finds unquoted texts that YAML reads differently from their author: one that
-// a number sign cuts short ("Room #5"), and one that absorbs the next element of its
-// list because that element's dash is indented too far.
+// misread detects two common mistakes in unquoted strings: a number sign that starts a comment
+// ("Room #5"), and a string that absorbs the next list element because that element's dash is
+// indented too far.
 func (b *yamlBuilder) misread(n *yaml.Node) *Problem {
 	text, line, source := []rune(n.Value), n.Line, b.source(n.Line, n.Column)
 	for len(text) > len(source) || !slices.Equal(text, source[:len(text)]) { // it continues on the next line
@@ -142,12 +141,12 @@ func (b *yamlBuilder) misread(n *yaml.Node) *Problem {
 		}
 		text, source = skipSpace(text[consumed:]), skipSpace(b.source(line, 1))
 		if first(source) == '-' && first(source[1:]) == ' ' {
-			return &Problem{Detail: "this text goes on over a line that begins with a dash; put the dash below the others, or the text in quotes", Line: line}
+			return &Problem{Detail: "this text continues on a line that starts with a dash; align the dash with the others, or quote the text", Line: line}
 		}
 	}
 	if rest := skipSpace(source[len(text):]); len(rest) > 1 && rest[0] == '#' && !strings.ContainsRune(" \t\r\n#", rest[1]) {
-		return &Problem{Line: line, Detail: fmt.Sprintf("the text ends before %s, which YAML takes for a comment; "+
-			"put the text in quotes, or a blank behind the # of a comment", quote(strings.TrimSpace(string(rest))))}
+		return &Problem{Line: line, Detail: fmt.Sprintf("the text ends before %s, which YAML treats as a comment; "+
+			"quote the text, or add a space after the # if it is a comment", quote(strings.TrimSpace(string(rest))))}
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// BenchmarkUpload is a document of 16 MiB, chunk by chunk.
+// BenchmarkUpload uploads a 16 MiB document in chunks.
 func BenchmarkUpload(b *testing.B) {
 	data := make([]byte, MaxDocument)
 	b.SetBytes(MaxDocument)

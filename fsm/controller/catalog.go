@@ -19,12 +19,12 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 		if old.Hash == c.Hash {
 			return huntResult(old, false)
 		}
-		return reject(fsm.Conflict, "hunt %s exists with another document: update it, or choose another id", c.Hunt)
+		return reject(fsm.Conflict, "hunt %s already exists with a different document: update it or choose another id", c.Hunt)
 	}
 	if t.hunts.len() >= MaxHunts {
-		return reject(fsm.TooLarge, "the catalog has %d hunts, the most it can: delete one first", MaxHunts)
+		return reject(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", MaxHunts)
 	}
-	if err := t.refer(c.Hash); err != nil {
+	if err := t.retain(c.Hash); err != nil {
 		return rejected(err)
 	}
 	h := &Hunt{
@@ -53,7 +53,7 @@ func (t *tx) putHunt(c *PutHunt) Result {
 		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d: read it again and repeat your change",
 			c.Hunt, old.Version, c.IfVersion)
 	}
-	if err := t.refer(c.Hash); err != nil {
+	if err := t.retain(c.Hash); err != nil {
 		return rejected(err)
 	}
 	t.release(old.Hash)
@@ -82,15 +82,15 @@ func (t *tx) setHuntState(c *SetHuntState) Result {
 		return huntResult(old, false)
 	}
 	h := *old
-	t.turn(&h, c.State, c.Now)
+	t.transition(&h, c.State, c.Now)
 	h.Reason = c.Reason
 	h.Version++
 	t.storeHunt(&h)
 	return huntResult(&h, true)
 }
 
-// turn gives a hunt a state, perhaps the one that it has.
-func (t *tx) turn(h *Hunt, state string, now fsm.Time) {
+// transition sets a hunt's state, which may equal its current one.
+func (t *tx) transition(h *Hunt, state string, now fsm.Time) {
 	const open = "open"
 	if (h.State == open) != (state == open) {
 		h.Transitioned = now
@@ -112,7 +112,7 @@ func (t *tx) deleteHunt(c *DeleteHunt) Result {
 	if t.deleted.len() >= MaxDeleted {
 		return rejected(&fsm.Error{
 			Kind: fsm.Overloaded, After: time.Minute,
-			Msg: "too many deleted hunts are waiting for a partition to confirm: see whether all partitions are well, and try again",
+			Msg: "too many hunt deletions are unconfirmed: check that all partitions are available, then retry",
 		})
 	}
 	t.release(old.Hash)
@@ -121,7 +121,7 @@ func (t *tx) deleteHunt(c *DeleteHunt) Result {
 	gone := *old
 	gone.Transitioned = c.Now
 	t.deleted = t.deleted.with(gone.Incarnation, &gone)
-	t.dropTokens(old.ID) // its organizers are not those of the id's next life
+	t.dropTokens(old.ID) // they must not grant access to a later hunt with this ID
 	t.catalogVersion = t.version
 	return huntResult(old, true)
 }
@@ -141,7 +141,7 @@ func (t *tx) storeHunt(h *Hunt) {
 	t.catalogVersion = t.version
 }
 
-// huntResult answers with a copy, which is the caller's.
+// huntResult returns a result with a copy of h that the caller owns.
 func huntResult(h *Hunt, changed bool) Result {
 	return Result{Hunt: copyOf(h), Changed: changed}
 }
@@ -159,5 +159,5 @@ func errNoHunt(id fsm.HuntID) *fsm.Error {
 }
 
 func errHuntState(state string) *fsm.Error {
-	return fsm.Errorf(fsm.Invalid, "a hunt's state is draft, open, paused or closed, not %.80q", state)
+	return fsm.Errorf(fsm.Invalid, "the hunt state must be draft, open, paused or closed, not %.80q", state)
 }

@@ -7,8 +7,7 @@ import (
 	"cairn/fsm"
 )
 
-// derive fills what follows from the tables: invariants 3, 7, 8, 9 and 10 say
-// what it must be.
+// derive computes the derived fields, as specified by invariants 3 and 7 to 10.
 func (s *State) derive() {
 	if len(s.partitions) > 0 {
 		s.slots = slotTable(s.partitions)
@@ -18,7 +17,7 @@ func (s *State) derive() {
 	for _, h := range s.hunts.all() {
 		d := s.documents.get(string(h.Hash[:]))
 		if d == nil {
-			continue // check finds it
+			continue // reported by check
 		}
 		if d.refs == 0 {
 			s.held += d.total
@@ -27,7 +26,7 @@ func (s *State) derive() {
 	}
 }
 
-// check returns an error that names the invariant of State that is broken.
+// check returns an error that names the first violated invariant of State.
 func (s *State) check() error {
 	if !s.Bootstrapped() {
 		return s.checkEmpty()
@@ -44,7 +43,7 @@ func (s *State) check() error {
 }
 
 func broken(invariant int, format string, args ...any) error {
-	return fmt.Errorf("invariant %d is broken: %s", invariant, fmt.Sprintf(format, args...))
+	return fmt.Errorf("invariant %d violated: %s", invariant, fmt.Sprintf(format, args...))
 }
 
 func (s *State) checkEmpty() error {
@@ -53,14 +52,14 @@ func (s *State) checkEmpty() error {
 	if rows > 0 || s.version != 0 || s.level != 0 || s.slotVersion != 0 || s.created != 0 || s.settings != bare.settings ||
 		len(s.ca)+len(s.secrets) > 0 || s.nextReplica != bare.nextReplica || s.nextHunt != bare.nextHunt ||
 		s.tableVersion|s.membersVersion|s.catalogVersion != 0 {
-		return broken(1, "the cluster is not founded and the state is not empty")
+		return broken(1, "the state is not empty before bootstrap")
 	}
 	return nil
 }
 
 func (s *State) checkVersions() error {
 	if v := max(s.tableVersion, s.membersVersion, s.catalogVersion); v > s.version {
-		return broken(2, "something changed at %d, after the last change at %d", v, s.version)
+		return broken(2, "a table has version %d, above the state version %d", v, s.version)
 	}
 	return nil
 }
@@ -70,7 +69,7 @@ func (s *State) checkTable() error {
 	for i := range s.partitions {
 		p := &s.partitions[i]
 		if int(p.ID) != i || int(p.Range.First) != next || p.Range.Last < p.Range.First || p.Epoch == 0 {
-			return broken(3, "partition %d stands at %d with slots %d..%d from %d and epoch %d", p.ID, i, p.Range.First, p.Range.Last, next, p.Epoch)
+			return broken(3, "partition %d at index %d has slots %d..%d (want start %d) and epoch %d", p.ID, i, p.Range.First, p.Range.Last, next, p.Epoch)
 		}
 		if s.slots[p.Range.First] != p.ID || s.slots[p.Range.Last] != p.ID {
 			return broken(3, "slots disagree with partition %d", p.ID)
@@ -90,21 +89,21 @@ func (s *State) checkTarget(p *Partition) error {
 	leads := false
 	for i, r := range p.Target {
 		if m := s.members.get(r.Replica.Node); m == nil || m.State == Left {
-			return broken(4, "partition %d wishes a replica on %s, which is no member", p.ID, r.Replica.Node)
+			return broken(4, "the target of partition %d includes non-member %s", p.ID, r.Replica.Node)
 		}
 		if i > 0 && p.Target[i-1].Replica.Node >= r.Replica.Node {
 			return broken(4, "the target of partition %d is out of order", p.ID)
 		}
 		if p.Fenced(r.Replica) {
-			return broken(12, "partition %d wishes %s, which was given up", p.ID, r.Replica)
+			return broken(12, "the target of partition %d includes fenced replica %s", p.ID, r.Replica)
 		}
 		leads = leads || r.Voter && r.Replica.Node == p.Preferred
 	}
 	if p.Base >= s.nextReplica || p.Adopt.Incarnation >= max(p.Base, 1) || (p.Base == 0) != p.Adopt.IsZero() {
-		return broken(12, "partition %d begins with %d out of %s", p.ID, p.Base, p.Adopt)
+		return broken(12, "partition %d has base %d and adopts %s", p.ID, p.Base, p.Adopt)
 	}
 	if p.Base > 0 && !p.Bootstrapped && (p.Adopt.Incarnation != 0 || len(p.Target) != 1 || p.Target[0].Replica != p.first()) {
-		return broken(13, "partition %d is being founded anew by %s, and wished on %v", p.ID, p.first(), p.Target)
+		return broken(13, "partition %d is being recreated by %s but has target %v", p.ID, p.first(), p.Target)
 	}
 	if n := len(p.Target); !leads || n < 1 || n > MaxReplicas {
 		return broken(4, "partition %d has %d replicas and prefers %s", p.ID, n, p.Preferred)
@@ -123,12 +122,12 @@ func (s *State) checkReplicas() error {
 		}
 	}
 	if !distinctBelow(used, s.nextReplica) {
-		return broken(5, "two replicas share an incarnation, or one lies beyond %d", s.nextReplica)
+		return broken(5, "a replica incarnation is duplicated or not below %d", s.nextReplica)
 	}
 	return nil
 }
 
-// distinctBelow sorts ns.
+// distinctBelow reports whether ns are distinct and in [1, limit). It sorts ns.
 func distinctBelow(ns []uint64, limit uint64) bool {
 	slices.Sort(ns)
 	for i, n := range ns {
@@ -149,7 +148,7 @@ func (s *State) checkMembers() error {
 			continue
 		}
 		if names[m.Name] || m.Level < s.level {
-			return broken(6, "member %s shares its name, or its level %d is under %d", id, m.Level, s.level)
+			return broken(6, "member %s has a duplicate name, or its level %d is below %d", id, m.Level, s.level)
 		}
 		names[m.Name] = true
 	}
@@ -170,7 +169,7 @@ func (s *State) checkHunts() error {
 		}
 	}
 	if !distinctBelow(used, uint64(s.nextHunt)) {
-		return broken(7, "two hunts share an incarnation, or one lies beyond %d", s.nextHunt)
+		return broken(7, "a hunt incarnation is duplicated or not below %d", s.nextHunt)
 	}
 	for _, h := range s.hunts.all() {
 		if s.byIncarnation.get(h.Incarnation) != h {
@@ -188,7 +187,7 @@ func (s *State) checkDocuments() error {
 	for _, h := range s.hunts.all() {
 		refs[h.Hash]++
 		if _, ok := s.Document(h.Hash); !ok {
-			return broken(8, "the document of hunt %s is not here whole", h.ID)
+			return broken(8, "the document of hunt %s is incomplete", h.ID)
 		}
 	}
 	held := 0
@@ -205,7 +204,7 @@ func (s *State) checkDocuments() error {
 		}
 	}
 	if len(idle) > MaxUploads || !distinctBelow(idle, s.version+1) {
-		return broken(8, "%d idle documents, some of one age", len(idle))
+		return broken(8, "%d idle documents: too many, or their idle versions are invalid", len(idle))
 	}
 	if held != s.held || held > MaxDocuments {
 		return broken(9, "%d bytes of documents are held, %d counted", held, s.held)
@@ -216,7 +215,7 @@ func (s *State) checkDocuments() error {
 func (s *State) checkTokens() error {
 	for id, k := range s.tokens.all() {
 		stored := *k
-		stored.Limited = stored.Limited && stored.Uses > 0 // a used up token is valid to keep
+		stored.Limited = stored.Limited && stored.Uses > 0 // a stored token may have no uses left
 		if stored.validate() != nil || s.byHash.get(string(k.Hash[:])) != k {
 			return broken(10, "token %s is not valid, or not found by its hash", id)
 		}
@@ -230,7 +229,7 @@ func (s *State) checkTokens() error {
 func (s *State) checkRegister() error {
 	for id, e := range s.snapshots.all() {
 		if int(id) >= len(s.partitions) || e.Index == 0 {
-			return broken(11, "a snapshot of partition %d at %d", id, e.Index)
+			return broken(11, "invalid snapshot of partition %d at index %d", id, e.Index)
 		}
 	}
 	return nil

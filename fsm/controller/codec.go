@@ -8,20 +8,19 @@ import (
 	"cairn/fsm/wire"
 )
 
-// codec walks the fields of a value in their order on the wire, and either
-// writes or reads each. Every layout is so written down once, for both
-// directions. Exactly one of w and r is set.
+// codec visits the fields of a value in wire order and either writes or reads each, so every
+// layout is defined once for both directions. Exactly one of w and r is set.
 //
-// Writing changes nothing behind the pointers, for a State is written while
-// others read it. Reading accepts whatever writing can produce, within the entry or record that
-// holds it: limits of the domain are rules, checked where they can be answered.
+// Writing never stores through the pointers, because a State is encoded while other goroutines
+// read it. Reading accepts anything that writing can produce. Domain limits are checked in Apply,
+// where a violation can be returned as a result.
 type codec struct {
 	w *wire.Writer
 	r *wire.Reader
 }
 
-// maxField bounds a string, byte string or list inside an entry or record; the
-// entry or record itself is the tighter bound.
+// maxField bounds a string, byte string or list. The enclosing entry or record is the tighter
+// bound.
 const maxField = MaxDocument + 1<<10
 
 func (c *codec) string(v *string) {
@@ -32,7 +31,7 @@ func (c *codec) string(v *string) {
 	}
 }
 
-// bytes reads nil for an empty string, and aliases what it reads from.
+// bytes decodes an empty string as nil. A decoded slice aliases the input.
 func (c *codec) bytes(v *[]byte) {
 	if c.w != nil {
 		c.w.Bytes(*v)
@@ -120,13 +119,13 @@ func (c *codec) member(v *Member)                { v.fields(c) }
 func (c *codec) token(v *Token)                  { v.fields(c) }
 func (c *codec) snapshot(v *Snapshot)            { v.fields(c) }
 func (c *codec) targetReplica(v *TargetReplica)  { c.replica(&v.Replica); c.bool(&v.Voter) }
-func (c *codec) wish(v *DesiredReplica)          { c.node(&v.Node); c.bool(&v.Voter) }
+func (c *codec) desired(v *DesiredReplica)       { c.node(&v.Node); c.bool(&v.Voter) }
 func (c *codec) settings(v *Settings)            { c.int64(&v.NodeTimeout); c.int64(&v.ReassignAfter) }
 
 func (c *codec) slots(v *fsm.Range) { c.uint16((*uint16)(&v.First)); c.uint16((*uint16)(&v.Last)) }
 
-// list is a count and the elements. It grows with what is really there, so a
-// false count costs nothing.
+// list encodes a count followed by the elements. Decoding grows the slice per element, so a forged
+// count cannot force a large allocation.
 func list[T any](c *codec, v *[]T, element func(*codec, *T)) {
 	if c.w != nil {
 		c.w.Uvarint(uint64(len(*v)))
@@ -145,7 +144,7 @@ func list[T any](c *codec, v *[]T, element func(*codec, *T)) {
 	}
 }
 
-// optional is a bool, and the value when it is true.
+// optional encodes a presence flag followed by the value, if any.
 func optional[T any](c *codec, v **T, fields func(*codec, *T)) {
 	present := *v != nil
 	if c.bool(&present); !present {

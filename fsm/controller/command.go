@@ -2,25 +2,24 @@ package controller
 
 import "cairn/fsm"
 
-// Limits. Beyond each of them a command is refused, with a result that every
-// replica gives alike: a limit never makes an entry undecodable, for that would
-// stop the whole cluster.
+// Limits. A command that exceeds one is rejected with the same result on every replica. A limit
+// never makes an entry undecodable, because an undecodable entry stops the whole cluster.
 const (
-	MaxEntry      = 256 << 10 // bytes of one log entry
-	MaxMembers    = 1024      // left ones counted; the one that left first is forgotten to make room
+	MaxEntry      = 256 << 10 // bytes per log entry
+	MaxMembers    = 1024      // including members that left; the earliest to leave is evicted first
 	MaxPartitions = 4096
-	MaxReplicas   = 64        // of one partition, wished
-	MaxHunts      = 10_000    // in the catalog, deleted ones not counted
-	MaxDeleted    = 10_000    // deleted hunts that some partition has not confirmed
-	MaxDocument   = 16 << 20  // bytes of a hunt's document, stored (deflated)
-	MaxDocuments  = 1 << 30   // bytes of all documents that hunts refer to
-	MaxChunk      = 200 << 10 // bytes of one chunk of a document
-	MaxUploads    = 16        // complete or partial documents no hunt refers to; the oldest goes
+	MaxReplicas   = 64        // per partition target
+	MaxHunts      = 10_000    // in the catalog, excluding deleted hunts
+	MaxDeleted    = 10_000    // deleted hunts not yet confirmed by every partition
+	MaxDocument   = 16 << 20  // bytes per hunt document, deflated
+	MaxDocuments  = 1 << 30   // total bytes of referenced documents
+	MaxChunk      = 200 << 10 // bytes per document chunk
+	MaxUploads    = 16        // unreferenced documents, complete or partial; the oldest is evicted first
 	MaxTokens     = 10_000
-	MaxAddress    = 255     // bytes of an address, a node's name, zone or version
-	MaxName       = 64      // bytes of the id of a node, a token or the cluster
-	MaxReason     = 1_000   // bytes of the reason for a change of state
-	MaxSecret     = 4 << 10 // bytes of the CA's certificate, and of the sealed secrets
+	MaxAddress    = 255     // bytes in an address or in a node's name, zone or version
+	MaxName       = 64      // bytes in a node, token or cluster ID
+	MaxReason     = 1_000   // bytes in the reason for a state change
+	MaxSecret     = 4 << 10 // bytes in the CA certificate, and in the sealed secrets
 )
 
 // FeatureLevel is the highest feature level that this build supports. A release that adds a
@@ -28,222 +27,217 @@ const (
 // [State.Level] has reached the new value, which requires every member to support it.
 const FeatureLevel = 1
 
-// Command is one of the command structs below. Every entry carries one.
+// Command is implemented by the command structs below. Each log entry holds one.
 type Command interface {
 	kind() kind
 	fields(*codec)
 }
 
-// Bootstrap is the first command of a cluster; a second one is a Conflict. The
-// founder is its first member, holds every partition as the only voter, and is
-// the controller's first voter. Replica incarnations are given out here: the
-// founder's controller replica is 1, its replica of partition p is 2+p. The
-// cluster's feature level is the founder's.
+// Bootstrap is the first command of a cluster; a second one returns Conflict. The initial node
+// becomes the first member and the only voter of the controller group and of every partition. Its
+// controller replica gets incarnation 1, and its replica of partition p gets 2+p. The cluster
+// starts at the initial node's feature level.
 type Bootstrap struct {
 	Cluster    string // ULID
 	Now        fsm.Time
-	Member     Member // ID, Name, Address, HTTP, Zone, Version, Level (0 reads as 1); the rest is set here
+	Member     Member // ID, Name, Address, HTTP, Zone, Version and Level (0 means 1); Apply sets the rest
 	Partitions int
 	Settings   Settings
-	CA         []byte // certificate, PEM
-	Secrets    []byte // sealed with the cluster key: the CA's key, token signing keys
+	CA         []byte // PEM certificate
+	Secrets    []byte // CA key and token signing keys, sealed with the cluster key
 	Tokens     []Token
 }
 
-// Settings of the whole cluster, fixed at founding. Microseconds.
+// Settings are cluster-wide and fixed at bootstrap. Durations are in microseconds.
 type Settings struct {
 	NodeTimeout   int64
 	ReassignAfter int64
 }
 
-// AddMember admits a node, or updates the addresses, name, zone and version of
-// a member (same ID). It gives out the incarnation of its controller replica
-// when it is new: Result.Incarnation is the member's. Name must be unique among
-// present members: Conflict. Token names the join token that admits a new
-// member; it is checked (role, expiry, uses) and counted in the same command.
-// With an empty Token only a known member is updated (else NotFound). One of
-// these happens to a new member: Unauthenticated if the token is unknown or
-// expired, Forbidden if it is of another role or used up, TooLarge beyond
-// MaxMembers, or it is alive with a use of the token counted. A member that is
-// present needs no token and counts no use, as a joiner may have lost the response;
-// a token that it does name must pass [State.CheckJoinToken].
-// One that has left is a Conflict for good, as is a member that speaks less
-// than the cluster's feature level.
+// AddMember admits a node, or updates the addresses, name, zone, version and level of the member
+// with the same ID. Result.Incarnation is the incarnation of the member's controller replica,
+// which is allocated on admission.
+//
+// A new member needs a join token; the same command checks the token and consumes one use. An
+// existing member needs no token and consumes no use, so a join can be retried after a lost
+// response, but a token that it does present must pass [State.CheckJoinToken].
+//
+// Errors:
+//   - NotFound: the node is not a member and Token is empty.
+//   - Unauthenticated: the token is unknown or expired.
+//   - Forbidden: the token has another role or no uses left.
+//   - TooLarge: the cluster has MaxMembers members.
+//   - Conflict: a current member has the same name, the node has left the
+//     cluster, or it does not support the cluster's feature level.
 type AddMember struct {
 	Now    fsm.Time
 	Member Member // as in Bootstrap
-	Token  string // id of the token
+	Token  string // token ID
 }
 
-// RemoveMember marks a member as left. Refused (Conflict) while a partition
-// wishes a replica there. Removing it again changes nothing.
+// RemoveMember marks a member as Left. It returns Conflict while any partition's target includes
+// the node. It is idempotent.
 type RemoveMember struct {
 	Now  fsm.Time
 	Node fsm.NodeID
 }
 
-// RenewMember gives a member's controller replica a new incarnation, because
-// the log of the old one was damaged or lost. Result.Incarnation is the new one.
+// RenewMember allocates a new incarnation for a member's controller replica whose log was
+// corrupted or lost, and returns it in Result.Incarnation.
 type RenewMember struct {
 	Now  fsm.Time
 	Node fsm.NodeID
 }
 
-// NodeDown records that members fail their heartbeat checks: all that do at one
-// moment, in one entry. From Now on counts how long they have been down. Those
-// that are down already, or have left, stay as they are; NotFound if there is no
-// such node.
+// NodeDown records that members failed their heartbeat checks. Simultaneous failures share one
+// entry, and downtime is measured from Now. Members that are already down or have left are
+// unchanged. An unknown node returns NotFound.
 type NodeDown struct {
 	Now   fsm.Time
 	Nodes []fsm.NodeID
 }
 
-// NodeUp records that members which were down are back, as NodeDown does.
+// NodeUp is the inverse of NodeDown.
 type NodeUp struct {
 	Now   fsm.Time
 	Nodes []fsm.NodeID
 }
 
-// SetAdminState records what an operator wants of a member. One that leaves may be
-// told to stay as long as it has not left. One that has left is a Conflict.
+// SetAdminState sets a member's admin state. Leaving can be canceled until the member has left;
+// after that the command returns Conflict.
 type SetAdminState struct {
 	Now        fsm.Time
 	Node       fsm.NodeID
 	AdminState AdminState
 }
 
-// SetTargets changes the wished replicas of partitions, all or none. A target
-// names nodes; the machine keeps the replica a node already has in the wish and
-// gives out a new incarnation to a node that has none. Each change names the
-// partition's Epoch it was planned from (Conflict if it moved) and raises it.
-// A target has at least one voter, names no node twice, and only members that
-// have not left. The table keeps it in order of node.
+// SetTargets atomically changes the desired replicas of partitions. A node that is already in the
+// target keeps its replica, and any other node gets a new incarnation. Each change carries the
+// Epoch it was planned from (Conflict on a mismatch) and increments it. A target needs at least
+// one voter and may list only current members, each once. The table stores it sorted by node.
 type SetTargets struct{ Changes []TargetChange }
 
-// TargetChange is one partition's part of SetTargets.
+// TargetChange is the new target of one partition.
 type TargetChange struct {
 	Partition fsm.PartitionID
 	Epoch     uint64
 	Target    []DesiredReplica
-	Preferred fsm.NodeID // leader wished; one of the target's voters
-	// Renew lists nodes of the target whose replica is to be replaced by a new
-	// incarnation, because the old one is damaged or lost.
+	Preferred fsm.NodeID // preferred leader; must be a voter in Target
+	// Renew lists the nodes in Target whose replica is corrupt or lost and must be replaced by a
+	// new incarnation.
 	Renew []fsm.NodeID
 }
 
-// ReuseReplicas is SetTargets in which nodes get back the replicas that they still
-// have: a table that wished something else for a while, and wishes them again
-// before they were taken apart, need not have them made anew. Each is of a
-// partition that is changed, on a node of its new target that the row has no
-// replica on, was given out and not given up (Invalid), and is nobody's else
-// (Conflict).
+// ReuseReplicas is SetTargets for nodes that still hold a replica from an earlier target. Reusing
+// the replica avoids rebuilding it.
+//
+// Each entry of Keep must belong to a changed partition and to a node that the change adds, and
+// its incarnation must have been allocated and not be fenced; otherwise the result is Invalid. An
+// incarnation that is in use returns Conflict.
 type ReuseReplicas struct {
 	Changes []TargetChange
 	Keep    []ReusedReplica
 }
 
-// ReusedReplica is one replica that a node gets back.
+// ReusedReplica is an existing replica that returns to a partition's target.
 type ReusedReplica struct {
 	Partition fsm.PartitionID
 	Replica   fsm.Replica
 }
 
-// DesiredReplica is one wished replica of a TargetChange.
+// DesiredReplica is one replica requested by a TargetChange.
 type DesiredReplica struct {
 	Node  fsm.NodeID
 	Voter bool
 }
 
-// Recover gives up what partitions without a majority may have acknowledged
-// beyond one survivor's log: all of them or none. Each gets a new history, whose
-// only replica for now is a new incarnation on the survivor's node that takes
-// over the survivor's data; all replicas of before are given up, for ever. Epoch
-// is the one it was planned from (Conflict if it moved). The survivor is a
-// replica on a present member and not given up already (Invalid), and the
-// partition is founded (Conflict).
+// Recover performs unsafe recovery of partitions that lost their quorum, atomically. Acknowledged
+// writes that the survivor's log lacks are lost. Each partition starts a new history with a single
+// replica: a new incarnation on the survivor's node that adopts the survivor's data. All earlier
+// replicas are fenced permanently.
+//
+// The survivor must be on a current member and must not be fenced (Invalid). The epoch must match
+// and the partition must be bootstrapped (Conflict).
 type Recover struct{ Partitions []Recovery }
 
-// Recovery is one partition's part of Recover.
+// Recovery identifies one partition to recover and its surviving replica.
 type Recovery struct {
 	Partition fsm.PartitionID
 	Epoch     uint64
 	Survivor  fsm.Replica
 }
 
-// Recreate founds partitions anew, empty, of which no replica is left: all of them
-// or none. Everything that was in them is gone. Each gets a new history, whose only
-// replica for now is a new incarnation on Node that begins with nothing; all
-// replicas of before are given up, for ever. A row so changed counts as not founded
-// until MarkRecreated, and may be founded anew again while it does. Epoch is the one
-// it was planned from. Conflict: the epoch moved, the table wishes a replica on a
-// member that is alive, Node is not alive, or the cluster's founder is still at it.
+// Recreate atomically replaces partitions that have no replica left with empty ones. All their
+// data is lost. Each partition starts a new history with a single empty replica on Node, and all
+// earlier replicas are fenced permanently. The partition is not bootstrapped until MarkRecreated,
+// and may be recreated again in the meantime.
+//
+// It returns Conflict if the epoch does not match, the target includes a live member, Node is not
+// alive, or the initial bootstrap has not finished.
 type Recreate struct{ Partitions []Recreation }
 
-// Recreation is one partition's part of Recreate.
+// Recreation identifies one partition to recreate and the node that will host it.
 type Recreation struct {
 	Partition fsm.PartitionID
 	Epoch     uint64
 	Node      fsm.NodeID
 }
 
-// MarkRecreated records that a replica has bootstrapped the group of a partition that
-// is founded anew, so that it never does again. Only the one that Recreate named
-// may say so: Conflict if it was given up meanwhile. It raises the epoch; repeating
-// it changes nothing.
+// MarkRecreated records that a replica bootstrapped the Raft group of a recreated partition, so
+// that it never does so again. Any replica other than the one allocated by the latest Recreate
+// gets Conflict. The command increments the epoch and is idempotent.
 type MarkRecreated struct {
 	Partition fsm.PartitionID
 	Replica   fsm.Replica
 }
 
-// Resume begins a new history of the controller's own log, when most of its
-// voters are gone for good and one member's copy is all there is. What that copy
-// lacks is lost, and so are the numbers that were given out there: every counter,
-// version and epoch is raised by Skip, so that none of them comes a second time.
-// Every present member gets a new incarnation of its controller replica, Node's
-// first (Result.Incarnation): those of before are given up, for ever.
+// Resume starts a new history of the controller's log from one member's copy, after a majority of
+// the voters is permanently lost. Entries missing from that copy may have allocated numbers, so
+// every counter, version and epoch advances by Skip to prevent reuse. Every current member gets a
+// new controller incarnation, Node first (Result.Incarnation), and the old ones are fenced
+// permanently.
 //
-// It is never proposed. Whoever recovers the log applies it to the copy, and the
-// result is the new history's first snapshot.
+// Resume is never proposed. Recovery applies it directly to the copy and stores the result as the
+// first snapshot of the new history.
 type Resume struct {
 	Now  fsm.Time
-	Node fsm.NodeID // whose copy it is
-	Skip uint64     // 1 to MaxSkip: more than can have been given out
+	Node fsm.NodeID // the member that holds the copy
+	Skip uint64     // 1 to MaxSkip; must exceed what the lost entries can have allocated
 }
 
-// MaxSkip bounds Resume: counters stay far from their end.
+// MaxSkip bounds Resume.Skip so that counters stay far from overflow.
 const MaxSkip = 1 << 52
 
-// MarkBootstrapped records that the founder bootstrapped a partition's group, so
-// that nobody ever does again. It raises the epoch of those it changes. Conflict
-// for one that is founded anew: see MarkRecreated.
+// MarkBootstrapped records that the initial node bootstrapped the partitions' Raft groups, so that
+// they are never bootstrapped again. It increments the epoch of each partition it changes. A
+// partition that is being recreated returns Conflict; see MarkRecreated.
 type MarkBootstrapped struct{ Partitions []fsm.PartitionID }
 
-// PutChunk stores one part of a document (deflated JSON) under the SHA-256 of
-// the whole. Chunks come in order; a repeated chunk changes nothing. Documents
-// no hunt refers to are dropped, oldest first, beyond MaxUploads. A chunk that
-// does not follow the last one is Unavailable: upload again from the start.
-// When the last chunk has come and the whole has another hash, the upload is
-// dropped and the chunk answered Invalid.
+// PutChunk stores one chunk of a document (deflated JSON) under the SHA-256 of the whole document.
+// Chunks must arrive in order. A repeated chunk is a no-op; a gap returns Unavailable, and the
+// upload must restart. If the completed document does not match Hash, the upload is discarded and
+// the result is Invalid, with Changed set if earlier chunks were stored. Beyond MaxUploads,
+// unreferenced documents are evicted, oldest first.
 type PutChunk struct {
 	Hash  [32]byte
-	Total int // bytes of the whole
+	Total int // size of the whole document in bytes
 	Off   int
 	Data  []byte
 }
 
-// CreateHunt puts a complete uploaded document into the catalog as version 1
-// of a new incarnation. The same hash for the same id again answers the hunt
-// as it is (Created false), another one is a Conflict. A document that is not here whole,
-// perhaps because newer uploads pushed it out, is Unavailable: upload it again.
+// CreateHunt adds an uploaded document to the catalog as version 1 of a new incarnation. If the ID
+// exists with the same hash, it returns the existing hunt with Created false; with another hash it
+// returns Conflict. If the document is incomplete or was evicted, it returns Unavailable, and the
+// caller must upload it again.
 type CreateHunt struct {
 	Now   fsm.Time
 	Hunt  fsm.HuntID
 	Hash  [32]byte
-	State string // the state the document asks for: draft, open, paused, closed
+	State string // initial state: draft, open, paused or closed
 }
 
-// PutHunt replaces a hunt's document, which must be here whole as for
-// CreateHunt; IfVersion must be the hunt's version (PreconditionFailed). The state stays what SetHuntState last said.
+// PutHunt replaces a hunt's document, which must be completely uploaded as for CreateHunt.
+// IfVersion must equal the hunt's version (PreconditionFailed). The hunt's state is unchanged.
 type PutHunt struct {
 	Now       fsm.Time
 	Hunt      fsm.HuntID
@@ -251,8 +245,8 @@ type PutHunt struct {
 	Hash      [32]byte
 }
 
-// SetHuntState sets the organizer's switch and raises the version; the same
-// state again changes nothing.
+// SetHuntState sets a hunt's state and increments its version. It is a no-op if the state is the
+// same and Reason is empty or the same.
 type SetHuntState struct {
 	Now    fsm.Time
 	Hunt   fsm.HuntID
@@ -260,40 +254,38 @@ type SetHuntState struct {
 	Reason string
 }
 
-// DeleteHunt removes a hunt from the catalog. Its incarnation is kept as
-// deleted until every partition has confirmed: partitions are told from there.
-// An Incarnation names the life that is meant: if that one is gone already,
-// nothing changes, and a later life of the id is safe from a retry. The tokens of
-// its organizers end with it.
+// DeleteHunt removes a hunt from the catalog and revokes its organizer tokens. The incarnation
+// stays in the deleted list until every partition has confirmed the deletion. If Incarnation is
+// set and is already deleted, the command is a no-op, so a retry cannot delete a later hunt with
+// the same ID.
 type DeleteHunt struct {
 	Now         fsm.Time
 	Hunt        fsm.HuntID
-	Incarnation fsm.Incarnation // 0: whichever lives
+	Incarnation fsm.Incarnation // 0 means the current one
 }
 
-// ForgetDeleted drops a deleted incarnation that every partition has confirmed.
-// Repeating it changes nothing.
+// ForgetDeleted drops a deleted incarnation that every partition has confirmed. It is idempotent.
 type ForgetDeleted struct{ Incarnation fsm.Incarnation }
 
-// CreateToken stores a token by hash. Its ID and hash must be new (Conflict),
-// except that the same token again, which can only be a retry, changes nothing.
+// CreateToken stores a token by its hash. The ID and the hash must both be new (Conflict), except
+// that a retry with the same ID and hash is a no-op.
 type CreateToken struct {
 	Now   fsm.Time
-	Token Token // Created is set here
+	Token Token // Apply sets Created
 }
 
-// RevokeToken removes a token; NotFound if there is none. The last admin token
-// that does not expire cannot be revoked (Conflict).
+// RevokeToken removes a token, or returns NotFound. Revoking the last non-expiring admin token
+// returns Conflict.
 type RevokeToken struct {
 	Now fsm.Time
 	ID  string
 }
 
-// RegisterSnapshots records the newest hunt-state snapshots: of each partition
-// the one with the highest index. Older ones change nothing.
+// RegisterSnapshots records hunt-state snapshots, keeping the one with the highest index for each
+// partition.
 type RegisterSnapshots struct{ Snapshots []Snapshot }
 
-// SetFeatureLevel raises the cluster's feature level; it never falls. Refused
-// (Conflict) while a member that has not left speaks less. A replica whose code
-// speaks less stops when it applies this.
+// SetFeatureLevel raises the cluster's feature level; it never lowers it. It returns Conflict
+// while a current member does not support Level. A replica whose build does not support Level
+// stops when it applies the command.
 type SetFeatureLevel struct{ Level uint32 }

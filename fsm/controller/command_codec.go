@@ -9,17 +9,17 @@ import (
 // entryVersion is the first byte of every entry.
 const entryVersion = 1
 
-// kind is the second byte of every entry. Values are stored: append only.
+// kind is the second byte of every entry. Values are persisted: append only.
 type kind uint8
 
 const (
-	kindFound kind = iota + 1
+	kindBootstrap kind = iota + 1
 	kindAddMember
 	kindRemoveMember
 	kindRenewMember
 	kindNodeDown
 	kindSetTargets
-	kindMarkFounded
+	kindMarkBootstrapped
 	kindPutChunk
 	kindCreateHunt
 	kindPutHunt
@@ -31,24 +31,24 @@ const (
 	kindRegisterSnapshots
 	kindSetFeatureLevel
 	kindNodeUp
-	kindSetDuty
+	kindSetAdminState
 	kindRecover
 	kindResume
-	kindRefound
-	kindRefounded
-	kindGiveBack
+	kindRecreate
+	kindMarkRecreated
+	kindReuseReplicas
 	kindEnd
 )
 
-// blank makes an empty command of each kind.
+// blank maps each kind to a constructor of an empty command.
 var blank = [kindEnd]func() Command{
-	kindFound:             func() Command { return new(Bootstrap) },
+	kindBootstrap:         func() Command { return new(Bootstrap) },
 	kindAddMember:         func() Command { return new(AddMember) },
 	kindRemoveMember:      func() Command { return new(RemoveMember) },
 	kindRenewMember:       func() Command { return new(RenewMember) },
 	kindNodeDown:          func() Command { return new(NodeDown) },
 	kindSetTargets:        func() Command { return new(SetTargets) },
-	kindMarkFounded:       func() Command { return new(MarkBootstrapped) },
+	kindMarkBootstrapped:  func() Command { return new(MarkBootstrapped) },
 	kindPutChunk:          func() Command { return new(PutChunk) },
 	kindCreateHunt:        func() Command { return new(CreateHunt) },
 	kindPutHunt:           func() Command { return new(PutHunt) },
@@ -60,26 +60,24 @@ var blank = [kindEnd]func() Command{
 	kindRegisterSnapshots: func() Command { return new(RegisterSnapshots) },
 	kindSetFeatureLevel:   func() Command { return new(SetFeatureLevel) },
 	kindNodeUp:            func() Command { return new(NodeUp) },
-	kindSetDuty:           func() Command { return new(SetAdminState) },
+	kindSetAdminState:     func() Command { return new(SetAdminState) },
 	kindRecover:           func() Command { return new(Recover) },
 	kindResume:            func() Command { return new(Resume) },
-	kindRefound:           func() Command { return new(Recreate) },
-	kindRefounded:         func() Command { return new(MarkRecreated) },
-	kindGiveBack:          func() Command { return new(ReuseReplicas) },
+	kindRecreate:          func() Command { return new(Recreate) },
+	kindMarkRecreated:     func() Command { return new(MarkRecreated) },
+	kindReuseReplicas:     func() Command { return new(ReuseReplicas) },
 }
 
-// Encode returns the log entry of a command: a version byte, a kind byte and
-// the fields in the order below. Whoever proposes it should refuse more than
-// MaxEntry bytes first; Apply refuses them too.
+// Encode returns the log entry for a command: a version byte, a kind byte and the fields in the
+// order below. Callers should not propose more than MaxEntry bytes; Apply rejects such an entry.
 func Encode(c Command) []byte {
 	w := &wire.Writer{B: []byte{entryVersion, uint8(c.kind())}}
 	c.fields(&codec{w: w})
 	return w.B
 }
 
-// Decode is the inverse of Encode and accepts nothing else. The byte slices of
-// the command alias entry. An error means that this build is older than the
-// entry, or that the entry is damaged.
+// Decode is the inverse of Encode and accepts only its encoding. Byte slices in the command alias
+// entry. An error means that the entry is corrupt or was written by a newer build.
 func Decode(entry []byte) (Command, error) {
 	if len(entry) > MaxEntry {
 		return nil, fmt.Errorf("decode controller entry: %w: %d bytes, over the limit of %d", wire.ErrMalformed, len(entry), MaxEntry)
@@ -100,13 +98,13 @@ func Decode(entry []byte) (Command, error) {
 	return c, nil
 }
 
-func (*Bootstrap) kind() kind         { return kindFound }
+func (*Bootstrap) kind() kind         { return kindBootstrap }
 func (*AddMember) kind() kind         { return kindAddMember }
 func (*RemoveMember) kind() kind      { return kindRemoveMember }
 func (*RenewMember) kind() kind       { return kindRenewMember }
 func (*NodeDown) kind() kind          { return kindNodeDown }
 func (*SetTargets) kind() kind        { return kindSetTargets }
-func (*MarkBootstrapped) kind() kind  { return kindMarkFounded }
+func (*MarkBootstrapped) kind() kind  { return kindMarkBootstrapped }
 func (*PutChunk) kind() kind          { return kindPutChunk }
 func (*CreateHunt) kind() kind        { return kindCreateHunt }
 func (*PutHunt) kind() kind           { return kindPutHunt }
@@ -118,12 +116,12 @@ func (*RevokeToken) kind() kind       { return kindRevokeToken }
 func (*RegisterSnapshots) kind() kind { return kindRegisterSnapshots }
 func (*SetFeatureLevel) kind() kind   { return kindSetFeatureLevel }
 func (*NodeUp) kind() kind            { return kindNodeUp }
-func (*SetAdminState) kind() kind     { return kindSetDuty }
+func (*SetAdminState) kind() kind     { return kindSetAdminState }
 func (*Recover) kind() kind           { return kindRecover }
 func (*Resume) kind() kind            { return kindResume }
-func (*Recreate) kind() kind          { return kindRefound }
-func (*MarkRecreated) kind() kind     { return kindRefounded }
-func (*ReuseReplicas) kind() kind     { return kindGiveBack }
+func (*Recreate) kind() kind          { return kindRecreate }
+func (*MarkRecreated) kind() kind     { return kindMarkRecreated }
+func (*ReuseReplicas) kind() kind     { return kindReuseReplicas }
 
 func (f *Bootstrap) fields(c *codec) {
 	c.string(&f.Cluster)
@@ -175,7 +173,7 @@ func (s *SetTargets) fields(c *codec) {
 func (t *TargetChange) fields(c *codec) {
 	c.partition(&t.Partition)
 	c.uint64(&t.Epoch)
-	list(c, &t.Target, (*codec).wish)
+	list(c, &t.Target, (*codec).desired)
 	c.node(&t.Preferred)
 	c.nodes(&t.Renew)
 }

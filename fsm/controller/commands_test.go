@@ -8,7 +8,7 @@ import (
 	"cairn/fsm"
 )
 
-// random draws commands out of small worlds of names, so that they meet.
+// random generates commands from small sets of names, so that they interact.
 type random struct {
 	src rand.PCG
 	now fsm.Time
@@ -16,7 +16,7 @@ type random struct {
 
 func (r *random) n(limit int) int { return rand.New(&r.src).IntN(limit) }
 
-// often is true but for one time in n.
+// often returns true except one time in n.
 func (r *random) often(n int) bool { return r.n(n) != 0 }
 
 func (r *random) node() fsm.NodeID { return fsm.NodeID(fmt.Sprint("n", r.n(6))) }
@@ -30,7 +30,7 @@ func (r *random) partition() fsm.PartitionID { return fsm.PartitionID(r.n(random
 
 const randomPartitions = 4
 
-// randomDocument is one of a few more documents than may lie idle.
+// randomDocument returns one of slightly more than MaxUploads documents.
 func randomDocument(i int) []byte { return fmt.Appendf(nil, "document %02d", i) }
 
 func (r *random) document() []byte { return randomDocument(r.n(MaxUploads + 6)) }
@@ -81,7 +81,7 @@ func (r *random) change(s *State) TargetChange {
 	return c
 }
 
-// recovery names survivors of the targets, for the most part.
+// recovery usually picks survivors from the current targets.
 func (r *random) recovery(s *State) *Recover {
 	c := &Recover{}
 	for range r.n(3) {
@@ -97,8 +97,8 @@ func (r *random) recovery(s *State) *Recover {
 	return c
 }
 
-// refounding has members that the row is wished on count as down, for the most part.
-func (r *random) refounding(s *State) Command {
+// recreation usually marks the nodes of a target as down first, so that Recreate can succeed.
+func (r *random) recreation(s *State) Command {
 	c := &Recreate{}
 	for range r.n(3) {
 		v := Recreation{Partition: r.partition(), Epoch: 1, Node: r.node()}
@@ -113,7 +113,7 @@ func (r *random) refounding(s *State) Command {
 	return c
 }
 
-func (r *random) refounded(s *State) *MarkRecreated {
+func (r *random) markRecreated(s *State) *MarkRecreated {
 	c := &MarkRecreated{Partition: r.partition(), Replica: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))}}
 	if p, ok := s.Partition(c.Partition); ok && r.often(4) {
 		c.Replica = p.Bootstrapper()
@@ -121,8 +121,8 @@ func (r *random) refounded(s *State) *MarkRecreated {
 	return c
 }
 
-// giveBack names incarnations of the past.
-func (r *random) giveBack(s *State) *ReuseReplicas {
+// reuseReplicas picks previously allocated incarnations.
+func (r *random) reuseReplicas(s *State) *ReuseReplicas {
 	c := &ReuseReplicas{Changes: []TargetChange{r.change(s)}}
 	for range r.n(3) {
 		ch := c.Changes[0]
@@ -160,7 +160,7 @@ func (r *random) chunk() *PutChunk {
 	return c
 }
 
-// memberCommand draws what detectors and operators say of members.
+// memberCommand generates a change of liveness or admin state.
 func (r *random) memberCommand() Command {
 	nodes := []fsm.NodeID{r.node()}
 	for range r.n(2) {
@@ -176,7 +176,7 @@ func (r *random) memberCommand() Command {
 	}
 }
 
-// command draws a command; what the state holds makes many of them fit.
+// command generates a command, using s so that many of them are valid.
 func (r *random) command(s *State) Command {
 	r.now += fsm.Time(r.n(3))
 	switch r.n(18) {
@@ -225,13 +225,13 @@ func (r *random) rare(s *State) Command {
 	case 5, 6:
 		return r.recovery(s)
 	case 7, 8, 9:
-		return r.refounding(s)
+		return r.recreation(s)
 	case 10:
-		return r.refounded(s)
+		return r.markRecreated(s)
 	case 11, 12:
-		return r.giveBack(s)
+		return r.reuseReplicas(s)
 	case 0:
-		return randomFound(r.now)
+		return randomBootstrap(r.now)
 	case 1:
 		return &SetFeatureLevel{Level: uint32(r.n(FeatureLevel + 1))}
 	case 2, 3:
@@ -241,8 +241,8 @@ func (r *random) rare(s *State) Command {
 	}
 }
 
-// randomFound founds the world that command draws from.
-func randomFound(now fsm.Time) *Bootstrap {
+// randomBootstrap bootstraps a cluster with the names that command uses.
+func randomBootstrap(now fsm.Time) *Bootstrap {
 	return &Bootstrap{
 		Cluster: "c", Now: now, Partitions: randomPartitions, Settings: Settings{1, 1}, CA: []byte("ca"), Secrets: []byte("sealed"),
 		Member: Member{ID: "n0", Name: "name-n0", Address: "a:1"},

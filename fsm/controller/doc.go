@@ -1,16 +1,14 @@
-// Package controller is the state machine of the controller group, which every
-// node is in: members, the partition table, the hunt catalog, tokens, the
-// register of snapshots, and the cluster's settings.
+// Package controller is the state machine of the controller group, which includes every node. It
+// holds the members, the partition table, the hunt catalog, tokens, the snapshot registry and the
+// cluster settings.
 //
-// A [Machine] applies entries, each one encoded [Command], and publishes after
-// each change a [State] that never changes again. Whoever wants to know
-// something asks the State it took:
+// A [Machine] applies log entries, each an encoded [Command], and publishes an immutable [State]
+// after every change. Readers query the State without locks:
 //
 //	st := m.State()
 //	row, _ := st.Partition(st.PartitionOf(fsm.SlotOf(hunt, team)))
 //
-// Everything in one State belongs together: the table, the members it names and
-// the hunts are of one moment of the log.
+// A State is consistent: its table, members and hunts all reflect the same log index.
 //
-// See DESIGN.md for the decisions and what they cost.
+// See DESIGN.md for the design decisions and their costs.
 package controller

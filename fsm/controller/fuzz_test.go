@@ -7,8 +7,8 @@ import (
 	"cairn/fsm/wire"
 )
 
-// FuzzDecode: what decodes encodes to the same bytes, and applying it neither
-// panics nor breaks an invariant, whatever state it meets.
+// FuzzDecode checks that a decoded entry re-encodes to the same bytes, and that applying it
+// neither panics nor violates an invariant.
 func FuzzDecode(f *testing.F) {
 	for _, c := range goldenCommands() {
 		f.Add(Encode(c))
@@ -33,7 +33,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzRestore: what can be restored writes the same bytes again, and is sound.
+// FuzzRestore checks that a restored state is valid and re-encodes to the same bytes.
 func FuzzRestore(f *testing.F) {
 	f.Add(snapshotOf(f, New().State()))
 	f.Add(snapshotOf(f, founded(f).State()))
@@ -46,7 +46,7 @@ func FuzzRestore(f *testing.F) {
 		if again := snapshotOf(t, m.State()); !bytes.Equal(again, b) {
 			t.Fatalf("one state has two snapshots:\n%x\n%x", b, again)
 		}
-		m.Apply(Encode(randomFound(5)))
+		m.Apply(Encode(randomBootstrap(5)))
 		m.Apply(Encode(goldenCommands()[kindSetTargets-1]))
 		if err := m.State().check(); err != nil {
 			t.Fatal(err)

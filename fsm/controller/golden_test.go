@@ -53,9 +53,8 @@ func goldenCommands() []Command {
 	}
 }
 
-// golden compares lines with testdata/golden/controller_NAME.golden. With
-// -update lines that differ are appended and none is taken back: what a
-// released version wrote must decode for ever.
+// golden compares lines with testdata/golden/controller_NAME.golden. With -update it appends new
+// lines and removes none, because anything a release wrote must remain decodable.
 func golden(t *testing.T, name string, lines []string) []string {
 	t.Helper()
 	path := filepath.Join("../../testdata/golden", "controller_"+name+".golden")

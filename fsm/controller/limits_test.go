@@ -24,7 +24,7 @@ func apply(t testing.TB, m *Machine, c Command) Result {
 func founded(t testing.TB) *Machine {
 	t.Helper()
 	m := New()
-	if res := apply(t, m, randomFound(1)); res.Err != nil {
+	if res := apply(t, m, randomBootstrap(1)); res.Err != nil {
 		t.Fatal(res.Err)
 	}
 	return m
@@ -37,9 +37,8 @@ func wantKind(t testing.TB, res Result, kind fsm.Kind) {
 	}
 }
 
-// TestLimitsNeverStop proposes commands beyond each limit: they are answered,
-// by every replica alike, and the machine goes on. A limit that failed to
-// decode would stop every replica at one entry, for good.
+// TestLimitsNeverStop checks that commands beyond each limit are rejected without stopping the
+// machine. A decoding failure would permanently stop every replica at that entry.
 func TestLimitsNeverStop(t *testing.T) {
 	long := strings.Repeat("x", MaxSecret+1)
 	member := func(change func(*Member)) *AddMember {
@@ -48,7 +47,7 @@ func TestLimitsNeverStop(t *testing.T) {
 		return c
 	}
 	found := func(change func(*Bootstrap)) *Bootstrap {
-		c := randomFound(1)
+		c := randomBootstrap(1)
 		change(c)
 		return c
 	}
@@ -82,8 +81,8 @@ func TestLimitsNeverStop(t *testing.T) {
 		"overflowing offset":       {&PutChunk{Total: 9, Off: 1<<63 - 1, Data: doc}, fsm.Invalid, false},
 		"huge entry":               {&PutChunk{Total: MaxDocument, Data: make([]byte, MaxEntry)}, fsm.TooLarge, false},
 		"duty 200":                 {&SetAdminState{Now: 2, Node: "n0", AdminState: 200}, fsm.Invalid, false},
-		"nobody is down":           {&NodeDown{Now: 2}, fsm.Invalid, false},
-		"a stranger is down":       {&NodeDown{Now: 2, Nodes: []fsm.NodeID{"n0", "nobody"}}, fsm.NotFound, false},
+		"no node is down":          {&NodeDown{Now: 2}, fsm.Invalid, false},
+		"an unknown node is down":  {&NodeDown{Now: 2, Nodes: []fsm.NodeID{"n0", "nobody"}}, fsm.NotFound, false},
 		"no changes":               {&SetTargets{}, fsm.Invalid, false},
 		"too many replicas":        {&SetTargets{Changes: []TargetChange{{Epoch: 1, Target: make([]DesiredReplica, MaxReplicas+1)}}}, fsm.Invalid, false},
 		"nothing to recover":       {&Recover{}, fsm.Invalid, false},
@@ -102,35 +101,35 @@ func TestLimitsNeverStop(t *testing.T) {
 			before := m.State()
 			wantKind(t, apply(t, m, tc.c), tc.kind)
 			if m.State() != before {
-				t.Error("a refused command made a new State")
+				t.Error("a rejected command published a new State")
 			}
 		})
 	}
 }
 
-// TestRefoundLimits is the same for what founds anew and gives back.
-func TestRefoundLimits(t *testing.T) {
+// TestRecreateLimits is TestLimitsNeverStop for Recreate and ReuseReplicas.
+func TestRecreateLimits(t *testing.T) {
 	for name, tc := range map[string]struct {
 		c    Command
 		kind fsm.Kind
 	}{
-		"nothing to found anew": {&Recreate{}, fsm.Invalid},
-		"found 65535 anew":      {&Recreate{Partitions: []Recreation{{Partition: 65535, Epoch: 1}}}, fsm.NotFound},
-		"65535 is founded anew": {&MarkRecreated{Partition: 65535}, fsm.NotFound},
-		"give back nothing":     {&ReuseReplicas{}, fsm.Invalid},
-		"give back 65535":       {&ReuseReplicas{Keep: []ReusedReplica{{Partition: 65535}}}, fsm.NotFound},
+		"nothing to recreate": {&Recreate{}, fsm.Invalid},
+		"found 65535 anew":    {&Recreate{Partitions: []Recreation{{Partition: 65535, Epoch: 1}}}, fsm.NotFound},
+		"recreate 65535":      {&MarkRecreated{Partition: 65535}, fsm.NotFound},
+		"reuse nothing":       {&ReuseReplicas{}, fsm.Invalid},
+		"reuse 65535":         {&ReuseReplicas{Keep: []ReusedReplica{{Partition: 65535}}}, fsm.NotFound},
 	} {
 		m := founded(t)
 		before := m.State()
 		if wantKind(t, apply(t, m, tc.c), tc.kind); m.State() != before {
-			t.Errorf("%s: a refused command made a new State", name)
+			t.Errorf("%s: a rejected command published a new State", name)
 		}
 	}
 }
 
-// TestMembersMakeRoom fills the member list: the one that left first makes
-// room, and without one the join is refused and counts no use.
-func TestMembersMakeRoom(t *testing.T) {
+// TestMemberEviction fills the member list. The member that left first is evicted; if there is
+// none, the join is rejected and consumes no token use.
+func TestMemberEviction(t *testing.T) {
 	m := founded(t)
 	add := func(i int) Result {
 		id := fmt.Sprintf("m%04d", i)
@@ -178,7 +177,7 @@ func TestTablesAreBounded(t *testing.T) {
 		}
 	}
 	wantKind(t, create(MaxHunts), fsm.TooLarge)
-	for i := range MaxTokens - 2 { // the founder has two
+	for i := range MaxTokens - 2 { // Bootstrap created two
 		if res := token(i); res.Err != nil {
 			t.Fatal(res.Err)
 		}
@@ -198,7 +197,7 @@ func TestTablesAreBounded(t *testing.T) {
 	}
 }
 
-// TestDocumentsAreBounded stands just under the limit of all documents.
+// TestDocumentsAreBounded starts just below the limit on total document size.
 func TestDocumentsAreBounded(t *testing.T) {
 	m := founded(t)
 	data := []byte("ten bytes.")
@@ -210,21 +209,21 @@ func TestDocumentsAreBounded(t *testing.T) {
 	wantKind(t, apply(t, m, &CreateHunt{Now: 2, Hunt: "h", Hash: hash, State: "open"}), fsm.TooLarge)
 }
 
-// TestNewerLevelStops: a build that does not speak the level the cluster has
-// reached must not go on, neither from the log nor from a snapshot.
+// TestNewerLevelStops checks that a build below the cluster's feature level stops, both when
+// applying the log and when restoring a snapshot.
 func TestNewerLevelStops(t *testing.T) {
 	m := New()
-	c := randomFound(1)
+	c := randomBootstrap(1)
 	c.Member.Level = FeatureLevel + 1
 	if _, err := m.Apply(Encode(c)); err == nil || !strings.Contains(err.Error(), "upgrade") {
-		t.Fatalf("founded at a level this build does not speak: %v", err)
+		t.Fatalf("bootstrapped at a level this build does not support: %v", err)
 	}
 	if _, err := Restore(bytes.NewReader(snapshotOf(t, m.State()))); err == nil || !strings.Contains(err.Error(), "upgrade") {
-		t.Fatalf("restored at a level this build does not speak: %v", err)
+		t.Fatalf("restored at a level this build does not support: %v", err)
 	}
 }
 
-// TestRaiseLevel: the level may rise once everybody who has not left speaks it.
+// TestRaiseLevel checks that the level can be raised once all current members support it.
 func TestRaiseLevel(t *testing.T) {
 	m := founded(t)
 	member := func(id string, level uint32) Result {

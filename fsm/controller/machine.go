@@ -7,33 +7,34 @@ import (
 	"cairn/fsm"
 )
 
-// Machine applies the entries of the controller's log. One goroutine applies;
-// any number read the States it has made.
+// Machine applies the controller's log. One goroutine calls Apply; any number may read the
+// published States.
 type Machine struct{ state atomic.Pointer[State] }
 
-// New returns a machine before its first entry.
+// New returns a machine with an empty state.
 func New() *Machine {
 	m := &Machine{}
 	m.state.Store(&State{nextReplica: 1, nextHunt: 1})
 	return m
 }
 
-// State returns the state after the last Apply that changed something.
+// State returns the most recently published state.
 func (m *Machine) State() *State { return m.state.Load() }
 
-// Apply applies one entry of the log. One of these happens:
-//   - the command stands: the next State is published and Result.Changed is set;
-//   - it asks for what is already so: the result is that of success, and the
-//     State stays the same one;
-//   - it breaks a rule or a limit: Result.Err says which, and the State stays
-//     the same one (but for PutChunk, see there);
-//   - it cannot be decoded, or raises the feature level above FeatureLevel: an
-//     error, and the replica must stop, for it would diverge from the others.
+// Apply applies one log entry, with one of these outcomes:
+//   - The command changes the state: a new State is published and
+//     Result.Changed is set.
+//   - The command is a no-op: it succeeds and the State is unchanged.
+//   - The command violates a rule or limit: Result.Err is set and the State is
+//     unchanged (see PutChunk for the one exception).
+//   - The entry cannot be decoded, or raises the feature level above
+//     FeatureLevel: Apply returns an error, and the replica must stop to avoid
+//     diverging.
 //
-// Before Bootstrap every other command is Unavailable. The entry is not retained.
+// Before Bootstrap, all other commands return Unavailable. Apply does not retain entry.
 func (m *Machine) Apply(entry []byte) (Result, error) {
 	if len(entry) > MaxEntry {
-		return reject(fsm.TooLarge, "the command has %d bytes; an entry has at most %d", len(entry), MaxEntry), nil
+		return reject(fsm.TooLarge, "the command is %d bytes; the limit is %d", len(entry), MaxEntry), nil
 	}
 	c, err := Decode(entry)
 	if err != nil {
@@ -58,21 +59,20 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 }
 
 func errLevel(level uint32) error {
-	return fmt.Errorf("the cluster speaks feature level %d and this build only %d: upgrade this node", level, FeatureLevel)
+	return fmt.Errorf("the cluster is at feature level %d, but this build supports only %d: upgrade this node", level, FeatureLevel)
 }
 
-// tx is the State that one Apply is making: a shallow copy of the last one that
-// nobody else sees. It shares everything with it, so a method of tx replaces
-// what it changes and never writes through a slice or a pointer. A rejected tx
-// is dropped whole, which makes every command all or nothing.
+// tx is the State under construction in one Apply: a private shallow copy of the published State.
+// Because the two share their contents, methods of tx must replace what they change and never
+// write through a slice or pointer. A rejected tx is discarded, which makes every command atomic.
 type tx struct{ State }
 
 func (t *tx) apply(c Command) Result {
 	if c, ok := c.(*Bootstrap); ok {
-		return t.found(c)
+		return t.bootstrap(c)
 	}
 	if !t.Bootstrapped() {
-		return reject(fsm.Unavailable, "the cluster is not founded yet: try again when it is")
+		return reject(fsm.Unavailable, "the cluster is not bootstrapped yet: retry later")
 	}
 	switch c := c.(type) {
 	case *AddMember:
@@ -86,21 +86,21 @@ func (t *tx) apply(c Command) Result {
 	case *NodeUp:
 		return t.setStates(c.Now, c.Nodes, Alive)
 	case *SetAdminState:
-		return t.setDuty(c)
+		return t.setAdminState(c)
 	case *SetTargets:
 		return t.setTargets(c.Changes, nil)
 	case *ReuseReplicas:
-		return t.giveBack(c)
+		return t.reuseReplicas(c)
 	case *Recover:
 		return t.recover(c)
 	case *Recreate:
-		return t.refound(c)
+		return t.recreate(c)
 	case *MarkRecreated:
-		return t.refounded(c)
+		return t.markRecreated(c)
 	case *Resume:
 		return t.resume(c)
 	case *MarkBootstrapped:
-		return t.markFounded(c)
+		return t.markBootstrapped(c)
 	case *PutChunk:
 		return t.putChunk(c)
 	case *CreateHunt:
@@ -122,18 +122,18 @@ func (t *tx) apply(c Command) Result {
 	case *SetFeatureLevel:
 		return t.setFeatureLevel(c)
 	}
-	panic(fmt.Sprintf("controller: %T has a codec and no rule", c))
+	panic(fmt.Sprintf("controller: no handler for %T", c))
 }
 
-// reject is the result of a command that breaks a rule.
+// reject returns the result of a command that violates a rule.
 func reject(k fsm.Kind, format string, args ...any) Result {
 	return Result{Err: fsm.Errorf(k, format, args...)}
 }
 
-// rejected is the result of err, which must not be nil.
+// rejected returns a result with err, which must not be nil.
 func rejected(err *fsm.Error) Result { return Result{Err: err} }
 
-// replica gives out the next incarnation of a replica.
+// replica allocates the next replica incarnation.
 func (t *tx) replica() uint64 {
 	n := t.nextReplica
 	t.nextReplica++

@@ -12,7 +12,7 @@ func (t *tx) addMember(c *AddMember) Result {
 	}
 	m.Level = max(m.Level, 1)
 	if m.Level < t.level {
-		return reject(fsm.Conflict, "node %s speaks feature level %d, the cluster %d: upgrade it", m.Name, m.Level, t.level)
+		return reject(fsm.Conflict, "node %s supports only feature level %d, but the cluster is at %d: upgrade it", m.Name, m.Level, t.level)
 	}
 	old := t.members.get(m.ID)
 	if old != nil && old.State == Left {
@@ -20,7 +20,7 @@ func (t *tx) addMember(c *AddMember) Result {
 	}
 	for id, other := range t.members.all() {
 		if id != m.ID && other.State != Left && other.Name == m.Name {
-			return reject(fsm.Conflict, "the name %q is taken by node %s: give this node another, and remove that one then if it is gone for good", m.Name, id)
+			return reject(fsm.Conflict, "the name %q is taken by node %s: choose another name, then remove that node if it is permanently lost", m.Name, id)
 		}
 	}
 	if old == nil || c.Token != "" {
@@ -35,7 +35,7 @@ func (t *tx) addMember(c *AddMember) Result {
 		k.Uses--
 		t.putToken(&k)
 	}
-	if err := t.roomForMember(); err != nil {
+	if err := t.makeRoomForMember(); err != nil {
 		return rejected(err)
 	}
 	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = Alive, c.Now, c.Now, t.replica(), Serving
@@ -43,7 +43,7 @@ func (t *tx) addMember(c *AddMember) Result {
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
 
-// updateMember takes over what a member says of itself; the rest stays.
+// updateMember stores the fields that a member reports about itself and keeps the rest.
 func (t *tx) updateMember(old, m *Member) Result {
 	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = old.State, old.Since, old.Joined, old.Incarnation, old.AdminState
 	if *m == *old {
@@ -64,21 +64,21 @@ func (s *State) CheckJoinToken(id string, node fsm.NodeID, now fsm.Time) *fsm.Er
 	k, m := s.tokens.get(id), s.members.get(node)
 	switch {
 	case k == nil:
-		return fsm.Errorf(fsm.Unauthenticated, "the join token is not known here: it was revoked, or is of another cluster")
+		return fsm.Errorf(fsm.Unauthenticated, "unknown join token: it was revoked or belongs to another cluster")
 	case k.Role != "join":
-		return fsm.Errorf(fsm.Forbidden, "this is an %s token: make a join token", k.Role)
+		return fsm.Errorf(fsm.Forbidden, "this is an %s token: create a join token", k.Role)
 	case k.Expires != 0 && k.Expires <= now:
-		return fsm.Errorf(fsm.Unauthenticated, "the join token expired at %s: make another", k.Expires)
+		return fsm.Errorf(fsm.Unauthenticated, "the join token expired at %s: create a new one", k.Expires)
 	case k.Limited && k.Uses == 0 && (m == nil || m.State == Left):
-		return fsm.Errorf(fsm.Forbidden, "the join token has no use left: make another")
+		return fsm.Errorf(fsm.Forbidden, "the join token has no uses left: create a new one")
 	}
 	return nil
 }
 
-// roomForMember forgets the member that left first when the list is full. Its
-// certificate and its incarnations stay useless: to come back under its id it
-// needs a join token like anybody, and gets incarnations never used before.
-func (t *tx) roomForMember() *fsm.Error {
+// makeRoomForMember evicts the member that left earliest if the list is full. Eviction does not
+// revive its certificate or incarnations: to rejoin under the same ID it needs a join token, and
+// it gets new incarnations.
+func (t *tx) makeRoomForMember() *fsm.Error {
 	if t.members.len() < MaxMembers {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (t *tx) roomForMember() *fsm.Error {
 		}
 	}
 	if first == nil {
-		return fsm.Errorf(fsm.TooLarge, "the cluster has %d members, the most it can: remove one first", MaxMembers)
+		return fsm.Errorf(fsm.TooLarge, "the cluster has reached the limit of %d members: remove one first", MaxMembers)
 	}
 	t.members = t.members.without(first.ID)
 	return nil
@@ -108,7 +108,7 @@ func (t *tx) removeMember(c *RemoveMember) Result {
 	}
 	for _, p := range t.partitions {
 		if p.HasTarget(c.Node) {
-			return reject(fsm.Conflict, "partition %d wishes a replica on node %s: move its replicas away first", p.ID, c.Node)
+			return reject(fsm.Conflict, "partition %d has a replica assigned to node %s: move the node's replicas first", p.ID, c.Node)
 		}
 	}
 	m := *old
@@ -121,7 +121,7 @@ func (t *tx) renewMember(c *RenewMember) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
-	old, err := t.present(c.Node)
+	old, err := t.currentMember(c.Node)
 	if err != nil {
 		return rejected(err)
 	}
@@ -131,13 +131,13 @@ func (t *tx) renewMember(c *RenewMember) Result {
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
 
-// setStates is NodeDown and NodeUp.
+// setStates implements NodeDown and NodeUp.
 func (t *tx) setStates(now fsm.Time, nodes []fsm.NodeID, state MemberState) Result {
 	if now <= 0 {
 		return rejected(errNoTime)
 	}
 	if len(nodes) == 0 || len(nodes) > MaxMembers {
-		return reject(fsm.Invalid, "the command names %d nodes, not 1 to %d", len(nodes), MaxMembers)
+		return reject(fsm.Invalid, "the command lists %d nodes; it must list 1 to %d", len(nodes), MaxMembers)
 	}
 	changed := false
 	for _, id := range nodes {
@@ -156,14 +156,14 @@ func (t *tx) setStates(now fsm.Time, nodes []fsm.NodeID, state MemberState) Resu
 	return Result{Changed: changed}
 }
 
-func (t *tx) setDuty(c *SetAdminState) Result {
+func (t *tx) setAdminState(c *SetAdminState) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
 	if c.AdminState > Leaving {
-		return reject(fsm.Invalid, "a member cannot be told to be %s", c.AdminState)
+		return reject(fsm.Invalid, "invalid admin state: %s", c.AdminState)
 	}
-	old, err := t.present(c.Node)
+	old, err := t.currentMember(c.Node)
 	if err != nil {
 		return rejected(err)
 	}
@@ -181,8 +181,8 @@ func (t *tx) putMember(m *Member) {
 	t.membersVersion = t.version
 }
 
-// present returns a member that has not left.
-func (t *tx) present(id fsm.NodeID) (*Member, *fsm.Error) {
+// currentMember returns a member that has not left.
+func (t *tx) currentMember(id fsm.NodeID) (*Member, *fsm.Error) {
 	m := t.members.get(id)
 	if m == nil {
 		return nil, errNoMember(id)

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestPure keeps the machine a function of its entries: it may import this and
-// nothing more. io and bufio are for snapshots; utf8 has no tables that change.
+// TestPure restricts imports to keep the machine deterministic. io and bufio are for snapshots;
+// utf8 has no tables that change between releases.
 func TestPure(t *testing.T) {
 	allowed := []string{
 		"bufio", "bytes", "cmp", "crypto/sha256", "encoding/binary", "errors", "fmt", "io", "iter", "math", "slices",

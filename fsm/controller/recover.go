@@ -8,7 +8,7 @@ import (
 
 func (t *tx) recover(c *Recover) Result {
 	if len(c.Partitions) == 0 {
-		return reject(fsm.Invalid, "the command recovers no partition")
+		return reject(fsm.Invalid, "no partitions to recover")
 	}
 	rows := slices.Clone(t.partitions)
 	for i := range c.Partitions {
@@ -19,30 +19,30 @@ func (t *tx) recover(c *Recover) Result {
 		row := &rows[r.Partition]
 		switch {
 		case row.Epoch != t.partitions[r.Partition].Epoch:
-			return reject(fsm.Invalid, "partition %d is named twice in one command", r.Partition)
+			return reject(fsm.Invalid, "partition %d is listed twice", r.Partition)
 		case row.Epoch != r.Epoch:
-			return reject(fsm.Conflict, "partition %d is at epoch %d, its recovery was planned from %d: look again", r.Partition, row.Epoch, r.Epoch)
+			return reject(fsm.Conflict, "partition %d is at epoch %d, but the recovery was planned at epoch %d: plan it again", r.Partition, row.Epoch, r.Epoch)
 		case !row.Bootstrapped:
-			return reject(fsm.Conflict, "partition %d is not founded yet", r.Partition)
+			return reject(fsm.Conflict, "partition %d is not bootstrapped yet", r.Partition)
 		case r.Survivor.Incarnation == 0 || r.Survivor.Incarnation >= t.nextReplica || row.Fenced(r.Survivor):
-			return reject(fsm.Invalid, "replica %s of partition %d has never run, or was given up", r.Survivor, r.Partition)
+			return reject(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced", r.Survivor, r.Partition)
 		}
-		if _, err := t.present(r.Survivor.Node); err != nil {
+		if _, err := t.currentMember(r.Survivor.Node); err != nil {
 			return reject(err.Kind, "partition %d: %s", r.Partition, err.Msg)
 		}
 		row.Base, row.Adopt = t.replica(), r.Survivor
 		row.Target = []TargetReplica{{Replica: row.Adopter(), Voter: true}}
 		row.Preferred = r.Survivor.Node
 		row.Epoch++
-		t.snapshots = t.snapshots.without(row.ID) // of the old history
+		t.snapshots = t.snapshots.without(row.ID) // it belongs to the old history
 	}
 	t.putTable(rows)
 	return Result{Changed: true}
 }
 
-func (t *tx) refound(c *Recreate) Result {
+func (t *tx) recreate(c *Recreate) Result {
 	if len(c.Partitions) == 0 {
-		return reject(fsm.Invalid, "the command founds no partition")
+		return reject(fsm.Invalid, "no partitions to recreate")
 	}
 	rows := slices.Clone(t.partitions)
 	for i := range c.Partitions {
@@ -53,41 +53,41 @@ func (t *tx) refound(c *Recreate) Result {
 		row := &rows[r.Partition]
 		switch {
 		case row.Epoch != t.partitions[r.Partition].Epoch:
-			return reject(fsm.Invalid, "partition %d is named twice in one command", r.Partition)
+			return reject(fsm.Invalid, "partition %d is listed twice", r.Partition)
 		case row.Epoch != r.Epoch:
-			return reject(fsm.Conflict, "partition %d is at epoch %d, its founding was planned from %d: look again", r.Partition, row.Epoch, r.Epoch)
+			return reject(fsm.Conflict, "partition %d is at epoch %d, but the recreation was planned at epoch %d: plan it again", r.Partition, row.Epoch, r.Epoch)
 		case !row.Bootstrapped && row.Base == 0:
-			return reject(fsm.Conflict, "partition %d is not founded yet", r.Partition)
+			return reject(fsm.Conflict, "partition %d is not bootstrapped yet", r.Partition)
 		}
-		if err := t.mayRefound(row, r.Node); err != nil {
+		if err := t.checkRecreate(row, r.Node); err != nil {
 			return rejected(err)
 		}
 		row.Base, row.Adopt, row.Bootstrapped = t.replica(), fsm.Replica{Node: r.Node}, false
 		row.Target = []TargetReplica{{Replica: row.Bootstrapper(), Voter: true}}
 		row.Preferred = r.Node
 		row.Epoch++
-		t.snapshots = t.snapshots.without(row.ID) // of the old history
+		t.snapshots = t.snapshots.without(row.ID) // it belongs to the old history
 	}
 	t.putTable(rows)
 	return Result{Changed: true}
 }
 
-// mayRefound refuses as long as somebody may have something of the partition, and
-// a node that could not begin.
-func (t *tx) mayRefound(row *Partition, node fsm.NodeID) *fsm.Error {
+// checkRecreate returns an error if a live member may still hold a replica of the partition, or if
+// node is not alive.
+func (t *tx) checkRecreate(row *Partition, node fsm.NodeID) *fsm.Error {
 	for _, r := range row.Target {
 		if m := t.members.get(r.Replica.Node); m != nil && m.State == Alive {
-			return fsm.Errorf(fsm.Conflict, "partition %d is wished on node %s, which is alive: it is not founded anew while it may have a replica", row.ID, m.Name)
+			return fsm.Errorf(fsm.Conflict, "cannot recreate partition %d: node %s is alive and may hold a replica", row.ID, m.Name)
 		}
 	}
-	m, err := t.present(node)
+	m, err := t.currentMember(node)
 	if err == nil && m.State != Alive {
-		err = fsm.Errorf(fsm.Conflict, "node %s is %s: it cannot found partition %d", m.Name, m.State, row.ID)
+		err = fsm.Errorf(fsm.Conflict, "node %s is %s and cannot bootstrap partition %d", m.Name, m.State, row.ID)
 	}
 	return err
 }
 
-func (t *tx) refounded(c *MarkRecreated) Result {
+func (t *tx) markRecreated(c *MarkRecreated) Result {
 	if int(c.Partition) >= len(t.partitions) {
 		return rejected(errNoPartition(c.Partition))
 	}
@@ -95,7 +95,7 @@ func (t *tx) refounded(c *MarkRecreated) Result {
 	row := &rows[c.Partition]
 	switch {
 	case c.Replica.IsZero() || row.Bootstrapper() != c.Replica:
-		return reject(fsm.Conflict, "replica %s does not found partition %d anew", c.Replica, c.Partition)
+		return reject(fsm.Conflict, "replica %s was not chosen to recreate partition %d", c.Replica, c.Partition)
 	case row.Bootstrapped:
 		return Result{}
 	}

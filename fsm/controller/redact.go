@@ -2,17 +2,16 @@ package controller
 
 import "fmt"
 
-// The Format methods below keep secrets, hashes of secrets and documents (which
-// hold the answers) out of logs, whatever verb prints them. They are not
-// String methods, for %d and %#v would go round those.
+// The Format methods below keep secrets, their hashes and documents (which contain answers) out of
+// logs for every formatting verb. String methods would not do, because %d and %#v bypass them.
 
-// Format prints who founded what, and no secret.
+// Format prints a summary without secrets.
 func (f Bootstrap) Format(s fmt.State, _ rune) {
-	fmt.Fprintf(s, "found cluster %q at %s by node %q with %d partitions and %d tokens",
+	fmt.Fprintf(s, "bootstrap cluster %q at %s by node %q with %d partitions and %d tokens",
 		f.Cluster, f.Now, f.Member.ID, f.Partitions, len(f.Tokens))
 }
 
-// Format prints what the token allows, and not its hash.
+// Format prints the token's permissions without its hash.
 func (k Token) Format(s fmt.State, _ rune) {
 	fmt.Fprintf(s, "%s token %q", k.Role, k.ID)
 	if k.Hunt != "" {
@@ -26,12 +25,12 @@ func (k Token) Format(s fmt.State, _ rune) {
 	}
 }
 
-// Format prints which part of which document this is, and not its bytes.
+// Format prints the chunk's position without its data.
 func (p PutChunk) Format(s fmt.State, _ rune) {
 	fmt.Fprintf(s, "%d bytes at %d of %d of document %x", len(p.Data), p.Off, p.Total, p.Hash[:4])
 }
 
-// Format prints the size of a State.
+// Format prints only the sizes of the tables.
 func (s State) Format(f fmt.State, _ rune) {
 	fmt.Fprintf(f, "controller state %d of cluster %q: %d members, %d partitions, %d hunts, %d tokens",
 		s.version, s.cluster, s.members.len(), len(s.partitions), s.hunts.len(), s.tokens.len())

@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-// TestNothingPrintsSecrets prints everything that holds a secret with every
-// verb that goes through fields.
+// TestNothingPrintsSecrets formats every type that holds a secret with every verb that prints
+// fields.
 func TestNothingPrintsSecrets(t *testing.T) {
 	secret := "mellon-mellon-mellon"
 	token := Token{ID: "k1", Role: "admin", Hash: [32]byte([]byte(secret + secret)[:32])}
-	c := randomFound(1)
+	c := randomBootstrap(1)
 	c.Secrets, c.Tokens = []byte(secret), []Token{token}
 	m := New()
 	if res := apply(t, m, c); res.Err != nil {

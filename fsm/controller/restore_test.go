@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestRestoreRefusesDamage flips every bit and cuts at every byte of a snapshot:
-// what still restores must be what it says, so it must write the same bytes.
-func TestRestoreRefusesDamage(t *testing.T) {
+// TestRestoreRejectsCorruption flips every bit of a snapshot and truncates it at every byte.
+// Anything that still restores must re-encode to the same bytes.
+func TestRestoreRejectsCorruption(t *testing.T) {
 	whole := snapshotOf(t, goldenState(t))
 	for n := range whole {
 		if _, err := Restore(bytes.NewReader(whole[:n])); err == nil {
@@ -30,7 +30,7 @@ func TestRestoreRefusesDamage(t *testing.T) {
 	}
 }
 
-// records cuts a snapshot into its records.
+// records splits a snapshot into its records.
 func records(t *testing.T, snapshot []byte) (out [][]byte) {
 	t.Helper()
 	for rest := snapshot[len(snapshotHeader):]; len(rest) > 0; {
@@ -41,10 +41,9 @@ func records(t *testing.T, snapshot []byte) (out [][]byte) {
 	return out
 }
 
-// TestRestoreRefuses takes the records of a good snapshot and puts them together
-// wrongly: every record is fine by itself, and the whole is not what a State
-// writes, or not a sound State.
-func TestRestoreRefuses(t *testing.T) {
+// TestRestoreRejects recombines the valid records of a snapshot into sequences that are not
+// canonical or violate an invariant.
+func TestRestoreRejects(t *testing.T) {
 	whole := records(t, snapshotOf(t, goldenState(t)))
 	first := func(rs [][]byte, tag uint8) int {
 		return slices.IndexFunc(rs, func(r []byte) bool { return r[0] == tag })
@@ -63,16 +62,16 @@ func TestRestoreRefuses(t *testing.T) {
 		"no cluster":           {without(tagCluster), "tag 2 after one of tag 0"},
 		"two clusters":         {twice(tagCluster), "tag 1 after one of tag 1"},
 		"a member missing":     {without(tagMember), "invariant 4"},
-		"a member twice":       {twice(tagMember), "does not lie behind"},
+		"a member twice":       {twice(tagMember), "key out of order"},
 		"a partition missing":  {without(tagPartition), "invariant 3"},
 		"a partition twice":    {twice(tagPartition), "invariant 3"},
-		"a hunt twice":         {twice(tagHunt), "does not lie behind"},
-		"a deleted hunt twice": {twice(tagDeleted), "does not lie behind"},
+		"a hunt twice":         {twice(tagHunt), "key out of order"},
+		"a deleted hunt twice": {twice(tagDeleted), "key out of order"},
 		"a hunt missing":       {without(tagHunt), "invariant 8"},
-		"a document twice":     {twice(tagDocument), "does not lie behind"},
-		"a token twice":        {twice(tagToken), "does not lie behind"},
-		"a snapshot twice":     {twice(tagSnapshot), "does not lie behind"},
-		"no end":               {without(tagEnd), "read the head of a record: EOF"},
+		"a document twice":     {twice(tagDocument), "key out of order"},
+		"a token twice":        {twice(tagToken), "key out of order"},
+		"a snapshot twice":     {twice(tagSnapshot), "key out of order"},
+		"no end":               {without(tagEnd), "read record header: EOF"},
 		"two ends":             {twice(tagEnd), "bytes after the last record"},
 		"an unknown record":    {func(rs [][]byte) [][]byte { return slices.Insert(rs, len(rs)-1, []byte{77, 0, 0, 0, 0}) }, "tag 77"},
 		"a token before the members": {func(rs [][]byte) [][]byte {
@@ -86,7 +85,7 @@ func TestRestoreRefuses(t *testing.T) {
 				}
 			}
 			return rs
-		}, "has another hash"},
+		}, "does not match its hash"},
 		"a record too long": {func(rs [][]byte) [][]byte {
 			binary.LittleEndian.PutUint32(rs[0][1:], maxRecord+1)
 			return rs
@@ -104,7 +103,7 @@ func TestRestoreRefuses(t *testing.T) {
 			}
 		})
 	}
-	if _, err := Restore(strings.NewReader(strings.Replace(snapshotHeader, "1", "2", 1))); err == nil || !strings.Contains(err.Error(), "version unknown") {
+	if _, err := Restore(strings.NewReader(strings.Replace(snapshotHeader, "1", "2", 1))); err == nil || !strings.Contains(err.Error(), "unsupported version") {
 		t.Errorf("a snapshot of version 2: %v", err)
 	}
 }

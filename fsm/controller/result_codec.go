@@ -8,19 +8,18 @@ import (
 // resultVersion is the first byte of an encoded Result.
 const resultVersion = 1
 
-// AppendResult appends the encoding of r, in which it travels between nodes:
-// a version byte and the fields in order.
+// AppendResult appends the encoding of r used between nodes: a version byte followed by the
+// fields.
 func AppendResult(w *wire.Writer, r *Result) {
 	w.U8(resultVersion)
 	r.fields(&codec{w: w})
 }
 
-// ReadResult is the inverse of AppendResult and accepts nothing else; errors are
-// the Reader's. An error of a kind this build does not know is kept, and shows
-// as internal.
+// ReadResult is the inverse of AppendResult and accepts only its encoding. Decoding errors are
+// recorded in rd. An error kind unknown to this build is preserved and reported as internal.
 func ReadResult(rd *wire.Reader) Result {
 	if v := rd.U8(); rd.Err() == nil && v != resultVersion {
-		rd.Fail("version %d of a result is unknown to this build", v)
+		rd.Fail("unsupported result version %d", v)
 	}
 	var r Result
 	if r.fields(&codec{r: rd}); rd.Err() != nil {

@@ -6,16 +6,15 @@ import (
 	"cairn/fsm"
 )
 
-// resume raises every counter before it gives anything out, and every version
-// that others compare.
+// resume advances every counter and version before it allocates from them.
 func (t *tx) resume(c *Resume) Result {
 	switch {
 	case c.Now <= 0:
 		return rejected(errNoTime)
 	case c.Skip == 0 || c.Skip > MaxSkip:
-		return reject(fsm.Invalid, "a recovery skips 1 to %d numbers, not %d", uint64(MaxSkip), c.Skip)
+		return reject(fsm.Invalid, "the skip must be 1 to %d, got %d", uint64(MaxSkip), c.Skip)
 	}
-	if _, err := t.present(c.Node); err != nil {
+	if _, err := t.currentMember(c.Node); err != nil {
 		return rejected(err)
 	}
 	t.version += c.Skip

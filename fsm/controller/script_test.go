@@ -17,11 +17,10 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the expected output in testdata")
 
-// TestScripts replays every script in testdata/fsm/controller. A block is
-// commands, a line of dashes and the expected output. The machine goes through
-// its snapshot after every block, so a script also shows that nothing it tells
-// of is lost there. After a change run with -update, read the diff, and commit
-// it only if you can explain every line.
+// TestScripts replays every script in testdata/fsm/controller. A block consists of commands, a
+// line of dashes and the expected output. The machine is restored from a snapshot after every
+// block, so scripts also test snapshots. Run with -update to regenerate the output, and review the
+// diff.
 func TestScripts(t *testing.T) {
 	paths, err := filepath.Glob("../../testdata/fsm/controller/*.txt")
 	if err != nil || len(paths) == 0 {
@@ -63,7 +62,7 @@ func runScript(t *testing.T, path string) {
 	}
 }
 
-// reopen takes a machine through its snapshot.
+// reopen returns a machine restored from a snapshot of m.
 func reopen(t testing.TB, m *Machine) *Machine {
 	t.Helper()
 	var b bytes.Buffer
@@ -138,7 +137,7 @@ func (s *script) run(l line) string {
 		return ""
 	case "show":
 		return show(st, l.word(0))
-	case "upload": // the whole of a document in one chunk
+	case "upload": // a whole document in one chunk
 		data := scriptDocument(l.word(0))
 		return "upload " + l.word(0) + ": " + s.apply(&PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data})
 	case "targets": // changes are separated by "/"
@@ -147,7 +146,7 @@ func (s *script) run(l line) string {
 			c.Changes = append(c.Changes, s.change(strings.Fields(part)))
 		}
 		if keep := l.list("keep"); len(keep) > 0 { // PARTITION:NODE.INCARNATION,...
-			return "targets: " + s.apply(s.giveBack(c.Changes, keep))
+			return "targets: " + s.apply(s.reuseReplicas(c.Changes, keep))
 		}
 		return "targets: " + s.apply(c)
 	}
@@ -169,8 +168,8 @@ func (s *script) apply(c Command) string {
 	return describe(res) + "\n"
 }
 
-// change reads "P@EPOCH n1 n2* n3?" and so on: * prefers, ? is a copy without a
-// vote, ! renews.
+// change parses "P@EPOCH n1 n2* n3?": * marks the preferred leader, ? a non-voter and ! a replica
+// to renew.
 func (s *script) change(f []string) TargetChange {
 	p, epoch, _ := strings.Cut(f[0], "@")
 	pn, _ := strconv.Atoi(p)
@@ -191,7 +190,7 @@ func (s *script) change(f []string) TargetChange {
 	return c
 }
 
-// scriptDocument is the document a script calls by a name.
+// scriptDocument returns the document with the given name in a script.
 func scriptDocument(name string) []byte { return []byte("document " + name) }
 
 func (s *script) token(l line) Token {
@@ -229,11 +228,11 @@ func (s *script) states(l line) Command {
 	return &NodeUp{Now: s.now, Nodes: nodes}
 }
 
-// command reads the lines that are one command.
+// command parses a line that maps to a single command.
 func (s *script) command(l line) Command {
 	node, hunt := fsm.NodeID(l.word(0)), fsm.HuntID(l.word(0))
 	switch l.verb {
-	case "found":
+	case "bootstrap":
 		admin := s.token(parseLine("token first role=admin ttl=" + l.opts["admin"]))
 		return &Bootstrap{
 			Cluster: "c1", Now: s.now, Member: scriptMember(l), Partitions: l.num("partitions", 2),
@@ -248,19 +247,19 @@ func (s *script) command(l line) Command {
 		return &RenewMember{Now: s.now, Node: node}
 	case "member":
 		return s.states(l)
-	case "duty":
+	case "admin-state":
 		duties := map[string]AdminState{"serving": Serving, "draining": Draining, "leaving": Leaving, "idle": 9}
 		return &SetAdminState{Now: s.now, Node: node, AdminState: duties[l.word(1)]}
 	case "recover":
 		return s.recovery(l)
-	case "refound": // PARTITION@EPOCH NODE, and so on
-		return s.refounding(l)
-	case "refounded":
+	case "recreate": // PARTITION@EPOCH NODE, and so on
+		return s.recreation(l)
+	case "recreated":
 		pn, _ := strconv.Atoi(l.word(0))
 		return &MarkRecreated{Partition: fsm.PartitionID(pn), Replica: s.replica(l.word(1))}
 	case "resume":
 		return &Resume{Now: s.now, Node: node, Skip: uint64(l.num("skip", 0))}
-	case "founded":
+	case "bootstrapped":
 		c := &MarkBootstrapped{}
 		for _, w := range l.words {
 			n, _ := strconv.Atoi(w)
@@ -320,7 +319,7 @@ func (s *script) replica(name string) fsm.Replica {
 	return r
 }
 
-func (s *script) refounding(l line) *Recreate {
+func (s *script) recreation(l line) *Recreate {
 	c := &Recreate{}
 	for i := 0; i+1 < len(l.words); i += 2 {
 		p, epoch, _ := strings.Cut(l.word(i), "@")
@@ -331,7 +330,7 @@ func (s *script) refounding(l line) *Recreate {
 	return c
 }
 
-func (s *script) giveBack(changes []TargetChange, keep []string) *ReuseReplicas {
+func (s *script) reuseReplicas(changes []TargetChange, keep []string) *ReuseReplicas {
 	c := &ReuseReplicas{Changes: changes}
 	for _, w := range keep {
 		p, name, _ := strings.Cut(w, ":")
@@ -354,7 +353,7 @@ func (s *script) register(l line, node fsm.NodeID) *RegisterSnapshots {
 	return c
 }
 
-// describe says what a result says.
+// describe formats a result.
 func describe(r Result) string {
 	var b strings.Builder
 	switch {

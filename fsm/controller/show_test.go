@@ -13,7 +13,7 @@ func show(s *State, what string) string {
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	switch what {
 	case "cluster":
-		say("%s founded=%t level=%d slots=%d created=%s %+v", s.Cluster(), s.Bootstrapped(), s.Level(), s.SlotVersion(), s.Created(), s.Settings())
+		say("%s bootstrapped=%t level=%d slots=%d created=%s %+v", s.Cluster(), s.Bootstrapped(), s.Level(), s.SlotVersion(), s.Created(), s.Settings())
 	case "versions":
 		say("%d: table %d, members %d, catalog %d", s.Version(), s.TableVersion(), s.MembersVersion(), s.CatalogVersion())
 	case "members":
@@ -53,7 +53,7 @@ func show(s *State, what string) string {
 			say("partition %d at %d on %s", e.Partition, e.Index, e.Replica)
 		}
 	default:
-		return "nothing is called " + what + "\n"
+		return "unknown name " + what + "\n"
 	}
 	if b.Len() == 0 {
 		return "none\n"
@@ -64,7 +64,7 @@ func show(s *State, what string) string {
 func describeRow(p Partition) string {
 	s := fmt.Sprintf("%d slots %d..%d epoch=%d", p.ID, p.Range.First, p.Range.Last, p.Epoch)
 	if p.Bootstrapped {
-		s += " founded"
+		s += " bootstrapped"
 	}
 	if p.Base > 0 {
 		s += fmt.Sprintf(" since %d of %s", p.Base, p.Adopt)

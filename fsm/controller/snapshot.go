@@ -13,19 +13,19 @@ import (
 	"cairn/fsm/wire"
 )
 
-// A snapshot is the header and then records: a tag byte, the length of the
-// body as four little-endian bytes, and the body. Tags never fall, and within
-// one tag the keys rise strictly; exactly one record is of the first tag and
-// one, empty, of the last. So a State has one encoding, and Restore refuses
-// every other. Whether a disk has damaged it is for the store's checksum.
+// A snapshot is a header followed by records. A record is a tag byte, the body length as four
+// little-endian bytes, and the body. Tags never decrease, and keys strictly increase within a tag.
+// There is exactly one tagCluster record and one empty tagEnd record. A State therefore has a
+// single encoding, and Restore rejects any other. Detecting disk corruption is left to the store's
+// checksum.
 const (
 	snapshotHeader = "cairn controller snapshot 1\n"
 	recordHeader   = 5        // bytes of tag and length
-	maxRecord      = maxField // bytes of a body: a document and its row
+	maxRecord      = maxField // largest body: a document and its metadata
 	snapshotBuffer = 64 << 10
 )
 
-// Tags of records. Values are stored: append only, before bumping the version.
+// Record tags. Values are persisted: append only, or change the format version.
 const (
 	tagCluster uint8 = iota + 1
 	tagMember
@@ -38,8 +38,8 @@ const (
 	tagEnd
 )
 
-// WriteTo writes the snapshot of s, documents included, and returns how many
-// bytes w took. It needs memory for one document at a time.
+// WriteTo writes a snapshot of s, including documents, and returns the number of bytes written. It
+// buffers one document at a time.
 func (s *State) WriteTo(w io.Writer) (int64, error) {
 	count := &countingWriter{w: w}
 	buf := bufio.NewWriterSize(count, snapshotBuffer)
@@ -77,17 +77,17 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	return count.n, nil
 }
 
-// Hash returns the SHA-256 of the snapshot of s: equal on replicas that have
-// applied the same entries.
+// Hash returns the SHA-256 of the snapshot of s. It is equal on replicas that have applied the
+// same entries.
 func (s *State) Hash() [32]byte {
 	h := sha256.New()
 	if _, err := s.WriteTo(h); err != nil {
-		panic(err) // a hash takes everything
+		panic(err) // writing to a hash cannot fail
 	}
 	return [32]byte(h.Sum(nil))
 }
 
-// recorder frames records. Errors stick in w.
+// recorder frames records. Write errors are sticky in w.
 type recorder struct {
 	w   *bufio.Writer
 	buf wire.Writer
@@ -111,7 +111,7 @@ func (c *countingWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// fields walks what is not in a table.
+// fields visits the fields that are not tables.
 func (s *State) fields(c *codec) {
 	c.uint64(&s.version)
 	c.uint64(&s.tableVersion)
@@ -128,16 +128,15 @@ func (s *State) fields(c *codec) {
 	c.incarnation(&s.nextHunt)
 }
 
-// fields walks what is stored of a document: refs follows from the hunts.
+// fields visits the persisted fields. refs is derived from the hunts.
 func (d *document) fields(c *codec) {
 	c.int(&d.total)
 	c.uint64(&d.idle)
 	c.bytes(&d.data)
 }
 
-// Restore reads a snapshot to its end and returns the machine it was taken of.
-// It refuses what WriteTo does not write, a state that breaks an invariant, and
-// a feature level above FeatureLevel.
+// Restore reads a whole snapshot and returns a machine with its state. It rejects a non-canonical
+// encoding, a state that violates an invariant, and a feature level above FeatureLevel.
 func Restore(r io.Reader) (*Machine, error) {
 	s, err := readState(bufio.NewReaderSize(r, snapshotBuffer))
 	if err != nil {
@@ -154,7 +153,7 @@ func readState(r *bufio.Reader) (*State, error) {
 		return nil, err
 	}
 	if string(header) != snapshotHeader {
-		return nil, errors.New("this is no snapshot of a controller, or one of a version unknown to this build")
+		return nil, errors.New("not a controller snapshot, or an unsupported version")
 	}
 	s := &State{}
 	for last := uint8(0); last != tagEnd; {
@@ -183,7 +182,7 @@ func readState(r *bufio.Reader) (*State, error) {
 func readRecord(r *bufio.Reader) (tag uint8, body []byte, err error) {
 	var head [recordHeader]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return 0, nil, fmt.Errorf("read the head of a record: %w", err)
+		return 0, nil, fmt.Errorf("read record header: %w", err)
 	}
 	n := binary.LittleEndian.Uint32(head[1:])
 	if n > maxRecord {
@@ -199,36 +198,36 @@ func readRecord(r *bufio.Reader) (tag uint8, body []byte, err error) {
 // readBody adds one record to s.
 func (s *State) readBody(tag uint8, r *wire.Reader) error {
 	c := &codec{r: r}
-	rising := true
+	ordered := true
 	switch tag {
 	case tagCluster:
 		s.fields(c)
 	case tagMember:
-		rising = pushRecord(c, &s.members, (*Member).fields, func(m *Member) fsm.NodeID { return m.ID })
+		ordered = pushRecord(c, &s.members, (*Member).fields, func(m *Member) fsm.NodeID { return m.ID })
 	case tagPartition:
 		var p Partition
 		p.fields(c)
 		s.partitions = append(s.partitions, p)
 	case tagHunt:
-		rising = pushRecord(c, &s.hunts, (*Hunt).fields, func(h *Hunt) fsm.HuntID { return h.ID })
+		ordered = pushRecord(c, &s.hunts, (*Hunt).fields, func(h *Hunt) fsm.HuntID { return h.ID })
 	case tagDeleted:
-		rising = pushRecord(c, &s.deleted, (*Hunt).fields, func(h *Hunt) fsm.Incarnation { return h.Incarnation })
+		ordered = pushRecord(c, &s.deleted, (*Hunt).fields, func(h *Hunt) fsm.Incarnation { return h.Incarnation })
 	case tagDocument:
 		var hash [32]byte
 		d := &document{}
 		c.hash(&hash)
 		d.fields(c)
-		rising = s.documents.push(string(hash[:]), d)
+		ordered = s.documents.push(string(hash[:]), d)
 		if d.complete() && sha256.Sum256(d.data) != hash {
-			r.Fail("document %x has another hash", hash)
+			r.Fail("document %x does not match its hash", hash)
 		}
 	case tagToken:
-		rising = pushRecord(c, &s.tokens, (*Token).fields, func(k *Token) string { return k.ID })
+		ordered = pushRecord(c, &s.tokens, (*Token).fields, func(k *Token) string { return k.ID })
 	case tagSnapshot:
-		rising = pushRecord(c, &s.snapshots, (*Snapshot).fields, func(e *Snapshot) fsm.PartitionID { return e.Partition })
+		ordered = pushRecord(c, &s.snapshots, (*Snapshot).fields, func(e *Snapshot) fsm.PartitionID { return e.Partition })
 	}
-	if !rising {
-		r.Fail("its key does not lie behind the last one")
+	if !ordered {
+		r.Fail("key out of order")
 	}
 	return r.Done()
 }

@@ -6,13 +6,11 @@ import (
 	"slices"
 )
 
-// sorted is an immutable map in order of its keys. with and without return a
-// changed copy and leave the receiver as it was, so a State that holds one is a
-// view for ever. The values are shared between copies and must not be changed.
+// sorted is an immutable map ordered by key. with and without return a modified copy, so a State
+// that holds one never changes. Values are shared between copies and must not be modified.
 //
-// A change copies the rows, 16 or 24 bytes each: 0.4 ms at the limit of 10,000
-// hunts and nothing to speak of at a hundred, in a group that syncs a disk for
-// every entry. A persistent tree would copy less, and would be a tree.
+// A change copies all rows, at 16 or 24 bytes each. Even at the limit of 10,000 hunts that is
+// small next to the fsync of the entry, so a persistent tree is not worth its complexity.
 type sorted[K cmp.Ordered, V any] struct{ rows []row[K, V] }
 
 type row[K cmp.Ordered, V any] struct {
@@ -53,8 +51,8 @@ func (s sorted[K, V]) without(key K) sorted[K, V] {
 	return sorted[K, V]{append(out, s.rows[i+1:]...)}
 }
 
-// push adds a row behind the last one, in place: for building a map that nobody
-// else has yet. It reports whether key lies behind the others.
+// push appends a row in place, for building a map that is not yet shared. It returns false if key
+// is not greater than all existing keys.
 func (s *sorted[K, V]) push(key K, val *V) bool {
 	if n := len(s.rows); n > 0 && s.rows[n-1].key >= key {
 		return false
@@ -65,7 +63,7 @@ func (s *sorted[K, V]) push(key K, val *V) bool {
 
 func (s sorted[K, V]) len() int { return len(s.rows) }
 
-// all ranges over the rows in order of key.
+// all iterates over the rows in key order.
 func (s sorted[K, V]) all() iter.Seq2[K, *V] {
 	return func(yield func(K, *V) bool) {
 		for _, r := range s.rows {
@@ -76,8 +74,8 @@ func (s sorted[K, V]) all() iter.Seq2[K, *V] {
 	}
 }
 
-// sortedBy makes a map of the values of another under another key. Values with
-// one key stand side by side, which check finds.
+// sortedBy indexes the values of in by another key. Duplicate keys are kept, and check reports
+// them.
 func sortedBy[K, J cmp.Ordered, V any](in sorted[J, V], key func(*V) K) sorted[K, V] {
 	rows := make([]row[K, V], 0, in.len())
 	for _, v := range in.all() {
@@ -87,7 +85,7 @@ func sortedBy[K, J cmp.Ordered, V any](in sorted[J, V], key func(*V) K) sorted[K
 	return sorted[K, V]{rows}
 }
 
-// values returns a new slice of the values in order of key.
+// values returns a new slice of the values in key order.
 func (s sorted[K, V]) values() []V {
 	out := make([]V, len(s.rows))
 	for i, r := range s.rows {

@@ -6,8 +6,8 @@ import (
 	"cairn/fsm"
 )
 
-// MemberState is whether a member is there: what the failure detector decided,
-// and whether it still belongs. Stored: append only.
+// MemberState is a member's liveness as decided by the failure detector, or Left after its
+// removal. Values are persisted: append only.
 type MemberState uint8
 
 const (
@@ -16,7 +16,7 @@ const (
 	Left
 )
 
-// String returns the API's word.
+// String returns the name used in the API.
 func (s MemberState) String() string {
 	words := [...]string{"alive", "down", "left"}
 	if int(s) >= len(words) {
@@ -25,21 +25,21 @@ func (s MemberState) String() string {
 	return words[s]
 }
 
-// AdminState is what an operator wants of a member, whether it is there or not.
-// Stored: append only.
+// AdminState is the state that an operator requested for a member, independent of its liveness.
+// Values are persisted: append only.
 type AdminState uint8
 
 const (
-	Serving  AdminState = iota // it holds replicas and leads
-	Draining                   // it holds replicas and leads nothing
-	Leaving                    // its replicas go elsewhere, and then it leaves
+	Serving  AdminState = iota // holds replicas and may lead
+	Draining                   // holds replicas but does not lead
+	Leaving                    // is removed once its replicas have moved
 )
 
-// String returns the API's word.
+// String returns the name used in the API.
 func (d AdminState) String() string {
 	words := [...]string{"serving", "draining", "leaving"}
 	if int(d) >= len(words) {
-		return fmt.Sprintf("duty %d", uint8(d))
+		return fmt.Sprintf("admin state %d", uint8(d))
 	}
 	return words[d]
 }
@@ -48,38 +48,37 @@ func (d AdminState) String() string {
 type Member struct {
 	ID          fsm.NodeID
 	Name        string
-	Address     string // of the node port, host:port
-	HTTP        string // of the API, host:port
+	Address     string // host:port for peer traffic
+	HTTP        string // host:port of the API
 	Zone        string
-	Version     string // of its build
-	Level       uint32 // newest feature level it speaks, at least 1
+	Version     string // build version
+	Level       uint32 // highest supported feature level, at least 1
 	State       MemberState
-	Since       fsm.Time // of State
+	Since       fsm.Time // when State last changed
 	AdminState  AdminState
 	Incarnation uint64 // of its controller replica
 	Joined      fsm.Time
 }
 
-// Partition is one row of the table. The table is the wish; a group's committed
-// Raft configuration is the fact.
+// Partition is one row of the partition table. The table holds the desired replicas; a group's
+// committed Raft configuration holds the actual ones.
 type Partition struct {
 	ID           fsm.PartitionID
 	Range        fsm.Range
-	Epoch        uint64          // raised by every change of the row
-	Target       []TargetReplica // in order of node
+	Epoch        uint64          // incremented on every change of the row
+	Target       []TargetReplica // sorted by node
 	Preferred    fsm.NodeID
 	Bootstrapped bool
-	// Base and Adopt are of the last recovery with loss, see Recover and Recreate.
-	// Replicas of an incarnation below Base belong to a history that was given up:
-	// they never speak for the partition again. The first of the new one is Base on
-	// Adopt's node. It takes over what Adopt has, or, if Adopt has no incarnation,
-	// begins with nothing.
+	// Base and Adopt describe the latest Recover or Recreate. Replicas with an incarnation below
+	// Base belong to an abandoned history and are fenced. The first replica of the new history has
+	// incarnation Base and runs on Adopt.Node. It adopts the data of Adopt, or starts empty if
+	// Adopt.Incarnation is zero.
 	Base  uint64
 	Adopt fsm.Replica
 }
 
-// Adopter is the replica that takes over Adopt's data; zero if there was no
-// recovery, or the last one began with nothing.
+// Adopter returns the replica that adopts the data of Adopt. It is zero if the partition was never
+// recovered or has been recreated since.
 func (p *Partition) Adopter() fsm.Replica {
 	if p.Adopt.Incarnation == 0 {
 		return fsm.Replica{}
@@ -87,8 +86,8 @@ func (p *Partition) Adopter() fsm.Replica {
 	return p.first()
 }
 
-// Bootstrapper is the replica that begins with nothing; zero if the partition was not
-// founded anew, or was recovered since.
+// Bootstrapper returns the replica that bootstraps a recreated partition. It is zero if the
+// partition was never recreated or has been recovered since.
 func (p *Partition) Bootstrapper() fsm.Replica {
 	if p.Base == 0 || p.Adopt.Incarnation != 0 {
 		return fsm.Replica{}
@@ -96,15 +95,15 @@ func (p *Partition) Bootstrapper() fsm.Replica {
 	return p.first()
 }
 
-// first is the first replica of a history that a recovery began.
+// first returns the first replica of the history started by Recover or Recreate.
 func (p *Partition) first() fsm.Replica {
 	return fsm.Replica{Node: p.Adopt.Node, Incarnation: p.Base}
 }
 
-// Fenced reports whether a replica belongs to a history that was given up.
+// Fenced reports whether r belongs to an abandoned history.
 func (p *Partition) Fenced(r fsm.Replica) bool { return r.Incarnation < p.Base }
 
-// TargetReplica is a wished replica.
+// TargetReplica is a desired replica with its allocated incarnation.
 type TargetReplica struct {
 	Replica fsm.Replica
 	Voter   bool
@@ -115,29 +114,30 @@ type Hunt struct {
 	ID          fsm.HuntID
 	Incarnation fsm.Incarnation
 	Version     uint64
-	Document    uint64 // the version that brought the document in force
+	Document    uint64 // the Version that introduced the current document
 	State       string // draft, open, paused, closed
-	Reason      string // of the last change of state
+	Reason      string // reason for the last state change
 	Hash        [32]byte
 	Created     fsm.Time
-	// Transitioned is when it was opened last, or ceased to be open, or else when it was made.
+	// Transitioned is when the hunt last entered or left the open state, or its creation time if
+	// it never did.
 	Transitioned fsm.Time
 }
 
-// Token is an admin, organizer or join token. The secret itself is not here.
+// Token is an admin, organizer or join token. The secret is not stored.
 type Token struct {
 	ID      string
 	Role    string     // admin, organizer, join
-	Hunt    fsm.HuntID // organizer: empty for all hunts
+	Hunt    fsm.HuntID // scope of an organizer token; empty means all hunts
 	Hash    [32]byte   // SHA-256 of the whole token string
 	Created fsm.Time
-	Expires fsm.Time // zero: never
-	Uses    uint32   // left, of a join token that is Limited
-	Limited bool     // Uses counts
+	Expires fsm.Time // zero means never
+	Uses    uint32   // remaining uses, if Limited
+	Limited bool     // only join tokens can be limited
 }
 
-// Snapshot is a register entry: a partition's newest hunt-state snapshot, and
-// the replica that has it.
+// Snapshot is a registry entry: a partition's latest hunt-state snapshot and the replica that
+// holds it.
 type Snapshot struct {
 	Partition fsm.PartitionID
 	Replica   fsm.Replica
@@ -147,12 +147,12 @@ type Snapshot struct {
 	Taken     fsm.Time
 }
 
-// Result is what Apply returns: Err, or the fields of the command's kind. Err
-// and Changed come together only where a command's comment says so.
+// Result is the outcome of a command: either Err or the fields that apply to the command. Err and
+// Changed are both set only where a command documents it.
 type Result struct {
 	Err         *fsm.Error
 	Incarnation uint64 // AddMember, RenewMember, Resume
-	Hunt        *Hunt  // CreateHunt, PutHunt, SetHuntState, DeleteHunt (as it was; nil if it is forgotten)
+	Hunt        *Hunt  // CreateHunt, PutHunt, SetHuntState, DeleteHunt (the deleted hunt; nil once forgotten)
 	Created     bool   // CreateHunt
-	Changed     bool   // whether anything changed
+	Changed     bool   // whether the state changed
 }

@@ -13,14 +13,14 @@ import (
 // streamLength is a million with CAIRN_LONG=1.
 var streamLength = map[bool]int{true: 1_000_000, false: 200_000}[os.Getenv("CAIRN_LONG") == "1"]
 
-// stream makes n entries that fit a machine of their own, and hands each over
-// with the number it has.
+// stream generates n entries against a private machine and calls each with the entry's index and
+// bytes.
 func stream(t testing.TB, seed uint64, n int, each func(i int, entry []byte)) {
 	t.Helper()
 	guide, r := New(), &random{now: 1}
 	r.src.Seed(seed, 0)
 	for i := range n {
-		c := Command(randomFound(r.now))
+		c := Command(randomBootstrap(r.now))
 		if i > 0 {
 			c = r.command(guide.State())
 		}
@@ -42,8 +42,8 @@ func snapshotOf(t testing.TB, s *State) []byte {
 	return b.Bytes()
 }
 
-// TestStreamAcrossSnapshot runs one log on two machines, of which one is
-// restored from a snapshot half way, and again shortly before the end.
+// TestStreamAcrossSnapshot applies one log to two machines, restoring one from a snapshot halfway
+// and again near the end.
 func TestStreamAcrossSnapshot(t *testing.T) {
 	a, b := New(), New()
 	stream(t, 7, streamLength, func(i int, entry []byte) {
@@ -67,9 +67,8 @@ func TestStreamAcrossSnapshot(t *testing.T) {
 	}
 }
 
-// TestStateNeverChanges takes States while Apply goes on and reads them whole
-// from other goroutines, now and at the end: each must still be what it was.
-// The race detector sees any write to what a State shares.
+// TestStateNeverChanges reads States from other goroutines during Apply and again at the end, and
+// checks that they are unchanged. The race detector reports any write to shared data.
 func TestStateNeverChanges(t *testing.T) {
 	type taken struct {
 		state *State
@@ -116,7 +115,7 @@ func TestStateNeverChanges(t *testing.T) {
 	}
 }
 
-// readAll asks everything a State answers.
+// readAll calls every accessor of s.
 func readAll(s *State) {
 	s.WriteTo(io.Discard)
 	for _, p := range s.Partitions() {

@@ -7,7 +7,7 @@ import (
 	"cairn/fsm"
 )
 
-// HasTarget reports whether the partition wishes a replica on a node.
+// HasTarget reports whether the partition's target includes a replica on node.
 func (p *Partition) HasTarget(node fsm.NodeID) bool { return p.replicaOn(node) != nil }
 
 func (p *Partition) replicaOn(node fsm.NodeID) *TargetReplica {
@@ -19,10 +19,10 @@ func (p *Partition) replicaOn(node fsm.NodeID) *TargetReplica {
 	return nil
 }
 
-// setTargets changes rows; kept are the replicas that nodes get back.
+// setTargets applies changes, reusing the replicas in kept.
 func (t *tx) setTargets(changes []TargetChange, kept []ReusedReplica) Result {
 	if len(changes) == 0 {
-		return reject(fsm.Invalid, "the command changes no partition")
+		return reject(fsm.Invalid, "no partitions to change")
 	}
 	rows := slices.Clone(t.partitions)
 	for i := range changes {
@@ -32,14 +32,14 @@ func (t *tx) setTargets(changes []TargetChange, kept []ReusedReplica) Result {
 		}
 		row := &rows[ch.Partition]
 		if row.Epoch != t.partitions[ch.Partition].Epoch {
-			return reject(fsm.Invalid, "partition %d is named twice in one command", ch.Partition)
+			return reject(fsm.Invalid, "partition %d is listed twice", ch.Partition)
 		}
 		if row.Epoch != ch.Epoch {
-			return reject(fsm.Conflict, "partition %d is at epoch %d, the change was planned from %d: plan again",
+			return reject(fsm.Conflict, "partition %d is at epoch %d, but the change was planned at epoch %d: plan it again",
 				ch.Partition, row.Epoch, ch.Epoch)
 		}
 		if row.Base > 0 && !row.Bootstrapped {
-			return reject(fsm.Conflict, "partition %d is being founded anew", ch.Partition)
+			return reject(fsm.Conflict, "partition %d is being recreated", ch.Partition)
 		}
 		if err := t.validTarget(ch); err != nil {
 			return rejected(err)
@@ -52,14 +52,13 @@ func (t *tx) setTargets(changes []TargetChange, kept []ReusedReplica) Result {
 	return Result{Changed: true}
 }
 
-// target builds a new target: what the row has on a node stays, unless it is to
-// be renewed; what it lacks is what the node gets back, or gets the next
-// incarnation.
+// target builds a row's new target. A node gets its replica from kept if there is one. Otherwise
+// it keeps its current replica, or gets a new incarnation if it has none or is listed in Renew.
 func (t *tx) target(row *Partition, ch *TargetChange, kept []ReusedReplica) []TargetReplica {
-	wishes := slices.Clone(ch.Target)
-	slices.SortFunc(wishes, func(a, b DesiredReplica) int { return cmp.Compare(a.Node, b.Node) })
-	out := make([]TargetReplica, len(wishes))
-	for i, w := range wishes {
+	desired := slices.Clone(ch.Target)
+	slices.SortFunc(desired, func(a, b DesiredReplica) int { return cmp.Compare(a.Node, b.Node) })
+	out := make([]TargetReplica, len(desired))
+	for i, w := range desired {
 		old := row.replicaOn(w.Node)
 		back := slices.IndexFunc(kept, func(k ReusedReplica) bool { return k.Partition == row.ID && k.Replica.Node == w.Node })
 		switch {
@@ -74,22 +73,22 @@ func (t *tx) target(row *Partition, ch *TargetChange, kept []ReusedReplica) []Ta
 	return out
 }
 
-func (t *tx) giveBack(c *ReuseReplicas) Result {
+func (t *tx) reuseReplicas(c *ReuseReplicas) Result {
 	for i, k := range c.Keep {
 		if slices.ContainsFunc(c.Keep[:i], func(o ReusedReplica) bool {
 			return o.Replica.Incarnation == k.Replica.Incarnation || o.Partition == k.Partition && o.Replica.Node == k.Replica.Node
 		}) {
-			return reject(fsm.Invalid, "replica %s is given back twice, or its node gets two", k.Replica)
+			return reject(fsm.Invalid, "replica %s is reused twice, or its node is listed twice", k.Replica)
 		}
-		if err := t.mayKeep(c.Changes, k); err != nil {
+		if err := t.checkReuse(c.Changes, k); err != nil {
 			return rejected(err)
 		}
 	}
 	return t.setTargets(c.Changes, c.Keep)
 }
 
-// mayKeep checks one replica that is to be given back.
-func (t *tx) mayKeep(changes []TargetChange, k ReusedReplica) *fsm.Error {
+// checkReuse validates one entry of ReuseReplicas.Keep.
+func (t *tx) checkReuse(changes []TargetChange, k ReusedReplica) *fsm.Error {
 	if int(k.Partition) >= len(t.partitions) {
 		return errNoPartition(k.Partition)
 	}
@@ -98,17 +97,17 @@ func (t *tx) mayKeep(changes []TargetChange, k ReusedReplica) *fsm.Error {
 	switch {
 	case i < 0 || !slices.ContainsFunc(changes[i].Target, func(w DesiredReplica) bool { return w.Node == k.Replica.Node }) ||
 		slices.Contains(changes[i].Renew, k.Replica.Node) || row.HasTarget(k.Replica.Node):
-		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d is given back to a node that is to have another, or none", k.Replica, k.Partition)
+		return fsm.Errorf(fsm.Invalid, "cannot reuse replica %s of partition %d: the change does not add its node, or renews it", k.Replica, k.Partition)
 	case k.Replica.Incarnation == 0 || k.Replica.Incarnation >= t.nextReplica || row.Fenced(k.Replica):
-		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d has never run, or was given up", k.Replica, k.Partition)
-	case t.taken(k.Replica.Incarnation):
-		return fsm.Errorf(fsm.Conflict, "replica %s of partition %d is another's incarnation", k.Replica, k.Partition)
+		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced", k.Replica, k.Partition)
+	case t.inUse(k.Replica.Incarnation):
+		return fsm.Errorf(fsm.Conflict, "the incarnation of replica %s of partition %d is already in use", k.Replica, k.Partition)
 	}
 	return nil
 }
 
-// taken reports whether a member or a target has an incarnation.
-func (t *tx) taken(incarnation uint64) bool {
+// inUse reports whether a member or a target has the incarnation.
+func (t *tx) inUse(incarnation uint64) bool {
 	for _, m := range t.members.all() {
 		if m.Incarnation == incarnation {
 			return true
@@ -119,15 +118,15 @@ func (t *tx) taken(incarnation uint64) bool {
 	})
 }
 
-// validTarget checks a change but for its epoch. How many voters are wise is
-// the planner's business.
+// validTarget validates a change, except for its epoch. Choosing a sensible number of voters is
+// left to the planner.
 func (t *tx) validTarget(ch *TargetChange) *fsm.Error {
 	if n := len(ch.Target); n < 1 || n > MaxReplicas {
-		return fsm.Errorf(fsm.Invalid, "partition %d: a target has 1 to %d replicas, not %d", ch.Partition, MaxReplicas, n)
+		return fsm.Errorf(fsm.Invalid, "partition %d: a target must have 1 to %d replicas, got %d", ch.Partition, MaxReplicas, n)
 	}
 	leads := false
 	for i, w := range ch.Target {
-		if _, err := t.present(w.Node); err != nil {
+		if _, err := t.currentMember(w.Node); err != nil {
 			return fsm.Errorf(err.Kind, "partition %d: %s", ch.Partition, err.Msg)
 		}
 		if slices.ContainsFunc(ch.Target[:i], func(o DesiredReplica) bool { return o.Node == w.Node }) {
@@ -140,13 +139,13 @@ func (t *tx) validTarget(ch *TargetChange) *fsm.Error {
 	}
 	for _, node := range ch.Renew {
 		if !slices.ContainsFunc(ch.Target, func(w DesiredReplica) bool { return w.Node == node }) {
-			return fsm.Errorf(fsm.Invalid, "partition %d: node %.80q is to be renewed and is not in the target", ch.Partition, node)
+			return fsm.Errorf(fsm.Invalid, "partition %d: cannot renew node %.80q, which is not in the target", ch.Partition, node)
 		}
 	}
 	return nil
 }
 
-func (t *tx) markFounded(c *MarkBootstrapped) Result {
+func (t *tx) markBootstrapped(c *MarkBootstrapped) Result {
 	rows := slices.Clone(t.partitions)
 	changed := false
 	for _, id := range c.Partitions {
@@ -155,7 +154,7 @@ func (t *tx) markFounded(c *MarkBootstrapped) Result {
 		}
 		row := &rows[id]
 		if row.Base > 0 && !row.Bootstrapped {
-			return reject(fsm.Conflict, "partition %d is being founded anew, by %s", id, row.Bootstrapper())
+			return reject(fsm.Conflict, "partition %d is being recreated by %s", id, row.Bootstrapper())
 		}
 		if !row.Bootstrapped {
 			row.Bootstrapped = true

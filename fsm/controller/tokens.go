@@ -17,13 +17,13 @@ func (t *tx) createToken(c *CreateToken) Result {
 		return reject(fsm.Conflict, "token id %s is in use: choose another", k.ID)
 	}
 	if t.byHash.get(string(k.Hash[:])) != nil {
-		return reject(fsm.Conflict, "another token has the same secret: make a new one")
+		return reject(fsm.Conflict, "another token has the same secret: create a new one")
 	}
 	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil {
-		return rejected(errNoHunt(k.Hunt)) // it would be good for the id's next life
+		return rejected(errNoHunt(k.Hunt)) // the token would be valid for a later hunt with this ID
 	}
 	if t.tokens.len() >= MaxTokens {
-		return reject(fsm.TooLarge, "the cluster has %d tokens, the most it can: revoke one first", MaxTokens)
+		return reject(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first", MaxTokens)
 	}
 	k.Created = c.Now
 	t.putToken(&k)
@@ -35,7 +35,7 @@ func (t *tx) revokeToken(c *RevokeToken) Result {
 	if old == nil {
 		return reject(fsm.NotFound, "there is no token %.80q", c.ID)
 	}
-	if old.keepsAdmin() && !t.otherAdmin(old.ID) {
+	if old.permanentAdmin() && !t.otherAdmin(old.ID) {
 		return reject(fsm.Conflict, "this is the last admin token that does not expire: create another before you revoke it")
 	}
 	t.dropToken(old)
@@ -47,7 +47,7 @@ func (t *tx) dropToken(k *Token) {
 	t.byHash = t.byHash.without(string(k.Hash[:]))
 }
 
-// dropTokens drops the organizers' tokens of one hunt.
+// dropTokens removes the organizer tokens of one hunt.
 func (t *tx) dropTokens(h fsm.HuntID) {
 	for _, k := range t.tokens.all() {
 		if k.Hunt == h {
@@ -56,12 +56,12 @@ func (t *tx) dropTokens(h fsm.HuntID) {
 	}
 }
 
-// keepsAdmin reports whether the token lets somebody in for ever.
-func (k *Token) keepsAdmin() bool { return k.Role == "admin" && k.Expires == 0 }
+// permanentAdmin reports whether k is an admin token that never expires.
+func (k *Token) permanentAdmin() bool { return k.Role == "admin" && k.Expires == 0 }
 
 func (t *tx) otherAdmin(id string) bool {
 	for other, k := range t.tokens.all() {
-		if other != id && k.keepsAdmin() {
+		if other != id && k.permanentAdmin() {
 			return true
 		}
 	}

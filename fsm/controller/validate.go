@@ -7,11 +7,11 @@ import (
 	"cairn/fsm"
 )
 
-var errNoTime = fsm.Errorf(fsm.Invalid, "the command carries no time")
+var errNoTime = fsm.Errorf(fsm.Invalid, "the command has no timestamp")
 
-// validName reports whether s may be the id of a node, a token or the cluster:
-// 1..MaxName letters, digits, - and _, which a ULID is. A dot would end the
-// node's id inside a replica's.
+// validName reports whether s is a valid node, token or cluster ID: 1 to MaxName letters, digits,
+// '-' and '_', which includes ULIDs. A dot is excluded because it separates the node from the
+// incarnation in a replica ID.
 func validName(s string) bool {
 	if len(s) == 0 || len(s) > MaxName {
 		return false
@@ -25,8 +25,8 @@ func validName(s string) bool {
 	return true
 }
 
-// validText reports whether s is UTF-8 of at most limit bytes that does not
-// break a line of a log or a terminal.
+// validText reports whether s is valid UTF-8 of at most limit bytes without ASCII control
+// characters, which could corrupt a log line or a terminal.
 func validText(s string, limit int) bool {
 	if len(s) > limit || !utf8.ValidString(s) {
 		return false
@@ -39,12 +39,11 @@ func validText(s string, limit int) bool {
 	return true
 }
 
-// validHuntState reports whether s is a state of a hunt.
 func validHuntState(s string) bool {
 	return slices.Contains([]string{"draft", "open", "paused", "closed"}, s)
 }
 
-// validate checks what a member says of itself.
+// validate checks the fields that a member reports about itself.
 func (m *Member) validate() *fsm.Error {
 	if !validName(string(m.ID)) {
 		return fsm.Errorf(fsm.Invalid, "node id %.80q must be 1 to %d letters, digits, - or _", m.ID, MaxName)
@@ -63,21 +62,21 @@ func (m *Member) validate() *fsm.Error {
 	return nil
 }
 
-// validate checks a token that is to be stored.
+// validate checks a new token.
 func (k *Token) validate() *fsm.Error {
 	switch {
 	case !validName(k.ID):
 		return fsm.Errorf(fsm.Invalid, "token id %.80q must be 1 to %d letters, digits, - or _", k.ID, MaxName)
 	case !slices.Contains([]string{"admin", "organizer", "join"}, k.Role):
-		return fsm.Errorf(fsm.Invalid, "a token's role is admin, organizer or join, not %.80q", k.Role)
+		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer or join, not %.80q", k.Role)
 	case k.Hunt != "" && (k.Role != "organizer" || !fsm.ValidID(string(k.Hunt))):
-		return fsm.Errorf(fsm.Invalid, "only an organizer's token is for one hunt, and %.80q must be a valid id", k.Hunt)
+		return fsm.Errorf(fsm.Invalid, "only an organizer token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
 	case k.Hash == [32]byte{}:
 		return fsm.Errorf(fsm.Invalid, "token %s has no hash", k.ID)
 	case k.Limited != (k.Uses > 0) || k.Limited && k.Role != "join":
-		return fsm.Errorf(fsm.Invalid, "only a join token may be limited, and then to at least one use")
+		return fsm.Errorf(fsm.Invalid, "only a join token can be limited, and it needs at least one use")
 	case k.Expires < 0:
-		return fsm.Errorf(fsm.Invalid, "token %s expires before time began", k.ID)
+		return fsm.Errorf(fsm.Invalid, "token %s has a negative expiry time", k.ID)
 	}
 	return nil
 }

@@ -6,36 +6,36 @@ import (
 	"cairn/fsm"
 )
 
-// State is the whole state after some entry. It never changes: any goroutine
-// may read it, without locks and for as long as it likes, while Apply goes on
-// and makes the next one. Slices and pointers inside what it returns (targets,
-// documents, CA, Secrets) are shared with it and must not be modified; the
-// lists themselves are the caller's.
+// State is the immutable state after some log entry. Any goroutine may read it without locks, for
+// any length of time, while Apply builds the next one. Returned lists belong to the caller, but
+// the slices and pointers inside them, and documents, CA and Secrets, are shared and must not be
+// modified.
 //
-// Invariants, checked by check:
-//  1. before Bootstrap everything is empty;
-//  2. version is raised by every effective change, and the versions of table,
-//     members and catalog are the version of their last change;
-//  3. partition i stands at i, the ranges cover every slot once and in order,
-//     and slots agrees with them;
-//  4. a target has 1..MaxReplicas replicas in strict order of node, at least
-//     one voter, its preferred leader among the voters, and every one of its
-//     nodes is a member that has not left;
-//  5. replica incarnations, of members and targets together, are distinct and
-//     below nextReplica;
-//  6. the names of members that have not left are distinct, and each of them
-//     speaks the cluster's feature level;
-//  7. hunt incarnations, deleted ones included, are distinct and below
-//     nextHunt, and a document is of its hunt's version or an older one;
-//     byIncarnation holds the catalog's;
-//  8. a hunt's document is here whole; a document counts the hunts that refer
-//     to it, is idle exactly when there are none, and at most MaxUploads are;
-//  9. held is the size of the documents that hunts refer to;
-//  10. byHash holds every token under its hash;
-//  11. the register names partitions that exist;
-//  12. a target holds nobody whose history was given up; a partition's history
-//     begins with an incarnation below nextReplica, out of an older replica;
-//  13. a partition that is being founded anew wishes its founder and nobody else.
+// Invariants, verified by check:
+//  1. Before Bootstrap the state is empty.
+//  2. Every change increments version. The table, members and catalog versions
+//     equal the version of their last change.
+//  3. Partition i is at index i, the ranges cover every slot once and in order,
+//     and slots matches them.
+//  4. A target has 1 to MaxReplicas replicas, strictly sorted by node, all on
+//     current members. The preferred leader is one of its voters.
+//  5. Replica incarnations are distinct across members and targets, and below
+//     nextReplica.
+//  6. Current members have distinct names and support the cluster's feature
+//     level.
+//  7. Hunt incarnations, including deleted ones, are distinct and below
+//     nextHunt. Hunt.Document is at most Hunt.Version. byIncarnation indexes
+//     the catalog.
+//  8. Every hunt's document is complete. A document counts the hunts that
+//     reference it and is idle exactly when there are none. At most MaxUploads
+//     documents are idle.
+//  9. held is the total size of the referenced documents.
+//  10. byHash indexes every token.
+//  11. The snapshot registry refers only to existing partitions.
+//  12. No target contains a fenced replica. Base is below nextReplica and, if
+//     set, above the incarnation of Adopt.
+//  13. The target of a partition that is being recreated is only its
+//     Bootstrapper.
 type State struct {
 	version        uint64
 	tableVersion   uint64
@@ -50,8 +50,8 @@ type State struct {
 	ca          []byte
 	secrets     []byte
 
-	nextReplica uint64          // the next incarnation of a replica
-	nextHunt    fsm.Incarnation // the next incarnation of a hunt
+	nextReplica uint64          // next replica incarnation to allocate
+	nextHunt    fsm.Incarnation // next hunt incarnation to allocate
 
 	members    sorted[fsm.NodeID, Member]
 	partitions []Partition
@@ -68,53 +68,51 @@ type State struct {
 	snapshots sorted[fsm.PartitionID, Snapshot]
 }
 
-// Bootstrapped reports whether Bootstrap was applied. Until then everything is empty.
+// Bootstrapped reports whether Bootstrap was applied. Until then the state is empty.
 func (s *State) Bootstrapped() bool { return s.cluster != "" }
 
-// Cluster returns the cluster's id.
+// Cluster returns the cluster ID.
 func (s *State) Cluster() string { return s.cluster }
 
-// Created returns when the cluster was founded.
+// Created returns the time of the bootstrap.
 func (s *State) Created() fsm.Time { return s.created }
 
-// CA returns the certificate of the cluster's authority, PEM.
+// CA returns the cluster's CA certificate in PEM format.
 func (s *State) CA() []byte { return s.ca }
 
-// Secrets returns what Bootstrap sealed with the cluster key.
+// Secrets returns the secrets from Bootstrap, sealed with the cluster key.
 func (s *State) Secrets() []byte { return s.secrets }
 
 // Settings returns the cluster's settings.
 func (s *State) Settings() Settings { return s.settings }
 
-// Level returns the cluster's feature level: a command that a later level
-// introduces must not be proposed yet.
+// Level returns the cluster's feature level. Commands introduced by a higher level must not be
+// proposed.
 func (s *State) Level() uint32 { return s.level }
 
-// NextReplica returns the next incarnation of a replica: none that was given out
-// reaches it.
+// NextReplica returns the next replica incarnation. All allocated ones are lower.
 func (s *State) NextReplica() uint64 { return s.nextReplica }
 
-// SlotVersion returns the version of the slot function the cluster was founded
-// with. A node that does not know it must not serve.
+// SlotVersion returns the version of the slot function chosen at bootstrap. A node that does not
+// implement it must not serve.
 func (s *State) SlotVersion() uint32 { return s.slotVersion }
 
-// Version is raised by every effective change of anything.
+// Version returns a counter that increases with every change.
 func (s *State) Version() uint64 { return s.version }
 
-// TableVersion is raised by every change of the partition table, to Version.
+// TableVersion returns the Version of the last change to the partition table.
 func (s *State) TableVersion() uint64 { return s.tableVersion }
 
-// MembersVersion is raised by every change of a member, to Version.
+// MembersVersion returns the Version of the last change to a member.
 func (s *State) MembersVersion() uint64 { return s.membersVersion }
 
-// CatalogVersion is raised by every change of the catalog or of the deleted
-// hunts, to Version.
+// CatalogVersion returns the Version of the last change to the catalog or the deleted hunts.
 func (s *State) CatalogVersion() uint64 { return s.catalogVersion }
 
-// Member returns a member, also one that has left.
+// Member returns a member, even if it has left.
 func (s *State) Member(id fsm.NodeID) (Member, bool) { return value(s.members.get(id)) }
 
-// Members returns the members by id, those that have left included.
+// Members returns all members sorted by ID, including those that have left.
 func (s *State) Members() []Member { return s.members.values() }
 
 // Partition returns a row of the table.
@@ -128,8 +126,8 @@ func (s *State) Partition(id fsm.PartitionID) (Partition, bool) {
 // Partitions returns the table.
 func (s *State) Partitions() []Partition { return slices.Clone(s.partitions) }
 
-// PartitionOf returns the partition of a slot: one load, for every request
-// asks. Before Bootstrap it is 0, a partition that does not exist yet.
+// PartitionOf returns the partition that owns slot. It is a single array lookup because every
+// request calls it. Before Bootstrap it returns 0, which does not exist yet.
 func (s *State) PartitionOf(slot fsm.Slot) fsm.PartitionID {
 	if s.slots == nil {
 		return 0
@@ -140,17 +138,16 @@ func (s *State) PartitionOf(slot fsm.Slot) fsm.PartitionID {
 // Hunt returns a hunt of the catalog.
 func (s *State) Hunt(id fsm.HuntID) (Hunt, bool) { return value(s.hunts.get(id)) }
 
-// HuntByIncarnation returns the hunt of the catalog that lives as inc; a
-// deleted one is not found.
+// HuntByIncarnation returns the hunt with incarnation inc. Deleted hunts are not found.
 func (s *State) HuntByIncarnation(inc fsm.Incarnation) (Hunt, bool) {
 	return value(s.byIncarnation.get(inc))
 }
 
-// Hunts returns the catalog by id.
+// Hunts returns the catalog sorted by ID.
 func (s *State) Hunts() []Hunt { return s.hunts.values() }
 
-// Deleted returns the deleted hunts that have not been forgotten, by
-// incarnation, as they were but for Changed, the time of the deletion.
+// Deleted returns the deleted hunts that are not yet forgotten, sorted by incarnation. Their
+// Transitioned field is the time of deletion.
 func (s *State) Deleted() []Hunt { return s.deleted.values() }
 
 // Document returns a complete document, deflated.
@@ -162,16 +159,16 @@ func (s *State) Document(hash [32]byte) ([]byte, bool) {
 	return d.data, true
 }
 
-// Token returns a token by id. Whether it has expired is for the caller to ask.
+// Token returns a token by ID. The caller must check for expiry.
 func (s *State) Token(id string) (Token, bool) { return value(s.tokens.get(id)) }
 
 // TokenByHash returns the token whose secret has this SHA-256.
 func (s *State) TokenByHash(hash [32]byte) (Token, bool) { return value(s.byHash.get(string(hash[:]))) }
 
-// Tokens returns the tokens by id.
+// Tokens returns all tokens sorted by ID.
 func (s *State) Tokens() []Token { return s.tokens.values() }
 
-// Snapshots returns the register by partition.
+// Snapshots returns the snapshot registry sorted by partition.
 func (s *State) Snapshots() []Snapshot { return s.snapshots.values() }
 
 func value[V any](v *V) (V, bool) {
@@ -182,7 +179,7 @@ func value[V any](v *V) (V, bool) {
 	return *v, true
 }
 
-// slotTable spreads the ranges of the table over the slots.
+// slotTable builds the slot-to-partition lookup table.
 func slotTable(partitions []Partition) *[fsm.Slots]fsm.PartitionID {
 	slots := new([fsm.Slots]fsm.PartitionID)
 	for _, p := range partitions {

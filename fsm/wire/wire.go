@@ -1,14 +1,13 @@
-// Package wire is the hand-laid encoding of everything replicated or sent
-// between nodes: commands, snapshots, results.
+// Package wire is the binary encoding of commands, snapshots and results.
 //
-// It is canonical: a value has one encoding and the Reader refuses every
-// other, so equal states are equal bytes and replicas can be compared by hash.
+// The encoding is canonical: a value has exactly one encoding and the Reader rejects any other, so
+// equal states have equal bytes and replicas can be compared by hash.
 //
 //	uvarint   LEB128, minimal length, at most 10 bytes
 //	varint    zigzag, then uvarint
 //	bool      one byte, 0 or 1
 //	bytes     uvarint length, then the bytes; string likewise
-//	u32, u64  fixed, little endian
+//	u32, u64  fixed size, little-endian
 package wire
 
 import (
@@ -20,7 +19,7 @@ import (
 // ErrMalformed is wrapped by every error of a Reader.
 var ErrMalformed = errors.New("malformed encoding")
 
-// Writer appends encoded values to B. The zero Writer is ready.
+// Writer appends encoded values to B. The zero value is ready to use.
 type Writer struct{ B []byte }
 
 func (w *Writer) U8(v uint8)       { w.B = append(w.B, v) }
@@ -48,9 +47,9 @@ func (w *Writer) String(v string) {
 	w.B = append(w.B, v...)
 }
 
-// Reader decodes from B. Its error sticks: after the first one every method
-// returns a zero value, so a decoder reads straight through and asks Done at
-// the end. Slices returned by Bytes and Rest alias B; strings are copies.
+// Reader decodes from B. Errors are sticky: after the first one, every method returns a zero
+// value, so a decoder can read all fields and check Done once. Slices returned by Bytes and Rest
+// alias B; strings are copies.
 type Reader struct {
 	B   []byte
 	err error
@@ -62,7 +61,7 @@ func NewReader(b []byte) *Reader { return &Reader{B: b} }
 // Err returns the first error.
 func (r *Reader) Err() error { return r.err }
 
-// Done returns the first error, or one that says bytes were left over.
+// Done returns the first error, or an error if unread bytes remain.
 func (r *Reader) Done() error {
 	if r.err == nil && len(r.B) > 0 {
 		r.Fail("%d bytes left over", len(r.B))
@@ -80,7 +79,7 @@ func (r *Reader) Fail(format string, args ...any) {
 
 func (r *Reader) take(n int) []byte {
 	if r.err != nil || n > len(r.B) {
-		r.Fail("%d bytes wanted, %d left", n, len(r.B))
+		r.Fail("need %d bytes, have %d", n, len(r.B))
 		return nil
 	}
 	out := r.B[:n:n]
@@ -120,7 +119,7 @@ func (r *Reader) Bool() bool {
 func (r *Reader) Uvarint() uint64 {
 	v, n := binary.Uvarint(r.B)
 	if n <= 0 || n > 1 && r.B[n-1] == 0 {
-		r.Fail("uvarint is cut, too long or not minimal")
+		r.Fail("uvarint is truncated, too long or not minimal")
 		return 0
 	}
 	r.B = r.B[n:]
@@ -136,7 +135,7 @@ func (r *Reader) Varint() int64 {
 	return v
 }
 
-// Int reads a uvarint that may be at most limit.
+// Int reads a uvarint and fails if it exceeds limit.
 func (r *Reader) Int(limit int) int {
 	v := r.Uvarint()
 	if v > uint64(limit) {
@@ -146,13 +145,13 @@ func (r *Reader) Int(limit int) int {
 	return int(v)
 }
 
-// Count reads the length of a list of at most limit elements of at least one
-// byte each: a count that the remaining bytes cannot hold is refused before
-// anything is allocated for it.
+// Count reads the length of a list of at most limit elements, each at least one byte long. It
+// fails if the remaining bytes cannot hold that many, so the caller can safely allocate for the
+// result.
 func (r *Reader) Count(limit int) int {
 	n := r.Int(limit)
 	if n > len(r.B) {
-		r.Fail("a list of %d in %d bytes", n, len(r.B))
+		r.Fail("%d list elements cannot fit in %d bytes", n, len(r.B))
 		return 0
 	}
 	return n
@@ -164,7 +163,7 @@ func (r *Reader) Bytes(limit int) []byte { return r.take(r.Int(limit)) }
 // String reads a string of at most limit bytes.
 func (r *Reader) String(limit int) string { return string(r.Bytes(limit)) }
 
-// Rest returns what is left, at most limit bytes of it.
+// Rest returns the remaining bytes and fails if there are more than limit.
 func (r *Reader) Rest(limit int) []byte {
 	if len(r.B) > limit {
 		r.Fail("%d bytes left, over the limit of %d", len(r.B), limit)

@@ -13,10 +13,10 @@ import (
 
 const limit = 1 << 10
 
-// A shape says which methods read and write a message: one letter each.
+// A shape lists the methods that encode a message, one letter each.
 const shapes = "842uvbysi"
 
-// write draws values for a shape and encodes them; it returns them too.
+// write generates values for a shape and returns their encoding and the values.
 func write(t *rapid.T, shape string) ([]byte, []any) {
 	var w Writer
 	var values []any
@@ -110,8 +110,8 @@ func rewrite(values []any) []byte {
 	return w.B
 }
 
-// TestRoundTrip: what was written is read, a cut message is refused, and so is
-// one with a byte too many.
+// TestRoundTrip checks that a message round-trips, and that truncated input and trailing bytes are
+// rejected.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		shape := rapid.StringOfN(rapid.SampledFrom([]rune(shapes)), 1, 12, -1).Draw(t, "shape")
@@ -139,8 +139,8 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-// TestRefusesOtherEncodings: each of these is a second way to write something.
-func TestRefusesOtherEncodings(t *testing.T) {
+// TestRejectsNonCanonical checks that alternative encodings of a value are rejected.
+func TestRejectsNonCanonical(t *testing.T) {
 	for name, tc := range map[string]struct {
 		b    []byte
 		read func(*Reader)
@@ -174,9 +174,9 @@ func TestRefusesOtherEncodings(t *testing.T) {
 	}
 }
 
-// TestCountHoldsBack: a list cannot claim more elements than bytes are left, so
-// nobody allocates for a lie.
-func TestCountHoldsBack(t *testing.T) {
+// TestCountIsBounded checks that a list cannot claim more elements than there are bytes left,
+// which would let forged input cause a large allocation.
+func TestCountIsBounded(t *testing.T) {
 	claim := func(n uint64, rest int) *Reader {
 		return NewReader(append(binary.AppendUvarint(nil, n), make([]byte, rest)...))
 	}
@@ -190,8 +190,8 @@ func TestCountHoldsBack(t *testing.T) {
 	}
 }
 
-// TestErrorSticks: after the first error everything is zero, and the first
-// error is the one that is told.
+// TestErrorSticks checks that reads return zero after an error, and that the first error is the
+// one reported.
 func TestErrorSticks(t *testing.T) {
 	r := NewReader([]byte{2, 1, 1, 1, 1, 1, 1, 1, 1, 1})
 	r.Bool()
@@ -212,8 +212,7 @@ func TestErrorSticks(t *testing.T) {
 	}
 }
 
-// FuzzReader: no input panics, and of one shape each message that is accepted
-// has one encoding.
+// FuzzReader checks that no input panics and that accepted messages are canonical.
 func FuzzReader(f *testing.F) {
 	f.Add("842ys", []byte{1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 3, 1, 'x', 0})
 	f.Add("uvi", []byte{0xac, 0x02, 1, 7})
@@ -232,7 +231,7 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// FuzzUvarint: an accepted uvarint is the one AppendUvarint writes.
+// FuzzUvarint checks that an accepted uvarint is the one that AppendUvarint writes.
 func FuzzUvarint(f *testing.F) {
 	f.Add([]byte{0x80, 0x00})
 	f.Add(binary.AppendUvarint(nil, math.MaxUint64))

@@ -7,11 +7,10 @@ import (
 	"cairn/fsm"
 )
 
-// TestTurned: what is done to a hunt that is paused does not look as if it had been open until
-// then.
-func TestTurned(t *testing.T) {
+// TestTransitioned checks that only entering or leaving the open state moves Hunt.Transitioned.
+func TestTransitioned(t *testing.T) {
 	want := []fsm.Time{10, 10, 30, 30, 30, 30, 70}
-	f := randomFound(1)
+	f := randomBootstrap(1)
 	m := New()
 	apply(t, m, f)
 	for i := range 3 {

@@ -7,22 +7,22 @@ import (
 	"cairn/fsm"
 )
 
-func (w *twin) doRecovery(c Command) fsm.Kind {
+func (w *model) doRecovery(c Command) fsm.Kind {
 	switch c := c.(type) {
 	case *Recover:
 		return w.recover(c)
 	case *Resume:
 		return w.resume(c)
 	case *Recreate:
-		return w.refound(c)
+		return w.recreate(c)
 	case *MarkRecreated:
-		return w.refounded(c)
+		return w.markRecreated(c)
 	default:
-		return w.giveBack(c.(*ReuseReplicas))
+		return w.reuseReplicas(c.(*ReuseReplicas))
 	}
 }
 
-func (w *twin) recover(c *Recover) fsm.Kind {
+func (w *model) recover(c *Recover) fsm.Kind {
 	seen := map[fsm.PartitionID]bool{}
 	for _, r := range c.Partitions {
 		p, ok := w.Table[r.Partition]
@@ -53,7 +53,7 @@ func (w *twin) recover(c *Recover) fsm.Kind {
 	return fine
 }
 
-func (w *twin) resume(c *Resume) fsm.Kind {
+func (w *model) resume(c *Resume) fsm.Kind {
 	if c.Skip == 0 {
 		return fsm.Invalid
 	}
@@ -85,7 +85,7 @@ func (w *twin) resume(c *Resume) fsm.Kind {
 	return fine
 }
 
-func (w *twin) refound(c *Recreate) fsm.Kind {
+func (w *model) recreate(c *Recreate) fsm.Kind {
 	seen := map[fsm.PartitionID]bool{}
 	for _, r := range c.Partitions {
 		p, ok := w.Table[r.Partition]
@@ -122,7 +122,7 @@ func (w *twin) refound(c *Recreate) fsm.Kind {
 	return fine
 }
 
-func (w *twin) refounded(c *MarkRecreated) fsm.Kind {
+func (w *model) markRecreated(c *MarkRecreated) fsm.Kind {
 	p, ok := w.Table[c.Partition]
 	switch {
 	case !ok:
@@ -138,7 +138,7 @@ func (w *twin) refounded(c *MarkRecreated) fsm.Kind {
 	return fine
 }
 
-func (w *twin) giveBack(c *ReuseReplicas) fsm.Kind {
+func (w *model) reuseReplicas(c *ReuseReplicas) fsm.Kind {
 	used := map[uint64]bool{}
 	for _, m := range w.Members {
 		used[m.Incarnation] = true

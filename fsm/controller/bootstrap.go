@@ -6,10 +6,10 @@ import (
 	"cairn/fsm"
 )
 
-// found makes the cluster out of one node.
-func (t *tx) found(c *Bootstrap) Result {
+// bootstrap initializes a single-node cluster.
+func (t *tx) bootstrap(c *Bootstrap) Result {
 	if t.Bootstrapped() {
-		return reject(fsm.Conflict, "the cluster is already founded, as %s", t.cluster)
+		return reject(fsm.Conflict, "the cluster is already bootstrapped with ID %s", t.cluster)
 	}
 	if err := c.validate(); err != nil {
 		return rejected(err)
@@ -43,26 +43,26 @@ func (c *Bootstrap) validate() *fsm.Error {
 	case c.Now <= 0:
 		return errNoTime
 	case !validName(c.Cluster):
-		return fsm.Errorf(fsm.Invalid, "cluster id %.80q must be 1 to %d letters, digits, - or _", c.Cluster, MaxName)
+		return fsm.Errorf(fsm.Invalid, "cluster ID %.80q must be 1 to %d letters, digits, - or _", c.Cluster, MaxName)
 	case c.Partitions < 1 || c.Partitions > MaxPartitions:
-		return fsm.Errorf(fsm.Invalid, "a cluster has 1 to %d partitions, not %d", MaxPartitions, c.Partitions)
+		return fsm.Errorf(fsm.Invalid, "the number of partitions must be 1 to %d, got %d", MaxPartitions, c.Partitions)
 	case c.Settings.NodeTimeout <= 0 || c.Settings.ReassignAfter <= 0:
-		return fsm.Errorf(fsm.Invalid, "the node timeout and the time to reassignment must be longer than zero")
+		return fsm.Errorf(fsm.Invalid, "the node timeout and the reassignment delay must be positive")
 	case len(c.CA) > MaxSecret || len(c.Secrets) > MaxSecret:
-		return fsm.Errorf(fsm.TooLarge, "the CA's certificate and the sealed secrets have at most %d bytes each", MaxSecret)
+		return fsm.Errorf(fsm.TooLarge, "the CA certificate and the sealed secrets are limited to %d bytes each", MaxSecret)
 	}
 	return c.Member.validate()
 }
 
-// setFeatureLevel reads the levels of the members and never FeatureLevel:
-// replicas of different builds must answer alike.
+// setFeatureLevel checks the members' levels and never FeatureLevel, because replicas running
+// different builds must return the same result.
 func (t *tx) setFeatureLevel(c *SetFeatureLevel) Result {
 	if c.Level <= t.level {
 		return Result{}
 	}
 	for id, m := range t.members.all() {
 		if m.State != Left && m.Level < c.Level {
-			return reject(fsm.Conflict, "node %s (%s) speaks feature level %d only: upgrade it before raising the cluster to %d",
+			return reject(fsm.Conflict, "node %s (%s) supports only feature level %d: upgrade it before raising the cluster to %d",
 				m.Name, id, m.Level, c.Level)
 		}
 	}

@@ -13,30 +13,30 @@ import (
 	"cairn/fsm"
 )
 
-// twin is the controller once more, the slow and obvious way: maps, no sharing,
-// a copy of everything before each command. It is written from the comments of
-// the commands and shares no rule with the machine.
-type twin struct {
+// model is a naive reference implementation of the controller that uses maps and copies its whole
+// state for each command. It is written from the commands' doc comments and shares no logic with
+// Machine.
+type model struct {
 	Members    map[fsm.NodeID]Member
 	Table      map[fsm.PartitionID]Partition
 	Hunts      map[fsm.HuntID]Hunt
 	Deleted    map[fsm.Incarnation]Hunt
-	Documents  map[string]int // by content: how many bytes are here
+	Documents  map[string]int // bytes uploaded, by content
 	Age        []string       // documents that no hunt refers to, oldest first
 	Tokens     map[string]Token
 	Register   map[fsm.PartitionID]Snapshot
 	Level      uint32
 	Replica    uint64
 	Life       fsm.Incarnation
-	Incarnated uint64 // answers of one command
+	Incarnated uint64 // result of the last command
 	Hunt       *Hunt
 	Created    bool
 }
 
-func newTwin(c *Bootstrap) *twin {
+func newTwin(c *Bootstrap) *model {
 	m := c.Member
 	m.Level, m.Since, m.Joined, m.Incarnation = 1, c.Now, c.Now, 1
-	w := &twin{
+	w := &model{
 		Members: map[fsm.NodeID]Member{m.ID: m}, Table: map[fsm.PartitionID]Partition{}, Hunts: map[fsm.HuntID]Hunt{},
 		Deleted: map[fsm.Incarnation]Hunt{}, Documents: map[string]int{}, Tokens: map[string]Token{},
 		Register: map[fsm.PartitionID]Snapshot{}, Level: 1, Replica: 2, Life: 1,
@@ -54,9 +54,9 @@ func newTwin(c *Bootstrap) *twin {
 	return w
 }
 
-func (w *twin) next() uint64 { w.Replica++; return w.Replica - 1 }
+func (w *model) next() uint64 { w.Replica++; return w.Replica - 1 }
 
-func (w *twin) clone() *twin {
+func (w *model) clone() *model {
 	c := *w
 	c.Members, c.Table, c.Hunts, c.Deleted = maps.Clone(w.Members), maps.Clone(w.Table), maps.Clone(w.Hunts), maps.Clone(w.Deleted)
 	c.Documents, c.Age, c.Tokens, c.Register = maps.Clone(w.Documents), slices.Clone(w.Age), maps.Clone(w.Tokens), maps.Clone(w.Register)
@@ -66,11 +66,11 @@ func (w *twin) clone() *twin {
 
 const (
 	fine    = fsm.Kind(255) // no error
-	dropped = fsm.Kind(254) // Invalid, and the state changed all the same
+	dropped = fsm.Kind(254) // Invalid, but the state changed
 )
 
-// apply returns the twin after c, and why c was refused if it was.
-func (w *twin) apply(c Command) (*twin, fsm.Kind) {
+// apply returns the model after c, and the error kind if c was rejected.
+func (w *model) apply(c Command) (*model, fsm.Kind) {
 	n := w.clone()
 	switch k := n.do(c); k {
 	case fine:
@@ -82,7 +82,7 @@ func (w *twin) apply(c Command) (*twin, fsm.Kind) {
 	}
 }
 
-func (w *twin) do(c Command) fsm.Kind {
+func (w *model) do(c Command) fsm.Kind {
 	switch c := c.(type) {
 	case *Bootstrap:
 		return fsm.Conflict
@@ -151,7 +151,7 @@ func (w *twin) do(c Command) fsm.Kind {
 	return fine
 }
 
-func (w *twin) add(c *AddMember) fsm.Kind {
+func (w *model) add(c *AddMember) fsm.Kind {
 	m := c.Member
 	m.Level = max(m.Level, 1)
 	old, known := w.Members[m.ID]
@@ -192,7 +192,7 @@ func (w *twin) add(c *AddMember) fsm.Kind {
 	return fine
 }
 
-func (w *twin) remove(c *RemoveMember) fsm.Kind {
+func (w *model) remove(c *RemoveMember) fsm.Kind {
 	m, ok := w.Members[c.Node]
 	if !ok {
 		return fsm.NotFound
@@ -212,7 +212,7 @@ func (w *twin) remove(c *RemoveMember) fsm.Kind {
 	return fine
 }
 
-func (w *twin) states(ids []fsm.NodeID, state MemberState, now fsm.Time) fsm.Kind {
+func (w *model) states(ids []fsm.NodeID, state MemberState, now fsm.Time) fsm.Kind {
 	if len(ids) == 0 {
 		return fsm.Invalid
 	}
@@ -229,7 +229,7 @@ func (w *twin) states(ids []fsm.NodeID, state MemberState, now fsm.Time) fsm.Kin
 	return fine
 }
 
-func (w *twin) alter(id fsm.NodeID, change func(*Member)) fsm.Kind {
+func (w *model) alter(id fsm.NodeID, change func(*Member)) fsm.Kind {
 	m, ok := w.Members[id]
 	if !ok {
 		return fsm.NotFound
@@ -242,7 +242,7 @@ func (w *twin) alter(id fsm.NodeID, change func(*Member)) fsm.Kind {
 	return fine
 }
 
-func (w *twin) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm.NodeID]fsm.Replica) fsm.Kind {
+func (w *model) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm.NodeID]fsm.Replica) fsm.Kind {
 	seen := map[fsm.PartitionID]bool{}
 	for _, ch := range changes {
 		p, ok := w.Table[ch.Partition]
@@ -262,14 +262,14 @@ func (w *twin) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm.
 			had[r.Replica.Node] = r.Replica
 		}
 		votes := map[fsm.NodeID]bool{}
-		for _, wish := range ch.Target {
-			if k := w.alter(wish.Node, func(*Member) {}); k != fine {
+		for _, desired := range ch.Target {
+			if k := w.alter(desired.Node, func(*Member) {}); k != fine {
 				return k
 			}
-			if _, twice := votes[wish.Node]; twice {
+			if _, twice := votes[desired.Node]; twice {
 				return fsm.Invalid
 			}
-			votes[wish.Node] = wish.Voter
+			votes[desired.Node] = desired.Voter
 		}
 		if !votes[ch.Preferred] {
 			return fsm.Invalid
@@ -298,7 +298,7 @@ func (w *twin) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm.
 	return fine
 }
 
-func (w *twin) newToken(c *CreateToken) fsm.Kind {
+func (w *model) newToken(c *CreateToken) fsm.Kind {
 	k := c.Token
 	if k.Role == "king" || k.Limited && k.Uses == 0 || k.Hash == [32]byte{} {
 		return fsm.Invalid
@@ -322,7 +322,7 @@ func (w *twin) newToken(c *CreateToken) fsm.Kind {
 	return fine
 }
 
-func (w *twin) revoke(id string) fsm.Kind {
+func (w *model) revoke(id string) fsm.Kind {
 	k, ok := w.Tokens[id]
 	if !ok {
 		return fsm.NotFound
@@ -349,14 +349,14 @@ func sortedValues[K cmp.Ordered, V any](m map[K]V) []V {
 	return out
 }
 
-// pair is a machine and its twin.
+// pair is a machine and its model.
 type pair struct {
 	m *Machine
-	w *twin
+	w *model
 }
 
 func newPair(t rapid.TB) *pair {
-	found := randomFound(1)
+	found := randomBootstrap(1)
 	p := &pair{New(), newTwin(found)}
 	if res, err := p.m.Apply(Encode(found)); err != nil || !res.Changed {
 		t.Fatal(res, err)
@@ -382,11 +382,10 @@ func (p *pair) step(t rapid.TB, c Command) {
 	p.w = w
 }
 
-func TestMachineMatchesTwin(t *testing.T) {
+func TestMachineMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p, r := newPair(t), &random{now: 1}
-		// One draw a command, so that rapid leaves out whole commands when it
-		// makes a failure smaller.
+		// One draw per command lets rapid shrink a failure by dropping whole commands.
 		for range rapid.IntRange(1, 400).Draw(t, "commands") {
 			r.src.Seed(rapid.Uint64().Draw(t, "seed"), 0)
 			p.step(t, r.command(p.m.State()))
@@ -394,9 +393,9 @@ func TestMachineMatchesTwin(t *testing.T) {
 	})
 }
 
-// TestMachineMatchesTwinLong reaches what takes long: uploads pushed out,
-// members that all left, lives of one hunt after another.
-func TestMachineMatchesTwinLong(t *testing.T) {
+// TestMachineMatchesModelLong reaches states that need many commands: evicted uploads, all members
+// removed, and reused hunt IDs.
+func TestMachineMatchesModelLong(t *testing.T) {
 	p, r := newPair(t), &random{now: 1}
 	r.src.Seed(1, 1)
 	for range 20_000 {
@@ -404,26 +403,26 @@ func TestMachineMatchesTwinLong(t *testing.T) {
 	}
 }
 
-func (w *twin) withoutAnswer() twin {
+func (w *model) withoutAnswer() model {
 	c := *w
 	c.Incarnated, c.Hunt, c.Created = 0, nil, false
 	return c
 }
 
-func sameAnswer(t rapid.TB, c Command, res Result, w *twin, kind fsm.Kind, changed bool) {
+func sameAnswer(t rapid.TB, c Command, res Result, w *model, kind fsm.Kind, changed bool) {
 	got := fine
 	if res.Err != nil {
 		got = res.Err.Kind
 	}
 	if got != kind || res.Changed != changed {
-		t.Fatalf("%T %+v: kind %d changed %t, the twin says %d %t: %v", c, c, got, res.Changed, kind, changed, res.Err)
+		t.Fatalf("%T %+v: kind %d changed %t, the model says %d %t: %v", c, c, got, res.Changed, kind, changed, res.Err)
 	}
 	if kind == fine && (res.Incarnation != w.Incarnated || res.Created != w.Created || !reflect.DeepEqual(res.Hunt, w.Hunt)) {
-		t.Fatalf("%T %+v: %+v %v, the twin says %d %t %v", c, c, res, res.Hunt, w.Incarnated, w.Created, w.Hunt)
+		t.Fatalf("%T %+v: %+v %v, the model says %d %t %v", c, c, res, res.Hunt, w.Incarnated, w.Created, w.Hunt)
 	}
 }
 
-func sameState(t rapid.TB, c Command, s *State, w *twin) {
+func sameState(t rapid.TB, c Command, s *State, w *model) {
 	documents := map[string]int{}
 	for i := range MaxUploads + 6 {
 		hash := sha256.Sum256(randomDocument(i))
@@ -445,7 +444,7 @@ func sameState(t rapid.TB, c Command, s *State, w *twin) {
 		{"level", s.Level(), w.Level},
 	} {
 		if !reflect.DeepEqual(v.got, v.want) {
-			t.Fatalf("after %T %+v: %s\n  %+v\nthe twin has\n  %+v", c, c, v.what, v.got, v.want)
+			t.Fatalf("after %T %+v: %s\n  %+v\nthe model has\n  %+v", c, c, v.what, v.got, v.want)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"cairn/fsm"
 )
 
-func (w *twin) doHunt(c Command) fsm.Kind {
+func (w *model) doHunt(c Command) fsm.Kind {
 	switch c := c.(type) {
 	case *CreateHunt:
 		return w.create(c)
@@ -36,14 +36,14 @@ func (w *twin) doHunt(c Command) fsm.Kind {
 	return fine
 }
 
-// answer stores a hunt and answers it.
-func (w *twin) answer(h Hunt) {
+// answer stores a hunt and sets it as the result.
+func (w *model) answer(h Hunt) {
 	w.Hunts[h.ID] = h
 	w.Hunt = &h
 }
 
-// content is the document of a hash, if it is here whole.
-func (w *twin) content(hash [32]byte) (string, bool) {
+// content returns the document with the given hash, if it is complete.
+func (w *model) content(hash [32]byte) (string, bool) {
 	for doc, n := range w.Documents {
 		if sha256.Sum256([]byte(doc)) == hash {
 			return doc, n == len(doc)
@@ -52,10 +52,9 @@ func (w *twin) content(hash [32]byte) (string, bool) {
 	return "", false
 }
 
-// age brings the list of idle documents up to date: one that a hunt took is
-// off, one that the last hunt let go of comes behind the others, and the oldest
-// beyond the limit is dropped.
-func (w *twin) age() {
+// age updates the list of idle documents: it removes referenced ones, appends newly unreferenced
+// ones, and evicts the oldest beyond the limit.
+func (w *model) age() {
 	used := map[string]bool{}
 	for _, h := range w.Hunts {
 		doc, _ := w.content(h.Hash)
@@ -73,7 +72,7 @@ func (w *twin) age() {
 	}
 }
 
-func (w *twin) create(c *CreateHunt) fsm.Kind {
+func (w *model) create(c *CreateHunt) fsm.Kind {
 	if c.State == "ajar" {
 		return fsm.Invalid
 	}
@@ -96,7 +95,7 @@ func (w *twin) create(c *CreateHunt) fsm.Kind {
 	return fine
 }
 
-func (w *twin) put(c *PutHunt) fsm.Kind {
+func (w *model) put(c *PutHunt) fsm.Kind {
 	h, ok := w.Hunts[c.Hunt]
 	if !ok {
 		return fsm.NotFound
@@ -118,7 +117,7 @@ func (w *twin) put(c *PutHunt) fsm.Kind {
 	return fine
 }
 
-func (w *twin) deleteHunt(c *DeleteHunt) fsm.Kind {
+func (w *model) deleteHunt(c *DeleteHunt) fsm.Kind {
 	h, ok := w.Hunts[c.Hunt]
 	if c.Incarnation != 0 && (!ok || h.Incarnation != c.Incarnation) {
 		if c.Incarnation >= w.Life {
@@ -146,7 +145,7 @@ func (w *twin) deleteHunt(c *DeleteHunt) fsm.Kind {
 	return fine
 }
 
-func (w *twin) chunk(c *PutChunk) fsm.Kind {
+func (w *model) chunk(c *PutChunk) fsm.Kind {
 	doc := ""
 	for i := range MaxUploads + 6 {
 		if sha256.Sum256(randomDocument(i)) == c.Hash {
