@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// checkPoints: a strong board has every point that was acknowledged before it was
-// asked for, and none that was not asked for before it was answered.
-func checkPoints(e *evidence) (findings []string) {
+// checkPoints verifies that a strong board includes all points acknowledged before the read
+// started, and none submitted after it returned.
+func checkPoints(e *history) (findings []string) {
 	awards := e.awards()
 	for i := range e.ops {
 		op := &e.ops[i]
@@ -30,22 +30,22 @@ func checkPoints(e *evidence) (findings []string) {
 			}
 		}
 		if total < least || total > most {
-			findings = append(findings, fmt.Sprintf("the board that node %d gave at %v has %d points in all: %d were acknowledged before, and %d asked for",
+			findings = append(findings, fmt.Sprintf("the board from node %d at %v totals %d points, but %d were acknowledged earlier and %d were submitted",
 				op.Node, op.Return, total, least, most))
 		}
 	}
 	return findings
 }
 
-// award is a submission that brought points.
+// award is a submission that earned points.
 type award struct {
 	points int64
-	called time.Duration // first
-	acked  time.Duration // first; the end of the history if never
+	called time.Duration // start of the first attempt
+	acked  time.Duration // first acknowledgement, or the end of the history
 }
 
-// awards are all that are known of: acknowledged, or recorded at the end.
-func (e *evidence) awards() (out []award) {
+// awards returns the awards that were acknowledged or appear in the audit.
+func (e *history) awards() (out []award) {
 	for _, team := range e.teams {
 		final, _ := e.recorded(team)
 		kept := byKey(final)
@@ -64,8 +64,8 @@ func (e *evidence) awards() (out []award) {
 	return out
 }
 
-// checkBoard: the board at the end is what the histories make, through every node.
-func checkBoard(e *evidence) (findings []string) {
+// checkBoard verifies that every node's final board matches the teams' histories.
+func checkBoard(e *history) (findings []string) {
 	want := e.board()
 	boards := 0
 	for i := range e.ops {
@@ -76,21 +76,21 @@ func checkBoard(e *evidence) (findings []string) {
 		boards++
 		switch {
 		case op.Outcome != OK:
-			findings = append(findings, fmt.Sprintf("node %d could not give the board at the end: %s", op.Node, op.Text))
+			findings = append(findings, fmt.Sprintf("node %d did not return the final board: %s", op.Node, op.Text))
 		case !slices.Equal(op.Board, want):
-			findings = append(findings, fmt.Sprintf("the board of node %d at the end is not what the histories make: %s", op.Node, difference(op.Board, want)))
+			findings = append(findings, fmt.Sprintf("the final board of node %d does not match the histories: %s", op.Node, difference(op.Board, want)))
 		}
 	}
 	if boards == 0 {
-		findings = append(findings, "nobody asked for the board at the end")
+		findings = append(findings, "the final board was not read")
 	}
 	return findings
 }
 
-// board is made of the histories alone: by points, then by who had them first; equal
-// ones share a rank and stand by name. Every clue of the quiz has points, so last_score
-// is the time of the last solve.
-func (e *evidence) board() (rows []Row) {
+// board computes the leaderboard from the histories: by score, then by the time it was reached.
+// Tied teams share a rank and are ordered by id. Every clue has points, so that time is the time
+// of the last solve.
+func (e *history) board() (rows []Row) {
 	for _, team := range e.teams {
 		final, _ := e.recorded(team)
 		row := Row{Team: team}
@@ -118,16 +118,16 @@ func (e *evidence) board() (rows []Row) {
 	return rows
 }
 
-// difference is the first place where two boards are not equal.
+// difference describes the first difference between two boards.
 func difference(got, want []Row) string {
 	for i := range max(len(got), len(want)) {
 		switch {
 		case i >= len(got):
 			return fmt.Sprintf("%s is missing", want[i].Team)
 		case i >= len(want):
-			return fmt.Sprintf("%s is too much", got[i].Team)
+			return fmt.Sprintf("%s is unexpected", got[i].Team)
 		case got[i] != want[i]:
-			return fmt.Sprintf("place %d is %+v, not %+v", i+1, got[i], want[i])
+			return fmt.Sprintf("row %d is %+v, want %+v", i+1, got[i], want[i])
 		}
 	}
 	return "nothing"

@@ -2,33 +2,33 @@ package simtest
 
 import "fmt"
 
-// Verdict is what one checker says of a history.
+// CheckResult is the result of one checker.
 type CheckResult struct {
 	Checker  string
-	Findings []string // what breaks the promise; none: it holds
+	Findings []string // violations; empty if the property holds
 }
 
-// checkers, by the promise that each of them holds the history against.
+// checkers lists the checkers by name. DESIGN.md describes their properties.
 var checkers = []struct {
 	name  string
-	check func(*evidence, string) []string
+	check func(*history, string) []string
 }{
 	{"linear", checkLinear},
-	{"kept", plain(checkKept)},
-	{"once", plain(checkAnswers)},
+	{"durable", plain(checkDurable)},
+	{"once", plain(checkOnce)},
 	{"points", plain(checkPoints)},
 	{"board", plain(checkBoard)},
 	{"table", plain(checkTable)},
 	{"versions", plain(checkVersions)},
 	{"hashes", plain(checkHashes)},
-	{"sense", plain(checkSense)},
+	{"responses", plain(checkResponses)},
 }
 
-func plain(check func(*evidence) []string) func(*evidence, string) []string {
-	return func(e *evidence, _ string) []string { return check(e) }
+func plain(check func(*history) []string) func(*history, string) []string {
+	return func(e *history, _ string) []string { return check(e) }
 }
 
-// Checkers are the names of all checkers, in order.
+// Checkers returns the names of all checkers, in order.
 func Checkers() []string {
 	names := make([]string, len(checkers))
 	for i, c := range checkers {
@@ -37,17 +37,17 @@ func Checkers() []string {
 	return names
 }
 
-// maxFindings of one checker are told; what is behind them is counted.
+// maxFindings limits the findings reported per checker. The rest are only counted.
 const maxFindings = 20
 
-// Check judges a whole history, with its audit: one verdict of each checker, in
-// order. Pictures of what no order explains go to the directory pictures, if it is not
-// empty. It sorts ops.
-func Check(ops []Op, pictures string) []CheckResult {
-	e := newEvidence(ops)
+// Check runs every checker on a history, which must include its audit, and returns their results
+// in order. If diagramDir is not empty, it writes a diagram there for each team whose history is
+// not linearizable. It sorts ops in place.
+func Check(ops []Op, diagramDir string) []CheckResult {
+	e := newHistory(ops)
 	out := make([]CheckResult, len(checkers))
 	for i, c := range checkers {
-		found := c.check(e, pictures)
+		found := c.check(e, diagramDir)
 		if n := len(found); n > maxFindings {
 			found = append(found[:maxFindings:maxFindings], fmt.Sprintf("and %d more", n-maxFindings))
 		}
@@ -56,9 +56,9 @@ func Check(ops []Op, pictures string) []CheckResult {
 	return out
 }
 
-// Findings are all findings of some verdicts, each with its checker's name.
-func Findings(verdicts []CheckResult) (out []string) {
-	for _, v := range verdicts {
+// Findings returns all findings, each prefixed with its checker's name.
+func Findings(results []CheckResult) (out []string) {
+	for _, v := range results {
 		for _, f := range v.Findings {
 			out = append(out, v.Checker+": "+f)
 		}

@@ -1,20 +1,17 @@
-// Package simtest could convict a cluster of breaking its promises. It plays a
-// small hunt on a cluster that is being hurt, writes down what every client saw,
-// and judges that history afterwards.
+// Package simtest provides the workload, history checkers and mutants of the fault tests. A test
+// runs a small hunt on a cluster while injecting faults, records what every client observed, and
+// checks that history afterwards.
 //
-// Three parts, each of which knows nothing of the others' insides:
+// It has three independent parts:
 //
-//   - Workload plays: it asks a Cluster, which is a network of real processes or
-//     one in virtual time, and adds an Op to a Log for every call.
-//   - The Log is the evidence: a line of JSON for each Op. What is not in it
-//     does not count.
-//   - Check judges a history. Its checkers are named after the promises, and each is
-//     tested with histories that break its promise: a checker that accepts
-//     everything would accept a broken cluster.
+//   - [Workload] drives a [Cluster], which consists of real processes or runs in
+//     virtual time, and records an [Op] for every call.
+//   - [Log] is the history, one line of JSON per Op. It is the checkers' only input.
+//   - [Check] runs the checkers. Each is itself tested with histories that violate
+//     its property.
 //
-// What hurts the cluster is whoever runs the workload's matter. It adds what it does
-// to the same Log, so that Summarize can say what was done under which fault, and
-// Floors can refuse a run in which too little happened to prove anything.
+// The caller injects the faults and records them in the same Log. [Summarize] then reports the
+// progress made under faults, and [Minimums] rejects a run that did too little to be meaningful.
 //
-// Clocks: all times of a history are of one clock, which no fault touches.
+// All times in a history come from one clock, which faults do not affect.
 package simtest

@@ -11,41 +11,40 @@ import (
 	"cairn/fsm"
 )
 
-// linearWithin bounds the search for an order of one team's moves. Not to have found
-// one by then convicts too: a checker that gives up proves nothing.
-const linearWithin = time.Minute
+// linearTimeout bounds the search for a linearization of one team's operations. A timeout is a
+// finding, because the history was not verified.
+const linearTimeout = time.Minute
 
 var teamModel = porcupine.Model{
 	Init:              func() any { return teamState{} },
-	Step:              func(state, input, _ any) (bool, any) { return state.(teamState).step(input.(move)) },
-	DescribeOperation: func(input, _ any) string { return fmt.Sprintf("%s -> %s", input, input.(move).told()) },
+	Step:              func(state, input, _ any) (bool, any) { return state.(teamState).step(input.(modelOp)) },
+	DescribeOperation: func(input, _ any) string { return fmt.Sprintf("%s -> %s", input, input.(modelOp).response()) },
 	DescribeState:     func(state any) string { return fmt.Sprint(state) },
 }
 
-// checkLinear looks for an order of all that a team did and read in which every
-// answer is right by the rules, and in which nothing comes before what had ended
-// when it began (Herlihy and Wing, 1990).
+// checkLinear verifies that each team's operations are linearizable with respect to the model
+// (Herlihy and Wing, 1990).
 //
-// The attempts of one key are one submission: it takes effect once, after the first
-// call and before the first acknowledgement. One that nobody acknowledged counts if
-// it is recorded at the end, at any time after its call: whether it should have been
-// is checkKept's matter. A stale read may show what was true as long before it as it says.
-func checkLinear(e *evidence, pictures string) (findings []string) {
+// The attempts of one key form one operation, which takes effect between the first call and the
+// first acknowledgement. An unacknowledged submission counts if the audit contains it, at any time
+// after its call; checkDurable verifies that this is allowed. A stale read may take effect up to
+// its reported age before its call.
+func checkLinear(e *history, diagramDir string) (findings []string) {
 	for _, team := range e.teams {
-		ops := e.moves(team)
+		ops := e.operations(team)
 		if len(ops) == 0 {
 			continue
 		}
-		result, info := porcupine.CheckOperationsVerbose(teamModel, ops, linearWithin)
+		result, info := porcupine.CheckOperationsVerbose(teamModel, ops, linearTimeout)
 		if result == porcupine.Ok {
 			continue
 		}
-		text := fmt.Sprintf("%s: no order explains its %d moves", team, len(ops))
+		text := fmt.Sprintf("%s: its %d operations are not linearizable", team, len(ops))
 		if result == porcupine.Unknown {
-			text = fmt.Sprintf("%s: no order of its %d moves was found within %v", team, len(ops), linearWithin)
+			text = fmt.Sprintf("%s: no linearization of its %d operations was found within %v", team, len(ops), linearTimeout)
 		}
-		if pictures != "" {
-			path := filepath.Join(pictures, string(team)+".html")
+		if diagramDir != "" {
+			path := filepath.Join(diagramDir, string(team)+".html")
 			if err := porcupine.VisualizePath(teamModel, info, path); err != nil {
 				text += ": " + err.Error()
 			} else {
@@ -57,8 +56,8 @@ func checkLinear(e *evidence, pictures string) (findings []string) {
 	return findings
 }
 
-// moves are a team's operations for the model.
-func (e *evidence) moves(team fsm.TeamID) (out []porcupine.Operation) {
+// operations returns a team's operations as input for the model.
+func (e *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
 	final, _ := e.recorded(team)
 	kept := byKey(final)
 	for key, attempts := range e.attempts[team] {
@@ -74,24 +73,25 @@ func (e *evidence) moves(team fsm.TeamID) (out []porcupine.Operation) {
 			if at := slices.IndexFunc(op.Board, func(r Row) bool { return r.Team == team }); at >= 0 {
 				row = op.Board[at]
 			}
-			out = append(out, porcupine.Operation{ClientId: op.Client, Input: move{op: op, row: row}, Call: int64(op.Call), Return: int64(op.Return)})
+			out = append(out, porcupine.Operation{ClientId: op.Client, Input: modelOp{op: op, row: row}, Call: int64(op.Call), Return: int64(op.Return)})
 		}
-		refused := op.Kind == Submit && op.Outcome == Rejected
-		if op.Team == team && (read || refused) {
+		rejected := op.Kind == Submit && op.Outcome == Rejected
+		if op.Team == team && (read || rejected) {
 			out = append(out, porcupine.Operation{
-				ClientId: op.Client, Input: move{op: op, clue: clueIndex(op.Clue)}, Call: int64(op.Call - op.Age), Return: int64(op.Return),
+				ClientId: op.Client, Input: modelOp{op: op, clue: clueIndex(op.Clue)}, Call: int64(op.Call - op.Age), Return: int64(op.Return),
 			})
 		}
 	}
 	return out
 }
 
-// submission merges the attempts of a key; false if it has no effect.
-func (e *evidence) submission(attempts []*Op, kept map[string]Result, key string) (porcupine.Operation, bool) {
+// submission merges the attempts of a key into one operation. It returns false if the key had no
+// effect.
+func (e *history) submission(attempts []*Op, kept map[string]Result, key string) (porcupine.Operation, bool) {
 	merged := *attempts[0]
 	merged.Return, merged.Result = e.end, nil
 	if i := slices.IndexFunc(attempts, func(a *Op) bool { return a.Outcome == OK || a.Outcome == Unknown }); i >= 0 {
-		merged.Call = attempts[i].Call // those before did nothing, they were told
+		merged.Call = attempts[i].Call // earlier attempts were reported as not applied
 	}
 	for _, a := range attempts {
 		if a.Outcome == OK && a.Return < merged.Return {
@@ -106,6 +106,6 @@ func (e *evidence) submission(attempts []*Op, kept map[string]Result, key string
 	}
 	merged.Outcome = OK
 	clue := clueIndex(merged.Clue)
-	m := move{op: &merged, clue: clue, match: e.matchOf(clue, merged.Answer, merged.Result.Version)}
+	m := modelOp{op: &merged, clue: clue, match: e.matchOf(clue, merged.Answer, merged.Result.Version)}
 	return porcupine.Operation{ClientId: merged.Client, Input: m, Call: int64(merged.Call), Return: int64(merged.Return)}, true
 }

@@ -7,53 +7,52 @@ import (
 	"cairn/fsm"
 )
 
-// teamState is a naive twin of the rules for one team of the quiz.
+// teamState is a simple reference model of the rules for one team of the quiz.
 type teamState struct {
 	recorded int
 	score    int64
 	solves   int
-	clues    [clues]clueTwin
+	clues    [clues]clueModel
 }
 
-// clueTwin is one clue of a team. wrong has the wrong answers given so far, each
-// with a newline behind it.
-type clueTwin struct {
+// clueModel is a team's state for one clue. wrong holds the wrong answers so far, each followed by
+// a newline.
+type clueModel struct {
 	attempts int
 	solved   bool
 	wrong    string
 }
 
-func (c clueTwin) had(answer string) bool { return strings.Contains("\n"+c.wrong, "\n"+answer+"\n") }
+func (c clueModel) had(answer string) bool { return strings.Contains("\n"+c.wrong, "\n"+answer+"\n") }
 
 // unlocked reports whether the team can see clue i.
 func (s teamState) unlocked(i int) bool { return i != later || s.clues[free].solved }
 
-// exhausted reports whether clue i takes no answers any more.
+// exhausted reports whether clue i has no attempts left.
 func (s teamState) exhausted(i int) bool {
 	return i == limited && !s.clues[i].solved && s.clues[i].attempts >= attemptLimit
 }
 
-// move is what the model is asked: a submission of which it is known whether the
-// answer matches, a refusal, or a read.
-type move struct {
+// modelOp is an input to the model: a submission, a rejection or a read.
+type modelOp struct {
 	op    *Op
 	clue  int
 	match match
-	row   Row // of a board
+	row   Row // for a board read
 }
 
-// match says whether an answer is the right one under the version that judged it.
+// match states whether an answer is correct under the version that judged it.
 type match uint8
 
 const (
-	unsure match = iota // that version's document is not known: the verdict decides
+	unsure match = iota // the version's document is unknown, so the verdict is trusted
 	matches
 	differs
 )
 
-// submit gives an answer, and returns what its team must be told.
-func (s teamState) submit(m move) (teamState, Result) {
-	c := &s.clues[m.clue] // of the copy
+// submit applies a submission and returns the new state and the expected result.
+func (s teamState) submit(m modelOp) (teamState, Result) {
+	c := &s.clues[m.clue] // s is a copy
 	s.recorded++
 	r := Result{Number: s.recorded, Key: m.op.Key, Clue: m.op.Clue, Answer: m.op.Answer}
 	switch {
@@ -75,25 +74,25 @@ func (s teamState) submit(m move) (teamState, Result) {
 	return s, r
 }
 
-// step reports whether a move may have gone that way, and the state after it.
-func (s teamState) step(m move) (bool, teamState) {
+// step reports whether an operation's result is valid in state s, and returns the next state.
+func (s teamState) step(m modelOp) (bool, teamState) {
 	switch {
 	case m.reads():
 		return s.shows(m.op.State), s
 	case m.op.Kind == ReadBoard:
 		return m.row.Score == s.score && m.row.Solves == s.solves, s
 	case m.op.Outcome == Rejected:
-		return s.refuses(m.clue, m.op.Code), s
+		return s.rejects(m.clue, m.op.Code), s
 	case !s.unlocked(m.clue) || s.exhausted(m.clue):
 		return false, s
 	}
 	next, want := s.submit(m)
 	got := *m.op.Result
-	want.At, want.Version = got.At, got.Version // judged by others
+	want.At, want.Version = got.At, got.Version // verified by other checkers
 	return got.same(want), next
 }
 
-func (s teamState) refuses(clue int, code string) bool {
+func (s teamState) rejects(clue int, code string) bool {
 	switch code {
 	case fsm.ClueLocked.String():
 		return !s.unlocked(clue)
@@ -132,23 +131,23 @@ func (s teamState) String() string {
 	return b.String()
 }
 
-// reads reports whether it is a read of the team.
-func (m move) reads() bool { return m.op.Kind == ReadTeam || m.op.Kind == StaleRead }
+// reads reports whether the operation reads the team.
+func (m modelOp) reads() bool { return m.op.Kind == ReadTeam || m.op.Kind == StaleRead }
 
-func (m move) String() string {
+func (m modelOp) String() string {
 	switch {
 	case m.reads():
 		return "read"
 	case m.op.Kind == ReadBoard:
 		return "board"
 	case m.op.Outcome == Rejected:
-		return fmt.Sprintf("%s %q refused: %s", m.op.Clue, m.op.Answer, m.op.Code)
+		return fmt.Sprintf("%s %q rejected: %s", m.op.Clue, m.op.Answer, m.op.Code)
 	}
 	return fmt.Sprintf("%s %q (%s)", m.op.Clue, m.op.Answer, m.op.Key)
 }
 
-// told is what its client was told of a move, for pictures.
-func (m move) told() string {
+// response describes the operation's result in diagrams.
+func (m modelOp) response() string {
 	switch {
 	case m.reads():
 		return fmt.Sprintf("%+v", *m.op.State)

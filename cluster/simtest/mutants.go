@@ -1,19 +1,17 @@
 package simtest
 
-// Mutant is a build with one deliberate fault, which the suite must convict: a suite
-// that lets a broken cluster pass proves nothing of a whole one.
+// Mutant is a build with one deliberate bug that the fault tests must detect.
 //
-// All mutants are built at once, into one program: each is off unless its name is what
-// mutant.On has, which reads it from the environment (see MutantVariable). Nothing in
-// the source knows of them: they come in through an overlay (go help build).
+// All mutants are compiled into one binary through a build overlay, so product code does not
+// refer to them. MutantVariable selects the active one at run time.
 type Mutant struct {
 	Name        string
-	Description string // what is wrong with it
+	Description string
 	Changes     []Change
 }
 
-// MutantChanges are what makes this module a program with all mutants. Their code asks
-// mutant.On(name), of the package MutantPackage, which Overlay adds to a file's imports.
+// MutantChanges returns the changes of all mutants. Each is guarded by mutant.On(name), and
+// Overlay adds the import of MutantPackage where it is needed.
 func MutantChanges() []Change {
 	changes := []Change{{MutantFile, "", MutantSource}}
 	for _, m := range Mutants {
@@ -23,42 +21,42 @@ func MutantChanges() []Change {
 }
 
 const (
-	// MutantVariable of the environment names the mutant that a program is to be.
+	// MutantVariable is the environment variable that names the active mutant.
 	MutantVariable = "CAIRN_MUTANT"
-	// MutantPackage is there in the overlay only, as the file MutantFile.
+	// MutantPackage exists only in the overlay, as MutantFile.
 	MutantPackage = "cairn/fsm/mutant"
 	MutantFile    = "fsm/mutant/mutant.go"
-	// MutantSource is that package.
-	MutantSource = `// Package mutant says which deliberate fault this program has.
+	// MutantSource is the source of that package.
+	MutantSource = `// Package mutant selects the active mutant.
 package mutant
 
 import "os"
 
 var name = os.Getenv("` + MutantVariable + `")
 
-// On reports whether this program is the mutant of that name.
+// On reports whether the named mutant is active.
 func On(mutant string) bool { return mutant == name }
 `
 )
 
-// Mutants are all of them.
+// Mutants lists all mutants.
 var Mutants = []Mutant{
 	{
-		"no-fsync", "the partitions' log is written and not synced",
+		"no-fsync", "the partitions' log is written without fsync",
 		[]Change{{"store/journal/files.go", "	if !j.o.NoSync {\n		flags |= writeThrough", "	if !j.o.NoSync && !mutant.On(\"no-fsync\") {\n		flags |= writeThrough"}},
 	},
 	{
-		"fast-heartbeats", "heartbeats are handled beside raft's main loop (hashicorp/raft 695)",
+		"fast-heartbeats", "heartbeats are handled outside Raft's main loop (hashicorp/raft issue 695)",
 		[]Change{
 			{
 				"cluster/raftgroup/transport.go", "func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}",
-				`func (t *Transport) SetHeartbeatHandler(f func(raft.RPC)) { setBeside(t, f) }`,
+				`func (t *Transport) SetHeartbeatHandler(f func(raft.RPC)) { setFastPath(t, f) }`,
 			},
 			{
 				"cluster/raftgroup/transport.go", "	resp, err := t.consume(ctx, raft.RPC{Command: q})\n",
 				`	resp, err := any(nil), error(nil)
-	if f := beside(t, q); f != nil {
-		resp, err = serveBeside(ctx, f, q)
+	if f := fastPath(t, q); f != nil {
+		resp, err = serveFastPath(ctx, f, q)
 	} else {
 		resp, err = t.consume(ctx, raft.RPC{Command: q})
 	}
@@ -68,35 +66,35 @@ var Mutants = []Mutant{
 		},
 	},
 	{
-		"disk-later", "a leader counts an entry that its own disk does not have yet",
+		"disk-later", "a leader counts an entry toward the quorum before it is durable locally",
 		[]Change{{
 			"cluster/raftgroup/transport.go", "	if p.Success && len(q.Entries) > 0 {\n",
 			"	if p.Success && len(q.Entries) > 0 && !mutant.On(\"disk-later\") {\n",
 		}},
 	},
 	{
-		"rash-removal", "a leader calls a configuration committed that it has only begun to make",
+		"rash-removal", "an uncommitted configuration is reported as committed",
 		[]Change{{"cluster/raftgroup/members.go", "	c.Committed = committed\n", "	c.Committed = committed || mutant.On(\"rash-removal\")\n"}},
 	},
 	{
-		"dedup-off", "a key that is known is recorded again",
+		"dedup-off", "a duplicate key is recorded again",
 		[]Change{{"fsm/partition/submit.go", "i := t.history.find(c.Key); i >= 0 {", `i := t.history.find(c.Key); i >= 0 && !mutant.On("dedup-off") {`}},
 	},
 	{
-		"stale-as-strong", "a default read is answered by any replica as it is",
+		"stale-as-strong", "a default read is served from any replica's local state",
 		[]Change{
 			{"cluster/query.go", "	if c == Stale {\n		if local", "	if c == Stale || mutant.On(\"stale-as-strong\") {\n		if local"},
 			{"cluster/query.go", "	if stale {\n", "	if stale || mutant.On(\"stale-as-strong\") {\n"},
 		},
 	},
 	{
-		"no-catch-up", "a reassignment makes voters of replicas that have not caught up",
+		"no-catch-up", "replicas are promoted before they have caught up",
 		[]Change{
 			{"cluster/placement/next.go", "		case w.Voter && m.mayVote():\n			ready", "		case w.Voter && (m.mayVote() || mutant.On(\"no-catch-up\")):\n			ready"},
 		},
 	},
 	{
-		"early-ack", "an answer is given when its entry is in the leader's log, before it is committed",
+		"early-ack", "a command is acknowledged before it is committed",
 		[]Change{
 			{
 				"cluster/raftgroup/group.go", "	f := g.raft.Apply(entry, enqueueTimeout)\n	err = g.await(f)\n",
@@ -116,9 +114,9 @@ var Mutants = []Mutant{
 			{"cluster/mutantguess.go", "", mutantGuessMachine},
 		},
 	},
-	{"answers-deposed", "a leader that lost its office answers what it had in hand as if it were committed", nil}, // with early-ack
+	{"answers-deposed", "a deposed leader acknowledges its pending commands", nil}, // implemented by the changes of early-ack
 	{
-		"apply-order", "a follower applies an entry behind the one that follows it, now and then",
+		"apply-order", "a follower sometimes applies two entries out of order",
 		[]Change{
 			{"cluster/raftgroup/machine.go", "		if result, err = a.machine.Apply(l.Index, l.Data); err != nil {", "		if result, err = applyLate(a, l.Data, l.Index); err != nil {"},
 			{"cluster/raftgroup/mutantorder.go", "", mutantOrder},
@@ -126,7 +124,7 @@ var Mutants = []Mutant{
 		},
 	},
 	{
-		"snapshot-forgets", "a restored snapshot knows no key of what is in it",
+		"snapshot-forgets", "restoring a snapshot loses its idempotency keys",
 		[]Change{{
 			"fsm/partition/restore.go", "		t.fold(&rec, log[start:len(log)-len(r.B)])\n",
 			`		t.fold(&rec, log[start:len(log)-len(r.B)])
@@ -137,7 +135,7 @@ var Mutants = []Mutant{
 		}},
 	},
 	{
-		"verify-leader", "a default read asks raft whether this replica leads (VerifyLeader), instead of riding the log",
+		"verify-leader", "a default read uses VerifyLeader instead of a read barrier",
 		[]Change{{
 			"cluster/raftgroup/queue.go", "	r, err := q.Start(ctx, nil)\n",
 			`	if mutant.On("verify-leader") {
@@ -151,7 +149,7 @@ var Mutants = []Mutant{
 		}},
 	},
 	{
-		"read-under-way", "a default read is answered after an entry that was under way when it arrived",
+		"read-under-way", "a default read uses an entry proposed before it arrived as its barrier",
 		[]Change{{
 			"cluster/raftgroup/queue.go", "	index, out, err := q.group.Propose(entry)\n",
 			`	index, out, err := q.group.Propose(entry)
@@ -172,18 +170,18 @@ var Mutants = []Mutant{
 		}},
 	},
 	{
-		"name-again", "an empty replica runs under a name that was used",
+		"name-again", "an empty replica reuses an incarnation",
 		[]Change{{
 			"cluster/replicas.go", "errors.Is(err, errUsed) && rs.node.id.Founding:",
 			`errors.Is(err, errUsed) && (rs.node.id.Founding || mutant.On("name-again")):`,
 		}},
 	},
 	{
-		"nominate-anyone", "a replica that has no vote stands for election (TimeoutNow to a non-voter)",
+		"nominate-anyone", "a non-voter campaigns (TimeoutNow to a non-voter)",
 		[]Change{{"cluster/raftgroup/members.go", "!in || !self.Voter || leader", `!in || !self.Voter && !mutant.On("nominate-anyone") || leader`}},
 	},
 	{
-		"time-back", "log time is the leader's clock, and runs back when a slower clock leads",
+		"time-back", "log time follows the leader's clock and can move backward",
 		[]Change{{
 			"fsm/partition/machine.go", "		m.now = max(m.now, cmds[i].Now)\n",
 			"		m.now = max(m.now, cmds[i].Now)\n		if mutant.On(\"time-back\") {\n			m.now = cmds[i].Now\n		}\n",
@@ -192,25 +190,25 @@ var Mutants = []Mutant{
 		}},
 	},
 	{
-		"any-version", "an answer is judged as it was matched, under whatever version of the hunt",
+		"any-version", "a submission matched under one version of the hunt is applied under another",
 		[]Change{{"fsm/partition/submit.go", "	case c.Version != g.version:\n", "	case c.Version != g.version && !mutant.On(\"any-version\"):\n"}},
 	},
 	{
-		"hasty-change", "a change of a hunt is answered before the partitions know of it",
+		"hasty-change", "a change of a hunt returns before the partitions have installed it",
 		[]Change{{
 			"cluster/catalog.go", "	if err := n.ensure(ctx, made.Hunt, false); err != nil {\n",
 			"	if mutant.On(\"hasty-change\") {\n		return made, nil\n	}\n	if err := n.ensure(ctx, made.Hunt, false); err != nil {\n",
 		}},
 	},
 	{
-		"hasty-revocation", "a token counts as revoked before every node has heard of it",
+		"hasty-revocation", "a revocation returns before every node has applied it",
 		[]Change{{
 			"cluster/tokens.go", "	committed := time.Now()\n",
 			"	committed := time.Now()\n	if mutant.On(\"hasty-revocation\") {\n		return nil\n	}\n",
 		}},
 	},
 	{
-		"new-key", "a node that asks another one again does so under a new key",
+		"new-key", "a forwarded submission is retried under a new key",
 		[]Change{{
 			"cluster/play.go", "			if body == nil {\n",
 			`			if s, ok := cmd.(*partition.Submit); ok && body != nil && mutant.On("new-key") {
@@ -237,14 +235,14 @@ import (
 
 var fast sync.Map // func(raft.RPC) by *Transport
 
-func setBeside(t *Transport, f func(raft.RPC)) {
+func setFastPath(t *Transport, f func(raft.RPC)) {
 	if mutant.On("fast-heartbeats") {
 		fast.Store(t, f)
 	}
 }
 
-// beside is what handles a command beside the main loop; nil: nothing does.
-func beside(t *Transport, command any) func(raft.RPC) {
+// fastPath returns the fast-path handler for a command, or nil.
+func fastPath(t *Transport, command any) func(raft.RPC) {
 	q, ok := command.(*raft.AppendEntriesRequest)
 	f, set := fast.Load(t)
 	if !ok || !set || q.PrevLogEntry > 0 || len(q.Entries) > 0 {
@@ -253,19 +251,19 @@ func beside(t *Transport, command any) func(raft.RPC) {
 	return f.(func(raft.RPC))
 }
 
-func serveBeside(ctx context.Context, f func(raft.RPC), command any) (any, error) {
+func serveFastPath(ctx context.Context, f func(raft.RPC), command any) (any, error) {
 	answer := make(chan raft.RPCResponse, 1)
 	f(raft.RPC{Command: command, RespChan: answer})
 	select {
 	case a := <-answer:
 		return a.Response, a.Error
-	case <-ctx.Done(): // a raft that was shut down does not answer
+	case <-ctx.Done(): // Raft does not respond after shutdown
 		return nil, ctx.Err()
 	}
 }
 `
 
-// mutantGuess computes what an entry's result will be from the state as it is.
+// mutantGuess predicts an entry's result from the current state.
 const mutantGuess = `package raftgroup
 
 import (
@@ -291,7 +289,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Guess is the result that an entry would have now.
+// Guess returns the result that an entry would have now.
 func (p *partitionMachine) Guess(entry []byte) any {
 	p.mu.Lock()
 	frozen := p.m.Freeze()
@@ -322,7 +320,7 @@ import (
 
 var (
 	leads sync.Map // func() bool by *applier
-	late  sync.Map // []byte, an entry that was left for later, by *applier
+	late  sync.Map // []byte, the deferred entry, by *applier
 )
 
 func applyLate(a *applier, entry []byte, index uint64) (any, error) {

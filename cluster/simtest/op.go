@@ -11,58 +11,58 @@ import (
 	"cairn/fsm"
 )
 
-// Kind says what an Op is.
+// Kind is the type of an Op.
 type Kind string
 
-// Kinds of calls, and Fault, which is no call but what was done to the cluster.
+// The kinds of Op, with the fields that each uses.
 const (
-	Submit     Kind = "submit"     // an answer: Team, Clue, Answer, Key -> Result
-	ReadTeam   Kind = "team"       // a default read of a team: Team -> State
-	StaleRead  Kind = "glance"     // a stale read of a team: Team -> State, Age
-	ReadBoard  Kind = "board"      // a strong board: -> Board
-	Edit       Kind = "edit"       // the hunt's document becomes another: Number, Onto -> Version
+	Submit     Kind = "submit"     // Team, Clue, Answer, Key -> Result
+	ReadTeam   Kind = "team"       // default read: Team -> State
+	StaleRead  Kind = "stale"      // Team -> State, Age
+	ReadBoard  Kind = "board"      // strong read: -> Board
+	Edit       Kind = "edit"       // replaces the hunt's document: Number, BaseVersion -> Version
 	ReadHunt   Kind = "hunt"       // -> Version, Number
-	AdminTask  Kind = "errand"     // an organizer's task: Text; Wrong if it came to something else than it must, which is the Code
-	ReadTable  Kind = "table"      // the partition table as one node has it: -> Table
-	History    Kind = "history"    // all of a team's submissions, at the end: Team -> Results
-	FinalBoard Kind = "finalboard" // a strong board, at the end: -> Board
-	Hashes     Kind = "hashes"     // of the replicas' states, at the end: -> Hashes
-	Fault      Kind = "fault"      // Text; Return is when it was over
+	AdminTask  Kind = "admin"      // Text -> Code; the outcome is Unexpected if Code is not the required result
+	ReadTable  Kind = "table"      // one node's partition table: -> Table
+	History    Kind = "history"    // audit of a team's submissions: Team -> Results
+	FinalBoard Kind = "finalboard" // audit of the board: -> Board
+	Hashes     Kind = "hashes"     // audit of the replicas' states: -> Hashes
+	Fault      Kind = "fault"      // an injected fault: Text; Return is its end
 )
 
 // Outcome is what a client knows after a call.
 type Outcome string
 
 const (
-	OK         Outcome = "ok"      // done, or read
-	Rejected   Outcome = "refused" // by the rules of the game, which tells of the state: see Code
-	NotApplied Outcome = "none"    // nothing was done, says the cluster
-	Unknown    Outcome = "unknown" // it may have happened, or may yet
-	Unexpected Outcome = "wrong"   // an answer that this workload can never get
+	OK         Outcome = "ok"          // succeeded
+	Rejected   Outcome = "rejected"    // by a game rule, which reveals state; see Code
+	NotApplied Outcome = "not_applied" // failed and definitely had no effect
+	Unknown    Outcome = "unknown"     // may have taken effect, or still may
+	Unexpected Outcome = "unexpected"  // a response that this workload must never get
 )
 
-// Op is one call of one client, or a fault. Times are since the run's beginning.
+// Op is one client call or one fault. Times are relative to the start of the run.
 type Op struct {
 	Client int           `json:"client"`
-	Node   int           `json:"node"` // who was asked, from 0
+	Node   int           `json:"node"` // index of the node that was called
 	Kind   Kind          `json:"kind"`
 	Call   time.Duration `json:"call"`
 	Return time.Duration `json:"return"`
 
 	Outcome Outcome `json:"outcome,omitempty"`
 	Code    string  `json:"code,omitempty"` // of the error
-	Text    string  `json:"text,omitempty"` // of the error, or the fault
+	Text    string  `json:"text,omitempty"` // error message or description of the fault
 
 	Team        fsm.TeamID `json:"team,omitempty"`
 	Clue        fsm.ClueID `json:"clue,omitempty"`
 	Answer      string     `json:"answer,omitempty"`
 	Key         string     `json:"key,omitempty"`
-	Number      int        `json:"number,omitempty"` // of the document, see Document
-	BaseVersion uint64     `json:"onto,omitempty"`   // the version that an Edit is to replace
+	Number      int        `json:"number,omitempty"`       // see Document
+	BaseVersion uint64     `json:"base_version,omitempty"` // the version that an Edit replaces
 
 	Result  *Result       `json:"result,omitempty"`
 	State   *State        `json:"state,omitempty"`
-	Age     time.Duration `json:"age,omitempty"` // of a Glance, at most, says whoever answered
+	Age     time.Duration `json:"age,omitempty"` // staleness bound reported by the node
 	Board   []Row         `json:"board,omitempty"`
 	Version uint64        `json:"version,omitempty"`
 	Table   *Table        `json:"table,omitempty"`
@@ -70,9 +70,9 @@ type Op struct {
 	Hashes  []Hash        `json:"hashes,omitempty"`
 }
 
-// Result is a recorded submission, as its team is told of it.
+// Result is a recorded submission, as returned to its team.
 type Result struct {
-	Number   int        `json:"number"` // the team's count from 1
+	Number   int        `json:"number"` // position among the team's submissions, from 1
 	Key      string     `json:"key"`
 	Clue     fsm.ClueID `json:"clue"`
 	Answer   string     `json:"answer"` // only in a History
@@ -86,13 +86,13 @@ type Result struct {
 	Replayed bool       `json:"replayed,omitempty"` // not in a History
 }
 
-// same reports whether two tellings are of one submission, told alike.
+// same reports whether two results are equal, ignoring the fields that only some responses have.
 func (r Result) same(o Result) bool {
 	r.Replayed, r.Answer = o.Replayed, o.Answer
 	return r == o
 }
 
-// State is what a team's read shows.
+// State is the result of reading a team.
 type State struct {
 	Score  int64       `json:"score"`
 	Solves int         `json:"solves"`
@@ -115,22 +115,22 @@ type Row struct {
 	LastSolve fsm.Time   `json:"last_solve"` // zero: none
 }
 
-// Table is the partition table as one node has it. Life counts that node's starts: a
-// node that starts again begins with what its log has.
+// Table is one node's copy of the partition table. Life counts the node's restarts, after which it
+// begins again from its log.
 type Table struct {
 	Life    int      `json:"life"`
 	Version uint64   `json:"version"`
-	Epochs  []uint64 `json:"epochs,omitempty"` // by partition; none: not told
+	Epochs  []uint64 `json:"epochs,omitempty"` // by partition; empty if not reported
 }
 
 // Hash is the hash of one replica's state at its partition's checkpoint.
 type Hash struct {
 	Partition int    `json:"partition"`
 	Node      string `json:"node"`
-	Sum       string `json:"sum"` // empty: it did not say
+	Sum       string `json:"sum"` // empty if the replica did not report it
 }
 
-// OutcomeOf sorts an error of a call.
+// OutcomeOf classifies the error of a call.
 func OutcomeOf(err error) (o Outcome, code string) {
 	if err == nil {
 		return OK, ""
@@ -149,18 +149,18 @@ func OutcomeOf(err error) (o Outcome, code string) {
 	return o, kind.String()
 }
 
-// Log collects a history. Its methods may be called at the same time.
+// Log records a history. It is safe for concurrent use.
 type Log struct {
 	begin time.Time
 
 	mu  sync.Mutex
-	out *json.Encoder // nil: kept in memory only
+	out *json.Encoder // nil if kept in memory only
 	ops []Op
-	err error // of the first write that failed
+	err error // first write error
 }
 
-// NewLog returns a log whose times count from begin. Every Op is written to w at
-// once, if it is not nil, so that a run that is cut short leaves what it saw.
+// NewLog returns a log whose times are relative to begin. If w is not nil, every Op is written to
+// it immediately, so that an aborted run leaves its history.
 func NewLog(begin time.Time, w io.Writer) *Log {
 	l := &Log{begin: begin}
 	if w != nil {
@@ -169,10 +169,10 @@ func NewLog(begin time.Time, w io.Writer) *Log {
 	return l
 }
 
-// Now is the time of the log's clock.
+// Now returns the time since the start of the log.
 func (l *Log) Now() time.Duration { return time.Since(l.begin) }
 
-// Add adds an op.
+// Add records an operation.
 func (l *Log) Add(op Op) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -182,25 +182,23 @@ func (l *Log) Add(op Op) {
 	}
 }
 
-// Fault adds what is done to the cluster, and returns the function that says that it
-// is over.
+// Fault starts a fault and returns a function that ends and records it.
 func (l *Log) Fault(text string) (over func()) {
 	from := l.Now()
 	return sync.OnceFunc(func() { l.Add(Op{Kind: Fault, Text: text, Call: from, Return: l.Now()}) })
 }
 
-// Ops returns the history so far, and the error of writing it down.
+// Ops returns the history so far and the first write error.
 func (l *Log) Ops() ([]Op, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return append([]Op(nil), l.ops...), l.err
 }
 
-// maxLine of a history, in bytes: a History or a board has a line.
+// maxLine limits a line of a history, in bytes. One line can hold a whole board.
 const maxLine = 64 << 20
 
-// ReadOps reads what a Log wrote. A last line that was cut off, by the end of the
-// process that wrote it, is left out.
+// ReadOps parses the output of a Log. It ignores a truncated last line.
 func ReadOps(r io.Reader) ([]Op, error) {
 	var ops []Op
 	s := bufio.NewScanner(r)

@@ -12,22 +12,20 @@ import (
 	"strings"
 )
 
-// Change replaces Old, which must occur exactly once in File, by New; without an Old it
-// makes File, which must not exist. File is relative to the root of the module, or to Go's
-// own after Goroot.
+// Change replaces Old, which must occur exactly once in File, with New. If Old is empty, it
+// creates File, which must not exist. File is relative to the module root, or to GOROOT if it
+// starts with Goroot.
 //
-// A test that wants a program to have a fault, or a clock that can be moved, must not ask
-// the source for a hook: it says what to read instead of what, and Go builds that through
-// an overlay (go help build). Nothing in the tree changes.
+// Changes are applied through a build overlay (go help build) and do not modify the tree. This
+// lets tests inject bugs and clock faults without hooks in product code.
 type Change struct{ File, Old, New string }
 
-// Goroot begins the File of a change of the standard library.
+// Goroot is the prefix of Change.File for files of the standard library.
 const Goroot = "GOROOT/"
 
-// Overlay makes changes, one after the other, of the module at root. It writes the changed
-// files into the directory to, and returns the file there that "go build -overlay" reads.
-// It fails if what is to be replaced is not there, or is there twice: changes follow the
-// source.
+// Overlay applies changes in order to the module at root. It writes the changed files to the
+// directory to, and returns the path to pass to "go build -overlay". It fails unless each text to
+// replace occurs exactly once.
 func Overlay(root, to string, changes []Change) (string, error) {
 	goroot := ""
 	texts := map[string]string{} // by path
@@ -37,7 +35,7 @@ func Overlay(root, to string, changes []Change) (string, error) {
 			if goroot == "" {
 				out, err := exec.Command("go", "env", "GOROOT").Output()
 				if err != nil {
-					return "", fmt.Errorf("where is Go's library: %w", err)
+					return "", fmt.Errorf("locate GOROOT: %w", err)
 				}
 				goroot = strings.TrimSpace(string(out))
 			}
@@ -50,7 +48,7 @@ func Overlay(root, to string, changes []Change) (string, error) {
 	replace := map[string]string{}
 	for path, text := range texts {
 		if strings.Contains(text, "mutant.On") {
-			text = importing(text)
+			text = addMutantImport(text)
 		}
 		replace[path] = filepath.Join(to, "changed"+strconv.Itoa(len(replace))+".go")
 		if err := os.WriteFile(replace[path], []byte(text), 0o600); err != nil {
@@ -65,8 +63,7 @@ func Overlay(root, to string, changes []Change) (string, error) {
 	return path, os.WriteFile(path, list, 0o600)
 }
 
-// apply makes the change in the text of its file, which is read when it is first
-// changed.
+// apply applies the change to texts[path], reading the file on first use.
 func (c Change) apply(path string, texts map[string]string) error {
 	text, read := texts[path]
 	if !read {
@@ -81,22 +78,22 @@ func (c Change) apply(path string, texts map[string]string) error {
 		text = string(b)
 	}
 	if c.Old == "" {
-		return errors.New("it exists")
+		return errors.New("the file already exists")
 	}
 	if n := strings.Count(text, c.Old); n != 1 {
-		return fmt.Errorf("%d places with %q, want one: the source has changed, change this too", n, c.Old)
+		return fmt.Errorf("%d occurrences of %q, want one: update the change to match the source", n, c.Old)
 	}
 	texts[path] = strings.Replace(text, c.Old, c.New, 1)
 	return nil
 }
 
-// importing adds the import of the mutants' package to a file, if it is not there.
-func importing(text string) string {
+// addMutantImport adds the import of MutantPackage to a file that lacks it.
+func addMutantImport(text string) string {
 	path := `"` + MutantPackage + `"`
 	if strings.Contains(text, path) {
 		return text
 	}
-	end := strings.Index(text, "\n\n") // of the package clause and what stands above it
+	end := strings.Index(text, "\n\n") // end of the package clause
 	if at := strings.Index(text, "\npackage "); at >= 0 {
 		end = at + 1 + strings.Index(text[at+1:], "\n")
 	} else if strings.HasPrefix(text, "package ") {

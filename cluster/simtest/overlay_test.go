@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-// TestMutantsFit: every place that a mutant changes is in the source, once.
+// TestMutantsFit checks that each text that a mutant replaces occurs exactly once.
 func TestMutantsFit(t *testing.T) {
 	names := map[string]bool{}
 	for _, m := range Mutants {
 		if names[m.Name] || m.Name == "" || m.Description == "" {
-			t.Errorf("mutant %q has no name of its own, or does nothing", m.Name)
+			t.Errorf("mutant %q needs a unique name and a description", m.Name)
 		}
 		names[m.Name] = true
 	}
@@ -22,7 +22,7 @@ func TestMutantsFit(t *testing.T) {
 	}
 }
 
-// TestOverlay builds a module that prints a word, with changes.
+// TestOverlay builds and runs a small module with changes applied.
 func TestOverlay(t *testing.T) {
 	root := t.TempDir()
 	for name, text := range map[string]string{
@@ -37,16 +37,16 @@ func TestOverlay(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		list []Change
-		want string // printed, or in the error
+		want string // expected in the output or the error
 	}{
 		{"none", nil, "right"},
 		{"one", []Change{{"word.go", "right", "wrong"}}, "wrong"},
 		{"one after the other", []Change{{"word.go", "right", "wrong"}, {"word.go", "wrong", "bad"}}, "bad"},
 		{"a new file", []Change{{"word.go", `"right"`, "other"}, {"other.go", "", "package main\n\nconst other = \"new\"\n"}}, "new"},
-		{"not there", []Change{{"word.go", "nothing", "x"}}, `word.go: 0 places with "nothing"`},
-		{"twice", []Change{{"main.go", "main", ""}}, "2 places"},
+		{"not there", []Change{{"word.go", "nothing", "x"}}, `word.go: 0 occurrences of "nothing"`},
+		{"twice", []Change{{"main.go", "main", ""}}, "2 occurrences"},
 		{"no file", []Change{{"none.go", "x", ""}}, "no such file"},
-		{"made again", []Change{{"word.go", "", "x"}}, "exists"},
+		{"existing file", []Change{{"word.go", "", "x"}}, "exists"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -60,7 +60,7 @@ func TestOverlay(t *testing.T) {
 			run := exec.Command("go", "run", "-overlay", overlay, ".")
 			run.Dir = root
 			if out, err := run.CombinedOutput(); err != nil || strings.TrimSpace(string(out)) != c.want {
-				t.Errorf("it says %q (%v), want %q", out, err, c.want)
+				t.Errorf("output %q (%v), want %q", out, err, c.want)
 			}
 		})
 	}

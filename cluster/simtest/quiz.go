@@ -10,19 +10,19 @@ import (
 	"cairn/fsm"
 )
 
-// HuntID is the hunt that is played.
+// HuntID is the id of the workload's hunt, the quiz.
 const HuntID fsm.HuntID = "quiz"
 
-// The quiz has clues for each rule of the game that a fault could bend.
+// The quiz has a clue for each game rule that a fault could violate.
 const (
-	free    = iota // open, any number of attempts
+	free    = iota // unlocked, unlimited attempts
 	limited        // three attempts
 	later          // locked until free is solved
-	dated          // this one and those after it: the answer changes with each edit of the document
+	dated          // this and the following clues have an answer that changes with each edit
 	clues   = dated + 6
 )
 
-// clueIDs, and what each is worth, which does not change with edits.
+// The clues' ids and points, which edits do not change.
 var (
 	clueIDs [clues]fsm.ClueID
 	points  [clues]int64
@@ -43,8 +43,8 @@ const (
 	right        = "the right one"
 )
 
-// Document is the hunt with a number, which its title and the answers of some clues
-// have: who knows a version's number knows how it judges.
+// Document returns the quiz with the given number in its title and in the answers of the dated
+// clues. A version's number therefore determines its verdicts.
 func Document(number int) []byte {
 	type clue map[string]any
 	var list []clue
@@ -62,12 +62,12 @@ func Document(number int) []byte {
 	}
 	doc, err := json.Marshal(clue{"id": HuntID, "title": fmt.Sprintf("Number %d", number), "clues": list})
 	if err != nil {
-		panic(err) // of plain maps and texts
+		panic(err) // unreachable for maps and strings
 	}
 	return doc
 }
 
-// NumberOf is the inverse of Document's title; -1 if it is none.
+// NumberOf returns the number in the title of a Document, or -1.
 func NumberOf(title string) int {
 	n := -1
 	if _, err := fmt.Sscanf(title, "Number %d", &n); err != nil {
@@ -76,8 +76,7 @@ func NumberOf(title string) int {
 	return n
 }
 
-// datedAnswer has its digits spelled as letters, so that no normalization makes
-// two numbers equal.
+// datedAnswer spells the number in letters, so that normalization cannot make two answers equal.
 func datedAnswer(number int) string {
 	return "edition " + letters(number)
 }
@@ -86,7 +85,7 @@ func letters(n int) string {
 	return strings.Map(func(r rune) rune { return r - '0' + 'a' }, strconv.Itoa(n))
 }
 
-// clueIndex is the place of a clue in the quiz, -1 if it is not of it.
+// clueIndex returns the index of a clue in the quiz, or -1.
 func clueIndex(id fsm.ClueID) int {
 	for i, c := range clueIDs {
 		if c == id {
@@ -96,9 +95,8 @@ func clueIndex(id fsm.ClueID) int {
 	return -1
 }
 
-// guess draws an answer: mostly wrong, some of them given before, now and then the
-// right one. To a dated clue it is often one that was right, or will be, next to the
-// number that the document is known to have.
+// guess returns a random answer. Most are wrong, and some repeat. For a dated clue it often
+// returns the answer of the previous or the next document.
 func guess(rng *rand.Rand, clue, number int) string {
 	switch r := rng.IntN(40); {
 	case clue >= dated && r < 2:
@@ -111,5 +109,5 @@ func guess(rng *rand.Rand, clue, number int) string {
 	return "wrong " + letters(rng.IntN(200))
 }
 
-// TeamID is the n-th team that plays.
+// TeamID returns the id of the nth team.
 func TeamID(n int) fsm.TeamID { return fsm.TeamID(fmt.Sprintf("team-%03d", n)) }

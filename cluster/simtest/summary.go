@@ -7,23 +7,23 @@ import (
 	"time"
 )
 
-// Summary is what happened in a run.
+// Summary holds the statistics of a run.
 type Summary struct {
-	Ops        int `json:"operations"` // calls of clients, without looks at tables and the audit
+	Ops        int `json:"operations"` // client calls, excluding table polls and the audit
 	Acked      int `json:"acknowledged"`
-	NotApplied int `json:"nothing_done"`
+	NotApplied int `json:"not_applied"`
 	Unknown    int `json:"unknown"`
-	Rejected   int `json:"refused"`
-	Replayed   int `json:"replayed"` // acknowledgements of a key that was known
+	Rejected   int `json:"rejected"`
+	Replayed   int `json:"replayed"` // acknowledgements of a duplicate key
 	Faults     int `json:"faults"`
-	AdminTasks int `json:"errands"` // of organizers, that came to what they must
-	// Submissions acknowledged before the first fault, while at least one was under
-	// way, and otherwise after it; and the rates of these times, in a second.
+	AdminTasks int `json:"admin_tasks"` // organizer tasks with the required result
+	// Submissions acknowledged before the first fault, during a fault, and at other times, with
+	// the corresponding rates per second.
 	Before, Under, Between             int
 	BeforeRate, UnderRate, BetweenRate float64
 }
 
-// Summarize counts a history.
+// Summarize computes the statistics of a history.
 func Summarize(ops []Op) (s Summary) {
 	faults := spans(ops)
 	var first, last time.Duration
@@ -54,7 +54,7 @@ func Summarize(ops []Op) (s Summary) {
 			if op.Result != nil && op.Result.Replayed {
 				s.Replayed++
 			}
-			s.place(faults, op)
+			s.countPhase(faults, op)
 		}
 	}
 	first = last
@@ -69,17 +69,17 @@ func Summarize(ops []Op) (s Summary) {
 	return s
 }
 
-// Workloads are the kinds of calls that clients make while there are faults.
+// Workloads lists the kinds of client calls made during faults.
 var Workloads = []Kind{Submit, ReadTeam, StaleRead, ReadBoard, ReadHunt, Edit, AdminTask}
 
-// Tally is what became of the calls of one kind.
+// Tally counts the outcomes of one kind of call.
 type Tally struct {
 	Ops     int `json:"operations"`
 	Acked   int `json:"acknowledged"`
 	Unknown int `json:"unknown"`
 }
 
-// Tallies counts a history by workload.
+// Tallies counts a history's outcomes by kind.
 func Tallies(ops []Op) map[Kind]Tally {
 	by := map[Kind]Tally{}
 	for i := range ops {
@@ -107,8 +107,8 @@ func rate(n int, d time.Duration) float64 {
 	return float64(n) / d.Seconds()
 }
 
-// place counts an acknowledgement where it began and ended.
-func (s *Summary) place(faults []span, op *Op) {
+// countPhase counts an acknowledgement as before, during or between faults.
+func (s *Summary) countPhase(faults []span, op *Op) {
 	switch {
 	case len(faults) == 0 || op.Return < faults[0].from:
 		s.Before++
@@ -119,10 +119,10 @@ func (s *Summary) place(faults []span, op *Op) {
 	}
 }
 
-// span is a time in which there was a fault.
+// span is the interval of a fault.
 type span struct{ from, to time.Duration }
 
-// spans are the times of faults, those that overlap as one, in order.
+// spans returns the intervals of all faults, sorted and with overlaps merged.
 func spans(ops []Op) (out []span) {
 	for i := range ops {
 		if ops[i].Kind == Fault {
@@ -141,16 +141,16 @@ func spans(ops []Op) (out []span) {
 	return merged
 }
 
-// Floors are what a run must have had to prove anything.
+// Minimums are the counts that a run must reach to be meaningful.
 type Minimums struct {
 	Acked    int // submissions
-	Since    int // of them, since the first fault
-	Under    int // of them, begun and acknowledged under a fault
+	Since    int // submissions since the first fault
+	Under    int // submissions sent and acknowledged during a fault
 	Faults   int
-	Replayed int // keys that were sent again and known
+	Replayed int // acknowledgements of a duplicate key
 }
 
-// Missing says which floors a run did not reach.
+// Missing describes each minimum that a run did not reach.
 func (f Minimums) Missing(s Summary) (out []string) {
 	for _, x := range []struct {
 		what        string
@@ -160,10 +160,10 @@ func (f Minimums) Missing(s Summary) (out []string) {
 		{"submissions acknowledged since the first fault", f.Since, s.Acked - s.Before},
 		{"submissions acknowledged under a fault", f.Under, s.Under},
 		{"faults", f.Faults, s.Faults},
-		{"keys that were known", f.Replayed, s.Replayed},
+		{"replayed keys", f.Replayed, s.Replayed},
 	} {
 		if x.have < x.least {
-			out = append(out, fmt.Sprintf("only %d %s, at least %d are needed: this run proves too little", x.have, x.what, x.least))
+			out = append(out, fmt.Sprintf("only %d %s, want at least %d for a meaningful run", x.have, x.what, x.least))
 		}
 	}
 	return out

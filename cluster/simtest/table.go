@@ -5,13 +5,14 @@ import (
 	"slices"
 )
 
-// checkTable: to whoever looks at one node, within one life of it, neither the
-// table's version nor the epoch of a partition goes back.
-func checkTable(e *evidence) (findings []string) {
+// checkTable verifies that a table version has the same content on all nodes, that the newest
+// version survives to the end, and that neither the version nor an epoch decreases on a node
+// between restarts.
+func checkTable(e *history) (findings []string) {
 	same, newest, ends := map[uint64]*Op{}, uint64(0), map[int]*Op{}
-	for _, op := range e.looks() {
+	for _, op := range e.tableReads() {
 		if b := same[op.Table.Version]; b != nil && !slices.Equal(b.Table.Epochs, op.Table.Epochs) {
-			findings = append(findings, fmt.Sprintf("version %d of the table is %v to node %d and %v to node %d", op.Table.Version, b.Table.Epochs, b.Node, op.Table.Epochs, op.Node))
+			findings = append(findings, fmt.Sprintf("version %d of the table is %v on node %d and %v on node %d", op.Table.Version, b.Table.Epochs, b.Node, op.Table.Epochs, op.Node))
 		}
 		same[op.Table.Version], ends[op.Node] = op, op
 	}
@@ -20,20 +21,20 @@ func checkTable(e *evidence) (findings []string) {
 		final, lastAt = max(final, op.Table.Version), min(lastAt, op.Call)
 	}
 	if lastAt > e.end*9/10 {
-		for _, b := range e.looks() {
+		for _, b := range e.tableReads() {
 			if b.Return < lastAt {
 				newest = max(newest, b.Table.Version)
 			}
 		}
 		if final < newest {
-			findings = append(findings, fmt.Sprintf("nobody has more than version %d of the table at the end, and %d was seen", final, newest))
+			findings = append(findings, fmt.Sprintf("the final version of the table is %d, but %d was observed earlier", final, newest))
 		}
 	}
-	type eye struct{ node, life, client int }
-	last := map[eye]*Op{}
-	// In the order of their ends: two looks of one client do not overlap.
-	for _, op := range e.looks() {
-		at := eye{op.Node, op.Table.Life, op.Client}
+	type observer struct{ node, life, client int }
+	last := map[observer]*Op{}
+	// One client's reads do not overlap, so call order is also return order.
+	for _, op := range e.tableReads() {
+		at := observer{op.Node, op.Table.Life, op.Client}
 		before := last[at]
 		last[at] = op
 		if before == nil {
@@ -51,7 +52,7 @@ func checkTable(e *evidence) (findings []string) {
 	return findings
 }
 
-func (e *evidence) looks() (out []*Op) {
+func (e *history) tableReads() (out []*Op) {
 	for i := range e.ops {
 		if op := &e.ops[i]; op.Kind == ReadTable && op.Outcome == OK && op.Table != nil {
 			out = append(out, op)
@@ -60,50 +61,50 @@ func (e *evidence) looks() (out []*Op) {
 	return out
 }
 
-// checkHashes: the replicas of a partition have one state at the end.
-func checkHashes(e *evidence) (findings []string) {
+// checkHashes verifies that the replicas of each partition have the same final state.
+func checkHashes(e *history) (findings []string) {
 	for i := range e.ops {
 		op := &e.ops[i]
 		if op.Kind != Hashes {
 			continue
 		}
 		if op.Outcome != OK {
-			findings = append(findings, "nobody could tell the replicas' hashes at the end: "+op.Text)
+			findings = append(findings, "the final hashes could not be read: "+op.Text)
 		}
-		sums, told := map[int]string{}, map[int]int{}
+		sums, reported := map[int]string{}, map[int]int{}
 		for _, h := range op.Hashes {
-			told[h.Partition]++
+			reported[h.Partition]++
 			first, known := sums[h.Partition]
 			switch {
 			case h.Sum == "":
-				findings = append(findings, fmt.Sprintf("%s did not tell its hash of partition %d", h.Node, h.Partition))
+				findings = append(findings, fmt.Sprintf("%s did not report its hash of partition %d", h.Node, h.Partition))
 			case !known:
 				sums[h.Partition] = h.Sum
 			case first != h.Sum:
-				findings = append(findings, fmt.Sprintf("partition %d: %s has another state than the replica that was asked first", h.Partition, h.Node))
+				findings = append(findings, fmt.Sprintf("partition %d: the state of %s differs from that of the first replica", h.Partition, h.Node))
 			}
 		}
-		for p, n := range told {
+		for p, n := range reported {
 			if n < 2 {
-				findings = append(findings, fmt.Sprintf("only one replica of partition %d told a hash, which proves nothing", p))
+				findings = append(findings, fmt.Sprintf("only one replica of partition %d reported a hash", p))
 			}
 		}
-		if op.Outcome == OK && len(told) == 0 {
-			findings = append(findings, "no replica told a hash")
+		if op.Outcome == OK && len(reported) == 0 {
+			findings = append(findings, "no replica reported a hash")
 		}
 	}
 	return findings
 }
 
-// checkSense: no answer was one that nobody should ever get.
-func checkSense(e *evidence) (findings []string) {
+// checkResponses reports responses that must never occur.
+func checkResponses(e *history) (findings []string) {
 	for i := range e.ops {
 		op := &e.ops[i]
 		if op.Outcome == Unexpected || op.Code == "internal" {
-			findings = append(findings, fmt.Sprintf("node %d answered a call (%s) at %v with %s: %s", op.Node, op.Kind, op.Return, op.Code, op.Text))
+			findings = append(findings, fmt.Sprintf("node %d responded to a call (%s) at %v with %s: %s", op.Node, op.Kind, op.Return, op.Code, op.Text))
 		}
 		if op.Outcome == Rejected && op.Kind == Submit && op.Code == "precondition_failed" {
-			findings = append(findings, fmt.Sprintf("node %d answered a submission with %s", op.Node, op.Code))
+			findings = append(findings, fmt.Sprintf("node %d responded to a submission with %s", op.Node, op.Code))
 		}
 	}
 	return findings

@@ -13,10 +13,10 @@ const (
 	barsHeight    = 160
 	laneHeight    = 18
 	laneGap       = 4
-	timelineBars  = 280 // moments that a run is cut into
+	timelineBars  = 280 // number of time buckets
 )
 
-// timeline is what the page shows.
+// timeline is the input of the page template.
 type timeline struct {
 	Title         string
 	Summary       Summary
@@ -28,31 +28,31 @@ type timeline struct {
 	Peak          int
 }
 
-// bar is one moment: how many calls ended with what.
+// bar counts the outcomes of the calls that ended in one time bucket.
 type bar struct{ X, W, OK, None, Unknown, OKTop, NoneTop, UnknownTop int }
 
-// lane is a fault.
+// lane is the box of one fault.
 type lane struct {
 	X, Y, W int
 	Text    string
 	Seconds float64
 }
 
-// mark is a time on the axis.
+// mark is a label on the time axis.
 type mark struct {
 	X    int
 	Text string
 }
 
-// WriteTimeline draws a run as a page: how many calls ended when, and how, above the
-// faults; and below them what was found.
-func WriteTimeline(w io.Writer, title string, ops []Op, verdicts []CheckResult) error {
+// WriteTimeline renders a run as an HTML page: a histogram of outcomes over time, the faults, and
+// the findings.
+func WriteTimeline(w io.Writer, title string, ops []Op, results []CheckResult) error {
 	end := time.Duration(1)
 	for i := range ops {
 		end = max(end, ops[i].Return)
 	}
 	x := func(t time.Duration) int { return int(int64(t) * timelineWidth / int64(end)) }
-	t := timeline{Title: title, Summary: Summarize(ops), Width: timelineWidth, Findings: Findings(verdicts)}
+	t := timeline{Title: title, Summary: Summarize(ops), Width: timelineWidth, Findings: Findings(results)}
 	t.Bars, t.Peak = bars(ops, end)
 	for i := range ops {
 		if op := &ops[i]; op.Kind == Fault {
@@ -70,7 +70,7 @@ func WriteTimeline(w io.Writer, title string, ops []Op, verdicts []CheckResult) 
 	return page.Execute(w, t)
 }
 
-// bars counts the ends of calls by moment; peak is the most of one.
+// bars buckets calls by their return time. peak is the size of the largest bucket.
 func bars(ops []Op, end time.Duration) (out []bar, peak int) {
 	out = make([]bar, timelineBars)
 	for i := range ops {
@@ -105,13 +105,13 @@ var page = template.Must(template.New("timeline").Parse(`<!doctype html>
 <style>body{font:14px sans-serif;margin:20px} text{font-size:11px} .ok{fill:#3a7} .none{fill:#bbb} .unknown{fill:#d33} .fault{fill:#e8a33d;opacity:.6}
 .key span{padding:0 8px;margin-right:8px;color:#fff} li{margin:4px 0}</style>
 <h1>{{.Title}}</h1>
-<p>{{.Summary.Ops}} operations, {{.Summary.Acked}} submissions acknowledged, {{.Summary.Unknown}} unknown, {{.Summary.None}} not done, {{.Summary.Refused}} refused by the rules, {{.Summary.Faults}} faults.</p>
-<p class="key"><span style="background:#3a7">answered</span><span style="background:#bbb">nothing done</span><span style="background:#d33">unknown</span><span style="background:#e8a33d">fault</span> highest bar: {{.Peak}} calls</p>
+<p>{{.Summary.Ops}} operations, {{.Summary.Acked}} submissions acknowledged, {{.Summary.Unknown}} unknown, {{.Summary.NotApplied}} not applied, {{.Summary.Rejected}} rejected by the rules, {{.Summary.Faults}} faults.</p>
+<p class="key"><span style="background:#3a7">completed</span><span style="background:#bbb">not applied</span><span style="background:#d33">unknown</span><span style="background:#e8a33d">fault</span> highest bar: {{.Peak}} calls</p>
 <svg width="{{.Width}}" height="{{.Height}}" role="img">
 {{range .Lanes}}<rect class="fault" x="{{.X}}" y="0" width="{{.W}}" height="{{$.Height}}" style="opacity:.12"/>
 {{end}}{{range .Bars}}<rect class="ok" x="{{.X}}" y="{{.OKTop}}" width="{{.W}}" height="{{.OK}}"/><rect class="none" x="{{.X}}" y="{{.NoneTop}}" width="{{.W}}" height="{{.None}}"/><rect class="unknown" x="{{.X}}" y="{{.UnknownTop}}" width="{{.W}}" height="{{.Unknown}}"/>
 {{end}}{{range .Marks}}<text x="{{.X}}" y="175">{{.Text}}</text>
 {{end}}{{range .Lanes}}<rect class="fault" x="{{.X}}" y="{{.Y}}" width="{{.W}}" height="18"/><text x="{{.X}}" y="{{.Y}}" dx="3" dy="13">{{.Text}} ({{printf "%.1f" .Seconds}} s)</text>
 {{end}}</svg>
-{{if .Findings}}<h2>What was found</h2><ol>{{range .Findings}}<li>{{.}}</li>{{end}}</ol>{{else}}<p>Nothing was found.</p>{{end}}
+{{if .Findings}}<h2>Findings</h2><ol>{{range .Findings}}<li>{{.}}</li>{{end}}</ol>{{else}}<p>No findings.</p>{{end}}
 `))

@@ -12,7 +12,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestDocumentIsAHunt: the product takes the quiz, and judges it as the model does.
+// TestDocumentIsAHunt checks that the quiz is a valid hunt and that the matcher agrees with the
+// model.
 func TestDocumentIsAHunt(t *testing.T) {
 	for _, number := range []int{0, 7, 123} {
 		doc, err := hunt.Parse(Document(number))
@@ -26,29 +27,29 @@ func TestDocumentIsAHunt(t *testing.T) {
 		for i, id := range clueIDs {
 			for _, answer := range []string{right, datedAnswer(number), datedAnswer(number + 1), "wrong ab"} {
 				want := differs
-				if (&evidence{numbers: map[uint64]int{1: number}}).matchOf(i, answer, 1) == matches {
+				if (&history{numbers: map[uint64]int{1: number}}).matchOf(i, answer, 1) == matches {
 					want = matches
 				}
 				got, _, _, _ := m.Match(id, answer)
 				if (got == partition.Correct) != (want == matches) {
-					t.Errorf("document %d, clue %s, %q: the product says %v, the model %v", number, id, answer, got, want)
+					t.Errorf("document %d, clue %s, %q: the matcher returns %v, the model %v", number, id, answer, got, want)
 				}
 			}
 		}
 	}
 }
 
-// TestLogIsReadBack: what a log writes is what it holds, up to a line that was cut off.
+// TestLogIsReadBack checks the round trip of a log, including a truncated last line.
 func TestLogIsReadBack(t *testing.T) {
 	var text bytes.Buffer
 	log := NewLog(time.Now(), &text)
-	over := log.Fault("the lights go out")
+	over := log.Fault("power loss")
 	log.Add(Op{Kind: Submit, Outcome: OK, Team: "a", Key: "k", Result: &Result{Number: 1, Verdict: "correct", At: fsm.Time(12345)}})
 	log.Add(Op{Kind: ReadTeam, Outcome: OK, Team: "a", State: &State{Score: 3, Clues: []ClueState{{"free", 1, true}}}})
 	over()
 	over()
 	want, err := log.Ops()
-	if err != nil || len(want) != 3 || want[2].Text != "the lights go out" {
+	if err != nil || len(want) != 3 || want[2].Text != "power loss" {
 		t.Fatalf("%+v, %v", want, err)
 	}
 	whole := text.String()
@@ -59,11 +60,11 @@ func TestLogIsReadBack(t *testing.T) {
 		}
 	}
 	if _, err := ReadOps(strings.NewReader("{\n" + whole)); err == nil {
-		t.Error("a broken line in the middle was read")
+		t.Error("a malformed line in the middle was accepted")
 	}
 }
 
-// TestOutcomes: what says that nothing was done is not what leaves it open.
+// TestOutcomes checks that definite failures are distinguished from unknown outcomes.
 func TestOutcomes(t *testing.T) {
 	for kind, want := range map[fsm.Kind]Outcome{
 		fsm.OutcomeUnknown: Unknown, fsm.Internal: Unknown, fsm.Unavailable: NotApplied, fsm.Overloaded: NotApplied,
@@ -75,7 +76,7 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// TestSummary counts what was acknowledged before, under and between faults.
+// TestSummary checks the counts before, during and between faults.
 func TestSummary(t *testing.T) {
 	s := time.Second
 	ack := func(from, to time.Duration) Op {
@@ -105,18 +106,18 @@ func TestSummary(t *testing.T) {
 	}
 }
 
-// TestNobodyToldIsConvicted: a history without its audit proves nothing.
-func TestNobodyToldIsConvicted(t *testing.T) {
+// TestMissingAuditIsReported checks that a history without an audit fails.
+func TestMissingAuditIsReported(t *testing.T) {
 	ops := []Op{{Kind: Submit, Outcome: OK, Team: "a", Key: "k", Clue: "free", Answer: "x", Result: &Result{Number: 1, Verdict: "incorrect", Attempts: 1}}}
 	found := strings.Join(Findings(Check(ops, "")), "\n")
-	for _, want := range []string{"kept: a: nobody could tell", "board: nobody asked"} {
+	for _, want := range []string{"durable: a: no node returned", "board: the final board was not read"} {
 		if !strings.Contains(found, want) {
 			t.Errorf("%q is not in %q", want, found)
 		}
 	}
 }
 
-// TestTimeline draws a run with a fault and a finding.
+// TestTimeline renders a run with a fault and a finding.
 func TestTimeline(t *testing.T) {
 	var b bytes.Buffer
 	ops := []Op{
@@ -124,10 +125,10 @@ func TestTimeline(t *testing.T) {
 		{Kind: Fault, Text: "cut <n1>", Call: time.Second, Return: 3 * time.Second},
 		{Kind: Submit, Outcome: Unknown, Return: 2 * time.Second},
 	}
-	if err := WriteTimeline(&b, "seed 7", ops, []CheckResult{{"kept", []string{"k is lost"}}}); err != nil {
+	if err := WriteTimeline(&b, "seed 7", ops, []CheckResult{{"durable", []string{"k is lost"}}}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"cut &lt;n1&gt; (2.0 s)", "kept: k is lost", "1 submissions acknowledged, 1 unknown", `class="unknown"`} {
+	for _, want := range []string{"cut &lt;n1&gt; (2.0 s)", "durable: k is lost", "1 submissions acknowledged, 1 unknown", `class="unknown"`} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("%q is not in the page", want)
 		}

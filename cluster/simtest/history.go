@@ -8,25 +8,25 @@ import (
 	"cairn/fsm"
 )
 
-// evidence is a history, sorted for the checkers.
-type evidence struct {
+// history is a run's operations, indexed for the checkers.
+type history struct {
 	ops   []Op
-	end   time.Duration // behind everything
-	teams []fsm.TeamID  // all that are named, in order
+	end   time.Duration // later than every operation
+	teams []fsm.TeamID  // sorted
 
-	attempts  map[fsm.TeamID]map[string][]*Op // of each key, in the order of their calls
-	histories map[fsm.TeamID][]*Op            // read at the end, one a node
-	edits     []*Op                           // that were answered
-	numbers   map[uint64]int                  // the document of a version, where it is known
-	doubtful  map[string]bool                 // dated answers of documents that may be an unknown version's
+	attempts  map[fsm.TeamID]map[string][]*Op // by key, in call order
+	histories map[fsm.TeamID][]*Op            // from the audit, one per node
+	edits     []*Op                           // acknowledged
+	numbers   map[uint64]int                  // document number by version, where known
+	uncertain map[string]bool                 // dated answers of documents that an unobserved version may have
 }
 
-// newEvidence sorts a history. Of contradictions about the documents of versions it
-// keeps the first; checkVersions finds them.
-func newEvidence(ops []Op) *evidence {
-	e := &evidence{
+// newHistory sorts and indexes ops. If two operations disagree on a version's document, it keeps
+// the first; checkVersions reports the conflict.
+func newHistory(ops []Op) *history {
+	e := &history{
 		ops: ops, attempts: map[fsm.TeamID]map[string][]*Op{},
-		histories: map[fsm.TeamID][]*Op{}, numbers: map[uint64]int{}, doubtful: map[string]bool{datedAnswer(0): true},
+		histories: map[fsm.TeamID][]*Op{}, numbers: map[uint64]int{}, uncertain: map[string]bool{datedAnswer(0): true},
 	}
 	slices.SortStableFunc(e.ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) })
 	for i := range e.ops {
@@ -46,7 +46,7 @@ func newEvidence(ops []Op) *evidence {
 			}
 		}
 		if op.Kind == Edit && op.Outcome == Unknown {
-			e.doubtful[datedAnswer(op.Number)] = true
+			e.uncertain[datedAnswer(op.Number)] = true
 		}
 		if op.Kind == Edit && op.Outcome == OK {
 			e.edits = append(e.edits, op)
@@ -59,9 +59,9 @@ func newEvidence(ops []Op) *evidence {
 	return e
 }
 
-// recorded is a team's history as the first node that could tell has it; false if
-// none could.
-func (e *evidence) recorded(team fsm.TeamID) ([]Result, bool) {
+// recorded returns a team's submissions from the first successful audit read, or false if there
+// was none.
+func (e *history) recorded(team fsm.TeamID) ([]Result, bool) {
 	for _, op := range e.histories[team] {
 		if op.Outcome == OK {
 			return op.Results, true
@@ -70,12 +70,12 @@ func (e *evidence) recorded(team fsm.TeamID) ([]Result, bool) {
 	return nil, false
 }
 
-// matchOf says whether an answer matches under a version.
-func (e *evidence) matchOf(clue int, answer string, version uint64) match {
+// matchOf reports whether an answer is correct under a version.
+func (e *history) matchOf(clue int, answer string, version uint64) match {
 	want := right
 	if clue >= dated {
 		number, known := e.numbers[version]
-		if !known && !e.doubtful[answer] {
+		if !known && !e.uncertain[answer] {
 			return differs
 		}
 		if !known {

@@ -13,56 +13,54 @@ import (
 	"cairn/fsm"
 )
 
-// Cluster is what a workload asks: one node, once, so that nothing hides what it
-// answers. Errors carry an *fsm.Error, as those of the Go client do; a node that
-// cannot be reached is Unavailable if nothing was sent. Implementations are called by
-// many goroutines.
+// Cluster is the system under test. Each call goes to one node and is not retried, so that every
+// response is recorded. Errors wrap an *fsm.Error, as in the Go client; an unreachable node yields
+// Unavailable if nothing was sent. Implementations must be safe for concurrent use.
 type Cluster interface {
-	// Nodes is how many there may be; those that do not run are asked as well.
+	// Nodes returns the maximum number of nodes. Stopped nodes are called too.
 	Nodes() int
 	// Submit sends one answer.
 	Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error)
-	// Team is a default read.
+	// Team reads a team with default consistency.
 	Team(ctx context.Context, node int, team fsm.TeamID) (State, error)
-	// Glance is a stale read of a team, with how old it may be at most.
+	// StaleTeam is a stale read of a team. It also returns the staleness bound.
 	StaleTeam(ctx context.Context, node int, team fsm.TeamID) (State, time.Duration, error)
-	// Board is a strong board, whole.
+	// Board returns the complete board with strong consistency.
 	Board(ctx context.Context, node int) ([]Row, error)
-	// Hunt is a default read of the hunt, and Edit a change of it that is made only
-	// on top of a version.
+	// Hunt reads the hunt with default consistency. Edit replaces its document if the current
+	// version is onto.
 	Hunt(ctx context.Context, node int) (version uint64, number int, err error)
 	Edit(ctx context.Context, node, number int, onto uint64) (version uint64, err error)
-	// Table is the node's own copy.
+	// Table returns the node's local copy of the partition table.
 	Table(ctx context.Context, node int) (Table, error)
-	// History is everything that a team submitted, oldest first, by a default read.
+	// History returns all of a team's submissions, oldest first, with default consistency.
 	History(ctx context.Context, node int, team fsm.TeamID) ([]Result, error)
-	// Hashes are those of all replicas' states, each partition's at one entry of its
-	// log. None if the cluster cannot tell.
+	// Hashes returns the state hashes of all replicas, taken at one log index per partition. It is
+	// empty if they are unavailable.
 	Hashes(ctx context.Context, node int) ([]Hash, error)
 }
 
-// Workload is what is asked of a cluster. Every client plays for one team at a
-// time, some of them for the same one; teams change, so that no history grows too
-// long to be judged.
+// Workload describes the clients of a run. Several clients play for the same team at once. Teams
+// change every round, which keeps each history short enough to check.
 type Workload struct {
 	Seed      uint64
-	First     int           // number of the first client: those of one run differ
-	Clients   int           // who play
-	PerTeam   int           // clients of a team at a time
-	Rounds    int           // teams that a client plays for, one after the other
-	Round     time.Duration // and for how long
-	Pause     time.Duration // of a client between two moves, on average
-	Timeout   time.Duration // of a call
-	Editors   int           // clients that edit the hunt, each with documents of its own,
-	Edits     time.Duration // and how long each of them pauses before an edit, on average
-	TablePoll time.Duration // between two looks at all nodes' tables, on average
+	First     int           // id of this process's first client
+	Clients   int           // total number of players
+	PerTeam   int           // concurrent clients per team
+	Rounds    int           // number of teams that each client plays for, in sequence
+	Round     time.Duration // duration of a round
+	Pause     time.Duration // mean delay between a client's operations
+	Timeout   time.Duration // per call
+	Editors   int           // clients that edit the hunt, each with distinct documents
+	Edits     time.Duration // mean delay between an editor's edits
+	TablePoll time.Duration // mean delay between reads of all nodes' tables
 }
 
-// part is what the clients of one Run share: the newest version of the hunt that one of them
-// knows of, with the number of its document in the lower half.
-type part struct{ newest atomic.Uint64 }
+// shared is the state common to the clients of one Run: the newest known version of the hunt in
+// the upper 32 bits, and its document number in the lower.
+type shared struct{ newest atomic.Uint64 }
 
-func (p *part) learn(version uint64, number int) {
+func (p *shared) learn(version uint64, number int) {
 	for now := version<<32 | uint64(number); ; {
 		if old := p.newest.Load(); now <= old || p.newest.CompareAndSwap(old, now) {
 			return
@@ -70,25 +68,24 @@ func (p *part) learn(version uint64, number int) {
 	}
 }
 
-func (p *part) number() int { return int(uint32(p.newest.Load())) }
+func (p *shared) number() int { return int(uint32(p.newest.Load())) }
 
-// Teams is how many teams play.
-func (w Workload) Teams() int { return w.sides() * w.Rounds }
+// Teams returns the total number of teams.
+func (w Workload) Teams() int { return w.activeTeams() * w.Rounds }
 
-// sides is how many teams play at the same time.
-func (w Workload) sides() int { return (w.Clients + w.PerTeam - 1) / w.PerTeam }
+// activeTeams returns the number of teams per round.
+func (w Workload) activeTeams() int { return (w.Clients + w.PerTeam - 1) / w.PerTeam }
 
-// For is how long the workload takes.
+// Duration returns the length of the workload.
 func (w Workload) Duration() time.Duration { return time.Duration(w.Rounds) * w.Round }
 
-// Run plays until the last round is over or ctx ends, and returns when no call is
-// under way. The clients of several processes each run a part: clients of First to
-// First+n of the same Workload.
+// Run runs the n clients from First on until the last round ends or ctx is done, and waits for
+// their calls to return. Several processes can each run a part of one Workload.
 func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 	ctx, cancel := context.WithTimeout(ctx, w.Duration())
 	defer cancel()
 	var all sync.WaitGroup
-	p := &part{}
+	p := &shared{}
 	for i := w.First; i < min(w.First+n, w.Clients); i++ {
 		all.Go(func() { newClient(w, p, c, log, i).play(ctx) })
 	}
@@ -101,23 +98,23 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 	all.Wait()
 }
 
-// client is one who plays, edits, or looks on.
+// client is a player, an editor or an observer.
 type client struct {
 	Workload
-	*part
+	*shared
 	cluster Cluster
 	log     *Log
 	id      int
 	rng     *rand.Rand
 	begin   time.Duration
-	sent    []Op // acknowledged submissions, some of which are sent again much later
+	sent    []Op // acknowledged submissions, some of which are retried much later
 }
 
-func newClient(w Workload, p *part, c Cluster, log *Log, id int) *client {
-	return &client{Workload: w, part: p, cluster: c, log: log, id: id, rng: rand.New(rand.NewPCG(w.Seed, uint64(id))), begin: log.Now()}
+func newClient(w Workload, p *shared, c Cluster, log *Log, id int) *client {
+	return &client{Workload: w, shared: p, cluster: c, log: log, id: id, rng: rand.New(rand.NewPCG(w.Seed, uint64(id))), begin: log.Now()}
 }
 
-// wait pauses between half and one and a half of d; false when ctx ends.
+// wait sleeps for 0.5 to 1.5 times d. It returns false if ctx is done.
 func (c *client) wait(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d/2 + time.Duration(c.rng.Int64N(int64(d)))):
@@ -130,14 +127,14 @@ func (c *client) wait(ctx context.Context, d time.Duration) bool {
 func (c *client) play(ctx context.Context) {
 	for n := 0; c.wait(ctx, c.Pause); n++ {
 		round := min(int((c.log.Now()-c.begin)/c.Round), c.Rounds-1)
-		team := TeamID(round*c.sides() + c.id/c.PerTeam)
+		team := TeamID(round*c.activeTeams() + c.id/c.PerTeam)
 		switch r := c.rng.IntN(100); {
 		case r < 3:
 			c.call(Op{Kind: ReadBoard, Node: c.node()}, c.board)
 		case r < 5:
 			c.readHunt()
 		case r < 12:
-			c.call(Op{Kind: StaleRead, Node: c.node(), Team: team}, c.glance)
+			c.call(Op{Kind: StaleRead, Node: c.node(), Team: team}, c.staleTeam)
 		case r < 30:
 			c.call(Op{Kind: ReadTeam, Node: c.node(), Team: team}, c.team)
 		default:
@@ -148,8 +145,8 @@ func (c *client) play(ctx context.Context) {
 
 func (c *client) node() int { return c.rng.IntN(c.cluster.Nodes()) }
 
-// submit sends one answer one to five times, through several nodes: again after it
-// did not hear of the first one, again though it did, and twice at once.
+// submit sends one submission up to five times through random nodes: after an unknown outcome,
+// after an acknowledgement, and concurrently.
 func (c *client) submit(team fsm.TeamID, n int) {
 	clue := c.rng.IntN(clues)
 	op := Op{
@@ -163,7 +160,7 @@ func (c *client) submit(team fsm.TeamID, n int) {
 	if c.rng.IntN(5) == 0 {
 		copies = 1 + c.rng.IntN(5)
 	}
-	if copies > 1 && c.rng.IntN(2) == 0 { // the first two at once
+	if copies > 1 && c.rng.IntN(2) == 0 { // send the first two concurrently
 		var both sync.WaitGroup
 		for _, node := range []int{c.node(), c.node()} {
 			both.Go(func() { c.attempt(op, node) })
@@ -174,7 +171,7 @@ func (c *client) submit(team fsm.TeamID, n int) {
 	for ; copies > 0; copies-- {
 		out := c.attempt(op, c.node())
 		if out == Unknown && copies == 1 && c.rng.IntN(3) > 0 {
-			copies++ // as a user would
+			copies++ // retry, as a user would
 		}
 		if out == OK {
 			c.sent = append(c.sent, op)
@@ -199,7 +196,7 @@ func (c *client) team(ctx context.Context, op *Op) error {
 	return err
 }
 
-func (c *client) glance(ctx context.Context, op *Op) error {
+func (c *client) staleTeam(ctx context.Context, op *Op) error {
 	s, age, err := c.cluster.StaleTeam(ctx, op.Node, op.Team)
 	op.State, op.Age = &s, age
 	return err
@@ -210,9 +207,9 @@ func (c *client) board(ctx context.Context, op *Op) (err error) {
 	return err
 }
 
-// call makes one call, writes it down, and returns its outcome.
+// call makes and records one call, and returns its outcome.
 func (c *client) call(op Op, do func(context.Context, *Op) error) Outcome {
-	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout) // what has begun is seen through
+	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout) // not canceled when the workload ends
 	defer cancel()
 	op.Client, op.Call = c.id, c.log.Now()
 	err := do(ctx, &op)
@@ -224,7 +221,7 @@ func (c *client) call(op Op, do func(context.Context, *Op) error) Outcome {
 	return op.Outcome
 }
 
-// readHunt returns the hunt's version, 0 if it is not told.
+// readHunt returns the hunt's version, or 0 on failure.
 func (c *client) readHunt() (version uint64) {
 	c.call(Op{Kind: ReadHunt, Node: c.node()}, func(ctx context.Context, op *Op) (err error) {
 		op.Version, op.Number, err = c.cluster.Hunt(ctx, op.Node)
@@ -237,8 +234,8 @@ func (c *client) readHunt() (version uint64) {
 	return version
 }
 
-// edit changes the hunt, again and again. Now and then it is on top of a version that is an
-// older one by then, as of somebody who took long to write.
+// edit repeatedly changes the hunt. Some edits are based on an outdated version, to simulate a
+// slow editor.
 func (c *client) edit(ctx context.Context) {
 	before := uint64(0)
 	for number := 1 + c.id - c.Clients; c.wait(ctx, c.Edits); {
@@ -251,7 +248,7 @@ func (c *client) edit(ctx context.Context) {
 		} else {
 			before = onto
 		}
-		// A document is tried once: who reads it knows that this call made it.
+		// Each document is sent only once, so a read of it identifies the call.
 		op := Op{Kind: Edit, Node: c.node(), Number: number, BaseVersion: onto}
 		number += c.Editors
 		c.call(op, func(ctx context.Context, op *Op) (err error) {
@@ -264,7 +261,7 @@ func (c *client) edit(ctx context.Context) {
 	}
 }
 
-// observe looks at every node's table.
+// observe polls every node's partition table.
 func (c *client) observe(ctx context.Context) {
 	for c.wait(ctx, c.TablePoll) {
 		for node := range c.cluster.Nodes() {
@@ -279,43 +276,43 @@ func (c *client) observe(ctx context.Context) {
 	}
 }
 
-// Audit reads, through each of some nodes, everything that the checkers compare
-// with what clients were told. It tries until ctx ends; what could not be read is
-// missing from the history, which Check does not forgive.
+// Audit reads the final state through each of the given nodes, for the checkers to compare with
+// the earlier responses. It retries until ctx is done. Check reports any read that did not
+// succeed.
 func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []int) {
-	c := newClient(w, &part{}, cluster, log, w.Clients+w.Editors+1)
+	c := newClient(w, &shared{}, cluster, log, w.Clients+w.Editors+1)
 	var all sync.WaitGroup
 	for _, node := range nodes {
 		all.Go(func() {
 			for team := range w.Teams() {
-				c.insist(ctx, Op{Kind: History, Node: node, Team: TeamID(team)}, func(ctx context.Context, op *Op) (err error) {
+				c.callUntilOK(ctx, Op{Kind: History, Node: node, Team: TeamID(team)}, func(ctx context.Context, op *Op) (err error) {
 					op.Results, err = cluster.History(ctx, op.Node, op.Team)
 					return err
 				})
 			}
-			c.insist(ctx, Op{Kind: FinalBoard, Node: node}, c.board)
+			c.callUntilOK(ctx, Op{Kind: FinalBoard, Node: node}, c.board)
 		})
 	}
 	all.Wait()
 	for _, node := range nodes {
-		c.insist(ctx, Op{Kind: ReadHunt, Node: node}, func(ctx context.Context, op *Op) (err error) {
+		c.callUntilOK(ctx, Op{Kind: ReadHunt, Node: node}, func(ctx context.Context, op *Op) (err error) {
 			op.Version, op.Number, err = cluster.Hunt(ctx, op.Node)
 			return err
 		})
-		c.insist(ctx, Op{Kind: ReadTable, Node: node}, func(ctx context.Context, op *Op) error {
+		c.callUntilOK(ctx, Op{Kind: ReadTable, Node: node}, func(ctx context.Context, op *Op) error {
 			t, err := cluster.Table(ctx, op.Node)
 			op.Table = &t
 			return err
 		})
 	}
-	c.insist(ctx, Op{Kind: Hashes, Node: slices.Min(nodes)}, func(ctx context.Context, op *Op) (err error) {
+	c.callUntilOK(ctx, Op{Kind: Hashes, Node: slices.Min(nodes)}, func(ctx context.Context, op *Op) (err error) {
 		op.Hashes, err = cluster.Hashes(ctx, op.Node)
 		return err
 	})
 }
 
-// insist calls until it succeeds; only then it is written down.
-func (c *client) insist(ctx context.Context, op Op, do func(context.Context, *Op) error) {
+// callUntilOK retries a call until it succeeds or ctx is done, and records only the last attempt.
+func (c *client) callUntilOK(ctx context.Context, op Op, do func(context.Context, *Op) error) {
 	op.Client = c.id
 	for {
 		op.Call = c.log.Now()
@@ -337,7 +334,7 @@ func (c *client) insist(ctx context.Context, op Op, do func(context.Context, *Op
 	}
 }
 
-// String is the workload on one line, for reports.
+// String summarizes the workload for reports.
 func (w Workload) String() string {
 	return strconv.Itoa(w.Clients) + " clients, " + strconv.Itoa(w.Teams()) + " teams, " + w.Duration().String()
 }
