@@ -24,6 +24,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"cairn/cluster"
+	"cairn/cluster/engine"
+	"cairn/cluster/game"
 	"cairn/cluster/transport"
 	"cairn/httpapi"
 	"cairn/httpapi/cli"
@@ -141,6 +143,11 @@ func serve(told context.Context, conf cli.ServeConfig) error {
 	nodeConf.Tracer = tracer
 	nodeConf.Left = func() { fail(context.Canceled) } // a clean stop
 	nodeConf.Again = func() { fail(errAnew) }
+	var service *game.Service
+	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
+		service = game.New(e, log)
+		return service.Hooks()
+	}
 	node, err := cluster.Open(ctx, nodeConf, func(f cluster.Founded) error {
 		return conf.Founding(f.Cluster, f.AdminToken, f.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
 	})
@@ -151,7 +158,7 @@ func serve(told context.Context, conf cli.ServeConfig) error {
 	metrics.Watch(node)
 
 	api, conns := apiServer(conf, httpapi.Config{
-		Cluster: httpapi.Node{Node: node}, Logger: log, Registry: registry, Rejected: metrics.Events.Refused, Tracer: tracer,
+		Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry, Rejected: metrics.Events.Refused, Tracer: tracer,
 	})
 	go serveClients(api, web, fail)
 	debugAddr, stopBeside, err := serveBeside(conf, recent, registry)

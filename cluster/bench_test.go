@@ -63,7 +63,7 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 		}
 		conf := Config{
 			Dir: dir, Listener: ln, Advertise: ln.Addr().String(), HTTP: "127.0.0.1:1", Name: fmt.Sprint("n", i),
-			Version: "bench", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { b.Error(err) },
+			Attach: attachGame, Version: "bench", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { b.Error(err) },
 		}
 		if i > 0 {
 			conf.Join, conf.JoinToken = []string{nodes[0].conf.Advertise}, told.JoinToken
@@ -82,7 +82,7 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	h := HuntRef{info.ID, info.Incarnation}
+	h := HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	var all sync.WaitGroup
 	for i := range teams {
 		all.Go(func() {

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -10,70 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
-
-// TestMergeIsExact pages through a board that lies spread over partitions, with
-// many ties, and compares rows and ranks with the whole board, sorted.
-func TestMergeIsExact(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		parts := make([][]partition.Row, rapid.IntRange(1, 6).Draw(t, "partitions"))
-		var all []partition.Row
-		for i := range rapid.IntRange(0, 40).Draw(t, "teams") {
-			row := partition.Row{Place: partition.Place{
-				Key: partition.RankKey{rapid.Int64Range(0, 3).Draw(t, "key")}, Team: fsm.TeamID(fmt.Sprintf("t%02d", i)),
-			}}
-			p := rapid.IntRange(0, len(parts)-1).Draw(t, "partition")
-			parts[p] = append(parts[p], row)
-			all = append(all, row)
-		}
-		order := func(a, b partition.Row) int { return comparePlaces(a.Place, b.Place) }
-		slices.SortFunc(all, order)
-		limit := rapid.IntRange(1, 10).Draw(t, "limit")
-		var after *partition.Place
-		for seen := 0; ; {
-			var pages []partition.Page
-			for _, rows := range parts {
-				slices.SortFunc(rows, order)
-				pages = append(pages, pageOf(rows, after, limit+1))
-			}
-			got := merge(pages, after, limit)
-			for i, row := range got.Rows {
-				rank := 1 + slices.IndexFunc(all, func(r partition.Row) bool { return r.Key == row.Key })
-				if row != all[seen+i] || got.Ranks[i] != rank {
-					t.Fatalf("position %d: %v at rank %d, want %v at %d", seen+i, row.Place, got.Ranks[i], all[seen+i].Place, rank)
-				}
-			}
-			seen += len(got.Rows)
-			if got.More != (seen < len(all)) {
-				t.Fatalf("more is %v after %d of %d rows", got.More, seen, len(all))
-			}
-			if !got.More {
-				return
-			}
-			after = &got.Rows[len(got.Rows)-1].Place
-		}
-	})
-}
-
-// pageOf is what one partition answers, in the plainest way.
-func pageOf(rows []partition.Row, after *partition.Place, limit int) (p partition.Page) {
-	for _, row := range rows {
-		if after != nil && row.Key.Less(after.Key) {
-			p.Better++
-		}
-		if after != nil && comparePlaces(row.Place, *after) <= 0 {
-			p.Before++
-		} else if len(p.Rows) < limit {
-			p.Rows = append(p.Rows, row)
-		}
-	}
-	return p
-}
 
 // TestBoardsAreAdmitted: what asks every partition waits for its turn with the rest.
 func TestBoardsAreAdmitted(t *testing.T) {
@@ -169,7 +108,12 @@ func TestWholeBoardDuringPlay(t *testing.T) {
 			for _, row := range board.Rows {
 				seen[row.Team], counted = true, counted+int64(row.Solves)
 			}
-			sorted := slices.IsSortedFunc(board.Rows, func(a, b partition.Row) int { return comparePlaces(a.Place, b.Place) })
+			sorted := slices.IsSortedFunc(board.Rows, func(a, b partition.Row) int {
+				if a.Place.Less(b.Place) {
+					return -1
+				}
+				return 1
+			})
 			if len(board.Rows) != teams || len(seen) != teams || counted < acknowledged || !sorted || board.More {
 				t.Fatalf("%d rows of %d teams with %d of %d solves, sorted: %v", len(board.Rows), len(seen), counted, acknowledged, sorted)
 			}
@@ -197,9 +141,6 @@ func TestBoardWaitsForVersion(t *testing.T) {
 			if err == nil {
 				t.Errorf("limit %d: got a board of version 1", limit)
 			}
-		}
-		if oneVersion([]partition.Page{{Total: 1, Version: 1}, {Total: 1, Version: 2}}, 1) {
-			t.Error("pages of two versions were merged")
 		}
 	})
 }

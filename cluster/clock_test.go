@@ -73,7 +73,7 @@ func (w *faultWorld) ending(teams int) HuntRef {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	h := HuntRef{info.ID, info.Incarnation}
+	h := HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	for i := range teams {
 		if _, _, err := w.live(0).CreateTeam(w.t.Context(), &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Name: "T", Key: "create"}); err != nil {
 			w.t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
+	"cairn/cluster/engine"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
 	"cairn/store"
@@ -42,6 +43,10 @@ type Config struct {
 	// means no opinion.
 	Partitions                 int
 	NodeTimeout, ReassignAfter time.Duration
+
+	// Attach is called once, early in Open, with the node's engine, and returns the
+	// application's hooks. The engine must not be used before Attach returns.
+	Attach func(engine.Engine) engine.Hooks
 
 	// Timing of elections; zero means raftgroup.DefaultTiming.
 	Timing raftgroup.Timing
@@ -108,8 +113,8 @@ func (c Config) WithDefaults() Config {
 // Validate reports what is missing or contradicts itself.
 func (c Config) Validate() error {
 	switch {
-	case c.Dir == nil || c.Listener == nil || c.Fatal == nil:
-		return errors.New("cluster: Dir, Listener and Fatal must be set")
+	case c.Dir == nil || c.Listener == nil || c.Fatal == nil || c.Attach == nil:
+		return errors.New("cluster: Dir, Listener, Fatal and Attach must be set")
 	case c.Advertise == "" || c.HTTP == "":
 		return errors.New("cluster: Advertise and HTTP must be set")
 	}

@@ -27,7 +27,7 @@ func (w *faultWorld) office(ctx context.Context, i int, id fsm.HuntID, call func
 		if err != nil {
 			return err
 		}
-		return call(ctx, n, HuntRef{info.ID, info.Incarnation})
+		return call(ctx, n, HuntRef{ID: info.ID, Incarnation: info.Incarnation})
 	})
 }
 

@@ -74,7 +74,7 @@ func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Dur
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.hunt = HuntRef{info.ID, info.Incarnation}
+	w.hunt = HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	for i := range teams {
 		if _, _, err := w.live(i).CreateTeam(ctx, &partition.CreateTeam{
 			Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: simtest.TeamID(i), Name: "T", Key: "create",

@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/engine"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/tracing"
 	"cairn/cluster/transport"
@@ -332,7 +333,7 @@ func (r *replica) startJobs(ctx context.Context, jobs []job) {
 	asking, cancel := context.WithTimeout(ctx, askFor)
 	defer cancel()
 	start := func(j *job, catchUp func() error) {
-		ready, err := r.prepare(j.ctx, asking, j.cmd, catchUp)
+		ready, err := r.node.hooks.Prepare(j.ctx, r, j.cmd, engine.Preparation{Lookup: asking, Barrier: catchUp})
 		if err == nil {
 			j.ride, err = r.queue.Start(j.ctx, ready)
 		}

@@ -1,15 +1,10 @@
 package cluster
 
 import (
-	"bytes"
 	"compress/flate"
 	"context"
-	"crypto/sha256"
 	"fmt"
-	"reflect"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,38 +14,6 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
-
-// TestInstallWaits: a request waits for the install of a hunt that another request is
-// about, which waits for a quorum, no longer than its own deadline.
-func TestInstallWaits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t, 1)
-		defer s.close()
-		h := s.create(1)
-		n := s.nodes[0].node
-		have, err := n.hunt(t.Context(), h.ID, h.Incarnation)
-		if err != nil {
-			t.Fatal(err)
-		}
-		newer := *have
-		newer.entry.Version++
-		r := n.replicas.get(0)
-		r.installing <- struct{}{}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		begin := time.Now()
-		if err := r.install(ctx, &newer); fsm.KindOf(err) != fsm.Unavailable {
-			t.Errorf("it was told %v, and nothing was done", err)
-		}
-		if took := time.Since(begin); took != time.Second {
-			t.Errorf("it waited %v", took)
-		}
-		<-r.installing
-		if err := r.install(t.Context(), &newer); err != nil {
-			t.Errorf("afterwards: %v", err)
-		}
-	})
-}
 
 // TestPutKnowsItsVersion: whoever puts the document that a hunt has already, and has not
 // seen that the hunt was closed since, is told so.
@@ -85,13 +48,7 @@ func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var other bytes.Buffer
-			w, _ := flate.NewWriter(&other, flate.HuffmanOnly)
-			w.Write(stored)
-			w.Close()
-			hash = sha256.Sum256(other.Bytes())
-			propose(&controller.PutChunk{Hash: hash, Total: other.Len(), Data: other.Bytes()})
-			return hash
+			return upload(t, n, stored, flate.HuffmanOnly)
 		}
 		propose(&controller.CreateHunt{Now: n.now(), Hunt: "h", State: "open", Hash: file(simHunt)})
 		if _, created, err := n.CreateHunt(t.Context(), []byte(simHunt)); err != nil || created {
@@ -115,10 +72,7 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
 		n := s.nodes[0].node
-		hash, err := n.upload(t.Context(), []byte(`{"id":"newer","of":"tomorrow"}`))
-		if err != nil {
-			t.Fatal(err)
-		}
+		hash := upload(t, n, []byte(`{"id":"newer","of":"tomorrow"}`), flate.BestSpeed)
 		token, text := newToken("organizer", "newer", n.conf.Now(), 0)
 		for _, c := range []controller.Command{
 			&controller.CreateHunt{Now: n.now(), Hunt: "newer", State: "draft", Hash: hash},
@@ -128,75 +82,13 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := n.Authenticate(t.Context(), text); fsm.KindOf(err) != fsm.Internal {
-			t.Errorf("the token is answered with %v", err)
+		if _, err := n.Authenticate(t.Context(), text); err != nil {
+			t.Errorf("Authenticate: %v", err)
+		}
+		if _, err := n.Hunt(t.Context(), "newer"); fsm.KindOf(err) != fsm.Internal {
+			t.Errorf("Hunt returned %v, want an internal error", err)
 		}
 	})
-}
-
-// TestListCompilesNothing: a catalog of more hunts than are kept compiled is listed without.
-func TestListCompilesNothing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSimOf(t, 1, 1)
-		defer s.close()
-		h, n := s.create(0), s.nodes[0].node
-		want, err := n.Hunt(t.Context(), h.ID)
-		if err != nil {
-			t.Fatal(err)
-		}
-		n.hunts = newHuntCache()
-		list, documents, err := n.Hunts(t.Context(), Default)
-		if err != nil || len(list) != 1 {
-			t.Fatalf("%+v, %v", list, err)
-		}
-		doc, err := documents(list[0])
-		if got := (&HuntInfo{list[0], doc}); err != nil || !reflect.DeepEqual(got, want) || len(n.hunts.hunts) > 0 {
-			t.Errorf("%+v, %v, %d compiled; want %+v", got, err, len(n.hunts.hunts), want)
-		}
-	})
-}
-
-// TestCompilesOnce: everybody who plays when a hunt has changed needs its new version. One
-// of them makes it.
-func TestCompilesOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSimOf(t, 1, 1)
-		defer s.close()
-		h, st := s.create(0), s.nodes[0].node.control.state()
-		entry, _ := st.Hunt(h.ID)
-		cache := newHuntCache()
-		made := make([]*compiled, 64)
-		var all sync.WaitGroup
-		for i := range made {
-			all.Go(func() {
-				var err error
-				if made[i], err = cache.get(st, entry); err != nil {
-					t.Error(err)
-				}
-			})
-		}
-		all.Wait()
-		if slices.ContainsFunc(made, func(c *compiled) bool { return c != made[0] }) {
-			t.Error("it was made more than once")
-		}
-	})
-}
-
-// TestCacheIsBounded: in hunts and in bytes, and what was asked for last is in it.
-func TestCacheIsBounded(t *testing.T) {
-	for _, tt := range []struct{ document, most int }{{1 << 10, maxCompiled}, {16 << 20, maxCompiledBytes / (16 << 20)}, {maxCompiledBytes + 1, 1}} {
-		cache, json := newHuntCache(), make([]byte, tt.document)
-		for i := range fsm.Incarnation(2 * maxCompiled) {
-			v := huntVersion{i/2 + 1, uint64(i%2) + 1}
-			cache.keep(v, &making{made: &compiled{entry: controller.Hunt{Version: v.version}, json: json}})
-			if have := cache.hunts[v.hunt]; have == nil || have.entry.Version != v.version || len(cache.hunts) > tt.most {
-				t.Fatalf("documents of %d bytes: %d are kept, want at most %d; of the last %+v", tt.document, len(cache.hunts), tt.most, have)
-			}
-		}
-		if len(cache.hunts) != tt.most {
-			t.Errorf("documents of %d bytes: %d are kept, want %d", tt.document, len(cache.hunts), tt.most)
-		}
-	}
 }
 
 // TestDeletedAndForgotten: who is slow to hear that a hunt was deleted hears it, however

@@ -13,6 +13,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/cores"
+	"cairn/cluster/engine"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -47,7 +48,7 @@ type Node struct {
 	scheduler *admission.Scheduler
 	control   *control
 	replicas  *replicas
-	hunts     *huntCache
+	hooks     engine.Hooks
 	reports   *reports
 	watcher   *watcher
 	failover  *failover
@@ -107,7 +108,8 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 		n.clock.settle()
 	}
 	n.log = n.log.With("node", n.conf.Name)
-	n.router, n.forward, n.hunts = newRouter(n), newForwarder(n), newHuntCache()
+	n.router, n.forward = newRouter(n), newForwarder(n)
+	n.hooks = n.conf.Attach(nodeEngine{n})
 	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Refused})
 	n.peers = n.newPeers()
 	n.reports, n.watcher, n.failover = newReports(n), &watcher{node: n}, newFailover(n)
@@ -144,7 +146,7 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 	n.goes(n.discover)
 	n.goes(n.reconcile)
 	n.goes(n.place)
-	n.goes(n.complete)
+	n.goes(n.maintain)
 	n.goes(n.reports.send)
 	n.goes(n.watcher.run)
 	n.goes(n.failover.monitorController)
@@ -365,8 +367,6 @@ func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32
 		return r.serveCommands(ctx, body, kind == kindFollowed)
 	case kindQuery:
 		return r.serveQuery(ctx, body)
-	case kindEnsure:
-		return r.serveEnsure(ctx, body)
 	case kindConfig:
 		return r.serveConfig(ctx)
 	case kindCheckpoint:

@@ -100,7 +100,7 @@ func (rs *replicas) salvage(row controller.Partition) error {
 	defer left.Close()
 	var begin partition.Batch
 	begin.Add(0, &partition.Init{Partition: p, Range: row.Range, Epoch: row.Epoch})
-	m := &mender{partitionMachine: &partitionMachine{m: partition.New()}, rules: rs.node.presentRules}
+	m := &mender{partitionMachine: &partitionMachine{m: partition.New()}, rules: rs.node.hooks.Rules}
 	conf := raftgroup.Config{Name: snapshotName(p), Replica: row.Adopt, Machine: m}
 	have, missing, err := raftgroup.Salvage(conf, left, begin.Bytes())
 	if err == nil && have.Index == 0 {
@@ -144,7 +144,7 @@ func (rs *replicas) healed(p fsm.PartitionID) {
 // are missing it takes the present ones: without any, all that teams did in it would be refused.
 type mender struct {
 	*partitionMachine
-	rules   func(id fsm.HuntID, inc fsm.Incarnation) []byte
+	rules   func(fsm.HuntRef) []byte
 	refused int // commands that lacked the rules all the same
 }
 
@@ -200,24 +200,10 @@ func (m *mender) lacks(c partition.Command) partition.Command {
 	default:
 		return nil
 	}
-	if out.Rules = m.rules(out.Hunt, out.Incarnation); out.Rules == nil {
+	if out.Rules = m.rules(fsm.HuntRef{ID: out.Hunt, Incarnation: out.Incarnation}); out.Rules == nil {
 		return nil
 	}
 	return out
-}
-
-// presentRules are a hunt's, as partitions have them; nil if it is gone.
-func (n *Node) presentRules(id fsm.HuntID, inc fsm.Incarnation) []byte {
-	st := n.control.state()
-	h, ok := st.Hunt(id)
-	if !ok || h.Incarnation != inc {
-		return nil
-	}
-	c, err := n.hunts.get(st, h)
-	if err != nil {
-		return nil
-	}
-	return c.rules
 }
 
 // mostLeft is the damaged replica of a partition of which most can be read, of those that have all that

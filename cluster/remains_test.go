@@ -19,11 +19,11 @@ func TestMissingRules(t *testing.T) {
 		defer s.close()
 		h := s.create(0)
 		for name, test := range map[string]struct {
-			rules   func(fsm.HuntID, fsm.Incarnation) []byte
+			rules   func(fsm.HuntRef) []byte
 			refused int
 		}{
-			"the hunt is there": {s.live(0).presentRules, 0},
-			"it is gone":        {func(fsm.HuntID, fsm.Incarnation) []byte { return nil }, 2},
+			"the hunt is there": {s.live(0).hooks.Rules, 0},
+			"it is gone":        {func(fsm.HuntRef) []byte { return nil }, 2},
 		} {
 			m := &mender{partitionMachine: &partitionMachine{m: partition.New()}, rules: test.rules}
 			var b partition.Batch

@@ -23,7 +23,6 @@ const (
 	kindControlSync                                   // -> position that includes all acknowledged before
 	kindCommands                                      // partition commands -> results, see forwarder
 	kindQuery                                         // a partition query -> freshness, answer
-	kindEnsure                                        // a hunt's version is to be applied -> nothing
 	kindConfig                                        // a group's committed configuration
 	kindReport                                        // a node's report to the controller's leader
 	kindView                                          // the reports that the controller's leader has

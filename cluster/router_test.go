@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"compress/flate"
 	"context"
 	"slices"
 	"strings"
@@ -155,8 +156,8 @@ func TestChangedSinceALostTry(t *testing.T) {
 			document := []byte(strings.Replace(simHunt, `"title":"H"`, `"title":"`+title+`"`, 1))
 			if _, stored, err := hunt.Prepare(document, nil); err != nil {
 				t.Error(err)
-			} else if _, err := s.nodes[0].node.upload(t.Context(), stored); err != nil {
-				t.Error(err)
+			} else {
+				upload(t, s.nodes[0].node, stored, flate.BestSpeed)
 			}
 			return func(ctx context.Context, n *Node) error {
 				_, err := n.PutHunt(ctx, h.ID, version, document)

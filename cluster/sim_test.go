@@ -109,7 +109,7 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 	conf := Config{
 		Dir: dir, Listener: s.net.listen(sn.name), Dial: s.net.dialer(sn.name), Advertise: sn.name, HTTP: sn.name + ":80",
 		Name: cmp.Or(sn.called, sn.name), Version: "test", Partitions: s.partitions, Logger: slog.New(slog.DiscardHandler),
-		Phase: rand.N(time.Second),
+		Attach: attachGame, Phase: rand.N(time.Second),
 		Fatal: sn.fatal,
 		Left:  func() { sn.left.Store(true) },
 		Again: func() { sn.anew.Store(true) },
@@ -227,7 +227,7 @@ func (s *sim) create(teams int) HuntRef {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	h := HuntRef{info.ID, info.Incarnation}
+	h := HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	for i := range teams {
 		_, _, err := s.live(i).CreateTeam(ctx, &partition.CreateTeam{
 			Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Name: "T", Key: "create",

@@ -87,7 +87,7 @@ func (n *Node) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, tt
 		return t, "", err
 	}
 	if hunt != "" {
-		if _, err := n.hunt(ctx, hunt, 0); err != nil {
+		if _, err := n.huntEntry(ctx, hunt); err != nil {
 			return t, "", err
 		}
 	}
@@ -233,14 +233,14 @@ func (n *Node) Authenticate(ctx context.Context, presented string) (*Principal, 
 	}
 	p := &Principal{Role: t.Role, Expires: t.Expires}
 	if t.Hunt != "" {
-		c, err := n.hunt(ctx, t.Hunt, 0)
+		h, err := n.huntEntry(ctx, t.Hunt)
 		if err != nil && fsm.KindOf(err) != fsm.NotFound {
 			return nil, err
 		}
 		if err != nil {
 			return nil, fsm.Errorf(fsm.Unauthenticated, "the token is for hunt %s, which does not exist any more", t.Hunt)
 		}
-		p.Hunt = HuntRef{t.Hunt, c.entry.Incarnation}
+		p.Hunt = fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
 	}
 	return p, nil
 }
@@ -255,7 +255,7 @@ func (n *Node) Authenticate(ctx context.Context, presented string) (*Principal, 
 const macBytes = 16
 
 // TeamToken makes the token of a team's generation: always the same one.
-func (n *Node) TeamToken(h HuntRef, team fsm.TeamID, generation uint32) (string, error) {
+func (n *Node) TeamToken(h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
 	keys, err := n.secrets(context.Background()) // opened before a hunt was known here
 	if err != nil {
 		return "", err
@@ -306,7 +306,7 @@ func (n *Node) authenticateTeam(ctx context.Context, presented string) (*Princip
 	for synced := false; ; synced = true {
 		if h, ok := n.control.state().HuntByIncarnation(inc); ok {
 			return &Principal{
-				Role: "team", Hunt: HuntRef{h.ID, inc}, Team: fsm.TeamID(team), Generation: uint32(generation),
+				Role: "team", Hunt: fsm.HuntRef{ID: h.ID, Incarnation: inc}, Team: fsm.TeamID(team), Generation: uint32(generation),
 			}, nil
 		}
 		if synced {
@@ -320,3 +320,27 @@ func (n *Node) authenticateTeam(ctx context.Context, presented string) (*Princip
 
 // newID makes the id of a token: a ULID in lower case, as the API writes ids.
 func newID() string { return strings.ToLower(ulid.Make().String()) }
+
+// Principal is the identity that a token authenticates.
+type Principal struct {
+	Role       string // admin, organizer or team
+	Hunt       fsm.HuntRef
+	Team       fsm.TeamID
+	Generation uint32
+	Expires    fsm.Time
+}
+
+// huntEntry returns a hunt's catalog entry. It consults the controller's leader before it returns NotFound.
+func (n *Node) huntEntry(ctx context.Context, id fsm.HuntID) (controller.Hunt, error) {
+	if h, ok := n.control.state().Hunt(id); ok {
+		return h, nil
+	}
+	if err := n.control.catchUp(ctx); err != nil {
+		return controller.Hunt{}, err
+	}
+	h, ok := n.control.state().Hunt(id)
+	if !ok {
+		return h, fsm.Errorf(fsm.NotFound, "no hunt %s", id)
+	}
+	return h, nil
+}

@@ -66,3 +66,9 @@ func ParseReplica(s string) (Replica, error) {
 	}
 	return Replica{NodeID(node), n}, nil
 }
+
+// HuntRef identifies one incarnation of a hunt.
+type HuntRef struct {
+	ID          HuntID
+	Incarnation Incarnation
+}

@@ -17,7 +17,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"cairn/cluster"
+	"cairn/cluster/engine"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi"
@@ -368,7 +369,7 @@ type withBadHunt struct{ *inMemory }
 
 type inMemory = apitest.Cluster // which has a method Cluster
 
-func (c withBadHunt) Hunts(ctx context.Context, cons cluster.Consistency) ([]controller.Hunt, cluster.Documents, error) {
+func (c withBadHunt) Hunts(ctx context.Context, cons engine.Consistency) ([]controller.Hunt, game.Documents, error) {
 	all, documents, err := c.inMemory.Hunts(ctx, cons)
 	return append(all, controller.Hunt{ID: "bad", Incarnation: 99, Version: 1}), documents, err
 }
@@ -416,7 +417,7 @@ func TestNodeNameWithSlash(t *testing.T) {
 // withSlowDocuments is a cluster whose documents take a while to read.
 type withSlowDocuments struct{ *inMemory }
 
-func (c withSlowDocuments) Hunts(ctx context.Context, cons cluster.Consistency) ([]controller.Hunt, cluster.Documents, error) {
+func (c withSlowDocuments) Hunts(ctx context.Context, cons engine.Consistency) ([]controller.Hunt, game.Documents, error) {
 	all, documents, err := c.inMemory.Hunts(ctx, cons)
 	return all, func(h controller.Hunt) ([]byte, error) {
 		time.Sleep(100 * time.Millisecond)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"cairn/cluster"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
@@ -28,10 +29,10 @@ func (instant) Authenticate(_ context.Context, token string) (*cluster.Principal
 	if token == apitest.Organizer {
 		return &cluster.Principal{Role: "organizer"}, nil
 	}
-	return &cluster.Principal{Role: "team", Hunt: cluster.HuntRef{ID: "maze", Incarnation: 1}, Team: "red", Generation: 1}, nil
+	return &cluster.Principal{Role: "team", Hunt: fsm.HuntRef{ID: "maze", Incarnation: 1}, Team: "red", Generation: 1}, nil
 }
 
-func (instant) Submit(_ context.Context, in cluster.Submission) (*partition.Submission, error) {
+func (instant) Submit(_ context.Context, in game.Submission) (*partition.Submission, error) {
 	return &partition.Submission{
 		Number: 1, Key: in.Key, Verdict: partition.VerdictIncorrect, Clue: in.Clue, At: fsm.Time(1_700_000_000_000_000),
 		Version: 3, Attempts: 1, Limit: 5, Ranked: true,

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -82,7 +82,7 @@ func TestBatchMemory(t *testing.T) {
 		s := newServer(t)
 		s.withMaze(t)
 		release := make(chan struct{})
-		s.cluster.Before = func(context.Context, cluster.Submission) error { <-release; return nil }
+		s.cluster.Before = func(context.Context, game.Submission) error { <-release; return nil }
 		large := batchLine("k", "red", "gate", "x") + strings.Repeat("\n", 1<<20)
 		status := func(body string) int {
 			w := httptest.NewRecorder()
@@ -122,7 +122,7 @@ type freshReads struct {
 	count atomic.Int64
 }
 
-func (f *freshReads) FreshHunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, error) {
+func (f *freshReads) FreshHunt(ctx context.Context, id fsm.HuntID) (*game.HuntInfo, error) {
 	f.count.Add(1)
 	return f.inner.FreshHunt(ctx, id)
 }
@@ -134,7 +134,7 @@ func TestBatchHeaderDelay(t *testing.T) {
 		s := newServer(t)
 		s.withMaze(t)
 		next := make(chan struct{})
-		s.cluster.Before = func(context.Context, cluster.Submission) error { <-next; return nil }
+		s.cluster.Before = func(context.Context, game.Submission) error { <-next; return nil }
 		body := batchLine("1", "red", "gate", "x") + batchLine("2", "red", "gate", "y")
 		w := httptest.NewRecorder()
 		go postBatch(s, w, strings.NewReader(body), len(body), "")

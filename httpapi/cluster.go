@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/engine"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -24,21 +26,21 @@ type Cluster interface {
 
 // The types that pass between the handlers and the node are the node's.
 type (
-	Consistency = cluster.Consistency
-	Staleness   = cluster.Staleness
-	HuntRef     = cluster.HuntRef
-	Submission  = cluster.Submission
-	BoardQuery  = cluster.BoardQuery
-	BoardPage   = cluster.BoardPage
-	HuntInfo    = cluster.HuntInfo
-	Documents   = cluster.Documents
+	Consistency = engine.Consistency
+	Staleness   = engine.Staleness
+	HuntRef     = fsm.HuntRef
+	Submission  = game.Submission
+	BoardQuery  = game.BoardQuery
+	BoardPage   = game.BoardPage
+	HuntInfo    = game.HuntInfo
+	Documents   = game.Documents
 	Principal   = cluster.Principal
 )
 
 const (
-	Default = cluster.Default
-	Strong  = cluster.Strong
-	Stale   = cluster.Stale
+	Default = engine.Default
+	Strong  = engine.Strong
+	Stale   = engine.Stale
 )
 
 // Play is the game: operations on one team go to the team's partition, those

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"cairn/cluster"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -55,7 +55,7 @@ func FuzzParseKey(f *testing.F) {
 }
 
 func info(version uint64, life fsm.Incarnation) *HuntInfo {
-	return &cluster.HuntInfo{Hunt: controller.Hunt{ID: "maze", Version: version, Incarnation: life}}
+	return &game.HuntInfo{Hunt: controller.Hunt{ID: "maze", Version: version, Incarnation: life}}
 }
 
 func TestETag(t *testing.T) {

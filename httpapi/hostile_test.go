@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -94,10 +95,10 @@ func (f *fired) Authenticate(ctx context.Context, token string) (*cluster.Princi
 // asked notes how fresh it must know that a team's token holds.
 type asked struct {
 	inner
-	fresh []cluster.Consistency
+	fresh []engine.Consistency
 }
 
-func (a *asked) CheckTeam(ctx context.Context, p *cluster.Principal, c cluster.Consistency) error {
+func (a *asked) CheckTeam(ctx context.Context, p *cluster.Principal, c engine.Consistency) error {
 	a.fresh = append(a.fresh, c)
 	return a.inner.CheckTeam(ctx, p, c)
 }
@@ -115,7 +116,7 @@ func TestFreshnessOfTokens(t *testing.T) {
 	for _, query := range []string{"", "?consistency=stale"} {
 		s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions"+query, red, `{"clue":"gate","answer":"no"}`)
 	}
-	if want := []cluster.Consistency{cluster.Default, cluster.Stale, cluster.Default}; !slices.Equal(a.fresh, want) {
+	if want := []engine.Consistency{engine.Default, engine.Stale, engine.Default}; !slices.Equal(a.fresh, want) {
 		t.Errorf("checked with %v, want %v", a.fresh, want)
 	}
 }

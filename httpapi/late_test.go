@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster"
+	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
@@ -42,7 +42,7 @@ type slowly struct {
 	reads, fail int
 }
 
-func (s *slowly) Team(ctx context.Context, h cluster.HuntRef, id fsm.TeamID, c cluster.Consistency) (*partition.Team, cluster.Staleness, error) {
+func (s *slowly) Team(ctx context.Context, h fsm.HuntRef, id fsm.TeamID, c engine.Consistency) (*partition.Team, engine.Staleness, error) {
 	s.reads--
 	if s.reads == s.fail {
 		return nil, 0, fsm.Errorf(fsm.Unavailable, "an election")

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cairn/cluster"
+	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -22,11 +23,11 @@ func (m *missedRevocation) Authenticate(context.Context, string) (*cluster.Princ
 	return nil, fsm.Errorf(fsm.Unauthenticated, "revoked")
 }
 
-func (m *missedRevocation) Cluster(context.Context, cluster.Consistency) (*rest.Cluster, error) {
+func (m *missedRevocation) Cluster(context.Context, engine.Consistency) (*rest.Cluster, error) {
 	return &rest.Cluster{Local: m.local}, nil
 }
 
-func (m *missedRevocation) Partitions(context.Context, cluster.Consistency) (*rest.Partitions, error) {
+func (m *missedRevocation) Partitions(context.Context, engine.Consistency) (*rest.Partitions, error) {
 	return &rest.Partitions{Local: m.local}, nil
 }
 

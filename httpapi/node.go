@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cairn/cluster"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
@@ -15,9 +16,17 @@ import (
 // Node is a cluster.Node as the handlers' Cluster: the game, the catalog and
 // the tokens are the node's own methods, the operator's view is put into the
 // API's words here.
-type Node struct{ *cluster.Node }
+type Node struct {
+	*cluster.Node
+	*game.Service
+}
 
 var _ Cluster = Node{}
+
+// CheckTeam implements Tokens.
+func (n Node) CheckTeam(ctx context.Context, p *Principal, c Consistency) error {
+	return n.CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
+}
 
 // Routing tells where the leaders are.
 func (n Node) Routing(context.Context) (*rest.Routing, error) {

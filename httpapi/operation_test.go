@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster"
+	"cairn/cluster/game"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
@@ -64,7 +64,7 @@ func TestTooManyRequests(t *testing.T) {
 	})
 	s.withMaze(t)
 	inside, release := make(chan struct{}), make(chan struct{})
-	s.cluster.Before = func(context.Context, cluster.Submission) error {
+	s.cluster.Before = func(context.Context, game.Submission) error {
 		inside <- struct{}{}
 		<-release
 		return nil
@@ -189,7 +189,7 @@ func TestLongRequest(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	const limit = 50 * time.Millisecond
-	s.cluster.Before = func(ctx context.Context, _ cluster.Submission) error {
+	s.cluster.Before = func(ctx context.Context, _ game.Submission) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"cairn/cluster"
 	"cairn/cluster/admission"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi/apitest"
 )
@@ -35,7 +35,7 @@ func TestUnjudged(t *testing.T) {
 		t.Errorf("without a controller: %d", got)
 	}
 	s.cluster.Fault = nil
-	s.cluster.Before = func(context.Context, cluster.Submission) error { panic("a mistake") }
+	s.cluster.Before = func(context.Context, game.Submission) error { panic("a mistake") }
 	if got := submission(apitest.Organizer); got != 500 {
 		t.Errorf("a panic: %d", got)
 	}
@@ -52,7 +52,7 @@ func TestGone(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	ctx, leave := context.WithCancel(t.Context())
-	s.cluster.Before = func(ctx context.Context, _ cluster.Submission) error {
+	s.cluster.Before = func(ctx context.Context, _ game.Submission) error {
 		leave()
 		<-ctx.Done()
 		return fsm.Errorf(fsm.Unavailable, "no leader could be reached in time; nothing was done")
@@ -154,7 +154,7 @@ func TestLinesArePatient(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	var patient, not atomic.Int64
-	s.cluster.Before = func(_ context.Context, in cluster.Submission) error {
+	s.cluster.Before = func(_ context.Context, in game.Submission) error {
 		if in.Class == admission.Bulk {
 			patient.Add(1)
 		} else {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -17,10 +17,10 @@ import (
 // lagging is a node whose copy of the catalog is behind, as Hunt may be and FreshHunt is not.
 type lagging struct {
 	*inMemory
-	old *cluster.HuntInfo
+	old *game.HuntInfo
 }
 
-func (l *lagging) Hunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, error) {
+func (l *lagging) Hunt(ctx context.Context, id fsm.HuntID) (*game.HuntInfo, error) {
 	if l.old != nil {
 		return l.old, nil
 	}

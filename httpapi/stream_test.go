@@ -19,7 +19,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -143,7 +143,7 @@ func TestBatchOrder(t *testing.T) {
 	var mu sync.Mutex
 	busy := map[fsm.TeamID]bool{}
 	most := 0
-	s.cluster.Before = func(_ context.Context, in cluster.Submission) error {
+	s.cluster.Before = func(_ context.Context, in game.Submission) error {
 		mu.Lock()
 		if busy[in.Team] {
 			t.Errorf("two lines of team %s at once", in.Team)
@@ -200,7 +200,7 @@ func TestBatchWindow(t *testing.T) {
 		}
 		var taken atomic.Int64
 		release := make(chan struct{})
-		s.cluster.Before = func(context.Context, cluster.Submission) error {
+		s.cluster.Before = func(context.Context, game.Submission) error {
 			taken.Add(1)
 			<-release
 			return nil
@@ -228,7 +228,7 @@ func TestBatchWindow(t *testing.T) {
 func TestBatchDeadline(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	s.cluster.Before = func(ctx context.Context, in cluster.Submission) error {
+	s.cluster.Before = func(ctx context.Context, in game.Submission) error {
 		if in.Answer == "slow" {
 			<-ctx.Done()
 			return fsm.Errorf(fsm.OutcomeUnknown, "not confirmed in time")
@@ -256,7 +256,7 @@ func TestBatchTime(t *testing.T) {
 		s.withMaze(t)
 		const limit, lines = 16 * time.Second, 100
 		ends := map[time.Time]bool{}
-		s.cluster.Before = func(ctx context.Context, _ cluster.Submission) error {
+		s.cluster.Before = func(ctx context.Context, _ game.Submission) error {
 			end, _ := ctx.Deadline()
 			ends[end] = true
 			if left := time.Until(end); left > limit || left < limit-limit/16 {
@@ -328,7 +328,7 @@ func TestBatchClientGone(t *testing.T) {
 	s.withMaze(t)
 	var judged atomic.Int64
 	started, ended := make(chan struct{}), make(chan struct{})
-	s.cluster.Before = func(ctx context.Context, _ cluster.Submission) error {
+	s.cluster.Before = func(ctx context.Context, _ game.Submission) error {
 		if judged.Add(1) == 1 {
 			close(started)
 		}
@@ -481,7 +481,7 @@ var errGone = errors.New("disk /dev/sda1 is on fire")
 func TestBatchInternalErrorStaysInside(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	s.cluster.Before = func(context.Context, cluster.Submission) error { return errGone }
+	s.cluster.Before = func(context.Context, game.Submission) error { return errGone }
 	got := results(t, listen(t, s), strings.NewReader(batchLine("1", "red", "gate", "x")))
 	if len(got) != 1 || got[0].Error == nil || got[0].Error.Code != "internal" || strings.Contains(got[0].Error.Detail, "sda1") {
 		t.Errorf("got %+v", got[0].Error)

@@ -83,8 +83,8 @@ var Mutants = []Mutant{
 	{
 		"stale-as-strong", "a default read is served from any replica's local state",
 		[]Change{
-			{"cluster/query.go", "	if c == Stale {\n		if local", "	if c == Stale || mutant.On(\"stale-as-strong\") {\n		if local"},
-			{"cluster/query.go", "	if stale {\n", "	if stale || mutant.On(\"stale-as-strong\") {\n"},
+			{"cluster/engine.go", "	if c == engine.Stale {\n		if local", "	if c == engine.Stale || mutant.On(\"stale-as-strong\") {\n		if local"},
+			{"cluster/leader.go", "	if stale {\n", "	if stale || mutant.On(\"stale-as-strong\") {\n"},
 		},
 	},
 	{
@@ -196,8 +196,8 @@ var Mutants = []Mutant{
 	{
 		"hasty-change", "a change of a hunt returns before the partitions have installed it",
 		[]Change{{
-			"cluster/catalog.go", "	if err := n.ensure(ctx, made.Hunt, false); err != nil {\n",
-			"	if mutant.On(\"hasty-change\") {\n		return made, nil\n	}\n	if err := n.ensure(ctx, made.Hunt, false); err != nil {\n",
+			"cluster/game/catalog.go", "	err := c.engine.Broadcast(ctx, &partition.InstallHunt",
+			"	if mutant.On(\"hasty-change\") {\n		return h, nil\n	}\n	err := c.engine.Broadcast(ctx, &partition.InstallHunt",
 		}},
 	},
 	{
@@ -210,7 +210,7 @@ var Mutants = []Mutant{
 	{
 		"new-key", "a forwarded submission is retried under a new key",
 		[]Change{{
-			"cluster/play.go", "			if body == nil {\n",
+			"cluster/engine.go", "			if body == nil {\n",
 			`			if s, ok := cmd.(*partition.Submit); ok && body != nil && mutant.On("new-key") {
 				again := *s
 				again.Key += "+"

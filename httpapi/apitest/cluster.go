@@ -11,7 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster"
+	"cairn/cluster/engine"
+	"cairn/cluster/game"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -25,7 +26,7 @@ type Cluster struct {
 	Clock func() fsm.Time
 	// Before runs before a submission is judged; it may block, and its error is
 	// the submission's.
-	Before func(context.Context, cluster.Submission) error
+	Before func(context.Context, game.Submission) error
 	// Fault may fail any method, by name.
 	Fault func(method string) error
 	// Failing is the detail of a readiness check; empty: all hold.
@@ -43,7 +44,7 @@ type Cluster struct {
 }
 
 type entry struct {
-	info    cluster.HuntInfo
+	info    game.HuntInfo
 	matcher *hunt.Matcher
 }
 
@@ -127,7 +128,7 @@ func (c *Cluster) Now() fsm.Time {
 }
 
 // Submit implements httpapi.Play.
-func (c *Cluster) Submit(ctx context.Context, in cluster.Submission) (*partition.Submission, error) {
+func (c *Cluster) Submit(ctx context.Context, in game.Submission) (*partition.Submission, error) {
 	if err := c.enter(ctx, "Submit"); err != nil {
 		return nil, err
 	}
@@ -190,17 +191,17 @@ func (c *Cluster) RotateToken(ctx context.Context, cmd *partition.RotateToken) (
 }
 
 // age is how old the fake says that its stale reads are.
-const age = cluster.Staleness(120 * time.Millisecond)
+const age = engine.Staleness(120 * time.Millisecond)
 
-func freshness(c cluster.Consistency) cluster.Staleness {
-	if c == cluster.Stale {
+func freshness(c engine.Consistency) engine.Staleness {
+	if c == engine.Stale {
 		return age
 	}
 	return 0
 }
 
 // Team implements httpapi.Play.
-func (c *Cluster) Team(ctx context.Context, h cluster.HuntRef, team fsm.TeamID, cons cluster.Consistency) (*partition.Team, cluster.Staleness, error) {
+func (c *Cluster) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, cons engine.Consistency) (*partition.Team, engine.Staleness, error) {
 	if err := c.enter(ctx, "Team"); err != nil {
 		return nil, 0, err
 	}
@@ -211,7 +212,7 @@ func (c *Cluster) Team(ctx context.Context, h cluster.HuntRef, team fsm.TeamID, 
 }
 
 // Rank implements httpapi.Play.
-func (c *Cluster) Rank(ctx context.Context, h cluster.HuntRef, place partition.Place, cons cluster.Consistency) (int, cluster.Staleness, error) {
+func (c *Cluster) Rank(ctx context.Context, h fsm.HuntRef, place partition.Place, cons engine.Consistency) (int, engine.Staleness, error) {
 	if err := c.enter(ctx, "Rank"); err != nil {
 		return 0, 0, err
 	}
@@ -221,7 +222,7 @@ func (c *Cluster) Rank(ctx context.Context, h cluster.HuntRef, place partition.P
 }
 
 // Teams implements httpapi.Play.
-func (c *Cluster) Teams(ctx context.Context, h cluster.HuntRef, after fsm.TeamID, limit int, cons cluster.Consistency) ([]partition.Team, cluster.Staleness, error) {
+func (c *Cluster) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, cons engine.Consistency) ([]partition.Team, engine.Staleness, error) {
 	if err := c.enter(ctx, "Teams"); err != nil {
 		return nil, 0, err
 	}
@@ -231,7 +232,7 @@ func (c *Cluster) Teams(ctx context.Context, h cluster.HuntRef, after fsm.TeamID
 }
 
 // Submissions implements httpapi.Play.
-func (c *Cluster) Submissions(ctx context.Context, h cluster.HuntRef, team fsm.TeamID, below uint32, limit int, cons cluster.Consistency) ([]partition.Submission, cluster.Staleness, error) {
+func (c *Cluster) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, cons engine.Consistency) ([]partition.Submission, engine.Staleness, error) {
 	if err := c.enter(ctx, "Submissions"); err != nil {
 		return nil, 0, err
 	}
@@ -242,7 +243,7 @@ func (c *Cluster) Submissions(ctx context.Context, h cluster.HuntRef, team fsm.T
 }
 
 // Board implements httpapi.Play.
-func (c *Cluster) Board(ctx context.Context, h cluster.HuntRef, q cluster.BoardQuery) (*cluster.BoardPage, cluster.Staleness, error) {
+func (c *Cluster) Board(ctx context.Context, h fsm.HuntRef, q game.BoardQuery) (*game.BoardPage, engine.Staleness, error) {
 	if err := c.enter(ctx, "Board"); err != nil {
 		return nil, 0, err
 	}
@@ -250,7 +251,7 @@ func (c *Cluster) Board(ctx context.Context, h cluster.HuntRef, q cluster.BoardQ
 	defer c.mu.Unlock()
 	q.Limit = cmp.Or(q.Limit, partition.MaxTeams)
 	p := c.machine.Board(h.ID, h.Incarnation, q.Division, q.After, q.Limit+1)
-	out := &cluster.BoardPage{AsOf: p.AsOf, More: len(p.Rows) > q.Limit}
+	out := &game.BoardPage{AsOf: p.AsOf, More: len(p.Rows) > q.Limit}
 	out.Rows = p.Rows[:min(q.Limit, len(p.Rows))]
 	for i := range out.Rows {
 		rank := p.Before + i + 1
@@ -266,7 +267,7 @@ func (c *Cluster) Board(ctx context.Context, h cluster.HuntRef, q cluster.BoardQ
 }
 
 // Stats implements httpapi.Play.
-func (c *Cluster) Stats(ctx context.Context, h cluster.HuntRef, cons cluster.Consistency) (*partition.Stats, cluster.Staleness, error) {
+func (c *Cluster) Stats(ctx context.Context, h fsm.HuntRef, cons engine.Consistency) (*partition.Stats, engine.Staleness, error) {
 	if err := c.enter(ctx, "Stats"); err != nil {
 		return nil, 0, err
 	}
@@ -277,7 +278,7 @@ func (c *Cluster) Stats(ctx context.Context, h cluster.HuntRef, cons cluster.Con
 }
 
 // CreateHunt implements httpapi.Catalog.
-func (c *Cluster) CreateHunt(ctx context.Context, document []byte) (*cluster.HuntInfo, bool, error) {
+func (c *Cluster) CreateHunt(ctx context.Context, document []byte) (*game.HuntInfo, bool, error) {
 	if err := c.enter(ctx, "CreateHunt"); err != nil {
 		return nil, false, err
 	}
@@ -295,7 +296,7 @@ func (c *Cluster) CreateHunt(ctx context.Context, document []byte) (*cluster.Hun
 		return nil, false, fsm.Errorf(fsm.Conflict, "hunt %s exists already", doc.ID)
 	}
 	c.lives++
-	e := &entry{info: cluster.HuntInfo{
+	e := &entry{info: game.HuntInfo{
 		Hunt:     controller.Hunt{ID: doc.ID, Incarnation: c.lives, Version: 1, State: doc.State, Hash: hash, Created: c.now, Transitioned: c.now},
 		Document: document,
 	}}
@@ -316,10 +317,10 @@ func (c *Cluster) install(e *entry, doc *hunt.Document) error {
 	}))
 }
 
-func copied(e *entry) *cluster.HuntInfo { info := e.info; return &info }
+func copied(e *entry) *game.HuntInfo { info := e.info; return &info }
 
 // Hunt implements httpapi.Catalog.
-func (c *Cluster) Hunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, error) {
+func (c *Cluster) Hunt(ctx context.Context, id fsm.HuntID) (*game.HuntInfo, error) {
 	if err := c.enter(ctx, "Hunt"); err != nil {
 		return nil, err
 	}
@@ -332,12 +333,12 @@ func (c *Cluster) Hunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, e
 }
 
 // FreshHunt implements httpapi.Catalog: here nothing is ever stale.
-func (c *Cluster) FreshHunt(ctx context.Context, id fsm.HuntID) (*cluster.HuntInfo, error) {
+func (c *Cluster) FreshHunt(ctx context.Context, id fsm.HuntID) (*game.HuntInfo, error) {
 	return c.Hunt(ctx, id)
 }
 
 // Hunts implements httpapi.Catalog.
-func (c *Cluster) Hunts(ctx context.Context, _ cluster.Consistency) ([]controller.Hunt, cluster.Documents, error) {
+func (c *Cluster) Hunts(ctx context.Context, _ engine.Consistency) ([]controller.Hunt, game.Documents, error) {
 	if err := c.enter(ctx, "Hunts"); err != nil {
 		return nil, nil, err
 	}
@@ -354,7 +355,7 @@ func (c *Cluster) Hunts(ctx context.Context, _ cluster.Consistency) ([]controlle
 }
 
 // PutHunt implements httpapi.Catalog.
-func (c *Cluster) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*cluster.HuntInfo, error) {
+func (c *Cluster) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*game.HuntInfo, error) {
 	return c.change(ctx, "PutHunt", id, func(e *entry) error {
 		if e.info.Version != ifVersion {
 			return fsm.Errorf(fsm.PreconditionFailed, "the hunt is at version %d; GET it and try again", e.info.Version)
@@ -365,7 +366,7 @@ func (c *Cluster) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, 
 }
 
 // SetHuntState implements httpapi.Catalog.
-func (c *Cluster) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*cluster.HuntInfo, error) {
+func (c *Cluster) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*game.HuntInfo, error) {
 	return c.change(ctx, "SetHuntState", id, func(e *entry) error {
 		e.info.State, e.info.Reason, e.info.Transitioned = state, reason, c.now+1
 		return nil
@@ -373,7 +374,7 @@ func (c *Cluster) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason
 }
 
 // change makes the next version of a hunt.
-func (c *Cluster) change(ctx context.Context, method string, id fsm.HuntID, edit func(*entry) error) (*cluster.HuntInfo, error) {
+func (c *Cluster) change(ctx context.Context, method string, id fsm.HuntID, edit func(*entry) error) (*game.HuntInfo, error) {
 	if err := c.enter(ctx, method); err != nil {
 		return nil, err
 	}

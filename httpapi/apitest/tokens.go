@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
@@ -35,7 +36,7 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*cluster.Prin
 	if !ok || t.Expires != 0 && t.Expires <= c.now {
 		return nil, errToken
 	}
-	return &cluster.Principal{Role: t.Role, Hunt: cluster.HuntRef{ID: t.Hunt}, Expires: t.Expires}, nil
+	return &cluster.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires}, nil
 }
 
 // AuthenticateStale implements httpapi.Tokens.
@@ -50,7 +51,7 @@ func (c *Cluster) team(token string) (*cluster.Principal, error) {
 	}
 	life, _ := strconv.ParseUint(parts[1], 10, 64)
 	generation, _ := strconv.ParseUint(parts[3], 10, 32)
-	h := cluster.HuntRef{ID: fsm.HuntID(parts[0]), Incarnation: fsm.Incarnation(life)}
+	h := fsm.HuntRef{ID: fsm.HuntID(parts[0]), Incarnation: fsm.Incarnation(life)}
 	if e := c.hunts[h.ID]; e == nil || e.info.Incarnation != h.Incarnation || generation == 0 {
 		return nil, errToken
 	}
@@ -58,7 +59,7 @@ func (c *Cluster) team(token string) (*cluster.Principal, error) {
 }
 
 // CheckTeam implements httpapi.Tokens.
-func (c *Cluster) CheckTeam(ctx context.Context, p *cluster.Principal, _ cluster.Consistency) error {
+func (c *Cluster) CheckTeam(ctx context.Context, p *cluster.Principal, _ engine.Consistency) error {
 	if err := c.enter(ctx, "CheckTeam"); err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (c *Cluster) CheckTeam(ctx context.Context, p *cluster.Principal, _ cluster
 }
 
 // TeamToken implements httpapi.Tokens. The fake does not sign.
-func (c *Cluster) TeamToken(h cluster.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
+func (c *Cluster) TeamToken(h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
 	return fmt.Sprintf("%s%s!%d!%s!%d", teamPrefix, h.ID, h.Incarnation, team, generation), nil
 }
 
@@ -141,7 +142,7 @@ func (c *Cluster) Routing(ctx context.Context) (*rest.Routing, error) {
 }
 
 // Cluster implements httpapi.Operator.
-func (c *Cluster) Cluster(ctx context.Context, _ cluster.Consistency) (*rest.Cluster, error) {
+func (c *Cluster) Cluster(ctx context.Context, _ engine.Consistency) (*rest.Cluster, error) {
 	c.mu.Lock()
 	hunts := len(c.hunts)
 	c.mu.Unlock()
@@ -157,7 +158,7 @@ func (c *Cluster) Cluster(ctx context.Context, _ cluster.Consistency) (*rest.Clu
 
 // node returns the only node, after a change of which method tells.
 func (c *Cluster) node(ctx context.Context, method, node string) (*rest.Node, error) {
-	cl, err := c.Cluster(ctx, cluster.Default)
+	cl, err := c.Cluster(ctx, engine.Default)
 	if err := errors.Join(err, c.enter(ctx, method)); err != nil {
 		return nil, err
 	}
@@ -190,7 +191,7 @@ func (c *Cluster) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*
 	if _, err := c.node(ctx, "Transfer", to); err != nil {
 		return nil, err
 	}
-	parts, err := c.Partitions(ctx, cluster.Default)
+	parts, err := c.Partitions(ctx, engine.Default)
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +225,7 @@ func (c *Cluster) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) 
 }
 
 // Partitions implements httpapi.Operator.
-func (c *Cluster) Partitions(ctx context.Context, _ cluster.Consistency) (*rest.Partitions, error) {
+func (c *Cluster) Partitions(ctx context.Context, _ engine.Consistency) (*rest.Partitions, error) {
 	return &rest.Partitions{Partitions: []rest.Partition{{
 		ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: nodeID, Preferred: nodeID, State: "ok",
 		Replicas: []rest.ReplicaInfo{{Node: nodeID, Role: "voter", Applied: 7, CaughtUp: true}},

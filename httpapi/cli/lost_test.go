@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster"
+	service "cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
@@ -25,7 +25,7 @@ func TestReplayStop(t *testing.T) {
 	stopping, stop := context.WithCancel(t.Context())
 	defer stop()
 	var judged atomic.Int64
-	c.Before = func(ctx context.Context, _ cluster.Submission) error {
+	c.Before = func(ctx context.Context, _ service.Submission) error {
 		if judged.Add(1) == 20 {
 			stop() // SIGTERM: http.Server.Shutdown ends Config.Stopping
 		}

@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -98,7 +98,7 @@ func TestBatchRequests(t *testing.T) {
 func TestBatchOrderAcrossRequests(t *testing.T) {
 	fake, c := withRed(t)
 	var judged atomic.Int64
-	fake.Before = func(_ context.Context, in cluster.Submission) error {
+	fake.Before = func(_ context.Context, in game.Submission) error {
 		if in.Key == "0" {
 			return fsm.Errorf(fsm.Unavailable, "an election")
 		}
@@ -152,7 +152,7 @@ func TestBatchNodeDies(t *testing.T) {
 	ts := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: fake}))
 	defer ts.Close()
 	dying := dial(t, ts.URL)
-	fake.Before = func(_ context.Context, in cluster.Submission) error {
+	fake.Before = func(_ context.Context, in game.Submission) error {
 		if in.Key == "10" {
 			ts.CloseClientConnections()
 		}
@@ -176,7 +176,7 @@ func TestBatchUnreachable(t *testing.T) {
 func TestBatchLineRefused(t *testing.T) {
 	ctx := context.Background()
 	fake, c := withRed(t)
-	fake.Before = func(context.Context, cluster.Submission) error {
+	fake.Before = func(context.Context, game.Submission) error {
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: "full", After: 20 * time.Millisecond}
 	}
 	defer func() { fake.Before = nil }()

@@ -1,0 +1,126 @@
+// Package engine declares the boundary between the replication engine and the
+// application that runs on it. It holds types only, so that neither side
+// imports the other.
+//
+// The engine admits, routes and replicates commands and queries without
+// interpreting them. The application calls it through [Engine]; the engine
+// calls the application through [Hooks].
+//
+// Every method honors its context's deadline and returns an *fsm.Error, or an
+// error that wraps one. A write that has no definite result by the deadline
+// fails with OutcomeUnknown if it may have been applied, and with Unavailable
+// or Overloaded if it was not. A read never fails with OutcomeUnknown.
+package engine
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// Consistency is the guarantee that a read asks for.
+type Consistency uint8
+
+const (
+	// Default reads are linearizable, except that the application may serve
+	// leaderboards and statistics from a short-lived cache.
+	Default Consistency = iota
+	// Strong reads are linearizable and bypass every cache.
+	Strong
+	// Stale reads are served by any replica and report their Staleness.
+	Stale
+)
+
+// Staleness is an upper bound on the age of the state that served a read. It
+// is zero for a linearizable read.
+type Staleness time.Duration
+
+// Key selects the partition of a request and its queue in admission control.
+type Key struct {
+	Hunt fsm.HuntID
+	Team fsm.TeamID
+}
+
+// ReadFunc runs a query on one partition and returns the response of
+// Hooks.Query. It fails with TooLarge if the response exceeds the message size
+// limit between nodes.
+type ReadFunc func(query []byte) ([]byte, Staleness, error)
+
+// Engine is the application's view of the cluster. It is safe for concurrent use.
+type Engine interface {
+	// Propose commits a command on the partition that owns the key. A rejection
+	// by the state machine is returned as the error.
+	Propose(ctx context.Context, key Key, class admission.Class, cmd partition.Command) (partition.Result, error)
+	// Broadcast commits an idempotent command on every partition, bypassing
+	// admission control. After an error, some partitions may have applied it.
+	Broadcast(ctx context.Context, cmd partition.Command) error
+	// Read runs a query on the partition that owns the key.
+	Read(ctx context.Context, key Key, c Consistency, query []byte) ([]byte, Staleness, error)
+	// Scatter calls each concurrently, once per partition, and returns the first
+	// error. All of its reads are admitted together, as one request of the hunt.
+	Scatter(ctx context.Context, hunt fsm.HuntID, c Consistency, each func(ReadFunc) error) error
+	// Replicas returns the partition replicas on this node.
+	Replicas() []Replica
+	// Metadata returns this node's access to the controller group.
+	Metadata() Metadata
+}
+
+// Metadata reads and changes the controller's state.
+type Metadata interface {
+	// State returns this node's copy of the state. It is immutable and may lag.
+	State() *controller.State
+	// ReadIndex blocks until State includes every change that was acknowledged
+	// before the call.
+	ReadIndex(ctx context.Context) error
+	// AwaitStartup is a best-effort ReadIndex during the first seconds after a
+	// start, when State may come from an old snapshot. Later it does nothing.
+	AwaitStartup(ctx context.Context)
+	// Propose commits a command and returns once State includes it. A rejection
+	// by the state machine is returned as the error.
+	Propose(ctx context.Context, cmd controller.Command) (controller.Result, error)
+	// Leads reports whether this node leads the controller group.
+	Leads() bool
+	// Now returns the cluster's time, which corrects for this node's clock skew.
+	Now() fsm.Time
+}
+
+// Replica is one partition's replica on this node.
+type Replica interface {
+	ID() fsm.PartitionID
+	// Leads reports whether the replica believes that it is the leader.
+	Leads() bool
+	// View calls f while no entry is being applied. f must not retain the machine.
+	View(f func(*partition.Machine))
+	// Propose commits a command as it is, without admission, routing or
+	// Hooks.Prepare. A rejection by the state machine is in the result.
+	Propose(ctx context.Context, cmd partition.Command) (partition.Result, error)
+}
+
+// Hooks are the engine's calls into the application. They run concurrently.
+type Hooks interface {
+	// Prepare runs on a partition's leader and returns the command to propose in
+	// place of cmd, which it must not modify. If the state machine rejects the
+	// result as Stale, the engine refreshes its metadata and calls Prepare again.
+	Prepare(ctx context.Context, r Replica, cmd partition.Command, p Preparation) (partition.Command, error)
+	// Query evaluates a query. It must not block or retain the machine.
+	Query(m *partition.Machine, query []byte) ([]byte, error)
+	// Rules returns the encoded current rules of a hunt, or nil if there are
+	// none. Salvage uses them when the entry that installed the hunt is lost.
+	Rules(h fsm.HuntRef) []byte
+	// Maintain is called every few seconds to finish interrupted work.
+	Maintain(ctx context.Context)
+}
+
+// Preparation lets commands that were forwarded in one batch share their waits,
+// so that a slow command does not delay the others.
+type Preparation struct {
+	// Lookup bounds calls to Metadata.ReadIndex.
+	Lookup context.Context
+	// Barrier blocks until the replica has applied every acknowledged command.
+	// Prepare must return its error unchanged.
+	Barrier func() error
+}

@@ -1,0 +1,219 @@
+package game
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// BoardQuery selects a page of a leaderboard.
+type BoardQuery struct {
+	Division    string           // empty for all teams
+	After       *partition.Place // nil to start at the top
+	Limit       int              // 0 for all rows, in which case After must be nil
+	Version     uint64           // the oldest hunt version whose ranking is acceptable
+	Consistency engine.Consistency
+}
+
+// BoardPage is a page of a leaderboard with exact ranks.
+type BoardPage struct {
+	Rows  []partition.Row
+	Ranks []int // parallel to Rows
+	AsOf  fsm.Time
+	More  bool // more rows follow
+}
+
+// gather calls read for every partition and returns the results in no particular
+// order, with the staleness of the oldest.
+func gather[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, read func(engine.ReadFunc) (T, engine.Staleness, error)) (all []T, oldest engine.Staleness, err error) {
+	var mu sync.Mutex
+	err = e.Scatter(ctx, h.ID, c, func(partition engine.ReadFunc) error {
+		value, age, err := read(partition)
+		mu.Lock()
+		defer mu.Unlock()
+		all, oldest = append(all, value), max(oldest, age)
+		return err
+	})
+	return all, oldest, err
+}
+
+// fetchAll runs one query on every partition.
+func fetchAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, query []byte, decode func(*wire.Reader) T) ([]T, engine.Staleness, error) {
+	return gather(ctx, e, h, c, func(read engine.ReadFunc) (T, engine.Staleness, error) { return fetch(read, query, decode) })
+}
+
+// Rank returns the rank of a leaderboard position: one plus the number of teams
+// that are strictly better.
+func (s *Service) Rank(ctx context.Context, h fsm.HuntRef, place partition.Place, c engine.Consistency) (int, engine.Staleness, error) {
+	counts, age, err := fetchAll(ctx, s.engine, h, c, betterQuery(h, place), func(r *wire.Reader) int { return r.Int(1 << 31) })
+	rank := 1
+	for _, n := range counts {
+		rank += n
+	}
+	return rank, age, err
+}
+
+// Teams returns up to limit teams with ids greater than after, in order of id.
+func (s *Service) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency) ([]partition.Team, engine.Staleness, error) {
+	return paginate(limit, func(last *partition.Team, limit int) ([]partition.Team, engine.Staleness, error) {
+		if last != nil {
+			after = last.ID
+		}
+		lists, age, err := fetchAll(ctx, s.engine, h, c, teamsQuery(h, after, limit), partition.ReadTeams)
+		teams := slices.Concat(lists...)
+		slices.SortFunc(teams, func(a, b partition.Team) int { return cmp.Compare(a.ID, b.ID) })
+		return teams[:min(limit, len(teams))], age, err
+	})
+}
+
+// Board merges the partitions' pages into one page with exact ranks; see
+// partition.Page. Rank keys of different hunt versions are not comparable, so it
+// retries while an edit is being installed. A stale read does not wait.
+func (s *Service) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*BoardPage, engine.Staleness, error) {
+	read, limit := s.readPages, q.Limit
+	if limit == 0 {
+		read, limit = s.scanPages, math.MaxInt
+	}
+	for attempt := 0; ; attempt++ {
+		pages, age, err := read(ctx, h, q)
+		if err != nil {
+			return nil, 0, err
+		}
+		if q.Consistency == engine.Stale || oneVersion(pages, q.Version) {
+			return merge(pages, q.After, limit), age, nil
+		}
+		if !backoff(ctx, attempt) {
+			return nil, 0, fsm.Errorf(fsm.Unavailable, "an edit of the hunt has not reached all partitions yet; try again")
+		}
+	}
+}
+
+// oneVersion reports whether all nonempty pages have the same hunt version, and
+// that version is at least oldest.
+func oneVersion(pages []partition.Page, oldest uint64) bool {
+	var version uint64
+	for _, p := range pages {
+		if p.Total == 0 {
+			continue
+		}
+		if version = cmp.Or(version, p.Version); p.Version != version || version < oldest {
+			return false
+		}
+	}
+	return true
+}
+
+// readPages reads each partition's page, with one extra row to detect a next page.
+func (s *Service) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]partition.Page, engine.Staleness, error) {
+	return fetchAll(ctx, s.engine, h, q.Consistency, boardQuery(h, q.Division, q.After, q.Limit+1), partition.ReadPage)
+}
+
+// scanPages reads every listed team. It scans by team id, because a team that
+// scores between two reads could move past a cursor by rank and be missed.
+func (s *Service) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]partition.Page, engine.Staleness, error) {
+	pages, age, err := gather(ctx, s.engine, h, q.Consistency, func(read engine.ReadFunc) ([]partition.Page, engine.Staleness, error) {
+		teams, age, err := paginate(math.MaxInt, func(last *partition.Team, limit int) ([]partition.Team, engine.Staleness, error) {
+			var after fsm.TeamID
+			if last != nil {
+				after = last.ID
+			}
+			return fetch(read, teamsQuery(h, after, limit), partition.ReadTeams)
+		})
+		return partition.Pages(teams, q.Division), age, err
+	})
+	return slices.Concat(pages...), age, err
+}
+
+// merge combines the partitions' pages for one cursor.
+func merge(pages []partition.Page, after *partition.Place, limit int) *BoardPage {
+	out := &BoardPage{}
+	before, better := 0, 0
+	for _, p := range pages {
+		out.Rows = append(out.Rows, p.Rows...)
+		out.AsOf = max(out.AsOf, p.AsOf)
+		before += p.Before
+		better += p.Better
+	}
+	slices.SortFunc(out.Rows, func(a, b partition.Row) int { return comparePlaces(a.Place, b.Place) })
+	if out.More = len(out.Rows) > limit; out.More {
+		out.Rows = out.Rows[:limit]
+	}
+	for i, row := range out.Rows {
+		switch {
+		case i > 0 && row.Key == out.Rows[i-1].Key:
+			out.Ranks = append(out.Ranks, out.Ranks[i-1])
+		case i == 0 && after != nil && row.Key == after.Key:
+			out.Ranks = append(out.Ranks, better+1)
+		default:
+			out.Ranks = append(out.Ranks, before+i+1)
+		}
+	}
+	return out
+}
+
+func comparePlaces(a, b partition.Place) int {
+	switch {
+	case a.Key.Less(b.Key):
+		return -1
+	case b.Key.Less(a.Key):
+		return 1
+	}
+	return strings.Compare(string(a.Team), string(b.Team))
+}
+
+// Stats sums a hunt's counters over all partitions. Clues are in document order,
+// followed by removed clues in order of id.
+func (s *Service) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consistency) (*partition.Stats, engine.Staleness, error) {
+	parts, age, err := fetchAll(ctx, s.engine, ref, c, statsQuery(ref), partition.ReadStats)
+	if err != nil {
+		return nil, 0, err
+	}
+	h, err := s.load(ctx, ref)
+	if err != nil {
+		return nil, 0, err
+	}
+	var total partition.Stats
+	clues := map[fsm.ClueID]partition.ClueStats{}
+	for _, part := range parts {
+		total.Registered += part.Registered
+		total.Teams += part.Teams
+		for verdict, n := range part.Submissions {
+			total.Submissions[verdict] += n
+		}
+		for _, clue := range part.Clues {
+			clues[clue.ID] = addClue(clues[clue.ID], clue)
+		}
+	}
+	for i := range h.Document.Clues {
+		id := h.Document.Clues[i].ID
+		clue := clues[id]
+		clue.ID = id // the clue may have no submissions
+		total.Clues = append(total.Clues, clue)
+		delete(clues, id)
+	}
+	for _, id := range slices.Sorted(maps.Keys(clues)) {
+		total.Clues = append(total.Clues, clues[id])
+	}
+	return &total, age, nil
+}
+
+// addClue sums two partitions' counters for a clue and keeps the earlier first
+// solve. Ties go to the lower team id.
+func addClue(a, b partition.ClueStats) partition.ClueStats {
+	b.Solved += a.Solved
+	b.Attempts += a.Attempts
+	earlier := a.FirstSolve < b.FirstSolve || a.FirstSolve == b.FirstSolve && a.FirstTeam < b.FirstTeam
+	if a.FirstSolve != 0 && (b.FirstSolve == 0 || earlier) {
+		b.FirstSolve, b.FirstTeam = a.FirstSolve, a.FirstTeam
+	}
+	return b
+}

@@ -1,0 +1,244 @@
+package game
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// Catalog reads and changes the hunts in the controller's catalog.
+//
+// PutHunt, SetHuntState and DeleteHunt return once every partition has applied
+// the change. If a partition does not confirm before the deadline they return
+// OutcomeUnknown, and the change completes in the background.
+type Catalog struct {
+	engine engine.Engine
+	meta   engine.Metadata
+	cache  *huntCache
+}
+
+// HuntInfo is a catalog entry with its JSON document.
+type HuntInfo struct {
+	controller.Hunt
+	Document []byte
+}
+
+// Hunt returns a hunt from this node's copy of the catalog, which may lag.
+// It consults the controller's leader before it returns NotFound.
+func (c *Catalog) Hunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
+	c.meta.AwaitStartup(ctx) // the hunt may have been hidden while this node was down
+	h, err := c.load(ctx, fsm.HuntRef{ID: id})
+	if err != nil {
+		return nil, err
+	}
+	return &HuntInfo{Hunt: h.Hunt, Document: h.JSON}, nil
+}
+
+// FreshHunt is like Hunt, but includes every change acknowledged before the call.
+func (c *Catalog) FreshHunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	return c.Hunt(ctx, id)
+}
+
+// load returns the current version of a hunt. An incarnation of 0 matches any.
+func (c *Catalog) load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
+	for synced := false; ; synced = true {
+		st := c.meta.State()
+		entry, ok := st.Hunt(ref.ID)
+		if ok && (ref.Incarnation == 0 || entry.Incarnation == ref.Incarnation) {
+			return c.cache.get(st, entry)
+		}
+		if synced || ok && entry.Incarnation > ref.Incarnation {
+			return nil, fsm.Errorf(fsm.NotFound, "no hunt %s", ref.ID)
+		}
+		if err := c.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Documents returns the JSON document of a hunt in the list that it came with.
+type Documents func(controller.Hunt) ([]byte, error)
+
+// Hunts returns the catalog in order of id. The documents can total gigabytes,
+// so they are loaded one at a time.
+func (c *Catalog) Hunts(ctx context.Context, consistency engine.Consistency) ([]controller.Hunt, Documents, error) {
+	if consistency == engine.Stale {
+		c.meta.AwaitStartup(ctx)
+	} else if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, nil, err
+	}
+	st := c.meta.State()
+	return st.Hunts(), func(h controller.Hunt) ([]byte, error) { return c.cache.document(st, h) }, nil
+}
+
+// CreateHunt adds a hunt to the catalog. Each partition installs it on first
+// use. Repeating the call with the same document returns created false.
+func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (info *HuntInfo, created bool, err error) {
+	doc, stored, err := hunt.Prepare(document, nil)
+	if err != nil {
+		return nil, false, err
+	}
+	res, err := c.store(ctx, doc.ID, stored, func(hash [32]byte) controller.Command {
+		return &controller.CreateHunt{Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, State: doc.State}
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	return &HuntInfo{Hunt: *res.Hunt, Document: stored}, res.Created, nil
+}
+
+// PutHunt replaces a hunt's document if the hunt has version ifVersion.
+func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*HuntInfo, error) {
+	var previous *hunt.Document
+	if h, err := c.load(ctx, fsm.HuntRef{ID: id}); err == nil { // the controller reports a missing hunt
+		previous = h.Document
+	}
+	doc, stored, err := hunt.Prepare(document, previous)
+	if err != nil {
+		return nil, err
+	}
+	if doc.ID != id {
+		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", doc.ID)
+	}
+	if err := c.checkInstallable(doc); err != nil {
+		return nil, err
+	}
+	res, err := c.store(ctx, id, stored, func(hash [32]byte) controller.Command {
+		return &controller.PutHunt{Now: c.meta.Now(), Hunt: id, IfVersion: ifVersion, Hash: hash}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c.publish(ctx, &HuntInfo{Hunt: *res.Hunt, Document: stored})
+}
+
+// checkInstallable rejects a document that the partitions could not install,
+// which would block all submissions until it was replaced. It checks the local
+// replicas only, because all partitions install the same versions after first use.
+func (c *Catalog) checkInstallable(doc *hunt.Document) error {
+	entry, _ := c.meta.State().Hunt(doc.ID)
+	rules, err := doc.Rules(partition.Open)
+	if err != nil {
+		return err
+	}
+	for _, r := range c.engine.Replicas() {
+		r.View(func(m *partition.Machine) { err = m.Fits(doc.ID, entry.Incarnation, rules) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SetHuntState sets a hunt's state to draft, open, paused or closed.
+func (c *Catalog) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*HuntInfo, error) {
+	if _, ok := hunt.ParseState(state); !ok {
+		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
+	}
+	if _, err := c.load(ctx, fsm.HuntRef{ID: id}); err != nil {
+		return nil, err
+	}
+	res, err := c.meta.Propose(ctx, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
+	if err != nil {
+		return nil, err
+	}
+	doc, err := c.cache.document(c.meta.State(), *res.Hunt)
+	if err != nil { // the document has been replaced in the meantime
+		h, err := c.load(ctx, fsm.HuntRef{ID: id, Incarnation: res.Hunt.Incarnation})
+		if err != nil {
+			return nil, err
+		}
+		return c.publish(ctx, &HuntInfo{Hunt: h.Hunt, Document: h.JSON})
+	}
+	return c.publish(ctx, &HuntInfo{Hunt: *res.Hunt, Document: doc})
+}
+
+// publish waits until every partition has installed at least h's version; each
+// leader supplies the rules, in hooks.Prepare. It returns h even if a later
+// version exists, so that the caller cannot overwrite a version it has not read.
+func (c *Catalog) publish(ctx context.Context, h *HuntInfo) (*HuntInfo, error) {
+	err := c.engine.Broadcast(ctx, &partition.InstallHunt{Hunt: h.ID, Incarnation: h.Incarnation, Version: h.Version})
+	if unconfirmed(err) {
+		err = fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
+			"it completes in the background, and repeating the request waits for it")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+// DeleteHunt deletes a hunt and all of its teams.
+func (c *Catalog) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
+	h, err := c.load(ctx, fsm.HuntRef{ID: id})
+	if err != nil {
+		return err
+	}
+	// The incarnation keeps a retry from deleting a newer hunt with the same id.
+	res, err := c.meta.Propose(ctx, &controller.DeleteHunt{Now: c.meta.Now(), Hunt: id, Incarnation: h.Incarnation})
+	if err != nil || res.Hunt == nil { // nil: every partition has confirmed an earlier attempt
+		return err
+	}
+	err = c.engine.Broadcast(ctx, deleteCommand(*res.Hunt))
+	if unconfirmed(err) {
+		return fsm.Errorf(fsm.OutcomeUnknown, "the hunt is deleted, but not every partition confirmed the removal of its teams in time; "+
+			"it completes in the background")
+	}
+	return err
+}
+
+// unconfirmed reports whether a Broadcast failed for lack of a response.
+func unconfirmed(err error) bool {
+	k := fsm.KindOf(err)
+	return err != nil && (k == fsm.Unavailable || k == fsm.OutcomeUnknown || k == fsm.Overloaded)
+}
+
+// store uploads a document and proposes the command that refers to it by hash.
+//
+// The hash covers the deflated bytes, which differ between Go releases. To keep
+// a retry through another node idempotent, a rejected command is proposed again
+// with the hunt's current hash if that denotes the same document.
+func (c *Catalog) store(ctx context.Context, id fsm.HuntID, doc []byte, command func(hash [32]byte) controller.Command) (controller.Result, error) {
+	hash, err := c.upload(ctx, doc)
+	if err != nil {
+		return controller.Result{}, err
+	}
+	res, rejection := c.meta.Propose(ctx, command(hash))
+	if k := fsm.KindOf(rejection); rejection == nil || k != fsm.Conflict && k != fsm.PreconditionFailed || c.meta.ReadIndex(ctx) != nil {
+		return res, rejection
+	}
+	st := c.meta.State()
+	entry, _ := st.Hunt(id)
+	if current, err := c.cache.document(st, entry); err != nil || entry.Hash == hash || !bytes.Equal(current, doc) {
+		return res, rejection
+	}
+	return c.meta.Propose(ctx, command(entry.Hash))
+}
+
+// upload stores a document in the catalog, in idempotent chunks, and returns its hash.
+func (c *Catalog) upload(ctx context.Context, raw []byte) ([32]byte, error) {
+	stored, err := deflate(raw)
+	if err != nil {
+		return [32]byte{}, err
+	}
+	hash := sha256.Sum256(stored)
+	if _, ok := c.meta.State().Document(hash); ok {
+		return hash, nil
+	}
+	for off := 0; off < len(stored); off += controller.MaxChunk {
+		data := stored[off:min(off+controller.MaxChunk, len(stored))]
+		if _, err := c.meta.Propose(ctx, &controller.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data}); err != nil {
+			return hash, err
+		}
+	}
+	return hash, nil
+}

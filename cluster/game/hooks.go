@@ -1,0 +1,202 @@
+package game
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// hooks implements engine.Hooks: the part of the service that runs next to a replica.
+type hooks struct {
+	catalog *Catalog
+	log     *slog.Logger
+	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
+	// that concurrent requests do not each propose the same rules.
+	installing sync.Map
+}
+
+// Prepare installs the current version of the command's hunt, and matches a
+// submission's answer against that version.
+func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd partition.Command, p engine.Preparation) (partition.Command, error) {
+	var ref fsm.HuntRef
+	switch c := cmd.(type) {
+	case *partition.InstallHunt:
+		return k.prepareInstall(p.Lookup, fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, c.Version)
+	case *partition.Submit:
+		ref = fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}
+	case *partition.CreateTeam:
+		ref = fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}
+	case *partition.PatchTeam:
+		ref = fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}
+	case *partition.RotateToken:
+		ref = fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}
+	default:
+		return cmd, nil
+	}
+	h, err := k.catalog.load(p.Lookup, ref)
+	if err != nil {
+		return nil, err
+	}
+	if err := k.install(ctx, r, h); err != nil {
+		return nil, err
+	}
+	s, ok := cmd.(*partition.Submit)
+	if !ok {
+		return cmd, nil
+	}
+	matched := *s // an earlier attempt may still be queued
+	matched.Version = h.Version
+	matched.Match, matched.Digest, matched.Reply, _ = h.matcher.Match(s.Clue, s.Answer)
+	if s.At == 0 {
+		err = rejectRepeat(r, &matched, p.Barrier)
+	}
+	return &matched, err
+}
+
+// prepareInstall returns the command that installs the given version of a hunt or a later one.
+func (k *hooks) prepareInstall(ctx context.Context, ref fsm.HuntRef, version uint64) (partition.Command, error) {
+	for {
+		h, err := k.catalog.load(ctx, ref)
+		if err != nil {
+			return nil, err
+		}
+		if h.Version >= version {
+			return h.installCommand(), nil
+		}
+		if err := k.catalog.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// rejectRepeat stops a client that resends one answer under new keys from
+// exhausting its team's submissions; see Machine.CheckRepeat. The replica may
+// lag behind an earlier attempt with this key, so a rejection is confirmed
+// after a read barrier.
+func rejectRepeat(r engine.Replica, c *partition.Submit, barrier func() error) (err error) {
+	check := func(m *partition.Machine) { err = m.CheckRepeat(c) }
+	if r.View(check); err == nil {
+		return nil
+	}
+	if err := barrier(); err != nil {
+		return err
+	}
+	r.View(check)
+	return err
+}
+
+// install proposes a hunt's version unless the replica has it already.
+func (k *hooks) install(ctx context.Context, r engine.Replica, h *Hunt) error {
+	if installedVersion(r, h.Hunt) >= h.Version {
+		return nil
+	}
+	entry, _ := k.installing.LoadOrStore(r.ID(), make(chan struct{}, 1))
+	sem := entry.(chan struct{})
+	select {
+	case sem <- struct{}{}:
+		defer func() { <-sem }()
+	case <-ctx.Done():
+		return &fsm.Error{Kind: fsm.Unavailable, Msg: "the partition has not installed the hunt's current version yet; the request was not applied", After: time.Second}
+	}
+	if installedVersion(r, h.Hunt) >= h.Version {
+		return nil
+	}
+	res, err := r.Propose(ctx, h.installCommand())
+	if err == nil && res.Err != nil && res.Err.Kind != fsm.Stale { // Stale: a newer version is installed
+		return res.Err
+	}
+	return err
+}
+
+// installedVersion returns the replica's version of a hunt's incarnation, or 0.
+func installedVersion(r engine.Replica, h controller.Hunt) (version uint64) {
+	r.View(func(m *partition.Machine) {
+		if in, ok := m.Installed(h.ID); ok && in.Incarnation == h.Incarnation && !in.Deleted {
+			version = in.Version
+		}
+	})
+	return version
+}
+
+// Rules implements engine.Hooks.
+func (k *hooks) Rules(ref fsm.HuntRef) []byte {
+	st := k.catalog.meta.State()
+	entry, ok := st.Hunt(ref.ID)
+	if !ok || entry.Incarnation != ref.Incarnation {
+		return nil
+	}
+	h, err := k.catalog.cache.get(st, entry)
+	if err != nil {
+		return nil
+	}
+	return h.rules
+}
+
+// maintainTimeout bounds the work of Maintain for one partition or one deleted hunt.
+const maintainTimeout = 3 * time.Second
+
+// Maintain finishes interrupted changes. Each partition's leader brings its
+// hunts up to the catalog's version, and the controller's leader removes the
+// tombstone of a deleted hunt once every partition has applied the deletion.
+// Whatever fails is retried by the next call.
+func (k *hooks) Maintain(ctx context.Context) {
+	st := k.catalog.meta.State()
+	for _, r := range k.catalog.engine.Replicas() {
+		if r.Leads() {
+			k.reconcile(ctx, r, st)
+		}
+	}
+	if k.catalog.meta.Leads() {
+		for _, h := range st.Deleted() {
+			k.removeTombstone(ctx, h)
+		}
+	}
+}
+
+func (k *hooks) reconcile(ctx context.Context, r engine.Replica, st *controller.State) {
+	ctx, cancel := context.WithTimeout(ctx, maintainTimeout)
+	defer cancel()
+	for _, entry := range st.Hunts() {
+		if v := installedVersion(r, entry); v == 0 || v >= entry.Version {
+			continue
+		}
+		h, err := k.catalog.cache.get(st, entry)
+		if err == nil {
+			err = k.install(ctx, r, h)
+		}
+		if err != nil && !errors.Is(err, context.Canceled) {
+			k.log.Warn("failed to install a hunt's new version; will retry", "hunt", entry.ID, "partition", r.ID(), "err", err)
+		}
+	}
+	for _, entry := range st.Deleted() {
+		if installedVersion(r, entry) == 0 {
+			continue
+		}
+		res, err := r.Propose(ctx, deleteCommand(entry))
+		if err == nil && res.Err != nil {
+			err = res.Err
+		}
+		if err != nil {
+			k.log.Warn("failed to delete a hunt; will retry", "hunt", entry.ID, "partition", r.ID(), "err", err)
+		}
+	}
+}
+
+func (k *hooks) removeTombstone(ctx context.Context, h controller.Hunt) {
+	ctx, cancel := context.WithTimeout(ctx, maintainTimeout)
+	defer cancel()
+	if k.catalog.engine.Broadcast(ctx, deleteCommand(h)) == nil {
+		_, _ = k.catalog.meta.Propose(ctx, &controller.ForgetDeleted{Incarnation: h.Incarnation})
+	}
+}
+
+func deleteCommand(h controller.Hunt) partition.Command {
+	return &partition.DeleteHunt{Hunt: h.ID, Incarnation: h.Incarnation}
+}

@@ -1,0 +1,142 @@
+package game
+
+import (
+	"bytes"
+	"compress/flate"
+	"errors"
+	"fmt"
+	"io"
+
+	"golang.org/x/sync/singleflight"
+
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// Hunt is one version of a hunt: its catalog entry and its compiled document.
+// It is shared between requests and must not be modified.
+type Hunt struct {
+	controller.Hunt
+	JSON     []byte // the stored document, including its answers
+	Document *hunt.Document
+
+	matcher *hunt.Matcher
+	rules   []byte // encoded partition.Rules
+}
+
+// Ref identifies the hunt's incarnation.
+func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
+
+func (h *Hunt) installCommand() partition.Command {
+	return &partition.InstallHunt{Hunt: h.ID, Incarnation: h.Incarnation, Version: h.Version, Rules: h.rules}
+}
+
+// Limits of the hunt cache. The size counts JSON only; a compiled hunt takes a
+// few times as much memory. An evicted hunt is compiled again on its next use.
+const (
+	maxCachedHunts     = 256
+	maxCachedHuntBytes = 128 << 20
+)
+
+// huntCache holds the newest compiled version of recently used hunts. Every
+// submission needs one, and compiling takes milliseconds.
+type huntCache struct {
+	lru       *sizedLRU[fsm.Incarnation, *Hunt]
+	compiling singleflight.Group // after an edit, all players need the new version at once
+}
+
+func newHuntCache() *huntCache {
+	size := func(h *Hunt) int { return len(h.JSON) }
+	return &huntCache{lru: newSizedLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size)}
+}
+
+// get returns the compiled hunt for an entry of st.
+func (c *huntCache) get(st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	if h := c.cached(entry); h != nil {
+		return h, nil
+	}
+	v, err, _ := c.compiling.Do(fmt.Sprint(entry.Incarnation, " ", entry.Version), func() (any, error) {
+		if h := c.cached(entry); h != nil {
+			return h, nil
+		}
+		raw, err := c.document(st, entry)
+		if err != nil {
+			return nil, err
+		}
+		h, err := compile(entry, raw)
+		if err == nil {
+			c.put(h)
+		}
+		return h, err
+	})
+	if err != nil {
+		// Not %w: a stored document that fails to parse is this node's fault, not the client's.
+		return nil, fmt.Errorf("this node cannot read version %d of hunt %s: %v", entry.Version, entry.ID, err)
+	}
+	return v.(*Hunt), nil
+}
+
+func (c *huntCache) cached(entry controller.Hunt) *Hunt {
+	if h, ok := c.lru.get(entry.Incarnation); ok && h.Version == entry.Version {
+		return h
+	}
+	return nil
+}
+
+func (c *huntCache) put(h *Hunt) {
+	c.lru.put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version })
+}
+
+// document returns a hunt's JSON without compiling it.
+func (c *huntCache) document(st *controller.State, entry controller.Hunt) ([]byte, error) {
+	if h, ok := c.lru.get(entry.Incarnation); ok && h.Hash == entry.Hash {
+		return h.JSON, nil
+	}
+	stored, ok := st.Document(entry.Hash)
+	if !ok {
+		return nil, errors.New("the document is not in the catalog")
+	}
+	return inflate(stored)
+}
+
+func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
+	doc, err := hunt.ParseStored(raw)
+	if err != nil {
+		return nil, err
+	}
+	state, ok := hunt.ParseState(entry.State)
+	if !ok {
+		return nil, fmt.Errorf("unknown state %q", entry.State)
+	}
+	rules, err := doc.Rules(state)
+	if err != nil {
+		return nil, err
+	}
+	return &Hunt{Hunt: entry, JSON: raw, Document: doc, matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
+}
+
+// maxInflated is the size limit, in bytes, of a document that is read from the catalog.
+const maxInflated = 20 << 20
+
+func deflate(raw []byte) ([]byte, error) {
+	var out bytes.Buffer
+	w, err := flate.NewWriter(&out, flate.BestSpeed)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := w.Write(raw); err != nil {
+		return nil, err
+	}
+	err = w.Close()
+	return out.Bytes(), err
+}
+
+func inflate(stored []byte) ([]byte, error) {
+	raw, err := io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(stored)), maxInflated+1))
+	if err == nil && len(raw) > maxInflated {
+		err = fmt.Errorf("the document exceeds %d bytes", maxInflated)
+	}
+	return raw, err
+}

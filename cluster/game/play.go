@@ -1,0 +1,148 @@
+package game
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// Submission is an answer to be judged.
+type Submission struct {
+	Hunt       fsm.HuntRef
+	Team       fsm.TeamID
+	Generation uint32 // of the team's token; 0 for an organizer
+	Clue       fsm.ClueID
+	Answer     string
+	Key        string // idempotency key
+	Player     string
+	At         fsm.Time // set by imports; 0 means now
+	Class      admission.Class
+}
+
+// Submit judges and records an answer. It is recorded once per key, however
+// often and through whichever node it is retried.
+func (s *Service) Submit(ctx context.Context, in Submission) (*partition.Submission, error) {
+	if err := hunt.CheckAnswer(in.Answer); err != nil {
+		return nil, err
+	}
+	res, err := s.engine.Propose(ctx, engine.Key{Hunt: in.Hunt.ID, Team: in.Team}, in.Class, &partition.Submit{
+		Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation,
+		Clue: in.Clue, Answer: in.Answer, Key: in.Key, Player: in.Player, At: in.At,
+	})
+	return res.Submission, err
+}
+
+// CreateTeam creates a team. A retry with the same key returns that team, with created false.
+func (s *Service) CreateTeam(ctx context.Context, cmd *partition.CreateTeam) (team *partition.Team, created bool, err error) {
+	if err := hunt.CheckName(cmd.Name); err != nil {
+		return nil, false, err
+	}
+	res, err := s.engine.Propose(ctx, engine.Key{Hunt: cmd.Hunt, Team: cmd.Team}, admission.Player, cmd)
+	return res.Team, res.Created, err
+}
+
+// PatchTeam changes a team.
+func (s *Service) PatchTeam(ctx context.Context, cmd *partition.PatchTeam) (*partition.Team, error) {
+	if cmd.Name != nil {
+		if err := hunt.CheckName(*cmd.Name); err != nil {
+			return nil, err
+		}
+	}
+	res, err := s.engine.Propose(ctx, engine.Key{Hunt: cmd.Hunt, Team: cmd.Team}, admission.Operator, cmd)
+	return res.Team, err
+}
+
+// RotateToken revokes a team's tokens by advancing its generation. The command
+// needs a key, so that a retry after a lost response does not rotate again.
+func (s *Service) RotateToken(ctx context.Context, cmd *partition.RotateToken) (*partition.Team, error) {
+	res, err := s.engine.Propose(ctx, engine.Key{Hunt: cmd.Hunt, Team: cmd.Team}, admission.Operator, cmd)
+	return res.Team, err
+}
+
+// Team returns a team with its clues.
+func (s *Service) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*partition.Team, engine.Staleness, error) {
+	t, age, err := fetch(s.teamReader(ctx, h, team, c), teamQuery(h, team), partition.ReadTeam)
+	return &t, age, err
+}
+
+// maxTokenStaleness is the age up to which a replica's state may validate a team
+// token for a stale read. It equals the lease of stored tokens.
+const maxTokenStaleness = 5 * time.Second
+
+// CheckGeneration returns Unauthenticated if a team's token of the given
+// generation has been revoked.
+func (s *Service) CheckGeneration(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency) error {
+	query := generationQuery(h, team, generation)
+	if c == engine.Stale {
+		_, age, err := s.teamReader(ctx, h, team, c)(query)
+		if err == nil && time.Duration(age) < maxTokenStaleness || fsm.KindOf(err) == fsm.Overloaded {
+			return err
+		}
+	}
+	_, _, err := s.teamReader(ctx, h, team, engine.Default)(query)
+	return err
+}
+
+// Submissions returns up to limit of a team's submissions, newest first, with
+// numbers less than below. A below of 0 starts at the newest.
+func (s *Service) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency) ([]partition.Submission, engine.Staleness, error) {
+	return paginate(limit, func(last *partition.Submission, limit int) ([]partition.Submission, engine.Staleness, error) {
+		if last != nil {
+			below = last.Number
+		}
+		return fetch(s.teamReader(ctx, h, team, c), submissionsQuery(h, team, below, limit), partition.ReadSubmissions)
+	})
+}
+
+// teamReader returns a function that queries a team's partition.
+func (s *Service) teamReader(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) engine.ReadFunc {
+	return func(query []byte) ([]byte, engine.Staleness, error) {
+		resp, age, err := s.engine.Read(ctx, engine.Key{Hunt: h.ID, Team: team}, c, query)
+		if fsm.KindOf(err) == fsm.NotFound {
+			// Hunts are installed lazily, so the partition may report the hunt as
+			// missing although the caller has found it in the catalog.
+			err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, team)
+		}
+		return resp, age, err
+	}
+}
+
+// fetch runs a query and decodes its response.
+func fetch[T any](read engine.ReadFunc, query []byte, decode func(*wire.Reader) T) (value T, age engine.Staleness, err error) {
+	resp, age, err := read(query)
+	if err != nil {
+		return value, 0, err
+	}
+	r := wire.NewReader(resp)
+	value = decode(r)
+	return value, age, r.Done()
+}
+
+// paginate collects up to limit rows. next returns the rows after last, which is
+// nil at first. The page size is halved whenever a response is too large.
+func paginate[T any](limit int, next func(last *T, limit int) ([]T, engine.Staleness, error)) (all []T, oldest engine.Staleness, err error) {
+	var last *T
+	for step := min(limit, MaxPage); len(all) < limit; {
+		n := min(step, limit-len(all))
+		rows, age, err := next(last, n)
+		if fsm.KindOf(err) == fsm.TooLarge && n > 1 {
+			step = n / 2
+			continue
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		all, oldest = append(all, rows...), max(oldest, age)
+		if len(rows) < n {
+			break
+		}
+		last = &rows[n-1]
+	}
+	return all, oldest, nil
+}

@@ -1,0 +1,167 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// MaxPage is the largest number of rows that a partition returns for one query.
+const MaxPage = 1001
+
+// A query is encoded as
+//
+//	u8       kind
+//	string   hunt
+//	uvarint  incarnation
+//	...      arguments
+//
+// Each kind has an encoder and an evaluator, which stand next to each other below.
+type queryKind uint8
+
+const (
+	queryTeam queryKind = iota
+	queryGeneration
+	queryTeams
+	querySubmissions
+	queryBoard
+	queryBetter
+	queryStats
+)
+
+// An evaluator reads a query's arguments from r and writes the response to w.
+// Malformed arguments read as zero values; Query then discards the response.
+type evaluator func(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error
+
+var evaluators = map[queryKind]evaluator{
+	queryTeam:        evalTeam,
+	queryGeneration:  evalGeneration,
+	queryTeams:       evalTeams,
+	querySubmissions: evalSubmissions,
+	queryBoard:       evalBoard,
+	queryBetter:      evalBetter,
+	queryStats:       evalStats,
+}
+
+func newQuery(kind queryKind, h fsm.HuntRef) *wire.Writer {
+	w := &wire.Writer{}
+	w.U8(uint8(kind))
+	w.String(string(h.ID))
+	w.Uvarint(uint64(h.Incarnation))
+	return w
+}
+
+// Query implements engine.Hooks. It returns NotFound for a deleted incarnation:
+// the caller's catalog is behind, and an empty leaderboard would be wrong.
+func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
+	r := wire.NewReader(query)
+	kind := queryKind(r.U8())
+	h := fsm.HuntRef{ID: fsm.HuntID(r.String(fsm.MaxID)), Incarnation: fsm.Incarnation(r.Uvarint())}
+	eval := evaluators[kind]
+	if eval == nil {
+		return nil, fsm.Errorf(fsm.Invalid, "unknown query kind %d: this node may be older than its caller", kind)
+	}
+	if in, ok := m.Installed(h.ID); ok && (in.Incarnation > h.Incarnation || in.Deleted && in.Incarnation == h.Incarnation) {
+		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", h.ID)
+	}
+	var w wire.Writer
+	err := eval(m, h, r, &w)
+	if malformed := r.Done(); malformed != nil {
+		return nil, malformed
+	}
+	return w.B, err
+}
+
+func readTeamID(r *wire.Reader) fsm.TeamID { return fsm.TeamID(r.String(fsm.MaxID)) }
+
+func teamQuery(h fsm.HuntRef, team fsm.TeamID) []byte {
+	w := newQuery(queryTeam, h)
+	w.String(string(team))
+	return w.B
+}
+
+func evalTeam(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	t, err := m.Team(h.ID, h.Incarnation, readTeamID(r))
+	if err == nil {
+		partition.AppendTeam(w, t)
+	}
+	return err
+}
+
+func generationQuery(h fsm.HuntRef, team fsm.TeamID, generation uint32) []byte {
+	w := newQuery(queryGeneration, h)
+	w.String(string(team))
+	w.Uvarint(uint64(generation))
+	return w.B
+}
+
+func evalGeneration(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, _ *wire.Writer) error {
+	return m.CheckGeneration(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(1<<31)))
+}
+
+func teamsQuery(h fsm.HuntRef, after fsm.TeamID, limit int) []byte {
+	w := newQuery(queryTeams, h)
+	w.String(string(after))
+	w.Uvarint(uint64(limit))
+	return w.B
+}
+
+func evalTeams(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	partition.AppendTeams(w, m.Teams(h.ID, h.Incarnation, readTeamID(r), r.Int(MaxPage)))
+	return nil
+}
+
+func submissionsQuery(h fsm.HuntRef, team fsm.TeamID, below uint32, limit int) []byte {
+	w := newQuery(querySubmissions, h)
+	w.String(string(team))
+	w.Uvarint(uint64(below))
+	w.Uvarint(uint64(limit))
+	return w.B
+}
+
+func evalSubmissions(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	list, err := m.Submissions(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(1<<31)), r.Int(MaxPage))
+	partition.AppendSubmissions(w, list)
+	return err
+}
+
+func boardQuery(h fsm.HuntRef, division string, after *partition.Place, limit int) []byte {
+	w := newQuery(queryBoard, h)
+	w.String(division)
+	w.Uvarint(uint64(limit))
+	w.Bool(after != nil)
+	if after != nil {
+		partition.AppendPlace(w, after)
+	}
+	return w.B
+}
+
+func evalBoard(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	division, limit := r.String(fsm.MaxID), r.Int(MaxPage)
+	var after *partition.Place
+	if r.Bool() {
+		after = new(partition.ReadPlace(r))
+	}
+	page := m.Board(h.ID, h.Incarnation, division, after, limit)
+	partition.AppendPage(w, &page)
+	return nil
+}
+
+func betterQuery(h fsm.HuntRef, place partition.Place) []byte {
+	w := newQuery(queryBetter, h)
+	partition.AppendPlace(w, &place)
+	return w.B
+}
+
+func evalBetter(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	w.Uvarint(uint64(m.Better(h.ID, h.Incarnation, partition.ReadPlace(r))))
+	return nil
+}
+
+func statsQuery(h fsm.HuntRef) []byte { return newQuery(queryStats, h).B }
+
+func evalStats(m *partition.Machine, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
+	stats := m.Stats(h.ID, h.Incarnation)
+	partition.AppendStats(w, &stats)
+	return nil
+}

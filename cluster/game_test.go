@@ -1,0 +1,133 @@
+package cluster
+
+import (
+	"bytes"
+	"compress/flate"
+	"context"
+	"crypto/sha256"
+	"log/slog"
+	"testing"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/game"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// The tests of this package use the game as their workload. This file pairs
+// each node with a game service and lets tests call it through the node.
+
+type (
+	Consistency = engine.Consistency
+	Staleness   = engine.Staleness
+	HuntRef     = fsm.HuntRef
+	HuntInfo    = game.HuntInfo
+	Submission  = game.Submission
+	BoardQuery  = game.BoardQuery
+	BoardPage   = game.BoardPage
+)
+
+const (
+	Default = engine.Default
+	Strong  = engine.Strong
+	Stale   = engine.Stale
+	maxPage = game.MaxPage
+)
+
+// gameHooks keeps the service reachable from its node.
+type gameHooks struct {
+	engine.Hooks
+	service *game.Service
+}
+
+// attachGame is a Config.Attach.
+func attachGame(e engine.Engine) engine.Hooks {
+	s := game.New(e, slog.New(slog.DiscardHandler))
+	return gameHooks{s.Hooks(), s}
+}
+
+func (n *Node) game() *game.Service { return n.hooks.(gameHooks).service }
+
+// upload stores a small document in the catalog, deflated at the given level, and returns its hash.
+func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
+	t.Helper()
+	var deflated bytes.Buffer
+	w, _ := flate.NewWriter(&deflated, level)
+	w.Write(document)
+	w.Close()
+	hash := sha256.Sum256(deflated.Bytes())
+	chunk := &controller.PutChunk{Hash: hash, Total: deflated.Len(), Data: deflated.Bytes()}
+	if _, err := n.control.propose(t.Context(), chunk); err != nil {
+		t.Fatal(err)
+	}
+	return hash
+}
+
+func (n *Node) CheckTeam(ctx context.Context, p *Principal, c Consistency) error {
+	return n.game().CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
+}
+
+func (n *Node) Submit(ctx context.Context, in Submission) (*partition.Submission, error) {
+	return n.game().Submit(ctx, in)
+}
+
+func (n *Node) CreateTeam(ctx context.Context, cmd *partition.CreateTeam) (team *partition.Team, created bool, err error) {
+	return n.game().CreateTeam(ctx, cmd)
+}
+
+func (n *Node) PatchTeam(ctx context.Context, cmd *partition.PatchTeam) (*partition.Team, error) {
+	return n.game().PatchTeam(ctx, cmd)
+}
+
+func (n *Node) RotateToken(ctx context.Context, cmd *partition.RotateToken) (*partition.Team, error) {
+	return n.game().RotateToken(ctx, cmd)
+}
+
+func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*partition.Team, Staleness, error) {
+	return n.game().Team(ctx, h, team, c)
+}
+
+func (n *Node) Submissions(ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency) ([]partition.Submission, Staleness, error) {
+	return n.game().Submissions(ctx, h, team, below, limit, c)
+}
+
+func (n *Node) Rank(ctx context.Context, h HuntRef, place partition.Place, c Consistency) (int, Staleness, error) {
+	return n.game().Rank(ctx, h, place, c)
+}
+
+func (n *Node) Teams(ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency) ([]partition.Team, Staleness, error) {
+	return n.game().Teams(ctx, h, after, limit, c)
+}
+
+func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, Staleness, error) {
+	return n.game().Board(ctx, h, q)
+}
+
+func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*partition.Stats, Staleness, error) {
+	return n.game().Stats(ctx, ref, c)
+}
+
+func (n *Node) Hunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
+	return n.game().Hunt(ctx, id)
+}
+
+func (n *Node) FreshHunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
+	return n.game().FreshHunt(ctx, id)
+}
+
+func (n *Node) CreateHunt(ctx context.Context, document []byte) (info *HuntInfo, created bool, err error) {
+	return n.game().CreateHunt(ctx, document)
+}
+
+func (n *Node) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*HuntInfo, error) {
+	return n.game().PutHunt(ctx, id, ifVersion, document)
+}
+
+func (n *Node) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*HuntInfo, error) {
+	return n.game().SetHuntState(ctx, id, state, reason)
+}
+
+func (n *Node) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
+	return n.game().DeleteHunt(ctx, id)
+}
