@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -17,12 +18,12 @@ import (
 // would vote twice under one name. Whoever answers as this node at the address that it had
 // last is another process, for this one does not answer yet.
 func (n *Node) alone() error {
-	was, known := n.book.resolve(n.id.Node)
+	was, known := n.book.Resolve(n.id.Node)
 	if !known || was == n.conf.Advertise {
 		return nil
 	}
 	defer n.link.Drop(n.id.Node) // an address of before may still lead here
-	if n.hello(n.id.Node) != nil {
+	if n.router.Ping(n.ctx, n.id.Node) != nil {
 		return nil
 	}
 	return fmt.Errorf("node %s runs already, at %s, and this data directory is a copy of its own: stop it first, and never start it again; "+
@@ -40,7 +41,7 @@ func (n *Node) alone() error {
 func (n *Node) announce() bool {
 	var since time.Time // when they began to refuse
 	for attempt := 0; ; attempt++ {
-		n.keepMembers(n.control.state()) // the others' appends may know addresses that the book has lost
+		n.keepMembers(n.meta.State()) // the others' appends may know addresses that the book has lost
 		err := n.tellLeader()
 		if err != nil && !refusal(err) && n.discovery.failedWith(transport.ErrUnlisted) {
 			err = fsm.Errorf(fsm.NotFound, "node %s is not in the cluster's member list", n.id.Node)
@@ -61,7 +62,7 @@ func (n *Node) announce() bool {
 		if attempt > 0 { // the first one is early where the cluster is being founded, or has just begun
 			n.log.Warn("telling the cluster this node's addresses failed, trying again", "err", err)
 		}
-		if !pause(n.ctx, 4+attempt) {
+		if !rpc.Backoff(n.ctx, 4+attempt) {
 			return false
 		}
 	}
@@ -82,14 +83,14 @@ func (n *Node) lookAround(hints ...string) error {
 	for i, addr := range addrs {
 		all.Go(func() {
 			id := n.whoIsAt(addr)
-			if id == "" || id == n.id.Node || n.book.current().Left[id] {
+			if id == "" || id == n.id.Node || n.book.List().Left[id] {
 				return
 			}
-			if i < len(n.conf.Join) && !n.book.member(id) {
+			if i < len(n.conf.Join) && !n.book.Allows(id) {
 				errs[i] = n.refreshAt(id, addr)
 			}
-			was, _ := n.book.resolve(id)
-			if was == addr || !n.book.member(id) {
+			was, _ := n.book.Resolve(id)
+			if was == addr || !n.book.Allows(id) {
 				return
 			}
 			if n.whoIsAt(was) != id { // else the other is a name for several
@@ -101,7 +102,7 @@ func (n *Node) lookAround(hints ...string) error {
 	moved := map[fsm.NodeID]string{}
 	for i, m := range moves {
 		// Asking takes seconds, and it may have told everybody meanwhile.
-		if now, _ := n.book.resolve(m.id); m.id != "" && now == m.was {
+		if now, _ := n.book.Resolve(m.id); m.id != "" && now == m.was {
 			moved[m.id] = addrs[i]
 		}
 	}
@@ -135,24 +136,21 @@ func refusal(err error) bool {
 // tellLeader announces this node to whoever leads the controller as far as is
 // known here.
 func (n *Node) tellLeader() error {
-	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, rpc.AttemptTimeout)
 	defer cancel()
-	_, _, err := n.control.commit(ctx, &controller.AddMember{Now: n.now(), Member: n.self()})
+	_, _, err := n.meta.Commit(ctx, &controller.AddMember{Now: n.clock.Time(), Member: n.self()})
 	return err
 }
 
 // tellAll announces this node to each of the others: of two who believe to lead
 // both are asked. It reports whether one took it.
 func (n *Node) tellAll() bool {
-	entry := controller.Encode(&controller.AddMember{Now: n.now(), Member: n.self()})
-	for _, id := range n.book.nodes(n.id.Node) {
-		ctx, cancel := context.WithTimeout(n.ctx, helloTimeout)
-		body, err := n.link.Call(ctx, id, kindControl, controllerGroup, entry)
+	cmd := &controller.AddMember{Now: n.clock.Time(), Member: n.self()}
+	for _, id := range n.book.Peers(n.id.Node) {
+		ctx, cancel := context.WithTimeout(n.ctx, rpc.PingTimeout)
+		err := n.meta.ProposeTo(ctx, id, cmd)
 		cancel()
-		if err != nil {
-			continue // it does not lead, or is not there
-		}
-		if _, res, err := readCommitted(body); err == nil && res.Err == nil {
+		if err == nil {
 			return true
 		}
 	}
@@ -169,7 +167,7 @@ var errForgotten = errors.New("the cluster does not know this node any more: it 
 // that the log does not know joins again if whoever started it gave it a token:
 // its certificate alone does not let it in, for a node that was removed has one too.
 func (n *Node) unwanted(refused error) bool {
-	if n.id.Founding || n.ctx.Err() != nil {
+	if n.id.Bootstrapping || n.ctx.Err() != nil {
 		return false
 	}
 	if fsm.KindOf(refused) != fsm.NotFound {
@@ -202,8 +200,8 @@ func (n *Node) rejoin() error {
 	}
 	n.log.Warn("no member knows this node: it joins again")
 	addresses := n.conf.Join
-	for _, id := range n.book.nodes(n.id.Node) {
-		if a, ok := n.book.resolve(id); ok {
+	for _, id := range n.book.Peers(n.id.Node) {
+		if a, ok := n.book.Resolve(id); ok {
 			addresses = append(addresses[:len(addresses):len(addresses)], a)
 		}
 	}
@@ -223,7 +221,7 @@ func (n *Node) rejoin() error {
 			continue
 		}
 		n.setMembers(resp.Members, true)
-		n.succeeded(as, "")
+		n.meta.Supersede(as, "")
 		return nil
 	}
 	return err

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/identity"
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -29,9 +31,9 @@ func (s *sim) another(via int) int {
 // node. Rejecting its certificate as unlisted counts as NotFound.
 func (s *sim) refusedNow(i int) error {
 	n := s.nodes[i].node
-	ctx, cancel := context.WithTimeout(s.t.Context(), attemptTimeout)
+	ctx, cancel := context.WithTimeout(s.t.Context(), rpc.AttemptTimeout)
 	defer cancel()
-	_, _, err := n.control.commit(ctx, &controller.AddMember{Now: n.now(), Member: n.self()})
+	_, _, err := n.meta.Commit(ctx, &controller.AddMember{Now: n.clock.Time(), Member: n.self()})
 	if err != nil && n.discovery.failedWith(transport.ErrUnlisted) {
 		return fsm.Errorf(fsm.NotFound, "%v", transport.ErrUnlisted)
 	}
@@ -53,13 +55,13 @@ func TestAnnounceToThePast(t *testing.T) {
 		}
 		s.start(2)
 		late := s.another(2)
-		s.until("it is a member", func() bool { return s.nodes[late].node.caughtUp.Load() })
+		s.until("it is a member", func() bool { return s.nodes[late].node.meta.Synced() })
 		s.crash(late)
 		s.crash(2)
 		s.start(0)
 		s.start(1)
 		s.until("the old majority decides", func() bool {
-			return s.nodes[0].node.control.group.Leads() || s.nodes[1].node.control.group.Leads()
+			return s.nodes[0].node.meta.Raft().Leads() || s.nodes[1].node.meta.Raft().Leads()
 		})
 		s.start(late)
 		time.Sleep(strangerFor - 10*time.Second)
@@ -71,14 +73,14 @@ func TestAnnounceToThePast(t *testing.T) {
 		s.net.cutFrom("n2", true)
 		s.start(2)
 		time.Sleep(2 * strangerFor)
-		if !s.nodes[0].node.control.group.Leads() && !s.nodes[1].node.control.group.Leads() {
+		if !s.nodes[0].node.meta.Raft().Leads() && !s.nodes[1].node.meta.Raft().Leads() {
 			t.Fatal("the old majority has no leader: this test shows nothing")
 		}
 		s.net.cutFrom("n2", false)
 		s.until("everybody follows the heir", func() bool {
 			s.again()
 			for _, sn := range s.nodes {
-				if sn.node.id.Incarnation <= skip || !sn.node.caughtUp.Load() {
+				if sn.node.id.Incarnation <= skip || !sn.node.meta.Synced() {
 					return false
 				}
 			}
@@ -123,7 +125,7 @@ func testLostJoin(t *testing.T, token bool) {
 	time.Sleep(5 * time.Second)
 	s.crash(2) // its copy lacks what follows
 	late := s.another(0)
-	s.until("it is a member", func() bool { return s.nodes[late].node.caughtUp.Load() })
+	s.until("it is a member", func() bool { return s.nodes[late].node.meta.Synced() })
 	id, old := s.nodes[late].node.ID(), s.nodes[late].node.id.Incarnation
 	for _, i := range []int{0, 1, late} {
 		s.crash(i)
@@ -132,7 +134,7 @@ func testLostJoin(t *testing.T, token bool) {
 		t.Fatal(err)
 	}
 	s.start(2)
-	if _, ok := s.nodes[2].node.control.state().Member(id); ok {
+	if _, ok := s.nodes[2].node.meta.State().Member(id); ok {
 		t.Fatal("the heir knows the node: this test shows nothing")
 	}
 	var ended atomic.Pointer[error]
@@ -149,8 +151,8 @@ func testLostJoin(t *testing.T, token bool) {
 	s.until("it is a member again", func() bool {
 		s.again()
 		n := s.nodes[late].node
-		_, known := s.nodes[2].node.control.state().Member(id)
-		return known && n.ID() == id && n.id.Incarnation > max(old, skip) && n.caughtUp.Load()
+		_, known := s.nodes[2].node.meta.State().Member(id)
+		return known && n.ID() == id && n.id.Incarnation > max(old, skip) && n.meta.Synced()
 	})
 	if err := ended.Load(); err != nil {
 		t.Errorf("it ended: %v", *err)
@@ -160,7 +162,7 @@ func testLostJoin(t *testing.T, token bool) {
 	}
 	s.until("all follow the heir", func() bool {
 		s.again()
-		return s.nodes[0].node.caughtUp.Load() && s.nodes[1].node.caughtUp.Load() && s.nodes[0].node.id.Incarnation > skip && s.nodes[1].node.id.Incarnation > skip
+		return s.nodes[0].node.meta.Synced() && s.nodes[1].node.meta.Synced() && s.nodes[0].node.id.Incarnation > skip && s.nodes[1].node.id.Incarnation > skip
 	})
 	s.whole(3)
 	s.remembered(h, 12)
@@ -179,15 +181,15 @@ func TestKeepName(t *testing.T) {
 		{[2]string{"n2", "x"}, [2]string{"", "y"}, [2]string{"n2", "y"}},
 		{[2]string{"", ""}, [2]string{"", ""}, [2]string{hostName(), ""}}, // it ran before names were kept
 	} {
-		id := &identity{Cluster: "c", Node: "n", Name: tt.had[0], Zone: tt.had[1]}
-		if err := id.save(dir); err != nil {
+		id := &identity.Identity{Cluster: "c", Node: "n", Name: tt.had[0], Zone: tt.had[1]}
+		if err := id.Save(dir); err != nil {
 			t.Fatal(err)
 		}
 		n := &Node{conf: Config{Dir: dir, Name: tt.asked[0], Zone: tt.asked[1]}}
 		if err := n.keepName(id); err != nil {
 			t.Fatal(err)
 		}
-		kept, err := readIdentity(dir)
+		kept, err := identity.Load(dir)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/identity"
+	"cairn/cluster/meta"
 	"cairn/fsm"
 )
 
@@ -49,7 +51,7 @@ func TestHeirIsLost(t *testing.T) {
 		s.until("everybody follows the second heir", func() bool {
 			s.again()
 			for i := range heir {
-				if n := s.nodes[i].node; n.id.Incarnation <= highest || !n.caughtUp.Load() {
+				if n := s.nodes[i].node; n.id.Incarnation <= highest || !n.meta.Synced() {
 					return false
 				}
 			}
@@ -110,7 +112,7 @@ func (s *sim) halfFollowed(heir int) (highest uint64) {
 	return highest
 }
 
-func asidePath(sn *simNode) string { return filepath.Join(sn.data, "snapshots", asideName) }
+func asidePath(sn *simNode) string { return filepath.Join(sn.data, "snapshots", meta.SavedName) }
 
 // hasController reports whether a stopped node has a controller's state of its own.
 func (s *sim) hasController(i int) bool {
@@ -130,9 +132,9 @@ func (s *sim) hasController(i int) bool {
 // TestAsideThroughCrashes: a node stops at each step of giving its copy up for the
 // heir's: a recovery from it finds one that is whole, and can itself be cut off.
 func TestAsideThroughCrashes(t *testing.T) {
-	for name, stop := range map[string]func(id *identity){
-		"before it has a new name": func(id *identity) { id.Renew = id.Incarnation + 1<<21 },
-		"while the copy goes":      func(id *identity) { id.Renewing, id.Incarnation = true, id.Incarnation+1<<21 },
+	for name, stop := range map[string]func(id *identity.Identity){
+		"before it has a new name": func(id *identity.Identity) { id.Renew = id.Incarnation + 1<<21 },
+		"while the copy goes":      func(id *identity.Identity) { id.Renewing, id.Incarnation = true, id.Incarnation+1<<21 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -148,14 +150,14 @@ func TestAsideThroughCrashes(t *testing.T) {
 					if err != nil {
 						return err
 					}
-					if err := putAside(sn.dir, own.conf); err != nil {
+					if err := meta.SaveCopy(sn.dir, own.conf.Replica); err != nil {
 						return err
 					}
 					stop(own.id)
 					if own.id.Renewing {
 						err = sn.dir.DropSnapshots("controller")
 					}
-					return errors.Join(err, own.id.save(sn.dir))
+					return errors.Join(err, own.id.Save(sn.dir))
 				})
 				if err != nil {
 					t.Fatal(err)
@@ -171,7 +173,7 @@ func TestAsideThroughCrashes(t *testing.T) {
 						err = sn.dir.DropController()
 						cut.id.Renewing = false
 					}
-					return errors.Join(err, cut.id.save(sn.dir))
+					return errors.Join(err, cut.id.Save(sn.dir))
 				})
 				if err != nil {
 					t.Fatal(err)
@@ -183,7 +185,7 @@ func TestAsideThroughCrashes(t *testing.T) {
 				s.start(1)
 				s.until("both follow the new history", func() bool {
 					s.again()
-					return s.nodes[0].node.caughtUp.Load() && s.nodes[1].node.id.Incarnation > skip && s.nodes[1].node.caughtUp.Load()
+					return s.nodes[0].node.meta.Synced() && s.nodes[1].node.id.Incarnation > skip && s.nodes[1].node.meta.Synced()
 				})
 				s.remembered(h, 4)
 			})

@@ -100,8 +100,8 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 func waitEven(b *testing.B, nodes []*Node) {
 	b.Helper()
 	for start := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		even := len(nodes[0].control.state().Partitions()) > 0
-		for _, row := range nodes[0].control.state().Partitions() {
+		even := len(nodes[0].meta.State().Partitions()) > 0
+		for _, row := range nodes[0].meta.State().Partitions() {
 			for _, n := range nodes {
 				if n.id.Node == row.Preferred {
 					r := n.replicas.get(row.ID)

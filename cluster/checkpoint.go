@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -69,7 +70,7 @@ func (c *Comparison) different() (nodes []fsm.NodeID) {
 // is no such partition; then nothing was done. What fails of one partition is in
 // its Comparison.
 func (n *Node) Checkpoint(ctx context.Context, ids []fsm.PartitionID) ([]Comparison, error) {
-	st, err := n.table(ctx)
+	st, err := n.meta.Table(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -157,12 +158,12 @@ func (n *Node) mark(ctx context.Context, p fsm.PartitionID) (out mark, err error
 		defer cancel()
 	}
 	take := func(raw []byte) error { return json.Unmarshal(raw, &out) }
-	err = n.router.toPartition(ctx, p, call{
-		kind: kindCheckpoint,
-		local: func(ctx context.Context) error {
+	err = n.router.Route(ctx, rpc.GroupOf(p), rpc.Call{
+		Method: rpc.IDCheckpoint,
+		Local: func(ctx context.Context) error {
 			r := n.serving(p)
 			if r == nil {
-				return &fsm.Error{Kind: fsm.NotLeader}
+				return fsm.NotLeaderError("")
 			}
 			raw, err := r.serveCheckpoint(ctx)
 			if err != nil {
@@ -170,9 +171,9 @@ func (n *Node) mark(ctx context.Context, p fsm.PartitionID) (out mark, err error
 			}
 			return take(raw)
 		},
-		decode: take,
+		Decode: take,
 	})
-	return out, readError(err)
+	return out, rpc.ReadError(err)
 }
 
 // serveCheckpoint proposes a checkpoint as the leader.
@@ -213,9 +214,9 @@ func (n *Node) hashOf(ctx context.Context, p fsm.PartitionID, member fsm.Replica
 			copy(hash[:], r.Bytes(len(hash)))
 			return r.Done()
 		}
-		err := n.router.try(ctx, groupOf(p), member.Node, call{
-			kind: kindStateHash, body: w.B, decode: take,
-			local: func(ctx context.Context) error {
+		err := n.router.Try(ctx, rpc.GroupOf(p), member.Node, rpc.Call{
+			Method: rpc.IDStateHash, Body: w.B, Decode: take,
+			Local: func(ctx context.Context) error {
 				raw, err := n.serveStateHash(ctx, p, w.B)
 				if err != nil {
 					return err
@@ -232,14 +233,14 @@ func (n *Node) hashOf(ctx context.Context, p fsm.PartitionID, member fsm.Replica
 		case err == nil:
 			out.Missing, silent = "it has not applied and hashed the entry in time", time.Time{}
 		default:
-			if out.Missing = err.Error(); unresponsive(err) {
+			if out.Missing = err.Error(); rpc.Unresponsive(err) {
 				out.Missing = "it does not answer"
 			}
 			if silent.IsZero() {
 				silent = time.Now()
 			}
 		}
-		if !silent.IsZero() && time.Since(silent) >= unreachableFor || !pause(ctx, attempt) {
+		if !silent.IsZero() && time.Since(silent) >= unreachableFor || !rpc.Backoff(ctx, attempt) {
 			return out
 		}
 	}

@@ -134,7 +134,7 @@ func TestTamperedReplicaIsFound(t *testing.T) {
 		defer s.close()
 		h := s.create(4)
 		s.played(h, 4)
-		p := s.live(0).control.state().PartitionOf(fsm.SlotOf(h.ID, team(0)))
+		p := s.live(0).meta.State().PartitionOf(fsm.SlotOf(h.ID, team(0)))
 		lead, _ := s.leading(p)
 		for round, i := range []int{(lead + 1) % 3, lead} {
 			if round > 0 { // the copy that was changed by the last round goes on from its log

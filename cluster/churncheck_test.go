@@ -14,7 +14,7 @@ import (
 func (c *churn) observe(ctx context.Context) {
 	for ctx.Err() == nil {
 		for _, i := range c.running() {
-			if n := c.nodeAt(i); n != nil && n.control != nil {
+			if n := c.nodeAt(i); n != nil {
 				c.inspect(n)
 			}
 		}
@@ -27,8 +27,8 @@ func (c *churn) inspect(n *Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// One leader in a term. The state is read between two looks at the term.
-	term := n.control.group.Term()
-	if n.control.group.Leads() && n.control.group.Term() == term {
+	term := n.meta.Raft().Term()
+	if n.meta.Raft().Leads() && n.meta.Raft().Term() == term {
 		c.leads("controller", term, n.ID())
 	}
 	for _, r := range n.replicas.all() {
@@ -39,7 +39,7 @@ func (c *churn) inspect(n *Node) {
 	}
 	// The table only moves on. A node that restarts begins with what its log and
 	// snapshot have, so what is compared is of one life.
-	st := n.control.state()
+	st := n.meta.State()
 	if v := st.TableVersion(); v < c.tables[n] {
 		c.t.Errorf("%s: the table went from version %d back to %d", n.conf.Name, c.tables[n], v)
 	}

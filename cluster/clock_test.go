@@ -11,41 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/clock"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
-
-func TestClock(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var ahead time.Duration
-		begin := time.Now()
-		c := newClock(func() time.Time { return time.Now().Add(ahead) })
-		// off is how far the clock is ahead of the time that runs on.
-		off := func() time.Duration { return c.Now().Sub(begin.Round(0)) - time.Since(begin) }
-		for _, step := range []struct {
-			wait, ahead, off time.Duration // after wait the wall clock is set to ahead
-		}{
-			{0, 0, 0},
-			{time.Hour, maxClockSkew, maxClockSkew}, // corrected by and by
-			{time.Hour, time.Hour, maxClockSkew},    // a jump,
-			{jumpFor - 1, time.Hour, maxClockSkew},
-			{1, time.Hour, time.Hour}, // that lasts
-			{time.Second, -time.Hour, time.Hour},
-			{time.Second, time.Hour, time.Hour},     // one that does not
-			{jumpFor, -time.Hour, time.Hour},        // and another
-			{jumpFor - 1, 2 * time.Hour, time.Hour}, // while that one lasts, another
-			{1, 2 * time.Hour, time.Hour},
-			{jumpFor, 2 * time.Hour, 2 * time.Hour},
-		} {
-			time.Sleep(step.wait)
-			ahead = step.ahead
-			if got := off(); got != step.off {
-				t.Errorf("%v later, with the wall clock at %v: at %v, want %v", step.wait, step.ahead, got, step.off)
-			}
-		}
-	})
-}
 
 // TestClockEndsNoHunt: a hunt that has half an hour to go is not over because the clock of a
 // partition's leader, or of the controller's, is an hour ahead, for a second or for good.
@@ -55,9 +26,9 @@ func TestClockEndsNoHunt(t *testing.T) {
 		of    uint32 // group whose leader's clock it is
 		lasts time.Duration
 	}{
-		{"partition, for a second", groupOf(0), time.Second},
-		{"partition", groupOf(0), time.Hour},
-		{"controller", controllerGroup, time.Hour},
+		{"partition, for a second", rpc.GroupOf(0), time.Second},
+		{"partition", rpc.GroupOf(0), time.Hour},
+		{"controller", rpc.ControllerGroup, time.Hour},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { wrongClock(t, tt.of, tt.lasts) })
@@ -98,7 +69,7 @@ func wrongClock(t *testing.T, of uint32, lasts time.Duration) {
 		if k := fsm.KindOf(err); err != nil && k != fsm.Unavailable && k != fsm.OutcomeUnknown {
 			t.Fatalf("after %v: %v", time.Since(begin), err)
 		}
-		if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*maxClockSkew {
+		if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*clock.MaxSkew {
 			t.Errorf("after %v a submission is dated %v off", time.Since(begin), off)
 		}
 		time.Sleep(time.Second)
@@ -122,13 +93,13 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 	w := newFaultWorld(t, 3, 1, 1, DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
 	defer w.close()
 	time.Sleep(20 * time.Second)
-	w.nodes[w.sim.leads(controllerGroup)].skew.Store(int64(leader))
+	w.nodes[w.sim.leads(rpc.ControllerGroup)].skew.Store(int64(leader))
 	time.Sleep(30 * time.Second)
 	for _, n := range w.nodes {
 		n.skew.Store(0)
 	}
 	time.Sleep(30 * time.Second)
-	lead := w.sim.leads(controllerGroup)
+	lead := w.sim.leads(rpc.ControllerGroup)
 	cut, other := (lead+1)%3, (lead+2)%3
 	w.nodes[cut].skew.Store(int64(own))
 	time.Sleep(30 * time.Second)
@@ -169,7 +140,7 @@ func TestWrongClockLeads(t *testing.T) {
 // returns who leads the controller, that node and one that may die.
 func (w *faultWorld) hourAhead() (lead, wrong, dies int) {
 	n := len(w.nodes)
-	lead = w.sim.leads(controllerGroup)
+	lead = w.sim.leads(rpc.ControllerGroup)
 	wrong, dies = (lead+1)%n, (lead+2)%n
 	w.nodes[wrong].skew.Store(int64(time.Hour))
 	time.Sleep(time.Minute)
@@ -201,7 +172,7 @@ func wrongClockLeads(t *testing.T, nodes int) {
 			if k := fsm.KindOf(err); err != nil && k != fsm.Unavailable && k != fsm.OutcomeUnknown {
 				t.Fatalf("team %d: %v", i, err)
 			}
-			if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*maxClockSkew {
+			if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*clock.MaxSkew {
 				t.Fatalf("team %d: a submission is dated %v off", i, off)
 			}
 		}
@@ -253,7 +224,7 @@ func wrongClockAfterRestart(t *testing.T, wrong int, off time.Duration) {
 			if first == 0 {
 				first = time.Since(begin)
 			}
-			if off := time.Until(sub.At.Std()); off.Abs() > 2*maxClockSkew {
+			if off := time.Until(sub.At.Std()); off.Abs() > 2*clock.MaxSkew {
 				t.Fatalf("after %v, team %d: a submission is dated %v off", time.Since(begin), i, off)
 			}
 		}
@@ -278,7 +249,7 @@ func TestClockSetRight(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		w.nodes[wrong].skew.Store(0) // the operator sets it right
 		time.Sleep(time.Minute)
-		if off := time.Until(w.nodes[wrong].node.clock.Now()); off.Abs() > maxClockSkew {
+		if off := time.Until(w.nodes[wrong].node.clock.Now()); off.Abs() > clock.MaxSkew {
 			t.Errorf("a minute after its clock was set right the node gives a time that is %v off", off)
 		}
 		for n := range 30 {
@@ -287,7 +258,7 @@ func TestClockSetRight(t *testing.T) {
 				if k := fsm.KindOf(err); err != nil && k != fsm.Unavailable && k != fsm.OutcomeUnknown {
 					t.Fatalf("team %d: %v", i, err)
 				}
-				if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*maxClockSkew {
+				if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*clock.MaxSkew {
 					t.Fatalf("team %d: a submission is dated %v off", i, off)
 				}
 			}
@@ -323,7 +294,7 @@ func TestPatienceByOneClock(t *testing.T) {
 		defer s.close()
 		time.Sleep(2 * DefaultReassignAfter)
 		wishes := func() (n int) {
-			for _, row := range s.live(0).control.state().Partitions() {
+			for _, row := range s.live(0).meta.State().Partitions() {
 				if row.HasTarget(s.nodes[3].id) {
 					n++
 				}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -22,7 +23,7 @@ func TestNoPoison(t *testing.T) {
 			"cut off":            good[:2],
 			"empty":              nil,
 		} {
-			_, err := far.link.Call(t.Context(), s.nodes[lead].id, kindControl, controllerGroup, entry)
+			_, err := far.link.Call(t.Context(), s.nodes[lead].id, uint8(rpc.IDPropose), rpc.ControllerGroup, entry)
 			if fsm.KindOf(err) != fsm.Invalid {
 				t.Errorf("%s: %v", name, err)
 			}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/placement"
+	"cairn/cluster/rpc"
 	"cairn/fsm/controller"
 )
 
@@ -61,18 +62,18 @@ func crashAt(t *testing.T, at int, party string) string {
 	h := s.create(4)
 	s.whole(3)
 	s.played(h, 4)
-	row := s.live(0).control.state().Partitions()[0]
+	row := s.live(0).meta.State().Partitions()[0]
 	leaver, comer := s.number(row.Preferred), s.missing(row)
 	trip.arm(s, func() int {
 		switch party {
 		case parties[0]:
-			return s.leads(groupOf(0))
+			return s.leads(rpc.GroupOf(0))
 		case parties[1]:
 			return leaver
 		case parties[2]:
 			return comer
 		}
-		return s.leads(controllerGroup)
+		return s.leads(rpc.ControllerGroup)
 	})
 	s.do("leave", func(ctx context.Context) error { return s.live(0).Leave(ctx, s.nodes[leaver].id) })
 	s.until("the node has left", func() bool {
@@ -88,7 +89,7 @@ func crashAt(t *testing.T, at int, party string) string {
 	s.crash(leaver) // its process ends by itself
 	s.whole(3, leaver)
 	s.remembered(h, 4)
-	now := s.live(0).control.state().Partitions()[0]
+	now := s.live(0).meta.State().Partitions()[0]
 	kept, made := 0, 0
 	for _, r := range now.Target {
 		if wishes(row, r.Replica) {
@@ -125,10 +126,10 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 				time.Sleep(time.Minute) // until nothing moves
 				s.played(h, 8)
 				dead := (s.controllerLeader() + 1) % 6
-				before := s.live(0).control.state().Partitions()
+				before := s.live(0).meta.State().Partitions()
 				s.crash(dead)
 				if k%2 == 0 {
-					trip.arm(s, func() int { return s.leads(controllerGroup) })
+					trip.arm(s, func() int { return s.leads(rpc.ControllerGroup) })
 				} else {
 					time.Sleep(time.Duration(k) * (DefaultReassignAfter + 10*time.Second) / time.Duration(kills))
 					trip.gone <- s.controllerLeader()
@@ -137,7 +138,7 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 				s.crash(lead)
 				time.Sleep(10 * time.Second)
 				s.start(lead) // before its time: nothing of it is replaced
-				s.until("everything is elsewhere", func() bool { return !wished(s.live(0).control.state(), s.nodes[dead].id) })
+				s.until("everything is elsewhere", func() bool { return !wished(s.live(0).meta.State(), s.nodes[dead].id) })
 				s.whole(3, dead)
 				s.remembered(h, 8)
 				lost := 0

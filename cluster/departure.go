@@ -29,7 +29,7 @@ func (n *Node) farewells(st *controller.State) {
 		if m.ID == n.id.Node {
 			continue // it is wished as a non-voter and hands over; the next leader says goodbye
 		}
-		if _, res, err := n.control.lead(&controller.RemoveMember{Now: n.now(), Node: m.ID}); err != nil || res.Err != nil {
+		if _, res, err := n.meta.ProposeLocal(&controller.RemoveMember{Now: n.clock.Time(), Node: m.ID}); err != nil || res.Err != nil {
 			n.log.Warn("marking a node as left failed; trying again", "member", m.Name, "err", err, "refused", res.Err)
 			continue
 		}
@@ -51,7 +51,7 @@ func wished(st *controller.State, id fsm.NodeID) bool {
 // heard has an entry of it, all others: one of them may have the only copy.
 func (rp *reports) holders() map[fsm.NodeID]bool {
 	out := map[fsm.NodeID]bool{}
-	st := rp.node.control.state()
+	st := rp.node.meta.State()
 	list := rp.list()
 	for id, h := range list {
 		if h.Age < aliveFor && len(h.Message.Replicas)+len(h.Message.Salvageable) > 0 {
@@ -125,12 +125,12 @@ func (n *Node) depart() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.tick(every):
+		case <-n.clock.Tick(every):
 		}
-		m, ok := n.control.state().Member(n.id.Node) // not ok: not even its own log is known to be true
+		m, ok := n.meta.State().Member(n.id.Node) // not ok: not even its own log is known to be true
 		left := ok && m.State == controller.Left
 		leaves := ok && m.AdminState == controller.Leaving && len(n.replicas.all()) == 0
-		alone := !n.control.group.Leads() && time.Since(n.control.group.LastContact()) > aliveFor
+		alone := !n.meta.Raft().Leads() && time.Since(n.meta.Raft().LastContact()) > aliveFor
 		every = departEvery
 		if leaves {
 			every = departSoon
@@ -159,8 +159,8 @@ func (n *Node) depart() {
 func (n *Node) refused() (some, all bool) {
 	known := false
 	some = n.discovery.failedWith(transport.ErrNotMember) // also covers the --join addresses
-	for _, id := range n.book.nodes(n.id.Node) {
-		err := n.hello(id)
+	for _, id := range n.book.Peers(n.id.Node) {
+		err := n.router.Ping(n.ctx, id)
 		some = some || errors.Is(err, transport.ErrNotMember)
 		known = known || err == nil
 	}

@@ -68,14 +68,14 @@ func TestLeaveBeforeCopied(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		s.do("leave", func(ctx context.Context) error { return old.node.Leave(ctx, old.id) })
 		s.until("the new one leads the controller, and nothing is wished on the old one", func() bool {
-			return fresh.control.group.Leads() && !wished(fresh.control.state(), old.id)
+			return fresh.meta.Raft().Leads() && !wished(fresh.meta.State(), old.id)
 		})
 		time.Sleep(5 * time.Second)
 		s.net.silence("n0", true)
 		time.Sleep(4 * time.Second)
 		s.net.silence("n0", false)
 		time.Sleep(5 * time.Second)
-		if m, _ := fresh.control.state().Member(old.id); m.State == controller.Left || old.left.Load() {
+		if m, _ := fresh.meta.State().Member(old.id); m.State == controller.Left || old.left.Load() {
 			t.Error("the node with the only copies was made to leave")
 		}
 		for range maxSends {
@@ -171,7 +171,7 @@ func TestLeaveWithAVote(t *testing.T) {
 		s.do("leave", func(ctx context.Context) error { return s.live(lead).Leave(ctx, leaves.id) })
 		with := 0 // looks at which it had left, with its vote
 		for gone := false; !gone; time.Sleep(5 * time.Millisecond) {
-			m, _ := s.nodes[lead].node.control.state().Member(leaves.id)
+			m, _ := s.nodes[lead].node.meta.State().Member(leaves.id)
 			voters := s.controllers()
 			votes := slices.Contains(voters, leaves.id)
 			if gone = m.State == controller.Left && !votes; gone || m.State != controller.Left {
@@ -190,7 +190,7 @@ func TestLeaveWithAVote(t *testing.T) {
 
 // controllers are who votes in the controller's group, as its leader has it.
 func (s *sim) controllers() (voters []fsm.NodeID) {
-	conf, err := s.nodes[s.controllerLeader()].node.control.group.Configuration()
+	conf, err := s.nodes[s.controllerLeader()].node.meta.Raft().Configuration()
 	if err != nil {
 		s.t.Fatal(err)
 	}

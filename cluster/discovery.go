@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/identity"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -38,7 +40,7 @@ func (d *discovery) failedWith(target error) bool {
 func (n *Node) discover() {
 	last := time.Now()
 	for {
-		st := n.control.state()
+		st := n.meta.State()
 		n.keepMembers(st) // keep may be waiting for a leader that is not on the list yet
 		seek := time.Since(last) >= seekEvery && slices.ContainsFunc(st.Members(), func(m controller.Member) bool { return m.State == controller.Down })
 		if n.discovery.unlisted.Swap(false) || seek || !n.followsController() {
@@ -51,7 +53,7 @@ func (n *Node) discover() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.tick(keepEvery):
+		case <-n.clock.Tick(keepEvery):
 		}
 	}
 }
@@ -59,13 +61,13 @@ func (n *Node) discover() {
 // followsController reports whether this node has caught up since its start, and leads
 // the controller or is in contact with its leader.
 func (n *Node) followsController() bool {
-	return n.caughtUp.Load() && (n.control.group.Leads() || time.Since(n.control.group.LastContact()) <= aliveFor)
+	return n.meta.Synced() && (n.meta.Raft().Leads() || time.Since(n.meta.Raft().LastContact()) <= aliveFor)
 }
 
 // rejectPeer returns the reason why a certificate outside the member list is rejected.
 // A peer may shut down on Forbidden or NotFound, so a stale list yields Unavailable.
 func (n *Node) rejectPeer(id fsm.NodeID) error {
-	if n.book.current().Left[id] {
+	if n.book.List().Left[id] {
 		return fsm.Errorf(fsm.Forbidden, "node %s has left the cluster or was removed: its data directory cannot be used again", id)
 	}
 	n.discovery.unlisted.Store(true)
@@ -80,19 +82,19 @@ func (n *Node) rejectPeer(id fsm.NodeID) error {
 func (n *Node) refreshMembers() error {
 	ctx, cancel := context.WithTimeout(n.ctx, recognizeTimeout)
 	defer cancel()
-	nodes := n.book.nodes(n.id.Node)
-	lists, errs := make([]memberList, len(nodes)), make([]error, len(nodes))
+	nodes := n.book.Peers(n.id.Node)
+	lists, errs := make([]identity.MemberList, len(nodes)), make([]error, len(nodes))
 	var all sync.WaitGroup
 	for i, id := range nodes {
 		all.Go(func() {
-			lists[i], errs[i] = n.adoptMembers(n.link.Call(ctx, id, kindMembers, controllerGroup, []byte(n.conf.Advertise)))
+			lists[i], errs[i] = n.adoptMembers(n.link.Call(ctx, id, uint8(rpc.IDMembers), rpc.ControllerGroup, []byte(n.conf.Advertise)))
 		})
 	}
 	all.Wait()
 	// Another member may have learned the new address of one that did not respond.
 	var hints []string
 	for i, id := range nodes {
-		known, _ := n.book.resolve(id)
+		known, _ := n.book.Resolve(id)
 		for _, l := range lists {
 			if addr := l.Address[id]; errs[i] != nil && addr != "" && addr != known && !slices.Contains(hints, addr) {
 				hints = append(hints, addr)
@@ -104,14 +106,14 @@ func (n *Node) refreshMembers() error {
 
 // refreshAt requests the member list from a node that is not on this node's.
 func (n *Node) refreshAt(id fsm.NodeID, addr string) error {
-	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, rpc.AttemptTimeout)
 	defer cancel()
-	_, err := n.adoptMembers(n.link.CallAt(ctx, id, addr, kindMembers, []byte(n.conf.Advertise)))
+	_, err := n.adoptMembers(n.link.CallAt(ctx, id, addr, uint8(rpc.IDMembers), []byte(n.conf.Advertise)))
 	return err
 }
 
-// adoptMembers takes the result of a kindMembers call and adopts its list if it is newer.
-func (n *Node) adoptMembers(raw []byte, err error) (l memberList, _ error) {
+// adoptMembers takes the result of a rpc.IDMembers call and adopts its list if it is newer.
+func (n *Node) adoptMembers(raw []byte, err error) (l identity.MemberList, _ error) {
 	if err == nil {
 		err = json.Unmarshal(raw, &l)
 	}
@@ -126,31 +128,31 @@ func (n *Node) serveMembers(from fsm.NodeID, address string) ([]byte, error) {
 	if address == "" || len(address) > controller.MaxAddress {
 		return nil, fsm.Errorf(fsm.Invalid, "a node's address must be 1 to %d bytes", controller.MaxAddress)
 	}
-	if known, _ := n.book.resolve(from); known != address {
+	if known, _ := n.book.Resolve(from); known != address {
 		n.learnAddresses(map[fsm.NodeID]string{from: address})
 	}
-	return json.Marshal(n.book.current())
+	return json.Marshal(n.book.List())
 }
 
 func (n *Node) learnAddresses(moved map[fsm.NodeID]string) {
 	n.log.Warn("members are at other addresses than they were", "now", moved)
-	if err := n.book.learn(moved); err != nil {
+	if err := n.book.Learn(moved); err != nil {
 		n.log.Error("the members' addresses cannot be kept for the next start", "err", err)
 	}
 }
 
 // keepMembers adopts the membership of a controller state if it is newer.
 func (n *Node) keepMembers(st *controller.State) {
-	var l memberList // an empty one only retries a failed write
-	if st.MembersVersion() > n.book.current().Version {
-		l = memberListOf(st)
+	var l identity.MemberList // an empty one only retries a failed write
+	if st.MembersVersion() > n.book.List().Version {
+		l = identity.MemberListOf(st)
 	}
 	n.setMembers(l, false)
 }
 
 // setMembers calls [book.update] and closes the connections of nodes that are no longer allowed.
-func (n *Node) setMembers(l memberList, authoritative bool) {
-	gone, err := n.book.update(l, authoritative)
+func (n *Node) setMembers(l identity.MemberList, authoritative bool) {
+	gone, err := n.book.Update(l, authoritative)
 	if err != nil {
 		n.log.Error("the members' addresses cannot be kept for the next start, trying again", "err", err)
 	}
@@ -161,11 +163,11 @@ func (n *Node) setMembers(l memberList, authoritative bool) {
 
 // allowConfigured allows the nodes of the controller's Raft configuration, see [book].
 func (n *Node) allowConfigured() error {
-	conf, err := n.control.group.Configuration()
+	conf, err := n.meta.Raft().Configuration()
 	var nodes []fsm.NodeID
 	for _, s := range conf.Servers {
 		nodes = append(nodes, s.Replica.Node)
 	}
-	n.book.allowConfigured(nodes)
+	n.book.AllowConfigured(nodes)
 	return err
 }

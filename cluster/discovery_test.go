@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 )
@@ -23,7 +24,7 @@ func (s *sim) callAs(creds transport.Credentials, i int) error {
 		s.t.Fatal(err)
 	}
 	defer l.Close()
-	_, err = l.Call(s.t.Context(), s.nodes[i].id, kindHello, controllerGroup, nil)
+	_, err = l.Call(s.t.Context(), s.nodes[i].id, uint8(rpc.IDPing), rpc.ControllerGroup, nil)
 	return err
 }
 
@@ -36,7 +37,7 @@ func (s *sim) remove(i, via int) {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 		defer cancel()
 		_ = n.Remove(ctx, id) // rejected until the node counts as down
-		return n.book.current().Left[id]
+		return n.book.List().Left[id]
 	})
 }
 
@@ -47,7 +48,7 @@ func TestAllowList(t *testing.T) {
 		s := newSimOf(t, 4, 1)
 		defer s.close()
 		n := s.nodes[0].node
-		member, removed := s.nodes[1].node.id.credentials(), s.nodes[3].node.id.credentials()
+		member, removed := s.nodes[1].node.id.Credentials(), s.nodes[3].node.id.Credentials()
 		keys, err := n.secrets(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -113,25 +114,25 @@ func TestStaleMemberList(t *testing.T) {
 				s.until("a new member leads the controller", func() bool {
 					lead := s.controllerLeader()
 					if lead < 3 {
-						_ = s.nodes[lead].node.control.group.TransferTo(heir.id.replica())
+						_ = s.nodes[lead].node.meta.Raft().TransferTo(heir.id.Replica())
 					}
 					return lead >= 3
 				})
 				if len(replaced) == 2 {
 					s.start(0)
 					time.Sleep(2 * strangerFor)
-					if s.nodes[0].node.book.member(heir.ID()) || s.nodes[0].left.Load() {
+					if s.nodes[0].node.book.Allows(heir.ID()) || s.nodes[0].left.Load() {
 						t.Fatal("without a source for its member list, the node must reject new members and keep running")
 					}
 					s.crash(0)
 					join = []string{"n4"}
 				}
 				s.start(0)
-				s.until("the node has caught up", s.nodes[0].node.caughtUp.Load)
+				s.until("the node has caught up", s.nodes[0].node.meta.Synced)
 				if _, err := s.submit(0, h, team(0), "a", "yes", "k"); err != nil {
 					t.Error(err)
 				}
-				if s.nodes[0].node.book.member(s.nodes[1].id) {
+				if s.nodes[0].node.book.Allows(s.nodes[1].id) {
 					t.Error("a removed node is still allowed")
 				}
 			})
@@ -164,7 +165,7 @@ func TestMoveWithoutQuorum(t *testing.T) {
 				for _, i := range moved {
 					s.crash(i)
 				}
-				go s.nodes[lead].node.control.group.Propose(nil) // an entry that only the leader has
+				go s.nodes[lead].node.meta.Raft().Propose(nil) // an entry that only the leader has
 				time.Sleep(10 * time.Millisecond)
 				for _, i := range moved {
 					sn := s.nodes[i]
@@ -173,7 +174,7 @@ func TestMoveWithoutQuorum(t *testing.T) {
 				}
 				start := time.Now()
 				s.until("the new addresses are committed", func() bool {
-					return !slices.ContainsFunc(moved, func(i int) bool { return !s.nodes[i].node.caughtUp.Load() })
+					return !slices.ContainsFunc(moved, func(i int) bool { return !s.nodes[i].node.meta.Synced() })
 				})
 				if size == 3 { // of five, a partition may have lost its quorum for good
 					s.played(h, 8)
@@ -202,7 +203,7 @@ func TestAddressHints(t *testing.T) {
 			sn.called, sn.name = sn.name, "moved-"+sn.name
 			s.start(i)
 		}
-		s.until("both have caught up", func() bool { return s.nodes[1].node.caughtUp.Load() && s.nodes[2].node.caughtUp.Load() })
+		s.until("both have caught up", func() bool { return s.nodes[1].node.meta.Synced() && s.nodes[2].node.meta.Synced() })
 	})
 }
 
@@ -228,7 +229,7 @@ func TestLostJoins(t *testing.T) {
 		s.until("both are members again", func() bool {
 			s.again()
 			return !slices.ContainsFunc(late, func(i int) bool {
-				return s.nodes[i].node.id.Incarnation <= skip || !s.nodes[i].node.caughtUp.Load()
+				return s.nodes[i].node.id.Incarnation <= skip || !s.nodes[i].node.meta.Synced()
 			})
 		})
 	})

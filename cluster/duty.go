@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/placement"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -23,14 +24,14 @@ const self = "self"
 // Find returns the member that a name, an id, a unique prefix of an id, or self
 // means.
 func (n *Node) Find(ctx context.Context, what string) (controller.Member, error) {
-	if err := n.control.catchUp(ctx); err != nil {
+	if err := n.meta.ReadIndex(ctx); err != nil {
 		return controller.Member{}, err
 	}
 	if what == self {
 		what = string(n.id.Node)
 	}
 	var found []controller.Member
-	for _, m := range n.control.state().Members() {
+	for _, m := range n.meta.State().Members() {
 		switch {
 		case string(m.ID) == what, m.Name == what && m.State != controller.Left:
 			return m, nil
@@ -50,7 +51,7 @@ func (n *Node) Find(ctx context.Context, what string) (controller.Member, error)
 // Drain moves leaderships away from a node and keeps them away, or lets them
 // come back.
 func (n *Node) Drain(ctx context.Context, id fsm.NodeID, on bool) error {
-	m, ok := n.control.state().Member(id)
+	m, ok := n.meta.State().Member(id)
 	if ok && m.AdminState == controller.Leaving && on {
 		return fsm.Errorf(fsm.Conflict, "node %s is leaving; undrain it to make it stay", m.Name)
 	}
@@ -75,16 +76,16 @@ func (n *Node) Drain(ctx context.Context, id fsm.NodeID, on bool) error {
 // all may be told at one moment, and whoever looked before saw the others serve. Of those
 // the last one in the log sees what the others were told.
 func (n *Node) tell(ctx context.Context, id fsm.NodeID, duty controller.AdminState) error {
-	before, _ := n.control.state().Member(id)
-	_, err := n.control.propose(ctx, &controller.SetAdminState{Now: n.now(), Node: id, AdminState: duty})
-	if err != nil || duty == controller.Serving || slices.ContainsFunc(n.control.state().Members(), func(m controller.Member) bool {
+	before, _ := n.meta.State().Member(id)
+	_, err := n.meta.Propose(ctx, &controller.SetAdminState{Now: n.clock.Time(), Node: id, AdminState: duty})
+	if err != nil || duty == controller.Serving || slices.ContainsFunc(n.meta.State().Members(), func(m controller.Member) bool {
 		return m.ID != id && m.State == controller.Alive && m.AdminState < duty // it does more
 	}) {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout) // whoever asked may be about to give up
+	ctx, cancel := context.WithTimeout(n.ctx, rpc.AttemptTimeout) // whoever asked may be about to give up
 	defer cancel()
-	if _, err := n.control.propose(ctx, &controller.SetAdminState{Now: n.now(), Node: id, AdminState: before.AdminState}); err != nil {
+	if _, err := n.meta.Propose(ctx, &controller.SetAdminState{Now: n.clock.Time(), Node: id, AdminState: before.AdminState}); err != nil {
 		return err
 	}
 	return fsm.Errorf(fsm.Conflict, "all nodes were told to be %s at one moment: node %s stays %s, try again in turn", duty, before.Name, before.AdminState)
@@ -138,7 +139,7 @@ func (n *Node) dismiss(ctx context.Context, id fsm.NodeID, may func(*View, NodeV
 	// A leadership that is just being handed over is no reason to refuse.
 	for until := time.Now().Add(refuseAfter); ; {
 		missed, err := n.tryDismiss(ctx, id, may)
-		if !missed || time.Now().After(until) || !pause(ctx, 10) {
+		if !missed || time.Now().After(until) || !rpc.Backoff(ctx, 10) {
 			return err
 		}
 	}
@@ -272,7 +273,7 @@ func listed(words []string) string {
 // Transfer hands a partition to one of its voters: now, and as its preferred
 // leader, until balance or a failure says otherwise.
 func (n *Node) Transfer(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) error {
-	if err := n.control.catchUp(ctx); err != nil {
+	if err := n.meta.ReadIndex(ctx); err != nil {
 		return err
 	}
 	if err := n.mayTakeOver(ctx, to); err != nil {
@@ -283,7 +284,7 @@ func (n *Node) Transfer(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) e
 			return err
 		}
 		// Balance that is under way, as after a node was undrained, may take it on at once.
-		if taken, err := n.awaitLeader(ctx, p, to); !taken || !pause(ctx, attempt) {
+		if taken, err := n.awaitLeader(ctx, p, to); !taken || !rpc.Backoff(ctx, attempt) {
 			return err
 		}
 	}
@@ -292,7 +293,7 @@ func (n *Node) Transfer(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) e
 // prefer has the table say that a voter of a partition is to lead it.
 func (n *Node) prefer(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) error {
 	for attempt := 0; ; attempt++ {
-		row, ok := n.control.state().Partition(p)
+		row, ok := n.meta.State().Partition(p)
 		if !ok {
 			return fsm.Errorf(fsm.NotFound, "there is no partition %d", p)
 		}
@@ -304,11 +305,11 @@ func (n *Node) prefer(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) err
 			return fsm.Errorf(fsm.Conflict, "node %s has no vote in partition %d", to, p)
 		}
 		changes := []controller.TargetChange{c}
-		if back, ok := inReturn(n.control.state(), row, to); ok && n.mayTakeOver(ctx, row.Preferred) == nil {
+		if back, ok := inReturn(n.meta.State(), row, to); ok && n.mayTakeOver(ctx, row.Preferred) == nil {
 			changes = append(changes, back)
 		}
-		_, err := n.control.propose(ctx, &controller.SetTargets{Changes: changes})
-		if err == nil || fsm.KindOf(err) != fsm.Conflict || !pause(ctx, attempt) { // the row changed meanwhile
+		_, err := n.meta.Propose(ctx, &controller.SetTargets{Changes: changes})
+		if err == nil || fsm.KindOf(err) != fsm.Conflict || !rpc.Backoff(ctx, attempt) { // the row changed meanwhile
 			return err
 		}
 	}
@@ -366,10 +367,10 @@ func (n *Node) awaitLeader(ctx context.Context, p fsm.PartitionID, to fsm.NodeID
 		if err == nil && int(p) < len(v.Partitions) && v.Partitions[p].Leader == to {
 			return false, nil
 		}
-		if row, _ := n.control.state().Partition(p); row.Preferred != to {
+		if row, _ := n.meta.State().Partition(p); row.Preferred != to {
 			return true, fsm.Errorf(fsm.Conflict, "partition %d was to be led by node %s, and then by %s, which balance prefers", p, to, row.Preferred)
 		}
-		if !pause(ctx, 4+attempt) {
+		if !rpc.Backoff(ctx, 4+attempt) {
 			return false, fsm.Errorf(fsm.OutcomeUnknown, "node %s is the preferred leader of partition %d now, and does not lead yet: it takes over when it has caught up and been steady for a while", to, p)
 		}
 	}

@@ -122,7 +122,7 @@ func TestNotAllAtOnce(t *testing.T) {
 				all.Wait()
 				serving := 0
 				for i, err := range errs {
-					m, _ := s.live(0).control.state().Member(s.nodes[i].id)
+					m, _ := s.live(0).meta.State().Member(s.nodes[i].id)
 					if serves := m.AdminState == controller.Serving; serves != (err != nil) {
 						t.Errorf("node %d is %s, and was told %v", i, m.AdminState, err)
 					} else if serves {

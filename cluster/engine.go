@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/clock"
 	"cairn/cluster/engine"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -42,17 +44,17 @@ func (e nodeEngine) propose(ctx context.Context, p fsm.PartitionID, cmd partitio
 	n := e.node
 	var body []byte // encoded only if the command is forwarded
 	_, once := cmd.(*partition.PatchTeam)
-	err = n.router.toPartition(ctx, p, call{
-		once: once,
-		local: func(ctx context.Context) (err error) {
+	err = n.router.Route(ctx, rpc.GroupOf(p), rpc.Call{
+		Once: once,
+		Local: func(ctx context.Context) (err error) {
 			r := n.serving(p)
 			if r == nil {
-				return &fsm.Error{Kind: fsm.NotLeader}
+				return fsm.NotLeaderError("")
 			}
 			res, err = r.lead(ctx, cmd)
-			return cmp.Or(err, unsettled(res.Err))
+			return cmp.Or(err, rpc.Inconclusive(res.Err))
 		},
-		remote: func(ctx context.Context, to fsm.NodeID) (err error) {
+		Remote: func(ctx context.Context, to fsm.NodeID) (err error) {
 			if body == nil {
 				body = partition.EncodeCommand(cmd)
 			}
@@ -110,7 +112,7 @@ func (e nodeEngine) read(ctx context.Context, p fsm.PartitionID, c engine.Consis
 	local := func(ctx context.Context) error {
 		r := n.serving(p)
 		if r == nil {
-			return &fsm.Error{Kind: fsm.NotLeader}
+			return fsm.NotLeaderError("")
 		}
 		body, err := r.serveQuery(ctx, w.B)
 		if err != nil {
@@ -122,26 +124,18 @@ func (e nodeEngine) read(ctx context.Context, p fsm.PartitionID, c engine.Consis
 		if local(ctx) == nil {
 			return resp, age, nil
 		}
-		if to := n.oneOf(n.router.members(groupOf(p))); to != "" &&
-			n.router.try(ctx, groupOf(p), to, call{kind: kindQuery, body: w.B, decode: decode}) == nil {
+		if to := n.router.PickReplica(rpc.GroupOf(p)); to != "" &&
+			n.router.Try(ctx, rpc.GroupOf(p), to, rpc.Call{Method: rpc.IDQuery, Body: w.B, Decode: decode}) == nil {
 			return resp, age, nil
 		}
 	}
-	err = n.router.toPartition(ctx, p, call{kind: kindQuery, body: w.B, local: local, decode: decode})
-	return resp, age, readError(err)
-}
-
-// readError maps OutcomeUnknown to Unavailable, because a read changes nothing.
-func readError(err error) error {
-	if err != nil && fsm.KindOf(err) == fsm.OutcomeUnknown {
-		return &fsm.Error{Kind: fsm.Unavailable, Msg: "no leader with a quorum responded before the deadline", After: time.Second}
-	}
-	return err
+	err = n.router.Route(ctx, rpc.GroupOf(p), rpc.Call{Method: rpc.IDQuery, Body: w.B, Local: local, Decode: decode})
+	return resp, age, rpc.ReadError(err)
 }
 
 // eachPartition calls f concurrently for every partition and returns the first error.
 func (e nodeEngine) eachPartition(ctx context.Context, f func(p fsm.PartitionID) error) error {
-	st, err := e.node.table(ctx)
+	st, err := e.node.meta.Table(ctx)
 	if err != nil {
 		return err
 	}
@@ -167,18 +161,18 @@ func (e nodeEngine) Metadata() engine.Metadata { return nodeMetadata(e) }
 // nodeMetadata implements engine.Metadata.
 type nodeMetadata struct{ node *Node }
 
-func (m nodeMetadata) State() *controller.State            { return m.node.control.state() }
-func (m nodeMetadata) ReadIndex(ctx context.Context) error { return m.node.control.catchUp(ctx) }
-func (m nodeMetadata) Leads() bool                         { return m.node.control.group.Leads() }
-func (m nodeMetadata) Now() fsm.Time                       { return m.node.now() }
+func (m nodeMetadata) State() *controller.State            { return m.node.meta.State() }
+func (m nodeMetadata) ReadIndex(ctx context.Context) error { return m.node.meta.ReadIndex(ctx) }
+func (m nodeMetadata) Leads() bool                         { return m.node.meta.Raft().Leads() }
+func (m nodeMetadata) Now() fsm.Time                       { return m.node.clock.Time() }
 
 func (m nodeMetadata) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
-	return m.node.control.propose(ctx, cmd)
+	return m.node.meta.Propose(ctx, cmd)
 }
 
 func (m nodeMetadata) AwaitStartup(ctx context.Context) {
-	left := settledAfter - time.Since(m.node.opened)
-	if m.node.caughtUp.Load() || left <= 0 {
+	left := clock.SettleTimeout - time.Since(m.node.opened)
+	if m.node.meta.Synced() || left <= 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, left)
@@ -186,25 +180,13 @@ func (m nodeMetadata) AwaitStartup(ctx context.Context) {
 	_ = m.ReadIndex(ctx) // without a quorum, the local copy is the best there is
 }
 
-// now returns the cluster's time.
-func (n *Node) now() fsm.Time { return fsm.TimeOf(n.clock.Now()) }
-
 // partitionOf returns the partition that owns a team.
 func (n *Node) partitionOf(ctx context.Context, h fsm.HuntID, t fsm.TeamID) (fsm.PartitionID, error) {
-	st, err := n.table(ctx)
+	st, err := n.meta.Table(ctx)
 	if err != nil {
 		return 0, err
 	}
 	return st.PartitionOf(fsm.SlotOf(h, t)), nil
-}
-
-// table returns the controller's state. On a node that has not received any yet, it waits for it.
-func (n *Node) table(ctx context.Context) (*controller.State, error) {
-	if st := n.control.state(); st.Bootstrapped() {
-		return st, nil
-	}
-	err := n.control.catchUp(ctx)
-	return n.control.state(), err
 }
 
 const maintainInterval = 2 * time.Second
@@ -215,7 +197,7 @@ func (n *Node) maintain() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.tick(maintainInterval):
+		case <-n.clock.Tick(maintainInterval):
 			n.hooks.Maintain(n.ctx)
 		}
 	}

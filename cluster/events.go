@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"cairn/cluster/placement"
+	"cairn/cluster/rpc"
 )
 
 // Events is told what happens in a node; logs and metrics subscribe. A nil func
@@ -37,7 +38,7 @@ type Events struct {
 // ForwardResults, RefuseReasons and ReassignReasons are the closed sets of
 // label values that Events uses.
 var (
-	ForwardResults  = []string{"ok", "not_leader", "unreachable", "lost", "refused", "cut_off"}
+	ForwardResults  = rpc.ForwardResults
 	RefuseReasons   = []string{"queue_full", "deadline", "rate"}
 	ReassignReasons = []string{
 		placement.ReasonRepair, placement.ReasonLeave, placement.ReasonJoin, placement.ReasonZone, placement.ReasonBalance, placement.ReasonLeader, placement.ReasonLoad,

@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -23,9 +24,8 @@ import (
 // the controller's leader, the controller's other voters do so, see monitorController.
 
 const (
-	helloTimeout = 500 * time.Millisecond
-	helloTries   = 3
-	helloPause   = 60 * time.Millisecond // more than the link's first pause between dials
+	helloTries = 3
+	helloPause = 60 * time.Millisecond // more than the link's first pause between dials
 	// firstStands is when the first of a group's followers stands, and others
 	// follow one by one standGap later, unless there is a leader by then.
 	firstStands = 20 * time.Millisecond
@@ -94,7 +94,7 @@ func (f *failover) ledBy(id fsm.NodeID) (led []*raftgroup.Group) {
 // proves nothing: that is the failure detector's business.
 func (f *failover) refuses(id fsm.NodeID) bool {
 	for range helloTries {
-		err := f.node.hello(id)
+		err := f.node.router.Ping(f.node.ctx, id)
 		switch {
 		case err == nil:
 			return false
@@ -152,12 +152,12 @@ const reachesFor = time.Second
 // monitorController detects a silent controller leader, which the watcher cannot do because it
 // runs on that node. Raft's own timers would take up to three heartbeat timeouts.
 func (f *failover) monitorController() {
-	n, g := f.node, f.node.control.group
+	n, g := f.node, f.node.meta.Raft()
 	for {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.tick(heartbeat.DefaultInterval / watchesPerBeat):
+		case <-n.clock.Tick(heartbeat.DefaultInterval / watchesPerBeat):
 		}
 		if leader := g.Leader(); !leader.IsZero() && g.SinceLeaderContact() >= f.probeAfter() && !n.stopping.Load() {
 			f.replaceController(leader.Node)
@@ -166,19 +166,19 @@ func (f *failover) monitorController() {
 }
 
 // probeAfter is the silence, two heartbeat intervals, after which the controller's leader is
-// probed. With the probe's helloTimeout it equals the silence that makes any other node suspect.
+// probed. With the probe's rpc.PingTimeout it equals the silence that makes any other node suspect.
 func (f *failover) probeAfter() time.Duration { return f.node.conf.Timing.Heartbeat / 2 }
 
 // replaceController nominates successors in all groups led by the controller's leader, if that node
 // does not respond and a majority of the controller's voters have lost contact with it. Nomination
 // bypasses Raft's pre-vote, so without the majority one broken link would depose a healthy leader.
 func (f *failover) replaceController(silent fsm.NodeID) {
-	n, g := f.node, f.node.control.group
+	n, g := f.node, f.node.meta.Raft()
 	conf, err := g.Configuration()
 	if self, _ := conf.Has(g.Replica()); err != nil || !self.Voter {
 		return
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, helloTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, rpc.PingTimeout)
 	defer cancel()
 	peers := n.pollPeers(ctx)
 	if _, responded := peers[silent]; responded {
@@ -193,9 +193,9 @@ func (f *failover) replaceController(silent fsm.NodeID) {
 	}
 	best := candidates{}
 	for _, p := range peers {
-		best.consider(controllerGroup, p.Controller, silent)
+		best.consider(rpc.ControllerGroup, p.Controller, silent)
 		for _, r := range p.Message.Replicas {
-			best.consider(groupOf(r.Partition), r, silent)
+			best.consider(rpc.GroupOf(r.Partition), r, silent)
 		}
 	}
 	n.nominate(silent, best)
@@ -227,7 +227,7 @@ func (n *Node) nominate(silent fsm.NodeID, best candidates) {
 				return
 			}
 			// One that is lost leaves the group to its own election timeout.
-			_, _ = n.link.Call(ctx, r.Replica.Node, kindNominate, g, m.B)
+			_, _ = n.link.Call(ctx, r.Replica.Node, uint8(rpc.IDNominate), g, m.B)
 		})
 	}
 	all.Wait()
@@ -259,9 +259,9 @@ func (n *Node) serveNominate(id uint32, body []byte) error {
 	case g.Leader() == leader && time.Since(g.LastContact()) < reachesFor:
 		// It lives and is only cut off. While people play it always has an entry that is on
 		// its way: it would be deposed and elected again for ever. So it is to hand over.
-		ctx, cancel := context.WithTimeout(n.ctx, helloTimeout)
+		ctx, cancel := context.WithTimeout(n.ctx, rpc.PingTimeout)
 		defer cancel()
-		if _, err := n.link.Call(ctx, leader.Node, kindNominate, id, body); err == nil {
+		if _, err := n.link.Call(ctx, leader.Node, uint8(rpc.IDNominate), id, body); err == nil {
 			return nil
 		}
 	}

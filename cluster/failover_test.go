@@ -7,13 +7,15 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cairn/cluster/rpc"
 )
 
 // TestFrozenNode checks that the partitions of a frozen node accept submissions again
 // equally soon whether or not the node leads the controller.
 func TestFrozenNode(t *testing.T) {
 	// 1.5 s of silence, one tick of the monitor, and up to three backoffs of the router.
-	const limit = 1750*time.Millisecond + 3*(backoffMax+backoffMin)
+	const limit = 1750*time.Millisecond + 3*(rpc.MaxBackoff+rpc.MinBackoff)
 	for _, tt := range []struct {
 		name       string
 		nodes      int
@@ -63,7 +65,7 @@ func TestFrozenNode(t *testing.T) {
 					all.Go(func() { submit(i, "after") })
 				}
 				all.Go(func() {
-					if err := s.nodes[from].node.control.catchUp(t.Context()); err != nil {
+					if err := s.nodes[from].node.meta.ReadIndex(t.Context()); err != nil {
 						t.Error(err)
 					}
 				})
@@ -88,7 +90,7 @@ func TestBrokenLinkKeepsControllerLeader(t *testing.T) {
 		defer s.close()
 		s.spread()
 		lead := s.controllerLeader()
-		g := s.nodes[lead].node.control.group
+		g := s.nodes[lead].node.meta.Raft()
 		term := g.Term()
 		for _, other := range []int{(lead + 1) % 3, (lead + 2) % 3} {
 			for _, broken := range []bool{true, false} {

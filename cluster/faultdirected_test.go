@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
 )
@@ -34,7 +35,7 @@ func tell(t *testing.T, nodes int, plot func(t *testing.T, s *story)) {
 		time.Sleep(20 * time.Second) // until nothing is moved to be in balance
 		plot(t, &story{faultWorld: w, group: func(i int) *raftgroup.Group {
 			if n := w.nodeAt(i); n != nil {
-				return n.localGroup(groupOf(0))
+				return n.localGroup(rpc.GroupOf(0))
 			}
 			return nil
 		}})
@@ -328,7 +329,7 @@ func TestLostAnswer(t *testing.T) {
 		from := others[0]
 		s.net.hold(s.nodes[lead].name, s.nodes[from].name, true)
 		answer := s.ask(from, "wrong one", "k")
-		time.Sleep(attemptTimeout + time.Second)
+		time.Sleep(rpc.AttemptTimeout + time.Second)
 		s.net.repair()
 		if got := <-answer; got.err != nil || got.result.Key != "k" {
 			t.Errorf("it was told %+v", got)
@@ -350,7 +351,7 @@ func TestNewcomerCatchesUpFirst(t *testing.T) {
 		s.nodes[spare].disk.Slow(5 * time.Second)
 		s.die(s.rng, []int{others[0]}, false)
 		s.until("the table wishes a replica on the spare node", func() bool {
-			return wished(s.nodeAt(lead).control.state(), newcomer)
+			return wished(s.nodeAt(lead).meta.State(), newcomer)
 		})
 		for range 200 {
 			time.Sleep(100 * time.Millisecond)
@@ -389,7 +390,7 @@ func TestLaggingCatalog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if st := s.nodeAt(late).control.state(); func() bool { h, _ := st.Hunt(simtest.HuntID); return h.Version >= version }() {
+		if st := s.nodeAt(late).meta.State(); func() bool { h, _ := st.Hunt(simtest.HuntID); return h.Version >= version }() {
 			t.Fatal("this shows nothing: the catalog is not behind")
 		}
 		s.move(late)

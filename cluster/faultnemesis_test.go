@@ -389,12 +389,12 @@ func (w *faultWorld) twoLeaders(rng *rand.Rand) string {
 func (w *faultWorld) lagCatalog(rng *rand.Rand) string {
 	lead, late := -1, -1
 	for _, i := range w.some(rng) {
-		if l := w.alive(i); l != nil && !l.node.control.group.Leads() {
+		if l := w.alive(i); l != nil && !l.node.meta.Raft().Leads() {
 			late = i
 		}
 	}
 	for _, i := range w.running() {
-		if l := w.alive(i); l != nil && l.node.control.group.Leads() {
+		if l := w.alive(i); l != nil && l.node.meta.Raft().Leads() {
 			lead = i
 		}
 	}

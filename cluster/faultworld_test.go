@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/clock"
 	"cairn/cluster/hunt"
+	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -305,7 +307,7 @@ func (w *faultWorld) checkDate(r simtest.Result, began time.Time) {
 	w.mu.Lock()
 	judged := w.dates
 	w.mu.Unlock()
-	early, late := began.Add(-2*maxClockSkew), time.Now().Add(2*maxClockSkew)
+	early, late := began.Add(-2*clock.MaxSkew), time.Now().Add(2*clock.MaxSkew)
 	if at := r.At.Std(); judged && (at.After(late) || !r.Replayed && at.Before(early)) {
 		w.t.Errorf("times: %s, sent at %v and answered at %v, is dated %v", r.Key, began.UTC(), time.Now().UTC(), at)
 	}
@@ -398,7 +400,7 @@ func (w *faultWorld) Edit(ctx context.Context, i, number int, onto uint64) (vers
 
 func (w *faultWorld) Table(ctx context.Context, i int) (out simtest.Table, err error) {
 	err = w.ask(ctx, i, func(_ context.Context, n *Node) error {
-		st := n.control.state()
+		st := n.meta.State()
 		out = simtest.Table{Life: w.lifeOf(n), Version: st.TableVersion()}
 		for _, row := range st.Partitions() {
 			out.Epochs = append(out.Epochs, row.Epoch)
@@ -462,7 +464,7 @@ const hashTries = 100
 func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []simtest.Hash, err error) {
 	for try := range hashTries {
 		out = w.hashes()
-		if same(out) || !pause(ctx, try) {
+		if same(out) || !rpc.Backoff(ctx, try) {
 			break
 		}
 	}
@@ -472,7 +474,7 @@ func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []simtest.Hash, err
 func (w *faultWorld) hashes() (out []simtest.Hash) {
 	for _, i := range w.running() {
 		n := w.nodeAt(i)
-		sum := n.control.state().Hash()
+		sum := n.meta.State().Hash()
 		out = append(out, simtest.Hash{Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
 		for _, r := range n.replicas.all() {
 			var sum [32]byte

@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/cluster/tracing"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -180,7 +181,7 @@ func (c *convoy) board() (riders []*passenger, size int) {
 // patience is how long the caller of a command waits, in powers of two from minPatience on; longer
 // than one try takes is all the same.
 func (r *passenger) patience() int {
-	waits := attemptTimeout
+	waits := rpc.AttemptTimeout
 	if !r.late.IsZero() {
 		waits = min(waits, r.late.Sub(r.came))
 	}
@@ -192,26 +193,21 @@ const minPatience = 250 * time.Millisecond
 // call sends the commands and hands out the results. An error of the call is
 // everybody's: the router of each decides what to do.
 func (f *forwarder) call(l lane, riders []*passenger, size int) {
-	kind := kindCommands
+	kind := rpc.IDCommands
 	w := wire.Writer{B: make([]byte, 0, size+4*len(riders)+8)}
 	w.Uvarint(uint64(len(riders)))
 	for _, r := range riders {
 		w.Bytes(r.body)
 	}
 	if followed := f.marks(riders); followed != nil {
-		kind = kindFollowed
+		kind = rpc.IDFollowed
 		w.Bytes(tracing.AppendRefs(nil, followed))
 	}
 	ctx, cancel := awaited(f.node.ctx, riders)
 	defer cancel()
-	err := f.node.peers.Do(ctx, l.to, attemptTimeout, func(ctx context.Context) error {
-		body, err := f.node.link.Call(ctx, l.to, kind, groupOf(l.p), w.B)
-		if err == nil {
-			err = readResults(body, riders)
-		}
-		return err
+	err := f.node.router.CallRemote(ctx, rpc.GroupOf(l.p), l.to, rpc.Call{
+		Method: kind, Body: w.B, Decode: func(body []byte) error { return readResults(body, riders) },
 	})
-	f.node.called(ctx, err)
 	if err != nil {
 		for _, r := range riders {
 			r.err = err
@@ -261,16 +257,7 @@ func readResults(body []byte, riders []*passenger) error {
 			r.err = r.res.Err
 		}
 	}
-	return understood(rd)
-}
-
-// understood is the end of an answer to commands: if it cannot be read, they may have been
-// done all the same.
-func understood(r *wire.Reader) error {
-	if err := r.Done(); err != nil {
-		return fsm.Errorf(fsm.OutcomeUnknown, "the leader's answer cannot be read here: %v", err)
-	}
-	return nil
+	return rpc.FinishResponse(rd)
 }
 
 // job is a forwarded command at the leader.
@@ -360,7 +347,7 @@ func (r *replica) serveCommands(ctx context.Context, body []byte, followed bool)
 		return nil, err
 	}
 	if !r.group.Leads() {
-		return nil, &fsm.Error{Kind: fsm.NotLeader, Msg: string(r.group.Leader().Node)}
+		return nil, fsm.NotLeaderError(r.group.Leader().Node)
 	}
 	r.startJobs(ctx, jobs)
 	var w wire.Writer

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -23,9 +24,6 @@ func TestUnreadableAnswer(t *testing.T) {
 	if err := readResults(answer, []*passenger{{}}); fsm.KindOf(err) != fsm.OutcomeUnknown {
 		t.Errorf("of a partition: %s (%v)", fsm.KindOf(err), err)
 	}
-	if _, _, err := readCommitted(answer); fsm.KindOf(err) != fsm.OutcomeUnknown {
-		t.Errorf("of the controller: %s (%v)", fsm.KindOf(err), err)
-	}
 }
 
 // TestLargeResults: what was done is never refused, though the results of all that went in
@@ -36,7 +34,7 @@ func TestLargeResults(t *testing.T) {
 		defer s.close()
 		h := s.create(0)
 		time.Sleep(20 * time.Second)
-		lead := s.leads(groupOf(0))
+		lead := s.leads(rpc.GroupOf(0))
 		here, far := s.nodes[lead].node, s.nodes[(lead+1)%3].node
 		const teams = 1400 // of 4 KiB each
 		meta := `{"notes":"` + strings.Repeat("x", 4080) + `"}`
@@ -101,7 +99,7 @@ func TestLeftBehind(t *testing.T) {
 		defer s.close()
 		h := s.create(callsPerLane + 1)
 		time.Sleep(20 * time.Second)
-		lead := s.leads(groupOf(0))
+		lead := s.leads(rpc.GroupOf(0))
 		from, other := s.nodes[(lead+1)%3], s.nodes[(lead+2)%3]
 		set := func(n *Node, status partition.TeamStatus, patience time.Duration) error {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -152,7 +150,7 @@ func TestOneWaitsForTheController(t *testing.T) {
 		answered, took := s.nodes[lead].node.replicas.get(0).judge(t,
 			&partition.CreateTeam{Hunt: "new", Incarnation: made.Incarnation, Team: team(0), Name: "T", Key: "k"},
 			&partition.Submit{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Clue: "a", Answer: "yes", Key: "k"})
-		if took > attemptTimeout/2 || answered[1].res.Submission == nil {
+		if took > rpc.AttemptTimeout/2 || answered[1].res.Submission == nil {
 			t.Errorf("after %v: the answer that needed nothing: %v", took, answered[1].err)
 		}
 		if k := fsm.KindOf(answered[0].err); k != fsm.Unavailable {
@@ -193,7 +191,7 @@ func TestNewVersionWaitsForTheController(t *testing.T) {
 		answered, took := r.judge(t,
 			&partition.Submit{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Clue: "a", Answer: "yes", Key: "k"},
 			&partition.Submit{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Clue: "a", Answer: "yes", Key: "k"})
-		if took > attemptTimeout/2 || answered[1].res.Submission == nil {
+		if took > rpc.AttemptTimeout/2 || answered[1].res.Submission == nil {
 			t.Errorf("after %v: the answer that needed nothing: %v", took, answered[1].err)
 		}
 		if k := fsm.KindOf(answered[0].err); k != fsm.Unavailable && k != fsm.OutcomeUnknown {
@@ -211,7 +209,7 @@ func (r *replica) judge(t *testing.T, commands ...partition.Command) (answered [
 		w.Bytes(partition.EncodeCommand(c))
 		answered = append(answered, &passenger{})
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), attemptTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), rpc.AttemptTimeout)
 	defer cancel()
 	start := time.Now()
 	body, err := r.serveCommands(ctx, w.B, false)
@@ -250,9 +248,9 @@ func TestAwaited(t *testing.T) {
 // apart returns who leads the only partition, and the controller: not the same node.
 func (s *sim) apart() (lead, control int) {
 	s.t.Helper()
-	control = s.leads(controllerGroup)
+	control = s.leads(rpc.ControllerGroup)
 	s.until("the controller's leader does not lead the partition", func() bool {
-		if lead = s.leads(groupOf(0)); lead == control {
+		if lead = s.leads(rpc.GroupOf(0)); lead == control {
 			_ = s.nodes[lead].node.Transfer(s.t.Context(), 0, s.nodes[(lead+1)%3].id)
 		}
 		return lead != control
@@ -270,7 +268,7 @@ func TestForwardsShareWrites(t *testing.T) {
 		h := s.create(64)
 		far, of := s.nodes[1].node, map[fsm.PartitionID]fsm.TeamID{}
 		for i := range 64 {
-			of[far.control.state().PartitionOf(fsm.SlotOf(h.ID, team(i)))] = team(i)
+			of[far.meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i)))] = team(i)
 		}
 		const rounds = 20
 		writes := uint64(0)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"cairn/cluster/identity"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -20,9 +21,9 @@ import (
 
 // establish returns who this node is: as the directory says, or as a new member
 // of the cluster it is to join, or as the founder of its own.
-func (n *Node) establish(ctx context.Context) (*identity, error) {
-	id, err := readIdentity(n.conf.Dir)
-	if errors.Is(err, errNoIdentity) {
+func (n *Node) establish(ctx context.Context) (*identity.Identity, error) {
+	id, err := identity.Load(n.conf.Dir)
+	if errors.Is(err, identity.ErrNotFound) {
 		n.conf.Name = cmp.Or(n.conf.Name, hostName())
 		switch {
 		case n.conf.ExpectCluster != "":
@@ -50,14 +51,14 @@ func (n *Node) establish(ctx context.Context) (*identity, error) {
 
 // keepName gives a node that was started without a name or a zone those it had, and
 // remembers others.
-func (n *Node) keepName(id *identity) error {
+func (n *Node) keepName(id *identity.Identity) error {
 	n.conf.Name = cmp.Or(n.conf.Name, id.Name, hostName())
 	n.conf.Zone = cmp.Or(n.conf.Zone, id.Zone)
 	if id.Name == n.conf.Name && id.Zone == n.conf.Zone {
 		return nil
 	}
 	id.Name, id.Zone = n.conf.Name, n.conf.Zone
-	return id.save(n.conf.Dir)
+	return id.Save(n.conf.Dir)
 }
 
 func hostName() string {
@@ -71,7 +72,7 @@ const recognizeTimeout = time.Second
 // sameCluster refuses to run a directory of one cluster where another was to be joined:
 // the token is of that one, or who answers at the addresses is. Nobody has to answer, for
 // this node may be the first that starts again.
-func (n *Node) sameCluster(ctx context.Context, id *identity) error {
+func (n *Node) sameCluster(ctx context.Context, id *identity.Identity) error {
 	own, err := transport.Fingerprint(id.CA)
 	if err != nil {
 		return err
@@ -125,14 +126,14 @@ func (n *Node) foreign(ctx context.Context, fingerprint string) (addrs []string)
 
 // newFounder makes a new cluster's identity. Nothing is founded yet: a crash
 // after the identity is written goes on from there.
-func (n *Node) newFounder() (*identity, error) {
+func (n *Node) newFounder() (*identity.Identity, error) {
 	node, key, pub, err := newNode()
 	if err != nil {
 		return nil, err
 	}
-	id := &identity{
+	id := &identity.Identity{
 		Cluster: ulid.Make().String(), Node: node, Incarnation: 1,
-		Name: n.conf.Name, Zone: n.conf.Zone, Founding: true,
+		Name: n.conf.Name, Zone: n.conf.Zone, Bootstrapping: true,
 	}
 	rand.Read(id.ClusterKey[:])
 	ca, err := transport.NewAuthority(id.Cluster)
@@ -143,7 +144,7 @@ func (n *Node) newFounder() (*identity, error) {
 	if id.Cert, err = ca.Issue(pub, id.Cluster, id.Node); err != nil {
 		return nil, err
 	}
-	box, err := newSecrets(ca).seal(id.ClusterKey, id.Cluster)
+	box, err := identity.NewSecrets(ca).Seal(id.ClusterKey, id.Cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +152,7 @@ func (n *Node) newFounder() (*identity, error) {
 	if err := n.conf.Dir.WriteFile(foundingFile, box); err != nil {
 		return nil, err
 	}
-	return id, id.save(n.conf.Dir)
+	return id, id.Save(n.conf.Dir)
 }
 
 // foundingFile holds the sealed secrets between the writing of the identity and
@@ -175,8 +176,8 @@ func (n *Node) found(ctx context.Context, tell func(Founded) error) error {
 	if err := tell(Founded{Cluster: n.id.Cluster, AdminToken: fresh.admin, JoinToken: fresh.join}); err != nil {
 		return err
 	}
-	n.id.Founding = false
-	return n.id.save(n.conf.Dir)
+	n.id.Bootstrapping = false
+	return n.id.Save(n.conf.Dir)
 }
 
 // foundingTokens are the first tokens of a cluster, told once.
@@ -204,9 +205,9 @@ func (n *Node) commitFound(ctx context.Context, t *foundingTokens) error {
 	if err := n.waitState(ctx); err != nil {
 		return err
 	}
-	if n.control.state().Bootstrapped() { // a crash came between the commit and the telling
+	if n.meta.State().Bootstrapped() { // a crash came between the commit and the telling
 		for _, token := range t.stored {
-			if _, err := n.control.propose(ctx, &controller.CreateToken{Now: n.now(), Token: token}); err != nil {
+			if _, err := n.meta.Propose(ctx, &controller.CreateToken{Now: n.clock.Time(), Token: token}); err != nil {
 				return err
 			}
 		}
@@ -216,8 +217,8 @@ func (n *Node) commitFound(ctx context.Context, t *foundingTokens) error {
 	if err != nil {
 		return err
 	}
-	_, err = n.control.propose(ctx, &controller.Bootstrap{
-		Cluster: n.id.Cluster, Now: n.now(), Member: n.self(),
+	_, err = n.meta.Propose(ctx, &controller.Bootstrap{
+		Cluster: n.id.Cluster, Now: n.clock.Time(), Member: n.self(),
 		Partitions: cmp.Or(n.conf.Partitions, DefaultPartitions),
 		Settings: controller.Settings{
 			NodeTimeout:   cmp.Or(n.conf.NodeTimeout, DefaultNodeTimeout).Microseconds(),
@@ -239,13 +240,13 @@ func (n *Node) self() controller.Member {
 // waitState returns when this node's copy of the controller's state is known to
 // be current: after a start it is whatever the snapshot says until the leader
 // tells what is committed.
-func (n *Node) waitState(ctx context.Context) error { return n.control.catchUp(ctx) }
+func (n *Node) waitState(ctx context.Context) error { return n.meta.ReadIndex(ctx) }
 
 // foundPartitions bootstraps every partition's group, gives it its range and
 // records that, so that nobody ever bootstraps it again.
 func (n *Node) foundPartitions(ctx context.Context) error {
 	var founded []fsm.PartitionID
-	for _, row := range n.control.state().Partitions() {
+	for _, row := range n.meta.State().Partitions() {
 		if row.Bootstrapped {
 			continue
 		}
@@ -259,7 +260,7 @@ func (n *Node) foundPartitions(ctx context.Context) error {
 		founded = append(founded, row.ID)
 	}
 	for _, id := range founded {
-		row, _ := n.control.state().Partition(id)
+		row, _ := n.meta.State().Partition(id)
 		if err := n.replicas.get(id).initialize(ctx, row); err != nil {
 			return err
 		}
@@ -267,6 +268,6 @@ func (n *Node) foundPartitions(ctx context.Context) error {
 	if len(founded) == 0 {
 		return nil
 	}
-	_, err := n.control.propose(ctx, &controller.MarkBootstrapped{Partitions: founded})
+	_, err := n.meta.Propose(ctx, &controller.MarkBootstrapped{Partitions: founded})
 	return err
 }

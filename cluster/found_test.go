@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"cairn/cluster/identity"
 	"cairn/fsm"
 )
 
@@ -71,8 +72,8 @@ func TestJoinAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		asked, err := readIdentity(dir)
-		if !errors.Is(err, errNoIdentity) || asked == nil {
+		asked, err := identity.Load(dir)
+		if !errors.Is(err, identity.ErrNotFound) || asked == nil {
 			t.Errorf("it has not kept who it is to be: %v, %v", asked, err)
 		}
 		if err := dir.Close(); err != nil {

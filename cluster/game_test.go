@@ -58,7 +58,7 @@ func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
 	w.Close()
 	hash := sha256.Sum256(deflated.Bytes())
 	chunk := &controller.PutChunk{Hash: hash, Total: deflated.Len(), Data: deflated.Bytes()}
-	if _, err := n.control.propose(t.Context(), chunk); err != nil {
+	if _, err := n.meta.Propose(t.Context(), chunk); err != nil {
 		t.Fatal(err)
 	}
 	return hash

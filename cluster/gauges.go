@@ -39,16 +39,16 @@ type ReplicaGauges struct {
 
 // Gauges reads the node's present figures.
 func (n *Node) Gauges() Gauges {
-	st := n.control.state()
+	st := n.meta.State()
 	g := Gauges{
-		ControllerContact: n.control.group.SinceLeaderContact(),
+		ControllerContact: n.meta.Raft().SinceLeaderContact(),
 		Partitions:        len(st.Partitions()), TableVersion: st.TableVersion(),
 		Nodes: map[string]int{}, ClockOffset: n.reports.clockOffset(),
 	}
 	g.Messages, g.Bytes = n.link.Sent()
 	g.Writes = n.link.Writes()
 	g.Heartbeats, g.Lost = n.reports.answered.Load(), n.reports.lost.Load()
-	g.Admission, g.CutOff = n.scheduler.Stats(), n.peers.Count()
+	g.Admission, g.CutOff = n.scheduler.Stats(), n.router.Breakers().Count()
 	g.Free, _ = n.conf.Dir.Free()
 	for _, s := range NodeStates {
 		g.Nodes[s] = 0

@@ -23,7 +23,7 @@ func TestGivenBack(t *testing.T) {
 		for _, sn := range s.nodes {
 			sn.id = sn.node.ID()
 		}
-		table := func() []controller.Partition { return s.nodes[lead].node.control.state().Partitions() }
+		table := func() []controller.Partition { return s.nodes[lead].node.meta.State().Partitions() }
 		to := (lead + 1) % len(s.nodes)
 		at := slices.IndexFunc(table(), func(row controller.Partition) bool { return !row.HasTarget(s.nodes[to].id) })
 		if at < 0 {
@@ -44,7 +44,7 @@ func TestGivenBack(t *testing.T) {
 		}
 		s.crash(to) // nobody knows yet
 		s.do("move it", func(ctx context.Context) error {
-			_, err := s.nodes[lead].node.control.propose(ctx, &controller.SetTargets{Changes: []controller.TargetChange{c}})
+			_, err := s.nodes[lead].node.meta.Propose(ctx, &controller.SetTargets{Changes: []controller.TargetChange{c}})
 			return err
 		})
 		fewest, gone := 3, false

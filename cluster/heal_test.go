@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -157,7 +158,7 @@ func TestHalfDropped(t *testing.T) {
 		}
 		logs, err := dir.Logs()
 		if err == nil {
-			err = logs.Drop(groupOf(dropped))
+			err = logs.Drop(rpc.GroupOf(dropped))
 		}
 		if err = errors.Join(err, dir.Close()); err != nil {
 			t.Fatal(err)
@@ -306,7 +307,7 @@ func TestChangesAreInForce(t *testing.T) {
 		if got, _, err := s.live(0).Team(ctx, again, team(0), Default); err != nil || got.Submitted != 0 {
 			t.Errorf("it shares something with its past: %+v, %v", got, err)
 		}
-		s.until("the deleted hunt is forgotten", func() bool { return len(s.live(0).control.state().Deleted()) == 0 })
+		s.until("the deleted hunt is forgotten", func() bool { return len(s.live(0).meta.State().Deleted()) == 0 })
 	})
 }
 

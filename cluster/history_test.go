@@ -6,8 +6,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/meta"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 // TestTwoHistories: a node follows the new history of the controller, and the old
@@ -29,18 +30,18 @@ func TestTwoHistories(t *testing.T) {
 		s.start(heir)
 		s.until("one follows the heir", func() bool {
 			s.again()
-			return s.nodes[between].node.id.Incarnation > skip && s.nodes[between].node.caughtUp.Load()
+			return s.nodes[between].node.id.Incarnation > skip && s.nodes[between].node.meta.Synced()
 		})
 		s.net.isolate(s.nodes[heir].name, true)
 		old := s.oldMajority()
 		n := s.nodes[between].node
-		s.until("it has lost the heir", func() bool { return n.control.group.Leader().IsZero() })
+		s.until("it has lost the heir", func() bool { return n.meta.Raft().Leader().IsZero() })
 
 		ask := func(within time.Duration) error {
 			ctx, cancel := context.WithTimeout(t.Context(), within)
 			defer cancel()
-			n.router.remember(controllerGroup, old.ID()) // as if it had answered last
-			return n.control.catchUp(ctx)
+			n.router.SetHint(rpc.ControllerGroup, old.ID()) // as if it had answered last
+			return n.meta.ReadIndex(ctx)
 		}
 		propose(t, s.nodes[heir].node, 300) // the heir alone votes
 		for range 3 {
@@ -48,7 +49,7 @@ func TestTwoHistories(t *testing.T) {
 			if err := ask(5 * time.Second); err == nil {
 				t.Fatal("the node is current by the word of a history that was given up")
 			}
-			time.Sleep(syncTimeout)
+			time.Sleep(meta.ReadIndexTimeout)
 		}
 		propose(t, old, 1000)
 		began := time.Now()
@@ -56,11 +57,11 @@ func TestTwoHistories(t *testing.T) {
 			time.Sleep(time.Second)
 			s.net.isolate(s.nodes[heir].name, false)
 		}()
-		err := ask(syncTimeout)
+		err := ask(meta.ReadIndexTimeout)
 		if took := time.Since(began); err != nil || took > 5*time.Second {
 			t.Errorf("its own leader came back after a second; it was current after %v, %v", took, err)
 		}
-		if st := n.control.state(); st.Version() <= skip {
+		if st := n.meta.State(); st.Version() <= skip {
 			t.Errorf("it is current at version %d", st.Version())
 		}
 	})
@@ -74,7 +75,7 @@ func (s *sim) oldMajority() (leader *Node) {
 	}
 	s.until("the old majority decides", func() bool {
 		for i := range 3 {
-			if n := s.nodes[i].node; n.control.group.Leads() && n.caughtUp.Load() {
+			if n := s.nodes[i].node; n.meta.Raft().Leads() && n.meta.Synced() {
 				leader = n
 			}
 		}
@@ -87,7 +88,7 @@ func (s *sim) oldMajority() (leader *Node) {
 func propose(t *testing.T, n *Node, entries int) {
 	t.Helper()
 	for range entries {
-		if _, err := n.control.leadSync(); err != nil {
+		if _, err := n.meta.Barrier(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -102,27 +103,25 @@ func TestRevokedElsewhere(t *testing.T) {
 		n := s.nodes[0].node
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := n.control.reach(ctx, n.control.here(1)); err != nil {
+		if err := n.meta.WaitApplied(ctx, n.meta.Here(1)); err != nil {
 			t.Errorf("a place in its own log: %v", err)
 		}
-		there := position{1, fsm.Replica{Node: n.ID(), Incarnation: n.id.Incarnation + skip}}
-		if err := n.control.reach(ctx, there); err == nil {
+		there := meta.Position{Index: 1, Issuer: fsm.Replica{Node: n.ID(), Incarnation: n.id.Incarnation + skip}}
+		if err := n.meta.WaitApplied(ctx, there); err == nil {
 			t.Error("a place in another log is reached")
 		}
-		var w wire.Writer
-		there.append(&w)
-		if _, err := n.serveApplied(ctx, w.B); fsm.KindOf(err) != fsm.Unavailable {
+		if err := n.meta.WaitAppliedOn(ctx, n.ID(), there); fsm.KindOf(err) != fsm.Unavailable {
 			t.Errorf("a place in another log is confirmed: %v", err)
 		}
 		// Whoever waits for what this copy will never have need not wait longer.
 		go func() {
 			time.Sleep(time.Second)
-			n.succeeded(there.by, "x")
+			n.meta.Supersede(there.Issuer, "x")
 		}()
 		began := time.Now()
 		long, stop := context.WithTimeout(t.Context(), time.Minute)
 		defer stop()
-		err := n.control.reach(long, n.control.here(1<<40))
+		err := n.meta.WaitApplied(long, n.meta.Here(1<<40))
 		if took := time.Since(began); err == nil || took > 2*time.Second {
 			t.Errorf("the copy counted no more after a second; a wait ended after %v, %v", took, err)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -39,7 +40,7 @@ func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 		defer s.close()
 		n := s.nodes[0].node
 		propose := func(c controller.Command) {
-			if _, err := n.control.propose(t.Context(), c); err != nil {
+			if _, err := n.meta.Propose(t.Context(), c); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -50,12 +51,12 @@ func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 			}
 			return upload(t, n, stored, flate.HuffmanOnly)
 		}
-		propose(&controller.CreateHunt{Now: n.now(), Hunt: "h", State: "open", Hash: file(simHunt)})
+		propose(&controller.CreateHunt{Now: n.clock.Time(), Hunt: "h", State: "open", Hash: file(simHunt)})
 		if _, created, err := n.CreateHunt(t.Context(), []byte(simHunt)); err != nil || created {
 			t.Errorf("posted again: created %t, %v", created, err)
 		}
 		changed := strings.Replace(simHunt, `"H"`, `"I"`, 1)
-		propose(&controller.PutHunt{Now: n.now(), Hunt: "h", IfVersion: 1, Hash: file(changed)})
+		propose(&controller.PutHunt{Now: n.clock.Time(), Hunt: "h", IfVersion: 1, Hash: file(changed)})
 		if info, err := n.PutHunt(t.Context(), "h", 1, []byte(changed)); err != nil || info.Version != 2 {
 			t.Errorf("put again: %+v, %v", info, err)
 		}
@@ -75,10 +76,10 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 		hash := upload(t, n, []byte(`{"id":"newer","of":"tomorrow"}`), flate.BestSpeed)
 		token, text := newToken("organizer", "newer", n.conf.Now(), 0)
 		for _, c := range []controller.Command{
-			&controller.CreateHunt{Now: n.now(), Hunt: "newer", State: "draft", Hash: hash},
-			&controller.CreateToken{Now: n.now(), Token: token},
+			&controller.CreateHunt{Now: n.clock.Time(), Hunt: "newer", State: "draft", Hash: hash},
+			&controller.CreateToken{Now: n.clock.Time(), Token: token},
 		} {
-			if _, err := n.control.propose(t.Context(), c); err != nil {
+			if _, err := n.meta.Propose(t.Context(), c); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -99,9 +100,9 @@ func TestDeletedAndForgotten(t *testing.T) {
 		defer s.close()
 		h := s.create(1)
 		time.Sleep(20 * time.Second)
-		lead := s.leads(controllerGroup)
+		lead := s.leads(rpc.ControllerGroup)
 		from := (lead + 1) % 3
-		if s.leads(groupOf(0)) == from {
+		if s.leads(rpc.GroupOf(0)) == from {
 			from = (lead + 2) % 3
 		}
 		s.net.hold(s.nodes[lead].name, s.nodes[from].name, true)
@@ -112,7 +113,7 @@ func TestDeletedAndForgotten(t *testing.T) {
 			done <- s.nodes[from].node.DeleteHunt(ctx, h.ID)
 		}()
 		time.Sleep(5 * time.Second)
-		if st := s.nodes[lead].node.control.state(); len(st.Hunts())+len(st.Deleted()) > 0 {
+		if st := s.nodes[lead].node.meta.State(); len(st.Hunts())+len(st.Deleted()) > 0 {
 			t.Fatalf("the controller still knows the hunt: %v, %v", st.Hunts(), st.Deleted())
 		}
 		s.net.repair()

@@ -16,6 +16,9 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"cairn/cluster/clock"
+	"cairn/cluster/identity"
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -31,12 +34,12 @@ type joinRequest struct {
 
 // joinResponse makes it a member.
 type joinResponse struct {
-	Cluster     string     `json:"cluster"`
-	Incarnation uint64     `json:"incarnation"`
-	CA          []byte     `json:"ca"`
-	Cert        []byte     `json:"cert"`
-	ClusterKey  [32]byte   `json:"cluster_key"`
-	Members     memberList `json:"members"`
+	Cluster     string              `json:"cluster"`
+	Incarnation uint64              `json:"incarnation"`
+	CA          []byte              `json:"ca"`
+	Cert        []byte              `json:"cert"`
+	ClusterKey  [32]byte            `json:"cluster_key"`
+	Members     identity.MemberList `json:"members"`
 }
 
 // joinTold is how often, at most, the log has that an address admits nobody: it may be a
@@ -46,7 +49,7 @@ const joinTold = 10 * time.Second
 // join asks the members in turn until one admits this node, all refuse it, or ctx ends.
 // The node's id and key are chosen once and kept before anybody is asked (asked is what an
 // earlier start left, or nil): whenever an answer is lost, the next try is the same member.
-func (n *Node) join(ctx context.Context, asked *identity) (*identity, error) {
+func (n *Node) join(ctx context.Context, asked *identity.Identity) (*identity.Identity, error) {
 	if n.conf.JoinToken == "" {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "to join a cluster needs a join token")
 	}
@@ -96,23 +99,23 @@ func (n *Node) join(ctx context.Context, asked *identity) (*identity, error) {
 			told[addr] = time.Now()
 			n.log.Warn("joining failed, trying again", "err", err)
 		}
-		if !pause(ctx, 4+attempt) {
+		if !rpc.Backoff(ctx, 4+attempt) {
 			return nil, errors.Join(append(slices.Collect(maps.Values(foreign)), err)...)
 		}
 	}
 }
 
 // candidate is who this node will be.
-func (n *Node) candidate(asked *identity) (*identity, error) {
+func (n *Node) candidate(asked *identity.Identity) (*identity.Identity, error) {
 	if asked == nil {
 		node, key, _, err := newNode()
 		if err != nil {
 			return nil, err
 		}
-		asked = &identity{Node: node, Key: key}
+		asked = &identity.Identity{Node: node, Key: key}
 	}
 	asked.Name, asked.Zone = n.conf.Name, n.conf.Zone
-	return asked, asked.save(n.conf.Dir)
+	return asked, asked.Save(n.conf.Dir)
 }
 
 // newNode makes a node's key and the id that goes with it.
@@ -146,7 +149,7 @@ func ownsID(pub *ecdsa.PublicKey, id fsm.NodeID) bool {
 
 // joinRequest encodes this node's request to join.
 func (n *Node) joinRequest() ([]byte, error) {
-	return json.Marshal(joinRequest{Token: n.conf.JoinToken, Member: n.self(), Clock: n.wall()})
+	return json.Marshal(joinRequest{Token: n.conf.JoinToken, Member: n.self(), Clock: fsm.TimeOf(n.clock.Wall())})
 }
 
 func readJoined(raw []byte) (resp joinResponse, err error) {
@@ -156,22 +159,22 @@ func readJoined(raw []byte) (resp joinResponse, err error) {
 	return resp, err
 }
 
-func (n *Node) admitted(id *identity, raw []byte) error {
+func (n *Node) admitted(id *identity.Identity, raw []byte) error {
 	resp, err := readJoined(raw)
 	if err != nil {
 		return err
 	}
 	id.Cluster, id.Incarnation = resp.Cluster, resp.Incarnation
 	id.CA, id.Cert, id.ClusterKey = resp.CA, resp.Cert, resp.ClusterKey
-	if _, err := n.book.update(resp.Members, true); err != nil {
+	if _, err := n.book.Update(resp.Members, true); err != nil {
 		return err
 	}
-	return id.save(n.conf.Dir)
+	return id.Save(n.conf.Dir)
 }
 
 // handleJoin admits a node on behalf of the cluster.
 func (n *Node) handleJoin(ctx context.Context, remote string, pub *ecdsa.PublicKey, raw []byte) ([]byte, error) {
-	if !n.control.state().Bootstrapped() {
+	if !n.meta.State().Bootstrapped() {
 		return nil, fsm.Errorf(fsm.Unavailable, "this node is starting; try again")
 	}
 	var req joinRequest
@@ -186,7 +189,7 @@ func (n *Node) handleJoin(ctx context.Context, remote string, pub *ecdsa.PublicK
 		n.log.Warn("a join was refused", "remote", remote, "err", err)
 		return nil, err
 	}
-	res, err := n.control.propose(ctx, &controller.AddMember{Now: n.now(), Member: req.Member, Token: token.ID})
+	res, err := n.meta.Propose(ctx, &controller.AddMember{Now: n.clock.Time(), Member: req.Member, Token: token.ID})
 	if err != nil {
 		return nil, err
 	}
@@ -200,12 +203,12 @@ func (n *Node) handleJoin(ctx context.Context, remote string, pub *ecdsa.PublicK
 	}
 	resp := joinResponse{
 		Cluster: n.id.Cluster, Incarnation: res.Incarnation, CA: n.id.CA, ClusterKey: n.id.ClusterKey,
-		Members: memberListOf(n.control.state()),
+		Members: identity.MemberListOf(n.meta.State()),
 	}
 	if resp.Cert, err = ca.Issue(pub, n.id.Cluster, req.Member.ID); err != nil {
 		return nil, err
 	}
-	n.keepMembers(n.control.state()) // the joiner connects next
+	n.keepMembers(n.meta.State()) // the joiner connects next
 	n.log.Info("a node joined", "member", req.Member.ID, "name", req.Member.Name, "address", req.Member.Address)
 	return json.Marshal(resp)
 }
@@ -223,13 +226,13 @@ const (
 func (n *Node) welcome(ctx context.Context, remote string, req *joinRequest) error {
 	if off := n.conf.Now().Sub(req.Clock.Std()); off.Abs() > maxJoinSkew {
 		return fsm.Errorf(fsm.Invalid, "the clock of the node that joins says %s and ours %s: set one of them (NTP), they may be %v apart at most to join, and %v in operation",
-			req.Clock, n.wall(), maxJoinSkew, maxClockSkew)
+			req.Clock, fsm.TimeOf(n.clock.Wall()), maxJoinSkew, clock.MaxSkew)
 	}
 	// Who listens there may be another member: then the address is wrong, or good only
 	// on the joiner's own machine. A member that has gone has left its address to others.
-	for _, m := range n.control.state().Members() {
+	for _, m := range n.meta.State().Members() {
 		taken := m.State != controller.Left && m.ID != req.Member.ID && m.Address == req.Member.Address
-		if taken && (m.ID == n.id.Node || n.hello(m.ID) == nil) {
+		if taken && (m.ID == n.id.Node || n.router.Ping(n.ctx, m.ID) == nil) {
 			return fsm.Errorf(fsm.Invalid, "%q is the address of member %s (%s), who answers there: give the node that joins one of its own, which all members can reach, with --advertise",
 				m.Address, m.Name, m.ID)
 		}
@@ -272,29 +275,29 @@ func (n *Node) authorizeJoin(ctx context.Context, pub *ecdsa.PublicKey, req *joi
 	if !ownsID(pub, req.Member.ID) {
 		return controller.Token{}, fsm.Errorf(fsm.Forbidden, "node id %.80q does not belong to the key of the joining node", req.Member.ID)
 	}
-	if err := n.control.catchUp(ctx); err != nil { // the last use may have been spent on another node
+	if err := n.meta.ReadIndex(ctx); err != nil { // the last use may have been spent on another node
 		return controller.Token{}, err
 	}
 	t, err := n.token(ctx, req.Token)
 	if err != nil {
 		return t, err
 	}
-	if err := n.control.state().CheckJoinToken(t.ID, req.Member.ID, n.now()); err != nil {
+	if err := n.meta.State().CheckJoinToken(t.ID, req.Member.ID, n.clock.Time()); err != nil {
 		return t, err
 	}
 	return t, nil
 }
 
 // secrets opens the cluster's sealed secrets once.
-func (n *Node) secrets(ctx context.Context) (*secrets, error) {
+func (n *Node) secrets(ctx context.Context) (*identity.Secrets, error) {
 	if s := n.keys.Load(); s != nil {
 		return s, nil
 	}
-	st, err := n.table(ctx)
+	st, err := n.meta.Table(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s, err := openSecrets(n.id.ClusterKey, n.id.Cluster, st.Secrets())
+	s, err := identity.OpenSecrets(n.id.ClusterKey, n.id.Cluster, st.Secrets())
 	if err != nil {
 		return nil, err
 	}
@@ -302,50 +305,28 @@ func (n *Node) secrets(ctx context.Context) (*secrets, error) {
 	return s, nil
 }
 
-// renewController replaces a controller replica that is damaged or of an old history: the
-// other members give it a new incarnation, then its log and snapshots are deleted, and it
-// starts empty and is filled again. The old incarnation never votes again.
-func (n *Node) renewController(ctx context.Context, damage error) error {
+// renewController obtains a new incarnation for a corrupt or superseded controller replica.
+func (n *Node) renewController(ctx context.Context, damage error) (uint64, error) {
 	n.refreshMembers() // the book may be damaged too
-	if len(n.book.nodes(n.id.Node)) == 0 {
-		return fmt.Errorf("%w; and no other member is known that could fill it again: if this is the cluster's only node, restore its directory from a copy; otherwise never do that, but move the directory away and join again with an empty one", damage)
+	if len(n.book.Peers(n.id.Node)) == 0 {
+		return 0, fmt.Errorf("%w; and no other member is known that could fill it again: if this is the cluster's only node, restore its directory from a copy; otherwise never do that, but move the directory away and join again with an empty one", damage)
 	}
 	n.log.Error("this node's copy of the controller is of no use; asking the other members for a new replica", "err", damage)
 	incarnation, err := n.askRenew(ctx)
 	if err != nil {
-		return fmt.Errorf("%w; and the other members could not give this node a new replica: %w", damage, err)
+		return 0, fmt.Errorf("%w; and the other members could not give this node a new replica: %w", damage, err)
 	}
-	n.id.Incarnation, n.id.Renewing, n.id.Renew = incarnation, true, 0
-	if err := n.id.save(n.conf.Dir); err != nil { // before the old data goes: its name is never used again
-		return err
-	}
-	return n.finishRenewal()
-}
-
-// finishRenewal drops the old replica's data; a crash before it is done is made
-// up for at the next start.
-func (n *Node) finishRenewal() error {
-	if !n.id.Renewing {
-		return nil
-	}
-	if err := n.conf.Dir.DropController(); err != nil {
-		return err
-	}
-	if err := n.conf.Dir.DropSnapshots("controller"); err != nil {
-		return err
-	}
-	n.id.Renewing = false
-	return n.id.save(n.conf.Dir)
+	return incarnation, nil
 }
 
 func (n *Node) askRenew(ctx context.Context) (uint64, error) {
 	for attempt := 0; ; attempt++ {
-		others := n.book.nodes(n.id.Node)
+		others := n.book.Peers(n.id.Node)
 		if len(others) == 0 {
 			return 0, errors.New("no other member is left")
 		}
-		ask, cancel := context.WithTimeout(ctx, attemptTimeout) // one without a leader would take all the time
-		raw, err := n.link.Call(ask, others[attempt%len(others)], kindRenew, controllerGroup, nil)
+		ask, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout) // one without a leader would take all the time
+		raw, err := n.link.Call(ask, others[attempt%len(others)], uint8(rpc.IDRenew), rpc.ControllerGroup, nil)
 		cancel()
 		if err == nil {
 			var incarnation uint64
@@ -359,7 +340,7 @@ func (n *Node) askRenew(ctx context.Context) (uint64, error) {
 			return 0, err
 		}
 		n.log.Warn("asking for a new replica failed, trying again", "err", err)
-		if !pause(ctx, 6+attempt) {
+		if !rpc.Backoff(ctx, 6+attempt) {
 			return 0, errors.Join(ctx.Err(), err)
 		}
 		n.refreshMembers() // the members may have moved, or been replaced
@@ -368,7 +349,7 @@ func (n *Node) askRenew(ctx context.Context) (uint64, error) {
 
 // serveRenew gives the calling node's controller replica a new incarnation.
 func (n *Node) serveRenew(ctx context.Context, from fsm.NodeID) ([]byte, error) {
-	res, err := n.control.propose(ctx, &controller.RenewMember{Node: from, Now: n.now()})
+	res, err := n.meta.Propose(ctx, &controller.RenewMember{Node: from, Now: n.clock.Time()})
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -79,8 +80,8 @@ func TestJoinAuthorization(t *testing.T) {
 				t.Errorf("%s: the address in the request was dialed", tt.name)
 			}
 		}
-		if m, _ := n.control.state().Member(victim.Node); m.Address != "n1" || len(n.control.state().Members()) != 3 {
-			t.Errorf("the membership changed: %+v", n.control.state().Members())
+		if m, _ := n.meta.State().Member(victim.Node); m.Address != "n1" || len(n.meta.State().Members()) != 3 {
+			t.Errorf("the membership changed: %+v", n.meta.State().Members())
 		}
 	})
 }
@@ -94,8 +95,8 @@ func TestAnnounceAnother(t *testing.T) {
 		m := s.nodes[lead].node.self()
 		m.Address = "elsewhere"
 		n := s.nodes[1-lead].node
-		entry := controller.Encode(&controller.AddMember{Now: n.now(), Member: m})
-		if _, err := n.link.Call(t.Context(), m.ID, kindControl, controllerGroup, entry); fsm.KindOf(err) != fsm.Forbidden {
+		entry := controller.Encode(&controller.AddMember{Now: n.clock.Time(), Member: m})
+		if _, err := n.link.Call(t.Context(), m.ID, uint8(rpc.IDPropose), rpc.ControllerGroup, entry); fsm.KindOf(err) != fsm.Forbidden {
 			t.Errorf("got %v, want Forbidden", err)
 		}
 	})

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/identity"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -23,21 +25,21 @@ func (n *Node) keep() {
 	if !n.announce() || !n.current() {
 		return
 	}
-	n.setMembers(memberListOf(n.control.state()), true)
-	n.forgetAside()
-	n.dropGivenUp(n.control.state())
-	n.clock.ask()
-	n.caughtUp.Store(true)
+	n.setMembers(identity.MemberListOf(n.meta.State()), true)
+	n.meta.DropSavedCopy()
+	n.dropGivenUp(n.meta.State())
+	n.clock.StartSettling()
+	n.meta.MarkSynced()
 	compared := false
 	for {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.moved:
-		case <-n.tick(keepEvery):
+		case <-n.meta.Changed():
+		case <-n.clock.Tick(keepEvery):
 		}
-		n.unwedgeControl()
-		st := n.control.state()
+		n.meta.RestartIfStuck()
+		st := n.meta.State()
 		if !st.Bootstrapped() || n.stopping.Load() {
 			continue
 		}
@@ -56,10 +58,10 @@ func (n *Node) keep() {
 // beginning: it must not act on what was wished long ago. False: the node stops.
 func (n *Node) current() bool {
 	for attempt := 0; ; attempt++ {
-		if n.control.catchUp(n.ctx) == nil {
+		if n.meta.ReadIndex(n.ctx) == nil {
 			return true
 		}
-		if !pause(n.ctx, attempt) {
+		if !rpc.Backoff(n.ctx, attempt) {
 			return false
 		}
 	}
@@ -179,18 +181,6 @@ func (n *Node) unwedge(r *replica) {
 	}
 }
 
-// unwedgeControl has this node opened again if it is the controller's group that cannot
-// write: everything here looks at its state.
-func (n *Node) unwedgeControl() {
-	if !n.control.group.ConfirmWedged() {
-		return
-	}
-	n.anew.Do(func() {
-		n.log.Error("a leadership transfer of the controller never ended; starting again")
-		n.conf.Again()
-	})
-}
-
 func (n *Node) dropReplica(p fsm.PartitionID, why string) {
 	n.log.Info("deleting a replica", "partition", p, "why", why)
 	if err := n.replicas.drop(p); err != nil {
@@ -233,7 +223,7 @@ func (n *Node) dropExcluded(r *replica, told raftgroup.Configuration) {
 // counts on.
 // A leader of a history that was given up says nothing.
 func (n *Node) excluded(row controller.Partition, name fsm.Replica) *raftgroup.Configuration {
-	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, rpc.AttemptTimeout)
 	defer cancel()
 	told, err := n.groupConfig(ctx, row.ID)
 	if err != nil || !told.Committed || slices.ContainsFunc(told.Servers, func(s raftgroup.Server) bool { return row.Fenced(s.Replica) }) {

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 )
 
@@ -14,7 +15,7 @@ import (
 func TestOldLeaderExcludesNobody(t *testing.T) {
 	tell(t, 4, func(t *testing.T, s *story) {
 		lead, others := s.leader()
-		free := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.localGroup(groupOf(0)) == nil })
+		free := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.localGroup(rpc.GroupOf(0)) == nil })
 		for _, i := range others {
 			s.net.hold(s.nodes[i].name, s.nodes[lead].name, true) // they hear it and are not heard
 		}
@@ -37,7 +38,7 @@ func TestOldLeaderExcludesNobody(t *testing.T) {
 			}
 		}
 		s.net.hold(s.nodes[others[0]].name, s.nodes[free].name, true) // so it asks the old leader
-		if body, err := s.nodeAt(free).link.Call(t.Context(), s.nodeAt(lead).ID(), kindConfig, groupOf(0), nil); err == nil {
+		if body, err := s.nodeAt(free).link.Call(t.Context(), s.nodeAt(lead).ID(), uint8(rpc.IDConfig), rpc.GroupOf(0), nil); err == nil {
 			t.Errorf("%s has a vote, and the leader before the present one answers %s", name, body)
 		}
 		s.net.repair()
@@ -51,10 +52,10 @@ func TestMemberAgainIsKept(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
 		h := s.create(4)
-		lead := s.leads(groupOf(0))
+		lead := s.leads(rpc.GroupOf(0))
 		g, late := s.nodes[lead].node.replicas.get(0).group, s.nodes[(lead+1)%3].node
 		name := late.replicas.get(0).group.Replica()
-		row, _ := late.control.state().Partition(0)
+		row, _ := late.meta.State().Partition(0)
 		told := late.excluded(row, name)
 		for told == nil { // the leader soon adds it again
 			conf, err := g.Configuration()

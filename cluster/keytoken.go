@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/identity"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 	"cairn/store"
@@ -25,17 +26,17 @@ const (
 	keyTTL     = 5 * time.Minute
 )
 
-func keyMAC(id *identity, expires []byte) []byte {
+func keyMAC(id *identity.Identity, expires []byte) []byte {
 	return mac(id.ClusterKey, append([]byte(keyPurpose+id.Cluster), expires...))
 }
 
 // KeyToken makes a key token from a data directory, whose node may be running.
 func KeyToken(dir string, now time.Time) (string, error) {
-	raw, err := store.ReadFile(dir, identityFile)
+	raw, err := store.ReadFile(dir, identity.File)
 	if err != nil {
 		return "", fmt.Errorf("read the cluster's key: %w", err)
 	}
-	var id identity
+	var id identity.Identity
 	if err := json.Unmarshal(raw, &id); err != nil || id.Cluster == "" {
 		return "", fmt.Errorf("%s belongs to no cluster yet", dir)
 	}

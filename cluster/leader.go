@@ -2,16 +2,14 @@ package cluster
 
 import (
 	"context"
-	"time"
 
+	"cairn/cluster/clock"
 	"cairn/cluster/engine"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
-
-// maxClockSkew is the largest tolerated difference between two members' clocks.
-const maxClockSkew = 250 * time.Millisecond
 
 // ID, Leads, View and Propose implement engine.Replica.
 func (r *replica) ID() fsm.PartitionID             { return r.id }
@@ -29,7 +27,7 @@ func (r *replica) lead(ctx context.Context, cmd partition.Command) (partition.Re
 	prep := engine.Preparation{Lookup: ctx, Barrier: func() error { return r.queue.Read(ctx) }}
 	for attempt := 0; ; attempt++ {
 		if !r.group.Leads() {
-			return partition.Result{}, &fsm.Error{Kind: fsm.NotLeader, Msg: string(r.group.Leader().Node)}
+			return partition.Result{}, fsm.NotLeaderError(r.group.Leader().Node)
 		}
 		ready, err := r.node.hooks.Prepare(ctx, r, cmd, prep)
 		if err != nil {
@@ -40,10 +38,10 @@ func (r *replica) lead(ctx context.Context, cmd partition.Command) (partition.Re
 			return res, err
 		}
 		// A previous leader had a newer catalog, or the hunt was deleted.
-		if err := r.node.control.catchUp(ctx); err != nil {
+		if err := r.node.meta.ReadIndex(ctx); err != nil {
 			return partition.Result{}, err
 		}
-		if !pause(ctx, attempt) {
+		if !rpc.Backoff(ctx, attempt) {
 			return partition.Result{}, fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied")
 		}
 	}
@@ -62,9 +60,9 @@ func (r *replica) serveQuery(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	var w wire.Writer
 	if stale {
-		age, ok := r.group.Staleness(maxClockSkew)
+		age, ok := r.group.Staleness(clock.MaxSkew)
 		if !ok {
-			return nil, &fsm.Error{Kind: fsm.NotLeader, Msg: string(r.group.Leader().Node)}
+			return nil, fsm.NotLeaderError(r.group.Leader().Node)
 		}
 		w.Varint(age.Microseconds())
 	} else {

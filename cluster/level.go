@@ -22,7 +22,7 @@ func (n *Node) raiseLevel(st *controller.State) {
 	if level <= st.Level() {
 		return
 	}
-	if _, res, err := n.control.lead(&controller.SetFeatureLevel{Level: level}); err != nil || res.Err != nil {
+	if _, res, err := n.meta.ProposeLocal(&controller.SetFeatureLevel{Level: level}); err != nil || res.Err != nil {
 		n.log.Warn("raising the feature level failed; trying again", "level", level, "err", err, "refused", res.Err)
 		return
 	}

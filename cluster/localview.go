@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -43,24 +44,24 @@ func (n *Node) StaleView(ctx context.Context) (v *View, err error) {
 			break
 		}
 	}
-	if err == nil && !n.caughtUp.Load() {
+	if err == nil && !n.meta.Synced() {
 		return nil, fsm.Errorf(fsm.Unavailable, "this node has not loaded the cluster's state since it started: %s", n.noController())
 	}
 	return v, err
 }
 
 func (n *Node) localView(ctx context.Context) (*View, error) {
-	poll, cancel := context.WithTimeout(ctx, helloTimeout)
+	poll, cancel := context.WithTimeout(ctx, rpc.PingTimeout)
 	defer cancel()
 	peers := n.pollPeers(poll)
 	if ctx.Err() != nil { // a poll that was cut short says nothing about the peers
 		return nil, fsm.Errorf(fsm.Unavailable, "the controller did not respond in time")
 	}
-	conf, err := n.control.group.Configuration()
+	conf, err := n.meta.Raft().Configuration()
 	if err != nil {
 		return nil, err
 	}
-	v := &View{State: n.control.state(), Local: &LocalView{Node: n.id.Node, Silence: n.control.group.SinceLeaderContact()}}
+	v := &View{State: n.meta.State(), Local: &LocalView{Node: n.id.Node, Silence: n.meta.Raft().SinceLeaderContact()}}
 	v.Local.Reachable, v.Local.Voters = heartbeat.CountVoters(conf, peers, func(heartbeat.PeerStatus) bool { return true })
 	reports, up := heartbeat.Table{}, map[fsm.NodeID]bool{}
 	for id, p := range peers {

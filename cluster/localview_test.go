@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 )
 
@@ -60,7 +61,7 @@ func checkQuorumLost(t *testing.T, n *Node, token string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(start); took > viewTimeout+helloTimeout {
+	if took := time.Since(start); took > viewTimeout+rpc.PingTimeout {
 		t.Errorf("the view took %v", took)
 	}
 	if l := v.Local; l == nil || !l.QuorumLost() || l.Reachable != 1 || l.Voters != 3 || v.Leader != "" || v.FailureTolerance() != 0 {
@@ -108,7 +109,7 @@ func TestAuthenticateStale(t *testing.T) {
 		_, organizer := create("organizer", 0)
 		_, expired := create("admin", 30*time.Second)
 		id, revoked := create("admin", 0)
-		if err := s.live(0).control.group.Snapshot(); err != nil { // a restart restores the token from it
+		if err := s.live(0).meta.Raft().Snapshot(); err != nil { // a restart restores the token from it
 			t.Fatal(err)
 		}
 		if err := s.live(0).RevokeToken(t.Context(), id); err != nil {
@@ -134,7 +135,7 @@ func TestAuthenticateStale(t *testing.T) {
 		rejected("unknown", "cairn_a_unknown")
 		s.crash(0)
 		s.start(0)
-		if _, ok := s.live(0).control.state().Token(id); !ok {
+		if _, ok := s.live(0).meta.State().Token(id); !ok {
 			t.Fatal("the snapshot lacks the revoked token: this test shows nothing")
 		}
 		rejected("after a restart, revoked", revoked)

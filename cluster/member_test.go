@@ -124,7 +124,7 @@ func TestReassignment(t *testing.T) {
 		s.whole(3)
 		s.remembered(h, 8)
 		s.until("it runs only what is wished of it", func() bool {
-			n, st := s.nodes[4].node, s.nodes[4].node.control.state()
+			n, st := s.nodes[4].node, s.nodes[4].node.meta.State()
 			for _, r := range n.replicas.all() {
 				row, _ := st.Partition(r.id)
 				if !wishes(row, r.group.Replica()) {
@@ -148,11 +148,11 @@ func TestLeave(t *testing.T) {
 		h := s.create(8)
 		s.played(h, 8)
 		for left := 0; left < 4; left++ {
-			if n := s.nodes[left].node; left == 0 && !n.control.group.Leads() {
+			if n := s.nodes[left].node; left == 0 && !n.meta.Raft().Leads() {
 				s.until("the founder leads the controller", func() bool {
-					_ = s.live(left + 1).control.group.TransferTo(n.id.replica())
+					_ = s.live(left + 1).meta.Raft().TransferTo(n.id.Replica())
 					time.Sleep(time.Second)
-					return n.control.group.Leads()
+					return n.meta.Raft().Leads()
 				})
 			}
 			s.do("leave", func(ctx context.Context) error { return s.live(left+1).Leave(ctx, s.nodes[left].node.ID()) })
@@ -206,7 +206,7 @@ func TestDrainController(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		leads := func() int {
-			return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node.control.group.Leads() })
+			return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node.meta.Raft().Leads() })
 		}
 		old := leads()
 		s.do("drain", func(ctx context.Context) error { return s.live(0).Drain(ctx, s.nodes[old].node.ID(), true) })
@@ -283,7 +283,7 @@ func TestControllerVoters(t *testing.T) {
 		s.until("five vote", func() bool { return len(voters()) == 5 })
 		victim := -1
 		for i, sn := range s.nodes {
-			if victim < 0 && strings.Contains(strings.Join(voters(), " "), sn.name) && !sn.node.control.group.Leads() {
+			if victim < 0 && strings.Contains(strings.Join(voters(), " "), sn.name) && !sn.node.meta.Raft().Leads() {
 				victim = i
 			}
 		}
@@ -315,7 +315,7 @@ func (s *sim) spread() int {
 		return s.member(0).Leading > 0 && s.member(1).Leading > 0 && s.member(2).Leading > 0
 	})
 	time.Sleep(10 * time.Second)
-	if s.nodes[1].node.control.group.Leads() {
+	if s.nodes[1].node.meta.Raft().Leads() {
 		return 2
 	}
 	return 1
@@ -386,7 +386,7 @@ func TestUnwelcome(t *testing.T) {
 				t.Errorf("%s, %v: %v, want something of %q", tt.address, tt.clock, err, tt.says)
 			}
 		}
-		if members := n.control.state().Members(); len(members) != 3 {
+		if members := n.meta.State().Members(); len(members) != 3 {
 			t.Errorf("%d members", len(members))
 		}
 	})
@@ -397,7 +397,7 @@ func (s *sim) controllerLeader() (lead int) {
 	s.t.Helper()
 	s.until("the controller has a leader", func() bool {
 		for i, sn := range s.nodes {
-			if sn.node != nil && sn.node.control.group.Leads() {
+			if sn.node != nil && sn.node.meta.Raft().Leads() {
 				lead = i
 				return true
 			}
@@ -410,7 +410,7 @@ func (s *sim) controllerLeader() (lead int) {
 // held are the partitions that a node has replicas of, by the table.
 func (s *sim) held(id fsm.NodeID) map[fsm.PartitionID]bool {
 	out := map[fsm.PartitionID]bool{}
-	for _, row := range s.live(0).control.state().Partitions() {
+	for _, row := range s.live(0).meta.State().Partitions() {
 		for _, target := range row.Target {
 			out[row.ID] = out[row.ID] || target.Replica.Node == id
 		}

@@ -65,7 +65,7 @@ func TestOneNameForAll(t *testing.T) {
 		})
 		defer s.close()
 		s.nodes[1].node.lookAround()
-		if addr, _ := s.nodes[1].node.book.resolve(s.nodes[0].id); addr != "n0" {
+		if addr, _ := s.nodes[1].node.book.Resolve(s.nodes[0].id); addr != "n0" {
 			t.Errorf("n0 is called at %q", addr)
 		}
 	})
@@ -87,11 +87,11 @@ func TestMoveOnFullDisk(t *testing.T) {
 		s.start(0)
 		full.Store(true)
 		n := s.nodes[1].node
-		if err := n.book.learn(map[fsm.NodeID]string{s.nodes[0].id: "nowhere"}); err == nil {
+		if err := n.book.Learn(map[fsm.NodeID]string{s.nodes[0].id: "nowhere"}); err == nil {
 			t.Error("the disk is not full: this test shows nothing")
 		}
 		n.lookAround()
-		if addr, _ := n.book.resolve(s.nodes[0].id); addr != "m0" {
+		if addr, _ := n.book.Resolve(s.nodes[0].id); addr != "m0" {
 			t.Errorf("the other node is called at %q", addr)
 		}
 		full.Store(false)

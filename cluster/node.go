@@ -12,12 +12,14 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/cores"
+	"cairn/cluster/clock"
 	"cairn/cluster/engine"
+	"cairn/cluster/identity"
+	"cairn/cluster/meta"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
-	"cairn/store"
 )
 
 // Node is one running member of a cluster.
@@ -30,10 +32,10 @@ import (
 //	reports: what this node knows --> the controller's leader
 type Node struct {
 	conf   Config
-	clock  *clock
+	clock  *clock.Clock
 	began  time.Time // when Open did
 	opened time.Time // when it was through; read only afterwards
-	id     *identity
+	id     *identity.Identity
 	log    *slog.Logger
 
 	ctx     context.Context
@@ -41,24 +43,18 @@ type Node struct {
 	running sync.WaitGroup
 
 	link      *transport.Link
-	book      *book
-	router    *router
-	peers     peers
+	book      *identity.AddressBook
+	router    *rpc.Router
 	forward   *forwarder
 	scheduler *admission.Scheduler
-	control   *control
+	meta      *meta.Group
 	replicas  *replicas
 	hooks     engine.Hooks
 	reports   *reports
 	watcher   *watcher
 	failover  *failover
-	keys      atomic.Pointer[secrets]
+	keys      atomic.Pointer[identity.Secrets]
 	stopping  atomic.Bool
-	anew      sync.Once       // see succeeded
-	valid     context.Context // ends when this node's copy of the controller does not count any more
-	void      context.CancelFunc
-	caughtUp  atomic.Bool   // the controller's state was current once since the start, see serving
-	moved     chan struct{} // the controller's state changed; cap 1
 
 	disk      diskProbe
 	discovery discovery
@@ -85,9 +81,8 @@ func Open(ctx context.Context, conf Config, tell func(Founded) error) (*Node, er
 	if err := conf.Validate(); err != nil {
 		return nil, err
 	}
-	n := &Node{conf: conf, log: conf.Logger, began: time.Now(), clock: newClock(conf.Now), moved: make(chan struct{}, 1), handed: map[uint32]handed{}}
+	n := &Node{conf: conf, log: conf.Logger, began: time.Now(), clock: clock.New(conf.Now, conf.Phase), handed: map[uint32]handed{}}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
-	n.valid, n.void = context.WithCancel(n.ctx)
 	if err := n.start(ctx, tell); err != nil {
 		n.stop()
 		conf.Listener.Close() // the link's, once there is one
@@ -98,35 +93,30 @@ func Open(ctx context.Context, conf Config, tell func(Founded) error) (*Node, er
 }
 
 func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) {
-	if n.book, err = openBook(n.conf.Dir); err != nil {
+	if n.book, err = identity.OpenAddressBook(n.conf.Dir); err != nil {
 		return fmt.Errorf("read the members' addresses: %w", err)
 	}
 	if n.id, err = n.establish(ctx); err != nil {
 		return err
 	}
-	if n.id.Founding { // nobody could say more of its clock
-		n.clock.settle()
+	if n.id.Bootstrapping { // nobody could say more of its clock
+		n.clock.Settle()
 	}
 	n.log = n.log.With("node", n.conf.Name)
-	n.router, n.forward = newRouter(n), newForwarder(n)
+	n.forward = newForwarder(n)
 	n.hooks = n.conf.Attach(nodeEngine{n})
 	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Refused})
-	n.peers = n.newPeers()
 	n.reports, n.watcher, n.failover = newReports(n), &watcher{node: n}, newFailover(n)
 	if n.replicas, err = newReplicas(n); err != nil {
 		return err
 	}
-	if n.link, err = transport.New(transport.Config{
-		Credentials: n.id.credentials(), Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.resolve,
-		Handle: n.handle, HandleStream: n.handleStream, Join: n.handleJoin, Member: n.book.member, Reject: n.rejectPeer,
-		Events: n.linkEvents(),
-	}); err != nil {
-		return fmt.Errorf("open the node port: %w", err)
+	if err := n.connect(); err != nil {
+		return err
 	}
 	if err := n.alone(); err != nil {
 		return err
 	}
-	if err := n.openControl(ctx); err != nil {
+	if err := n.meta.Open(ctx, n.renewController); err != nil {
 		return err
 	}
 	if err := n.allowConfigured(); err != nil {
@@ -141,7 +131,7 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 		return err
 	}
 	n.failover.begin()
-	n.goes(func() { n.control.nudgeLoop(n.ctx) })
+	n.goes(func() { n.meta.Run(n.ctx) })
 	n.goes(n.keep)
 	n.goes(n.discover)
 	n.goes(n.reconcile)
@@ -152,10 +142,41 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 	n.goes(n.failover.monitorController)
 	n.goes(func() { n.reports.stall.run(n.ctx) })
 	n.goes(n.depart)
-	if n.id.Founding {
+	if n.id.Bootstrapping {
 		return n.found(ctx, tell)
 	}
 	return nil
+}
+
+// connect creates the transport, the router and the controller group. Nothing is served yet.
+func (n *Node) connect() (err error) {
+	n.link, err = transport.New(transport.Config{
+		Credentials: n.id.Credentials(), Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.Resolve,
+		Handle: func(ctx context.Context, from fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error) {
+			return n.router.Serve(ctx, from, method, group, body)
+		},
+		HandleStream: n.handleStream, Join: n.handleJoin, Member: n.book.Allows, Reject: n.rejectPeer, Events: n.linkEvents(),
+	})
+	if err != nil {
+		return fmt.Errorf("open the node port: %w", err)
+	}
+	n.router = rpc.NewRouter(n.ctx, rpc.Config{
+		Self: n.id.Node, Link: n.link, Locator: locator{n}, Member: n.book.Allows, Logger: n.log,
+		Forwarded: n.conf.Events.Forwarded, Unresponsive: n.conf.Events.Unresponsive,
+	})
+	n.meta = meta.New(n.ctx, meta.Config{Dir: n.conf.Dir, Identity: n.id, Router: n.router, Raft: n.raftConfig(meta.Name), Restart: n.conf.Again})
+	n.register()
+	return nil
+}
+
+// raftConfig returns the settings and callbacks that all Raft groups of the node share.
+func (n *Node) raftConfig(name string) raftgroup.Config {
+	return raftgroup.Config{
+		Link: n.link, Unsent: transport.ErrUnsent, Timing: n.conf.Timing, Trailing: n.conf.Trailing,
+		Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
+		OnLeader:   func(leads bool, term uint64) { n.leaderChanged(name, leads, term) },
+		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(name, d) },
+	}
 }
 
 // goes runs f as a goroutine that stop waits for.
@@ -167,82 +188,14 @@ func (n *Node) goes(f func()) {
 	}()
 }
 
-// tick is for what the node does every d: all of it at common moments, see cores.Next.
-func (n *Node) tick(d time.Duration) <-chan time.Time {
-	return time.After(cores.Next(d, n.conf.Phase))
-}
-
-// openControl opens this node's replica of the controller group.
-func (n *Node) openControl(ctx context.Context) error {
-	if n.id.Resuming > 0 {
-		return errors.New("the recovery of the controller from this node's copy was not completed: run \"cairn operator raft recover --accept-loss\" on this directory again")
-	}
-	if err := n.finishRenewal(); err != nil {
-		return err
-	}
-	if n.id.Renew > 0 {
-		if err := n.putControllerAside(); err != nil {
-			return err
-		}
-		if err := n.renewController(ctx, errSucceeded); err != nil {
-			return err
-		}
-	}
-	st, snaps, err := n.openControlStorage()
-	if errors.Is(err, store.ErrCorrupt) {
-		if err := n.renewController(ctx, err); err != nil {
-			return err
-		}
-		st, snaps, err = n.openControlStorage()
-	}
-	if err != nil {
-		return err
-	}
-	c := &control{node: n, machine: newControlMachine(n.pokeMoved), nudge: make(chan struct{}, 1), rounds: make(chan struct{}, maxRounds)}
-	c.group, err = raftgroup.Open(raftgroup.Config{
-		ID: controllerGroup, Name: "controller", Replica: n.id.replica(), Machine: c.machine,
-		Logs: st, Stable: st, Snapshots: snaps, Link: n.link, Unsent: transport.ErrUnsent,
-		Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal, OnSuperseded: n.succeeded,
-		OnLeader:   func(leads bool, term uint64) { n.leaderChanged("controller", leads, term); n.pokeMoved() },
-		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook("controller", d) },
-	})
-	if err != nil {
-		return err
-	}
-	n.control = c
-	if n.id.Founding {
-		return c.group.Bootstrap()
-	}
-	return nil
-}
-
-func (n *Node) openControlStorage() (*store.ControllerStore, *store.Snapshots, error) {
-	st, err := n.conf.Dir.OpenController(n.id.replica().String())
-	if err != nil {
-		return nil, nil, fmt.Errorf("open the controller's log: %w", err)
-	}
-	snaps, err := n.conf.Dir.Snapshots("controller")
-	if err != nil {
-		return nil, nil, fmt.Errorf("open the controller's snapshots: %w", err)
-	}
-	return st, snaps, verifyStorage(st, snaps)
-}
-
 func (n *Node) leaderChanged(group string, leads bool, term uint64) {
 	n.log.Info("leadership changed", "group", group, "leads", leads, "term", term)
 	n.conf.Events.LeaderChanged(group, leads)
 }
 
-func (n *Node) pokeMoved() {
-	select {
-	case n.moved <- struct{}{}:
-	default:
-	}
-}
-
 // groups are all that have a replica here, the controller's first.
 func (n *Node) groups() []*raftgroup.Group {
-	groups := []*raftgroup.Group{n.control.group}
+	groups := []*raftgroup.Group{n.meta.Raft()}
 	for _, r := range n.replicas.all() {
 		groups = append(groups, r.group)
 	}
@@ -251,8 +204,8 @@ func (n *Node) groups() []*raftgroup.Group {
 
 // localGroup returns this node's replica of a group, nil if it has none.
 func (n *Node) localGroup(g uint32) *raftgroup.Group {
-	if g == controllerGroup {
-		return n.control.group
+	if g == rpc.ControllerGroup {
+		return n.meta.Raft()
 	}
 	if r := n.replicas.get(fsm.PartitionID(g - 1)); r != nil {
 		return r.group
@@ -281,12 +234,12 @@ func (n *Node) stop() {
 	if n.replicas != nil {
 		n.replicas.close()
 	}
-	if n.control != nil {
-		n.control.group.Close()
+	if n.meta != nil {
+		n.meta.Close()
 	}
 	if n.link != nil {
 		n.link.Close()
-		n.peers.Wait()
+		n.router.Wait()
 	}
 	n.running.Wait()
 }
@@ -323,56 +276,6 @@ func (n *Node) linkEvents() transport.EventListener {
 		},
 		AcceptFailed: func(err error) { n.log.Error("the node port cannot accept", "err", err) },
 	}
-}
-
-// handle answers a call from another node.
-func (n *Node) handle(ctx context.Context, from fsm.NodeID, kind uint8, g uint32, body []byte) ([]byte, error) {
-	if kind < uint8(raftgroup.KindEnd) {
-		local := n.localGroup(g)
-		if local == nil {
-			return nil, fsm.Errorf(fsm.NotFound, "no replica of group %d is here", g)
-		}
-		return local.Serve(ctx, from, raftgroup.Kind(kind), body)
-	}
-	switch kind {
-	case kindControl:
-		return n.serveControl(from, body)
-	case kindControlSync:
-		return n.serveControlSync()
-	case kindReport:
-		return n.reports.receive(from, body)
-	case kindView:
-		return n.reports.serveView()
-	case kindStatus:
-		return packView(n.peerStatus())
-	case kindRenew:
-		return n.serveRenew(ctx, from)
-	case kindApplied:
-		return n.serveApplied(ctx, body)
-	case kindHello:
-		return n.serveHello(), nil
-	case kindMembers:
-		return n.serveMembers(from, string(body))
-	case kindNominate:
-		return nil, n.serveNominate(g, body)
-	case kindStateHash:
-		return n.serveStateHash(ctx, fsm.PartitionID(g-1), body)
-	}
-	r := n.serving(fsm.PartitionID(g - 1))
-	if g == controllerGroup || r == nil {
-		return nil, &fsm.Error{Kind: fsm.NotLeader} // no hint: not a replica of this group
-	}
-	switch kind {
-	case kindCommands, kindFollowed:
-		return r.serveCommands(ctx, body, kind == kindFollowed)
-	case kindQuery:
-		return r.serveQuery(ctx, body)
-	case kindConfig:
-		return r.serveConfig(ctx)
-	case kindCheckpoint:
-		return r.serveCheckpoint(ctx)
-	}
-	return nil, fsm.Errorf(fsm.Invalid, "call of unknown kind %d: this node may be older than its caller", kind)
 }
 
 // handleStream takes a snapshot that a leader sends.

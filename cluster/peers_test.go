@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/breaker"
-	"cairn/fsm"
+	"cairn/cluster/rpc"
+	"cairn/cluster/rpc/breaker"
 )
 
 // TestStoppedNode stops a node's process, which leaves its connections open: those
@@ -35,8 +35,8 @@ func TestStoppedNode(t *testing.T) {
 		}
 		all.Wait()
 		// Silence, the question whether it answers, and a takeover that went on meanwhile.
-		if took := time.Since(start); took >= attemptTimeout-500*time.Millisecond {
-			t.Errorf("it took %v, hardly less than an attempt's %v", took, attemptTimeout)
+		if took := time.Since(start); took >= rpc.AttemptTimeout-500*time.Millisecond {
+			t.Errorf("it took %v, hardly less than an attempt's %v", took, rpc.AttemptTimeout)
 		}
 		if open := s.nodes[from].node.Gauges().CutOff; open != 1 {
 			t.Errorf("%d breakers are open, want 1", open)
@@ -135,26 +135,6 @@ func TestStaleReadsLetNobodyIn(t *testing.T) {
 	})
 }
 
-// TestOneOf: one of several, never this node, never one that is cut off.
-func TestOneOf(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t, 3)
-		defer s.close()
-		n := s.nodes[0].node
-		others := []fsm.NodeID{s.nodes[1].node.id.Node, s.nodes[2].node.id.Node}
-		seen := map[fsm.NodeID]int{}
-		for range 100 {
-			seen[n.oneOf([]fsm.NodeID{n.id.Node, others[0], others[1]})]++
-		}
-		if len(seen) != 2 || seen[others[0]] == 0 || seen[others[1]] == 0 {
-			t.Errorf("chosen: %v, want both others", seen)
-		}
-		if to := n.oneOf([]fsm.NodeID{n.id.Node}); to != "" {
-			t.Errorf("chosen: %q, want nobody", to)
-		}
-	})
-}
-
 // TestStoppedNodeOfMany: a node that is stopped is noticed as soon when more wait for it than
 // may. Those that this node itself refuses for that are no sign of life.
 func TestStoppedNodeOfMany(t *testing.T) {
@@ -169,7 +149,7 @@ func TestStoppedNodeOfMany(t *testing.T) {
 		var all sync.WaitGroup
 		led := func(i int) bool {
 			p, err := from.partitionOf(t.Context(), h.ID, team(i))
-			return err == nil && from.localGroup(groupOf(p)).Leader().Node == s.nodes[stopped].id
+			return err == nil && from.localGroup(rpc.GroupOf(p)).Leader().Node == s.nodes[stopped].id
 		}
 		asked := 0
 		for !led(asked) {

@@ -18,10 +18,10 @@ func (n *Node) place() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.tick(reconcileEvery):
+		case <-n.clock.Tick(reconcileEvery):
 		}
-		st := n.control.state()
-		if !n.control.group.Leads() || !st.Bootstrapped() || n.stopping.Load() {
+		st := n.meta.State()
+		if !n.meta.Raft().Leads() || !st.Bootstrapped() || n.stopping.Load() {
 			continue
 		}
 		n.raiseLevel(st)
@@ -182,7 +182,7 @@ func (n *Node) commitTargets(st *controller.State, reports heartbeat.Table, chan
 		if len(back.Keep) == 0 {
 			cmd = &controller.SetTargets{Changes: back.Changes}
 		}
-		_, res, err := n.control.lead(cmd)
+		_, res, err := n.meta.ProposeLocal(cmd)
 		if err == nil && res.Err != nil {
 			err = res.Err
 		}

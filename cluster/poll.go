@@ -5,13 +5,14 @@ import (
 	"sync"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 )
 
 // peerStatus returns the current state of this node's replicas. The load figures are those
 // of the latest report, because measuring them resets the meters.
 func (n *Node) peerStatus() heartbeat.PeerStatus {
-	g := n.control.group
+	g := n.meta.Raft()
 	out := heartbeat.PeerStatus{
 		Controller: heartbeat.Replica{Replica: g.Replica(), Leads: g.Leads(), Leader: g.Leader(), Term: g.Term(), Last: g.Last()},
 		Silence:    g.SinceLeaderContact(),
@@ -35,10 +36,10 @@ func (n *Node) pollPeers(ctx context.Context) map[fsm.NodeID]heartbeat.PeerStatu
 	out := map[fsm.NodeID]heartbeat.PeerStatus{n.id.Node: n.peerStatus()}
 	var mu sync.Mutex
 	var all sync.WaitGroup
-	for _, id := range n.book.nodes(n.id.Node) {
+	for _, id := range n.book.Peers(n.id.Node) {
 		all.Go(func() {
 			var p heartbeat.PeerStatus
-			raw, err := n.link.Call(ctx, id, kindStatus, controllerGroup, nil)
+			raw, err := n.link.Call(ctx, id, uint8(rpc.IDStatus), rpc.ControllerGroup, nil)
 			if err != nil || unpackView(raw, &p) != nil || p.Controller.Replica.Node != id {
 				return
 			}

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -54,7 +55,7 @@ func TestLargePages(t *testing.T) {
 		defer s.close()
 		h := s.create(1)
 		time.Sleep(20 * time.Second)
-		lead := s.leads(groupOf(0))
+		lead := s.leads(rpc.GroupOf(0))
 		here, far := s.nodes[lead].node, s.nodes[(lead+1)%3].node
 		meta, wide := `{"notes":"`+strings.Repeat("x", 4080)+`"}`, strings.Repeat("\U00010000", 990)
 		var all sync.WaitGroup

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/clock"
 	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -29,7 +30,7 @@ type Check struct {
 // nor a partition that lost its majority, nor a replica that is made here because another
 // node is gone, nor the end of the controller's majority, as long as teams are served here.
 func (n *Node) Ready() []Check {
-	ruled := time.Since(n.control.group.LastContact()) < heartbeat.LeaderlessTimeout
+	ruled := time.Since(n.meta.Raft().LastContact()) < heartbeat.LeaderlessTimeout
 	goesOn := !ruled && n.leaderless() && n.inTouch()
 	replicas := n.checkReplicas()
 	if goesOn { // nobody can say what is to be expected of them
@@ -37,11 +38,11 @@ func (n *Node) Ready() []Check {
 	}
 	return []Check{
 		check("controller", ruled || goesOn, n.noController()),
-		check("table", n.caughtUp.Load(), "the present partition table has not arrived"),
+		check("table", n.meta.Synced(), "the present partition table has not arrived"),
 		replicas,
 		n.checkDisk(),
 		check("address", !n.reports.lastReply().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
-		check("calls", !ruled || n.reports.unanswered() < heartbeat.PartitionTimeout(n.control.state()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
+		check("calls", !ruled || n.reports.unanswered() < heartbeat.PartitionTimeout(n.meta.State()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
 		n.checkClock(),
 		n.checkDuty(),
 		check("stopping", !n.stopping.Load(), "the node is stopping"),
@@ -51,9 +52,9 @@ func (n *Node) Ready() []Check {
 // noController describes the lack of a controller leader. It calls no other node, so it is safe
 // to use for anonymous requests.
 func (n *Node) noController() string {
-	conf, _ := n.control.group.Configuration() // empty on error
+	conf, _ := n.meta.Raft().Configuration() // empty on error
 	_, voters := heartbeat.CountVoters(conf, nil, nil)
-	text := fmt.Sprintf("no contact with a controller leader for %v", n.control.group.SinceLeaderContact().Round(time.Second))
+	text := fmt.Sprintf("no contact with a controller leader for %v", n.meta.Raft().SinceLeaderContact().Round(time.Second))
 	if voters == 0 { // this node has just joined
 		return text
 	}
@@ -68,7 +69,7 @@ const namedFor = 3 * time.Second
 // leaderless reports whether no other node named a leader of the controller of late: this one is
 // not the only one that hears of none.
 func (n *Node) leaderless() bool {
-	return time.Since(time.Unix(0, n.router.ruled.Load())) > namedFor
+	return time.Since(n.router.ControllerLeaderSeen()) > namedFor
 }
 
 // inTouch reports whether a partition is led here, with a majority, or from another node: this one
@@ -84,10 +85,10 @@ func (n *Node) inTouch() bool {
 }
 
 func (n *Node) checkClock() Check {
-	if !n.clock.settled() {
+	if !n.clock.Settled() {
 		return check("clock", false, "the other nodes have yet to say whether this node's clock is right")
 	}
-	return check("clock", !n.reports.lastReply().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v: it leads nothing", maxClockSkew))
+	return check("clock", !n.reports.lastReply().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v: it leads nothing", clock.MaxSkew))
 }
 
 func check(name string, ok bool, detail string) Check {
@@ -98,14 +99,14 @@ func check(name string, ok bool, detail string) Check {
 }
 
 func (n *Node) checkDuty() Check {
-	m, _ := n.control.state().Member(n.id.Node)
+	m, _ := n.meta.State().Member(n.id.Node)
 	return check("duty", m.AdminState == controller.Serving, "the node is "+m.AdminState.String())
 }
 
 // givenUp are the damaged replicas that wait to be set aside, maybe for room on the disk, or for an
 // operator to say that their partition goes on from them.
 func (n *Node) givenUp() map[fsm.PartitionID]bool {
-	st, out := n.control.state(), map[fsm.PartitionID]bool{}
+	st, out := n.meta.State(), map[fsm.PartitionID]bool{}
 	for p, name := range n.replicas.damage() {
 		if row, _ := st.Partition(p); row.Fenced(name) || n.lastResort(p) {
 			out[p] = true
@@ -123,7 +124,7 @@ func (n *Node) checkReplicas() Check {
 	if damage := n.checkDamage(); !damage.OK {
 		return damage
 	}
-	st, givenUp := n.control.state(), n.givenUp()
+	st, givenUp := n.meta.State(), n.givenUp()
 	up, lost := heartbeat.Up(st), n.reports.lastReply().Lost // the log knows of nodes that are gone, and nothing of damage
 	missing := 0
 	for _, row := range st.Partitions() {
@@ -145,7 +146,7 @@ func (n *Node) serves(p fsm.PartitionID, wish controller.TargetReplica) bool {
 	}
 	n.replicas.refilled(p)
 	r := n.replicas.get(p)
-	if r == nil || time.Since(r.group.LastContact()) > heartbeat.PartitionTimeout(n.control.state()) {
+	if r == nil || time.Since(r.group.LastContact()) > heartbeat.PartitionTimeout(n.meta.State()) {
 		return false
 	}
 	behind, ok := r.group.ApplyLag()
@@ -202,7 +203,7 @@ func (n *Node) Live() []Check {
 	go func() {
 		defer close(done)
 		n.replicas.all()
-		n.control.state()
+		n.meta.State()
 	}()
 	select {
 	case <-done:

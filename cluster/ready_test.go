@@ -40,7 +40,7 @@ func TestReadyThroughElections(t *testing.T) {
 				if i == lead {
 					continue
 				}
-				leaderless = leaderless || s.nodes[i].node.control.group.Leader().IsZero()
+				leaderless = leaderless || s.nodes[i].node.meta.Raft().Leader().IsZero()
 				if missing := unready(s.nodes[i].node); len(missing) > 0 {
 					t.Fatalf("%s says that it is not ready: %v", s.nodes[i].name, missing)
 				}

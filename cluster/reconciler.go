@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/placement"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -31,19 +32,19 @@ func (n *Node) reconcile() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.tick(reconcileEvery):
+		case <-n.clock.Tick(reconcileEvery):
 		}
 		if n.stopping.Load() {
 			continue
 		}
-		st := n.control.state()
+		st := n.meta.State()
 		if !st.Bootstrapped() {
 			continue
 		}
 		var round sync.WaitGroup
 		round.Go(func() { n.stepController(st) })
 		for _, row := range st.Partitions() {
-			if !n.caughtUp.Load() {
+			if !n.meta.Synced() {
 				break // the table may be of long ago, and wish for replicas that are no more
 			}
 			if r := n.replicas.get(row.ID); r != nil && r.group.Leads() && row.Bootstrapped {
@@ -67,7 +68,7 @@ func (r *replica) stepTowards(row controller.Partition) {
 // stepController keeps everybody in the controller group, the right number of
 // them as voters, and hands over if this node is not to lead.
 func (n *Node) stepController(st *controller.State) {
-	g := n.control.group
+	g := n.meta.Raft()
 	if !g.Leads() {
 		return
 	}
@@ -105,7 +106,7 @@ func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placemen
 func (n *Node) step(g *raftgroup.Group, want []placement.DesiredReplica, preferred fsm.NodeID) bool {
 	s, view, err := n.nextStep(g, want, preferred)
 	if err == nil && s.Action == placement.Transfer {
-		if n.fitness(s.Replica.Node, helloTimeout) < needed(g, want) || !n.awaitTransfer(g.ID(), s.Replica.Node) {
+		if n.fitness(s.Replica.Node, rpc.PingTimeout) < needed(g, want) || !n.awaitTransfer(g.ID(), s.Replica.Node) {
 			return false
 		}
 		s, view, err = n.nextStep(g, want, preferred) // the wait was long enough for it to be otherwise
@@ -157,7 +158,7 @@ func (n *Node) nextStep(g *raftgroup.Group, want []placement.DesiredReplica, pre
 	}
 	for i := range view.Members {
 		m := &view.Members[i]
-		row, _ := n.control.state().Member(m.Replica.Node)
+		row, _ := n.meta.State().Member(m.Replica.Node)
 		m.Leaving = row.AdminState == controller.Leaving
 	}
 	return placement.Next(view), view, nil
@@ -214,7 +215,7 @@ func observe(g *raftgroup.Group, want []placement.DesiredReplica, preferred fsm.
 	}
 	v := placement.Group{
 		Self: g.Replica(), ConfigIndex: conf.Index, Committed: conf.Committed, Desired: want, Preferred: preferred,
-		KeepLiveVoters: g.ID() != controllerGroup,
+		KeepLiveVoters: g.ID() != rpc.ControllerGroup,
 	}
 	last := g.Last()
 	for _, s := range conf.Servers {
@@ -252,12 +253,12 @@ func (r *replica) serveConfig(ctx context.Context) ([]byte, error) {
 func (n *Node) groupConfig(ctx context.Context, p fsm.PartitionID) (raftgroup.Configuration, error) {
 	var conf raftgroup.Configuration
 	take := func(raw []byte) error { return json.Unmarshal(raw, &conf) }
-	err := n.router.toPartition(ctx, p, call{
-		kind: kindConfig,
-		local: func(ctx context.Context) error {
+	err := n.router.Route(ctx, rpc.GroupOf(p), rpc.Call{
+		Method: rpc.IDConfig,
+		Local: func(ctx context.Context) error {
 			r := n.serving(p)
 			if r == nil {
-				return &fsm.Error{Kind: fsm.NotLeader}
+				return fsm.NotLeaderError("")
 			}
 			raw, err := r.serveConfig(ctx)
 			if err != nil {
@@ -265,7 +266,7 @@ func (n *Node) groupConfig(ctx context.Context, p fsm.PartitionID) (raftgroup.Co
 			}
 			return take(raw)
 		},
-		decode: take,
+		Decode: take,
 	})
 	return conf, err
 }

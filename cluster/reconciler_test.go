@@ -25,7 +25,7 @@ func TestDeadNewcomer(t *testing.T) {
 		s.settle()
 		join(2, "n2")
 		s.until("the new node is to have a replica", func() bool {
-			row, _ := s.nodes[0].node.control.state().Partition(0)
+			row, _ := s.nodes[0].node.meta.State().Partition(0)
 			return row.HasTarget(s.nodes[2].id)
 		})
 		if s.votersOf(0) != 1 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -33,14 +34,14 @@ type Recovery struct {
 // might have something; if none is named, it leaves those out as long as there are
 // others.
 func (n *Node) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Recovery, error) {
-	if err := n.control.catchUp(ctx); err != nil {
+	if err := n.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
 	heard, err := n.reports.view(ctx)
 	if err != nil {
-		return nil, readError(err)
+		return nil, rpc.ReadError(err)
 	}
-	st := n.control.state()
+	st := n.meta.State()
 	up := heartbeat.Up(st)
 	named := len(ids) > 0
 	if !named {
@@ -172,12 +173,12 @@ func (n *Node) Recover(ctx context.Context, plan []Recovery) error {
 		cmd.Partitions = append(cmd.Partitions, controller.Recovery{Partition: r.Partition, Epoch: r.Epoch, Survivor: r.Survivor})
 	}
 	if len(cmd.Partitions) > 0 {
-		if _, err := n.control.propose(ctx, cmd); err != nil {
+		if _, err := n.meta.Propose(ctx, cmd); err != nil {
 			return err
 		}
 	}
 	if len(anew.Partitions) > 0 {
-		if _, err := n.control.propose(ctx, anew); err != nil {
+		if _, err := n.meta.Propose(ctx, anew); err != nil {
 			return err
 		}
 	}
@@ -186,7 +187,7 @@ func (n *Node) Recover(ctx context.Context, plan []Recovery) error {
 		if err == nil && !slices.ContainsFunc(plan, func(r Recovery) bool { return v.Partitions[r.Partition].Leader == "" }) {
 			return nil
 		}
-		if !pause(ctx, 4+attempt) {
+		if !rpc.Backoff(ctx, 4+attempt) {
 			return fsm.Errorf(fsm.OutcomeUnknown, "the recovery is decided, and not every survivor leads yet: look at the partitions' state")
 		}
 	}
@@ -230,7 +231,7 @@ func (n *Node) adopt(row controller.Partition) {
 // that was given up while this node was away; and before the log says that the
 // partition is founded, it could have to be founded again.
 func (n *Node) serving(p fsm.PartitionID) *replica {
-	if row, ok := n.control.state().Partition(p); !ok || !row.Bootstrapped || !n.caughtUp.Load() {
+	if row, ok := n.meta.State().Partition(p); !ok || !row.Bootstrapped || !n.meta.Synced() {
 		return nil
 	}
 	return n.replicas.get(p)

@@ -26,7 +26,7 @@ import (
 // node, and returns them and the partitions that have lost their majority.
 func (s *sim) lose() (gone []int, lost []fsm.PartitionID) {
 	s.t.Helper()
-	table := s.live(0).control.state().Partitions()
+	table := s.live(0).meta.State().Partitions()
 	holds := func(row controller.Partition, i int) bool {
 		id := s.nodes[i].node.ID()
 		return slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return t.Replica.Node == id })
@@ -127,7 +127,7 @@ func TestRecover(t *testing.T) {
 		}
 		s.net.divide(away, false)
 		s.until("they hear of the recovery", func() bool {
-			return s.nodes[gone[0]].node.caughtUp.Load() && s.nodes[gone[1]].node.caughtUp.Load()
+			return s.nodes[gone[0]].node.meta.Synced() && s.nodes[gone[1]].node.meta.Synced()
 		})
 		for range 50 {
 			for i := range 12 {
@@ -147,7 +147,7 @@ func TestRecover(t *testing.T) {
 func (s *sim) keptAside(h HuntRef, teams int, gone []int, lost []fsm.PartitionID) {
 	s.t.Helper()
 	for i := range teams {
-		p := s.live(0).control.state().PartitionOf(fsm.SlotOf(h.ID, team(i)))
+		p := s.live(0).meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i)))
 		if !slices.Contains(lost, p) {
 			continue
 		}
@@ -192,7 +192,7 @@ func TestRecoverWhatCanBe(t *testing.T) {
 		lead, silent := s.controllerLeader(), s.bystander(gone)
 		s.net.isolate(s.nodes[silent].name, true)
 		time.Sleep(aliveFor + heartbeat.DefaultInterval)
-		if m, _ := s.nodes[lead].node.control.state().Member(s.nodes[silent].id); m.State == controller.Down {
+		if m, _ := s.nodes[lead].node.meta.State().Member(s.nodes[silent].id); m.State == controller.Down {
 			t.Fatal("the silent node counts as down already: this test shows nothing")
 		}
 		if _, err := s.planBy(lead, gone.ID); fsm.KindOf(err) != fsm.Conflict {
@@ -221,7 +221,7 @@ func TestRecoverThroughCrashes(t *testing.T) {
 		for _, r := range plan {
 			cmd.Partitions = append(cmd.Partitions, controller.Recovery{Partition: r.Partition, Epoch: r.Epoch, Survivor: r.Survivor})
 		}
-		s.do("decide", func(ctx context.Context) error { _, err := s.live(0).control.propose(ctx, cmd); return err })
+		s.do("decide", func(ctx context.Context) error { _, err := s.live(0).meta.Propose(ctx, cmd); return err })
 		survivor := slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node != nil && n.node.ID() == plan[0].Survivor.Node })
 		for i := range 8 {
 			time.Sleep(time.Duration(i) * time.Millisecond)
@@ -250,14 +250,14 @@ func adopterNeverEmpty(t *testing.T, damaged bool) {
 	h := s.create(12)
 	s.played(h, 12)
 	n := s.nodes[0].node
-	st := n.control.state()
+	st := n.meta.State()
 	row := st.Partitions()[0]
 	old := n.replicas.get(row.ID)
 	last := old.group.Last()
 	// The keeper is stopped, so that nobody else carries the recovery out.
 	n.stopping.Store(true)
 	s.do("decide", func(ctx context.Context) error {
-		_, err := n.control.propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
+		_, err := n.meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
 			Partition: row.ID, Epoch: row.Epoch, Survivor: old.group.Replica(),
 		}}})
 		return err
@@ -272,8 +272,8 @@ func adopterNeverEmpty(t *testing.T, damaged bool) {
 		n.replicas.mu.Unlock()
 		old.close()
 	}
-	n.keepReplicas(n.control.state())
-	row, _ = n.control.state().Partition(row.ID)
+	n.keepReplicas(n.meta.State())
+	row, _ = n.meta.State().Partition(row.ID)
 	r := n.replicas.get(row.ID)
 	switch {
 	case damaged && r != nil:
@@ -331,7 +331,7 @@ func recoverOntoFullDisk(t *testing.T, rotten bool) {
 		full := s.onFillingDisk(0)
 		s.settle()
 		n := s.nodes[0].node
-		row := n.control.state().Partitions()[0]
+		row := n.meta.State().Partitions()[0]
 		if rotten {
 			s.until("a snapshot is taken", func() bool {
 				g := n.replicas.get(row.ID).group
@@ -346,7 +346,7 @@ func recoverOntoFullDisk(t *testing.T, rotten bool) {
 		}
 		full.Store(true)
 		s.do("decide", func(ctx context.Context) error {
-			_, err := n.control.propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
+			_, err := n.meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
 				Partition: row.ID, Epoch: row.Epoch, Survivor: n.replicas.get(row.ID).group.Replica(),
 			}}})
 			return err

@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -103,7 +104,7 @@ func takeOver(row controller.Partition, c raftgroup.Config) error {
 // after a crash. The name may be used for nothing twice, for what has never
 // answered can have promised nothing.
 func (n *Node) refound(row controller.Partition) {
-	ctx, cancel := context.WithTimeout(n.ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, rpc.AttemptTimeout)
 	defer cancel()
 	began, name := time.Now(), row.Bootstrapper()
 	r, err := n.replicas.found(row.ID, name)
@@ -114,7 +115,7 @@ func (n *Node) refound(row controller.Partition) {
 		err = r.initialize(ctx, row)
 	}
 	if err == nil {
-		_, err = n.control.propose(ctx, &controller.MarkRecreated{Partition: row.ID, Replica: name})
+		_, err = n.meta.Propose(ctx, &controller.MarkRecreated{Partition: row.ID, Replica: name})
 	}
 	if err != nil {
 		n.log.Error("founding a partition anew failed, trying again", "partition", row.ID, "as", name, "err", err)

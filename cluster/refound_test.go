@@ -36,7 +36,7 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 		return len(votes) == 5
 	})
 	time.Sleep(time.Minute) // until nothing moves: a replica that is to go may still be there
-	rows := s.live(0).control.state().Partitions()
+	rows := s.live(0).meta.State().Partitions()
 	i := slices.IndexFunc(rows, func(row controller.Partition) bool {
 		voters := 0
 		for _, r := range row.Target {
@@ -82,7 +82,7 @@ func emptied(table []controller.Partition, gone controller.Partition) map[fsm.Pa
 
 // of is the partition of a team.
 func (s *sim) of(h HuntRef, i int) fsm.PartitionID {
-	return s.live(0).control.state().PartitionOf(fsm.SlotOf(h.ID, team(i)))
+	return s.live(0).meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i)))
 }
 
 // TestRefound: nothing is left of a partition. It is founded anew when an operator
@@ -106,7 +106,7 @@ func TestRefound(t *testing.T) {
 		if err != nil || at < 0 || plan[at].Founder == "" || len(plan[at].GivenUp) != 3 || gone.HasTarget(plan[at].Founder) {
 			t.Fatalf("nothing of partition %d is left, and the plan is %+v, %v", gone.ID, plan, err)
 		}
-		empty := emptied(s.live(0).control.state().Partitions(), gone)
+		empty := emptied(s.live(0).meta.State().Partitions(), gone)
 		for _, r := range plan {
 			if empty[r.Partition] != (r.Founder != "") || empty[r.Partition] != r.Survivor.IsZero() {
 				t.Errorf("the plan has %+v", r)
@@ -144,7 +144,7 @@ func TestRefound(t *testing.T) {
 			s.start(i)
 		}
 		s.until("the old nodes are back", func() bool {
-			return !slices.ContainsFunc(dead, func(i int) bool { return s.member(i).Status != "alive" || !s.nodes[i].node.caughtUp.Load() })
+			return !slices.ContainsFunc(dead, func(i int) bool { return s.member(i).Status != "alive" || !s.nodes[i].node.meta.Synced() })
 		})
 		s.whole(3)
 		check()
@@ -175,8 +175,8 @@ func (s *sim) halfFounded(i int, p fsm.PartitionID) bool {
 	s.t.Helper()
 	for range 1000 {
 		n := s.nodes[i].node
-		known, _ := n.control.state().Partition(p)
-		if n.replicas.get(p) != nil && n.caughtUp.Load() && !known.Bootstrapped {
+		known, _ := n.meta.State().Partition(p)
+		if n.replicas.get(p) != nil && n.meta.Synced() && !known.Bootstrapped {
 			if n.serving(p) != nil {
 				s.t.Error("it answers before the log says that it is founded")
 			}
@@ -197,12 +197,12 @@ func TestRefoundThroughCrashes(t *testing.T) {
 		gone := s.loseWhole(func() {})
 		founder := s.bystander(gone)
 		row := func() controller.Partition {
-			p, _ := s.live(founder + 1).control.state().Partition(gone.ID)
+			p, _ := s.live(founder + 1).meta.State().Partition(gone.ID)
 			return p
 		}
 		decide := func(i int) {
 			s.do("decide", func(ctx context.Context) error {
-				_, err := s.live(founder+1).control.propose(ctx, &controller.Recreate{
+				_, err := s.live(founder+1).meta.Propose(ctx, &controller.Recreate{
 					Partitions: []controller.Recreation{{Partition: gone.ID, Epoch: row().Epoch, Node: s.nodes[i].id}},
 				})
 				return err
@@ -236,7 +236,7 @@ func TestRefoundThroughCrashes(t *testing.T) {
 		}
 		s.until("it is founded by the second", founded)
 		s.start(founder)
-		s.until("the first founder is back", func() bool { return s.nodes[founder].node.caughtUp.Load() })
+		s.until("the first founder is back", func() bool { return s.nodes[founder].node.meta.Synced() })
 		s.until("it has a leader and three replicas", func() bool {
 			v := s.view()
 			return v != nil && v.Partitions[gone.ID].State == "ok" && len(v.Partitions[gone.ID].Members) == 3

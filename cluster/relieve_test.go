@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 )
 
@@ -36,7 +37,7 @@ func TestLeaderWithoutController(t *testing.T) {
 		}
 		time.Sleep(time.Minute) // it completes by itself
 		for i := range teams {
-			if s.nodes[last].node.control.state().PartitionOf(fsm.SlotOf(h.ID, team(i))) != p {
+			if s.nodes[last].node.meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i))) != p {
 				continue
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -56,7 +57,7 @@ func TestLeaderWithoutController(t *testing.T) {
 // leader crashed some time before. It returns the partition, who crashed and the other follower.
 // Links take so long from then on.
 func (s *sim) cutOff(links, before time.Duration) (p fsm.PartitionID, crashed, other int) {
-	control := s.leads(controllerGroup)
+	control := s.leads(rpc.ControllerGroup)
 	p, crashed, first, other := s.without(control)
 	if crashed < 0 {
 		s.t.Fatal("the controller's leader has a replica of every partition: this shows nothing")
@@ -78,8 +79,8 @@ func (s *sim) cutOff(links, before time.Duration) (p fsm.PartitionID, crashed, o
 // follower that stands first when that one is gone, and the other. The leader is -1 if there
 // is none.
 func (s *sim) without(node int) (p fsm.PartitionID, leader, first, last int) {
-	for _, row := range s.nodes[node].node.control.state().Partitions() {
-		leader = s.leads(groupOf(row.ID))
+	for _, row := range s.nodes[node].node.meta.State().Partitions() {
+		leader = s.leads(rpc.GroupOf(row.ID))
 		var followers []int
 		for i, sn := range s.nodes {
 			if sn.node.replicas.get(row.ID) != nil && i != leader {
@@ -118,7 +119,7 @@ func TestRelieveUnderLoad(t *testing.T) {
 func (s *sim) darkness(h HuntRef, p fsm.PartitionID, through, teams int) (dark int) {
 	var mine []fsm.TeamID
 	for i := range teams {
-		if s.nodes[through].node.control.state().PartitionOf(fsm.SlotOf(h.ID, team(i))) == p {
+		if s.nodes[through].node.meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i))) == p {
 			mine = append(mine, team(i))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -50,7 +51,7 @@ func (rs *replicas) refuse(p fsm.PartitionID, name fsm.Replica, damage error) {
 // inventory notes what is left of the replicas that were refused.
 func (rs *replicas) inventory() error {
 	for p, name := range rs.damage() {
-		left, err := rs.node.conf.Dir.Salvage(groupOf(p))
+		left, err := rs.node.conf.Dir.Salvage(rpc.GroupOf(p))
 		if err != nil {
 			return err
 		}
@@ -88,12 +89,12 @@ func (rs *replicas) salvage(row controller.Partition) error {
 	p, as, dir := row.ID, row.Adopter(), rs.node.conf.Dir
 	logs, err := dir.Logs()
 	if err == nil {
-		err = logs.Quarantine(groupOf(p)) // unless it is: a snapshot may have rotted since the start
+		err = logs.Quarantine(rpc.GroupOf(p)) // unless it is: a snapshot may have rotted since the start
 	}
 	if err != nil {
 		return err
 	}
-	left, err := dir.Salvage(groupOf(p))
+	left, err := dir.Salvage(rpc.GroupOf(p))
 	if err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func (rs *replicas) salvage(row controller.Partition) error {
 	if err := rs.used.note(p, as); err != nil {
 		return err
 	}
-	if _, err := logs.Create(groupOf(p), as.String()); err != nil {
+	if _, err := logs.Create(rpc.GroupOf(p), as.String()); err != nil {
 		return err
 	}
 	if err := left.Release(); err != nil {

@@ -83,7 +83,7 @@ func TestUnheardMayBeWhole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
-		st, row := s.live(0).control.state(), controller.Partition{}
+		st, row := s.live(0).meta.State(), controller.Partition{}
 		all := heartbeat.Table{}
 		for i, sn := range s.nodes {
 			if err := allHeard(row, st, all); fsm.KindOf(err) != fsm.Conflict {

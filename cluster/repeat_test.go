@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -59,7 +60,7 @@ func TestStuckPageHoldsUpNobody(t *testing.T) {
 		defer s.close()
 		h := s.create(2)
 		time.Sleep(20 * time.Second)
-		lead := s.leads(groupOf(0))
+		lead := s.leads(rpc.GroupOf(0))
 		n := s.nodes[lead].node
 		answer := func(team fsm.TeamID, answer, key string) *partition.Submit {
 			return &partition.Submit{Hunt: h.ID, Incarnation: h.Incarnation, Team: team, Clue: "a", Answer: answer, Key: key}

@@ -11,10 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -213,7 +212,7 @@ func (rs *replicas) sweep() error {
 		if n, _ := fmt.Sscanf(name, "p%d", &p); n == 0 || name != snapshotName(p) {
 			continue // the controller's
 		}
-		if slices.ContainsFunc(known, func(info store.GroupInfo) bool { return info.Group == groupOf(p) }) {
+		if slices.ContainsFunc(known, func(info store.GroupInfo) bool { return info.Group == rpc.GroupOf(p) }) {
 			continue
 		}
 		rs.node.log.Info("deleting the snapshots of a replica that was dropped", "partition", p)
@@ -250,7 +249,7 @@ func (rs *replicas) create(p fsm.PartitionID, name fsm.Replica) (*replica, error
 		return nil, fmt.Errorf("partition %d runs here as %s, not %s", p, r.group.Replica(), name)
 	}
 	switch err := rs.used.claim(p, name); {
-	case errors.Is(err, errUsed) && rs.node.id.Founding:
+	case errors.Is(err, errUsed) && rs.node.id.Bootstrapping:
 		// A crash came between the claim and the log. Until a cluster is founded nobody
 		// is answered, so the name has promised nothing.
 	case errors.Is(err, errUsed):
@@ -286,7 +285,7 @@ func (rs *replicas) openStorage(p fsm.PartitionID, name fsm.Replica, create bool
 		}
 		open = logs.Create
 	}
-	log, err := open(groupOf(p), name.String())
+	log, err := open(rpc.GroupOf(p), name.String())
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the log of partition %d: %w", p, err)
 	}
@@ -294,24 +293,10 @@ func (rs *replicas) openStorage(p fsm.PartitionID, name fsm.Replica, create bool
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the snapshots of partition %d: %w", p, err)
 	}
-	if err := verifyStorage(log, snaps); err != nil {
+	if err := raftgroup.VerifyStorage(log, snaps); err != nil {
 		return nil, nil, fmt.Errorf("verify partition %d: %w", p, err)
 	}
 	return log, snaps, nil
-}
-
-// verifyStorage checks a log's snapshots, and that no entry is missing between
-// the newest of them and the log.
-func verifyStorage(log raft.LogStore, snaps *store.Snapshots) error {
-	first, err := log.FirstIndex()
-	if err != nil {
-		return err
-	}
-	last, err := log.LastIndex()
-	if err != nil {
-		return err
-	}
-	return snaps.Verify(first, last)
 }
 
 func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) error {
@@ -321,14 +306,14 @@ func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) er
 		return err
 	}
 	r := &replica{
-		node: n, id: p, machine: &partitionMachine{m: partition.New(), opened: n.now(), hashes: newHasher(rs.hash)},
+		node: n, id: p, machine: &partitionMachine{m: partition.New(), opened: n.clock.Time(), hashes: newHasher(rs.hash)},
 		installing: make(chan struct{}, 1),
 	}
 	gname := snapshotName(p)
 	r.group, err = raftgroup.Open(raftgroup.Config{
-		ID: groupOf(p), Name: gname, Replica: name, Machine: r.machine,
+		ID: rpc.GroupOf(p), Name: gname, Replica: name, Machine: r.machine,
 		Logs: log, Stable: log, Snapshots: snaps, Link: n.link, Unsent: transport.ErrUnsent,
-		SnapshotSlots: rs.sends, Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, ClockValid: n.clock.settled, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
+		SnapshotSlots: rs.sends, Timing: n.conf.Timing, Trailing: n.conf.Trailing, Now: n.clock.Now, ClockValid: n.clock.Settled, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
 		OnLeader:   func(leads bool, term uint64) { n.leaderChanged(gname, leads, term) },
 		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(gname, d) },
 	})
@@ -385,7 +370,7 @@ func (rs *replicas) delete(p fsm.PartitionID) error {
 	if err != nil {
 		return err
 	}
-	if err := logs.Drop(groupOf(p)); err != nil {
+	if err := logs.Drop(rpc.GroupOf(p)); err != nil {
 		return err
 	}
 	return rs.node.conf.Dir.DropSnapshots(snapshotName(p))
@@ -408,7 +393,7 @@ func (rs *replicas) adopt(row controller.Partition) error {
 	if err != nil {
 		return err
 	}
-	switch _, err := logs.Open(groupOf(p), as.String()); {
+	switch _, err := logs.Open(rpc.GroupOf(p), as.String()); {
 	case err == nil:
 		rs.healed(p)
 		return rs.openOne(p, as, false)
@@ -436,7 +421,7 @@ func (rs *replicas) adopt(row controller.Partition) error {
 	if err != nil {
 		return err
 	}
-	if err := logs.Rename(groupOf(p), old.String(), as.String()); err != nil {
+	if err := logs.Rename(rpc.GroupOf(p), old.String(), as.String()); err != nil {
 		return err
 	}
 	return rs.openOne(p, as, false)
@@ -467,7 +452,7 @@ func (r *replica) initialize(ctx context.Context, row controller.Partition) erro
 		if err == nil {
 			return res.Err
 		}
-		if !pause(ctx, attempt) {
+		if !rpc.Backoff(ctx, attempt) {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/cores"
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/placement"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -60,7 +61,7 @@ func (rp *reports) send() {
 		select {
 		case <-rp.node.ctx.Done():
 			return
-		case <-rp.node.tick(heartbeat.Interval(rp.node.control.state())):
+		case <-rp.node.clock.Tick(heartbeat.Interval(rp.node.meta.State())):
 		}
 		rp.once()
 		if now := time.Now(); now.Sub(registered) >= registerEvery {
@@ -86,28 +87,28 @@ func (rp *reports) once() {
 func (rp *reports) tell(own *heartbeat.Message) {
 	n := rp.node
 	var raw []byte
-	if !n.control.group.Leads() { // else it tells itself
+	if !n.meta.Raft().Leads() { // else it tells itself
 		raw = own.Encode()
 	}
-	ctx, cancel := context.WithTimeout(rp.node.ctx, heartbeat.Interval(rp.node.control.state()))
+	ctx, cancel := context.WithTimeout(rp.node.ctx, heartbeat.Interval(rp.node.meta.State()))
 	defer cancel()
 	n.clock.Now() // see there
-	asked, clock := time.Now(), n.conf.Now()
-	err := rp.node.router.toController(ctx, call{
-		kind: kindReport, body: raw,
-		local: func(context.Context) error {
+	asked, wall := time.Now(), n.clock.Wall()
+	err := rp.node.router.Route(ctx, rpc.ControllerGroup, rpc.Call{
+		Method: rpc.IDHeartbeat, Body: raw,
+		Local: func(context.Context) error {
 			got, err := rp.hear(own)
 			if err == nil {
-				rp.take(got, clock, asked, time.Now())
+				rp.take(got, wall, asked, time.Now())
 			}
 			return err
 		},
-		decode: func(body []byte) error {
+		Decode: func(body []byte) error {
 			var got heartbeat.Response
 			if err := json.Unmarshal(body, &got); err != nil {
 				return err
 			}
-			rp.take(got, clock, asked, time.Now())
+			rp.take(got, wall, asked, time.Now())
 			return nil
 		},
 	})
@@ -132,14 +133,14 @@ func (rp *reports) take(got heartbeat.Response, clock, asked, back time.Time) {
 	}
 	switch {
 	case got.Compared:
-		rp.node.clock.correct(got.Ahead)
+		rp.node.clock.Correct(got.Ahead)
 	case got.TooFew:
-		rp.node.clock.settle()
+		rp.node.clock.Settle()
 	}
 	switch {
 	case len(got.Lost) > 0:
 		rp.toldLost = back
-	case back.Sub(rp.toldLost) < heartbeat.PartitionTimeout(rp.node.control.state()): // a new leader of the controller has yet to find out
+	case back.Sub(rp.toldLost) < heartbeat.PartitionTimeout(rp.node.meta.State()): // a new leader of the controller has yet to find out
 		got.Lost = rp.reply.Lost
 	}
 	rp.reply, rp.back = got, back
@@ -212,7 +213,7 @@ func (rp *reports) clockAgainst() (time.Duration, fsm.NodeID) {
 
 func (rp *reports) own() heartbeat.Message {
 	n := rp.node
-	out := heartbeat.Message{Node: n.id.Node, Clock: n.now(), CPU: rp.cpu.Read(), Damaged: n.replicas.damage(), Salvageable: n.replicas.remaining(), Full: n.conf.Dir.LowOnSpace()}
+	out := heartbeat.Message{Node: n.id.Node, Clock: n.clock.Time(), CPU: rp.cpu.Read(), Damaged: n.replicas.damage(), Salvageable: n.replicas.remaining(), Full: n.conf.Dir.LowOnSpace()}
 	out.Offset, out.Against = rp.clockAgainst()
 	out.Load = rp.load.add(out.CPU, time.Now())
 	commits, committing := n.conf.Dir.Commits()
@@ -284,8 +285,8 @@ func (rp *reports) receive(from fsm.NodeID, raw []byte) ([]byte, error) {
 
 // hear keeps a report, which nobody changes any more, as the controller's leader.
 func (rp *reports) hear(r *heartbeat.Message) (heartbeat.Response, error) {
-	if !rp.node.control.group.Leads() {
-		return heartbeat.Response{}, rp.node.controllerElsewhere()
+	if !rp.node.meta.Raft().Leads() {
+		return heartbeat.Response{}, rp.node.meta.NotLeader()
 	}
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
@@ -317,15 +318,6 @@ func (rp *reports) forget(st *controller.State) {
 	})
 }
 
-// controllerElsewhere says whom this node believes to lead the controller.
-func (n *Node) controllerElsewhere() error {
-	leader := n.control.group.Leader().Node
-	if leader == n.id.Node {
-		leader = ""
-	}
-	return &fsm.Error{Kind: fsm.NotLeader, Msg: string(leader)}
-}
-
 // list returns what everybody told, with ages.
 func (rp *reports) list() heartbeat.Table {
 	rp.mu.Lock()
@@ -343,8 +335,8 @@ func (rp *reports) list() heartbeat.Table {
 // is in trouble.
 func (rp *reports) judged() heartbeat.Table {
 	const look = 50 * time.Millisecond
-	c, w := rp.node.control, rp.node.watcher
-	for waited := time.Duration(0); waited < 3*heartbeat.DefaultInterval && c.group.Leads() && !w.informed(c.state(), time.Now()); waited += look {
+	c, w := rp.node.meta, rp.node.watcher
+	for waited := time.Duration(0); waited < 3*heartbeat.DefaultInterval && c.Raft().Leads() && !w.informed(c.State(), time.Now()); waited += look {
 		time.Sleep(look)
 	}
 	out := rp.list()
@@ -359,8 +351,8 @@ func (rp *reports) judged() heartbeat.Table {
 
 // serveView answers with judged, as the controller's leader.
 func (rp *reports) serveView() ([]byte, error) {
-	if !rp.node.control.group.Leads() {
-		return nil, rp.node.controllerElsewhere()
+	if !rp.node.meta.Raft().Leads() {
+		return nil, rp.node.meta.NotLeader()
 	}
 	return packView(rp.judged())
 }
@@ -368,16 +360,16 @@ func (rp *reports) serveView() ([]byte, error) {
 // view asks the controller's leader for what it heard.
 func (rp *reports) view(ctx context.Context) (heartbeat.Table, error) {
 	var out heartbeat.Table
-	err := rp.node.router.toController(ctx, call{
-		kind: kindView,
-		local: func(context.Context) error {
-			if !rp.node.control.group.Leads() {
-				return rp.node.controllerElsewhere()
+	err := rp.node.router.Route(ctx, rpc.ControllerGroup, rpc.Call{
+		Method: rpc.IDClusterView,
+		Local: func(context.Context) error {
+			if !rp.node.meta.Raft().Leads() {
+				return rp.node.meta.NotLeader()
 			}
 			out = rp.judged()
 			return nil
 		},
-		decode: func(raw []byte) error { return unpackView(raw, &out) },
+		Decode: func(raw []byte) error { return unpackView(raw, &out) },
 	})
 	return out, err
 }
@@ -385,18 +377,18 @@ func (rp *reports) view(ctx context.Context) (heartbeat.Table, error) {
 // registerSnapshots records, as the controller's leader, snapshots newer than
 // the register's, all in one entry.
 func (rp *reports) registerSnapshots() {
-	c := rp.node.control
-	if !c.group.Leads() {
+	c := rp.node.meta
+	if !c.Raft().Leads() {
 		return
 	}
 	known := map[fsm.PartitionID]uint64{}
-	for _, s := range c.state().Snapshots() {
+	for _, s := range c.State().Snapshots() {
 		known[s.Partition] = s.Index
 	}
 	newest := map[fsm.PartitionID]controller.Snapshot{}
 	for _, h := range rp.list() {
 		for _, r := range h.Message.Replicas {
-			row, _ := c.state().Partition(r.Partition)
+			row, _ := c.State().Partition(r.Partition)
 			if s := r.Snapshot; s != nil && !row.Fenced(r.Replica) && s.Index > known[r.Partition] && s.Index > newest[r.Partition].Index {
 				taken := *s // others read the report at this moment
 				taken.Taken = h.Message.Clock
@@ -405,6 +397,6 @@ func (rp *reports) registerSnapshots() {
 		}
 	}
 	if len(newest) > 0 {
-		c.lead(&controller.RegisterSnapshots{Snapshots: sortedValues(newest)}) // tried again after registerEvery
+		c.ProposeLocal(&controller.RegisterSnapshots{Snapshots: sortedValues(newest)}) // tried again after registerEvery
 	}
 }

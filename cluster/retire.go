@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/placement"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 )
 
@@ -15,9 +16,7 @@ import (
 // to those who lead. It may be called again, for what was elected here since.
 func (n *Node) Retire() {
 	n.stopping.Store(true)
-	if n.control != nil {
-		n.handOver(handoverTimeout)
-	}
+	n.handOver(handoverTimeout)
 }
 
 // handoverTimeout bounds how long a stopping node waits for its leaderships to
@@ -33,7 +32,7 @@ func (n *Node) handOver(timeout time.Duration) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for attempt := 0; n.handOverRound() && pause(ctx, attempt); attempt++ {
+		for attempt := 0; n.handOverRound() && rpc.Backoff(ctx, attempt); attempt++ {
 		}
 	}()
 	select {
@@ -81,7 +80,7 @@ func (n *Node) census(ask map[fsm.NodeID]bool) map[fsm.NodeID]fitness {
 			continue
 		}
 		all.Go(func() {
-			f := n.fitness(id, helloTimeout)
+			f := n.fitness(id, rpc.PingTimeout)
 			mu.Lock()
 			defer mu.Unlock()
 			able[id] = f

@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 )
 
 // TestRetire: a node that is about to stop leads nothing, and still brings what
@@ -106,7 +107,7 @@ func TestSlowHandsOver(t *testing.T) {
 			return slices.ContainsFunc(n.groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
 		now := time.Now()
-		n.reports.take(heartbeat.Response{Node: s.nodes[0].id, Clock: n.now(), Slow: true}, now, now, now)
+		n.reports.take(heartbeat.Response{Node: s.nodes[0].id, Clock: n.clock.Time(), Slow: true}, now, now, now)
 		time.Sleep(time.Second)
 		for time.Since(now) < unfitFor {
 			if leads() {
@@ -128,7 +129,7 @@ func TestLeaveToTheSlow(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		go func() {
-			for pause(ctx, 0) {
+			for rpc.Backoff(ctx, 0) {
 				slow.reports.shun(time.Now(), "the test says so")
 			}
 		}()

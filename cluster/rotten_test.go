@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -22,7 +23,7 @@ func (s *sim) rot(p fsm.PartitionID, copies int, wholly bool) {
 	for i := range copies {
 		err := s.offline(i, func(sn *simNode) error {
 			logs, err := sn.dir.Logs()
-			err = errors.Join(err, logs.Quarantine(groupOf(p)))
+			err = errors.Join(err, logs.Quarantine(rpc.GroupOf(p)))
 			if wholly {
 				err = errors.Join(err, sn.dir.DropSnapshots(snapshotName(p)))
 			}
@@ -123,11 +124,11 @@ func TestSalvageThroughCrashes(t *testing.T) {
 		var row controller.Partition
 		s.until("its node wishes for a successor", func() bool {
 			var known bool // not until the node has read its log
-			row, known = s.live(0).control.state().Partition(rotten)
+			row, known = s.live(0).meta.State().Partition(rotten)
 			return known && len(s.live(0).replicas.remaining()) == 1 && row.Target[0].Replica.Incarnation > s.live(0).replicas.damage()[rotten].Incarnation
 		})
 		s.do("decide", func(ctx context.Context) error {
-			_, err := s.live(0).control.propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
+			_, err := s.live(0).meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
 				Partition: rotten, Epoch: row.Epoch, Survivor: s.live(0).replicas.damage()[rotten],
 			}}})
 			return err

@@ -11,85 +11,17 @@ import (
 	"time"
 
 	"cairn/cluster/hunt"
-	"cairn/cluster/transport"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
-
-// TestSearch: whoever the nodes asked believe to lead, the leader is asked again
-// and again.
-func TestSearch(t *testing.T) {
-	for name, c := range map[string]struct {
-		guesses []fsm.NodeID
-		names   map[fsm.NodeID]fsm.NodeID // whom each node names
-	}{
-		"the leader is not wished any more": {[]fsm.NodeID{"a", "b", "c"}, map[fsm.NodeID]fsm.NodeID{"a": "old", "b": "old", "c": "old"}},
-		"one knows who leads":               {[]fsm.NodeID{"a", "b", "c"}, map[fsm.NodeID]fsm.NodeID{"c": "old"}},
-		"two name each other":               {[]fsm.NodeID{"a", "b", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "b", "b": "a"}},
-		"one names itself":                  {[]fsm.NodeID{"a", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "a"}},
-		"a circle of three":                 {[]fsm.NodeID{"a", "b", "c", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "b", "b": "c", "c": "a"}},
-		"nobody knows":                      {[]fsm.NodeID{"a", "b", "c", "old"}, nil},
-	} {
-		var s search
-		since, asked := 0, 0
-		for range 200 {
-			to := s.next(func(n int) fsm.NodeID { return c.guesses[n%len(c.guesses)] })
-			since++
-			if to == "old" { // it leads, and hands over: it names nobody
-				since, asked = 0, asked+1
-			}
-			s.refused(to, c.names[to])
-			if since > 3*len(c.guesses) {
-				t.Errorf("%s: not asked for %d attempts, %d times before", name, since, asked)
-				break
-			}
-		}
-	}
-}
-
-// TestAfterALostTry: what came of a try whose answer was lost nobody knows, whatever the next
-// one is told, unless that says it.
-func TestAfterALostTry(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t, 2)
-		defer s.close()
-		refused := func(k fsm.Kind) error { return &fsm.Error{Kind: k, Msg: "refused"} }
-		for _, tt := range []struct {
-			tries []error
-			once  bool
-			want  error
-		}{
-			{tries: []error{refused(fsm.Overloaded)}, want: refused(fsm.Overloaded)},
-			{tries: []error{transport.ErrLost, refused(fsm.Overloaded), nil}},
-			{tries: []error{transport.ErrLost, refused(fsm.HuntPaused)}, want: refused(fsm.HuntPaused)},
-			{tries: []error{transport.ErrLost, refused(fsm.Unauthenticated)}, want: refused(fsm.OutcomeUnknown)},
-			{tries: []error{refused(fsm.Unavailable), transport.ErrLost}, once: true, want: refused(fsm.OutcomeUnknown)},
-		} {
-			n := 0
-			try := func() error {
-				if n++; n > len(tt.tries) {
-					return refused(fsm.Conflict) // it should have ended
-				}
-				return tt.tries[n-1]
-			}
-			err := s.nodes[0].node.router.toPartition(t.Context(), 0, call{
-				once:   tt.once,
-				local:  func(context.Context) error { return try() },
-				remote: func(context.Context, fsm.NodeID) error { return try() },
-			})
-			if (err == nil) != (tt.want == nil) || err != nil && fsm.KindOf(err) != fsm.KindOf(tt.want) || n != len(tt.tries) {
-				t.Errorf("%v: after %d tries %v, want %v", tt.tries, n, err, tt.want)
-			}
-		}
-	})
-}
 
 // TestLastLeaderFirst checks that the last known leader of a partition is tried first.
 func TestLastLeaderFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 4, 1)
 		defer s.close()
-		row, _ := s.nodes[0].node.control.state().Partition(0)
+		row, _ := s.nodes[0].node.meta.State().Partition(0)
 		n := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.get(0) == nil })].node
 		other := row.Target[0].Replica.Node
 		if other == row.Preferred {
@@ -97,9 +29,9 @@ func TestLastLeaderFirst(t *testing.T) {
 		}
 		var asked []fsm.NodeID
 		for range 2 {
-			if err := n.router.toPartition(t.Context(), 0, call{remote: func(_ context.Context, to fsm.NodeID) error {
+			if err := n.router.Route(t.Context(), rpc.GroupOf(0), rpc.Call{Remote: func(_ context.Context, to fsm.NodeID) error {
 				if asked = append(asked, to); to != other {
-					return &fsm.Error{Kind: fsm.NotLeader, Msg: string(other)}
+					return fsm.NotLeaderError(other)
 				}
 				return nil
 			}}); err != nil {
@@ -133,11 +65,11 @@ func TestNothingIsUndone(t *testing.T) {
 				return err
 			}
 		}
-		s.lostThen(groupOf(0), status(partition.Active), status(partition.Disqualified))
+		s.lostThen(rpc.GroupOf(0), status(partition.Active), status(partition.Disqualified))
 		if got, _, err := s.nodes[0].node.Team(t.Context(), h, team(0), Default); err != nil || got.Status != partition.Disqualified {
 			t.Errorf("the team that was disqualified last is %+v, %v", got, err)
 		}
-		s.lostThen(controllerGroup, set("draft"), set("paused"))
+		s.lostThen(rpc.ControllerGroup, set("draft"), set("paused"))
 		if got, err := s.nodes[0].node.FreshHunt(t.Context(), h.ID); err != nil || got.State != "paused" {
 			t.Errorf("the hunt that was paused last is %+v, %v", got, err)
 		}
@@ -166,7 +98,7 @@ func TestChangedSinceALostTry(t *testing.T) {
 		}
 		mine, theirs := put(1, "mine"), put(2, "theirs")
 		time.Sleep(time.Second) // every node has heard of both documents, or it would upload them first
-		s.lostThen(controllerGroup, mine, theirs)
+		s.lostThen(rpc.ControllerGroup, mine, theirs)
 		if got, err := s.nodes[0].node.FreshHunt(t.Context(), h.ID); err != nil || got.Version != 3 {
 			t.Errorf("%+v, %v; want both changes", got, err)
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cairn/cluster/placement"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -76,7 +77,7 @@ func (s *sim) ledByOne(of map[fsm.PartitionID]fsm.TeamID) []fsm.PartitionID {
 	s.t.Helper()
 	led := map[int][]fsm.PartitionID{}
 	for _, p := range slices.Sorted(maps.Keys(of)) {
-		i := s.leads(groupOf(p))
+		i := s.leads(rpc.GroupOf(p))
 		if led[i] = append(led[i], p); len(led[i]) == 2 {
 			return led[i]
 		}
@@ -100,7 +101,7 @@ func hotPartitions(t *testing.T, ask func(ctx context.Context, s *sim, h HuntRef
 		h := s.create(64)
 		of := map[fsm.PartitionID]fsm.TeamID{}
 		for i := range 64 {
-			of[s.live(0).control.state().PartitionOf(fsm.SlotOf(h.ID, team(i)))] = team(i)
+			of[s.live(0).meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i)))] = team(i)
 		}
 		n := 0
 		play := func(ps ...fsm.PartitionID) {
@@ -118,7 +119,7 @@ func hotPartitions(t *testing.T, ask func(ctx context.Context, s *sim, h HuntRef
 		}
 		hot := s.ledByOne(of)
 		start, before := time.Now(), moved.Load()
-		for s.leads(groupOf(hot[0])) == s.leads(groupOf(hot[1])) {
+		for s.leads(rpc.GroupOf(hot[0])) == s.leads(rpc.GroupOf(hot[1])) {
 			if time.Since(start) > 15*time.Second {
 				t.Fatalf("after %v one node leads both", time.Since(start))
 			}
@@ -155,14 +156,14 @@ func TestPastIsNoLoad(t *testing.T) {
 		s.nodes = append(s.nodes, &simNode{name: "new", data: filepath.Join(t.TempDir(), "data")})
 		s.start(len(s.nodes) - 1)
 		lead := s.nodes[s.controllerLeader()].node
-		version := lead.control.state().TableVersion()
+		version := lead.meta.State().TableVersion()
 		for range 60 {
 			time.Sleep(time.Second)
-			if busy := slices.Max(lead.placementView(lead.control.state(), lead.reports.list(), time.Now()).Rate); busy > 1 {
+			if busy := slices.Max(lead.placementView(lead.meta.State(), lead.reports.list(), time.Now()).Rate); busy > 1 {
 				t.Fatalf("nobody plays, and a partition passes for one with %.0f events a second", busy)
 			}
 		}
-		if now := lead.control.state().TableVersion(); now == version {
+		if now := lead.meta.State().TableVersion(); now == version {
 			t.Error("no replica moved to the new node")
 		}
 	})
@@ -176,7 +177,7 @@ func TestLostPartition(t *testing.T) {
 		s := newSimOf(t, 6, 20)
 		defer s.close()
 		time.Sleep(time.Minute)
-		before := s.live(0).control.state().Partitions()
+		before := s.live(0).meta.State().Partitions()
 		one, two := before[0].Target[0].Replica.Node, before[0].Target[1].Replica.Node
 		s.crash(s.number(one))
 		s.crash(s.number(two))

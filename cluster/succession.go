@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/identity"
+	"cairn/cluster/meta"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -106,20 +108,20 @@ func (c ControllerCopy) mayRecover() error {
 // succession is a stopped node's copy, open.
 type succession struct {
 	dir     *store.Dir
-	id      *identity
+	id      *identity.Identity
 	conf    raftgroup.Config
-	machine *controlMachine
+	machine *meta.Machine
 	have    raftgroup.DiskState
 	aside   bool // it is the one that was put aside
 }
 
 func openSuccession(dir *store.Dir) (*succession, error) {
-	id, err := readIdentity(dir)
+	id, err := identity.Load(dir)
 	if err != nil {
 		return nil, err
 	}
-	s := &succession{dir: dir, id: id, machine: newControlMachine(func() {})}
-	old := id.replica()
+	s := &succession{dir: dir, id: id, machine: meta.NewMachine()}
+	old := id.Replica()
 	if id.Resuming > 0 {
 		old.Incarnation = id.Resuming
 	}
@@ -135,10 +137,11 @@ func openSuccession(dir *store.Dir) (*succession, error) {
 	if id.Resuming > 0 {
 		// The log may be the old one, the new one, or gone. If the new history's
 		// snapshot is there, that is all that is needed.
-		if s.have, err = raftgroup.Replay(s.conf); err != nil || s.have.HasOnly(id.replica()) {
+		if s.have, err = raftgroup.Replay(s.conf); err != nil || s.have.HasOnly(id.Replica()) {
 			return s, err
 		}
-		s.machine.m.Store(controller.New())
+		s.machine = meta.NewMachine()
+		s.conf.Machine = s.machine
 	}
 	err = s.openLog(old)
 	if err != nil && !errors.Is(err, store.ErrCorrupt) {
@@ -153,7 +156,7 @@ func (s *succession) openLog(old fsm.Replica) error {
 	if err != nil {
 		return fmt.Errorf("open the controller's log: %w", err)
 	}
-	if err := verifyStorage(log, s.conf.Snapshots.(*store.Snapshots)); err != nil {
+	if err := raftgroup.VerifyStorage(log, s.conf.Snapshots.(*store.Snapshots)); err != nil {
 		return err
 	}
 	s.conf.Logs = log
@@ -165,27 +168,27 @@ func (s *succession) openLog(old fsm.Replica) error {
 // that one is of no use (unusable says why), or has not got as far: it was to be
 // filled by the heir.
 func (s *succession) openAside(unusable error) error {
-	conf, err := asideConf(s.dir, s.conf.Replica)
+	conf, err := meta.SavedCopy(s.dir, s.conf.Replica)
 	if err != nil {
 		return errors.Join(unusable, err)
 	}
-	conf.Machine = newControlMachine(func() {})
+	conf.Machine = meta.NewMachine()
 	have, err := raftgroup.Replay(conf)
 	if err != nil {
 		return errors.Join(unusable, err)
 	}
-	m := conf.Machine.(*controlMachine)
-	switch old := m.m.Load().State(); {
+	m := conf.Machine.(*meta.Machine)
+	switch old := m.State(); {
 	case !old.Bootstrapped():
 		return unusable
-	case unusable == nil && further(s.state(), old):
+	case unusable == nil && meta.Newer(s.state(), old):
 		return nil
 	}
 	s.aside, s.machine, s.conf.Machine, s.have = true, m, m, have
 	return nil
 }
 
-func (s *succession) state() *controller.State { return s.machine.m.Load().State() }
+func (s *succession) state() *controller.State { return s.machine.State() }
 
 func (s *succession) describe(ctx context.Context, dial transport.Dialer) ControllerCopy {
 	st := s.state()
@@ -201,9 +204,9 @@ func (s *succession) describe(ctx context.Context, dial transport.Dialer) Contro
 	}
 	var knock sync.WaitGroup
 	servers := s.have.Configuration.Servers
-	if s.aside && s.id.Heir != "" {
+	if s.aside && s.id.Survivor != "" {
 		// Those of the copy's own configuration have given it up, as this node has.
-		servers = []raftgroup.Server{{Replica: fsm.Replica{Node: s.id.Heir}, Voter: true}}
+		servers = []raftgroup.Server{{Replica: fsm.Replica{Node: s.id.Survivor}, Voter: true}}
 	}
 	for _, v := range servers {
 		if v.Voter {
@@ -238,9 +241,10 @@ func (s *succession) take(now time.Time) error {
 	if !s.state().Bootstrapped() {
 		return errors.New("this node has no copy of the controller's state: nothing can be recovered from it")
 	}
-	if !s.have.HasOnly(s.id.replica()) || s.id.Resuming == 0 {
+	if !s.have.HasOnly(s.id.Replica()) || s.id.Resuming == 0 {
 		resume := &controller.Resume{Now: fsm.TimeOf(now), Node: s.id.Node, Skip: s.skip(now)}
-		res, err := s.machine.m.Load().Apply(controller.Encode(resume))
+		out, err := s.machine.Apply(0, controller.Encode(resume))
+		res := out.(controller.Result)
 		if err == nil && res.Err != nil {
 			err = res.Err
 		}
@@ -256,20 +260,20 @@ func (s *succession) take(now time.Time) error {
 			}
 		}
 		s.id.Incarnation, s.id.Renew, s.id.Renewing = res.Incarnation, 0, false
-		if err := s.id.save(s.dir); err != nil {
+		if err := s.id.Save(s.dir); err != nil {
 			return err
 		}
 		if err := s.makeRoom(); err != nil {
 			return err
 		}
-		if err := raftgroup.WriteSingleVoterSnapshot(s.conf, s.have, s.id.replica()); err != nil {
+		if err := raftgroup.WriteSingleVoterSnapshot(s.conf, s.have, s.id.Replica()); err != nil {
 			return err
 		}
 	}
 	if err := s.dir.DropController(); err != nil {
 		return err
 	}
-	log, err := s.dir.OpenController(s.id.replica().String())
+	log, err := s.dir.OpenController(s.id.Replica().String())
 	if err != nil {
 		return err
 	}
@@ -278,10 +282,10 @@ func (s *succession) take(now time.Time) error {
 		return err
 	}
 	s.id.Resuming = 0
-	if err := s.id.save(s.dir); err != nil {
+	if err := s.id.Save(s.dir); err != nil {
 		return err
 	}
-	return s.dir.DropSnapshots(asideName)
+	return s.dir.DropSnapshots(meta.SavedName)
 }
 
 // skip is how many numbers are left out: behind all that this node was ever called
@@ -303,26 +307,4 @@ func (s *succession) makeRoom() error {
 	snaps, err := s.dir.Snapshots("controller")
 	s.conf.Snapshots = snaps
 	return err
-}
-
-// errSucceeded is why a node that was called by a later name asks for a new one.
-var errSucceeded = errors.New("the controller goes on without it")
-
-// succeeded is told that another member takes this node's controller replica for
-// a later one: the state gives it a new name. Either the controller was recovered
-// from another member's copy, or this node's data is of the past. What it has does
-// not count any more, and it starts again with nothing, under a name that is newer
-// still: it may have run under this one before, and must not forget what it said.
-func (n *Node) succeeded(as fsm.Replica, by fsm.NodeID) {
-	n.anew.Do(func() {
-		n.log.Warn("the controller goes on without this node's copy of it: starting again with an empty one", "replica", as, "called_by", by)
-		id := *n.id
-		id.Renew, id.Heir = as.Incarnation, by
-		if err := id.save(n.conf.Dir); err != nil {
-			n.conf.Fatal(err)
-			return
-		}
-		n.void() // nobody waits for what it will never have
-		n.conf.Again()
-	})
 }

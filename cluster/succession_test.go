@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -141,7 +142,7 @@ func TestControllerOfThePast(t *testing.T) {
 		s.until("everybody follows the new history", func() bool {
 			s.again()
 			for i := range s.nodes {
-				if s.nodes[i].node.id.Incarnation <= skip || !s.nodes[i].node.caughtUp.Load() {
+				if s.nodes[i].node.id.Incarnation <= skip || !s.nodes[i].node.meta.Synced() {
 					return false
 				}
 			}
@@ -222,18 +223,18 @@ func TestFourthHeir(t *testing.T) {
 		called := 3 * (skip + skipSecond*uint64(when.Unix()))
 		var took uint64
 		err := s.offline(0, func(sn *simNode) error {
-			id, err := readIdentity(sn.dir)
+			id, err := identity.Load(sn.dir)
 			if err != nil {
 				return err
 			}
 			id.Renew = called
-			if err := id.save(sn.dir); err != nil {
+			if err := id.Save(sn.dir); err != nil {
 				return err
 			}
 			if _, err := RecoverController(t.Context(), sn.dir, s.net.dialer(sn.name), when); err != nil {
 				return err
 			}
-			id, err = readIdentity(sn.dir)
+			id, err = identity.Load(sn.dir)
 			took = id.Incarnation
 			return err
 		})
@@ -248,12 +249,12 @@ func TestFourthHeir(t *testing.T) {
 func (s *sim) halfReplaced(i int) error {
 	mark := func(renewing bool) {
 		err := s.offline(i, func(sn *simNode) error {
-			id, err := readIdentity(sn.dir)
+			id, err := identity.Load(sn.dir)
 			if err != nil {
 				return err
 			}
 			id.Renewing = renewing
-			return id.save(sn.dir)
+			return id.Save(sn.dir)
 		})
 		if err != nil {
 			s.t.Fatal(err)

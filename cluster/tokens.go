@@ -14,6 +14,8 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"cairn/cluster/clock"
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -91,9 +93,9 @@ func (n *Node) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, tt
 			return t, "", err
 		}
 	}
-	if _, err := n.control.propose(ctx, &controller.CreateToken{Now: n.now(), Token: t}); err != nil {
+	if _, err := n.meta.Propose(ctx, &controller.CreateToken{Now: n.clock.Time(), Token: t}); err != nil {
 		// A first try whose answer was lost may have stored it.
-		if have, ok := n.control.state().Token(t.ID); !ok || have.Hash != t.Hash {
+		if have, ok := n.meta.State().Token(t.ID); !ok || have.Hash != t.Hash {
 			return t, "", err
 		}
 	}
@@ -108,27 +110,26 @@ const tokenLease = 5 * time.Second
 // RevokeToken removes a token. Once it returns nil, no node accepts the token, with the one
 // exception described at AuthenticateStale.
 func (n *Node) RevokeToken(ctx context.Context, id string) error {
-	if err := n.control.catchUp(ctx); err != nil {
+	if err := n.meta.ReadIndex(ctx); err != nil {
 		return err
 	}
-	_, had := n.control.state().Token(id)
+	_, had := n.meta.State().Token(id)
 	// NotFound of a token that was there is a retry whose first answer was lost.
-	if _, err := n.control.propose(ctx, &controller.RevokeToken{Now: n.now(), ID: id}); err != nil && !(had && fsm.KindOf(err) == fsm.NotFound) {
+	if _, err := n.meta.Propose(ctx, &controller.RevokeToken{Now: n.clock.Time(), ID: id}); err != nil && !(had && fsm.KindOf(err) == fsm.NotFound) {
 		return err
 	}
 	committed := time.Now()
-	var w wire.Writer
-	n.control.here(n.control.group.Applied()).append(&w)
+	at := n.meta.Here(n.meta.Raft().Applied())
 	ctx, cancel := context.WithTimeout(ctx, tokenLease)
 	defer cancel()
 	var all sync.WaitGroup
-	for _, m := range n.control.state().Members() {
+	for _, m := range n.meta.State().Members() {
 		if m.State == controller.Left || m.ID == n.id.Node {
 			continue
 		}
 		all.Go(func() {
 			for attempt := 0; ; attempt++ {
-				if _, err := n.link.Call(ctx, m.ID, kindApplied, controllerGroup, w.B); err == nil || !pause(ctx, attempt) {
+				if n.meta.WaitAppliedOn(ctx, m.ID, at) == nil || !rpc.Backoff(ctx, attempt) {
 					return
 				}
 			}
@@ -141,45 +142,28 @@ func (n *Node) RevokeToken(ctx context.Context, id string) error {
 	return nil
 }
 
-// serveApplied returns once this node has applied the controller's log up to a
-// place that another member has.
-func (n *Node) serveApplied(ctx context.Context, body []byte) ([]byte, error) {
-	r := wire.NewReader(body)
-	at := readPosition(r)
-	if err := r.Done(); err != nil {
-		return nil, err
-	}
-	if err := n.control.group.Wait(ctx, at.index); err != nil {
-		return nil, err
-	}
-	if err := n.control.sameHistory(at); err != nil {
-		return nil, fsm.Errorf(fsm.Unavailable, "this node's copy of the controller is of another history than %s", at.by)
-	}
-	return nil, nil
-}
-
 // ListTokens lists the stored tokens, as of now.
 func (n *Node) ListTokens(ctx context.Context) ([]controller.Token, error) {
-	if err := n.control.catchUp(ctx); err != nil {
+	if err := n.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	return n.control.state().Tokens(), nil
+	return n.meta.State().Tokens(), nil
 }
 
 // token finds a presented token, asking the controller before it says no, and
 // before it says yes from a copy that is too old.
 func (n *Node) token(ctx context.Context, presented string) (controller.Token, error) {
 	hash := transport.HashToken(presented)
-	age, bounded := n.control.group.Staleness(maxClockSkew)
+	age, bounded := n.meta.Raft().Staleness(clock.MaxSkew)
 	for synced := false; ; synced = true {
-		t, ok := n.control.state().TokenByHash(hash)
+		t, ok := n.meta.State().TokenByHash(hash)
 		if ok && (synced || bounded && age < tokenLease) {
 			return t, nil
 		}
 		if synced && !ok {
 			return controller.Token{}, fsm.Errorf(fsm.Unauthenticated, "the token is not valid: it was revoked, or is of another cluster")
 		}
-		if err := n.control.catchUp(ctx); err != nil {
+		if err := n.meta.ReadIndex(ctx); err != nil {
 			return controller.Token{}, err
 		}
 	}
@@ -193,14 +177,14 @@ func (n *Node) token(ctx context.Context, presented string) (controller.Token, e
 // A node that has not caught up since it started accepts no stored token this way: its copy is a
 // snapshot, which may hold tokens that were revoked long ago.
 func (n *Node) AuthenticateStale(ctx context.Context, presented string) (*Principal, error) {
-	t, ok := n.control.state().TokenByHash(transport.HashToken(presented))
-	if ok && t.Role == "admin" && (t.Expires == 0 || t.Expires > n.now()) && n.caughtUp.Load() {
+	t, ok := n.meta.State().TokenByHash(transport.HashToken(presented))
+	if ok && t.Role == "admin" && (t.Expires == 0 || t.Expires > n.clock.Time()) && n.meta.Synced() {
 		return &Principal{Role: t.Role, Expires: t.Expires}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	p, err := n.Authenticate(ctx, presented)
-	if err != nil && fsm.KindOf(err) == fsm.Unavailable && n.control.group.SinceLeaderContact() >= reachesFor {
+	if err != nil && fsm.KindOf(err) == fsm.Unavailable && n.meta.Raft().SinceLeaderContact() >= reachesFor {
 		return nil, fsm.Errorf(fsm.Unavailable, "this node cannot verify the token: %s", n.noController())
 	}
 	return p, err
@@ -228,7 +212,7 @@ func (n *Node) Authenticate(ctx context.Context, presented string) (*Principal, 
 	if err != nil {
 		return nil, err
 	}
-	if t.Expires != 0 && t.Expires <= n.now() {
+	if t.Expires != 0 && t.Expires <= n.clock.Time() {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "the token expired at %s", t.Expires)
 	}
 	p := &Principal{Role: t.Role, Expires: t.Expires}
@@ -304,7 +288,7 @@ func (n *Node) authenticateTeam(ctx context.Context, presented string) (*Princip
 		return nil, errForged
 	}
 	for synced := false; ; synced = true {
-		if h, ok := n.control.state().HuntByIncarnation(inc); ok {
+		if h, ok := n.meta.State().HuntByIncarnation(inc); ok {
 			return &Principal{
 				Role: "team", Hunt: fsm.HuntRef{ID: h.ID, Incarnation: inc}, Team: fsm.TeamID(team), Generation: uint32(generation),
 			}, nil
@@ -312,7 +296,7 @@ func (n *Node) authenticateTeam(ctx context.Context, presented string) (*Princip
 		if synced {
 			return nil, fsm.Errorf(fsm.Unauthenticated, "the token's hunt does not exist any more")
 		}
-		if err := n.control.catchUp(ctx); err != nil {
+		if err := n.meta.ReadIndex(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -332,13 +316,13 @@ type Principal struct {
 
 // huntEntry returns a hunt's catalog entry. It consults the controller's leader before it returns NotFound.
 func (n *Node) huntEntry(ctx context.Context, id fsm.HuntID) (controller.Hunt, error) {
-	if h, ok := n.control.state().Hunt(id); ok {
+	if h, ok := n.meta.State().Hunt(id); ok {
 		return h, nil
 	}
-	if err := n.control.catchUp(ctx); err != nil {
+	if err := n.meta.ReadIndex(ctx); err != nil {
 		return controller.Hunt{}, err
 	}
-	h, ok := n.control.state().Hunt(id)
+	h, ok := n.meta.State().Hunt(id)
 	if !ok {
 		return h, fsm.Errorf(fsm.NotFound, "no hunt %s", id)
 	}

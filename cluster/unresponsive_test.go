@@ -9,30 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/transport"
-	"cairn/fsm"
+	"cairn/cluster/rpc"
 )
-
-// TestUnresponsive: what says that a node does not answer, and what does not.
-func TestUnresponsive(t *testing.T) {
-	busy := fsm.Errorf(fsm.Overloaded, "too many calls wait")
-	for _, tt := range []struct {
-		name string
-		err  error
-		want bool
-	}{
-		{"an answer", nil, false},
-		{"it cannot be reached", transport.ErrUnsent, true},
-		{"no answer in time", fmt.Errorf("%w (%w)", transport.ErrLost, context.DeadlineExceeded), true},
-		{"a limit of this node", fmt.Errorf("%w: %w", busy, transport.ErrUnsent), false},
-		{"it says that it does not know", fsm.Errorf(fsm.OutcomeUnknown, "no quorum"), false},
-		{"it refuses", busy, false},
-	} {
-		if got := unresponsive(tt.err); got != tt.want {
-			t.Errorf("%s: %v", tt.name, got)
-		}
-	}
-}
 
 // TestImpatientCaller: a node is not counted as unresponsive because of a client that
 // allowed it no time, but it is if it had some.
@@ -72,7 +50,7 @@ func TestLostCallCountsOnce(t *testing.T) {
 		})
 		defer s.close()
 		h := s.create(1)
-		lead := s.leads(groupOf(0))
+		lead := s.leads(rpc.GroupOf(0))
 		s.net.slow(s.nodes[lead].name, 100*time.Millisecond) // so that all but a few wait for the next call
 		const many = 500
 		silent.Store(0)

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/health"
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -61,19 +62,19 @@ type MemberView struct {
 
 // View collects the cluster's state. It needs the controller's leader.
 func (n *Node) View(ctx context.Context) (*View, error) {
-	if err := n.control.catchUp(ctx); err != nil {
+	if err := n.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
 	heard, err := n.reports.view(ctx)
 	if err != nil {
-		return nil, readError(err)
+		return nil, rpc.ReadError(err)
 	}
-	conf, err := n.control.group.Configuration()
+	conf, err := n.meta.Raft().Configuration()
 	if err != nil {
 		return nil, err
 	}
-	v := &View{State: n.control.state(), Leader: n.router.hint(controllerGroup)}
-	if n.control.group.Leads() {
+	v := &View{State: n.meta.State(), Leader: n.router.Hint(rpc.ControllerGroup)}
+	if n.meta.Raft().Leads() {
 		v.Leader = n.id.Node
 	}
 	v.fill(conf, heard, heartbeat.Up(v.State))
@@ -238,9 +239,9 @@ type Route struct {
 
 // Routes is the table for clients that go to the leader directly, and its version.
 func (n *Node) Routes() (version uint64, routes []Route) {
-	st := n.control.state()
+	st := n.meta.State()
 	for _, row := range st.Partitions() {
-		leader := n.router.hint(groupOf(row.ID))
+		leader := n.router.Hint(rpc.GroupOf(row.ID))
 		if r := n.replicas.get(row.ID); r != nil {
 			leader = r.group.Leader().Node
 		}
@@ -252,8 +253,8 @@ func (n *Node) Routes() (version uint64, routes []Route) {
 
 // Register is the register of hunt-state snapshots, as of now.
 func (n *Node) Register(ctx context.Context) ([]controller.Snapshot, error) {
-	if err := n.control.catchUp(ctx); err != nil {
+	if err := n.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	return n.control.state().Snapshots(), nil
+	return n.meta.State().Snapshots(), nil
 }

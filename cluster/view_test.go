@@ -23,7 +23,7 @@ func TestNewLeaderLooksFirst(t *testing.T) {
 		for i := range 8 {
 			old := s.controllerLeader()
 			next := s.live(old + 1)
-			if err := s.live(old).control.group.TransferTo(next.id.replica()); err != nil {
+			if err := s.live(old).meta.Raft().TransferTo(next.id.Replica()); err != nil {
 				t.Fatal(err)
 			}
 			begin := time.Now()

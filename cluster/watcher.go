@@ -6,8 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/clock"
 	"cairn/cluster/health"
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -47,14 +49,14 @@ func (w *watcher) run() {
 		select {
 		case <-w.node.ctx.Done():
 			return
-		case <-w.node.tick(heartbeat.Interval(w.node.control.state()) / watchesPerBeat):
+		case <-w.node.clock.Tick(heartbeat.Interval(w.node.meta.State()) / watchesPerBeat):
 		}
-		st := w.node.control.state()
+		st := w.node.meta.State()
 		if was := alone; st.Bootstrapped() && !w.node.stopping.Load() {
-			alone = w.node.control.group.SinceLeaderContact() >= heartbeat.LeaderlessTimeout
+			alone = w.node.meta.Raft().SinceLeaderContact() >= heartbeat.LeaderlessTimeout
 			w.tellAlone(was, alone)
 		}
-		if !w.node.control.group.Leads() || !st.Bootstrapped() || w.node.stopping.Load() {
+		if !w.node.meta.Raft().Leads() || !st.Bootstrapped() || w.node.stopping.Load() {
 			w.rest()
 			continue
 		}
@@ -146,7 +148,7 @@ func (w *watcher) tell(was map[fsm.NodeID]bool, are []fsm.NodeID, what string) m
 // are in. Who is not in it yet, or has not had the time to answer, is given that. The
 // caller holds mu.
 func (w *watcher) listen(st *controller.State, now time.Time) {
-	g := w.node.control.group
+	g := w.node.meta.Raft()
 	conf, err := g.Configuration()
 	if err != nil {
 		return
@@ -176,7 +178,7 @@ const answeredLately = time.Second
 // is this one that cannot be reached, and others must judge, if they can. (Of who died the
 // last answer is as old as the last report.) The caller holds mu.
 func (w *watcher) deaf(st *controller.State, v health.Verdict, now time.Time) bool {
-	g := w.node.control.group
+	g := w.node.meta.Raft()
 	conf, err := g.Configuration()
 	if err != nil || len(v.Suspects) == 0 {
 		return false
@@ -223,14 +225,14 @@ func (w *watcher) heard(r *heartbeat.Message, now time.Time) heartbeat.Response 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.detector == nil {
-		return heartbeat.Response{Node: w.node.id.Node, Clock: w.node.wall()}
+		return heartbeat.Response{Node: w.node.id.Node, Clock: fsm.TimeOf(w.node.clock.Wall())}
 	}
 	if now.Sub(w.reported[r.Node]) > aliveFor-answeredLately { // it was away, or this process was, and has had no time to answer
 		w.answered[r.Node] = now
 	}
 	w.reported[r.Node] = now
 	if !w.answers(r.Node, now) { // as if it were silent
-		return heartbeat.Response{Node: w.node.id.Node, Clock: w.node.wall(), Unreachable: true}
+		return heartbeat.Response{Node: w.node.id.Node, Clock: fsm.TimeOf(w.node.clock.Wall()), Unreachable: true}
 	}
 	w.detector.RecordHeartbeat(r.Node, now)
 	delete(w.offsets, r.Node)
@@ -241,7 +243,7 @@ func (w *watcher) heard(r *heartbeat.Message, now time.Time) heartbeat.Response 
 	w.samples[r.Node] = health.Sample{Sync: r.Sync, Stall: r.Stall, CPU: r.Load, ClockOff: ahead != 0}
 	w.fresh = append(w.fresh, r.Node)
 	return heartbeat.Response{
-		Node: w.node.id.Node, Clock: w.node.wall(), Slow: w.slow[r.Node],
+		Node: w.node.id.Node, Clock: fsm.TimeOf(w.node.clock.Wall()), Slow: w.slow[r.Node],
 		Compared: compared, Ahead: ahead, TooFew: !compared && w.tooFew(),
 	}
 }
@@ -250,7 +252,7 @@ func (w *watcher) heard(r *heartbeat.Message, now time.Time) heartbeat.Response 
 // as the log says: one that starts more slowly than others may still tell.
 func (w *watcher) tooFew() bool {
 	up := 0
-	for _, m := range w.node.control.state().Members() {
+	for _, m := range w.node.meta.State().Members() {
 		if m.State == controller.Alive {
 			up++
 		}
@@ -267,7 +269,7 @@ func (w *watcher) clockAhead(id fsm.NodeID) (ahead time.Duration, compared bool)
 	if len(all) < 3 || !known {
 		return 0, false
 	}
-	if ahead = own - all[(len(all)-1)/2]; ahead.Abs() <= maxClockSkew {
+	if ahead = own - all[(len(all)-1)/2]; ahead.Abs() <= clock.MaxSkew {
 		ahead = 0
 	}
 	return ahead, true
@@ -330,15 +332,15 @@ func (w *watcher) gone(id fsm.NodeID, away time.Duration, now time.Time, patienc
 // record commits who is down and who is up again.
 func (w *watcher) record(v health.Verdict) {
 	if len(v.Down) > 0 {
-		w.commit("down", v.Down, &controller.NodeDown{Now: w.node.now(), Nodes: v.Down})
+		w.commit("down", v.Down, &controller.NodeDown{Now: w.node.clock.Time(), Nodes: v.Down})
 	}
 	if len(v.Up) > 0 {
-		w.commit("up", v.Up, &controller.NodeUp{Now: w.node.now(), Nodes: v.Up})
+		w.commit("up", v.Up, &controller.NodeUp{Now: w.node.clock.Time(), Nodes: v.Up})
 	}
 }
 
 func (w *watcher) commit(what string, nodes []fsm.NodeID, cmd controller.Command) {
-	if _, _, err := w.node.control.lead(cmd); err != nil {
+	if _, _, err := w.node.meta.ProposeLocal(cmd); err != nil {
 		w.node.log.Warn("recording who is "+what+" failed; trying again", "nodes", nodes, "err", err)
 		return
 	}
@@ -354,7 +356,7 @@ func (w *watcher) nominate(silent fsm.NodeID) {
 			continue
 		}
 		for _, r := range h.Message.Replicas {
-			best.consider(groupOf(r.Partition), r, silent)
+			best.consider(rpc.GroupOf(r.Partition), r, silent)
 		}
 	}
 	w.node.nominate(silent, best)

@@ -30,7 +30,7 @@ func TestUnreachable(t *testing.T) {
 		if !slices.Contains(unready(s.nodes[3].node), "address") {
 			t.Errorf("it says that only this is wrong: %v", unready(s.nodes[3].node))
 		}
-		s.until("its replicas are elsewhere", func() bool { return !wished(s.live(0).control.state(), s.nodes[3].id) })
+		s.until("its replicas are elsewhere", func() bool { return !wished(s.live(0).meta.State(), s.nodes[3].id) })
 		for i := range 4 {
 			if _, err := s.submit(i%3, h, team(i), "a", "no", "k"); err != nil {
 				t.Error(err)
@@ -39,7 +39,7 @@ func TestUnreachable(t *testing.T) {
 		s.net.shut(s.nodes[3].name, false)
 		s.until("it is up again", func() bool { return s.member(3).State == controller.Alive })
 		s.until("it has replicas again, and is ready", func() bool {
-			return wished(s.live(0).control.state(), s.nodes[3].id) && len(unready(s.nodes[3].node)) == 0
+			return wished(s.live(0).meta.State(), s.nodes[3].id) && len(unready(s.nodes[3].node)) == 0
 		})
 	})
 }
@@ -64,7 +64,7 @@ func TestUnreachableController(t *testing.T) {
 		s.net.shut(s.nodes[lead].name, true)
 		look := s.nodes[(lead+1)%4].node
 		s.until("it counts as down", func() bool {
-			for _, m := range look.control.state().Members() {
+			for _, m := range look.meta.State().Members() {
 				if m.State == controller.Down && m.ID != s.nodes[lead].id {
 					t.Fatalf("%s counts as down", m.Name)
 				}

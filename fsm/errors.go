@@ -71,6 +71,8 @@ type Error struct {
 	Kind  Kind
 	Msg   string
 	After time.Duration // suggested retry delay; zero if there is none
+	// Leader is the node to try next after NotLeader; empty if unknown.
+	Leader NodeID
 }
 
 func (e *Error) Error() string { return e.Msg }
@@ -78,6 +80,11 @@ func (e *Error) Error() string { return e.Msg }
 // Errorf returns a new *Error. It does not wrap errors, because Msg is shown to users.
 func Errorf(k Kind, format string, args ...any) *Error {
 	return &Error{Kind: k, Msg: fmt.Sprintf(format, args...)}
+}
+
+// NotLeaderError returns a NotLeader error with a hint, which may be empty.
+func NotLeaderError(leader NodeID) *Error {
+	return &Error{Kind: NotLeader, Msg: "this node is not the leader", Leader: leader}
 }
 
 // AsError returns the first *Error in err's chain, or a new one with err's kind and text. This is

@@ -412,21 +412,20 @@ func (g *Group) Propose(entry []byte) (index uint64, result any, err error) {
 		return f.Index(), f.Response(), nil
 	case errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		g.wedged.CompareAndSwap(0, time.Now().UnixNano())
-		return 0, nil, g.notLeader()
+		return 0, nil, g.NotLeader()
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout):
-		return 0, nil, g.notLeader()
+		return 0, nil, g.NotLeader()
 	}
 	return 0, nil, fsm.Errorf(fsm.OutcomeUnknown, "%s: %v", g.conf.Name, err)
 }
 
-// notLeader says whom this replica believes to lead: the router reads the
-// node's id from the message.
-func (g *Group) notLeader() *fsm.Error {
+// NotLeader returns a NotLeader error whose hint is the leader known to this replica.
+func (g *Group) NotLeader() *fsm.Error {
 	leader := g.Leader().Node
 	if leader == g.conf.Replica.Node {
 		leader = "" // it leads, but hands over
 	}
-	return &fsm.Error{Kind: fsm.NotLeader, Msg: string(leader)}
+	return fsm.NotLeaderError(leader)
 }
 
 // ConfirmWedged is like Wedged, but verifies a positive result by proposing a barrier. Wedged

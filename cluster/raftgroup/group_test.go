@@ -29,7 +29,7 @@ func TestReplicates(t *testing.T) {
 			}
 			return true
 		})
-		if _, _, err := all[1].group.Propose(number(1)); fsm.KindOf(err) != fsm.NotLeader || err.Error() != "n0" {
+		if _, _, err := all[1].group.Propose(number(1)); fsm.KindOf(err) != fsm.NotLeader || fsm.AsError(err).Leader != "n0" {
 			t.Errorf("a follower answers %q, want NotLeader naming n0", err)
 		}
 	})

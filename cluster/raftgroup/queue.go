@@ -112,7 +112,7 @@ func (q *Queue) TakeWait() time.Duration {
 
 // Do proposes one command and returns its result as applied here. Errors:
 //
-//   - NotLeader: nothing was done; the message names the leader, if known;
+//   - NotLeader: nothing was done; Error.Leader names the leader, if known;
 //   - Overloaded: nothing was done, as the queue was full or the deadline passed in it;
 //   - OutcomeUnknown: it may have been, or may yet be.
 //
@@ -158,7 +158,7 @@ var errUntimely = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "th
 // them all before waiting for the first.
 func (q *Queue) Start(ctx context.Context, c partition.Command) (Ride, error) {
 	if !q.group.Leads() {
-		return Ride{}, q.group.notLeader()
+		return Ride{}, q.group.NotLeader()
 	}
 	if timely := q.group.conf.ClockValid; c != nil && timely != nil && !timely() {
 		return Ride{}, errUntimely
@@ -209,7 +209,7 @@ func (q *Queue) admit(it *item) error {
 	q.mu.Unlock()
 	switch {
 	case closed:
-		return q.group.notLeader()
+		return q.group.NotLeader()
 	case full:
 		q.refuse("queue_full")
 		return errFull

@@ -140,7 +140,7 @@ var Mutants = []Mutant{
 			"cluster/raftgroup/queue.go", "	r, err := q.Start(ctx, nil)\n",
 			`	if mutant.On("verify-leader") {
 		if !q.group.Leads() || q.group.await(q.group.raft.VerifyLeader()) != nil {
-			return q.group.notLeader()
+			return q.group.NotLeader()
 		}
 		return nil
 	}
@@ -172,8 +172,8 @@ var Mutants = []Mutant{
 	{
 		"name-again", "an empty replica reuses an incarnation",
 		[]Change{{
-			"cluster/replicas.go", "errors.Is(err, errUsed) && rs.node.id.Founding:",
-			`errors.Is(err, errUsed) && (rs.node.id.Founding || mutant.On("name-again")):`,
+			"cluster/replicas.go", "errors.Is(err, errUsed) && rs.node.id.Bootstrapping:",
+			`errors.Is(err, errUsed) && (rs.node.id.Bootstrapping || mutant.On("name-again")):`,
 		}},
 	},
 	{

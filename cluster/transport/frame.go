@@ -144,10 +144,11 @@ const maxErrorMsg = 4 << 10
 
 // maxErrorBody is the longest body of an error frame: kind, After and message
 // with its length.
-const maxErrorBody = 3*binary.MaxVarintLen64 + maxErrorMsg
+const maxErrorBody = 4*binary.MaxVarintLen64 + maxErrorMsg + fsm.MaxID
 
 // encodeError lays out the body of an error frame: uvarint kind, varint
-// nanoseconds of After, string message. An error without an *fsm.Error in its
+// nanoseconds of After, string message, and for NotLeader a string hint.
+// An error without an *fsm.Error in its
 // chain travels as the kind that fsm.KindOf gives it.
 func encodeError(err error) []byte {
 	e := fsm.AsError(err)
@@ -155,6 +156,9 @@ func encodeError(err error) []byte {
 	w.Uvarint(uint64(e.Kind))
 	w.Varint(int64(e.After))
 	w.String(e.Msg[:min(len(e.Msg), maxErrorMsg)])
+	if e.Kind == fsm.NotLeader {
+		w.String(string(e.Leader))
+	}
 	return w.B
 }
 
@@ -164,6 +168,9 @@ func decodeError(b []byte) (*fsm.Error, error) {
 	r := wire.NewReader(b)
 	kind := r.Uvarint()
 	e := &fsm.Error{After: time.Duration(r.Varint()), Msg: r.String(maxErrorMsg)}
+	if kind == uint64(fsm.NotLeader) {
+		e.Leader = fsm.NodeID(r.String(fsm.MaxID))
+	}
 	if err := r.Done(); err != nil {
 		return nil, err
 	}

@@ -30,6 +30,9 @@ func AppendResult(w *wire.Writer, r *Result) {
 		w.U8(uint8(r.Err.Kind))
 		w.String(r.Err.Msg)
 		w.Varint(int64(r.Err.After))
+		if r.Err.Kind == fsm.NotLeader {
+			w.String(string(r.Err.Leader))
+		}
 	}
 	if r.Submission != nil {
 		AppendSubmission(w, r.Submission)
@@ -49,6 +52,9 @@ func ReadResult(r *wire.Reader) Result {
 	}
 	if set&resultErr != 0 {
 		out.Err = &fsm.Error{Kind: fsm.Kind(r.U8()), Msg: text(r), After: time.Duration(r.Varint())}
+		if out.Err.Kind == fsm.NotLeader {
+			out.Err.Leader = fsm.NodeID(r.String(fsm.MaxID))
+		}
 	}
 	if set&resultSubmission != 0 {
 		out.Submission = new(ReadSubmission(r))

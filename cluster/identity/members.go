@@ -1,4 +1,4 @@
-package cluster
+package identity
 
 import (
 	"encoding/json"
@@ -13,15 +13,19 @@ import (
 	"cairn/store"
 )
 
-// memberList is the membership as it is persisted and exchanged between nodes.
-type memberList struct {
+// membersFile is the name of the member list in the data directory.
+const membersFile = "peers"
+
+// MemberList is the membership as it is persisted and exchanged between nodes.
+type MemberList struct {
 	Version uint64                `json:"version"` // the controller's MembersVersion
 	Address map[fsm.NodeID]string `json:"address"` // of every member
 	Left    map[fsm.NodeID]bool   `json:"left"`
 }
 
-func memberListOf(s *controller.State) memberList {
-	l := memberList{Version: s.MembersVersion(), Address: map[fsm.NodeID]string{}, Left: map[fsm.NodeID]bool{}}
+// MemberListOf extracts the membership from a controller state.
+func MemberListOf(s *controller.State) MemberList {
+	l := MemberList{Version: s.MembersVersion(), Address: map[fsm.NodeID]string{}, Left: map[fsm.NodeID]bool{}}
 	for _, m := range s.Members() {
 		if m.State == controller.Left {
 			l.Left[m.ID] = true
@@ -32,24 +36,25 @@ func memberListOf(s *controller.State) memberList {
 	return l
 }
 
-// book is the allow-list of the node port, and the members' addresses. It is persisted
+// AddressBook is the allow-list of the node port, and the members' addresses. It is persisted
 // beside the controller's log because a restarted node learns what is committed only
 // from a quorum, and must reach and authorize that quorum first.
-type book struct {
+type AddressBook struct {
 	dir    *store.Dir
 	saving chan struct{} // a lock, so the newest list is written last; a mutex would stall simulated time
 
 	mu    sync.Mutex
-	list  memberList
+	list  MemberList
 	dirty bool // list is not persisted yet
 	// configured are the nodes in the controller's Raft configuration at startup. They are
 	// allowed until the list is known to be current: the file may be damaged or lag the log.
 	configured []fsm.NodeID
 }
 
-func openBook(d *store.Dir) (*book, error) {
-	b := &book{dir: d, saving: make(chan struct{}, 1)}
-	raw, err := d.ReadFile(peersFile)
+// OpenAddressBook loads the member list. A missing or corrupt file yields an empty list.
+func OpenAddressBook(d *store.Dir) (*AddressBook, error) {
+	b := &AddressBook{dir: d, saving: make(chan struct{}, 1)}
+	raw, err := d.ReadFile(membersFile)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, store.ErrCorrupt) {
 		return b, nil // see configured
 	}
@@ -59,46 +64,47 @@ func openBook(d *store.Dir) (*book, error) {
 	return b, json.Unmarshal(raw, &b.list)
 }
 
-// current returns the list. Its maps are never modified.
-func (b *book) current() memberList {
+// List returns the list. Its maps are never modified.
+func (b *AddressBook) List() MemberList {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.list
 }
 
-// resolve returns a node's address.
-func (b *book) resolve(n fsm.NodeID) (string, bool) {
-	a, ok := b.current().Address[n]
+// Resolve returns a node's address.
+func (b *AddressBook) Resolve(n fsm.NodeID) (string, bool) {
+	a, ok := b.List().Address[n]
 	return a, ok
 }
 
-// member reports whether a node is on the allow-list.
-func (b *book) member(n fsm.NodeID) bool {
+// Allows reports whether a node is on the allow-list.
+func (b *AddressBook) Allows(n fsm.NodeID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.allows(n)
 }
 
-// allows is member for a caller that holds mu.
-func (b *book) allows(n fsm.NodeID) bool {
+// allows is Allows for a caller that holds mu.
+func (b *AddressBook) allows(n fsm.NodeID) bool {
 	_, listed := b.list.Address[n]
 	return listed || slices.Contains(b.configured, n) && !b.list.Left[n]
 }
 
-// nodes lists the members with a known address, except self.
-func (b *book) nodes(self fsm.NodeID) []fsm.NodeID {
-	return slices.DeleteFunc(slices.Collect(maps.Keys(b.current().Address)), func(n fsm.NodeID) bool { return n == self })
+// Peers lists the members with a known address, except self.
+func (b *AddressBook) Peers(self fsm.NodeID) []fsm.NodeID {
+	return slices.DeleteFunc(slices.Collect(maps.Keys(b.List().Address)), func(n fsm.NodeID) bool { return n == self })
 }
 
-// allowConfigured sets configured.
-func (b *book) allowConfigured(nodes []fsm.NodeID) {
+// AllowConfigured allows the nodes of the controller's Raft configuration until the first
+// authoritative Update.
+func (b *AddressBook) AllowConfigured(nodes []fsm.NodeID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.configured = nodes
 }
 
-// learn changes members' addresses until the next list replaces them. It adds no member.
-func (b *book) learn(address map[fsm.NodeID]string) error {
+// Learn changes members' addresses until the next list replaces them. It adds no member.
+func (b *AddressBook) Learn(address map[fsm.NodeID]string) error {
 	b.mu.Lock()
 	next := map[fsm.NodeID]string{}
 	maps.Copy(next, b.list.Address)
@@ -112,11 +118,11 @@ func (b *book) learn(address map[fsm.NodeID]string) error {
 	return b.save()
 }
 
-// update replaces the list with a newer one, so replaying the log never reverts it, and
+// Update replaces the list with a newer one, so replaying the log never reverts it, and
 // returns the nodes that are no longer allowed. An authoritative list replaces any other:
 // after an unsafe recovery, the version held may be that of an abandoned history. After
 // an error the list is in effect, and the next call tries again to persist it.
-func (b *book) update(l memberList, authoritative bool) (gone []fsm.NodeID, err error) {
+func (b *AddressBook) Update(l MemberList, authoritative bool) (gone []fsm.NodeID, err error) {
 	b.mu.Lock()
 	if authoritative || l.Version > b.list.Version {
 		before := slices.AppendSeq(slices.Clone(b.configured), maps.Keys(b.list.Address))
@@ -131,7 +137,7 @@ func (b *book) update(l memberList, authoritative bool) (gone []fsm.NodeID, err 
 }
 
 // save persists the list if it has changed.
-func (b *book) save() error {
+func (b *AddressBook) save() error {
 	b.saving <- struct{}{}
 	defer func() { <-b.saving }()
 	b.mu.Lock()
@@ -143,7 +149,7 @@ func (b *book) save() error {
 	}
 	raw, err := json.Marshal(list)
 	if err == nil {
-		err = b.dir.WriteFile(peersFile, raw)
+		err = b.dir.WriteFile(membersFile, raw)
 	}
 	if err != nil {
 		b.mu.Lock()

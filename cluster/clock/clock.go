@@ -1,0 +1,131 @@
+// Package clock provides the time that a node stamps into commands.
+//
+// Log time never moves backward, so a leader whose wall clock is an hour ahead for one second
+// would move its partition an hour ahead for good. Clock therefore ignores a jump of the wall
+// clock until it has persisted for 15 seconds. Within that time the controller's leader compares
+// the members' clocks and reports this node's offset, which Clock then subtracts: a node with a
+// wrong clock should lead nothing, but may have to when others fail.
+//
+// A process that has just started has no history to detect a jump against. Its clock must not be
+// used for commands until it is settled.
+package clock
+
+import (
+	"sync"
+	"time"
+
+	"cairn/cluster/cores"
+	"cairn/fsm"
+)
+
+const (
+	// MaxSkew is the largest tolerated difference between two clocks of the cluster.
+	MaxSkew = 250 * time.Millisecond
+	// SettleTimeout bounds the wait for a comparison with the members' clocks. Fewer members
+	// may be running than the controller's state lists.
+	SettleTimeout = 5 * time.Second
+	// jumpDelay is how long a jump is ignored: enough to detect a wrong clock (one heartbeat),
+	// confirm it (three) and transfer leadership.
+	jumpDelay = 15 * time.Second
+)
+
+// Clock is a wall clock that filters jumps and corrects a known offset. It is safe for
+// concurrent use.
+type Clock struct {
+	wall    func() time.Time
+	phase   time.Duration
+	created time.Time
+
+	mu       sync.Mutex
+	lastAt   time.Time     // monotonic time of the last accepted reading
+	last     time.Time     // that reading
+	jump     time.Duration // wall clock minus this clock while a jump is ignored, else 0
+	jumpedAt time.Time
+	offset   time.Duration // wall clock minus the members' clocks; 0 within MaxSkew
+	drift    time.Duration // wall clock minus monotonic time at the last reading
+	compared bool          // a comparison has completed, or is known to be impossible
+	settling time.Time     // when StartSettling was called
+}
+
+// New returns a clock that reads wall. The phase shifts Tick; it is zero except in tests that
+// run several nodes in one process.
+func New(wall func() time.Time, phase time.Duration) *Clock {
+	now, reading := time.Now(), wall().Round(0)
+	return &Clock{wall: wall, phase: phase, created: now, lastAt: now, last: reading, drift: reading.Sub(now.Round(0))}
+}
+
+// Now returns the filtered time. It must be called before normal drift accumulates to MaxSkew;
+// heartbeats ensure that.
+func (c *Clock) Now() time.Time {
+	now, wall := time.Now(), c.wall().Round(0)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.trackOffset(wall.Sub(c.created.Round(0)) - now.Sub(c.created))
+	wall = wall.Add(-c.offset)
+	expected := c.last.Add(now.Sub(c.lastAt))
+	ahead := wall.Sub(expected)
+	if ahead.Abs() > MaxSkew {
+		if (ahead - c.jump).Abs() > MaxSkew {
+			c.jump, c.jumpedAt = ahead, now
+		}
+		if now.Sub(c.jumpedAt) < jumpDelay {
+			return expected
+		}
+	}
+	c.lastAt, c.last, c.jump = now, wall, 0
+	return wall
+}
+
+// trackOffset adjusts a known offset when the wall clock is set, because too few members may be
+// left to measure it again. The caller holds mu.
+func (c *Clock) trackOffset(drift time.Duration) {
+	step := drift - c.drift
+	c.drift = drift
+	if c.offset == 0 || step.Abs() <= MaxSkew {
+		return
+	}
+	if c.offset += step; c.offset.Abs() <= MaxSkew {
+		c.offset = 0
+	}
+}
+
+// Time returns Now as a log time.
+func (c *Clock) Time() fsm.Time { return fsm.TimeOf(c.Now()) }
+
+// Wall returns the unfiltered wall clock, which nodes compare with each other.
+func (c *Clock) Wall() time.Time { return c.wall() }
+
+// Tick fires at the next multiple of d since the process started. Periodic tasks that use it
+// share their wakeups.
+func (c *Clock) Tick(d time.Duration) <-chan time.Time { return time.After(cores.Next(d, c.phase)) }
+
+// Correct records how far the wall clock is ahead of the members' clocks, and settles the clock.
+func (c *Clock) Correct(offset time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.offset = offset; !c.compared { // nothing depends on earlier readings, so step at once
+		c.lastAt, c.last, c.jump = time.Now(), c.wall().Round(0).Add(-offset), 0
+	}
+	c.compared = true
+}
+
+// Settle accepts the wall clock as it is, when there are too few members for a comparison.
+func (c *Clock) Settle() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.compared = true
+}
+
+// StartSettling starts SettleTimeout. It is called once the node has reached the controller.
+func (c *Clock) StartSettling() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.settling = time.Now()
+}
+
+// Settled reports whether the clock may be used for commands.
+func (c *Clock) Settled() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.compared || !c.settling.IsZero() && time.Since(c.settling) >= SettleTimeout
+}

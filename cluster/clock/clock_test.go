@@ -1,0 +1,38 @@
+package clock
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestJumpsAreDelayed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var ahead time.Duration
+		begin := time.Now()
+		c := New(func() time.Time { return time.Now().Add(ahead) }, 0)
+		// offset is how far the clock is ahead of monotonic time.
+		offset := func() time.Duration { return c.Now().Sub(begin.Round(0)) - time.Since(begin) }
+		for _, step := range []struct {
+			wait, ahead, want time.Duration // after wait, the wall clock is set to ahead
+		}{
+			{0, 0, 0},
+			{time.Hour, MaxSkew, MaxSkew},   // a small step applies at once
+			{time.Hour, time.Hour, MaxSkew}, // a jump is ignored
+			{jumpDelay - 1, time.Hour, MaxSkew},
+			{1, time.Hour, time.Hour}, // until it has persisted
+			{time.Second, -time.Hour, time.Hour},
+			{time.Second, time.Hour, time.Hour}, // a reverted jump has no effect
+			{jumpDelay, -time.Hour, time.Hour},
+			{jumpDelay - 1, 2 * time.Hour, time.Hour}, // a second jump restarts the delay
+			{1, 2 * time.Hour, time.Hour},
+			{jumpDelay, 2 * time.Hour, 2 * time.Hour},
+		} {
+			time.Sleep(step.wait)
+			ahead = step.ahead
+			if got := offset(); got != step.want {
+				t.Errorf("%v later, with the wall clock %v ahead: offset %v, want %v", step.wait, step.ahead, got, step.want)
+			}
+		}
+	})
+}

@@ -1,0 +1,93 @@
+// Package identity holds what a node needs before it can reach the cluster: its identity and
+// keys, the member list with addresses, and the format of the cluster's sealed secrets.
+//
+// The identity and the member list are files in the data directory, outside every Raft log. The
+// identity is the only data of a node that cannot be restored from other members.
+package identity
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+
+	"cairn/cluster/transport"
+	"cairn/fsm"
+	"cairn/store"
+)
+
+// File is the name of the identity in the data directory.
+const File = "identity"
+
+// Identity is written when a node bootstraps or joins a cluster. It changes only with the node's
+// name or zone, or when its controller replica is replaced. The last five fields record operations
+// in progress, so that they resume after a crash.
+type Identity struct {
+	Cluster     string     `json:"cluster"`
+	Node        fsm.NodeID `json:"node"`
+	Incarnation uint64     `json:"incarnation"` // of the controller replica
+	CA          []byte     `json:"ca"`          // PEM
+	Cert        []byte     `json:"cert"`        // PEM
+	Key         []byte     `json:"key"`         // PKCS #8
+	ClusterKey  [32]byte   `json:"cluster_key"` // opens the sealed Secrets
+	// Name and Zone are those of the last start.
+	Name string `json:"name,omitempty"`
+	Zone string `json:"zone,omitempty"`
+
+	// Renewing is true from the renewal of Incarnation until the previous replica's data is deleted.
+	Renewing bool `json:"renewing,omitempty"`
+	// Renew is the later incarnation by which another member addressed this node's controller
+	// replica. The replica is obsolete, and the node must obtain an incarnation above Renew.
+	Renew uint64 `json:"renew,omitempty"`
+	// Survivor is that member, the leader of the history that superseded this node's.
+	Survivor fsm.NodeID `json:"survivor,omitempty"`
+	// Resuming is the previous incarnation while the controller is being recovered from this node's copy.
+	Resuming uint64 `json:"resuming,omitempty"`
+	// Bootstrapping is true until the new cluster is committed and its tokens have been printed.
+	Bootstrapping bool `json:"bootstrapping,omitempty"`
+}
+
+// ErrNotFound means that the data directory has no complete identity.
+var ErrNotFound = errors.New("this data directory belongs to no cluster yet")
+
+// Load reads the identity. If a join was attempted but got no response, it returns the node's ID
+// and key together with ErrNotFound.
+func Load(d *store.Dir) (*Identity, error) {
+	raw, err := d.ReadFile(File)
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		return nil, ErrNotFound
+	case errors.Is(err, store.ErrCorrupt):
+		return nil, fmt.Errorf("%w: this node has lost its identity. In a cluster of three or more nodes its data is replicated: "+
+			"move the data directory away and join again with an empty one. In a smaller cluster keep it: it may be the only complete copy", err)
+	case err != nil:
+		return nil, err
+	}
+	var id Identity
+	if err := json.Unmarshal(raw, &id); err != nil {
+		return nil, fmt.Errorf("decode the identity: %w", err)
+	}
+	if id.Cluster == "" {
+		return &id, ErrNotFound
+	}
+	return &id, nil
+}
+
+// Save writes the identity atomically and durably.
+func (id *Identity) Save(d *store.Dir) error {
+	raw, err := json.Marshal(id)
+	if err != nil {
+		return err
+	}
+	return d.WriteFile(File, raw)
+}
+
+// Credentials returns the node's credentials for mutual TLS.
+func (id *Identity) Credentials() transport.Credentials {
+	return transport.Credentials{Cluster: id.Cluster, Node: id.Node, CA: id.CA, Cert: id.Cert, Key: id.Key}
+}
+
+// Replica returns the name of the node's controller replica.
+func (id *Identity) Replica() fsm.Replica {
+	return fsm.Replica{Node: id.Node, Incarnation: id.Incarnation}
+}
