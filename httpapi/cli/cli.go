@@ -21,30 +21,27 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"cairn/httpapi/server"
 )
 
-// Config is what a CLI needs of its process. All fields but Version must be
-// set.
+// Config connects a CLI to its process.
 type Config struct {
 	Stdin  io.Reader
 	Stdout io.Writer // data
-	Stderr io.Writer // everything else
-	// Getenv looks an environment variable up; empty means unset.
+	Stderr io.Writer // progress, hints and errors
+	// Getenv returns an environment variable, or "" if it is unset.
 	Getenv func(string) string
-	// Version is what "cairn version" says and what nodes report. Empty: what
-	// the build knows.
+	// Version defaults to the version in the build information.
 	Version string
 	// Sample is the hunt that "cairn demo" plays, as YAML.
 	Sample []byte
-	// Serve runs a node until ctx ends (nil: it drained and stopped) or the
-	// node fails.
-	Serve func(ctx context.Context, cfg ServeConfig) error
-	// Inherit reads what the stopped node whose data directory it is has of the
-	// controller, and with accept makes that the controller.
-	Inherit func(ctx context.Context, data string, accept bool) (*ControllerCopy, error)
-	// KeyToken makes a token that is good for minutes from the key in a node's data
-	// directory.
-	KeyToken func(data string) (string, error)
+
+	// Serve, RecoverController and KeyToken default to the functions of package server. Tests
+	// replace them.
+	Serve             func(ctx context.Context, cfg ServeConfig) error
+	RecoverController func(ctx context.Context, data string, accept bool) (*server.ControllerCopy, error)
+	KeyToken          func(data string) (string, error)
 }
 
 // CLI runs command lines.
@@ -54,6 +51,15 @@ type CLI struct{ cfg Config }
 func New(cfg Config) *CLI {
 	if cfg.Version == "" {
 		cfg.Version = buildVersion()
+	}
+	if cfg.Serve == nil {
+		cfg.Serve = func(ctx context.Context, c ServeConfig) error { return server.Run(ctx, c.Config, c) }
+	}
+	if cfg.RecoverController == nil {
+		cfg.RecoverController = server.RecoverController
+	}
+	if cfg.KeyToken == nil {
+		cfg.KeyToken = server.KeyToken
 	}
 	return &CLI{cfg}
 }

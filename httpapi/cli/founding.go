@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Founding outputs the tokens of a new cluster, the only time they are known, followed by
+// Bootstrapped outputs the tokens of a new cluster, the only time they are known, followed by
 // the next commands to run. If AdminTokenFile or JoinTokenFile is set, tokens go to those
 // files only (new, mode 0600) and none to Stderr, which is often a log: a join token grants
 // as much as an admin token.
-func (c ServeConfig) Founding(cluster, admin, join, web, peers string) error {
+func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error {
 	tokens := fmt.Sprintf("These tokens are told this once:\n\n  admin token  %s\n  join token   %s   (many uses, 24 hours)", admin, join)
 	if c.AdminTokenFile != "" || c.JoinTokenFile != "" {
 		var err error

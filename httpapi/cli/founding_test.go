@@ -6,13 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"cairn/httpapi/server"
 )
 
 // TestFoundingSaysWhatIsNext: who founds a first cluster can copy what it says, and need
 // not find out which of its ports is the one to join at.
 func TestFoundingSaysWhatIsNext(t *testing.T) {
 	var out bytes.Buffer
-	if err := (ServeConfig{Stderr: &out}).Founding("c", "cairn_a_x", "cairn_j_x", "192.0.2.1:8080", "192.0.2.1:7400"); err != nil {
+	if err := (ServeConfig{Config: server.Config{Stderr: &out}}).Bootstrapped("c", "cairn_a_x", "cairn_j_x", "192.0.2.1:8080", "192.0.2.1:7400"); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -35,8 +37,8 @@ func TestFoundingWithTokenFile(t *testing.T) {
 				files[i] = filepath.Join(t.TempDir(), name)
 			}
 		}
-		c := ServeConfig{Stderr: &out, AdminTokenFile: files[0], JoinTokenFile: files[1]}
-		if err := c.Founding("c", tokens[0], tokens[1], "h:8080", "h:7400"); err != nil {
+		c := ServeConfig{Config: server.Config{Stderr: &out}, AdminTokenFile: files[0], JoinTokenFile: files[1]}
+		if err := c.Bootstrapped("c", tokens[0], tokens[1], "h:8080", "h:7400"); err != nil {
 			t.Fatal(err)
 		}
 		for i, path := range files {

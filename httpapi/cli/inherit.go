@@ -5,30 +5,9 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
+
+	"cairn/httpapi/server"
 )
-
-// ControllerCopy is what a stopped node has of the controller.
-type ControllerCopy struct {
-	Cluster    string            `json:"cluster"`
-	Node       string            `json:"node"`
-	Index      uint64            `json:"index"` // of its last entry
-	Term       uint64            `json:"term"`  // likewise
-	Members    int               `json:"members"`
-	Partitions int               `json:"partitions"`
-	Hunts      int               `json:"hunts"`
-	Voters     []ControllerVoter `json:"voters"`
-	Begun      bool              `json:"begun"` // a recovery from it began and did not end
-	Aside      bool              `json:"aside"` // it is of before a recovery whose result this node never got
-	Done       bool              `json:"done"`  // the copy is the controller now
-}
-
-// ControllerVoter is a voter of the controller, as a copy has it.
-type ControllerVoter struct {
-	Node    string `json:"node"`
-	Name    string `json:"name"`
-	Address string `json:"address"`
-	State   string `json:"state"` // this one, answers, silent
-}
 
 // raftRecoverCommand is the last resort for a controller without a majority.
 func (a *app) raftRecoverCommand() *cobra.Command {
@@ -65,7 +44,7 @@ keep theirs aside: should this node be lost before, say it on one of them.`,
 			if _, err := os.Stat(data); err != nil {
 				return &usageError{fmt.Errorf("--data: %w", err)}
 			}
-			c, err := a.Inherit(cmd.Context(), data, accept)
+			c, err := a.RecoverController(cmd.Context(), data, accept)
 			if err != nil {
 				return err
 			}
@@ -78,18 +57,18 @@ keep theirs aside: should this node be lost before, say it on one of them.`,
 	return cmd
 }
 
-func inherited(c *ControllerCopy) string {
+func inherited(c *server.ControllerCopy) string {
 	have := fmt.Sprintf("%s, %s and %s, up to entry %d of term %d",
 		count(c.Members, "member"), count(c.Partitions, "partition"), count(c.Hunts, "hunt"), c.Index, c.Term)
 	if c.Done {
 		return "The controller goes on from this copy: " + have + ".\nStart this node, and then the others that are left."
 	}
-	if c.Begun {
+	if c.Interrupted {
 		return "This node's copy of the controller: " + have + `.
 A recovery from it was begun and did not end, and the node does not start before it has: say it again with
 --accept-loss.`
 	}
-	if c.Aside && len(c.Voters) > 0 {
+	if c.Saved && len(c.Voters) > 0 {
 		return "A copy of the controller that this node put aside: " + have + `.
 The controller goes on from another node's copy, which this node has not got yet. Nothing was done. Start this node,
 and it is filled. Only if ` + c.Voters[0].Name + ` is gone for good, and no other node shows a copy that is not one put aside,
@@ -100,7 +79,7 @@ Nothing was done. First try to start the voters below that are silent: with a ma
 lost. If they are gone for good, say it again with --accept-loss, on the node with the highest term and entry.`
 }
 
-func voterTable(all []ControllerVoter) *table {
+func voterTable(all []server.ControllerVoter) *table {
 	t := newTable("VOTER", "=ADDRESS", "STATE")
 	for _, v := range all {
 		t.add(v.Name, v.Address, v.State)

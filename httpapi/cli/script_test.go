@@ -18,6 +18,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"cairn/httpapi/server"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected output in testdata/cli")
@@ -30,7 +32,7 @@ func TestMain(m *testing.M) {
 			defer stop()
 			os.Exit(New(Config{
 				Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv,
-				Version: "v0.0.0-test", Serve: printConfig, Inherit: aloneOfThree,
+				Version: "v0.0.0-test", Serve: printConfig, RecoverController: aloneOfThree,
 				KeyToken: func(data string) (string, error) { return "cairn_k_of_" + data, nil },
 			}).Run(ctx, os.Args[1:]))
 		},
@@ -46,13 +48,13 @@ func printConfig(_ context.Context, cfg ServeConfig) error {
 }
 
 // aloneOfThree is a copy whose other voters are silent.
-func aloneOfThree(_ context.Context, data string, accept bool) (*ControllerCopy, error) {
-	return &ControllerCopy{
-		Cluster: "01C", Node: "01A", Index: 815, Term: 7, Members: 3, Partitions: 16, Hunts: 1, Begun: data == "begun", Aside: data == "aside", Done: accept,
-		Voters: []ControllerVoter{
-			{Node: "01A", Name: "n1", Address: "10.0.0.1:7400", State: "this one"},
-			{Node: "01B", Name: "n2", Address: "10.0.0.2:7400", State: "silent"},
-			{Node: "01C", Name: "n3", Address: "10.0.0.3:7400", State: "silent"},
+func aloneOfThree(_ context.Context, data string, accept bool) (*server.ControllerCopy, error) {
+	return &server.ControllerCopy{
+		Cluster: "01C", Node: "01A", Index: 815, Term: 7, Members: 3, Partitions: 16, Hunts: 1, Interrupted: data == "begun", Saved: data == "aside", Done: accept,
+		Voters: []server.ControllerVoter{
+			{Node: "01A", Name: "n1", Address: "10.0.0.1:7400", State: "self"},
+			{Node: "01B", Name: "n2", Address: "10.0.0.2:7400", State: "unreachable"},
+			{Node: "01C", Name: "n3", Address: "10.0.0.3:7400", State: "unreachable"},
 		},
 	}, nil
 }

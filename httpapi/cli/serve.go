@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -15,7 +14,7 @@ import (
 
 	"cairn/httpapi/cli/local"
 	"cairn/httpapi/debug"
-	"cairn/httpapi/traces"
+	"cairn/httpapi/server"
 )
 
 // Defaults of the settings that a cluster is founded with.
@@ -51,72 +50,15 @@ const (
 	DefaultConnections = 16_384
 )
 
-// ServeConfig is what "serve" and "join" read from their flags: all that a node
-// needs to know at its start. It is valid when Config.Serve gets it.
+// ServeConfig holds the flags of "serve" and "join". It implements [server.Observer].
 type ServeConfig struct {
-	// Data is the node's directory: empty at its first start, its own after.
-	Data string
-	// HTTP and Cluster are the listen addresses, host:port; port 0 lets the
-	// system choose. An empty host listens on every interface.
-	HTTP, Cluster string
-	// Advertise is the host:port at which other nodes reach Cluster. Empty: the
-	// address it listens on; where that is every interface, this host's first IPv4
-	// address that is not loopback.
-	Advertise string
-	// Debug is the loopback host:port of the debug port, for profiles. Empty: none.
-	Debug string
-	// Metrics is the host:port at which /metrics is served instead of at HTTP. Empty:
-	// it is served there.
-	Metrics string
-	// Traces are the requests that are followed, and who is told of them. An empty
-	// Collector: none are.
-	Traces traces.Config
-	// Name is the node's name. Empty: as before, at first the host's.
-	Name string
-	// Zone is where the node stands; replicas spread over zones. May be empty.
-	Zone string
-	// Join lists the cluster addresses of members to join through. Empty: found
-	// a cluster if Data is empty, else run as the member that Data belongs to.
-	Join []string
-	// JoinToken admits the node. Empty only if Join is, or if Data already
-	// belongs to a cluster.
-	JoinToken string
-	// ExpectCluster is the id that Data must belong to; an empty or a foreign
-	// directory is then refused. Empty: anything goes.
-	ExpectCluster string
+	server.Config
 
-	// Partitions, NodeTimeout and ReassignAfter are settings of the cluster,
-	// replicated at its founding. Zero: not asked for, so the default at the
-	// founding and whatever the cluster has later. Anything else that differs
-	// from what the cluster has is worth a warning.
-	Partitions    int
-	NodeTimeout   time.Duration
-	ReassignAfter time.Duration
-
-	// TeamRate, StaffRate and AddressRate are how many requests a second this node
-	// takes from a team's token, another token, and an address without a valid
-	// one. Zero: any number.
-	TeamRate, StaffRate, AddressRate int
-	// RegisterRate is how many teams a minute may register themselves from such an
-	// address. Zero: any number.
-	RegisterRate int
-	// Proxies are the networks whose X-Forwarded-For is believed.
-	Proxies []netip.Prefix
-
-	// Linger is how long a node that is told to stop still serves clients, while it
-	// says that it is not ready.
-	Linger time.Duration
-	// Connections is how many connections of clients may be open.
-	Connections int
-
-	// AdminTokenFile and JoinTokenFile are new files, mode 0600, for the tokens
-	// of a founding. If both are empty, the tokens are printed on Stderr instead.
+	// AdminTokenFile and JoinTokenFile are created, with mode 0600, for the tokens of a new
+	// cluster. If both are empty, the tokens are printed on Stderr.
 	AdminTokenFile, JoinTokenFile string
-	// ReadyFile is for Ready. Empty: nobody waits for it.
+	// ReadyFile, if set, receives the bound addresses once the node is serving.
 	ReadyFile string
-
-	Version string    // of this program
-	Stderr  io.Writer // where the node logs and tells its tokens
 }
 
 // Validate checks what can be checked without touching the machine.
@@ -163,8 +105,8 @@ func (c ServeConfig) Validate() error {
 		return fmt.Errorf("--partitions must be 1 to %d; 2 to 4 for each machine you expect is a good number", maxPartitions)
 	case c.Connections < 1:
 		return errors.New("--connections must be at least 1")
-	case c.Linger < 0:
-		return errors.New("--linger must not be negative")
+	case c.ShutdownDelay < 0:
+		return errors.New("--shutdown-delay must not be negative")
 	case c.NodeTimeout != 0 && c.NodeTimeout < minNodeTimeout:
 		return fmt.Errorf("--node-timeout must be at least %v, or every pause declares a node down", minNodeTimeout)
 	case c.ReassignAfter < 0:
@@ -258,7 +200,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate, "`N` requests a second without a token from an address, at most; 0: any number")
 	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate, "`N` teams a minute may register themselves from an address, at most; 0: any number")
 	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "`N` connections of clients at most; less if the system permits fewer files")
-	f.DurationVar(&cfg.Linger, "linger", 0, "when told to stop, serve on for so long and be not ready: until load balancers know")
+	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "keep serving for this long after SIGTERM, with /readyz failing")
 	f.Var((*prefixes)(&cfg.Proxies), "proxy", "networks `CIDR[,CIDR...]` of proxies whose X-Forwarded-For is believed")
 	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "write the founding's admin token to this new `FILE`, and no token to stderr")
 	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "write the founding's join token to this new `FILE`, and no token to stderr")

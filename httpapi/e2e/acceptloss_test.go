@@ -89,7 +89,7 @@ func TestControllerLoss(t *testing.T) {
 	c.Kill(4)
 	began := time.Now()
 	shown := c.cli("operator", "raft", "recover", "--data", data)
-	if !strings.Contains(shown.stderr, "Nothing was done") || strings.Count(shown.stdout, "silent") != 3 {
+	if !strings.Contains(shown.stderr, "Nothing was done") || strings.Count(shown.stdout, "unreachable") != 3 {
 		t.Errorf("shown: %s%s", shown.stdout, shown.stderr)
 	}
 	c.mustCLI("operator", "raft", "recover", "--data", data, "--accept-loss")

@@ -12,7 +12,7 @@ import (
 // TestRollingRestart restarts every node in turn behind a load balancer that asks who is
 // ready, and never sends a request twice: none fails, and no client tries again.
 func TestRollingRestart(t *testing.T) {
-	c := start(t, 3, "--linger", "2s")
+	c := start(t, 3, "--shutdown-delay", "2s")
 	doc := quiz("rolling", 1)
 	teams, tokens := c.open(doc, 64)
 	p := &crowd{c: c, books: newBooks(doc.id()), tokens: tokens, hunt: doc.id(), via: balance(t, c)}

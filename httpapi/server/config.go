@@ -1,0 +1,63 @@
+package server
+
+import (
+	"io"
+	"net/netip"
+	"time"
+
+	"cairn/httpapi/traces"
+)
+
+// Config configures a node's process.
+type Config struct {
+	// Data is the data directory. It is created if it does not exist.
+	Data string
+	// HTTP and Cluster are the listen addresses for clients and peers, as host:port. Port 0
+	// selects a free port, and an empty host listens on all interfaces.
+	HTTP, Cluster string
+	// Advertise is the host:port at which peers reach Cluster. It defaults to the listen address
+	// or, if that is a wildcard, to the host's first non-loopback IPv4 address.
+	Advertise string
+	// Debug is the loopback address of the debug port. Empty disables it.
+	Debug string
+	// Metrics, if set, is the address that serves /metrics in place of HTTP.
+	Metrics string
+	// Traces configures request tracing. An empty Collector disables it.
+	Traces traces.Config
+	// Name defaults to the node's previous name, or to the host name on the first start.
+	Name string
+	// Zone is the node's failure domain. Replicas are spread across zones.
+	Zone string
+	// Join lists the cluster addresses of existing members. If both Join and Data are empty,
+	// the node bootstraps a new cluster.
+	Join []string
+	// JoinToken is required to join, but not to restart a member.
+	JoinToken string
+	// ExpectCluster, if set, is the ID of the cluster that Data must already belong to.
+	ExpectCluster string
+
+	// Partitions, NodeTimeout and ReassignAfter are cluster settings, fixed at bootstrap. Zero
+	// selects the default. On an existing cluster, a different nonzero value logs a warning.
+	Partitions    int
+	NodeTimeout   time.Duration
+	ReassignAfter time.Duration
+
+	// TeamRate, StaffRate and AddressRate limit the requests per second of a team token, any
+	// other token, and an address without a valid token. Zero disables the limit.
+	TeamRate, StaffRate, AddressRate int
+	// RegisterRate limits self-registrations per minute and address. Zero disables the limit.
+	RegisterRate int
+	// Proxies are the networks whose X-Forwarded-For header is trusted.
+	Proxies []netip.Prefix
+
+	// ShutdownDelay is how long the node keeps serving, with /readyz failing, after it is asked
+	// to stop.
+	ShutdownDelay time.Duration
+	// Connections limits the open client connections.
+	Connections int
+
+	// Version is the version of the binary.
+	Version string
+	// Stderr receives the log.
+	Stderr io.Writer
+}

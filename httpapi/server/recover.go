@@ -1,0 +1,70 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster"
+	"cairn/cluster/transport"
+	"cairn/store"
+)
+
+// ControllerCopy describes a stopped node's replica of the controller.
+type ControllerCopy struct {
+	Cluster     string            `json:"cluster"`
+	Node        string            `json:"node"`
+	Index       uint64            `json:"index"` // of the last log entry
+	Term        uint64            `json:"term"`  // of the last log entry
+	Members     int               `json:"members"`
+	Partitions  int               `json:"partitions"`
+	Hunts       int               `json:"hunts"`
+	Voters      []ControllerVoter `json:"voters"`
+	Interrupted bool              `json:"interrupted"` // a recovery from this copy started but did not finish
+	Saved       bool              `json:"saved"`       // saved before a recovery whose result this node never received
+	Done        bool              `json:"done"`        // the controller was recovered from this copy
+}
+
+// ControllerVoter is a voter in the configuration of a ControllerCopy.
+type ControllerVoter struct {
+	Node    string `json:"node"`
+	Name    string `json:"name"`
+	Address string `json:"address"`
+	State   string `json:"state"` // self, reachable or unreachable
+}
+
+// RecoverController describes the controller replica in a stopped node's data directory. With
+// accept, it also makes that replica the controller's only voter, which can lose committed entries.
+func RecoverController(ctx context.Context, data string, accept bool) (*ControllerCopy, error) {
+	dir, err := store.Open(data, store.Options{Existing: true, OnFatal: func(error) {}})
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	var c cluster.ControllerCopy
+	if accept {
+		c, err = cluster.RecoverController(ctx, dir, transport.DialTCP, time.Now())
+	} else {
+		c, err = cluster.ReadController(ctx, dir, transport.DialTCP)
+	}
+	if err != nil {
+		return nil, err
+	}
+	out := &ControllerCopy{
+		Cluster: c.Cluster, Node: string(c.Node), Index: c.Index, Term: c.Term,
+		Members: c.Members, Partitions: c.Partitions, Hunts: c.Hunts, Interrupted: c.Begun && !accept, Saved: c.Aside, Done: accept,
+	}
+	for _, v := range c.Voters {
+		state := "unreachable"
+		switch {
+		case v.Self:
+			state = "self"
+		case v.Answers:
+			state = "reachable"
+		}
+		out.Voters = append(out.Voters, ControllerVoter{Node: string(v.Node), Name: v.Name, Address: v.Address, State: state})
+	}
+	return out, nil
+}
+
+// KeyToken returns a short-lived admin token derived from the key in a node's data directory.
+func KeyToken(data string) (string, error) { return cluster.KeyToken(data, time.Now()) }
