@@ -7,7 +7,7 @@ ARGS ?=
 TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo test test-full race lint deps sim seeds jepsen jepsen-short fuzz clean
+.PHONY: help build run demo test test-full race lint deps bench sim seeds jepsen jepsen-short fuzz clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -45,6 +45,10 @@ lint: ## check formatting, vet, staticcheck and the repository layout
 
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh
+
+bench: build ## run a research benchmark (ARGS=throughput, overload, fairness, scale, failure, soak or help)
+	$(GO) build -trimpath -o bin/bench ./httpapi/bench
+	bin/bench $(or $(ARGS),throughput)
 
 sim: ## run the long form of every test, verbosely
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 60m $(OTHERS)

@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -15,9 +13,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/load"
 	"cairn/httpapi/cli/local"
-	"cairn/httpapi/cli/play"
 	"cairn/httpapi/client"
-	"cairn/httpapi/rest"
 )
 
 // Limits and defaults of "bench load".
@@ -48,7 +44,7 @@ type loadFlags struct {
 
 // plan checks the flags, and is the load but for the cluster and its hunts.
 func (f *loadFlags) plan() (load.Plan, error) {
-	p := load.Plan{Clue: benchClue, Skew: f.skew, HuntSkew: f.huntSkew, Seed: f.seed, Polite: f.polite, Clients: f.clients, Patience: loadPatience, Run: "load"}
+	p := load.Plan{Clue: load.Clue, Skew: f.skew, HuntSkew: f.huntSkew, Seed: f.seed, Polite: f.polite, Clients: f.clients, Patience: loadPatience, Run: "load"}
 	var err error
 	if p.Phases, err = f.schedule(); err != nil {
 		return p, &usageError{err}
@@ -176,7 +172,7 @@ Requests:
 // loadLocal loads a new cluster of child processes.
 func (a *app) loadLocal(ctx context.Context, f *loadFlags, plan load.Plan) error {
 	fmt.Fprintf(a.Stderr, "Starting %d nodes ...\n", f.nodes)
-	cl, remove, err := startLocal(ctx, "cairn-load-", local.Config{Nodes: f.nodes, Flags: local.NoRateLimits()})
+	cl, remove, err := local.StartTemp(ctx, "cairn-load-", local.Config{Nodes: f.nodes, Flags: local.NoRateLimits()})
 	if err != nil {
 		return err
 	}
@@ -204,17 +200,18 @@ func (a *app) load(ctx context.Context, c *client.Client, f *loadFlags, plan loa
 		hunt := load.Hunt{ID: fsm.HuntID(fmt.Sprintf("%s-%d", name, i))}
 		teams := (f.teams + f.hunts - 1 - i) / f.hunts
 		plan.Hunts = append(plan.Hunts, hunt) // so that it is deleted, whatever happens
-		var err error
-		if plan.Hunts[i].Teams, err = benchHunt(ctx, c, hunt.ID, teams); err != nil {
+		hunt, err := load.CreateHunt(ctx, c, hunt.ID, teams)
+		if err != nil {
 			return err
 		}
-		if err := benchSolve(ctx, c, hunt.ID, plan.Hunts[i].Teams); err != nil {
+		if err := load.SolveFirst(ctx, c, hunt); err != nil {
 			return err
 		}
+		plan.Hunts[i] = hunt
 	}
 	plan.Addrs = c.Addrs
 	if f.direct {
-		leader, err := leadersOf(ctx, c)
+		leader, err := load.Leaders(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -236,87 +233,6 @@ func (a *app) load(ctx context.Context, c *client.Client, f *loadFlags, plan loa
 	}
 	out := reportOf(plan, r, used)
 	return a.reportLoad(out)
-}
-
-// leadersOf returns where a team's requests go to find its leader, as of now.
-func leadersOf(ctx context.Context, c *client.Client) (func(fsm.HuntID, fsm.TeamID) string, error) {
-	r, err := c.Routing(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return func(hunt fsm.HuntID, team fsm.TeamID) string {
-		return cmp.Or(c.Base(r.Leader(hunt, team)), c.Addrs[0])
-	}, nil
-}
-
-// The clues of a benchmark's hunt: the one that is answered wrong, and the one
-// that benchSolve answers right.
-const (
-	benchClue  = "clue"
-	benchFirst = "first"
-	benchRight = "right"
-)
-
-// benchHunt makes a hunt with its teams.
-func benchHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int) ([]play.Team, error) {
-	doc, err := json.Marshal(map[string]any{
-		"id": id, "title": "Benchmark",
-		"clues": []any{
-			map[string]any{"id": benchClue, "title": "Clue", "points": 1, "answers": []string{"nobody says this"}},
-			map[string]any{"id": benchFirst, "title": "First clue", "points": 1, "answers": []string{benchRight}},
-		},
-	})
-	if err != nil {
-		return nil, err
-	}
-	if _, _, err := c.CreateHunt(ctx, doc); err != nil {
-		return nil, fmt.Errorf("create the benchmark's hunt: %w", err)
-	}
-	lines := func(yield func(rest.NewTeam) bool) {
-		for i := range teams {
-			id := fmt.Sprintf("t%06d", i)
-			if !yield(rest.NewTeam{ID: fsm.TeamID(id), Name: id}) {
-				return
-			}
-		}
-	}
-	was := c.Timeout
-	c.Timeout = time.Minute // the naive clusters of "bench mission" are slow
-	defer func() { c.Timeout = was }()
-	var out []play.Team
-	err = c.CreateTeams(ctx, id, lines, func(line rest.TeamLine) error {
-		if line.Error != nil {
-			return client.ProblemError(line.Error)
-		}
-		out = append(out, play.Team{ID: line.Team.ID, Token: line.Token})
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("register the teams: %w", err)
-	}
-	return out, nil
-}
-
-// benchSolve has every team solve a clue: boards and teams are then what they are
-// in the midst of a hunt, and not empty.
-func benchSolve(ctx context.Context, c *client.Client, id fsm.HuntID, teams []play.Team) error {
-	lines := func(yield func(rest.BatchLine) bool) {
-		for _, t := range teams {
-			if !yield(rest.BatchLine{Key: "first-" + string(t.ID), Team: t.ID, Clue: benchFirst, Answer: benchRight}) {
-				return
-			}
-		}
-	}
-	err := c.SubmitBatch(ctx, id, lines, func(r rest.BatchResult) error {
-		if r.Error != nil {
-			return client.ProblemError(r.Error)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("have the teams solve a clue: %w", err)
-	}
-	return nil
 }
 
 // dropHunts deletes what was made, from a cluster that lives on.

@@ -2,10 +2,8 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -94,7 +92,7 @@ func (a *app) demo(ctx context.Context, flags demoFlags) error {
 		return fmt.Errorf("the sample hunt: %w", err)
 	}
 	fmt.Fprintf(a.Stderr, "Starting %d nodes ...\n", flags.nodes)
-	cl, remove, err := startLocal(ctx, "cairn-demo-", local.Config{Nodes: flags.nodes})
+	cl, remove, err := local.StartTemp(ctx, "cairn-demo-", local.Config{Nodes: flags.nodes})
 	if err != nil {
 		return err
 	}
@@ -130,25 +128,6 @@ func (a *app) demo(ctx context.Context, flags demoFlags) error {
 	stop()
 	background.Wait()
 	return a.finale(context.WithoutCancel(ctx), g, tried)
-}
-
-// startLocal starts a cluster of this very program in a temporary directory.
-// remove stops it and deletes the directory.
-func startLocal(ctx context.Context, prefix string, cfg local.Config) (cl *local.Cluster, remove func(), err error) {
-	if cfg.Binary, err = os.Executable(); err != nil {
-		return nil, nil, fmt.Errorf("find this program: %w", err)
-	}
-	if cfg.Dir, err = os.MkdirTemp("", prefix); err != nil {
-		return nil, nil, err
-	}
-	cl, err = local.Start(ctx, cfg)
-	if err != nil {
-		return nil, nil, errors.Join(err, os.RemoveAll(cfg.Dir))
-	}
-	return cl, func() {
-		cl.Stop()
-		os.RemoveAll(cfg.Dir) // nothing useful can be done about an error here
-	}, nil
 }
 
 func settle(ctx context.Context, cl *local.Cluster) error {

@@ -48,8 +48,8 @@ type loadRow struct {
 	Request     string           `json:"request"` // "all", or a kind
 	Offered     int64            `json:"offered"`
 	Accepted    int64            `json:"accepted"`
-	Refused     int64            `json:"refused"`             // because there was too much to do
-	Held        int64            `json:"held_back,omitempty"` // by clients that had been told to wait
+	Rejected    int64            `json:"rejected"`           // because there was too much to do
+	Deferred    int64            `json:"deferred,omitempty"` // by clients that had been told to wait
 	Failed      int64            `json:"failed"`
 	Errors      map[string]int64 `json:"errors"`
 	OfferedRate float64          `json:"offered_per_second"`
@@ -76,8 +76,8 @@ type loadPoint struct {
 	At       float64 `json:"at_seconds"` // its begin
 	Offered  int64   `json:"offered"`
 	Accepted int64   `json:"accepted"`
-	Refused  int64   `json:"refused"`
-	Held     int64   `json:"held_back,omitempty"`
+	Rejected int64   `json:"rejected"`
+	Deferred int64   `json:"deferred,omitempty"`
 	Errors   int64   `json:"errors"`
 	P50      float64 `json:"p50_ms"` // of those due in it and accepted
 	P99      float64 `json:"p99_ms"`
@@ -93,7 +93,7 @@ func msAt(h *hdrhistogram.Histogram, percentile float64) float64 {
 
 func loadRowOf(what string, t *load.Tally, lasts time.Duration) loadRow {
 	return loadRow{
-		Request: what, Offered: t.Offered(), Accepted: t.Accepted, Refused: t.Refused, Held: t.Held, Failed: t.Failed(), Errors: t.Errors,
+		Request: what, Offered: t.Offered(), Accepted: t.Accepted, Rejected: t.Rejected, Deferred: t.Deferred, Failed: t.Failed(), Errors: t.Errors,
 		OfferedRate: float64(t.Offered()) / lasts.Seconds(), AcceptedRate: float64(t.Meanwhile) / lasts.Seconds(),
 		P50: msAt(t.Latency, 50), P90: msAt(t.Latency, 90), P99: msAt(t.Latency, 99), P999: msAt(t.Latency, 99.9), Max: float64(t.Latency.Max()) / 1e3,
 	}
@@ -121,7 +121,7 @@ func reportOf(plan load.Plan, r *load.Report, used *meter) *loadReport {
 	}
 	for _, p := range r.Series {
 		out.Series.Points = append(out.Series.Points, loadPoint{
-			At: p.At.Seconds(), Offered: p.Offered, Accepted: p.Accepted, Refused: p.Refused, Held: p.Held, Errors: p.Errors,
+			At: p.At.Seconds(), Offered: p.Offered, Accepted: p.Accepted, Rejected: p.Rejected, Deferred: p.Deferred, Errors: p.Errors,
 			P50: inMillis(p.P50), P99: inMillis(p.P99), InFlight: p.InFlight,
 		})
 	}
@@ -160,7 +160,7 @@ func (a *app) reportLoad(r *loadReport) error {
 // loadTable has a row a phase, and below it one a kind of request if there are
 // several.
 func loadTable(r *loadReport) *table {
-	t := newTable("PHASE", ">TIME", "REQUEST", ">OFFERED", ">OFFERED/S", ">ACCEPTED/S", ">REFUSED", ">HELD BACK", ">ERRORS", ">P50", ">P90", ">P99", ">P99.9", ">MAX")
+	t := newTable("PHASE", ">TIME", "REQUEST", ">OFFERED", ">OFFERED/S", ">ACCEPTED/S", ">REJECTED", ">DEFERRED", ">ERRORS", ">P50", ">P90", ">P99", ">P99.9", ">MAX")
 	for _, p := range r.Phases {
 		rows := []loadRow{p.loadRow}
 		if len(p.Requests) > 1 {
@@ -171,7 +171,7 @@ func loadTable(r *loadReport) *table {
 		name, lasts := p.Phase, strconv.FormatFloat(p.Seconds, 'g', 4, 64)+" s"
 		for _, row := range rows {
 			t.add(name, lasts, row.Request, thousands(int(row.Offered)), thousands(int(row.OfferedRate)), thousands(int(row.AcceptedRate)),
-				thousands(int(row.Refused)), thousands(int(row.Held)), thousands(int(row.Failed)), millis(row.P50), millis(row.P90), millis(row.P99), millis(row.P999), millis(row.Max))
+				thousands(int(row.Rejected)), thousands(int(row.Deferred)), thousands(int(row.Failed)), millis(row.P50), millis(row.P90), millis(row.P99), millis(row.P999), millis(row.Max))
 			name, lasts = "", ""
 		}
 	}

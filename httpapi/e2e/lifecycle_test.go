@@ -280,7 +280,7 @@ func (c *cluster) move(i int) string {
 	c.Terminate(i)
 	ctx, cancel := context.WithTimeout(c.t.Context(), startWithin)
 	defer cancel()
-	ready, _, err := c.Helper(ctx, "moved", "serve", "--data", c.Data(i), "--name", c.Name(i), "--http", "127.0.0.1:0", "--cluster", "127.0.0.1:0")
+	ready, _, err := c.Helper(ctx, "moved", binary, "serve", "--data", c.Data(i), "--name", c.Name(i), "--http", "127.0.0.1:0", "--cluster", "127.0.0.1:0")
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -192,7 +192,7 @@ func TestBenchLoad(t *testing.T) {
 	var report struct {
 		Phases []struct {
 			Phase                              string
-			Offered, Accepted, Refused, Failed int
+			Offered, Accepted, Rejected, Failed int
 			Requests                           []struct {
 				Request           string
 				Offered, Accepted int
@@ -200,7 +200,7 @@ func TestBenchLoad(t *testing.T) {
 			}
 		}
 		Series struct {
-			Points []struct{ Offered, Accepted, Refused int }
+			Points []struct{ Offered, Accepted, Rejected int }
 		}
 	}
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
@@ -209,7 +209,7 @@ func TestBenchLoad(t *testing.T) {
 	all, submitted := 0, 0
 	for i, want := range []int{200, 400, -1} {
 		p := report.Phases[i]
-		if want >= 0 && p.Offered != want || p.Failed > 0 || p.Accepted+p.Refused != p.Offered || want > 0 && len(p.Requests) != 4 {
+		if want >= 0 && p.Offered != want || p.Failed > 0 || p.Accepted+p.Rejected != p.Offered || want > 0 && len(p.Requests) != 4 {
 			t.Errorf("%+v; want %d offered", p, want)
 		}
 		all += p.Offered

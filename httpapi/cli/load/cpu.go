@@ -31,10 +31,10 @@ func CPU(pids []int) (time.Duration, error) {
 	return total, nil
 }
 
-// Waited is the time that the processes' threads have been ready to run and were
+// RunQueueDelay is the time that the processes' threads have been ready to run and were
 // not running, so far: the kernel's run_delay (sched-stats, "Documentation/
 // scheduler"). Threads that have ended are not counted.
-func Waited(pids []int) (time.Duration, error) {
+func RunQueueDelay(pids []int) (time.Duration, error) {
 	var total time.Duration
 	for _, pid := range pids {
 		files, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))

@@ -7,7 +7,7 @@
 // for teams and hunts that are asked for evenly or by Zipf's law. Single and
 // Batch are the plain measurements of submissions only.
 //
-// Every submission is a new wrong answer with a new key, unless Again is set: the
+// Every submission is a new wrong answer with a new key, unless Repeat is set: the
 // cluster must judge, commit and remember each. Latencies go to an HDR histogram. With a
 // rate, a request's time starts when it was due, not when it was sent: a
 // pause of the cluster counts for everybody who would have come meanwhile
@@ -39,7 +39,7 @@ type Config struct {
 	Rate        float64                 // operations a second in all; 0: as fast as answers come
 	Polite      bool                    // a client that was refused sends nothing until it may come back
 	Skew        float64                 // above 1: teams by Zipf's law with this exponent; else evenly
-	Again       bool                    // each team's first submission of a client, repeated
+	Repeat      bool                    // each team's first submission of a client, repeated
 	Warmup      time.Duration
 	For         time.Duration // measured, after the warm-up
 	PIDs        []int         // whose CPU is counted
@@ -48,12 +48,12 @@ type Config struct {
 
 // Result of one measurement.
 type Result struct {
-	Ops     int64            // done
-	Refused int64            // because there was too much to do; nothing was done
-	Held    int64            // not sent, because their client had been told to wait
-	Errors  map[string]int64 // by what was answered instead
-	Elapsed time.Duration
-	Latency *hdrhistogram.Histogram // microseconds
+	Ops      int64            // done
+	Rejected int64            // because there was too much to do; nothing was done
+	Deferred int64            // not sent, because their client had been told to wait
+	Errors   map[string]int64 // by what was answered instead
+	Elapsed  time.Duration
+	Latency  *hdrhistogram.Histogram // microseconds
 	// Lag is how late requests were sent whose client had nothing else to do, in
 	// microseconds: the generator's own part of the latencies. Only with a Rate.
 	Lag      *hdrhistogram.Histogram
@@ -84,7 +84,7 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 		cfg.Hunts = []Hunt{{cfg.Hunt, cfg.Teams}}
 	}
 	p := Plan{
-		Addrs: cfg.Addrs, Hunts: cfg.Hunts, Clue: cfg.Clue, Clients: cfg.Concurrency, Skew: cfg.Skew, Polite: cfg.Polite, Again: cfg.Again, Run: cfg.Run,
+		Addrs: cfg.Addrs, Hunts: cfg.Hunts, Clue: cfg.Clue, Clients: cfg.Concurrency, Skew: cfg.Skew, Polite: cfg.Polite, Repeat: cfg.Repeat, Run: cfg.Run,
 		Patience: patience,
 		Phases:   []Phase{{"measured", cfg.For, cfg.Rate, cfg.Concurrency}},
 	}
@@ -117,7 +117,7 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	return &Result{
 		Warmup: first,
-		Ops:    all.Accepted, Refused: all.Refused, Held: all.Held, Errors: all.Errors, Elapsed: took,
+		Ops:    all.Accepted, Rejected: all.Rejected, Deferred: all.Deferred, Errors: all.Errors, Elapsed: took,
 		Latency: all.Latency, Lag: r.Lag, CPU: cpu, Measured: known,
 	}, nil
 }

@@ -195,8 +195,8 @@ func TestPolite(t *testing.T) {
 		t.Fatal(err)
 	}
 	due := int64(cfg.Rate * cfg.For.Seconds())
-	if r.Refused == 0 || r.Refused > 10 || r.Held == 0 || r.Ops+r.Refused+r.Held != due {
-		t.Errorf("%d done, %d refused, %d held back of %d by 10 clients", r.Ops, r.Refused, r.Held, due)
+	if r.Rejected == 0 || r.Rejected > 10 || r.Deferred == 0 || r.Ops+r.Rejected+r.Deferred != due {
+		t.Errorf("%d done, %d refused, %d held back of %d by 10 clients", r.Ops, r.Rejected, r.Deferred, due)
 	}
 	if r.Lag.TotalCount() == 0 || r.Lag.Max() > r.Elapsed.Microseconds() {
 		t.Errorf("%d lags up to %d us", r.Lag.TotalCount(), r.Lag.Max())
@@ -206,7 +206,7 @@ func TestPolite(t *testing.T) {
 // TestAgain: each client has one key, with which it asks for each of its teams again and again.
 func TestAgain(t *testing.T) {
 	n, cfg := newNode(t)
-	cfg.Concurrency, cfg.Again = 3, true
+	cfg.Concurrency, cfg.Repeat = 3, true
 	r, err := Single(t.Context(), cfg)
 	if err != nil || len(r.Errors) > 0 {
 		t.Fatalf("%+v, %v", r, err)
@@ -226,8 +226,8 @@ func TestRefused(t *testing.T) {
 	if err != nil || len(r.Errors) > 0 || r.Ops == 0 {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	if r.Refused < r.Ops-1 || r.Refused > r.Ops+1 || r.Latency.TotalCount() != r.Ops {
-		t.Errorf("%d done, %d refused, %d latencies; every second one was refused", r.Ops, r.Refused, r.Latency.TotalCount())
+	if r.Rejected < r.Ops-1 || r.Rejected > r.Ops+1 || r.Latency.TotalCount() != r.Ops {
+		t.Errorf("%d done, %d refused, %d latencies; every second one was refused", r.Ops, r.Rejected, r.Latency.TotalCount())
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 // Tally is what became of requests.
 type Tally struct {
 	Accepted int64            // answered as they should be
-	Refused  int64            // 503 overloaded or 429: nothing was done
-	Held     int64            // not sent, because their client had been told to wait
+	Rejected int64            // 503 overloaded or 429: nothing was done
+	Deferred int64            // not sent, because their client had been told to wait
 	Errors   map[string]int64 // by what was answered instead
 	// Meanwhile is how many were accepted while the phase lasted, whenever they were due: what
 	// the cluster did in that time. Accepted ones may have been answered much later.
@@ -33,15 +33,15 @@ func (t *Tally) Failed() int64 {
 }
 
 // Offered is how many there were: those that were due, in an open loop.
-func (t *Tally) Offered() int64 { return t.Accepted + t.Refused + t.Held + t.Failed() }
+func (t *Tally) Offered() int64 { return t.Accepted + t.Rejected + t.Deferred + t.Failed() }
 
 func (t *Tally) note(took time.Duration, err error) {
 	_, isRefusal := wasRefused(err)
 	switch {
 	case isRefusal:
-		t.Refused++
+		t.Rejected++
 	case err == errHeld:
-		t.Held++
+		t.Deferred++
 	case err != nil:
 		t.Errors[err.Error()]++
 	default:
@@ -52,8 +52,8 @@ func (t *Tally) note(took time.Duration, err error) {
 
 func (t *Tally) add(other *Tally) {
 	t.Accepted += other.Accepted
-	t.Refused += other.Refused
-	t.Held += other.Held
+	t.Rejected += other.Rejected
+	t.Deferred += other.Deferred
 	t.Meanwhile += other.Meanwhile
 	t.Latency.Merge(other.Latency)
 	for text, n := range other.Errors {
@@ -82,9 +82,9 @@ func (p *PhaseResult) All() *Tally {
 // Point is one step of the time series. Requests are offered when they are due,
 // and accepted, refused or failed when the answer comes.
 type Point struct {
-	At                                       time.Duration // its begin
-	Offered, Accepted, Refused, Held, Errors int64
-	InFlight                                 int64 // due and not answered, at its end
+	At                                            time.Duration // its begin
+	Offered, Accepted, Rejected, Deferred, Errors int64
+	InFlight                                      int64 // due and not answered, at its end
 	// P50 and P99 are of the requests that were due in it and were accepted, from
 	// when they were due; 0 if there were none.
 	P50, P99 time.Duration
@@ -182,9 +182,9 @@ func (r *recorder) note(phase int, op Op, due, done time.Duration, err error) {
 	}
 	switch {
 	case isRefusal:
-		r.points[end].Refused++
+		r.points[end].Rejected++
 	case err == errHeld:
-		r.points[end].Held++
+		r.points[end].Deferred++
 	case err != nil:
 		r.points[end].Errors++
 	default:
@@ -208,7 +208,7 @@ func (r *recorder) series() []Point {
 	for i := range r.points {
 		p := r.points[i].Point
 		p.At = time.Duration(i) * r.step
-		flying += p.Offered - p.Accepted - p.Refused - p.Held - p.Errors
+		flying += p.Offered - p.Accepted - p.Rejected - p.Deferred - p.Errors
 		p.InFlight = flying
 		if h := r.points[i].latency; h != nil {
 			p.P50 = time.Duration(h.ValueAtQuantile(50)) * time.Microsecond

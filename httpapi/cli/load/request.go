@@ -12,7 +12,7 @@ import (
 	"cairn/httpapi/cli/play"
 )
 
-// key makes each submission another one, unless Plan.Again is set: the run, the client, and its
+// key makes each submission another one, unless Plan.Repeat is set: the run, the client, and its
 // requests before. Letters between the numbers keep answers apart when judging drops all
 // other marks: 1-23 and 12-3 would be the same guess.
 type key struct {

@@ -38,9 +38,9 @@ type Plan struct {
 	// not keep step (when).
 	Polite bool
 	Seed   uint64 // what is asked for follows from it
-	// Again has each client make its first submission for a team again and again: all goes
+	// Repeat has each client make its first submission for a team again and again: all goes
 	// the same way, but there is nothing more to remember.
-	Again bool
+	Repeat bool
 	// Patience is how long after the last phase what is due is still sent; what is
 	// not sent by then is an error. 0: without end.
 	Patience time.Duration
@@ -263,7 +263,7 @@ func (w *worker) send(op Op, at place) error {
 		return err
 	}
 	k := key{p.Run, w.id, w.sent}
-	if p.Again {
+	if p.Repeat {
 		k.request = 0
 	}
 	return c.ask(p, op, hunt.ID, team, k)

@@ -291,13 +291,13 @@ func TestRefusals(t *testing.T) {
 	}}
 	against(t, s, Plan{Phases: phases(t, "all:2s@1000")}, func(r *Report) {
 		all := r.Phases[0].All()
-		if all.Accepted != 1400 || all.Refused != 400 || all.Errors["status 503"] != 200 || all.Failed() != 200 || s.n != 2000 {
+		if all.Accepted != 1400 || all.Rejected != 400 || all.Errors["status 503"] != 200 || all.Failed() != 200 || s.n != 2000 {
 			t.Errorf("%+v of %d requests", all, s.n)
 		}
 		if all.Latency.TotalCount() != 1400 || all.Latency.Max() > 1100 {
 			t.Errorf("%d latencies, up to %d us; want those of the accepted, 1 ms", all.Latency.TotalCount(), all.Latency.Max())
 		}
-		if p := r.Series[1]; p.Offered != 1000 || p.Refused != 200 || p.Errors != 100 {
+		if p := r.Series[1]; p.Offered != 1000 || p.Rejected != 200 || p.Errors != 100 {
 			t.Errorf("the second second: %+v", p)
 		}
 	})

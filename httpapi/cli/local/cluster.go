@@ -96,6 +96,26 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
+// StartTemp is like Start, but keeps the data in a new temporary directory. cfg.Binary defaults
+// to this program. remove stops the cluster and deletes the directory.
+func StartTemp(ctx context.Context, prefix string, cfg Config) (c *Cluster, remove func(), err error) {
+	if cfg.Binary == "" {
+		if cfg.Binary, err = os.Executable(); err != nil {
+			return nil, nil, fmt.Errorf("find this program: %w", err)
+		}
+	}
+	if cfg.Dir, err = os.MkdirTemp("", prefix); err != nil {
+		return nil, nil, err
+	}
+	if c, err = Start(ctx, cfg); err != nil {
+		return nil, nil, errors.Join(err, os.RemoveAll(cfg.Dir))
+	}
+	return c, func() {
+		c.Stop()
+		os.RemoveAll(cfg.Dir) // best effort
+	}, nil
+}
+
 // more adds a node that was never started, and returns its number.
 func (c *Cluster) more() (int, error) {
 	c.mu.Lock()
@@ -300,9 +320,9 @@ func caughtUp(p rest.Partition) int {
 
 // Helper runs another command of the same program beside the nodes until Stop,
 // with --ready-file added to args, and returns its address and process id.
-func (c *Cluster) Helper(ctx context.Context, name string, args ...string) (Ready, int, error) {
+func (c *Cluster) Helper(ctx context.Context, name, binary string, args ...string) (Ready, int, error) {
 	base := filepath.Join(c.cfg.Dir, name)
-	proc, err := c.spawner.start(c.cfg.Binary, append(args, "--ready-file", base+".ready"), nil, base+".log")
+	proc, err := c.spawner.start(binary, append(args, "--ready-file", base+".ready"), nil, base+".log")
 	if err != nil {
 		return Ready{}, 0, fmt.Errorf("start %s: %w", name, err)
 	}

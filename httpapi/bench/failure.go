@@ -1,0 +1,119 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cairn/httpapi/cli/load"
+)
+
+const (
+	// A slow node is stopped for slowPause of every slowPeriod.
+	slowPause, slowPeriod = 60 * time.Millisecond, 100 * time.Millisecond
+	// crashDelay is the time from the end of the warm-up to the crash.
+	crashDelay = time.Second
+)
+
+type failure struct {
+	*options
+	nodes    int
+	rate     float64
+	duration time.Duration
+}
+
+func failureCommand(o *options) *cobra.Command {
+	p := &failure{options: o}
+	cmd := o.command("failure", "Measure how a slow or crashed node affects latency",
+		`Pauses the node that leads the most partitions for 60% of the time, while clients use the
+other nodes. Then kills the node that leads the most partitions, while clients use all nodes.`, p.run)
+	f := cmd.Flags()
+	f.IntVar(&p.nodes, "nodes", 5, "`N` nodes")
+	f.Float64Var(&p.rate, "rate", 200, "`N` submissions per second")
+	f.DurationVar(&p.duration, "for", 15*time.Second, "duration of each measurement")
+	return cmd
+}
+
+func (p *failure) run(ctx context.Context) (*table, error) {
+	if p.nodes < replicas {
+		return nil, errors.New("--nodes must be at least 3")
+	}
+	b, err := p.start(ctx, p.nodes, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer b.close()
+	quiet, err := b.workload(ctx, quietHunts, defaultTeams, p.duration)
+	if err != nil {
+		return nil, err
+	}
+	quiet.Rate, quiet.Concurrency = p.rate, quietClients
+	t, none := newComparisonTable(), disturbance{name: "none", baseline: true}
+
+	victim, err := b.busiest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	others := quiet
+	others.Addrs = slices.Delete(b.URLs(), victim, victim+1)
+	slow := func(_ context.Context, done <-chan struct{}, _ int) (*load.Result, error) {
+		return nil, throttle(b.PID(victim), done)
+	}
+	if err := b.compare(ctx, t, others, 1, none, disturbance{name: "slow node", run: slow}); err != nil {
+		return t, err
+	}
+	crash := func(ctx context.Context, _ <-chan struct{}, _ int) (*load.Result, error) {
+		victim, err := b.busiest(ctx)
+		if err == nil && sleep(ctx, quiet.Warmup+crashDelay) == nil {
+			b.Kill(victim)
+		}
+		return nil, err
+	}
+	return t, b.compare(ctx, t, quiet, 1, none, disturbance{name: "crashed node", run: crash})
+}
+
+// busiest returns the node that leads the most partitions.
+func (b *testbed) busiest(ctx context.Context) (int, error) {
+	list, err := b.client.Nodes(ctx)
+	if err != nil {
+		return 0, err
+	}
+	leading := map[string]int{}
+	for _, n := range list.Nodes {
+		if n.Load != nil {
+			leading[n.Name] = n.Load.Leading
+		}
+	}
+	busiest := 0
+	for i := range b.Nodes() {
+		if leading[b.Name(i)] > leading[b.Name(busiest)] {
+			busiest = i
+		}
+	}
+	return busiest, nil
+}
+
+// throttle repeatedly stops and resumes a process until done is closed.
+func throttle(pid int, done <-chan struct{}) error {
+	if pid == 0 { // kill(0) would stop this process group
+		return errors.New("the node is not running")
+	}
+	for {
+		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
+			return err
+		}
+		time.Sleep(slowPause) // not interruptible: the process must be resumed
+		if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
+			return err
+		}
+		select {
+		case <-done:
+			return nil
+		case <-time.After(slowPeriod - slowPause):
+		}
+	}
+}

@@ -1,0 +1,77 @@
+// Command bench runs Cairn's research benchmarks. It is not part of the product.
+//
+// Each benchmark starts a cluster of child processes from the cairn binary (--cairn), measures it
+// with the load generator of "cairn bench load", and prints a table. The generator shares the
+// machine with the nodes, and the speed of a shared machine varies from minute to minute, so every
+// comparison is between measurements that alternate within one run.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := newRoot().ExecuteContext(ctx)
+	stop()
+	if err != nil {
+		os.Exit(1)
+	}
+}
+
+// options are the flags that all benchmarks share.
+type options struct {
+	cairn      string
+	partitions int
+	json       bool
+	plot       string
+}
+
+func newRoot() *cobra.Command {
+	var o options
+	root := &cobra.Command{Use: "bench", Short: "Research benchmarks of Cairn", SilenceUsage: true}
+	root.CompletionOptions.DisableDefaultCmd = true
+	f := root.PersistentFlags()
+	f.StringVar(&o.cairn, "cairn", "./cairn", "`PATH` of the cairn binary")
+	f.IntVar(&o.partitions, "partitions", 0, "`N` partitions (default: the same as \"cairn serve\")")
+	f.BoolVar(&o.json, "json", false, "print JSON instead of a table")
+	f.StringVar(&o.plot, "plot", "", "also draw the results into this SVG `FILE`")
+	root.AddCommand(
+		throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o),
+		failureCommand(&o), soakCommand(&o), plotCommand(&o), baselineCommand(),
+	)
+	return root
+}
+
+// command returns a command that runs a benchmark and reports its results. The results of a
+// benchmark that fails are reported as far as they go.
+func (o *options) command(name, short, long string, run func(context.Context) (*table, error)) *cobra.Command {
+	return &cobra.Command{
+		Use: name, Short: short, Long: short + ".\n\n" + long, Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			t, err := run(cmd.Context())
+			if t == nil || len(t.rows) == 0 {
+				return err
+			}
+			write := t.writeText
+			if o.json {
+				write = t.writeJSON
+			}
+			err = errors.Join(err, write(cmd.OutOrStdout()))
+			if o.plot != "" {
+				err = errors.Join(err, t.plot(o.plot))
+			}
+			return err
+		},
+	}
+}
+
+// progress prints a line on stderr.
+func progress(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }

@@ -1,0 +1,89 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/play"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// Clue is the clue that a load answers incorrectly in a hunt made by CreateHunt.
+const Clue = "clue"
+
+// The clue that SolveFirst solves, and its answer.
+const firstClue, firstAnswer = "first", "right"
+
+// Leaders returns a function that maps a team to the base URL of its partition's leader. It uses
+// the routing table at the time of the call.
+func Leaders(ctx context.Context, c *client.Client) (func(fsm.HuntID, fsm.TeamID) string, error) {
+	r, err := c.Routing(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return func(hunt fsm.HuntID, team fsm.TeamID) string {
+		return cmp.Or(c.Base(r.Leader(hunt, team)), c.Addrs[0])
+	}, nil
+}
+
+// CreateHunt creates a hunt for load tests with the given number of teams.
+func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int) (Hunt, error) {
+	doc, err := json.Marshal(map[string]any{
+		"id": id, "title": "Benchmark",
+		"clues": []any{
+			map[string]any{"id": Clue, "title": "Clue", "points": 1, "answers": []string{"never submitted"}},
+			map[string]any{"id": firstClue, "title": "First clue", "points": 1, "answers": []string{firstAnswer}},
+		},
+	})
+	if err != nil {
+		return Hunt{}, err
+	}
+	if _, _, err := c.CreateHunt(ctx, doc); err != nil {
+		return Hunt{}, fmt.Errorf("create the benchmark's hunt: %w", err)
+	}
+	lines := func(yield func(rest.NewTeam) bool) {
+		for i := range teams {
+			id := fmt.Sprintf("t%06d", i)
+			if !yield(rest.NewTeam{ID: fsm.TeamID(id), Name: id}) {
+				return
+			}
+		}
+	}
+	var out []play.Team
+	err = c.CreateTeams(ctx, id, lines, func(line rest.TeamLine) error {
+		if line.Error != nil {
+			return client.ProblemError(line.Error)
+		}
+		out = append(out, play.Team{ID: line.Team.ID, Token: line.Token})
+		return nil
+	})
+	if err != nil {
+		return Hunt{}, fmt.Errorf("register the teams: %w", err)
+	}
+	return Hunt{id, out}, nil
+}
+
+// SolveFirst has every team solve one clue, so that reads return realistic, non-empty results.
+func SolveFirst(ctx context.Context, c *client.Client, hunt Hunt) error {
+	lines := func(yield func(rest.BatchLine) bool) {
+		for _, t := range hunt.Teams {
+			if !yield(rest.BatchLine{Key: "first-" + string(t.ID), Team: t.ID, Clue: firstClue, Answer: firstAnswer}) {
+				return
+			}
+		}
+	}
+	err := c.SubmitBatch(ctx, hunt.ID, lines, func(r rest.BatchResult) error {
+		if r.Error != nil {
+			return client.ProblemError(r.Error)
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("solve the first clue: %w", err)
+	}
+	return nil
+}
