@@ -17,7 +17,7 @@ const (
 	backoffWindow = time.Second
 	// admittedPerRejected is the lowest tolerated ratio of admissions to rejections. A
 	// rejection costs up to half as much CPU time as a submission.
-	admittedPerRejected = 10
+	admittedPerRejected = 20
 )
 
 // Reject returns the Overloaded error for a request that exceeds a plain bound. Its
