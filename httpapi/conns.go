@@ -10,50 +10,50 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Conns bounds a server's open connections. Where one more would be too many, the
-// one that has been idle for longest is closed; if none is idle, the first of those that
-// have asked nothing since they were opened, if they are many; and else the new one, at
-// once and without an answer. It sees connections as http.Server tells of them.
+// Conns bounds the open connections of a server. At the limit, a new connection displaces the one
+// that has been idle longest. If none is idle, it displaces the oldest connection that has not
+// sent a request yet, provided there are many of those. Otherwise the new connection is closed
+// without a response.
 type Conns struct {
-	max     int
-	evicted prometheus.Counter
-	refused prometheus.Counter
-	leaving atomic.Bool
+	max      int
+	evicted  prometheus.Counter
+	rejected prometheus.Counter
+	leaving  atomic.Bool
 
 	mu     sync.Mutex
-	all    map[net.Conn]*list.Element // its place in idle or silent; nil: it is in neither
-	idle   list.List                  // of net.Conn, idle for longest first
-	silent list.List                  // of those that have asked nothing yet, the oldest first
+	all    map[net.Conn]*list.Element // the element in idle or silent; nil if the connection is active
+	idle   list.List                  // of net.Conn, longest idle first
+	silent list.List                  // of net.Conn that have not sent a request, oldest first
 }
 
-// fewSilent is the share of all connections, one in so many, that may have asked nothing yet
-// and makes no room: where nearly all are busy, those are players whose request is on its way.
-// Each new connection would close the one before it, and who is slow would never get in.
+// fewSilent protects silent connections while they are at most 1/fewSilent of the limit. On a busy
+// server they belong to players whose request is in transit. If each new connection displaced the
+// previous one, slow clients would never be served.
 const fewSilent = 16
 
-// NewConns returns a bound of max connections, at least 1, and registers its metrics.
+// NewConns returns a limit of max connections and registers its metrics. max must be at least 1.
 func NewConns(reg prometheus.Registerer, max int) *Conns {
 	closed := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cairn_http_connections_closed_total", Help: "Clients' connections closed because there were too many: idle ones, or new ones if none was idle.",
+		Name: "cairn_http_connections_closed_total", Help: "Client connections closed at the connection limit: idle ones, or new ones if none was idle.",
 	}, []string{"which"})
-	c := &Conns{max: max, evicted: closed.WithLabelValues("idle"), refused: closed.WithLabelValues("new"), all: map[net.Conn]*list.Element{}}
+	c := &Conns{max: max, evicted: closed.WithLabelValues("idle"), rejected: closed.WithLabelValues("new"), all: map[net.Conn]*list.Element{}}
 	open := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "cairn_http_connections", Help: "Clients' open connections.",
+		Name: "cairn_http_connections", Help: "Open client connections.",
 	}, func() float64 { return float64(c.Open()) })
 	reg.MustRegister(closed, open)
 	return c
 }
 
-// Open is how many connections are open.
+// Open returns the number of open connections.
 func (c *Conns) Open() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.all)
 }
 
-// Bound makes s tell c of its connections. Call it before s serves.
+// Bound applies the limit to s. Call it before s serves.
 func (c *Conns) Bound(s *http.Server) {
-	s.ConnState = c.note
+	s.ConnState = c.onState
 	serve := s.Handler
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c.leaving.Load() {
@@ -63,35 +63,34 @@ func (c *Conns) Bound(s *http.Server) {
 	})
 }
 
-// Leave makes each further answer the last of its connection, and says so in it: a
-// client then goes elsewhere, where one whose idle connection is closed may just have
-// sent a request.
+// Leave adds "Connection: close" to all further responses, so that clients move to other nodes.
+// Closing an idle connection instead could race with the client's next request.
 func (c *Conns) Leave() { c.leaving.Store(true) }
 
-func (c *Conns) note(conn net.Conn, state http.ConnState) {
-	if spare := c.change(conn, state); spare != nil {
-		spare.Close() // the server tells of it as closed, later
+func (c *Conns) onState(conn net.Conn, state http.ConnState) {
+	if victim := c.change(conn, state); victim != nil {
+		victim.Close() // the server reports StateClosed later
 	}
 }
 
-// change follows a connection and returns one that has to be closed; nil if none.
-func (c *Conns) change(conn net.Conn, state http.ConnState) (spare net.Conn) {
+// change records a state change and returns the connection to close, or nil.
+func (c *Conns) change(conn net.Conn, state http.ConnState) (victim net.Conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if e := c.all[conn]; e != nil {
-		c.idle.Remove(e) // from the one that it is in
+		c.idle.Remove(e) // Remove ignores an element of another list
 		c.silent.Remove(e)
 	}
 	switch state {
 	case http.StateNew:
 		if len(c.all) >= c.max {
-			spare = c.spare(conn)
+			victim = c.victim(conn)
 		}
-		if spare != conn {
+		if victim != conn {
 			c.all[conn] = c.silent.PushBack(conn)
 		}
 	case http.StateActive:
-		if _, ok := c.all[conn]; ok { // else it was closed just before
+		if _, ok := c.all[conn]; ok { // otherwise it was just displaced
 			c.all[conn] = nil
 		}
 	case http.StateIdle:
@@ -101,19 +100,18 @@ func (c *Conns) change(conn net.Conn, state http.ConnState) (spare net.Conn) {
 	case http.StateClosed, http.StateHijacked:
 		delete(c.all, conn)
 	}
-	return spare
+	return victim
 }
 
-// spare chooses which connection is closed, one that does nothing if there is any, and
-// forgets it. The caller holds mu.
-func (c *Conns) spare(fresh net.Conn) net.Conn {
+// victim selects the connection to close and stops tracking it. It requires c.mu.
+func (c *Conns) victim(newest net.Conn) net.Conn {
 	from, count := &c.idle, c.evicted
 	if from.Len() == 0 {
-		from, count = &c.silent, c.refused
+		from, count = &c.silent, c.rejected
 	}
 	count.Inc()
 	if from == &c.silent && from.Len() <= c.max/fewSilent {
-		return fresh
+		return newest
 	}
 	old := from.Remove(from.Front()).(net.Conn)
 	delete(c.all, old)

@@ -15,8 +15,8 @@ import (
 	"cairn/httpapi"
 )
 
-// TestConns: beyond the bound the connection that was idle for longest makes room,
-// and if all are busy the new one is closed.
+// TestConns checks that a connection beyond the limit displaces the longest idle one, and is
+// closed if all are active.
 func TestConns(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	conns := httpapi.NewConns(reg, 3)
@@ -42,7 +42,7 @@ func TestConns(t *testing.T) {
 		if all[i].ask("/"); all[i].answer() != nil {
 			t.Fatalf("connection %d has no answer", i)
 		}
-		for until := time.Now().Add(20 * time.Second); conns.Idle() != idle; runtime.Gosched() { // the server notes it after the answer
+		for until := time.Now().Add(20 * time.Second); conns.Idle() != idle; runtime.Gosched() { // the server reports the state after the response
 			if time.Now().After(until) {
 				t.Fatalf("%d connections are idle, want %d", conns.Idle(), idle)
 			}
@@ -51,7 +51,7 @@ func TestConns(t *testing.T) {
 	for i := range all {
 		served(i, i+1)
 	}
-	served(0, 3) // so that the second is idle for longest
+	served(0, 3) // makes the second connection the longest idle
 	fourth := dial()
 	if fourth.ask("/slow"); !all[1].closed() {
 		t.Error("the connection that was idle for longest is open")
@@ -86,8 +86,8 @@ func TestConns(t *testing.T) {
 	checkClosed(t, reg)
 }
 
-// TestSilentConns: browsers open connections to spare, and say nothing on them. They make room
-// for those who have something to ask.
+// TestSilentConns checks that connections without a request, which browsers open speculatively,
+// are displaced.
 func TestSilentConns(t *testing.T) {
 	conns := httpapi.NewConns(prometheus.NewRegistry(), 3)
 	ts := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "done") }))
@@ -108,10 +108,9 @@ func TestSilentConns(t *testing.T) {
 	}
 }
 
-// TestConnsOnTheirWay: where nearly all are busy, the few that have asked nothing yet are players
-// whose request is on its way. One more does not close them: the next one would close it, and
-// who has a slow phone would never get in.
-func TestConnsOnTheirWay(t *testing.T) {
+// TestFewSilentConns checks that a few connections without a request are not displaced on a busy
+// server. Otherwise a slow client would never be served.
+func TestFewSilentConns(t *testing.T) {
 	const max = 64
 	conns := httpapi.NewConns(prometheus.NewRegistry(), max)
 	s := &http.Server{Handler: http.NotFoundHandler()}
@@ -122,7 +121,7 @@ func TestConnsOnTheirWay(t *testing.T) {
 		for _, state := range states {
 			s.ConnState(server, state)
 		}
-		client.SetReadDeadline(time.Unix(1, 0)) // to see at once whether it is closed
+		client.SetReadDeadline(time.Unix(1, 0)) // makes a read return at once
 		return client
 	}
 	for range max - 1 {
@@ -135,7 +134,7 @@ func TestConnsOnTheirWay(t *testing.T) {
 	}
 }
 
-// checkClosed wants that one connection was closed of each kind.
+// checkClosed checks that one connection of each kind was closed.
 func checkClosed(t *testing.T, reg *prometheus.Registry) {
 	t.Helper()
 	families, err := reg.Gather()
@@ -154,7 +153,7 @@ func checkClosed(t *testing.T, reg *prometheus.Registry) {
 	}
 }
 
-// wire is a connection to a server, without a client that repairs it.
+// wire is a client connection that does not reconnect.
 type wire struct {
 	*bufio.ReadWriter
 	io.Closer
@@ -185,14 +184,13 @@ func (w wire) answer() error {
 	return err
 }
 
-// closed reports whether the other side has closed it.
+// closed reports whether the server has closed the connection.
 func (w wire) closed() bool {
 	_, err := w.ReadByte()
 	return err != nil
 }
 
-// TestConnsLeave: a server that is about to stop answers, and says that this was the
-// connection's last answer.
+// TestConnsLeave checks that a stopping server responds with "Connection: close".
 func TestConnsLeave(t *testing.T) {
 	conns := httpapi.NewConns(prometheus.NewRegistry(), 3)
 	ts := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "done") }))

@@ -1,20 +1,22 @@
-// Package httpapi serves the cluster over HTTP: [New] makes the handler of every
-// route, [Server] an http.Server around it whose timeouts suit them.
+// Package httpapi is the REST adapter of a node. [New] returns the handler of all routes,
+// and [Server] returns an http.Server with matching timeouts.
 //
-// One table, in routes.go, is the whole API. A row names method, path, who may
-// use it, the bodies, and the handler; the router, the enforcement of roles, the
-// labels of the metrics and the served OpenAPI document are all made from it.
+// The table in routes.go defines the whole API. A route names its method, path, access
+// rule, bodies and handler. The router, authorization, metric labels and the OpenAPI
+// document are derived from that table.
 //
-//	request ─ serve ─ admit ─ authorize ─ handler ─ Cluster
-//	            │                            │
-//	            └── respond, or writeError ──┘
+//	request ─ pipeline ─ authorize ─ handler ─ Cluster
+//	             │                      │
+//	             └── response or error ─┘
 //
-// serve measures, logs and catches panics; admit takes a place and sets the deadline;
-// authorize decides by the row, the token and its rate limit, and where anyone may read or
-// register by the hunt; a handler reads the body, asks the Cluster and returns an error or
-// writes its answer. writeError is the only place where an
-// error becomes a response.
+// The pipeline traces, measures and logs a request, recovers from panics, takes a slot and
+// sets the deadline. authorize checks the token, its rate limit and the route's access
+// rule. A handler reads the body, calls the Cluster, and writes a response or returns an
+// error. The table in problem.go maps every error to its status.
 //
-// Batches (submissions:batch, teams:batch) are answered line by line, after the whole
-// body has arrived or, on a direct connection, while it is read: see stream.go.
+// Slots and the connection limit only bound memory. Package admission decides which
+// requests run under overload.
+//
+// A batch (submissions:batch, teams:batch) gets one result per line, either after its
+// whole body has arrived or, on a direct connection, while it is read: see stream.go.
 package httpapi

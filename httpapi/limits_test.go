@@ -11,9 +11,8 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// TestRateLimits: each token has its own quota, and so has an address for what
-// carries no valid token; who is beyond it is told when to come back, and is taken
-// then. Tokens do not share their address's quota.
+// TestRateLimits checks that each token has its own quota, that requests without a valid token
+// share their address's quota, and that a retry after Retry-After succeeds.
 func TestRateLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var refused atomic.Int64
@@ -80,7 +79,7 @@ func TestRateLimits(t *testing.T) {
 	})
 }
 
-// TestLinesAreNotCounted: an import is one request, however many lines it has.
+// TestLinesAreNotCounted checks that a batch counts as one request.
 func TestLinesAreNotCounted(t *testing.T) {
 	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Staff: 1} })
 	s.withMaze(t)

@@ -11,14 +11,14 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Outcomes of a submission, the label of its duration.
+// Values of the outcome label of a submission.
 const (
-	outcomeRecorded    = "recorded"    // judged now
-	outcomeReplayed    = "replayed"    // the key was known
-	outcomeImported    = "imported"    // either, of a line of a batch: those wait while players have their turn
-	outcomeRefused     = "refused"     // by a rule of the game, or for a mistake
-	outcomeUnavailable = "unavailable" // nothing was done
-	outcomeUnknown     = "unknown"     // it may have been recorded
+	outcomeRecorded    = "recorded"    // judged by this request
+	outcomeReplayed    = "replayed"    // a duplicate of an earlier idempotency key
+	outcomeImported    = "imported"    // a batch line; separate because it may queue for long
+	outcomeRefused     = "refused"     // by a game rule, or invalid
+	outcomeUnavailable = "unavailable" // not applied
+	outcomeUnknown     = "unknown"     // possibly applied
 	outcomeInternal    = "internal"
 )
 
@@ -26,13 +26,11 @@ var outcomes = []string{
 	outcomeRecorded, outcomeReplayed, outcomeImported, outcomeRefused, outcomeUnavailable, outcomeUnknown, outcomeInternal,
 }
 
-// durations are the histograms' buckets, in seconds: from a read of local state
-// to the longest deadline.
+// durations are the histogram buckets in seconds. They span a local read to the longest timeout.
 var durations = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60}
 
-// metrics of one handler. No label carries an id: every label's values are known
-// when the program starts, and exported from then on. Only the codes of requests that fail
-// come as they do: there are hundreds for all routes.
+// metrics holds the metrics of the HTTP API. No label contains an id. Every series is exported
+// from the start, except those of failure status codes, of which there would be hundreds.
 type metrics struct {
 	requests    *prometheus.HistogramVec
 	verdicts    [partition.Verdicts]prometheus.Counter
@@ -47,14 +45,14 @@ func newMetrics(reg prometheus.Registerer, table []route) *metrics {
 		}, []string{"method", "route", "code"}),
 		submissions: map[string]prometheus.Observer{},
 		boards: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cairn_board_cache_total", Help: "Board pages asked for, by whether they were at hand.",
+			Name: "cairn_board_cache_total", Help: "Leaderboard requests by cache result.",
 		}, []string{"result"}),
 	}
 	verdicts := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cairn_submissions_total", Help: "Submissions answered with a verdict by this node, replayed ones included.",
+		Name: "cairn_submissions_total", Help: "Verdicts returned by this node, including replayed ones.",
 	}, []string{"verdict"})
 	latency := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "cairn_submission_duration_seconds", Help: "Time from reading a submission to its result, at the node that took it.", Buckets: durations,
+		Name: "cairn_submission_duration_seconds", Help: "Time from reading a submission to its result, on the node that received it.", Buckets: durations,
 	}, []string{"outcome"})
 	for v := range m.verdicts {
 		m.verdicts[v] = verdicts.WithLabelValues(partition.Verdict(v).String())
@@ -74,11 +72,11 @@ func newMetrics(reg prometheus.Registerer, table []route) *metrics {
 	return m
 }
 
-// statusClientClosed is what proxies call the answer to a client that has gone.
+// statusClientClosed is the conventional status of a request whose client disconnected.
 const statusClientClosed = 499
 
-// requestObserver returns what measures the requests of a row. An answer that
-// was never written is one that the client gave up on.
+// requestObserver returns the function that records the requests of a route. Status 0 means that
+// the client disconnected before the response.
 func (m *metrics) requestObserver(rt *route) func(status int, took time.Duration) {
 	method := rt.method
 	if method == "" {
@@ -101,7 +99,7 @@ func (m *metrics) requestObserver(rt *route) func(status int, took time.Duration
 // has canceled its request; one that disconnects later has timed out, which is a failure.
 const minClientTimeout = time.Second
 
-// submitted counts one submission and measures it, unless its client has hung up.
+// submitted records the outcome and duration of a submission, unless its client canceled it.
 func (m *metrics) submitted(c *call, s *partition.Submission, err error, took time.Duration) {
 	outcome := outcomeRecorded
 	switch {
@@ -120,9 +118,9 @@ func (m *metrics) submitted(c *call, s *partition.Submission, err error, took ti
 	m.submissions[outcome].Observe(took.Seconds())
 }
 
-// failedEarly counts a submission that the cluster failed before it could judge it: there was
-// no room, or nobody could tell whose token it is. What was the sender's mistake until then
-// is not counted.
+// failedEarly records a submission that failed before it reached its handler's call to the
+// cluster, because of overload or because its token could not be checked. Client errors are not
+// recorded.
 func (m *metrics) failedEarly(c *call, err error) {
 	if o := outcomeOf(err); c.route.access == submit && !c.counted && o != outcomeRefused {
 		m.submitted(c, nil, err, time.Since(c.began))

@@ -11,10 +11,10 @@ import (
 	"cairn/store"
 )
 
-// NodeMetrics subscribe to what a node and its store tell, and ask the node for
-// the rest at every scrape.
+// NodeMetrics exports the events of a node and its store as metrics, and reads the node's gauges
+// at every scrape.
 type NodeMetrics struct {
-	// Events and Store go into the node's and the store's configuration.
+	// Events and Store belong in the configuration of the node and of the store.
 	Events cluster.Events
 	Store  store.Metrics
 
@@ -22,14 +22,13 @@ type NodeMetrics struct {
 	changes *prometheus.CounterVec
 }
 
-// fsyncs are the buckets of the log's syncs, in seconds: 50 us to 1.6 s.
+// fsyncs are the histogram buckets of log syncs, in seconds: 50 us to 1.6 s.
 var fsyncs = prometheus.ExponentialBuckets(50e-6, 2, 16)
 
-// NewNodeMetrics registers the metrics of a node, of the Go runtime, of the
-// process and of the build.
+// NewNodeMetrics registers the node, Go runtime, process and build metrics.
 func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 	m := &NodeMetrics{reg: reg, changes: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cairn_raft_leader_changes_total", Help: "Times this node gained or lost a group's leadership.",
+		Name: "cairn_raft_leader_changes_total", Help: "Times this node gained or lost the leadership of a group.",
 	}, []string{"group"})}
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
 		c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
@@ -41,16 +40,16 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 		reg.MustRegister(h)
 		return h
 	}
-	forwards := counter("cairn_forwards_total", "Requests sent to the node believed to lead their partition.", "result")
-	rejected := counter("cairn_admission_rejected_total", "Requests refused for want of room or time, or by a rate limit.", "reason")
-	reassigned := counter("cairn_reassignments_total", "Changes of a partition's wished replicas, or of its leader alone (leader, load), committed by this node.", "reason")
-	unresponsive := counter("cairn_node_unresponsive_total", "Calls to a member that could not be reached or did not answer.").WithLabelValues()
-	diverged := counter("cairn_checkpoint_divergence_total", "Partitions whose replicas were compared by this node and had different states.").WithLabelValues()
-	waits := histogram("cairn_queue_wait_seconds", "How long the oldest request of an entry had queued when it was proposed.", durations).WithLabelValues()
-	admitted := histogram("cairn_admission_wait_seconds", "How long requests that got a place had waited for it, without the lines of imports.", durations).WithLabelValues()
-	batches := histogram("cairn_batch_size", "Commands in a committed log entry that has any.", prometheus.ExponentialBuckets(1, 2, 13)).WithLabelValues()
+	forwards := counter("cairn_forwards_total", "Requests forwarded to the presumed leader of their partition.", "result")
+	rejected := counter("cairn_admission_rejected_total", "Requests rejected because a queue was full, they were queued for too long, or they exceeded a rate limit.", "reason")
+	reassigned := counter("cairn_reassignments_total", "Changes to the desired replicas or the preferred leader (reasons leader and load) of a partition, committed by this node.", "reason")
+	unresponsive := counter("cairn_node_unresponsive_total", "Calls to other members that failed to connect or timed out.").WithLabelValues()
+	diverged := counter("cairn_checkpoint_divergence_total", "Consistency checks run by this node that found replicas with different states.").WithLabelValues()
+	waits := histogram("cairn_queue_wait_seconds", "Queueing time of the oldest request in each committed log entry.", durations).WithLabelValues()
+	admitted := histogram("cairn_admission_wait_seconds", "Time that admitted requests waited for a permit, excluding batch lines.", durations).WithLabelValues()
+	batches := histogram("cairn_batch_size", "Commands per committed log entry, excluding read barriers.", prometheus.ExponentialBuckets(1, 2, 13)).WithLabelValues()
 	snapshots := histogram("cairn_snapshot_duration_seconds", "Time to write a snapshot.", durations).WithLabelValues()
-	fsync := histogram("cairn_log_fsync_duration_seconds", "Time of one write and sync of the partitions' log.", fsyncs).WithLabelValues()
+	fsync := histogram("cairn_log_fsync_duration_seconds", "Duration of one write and fsync of the shared partition log.", fsyncs).WithLabelValues()
 	for values, vec := range map[*[]string]*prometheus.CounterVec{
 		&cluster.ForwardResults: forwards, &cluster.RefuseReasons: rejected, &cluster.ReassignReasons: reassigned,
 	} {
@@ -60,7 +59,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 	}
 	m.Events = cluster.Events{
 		Committed: func(n int, waited time.Duration) {
-			if n > 0 { // else only reads waited for it, which share no entry
+			if n > 0 { // 0 is a read barrier
 				batches.Observe(float64(n))
 			}
 			waits.Observe(waited.Seconds())
@@ -81,7 +80,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 
 func registerProcess(reg *prometheus.Registry, version string) {
 	build := prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "cairn_build_info", Help: "Always 1; its labels tell the build.",
+		Name: "cairn_build_info", Help: "Always 1; the labels identify the build.",
 		ConstLabels: prometheus.Labels{"version": version, "go": goVersion()},
 	})
 	build.Set(1)
@@ -95,20 +94,19 @@ func goVersion() string {
 	return "unknown"
 }
 
-// Gauged is what tells a node's present figures: a [cluster.Node].
+// Gauged is a source of gauges, such as a [cluster.Node].
 type Gauged interface{ Gauges() cluster.Gauges }
 
-// Watch adds what is asked of the node at every scrape.
+// Watch registers the gauges of n.
 func (m *NodeMetrics) Watch(n Gauged) {
 	m.reg.MustRegister(&nodeCollector{node: n, changes: m.changes})
 }
 
-// controllerGroup is the name of the controller's group.
+// controllerGroup is the controller's value of the group label.
 const controllerGroup = "controller"
 
-// nodeCollector reads a node's gauges. It also collects what is counted by
-// group: only the node knows which groups there are, and each of them is to be
-// there at 0 before its first change, or no rate would ever show that one.
+// nodeCollector collects a node's gauges. It also collects the leader changes, because only the
+// node knows its groups, and a series must exist at 0 for rate() to show its first increment.
 type nodeCollector struct {
 	node    Gauged
 	changes *prometheus.CounterVec
@@ -119,23 +117,23 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	descDepth   = desc("cairn_queue_depth", "Requests waiting in a partition's queue here.", "partition")
-	descLeads   = desc("cairn_partition_leader", "1 where this node leads the partition, else 0.", "partition")
-	descApplied = desc("cairn_partition_applied_index", "Index of the last log entry applied here.", "partition")
-	descContact = desc("cairn_raft_last_contact_seconds", "Time since this replica heard from its group's leader.", "group")
-	descParts   = desc("cairn_partitions", "Partitions of the cluster, as the log has it.")
-	descTable   = desc("cairn_table_version", "Version of the partition table this node has.")
-	descNodes   = desc("cairn_nodes", "Members by state: as the log has it, and suspect where this node's failure detector says so.", "state")
-	descSent    = desc("cairn_peer_messages_total", "Messages sent to other nodes: requests, answers and pings, without snapshots.")
-	descWrites  = desc("cairn_peer_writes_total", "Batches in which these messages were sent: one holds all that waits for a node, of whichever partitions.")
-	descBytes   = desc("cairn_peer_sent_bytes_total", "Bytes of these messages, before TLS.")
-	descBeats   = desc("cairn_heartbeats_total", "Heartbeats that this node sent to the controller's leader: answered, or lost.", "result")
+	descDepth   = desc("cairn_queue_depth", "Requests in the proposal queue of a local replica.", "partition")
+	descLeads   = desc("cairn_partition_leader", "1 if this node leads the partition, otherwise 0.", "partition")
+	descApplied = desc("cairn_partition_applied_index", "Index of the last log entry applied by the local replica.", "partition")
+	descContact = desc("cairn_raft_last_contact_seconds", "Time since the local replica last had contact with its leader.", "group")
+	descParts   = desc("cairn_partitions", "Number of partitions in the partition table.")
+	descTable   = desc("cairn_table_version", "Version of the partition table on this node.")
+	descNodes   = desc("cairn_nodes", "Members by replicated state; suspect comes from this node's failure detector.", "state")
+	descSent    = desc("cairn_peer_messages_total", "Requests, responses and pings sent to other nodes, excluding snapshots.")
+	descWrites  = desc("cairn_peer_writes_total", "Network writes to other nodes. One write carries all pending messages for a node.")
+	descBytes   = desc("cairn_peer_sent_bytes_total", "Bytes of the messages sent to other nodes, before TLS.")
+	descBeats   = desc("cairn_heartbeats_total", "Heartbeats sent to the controller leader, by result.", "result")
 	descLimit   = desc("cairn_admission_limit", "Adaptive limit on the client requests in flight.")
 	descBusy    = desc("cairn_admission_in_flight", "Client requests that hold a permit.")
 	descWaiting = desc("cairn_admission_waiting", "Client requests queued for a permit.")
-	descCutOff  = desc("cairn_breakers_open", "Members to which this node makes no calls, because they do not answer.")
-	descFree    = desc("cairn_disk_free_bytes", "What the disk of the data directory has left.")
-	descClock   = desc("cairn_clock_offset_seconds", "How far this node's clock is ahead of the controller leader's.")
+	descCutOff  = desc("cairn_breakers_open", "Members whose circuit breaker is open on this node.")
+	descFree    = desc("cairn_disk_free_bytes", "Free space on the file system of the data directory.")
+	descClock   = desc("cairn_clock_offset_seconds", "Offset of this node's clock from the controller leader's; positive if ahead.")
 )
 
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {

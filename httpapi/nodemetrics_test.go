@@ -14,7 +14,7 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// gauged is a node of two replicas, neither of which ever had a leader.
+// gauged is a node with two replicas that have never had a leader.
 type gauged struct{}
 
 func (gauged) Gauges() cluster.Gauges {
@@ -28,8 +28,7 @@ func (gauged) Gauges() cluster.Gauges {
 	return g
 }
 
-// atStart are the families with their closed labels, and whether they only count, and so
-// begin at 0.
+// atStart maps each metric family, with its fixed label values, to whether it starts at 0.
 var atStart = map[string]bool{
 	"cairn_submissions_total verdict=correct,incorrect,nudge,duplicate,already_solved":                          true,
 	"cairn_submission_duration_seconds outcome=recorded,replayed,imported,refused,unavailable,unknown,internal": true,
@@ -66,8 +65,8 @@ var atStart = map[string]bool{
 	"process_start_time_seconds":                                                 false,
 }
 
-// TestEveryFamilyFromTheStart: what operators may rely on is exported by a node to which
-// nothing has happened yet, with every value of its closed labels.
+// TestEveryFamilyFromTheStart checks that a new node exports every family with all of its fixed
+// label values.
 func TestEveryFamilyFromTheStart(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	httpapi.NewNodeMetrics(reg, "test").Watch(gauged{})
@@ -107,8 +106,7 @@ func TestEveryFamilyFromTheStart(t *testing.T) {
 	}
 }
 
-// TestBatchSize: entries that only reads wait for hold nothing, and say nothing of how many
-// commands share one.
+// TestBatchSize checks that read barriers do not count as batches.
 func TestBatchSize(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	m := httpapi.NewNodeMetrics(reg, "test")
@@ -127,7 +125,7 @@ func TestBatchSize(t *testing.T) {
 	}
 }
 
-// TestAdmissionWait: what a node tells of the wait for a place is exported, in seconds.
+// TestAdmissionWait checks that the wait for a permit is exported in seconds.
 func TestAdmissionWait(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	m := httpapi.NewNodeMetrics(reg, "test")

@@ -14,16 +14,16 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// TestUnjudged: a submission that fails because nobody can tell whose token it is, or in a
-// panic, counts as one that the cluster failed. What a stranger sends does not.
-func TestUnjudged(t *testing.T) {
+// TestEarlyFailuresAreCounted checks that a submission counts as failed if its token cannot be
+// checked or its handler panics, but not if its token is invalid.
+func TestEarlyFailuresAreCounted(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	submission := func(token string) int {
 		return s.do(t, "POST", "/v1/hunts/maze/teams/red/submissions", token, `{"clue":"gate","answer":"x"}`).status
 	}
 	if got := submission("cairn_o_stranger"); got != 401 {
-		t.Errorf("a stranger: %d", got)
+		t.Errorf("an invalid token: %d", got)
 	}
 	s.cluster.Fault = func(method string) error {
 		if method == "Authenticate" {
@@ -47,8 +47,8 @@ func TestUnjudged(t *testing.T) {
 	}
 }
 
-// TestGone: the error that a client has not waited for is no failure of the cluster's.
-func TestGone(t *testing.T) {
+// TestClientDisconnect checks that a canceled request does not count as a cluster failure.
+func TestClientDisconnect(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	ctx, leave := context.WithCancel(t.Context())
@@ -70,8 +70,7 @@ func TestGone(t *testing.T) {
 	}
 }
 
-// TestRetryAfter: who is refused by something that does not say when to come back is told
-// what the cluster thinks of it, whoever refused.
+// TestRetryAfter checks that an Overloaded error without a delay gets the default one.
 func TestRetryAfter(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -87,8 +86,8 @@ func TestRetryAfter(t *testing.T) {
 	}
 }
 
-// slowly begins n submissions of a team whose bodies never end, and returns how many were taken
-// so far when each had sent that much.
+// slowly starts n submissions whose bodies never end, and returns how many were read up to the end
+// of body.
 func (s *server) slowly(t *testing.T, token, team string, n int, body string) (taken int) {
 	t.Helper()
 	for range n {
@@ -100,7 +99,7 @@ func (s *server) slowly(t *testing.T, token, team string, n int, body string) (t
 			in.Close()
 		}()
 		t.Cleanup(func() { out.Close(); <-ended })
-		if _, err := io.WriteString(out, body); err == nil { // it was read, and not refused
+		if _, err := io.WriteString(out, body); err == nil { // the server read it instead of rejecting the request
 			taken++
 		}
 	}
@@ -116,8 +115,8 @@ func (s *server) answer(token, team string, body io.Reader) int {
 	return w.Code
 }
 
-// TestChunkedAnswers: apps that do not say how long a body is (.NET's do not) can play while
-// somebody sends many such bodies and ends none.
+// TestChunkedAnswers checks that a client that sends chunked bodies, as .NET does, can submit
+// while another client leaves many chunked bodies unfinished.
 func TestChunkedAnswers(t *testing.T) {
 	s := newServer(t)
 	red, blue := s.withMaze(t)
@@ -127,8 +126,8 @@ func TestChunkedAnswers(t *testing.T) {
 	}
 }
 
-// TestSlowBodiesTakeLittle: of bodies that are longer than any answer only so many are kept
-// while the rest of them is waited for: a node has room for 16,384 connections.
+// TestSlowBodiesTakeLittle checks that unfinished oversized bodies are not all kept in memory. A
+// node may have 16,384 connections.
 func TestSlowBodiesTakeLittle(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
@@ -137,8 +136,8 @@ func TestSlowBodiesTakeLittle(t *testing.T) {
 	}
 }
 
-// TestOrganizerBesideSlowBodies: who sends many long bodies slowly, as any player may, does not
-// keep the organizer from changing the hunt.
+// TestOrganizerBesideSlowBodies checks that a player's unfinished bodies do not keep an organizer
+// from changing the hunt.
 func TestOrganizerBesideSlowBodies(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
@@ -148,15 +147,14 @@ func TestOrganizerBesideSlowBodies(t *testing.T) {
 	}
 }
 
-// TestLinesArePatient: lines of a batch wait for their turn, single submissions
-// do not.
-func TestLinesArePatient(t *testing.T) {
+// TestBatchLinesAreBulk checks that batch lines have the Bulk class and single submissions do not.
+func TestBatchLinesAreBulk(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	var patient, not atomic.Int64
+	var bulk, not atomic.Int64
 	s.cluster.Before = func(_ context.Context, in game.Submission) error {
 		if in.Class == admission.Bulk {
-			patient.Add(1)
+			bulk.Add(1)
 		} else {
 			not.Add(1)
 		}
@@ -164,13 +162,13 @@ func TestLinesArePatient(t *testing.T) {
 	}
 	s.do(t, "POST", "/v1/hunts/maze/teams/red/submissions", apitest.Organizer, `{"clue":"gate","answer":"x"}`)
 	results(t, listen(t, s), strings.NewReader(batchLine("k1", "red", "gate", "y")+batchLine("k2", "red", "gate", "z")))
-	if p, n := patient.Load(), not.Load(); p != 2 || n != 1 {
-		t.Errorf("%d were patient and %d not, want 2 and 1", p, n)
+	if p, n := bulk.Load(), not.Load(); p != 2 || n != 1 {
+		t.Errorf("%d were bulk and %d not, want 2 and 1", p, n)
 	}
 	metrics := s.do(t, "GET", "/metrics", "", "").body
 	for _, want := range []string{`{outcome="imported"} 2`, `{outcome="recorded"} 1`} {
 		if !strings.Contains(metrics, "cairn_submission_duration_seconds_count"+want) {
-			t.Errorf("the metrics lack %s: what lines wait is no latency of players", want)
+			t.Errorf("the metrics lack %s", want)
 		}
 	}
 }

@@ -13,13 +13,11 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// defaultRetry is advised where the cluster says that a retry helps, but not
-// when.
+// defaultRetry is the retry delay of a retryable error that has none.
 const defaultRetry = time.Second
 
-// kinds is the one table from an error's kind to HTTP. Retry means that the
-// answer always carries Retry-After. Stale and NotLeader are between nodes; one
-// that escapes is shown as Unavailable.
+// kinds maps each error kind to HTTP. If retry is set, the response always has a Retry-After
+// header. Stale and NotLeader are internal to the cluster and are reported as Unavailable.
 var kinds = [fsm.Kinds]struct {
 	status int
 	title  string
@@ -27,7 +25,7 @@ var kinds = [fsm.Kinds]struct {
 }{
 	fsm.Internal:             {http.StatusInternalServerError, "Internal error", false},
 	fsm.Invalid:              {http.StatusBadRequest, "The request is not valid", false},
-	fsm.Unauthenticated:      {http.StatusUnauthorized, "A valid token is needed", false},
+	fsm.Unauthenticated:      {http.StatusUnauthorized, "Authentication required", false},
 	fsm.Forbidden:            {http.StatusForbidden, "The token does not allow this", false},
 	fsm.ClueLocked:           {http.StatusForbidden, "The clue is locked", false},
 	fsm.NotFound:             {http.StatusNotFound, "Not found", false},
@@ -35,21 +33,21 @@ var kinds = [fsm.Kinds]struct {
 	fsm.HuntNotOpen:          {http.StatusConflict, "The hunt is not open", false},
 	fsm.HuntPaused:           {http.StatusConflict, "The hunt is paused", false},
 	fsm.HuntOver:             {http.StatusConflict, "The hunt is over", false},
-	fsm.AttemptsExhausted:    {http.StatusConflict, "No attempt is left", false},
-	fsm.PreconditionFailed:   {http.StatusPreconditionFailed, "Changed in the meantime", false},
-	fsm.PreconditionRequired: {http.StatusPreconditionRequired, "If-Match is needed", false},
+	fsm.AttemptsExhausted:    {http.StatusConflict, "No attempts left", false},
+	fsm.PreconditionFailed:   {http.StatusPreconditionFailed, "Precondition failed", false},
+	fsm.PreconditionRequired: {http.StatusPreconditionRequired, "If-Match required", false},
 	fsm.TooLarge:             {http.StatusRequestEntityTooLarge, "Too large", false},
 	fsm.KeyReused:            {http.StatusUnprocessableEntity, "The idempotency key belongs to another request", false},
 	fsm.Cooldown:             {http.StatusTooManyRequests, "Wait before the next attempt", true},
 	fsm.RateLimited:          {http.StatusTooManyRequests, "Too many requests", true},
-	fsm.Overloaded:           {http.StatusServiceUnavailable, "Overloaded; nothing was done", true},
-	fsm.Unavailable:          {http.StatusServiceUnavailable, "Unavailable; nothing was done", true},
+	fsm.Overloaded:           {http.StatusServiceUnavailable, "Overloaded; the request was not applied", true},
+	fsm.Unavailable:          {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
 	fsm.OutcomeUnknown:       {http.StatusGatewayTimeout, "Outcome unknown; retry with the same key", false},
-	fsm.Stale:                {http.StatusServiceUnavailable, "Unavailable; nothing was done", true},
-	fsm.NotLeader:            {http.StatusServiceUnavailable, "Unavailable; nothing was done", true},
+	fsm.Stale:                {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
+	fsm.NotLeader:            {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
 }
 
-// invalidError is a request with mistakes in its fields.
+// invalidError lists the invalid fields of a request.
 type invalidError struct{ fields []rest.FieldError }
 
 func (e *invalidError) Error() string {
@@ -66,28 +64,28 @@ func (e *invalidError) Error() string {
 	return msg
 }
 
-// Unwrap gives the error its kind.
+// Unwrap makes the error's kind Invalid.
 func (e *invalidError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }
 
-// invalid says what is wrong with one field of a request.
+// invalid returns the error for one invalid field.
 func invalid(path, detail string) error {
 	return &invalidError{[]rest.FieldError{{Path: path, Detail: detail}}}
 }
 
-// problem makes the body for err. Only an *fsm.Error's message was written for
-// users; what else an error says stays inside.
+// problem returns the response body for err. It discloses only the message of an *fsm.Error,
+// because other errors are not written for users.
 func problem(err error) *rest.Problem {
 	kind := fsm.KindOf(err)
 	detail, after := "", time.Duration(0)
 	switch e, ok := errors.AsType[*fsm.Error](err); {
 	case kind == fsm.Internal:
-		detail = "something went wrong inside; the log has it under this request's id"
+		detail = "internal error; the node's log has details under this request's id"
 	case kind == fsm.Stale || kind == fsm.NotLeader:
-		kind, detail = fsm.Unavailable, "the cluster is changing; try again"
+		kind, detail = fsm.Unavailable, "the partition is changing its leader or configuration; retry"
 	case ok:
 		detail, after = e.Msg, e.After
-	default: // a context that ended
-		detail = "no definite answer in time; retry with the same Idempotency-Key"
+	default: // a context error
+		detail = "the request timed out and may have been applied; retry with the same Idempotency-Key"
 	}
 	k := kinds[kind]
 	if k.retry && after <= 0 {
@@ -119,8 +117,8 @@ func fieldErrors(err error) []rest.FieldError {
 	return out
 }
 
-// problem is the body for what a request, or a line of its stream, failed with. What went wrong
-// inside is logged under the request's id.
+// problem returns the body for the error of a request or of a stream's line. It logs an internal
+// error with the request id.
 func (c *call) problem(err error) *rest.Problem {
 	if e, ok := errors.AsType[*fsm.Error](err); ok && e.Kind == fsm.Overloaded && e.After == 0 {
 		err = admission.Reject(e.Msg)
@@ -131,17 +129,17 @@ func (c *call) problem(err error) *rest.Problem {
 	return problem(err)
 }
 
-// writeError is the only place where an error becomes a response.
+// writeError writes the response for err.
 func (c *call) writeError(err error) {
 	if c.route.method == http.MethodGet && fsm.KindOf(err) == fsm.OutcomeUnknown {
-		// A read changes nothing, so nothing is unknown about it.
-		err = fsm.Errorf(fsm.Unavailable, "no answer in time; try again")
+		// A read has no outcome that could be unknown.
+		err = fsm.Errorf(fsm.Unavailable, "the read timed out; retry")
 	}
 	p := c.problem(err)
 	switch fsm.KindOf(err) {
 	case fsm.Overloaded, fsm.RateLimited, fsm.Unavailable, fsm.NotLeader, fsm.Stale:
-		if c.r.Header.Get(keyHeader) != "" { // refused before anybody looked for it
-			p.Detail += "; keep the Idempotency-Key: if an earlier try counted, it is answered"
+		if c.r.Header.Get(keyHeader) != "" { // the key was not looked up
+			p.Detail += "; retry with the same Idempotency-Key, because an earlier attempt may have been applied"
 		}
 	}
 	writeProblem(c.w, p)
@@ -149,7 +147,7 @@ func (c *call) writeError(err error) {
 
 func writeProblem(w http.ResponseWriter, p *rest.Problem) {
 	h := w.Header()
-	h.Del("ETag") // whatever was to be answered instead
+	h.Del("ETag") // these described the response that failed
 	h.Del("Content-Encoding")
 	h["Cache-Control"] = noStore
 	h.Set("Content-Type", "application/problem+json")
@@ -161,7 +159,7 @@ func writeProblem(w http.ResponseWriter, p *rest.Problem) {
 	}
 	body, err := json.Marshal(p)
 	if err != nil {
-		panic(err) // strings and numbers always encode
+		panic(err) // a Problem has only strings and numbers
 	}
 	w.WriteHeader(p.Status)
 	w.Write(append(body, '\n'))

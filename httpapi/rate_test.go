@@ -11,7 +11,7 @@ import (
 	"cairn/fsm"
 )
 
-// TestRateUnknownSender: while tokens cannot be checked nobody's quota is used.
+// TestRateUnknownSender checks that no quota is charged while tokens cannot be verified.
 func TestRateUnknownSender(t *testing.T) {
 	l := newRateLimits(Limits{Address: 1}, func(string) {})
 	const quota = int(RateWindow / time.Second)
@@ -39,8 +39,8 @@ func TestRateUnknownSender(t *testing.T) {
 	}
 }
 
-// TestRegistrationRate: from one address two minutes' worth of teams may register at once; those that were not
-// made do not count.
+// TestRegistrationRate checks that an address may register a window's quota at once, and that
+// refunded registrations do not count.
 func TestRegistrationRate(t *testing.T) {
 	l := newRateLimits(Limits{Register: 3}, func(string) {})
 	register := func(from string) (func(), error) {
@@ -68,7 +68,7 @@ func TestRegistrationRate(t *testing.T) {
 	}
 }
 
-// TestClientAddr: only proxies are believed about whom they forward for.
+// TestClientAddr checks that X-Forwarded-For is trusted only from proxies.
 func TestClientAddr(t *testing.T) {
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8")}
 	for _, c := range []struct {
@@ -96,7 +96,7 @@ func TestClientAddr(t *testing.T) {
 	}
 }
 
-// TestNetwork: a household is one sender, two are two.
+// TestNetwork checks which addresses share a rate limit.
 func TestNetwork(t *testing.T) {
 	for _, c := range []struct {
 		a, b string

@@ -10,44 +10,44 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// scrapeGap is between two renderings of the metrics: each takes milliseconds of
-// CPU, and whoever reaches the port may ask for them.
+// scrapeGap is the minimum interval between two renderings of the metrics. A rendering takes
+// milliseconds of CPU time, and the endpoint needs no token.
 const scrapeGap = 100 * time.Millisecond
 
-// Metrics serves what is registered, for Prometheus, as text. Who asks while others
-// wait gets the same page as they; none is older than the request.
+// Metrics serves a registry in the Prometheus text format. Concurrent requests share one
+// rendering, which begins after they have arrived.
 func Metrics(registry prometheus.Gatherer) http.Handler {
 	render := promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
-	plain, packed := newScrapes(render, ""), newScrapes(render, "gzip")
+	plain, gzipped := newScrapes(render, ""), newScrapes(render, "gzip")
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if takesGzip(r.Header.Get("Accept-Encoding")) {
-			packed.serve(w, r)
+			gzipped.serve(w, r)
 			return
 		}
 		plain.serve(w, r)
 	})
 }
 
-// scrapes share the answers to one request.
+// scrapes coalesces the scrapes of one content encoding.
 type scrapes struct {
-	render http.Handler
-	asked  *http.Request
+	render  http.Handler
+	request *http.Request
 
 	mu   sync.Mutex
-	next *scraped // its rendering has not begun; nil if nobody waits for one
+	next *scraped // the rendering that has not begun yet, or nil
 
-	turn chan struct{} // holds one element while somebody renders, or is about to
-	last time.Time     // when a rendering ended; of who has the turn
+	turn chan struct{} // a semaphore of size one, held during the gap and the rendering
+	last time.Time     // when the last rendering ended; guarded by turn
 }
 
 func newScrapes(render http.Handler, encoding string) *scrapes {
-	asked := &http.Request{Method: http.MethodGet, Header: http.Header{"Accept-Encoding": {encoding}}}
-	return &scrapes{render: render, asked: asked, turn: make(chan struct{}, 1)}
+	request := &http.Request{Method: http.MethodGet, Header: http.Header{"Accept-Encoding": {encoding}}}
+	return &scrapes{render: render, request: request, turn: make(chan struct{}, 1)}
 }
 
-// scraped is an answer that many wait for.
+// scraped is a recorded response.
 type scraped struct {
-	done   chan struct{} // closed when the rest is there
+	done   chan struct{} // closed when the other fields are complete
 	status int
 	header http.Header
 	body   bytes.Buffer
@@ -80,7 +80,7 @@ func (s *scrapes) serve(w http.ResponseWriter, r *http.Request) {
 	w.Write(p.body.Bytes())
 }
 
-// fill renders a page once it is due, for all who came until then.
+// fill waits for the gap to pass and renders p.
 func (s *scrapes) fill(p *scraped) {
 	defer close(p.done)
 	s.turn <- struct{}{}
@@ -89,6 +89,6 @@ func (s *scrapes) fill(p *scraped) {
 	s.mu.Lock()
 	s.next = nil
 	s.mu.Unlock()
-	s.render.ServeHTTP(p, s.asked)
+	s.render.ServeHTTP(p, s.request)
 	s.last = time.Now()
 }

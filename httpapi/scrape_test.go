@@ -17,8 +17,8 @@ import (
 	"cairn/httpapi"
 )
 
-// TestManyScrapes: however many ask for the metrics, they are rendered ten times a
-// second at most, and nobody gets what was true before it asked.
+// TestManyScrapes checks that the metrics are rendered at most ten times per second, and that no
+// response is older than its request.
 func TestManyScrapes(t *testing.T) {
 	for _, encoding := range []string{"", "gzip"} {
 		t.Run("encoding "+encoding, func(t *testing.T) {
@@ -27,7 +27,7 @@ func TestManyScrapes(t *testing.T) {
 				registry := prometheus.NewRegistry()
 				registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "now", Help: "Milliseconds."}, func() float64 {
 					rendered.Add(1)
-					defer time.Sleep(10 * time.Millisecond) // others ask meanwhile
+					defer time.Sleep(10 * time.Millisecond) // lets more requests arrive
 					return float64(now.Load())
 				}))
 				h := httpapi.Metrics(registry)
@@ -54,7 +54,7 @@ func TestManyScrapes(t *testing.T) {
 	}
 }
 
-// gauge reads the one value of a page.
+// gauge returns the only value in a response.
 func gauge(t *testing.T, w *httptest.ResponseRecorder) int {
 	var body io.Reader = w.Body
 	if w.Header().Get("Content-Encoding") == "gzip" {

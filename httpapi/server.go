@@ -15,72 +15,72 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
-// Limits of the API. What happens beyond each stands beside it.
+// Limits of the API, each with the error for exceeding it.
 const (
-	MaxBody      = 16 << 10 // bytes of a submission or a team's patch, which fit with every character escaped: TooLarge
+	MaxBody      = 16 << 10 // bytes of a submission or team patch, enough for every character escaped: TooLarge
 	MaxShortBody = 8 << 10  // bytes of any other JSON body: TooLarge
-	MaxHuntBody  = 16 << 20 // bytes of a hunt's document: TooLarge
-	MaxLine      = 64 << 10 // bytes of a line of a stream: that line is TooLarge
-	MaxBatch     = 16 << 20 // bytes of a batch that is read before it is answered: see stream.receive
-	MaxHeader    = 16 << 10 // bytes of a request's headers: 431 by net/http
-	DefaultPage  = 100      // rows of a page when none is asked for
+	MaxHuntBody  = 16 << 20 // bytes of a hunt document: TooLarge
+	MaxLine      = 64 << 10 // bytes of a stream's line: TooLarge for that line
+	MaxBatch     = 16 << 20 // bytes of a buffered batch: see stream.receive
+	MaxHeader    = 16 << 10 // bytes of request headers: status 431 from net/http
+	DefaultPage  = 100      // rows of a page, if the request names no size
 	MaxPage      = 1000     // rows of a page: Invalid
 
-	DefaultTimeout = 10 * time.Second // of a request, and of a line of a stream
-	MaxTimeout     = 60 * time.Second // that Cairn-Timeout may ask for: Invalid
+	DefaultTimeout = 10 * time.Second // of a request, or of a stream's line
+	MaxTimeout     = 60 * time.Second // the largest Cairn-Timeout: Invalid
 
-	// readTimeout, writeTimeout and idleTimeout are the server's. A request that
-	// asks for more time, and a stream, move their own deadlines on.
+	// Timeouts of the server. Streams and requests with a longer Cairn-Timeout extend their
+	// connection's deadlines.
 	readHeaderTimeout = 5 * time.Second
 	readTimeout       = 15 * time.Second
 	writeTimeout      = 30 * time.Second
 	idleTimeout       = 60 * time.Second
 )
 
-// Config of a handler. Cluster is required.
+// Config configures the handler. Only Cluster is required.
 type Config struct {
-	// Cluster is the node the handler serves.
+	// Cluster executes the requests.
 	Cluster Cluster
-	// Logger gets a line for each internal error and, at debug level, for each
-	// request. Default: nothing is logged.
+	// Logger receives internal errors, slow requests and, at debug level, all requests. Nil
+	// disables logging.
 	Logger *slog.Logger
-	// Registry receives the metrics and is served at /metrics. It takes one
-	// handler only. Default: a new one.
+	// Registry receives the metrics and is served at /metrics. Two handlers cannot share one.
+	// Default: a new registry.
 	Registry *prometheus.Registry
-	// Version of the program, shown in the OpenAPI document.
+	// Version is the program version shown in the OpenAPI document.
 	Version string
-	// MaxRequests is how many requests may be in progress, and half as many without a
-	// token; more are Overloaded. Default 4,096.
+	// MaxRequests bounds the requests in progress, and a quarter of it bounds anonymous requests.
+	// More fail with Overloaded. The default is what the admission scheduler can hold, so that it
+	// is the scheduler that chooses which requests to reject.
 	MaxRequests int
-	// MaxStreams is how many streams may be in progress; more are Overloaded.
-	// Default 64.
+	// MaxStreams bounds the streams in progress. Another stream waits for up to DefaultTimeout and
+	// then fails with Overloaded. Default 64.
 	MaxStreams int
-	// MaxUploads is how many hunts' documents may be in upload; more are
-	// Overloaded. Each may take MaxHuntBody of memory. Default 8.
+	// MaxUploads bounds the hunt documents being uploaded, each of which may take MaxHuntBody
+	// bytes. Another upload waits for up to a second and then fails with Overloaded. Default 8.
 	MaxUploads int
-	// Window is how many lines of a stream may be read and not yet answered;
-	// the stream is read no further then. Default 1,024.
+	// Window is how many lines of a stream may be awaiting their results before reading pauses.
+	// Default 1,024.
 	Window int
-	// Limits bound how much one client may send. Default: none do.
+	// Limits are the rate limits. Default: unlimited.
 	Limits Limits
-	// Rejected is told of each request that was refused before anything was done for it:
-	// by Limits, with "rate", or because there are too many, with "queue_full". Default:
-	// nobody is.
+	// Rejected is called for each request that exceeds a rate limit or a bound, with
+	// admission.ReasonRate or admission.ReasonQueueFull. It may be nil.
 	Rejected func(reason string)
-	// Stopping ends when the server stops: streams end then, with a line that says so.
-	// Default: never.
+	// Stopping ends when the server shuts down. Open streams then end with an error line. It may
+	// be nil.
 	Stopping context.Context
-	// Tracer decides which requests are followed, and takes what there is to tell of
-	// them. Default: none is.
+	// Tracer samples requests and records their spans. Nil disables tracing.
 	Tracer trace.TracerProvider
-	// HideMetrics leaves /metrics out: it is served at another address.
+	// HideMetrics omits /metrics, for a node that serves it at another address.
 	HideMetrics bool
 }
 
-// WithDefaults returns c with every absent field filled in.
+// WithDefaults returns c with its zero fields set to their defaults.
 func (c Config) WithDefaults() Config {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
@@ -92,7 +92,7 @@ func (c Config) WithDefaults() Config {
 		c.Version = "dev"
 	}
 	if c.MaxRequests == 0 {
-		c.MaxRequests = 8192
+		c.MaxRequests = admission.MaxLimit + admission.MaxQueued
 	}
 	if c.MaxStreams == 0 {
 		c.MaxStreams = 64
@@ -112,7 +112,7 @@ func (c Config) WithDefaults() Config {
 	return c
 }
 
-// Validate says what is wrong with c.
+// Validate returns an error if c is not usable.
 func (c Config) Validate() error {
 	switch {
 	case c.Cluster == nil:
@@ -125,7 +125,7 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// api is what the handlers share.
+// api holds the state that the route handlers share.
 type api struct {
 	Config
 	metrics    *metrics
@@ -133,8 +133,8 @@ type api struct {
 	boards     *recent[boardKey, *board]
 	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
 	limits     *rateLimits
-	openAPI    func() []byte // made at the first request for it
-	scrape     http.Handler  // the metrics
+	openAPI    func() []byte // generates the document on first use
+	scrape     http.Handler  // serves /metrics
 }
 
 func (a *api) handle(c *call) error {
@@ -145,8 +145,7 @@ func (a *api) handle(c *call) error {
 	return err
 }
 
-// New returns the handler of every route. It panics if cfg is not valid, which
-// is a mistake of the program and not of its user.
+// New returns the handler of all routes. It panics if cfg is not valid.
 func New(cfg Config) http.Handler {
 	cfg = cfg.WithDefaults()
 	if err := cfg.Validate(); err != nil {
@@ -174,8 +173,7 @@ func New(cfg Config) http.Handler {
 	return r
 }
 
-// Server returns a server of h at addr whose timeouts suit the routes: slow
-// clients are cut off, streams keep themselves alive.
+// Server returns a server for h at addr, with timeouts that disconnect slow clients.
 func Server(addr string, h http.Handler) *http.Server {
 	return &http.Server{
 		Addr:              addr,

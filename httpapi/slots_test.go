@@ -13,8 +13,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestLargeDocumentsOneByOne: who reads a hunt with a large document waits until the one before is
-// written. Nobody waits for a small one, nor who has just changed the hunt.
+// TestLargeDocumentsOneByOne checks that reads of large hunt documents are encoded one at a time.
+// Small documents and responses to writes do not wait.
 func TestLargeDocumentsOneByOne(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -24,7 +24,7 @@ func TestLargeDocumentsOneByOne(t *testing.T) {
 		waits  bool
 	}{{"GET", smallBody, true}, {"GET", 9, false}, {"PUT", smallBody, false}} {
 		h := newHunts()
-		h.reading <- struct{}{} // one is being written
+		h.reading <- struct{}{} // another document is being encoded
 		document := json.RawMessage(`"` + strings.Repeat("x", c.size) + `"`)
 		body, err := h.encode(&call{r: httptest.NewRequest(c.method, "/", nil), ctx: ended}, &rest.Hunt{Document: document})
 		if waits := err != nil; waits != c.waits || !waits && len(body) <= c.size {

@@ -17,11 +17,13 @@ const (
 	batchCost     = 25 * requestCost
 	requestCost   = 500 * time.Microsecond
 	rejectionCost = requestCost / 2
-	capacity      = int64(time.Second / requestCost) // per second, with unbounded batches
+	// capacity is the throughput per second with 512 requests in flight and no scheduler.
+	// They form two alternating batches.
+	capacity = int64(512 * time.Second / (2*batchCost + 512*requestCost))
 
 	partitions = 16
-	warmup     = 5 * time.Second
-	measured   = 5 * time.Second
+	warmup     = 10 * time.Second // lets the limit and the backoff converge
+	measured   = 20 * time.Second
 )
 
 // simulation drives a scheduler in front of the model.
@@ -101,11 +103,11 @@ func (s *simulation) commit(p fsm.PartitionID) error {
 	return nil
 }
 
-func wantGoodput(t *testing.T, perSecond int64) {
+func wantGoodput(t *testing.T, perSecond, percent int64) {
 	t.Helper()
 	t.Logf("%d requests per second of a capacity of %d", perSecond, capacity)
-	if perSecond < capacity*85/100 {
-		t.Error("want at least 85 %")
+	if perSecond < capacity*percent/100 {
+		t.Errorf("want at least %d %%", percent)
 	}
 }
 
@@ -113,7 +115,7 @@ func TestClosedLoopIsNotRejected(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		o := s.run(512, Player, "h", 0)
 		s.clients.Wait()
-		wantGoodput(t, o.perSecond())
+		wantGoodput(t, o.perSecond(), 90)
 		if n := o.rejected.Load(); n > 0 {
 			t.Errorf("%d rejections", n)
 		}
@@ -125,7 +127,7 @@ func TestThreeTimesCapacity(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		hot, quiet := s.run(int(3*capacity), Player, "hot", time.Second), s.run(32, Player, "quiet", time.Second)
 		s.clients.Wait()
-		wantGoodput(t, hot.perSecond()+quiet.perSecond())
+		wantGoodput(t, hot.perSecond()+quiet.perSecond(), 85)
 		if hot.rejected.Load() == 0 || quiet.rejected.Load() > 0 {
 			t.Errorf("%d rejections in the hot hunt and %d in the quiet one", hot.rejected.Load(), quiet.rejected.Load())
 		}
@@ -136,7 +138,7 @@ func TestImportBesidePlayers(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		bulk, players := s.run(MaxQueued+1000, Bulk, "h", 0), s.run(256, Player, "h", 0)
 		s.clients.Wait()
-		wantGoodput(t, bulk.perSecond()+players.perSecond())
+		wantGoodput(t, bulk.perSecond()+players.perSecond(), 90)
 		if min(bulk.perSecond(), players.perSecond()) < capacity/4 || len(s.rejected) > 0 {
 			t.Errorf("import %d/s, players %d/s, rejections %v", bulk.perSecond(), players.perSecond(), s.rejected)
 		}
@@ -148,7 +150,7 @@ func TestHalfOfThePartitionsStalled(t *testing.T) {
 		s.stalled = partitions / 2
 		o := s.run(1024, Player, "h", 0)
 		s.clients.Wait()
-		wantGoodput(t, o.perSecond())
+		wantGoodput(t, o.perSecond(), 90)
 		if n := o.rejected.Load(); n > 0 {
 			t.Errorf("%d rejections in healthy partitions", n)
 		}

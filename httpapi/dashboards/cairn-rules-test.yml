@@ -1,8 +1,8 @@
 # Tests of cairn-rules.yml: promtool test rules cairn-rules-test.yml
 #
-# Each alert has a test of its name. It asks which alerts fire at some time: none
-# when the condition is not met or has not lasted, that one when it has, and
-# nothing beside it. The expected text of an alert would only repeat the rules.
+# Each alert has a test with its name. The test checks that nothing fires until the
+# condition has held for long enough, and that only this alert fires afterward.
+# Annotations are not checked, because that would only repeat the rules.
 rule_files: [cairn-rules.yml]
 evaluation_interval: 30s
 group_eval_order: [cairn-recording, cairn-players, cairn-partitions, cairn-nodes]
@@ -18,7 +18,7 @@ tests:
       - {series: 'cairn_partition_leader{job="cairn",instance="a",partition="0"}', values: 1x120}
       - {series: 'cairn_partition_leader{job="cairn",instance="b",partition="0"}', values: 0x120}
       - {series: 'cairn_partition_leader{job="cairn",instance="c",partition="0"}', values: 0x120}
-      # Leaderships move; once both the old and the new one say that they lead.
+      # Leaderships move. In one sample both the old and the new leader claim to lead.
       - {series: 'cairn_partition_leader{job="cairn",instance="a",partition="1"}', values: 1x40 0x80}
       - {series: 'cairn_partition_leader{job="cairn",instance="b",partition="1"}', values: 0x39 1x81}
       - {series: 'cairn_partition_leader{job="cairn",instance="c",partition="1"}', values: 0x120}
@@ -67,7 +67,7 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: 'cairn:partition_replicas:min{job="cairn"}', value: 3}]
 
-  - name: how far replicas are behind, under load
+  - name: replication lag under load
     interval: 15s
     input_series:
       - {series: 'cairn_partition_applied_index{job="cairn",instance="a",partition="0"}', values: 0+1500x80}
@@ -86,7 +86,7 @@ tests:
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x160}
       - {series: 'cairn_submission_duration_seconds_count{job="cairn",instance="a",outcome="recorded"}', values: 0+75x160}
-      # One of fifteen hundred, then 4 %.
+      # 1 in 1,500 fails, then 4 %.
       - {series: 'cairn_submission_duration_seconds_count{job="cairn",instance="a",outcome="unavailable"}', values: 0x20 1x60 1+3x80}
     promql_expr_test:
       - {expr: &firing 'count by (alertname, severity) (ALERTS{alertstate="firing"})', eval_time: 19m}
@@ -95,7 +95,7 @@ tests:
         eval_time: 26m
         exp_samples: [{labels: '{alertname="CairnSubmissionsFail",severity="critical"}', value: 1}]
 
-  - name: CairnSubmissionsFail not for a few at night
+  - name: CairnSubmissionsFail ignores a few failures at low traffic
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x80}
@@ -104,7 +104,7 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 10m}
 
-  - name: CairnSubmissionsFail not when it is over and nobody plays any more
+  - name: CairnSubmissionsFail ignores old failures after traffic has stopped
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x80}
@@ -115,7 +115,7 @@ tests:
       - {expr: *firing, eval_time: 10m}
       - {expr: *firing, eval_time: 630s}
 
-  - name: CairnSubmissionsFail not by a burst of refusals, as when a hunt begins
+  - name: CairnSubmissionsFail ignores a burst of rejections
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x120}
@@ -134,7 +134,7 @@ tests:
       - {series: 'cairn_submission_duration_seconds_bucket{job="cairn",instance="a",outcome="recorded",le="1"}', values: 0+10x40 400+5x80}
       - {series: 'cairn_submission_duration_seconds_bucket{job="cairn",instance="a",outcome="recorded",le="2.5"}', values: 0+10x120}
       - {series: 'cairn_submission_duration_seconds_bucket{job="cairn",instance="a",outcome="recorded",le="+Inf"}', values: 0+10x120}
-      # What was refused says nothing of how long a verdict takes.
+      # Refused submissions do not count toward latency.
       - {series: 'cairn_submission_duration_seconds_bucket{job="cairn",instance="a",outcome="unavailable",le="1"}', values: 0x120}
       - {series: 'cairn_submission_duration_seconds_bucket{job="cairn",instance="a",outcome="unavailable",le="+Inf"}', values: 0+50x120}
     promql_expr_test:
@@ -148,7 +148,7 @@ tests:
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x120}
-      # Half a refusal a second is a burst that passes; three are too many.
+      # Half a rejection per second is tolerated; three per second are not.
       - {series: 'cairn_admission_rejected_total{job="cairn",instance="a",reason="queue_full"}', values: 0+7x60 420+30x60}
       - {series: 'cairn_admission_rejected_total{job="cairn",instance="a",reason="deadline"}', values: 0x60 0+15x60}
     promql_expr_test:
@@ -158,7 +158,7 @@ tests:
         eval_time: 22m
         exp_samples: [{labels: '{alertname="CairnOverloaded",severity="critical"}', value: 1}]
 
-  - name: CairnOverloaded not by a burst, as when a hunt begins
+  - name: CairnOverloaded ignores a burst
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x120}
@@ -172,7 +172,7 @@ tests:
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x200}
-      # Somebody's script: not the cluster's fault. At first it is not worth a word.
+      # A client exceeds its rate limit, at first by too little to alert.
       - {series: 'cairn_admission_rejected_total{job="cairn",instance="a",reason="rate"}', values: 0+30x80 2400+300x120}
     promql_expr_test:
       - {expr: *firing, eval_time: 20m}
@@ -194,7 +194,7 @@ tests:
         exp_samples: [{labels: '{alertname="CairnInternalErrors",severity="warning"}', value: 1}]
       - {expr: *firing, eval_time: 25m}
 
-  - name: CairnInternalErrors of reads
+  - name: CairnInternalErrors for reads
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x120}
@@ -205,7 +205,7 @@ tests:
         eval_time: 12m
         exp_samples: [{labels: '{alertname="CairnInternalErrors",severity="warning"}', value: 1}]
 
-  - name: CairnInternalErrors of reads that fail all at once, and then no more
+  - name: CairnInternalErrors for a single burst of failed reads
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x120}
@@ -224,7 +224,7 @@ tests:
       - {series: 'cairn_partitions{job="cairn",instance="a"}', values: 2x80}
       - {series: 'cairn_partitions{job="cairn",instance="b"}', values: 2x80}
       - {series: 'cairn_raft_last_contact_seconds{job="cairn",instance="a",group="p0000"}', values: 0x80}
-      # One election, then nobody.
+      # One election, then no leader.
       - {series: 'cairn_raft_last_contact_seconds{job="cairn",instance="a",group="p0001"}', values: 0x10 6 0x29 10+15x40}
       - {series: 'cairn_raft_last_contact_seconds{job="cairn",instance="b",group="p0001"}', values: 0.1x10 7 0.1x29 10+15x40}
       - {series: 'cairn_raft_last_contact_seconds{job="cairn",instance="a",group="controller"}', values: 0.1x80}
@@ -235,7 +235,7 @@ tests:
         eval_time: 12m
         exp_samples: [{labels: '{alertname="CairnPartitionsWithoutLeader",severity="critical"}', value: 1}]
 
-  - name: CairnPartitionsWithoutLeader where no replica is left to say so
+  - name: CairnPartitionsWithoutLeader when a partition has no replica up
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x80}
@@ -248,7 +248,7 @@ tests:
         eval_time: 12m
         exp_samples: [{labels: '{alertname="CairnPartitionsWithoutLeader",severity="critical"}', value: 1}]
 
-  - name: CairnPartitionsWithoutLeader where no replica is left at all
+  - name: CairnPartitionsWithoutLeader when no partition has a replica up
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x80}
@@ -262,13 +262,13 @@ tests:
         eval_time: 12m
         exp_samples: [{labels: '{alertname="CairnPartitionsWithoutLeader",severity="critical"}', value: 1}]
 
-  - name: CairnPartitionsWithoutLeader not in a rolling restart
+  - name: CairnPartitionsWithoutLeader ignores a rolling restart
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x80}
       - {series: 'up{job="cairn",instance="b"}', values: 1x80}
       - {series: 'cairn_partitions{job="cairn",instance="a"}', values: 2x80}
-      # Leaderships move between the scrapes of the two: nobody is ever seen with them.
+      # Leaderships move between the scrapes of the two nodes, so no scrape sees a leader.
       - {series: 'cairn_partition_leader{job="cairn",instance="a",partition="0"}', values: 1x20 0x20 1x40}
       - {series: 'cairn_partition_leader{job="cairn",instance="b",partition="0"}', values: 0x80}
       - {series: 'cairn_partition_leader{job="cairn",instance="a",partition="1"}', values: 0x80}
@@ -289,7 +289,7 @@ tests:
       - {series: 'up{job="cairn",instance="b"}', values: 1x80}
       - {series: 'cairn_partitions{job="cairn",instance="a"}', values: 1x80}
       - {series: 'cairn_raft_last_contact_seconds{job="cairn",instance="a",group="p0000"}', values: 0x80}
-      # One that is cut off, then an election, then nobody leads.
+      # One node is cut off, then there is an election, then there is no leader.
       - {series: 'cairn_raft_last_contact_seconds{job="cairn",instance="a",group="controller"}', values: 0.1x10 10+15x5 0.1x3 11 0.1x19 10+15x40}
       - {series: 'cairn_raft_last_contact_seconds{job="cairn",instance="b",group="controller"}', values: 0x20 12 0x19 9+15x40}
     promql_expr_test:
@@ -304,7 +304,7 @@ tests:
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x160}
-      # A restart of every node moves each leadership a few times.
+      # A rolling restart moves each leadership a few times.
       - {series: 'cairn_raft_leader_changes_total{job="cairn",instance="a",group="p0000"}', values: 0x20 2x20 4x40 4+1x80}
       - {series: 'cairn_raft_leader_changes_total{job="cairn",instance="b",group="p0001"}', values: 0x20 3x140}
     promql_expr_test:
@@ -343,7 +343,7 @@ tests:
         eval_time: 26m
         exp_samples: [{labels: '{alertname="CairnTooFewReplicas",severity="warning"}', value: 1}]
 
-  - name: CairnTooFewReplicas not of a single node
+  - name: CairnTooFewReplicas ignores a single-node cluster
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x160}
@@ -357,7 +357,7 @@ tests:
       - {series: 'up{job="cairn",instance="a"}', values: 1x160}
       - {series: 'up{job="cairn",instance="b"}', values: 1x160}
       - {series: 'cairn_partition_applied_index{job="cairn",instance="a",partition="0"}', values: 0+500x160}
-      # It catches up once, and then it does not.
+      # The replica catches up once, and then falls behind for good.
       - {series: 'cairn_partition_applied_index{job="cairn",instance="b",partition="0"}', values: 0+500x20 0x4 12500+500x35 30000x100}
     promql_expr_test:
       - {expr: *firing, eval_time: 10m}
@@ -371,7 +371,7 @@ tests:
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x360}
       - {series: 'up{job="cairn",instance="b"}', values: 1x360}
-      # One finding, in the tenth minute; the nodes that did not look have found nothing.
+      # One node finds a divergence in the tenth minute. The others ran no check.
       - {series: 'cairn_checkpoint_divergence_total{job="cairn",instance="a"}', values: 0x40 1x320}
       - {series: 'cairn_checkpoint_divergence_total{job="cairn",instance="b"}', values: 0x360}
     promql_expr_test:
@@ -396,11 +396,11 @@ tests:
         eval_time: 16m
         exp_samples: [{labels: '{alertname="CairnTableOutdated",severity="warning"}', value: 1}]
 
-  - name: CairnTableOutdated not while many partitions move
+  - name: CairnTableOutdated ignores a table that keeps changing
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x80}
-      # Between the scrapes of the two it changes, each time.
+      # The table changes between the scrapes of the two nodes every time.
       - {series: 'cairn_table_version{job="cairn",instance="a"}', values: 7+4x80}
       - {series: 'cairn_table_version{job="cairn",instance="b"}', values: 9+4x80}
     promql_expr_test:
@@ -424,7 +424,7 @@ tests:
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x80}
       - {series: 'up{job="cairn",instance="b"}', values: 1x80}
-      # A restart, then an end.
+      # The node restarts, and later stops.
       - {series: 'up{job="cairn",instance="c"}', values: 1x20 0x2 1x17 0x40}
       - {series: 'up{job="other",instance="d"}', values: 0x80}
     promql_expr_test:
@@ -453,7 +453,7 @@ tests:
           - {labels: '{alertname="CairnMajorityDown",severity="critical"}', value: 1}
           - {labels: '{alertname="CairnNodeDown",severity="warning"}', value: 2}
 
-  - name: CairnMajorityDown not by targets of nodes that have left
+  - name: CairnMajorityDown ignores the targets of removed nodes
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x80}
@@ -508,8 +508,8 @@ tests:
       - {series: 'up{job="cairn",instance="a"}', values: 1x160}
       - {series: 'up{job="cairn",instance="b"}', values: 1x160}
       - {series: 'up{job="cairn",instance="c"}', values: 0x60 1x100}
-      # While a node is down, calls to it fail; when it is up again and they
-      # still do, something is between them.
+      # Failed calls are expected while a node is down. If they continue after
+      # it is up again, the network is at fault.
       - {series: 'cairn_node_unresponsive_total{job="cairn",instance="a"}', values: 0+15x160}
     promql_expr_test:
       - expr: *firing
@@ -520,13 +520,13 @@ tests:
         eval_time: 22m
         exp_samples: [{labels: '{alertname="CairnPeersUnreachable",severity="warning"}', value: 1}]
 
-  - name: CairnPeersUnreachable, by a breaker
+  - name: CairnPeersUnreachable for an open breaker
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x120}
       - {series: 'up{job="cairn",instance="b"}', values: 1x120}
       - {series: 'cairn_node_unresponsive_total{job="cairn",instance="a"}', values: 0x120}
-      # One that closes again is nothing; one that stays open is.
+      # Only a breaker that stays open fires the alert.
       - {series: 'cairn_breakers_open{job="cairn",instance="a"}', values: 0x20 1x8 0x12 1x80}
     promql_expr_test:
       - {expr: *firing, eval_time: 7m}
@@ -550,7 +550,7 @@ tests:
         eval_time: 20m
         exp_samples: [{labels: '{alertname="CairnDiskSlow",severity="warning"}', value: 1}]
 
-  - name: CairnDiskSlow not for a minute, as of a backup
+  - name: CairnDiskSlow ignores one slow minute
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x120}
@@ -600,7 +600,7 @@ tests:
         eval_time: 25m
         exp_samples: [{labels: '{alertname="CairnClientsTurnedAway",severity="critical"}', value: 1}]
 
-  - name: CairnClientsTurnedAway not for two
+  - name: CairnClientsTurnedAway ignores a brief spike
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x120}

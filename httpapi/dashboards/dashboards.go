@@ -1,8 +1,6 @@
-// Package dashboards holds what operators load into Grafana and Prometheus: a
-// dashboard, rules that record and alert, and the rules' own tests. They travel
-// inside the program, so that they name the metrics of that version and no
-// other: the tests of this package hold every metric and label value that they
-// name against what a node exports.
+// Package dashboards embeds a Grafana dashboard, Prometheus recording and alerting rules,
+// and the tests of those rules. They ship in the binary so that they match its metrics;
+// this package's tests check every metric and label value that they use.
 package dashboards
 
 import (
@@ -26,14 +24,14 @@ const (
 //go:embed cairn-dashboard.json cairn-rules.yml cairn-rules-test.yml
 var files embed.FS
 
-// uses are the files in the order in which they are told.
+// uses lists the files in the order in which Export reports them.
 var uses = []struct{ name, use string }{
 	{Dashboard, "import it into Grafana"},
 	{Rules, "name it under rule_files of Prometheus"},
 	{RulesTest, "promtool test rules " + RulesTest},
 }
 
-// Read returns a file's text. It panics for any other name.
+// Read returns the contents of one of the files. It panics for an unknown name.
 func Read(name string) []byte {
 	text, err := files.ReadFile(name)
 	if err != nil {
@@ -42,33 +40,32 @@ func Read(name string) []byte {
 	return text
 }
 
-// Exported is what became of one file.
+// Exported is the result of Export for one file.
 type Exported struct {
 	Name    string `json:"name"`
 	Path    string `json:"path"`
-	Use     string `json:"use"`     // what to do with it
-	Written bool   `json:"written"` // false: it was there already, just so
+	Use     string `json:"use"`     // how to install it
+	Written bool   `json:"written"` // false: an identical file existed
 }
 
-// ErrChanged: there are files that Export would have to overwrite.
-var ErrChanged = errors.New("a file is there and differs")
+// ErrChanged means that Export would have to overwrite a file.
+var ErrChanged = errors.New("a file exists with different contents")
 
-// Export writes the files into dir, which it makes. A file that is there and
-// differs, because somebody changed it or another version wrote it, is
-// overwritten only with force; without, nothing at all is written and the error
-// wraps ErrChanged and names all such files.
+// Export writes the files into dir, creating it if necessary. If any file exists with
+// different contents and force is not set, Export writes nothing and returns an error
+// that wraps ErrChanged and names those files.
 func Export(dir string, force bool) ([]Exported, error) {
 	var plan []Exported
 	var changed []string
 	for _, f := range uses {
 		e := Exported{Name: f.name, Path: filepath.Join(dir, f.name), Use: f.use}
-		there, err := os.ReadFile(e.Path)
+		existing, err := os.ReadFile(e.Path)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			e.Written = true
 		case err != nil:
 			return nil, err
-		case !bytes.Equal(there, Read(f.name)):
+		case !bytes.Equal(existing, Read(f.name)):
 			e.Written = true
 			changed = append(changed, e.Path)
 		}
@@ -91,7 +88,7 @@ func Export(dir string, force bool) ([]Exported, error) {
 	return plan, nil
 }
 
-// write replaces a file whole: Prometheus and Grafana may look at any moment.
+// write replaces a file atomically, because Prometheus or Grafana may be reading it.
 func write(path string, text []byte) error {
 	tmp := path + ".new"
 	if err := os.WriteFile(tmp, text, 0o644); err != nil {

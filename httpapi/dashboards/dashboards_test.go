@@ -14,7 +14,7 @@ import (
 	"cairn/httpapi/dashboards"
 )
 
-// ruleFile and testFile are of these files what the tests look at.
+// ruleFile and testFile are the parts of the YAML files that the tests read.
 type ruleFile struct {
 	Groups []struct {
 		Name  string `yaml:"name"`
@@ -51,7 +51,7 @@ func load(t *testing.T, name string, into any) {
 	}
 }
 
-// rules returns all rules in their order, and what there is for them to read.
+// rules returns all rules in order, and the series available to them.
 func rules(t *testing.T) ([]rule, exports) {
 	t.Helper()
 	var f ruleFile
@@ -71,15 +71,15 @@ func rules(t *testing.T) ([]rule, exports) {
 	return all, x
 }
 
-// TestRules: the rules name what nodes export, and every alert says how bad it
-// is, what it means and what to do.
+// TestRules checks that the rules use only exported metrics, and that every alert has a severity,
+// a summary and a description.
 func TestRules(t *testing.T) {
 	all, x := rules(t)
 	seen := map[string]bool{}
 	for _, r := range all {
 		name := r.Record + r.Alert
 		if seen[name] {
-			t.Errorf("%s is there twice", name)
+			t.Errorf("%s is defined twice", name)
 		}
 		seen[name] = true
 		for _, p := range x.problems(r.Expr) {
@@ -92,7 +92,7 @@ func TestRules(t *testing.T) {
 			t.Errorf("%s has severity %q", name, s)
 		}
 		if s := r.Annotations["summary"]; len(s) < 20 || len(s) > 160 || strings.HasSuffix(s, ".") {
-			t.Errorf("%s: a summary is one line that says what is wrong, without a full stop: %q", name, s)
+			t.Errorf("%s: a summary is one line that says what is wrong, without a period: %q", name, s)
 		}
 		if d := r.Annotations["description"]; len(d) < 100 || !strings.HasSuffix(d, ".") {
 			t.Errorf("%s: a description says what it means and what to do first: %q", name, d)
@@ -100,8 +100,8 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// TestAlertsAreTested: every alert has a test of its name for promtool, in which
-// it fires at one time and not at another.
+// TestAlertsAreTested checks that every alert has a promtool test with its name, with a firing and
+// an inactive case.
 func TestAlertsAreTested(t *testing.T) {
 	var f testFile
 	load(t, dashboards.RulesTest, &f)
@@ -117,7 +117,7 @@ func TestAlertsAreTested(t *testing.T) {
 		if r.Alert == "" {
 			continue
 		}
-		fires, rests := false, false
+		fires, inactive := false, false
 		for _, test := range f.Tests {
 			for _, e := range test.Exprs {
 				if test.Name != r.Alert || !strings.Contains(e.Expr, `ALERTS{alertstate="firing"}`) {
@@ -127,16 +127,16 @@ func TestAlertsAreTested(t *testing.T) {
 				for _, w := range e.Want {
 					fired = fired || strings.Contains(w.Labels, `alertname="`+r.Alert+`",severity="`+r.Labels["severity"]+`"`)
 				}
-				fires, rests = fires || fired, rests || !fired
+				fires, inactive = fires || fired, inactive || !fired
 			}
 		}
-		if !fires || !rests {
-			t.Errorf("the test %s has a case where it fires: %v; one where it does not: %v", r.Alert, fires, rests)
+		if !fires || !inactive {
+			t.Errorf("the test %s has a case where it fires: %v; one where it does not: %v", r.Alert, fires, inactive)
 		}
 	}
 }
 
-// dashboard is of Grafana's JSON what the tests look at.
+// dashboard is the part of Grafana's JSON that the tests read.
 type dashboard struct {
 	UID           string `json:"uid"`
 	SchemaVersion int    `json:"schemaVersion"`
@@ -161,8 +161,8 @@ type panel struct {
 	}
 }
 
-// TestDashboard: every panel says what it shows, asks the data source that was
-// chosen for what nodes export, and has a place and an id of its own.
+// TestDashboard checks that every panel has a description, a unique id and its own area, and
+// queries the selected data source for exported metrics.
 func TestDashboard(t *testing.T) {
 	_, x := rules(t)
 	var d dashboard
@@ -189,7 +189,7 @@ func TestDashboard(t *testing.T) {
 		ids[p.ID] = true
 		for _, o := range d.Panels[:i] {
 			if overlap(p, o) {
-				t.Errorf("%q lies over %q", p.Title, o.Title)
+				t.Errorf("%q overlaps %q", p.Title, o.Title)
 			}
 		}
 		if g := p.GridPos; g.X < 0 || g.W < 1 || g.H < 1 || g.X+g.W > 24 {
@@ -199,13 +199,13 @@ func TestDashboard(t *testing.T) {
 			continue
 		}
 		if p.Title == "" || !strings.HasSuffix(p.Description, ".") || len(p.Targets) == 0 {
-			t.Errorf("panel %d %q says not what it shows: %q", p.ID, p.Title, p.Description)
+			t.Errorf("panel %d %q lacks a title, description or query: %q", p.ID, p.Title, p.Description)
 		}
 		refs := map[string]bool{}
 		for _, target := range p.Targets {
 			exprs = append(exprs, target.Expr)
 			if refs[target.RefID] || p.Datasource.UID != "${datasource}" || target.Datasource.UID != "${datasource}" {
-				t.Errorf("%q: query %q comes twice or asks another data source", p.Title, target.RefID)
+				t.Errorf("%q: query %q is a duplicate or uses another data source", p.Title, target.RefID)
 			}
 			refs[target.RefID] = true
 		}
@@ -222,7 +222,7 @@ func overlap(a, b panel) bool {
 	return g.X < h.X+h.W && h.X < g.X+g.W && g.Y < h.Y+h.H && h.Y < g.Y+g.H
 }
 
-// TestDashboardShowsAll: what the nodes export of Cairn itself can be seen.
+// TestDashboardShowsAll checks that a panel or a rule uses every Cairn metric.
 func TestDashboardShowsAll(t *testing.T) {
 	shown := string(dashboards.Read(dashboards.Dashboard)) + string(dashboards.Read(dashboards.Rules))
 	for name := range nodeExports(t) {
@@ -236,7 +236,7 @@ func TestDashboardShowsAll(t *testing.T) {
 	}
 }
 
-// TestExport: files that differ stop it before anything is written.
+// TestExport checks that a modified file stops the export before anything is written.
 func TestExport(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new", "dir")
 	if done, err := dashboards.Export(dir, false); err != nil || len(done) != 3 || !done[0].Written {
@@ -251,10 +251,10 @@ func TestExport(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := dashboards.Export(dir, false); !errors.Is(err, dashboards.ErrChanged) || !strings.Contains(err.Error(), changed) {
-		t.Errorf("it said %v", err)
+		t.Errorf("got %v, want ErrChanged with the path", err)
 	}
 	if _, err := os.Stat(gone); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("it wrote something all the same: %v", err)
+		t.Errorf("a file was written despite the error: %v", err)
 	}
 	done, err := dashboards.Export(dir, true)
 	if err != nil || !done[0].Written || done[1].Written || !done[2].Written {
@@ -262,7 +262,7 @@ func TestExport(t *testing.T) {
 	}
 	left, err := os.ReadDir(dir)
 	if err != nil || len(left) != 3 {
-		t.Errorf("it left %v %v", left, err)
+		t.Errorf("directory has %v %v", left, err)
 	}
 	for _, f := range left {
 		if text, err := os.ReadFile(filepath.Join(dir, f.Name())); err != nil || string(text) != string(dashboards.Read(f.Name())) {

@@ -14,11 +14,10 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// exports are what a node exports, and with the rules what Prometheus has: by
-// name the labels, and by label the values.
+// exports maps metric names to label names to label values.
 type exports map[string]map[string]map[string]bool
 
-// gauged is a node of one replica.
+// gauged is a node with one replica.
 type gauged struct{}
 
 func (gauged) Gauges() cluster.Gauges {
@@ -29,7 +28,7 @@ func (gauged) Gauges() cluster.Gauges {
 	return g
 }
 
-// nodeExports asks the registry of a node to which nothing has happened yet.
+// nodeExports returns the metrics of a node that has just started.
 func nodeExports(t *testing.T) exports {
 	t.Helper()
 	reg := prometheus.NewRegistry()
@@ -65,7 +64,7 @@ func nodeExports(t *testing.T) exports {
 	return x
 }
 
-// add adds labels to a name, and returns its labels.
+// add adds labels to a metric and returns all of its labels.
 func (x exports) add(name string, labels ...string) map[string]map[string]bool {
 	if x[name] == nil {
 		x[name] = map[string]map[string]bool{}
@@ -84,17 +83,17 @@ var (
 	grouping = regexp.MustCompile(`\b(by|on) \(([^)]*)\)`)
 )
 
-// open are the labels whose values no program can know.
+// open lists the labels whose values are not known in advance.
 var open = []string{"job", "instance", "partition", "group", "version", "go", "le", "alertname", "alertstate"}
 
-// problems are the names, labels and label values of an expression that nobody
-// exports. A parser of PromQL would drag all of Prometheus in; a real Prometheus
-// reads every expression in the tests of the whole program.
+// problems returns the metrics, labels and label values in expr that are not exported. It uses
+// regular expressions because the PromQL parser would add all of Prometheus as a dependency. The
+// end-to-end tests evaluate every expression in a real Prometheus.
 func (x exports) problems(expr string) (out []string) {
 	for _, m := range selector.FindAllStringSubmatch(expr, -1) {
 		name, labels := m[1], x[m[1]]
 		if labels == nil {
-			out = append(out, "nobody exports "+name)
+			out = append(out, "unknown metric "+name)
 			continue
 		}
 		for _, l := range matcher.FindAllStringSubmatch(m[2], -1) {
@@ -115,15 +114,15 @@ func (x exports) problems(expr string) (out []string) {
 	for _, m := range grouping.FindAllStringSubmatch(expr, -1) {
 		for l := range strings.SplitSeq(m[2], ",") {
 			if l = strings.TrimSpace(l); l != "" && !x.anyHas(expr, l) {
-				out = append(out, "nothing in it has the label "+l)
+				out = append(out, "no metric in the expression has the label "+l)
 			}
 		}
 	}
 	return out
 }
 
-// has reports whether a label has a value, or one that fits a pattern. Of status
-// codes only those of success are exported from the start: any will do.
+// has reports whether a label has a value that equals or matches want. Any status code is
+// accepted, because only success codes are exported from the start.
 func has(label string, values map[string]bool, want string, pattern bool) bool {
 	switch {
 	case label == "code":
@@ -150,8 +149,8 @@ func (x exports) anyHas(expr, label string) bool {
 	return false
 }
 
-// record adds what a recording rule makes: the labels that it sums by, with the
-// values that they have in the metrics it reads.
+// record adds the output of a recording rule: the labels that it aggregates by, with their values
+// in its input metrics.
 func (x exports) record(name, expr string) {
 	for _, m := range grouping.FindAllStringSubmatch(expr, -1) {
 		if m[1] != "by" {
@@ -172,7 +171,7 @@ func (x exports) record(name, expr string) {
 	}
 }
 
-// TestProblems: what the other tests rely on finds what is wrong.
+// TestProblems tests the linter that the other tests rely on.
 func TestProblems(t *testing.T) {
 	x := nodeExports(t)
 	x.record("cairn:test:rate5m", `sum by (job, verdict) (rate(cairn_submissions_total[5m]))`)
@@ -182,15 +181,15 @@ func TestProblems(t *testing.T) {
 		`histogram_quantile(0.9, sum by (le) (rate(cairn_submission_duration_seconds_bucket[$__interval])))`: "",
 		`rate(cairn_http_request_duration_seconds_count{code=~"4..|503",method!="GET"}[1m])`:                 "",
 		`go_gc_duration_seconds{quantile="1"} + cairn_raft_leader_changes_total{group="p0007"}`:              "",
-		`cairn_submissions{verdict="correct"}`:                                                               "nobody exports cairn_submissions",
-		`rate(cairn_batch_size[5m])`:                                                                         "nobody exports cairn_batch_size",
-		`cairn:nothing:sum > 1`:                                                                              "nobody exports cairn:nothing:sum",
+		`cairn_submissions{verdict="correct"}`:                                                               "unknown metric cairn_submissions",
+		`rate(cairn_batch_size[5m])`:                                                                         "unknown metric cairn_batch_size",
+		`cairn:nothing:sum > 1`:                                                                              "unknown metric cairn:nothing:sum",
 		`cairn_submissions_total{outcome="correct"}`:                                                         "cairn_submissions_total has no label outcome",
 		`cairn_submissions_total{verdict=~"correct|wrong"}`:                                                  `cairn_submissions_total has no verdict="wrong"`,
 		`cairn:test:rate5m{verdict!="wrong"}`:                                                                `cairn:test:rate5m has no verdict="wrong"`,
 		`cairn_http_request_duration_seconds_count{code="OK"}`:                                               `cairn_http_request_duration_seconds_count has no code="OK"`,
 		`go_gc_duration_seconds{quantile="0.9"}`:                                                             `go_gc_duration_seconds has no quantile="0.9"`,
-		`sum by (state) (cairn_table_version)`:                                                               "nothing in it has the label state",
+		`sum by (state) (cairn_table_version)`:                                                               "no metric in the expression has the label state",
 	} {
 		if got := strings.Join(x.problems(expr), "; "); got != want {
 			t.Errorf("%s:\ngot  %q\nwant %q", expr, got, want)

@@ -17,23 +17,23 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// asks is a traceparent whose sender wants the request to be followed.
-const asks = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
+// sampledParent is a traceparent header with the sampled flag.
+const sampledParent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 
-// TestFollowed: a trace names the route and the outcome, and nothing that a client may
-// choose or that is a secret. Nobody can have more followed than there is a limit for.
-func TestFollowed(t *testing.T) {
+// TestSampledRequests checks that a span has the route and the status but no secret or
+// client-chosen value, and that client-requested sampling is rate limited.
+func TestSampledRequests(t *testing.T) {
 	followed := tracetest.NewSpanRecorder()
 	s := newServer(t, func(c *httpapi.Config) {
 		never := trace.ParentBased(trace.NeverSample())
 		c.Tracer = trace.NewTracerProvider(trace.WithSpanProcessor(followed), trace.WithSampler(never))
 	})
 	red, _ := s.withMaze(t)
-	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions", red, `{"clue":"gate","answer":"friend"}`, "Idempotency-Key", "mykey", "Traceparent", asks)
-	s.do(t, "GET", "/livez", "", "", "Traceparent", asks)
-	s.do(t, "GHOST", "/v1/hunts", "", "", "Traceparent", asks)
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions", red, `{"clue":"gate","answer":"friend"}`, "Idempotency-Key", "mykey", "Traceparent", sampledParent)
+	s.do(t, "GET", "/livez", "", "", "Traceparent", sampledParent)
+	s.do(t, "GHOST", "/v1/hunts", "", "", "Traceparent", sampledParent)
 	s.cluster.Fault = func(string) error { panic("the sky fell") }
-	s.do(t, "GET", "/v1/hunts", "", "", "Traceparent", asks)
+	s.do(t, "GET", "/v1/hunts", "", "", "Traceparent", sampledParent)
 	s.cluster.Fault = nil
 	var names []string
 	for _, span := range followed.Ended() {
@@ -53,15 +53,15 @@ func TestFollowed(t *testing.T) {
 	begin := time.Now()
 	const many = 2000
 	for range many {
-		s.do(t, "GET", "/v1/nowhere", "", "", "Traceparent", asks)
+		s.do(t, "GET", "/v1/nowhere", "", "", "Traceparent", sampledParent)
 	}
 	if most := int(100 * (5 + time.Since(begin).Seconds() + 1)); len(followed.Ended()) > most {
 		t.Errorf("%d of %d were followed, want %d at most", len(followed.Ended()), many, most)
 	}
 }
 
-// TestFollowedStream: what the log says of a stream names the trace that this node began.
-func TestFollowedStream(t *testing.T) {
+// TestSampledStream checks that the log lines of a stream carry the trace id of this node's span.
+func TestSampledStream(t *testing.T) {
 	followed := tracetest.NewSpanRecorder()
 	var out bytes.Buffer
 	s := newServer(t, func(c *httpapi.Config) {
