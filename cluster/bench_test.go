@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -86,7 +87,10 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 	var all sync.WaitGroup
 	for i := range teams {
 		all.Go(func() {
-			_, _, err := nodes[i%3].CreateTeam(ctx, &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Name: "T", Key: "k"})
+			_, _, err := nodes[i%3].CreateTeam(ctx, &game.CreateTeam{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "k"},
+				Name:     "T",
+			})
 			if err != nil {
 				b.Error(err)
 			}

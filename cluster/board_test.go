@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -62,7 +63,7 @@ func TestNobodyIsBetterThanItself(t *testing.T) {
 			t.Fatal(err)
 		}
 		solve("b")
-		if rank, _, err := n.Rank(t.Context(), h, partition.Place{Key: first.Rank, Team: first.ID}, Default); err != nil || rank != 1 {
+		if rank, _, err := n.Rank(t.Context(), h, game.Place{Key: first.Rank, Team: first.ID}, Default); err != nil || rank != 1 {
 			t.Errorf("the only team on the board has rank %d, %v", rank, err)
 		}
 	})
@@ -82,7 +83,10 @@ func TestWholeBoardDuringPlay(t *testing.T) {
 			for p := range players {
 				wg.Go(func() {
 					for i := teams - 1 - p; i >= 0; i -= players {
-						cmd := &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Name: "T", Key: "create"}
+						cmd := &game.CreateTeam{
+							Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"},
+							Name:     "T",
+						}
 						if _, _, err := s.live(i).CreateTeam(t.Context(), cmd); err != nil {
 							t.Error(err)
 						}
@@ -108,7 +112,7 @@ func TestWholeBoardDuringPlay(t *testing.T) {
 			for _, row := range board.Rows {
 				seen[row.Team], counted = true, counted+int64(row.Solves)
 			}
-			sorted := slices.IsSortedFunc(board.Rows, func(a, b partition.Row) int {
+			sorted := slices.IsSortedFunc(board.Rows, func(a, b game.Row) int {
 				if a.Place.Less(b.Place) {
 					return -1
 				}

@@ -178,7 +178,7 @@ func (n *Node) mark(ctx context.Context, p fsm.PartitionID) (out mark, err error
 
 // serveCheckpoint proposes a checkpoint as the leader.
 func (r *replica) serveCheckpoint(ctx context.Context) ([]byte, error) {
-	index, res, err := r.queue.DoAt(ctx, &partition.Checkpoint{})
+	index, res, err := r.queue.DoAt(ctx, partition.Checkpoint())
 	if err == nil && res.Err != nil {
 		err = res.Err
 	}

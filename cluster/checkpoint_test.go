@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -179,7 +180,7 @@ func (s *sim) tamper(i int, p fsm.PartitionID, h HuntRef, id fsm.TeamID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var b partition.Batch
-	b.Add(m.m.LogTime(), &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Name: new("Cheats")})
+	b.Add(m.m.LogTime(), fsmgame.Encode(&fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Name: new("Cheats")}))
 	if res, err := m.m.Apply(b.Bytes()); err != nil || res[0].Err != nil {
 		s.t.Fatalf("%+v, %v", res, err)
 	}
@@ -273,7 +274,7 @@ func TestJudge(t *testing.T) {
 // long is dropped, and what is old forgotten; closing leaves nothing behind.
 func TestHasherLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, slots := partition.New(), make(chan struct{}, maxHashing)
+		m, slots := partition.New(fsmgame.NewHunt), make(chan struct{}, maxHashing)
 		h := newHasher(slots)
 		states := func(from, to uint64) string {
 			got := ""

@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -46,7 +47,10 @@ func (w *faultWorld) ending(teams int) HuntRef {
 	}
 	h := HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	for i := range teams {
-		if _, _, err := w.live(0).CreateTeam(w.t.Context(), &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Name: "T", Key: "create"}); err != nil {
+		if _, _, err := w.live(0).CreateTeam(w.t.Context(), &game.CreateTeam{
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"},
+			Name:     "T",
+		}); err != nil {
 			w.t.Fatal(err)
 		}
 	}

@@ -19,20 +19,20 @@ import (
 // nodeEngine implements engine.Engine: it admits a request and routes it to a partition.
 type nodeEngine struct{ node *Node }
 
-func (e nodeEngine) Propose(ctx context.Context, key engine.Key, class admission.Class, cmd partition.Command) (res partition.Result, err error) {
+func (e nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
 	n := e.node
-	p, err := n.partitionOf(ctx, key.Hunt, key.Team)
+	p, err := n.partitionOf(ctx, cmd.Hunt, cmd.Team)
 	if err != nil {
 		return res, err
 	}
-	err = n.scheduler.Do(ctx, admission.Request{Class: class, Hunt: key.Hunt, Team: key.Team, Partition: p}, func() (err error) {
+	err = n.scheduler.Do(ctx, admission.Request{Class: admission.Class(cmd.Class), Hunt: cmd.Hunt, Team: cmd.Team, Partition: p}, func() (err error) {
 		res, err = e.propose(ctx, p, cmd)
 		return err
 	})
 	return res, err
 }
 
-func (e nodeEngine) Broadcast(ctx context.Context, cmd partition.Command) error {
+func (e nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) error {
 	return e.eachPartition(ctx, func(p fsm.PartitionID) error {
 		_, err := e.propose(ctx, p, cmd)
 		return err
@@ -40,12 +40,11 @@ func (e nodeEngine) Broadcast(ctx context.Context, cmd partition.Command) error 
 }
 
 // propose routes a command to a partition's leader.
-func (e nodeEngine) propose(ctx context.Context, p fsm.PartitionID, cmd partition.Command) (res partition.Result, err error) {
+func (e nodeEngine) propose(ctx context.Context, p fsm.PartitionID, cmd *partition.Command) (res partition.Result, err error) {
 	n := e.node
 	var body []byte // encoded only if the command is forwarded
-	_, once := cmd.(*partition.PatchTeam)
 	err = n.router.Route(ctx, rpc.GroupOf(p), rpc.Call{
-		Once: once,
+		Once: cmd.ForTeam() && cmd.Key == "",
 		Local: func(ctx context.Context) (err error) {
 			r := n.serving(p)
 			if r == nil {

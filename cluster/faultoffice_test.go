@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/simtest"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -43,7 +44,7 @@ func (w *faultWorld) SwitchHunt(ctx context.Context, i int, id fsm.HuntID, state
 }
 
 // tokenOf makes a call that answers with the team, and the token of that.
-func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) (*partition.Team, error)) (token string, err error) {
+func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) (*game.Team, error)) (token string, err error) {
 	err = w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		t, err := call(ctx, n, h)
 		if err == nil {
@@ -55,25 +56,31 @@ func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call fun
 }
 
 func (w *faultWorld) RegisterTeam(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
-	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*partition.Team, error) {
-		t, _, err := n.CreateTeam(ctx, &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Name: "T", Key: key})
+	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*game.Team, error) {
+		t, _, err := n.CreateTeam(ctx, &game.CreateTeam{
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Key: key},
+			Name:     "T",
+		})
 		return t, err
 	})
 }
 
 func (w *faultWorld) RotateToken(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
-	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*partition.Team, error) {
-		return n.RotateToken(ctx, &partition.RotateToken{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Key: key})
+	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*game.Team, error) {
+		return n.RotateToken(ctx, &game.RotateToken{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Key: key}})
 	})
 }
 
 func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bool) error {
-	status := partition.Active
+	status := game.Active
 	if on {
-		status = partition.Disqualified
+		status = game.Disqualified
 	}
 	return w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
-		_, err := n.PatchTeam(ctx, &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Status: &status})
+		_, err := n.PatchTeam(ctx, &game.PatchTeam{
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam},
+			Status:   &status,
+		})
 		return err
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
 	"cairn/store/crashfs"
@@ -78,8 +79,9 @@ func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Dur
 	}
 	w.hunt = HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	for i := range teams {
-		if _, _, err := w.live(i).CreateTeam(ctx, &partition.CreateTeam{
-			Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: simtest.TeamID(i), Name: "T", Key: "create",
+		if _, _, err := w.live(i).CreateTeam(ctx, &game.CreateTeam{
+			Envelope: partition.Envelope{Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: simtest.TeamID(i), Key: "create"},
+			Name:     "T",
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -330,7 +332,7 @@ func (w *faultWorld) countClocks() {
 }
 
 // result is a submission as its team is told of it.
-func result(s *partition.Submission) simtest.Result {
+func result(s *game.Submission) simtest.Result {
 	return simtest.Result{
 		Number: int(s.Number), Key: s.Key, Clue: s.Clue, Verdict: s.Verdict.String(), At: s.At, Version: s.Version,
 		Points: s.Points, Score: s.Score, Solves: int(s.Solves), Attempts: int(s.Attempts), Replayed: s.Replayed,

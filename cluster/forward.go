@@ -262,7 +262,7 @@ func readResults(body []byte, riders []*passenger) error {
 
 // job is a forwarded command at the leader.
 type job struct {
-	cmd  partition.Command
+	cmd  *partition.Command
 	mark *tracing.SpanRef // nil: it is not followed
 	ctx  context.Context
 	span trace.Span

@@ -13,6 +13,7 @@ import (
 
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -50,15 +51,15 @@ func TestLargeResults(t *testing.T) {
 			all.Wait()
 		}
 		each(func(id fsm.TeamID) error {
-			_, _, err := here.CreateTeam(t.Context(), &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Name: "T", Key: "c"})
+			_, _, err := here.CreateTeam(t.Context(), &fsmgame.CreateTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "c"}, Name: "T"})
 			return err
 		})
 		each(func(id fsm.TeamID) error {
-			_, err := here.PatchTeam(t.Context(), &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Meta: &meta})
+			_, err := here.PatchTeam(t.Context(), &fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Meta: &meta})
 			return err
 		})
 		each(func(id fsm.TeamID) error {
-			got, err := far.RotateToken(t.Context(), &partition.RotateToken{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "r"})
+			got, err := far.RotateToken(t.Context(), &fsmgame.RotateToken{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "r"}})
 			if err == nil && got.Generation != 2 {
 				err = fmt.Errorf("%s was rotated %d times", id, got.Generation-1)
 			}
@@ -101,10 +102,10 @@ func TestLeftBehind(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		lead := s.leads(rpc.GroupOf(0))
 		from, other := s.nodes[(lead+1)%3], s.nodes[(lead+2)%3]
-		set := func(n *Node, status partition.TeamStatus, patience time.Duration) error {
+		set := func(n *Node, status fsmgame.TeamStatus, patience time.Duration) error {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
-			_, err := n.PatchTeam(ctx, &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Status: &status})
+			_, err := n.PatchTeam(ctx, &fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &status})
 			return err
 		}
 		s.net.hold(s.nodes[lead].name, from.name, true)
@@ -117,16 +118,16 @@ func TestLeftBehind(t *testing.T) {
 			})
 			synctest.Wait()
 		}
-		if err := set(from.node, partition.Disqualified, 100*time.Millisecond); fsm.KindOf(err) != fsm.Unavailable {
+		if err := set(from.node, fsmgame.Disqualified, 100*time.Millisecond); fsm.KindOf(err) != fsm.Unavailable {
 			t.Errorf("it was never sent, and it is said: %v", err)
 		}
-		if err := set(other.node, partition.Hidden, time.Second); err != nil {
+		if err := set(other.node, fsmgame.Hidden, time.Second); err != nil {
 			t.Error(err)
 		}
 		s.net.repair()
 		all.Wait()
 		time.Sleep(time.Second)
-		if got, _, err := other.node.Team(t.Context(), h, team(0), Default); err != nil || got.Status != partition.Hidden {
+		if got, _, err := other.node.Team(t.Context(), h, team(0), Default); err != nil || got.Status != fsmgame.Hidden {
 			t.Errorf("the team that was hidden last is %+v, %v", got, err)
 		}
 	})
@@ -148,9 +149,15 @@ func TestOneWaitsForTheController(t *testing.T) {
 			t.Fatal(err)
 		}
 		answered, took := s.nodes[lead].node.replicas.get(0).judge(t,
-			&partition.CreateTeam{Hunt: "new", Incarnation: made.Incarnation, Team: team(0), Name: "T", Key: "k"},
-			&partition.Submit{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Clue: "a", Answer: "yes", Key: "k"})
-		if took > rpc.AttemptTimeout/2 || answered[1].res.Submission == nil {
+			fsmgame.Encode(&fsmgame.CreateTeam{
+				Envelope: partition.Envelope{Hunt: "new", Incarnation: made.Incarnation, Team: team(0), Key: "k"},
+				Name:     "T",
+			}),
+			fsmgame.Encode(&fsmgame.Submit{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
+				Clue:     "a", Answer: "yes",
+			}))
+		if took > rpc.AttemptTimeout/2 || answered[1].res.Body == nil {
 			t.Errorf("after %v: the answer that needed nothing: %v", took, answered[1].err)
 		}
 		if k := fsm.KindOf(answered[0].err); k != fsm.Unavailable {
@@ -171,7 +178,10 @@ func TestNewVersionWaitsForTheController(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, _, err = s.nodes[0].node.CreateTeam(t.Context(), &partition.CreateTeam{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Name: "T", Key: "k"})
+		_, _, err = s.nodes[0].node.CreateTeam(t.Context(), &fsmgame.CreateTeam{
+			Envelope: partition.Envelope{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Key: "k"},
+			Name:     "T",
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -189,9 +199,15 @@ func TestNewVersionWaitsForTheController(t *testing.T) {
 		}
 		s.until("it leads", r.group.Leads)
 		answered, took := r.judge(t,
-			&partition.Submit{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Clue: "a", Answer: "yes", Key: "k"},
-			&partition.Submit{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Clue: "a", Answer: "yes", Key: "k"})
-		if took > rpc.AttemptTimeout/2 || answered[1].res.Submission == nil {
+			fsmgame.Encode(&fsmgame.Submit{
+				Envelope: partition.Envelope{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Key: "k"},
+				Clue:     "a", Answer: "yes",
+			}),
+			fsmgame.Encode(&fsmgame.Submit{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
+				Clue:     "a", Answer: "yes",
+			}))
+		if took > rpc.AttemptTimeout/2 || answered[1].res.Body == nil {
 			t.Errorf("after %v: the answer that needed nothing: %v", took, answered[1].err)
 		}
 		if k := fsm.KindOf(answered[0].err); k != fsm.Unavailable && k != fsm.OutcomeUnknown {
@@ -201,7 +217,7 @@ func TestNewVersionWaitsForTheController(t *testing.T) {
 }
 
 // judge has a leader judge commands that come in one call, and returns how long it took.
-func (r *replica) judge(t *testing.T, commands ...partition.Command) (answered []*passenger, took time.Duration) {
+func (r *replica) judge(t *testing.T, commands ...*partition.Command) (answered []*passenger, took time.Duration) {
 	t.Helper()
 	var w wire.Writer
 	w.Uvarint(uint64(len(commands)))

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/partition"
+	fsmgame "cairn/fsm/game"
 )
 
 // The tests of this package use the game as their workload. This file pairs
@@ -68,35 +68,35 @@ func (n *Node) CheckTeam(ctx context.Context, p *Principal, c Consistency) error
 	return n.game().CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
 }
 
-func (n *Node) Submit(ctx context.Context, in Submission) (*partition.Submission, error) {
+func (n *Node) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
 	return n.game().Submit(ctx, in)
 }
 
-func (n *Node) CreateTeam(ctx context.Context, cmd *partition.CreateTeam) (team *partition.Team, created bool, err error) {
+func (n *Node) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error) {
 	return n.game().CreateTeam(ctx, cmd)
 }
 
-func (n *Node) PatchTeam(ctx context.Context, cmd *partition.PatchTeam) (*partition.Team, error) {
+func (n *Node) PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error) {
 	return n.game().PatchTeam(ctx, cmd)
 }
 
-func (n *Node) RotateToken(ctx context.Context, cmd *partition.RotateToken) (*partition.Team, error) {
+func (n *Node) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error) {
 	return n.game().RotateToken(ctx, cmd)
 }
 
-func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*partition.Team, Staleness, error) {
+func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*fsmgame.Team, Staleness, error) {
 	return n.game().Team(ctx, h, team, c)
 }
 
-func (n *Node) Submissions(ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency) ([]partition.Submission, Staleness, error) {
+func (n *Node) Submissions(ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency) ([]fsmgame.Submission, Staleness, error) {
 	return n.game().Submissions(ctx, h, team, below, limit, c)
 }
 
-func (n *Node) Rank(ctx context.Context, h HuntRef, place partition.Place, c Consistency) (int, Staleness, error) {
+func (n *Node) Rank(ctx context.Context, h HuntRef, place fsmgame.Place, c Consistency) (int, Staleness, error) {
 	return n.game().Rank(ctx, h, place, c)
 }
 
-func (n *Node) Teams(ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency) ([]partition.Team, Staleness, error) {
+func (n *Node) Teams(ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency) ([]fsmgame.Team, Staleness, error) {
 	return n.game().Teams(ctx, h, after, limit, c)
 }
 
@@ -104,7 +104,7 @@ func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, 
 	return n.game().Board(ctx, h, q)
 }
 
-func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*partition.Stats, Staleness, error) {
+func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*fsmgame.Stats, Staleness, error) {
 	return n.game().Stats(ctx, ref, c)
 }
 

@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -290,7 +291,7 @@ func TestChangesAreInForce(t *testing.T) {
 		}
 		for i := range 6 {
 			sub, err := s.submit(i, h, team(i), "a", "no", "k")
-			if err != nil || sub.Verdict != partition.VerdictCorrect {
+			if err != nil || sub.Verdict != game.VerdictCorrect {
 				t.Errorf("under the new document: %+v, %v", sub, err)
 			}
 		}
@@ -349,7 +350,7 @@ func TestTokens(t *testing.T) {
 				t.Fatalf("a token with another character %d: %v", i, err)
 			}
 		}
-		if _, err := s.live(0).RotateToken(ctx, &partition.RotateToken{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "r"}); err != nil {
+		if _, err := s.live(0).RotateToken(ctx, &game.RotateToken{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "r"}}); err != nil {
 			t.Fatal(err)
 		}
 		if err := s.live(1).CheckTeam(ctx, who, Default); fsm.KindOf(err) != fsm.Unauthenticated {

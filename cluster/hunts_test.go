@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -159,12 +160,12 @@ func TestTooManyClueIDs(t *testing.T) {
 		h, n := s.create(1), s.nodes[0].node
 		// The versions before, by a shorter way: the partition has each before the catalog.
 		version := uint64(1)
-		for ; version*partition.MaxClues < partition.MaxClueIDs; version++ {
-			rules := &partition.Rules{Clues: []partition.ClueRule{{ID: "a"}}}
-			for i := range partition.MaxClues - 1 {
-				rules.Clues = append(rules.Clues, partition.ClueRule{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
+		for ; version*game.MaxClues < game.MaxClueIDs; version++ {
+			rules := &game.Rules{Clues: []game.ClueRule{{ID: "a"}}}
+			for i := range game.MaxClues - 1 {
+				rules.Clues = append(rules.Clues, game.ClueRule{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
 			}
-			c := &partition.InstallHunt{Hunt: h.ID, Incarnation: h.Incarnation, Version: version + 1, Rules: rules.Encode()}
+			c := partition.InstallHunt(h.ID, h.Incarnation, version+1, rules.Encode())
 			if res, err := n.replicas.get(0).queue.Do(t.Context(), c); err != nil || res.Err != nil {
 				t.Fatal(err, res.Err)
 			}
@@ -180,7 +181,7 @@ func TestTooManyClueIDs(t *testing.T) {
 		if _, err := n.PutHunt(t.Context(), h.ID, version, []byte(doc.String()+"]}")); fsm.KindOf(err) != fsm.TooLarge {
 			t.Fatal(err)
 		}
-		if got, err := s.submit(0, h, team(0), "a", "yes", "k"); err != nil || got.Verdict != partition.VerdictCorrect {
+		if got, err := s.submit(0, h, team(0), "a", "yes", "k"); err != nil || got.Verdict != game.VerdictCorrect {
 			t.Errorf("afterwards an answer is %+v, %v", got, err)
 		}
 	})

@@ -16,14 +16,14 @@ func (r *replica) ID() fsm.PartitionID             { return r.id }
 func (r *replica) Leads() bool                     { return r.group.Leads() }
 func (r *replica) View(f func(*partition.Machine)) { r.machine.read(f) }
 
-func (r *replica) Propose(ctx context.Context, cmd partition.Command) (partition.Result, error) {
+func (r *replica) Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
 	return r.queue.Do(ctx, cmd)
 }
 
 // lead prepares and proposes a command as the leader. If the hunt's version
 // changes between the two steps, Apply rejects the command as Stale and lead
 // prepares it again.
-func (r *replica) lead(ctx context.Context, cmd partition.Command) (partition.Result, error) {
+func (r *replica) lead(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
 	prep := engine.Preparation{Lookup: ctx, Barrier: func() error { return r.queue.Read(ctx) }}
 	for attempt := 0; ; attempt++ {
 		if !r.group.Leads() {

@@ -57,7 +57,7 @@ func (rs *replicas) gather(p fsm.PartitionID, name fsm.Replica) error {
 	if err != nil {
 		return err
 	}
-	conf := raftgroup.Config{Name: snapshotName(p), Replica: name, Machine: &partitionMachine{m: partition.New()}, Logs: log, Snapshots: snaps}
+	conf := raftgroup.Config{Name: snapshotName(p), Replica: name, Machine: &partitionMachine{m: partition.New(rs.node.hooks.NewHunt)}, Logs: log, Snapshots: snaps}
 	have, err := raftgroup.Replay(conf)
 	if err != nil || have.Index == 0 {
 		return err

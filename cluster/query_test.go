@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -36,7 +37,7 @@ func TestStaleWithoutQuorum(t *testing.T) {
 			if _, age, err := n.Team(ctx, h, team(i), Stale); err != nil || time.Duration(age) < alone {
 				t.Errorf("%s: at most %v old, %v", team(i), time.Duration(age), err)
 			}
-			if rank, age, err := n.Rank(ctx, h, partition.Place{Team: team(i)}, Stale); err != nil || rank != 1 || time.Duration(age) < alone {
+			if rank, age, err := n.Rank(ctx, h, game.Place{Team: team(i)}, Stale); err != nil || rank != 1 || time.Duration(age) < alone {
 				t.Errorf("%s: rank %d, at most %v old, %v", team(i), rank, time.Duration(age), err)
 			}
 		}
@@ -69,9 +70,12 @@ func TestLargePages(t *testing.T) {
 					t.Error(err)
 				}
 				id := fsm.TeamID(fmt.Sprintf("u%04d", i))
-				_, _, err = here.CreateTeam(t.Context(), &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Name: strings.Repeat("N", 200), Key: "c"})
+				_, _, err = here.CreateTeam(t.Context(), &game.CreateTeam{
+					Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "c"},
+					Name:     strings.Repeat("N", 200),
+				})
 				if err == nil {
-					_, err = here.PatchTeam(t.Context(), &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Meta: &meta})
+					_, err = here.PatchTeam(t.Context(), &game.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Meta: &meta})
 				}
 				if err != nil {
 					t.Error(err)

@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
 	"cairn/store/journal"
@@ -151,7 +152,7 @@ func (s *sim) keptAside(h HuntRef, teams int, gone []int, lost []fsm.PartitionID
 		if !slices.Contains(lost, p) {
 			continue
 		}
-		if had, err := keptState(s.t, s.nodes[gone[i%2]].data, p).Team(h.ID, h.Incarnation, team(i)); err != nil || had.Submitted == 0 {
+		if had, err := fsmgame.Query(keptState(s.t, s.nodes[gone[i%2]].data, p)).Team(h.ID, h.Incarnation, team(i)); err != nil || had.Submitted == 0 {
 			s.t.Errorf("what was given up of team %d is %+v, %v", i, had, err)
 		}
 	}
@@ -174,7 +175,7 @@ func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine 
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &partitionMachine{m: partition.New()}
+	m := &partitionMachine{m: partition.New(fsmgame.NewHunt)}
 	if _, err := raftgroup.Replay(raftgroup.Config{Name: snapshotName(p), Machine: m, Snapshots: snaps}); err != nil {
 		t.Fatal(err)
 	}

@@ -92,7 +92,7 @@ func takeOver(row controller.Partition, c raftgroup.Config) error {
 		return raftgroup.ForceSingleVoter(c, row.Adopter())
 	}
 	var begin partition.Batch
-	begin.Add(0, &partition.Init{Partition: row.ID, Range: row.Range, Epoch: row.Epoch})
+	begin.Add(0, partition.Init(row.ID, row.Range, row.Epoch))
 	if _, err := c.Machine.Apply(1, begin.Bytes()); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -160,10 +161,13 @@ func (s *sim) playAgain(in map[fsm.PartitionID]bool, h HuntRef, teams int) {
 			continue
 		}
 		s.do("create it again", func(ctx context.Context) error {
-			_, _, err := s.live(i).CreateTeam(ctx, &partition.CreateTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Name: "T", Key: "create"})
+			_, _, err := s.live(i).CreateTeam(ctx, &game.CreateTeam{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"},
+				Name:     "T",
+			})
 			return err
 		})
-		if sub, err := s.submit(i, h, team(i), "a", "yes", "again"); err != nil || sub.Replayed || sub.Verdict != partition.VerdictCorrect {
+		if sub, err := s.submit(i, h, team(i), "a", "yes", "again"); err != nil || sub.Replayed || sub.Verdict != game.VerdictCorrect {
 			s.t.Errorf("team %d plays again: %+v, %v", i, sub, err)
 		}
 	}

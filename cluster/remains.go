@@ -100,8 +100,8 @@ func (rs *replicas) salvage(row controller.Partition) error {
 	}
 	defer left.Close()
 	var begin partition.Batch
-	begin.Add(0, &partition.Init{Partition: p, Range: row.Range, Epoch: row.Epoch})
-	m := &mender{partitionMachine: &partitionMachine{m: partition.New()}, rules: rs.node.hooks.Rules}
+	begin.Add(0, partition.Init(p, row.Range, row.Epoch))
+	m := &mender{partitionMachine: &partitionMachine{m: partition.New(rs.node.hooks.NewHunt)}, rules: rs.node.hooks.Rules}
 	conf := raftgroup.Config{Name: snapshotName(p), Replica: row.Adopt, Machine: m}
 	have, missing, err := raftgroup.Salvage(conf, left, begin.Bytes())
 	if err == nil && have.Index == 0 {
@@ -155,12 +155,12 @@ func (m *mender) Apply(_ uint64, entry []byte) (any, error) {
 		return nil, err
 	}
 	for _, c := range commands {
-		res, err := m.one(c.Now, c.Command)
+		res, err := m.one(c.Now, &c.Command)
 		if stale(res) {
-			if install := m.lacks(c.Command); install != nil {
+			if install := m.lacks(&c.Command); install != nil {
 				_, err = m.one(c.Now, install)
 				if err == nil {
-					res, err = m.one(c.Now, c.Command)
+					res, err = m.one(c.Now, &c.Command)
 				}
 			}
 		}
@@ -176,7 +176,7 @@ func (m *mender) Apply(_ uint64, entry []byte) (any, error) {
 
 func stale(r partition.Result) bool { return r.Err != nil && r.Err.Kind == fsm.Stale }
 
-func (m *mender) one(now fsm.Time, c partition.Command) (partition.Result, error) {
+func (m *mender) one(now fsm.Time, c *partition.Command) (partition.Result, error) {
 	var b partition.Batch
 	b.Add(now, c)
 	all, err := m.m.Apply(b.Bytes())
@@ -187,24 +187,15 @@ func (m *mender) one(now fsm.Time, c partition.Command) (partition.Result, error
 }
 
 // lacks is what brings the rules that a command was refused for; nil if it was not for that.
-func (m *mender) lacks(c partition.Command) partition.Command {
-	out := &partition.InstallHunt{Version: 1}
-	switch c := c.(type) {
-	case *partition.Submit:
-		out.Hunt, out.Incarnation, out.Version = c.Hunt, c.Incarnation, c.Version
-	case *partition.CreateTeam:
-		out.Hunt, out.Incarnation = c.Hunt, c.Incarnation
-	case *partition.PatchTeam:
-		out.Hunt, out.Incarnation = c.Hunt, c.Incarnation
-	case *partition.RotateToken:
-		out.Hunt, out.Incarnation = c.Hunt, c.Incarnation
-	default:
+func (m *mender) lacks(c *partition.Command) *partition.Command {
+	if !c.ForTeam() {
 		return nil
 	}
-	if out.Rules = m.rules(fsm.HuntRef{ID: out.Hunt, Incarnation: out.Incarnation}); out.Rules == nil {
+	rules := m.rules(fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation})
+	if rules == nil {
 		return nil
 	}
-	return out
+	return partition.InstallHunt(c.Hunt, c.Incarnation, max(c.Version, 1), rules)
 }
 
 // mostLeft is the damaged replica of a partition of which most can be read, of those that have all that

@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -19,13 +20,13 @@ func TestStuckKey(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
 		n, h := s.live(0), s.create(1)
-		submit := func(clue fsm.ClueID, answer, key string) (*partition.Submission, error) {
+		submit := func(clue fsm.ClueID, answer, key string) (*fsmgame.Submission, error) {
 			return n.Submit(t.Context(), Submission{Hunt: h, Team: team(0), Clue: clue, Answer: answer, Key: key})
 		}
 		var all sync.WaitGroup
 		for page := range 100 {
 			all.Go(func() {
-				for i := range partition.MaxSubmissions/100 + 1 {
+				for i := range fsmgame.MaxSubmissions/100 + 1 {
 					_, err := submit("a", "no", fmt.Sprintf("%d-%d", page, i))
 					if err != nil && fsm.KindOf(err) != fsm.AttemptsExhausted {
 						t.Error(err)
@@ -46,7 +47,7 @@ func TestStuckKey(t *testing.T) {
 		if _, err := n.SetHuntState(t.Context(), h.ID, "open", ""); err != nil {
 			t.Fatal(err)
 		}
-		if right, err := submit("a", "yes", "right"); err != nil || right.Verdict != partition.VerdictCorrect {
+		if right, err := submit("a", "yes", "right"); err != nil || right.Verdict != fsmgame.VerdictCorrect {
 			t.Errorf("the right answer: %+v, %v", right, err)
 		}
 	})
@@ -62,11 +63,14 @@ func TestStuckPageHoldsUpNobody(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		lead := s.leads(rpc.GroupOf(0))
 		n := s.nodes[lead].node
-		answer := func(team fsm.TeamID, answer, key string) *partition.Submit {
-			return &partition.Submit{Hunt: h.ID, Incarnation: h.Incarnation, Team: team, Clue: "a", Answer: answer, Key: key}
+		answer := func(team fsm.TeamID, answer, key string) *partition.Command {
+			return fsmgame.Encode(&fsmgame.Submit{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team, Key: key},
+				Clue:     "a", Answer: answer,
+			})
 		}
 		var all sync.WaitGroup
-		for i := range partition.MaxSubmissions / 4 * 3 {
+		for i := range fsmgame.MaxSubmissions / 4 * 3 {
 			all.Go(func() {
 				if _, err := n.replicas.get(0).lead(t.Context(), answer(team(0), "no", fmt.Sprint(i))); err != nil {
 					t.Error(err)
@@ -77,7 +81,7 @@ func TestStuckPageHoldsUpNobody(t *testing.T) {
 		for _, sn := range s.nodes {
 			s.net.slow(sn.name, 10*time.Millisecond)
 		}
-		var call []partition.Command
+		var call []*partition.Command
 		for i := range 100 {
 			call = append(call, answer(team(0), "no", fmt.Sprint("again ", i)))
 		}
@@ -86,7 +90,7 @@ func TestStuckPageHoldsUpNobody(t *testing.T) {
 		for i := range 5 {
 			answered, took := n.replicas.get(0).judge(t, append(call, answer(team(1), "yes", fmt.Sprint("k", i)))...)
 			best = min(best, took)
-			if last := answered[len(call)]; last.res.Submission == nil || took > 3*alone {
+			if last := answered[len(call)]; last.res.Body == nil || took > 3*alone {
 				t.Errorf("after %v, alone %v: another team's answer: %v", took, alone, last.err)
 			}
 			if k := fsm.KindOf(answered[0].err); k != fsm.AttemptsExhausted {

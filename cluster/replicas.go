@@ -51,7 +51,7 @@ func (p *partitionMachine) Freeze() io.WriterTo {
 }
 
 func (p *partitionMachine) Restore(r io.Reader) error {
-	m, err := partition.Restore(r)
+	m, err := partition.Restore(p.m.Game(), r)
 	if err != nil {
 		return err
 	}
@@ -306,7 +306,7 @@ func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) er
 		return err
 	}
 	r := &replica{
-		node: n, id: p, machine: &partitionMachine{m: partition.New(), opened: n.clock.Time(), hashes: newHasher(rs.hash)},
+		node: n, id: p, machine: &partitionMachine{m: partition.New(rs.node.hooks.NewHunt), opened: n.clock.Time(), hashes: newHasher(rs.hash)},
 		installing: make(chan struct{}, 1),
 	}
 	gname := snapshotName(p)
@@ -415,7 +415,7 @@ func (rs *replicas) adopt(row controller.Partition) error {
 		return err
 	}
 	err = takeOver(row, raftgroup.Config{
-		Name: snapshotName(p), Replica: old, Machine: &partitionMachine{m: partition.New()},
+		Name: snapshotName(p), Replica: old, Machine: &partitionMachine{m: partition.New(rs.node.hooks.NewHunt)},
 		Logs: log, Snapshots: snaps, Fatal: rs.node.conf.Fatal,
 	})
 	if err != nil {
@@ -443,7 +443,7 @@ func (rs *replicas) close() {
 // initialize gives a founded partition its range. Another Init is a Conflict,
 // which is what a repeated one is to see.
 func (r *replica) initialize(ctx context.Context, row controller.Partition) error {
-	cmd := &partition.Init{Partition: row.ID, Range: row.Range, Epoch: row.Epoch}
+	cmd := partition.Init(row.ID, row.Range, row.Epoch)
 	for attempt := 0; ; attempt++ {
 		res, err := r.queue.Do(ctx, cmd)
 		if err == nil && (res.Err == nil || res.Err.Kind == fsm.Conflict) {

@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -59,14 +60,14 @@ func TestNothingIsUndone(t *testing.T) {
 				return err
 			}
 		}
-		status := func(to partition.TeamStatus) func(context.Context, *Node) error {
+		status := func(to game.TeamStatus) func(context.Context, *Node) error {
 			return func(ctx context.Context, n *Node) error {
-				_, err := n.PatchTeam(ctx, &partition.PatchTeam{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Status: &to})
+				_, err := n.PatchTeam(ctx, &game.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &to})
 				return err
 			}
 		}
-		s.lostThen(rpc.GroupOf(0), status(partition.Active), status(partition.Disqualified))
-		if got, _, err := s.nodes[0].node.Team(t.Context(), h, team(0), Default); err != nil || got.Status != partition.Disqualified {
+		s.lostThen(rpc.GroupOf(0), status(game.Active), status(game.Disqualified))
+		if got, _, err := s.nodes[0].node.Team(t.Context(), h, team(0), Default); err != nil || got.Status != game.Disqualified {
 			t.Errorf("the team that was disqualified last is %+v, %v", got, err)
 		}
 		s.lostThen(rpc.ControllerGroup, set("draft"), set("paused"))

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -229,8 +230,9 @@ func (s *sim) create(teams int) HuntRef {
 	}
 	h := HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	for i := range teams {
-		_, _, err := s.live(i).CreateTeam(ctx, &partition.CreateTeam{
-			Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Name: "T", Key: "create",
+		_, _, err := s.live(i).CreateTeam(ctx, &game.CreateTeam{
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"},
+			Name:     "T",
 		})
 		if err != nil {
 			s.t.Fatal(err)
@@ -242,7 +244,7 @@ func (s *sim) create(teams int) HuntRef {
 func team(i int) fsm.TeamID { return fsm.TeamID(fmt.Sprintf("t%d", i)) }
 
 // submit sends one answer through node i.
-func (s *sim) submit(i int, h HuntRef, t fsm.TeamID, clue, answer, key string) (*partition.Submission, error) {
+func (s *sim) submit(i int, h HuntRef, t fsm.TeamID, clue, answer, key string) (*game.Submission, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 	defer cancel()
 	return s.live(i).Submit(ctx, Submission{Hunt: h, Team: t, Clue: fsm.ClueID(clue), Answer: answer, Key: key})

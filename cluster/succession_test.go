@@ -13,7 +13,7 @@ import (
 	"cairn/cluster/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // offline calls f on the data of a node that does not run.
@@ -159,13 +159,13 @@ func TestControllerOfThePast(t *testing.T) {
 		s.whole(3)
 		s.remembered(h, 12)
 		for i := range 12 {
-			if sub, err := s.submit(i, h, team(i), "b", "yes", "after"); err != nil || sub.Verdict != partition.VerdictCorrect {
+			if sub, err := s.submit(i, h, team(i), "b", "yes", "after"); err != nil || sub.Verdict != game.VerdictCorrect {
 				t.Fatalf("under the hunt of the past: %+v, %v", sub, err)
 			}
 		}
 		s.put(1, strings.ReplaceAll(simHunt, `"yes"`, `"no"`))
 		for i := range 12 {
-			if sub, err := s.submit(i, h, team(i), "free", "no", "new"); err != nil || sub.Verdict != partition.VerdictCorrect {
+			if sub, err := s.submit(i, h, team(i), "free", "no", "new"); err != nil || sub.Verdict != game.VerdictCorrect {
 				t.Fatalf("under a new document: %+v, %v", sub, err)
 			}
 		}

@@ -71,6 +71,7 @@ type Error struct {
 	Kind  Kind
 	Msg   string
 	After time.Duration // suggested retry delay; zero if there is none
+	At    Time          // when a wait imposed by a game rule ends; otherwise zero
 	// Leader is the node to try next after NotLeader; empty if unknown.
 	Leader NodeID
 }

@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -87,7 +87,7 @@ type submissionTask struct {
 	call *call
 	open *unsettled
 	in   Submission
-	out  *partition.Submission
+	out  *game.Submission
 	err  error
 	// outdated returns Unavailable if the request is bound to a hunt that was deleted and created again.
 	outdated func() error
@@ -176,7 +176,7 @@ type teamTask struct {
 	api     *api
 	call    *call
 	hunt    HuntRef
-	cmd     *partition.CreateTeam
+	cmd     *game.CreateTeam
 	out     *rest.TeamCreated
 	created bool
 	err     error

@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // TestBegun: a start that was put off by a pause, or by closing the hunt, shows nobody a clue.
@@ -17,23 +17,23 @@ func TestBegun(t *testing.T) {
 		name           string
 		state          string
 		starts, turned fsm.Time
-		kind           partition.TeamKind
+		kind           game.TeamKind
 		want           bool
 	}{
-		{"open", "open", start, created, partition.Normal, true},
-		{"open, and starts later", "open", now + 1, created, partition.Normal, false},
-		{"a draft", "draft", start, created, partition.Test, false},
-		{"paused before the start", "paused", start, start - 5, partition.Normal, false},
-		{"closed before the start", "closed", start, start - 5, partition.Normal, false},
-		{"paused while it was played", "paused", start, start + 5, partition.Normal, true},
-		{"closed at the end", "closed", start, start + 5, partition.Normal, true},
-		{"created paused, without a start", "paused", 0, created, partition.Normal, false},
-		{"paused later, without a start", "paused", 0, created + 5, partition.Normal, true},
-		{"test teams play before", "paused", start, start - 5, partition.Test, true},
-		{"put off until later, though it was played", "paused", start, start - 5, partition.Normal, true},
+		{"open", "open", start, created, game.Normal, true},
+		{"open, and starts later", "open", now + 1, created, game.Normal, false},
+		{"a draft", "draft", start, created, game.Test, false},
+		{"paused before the start", "paused", start, start - 5, game.Normal, false},
+		{"closed before the start", "closed", start, start - 5, game.Normal, false},
+		{"paused while it was played", "paused", start, start + 5, game.Normal, true},
+		{"closed at the end", "closed", start, start + 5, game.Normal, true},
+		{"created paused, without a start", "paused", 0, created, game.Normal, false},
+		{"paused later, without a start", "paused", 0, created + 5, game.Normal, true},
+		{"test teams play before", "paused", start, start - 5, game.Test, true},
+		{"put off until later, though it was played", "paused", start, start - 5, game.Normal, true},
 	} {
 		info := &HuntInfo{Hunt: controller.Hunt{State: c.state, Created: created, Transitioned: c.turned}}
-		team := &partition.Team{Kind: c.kind, Clues: make([]partition.Clue, 2)}
+		team := &game.Team{Kind: c.kind, Clues: make([]game.Clue, 2)}
 		if strings.Contains(c.name, "played") {
 			team.Clues[1].Attempts = 1
 		}

@@ -13,7 +13,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/game"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
@@ -32,9 +32,9 @@ func (instant) Authenticate(_ context.Context, token string) (*cluster.Principal
 	return &cluster.Principal{Role: "team", Hunt: fsm.HuntRef{ID: "maze", Incarnation: 1}, Team: "red", Generation: 1}, nil
 }
 
-func (instant) Submit(_ context.Context, in game.Submission) (*partition.Submission, error) {
-	return &partition.Submission{
-		Number: 1, Key: in.Key, Verdict: partition.VerdictIncorrect, Clue: in.Clue, At: fsm.Time(1_700_000_000_000_000),
+func (instant) Submit(_ context.Context, in game.Submission) (*fsmgame.Submission, error) {
+	return &fsmgame.Submission{
+		Number: 1, Key: in.Key, Verdict: fsmgame.VerdictIncorrect, Clue: in.Clue, At: fsm.Time(1_700_000_000_000_000),
 		Version: 3, Attempts: 1, Limit: 5, Ranked: true,
 	}, nil
 }

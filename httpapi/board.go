@@ -18,7 +18,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // Results of a lookup in the leaderboard cache, the label of their metric.
@@ -156,7 +156,7 @@ func (a *api) sharedBoard(c *call, whole bool, cons Consistency) (*board, error)
 
 // rank returns the rank of a team's place: exact for organizers, and otherwise
 // among the other teams of the cached leaderboard.
-func (a *api) rank(c *call, place partition.Place, cons Consistency) (int, error) {
+func (a *api) rank(c *call, place game.Place, cons Consistency) (int, error) {
 	if c.organizes() {
 		rank, age, err := a.Cluster.Rank(c.ctx, c.hunt, place, cons)
 		c.setStaleness(cons, age)
@@ -192,7 +192,7 @@ type board struct {
 }
 
 type boardRow struct {
-	place *partition.Place
+	place *game.Place
 	rank  int
 	json  []byte // the row's object after its rank
 }

@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/partition"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -50,21 +50,21 @@ type Play interface {
 	// Now is the time that the cluster's leaders go by, whatever this machine's clock says.
 	Now() fsm.Time
 	// Submit judges and records one answer. The key makes it exactly-once.
-	Submit(ctx context.Context, in Submission) (*partition.Submission, error)
-	CreateTeam(ctx context.Context, cmd *partition.CreateTeam) (team *partition.Team, created bool, err error)
-	PatchTeam(ctx context.Context, cmd *partition.PatchTeam) (*partition.Team, error)
-	RotateToken(ctx context.Context, cmd *partition.RotateToken) (*partition.Team, error)
+	Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error)
+	CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error)
+	PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error)
+	RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error)
 
-	Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*partition.Team, Staleness, error)
+	Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*fsmgame.Team, Staleness, error)
 	// Rank is the team's rank on its hunt's board given its place; 1 is best.
-	Rank(ctx context.Context, h HuntRef, place partition.Place, c Consistency) (int, Staleness, error)
+	Rank(ctx context.Context, h HuntRef, place fsmgame.Place, c Consistency) (int, Staleness, error)
 	// Teams lists after a team id, in order of id, over all partitions; limit is
 	// at most MaxPage+1, where the last row only tells that there are more.
-	Teams(ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency) ([]partition.Team, Staleness, error)
+	Teams(ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency) ([]fsmgame.Team, Staleness, error)
 	// Submissions lists a team's history below a submission number (0: from the newest).
-	Submissions(ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency) ([]partition.Submission, Staleness, error)
+	Submissions(ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency) ([]fsmgame.Submission, Staleness, error)
 	Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, Staleness, error)
-	Stats(ctx context.Context, h HuntRef, c Consistency) (*partition.Stats, Staleness, error)
+	Stats(ctx context.Context, h HuntRef, c Consistency) (*fsmgame.Stats, Staleness, error)
 }
 
 // Catalog is the controller's catalog of hunts. A hunt that the local copy

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 	"cairn/fsm/wire"
 )
 
@@ -119,7 +119,7 @@ func (l listing) numberPosition(token string) (uint32, error) {
 }
 
 // placeToken and placePosition are for boards.
-func (l listing) placeToken(p partition.Place) string {
+func (l listing) placeToken(p game.Place) string {
 	var w wire.Writer
 	for _, k := range p.Key {
 		w.Varint(k)
@@ -128,12 +128,12 @@ func (l listing) placeToken(p partition.Place) string {
 	return l.token(w.B)
 }
 
-func (l listing) placePosition(token string) (*partition.Place, error) {
+func (l listing) placePosition(token string) (*game.Place, error) {
 	r, err := l.position(token)
 	if err != nil || r == nil {
 		return nil, err
 	}
-	var p partition.Place
+	var p game.Place
 	for i := range p.Key {
 		p.Key[i] = r.Varint()
 	}

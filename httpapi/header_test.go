@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
@@ -83,7 +84,7 @@ func TestETag(t *testing.T) {
 func TestCursorRoundTrip(t *testing.T) {
 	l := listing{route: "/r", hunt: HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
 	rapid.Check(t, func(t *rapid.T) {
-		place := partition.Place{Team: fsm.TeamID(rapid.StringMatching(`[a-z0-9][a-z0-9._-]{0,63}`).Draw(t, "team"))}
+		place := fsmgame.Place{Team: fsm.TeamID(rapid.StringMatching(`[a-z0-9][a-z0-9._-]{0,63}`).Draw(t, "team"))}
 		for i := range place.Key {
 			place.Key[i] = rapid.Int64().Draw(t, "key")
 		}
@@ -109,7 +110,7 @@ func TestCursorRoundTrip(t *testing.T) {
 // character changed.
 func TestCursorIsBound(t *testing.T) {
 	own := listing{route: "/r", hunt: HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
-	token := own.placeToken(partition.Place{Key: partition.RankKey{-5, 7}, Team: "red"})
+	token := own.placeToken(fsmgame.Place{Key: fsmgame.RankKey{-5, 7}, Team: "red"})
 	for _, other := range []listing{
 		{route: "/s", hunt: own.hunt, filter: "f"},
 		{route: "/r", hunt: HuntRef{ID: "maze", Incarnation: 4}, filter: "f"},
@@ -131,7 +132,7 @@ func TestCursorIsBound(t *testing.T) {
 
 func FuzzCursor(f *testing.F) {
 	l := listing{route: "/r"}
-	f.Add(l.placeToken(partition.Place{Team: "red"}))
+	f.Add(l.placeToken(fsmgame.Place{Team: "red"}))
 	f.Add(l.numberToken(7))
 	f.Add("AQ")
 	f.Fuzz(func(t *testing.T, token string) {
@@ -149,7 +150,7 @@ func FuzzCursor(f *testing.F) {
 func TestMadeUpTeamID(t *testing.T) {
 	a := &api{Config: Config{Cluster: apitest.New()}}
 	h := HuntRef{ID: "maze", Incarnation: 1}
-	make := func(h HuntRef, by, key, name string) *partition.CreateTeam {
+	make := func(h HuntRef, by, key, name string) *fsmgame.CreateTeam {
 		cmd, err := newTeam(by, &rest.NewTeam{Name: name})
 		if err := errors.Join(err, a.identify(t.Context(), cmd, h, by, key)); err != nil {
 			t.Fatal(err)
@@ -160,7 +161,7 @@ func TestMadeUpTeamID(t *testing.T) {
 	if again := make(h, byPlayer, "1", "Red"); *again != *own {
 		t.Errorf("a retry made %+v of %+v", again, own)
 	}
-	for _, other := range []*partition.CreateTeam{
+	for _, other := range []*fsmgame.CreateTeam{
 		make(h, byPlayer, "1", "Blue"), make(h, byPlayer, "2", "Red"), make(h, byOrganizer, "1", "Red"),
 		make(HuntRef{ID: "maze", Incarnation: 2}, byPlayer, "1", "Red"),
 	} {

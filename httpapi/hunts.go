@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -387,7 +387,7 @@ func (a *api) getStats(c *call) error {
 	}
 	out := &rest.Stats{Teams: s.Teams, Submissions: map[string]int{}, Clues: make([]rest.ClueStats, len(s.Clues))}
 	for v, n := range s.Submissions {
-		out.Submissions[partition.Verdict(v).String()] = n
+		out.Submissions[game.Verdict(v).String()] = n
 	}
 	for i, clue := range s.Clues {
 		out.Clues[i] = rest.ClueStats{ID: clue.ID, Solved: clue.Solved, Attempts: clue.Attempts}

@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
@@ -42,7 +42,7 @@ type slowly struct {
 	reads, fail int
 }
 
-func (s *slowly) Team(ctx context.Context, h fsm.HuntRef, id fsm.TeamID, c engine.Consistency) (*partition.Team, engine.Staleness, error) {
+func (s *slowly) Team(ctx context.Context, h fsm.HuntRef, id fsm.TeamID, c engine.Consistency) (*game.Team, engine.Staleness, error) {
 	s.reads--
 	if s.reads == s.fail {
 		return nil, 0, fsm.Errorf(fsm.Unavailable, "an election")

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // Values of the outcome label of a submission.
@@ -33,7 +33,7 @@ var durations = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5,
 // from the start, except those of failure status codes, of which there would be hundreds.
 type metrics struct {
 	requests    *prometheus.HistogramVec
-	verdicts    [partition.Verdicts]prometheus.Counter
+	verdicts    [game.Verdicts]prometheus.Counter
 	submissions map[string]prometheus.Observer // by outcome
 	boards      *prometheus.CounterVec
 }
@@ -55,7 +55,7 @@ func newMetrics(reg prometheus.Registerer, table []route) *metrics {
 		Name: "cairn_submission_duration_seconds", Help: "Time from reading a submission to its result, on the node that received it.", Buckets: durations,
 	}, []string{"outcome"})
 	for v := range m.verdicts {
-		m.verdicts[v] = verdicts.WithLabelValues(partition.Verdict(v).String())
+		m.verdicts[v] = verdicts.WithLabelValues(game.Verdict(v).String())
 	}
 	for _, o := range outcomes {
 		m.submissions[o] = latency.WithLabelValues(o)
@@ -100,7 +100,7 @@ func (m *metrics) requestObserver(rt *route) func(status int, took time.Duration
 const minClientTimeout = time.Second
 
 // submitted records the outcome and duration of a submission, unless its client canceled it.
-func (m *metrics) submitted(c *call, s *partition.Submission, err error, took time.Duration) {
+func (m *metrics) submitted(c *call, s *game.Submission, err error, took time.Duration) {
 	outcome := outcomeRecorded
 	switch {
 	case err != nil:

@@ -8,30 +8,30 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
 // This file turns what the machines return into what the API shows.
 
 var (
-	kindWords   = [...]string{partition.Normal: "normal", partition.Test: "test"}
-	statusWords = [...]string{partition.Active: "active", partition.Hidden: "hidden", partition.Disqualified: "disqualified"}
+	kindWords   = [...]string{game.Normal: "normal", game.Test: "test"}
+	statusWords = [...]string{game.Active: "active", game.Hidden: "hidden", game.Disqualified: "disqualified"}
 )
 
-func teamKind(word string) (partition.TeamKind, error) {
+func teamKind(word string) (game.TeamKind, error) {
 	for k, w := range kindWords {
 		if w == word {
-			return partition.TeamKind(k), nil
+			return game.TeamKind(k), nil
 		}
 	}
 	return 0, invalid("kind", "must be normal or test")
 }
 
-func teamStatus(word string) (partition.TeamStatus, error) {
+func teamStatus(word string) (game.TeamStatus, error) {
 	for s, w := range statusWords {
 		if w == word {
-			return partition.TeamStatus(s), nil
+			return game.TeamStatus(s), nil
 		}
 	}
 	return 0, invalid("status", "must be active, hidden or disqualified")
@@ -55,7 +55,7 @@ func attemptsLeft(limit, spent uint32) *uint32 {
 }
 
 // restTeam leaves Rank and Clues to its caller.
-func restTeam(t *partition.Team) rest.Team {
+func restTeam(t *game.Team) rest.Team {
 	out := rest.Team{
 		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
 		Created: t.Created, Score: t.Score, Solves: t.Solves,
@@ -67,7 +67,7 @@ func restTeam(t *partition.Team) rest.Team {
 	return out
 }
 
-func restTeamClue(c *partition.Clue) rest.TeamClue {
+func restTeamClue(c *game.Clue) rest.TeamClue {
 	out := rest.TeamClue{
 		ID: c.ID, State: "unlocked", Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
 		HintsTaken: []string{},
@@ -80,7 +80,7 @@ func restTeamClue(c *partition.Clue) rest.TeamClue {
 
 // restClue shows a clue that is unlocked for a team. The solution comes with it
 // once the hunt is closed.
-func restClue(doc *hunt.Clue, c *partition.Clue, closed bool) rest.Clue {
+func restClue(doc *hunt.Clue, c *game.Clue, closed bool) rest.Clue {
 	out := rest.Clue{
 		ID: c.ID, Round: doc.Round, Title: doc.DisplayTitle(), Prompt: doc.Prompt, Points: doc.Points,
 		Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts), SolvedAt: optionalTime(c.SolvedAt),
@@ -105,7 +105,7 @@ func restRounds(rounds []hunt.Round) []rest.Round {
 
 // restSubmission leaves Answer and Player, which only the history shows, to its
 // caller.
-func restSubmission(s *partition.Submission) rest.Submission {
+func restSubmission(s *game.Submission) rest.Submission {
 	unlocked := s.Unlocked
 	if unlocked == nil {
 		unlocked = []fsm.ClueID{}
@@ -118,7 +118,7 @@ func restSubmission(s *partition.Submission) rest.Submission {
 	}
 }
 
-func restRow(r *partition.Row, rank int) rest.Row {
+func restRow(r *game.Row, rank int) rest.Row {
 	return rest.Row{
 		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),

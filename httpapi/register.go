@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -47,7 +47,7 @@ func (a *api) postTeam(c *call) error {
 // readNewTeam reads a registration's key and body, loads the hunt, and returns the
 // command and the registration code. The hunt comes last, so that neither an error
 // in the request nor "100 Continue" reveals a private one.
-func (a *api) readNewTeam(c *call, by string) (cmd *partition.CreateTeam, code string, err error) {
+func (a *api) readNewTeam(c *call, by string) (cmd *game.CreateTeam, code string, err error) {
 	key, err := c.idempotencyKey()
 	if err != nil {
 		return nil, "", err
@@ -60,7 +60,7 @@ func (a *api) readNewTeam(c *call, by string) (cmd *partition.CreateTeam, code s
 	if err := c.decodeBody(&in); err != nil {
 		return nil, "", err
 	}
-	if by == byPlayer && in.Kind != "" && in.Kind != kindWords[partition.Normal] {
+	if by == byPlayer && in.Kind != "" && in.Kind != kindWords[game.Normal] {
 		return nil, "", fsm.Errorf(fsm.Forbidden, "only an organizer can register a %.20s team", in.Kind)
 	}
 	if cmd, err = newTeam(by, &in); err != nil {
@@ -136,9 +136,9 @@ func (a *api) invite(c *call, doc *hunt.Document, code string) (refund func(), r
 }
 
 // admitTeam creates the team unless the hunt is full.
-func (a *api) admitTeam(c *call, doc *hunt.Document, cmd *partition.CreateTeam) (*rest.TeamCreated, bool, error) {
-	if state, _ := hunt.ParseState(c.info.State); state == partition.Closed {
-		return a.replayTeam(c, cmd, partition.ErrRegistrationOver) // not "full"
+func (a *api) admitTeam(c *call, doc *hunt.Document, cmd *game.CreateTeam) (*rest.TeamCreated, bool, error) {
+	if state, _ := hunt.ParseState(c.info.State); state == game.Closed {
+		return a.replayTeam(c, cmd, game.ErrRegistrationOver) // not "full"
 	}
 	count, err := a.teamCount(c.ctx, c.hunt)
 	if err != nil {
@@ -160,7 +160,7 @@ func (a *api) admitTeam(c *call, doc *hunt.Document, cmd *partition.CreateTeam) 
 
 // replayTeam returns the team if this very command created it earlier, and
 // otherwise rejection.
-func (a *api) replayTeam(c *call, cmd *partition.CreateTeam, rejection error) (*rest.TeamCreated, bool, error) {
+func (a *api) replayTeam(c *call, cmd *game.CreateTeam, rejection error) (*rest.TeamCreated, bool, error) {
 	if c.r.Header.Get(keyHeader) == "" {
 		return nil, false, rejection
 	}

@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
 )
@@ -32,7 +33,7 @@ const (
 )
 
 // newTeam validates a team and returns its command, to be completed by identify.
-func newTeam(by string, in *rest.NewTeam) (cmd *partition.CreateTeam, err error) {
+func newTeam(by string, in *rest.NewTeam) (cmd *game.CreateTeam, err error) {
 	if err := cleanName("name", &in.Name); err != nil {
 		return nil, err
 	}
@@ -44,7 +45,10 @@ func newTeam(by string, in *rest.NewTeam) (cmd *partition.CreateTeam, err error)
 	if in.ID != "" && !fsm.ValidID(string(in.ID)) {
 		return nil, invalid("id", "must be 1 to 64 of a-z, 0-9, '.', '_' and '-', and begin with a letter or digit")
 	}
-	cmd = &partition.CreateTeam{Public: by == byPlayer, Team: in.ID, Name: in.Name, Division: in.Division}
+	cmd = &game.CreateTeam{
+		Envelope: partition.Envelope{Team: in.ID},
+		Public:   by == byPlayer, Name: in.Name, Division: in.Division,
+	}
 	if in.Kind != "" {
 		cmd.Kind, err = teamKind(in.Kind)
 	}
@@ -55,7 +59,7 @@ func newTeam(by string, in *rest.NewTeam) (cmd *partition.CreateTeam, err error)
 // derived from who creates it, the key and the name, so that a retry reaches the
 // same partition and team. The hashes are keyed: ids are public, and must not
 // allow guesses of the key to be tested offline.
-func (a *api) identify(ctx context.Context, cmd *partition.CreateTeam, h HuntRef, by, key string) (err error) {
+func (a *api) identify(ctx context.Context, cmd *game.CreateTeam, h HuntRef, by, key string) (err error) {
 	cmd.Hunt, cmd.Incarnation = h.ID, h.Incarnation
 	if cmd.Key, err = a.digest(ctx, keyDigest, "key", by, key); err != nil || cmd.Team != "" {
 		return err
@@ -66,7 +70,7 @@ func (a *api) identify(ctx context.Context, cmd *partition.CreateTeam, h HuntRef
 }
 
 // createTeam registers a team and makes its token.
-func (a *api) createTeam(ctx context.Context, h HuntRef, cmd *partition.CreateTeam) (*rest.TeamCreated, bool, error) {
+func (a *api) createTeam(ctx context.Context, h HuntRef, cmd *game.CreateTeam) (*rest.TeamCreated, bool, error) {
 	t, created, err := a.Cluster.CreateTeam(ctx, cmd)
 	if err != nil {
 		return nil, false, err
@@ -75,7 +79,7 @@ func (a *api) createTeam(ctx context.Context, h HuntRef, cmd *partition.CreateTe
 	return out, created, err
 }
 
-func (a *api) withToken(h HuntRef, t *partition.Team) (*rest.TeamCreated, error) {
+func (a *api) withToken(h HuntRef, t *game.Team) (*rest.TeamCreated, error) {
 	token, err := a.Cluster.TeamToken(h, t.ID, t.Generation)
 	if err != nil {
 		return nil, fmt.Errorf("make the token of team %s: %w", t.ID, err)
@@ -121,7 +125,7 @@ const (
 )
 
 // playedTeam reads the path's team, by the rules of the hunt's version if they are there soon.
-func (a *api) playedTeam(c *call, cons Consistency) (t *partition.Team, age Staleness, err error) {
+func (a *api) playedTeam(c *call, cons Consistency) (t *game.Team, age Staleness, err error) {
 	t, age, err = a.Cluster.Team(c.ctx, c.hunt, c.team, cons)
 	for n := 0; err == nil && n < installTries && cons != Stale && t.Version < c.info.Version; n++ {
 		select {
@@ -138,7 +142,7 @@ func (a *api) playedTeam(c *call, cons Consistency) (t *partition.Team, age Stal
 
 // readTeam fetches the path's team as the caller may see it: without clues
 // before the hunt has begun for it, and with meta for organizers only.
-func (a *api) readTeam(c *call) (*partition.Team, *hunt.Document, error) {
+func (a *api) readTeam(c *call) (*game.Team, *hunt.Document, error) {
 	cons, err := consistencyOf(c.r.URL.Query())
 	if err != nil {
 		return nil, nil, err
@@ -180,17 +184,17 @@ func (a *api) readTeam(c *call) (*partition.Team, *hunt.Document, error) {
 }
 
 // barred reports whether the request is a disqualified team's own.
-func (c *call) barred(t *partition.Team) bool {
-	return t.Status == partition.Disqualified && !c.organizes()
+func (c *call) barred(t *game.Team) bool {
+	return t.Status == game.Disqualified && !c.organizes()
 }
 
 // begun reports whether clues may be shown to a team. Test teams play before the
 // start, but not in a draft.
-func begun(doc *hunt.Document, info *HuntInfo, t *partition.Team, now fsm.Time) bool {
-	if state, _ := hunt.ParseState(info.State); t.Kind == partition.Test {
-		return state != partition.Draft
+func begun(doc *hunt.Document, info *HuntInfo, t *game.Team, now fsm.Time) bool {
+	if state, _ := hunt.ParseState(info.State); t.Kind == game.Test {
+		return state != game.Draft
 	}
-	played := slices.ContainsFunc(t.Clues, func(c partition.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
+	played := slices.ContainsFunc(t.Clues, func(c game.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
 	return started(&info.Hunt, doc.StartsAt, now, played)
 }
 
@@ -198,7 +202,7 @@ func begun(doc *hunt.Document, info *HuntInfo, t *partition.Team, now fsm.Time) 
 // its start begins when it is opened, unless the team in question has played.
 func started(h *controller.Hunt, starts, now fsm.Time, played bool) bool {
 	state, _ := hunt.ParseState(h.State)
-	return state != partition.Draft && starts <= now && (state == partition.Open || played || h.Transitioned > max(starts, h.Created))
+	return state != game.Draft && starts <= now && (state == game.Open || played || h.Transitioned > max(starts, h.Created))
 }
 
 func (a *api) getTeam(c *call) error {
@@ -220,7 +224,7 @@ func (a *api) getTeam(c *call) error {
 		if err != nil {
 			return err
 		}
-		if out.Rank, err = a.rank(c, partition.Place{Key: t.Rank, Team: t.ID}, cons); err != nil {
+		if out.Rank, err = a.rank(c, game.Place{Key: t.Rank, Team: t.ID}, cons); err != nil {
 			return err
 		}
 	}
@@ -237,7 +241,7 @@ func (a *api) getClues(c *call) error {
 	}
 	state, _ := hunt.ParseState(c.info.State)
 	// Closed to whoever judges this team, too: or an answer could still count.
-	closed := state == partition.Closed && t.Version >= c.info.Version
+	closed := state == game.Closed && t.Version >= c.info.Version
 	out := rest.Clues{Clues: make([]rest.Clue, 0, len(t.Clues))}
 	unlocked := map[string]bool{} // rounds
 	for i := range t.Clues {
@@ -275,8 +279,8 @@ func (a *api) patchTeam(c *call) error {
 	return c.write(http.StatusOK, restTeam(t))
 }
 
-func teamPatch(in *rest.TeamPatch) (cmd *partition.PatchTeam, err error) {
-	cmd = &partition.PatchTeam{Name: in.Name, Division: in.Division, Reason: in.Reason}
+func teamPatch(in *rest.TeamPatch) (cmd *game.PatchTeam, err error) {
+	cmd = &game.PatchTeam{Name: in.Name, Division: in.Division, Reason: in.Reason}
 	if in.Name != nil {
 		if err := cleanName("name", in.Name); err != nil {
 			return nil, err
@@ -322,8 +326,8 @@ func compactObject(raw json.RawMessage) (string, error) {
 	if err := json.Compact(&b, raw); err != nil || b.Len() == 0 || b.Bytes()[0] != '{' {
 		return "", invalid("meta", "must be a JSON object")
 	}
-	if b.Len() > partition.MaxMeta {
-		return "", invalid("meta", fmt.Sprintf("has %d bytes; at most %d are allowed", b.Len(), partition.MaxMeta))
+	if b.Len() > game.MaxMeta {
+		return "", invalid("meta", fmt.Sprintf("has %d bytes; at most %d are allowed", b.Len(), game.MaxMeta))
 	}
 	return b.String(), nil
 }
@@ -336,9 +340,7 @@ func (a *api) postTeamToken(c *call) error {
 	if !fsm.ValidID(string(c.team)) {
 		return fsm.Errorf(fsm.NotFound, "there is no team %q", c.team)
 	}
-	t, err := a.Cluster.RotateToken(c.ctx, &partition.RotateToken{
-		Hunt: c.hunt.ID, Incarnation: c.hunt.Incarnation, Team: c.team, Key: key,
-	})
+	t, err := a.Cluster.RotateToken(c.ctx, &game.RotateToken{Envelope: partition.Envelope{Hunt: c.hunt.ID, Incarnation: c.hunt.Incarnation, Team: c.team, Key: key}})
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,6 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -52,12 +51,12 @@ type ReadFunc func(query []byte) ([]byte, Staleness, error)
 
 // Engine is the application's view of the cluster. It is safe for concurrent use.
 type Engine interface {
-	// Propose commits a command on the partition that owns the key. A rejection
+	// Propose commits a command on the partition that owns its team. A rejection
 	// by the state machine is returned as the error.
-	Propose(ctx context.Context, key Key, class admission.Class, cmd partition.Command) (partition.Result, error)
+	Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error)
 	// Broadcast commits an idempotent command on every partition, bypassing
 	// admission control. After an error, some partitions may have applied it.
-	Broadcast(ctx context.Context, cmd partition.Command) error
+	Broadcast(ctx context.Context, cmd *partition.Command) error
 	// Read runs a query on the partition that owns the key.
 	Read(ctx context.Context, key Key, c Consistency, query []byte) ([]byte, Staleness, error)
 	// Scatter calls each concurrently, once per partition, and returns the first
@@ -97,15 +96,17 @@ type Replica interface {
 	View(f func(*partition.Machine))
 	// Propose commits a command as it is, without admission, routing or
 	// Hooks.Prepare. A rejection by the state machine is in the result.
-	Propose(ctx context.Context, cmd partition.Command) (partition.Result, error)
+	Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error)
 }
 
 // Hooks are the engine's calls into the application. They run concurrently.
 type Hooks interface {
+	// NewHunt is the partition.Game that the replicas run.
+	NewHunt(state []byte) (partition.Hunt, error)
 	// Prepare runs on a partition's leader and returns the command to propose in
 	// place of cmd, which it must not modify. If the state machine rejects the
 	// result as Stale, the engine refreshes its metadata and calls Prepare again.
-	Prepare(ctx context.Context, r Replica, cmd partition.Command, p Preparation) (partition.Command, error)
+	Prepare(ctx context.Context, r Replica, cmd *partition.Command, p Preparation) (*partition.Command, error)
 	// Query evaluates a query. It must not block or retain the machine.
 	Query(m *partition.Machine, query []byte) ([]byte, error)
 	// Rules returns the encoded current rules of a hunt, or nil if there are

@@ -11,22 +11,22 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/wire"
 )
 
 // BoardQuery selects a page of a leaderboard.
 type BoardQuery struct {
-	Division    string           // empty for all teams
-	After       *partition.Place // nil to start at the top
-	Limit       int              // 0 for all rows, in which case After must be nil
-	Version     uint64           // the oldest hunt version whose ranking is acceptable
+	Division    string         // empty for all teams
+	After       *fsmgame.Place // nil to start at the top
+	Limit       int            // 0 for all rows, in which case After must be nil
+	Version     uint64         // the oldest hunt version whose ranking is acceptable
 	Consistency engine.Consistency
 }
 
 // BoardPage is a page of a leaderboard with exact ranks.
 type BoardPage struct {
-	Rows  []partition.Row
+	Rows  []fsmgame.Row
 	Ranks []int // parallel to Rows
 	AsOf  fsm.Time
 	More  bool // more rows follow
@@ -53,7 +53,7 @@ func fetchAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engi
 
 // Rank returns the rank of a leaderboard position: one plus the number of teams
 // that are strictly better.
-func (s *Service) Rank(ctx context.Context, h fsm.HuntRef, place partition.Place, c engine.Consistency) (int, engine.Staleness, error) {
+func (s *Service) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c engine.Consistency) (int, engine.Staleness, error) {
 	counts, age, err := fetchAll(ctx, s.engine, h, c, betterQuery(h, place), func(r *wire.Reader) int { return r.Int(1 << 31) })
 	rank := 1
 	for _, n := range counts {
@@ -63,20 +63,20 @@ func (s *Service) Rank(ctx context.Context, h fsm.HuntRef, place partition.Place
 }
 
 // Teams returns up to limit teams with ids greater than after, in order of id.
-func (s *Service) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency) ([]partition.Team, engine.Staleness, error) {
-	return paginate(limit, func(last *partition.Team, limit int) ([]partition.Team, engine.Staleness, error) {
+func (s *Service) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
+	return paginate(limit, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
 		if last != nil {
 			after = last.ID
 		}
-		lists, age, err := fetchAll(ctx, s.engine, h, c, teamsQuery(h, after, limit), partition.ReadTeams)
+		lists, age, err := fetchAll(ctx, s.engine, h, c, teamsQuery(h, after, limit), fsmgame.ReadList[fsmgame.Team])
 		teams := slices.Concat(lists...)
-		slices.SortFunc(teams, func(a, b partition.Team) int { return cmp.Compare(a.ID, b.ID) })
+		slices.SortFunc(teams, func(a, b fsmgame.Team) int { return cmp.Compare(a.ID, b.ID) })
 		return teams[:min(limit, len(teams))], age, err
 	})
 }
 
 // Board merges the partitions' pages into one page with exact ranks; see
-// partition.Page. Rank keys of different hunt versions are not comparable, so it
+// fsmgame.Page. Rank keys of different hunt versions are not comparable, so it
 // retries while an edit is being installed. A stale read does not wait.
 func (s *Service) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*BoardPage, engine.Staleness, error) {
 	read, limit := s.readPages, q.Limit
@@ -99,7 +99,7 @@ func (s *Service) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*Boar
 
 // oneVersion reports whether all nonempty pages have the same hunt version, and
 // that version is at least oldest.
-func oneVersion(pages []partition.Page, oldest uint64) bool {
+func oneVersion(pages []fsmgame.Page, oldest uint64) bool {
 	var version uint64
 	for _, p := range pages {
 		if p.Total == 0 {
@@ -113,28 +113,28 @@ func oneVersion(pages []partition.Page, oldest uint64) bool {
 }
 
 // readPages reads each partition's page, with one extra row to detect a next page.
-func (s *Service) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]partition.Page, engine.Staleness, error) {
-	return fetchAll(ctx, s.engine, h, q.Consistency, boardQuery(h, q.Division, q.After, q.Limit+1), partition.ReadPage)
+func (s *Service) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
+	return fetchAll(ctx, s.engine, h, q.Consistency, boardQuery(h, q.Division, q.After, q.Limit+1), fsmgame.Read[fsmgame.Page])
 }
 
 // scanPages reads every listed team. It scans by team id, because a team that
 // scores between two reads could move past a cursor by rank and be missed.
-func (s *Service) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]partition.Page, engine.Staleness, error) {
-	pages, age, err := gather(ctx, s.engine, h, q.Consistency, func(read engine.ReadFunc) ([]partition.Page, engine.Staleness, error) {
-		teams, age, err := paginate(math.MaxInt, func(last *partition.Team, limit int) ([]partition.Team, engine.Staleness, error) {
+func (s *Service) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
+	pages, age, err := gather(ctx, s.engine, h, q.Consistency, func(read engine.ReadFunc) ([]fsmgame.Page, engine.Staleness, error) {
+		teams, age, err := paginate(math.MaxInt, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
 			var after fsm.TeamID
 			if last != nil {
 				after = last.ID
 			}
-			return fetch(read, teamsQuery(h, after, limit), partition.ReadTeams)
+			return fetch(read, teamsQuery(h, after, limit), fsmgame.ReadList[fsmgame.Team])
 		})
-		return partition.Pages(teams, q.Division), age, err
+		return fsmgame.Pages(teams, q.Division), age, err
 	})
 	return slices.Concat(pages...), age, err
 }
 
 // merge combines the partitions' pages for one cursor.
-func merge(pages []partition.Page, after *partition.Place, limit int) *BoardPage {
+func merge(pages []fsmgame.Page, after *fsmgame.Place, limit int) *BoardPage {
 	out := &BoardPage{}
 	before, better := 0, 0
 	for _, p := range pages {
@@ -143,7 +143,7 @@ func merge(pages []partition.Page, after *partition.Place, limit int) *BoardPage
 		before += p.Before
 		better += p.Better
 	}
-	slices.SortFunc(out.Rows, func(a, b partition.Row) int { return comparePlaces(a.Place, b.Place) })
+	slices.SortFunc(out.Rows, func(a, b fsmgame.Row) int { return comparePlaces(a.Place, b.Place) })
 	if out.More = len(out.Rows) > limit; out.More {
 		out.Rows = out.Rows[:limit]
 	}
@@ -160,7 +160,7 @@ func merge(pages []partition.Page, after *partition.Place, limit int) *BoardPage
 	return out
 }
 
-func comparePlaces(a, b partition.Place) int {
+func comparePlaces(a, b fsmgame.Place) int {
 	switch {
 	case a.Key.Less(b.Key):
 		return -1
@@ -172,8 +172,8 @@ func comparePlaces(a, b partition.Place) int {
 
 // Stats sums a hunt's counters over all partitions. Clues are in document order,
 // followed by removed clues in order of id.
-func (s *Service) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consistency) (*partition.Stats, engine.Staleness, error) {
-	parts, age, err := fetchAll(ctx, s.engine, ref, c, statsQuery(ref), partition.ReadStats)
+func (s *Service) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consistency) (*fsmgame.Stats, engine.Staleness, error) {
+	parts, age, err := fetchAll(ctx, s.engine, ref, c, statsQuery(ref), fsmgame.Read[fsmgame.Stats])
 	if err != nil {
 		return nil, 0, err
 	}
@@ -181,8 +181,8 @@ func (s *Service) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consisten
 	if err != nil {
 		return nil, 0, err
 	}
-	var total partition.Stats
-	clues := map[fsm.ClueID]partition.ClueStats{}
+	var total fsmgame.Stats
+	clues := map[fsm.ClueID]fsmgame.ClueStats{}
 	for _, part := range parts {
 		total.Registered += part.Registered
 		total.Teams += part.Teams
@@ -208,7 +208,7 @@ func (s *Service) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consisten
 
 // addClue sums two partitions' counters for a clue and keeps the earlier first
 // solve. Ties go to the lower team id.
-func addClue(a, b partition.ClueStats) partition.ClueStats {
+func addClue(a, b fsmgame.ClueStats) fsmgame.ClueStats {
 	b.Solved += a.Solved
 	b.Attempts += a.Attempts
 	earlier := a.FirstSolve < b.FirstSolve || a.FirstSolve == b.FirstSolve && a.FirstTeam < b.FirstTeam

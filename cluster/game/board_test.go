@@ -8,36 +8,36 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	fsmgame "cairn/fsm/game"
 )
 
 // TestMergeIsExact pages through a partitioned leaderboard with many ties, and
 // compares rows and ranks with those of the sorted whole.
 func TestMergeIsExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		parts := make([][]partition.Row, rapid.IntRange(1, 6).Draw(t, "partitions"))
-		var all []partition.Row
+		parts := make([][]fsmgame.Row, rapid.IntRange(1, 6).Draw(t, "partitions"))
+		var all []fsmgame.Row
 		for i := range rapid.IntRange(0, 40).Draw(t, "teams") {
-			row := partition.Row{Place: partition.Place{
-				Key: partition.RankKey{rapid.Int64Range(0, 3).Draw(t, "key")}, Team: fsm.TeamID(fmt.Sprintf("t%02d", i)),
+			row := fsmgame.Row{Place: fsmgame.Place{
+				Key: fsmgame.RankKey{rapid.Int64Range(0, 3).Draw(t, "key")}, Team: fsm.TeamID(fmt.Sprintf("t%02d", i)),
 			}}
 			p := rapid.IntRange(0, len(parts)-1).Draw(t, "partition")
 			parts[p] = append(parts[p], row)
 			all = append(all, row)
 		}
-		order := func(a, b partition.Row) int { return comparePlaces(a.Place, b.Place) }
+		order := func(a, b fsmgame.Row) int { return comparePlaces(a.Place, b.Place) }
 		slices.SortFunc(all, order)
 		limit := rapid.IntRange(1, 10).Draw(t, "limit")
-		var after *partition.Place
+		var after *fsmgame.Place
 		for seen := 0; ; {
-			var pages []partition.Page
+			var pages []fsmgame.Page
 			for _, rows := range parts {
 				slices.SortFunc(rows, order)
 				pages = append(pages, pageOf(rows, after, limit+1))
 			}
 			got := merge(pages, after, limit)
 			for i, row := range got.Rows {
-				rank := 1 + slices.IndexFunc(all, func(r partition.Row) bool { return r.Key == row.Key })
+				rank := 1 + slices.IndexFunc(all, func(r fsmgame.Row) bool { return r.Key == row.Key })
 				if row != all[seen+i] || got.Ranks[i] != rank {
 					t.Fatalf("position %d: %v at rank %d, want %v at %d", seen+i, row.Place, got.Ranks[i], all[seen+i].Place, rank)
 				}
@@ -55,7 +55,7 @@ func TestMergeIsExact(t *testing.T) {
 }
 
 // pageOf is a naive model of one partition's response.
-func pageOf(rows []partition.Row, after *partition.Place, limit int) (p partition.Page) {
+func pageOf(rows []fsmgame.Row, after *fsmgame.Place, limit int) (p fsmgame.Page) {
 	for _, row := range rows {
 		if after != nil && row.Key.Less(after.Key) {
 			p.Better++
@@ -70,7 +70,7 @@ func pageOf(rows []partition.Row, after *partition.Place, limit int) (p partitio
 }
 
 func TestMixedVersionsAreNotMerged(t *testing.T) {
-	if oneVersion([]partition.Page{{Total: 1, Version: 1}, {Total: 1, Version: 2}}, 1) {
+	if oneVersion([]fsmgame.Page{{Total: 1, Version: 1}, {Total: 1, Version: 2}}, 1) {
 		t.Error("pages of two versions were accepted")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -126,12 +127,12 @@ func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, 
 // replicas only, because all partitions install the same versions after first use.
 func (c *Catalog) checkInstallable(doc *hunt.Document) error {
 	entry, _ := c.meta.State().Hunt(doc.ID)
-	rules, err := doc.Rules(partition.Open)
+	rules, err := doc.Rules(fsmgame.Open)
 	if err != nil {
 		return err
 	}
 	for _, r := range c.engine.Replicas() {
-		r.View(func(m *partition.Machine) { err = m.Fits(doc.ID, entry.Incarnation, rules) })
+		r.View(func(m *partition.Machine) { err = fsmgame.Query(m).Fits(doc.ID, entry.Incarnation, rules) })
 		if err != nil {
 			return err
 		}
@@ -166,7 +167,7 @@ func (c *Catalog) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason
 // leader supplies the rules, in hooks.Prepare. It returns h even if a later
 // version exists, so that the caller cannot overwrite a version it has not read.
 func (c *Catalog) publish(ctx context.Context, h *HuntInfo) (*HuntInfo, error) {
-	err := c.engine.Broadcast(ctx, &partition.InstallHunt{Hunt: h.ID, Incarnation: h.Incarnation, Version: h.Version})
+	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, nil))
 	if unconfirmed(err) {
 		err = fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
 			"it completes in the background, and repeating the request waits for it")

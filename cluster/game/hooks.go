@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -22,23 +23,22 @@ type hooks struct {
 	installing sync.Map
 }
 
+// NewHunt implements engine.Hooks.
+func (*hooks) NewHunt(state []byte) (partition.Hunt, error) { return fsmgame.NewHunt(state) }
+
 // Prepare installs the current version of the command's hunt, and matches a
 // submission's answer against that version.
-func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd partition.Command, p engine.Preparation) (partition.Command, error) {
-	var ref fsm.HuntRef
-	switch c := cmd.(type) {
-	case *partition.InstallHunt:
-		return k.prepareInstall(p.Lookup, fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, c.Version)
-	case *partition.Submit:
-		ref = fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}
-	case *partition.CreateTeam:
-		ref = fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}
-	case *partition.PatchTeam:
-		ref = fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}
-	case *partition.RotateToken:
-		ref = fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}
-	default:
+func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation) (*partition.Command, error) {
+	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
+	if cmd.Kind == partition.KindInstallHunt {
+		return k.prepareInstall(p.Lookup, ref, cmd.Version)
+	}
+	if !cmd.ForTeam() {
 		return cmd, nil
+	}
+	decoded, err := fsmgame.Decode(cmd)
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "cannot decode the command; this node may be older than its caller: %v", err)
 	}
 	h, err := k.catalog.load(p.Lookup, ref)
 	if err != nil {
@@ -47,21 +47,20 @@ func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd partition.Com
 	if err := k.install(ctx, r, h); err != nil {
 		return nil, err
 	}
-	s, ok := cmd.(*partition.Submit)
+	s, ok := decoded.(*fsmgame.Submit)
 	if !ok {
 		return cmd, nil
 	}
-	matched := *s // an earlier attempt may still be queued
-	matched.Version = h.Version
-	matched.Match, matched.Digest, matched.Reply, _ = h.matcher.Match(s.Clue, s.Answer)
+	s.Version = h.Version
+	s.Match, s.Digest, s.Reply, _ = h.matcher.Match(s.Clue, s.Answer)
 	if s.At == 0 {
-		err = rejectRepeat(r, &matched, p.Barrier)
+		err = rejectRepeat(r, s, p.Barrier)
 	}
-	return &matched, err
+	return fsmgame.Encode(s), err
 }
 
 // prepareInstall returns the command that installs the given version of a hunt or a later one.
-func (k *hooks) prepareInstall(ctx context.Context, ref fsm.HuntRef, version uint64) (partition.Command, error) {
+func (k *hooks) prepareInstall(ctx context.Context, ref fsm.HuntRef, version uint64) (*partition.Command, error) {
 	for {
 		h, err := k.catalog.load(ctx, ref)
 		if err != nil {
@@ -77,11 +76,11 @@ func (k *hooks) prepareInstall(ctx context.Context, ref fsm.HuntRef, version uin
 }
 
 // rejectRepeat stops a client that resends one answer under new keys from
-// exhausting its team's submissions; see Machine.CheckRepeat. The replica may
+// exhausting its team's submissions; see Reader.CheckRepeat. The replica may
 // lag behind an earlier attempt with this key, so a rejection is confirmed
 // after a read barrier.
-func rejectRepeat(r engine.Replica, c *partition.Submit, barrier func() error) (err error) {
-	check := func(m *partition.Machine) { err = m.CheckRepeat(c) }
+func rejectRepeat(r engine.Replica, c *fsmgame.Submit, barrier func() error) (err error) {
+	check := func(m *partition.Machine) { err = fsmgame.Query(m).CheckRepeat(c) }
 	if r.View(check); err == nil {
 		return nil
 	}
@@ -197,6 +196,6 @@ func (k *hooks) removeTombstone(ctx context.Context, h controller.Hunt) {
 	}
 }
 
-func deleteCommand(h controller.Hunt) partition.Command {
-	return &partition.DeleteHunt{Hunt: h.ID, Incarnation: h.Incarnation}
+func deleteCommand(h controller.Hunt) *partition.Command {
+	return partition.DeleteHunt(h.ID, h.Incarnation)
 }

@@ -23,14 +23,14 @@ type Hunt struct {
 	Document *hunt.Document
 
 	matcher *hunt.Matcher
-	rules   []byte // encoded partition.Rules
+	rules   []byte // encoded fsmgame.Rules
 }
 
 // Ref identifies the hunt's incarnation.
 func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
 
-func (h *Hunt) installCommand() partition.Command {
-	return &partition.InstallHunt{Hunt: h.ID, Incarnation: h.Incarnation, Version: h.Version, Rules: h.rules}
+func (h *Hunt) installCommand() *partition.Command {
+	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.rules)
 }
 
 // Limits of the hunt cache. The size counts JSON only; a compiled hunt takes a

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -27,47 +28,61 @@ type Submission struct {
 
 // Submit judges and records an answer. It is recorded once per key, however
 // often and through whichever node it is retried.
-func (s *Service) Submit(ctx context.Context, in Submission) (*partition.Submission, error) {
+func (s *Service) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
 	if err := hunt.CheckAnswer(in.Answer); err != nil {
 		return nil, err
 	}
-	res, err := s.engine.Propose(ctx, engine.Key{Hunt: in.Hunt.ID, Team: in.Team}, in.Class, &partition.Submit{
-		Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation,
-		Clue: in.Clue, Answer: in.Answer, Key: in.Key, Player: in.Player, At: in.At,
+	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
+		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key},
+		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At,
 	})
-	return res.Submission, err
+	return result, err
 }
 
 // CreateTeam creates a team. A retry with the same key returns that team, with created false.
-func (s *Service) CreateTeam(ctx context.Context, cmd *partition.CreateTeam) (team *partition.Team, created bool, err error) {
+func (s *Service) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error) {
 	if err := hunt.CheckName(cmd.Name); err != nil {
 		return nil, false, err
 	}
-	res, err := s.engine.Propose(ctx, engine.Key{Hunt: cmd.Hunt, Team: cmd.Team}, admission.Player, cmd)
-	return res.Team, res.Created, err
+	team, replayed, err := propose[fsmgame.Team](ctx, s.engine, admission.Player, cmd)
+	return team, err == nil && !replayed, err
 }
 
 // PatchTeam changes a team.
-func (s *Service) PatchTeam(ctx context.Context, cmd *partition.PatchTeam) (*partition.Team, error) {
+func (s *Service) PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error) {
 	if cmd.Name != nil {
 		if err := hunt.CheckName(*cmd.Name); err != nil {
 			return nil, err
 		}
 	}
-	res, err := s.engine.Propose(ctx, engine.Key{Hunt: cmd.Hunt, Team: cmd.Team}, admission.Operator, cmd)
-	return res.Team, err
+	team, _, err := propose[fsmgame.Team](ctx, s.engine, admission.Operator, cmd)
+	return team, err
 }
 
 // RotateToken revokes a team's tokens by advancing its generation. The command
 // needs a key, so that a retry after a lost response does not rotate again.
-func (s *Service) RotateToken(ctx context.Context, cmd *partition.RotateToken) (*partition.Team, error) {
-	res, err := s.engine.Propose(ctx, engine.Key{Hunt: cmd.Hunt, Team: cmd.Team}, admission.Operator, cmd)
-	return res.Team, err
+func (s *Service) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error) {
+	team, _, err := propose[fsmgame.Team](ctx, s.engine, admission.Operator, cmd)
+	return team, err
+}
+
+// propose commits a command and decodes its result.
+func propose[T any, P fsmgame.Pointer[T]](ctx context.Context, e engine.Engine, class admission.Class, cmd fsmgame.Command) (result *T, replayed bool, err error) {
+	encoded := fsmgame.Encode(cmd)
+	encoded.Class = uint8(class)
+	res, err := e.Propose(ctx, encoded)
+	if err != nil {
+		return nil, false, err
+	}
+	if result, err = fsmgame.Unmarshal[T, P](res.Body); err != nil {
+		return nil, false, fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)
+	}
+	return result, res.Replayed, nil
 }
 
 // Team returns a team with its clues.
-func (s *Service) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*partition.Team, engine.Staleness, error) {
-	t, age, err := fetch(s.teamReader(ctx, h, team, c), teamQuery(h, team), partition.ReadTeam)
+func (s *Service) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*fsmgame.Team, engine.Staleness, error) {
+	t, age, err := fetch(s.teamReader(ctx, h, team, c), teamQuery(h, team), fsmgame.Read[fsmgame.Team])
 	return &t, age, err
 }
 
@@ -91,12 +106,12 @@ func (s *Service) CheckGeneration(ctx context.Context, h fsm.HuntRef, team fsm.T
 
 // Submissions returns up to limit of a team's submissions, newest first, with
 // numbers less than below. A below of 0 starts at the newest.
-func (s *Service) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency) ([]partition.Submission, engine.Staleness, error) {
-	return paginate(limit, func(last *partition.Submission, limit int) ([]partition.Submission, engine.Staleness, error) {
+func (s *Service) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, engine.Staleness, error) {
+	return paginate(limit, func(last *fsmgame.Submission, limit int) ([]fsmgame.Submission, engine.Staleness, error) {
 		if last != nil {
 			below = last.Number
 		}
-		return fetch(s.teamReader(ctx, h, team, c), submissionsQuery(h, team, below, limit), partition.ReadSubmissions)
+		return fetch(s.teamReader(ctx, h, team, c), submissionsQuery(h, team, below, limit), fsmgame.ReadList[fsmgame.Submission])
 	})
 }
 

@@ -2,6 +2,7 @@ package game
 
 import (
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -31,7 +32,7 @@ const (
 
 // An evaluator reads a query's arguments from r and writes the response to w.
 // Malformed arguments read as zero values; Query then discards the response.
-type evaluator func(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error
+type evaluator func(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error
 
 var evaluators = map[queryKind]evaluator{
 	queryTeam:        evalTeam,
@@ -65,7 +66,7 @@ func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
 		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", h.ID)
 	}
 	var w wire.Writer
-	err := eval(m, h, r, &w)
+	err := eval(fsmgame.Query(m), h, r, &w)
 	if malformed := r.Done(); malformed != nil {
 		return nil, malformed
 	}
@@ -80,10 +81,10 @@ func teamQuery(h fsm.HuntRef, team fsm.TeamID) []byte {
 	return w.B
 }
 
-func evalTeam(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+func evalTeam(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	t, err := m.Team(h.ID, h.Incarnation, readTeamID(r))
 	if err == nil {
-		partition.AppendTeam(w, t)
+		fsmgame.Write(w, t)
 	}
 	return err
 }
@@ -95,7 +96,7 @@ func generationQuery(h fsm.HuntRef, team fsm.TeamID, generation uint32) []byte {
 	return w.B
 }
 
-func evalGeneration(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, _ *wire.Writer) error {
+func evalGeneration(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, _ *wire.Writer) error {
 	return m.CheckGeneration(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(1<<31)))
 }
 
@@ -106,8 +107,8 @@ func teamsQuery(h fsm.HuntRef, after fsm.TeamID, limit int) []byte {
 	return w.B
 }
 
-func evalTeams(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	partition.AppendTeams(w, m.Teams(h.ID, h.Incarnation, readTeamID(r), r.Int(MaxPage)))
+func evalTeams(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	fsmgame.WriteList(w, m.Teams(h.ID, h.Incarnation, readTeamID(r), r.Int(MaxPage)))
 	return nil
 }
 
@@ -119,49 +120,49 @@ func submissionsQuery(h fsm.HuntRef, team fsm.TeamID, below uint32, limit int) [
 	return w.B
 }
 
-func evalSubmissions(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+func evalSubmissions(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	list, err := m.Submissions(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(1<<31)), r.Int(MaxPage))
-	partition.AppendSubmissions(w, list)
+	fsmgame.WriteList(w, list)
 	return err
 }
 
-func boardQuery(h fsm.HuntRef, division string, after *partition.Place, limit int) []byte {
+func boardQuery(h fsm.HuntRef, division string, after *fsmgame.Place, limit int) []byte {
 	w := newQuery(queryBoard, h)
 	w.String(division)
 	w.Uvarint(uint64(limit))
 	w.Bool(after != nil)
 	if after != nil {
-		partition.AppendPlace(w, after)
+		fsmgame.Write(w, after)
 	}
 	return w.B
 }
 
-func evalBoard(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+func evalBoard(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	division, limit := r.String(fsm.MaxID), r.Int(MaxPage)
-	var after *partition.Place
+	var after *fsmgame.Place
 	if r.Bool() {
-		after = new(partition.ReadPlace(r))
+		after = new(fsmgame.Read[fsmgame.Place](r))
 	}
 	page := m.Board(h.ID, h.Incarnation, division, after, limit)
-	partition.AppendPage(w, &page)
+	fsmgame.Write(w, &page)
 	return nil
 }
 
-func betterQuery(h fsm.HuntRef, place partition.Place) []byte {
+func betterQuery(h fsm.HuntRef, place fsmgame.Place) []byte {
 	w := newQuery(queryBetter, h)
-	partition.AppendPlace(w, &place)
+	fsmgame.Write(w, &place)
 	return w.B
 }
 
-func evalBetter(m *partition.Machine, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	w.Uvarint(uint64(m.Better(h.ID, h.Incarnation, partition.ReadPlace(r))))
+func evalBetter(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	w.Uvarint(uint64(m.Better(h.ID, h.Incarnation, fsmgame.Read[fsmgame.Place](r))))
 	return nil
 }
 
 func statsQuery(h fsm.HuntRef) []byte { return newQuery(queryStats, h).B }
 
-func evalStats(m *partition.Machine, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
+func evalStats(m fsmgame.Reader, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
 	stats := m.Stats(h.ID, h.Incarnation)
-	partition.AppendStats(w, &stats)
+	fsmgame.Write(w, &stats)
 	return nil
 }

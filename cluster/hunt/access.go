@@ -6,7 +6,7 @@ import (
 	"crypto/subtle"
 	"strings"
 
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // TeamLimit is the number of teams, of any kind and status, at which
@@ -32,11 +32,11 @@ func (d *Document) InitialRounds() []Round {
 	unlocked := map[string]bool{} // has an entry for each round with a clue
 	for i := range d.Clues {
 		c := &d.Clues[i]
-		unlocked[c.Round] = unlocked[c.Round] || c.Unlock.Op == partition.Always
+		unlocked[c.Round] = unlocked[c.Round] || c.Unlock.Op == game.Always
 	}
 	var rounds []Round
 	for _, r := range d.Rounds {
-		if open, hasClues := unlocked[r.ID]; r.Unlock.Op == partition.Always && (open || !hasClues) {
+		if open, hasClues := unlocked[r.ID]; r.Unlock.Op == game.Always && (open || !hasClues) {
 			rounds = append(rounds, r)
 		}
 	}

@@ -7,7 +7,7 @@
 //
 // A valid document compiles into two disjoint parts:
 //
-//	Document ── Rules ──> partition.Rules   replicated: points, unlocks, limits; no text
+//	Document ── Rules ──> game.Rules   replicated: points, unlocks, limits; no text
 //	         └─ NewMatcher ──> Matcher      on the leader: answers, nudges, replies
 //
 // Matching needs Unicode tables, which change between Go releases. It therefore runs before a

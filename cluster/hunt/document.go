@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // Limits of a document. Exceeding MaxDocument or MaxRules is TooLarge. Exceeding any other is
@@ -84,7 +84,7 @@ type Clue struct {
 type Answer struct {
 	Value     string
 	Normalize Normalization // effective setting: explicit, or the hunt's default for Value
-	Reply     string        // shown to the submitting team; at most partition.MaxReply bytes
+	Reply     string        // shown to the submitting team; at most game.MaxReply bytes
 
 	explicit bool // the document sets Normalize, which is kept even if it equals the default
 }
@@ -99,27 +99,27 @@ type Hint struct {
 // Condition determines when a clue or round unlocks for a team. The zero Condition always holds.
 // The operators are those of the compiled form, except that AtLeast may use Round instead of Of.
 type Condition struct {
-	Op    partition.CondOp
+	Op    game.CondOp
 	Clue  fsm.ClueID  // Solved
 	K     int         // AtLeast: the required number, at least 1
 	Of    []Condition // All, Any, AtLeast
 	Round string      // AtLeast: count the clues of this round
 }
 
-// states are the state names, indexed by partition.State.
+// states are the state names, indexed by game.State.
 var states = [...]string{"open", "draft", "paused", "closed"}
 
 // defaultRanking applies to a document that sets no ranking.
 var defaultRanking = []string{"points", "last_score"}
 
-// criteria are the names of the ranking criteria, indexed by partition.Criterion.
+// criteria are the names of the ranking criteria, indexed by game.Criterion.
 var criteria = [...]string{"points", "solves", "finish", "last_solve", "last_score"}
 
 // ParseState returns the state with the given API name, and whether there is one.
-func ParseState(word string) (s partition.State, ok bool) {
+func ParseState(word string) (s game.State, ok bool) {
 	for i, w := range states {
 		if w == word {
-			return partition.State(i), true
+			return game.State(i), true
 		}
 	}
 	return 0, false
@@ -127,7 +127,7 @@ func ParseState(word string) (s partition.State, ok bool) {
 
 // newDocument returns a document with all defaults.
 func newDocument() *Document {
-	return &Document{Public: true, State: states[partition.Open], Ranking: defaultRanking}
+	return &Document{Public: true, State: states[game.Open], Ranking: defaultRanking}
 }
 
 // Clue returns the clue with the given ID, or nil.

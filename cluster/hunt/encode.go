@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // JSON returns the document's canonical form: fields in the order of Document, no white space, and
@@ -27,7 +27,7 @@ func (d *Document) JSON() []byte {
 		}
 		w.text("registration_code", d.RegistrationCode, "")
 		w.number("max_teams", int64(d.MaxTeams))
-		w.text("state", d.State, states[partition.Open])
+		w.text("state", d.State, states[game.Open])
 		w.time("starts_at", d.StartsAt)
 		w.time("ends_at", d.EndsAt)
 		if d.UnrankedAfterEnd {
@@ -101,22 +101,22 @@ func (w *writer) hint(h *Hint) {
 }
 
 func (w *writer) unlock(c *Condition) {
-	if c.Op != partition.Always {
+	if c.Op != game.Always {
 		w.name("unlock")
 		w.condition(c)
 	}
 }
 
 func (w *writer) condition(c *Condition) {
-	if c.Op == partition.Solved {
+	if c.Op == game.Solved {
 		w.quote(string(c.Clue))
 		return
 	}
 	w.object(func() {
 		switch c.Op {
-		case partition.All:
+		case game.All:
 			elements(w, "all", c.Of, w.condition)
-		case partition.Any:
+		case game.Any:
 			elements(w, "any", c.Of, w.condition)
 		default:
 			w.number("at_least", int64(c.K))

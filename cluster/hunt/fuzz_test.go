@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // seeds adds every hunt in testdata that has the given extension.
@@ -61,7 +61,7 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 	if !bytes.Equal(again.JSON(), canonical) {
 		t.Fatalf("the canonical form changes from\n%s to\n%s", canonical, again.JSON())
 	}
-	rules, err := d.Rules(partition.Open)
+	rules, err := d.Rules(game.Open)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 	m := NewMatcher(d)
 	for _, clue := range d.Clues {
 		for _, a := range clue.Answers {
-			if match, _, _, ok := m.Match(clue.ID, a.Value); !ok || match != partition.Correct {
+			if match, _, _, ok := m.Match(clue.ID, a.Value); !ok || match != game.Correct {
 				t.Fatalf("clue %s does not accept its answer %q", clue.ID, a.Value)
 			}
 		}

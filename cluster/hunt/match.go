@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // Matcher matches guesses against the answers of one version of a hunt. It is immutable and safe
@@ -33,10 +33,10 @@ func NewMatcher(d *Document) *Matcher {
 //
 // Correct and wrong guesses of the same length take the same work: one lookup per normalization
 // that the clue uses, and one hash.
-func (m *Matcher) Match(clue fsm.ClueID, answer string) (match partition.Match, digest uint64, reply string, ok bool) {
+func (m *Matcher) Match(clue fsm.ClueID, answer string) (match game.Match, digest uint64, reply string, ok bool) {
 	c := m.clues[clue]
 	if c == nil {
-		return partition.Wrong, 0, "", false
+		return game.Wrong, 0, "", false
 	}
 	match, reply, digest = c.match(answer)
 	return match, digest, reply, true
@@ -51,7 +51,7 @@ type clueMatcher struct {
 // known is the answer or nudge that a normal form maps to.
 type known struct {
 	rank  int // answers first, then nudges, each in the document's order
-	match partition.Match
+	match game.Match
 	reply string
 }
 
@@ -61,10 +61,10 @@ func newClueMatcher(answers, nudges []Answer) *clueMatcher {
 		if i == 0 || a.Normalize.strictness() < c.digestBy.strictness() {
 			c.digestBy = a.Normalize
 		}
-		c.add(a, known{i, partition.Correct, a.Reply})
+		c.add(a, known{i, game.Correct, a.Reply})
 	}
 	for i, a := range nudges {
-		c.add(a, known{len(answers) + i, partition.Nudged, a.Reply})
+		c.add(a, known{len(answers) + i, game.Nudged, a.Reply})
 	}
 	return c
 }
@@ -88,9 +88,9 @@ func (c *clueMatcher) index(n Normalization, key string, k known) {
 	}
 }
 
-func (c *clueMatcher) match(answer string) (match partition.Match, reply string, digest uint64) {
+func (c *clueMatcher) match(answer string) (match game.Match, reply string, digest uint64) {
 	var buf [256]byte // most answers are matched without an allocation
-	best := known{rank: -1, match: partition.Wrong}
+	best := known{rank: -1, match: game.Wrong}
 	for n, table := range c.known {
 		if table == nil {
 			continue

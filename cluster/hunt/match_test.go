@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 
 	"pgregory.net/rapid"
 )
@@ -29,23 +29,23 @@ func TestMatch(t *testing.T) {
 	m := NewMatcher(mustParse(t, riddles))
 	for _, tt := range []struct {
 		clue, answer string
-		want         partition.Match
+		want         game.Match
 		reply        string
 	}{
-		{"mixed", "f-o-o", partition.Correct, ""},
-		{"mixed", "Bar!", partition.Correct, "exactly"},
-		{"mixed", "Bar", partition.Nudged, "mind the case"},
-		{"mixed", " baz ", partition.Nudged, "near"}, // both nudges match; the first one wins
-		{"mixed", "Baz", partition.Nudged, "nearer"},
-		{"mixed", "foobar", partition.Wrong, ""},
-		{"mixed", "🙂", partition.Wrong, ""},
-		{"anchor", " ⚓ ", partition.Correct, ""},
-		{"anchor", "ANCHOR", partition.Correct, ""},
-		{"anchor", "🙂", partition.Wrong, ""},
-		{"number", "1 984", partition.Correct, ""},
-		{"number", "1,984", partition.Wrong, ""},
-		{"number", "the 8th year", partition.Wrong, ""},
-		{"number", "year 7", partition.Nudged, ""},
+		{"mixed", "f-o-o", game.Correct, ""},
+		{"mixed", "Bar!", game.Correct, "exactly"},
+		{"mixed", "Bar", game.Nudged, "mind the case"},
+		{"mixed", " baz ", game.Nudged, "near"}, // both nudges match; the first one wins
+		{"mixed", "Baz", game.Nudged, "nearer"},
+		{"mixed", "foobar", game.Wrong, ""},
+		{"mixed", "🙂", game.Wrong, ""},
+		{"anchor", " ⚓ ", game.Correct, ""},
+		{"anchor", "ANCHOR", game.Correct, ""},
+		{"anchor", "🙂", game.Wrong, ""},
+		{"number", "1 984", game.Correct, ""},
+		{"number", "1,984", game.Wrong, ""},
+		{"number", "the 8th year", game.Wrong, ""},
+		{"number", "year 7", game.Nudged, ""},
 	} {
 		got, _, reply, ok := m.Match(fsm.ClueID(tt.clue), tt.answer)
 		if !ok || got != tt.want || reply != tt.reply {
@@ -162,7 +162,7 @@ func checkVerdicts(t *testing.T, path string) {
 		}
 		m := NewMatcher(mustParse(t, `{"id":"h","clues":[{"id":"a","answers":[`+row[0]+`]}]}`))
 		match, _, _, _ := m.Match("a", guess)
-		if got := map[partition.Match]string{partition.Correct: "correct", partition.Wrong: "incorrect"}[match]; got != row[2] {
+		if got := map[game.Match]string{game.Correct: "correct", game.Wrong: "incorrect"}[match]; got != row[2] {
 			t.Errorf("answer %s, guess %s: got %s, want %s", row[0], row[1], got, row[2])
 		}
 		rows++
@@ -212,15 +212,15 @@ func TestMatchAgainstModel(t *testing.T) {
 		given := shortText(1).Draw(t, "given")
 
 		fits := func(a Answer) bool { return equalUnder(a.Normalize, a.Value, given) }
-		want, wantReply := partition.Wrong, ""
+		want, wantReply := game.Wrong, ""
 		for i := len(nudges) - 1; i >= 0; i-- {
 			if fits(nudges[i]) {
-				want, wantReply = partition.Nudged, nudges[i].Reply
+				want, wantReply = game.Nudged, nudges[i].Reply
 			}
 		}
 		for i := len(answers) - 1; i >= 0; i-- {
 			if fits(answers[i]) {
-				want, wantReply = partition.Correct, answers[i].Reply
+				want, wantReply = game.Correct, answers[i].Reply
 			}
 		}
 		got, reply, _ := newClueMatcher(answers, nudges).match(given)
@@ -238,7 +238,7 @@ func TestMatcherIsShared(t *testing.T) {
 		all.Go(func() {
 			for range 200 {
 				for _, answer := range []string{"foo", "Straße ﬁ 등대", "x"} {
-					if match, _, _, _ := m.Match("mixed", answer); (match == partition.Correct) != (answer == "foo") {
+					if match, _, _, _ := m.Match("mixed", answer); (match == game.Correct) != (answer == "foo") {
 						t.Errorf("%q: got %v", answer, match)
 					}
 				}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // rankingWithoutPoints applies to a document with neither a ranking nor points, where the default
@@ -29,7 +29,7 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 	if !d.explicitRanking && (noPoints || startedWithoutPoints) {
 		d.Ranking = rankingWithoutPoints
 	}
-	if _, err := d.Rules(partition.Open); err != nil {
+	if _, err := d.Rules(game.Open); err != nil {
 		return nil, nil, err
 	}
 	stored := d.JSON()

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // TestRankingWithoutPoints checks that teams rank by solves unless the document sets a ranking.
@@ -91,7 +91,7 @@ func TestStoredBeforeATableChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, answer := range []string{"hawaii", "Hawaiʻi"} {
-		if match, _, _, _ := NewMatcher(d).Match("a", answer); match != partition.Correct {
+		if match, _, _, _ := NewMatcher(d).Match("a", answer); match != game.Correct {
 			t.Errorf("%s is judged %v", answer, match)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // reader decodes a tree into a document. It checks field names and types only. Validate checks the
@@ -159,7 +159,7 @@ func (r *reader) unlock(to *Condition) field {
 
 func (r *reader) condition(to *Condition, n *node, path string) {
 	if n.kind == textNode {
-		*to = Condition{Op: partition.Solved, Clue: fsm.ClueID(n.text)}
+		*to = Condition{Op: game.Solved, Clue: fsm.ClueID(n.text)}
 		return
 	}
 	for _, word := range []string{"after", "since", "since_unlock"} {
@@ -172,9 +172,9 @@ func (r *reader) condition(to *Condition, n *node, path string) {
 		r.problem(n, path, "is %v; it must be a clue's id or a condition", n.kind)
 		return
 	}
-	ops := map[string]partition.CondOp{
-		"solved": partition.Solved, "all": partition.All, "any": partition.Any,
-		"at_least of": partition.AtLeast, "at_least round": partition.AtLeast,
+	ops := map[string]game.CondOp{
+		"solved": game.Solved, "all": game.All, "any": game.Any,
+		"at_least of": game.AtLeast, "at_least round": game.AtLeast,
 	}
 	op, ok := ops[strings.Join(slices.Sorted(slices.Values(n.keys)), " ")]
 	if !ok {

@@ -4,26 +4,26 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // Rules compiles a valid document into the rules that Apply uses. state is the hunt's current
 // state; the document holds only the initial one. Each round's condition is merged into those of
 // its clues, and "k of a round" is expanded. It returns TooLarge if the encoded rules would not
 // fit in a log entry.
-func (d *Document) Rules(state partition.State) (*partition.Rules, error) {
+func (d *Document) Rules(state game.State) (*game.Rules, error) {
 	c := newCompiler(d)
-	rules := &partition.Rules{
+	rules := &game.Rules{
 		State:        state,
 		Starts:       d.StartsAt,
 		Ends:         d.EndsAt,
 		Unranked:     d.UnrankedAfterEnd,
 		Registration: d.OpenRegistration,
 		Finish:       d.FinishClue,
-		Clues:        make([]partition.ClueRule, len(d.Clues)),
+		Clues:        make([]game.ClueRule, len(d.Clues)),
 	}
 	for _, word := range d.Ranking {
-		rules.Ranking = append(rules.Ranking, partition.Criterion(slices.Index(criteria[:], word)))
+		rules.Ranking = append(rules.Ranking, game.Criterion(slices.Index(criteria[:], word)))
 	}
 	for i := range d.Clues {
 		rules.Clues[i] = c.clue(&d.Clues[i])
@@ -38,15 +38,15 @@ func (d *Document) Rules(state partition.State) (*partition.Rules, error) {
 // compiler turns ids into the indexes that compiled conditions use.
 type compiler struct {
 	clues  map[fsm.ClueID]uint16
-	rounds map[string]partition.Cond   // condition of each round
-	inside map[string][]partition.Cond // "solved" for each clue of a round
+	rounds map[string]game.Cond   // condition of each round
+	inside map[string][]game.Cond // "solved" for each clue of a round
 }
 
 func newCompiler(d *Document) *compiler {
 	c := &compiler{
 		clues:  make(map[fsm.ClueID]uint16, len(d.Clues)),
-		rounds: make(map[string]partition.Cond, len(d.Rounds)),
-		inside: map[string][]partition.Cond{},
+		rounds: make(map[string]game.Cond, len(d.Rounds)),
+		inside: map[string][]game.Cond{},
 	}
 	for i, clue := range d.Clues {
 		c.clues[clue.ID] = uint16(i)
@@ -60,35 +60,35 @@ func newCompiler(d *Document) *compiler {
 	return c
 }
 
-func (c *compiler) clue(clue *Clue) partition.ClueRule {
+func (c *compiler) clue(clue *Clue) game.ClueRule {
 	unlock, round := c.cond(clue.Unlock), c.rounds[clue.Round]
 	switch {
-	case unlock.Op == partition.Always:
+	case unlock.Op == game.Always:
 		unlock = round
-	case round.Op != partition.Always:
-		unlock = partition.Cond{Op: partition.All, Of: []partition.Cond{round, unlock}}
+	case round.Op != game.Always:
+		unlock = game.Cond{Op: game.All, Of: []game.Cond{round, unlock}}
 	}
-	return partition.ClueRule{
+	return game.ClueRule{
 		ID: clue.ID, Round: clue.Round, Points: clue.Points, Limit: uint32(clue.AttemptLimit), Unlock: unlock,
 	}
 }
 
-func (c *compiler) cond(in Condition) partition.Cond {
+func (c *compiler) cond(in Condition) game.Cond {
 	switch {
-	case in.Op == partition.Always:
-		return partition.Cond{}
-	case in.Op == partition.Solved:
+	case in.Op == game.Always:
+		return game.Cond{}
+	case in.Op == game.Solved:
 		return c.solved(in.Clue)
 	case in.Round != "":
-		return partition.Cond{Op: partition.AtLeast, K: in.K, Of: c.inside[in.Round]}
+		return game.Cond{Op: game.AtLeast, K: in.K, Of: c.inside[in.Round]}
 	}
-	out := partition.Cond{Op: in.Op, K: in.K, Of: make([]partition.Cond, len(in.Of))}
+	out := game.Cond{Op: in.Op, K: in.K, Of: make([]game.Cond, len(in.Of))}
 	for i := range in.Of {
 		out.Of[i] = c.cond(in.Of[i])
 	}
 	return out
 }
 
-func (c *compiler) solved(id fsm.ClueID) partition.Cond {
-	return partition.Cond{Op: partition.Solved, Clue: c.clues[id]}
+func (c *compiler) solved(id fsm.ClueID) game.Cond {
+	return game.Cond{Op: game.Solved, Clue: c.clues[id]}
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 
 	"pgregory.net/rapid"
 )
@@ -22,20 +22,20 @@ func TestRules(t *testing.T) {
 			{"id":"b","round":"two","answers":["x"],"attempts":{"limit":3}},
 			{"id":"c","round":"two","answers":["x"],"unlock":{"any":["b","a"]}},
 			{"id":"d","answers":["x"],"unlock":"c"}]}`)
-	got, err := d.Rules(partition.Paused)
+	got, err := d.Rules(game.Paused)
 	if err != nil {
 		t.Fatal(err)
 	}
-	solved := func(i uint16) partition.Cond { return partition.Cond{Op: partition.Solved, Clue: i} }
-	two := partition.Cond{Op: partition.AtLeast, K: 1, Of: []partition.Cond{solved(0)}}
-	want := &partition.Rules{
-		State: partition.Paused, Starts: 1e6, Ends: 2e6, Unranked: true, Registration: true,
-		Ranking: []partition.Criterion{partition.ByFinish, partition.BySolves}, Finish: "b",
-		Clues: []partition.ClueRule{
+	solved := func(i uint16) game.Cond { return game.Cond{Op: game.Solved, Clue: i} }
+	two := game.Cond{Op: game.AtLeast, K: 1, Of: []game.Cond{solved(0)}}
+	want := &game.Rules{
+		State: game.Paused, Starts: 1e6, Ends: 2e6, Unranked: true, Registration: true,
+		Ranking: []game.Criterion{game.ByFinish, game.BySolves}, Finish: "b",
+		Clues: []game.ClueRule{
 			{ID: "a", Round: "one", Points: 5},
 			{ID: "b", Round: "two", Limit: 3, Unlock: two},
-			{ID: "c", Round: "two", Unlock: partition.Cond{Op: partition.All, Of: []partition.Cond{
-				two, {Op: partition.Any, Of: []partition.Cond{solved(1), solved(0)}},
+			{ID: "c", Round: "two", Unlock: game.Cond{Op: game.All, Of: []game.Cond{
+				two, {Op: game.Any, Of: []game.Cond{solved(1), solved(0)}},
 			}}},
 			{ID: "d", Unlock: solved(2)},
 		},
@@ -53,7 +53,7 @@ func TestCompiledAgainstModel(t *testing.T) {
 		if again, err := Parse(d.JSON()); err != nil || !bytes.Equal(again.JSON(), d.JSON()) {
 			t.Fatalf("%s\ndoes not survive: %v", d.JSON(), err)
 		}
-		rules, err := d.Rules(partition.Open)
+		rules, err := d.Rules(game.Open)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,7 +69,7 @@ func TestCompiledAgainstModel(t *testing.T) {
 	})
 }
 
-func compiledHolds(r *partition.Rules, c partition.Cond, solved map[fsm.ClueID]bool) bool {
+func compiledHolds(r *game.Rules, c game.Cond, solved map[fsm.ClueID]bool) bool {
 	n := 0
 	for _, of := range c.Of {
 		if compiledHolds(r, of, solved) {
@@ -77,13 +77,13 @@ func compiledHolds(r *partition.Rules, c partition.Cond, solved map[fsm.ClueID]b
 		}
 	}
 	switch c.Op {
-	case partition.Solved:
+	case game.Solved:
 		return solved[r.Clues[c.Clue].ID]
-	case partition.All:
+	case game.All:
 		return n == len(c.Of)
-	case partition.Any:
+	case game.Any:
 		return n > 0
-	case partition.AtLeast:
+	case game.AtLeast:
 		return n >= c.K
 	}
 	return true
@@ -98,9 +98,9 @@ func TestRulesTooLarge(t *testing.T) {
 	for i := range MaxClues {
 		clue := Clue{ID: clueID(i), Answers: []Answer{{Value: "x"}}}
 		if i >= 200 {
-			clue.Unlock.Op = partition.Any
+			clue.Unlock.Op = game.Any
 			for _, j := range random.Perm(i)[:110] {
-				clue.Unlock.Of = append(clue.Unlock.Of, Condition{Op: partition.Solved, Clue: clueID(j)})
+				clue.Unlock.Of = append(clue.Unlock.Of, Condition{Op: game.Solved, Clue: clueID(j)})
 			}
 		}
 		d.Clues = append(d.Clues, clue)
@@ -108,7 +108,7 @@ func TestRulesTooLarge(t *testing.T) {
 	if problems := d.Validate(); len(problems) > 0 {
 		t.Fatal(problems[0])
 	}
-	if _, err := d.Rules(partition.Open); fsm.KindOf(err) != fsm.TooLarge || !strings.Contains(err.Error(), "simpler") {
+	if _, err := d.Rules(game.Open); fsm.KindOf(err) != fsm.TooLarge || !strings.Contains(err.Error(), "simpler") {
 		t.Errorf("got %v, want TooLarge with advice", err)
 	}
 }
@@ -121,7 +121,7 @@ func TestLargestUsualHunt(t *testing.T) {
 	for r := range 40 {
 		round := Round{ID: fmt.Sprintf("r%d", r)}
 		if r > 0 {
-			round.Unlock = Condition{Op: partition.AtLeast, K: 40, Round: d.Rounds[r-1].ID}
+			round.Unlock = Condition{Op: game.AtLeast, K: 40, Round: d.Rounds[r-1].ID}
 		}
 		d.Rounds = append(d.Rounds, round)
 		for i := range 50 {
@@ -131,7 +131,7 @@ func TestLargestUsualHunt(t *testing.T) {
 	if problems := d.Validate(); len(problems) > 0 {
 		t.Fatal(problems[0])
 	}
-	rules, err := d.Rules(partition.Open)
+	rules, err := d.Rules(game.Open)
 	if err != nil {
 		t.Fatal(err)
 	}

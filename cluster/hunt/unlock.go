@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // unlockGraph computes which clues a team can reach by solving every clue it unlocks. Each
@@ -65,9 +65,9 @@ func newUnlockGraph(d *Document) *unlockGraph {
 func (g *unlockGraph) add(c *Condition) int {
 	var made gate
 	switch {
-	case c.Op == partition.Always:
+	case c.Op == game.Always:
 		return alwaysOpen
-	case c.Op == partition.Solved:
+	case c.Op == game.Solved:
 		if i, ok := g.index[c.Clue]; ok {
 			return i
 		}
@@ -82,9 +82,9 @@ func (g *unlockGraph) add(c *Condition) int {
 		made = allOf(inputs...)
 		spare := len(inputs) - made.need
 		switch c.Op {
-		case partition.Any:
+		case game.Any:
 			made.need = 1 - spare
-		case partition.AtLeast:
+		case game.AtLeast:
 			made.need = c.K - spare
 		}
 	}

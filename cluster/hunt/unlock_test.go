@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 
 	"pgregory.net/rapid"
 )
@@ -48,22 +48,22 @@ func drawCondition(t *rapid.T, to, n, depth int) Condition {
 	}
 	form := rapid.IntRange(0, 4).Draw(t, "form")
 	if depth > 2 || form == 0 {
-		return Condition{Op: partition.Solved, Clue: clueID(rapid.IntRange(0, to-1).Draw(t, "clue"))}
+		return Condition{Op: game.Solved, Clue: clueID(rapid.IntRange(0, to-1).Draw(t, "clue"))}
 	}
 	if form == 4 && to == n { // the rounds are full only where any clue may be named
 		r := rapid.IntRange(0, (n-1)/3).Draw(t, "round")
-		return Condition{Op: partition.AtLeast, Round: fmt.Sprintf("r%d", r), K: rapid.IntRange(1, min(3, n-3*r)).Draw(t, "k")}
+		return Condition{Op: game.AtLeast, Round: fmt.Sprintf("r%d", r), K: rapid.IntRange(1, min(3, n-3*r)).Draw(t, "k")}
 	}
-	c := Condition{Op: []partition.CondOp{partition.All, partition.Any, partition.AtLeast}[form%3]}
+	c := Condition{Op: []game.CondOp{game.All, game.Any, game.AtLeast}[form%3]}
 	named := map[fsm.ClueID]bool{}
 	for range rapid.IntRange(1, 4).Draw(t, "elements") {
 		of := drawCondition(t, to, n, depth+1)
-		if of.Op != partition.Solved || !named[of.Clue] {
+		if of.Op != game.Solved || !named[of.Clue] {
 			c.Of = append(c.Of, of)
 			named[of.Clue] = true
 		}
 	}
-	if c.Op == partition.AtLeast {
+	if c.Op == game.AtLeast {
 		c.K = rapid.IntRange(1, len(c.Of)).Draw(t, "k")
 	}
 	return c
@@ -85,13 +85,13 @@ func holds(d *Document, c Condition, solved map[fsm.ClueID]bool) bool {
 		}
 	}
 	switch c.Op {
-	case partition.Solved:
+	case game.Solved:
 		return solved[c.Clue]
-	case partition.All:
+	case game.All:
 		return n == len(c.Of)
-	case partition.Any:
+	case game.Any:
 		return n > 0
-	case partition.AtLeast:
+	case game.AtLeast:
 		return n >= c.K
 	}
 	return true
@@ -155,7 +155,7 @@ func TestLongChain(t *testing.T) {
 	for i := range MaxClues {
 		d.Clues = append(d.Clues, Clue{
 			ID: clueID(i), Answers: []Answer{{Value: "x"}},
-			Unlock: Condition{Op: partition.Solved, Clue: clueID((i + 1) % MaxClues)},
+			Unlock: Condition{Op: game.Solved, Clue: clueID((i + 1) % MaxClues)},
 		})
 	}
 	want := "clues[0].unlock: has a dependency cycle: c0 needs c1 needs c2 needs c3 needs c4 needs c5 needs c6 " +

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // Validate returns the document's semantic problems without modifying it. A document returned by
@@ -81,7 +81,7 @@ func (v *validator) top() {
 	if len(d.Ranking) == 0 {
 		v.problem("ranking", "is empty; leave it out for %s", strings.Join(defaultRanking, ", "))
 	}
-	v.counted("ranking", len(d.Ranking), partition.MaxCriteria)
+	v.counted("ranking", len(d.Ranking), game.MaxCriteria)
 	for i, word := range d.Ranking[:min(len(d.Ranking), len(criteria)+1)] {
 		switch {
 		case !slices.Contains(criteria[:], word):
@@ -139,7 +139,7 @@ func (v *validator) answers(path string, c *Clue) {
 	for i, nudge := range c.Nudges {
 		path := at(nudges, i)
 		v.answer(path, &nudge)
-		if match, _, _ := right.match(nudge.Value); match == partition.Correct && !v.accepted {
+		if match, _, _ := right.match(nudge.Value); match == game.Correct && !v.accepted {
 			v.problem(path, "%s is accepted as an answer, so the nudge would never be given", quote(nudge.Value))
 		}
 	}
@@ -154,8 +154,8 @@ func (v *validator) answer(path string, a *Answer) {
 	} else if !v.accepted && trim(a.Value) == "" {
 		v.problem(value, "is blank, and a blank guess is invalid")
 	}
-	if len(a.Reply) > partition.MaxReply || !utf8.ValidString(a.Reply) {
-		v.problem(under(path, "reply"), "has %d bytes; at most %d bytes of UTF-8 are allowed", len(a.Reply), partition.MaxReply)
+	if len(a.Reply) > game.MaxReply || !utf8.ValidString(a.Reply) {
+		v.problem(under(path, "reply"), "has %d bytes; at most %d bytes of UTF-8 are allowed", len(a.Reply), game.MaxReply)
 	}
 }
 
@@ -166,12 +166,12 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 	case depth > MaxConditionDepth:
 		v.problem(path, "is nested too deeply; at most %d levels are allowed", MaxConditionDepth)
 		return
-	case c.Op == partition.Always:
+	case c.Op == game.Always:
 		if depth > 1 {
 			v.problem(path, "is empty")
 		}
 		return
-	case c.Op == partition.Solved:
+	case c.Op == game.Solved:
 		v.known(path, c.Clue)
 		return
 	case c.Round != "":
@@ -185,9 +185,9 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 	}
 	word := "of"
 	switch c.Op {
-	case partition.All:
+	case game.All:
 		word = "all"
-	case partition.Any:
+	case game.Any:
 		word = "any"
 	default:
 		v.atLeast(path, c.K, len(c.Of), "there are")

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 var (
@@ -88,7 +88,7 @@ func warnSpellings(w *Problems, path string, c *Clue) {
 		if accepted == nil {
 			accepted = newClueMatcher(c.Answers, nil)
 		}
-		if match, _, _ := accepted.match(other); match != partition.Correct {
+		if match, _, _ := accepted.match(other); match != game.Correct {
 			w.add(0, at(path, i), "%s does not accept %s; list that too if teams may write it", quote(a.Value), quote(other))
 		}
 	}

@@ -55,7 +55,7 @@ type QueueEvents struct {
 
 // item is one request in the queue. A nil command is a read.
 type item struct {
-	command partition.Command
+	command *partition.Command
 	size    int
 	at      time.Time // when it was admitted
 	clock   fsm.Time  // what the wall clock said then
@@ -117,7 +117,7 @@ func (q *Queue) TakeWait() time.Duration {
 //   - OutcomeUnknown: it may have been, or may yet be.
 //
 // A refusal by the rules of the game is in the result.
-func (q *Queue) Do(ctx context.Context, c partition.Command) (partition.Result, error) {
+func (q *Queue) Do(ctx context.Context, c *partition.Command) (partition.Result, error) {
 	r, err := q.Start(ctx, c)
 	if err != nil {
 		return partition.Result{}, err
@@ -137,7 +137,7 @@ func (q *Queue) Read(ctx context.Context) error {
 }
 
 // DoAt is Do that also returns the index of the entry that held the command.
-func (q *Queue) DoAt(ctx context.Context, c partition.Command) (index uint64, res partition.Result, err error) {
+func (q *Queue) DoAt(ctx context.Context, c *partition.Command) (index uint64, res partition.Result, err error) {
 	r, err := q.Start(ctx, c)
 	if err != nil {
 		return 0, partition.Result{}, err
@@ -156,7 +156,7 @@ var errUntimely = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "th
 
 // Start is the first half of Do: it queues a command. Who has several queues
 // them all before waiting for the first.
-func (q *Queue) Start(ctx context.Context, c partition.Command) (Ride, error) {
+func (q *Queue) Start(ctx context.Context, c *partition.Command) (Ride, error) {
 	if !q.group.Leads() {
 		return Ride{}, q.group.NotLeader()
 	}
@@ -293,19 +293,12 @@ func (q *Queue) take(b *partition.Batch) (items []*item) {
 	return items
 }
 
-// weight is what a command counts against MaxQueuedBytes: its variable part,
-// and a constant for the rest.
-func weight(c partition.Command) int {
-	const rest = 256
-	switch c := c.(type) {
-	case nil:
+// weight is what a request counts against MaxQueuedBytes; c is nil for a read.
+func weight(c *partition.Command) int {
+	if c == nil {
 		return 0
-	case *partition.Submit:
-		return rest + len(c.Answer) + len(c.Reply)
-	case *partition.InstallHunt:
-		return rest + len(c.Rules)
 	}
-	return 4 * rest
+	return c.Size()
 }
 
 // commit proposes the batch and hands every rider its result. It reports whether

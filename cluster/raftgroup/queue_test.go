@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -55,7 +56,7 @@ type queued struct {
 
 func newQueued(t *testing.T, p *Pacer) *queued {
 	t.Helper()
-	s := &queued{w: newWorld(), g: &game{m: partition.New(), checkpoints: map[uint64]int{}}}
+	s := &queued{w: newWorld(), g: &game{m: partition.New(fsmgame.NewHunt), checkpoints: map[uint64]int{}}}
 	lead := newMember(0)
 	conf := Config{
 		ID: 1, Name: "p", Replica: fsm.Replica{Node: lead.node, Incarnation: 1}, Machine: s.g,
@@ -80,7 +81,7 @@ func newQueued(t *testing.T, p *Pacer) *queued {
 		},
 		Refused: func(r string) { s.ev.Lock(); defer s.ev.Unlock(); s.ev.refused = append(s.ev.refused, r) },
 	})
-	if _, err := s.q.Do(t.Context(), &partition.Init{Range: fsm.SplitSlots(1)[0]}); err != nil {
+	if _, err := s.q.Do(t.Context(), partition.Init(0, fsm.SplitSlots(1)[0], 0)); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -97,7 +98,7 @@ func (s *queued) joined(t *testing.T) {
 	for i := range 2 {
 		m := newMember(i + 1)
 		conf := Config{
-			ID: 1, Name: "p", Replica: fsm.Replica{Node: m.node, Incarnation: 1}, Machine: &game{m: partition.New()},
+			ID: 1, Name: "p", Replica: fsm.Replica{Node: m.node, Incarnation: 1}, Machine: &game{m: partition.New(fsmgame.NewHunt)},
 			Logs: m.logs, Stable: m.logs, Snapshots: m.snaps, Link: &end{s.w, m.node}, Unsent: errUnsent,
 			Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) },
 		}
@@ -115,8 +116,11 @@ func (s *queued) joined(t *testing.T) {
 	}
 }
 
-func submit(key string) *partition.Submit {
-	return &partition.Submit{Hunt: "h", Incarnation: 1, Version: 1, Team: "t", Clue: "c", Answer: "x", Key: key}
+func submit(key string) *partition.Command {
+	return fsmgame.Encode(&fsmgame.Submit{
+		Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Version: 1, Team: "t", Key: key},
+		Clue:     "c", Answer: "x",
+	})
 }
 
 // TestQueueBatches: what queues while an entry is being committed becomes one
@@ -252,7 +256,7 @@ func TestTooLargeCommand(t *testing.T) {
 		s := newQueued(t, NewPacer())
 		defer s.close(t)
 		big := submit("k")
-		big.Answer = strings.Repeat("x", partition.MaxEntry)
+		big.Body = []byte(strings.Repeat("x", partition.MaxEntry))
 		if _, err := s.q.Do(t.Context(), big); fsm.KindOf(err) != fsm.TooLarge {
 			t.Errorf("got %v, want too_large", err)
 		}
@@ -271,7 +275,7 @@ func TestDoAt(t *testing.T) {
 		var all sync.WaitGroup
 		for range 5 {
 			all.Go(func() {
-				index, res, err := s.q.DoAt(t.Context(), &partition.Checkpoint{})
+				index, res, err := s.q.DoAt(t.Context(), partition.Checkpoint())
 				if err != nil || !res.Checkpoint || index == 0 || index > s.all[0].group.Applied() {
 					t.Errorf("entry %d of %d: %+v, %v", index, s.all[0].group.Applied(), res, err)
 				}

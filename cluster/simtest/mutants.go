@@ -78,7 +78,7 @@ var Mutants = []Mutant{
 	},
 	{
 		"dedup-off", "a duplicate key is recorded again",
-		[]Change{{"fsm/partition/submit.go", "i := t.history.find(c.Key); i >= 0 {", `i := t.history.find(c.Key); i >= 0 && !mutant.On("dedup-off") {`}},
+		[]Change{{"fsm/partition/machine.go", "c.Key); known {", `c.Key); known && !(t.journal.Len() > 1 && mutant.On("dedup-off")) {`}},
 	},
 	{
 		"stale-as-strong", "a default read is served from any replica's local state",
@@ -126,11 +126,11 @@ var Mutants = []Mutant{
 	{
 		"snapshot-forgets", "restoring a snapshot loses its idempotency keys",
 		[]Change{{
-			"fsm/partition/restore.go", "		t.fold(&rec, log[start:len(log)-len(r.B)])\n",
-			`		t.fold(&rec, log[start:len(log)-len(r.B)])
-		if mutant.On("snapshot-forgets") {
-			t.history.keys[len(t.history.keys)-1] = 0
-		}
+			"fsm/partition/restore.go", "	t.log = t.journal.log\n",
+			`	t.log = t.journal.log
+	if mutant.On("snapshot-forgets") {
+		clear(t.journal.keys[1:])
+	}
 `,
 		}},
 	},
@@ -186,18 +186,20 @@ var Mutants = []Mutant{
 			"fsm/partition/machine.go", "		m.now = max(m.now, cmds[i].Now)\n",
 			"		m.now = max(m.now, cmds[i].Now)\n		if mutant.On(\"time-back\") {\n			m.now = cmds[i].Now\n		}\n",
 		}, {
-			"fsm/partition/submit.go", "	case at < t.lastEvent:\n", "	case at < t.lastEvent && !mutant.On(\"time-back\"):\n",
+			"fsm/game/event.go", "return at < t.lastEvent }", `return at < t.lastEvent && !mutant.On("time-back") }`,
+		}, {
+			"fsm/game/event.go", "case rec.at > now:", `case rec.at > now && !mutant.On("time-back"):`,
 		}},
 	},
 	{
 		"any-version", "a submission matched under one version of the hunt is applied under another",
-		[]Change{{"fsm/partition/submit.go", "	case c.Version != g.version:\n", "	case c.Version != g.version && !mutant.On(\"any-version\"):\n"}},
+		[]Change{{"fsm/partition/machine.go", "c.Version != h.version {", `c.Version != h.version && !mutant.On("any-version") {`}},
 	},
 	{
 		"hasty-change", "a change of a hunt returns before the partitions have installed it",
 		[]Change{{
-			"cluster/game/catalog.go", "	err := c.engine.Broadcast(ctx, &partition.InstallHunt",
-			"	if mutant.On(\"hasty-change\") {\n		return h, nil\n	}\n	err := c.engine.Broadcast(ctx, &partition.InstallHunt",
+			"cluster/game/catalog.go", "	err := c.engine.Broadcast(ctx, partition.InstallHunt(",
+			"	if mutant.On(\"hasty-change\") {\n		return h, nil\n	}\n	err := c.engine.Broadcast(ctx, partition.InstallHunt(",
 		}},
 	},
 	{
@@ -211,8 +213,8 @@ var Mutants = []Mutant{
 		"new-key", "a forwarded submission is retried under a new key",
 		[]Change{{
 			"cluster/engine.go", "			if body == nil {\n",
-			`			if s, ok := cmd.(*partition.Submit); ok && body != nil && mutant.On("new-key") {
-				again := *s
+			`			if cmd.Kind == partition.FirstGameKind+3 /* Submit */ && body != nil && mutant.On("new-key") {
+				again := *cmd
 				again.Key += "+"
 				cmd, body = &again, nil
 			}
@@ -298,7 +300,7 @@ func (p *partitionMachine) Guess(entry []byte) any {
 	if _, err := frozen.WriteTo(&b); err != nil {
 		return nil
 	}
-	m, err := partition.Restore(&b)
+	m, err := partition.Restore(p.m.Game(), &b)
 	if err != nil {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	"cairn/fsm/game"
 )
 
 // TestDocumentIsAHunt checks that the quiz is a valid hunt and that the matcher agrees with the
@@ -31,7 +31,7 @@ func TestDocumentIsAHunt(t *testing.T) {
 					want = matches
 				}
 				got, _, _, _ := m.Match(id, answer)
-				if (got == partition.Correct) != (want == matches) {
+				if (got == game.Correct) != (want == matches) {
 					t.Errorf("document %d, clue %s, %q: the matcher returns %v, the model %v", number, id, answer, got, want)
 				}
 			}

@@ -7,34 +7,33 @@ import (
 	"cairn/fsm/wire"
 )
 
-// entryVersion opens every entry, and every command that travels alone.
+// entryVersion is the first byte of an entry and of a forwarded command.
 const entryVersion = 1
 
-// Timed is a command with the time its leader stamped on it.
+// Timed is a command with the leader's timestamp.
 type Timed struct {
 	Now     fsm.Time
 	Command Command
 }
 
-// Batch builds a log entry out of commands. The zero Batch is ready, and is a
-// legal entry without a command: a barrier for reads.
+// Batch builds a log entry. The zero value is an empty entry, which serves as a
+// read barrier.
 //
-//	entry   = version u8, then to the end: delta uvarint, command
-//	delta   = microseconds since the time of the command before, or since 1970
-//	command = kind u8, then its fields in the order of the struct
+//	entry = version u8, then repeatedly: delta uvarint, command
+//	delta = microseconds since the previous command, or since 1970
 //
-// Whatever is in a command's fields, the entry decodes: what breaks a limit is
-// refused by Apply, alike on every replica, and never stops one.
+// The entry decodes whatever the fields of its commands hold. Limits are checked
+// by Apply, so that no request can append an entry that stops the replicas.
 type Batch struct {
 	w   wire.Writer
 	n   int
 	now fsm.Time
 }
 
-// Add appends c, stamped with now or with the time of the command before if
-// that is later. It reports false, and adds nothing, when the entry would hold
-// more than MaxBatch commands or MaxEntry bytes.
-func (b *Batch) Add(now fsm.Time, c Command) bool {
+// Add appends c with the timestamp now, or that of the previous command if it is
+// later. It returns false and adds nothing if the entry would exceed MaxBatch
+// commands or MaxEntry bytes.
+func (b *Batch) Add(now fsm.Time, c *Command) bool {
 	if b.n == MaxBatch {
 		return false
 	}
@@ -44,7 +43,7 @@ func (b *Batch) Add(now fsm.Time, c Command) bool {
 	before := len(b.w.B)
 	now = max(now, b.now)
 	b.w.Uvarint(uint64(now - b.now))
-	appendCommand(&b.w, c)
+	c.append(&b.w)
 	if len(b.w.B) > MaxEntry {
 		b.w.B = b.w.B[:before]
 		return false
@@ -53,11 +52,10 @@ func (b *Batch) Add(now fsm.Time, c Command) bool {
 	return true
 }
 
-// Len is the number of commands.
+// Len returns the number of commands.
 func (b *Batch) Len() int { return b.n }
 
-// Bytes returns the entry. It stays valid and unchanged after Reset, but not
-// after another Add.
+// Bytes returns the entry. It remains valid after Reset, but not after Add.
 func (b *Batch) Bytes() []byte {
 	if b.n == 0 {
 		return []byte{entryVersion}
@@ -65,17 +63,15 @@ func (b *Batch) Bytes() []byte {
 	return b.w.B
 }
 
-// Reset empties b. The bytes handed out before are let go of, not reused: a
-// log keeps them.
+// Reset empties b. It does not reuse the buffer, which the log may retain.
 func (b *Batch) Reset() { *b = Batch{} }
 
-// Decode reads an entry. The strings of its commands share one copy of the
-// entry: clone what outlives them.
+// Decode decodes an entry. The commands' bodies alias it, and their strings
+// share one copy of it.
 func Decode(entry []byte) ([]Timed, error) {
 	r := newReader(entry)
-	r.version(entryVersion)
 	if len(entry) > MaxEntry {
-		r.Fail("an entry of %d bytes, over the limit of %d", len(entry), MaxEntry)
+		r.Fail("entry of %d bytes exceeds the limit of %d", len(entry), MaxEntry)
 	}
 	var out []Timed
 	now := fsm.Time(0)
@@ -86,7 +82,7 @@ func Decode(entry []byte) ([]Timed, error) {
 		}
 		delta := r.Uvarint()
 		if delta > uint64(math.MaxInt64-now) {
-			r.Fail("time overflows")
+			r.Fail("timestamp overflows")
 		}
 		now += fsm.Time(delta)
 		out = append(out, Timed{now, r.command()})
@@ -97,21 +93,20 @@ func Decode(entry []byte) ([]Timed, error) {
 	return out, nil
 }
 
-// EncodeCommand encodes one command, to be forwarded to the leader.
-func EncodeCommand(c Command) []byte {
-	w := wire.Writer{B: make([]byte, 0, 256)}
+// EncodeCommand encodes one command for forwarding to the leader.
+func EncodeCommand(c *Command) []byte {
+	w := wire.Writer{B: make([]byte, 0, 32+len(c.Hunt)+len(c.Team)+len(c.Key)+len(c.Body))}
 	w.U8(entryVersion)
-	appendCommand(&w, c)
+	c.append(&w)
 	return w.B
 }
 
-// DecodeCommand reads what EncodeCommand wrote.
-func DecodeCommand(b []byte) (Command, error) {
+// DecodeCommand decodes what EncodeCommand wrote. The body aliases b.
+func DecodeCommand(b []byte) (*Command, error) {
 	r := newReader(b)
-	r.version(entryVersion)
 	c := r.command()
 	if err := r.Done(); err != nil {
 		return nil, err
 	}
-	return c, nil
+	return &c, nil
 }

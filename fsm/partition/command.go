@@ -1,158 +1,192 @@
 package partition
 
-import "cairn/fsm"
+import (
+	"math"
+	"time"
 
-// Limits. Beyond each of them a command is refused; none is ever silently cut.
-const (
-	MaxEntry       = 256 << 10 // bytes of one log entry (a batch of commands)
-	MaxBatch       = 4096      // commands in one entry
-	MaxRules       = 8 << 20   // bytes of a hunt's rules, inflated
-	MaxSubmissions = 10_000    // recorded submissions (and so keys) of one team
-	MaxKey         = 64        // bytes of an idempotency key
-	MaxAnswer      = 4_000     // bytes of a raw answer (1,000 characters)
-	MaxReply       = 2_000     // bytes of a nudge's or an answer's reply
-	MaxName        = 800       // bytes of a name (200 characters)
-	MaxMeta        = 4 << 10   // bytes of a team's meta, a JSON object
-	MaxTeams       = 1 << 20   // teams of one hunt in one partition
-	MaxHistory     = 8 << 20   // bytes of one team's recorded submissions
-	MaxClueIDs     = 1 << 16   // clue ids that all versions of one incarnation ever used
-	MaxPacked      = 255 << 10 // bytes of a hunt's rules as InstallHunt carries them, so that it fits an entry
+	"cairn/fsm"
+	"cairn/fsm/wire"
 )
 
-// Storage quota of a team that registered itself, in bytes: OpenQuota plus
-// SolveQuota for each ranked solve. A typical submission takes 90 bytes. With a
-// hunt's max_teams this bounds what anonymous clients can make the cluster keep,
-// and no team's quota depends on what other teams store.
+// Limits. A command that exceeds one is rejected, never truncated.
 const (
-	OpenQuota  = 48 << 10
-	SolveQuota = 8 << 10
+	MaxEntry   = 256 << 10 // bytes of one log entry
+	MaxBatch   = 4096      // commands in one log entry
+	MaxRules   = 255 << 10 // bytes of a hunt's encoded rules, so that they fit in an entry
+	MaxState   = 8 << 20   // bytes of Hunt.State
+	MaxKey     = 64        // bytes of an idempotency key
+	MaxTeams   = 1 << 20   // teams of one hunt in one partition
+	MaxJournal = 16 << 20  // bytes of one team's journal
+	MaxRecords = 1 << 16   // records in one team's journal
 )
 
-// Match is what the leader found when it compared an answer with the hunt.
-type Match uint8
+// Kind identifies the type of a command. Values are stored in the log and in
+// journals, and are never reused. A new kind may be proposed only once the
+// cluster's feature level includes it: a replica stops at an unknown kind.
+type Kind uint8
 
+// The kinds that the machine handles itself.
 const (
-	Wrong Match = iota
-	Correct
-	Nudged
+	KindInit Kind = iota + 1
+	KindInstallHunt
+	KindDeleteHunt
+	KindCheckpoint
+
+	// FirstGameKind and all greater values belong to the game.
+	FirstGameKind Kind = 16
 )
 
-// Command is one of the command structs below.
-type Command interface{ command() }
-
-// Init is the first command of every partition's log. It gives the machine its
-// range and epoch; before it everything else is refused with Unavailable, and
-// a second Init is a Conflict.
-type Init struct {
-	Partition fsm.PartitionID
-	Range     fsm.Range
-	Epoch     uint64
-}
-
-// InstallHunt brings a version of a hunt's rules into the partition.
-// One of these happens:
-//   - the version is newer than the installed one: it is installed;
-//   - it is the installed one: nothing changes, no error;
-//   - it is older, or of an incarnation that is older or deleted: Stale;
-//   - its number is 0 or its rules are malformed: Invalid;
-//   - with the clues of earlier versions it has too many: TooLarge.
-type InstallHunt struct {
+// Envelope is the part of a command that routing, queueing, installation,
+// salvage and deduplication may read.
+type Envelope struct {
 	Hunt        fsm.HuntID
 	Incarnation fsm.Incarnation
-	Version     uint64
-	Rules       []byte // Rules.Encode
-}
-
-// DeleteHunt removes a hunt with all its teams. The incarnation, and every
-// older one, is refused from then on. Repeating it changes nothing.
-type DeleteHunt struct {
-	Hunt        fsm.HuntID
-	Incarnation fsm.Incarnation
-}
-
-// CreateTeam registers a team. With the Key it was created with it answers the
-// team as it was created (Created false); with another key, Conflict.
-type CreateTeam struct {
-	Hunt        fsm.HuntID
-	Incarnation fsm.Incarnation
-	Public      bool // by a player: only while registration is open and the hunt is not over
+	Version     uint64 // of the rules that the command was prepared for; 0 accepts any
 	Team        fsm.TeamID
-	Name        string
-	Kind        TeamKind
-	Division    string
-	Key         string
+	Generation  uint32 // of the team's token; 0 for an organizer
+	Key         string // idempotency key, scoped by team and kind; empty disables deduplication
+	Class       uint8  // an admission.Class; it never affects the result
 }
 
-// PatchTeam changes the fields whose pointers are set.
-type PatchTeam struct {
-	Hunt        fsm.HuntID
-	Incarnation fsm.Incarnation
-	Team        fsm.TeamID
-	Name        *string
-	Kind        *TeamKind
-	Status      *TeamStatus
-	Division    *string
-	Meta        *string // a JSON object, opaque here
-	Reason      string
+// Header returns e. It gives generic code access to an embedded envelope.
+func (e *Envelope) Header() *Envelope { return e }
+
+// Command is one operation in a log entry.
+type Command struct {
+	Kind Kind
+	Envelope
+	Body []byte
 }
 
-// RotateToken makes a team's older tokens void by raising its generation. With
-// the Key of the last rotation nothing changes and the same generation is
-// answered; an empty Key always rotates.
-type RotateToken struct {
-	Hunt        fsm.HuntID
-	Incarnation fsm.Incarnation
-	Team        fsm.TeamID
-	Key         string
+// ForTeam reports whether c is a command of the game, which is addressed to a
+// team and requires its hunt to be installed.
+func (c *Command) ForTeam() bool { return c.Kind >= FirstGameKind }
+
+// Size estimates the bytes of memory that c occupies in a queue.
+func (c *Command) Size() int { return 256 + len(c.Body) }
+
+// Init returns the first command of a partition's log. Before it, every other
+// command is Unavailable; a second Init is a Conflict.
+func Init(p fsm.PartitionID, slots fsm.Range, epoch uint64) *Command {
+	var w wire.Writer
+	Info{Partition: p, Range: slots, Epoch: epoch}.append(&w)
+	return &Command{Kind: KindInit, Body: w.B}
 }
 
-// Submit judges one answer. The leader matched it under Version of the hunt;
-// Apply refuses any other version with Stale, and the leader matches again.
-type Submit struct {
-	Hunt        fsm.HuntID
-	Incarnation fsm.Incarnation
-	Version     uint64
-	Team        fsm.TeamID
-	Generation  uint32 // of the team's token; 0 when an organizer submits
-	Clue        fsm.ClueID
-	Match       Match
-	Digest      uint64 // first 8 bytes of SHA-256 of the normalized answer
-	Answer      string // raw
-	Reply       string // of the answer or nudge that matched
-	Key         string
-	Player      string
-	At          fsm.Time // of an import; 0 for log time
+// InstallHunt returns the command that installs a version of a hunt's rules.
+// Installing the current version again succeeds and changes nothing. An older
+// version, or an incarnation that was replaced or deleted, is Stale. Version 0
+// is Invalid, and the game may reject the rules.
+func InstallHunt(hunt fsm.HuntID, inc fsm.Incarnation, version uint64, rules []byte) *Command {
+	return &Command{Kind: KindInstallHunt, Envelope: Envelope{Hunt: hunt, Incarnation: inc, Version: version}, Body: rules}
 }
 
-// Checkpoint changes nothing but the log time, as every command does. Its Result
-// says that the state behind its entry is to be hashed: replicas that have the
-// same state there have the same hash. Who applies entries freezes the machine
-// then and hashes the copy, so that Apply waits for no hash. It needs
-// controller.LevelCheckpoint.
-type Checkpoint struct{}
+// DeleteHunt returns the command that removes a hunt with its teams. Commands
+// for this or an earlier incarnation are rejected afterwards. It is idempotent.
+func DeleteHunt(hunt fsm.HuntID, inc fsm.Incarnation) *Command {
+	return &Command{Kind: KindDeleteHunt, Envelope: Envelope{Hunt: hunt, Incarnation: inc}}
+}
 
-func (*Init) command()        {}
-func (*InstallHunt) command() {}
-func (*DeleteHunt) command()  {}
-func (*CreateTeam) command()  {}
-func (*PatchTeam) command()   {}
-func (*RotateToken) command() {}
-func (*Submit) command()      {}
-func (*Checkpoint) command()  {}
+// Checkpoint returns the command that marks a log position for a consistency
+// check. It changes only the log time; see [Result.Checkpoint].
+func Checkpoint() *Command { return &Command{Kind: KindCheckpoint} }
 
-// TeamKind: a test team plays before the start and is never ranked.
-type TeamKind uint8
+// append encodes c as kind u8, hunt string, incarnation, version uvarint, team
+// string, generation uvarint, key string, class u8, body bytes.
+func (c *Command) append(w *wire.Writer) {
+	w.U8(uint8(c.Kind))
+	w.String(string(c.Hunt))
+	w.Uvarint(uint64(c.Incarnation))
+	w.Uvarint(c.Version)
+	w.String(string(c.Team))
+	w.Uvarint(uint64(c.Generation))
+	w.String(c.Key)
+	w.U8(c.Class)
+	w.Bytes(c.Body)
+}
 
-const (
-	Normal TeamKind = iota
-	Test
-)
+// anyLength is the limit of a field that only the enclosing message bounds.
+const anyLength = math.MaxInt32
 
-// TeamStatus: only active teams are listed; a disqualified one cannot submit.
-type TeamStatus uint8
+// reader decodes commands. Their strings are substrings of one copy of the
+// input, which saves an allocation per field.
+type reader struct {
+	wire.Reader
+	text string
+}
 
-const (
-	Active TeamStatus = iota
-	Hidden
-	Disqualified
-)
+func newReader(b []byte) *reader {
+	r := &reader{Reader: wire.Reader{B: b}, text: string(b)}
+	if v := r.U8(); v != entryVersion {
+		r.Fail("unknown version %d", v)
+	}
+	return r
+}
+
+func (r *reader) str() string {
+	b := r.Bytes(anyLength)
+	end := len(r.text) - len(r.B)
+	return r.text[end-len(b) : end]
+}
+
+func (r *reader) command() Command {
+	c := Command{Kind: Kind(r.U8())}
+	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindCheckpoint) {
+		r.Fail("unknown command kind %d", c.Kind)
+	}
+	c.Hunt, c.Incarnation, c.Version = fsm.HuntID(r.str()), fsm.Incarnation(r.Uvarint()), r.Uvarint()
+	c.Team = fsm.TeamID(r.str())
+	generation := r.Uvarint()
+	if generation > math.MaxUint32 {
+		r.Fail("generation %d overflows", generation)
+	}
+	c.Generation, c.Key, c.Class, c.Body = uint32(generation), r.str(), r.U8(), readBody(&r.Reader)
+	return c
+}
+
+func readBody(r *wire.Reader) []byte {
+	if b := r.Bytes(anyLength); len(b) > 0 {
+		return b
+	}
+	return nil
+}
+
+// Result is the outcome of one command.
+type Result struct {
+	Err      *fsm.Error // the command was rejected and changed only the log time
+	Body     []byte     // the game's response
+	Replayed bool       // the key was known, and the command was not executed again
+
+	// Checkpoint asks the caller of Apply to freeze the machine after this entry
+	// and to hash the frozen state, so that Apply does not wait for the hash.
+	Checkpoint bool
+}
+
+// AppendResult encodes r for another node. The encoding is never stored.
+func AppendResult(w *wire.Writer, r *Result) {
+	w.Bool(r.Err != nil)
+	if r.Err != nil {
+		w.U8(uint8(r.Err.Kind))
+		w.String(r.Err.Msg)
+		w.Varint(int64(r.Err.After))
+		w.Varint(int64(r.Err.At))
+		w.String(string(r.Err.Leader))
+	}
+	w.Bytes(r.Body)
+	w.Bool(r.Replayed)
+	w.Bool(r.Checkpoint)
+}
+
+// ReadResult decodes what AppendResult wrote; Body aliases r's input. An error
+// kind from a later release is preserved, and fsm.KindOf reports it as Internal.
+func ReadResult(r *wire.Reader) Result {
+	var out Result
+	if r.Bool() {
+		out.Err = &fsm.Error{
+			Kind: fsm.Kind(r.U8()), Msg: r.String(anyLength), After: time.Duration(r.Varint()), At: fsm.Time(r.Varint()),
+			Leader: fsm.NodeID(r.String(anyLength)),
+		}
+	}
+	out.Body, out.Replayed, out.Checkpoint = readBody(r), r.Bool(), r.Bool()
+	return out
+}

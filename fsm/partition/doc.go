@@ -1,15 +1,15 @@
-// Package partition is the state machine of one partition: the hunts installed
-// in it, and the teams and submissions of its range of slots.
+// Package partition is the replicated state machine of one range of slots. It
+// is independent of the game's rules, which are plugged in as a [Game].
 //
-// [Machine.Apply] takes log entries, which [Batch] makes: batches of commands,
-// each stamped with its leader's time. It answers one [Result] a command. All
-// rules of the game that need no text of a clue are here; the leader has
-// matched the answer before, and says so in [Submit].Match.
+// A [Command] is an [Envelope] and an opaque body. The machine checks the
+// envelope (slot range, hunt incarnation, version of the rules, idempotency
+// key) and passes the command to the installed [Hunt]. The hunt either rejects
+// it or commits one opaque record to the team's [Journal].
 //
-// [Machine.Freeze] takes a snapshot without stopping Apply; [Restore] reads it
-// back and derives again what can be derived. Queries ([Machine.Team],
-// [Machine.Board] and the others) read the present state.
+// Journals are the only durable state of a team. A snapshot consists of the
+// installed rules and the journals; [Restore] rebuilds everything else by
+// passing each record to [Hunt.Fold], exactly as [Machine.Apply] did. Journals
+// are append-only, so [Machine.Freeze] takes a snapshot without copying them.
 //
-// Commands, results and answers have encodings to travel between nodes. fsm's
-// DESIGN.md has their tables, the invariants, and the reasons for all this.
+// The invariants are listed on [Machine]. fsm/DESIGN.md explains the decisions.
 package partition

@@ -2,6 +2,5 @@
 
 package partition
 
-// invariants makes Apply check the whole state after every entry: for tests of
-// the cluster, far too slow for anything else.
+// invariants makes Apply call Check after every entry, which only tests can afford.
 const invariants = true

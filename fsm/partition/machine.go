@@ -2,70 +2,85 @@ package partition
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
 	"github.com/tidwall/btree"
 
 	"cairn/fsm"
+	"cairn/fsm/wire"
 )
 
-// retryAfter is the advice that goes with Unavailable: the caller asked the
-// wrong partition, and a newer table is on its way.
-const retryAfter = 100 * time.Millisecond
-
-// Machine is the state of one partition. It is not safe for concurrent use:
-// Apply and Freeze exclude everything else, queries exclude only those two.
+// Machine is the state of one partition. Apply and Freeze need exclusive access;
+// all other methods may run concurrently with each other.
 //
-// Invariants, proved by check:
+// Invariants, verified by Check:
 //
-//  1. every team's slot lies in the partition's range;
-//  2. times of a team's records never decrease, and none is later than the log time;
-//  3. a key occurs once in a team, and a clue has at most one correct record in it;
-//  4. score and solves of a team are the sums over its ranked correct records,
-//     attempts on a clue the number of its incorrect ones;
-//  5. every clue of the installed rules has one number in the game's dictionary,
-//     and a number never changes its clue;
-//  6. the overall board holds exactly the listed teams, each at its present key,
-//     and the board of a division exactly those of them that are in it;
-//  7. statistics and the newest event equal a recount from the records;
-//  8. the installed incarnation is later than the deleted one;
-//  9. what a Frozen reads is never written again.
+//  1. Every team's slot is in the partition's range.
+//  2. A hunt's installed incarnation is later than its deleted one.
+//  3. A journal is not empty, and has at most one record per kind and key.
+//  4. The game's state equals the fold of the journals under the installed rules.
+//  5. Memory that a Frozen reads is never written again.
 type Machine struct {
+	game  Game
 	info  Info
 	now   fsm.Time // log time
-	gen   uint64   // counts freezes; a team of an older generation is cloned before it is written
 	hunts *btree.Map[fsm.HuntID, *hunt]
-
-	scratch []byte // of the record being made
 }
 
-// Info is what a partition knows of itself.
+// Info identifies a partition.
 type Info struct {
-	Initialized bool // Init was applied; the rest is zero before
+	Initialized bool // Init was applied; until then the other fields are zero
 	Partition   fsm.PartitionID
 	Range       fsm.Range
 	Epoch       uint64
 }
 
-// hunt is one hunt id's life here: at most one game, and what is gone for ever.
+func (i Info) append(w *wire.Writer) {
+	w.Uvarint(uint64(i.Partition))
+	w.Uvarint(uint64(i.Range.First))
+	w.Uvarint(uint64(i.Range.Last))
+	w.Uvarint(i.Epoch)
+}
+
+func readInfo(r *wire.Reader) Info {
+	return Info{
+		Partition: fsm.PartitionID(r.Int(math.MaxUint16)),
+		Range:     fsm.Range{First: fsm.Slot(r.Int(fsm.Slots - 1)), Last: fsm.Slot(r.Int(fsm.Slots - 1))},
+		Epoch:     r.Uvarint(),
+	}
+}
+
+// hunt is the state of one hunt id.
 type hunt struct {
-	deleted fsm.Incarnation // this incarnation and all before it; 0: none
-	game    *game           // nil: nothing installed
+	deleted     fsm.Incarnation // the latest deleted incarnation, or 0
+	incarnation fsm.Incarnation // the installed one; if 0, the other fields are zero
+	version     uint64
+	rules       []byte
+	teams       *btree.Map[fsm.TeamID, team]
+	state       Hunt
 }
 
-// New returns the machine that the first entry of a log is applied to.
-func New() *Machine {
-	return &Machine{hunts: btree.NewMap[fsm.HuntID, *hunt](0)}
+// team is stored by value in a copy-on-write tree, so that a copy of the tree
+// keeps the length that the log had. Snapshots read only log.
+type team struct {
+	id      fsm.TeamID
+	log     []byte
+	journal *Journal
 }
 
-// Apply applies an entry and returns one Result for each command, in order.
+// New returns the state that precedes the first entry of a log.
+func New(g Game) *Machine {
+	return &Machine{game: g, hunts: btree.NewMap[fsm.HuntID, *hunt](0)}
+}
+
+// Apply applies a log entry and returns one Result per command, in order. It
+// does not retain the entry.
 //
-// A command that breaks a rule is refused in its Result and changes nothing. An
-// error is different: the entry is damaged or of a later release, nothing of it
-// was applied or only a part, and this replica must stop.
+// An error means that the entry is corrupt or was written by a later release.
+// Part of it may have been applied, and the replica must stop.
 func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	cmds, err := Decode(entry)
 	if err != nil {
@@ -74,168 +89,218 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	results := make([]Result, len(cmds))
 	for i := range cmds {
 		m.now = max(m.now, cmds[i].Now)
-		if results[i], err = m.apply(cmds[i].Command); err != nil {
+		if results[i], err = m.apply(&cmds[i].Command); err != nil {
 			return nil, fmt.Errorf("applying command %d of %d: %w", i+1, len(cmds), err)
 		}
 	}
 	if invariants {
-		if err := m.check(); err != nil {
-			panic(fmt.Sprintf("partition: broken invariant: %v", err))
+		if err := m.Check(); err != nil {
+			panic(fmt.Sprintf("partition: invariant violated: %v", err))
 		}
 	}
 	return results, nil
 }
 
-func (m *Machine) apply(c Command) (res Result, fatal error) {
-	var err *fsm.Error
-	if _, ok := c.(*Init); !ok && !m.info.Initialized {
-		return Result{Err: m.unavailable()}, nil
-	}
-	switch c := c.(type) {
-	case *Init:
-		err = m.init(c)
-	case *InstallHunt:
-		err, fatal = m.install(c)
-	case *DeleteHunt:
-		err = m.delete(c)
-	case *CreateTeam:
-		res.Team, res.Created, err = m.createTeam(c)
-	case *PatchTeam:
-		res.Team, err = m.patchTeam(c)
-	case *RotateToken:
-		res.Team, err = m.rotateToken(c)
-	case *Submit:
-		res.Submission, err = m.submit(c)
-	case *Checkpoint:
+func (m *Machine) apply(c *Command) (res Result, fatal error) {
+	switch {
+	case c.Kind == KindInit:
+		res.Err = m.init(c)
+	case !m.info.Initialized:
+		res.Err = wrongPartition()
+	case c.Kind == KindInstallHunt:
+		res.Err, fatal = m.install(c)
+	case c.Kind == KindDeleteHunt:
+		res.Err = m.delete(c)
+	case c.Kind == KindCheckpoint:
 		res.Checkpoint = true
 	default:
-		panic(fmt.Sprintf("partition: no rule for %T", c))
+		return m.execute(c)
 	}
-	res.Err = err
 	return res, fatal
 }
 
-func (m *Machine) unavailable() *fsm.Error {
-	e := fsm.Errorf(fsm.Unavailable, "this is not of this partition; nothing was done, send it again")
-	e.After = retryAfter
-	return e
+// wrongPartition asks for a retry after the caller's partition table has had time
+// to catch up.
+func wrongPartition() *fsm.Error {
+	return &fsm.Error{
+		Kind: fsm.Unavailable, After: 100 * time.Millisecond,
+		Msg: "the request reached the wrong partition and was not applied; retry it",
+	}
 }
 
-func (m *Machine) init(c *Init) *fsm.Error {
+func (m *Machine) init(c *Command) *fsm.Error {
 	if m.info.Initialized {
-		return fsm.Errorf(fsm.Conflict, "partition %d has its range already", m.info.Partition)
+		return fsm.Errorf(fsm.Conflict, "partition %d is already initialized", m.info.Partition)
 	}
-	if c.Range.First > c.Range.Last {
-		return fsm.Errorf(fsm.Invalid, "slots %d to %d are no range", c.Range.First, c.Range.Last)
+	r := wire.NewReader(c.Body)
+	info := readInfo(r)
+	if r.Done() != nil || info.Range.First > info.Range.Last {
+		return fsm.Errorf(fsm.Invalid, "invalid slot range %d to %d", info.Range.First, info.Range.Last)
 	}
-	m.info = Info{Initialized: true, Partition: c.Partition, Range: c.Range, Epoch: c.Epoch}
+	info.Initialized = true
+	m.info = info
 	return nil
 }
 
-// install carries an InstallHunt out. An incarnation that is newer than the
-// installed one replaces it: the controller gives a hunt id its next life only
-// after it has deleted the last.
-func (m *Machine) install(c *InstallHunt) (refused *fsm.Error, fatal error) {
-	if err := validLife(c.Hunt, c.Incarnation); err != nil {
+// hunt returns the state of a hunt id, which is zero if the id is unknown.
+func (m *Machine) hunt(id fsm.HuntID) *hunt {
+	if h, ok := m.hunts.Get(id); ok {
+		return h
+	}
+	return &hunt{}
+}
+
+// install replaces an earlier incarnation even if its deletion has not arrived:
+// the controller reuses a hunt id only after deleting the hunt.
+func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
+	if err := validateHunt(c); err != nil {
 		return err, nil
 	}
-	if c.Version == 0 {
-		return fsm.Errorf(fsm.Invalid, "hunt %s: versions start at 1", c.Hunt), nil
-	}
-	h, _ := m.hunts.Get(c.Hunt)
-	if h == nil {
-		h = &hunt{}
-	}
-	g := h.game
+	h := *m.hunt(c.Hunt)
 	switch {
-	case c.Incarnation <= h.deleted, g != nil && c.Incarnation < g.incarnation:
-		return fsm.Errorf(fsm.Stale, "hunt %s: incarnation %d is gone", c.Hunt, c.Incarnation), nil
-	case g != nil && c.Incarnation == g.incarnation && c.Version < g.version:
-		return fsm.Errorf(fsm.Stale, "hunt %s: version %d is installed, %d is older", c.Hunt, g.version, c.Version), nil
-	case g != nil && c.Incarnation == g.incarnation && c.Version == g.version:
+	case c.Version == 0:
+		return fsm.Errorf(fsm.Invalid, "hunt %s: versions start at 1", c.Hunt), nil
+	case len(c.Body) > MaxRules:
+		return fsm.Errorf(fsm.Invalid, "hunt %s: the rules exceed %d bytes", c.Hunt, MaxRules), nil
+	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
+		return fsm.Errorf(fsm.Stale, "hunt %s: incarnation %d was deleted", c.Hunt, c.Incarnation), nil
+	case c.Incarnation > h.incarnation:
+		h = hunt{deleted: h.deleted, incarnation: c.Incarnation, teams: btree.NewMap[fsm.TeamID, team](0)}
+		if h.state, fatal = m.game(nil); fatal != nil {
+			return nil, fatal
+		}
+	case c.Version < h.version:
+		return fsm.Errorf(fsm.Stale, "hunt %s: version %d is older than the installed version %d", c.Hunt, c.Version, h.version), nil
+	case c.Version == h.version:
 		return nil, nil
 	}
-	rules, err := DecodeRules(c.Rules)
-	if errors.Is(err, errRulesVersion) {
-		return nil, err
+	if rejected, fatal = h.state.Install(m.now, c.Version, c.Body); rejected != nil || fatal != nil {
+		return rejected, fatal
 	}
-	if err != nil {
-		return fsm.Errorf(fsm.Invalid, "hunt %s: %v", c.Hunt, err), nil
-	}
-	if g == nil || g.incarnation != c.Incarnation {
-		g = newGame(c.Incarnation)
-	}
-	if err := g.install(c.Version, rules, bytes.Clone(c.Rules)); err != nil {
-		return err, nil
-	}
-	h.game = g
-	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), h)
+	h.version, h.rules = c.Version, bytes.Clone(c.Body)
+	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), &h)
 	return nil, nil
 }
 
-func (m *Machine) delete(c *DeleteHunt) *fsm.Error {
-	if err := validLife(c.Hunt, c.Incarnation); err != nil {
+func (m *Machine) delete(c *Command) *fsm.Error {
+	if err := validateHunt(c); err != nil {
 		return err
 	}
-	h, _ := m.hunts.Get(c.Hunt)
-	if h == nil {
-		h = &hunt{}
-		m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), h)
-	}
+	h := m.hunt(c.Hunt)
 	h.deleted = max(h.deleted, c.Incarnation)
-	if h.game != nil && h.game.incarnation <= c.Incarnation {
-		h.game = nil
+	if h.incarnation <= c.Incarnation {
+		h = &hunt{deleted: h.deleted}
+	}
+	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), h)
+	return nil
+}
+
+func validateHunt(c *Command) *fsm.Error {
+	switch {
+	case !fsm.ValidID(string(c.Hunt)):
+		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid hunt id", c.Hunt)
+	case c.Incarnation == 0:
+		return fsm.Errorf(fsm.Invalid, "hunt %s: incarnations start at 1", c.Hunt)
 	}
 	return nil
 }
 
-func validLife(id fsm.HuntID, inc fsm.Incarnation) *fsm.Error {
+// execute checks the envelope of a game command and passes it to its hunt. Stale
+// asks the leader to install the current rules and to propose the command again.
+// A known key is replayed whatever the version.
+func (m *Machine) execute(c *Command) (Result, error) {
+	if !m.owns(c.Hunt, c.Team) {
+		return Result{Err: wrongPartition()}, nil
+	}
+	h := m.hunt(c.Hunt)
 	switch {
-	case !fsm.ValidID(string(id)):
-		return fsm.Errorf(fsm.Invalid, "%.64q is not the id of a hunt", id)
-	case inc == 0:
-		return fsm.Errorf(fsm.Invalid, "hunt %s: incarnations start at 1", id)
+	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
+		return Result{Err: fsm.Errorf(fsm.NotFound, "hunt %s no longer exists", c.Hunt)}, nil
+	case c.Incarnation > h.incarnation:
+		return Result{Err: fsm.Errorf(fsm.Stale, "hunt %s is not installed yet", c.Hunt)}, nil
+	case len(c.Key) > MaxKey:
+		return Result{Err: fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", MaxKey)}, nil
+	}
+	t, exists := h.teams.Get(c.Team)
+	if !exists {
+		t = team{id: fsm.TeamID(strings.Clone(string(c.Team))), journal: &Journal{}}
+	}
+	if rec, known := t.journal.Find(c.Kind, c.Key); known {
+		res, fatal := h.state.Replay(c, rec)
+		res.Replayed = res.Err == nil
+		return res, fatal
+	}
+	if c.Version != 0 && c.Version != h.version {
+		return Result{Err: fsm.Errorf(fsm.Stale, "prepared for version %d, but version %d is installed", c.Version, h.version)}, nil
+	}
+	return h.state.Execute(m.now, c, func(data []byte) *fsm.Error { return h.commit(m.now, t, c, data) })
+}
+
+func (h *hunt) commit(now fsm.Time, t team, c *Command, data []byte) *fsm.Error {
+	switch {
+	case t.journal.Len() == 0 && h.teams.Len() >= MaxTeams:
+		return fsm.Errorf(fsm.TooLarge, "the hunt has reached the maximum number of teams")
+	case !t.journal.fits(c.Key, data):
+		return fsm.Errorf(fsm.TooLarge, "the team's history has reached the limit of %d events or %d MiB", MaxRecords, MaxJournal>>20)
+	}
+	t.journal.append(c.Kind, c.Key, data)
+	t.log = t.journal.log
+	h.teams.Set(t.id, t)
+	if err := h.state.Fold(now, t.id, t.journal); err != nil {
+		// The next snapshot could not be restored.
+		panic(fmt.Sprintf("partition: hunt %s, team %s: invalid record committed: %v", c.Hunt, t.id, err))
 	}
 	return nil
 }
 
-// enter finds the game of a command for one team: Unavailable if the team is
-// not of this partition, Stale if the game is yet to be installed (then the
-// leader installs it and proposes again), NotFound if it is gone.
-func (m *Machine) enter(id fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID) (*game, *fsm.Error) {
-	if !m.holds(id, team) {
-		return nil, m.unavailable()
-	}
-	h, _ := m.hunts.Get(id)
-	if h == nil {
-		h = &hunt{}
-	}
-	g := h.game
-	switch {
-	case inc <= h.deleted, g != nil && inc < g.incarnation:
-		return nil, fsm.Errorf(fsm.NotFound, "hunt %s does not exist any more", id)
-	case g == nil || inc > g.incarnation:
-		return nil, fsm.Errorf(fsm.Stale, "hunt %s is not installed yet", id)
-	}
-	return g, nil
-}
-
-// holds reports whether a team's slot is of this partition. An id that is too
-// long to be one is of none.
-func (m *Machine) holds(hunt fsm.HuntID, team fsm.TeamID) bool {
+// owns reports whether a team's slot is in the range. No partition owns an
+// overlong id.
+func (m *Machine) owns(hunt fsm.HuntID, team fsm.TeamID) bool {
 	return m.info.Initialized && len(hunt) <= fsm.MaxID && len(team) <= fsm.MaxID &&
 		m.info.Range.Contains(fsm.SlotOf(hunt, team))
 }
 
-// own returns t ready to be written: itself, or, when a Frozen may be reading
-// it, its clone, which takes its place. The slices that only grow are shared:
-// the frozen team ends where it ended.
-func (m *Machine) own(g *game, t *team) *team {
-	if t.gen == m.gen {
-		return t
+// CheckOwner returns Unavailable if the team belongs to another partition.
+func (m *Machine) CheckOwner(hunt fsm.HuntID, team fsm.TeamID) error {
+	if !m.owns(hunt, team) {
+		return wrongPartition()
 	}
-	clone := *t
-	clone.gen = m.gen
-	g.teams.Set(clone.id, &clone)
-	return &clone
+	return nil
+}
+
+// Game returns the game that the machine runs.
+func (m *Machine) Game() Game { return m.game }
+
+// Info returns the partition's identity.
+func (m *Machine) Info() Info { return m.info }
+
+// LogTime returns the latest timestamp of any applied command.
+func (m *Machine) LogTime() fsm.Time { return m.now }
+
+// Installed describes the latest known incarnation of a hunt.
+type Installed struct {
+	Incarnation fsm.Incarnation
+	Version     uint64 // 0 if Deleted
+	Deleted     bool
+}
+
+// Installed returns false if the hunt was never installed or deleted here.
+func (m *Machine) Installed(id fsm.HuntID) (Installed, bool) {
+	h, ok := m.hunts.Get(id)
+	switch {
+	case !ok:
+		return Installed{}, false
+	case h.incarnation == 0:
+		return Installed{Incarnation: h.deleted, Deleted: true}, true
+	}
+	return Installed{Incarnation: h.incarnation, Version: h.version}, true
+}
+
+// Hunt returns the game's state for queries, or nil if that incarnation is not
+// installed. The state must not be used concurrently with Apply.
+func (m *Machine) Hunt(id fsm.HuntID, inc fsm.Incarnation) Hunt {
+	if h, ok := m.hunts.Get(id); ok && h.incarnation == inc {
+		return h.state
+	}
+	return nil
 }

@@ -2,360 +2,276 @@ package partition
 
 import (
 	"bytes"
-	"flag"
+	"errors"
 	"fmt"
-	"math/rand/v2"
-	"os"
-	"reflect"
 	"slices"
-	"sync"
+	"strings"
 	"testing"
-	"time"
-
-	"pgregory.net/rapid"
 
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
 
-var (
-	long   = flag.Bool("long", os.Getenv("CAIRN_LONG") != "", "run the long form of TestSameBytes: a million commands")
-	replay = flag.Uint64("seed", 0, "run TestSameBytes with the seed that it printed")
-)
+// The tests in package game exercise the machine with the real rules. Those here
+// use echo to cover what is independent of any rules.
 
-// TestTwin plays random histories against the naive twin: every result, and
-// afterwards every query, must agree, and the invariants hold.
-func TestTwin(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		gen := newGenerator(func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "pick") }, 2, 5, 12, 1)
-		m, naive := New(), &twin{}
-		for range rapid.IntRange(1, 12).Draw(t, "entries") {
-			var b Batch
-			for range rapid.IntRange(0, 12).Draw(t, "commands") {
-				b.Add(gen.next())
-			}
-			cmds, err := Decode(b.Bytes())
-			if err != nil {
-				t.Fatal(err)
-			}
-			results, err := m.Apply(b.Bytes())
-			if err != nil || len(results) != len(cmds) {
-				t.Fatalf("%d results of %d commands, %v", len(results), len(cmds), err)
-			}
-			for i, c := range cmds {
-				if want := naive.apply(c.Now, c.Command); !same(results[i], want) {
-					t.Fatalf("%T %+v:\n got %s want %s", c.Command, c.Command, describe(&results[i]), describe(&want))
-				}
-			}
-			if rapid.IntRange(0, 3).Draw(t, "freeze") == 0 {
-				m.Freeze() // so that the next writes go to clones
-			}
-		}
-		if err := m.check(); err != nil {
-			t.Fatal(err)
-		}
-		compareQueries(t, m, naive)
-	})
+// echo is a game that records the body of each command and responds with it.
+type echo struct{ rules []byte }
+
+func newEcho([]byte) (Hunt, error) { return &echo{}, nil }
+
+func (e *echo) Install(_ fsm.Time, _ uint64, rules []byte) (*fsm.Error, error) {
+	if len(rules) == 0 {
+		return fsm.Errorf(fsm.Invalid, "no rules"), nil
+	}
+	e.rules = bytes.Clone(rules)
+	return nil, nil
 }
 
-// same compares results, of refusals only the kind.
-func same(got, want Result) bool {
-	if got.Err != nil && want.Err != nil {
-		return got.Err.Kind == want.Err.Kind
+func (*echo) Execute(_ fsm.Time, c *Command, commit func([]byte) *fsm.Error) (Result, error) {
+	if err := commit(c.Body); err != nil {
+		return Result{Err: err}, nil
 	}
-	return reflect.DeepEqual(got, want)
+	return Result{Body: bytes.Clone(c.Body)}, nil
 }
 
-func compareQueries(t *rapid.T, m *Machine, naive *twin) {
-	if m.LogTime() != naive.now {
-		t.Fatalf("log time %v, want %v", m.LogTime(), naive.now)
-	}
-	for id, h := range naive.hunts {
-		if h.inc == 0 {
-			continue
-		}
-		if got, want := m.Stats(id, h.inc), h.stats(); !reflect.DeepEqual(got, want) {
-			t.Fatalf("stats %+v, want %+v", got, want)
-		}
-		var teams []Team
-		for _, team := range h.sorted() {
-			teams = append(teams, h.view(team))
-			compareTeam(t, m, id, h, team)
-		}
-		if got := m.Teams(id, h.inc, "", len(teams)+1); !reflect.DeepEqual(got, teams) {
-			t.Fatalf("teams %+v, want %+v", got, teams)
-		}
-		for _, division := range []string{"", "north", "south"} {
-			compareBoard(t, m, id, h, division)
-		}
-	}
+func (*echo) Replay(_ *Command, rec Record) (Result, error) { return Result{Body: rec.Data}, nil }
+func (*echo) Fold(fsm.Time, fsm.TeamID, *Journal) error     { return nil }
+func (e *echo) State() []byte                               { return e.rules }
+func (*echo) Verify(Hunt) error                             { return nil }
+
+func say(team fsm.TeamID, key, body string) *Command {
+	return &Command{Kind: FirstGameKind, Envelope: Envelope{Hunt: "h", Incarnation: 1, Team: team, Key: key}, Body: []byte(body)}
 }
 
-func compareTeam(t *rapid.T, m *Machine, id fsm.HuntID, h *twinHunt, team *twinTeam) {
-	want := h.view(team)
-	for i, rule := range h.rules.Clues {
-		if h.open(team, i) {
-			c := Clue{ID: rule.ID, Attempts: team.attempts(rule.ID), Limit: rule.Limit}
-			if s := team.solve(rule.ID); s != nil {
-				c.SolvedAt, c.Ranked = s.At, s.Ranked
-			}
-			want.Clues = append(want.Clues, c)
-		}
+func do(t testing.TB, m *Machine, c *Command) Result {
+	t.Helper()
+	var b Batch
+	if !b.Add(1, c) {
+		t.Fatal("the command does not fit in an entry")
 	}
-	if got, err := m.Team(id, h.inc, team.ID); err != nil || !reflect.DeepEqual(*got, want) {
-		t.Fatalf("team %+v, %v, want %+v", got, err, want)
+	results, err := m.Apply(b.Bytes())
+	if err != nil {
+		t.Fatal(err)
 	}
-	history := slices.Clone(team.subs)
-	slices.Reverse(history)
-	if got, err := m.Submissions(id, h.inc, team.ID, 0, len(history)+1); err != nil || !reflect.DeepEqual(got, history) && len(got)+len(history) > 0 {
-		t.Fatalf("history %+v, %v, want %+v", got, err, history)
-	}
+	return results[0]
 }
 
-// compareBoard reads the board in pages of every size up to 3.
-func compareBoard(t *rapid.T, m *Machine, id fsm.HuntID, h *twinHunt, division string) {
-	want := h.board(division)
-	for limit := 1; limit <= 3; limit++ {
-		var after *Place
-		for at := 0; ; {
-			got := m.Board(id, h.inc, division, after, limit)
-			rows := want.Rows[at:min(at+limit, len(want.Rows))]
-			beats := 0
-			for _, r := range want.Rows {
-				if after != nil && r.Key.Less(after.Key) {
-					beats++
-				}
-			}
-			if got.Total != want.Total || got.AsOf != want.AsOf || got.Before != at || got.Better != beats || !slices.Equal(got.Rows, rows) {
-				t.Fatalf("division %q after %v: %+v, want %+v", division, after, got, rows)
-			}
-			if len(rows) == 0 {
-				break
-			}
-			at += len(rows)
-			after = &rows[len(rows)-1].Place
-		}
+// populated returns a machine with hunt h and teams that each have one record.
+func populated(t testing.TB, teams int) *Machine {
+	m := New(newEcho)
+	do(t, m, Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
+	do(t, m, InstallHunt("h", 1, 1, []byte("rules")))
+	for i := range teams {
+		do(t, m, say(fsm.TeamID(fmt.Sprint("t", i)), "k", "hello"))
 	}
-	if division != "" {
-		return
-	}
-	for i, row := range want.Rows {
-		then := Place{want.Rows[(i+1)%len(want.Rows)].Key, row.Team} // where it may have stood before
-		beats := 0
-		for _, r := range want.Rows {
-			if r.Key.Less(then.Key) && r.Team != row.Team {
-				beats++
-			}
-		}
-		if got := m.Better(id, h.inc, then); got != beats {
-			t.Fatalf("better than %v: %d, want %d", then, got, beats)
-		}
-	}
-}
-
-// TestSameBytes applies the same random commands to two machines, one of which
-// is thrown away half way and restored from its snapshot: results, hashes at
-// checkpoints and final snapshots must be equal, byte for byte.
-func TestSameBytes(t *testing.T) {
-	commands := 100_000
-	if *long {
-		commands = 1_000_000
-	}
-	seed := *replay
-	if seed == 0 {
-		seed = uint64(time.Now().UnixNano())
-	}
-	t.Logf("seed %d", seed)
-	rng := rand.New(rand.NewPCG(seed, 0))
-	gen := newGenerator(rng.IntN, 3, 60, 2_000, 30)
-	a, b := New(), New()
-	outcomes := map[string]int{}
-	hashed := 0 // a hash is of everything, so not every checkpoint has one
-	for n := 0; n < commands; {
-		var batch Batch
-		for size := rng.IntN(200); batch.Len() < size && batch.Add(gen.next()); {
-			continue
-		}
-		if n < commands/2 && n+batch.Len() >= commands/2 {
-			b = restored(t, b)
-		}
-		n += batch.Len()
-		ra, err := a.Apply(batch.Bytes())
-		if err != nil {
-			t.Fatal(err)
-		}
-		rb, err := b.Apply(batch.Bytes())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Equal(encodeResults(ra), encodeResults(rb)) {
-			t.Fatalf("seed %d: the machines answer differently after %d commands", seed, n)
-		}
-		countOutcomes(outcomes, ra)
-		if outcomes["checkpoint"] > 0 && n >= hashed*commands/20 {
-			if hashed++; a.Freeze().Hash() != b.Freeze().Hash() {
-				t.Fatalf("seed %d: the hashes differ after %d commands", seed, n)
-			}
-		}
-	}
-	t.Logf("%d commands: %v", commands, outcomes)
-	for v := range verdictEnd {
-		if outcomes[v.String()] < commands/400 {
-			t.Errorf("the history is too poor: only %d times %v", outcomes[v.String()], v)
-		}
-	}
-	if !bytes.Equal(snapshot(t, a.Freeze()), snapshot(t, b.Freeze())) {
-		t.Fatalf("seed %d: the snapshots differ", seed)
-	}
-	if err := b.check(); err != nil {
-		t.Fatalf("seed %d: %v", seed, err)
-	}
-}
-
-func countOutcomes(outcomes map[string]int, results []Result) {
-	for _, r := range results {
-		switch {
-		case r.Err != nil:
-			outcomes[r.Err.Kind.String()]++
-		case r.Submission != nil && r.Submission.Replayed:
-			outcomes["replayed"]++
-		case r.Submission != nil:
-			outcomes[r.Submission.Verdict.String()]++
-		case r.Checkpoint:
-			outcomes["checkpoint"]++
-		default:
-			outcomes["other"]++
-		}
-	}
-}
-
-func encodeResults(list []Result) []byte {
-	var w wire.Writer
-	for i := range list {
-		AppendResult(&w, &list[i])
-	}
-	return w.B
+	return m
 }
 
 func snapshot(t testing.TB, f *Frozen) []byte {
 	t.Helper()
 	var buf bytes.Buffer
-	n, err := f.WriteTo(&buf)
-	if err != nil || n != int64(buf.Len()) {
-		t.Fatalf("WriteTo counted %d bytes of %d, %v", n, buf.Len(), err)
+	if _, err := f.WriteTo(&buf); err != nil {
+		t.Fatal(err)
 	}
 	return buf.Bytes()
 }
 
-// TestFreezeWhileApplying writes frozen states from other goroutines while the
-// machine goes on: under the race detector this convicts a shared write, and
-// the bytes convict one that was not shared in time.
-func TestFreezeWhileApplying(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
-	gen := newGenerator(rng.IntN, 2, 50, 500, 5)
-	m := New()
-	var wg sync.WaitGroup
-	errs := make(chan error, 1000)
-	for range 60 {
-		var b Batch
-		for b.Len() < 100 && b.Add(gen.next()) {
-			continue
+func TestDeduplication(t *testing.T) {
+	byHash := map[uint32]string{}
+	var one, two string // keys with equal hashes
+	for i := 0; one == ""; i++ {
+		two = fmt.Sprint("key-", i)
+		one, byHash[hashKey(two)] = byHash[hashKey(two)], two
+	}
+	otherKind, otherVersion := say("a", one, "5"), say("a", one, "6")
+	otherKind.Kind++
+	otherVersion.Version = 9
+	m := populated(t, 0)
+	for i, step := range []struct {
+		c        *Command
+		want     string
+		replayed bool
+	}{
+		{say("a", one, "1"), "1", false},
+		{say("a", one, "2"), "1", true},
+		{say("a", two, "3"), "3", false},
+		{say("b", one, "4"), "4", false},
+		{otherKind, "5", false},
+		{otherVersion, "1", true},
+		{say("a", "", "7"), "7", false},
+		{say("a", "", "8"), "8", false},
+	} {
+		if r := do(t, m, step.c); r.Err != nil || string(r.Body) != step.want || r.Replayed != step.replayed {
+			t.Errorf("step %d: %+v", i, r)
 		}
-		if _, err := m.Apply(b.Bytes()); err != nil {
+		var err error
+		if m, err = Restore(newEcho, bytes.NewReader(snapshot(t, m.Freeze()))); err != nil {
 			t.Fatal(err)
 		}
-		frozen, want := m.Freeze(), m.Hash()
-		for range 2 { // two readers of one Frozen, and of shared teams
-			wg.Go(func() {
-				if frozen.Hash() != want {
-					errs <- fmt.Errorf("a frozen state changed")
-				}
-			})
+	}
+	otherVersion.Key = "new"
+	if r := do(t, m, otherVersion); r.Err == nil || r.Err.Kind != fsm.Stale {
+		t.Errorf("a new key under another version: %+v", r)
+	}
+}
+
+func TestFullJournal(t *testing.T) {
+	if invariants {
+		t.Skip("too slow with a check after every entry")
+	}
+	for body, want := range map[string]int{"": MaxRecords, strings.Repeat("x", 200<<10): MaxJournal / (200 << 10)} {
+		m, n := populated(t, 0), 0
+		for ; do(t, m, say("a", "", body)).Err == nil; n++ {
+		}
+		if err := m.Check(); n != want || err != nil {
+			t.Errorf("%d records fit, want %d; %v", n, want, err)
 		}
 	}
-	wg.Wait()
-	close(errs)
-	for err := range errs {
-		t.Fatal(err)
-	}
 }
 
-// TestFreezeIsCheap: a freeze must not copy teams, and a team is cloned once
-// after it.
-func TestFreezeIsCheap(t *testing.T) {
-	m := populated(t, 1_000, 3)
-	m.Freeze()
-	g := m.game("h", 1)
-	before, _ := g.teams.Get(benchTeam(7))
-	if once := m.own(g, before); once == before || m.own(g, once) != once {
-		t.Error("a team is not cloned, or cloned twice, after a freeze")
-	}
-	if n := testing.AllocsPerRun(10, func() { m.Freeze() }); n > 20 {
-		t.Errorf("freezing 1,000 teams of one hunt allocates %v times", n)
-	}
-}
-
-// populated returns a machine with one hunt, ten clues, and teams that each
-// made some submissions.
-func populated(t testing.TB, teams, submissions int) *Machine {
-	t.Helper()
-	m := New()
+func TestBatchLimits(t *testing.T) {
 	var b Batch
-	add := func(c Command) {
-		if !b.Add(epoch, c) {
-			apply(t, m, &b)
-			b.Reset()
-			b.Add(epoch, c)
-		}
+	for b.Add(1, Checkpoint()) {
+		continue
 	}
-	add(&Init{Range: fsm.Range{Last: fsm.Slots - 1}})
-	add(&InstallHunt{"h", 1, 1, tenClues().Encode()})
-	for i := range teams {
-		add(&CreateTeam{Hunt: "h", Incarnation: 1, Team: benchTeam(i), Name: "A team of some name", Key: "k"})
+	if b.Len() != MaxBatch {
+		t.Errorf("%d commands fit, want %d", b.Len(), MaxBatch)
 	}
-	for n := range submissions {
-		for i := range teams {
-			add(benchSubmit(i, n))
-		}
+	b.Reset()
+	big := InstallHunt(fsm.HuntID(strings.Repeat("h", fsm.MaxID)), 1, 1, make([]byte, MaxRules))
+	if !b.Add(1, big) {
+		t.Error("the largest rules do not fit in an entry")
 	}
-	apply(t, m, &b)
-	return m
+	kept, before := b.Bytes(), bytes.Clone(b.Bytes())
+	if b.Add(1, big) || b.Len() != 1 || !bytes.Equal(b.Bytes(), before) {
+		t.Error("a command that does not fit changed the entry")
+	}
+	b.Reset()
+	for _, now := range []fsm.Time{-5, 7, 3, 9} {
+		b.Add(now, Checkpoint())
+	}
+	if !bytes.Equal(kept, before) {
+		t.Error("Reset reused the buffer")
+	}
+	cmds, err := Decode(b.Bytes())
+	if err != nil || cmds[0].Now != 0 || cmds[1].Now != 7 || cmds[2].Now != 7 || cmds[3].Now != 9 {
+		t.Errorf("timestamps: %v, %v", cmds, err)
+	}
+	if cmds, err := Decode(new(Batch).Bytes()); err != nil || len(cmds) != 0 {
+		t.Errorf("the empty entry decodes to %v, %v", cmds, err)
+	}
 }
 
-func apply(t testing.TB, m *Machine, b *Batch) []Result {
-	t.Helper()
-	results, err := m.Apply(b.Bytes())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, r := range results {
-		if r.Err != nil {
-			t.Fatal(r.Err)
+// TestUndecodableEntry checks that such an entry is fatal and changes nothing.
+func TestUndecodableEntry(t *testing.T) {
+	var unknown, huge, more Batch
+	unknown.Add(1, &Command{Kind: KindCheckpoint + 1})
+	huge.Add(1, InstallHunt("h", 1, 2, make([]byte, MaxEntry-20)))
+	more.Add(0, InstallHunt("h", 1, 2, []byte("more than twenty bytes")))
+	overflow := []byte{entryVersion, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
+	for name, entry := range map[string][]byte{
+		"empty": nil, "later version": {entryVersion + 1}, "unknown kind": unknown.Bytes(), "truncated": more.Bytes()[:4],
+		"too large": append(huge.Bytes(), more.Bytes()[1:]...), "time overflow": append(overflow, more.Bytes()[2:]...),
+	} {
+		m := populated(t, 1)
+		before := m.Hash()
+		if results, err := m.Apply(entry); err == nil || m.Hash() != before {
+			t.Errorf("%s: %+v, %v", name, results, err)
 		}
 	}
-	return results
 }
 
-func tenClues() *Rules {
-	r := &Rules{Ranking: []Criterion{ByPoints, ByLastSolve}}
-	for i := range 10 {
-		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10})
+// TestResultOfLaterRelease checks that an unknown error kind does not corrupt the
+// other results in the same response.
+func TestResultOfLaterRelease(t *testing.T) {
+	var w wire.Writer
+	AppendResult(&w, &Result{Err: &fsm.Error{Kind: fsm.Kind(fsm.Kinds), At: 7}})
+	AppendResult(&w, &Result{Replayed: true})
+	r := wire.NewReader(w.B)
+	first, second := ReadResult(r), ReadResult(r)
+	if err := r.Done(); err != nil || !second.Replayed || fsm.KindOf(first.Err) != fsm.Internal || first.Err.At != 7 {
+		t.Errorf("%+v, %+v, %v", first, second, err)
 	}
-	return r
 }
 
-func benchTeam(i int) fsm.TeamID { return fsm.TeamID(fmt.Sprintf("team-%06d", i)) }
+func TestFreezeDoesNotCopyTeams(t *testing.T) {
+	m := populated(t, 300)
+	if n := testing.AllocsPerRun(10, func() { m.Freeze() }); n > 20 {
+		t.Errorf("Freeze allocates %v times", n)
+	}
+}
 
-// benchSubmit is the n-th answer of team i: three wrong ones, a right one, and
-// so on through the clues.
-func benchSubmit(i, n int) *Submit {
-	answer := fmt.Sprintf("an answer %d", n)
-	c := &Submit{
-		Hunt: "h", Incarnation: 1, Version: 1, Team: benchTeam(i), Generation: 1, Answer: answer, Digest: digest(answer),
-		Clue: fsm.ClueID(fmt.Sprintf("clue-%d", n/4%10)), Key: fmt.Sprintf("%08d-%08d-0123456789", i, n),
+// TestRestoreRejects covers snapshots that a faulty release could write.
+func TestRestoreRejects(t *testing.T) {
+	for _, tc := range []struct {
+		want   string
+		change func(*Frozen, *frozenHunt)
+	}{
+		{"another partition", func(f *Frozen, _ *frozenHunt) { f.info.Range = fsm.Range{First: 1, Last: 1} }},
+		{"slot range", func(f *Frozen, _ *frozenHunt) { f.info.Range = fsm.Range{First: 2, Last: 1} }},
+		{"slot range", func(f *Frozen, _ *frozenHunt) { f.info.Initialized = false }},
+		{"out of order", func(f *Frozen, _ *frozenHunt) { slices.Reverse(f.hunts) }},
+		{"out of order", func(_ *Frozen, h *frozenHunt) { h.teams.Set("z", h.teams.Values()[0]) }},
+		{"no records", func(_ *Frozen, h *frozenHunt) { h.teams.Set("z", team{id: "z"}) }},
+		{"of kind 1", func(_ *Frozen, h *frozenHunt) { h.teams.Set("z", team{id: "z", log: []byte{1, 0, 0}}) }},
+		{"was deleted", func(_ *Frozen, h *frozenHunt) { h.deleted = 1 }},
+		{"neither", func(f *Frozen, _ *frozenHunt) { f.hunts[1].deleted = 0 }},
+		{"no rules", func(_ *Frozen, h *frozenHunt) { h.rules = nil }},
+		{"does not match", func(_ *Frozen, h *frozenHunt) { h.state = nil }},
+	} {
+		m := populated(t, 1)
+		do(t, m, DeleteHunt("i", 1))
+		f := m.Freeze()
+		tc.change(f, &f.hunts[0])
+		if _, err := Restore(newEcho, bytes.NewReader(snapshot(t, f))); !errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("got %v, want %q", err, tc.want)
+		}
 	}
-	if n%4 == 3 {
-		c.Match = Correct
+}
+
+func TestRestoreTruncated(t *testing.T) {
+	image := snapshot(t, populated(t, 2).Freeze())
+	for n := range image {
+		if _, err := Restore(newEcho, bytes.NewReader(image[:n])); err == nil {
+			t.Errorf("%d of %d bytes were restored", n, len(image))
+		}
 	}
-	return c
+	if _, err := Restore(newEcho, bytes.NewReader(append(image, 0))); !errors.Is(err, wire.ErrMalformed) {
+		t.Errorf("trailing byte: %v", err)
+	}
+}
+
+type failingWriter struct{ err error }
+
+func (w failingWriter) Write([]byte) (int, error) { return 0, w.err }
+
+func TestWriteToReturnsError(t *testing.T) {
+	full := errors.New("disk full")
+	if _, err := populated(t, 10).Freeze().WriteTo(failingWriter{full}); !errors.Is(err, full) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func FuzzDecodeCommand(f *testing.F) {
+	for _, c := range []*Command{Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, []byte("r")), Checkpoint(), say("a", "k", "b")} {
+		f.Add(EncodeCommand(c))
+	}
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if c, err := DecodeCommand(b); err == nil && !bytes.Equal(EncodeCommand(c), b) {
+			t.Fatalf("%x is encoded again as %x", b, EncodeCommand(c))
+		}
+	})
+}
+
+func FuzzReadResult(f *testing.F) {
+	var w wire.Writer
+	AppendResult(&w, &Result{Err: &fsm.Error{Kind: fsm.Cooldown, Msg: "wait", After: 5, At: 6}, Body: []byte("b")})
+	f.Add(w.B)
+	f.Fuzz(func(t *testing.T, b []byte) {
+		r, again := wire.NewReader(b), &wire.Writer{}
+		if AppendResult(again, new(ReadResult(r))); r.Done() == nil && !bytes.Equal(again.B, b) {
+			t.Fatalf("%x is encoded again as %x", b, again.B)
+		}
+	})
 }

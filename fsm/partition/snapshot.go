@@ -6,32 +6,34 @@ import (
 	"encoding/binary"
 	"io"
 
+	"github.com/tidwall/btree"
+
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
 
-// A snapshot is a magic string and frames, each a u32 length and as many bytes:
+// A snapshot is snapshotMagic followed by frames, each prefixed with its length
+// as a u32:
 //
-//	head   initialized bool, partition, first slot, last slot, epoch uvarint, log time varint, hunts uvarint
-//	hunt   id string, deleted uvarint, incarnation uvarint (0: nothing installed, and nothing follows),
-//	       version uvarint, packed rules bytes, dictionary (count, then string each), teams uvarint
-//	team   id, name string, kind, status u8, division, meta string, created varint, generation uvarint,
-//	       create key, rotate key string, self-registered bool, history bytes
+//	header  initialized bool, partition, first slot, last slot, epoch uvarint,
+//	        log time varint, hunts uvarint
+//	hunt    id string, deleted, incarnation uvarint; unless incarnation is 0:
+//	        version uvarint, rules, state bytes, teams uvarint
+//	team    id string, journal bytes
 //
-// Hunts stand in order of id, each followed by its teams in order of id; then
-// the file ends. Only what cannot be derived is in it, so what is derived
-// cannot be stored wrong, and equal states are equal bytes. Damage is the
-// business of the store, which keeps a checksum.
-const snapshotMagic = "cairn partition 2\n"
+// Hunts are ordered by id, and each is followed by its teams in the order of
+// their ids, so equal states have equal snapshots. Checksums are the store's job.
+const snapshotMagic = "cairn partition 1\n"
 
-// Limits of a frame. A team's is its history and its texts.
+// Size limits of frames.
 const (
-	maxHuntFrame = MaxPacked + MaxClueIDs*(fsm.MaxID+1) + 1<<10
-	maxTeamFrame = MaxHistory + 2*MaxName + MaxMeta + 2*MaxKey + 1<<10
+	maxHeaderFrame = 1 << 10
+	maxHuntFrame   = MaxRules + MaxState + 1<<10
+	maxTeamFrame   = MaxJournal + 1<<10
 )
 
-// Frozen is a machine's state at one moment. It never changes, whatever the
-// machine applies, and may be used by another goroutine.
+// Frozen is an immutable copy of a machine's durable state. It is safe for
+// concurrent use, also while the machine applies entries.
 type Frozen struct {
 	info  Info
 	now   fsm.Time
@@ -39,31 +41,31 @@ type Frozen struct {
 }
 
 type frozenHunt struct {
-	id      fsm.HuntID
-	deleted fsm.Incarnation
-	game    *game // incarnation, version, packed, dict and teams only; nil: nothing installed
+	id                   fsm.HuntID
+	deleted, incarnation fsm.Incarnation
+	version              uint64
+	rules, state         []byte
+	teams                *btree.Map[fsm.TeamID, team] // nil if incarnation is 0
 }
 
-// Freeze returns the present state. It copies a few words for each hunt; teams
-// are copied when they are next written, if ever.
+// Freeze returns the current state. It takes constant time per hunt.
 func (m *Machine) Freeze() *Frozen {
-	m.gen++
-	f := m.image()
+	f := m.view()
 	for i := range f.hunts {
-		if g := f.hunts[i].game; g != nil {
-			g.teams = g.teams.Copy()
+		if h := &f.hunts[i]; h.teams != nil {
+			h.teams = h.teams.Copy()
 		}
 	}
 	return f
 }
 
-// image is the present state, good until the next Apply.
-func (m *Machine) image() *Frozen {
+// view is like Freeze, but modifies nothing and is valid only until the next Apply.
+func (m *Machine) view() *Frozen {
 	f := &Frozen{info: m.info, now: m.now, hunts: make([]frozenHunt, 0, m.hunts.Len())}
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
-		fh := frozenHunt{id: id, deleted: h.deleted}
-		if g := h.game; g != nil {
-			fh.game = &game{incarnation: g.incarnation, version: g.version, packed: g.packed, dict: g.dict, teams: g.teams}
+		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules, teams: h.teams}
+		if h.state != nil {
+			fh.state = h.state.State()
 		}
 		f.hunts = append(f.hunts, fh)
 		return true
@@ -71,31 +73,31 @@ func (m *Machine) image() *Frozen {
 	return f
 }
 
-// Hash is the SHA-256 of what WriteTo writes.
+// Hash returns the SHA-256 of the machine's snapshot.
+func (m *Machine) Hash() [sha256.Size]byte { return m.view().Hash() }
+
+// Hash returns the SHA-256 of what WriteTo writes.
 func (f *Frozen) Hash() (sum [sha256.Size]byte) {
 	h := sha256.New()
 	if _, err := f.WriteTo(h); err != nil {
-		panic("partition: a hash refused to be written to: " + err.Error())
+		panic("partition: writing to a hash: " + err.Error())
 	}
 	h.Sum(sum[:0])
 	return sum
 }
 
-// WriteTo writes the canonical snapshot, a team at a time, and returns the
-// number of bytes written and w's first error.
+// WriteTo streams the snapshot to w. It returns the number of bytes written and
+// w's first error.
 func (f *Frozen) WriteTo(w io.Writer) (int64, error) {
 	s := &snapshotWriter{out: bufio.NewWriterSize(w, 64<<10)}
-	s.bytes([]byte(snapshotMagic))
-	s.head(f)
+	s.write([]byte(snapshotMagic))
+	s.w.Bool(f.info.Initialized)
+	f.info.append(&s.w)
+	s.w.Varint(int64(f.now))
+	s.w.Uvarint(uint64(len(f.hunts)))
+	s.frame(nil)
 	for i := range f.hunts {
-		h := &f.hunts[i]
-		s.hunt(h)
-		if h.game != nil {
-			h.game.teams.Scan(func(_ fsm.TeamID, t *team) bool {
-				s.team(t)
-				return s.err == nil
-			})
-		}
+		s.hunt(&f.hunts[i])
 	}
 	if s.err == nil {
 		s.err = s.out.Flush()
@@ -104,70 +106,46 @@ func (f *Frozen) WriteTo(w io.Writer) (int64, error) {
 }
 
 type snapshotWriter struct {
-	out *bufio.Writer
-	w   wire.Writer // of the frame being made
-	len [4]byte     // of it
-	n   int64
-	err error
+	out    *bufio.Writer
+	w      wire.Writer // the current frame
+	length [4]byte
+	n      int64
+	err    error
 }
 
-func (s *snapshotWriter) bytes(b []byte) {
+func (s *snapshotWriter) write(b []byte) {
 	if s.err == nil {
 		_, s.err = s.out.Write(b)
 		s.n += int64(len(b))
 	}
 }
 
-// frame writes the frame made in s.w, with tail behind it.
+// frame writes s.w followed by tail, which is not copied, as one frame.
 func (s *snapshotWriter) frame(tail []byte) {
-	binary.LittleEndian.PutUint32(s.len[:], uint32(len(s.w.B)+len(tail)))
-	s.bytes(s.len[:])
-	s.bytes(s.w.B)
-	s.bytes(tail)
+	binary.LittleEndian.PutUint32(s.length[:], uint32(len(s.w.B)+len(tail)))
+	s.write(s.length[:])
+	s.write(s.w.B)
+	s.write(tail)
 	s.w.B = s.w.B[:0]
-}
-
-func (s *snapshotWriter) head(f *Frozen) {
-	s.w.Bool(f.info.Initialized)
-	s.w.Uvarint(uint64(f.info.Partition))
-	s.w.Uvarint(uint64(f.info.Range.First))
-	s.w.Uvarint(uint64(f.info.Range.Last))
-	s.w.Uvarint(f.info.Epoch)
-	s.w.Varint(int64(f.now))
-	s.w.Uvarint(uint64(len(f.hunts)))
-	s.frame(nil)
 }
 
 func (s *snapshotWriter) hunt(h *frozenHunt) {
 	s.w.String(string(h.id))
 	s.w.Uvarint(uint64(h.deleted))
-	if g := h.game; g == nil {
-		s.w.Uvarint(0)
-	} else {
-		s.w.Uvarint(uint64(g.incarnation))
-		s.w.Uvarint(g.version)
-		s.w.Bytes(g.packed)
-		s.w.Uvarint(uint64(len(g.dict)))
-		for _, id := range g.dict {
-			s.w.String(string(id))
-		}
-		s.w.Uvarint(uint64(g.teams.Len()))
+	s.w.Uvarint(uint64(h.incarnation))
+	if h.incarnation == 0 {
+		s.frame(nil)
+		return
 	}
+	s.w.Uvarint(h.version)
+	s.w.Bytes(h.rules)
+	s.w.Bytes(h.state)
+	s.w.Uvarint(uint64(h.teams.Len()))
 	s.frame(nil)
-}
-
-func (s *snapshotWriter) team(t *team) {
-	s.w.String(string(t.id))
-	s.w.String(t.name)
-	s.w.U8(uint8(t.kind))
-	s.w.U8(uint8(t.status))
-	s.w.String(t.division)
-	s.w.String(t.meta)
-	s.w.Varint(int64(t.created))
-	s.w.Uvarint(uint64(t.generation))
-	s.w.String(t.createKey)
-	s.w.String(t.rotateKey)
-	s.w.Bool(t.public)
-	s.w.Uvarint(uint64(len(t.history.log)))
-	s.frame(t.history.log) // as it is, without a copy
+	h.teams.Scan(func(_ fsm.TeamID, t team) bool {
+		s.w.String(string(t.id))
+		s.w.Uvarint(uint64(len(t.log)))
+		s.frame(t.log)
+		return s.err == nil
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -62,7 +63,7 @@ const (
 // New returns a cluster without hunts.
 func New() *Cluster {
 	c := &Cluster{
-		machine: partition.New(),
+		machine: partition.New(fsmgame.NewHunt),
 		now:     Start,
 		hunts:   map[fsm.HuntID]*entry{},
 		tokens:  map[string]controller.Token{},
@@ -77,7 +78,7 @@ func New() *Cluster {
 		t.Created = Start
 		c.tokens[id] = t
 	}
-	c.must(&partition.Init{Range: fsm.Range{Last: fsm.Slots - 1}})
+	c.must(partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
 	return c
 }
 
@@ -102,7 +103,7 @@ func (c *Cluster) enter(ctx context.Context, method string) error {
 }
 
 // apply runs one command. The caller holds mu.
-func (c *Cluster) apply(cmd partition.Command) partition.Result {
+func (c *Cluster) apply(cmd *partition.Command) partition.Result {
 	var b partition.Batch
 	if !b.Add(c.Clock(), cmd) {
 		return partition.Result{Err: fsm.Errorf(fsm.TooLarge, "the command is too large")}
@@ -114,7 +115,7 @@ func (c *Cluster) apply(cmd partition.Command) partition.Result {
 	return results[0]
 }
 
-func (c *Cluster) must(cmd partition.Command) {
+func (c *Cluster) must(cmd *partition.Command) {
 	if r := c.apply(cmd); r.Err != nil {
 		panic(r.Err)
 	}
@@ -128,7 +129,7 @@ func (c *Cluster) Now() fsm.Time {
 }
 
 // Submit implements httpapi.Play.
-func (c *Cluster) Submit(ctx context.Context, in game.Submission) (*partition.Submission, error) {
+func (c *Cluster) Submit(ctx context.Context, in game.Submission) (*fsmgame.Submission, error) {
 	if err := c.enter(ctx, "Submit"); err != nil {
 		return nil, err
 	}
@@ -144,12 +145,14 @@ func (c *Cluster) Submit(ctx context.Context, in game.Submission) (*partition.Su
 		return nil, noHunt(in.Hunt.ID)
 	}
 	match, digest, reply, _ := e.matcher.Match(in.Clue, in.Answer)
-	r := c.apply(&partition.Submit{
-		Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Version: e.info.Version, Team: in.Team,
-		Generation: in.Generation, Clue: in.Clue, Match: match, Digest: digest, Answer: in.Answer, Reply: reply,
-		Key: in.Key, Player: in.Player, At: in.At,
-	})
-	return r.Submission, errOf(r)
+	r := c.apply(fsmgame.Encode(&fsmgame.Submit{
+		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Version: e.info.Version, Team: in.Team, Generation: in.Generation, Key: in.Key},
+		Clue:     in.Clue, Match: match, Digest: digest, Answer: in.Answer, Reply: reply, Player: in.Player, At: in.At,
+	}))
+	if r.Err != nil {
+		return nil, r.Err
+	}
+	return fsmgame.Unmarshal[fsmgame.Submission](r.Body)
 }
 
 // errOf keeps a nil *fsm.Error from becoming an error.
@@ -162,32 +165,36 @@ func errOf(r partition.Result) error {
 
 func noHunt(id fsm.HuntID) error { return fsm.Errorf(fsm.NotFound, "there is no hunt %s", id) }
 
-func (c *Cluster) do(ctx context.Context, method string, cmd partition.Command) (partition.Result, error) {
+func (c *Cluster) do(ctx context.Context, method string, cmd fsmgame.Command) (team *fsmgame.Team, replayed bool, err error) {
 	if err := c.enter(ctx, method); err != nil {
-		return partition.Result{}, err
+		return nil, false, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r := c.apply(cmd)
-	return r, errOf(r)
+	r := c.apply(fsmgame.Encode(cmd))
+	if r.Err != nil {
+		return nil, false, r.Err
+	}
+	team, err = fsmgame.Unmarshal[fsmgame.Team](r.Body)
+	return team, r.Replayed, err
 }
 
 // CreateTeam implements httpapi.Play.
-func (c *Cluster) CreateTeam(ctx context.Context, cmd *partition.CreateTeam) (*partition.Team, bool, error) {
-	r, err := c.do(ctx, "CreateTeam", cmd)
-	return r.Team, r.Created, err
+func (c *Cluster) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (*fsmgame.Team, bool, error) {
+	team, replayed, err := c.do(ctx, "CreateTeam", cmd)
+	return team, err == nil && !replayed, err
 }
 
 // PatchTeam implements httpapi.Play.
-func (c *Cluster) PatchTeam(ctx context.Context, cmd *partition.PatchTeam) (*partition.Team, error) {
-	r, err := c.do(ctx, "PatchTeam", cmd)
-	return r.Team, err
+func (c *Cluster) PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error) {
+	team, _, err := c.do(ctx, "PatchTeam", cmd)
+	return team, err
 }
 
 // RotateToken implements httpapi.Play.
-func (c *Cluster) RotateToken(ctx context.Context, cmd *partition.RotateToken) (*partition.Team, error) {
-	r, err := c.do(ctx, "RotateToken", cmd)
-	return r.Team, err
+func (c *Cluster) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error) {
+	team, _, err := c.do(ctx, "RotateToken", cmd)
+	return team, err
 }
 
 // age is how old the fake says that its stale reads are.
@@ -201,44 +208,44 @@ func freshness(c engine.Consistency) engine.Staleness {
 }
 
 // Team implements httpapi.Play.
-func (c *Cluster) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, cons engine.Consistency) (*partition.Team, engine.Staleness, error) {
+func (c *Cluster) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, cons engine.Consistency) (*fsmgame.Team, engine.Staleness, error) {
 	if err := c.enter(ctx, "Team"); err != nil {
 		return nil, 0, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t, err := c.machine.Team(h.ID, h.Incarnation, team)
+	t, err := fsmgame.Query(c.machine).Team(h.ID, h.Incarnation, team)
 	return t, freshness(cons), err
 }
 
 // Rank implements httpapi.Play.
-func (c *Cluster) Rank(ctx context.Context, h fsm.HuntRef, place partition.Place, cons engine.Consistency) (int, engine.Staleness, error) {
+func (c *Cluster) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, cons engine.Consistency) (int, engine.Staleness, error) {
 	if err := c.enter(ctx, "Rank"); err != nil {
 		return 0, 0, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.machine.Better(h.ID, h.Incarnation, place) + 1, freshness(cons), nil
+	return fsmgame.Query(c.machine).Better(h.ID, h.Incarnation, place) + 1, freshness(cons), nil
 }
 
 // Teams implements httpapi.Play.
-func (c *Cluster) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, cons engine.Consistency) ([]partition.Team, engine.Staleness, error) {
+func (c *Cluster) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, cons engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
 	if err := c.enter(ctx, "Teams"); err != nil {
 		return nil, 0, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.machine.Teams(h.ID, h.Incarnation, after, limit), freshness(cons), nil
+	return fsmgame.Query(c.machine).Teams(h.ID, h.Incarnation, after, limit), freshness(cons), nil
 }
 
 // Submissions implements httpapi.Play.
-func (c *Cluster) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, cons engine.Consistency) ([]partition.Submission, engine.Staleness, error) {
+func (c *Cluster) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, cons engine.Consistency) ([]fsmgame.Submission, engine.Staleness, error) {
 	if err := c.enter(ctx, "Submissions"); err != nil {
 		return nil, 0, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s, err := c.machine.Submissions(h.ID, h.Incarnation, team, below, limit)
+	s, err := fsmgame.Query(c.machine).Submissions(h.ID, h.Incarnation, team, below, limit)
 	return s, freshness(cons), err
 }
 
@@ -250,7 +257,7 @@ func (c *Cluster) Board(ctx context.Context, h fsm.HuntRef, q game.BoardQuery) (
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	q.Limit = cmp.Or(q.Limit, partition.MaxTeams)
-	p := c.machine.Board(h.ID, h.Incarnation, q.Division, q.After, q.Limit+1)
+	p := fsmgame.Query(c.machine).Board(h.ID, h.Incarnation, q.Division, q.After, q.Limit+1)
 	out := &game.BoardPage{AsOf: p.AsOf, More: len(p.Rows) > q.Limit}
 	out.Rows = p.Rows[:min(q.Limit, len(p.Rows))]
 	for i := range out.Rows {
@@ -267,13 +274,13 @@ func (c *Cluster) Board(ctx context.Context, h fsm.HuntRef, q game.BoardQuery) (
 }
 
 // Stats implements httpapi.Play.
-func (c *Cluster) Stats(ctx context.Context, h fsm.HuntRef, cons engine.Consistency) (*partition.Stats, engine.Staleness, error) {
+func (c *Cluster) Stats(ctx context.Context, h fsm.HuntRef, cons engine.Consistency) (*fsmgame.Stats, engine.Staleness, error) {
 	if err := c.enter(ctx, "Stats"); err != nil {
 		return nil, 0, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.machine.Stats(h.ID, h.Incarnation)
+	s := fsmgame.Query(c.machine).Stats(h.ID, h.Incarnation)
 	return &s, freshness(cons), nil
 }
 
@@ -312,9 +319,7 @@ func (c *Cluster) install(e *entry, doc *hunt.Document) error {
 		return err
 	}
 	e.matcher = hunt.NewMatcher(doc)
-	return errOf(c.apply(&partition.InstallHunt{
-		Hunt: e.info.ID, Incarnation: e.info.Incarnation, Version: e.info.Version, Rules: rules.Encode(),
-	}))
+	return errOf(c.apply(partition.InstallHunt(e.info.ID, e.info.Incarnation, e.info.Version, rules.Encode())))
 }
 
 func copied(e *entry) *game.HuntInfo { info := e.info; return &info }
@@ -407,5 +412,5 @@ func (c *Cluster) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
 		return noHunt(id)
 	}
 	delete(c.hunts, id)
-	return errOf(c.apply(&partition.DeleteHunt{Hunt: id, Incarnation: e.info.Incarnation}))
+	return errOf(c.apply(partition.DeleteHunt(id, e.info.Incarnation)))
 }

@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -65,7 +66,7 @@ func (c *Cluster) CheckTeam(ctx context.Context, p *cluster.Principal, _ engine.
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.machine.CheckGeneration(p.Hunt.ID, p.Hunt.Incarnation, p.Team, p.Generation)
+	return fsmgame.Query(c.machine).CheckGeneration(p.Hunt.ID, p.Hunt.Incarnation, p.Team, p.Generation)
 }
 
 // TeamToken implements httpapi.Tokens. The fake does not sign.

@@ -13,7 +13,7 @@ import (
 
 	service "cairn/cluster/game"
 	"cairn/fsm"
-	"cairn/fsm/partition"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
@@ -111,7 +111,7 @@ type withoutPartition struct{ *inMemory }
 
 type inMemory = apitest.Cluster // which has a method Cluster
 
-func (c withoutPartition) CreateTeam(ctx context.Context, cmd *partition.CreateTeam) (*partition.Team, bool, error) {
+func (c withoutPartition) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (*fsmgame.Team, bool, error) {
 	if cmd.Team == "lost" {
 		return nil, false, fsm.Errorf(fsm.Unavailable, "no leader")
 	}

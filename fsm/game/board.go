@@ -1,0 +1,206 @@
+package game
+
+import (
+	"sort"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+)
+
+// Place is a position on a leaderboard. Rows are ordered by key, then by team id.
+type Place struct {
+	Key  RankKey
+	Team fsm.TeamID
+}
+
+// Less reports whether p is listed before o.
+func (p Place) Less(o Place) bool {
+	if p.Key != o.Key {
+		return p.Key.Less(o.Key)
+	}
+	return p.Team < o.Team
+}
+
+func (p *Place) code(c *codec) {
+	p.Key.code(c)
+	text(c, &p.Team)
+}
+
+// Row is one team on a leaderboard.
+type Row struct {
+	Place
+	Name       string
+	Division   string
+	Score      int64
+	Solves     uint32
+	FinishedAt fsm.Time
+	LastSolve  fsm.Time
+}
+
+func (r *Row) code(c *codec) {
+	r.Place.code(c)
+	text(c, &r.Name)
+	text(c, &r.Division)
+	signed(c, &r.Score)
+	unsigned(c, &r.Solves)
+	signed(c, &r.FinishedAt)
+	signed(c, &r.LastSolve)
+}
+
+// Page is one partition's share of a leaderboard page.
+//
+// To merge the pages that all partitions returned for one cursor, sort their rows
+// by Place and keep the first limit. Row i is then at position sum(Before)+i, and
+// its rank is one more than the position of the first row with the same key. Rows
+// with the cursor's key have rank sum(Better)+1.
+type Page struct {
+	Rows    []Row
+	Before  int      // rows at or before the cursor
+	Better  int      // rows whose key is strictly better than the cursor's
+	Total   int      // all rows
+	AsOf    fsm.Time // of the partition's latest ranked solve; zero if there is none
+	Version uint64   // of the rules that define the keys; zero if the hunt is not installed
+}
+
+func (p *Page) code(c *codec) {
+	values(c, &p.Rows, anyLength)
+	signed(c, &p.Before)
+	signed(c, &p.Better)
+	signed(c, &p.Total)
+	signed(c, &p.AsOf)
+	unsigned(c, &p.Version)
+}
+
+type board = btree.BTreeG[Place]
+
+func newBoard() *board {
+	return btree.NewBTreeGOptions(Place.Less, btree.Options{NoLocks: true})
+}
+
+// boards holds the overall leaderboard, and one per division that has listed teams.
+type boards struct {
+	all       *board
+	divisions map[string]*board
+}
+
+// standing is a team's position on the leaderboards; it is zero if unlisted.
+type standing struct {
+	listed   bool
+	place    Place
+	division string
+}
+
+// standing lists competing teams that have a ranked solve or a nonzero score.
+func (h *hunt) standing(t *team) standing {
+	if !t.competes() || t.solves == 0 && t.score == 0 {
+		return standing{}
+	}
+	return standing{true, Place{h.rankKey(t), t.id}, t.division}
+}
+
+func (b *boards) move(before, after standing) {
+	if before == after {
+		return
+	}
+	if before.listed {
+		b.all.Delete(before.place)
+		if d := b.divisions[before.division]; d != nil {
+			if d.Delete(before.place); d.Len() == 0 {
+				delete(b.divisions, before.division)
+			}
+		}
+	}
+	if !after.listed {
+		return
+	}
+	b.all.Set(after.place)
+	if after.division != "" {
+		if b.divisions[after.division] == nil {
+			b.divisions[after.division] = newBoard()
+		}
+		b.divisions[after.division].Set(after.place)
+	}
+}
+
+// rebuildBoards is needed when the rules change, since every key may differ.
+func (h *hunt) rebuildBoards() {
+	h.boards = boards{all: newBoard(), divisions: map[string]*board{}}
+	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+		h.boards.move(standing{}, h.standing(t))
+		return true
+	})
+}
+
+// of returns the overall leaderboard for "", and nil for an empty division.
+func (b *boards) of(division string) *board {
+	if division == "" {
+		return b.all
+	}
+	return b.divisions[division]
+}
+
+// countUntil returns the position of the first row that satisfies the monotonic
+// predicate past.
+func countUntil(b *board, past func(Place) bool) int {
+	return sort.Search(b.Len(), func(i int) bool {
+		row, _ := b.GetAt(i)
+		return past(row)
+	})
+}
+
+// better counts the rows whose key is strictly better.
+func better(b *board, key RankKey) int {
+	return countUntil(b, func(row Place) bool { return !row.Key.Less(key) })
+}
+
+func (h *hunt) page(division string, after *Place, limit int) Page {
+	p := Page{AsOf: h.tally.newest, Version: h.version}
+	b := h.boards.of(division)
+	if b == nil {
+		return p
+	}
+	p.Total = b.Len()
+	if after != nil {
+		p.Better = better(b, after.Key)
+		p.Before = countUntil(b, func(row Place) bool { return after.Less(row) })
+	}
+	first, ok := b.GetAt(p.Before)
+	if !ok || limit <= 0 {
+		return p
+	}
+	p.Rows = make([]Row, 0, min(limit, p.Total-p.Before))
+	b.Ascend(first, func(row Place) bool {
+		t, _ := h.teams.Get(row.Team)
+		finished, _ := h.finishedAt(t)
+		p.Rows = append(p.Rows, Row{
+			Place: row, Name: t.name, Division: t.division, Score: t.score, Solves: t.solves,
+			FinishedAt: finished, LastSolve: t.lastSolve,
+		})
+		return len(p.Rows) < limit
+	})
+	return p
+}
+
+// Pages converts teams to the rows of a division's board ("" for all teams). It
+// returns one page, with unordered rows, for each run of teams that were read
+// under the same version of the rules.
+func Pages(teams []Team, division string) []Page {
+	var pages []Page
+	for i := range teams {
+		t := &teams[i]
+		if i == 0 || t.Version != teams[i-1].Version {
+			pages = append(pages, Page{Version: t.Version})
+		}
+		p := &pages[len(pages)-1]
+		p.AsOf = max(p.AsOf, t.LastSolve)
+		if t.Listed && (division == "" || division == t.Division) {
+			p.Total++
+			p.Rows = append(p.Rows, Row{
+				Place: Place{t.Rank, t.ID}, Name: t.Name, Division: t.Division, Score: t.Score, Solves: t.Solves,
+				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve,
+			})
+		}
+	}
+	return pages
+}

@@ -1,0 +1,55 @@
+package game
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"cairn/fsm/partition"
+)
+
+// Verify implements partition.Hunt. It compares whole structs, so new fields are
+// covered automatically, and it recomputes the leaderboards and statistics from
+// the teams, so that an error in their incremental updates cannot cancel out.
+func (h *hunt) Verify(restored partition.Hunt) error {
+	other := restored.(*hunt)
+	if !reflect.DeepEqual(h.durable, other.durable) || !slices.Equal(h.numbers, other.numbers) {
+		return fmt.Errorf("hunt state is %v, restored %v", h.durable, other.durable)
+	}
+	if !reflect.DeepEqual(h.tally, other.tally) {
+		return fmt.Errorf("statistics are %+v, restored %+v", h.tally, other.tally)
+	}
+	other.rebuildBoards()
+	other.tally = tally{clues: make([]clueTally, len(h.tally.clues)), newest: h.tally.newest}
+	divisions := []string{""}
+	for _, t := range h.teams.Values() {
+		copied, _ := other.teams.Get(t.id)
+		if !reflect.DeepEqual(t, copied) {
+			return fmt.Errorf("team is %+v, restored %+v", t, copied)
+		}
+		if t.competes() {
+			other.countTeam(copied, 1)
+		}
+		divisions = append(divisions, t.division)
+	}
+	if !reflect.DeepEqual(h.tally, other.tally) {
+		return fmt.Errorf("statistics are %+v, recounted %+v", h.tally, other.tally)
+	}
+	if len(h.boards.divisions) != len(other.boards.divisions) {
+		return fmt.Errorf("%d division leaderboards, rebuilt %d", len(h.boards.divisions), len(other.boards.divisions))
+	}
+	slices.Sort(divisions)
+	for _, name := range slices.Compact(divisions) {
+		if got, want := h.boards.rows(name), other.boards.rows(name); !slices.Equal(got, want) {
+			return fmt.Errorf("leaderboard %q is %v, rebuilt %v", name, got, want)
+		}
+	}
+	return nil
+}
+
+func (b *boards) rows(division string) []Place {
+	if of := b.of(division); of != nil {
+		return of.Items()
+	}
+	return nil
+}

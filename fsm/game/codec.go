@@ -1,0 +1,168 @@
+package game
+
+import (
+	"math"
+
+	"cairn/fsm/wire"
+)
+
+// codec either encodes or decodes. Each type lists its fields once, in a code
+// method, so its two directions cannot disagree. The encoding is canonical:
+// fields in order, integers as varints, a list as its length and its elements.
+type codec struct {
+	w *wire.Writer // nil when decoding
+	r *wire.Reader // nil when encoding
+
+	// input is a copy of r's input or empty. If it is set, decoded strings are
+	// substrings of it and must be cloned before they are retained.
+	input string
+}
+
+// Value is a command, a result or a query response that has an encoding.
+type Value interface{ code(*codec) }
+
+// Pointer constrains P to be *T and a Value.
+type Pointer[T any] interface {
+	*T
+	Value
+}
+
+// anyLength is the limit of a field that only the enclosing message bounds.
+const anyLength = math.MaxInt32
+
+// Write appends the encoding of v to w.
+func Write(w *wire.Writer, v Value) { v.code(&codec{w: w}) }
+
+// Read decodes what Write wrote. An error is recorded in r.
+func Read[T any, P Pointer[T]](r *wire.Reader) (v T) {
+	P(&v).code(&codec{r: r})
+	return v
+}
+
+// WriteList appends the encoding of a list to w.
+func WriteList[T any, P Pointer[T]](w *wire.Writer, vs []T) {
+	values[T, P](&codec{w: w}, &vs, anyLength)
+}
+
+// ReadList decodes what WriteList wrote. An error is recorded in r.
+func ReadList[T any, P Pointer[T]](r *wire.Reader) (vs []T) {
+	values[T, P](&codec{r: r}, &vs, anyLength)
+	return vs
+}
+
+// Unmarshal decodes the body of a command's result.
+func Unmarshal[T any, P Pointer[T]](body []byte) (*T, error) {
+	v := new(T)
+	if err := unmarshal(body, P(v)); err != nil {
+		return nil, err
+	}
+	return v, nil
+}
+
+// coder holds a codec with its reader and writer, to allocate them together.
+type coder struct {
+	codec
+	writer wire.Writer
+	reader wire.Reader
+}
+
+func marshal(v Value) []byte {
+	c := &coder{writer: wire.Writer{B: make([]byte, 0, 96)}}
+	c.w = &c.writer
+	v.code(&c.codec)
+	return c.writer.B
+}
+
+func unmarshal(b []byte, v Value) error {
+	c := &coder{reader: wire.Reader{B: b}}
+	c.r, c.input = &c.reader, string(b)
+	v.code(&c.codec)
+	return c.reader.Done()
+}
+
+// require fails decoding unless ok. It has no effect on encoding.
+func (c *codec) require(ok bool, problem string) {
+	if c.r != nil && !ok {
+		c.r.Fail("%s", problem)
+	}
+}
+
+func unsigned[T ~uint8 | ~uint16 | ~uint32 | ~uint64](c *codec, v *T) {
+	if c.w != nil {
+		c.w.Uvarint(uint64(*v))
+		return
+	}
+	n := c.r.Uvarint()
+	*v = T(n)
+	c.require(uint64(*v) == n, "integer overflow")
+}
+
+func signed[T ~int | ~int64](c *codec, v *T) {
+	if c.w != nil {
+		c.w.Varint(int64(*v))
+		return
+	}
+	n := c.r.Varint()
+	*v = T(n)
+	c.require(int64(*v) == n, "integer overflow")
+}
+
+func fixed64(c *codec, v *uint64) {
+	if c.w != nil {
+		c.w.U64(*v)
+	} else {
+		*v = c.r.U64()
+	}
+}
+
+func boolean(c *codec, v *bool) {
+	if c.w != nil {
+		c.w.Bool(*v)
+	} else {
+		*v = c.r.Bool()
+	}
+}
+
+func text[T ~string](c *codec, v *T) {
+	switch {
+	case c.w != nil:
+		c.w.String(string(*v))
+	case c.input == "":
+		*v = T(c.r.String(anyLength))
+	default:
+		n := len(c.r.Bytes(anyLength))
+		end := len(c.input) - len(c.r.B)
+		*v = T(c.input[end-n : end])
+	}
+}
+
+func optional[T any](c *codec, v **T, elem func(*codec, *T)) {
+	present := *v != nil
+	if boolean(c, &present); !present {
+		return
+	}
+	if c.r != nil {
+		*v = new(T)
+	}
+	elem(c, *v)
+}
+
+// list decodes at most limit elements. The slice grows as they are decoded, so a
+// corrupt length does not cause a large allocation. An empty list is nil.
+func list[T any](c *codec, vs *[]T, limit int, elem func(*codec, *T)) {
+	if c.w != nil {
+		c.w.Uvarint(uint64(len(*vs)))
+		for i := range *vs {
+			elem(c, &(*vs)[i])
+		}
+		return
+	}
+	for i, n := 0, c.r.Count(max(limit, 0)); i < n && c.r.Err() == nil; i++ {
+		*vs = append(*vs, *new(T))
+		elem(c, &(*vs)[i])
+	}
+}
+
+func values[T any, P Pointer[T]](c *codec, vs *[]T, limit int) {
+	list(c, vs, limit, func(c *codec, v *T) { P(v).code(c) })
+}

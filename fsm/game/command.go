@@ -1,0 +1,190 @@
+package game
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Command is an operation on one team. Every command embeds a partition.Envelope.
+type Command interface {
+	Value // encodes the fields other than the envelope
+	Header() *partition.Envelope
+
+	// validate checks the fields without regard to the state.
+	validate() *fsm.Error
+	// decide returns the command's events, or none if it has no effect. It must
+	// not change the state.
+	decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
+	// matches reports whether rec, which has the command's kind and key, was
+	// produced by the same request.
+	matches(h *hunt, rec *record) bool
+	// result builds the response once rec is folded, and again for each retry.
+	result(h *hunt, t *team, rec *record) Value
+}
+
+// commandSpec is a row of the registry.
+type commandSpec struct {
+	new         func() Command
+	player      bool // allowed without an organizer's credentials; counts against the team's quota
+	optionalKey bool // allowed without an idempotency key
+	createsTeam bool // decide is called with a nil team if it does not exist
+}
+
+// commands is the registry. A row's index plus partition.FirstGameKind is the
+// command's kind in the log, so rows are only ever appended.
+var commands = []commandSpec{
+	{new: func() Command { return new(CreateTeam) }, player: true, createsTeam: true},
+	{new: func() Command { return new(PatchTeam) }, optionalKey: true},
+	{new: func() Command { return new(RotateToken) }, optionalKey: true},
+	{new: func() Command { return new(Submit) }, player: true},
+}
+
+var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })
+
+// typeIndex maps the types in a registry to their rows.
+type typeIndex map[reflect.Type]uint8
+
+func indexTypes[T any](rows []T, instance func(T) any) typeIndex {
+	index := typeIndex{}
+	for i, row := range rows {
+		index[reflect.TypeOf(instance(row))] = uint8(i)
+	}
+	return index
+}
+
+func (x typeIndex) of(v any) uint8 {
+	i, ok := x[reflect.TypeOf(v)]
+	if !ok {
+		panic(fmt.Sprintf("game: %T is not registered", v))
+	}
+	return i
+}
+
+func kindOf(cmd Command) partition.Kind {
+	return partition.FirstGameKind + partition.Kind(commandIndex.of(cmd))
+}
+
+var errUnknownKind = errors.New("unknown command kind")
+
+func specOf(kind partition.Kind) (*commandSpec, error) {
+	i := int(kind) - int(partition.FirstGameKind)
+	if i < 0 || i >= len(commands) {
+		return nil, fmt.Errorf("%w %d", errUnknownKind, kind)
+	}
+	return &commands[i], nil
+}
+
+// Encode converts cmd to the form that is routed and replicated.
+func Encode(cmd Command) *partition.Command {
+	return &partition.Command{Kind: kindOf(cmd), Envelope: *cmd.Header(), Body: marshal(cmd)}
+}
+
+// Decode is the inverse of Encode. A leader must decode a forwarded command
+// before proposing it, because a replica stops at a kind that it does not know.
+func Decode(c *partition.Command) (Command, error) {
+	spec, err := specOf(c.Kind)
+	if err != nil {
+		return nil, err
+	}
+	cmd := spec.new()
+	*cmd.Header() = c.Envelope
+	if err := unmarshal(c.Body, cmd); err != nil {
+		return nil, err
+	}
+	return cmd, nil
+}
+
+// Execute implements partition.Hunt.
+func (h *hunt) Execute(now fsm.Time, c *partition.Command, commit func([]byte) *fsm.Error) (partition.Result, error) {
+	return h.handle(c, func(cmd Command, t *team) (Value, *fsm.Error) {
+		rec, err := cmd.decide(h, t, now)
+		if err != nil {
+			return nil, err
+		}
+		if t != nil {
+			rec.score = t.score + rec.points()
+		}
+		if len(rec.events) > 0 {
+			if err := commit(marshal(&rec)); err != nil {
+				return nil, err
+			}
+		}
+		if t == nil {
+			t, _ = h.teams.Get(c.Team)
+		}
+		return cmd.result(h, t, &rec), nil
+	})
+}
+
+// Replay implements partition.Hunt.
+func (h *hunt) Replay(c *partition.Command, stored partition.Record) (partition.Result, error) {
+	return h.handle(c, func(cmd Command, t *team) (Value, *fsm.Error) {
+		rec := mustDecode(stored)
+		if !cmd.matches(h, rec) {
+			return nil, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key was used for a different request; choose a new one")
+		}
+		rec.replayed = true
+		return cmd.result(h, t, rec), nil
+	})
+}
+
+// handle decodes and authorizes a command, and encodes the result of run. A
+// malformed body is rejected, not fatal: the layout of a kind never changes, so
+// every release rejects it too.
+func (h *hunt) handle(c *partition.Command, run func(Command, *team) (Value, *fsm.Error)) (partition.Result, error) {
+	spec, fatal := specOf(c.Kind)
+	if fatal != nil {
+		return partition.Result{}, fatal
+	}
+	cmd, malformed := Decode(c)
+	if malformed != nil {
+		return partition.Result{Err: fsm.Errorf(fsm.Invalid, "malformed command")}, nil //nolint:nilerr // see above
+	}
+	t, err := h.authorize(spec, cmd)
+	if err != nil {
+		return partition.Result{Err: err}, nil
+	}
+	v, err := run(cmd, t)
+	if err != nil {
+		return partition.Result{Err: err}, nil
+	}
+	return partition.Result{Body: marshal(v)}, nil
+}
+
+// authorize validates cmd and returns its team.
+func (h *hunt) authorize(spec *commandSpec, cmd Command) (*team, *fsm.Error) {
+	e := cmd.Header()
+	switch {
+	case e.Key == "" && !spec.optionalKey:
+		return nil, fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", partition.MaxKey)
+	case e.Generation != 0 && !spec.player:
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer may do this")
+	}
+	if err := cmd.validate(); err != nil {
+		return nil, err
+	}
+	if spec.createsTeam {
+		t, _ := h.teams.Get(e.Team)
+		return t, nil
+	}
+	return h.team(e.Team, e.Generation)
+}
+
+// field is a string of a command with its limit in bytes.
+type field struct {
+	name, value string
+	limit       int
+}
+
+func checkLengths(fields ...field) *fsm.Error {
+	for _, f := range fields {
+		if len(f.value) > f.limit {
+			return fsm.Errorf(fsm.TooLarge, "%s has %d bytes; at most %d are allowed", f.name, len(f.value), f.limit)
+		}
+	}
+	return nil
+}

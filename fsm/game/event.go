@@ -1,0 +1,146 @@
+package game
+
+import (
+	"errors"
+	"fmt"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// event is a fact about one team. Events name clues by their number in the
+// hunt's dictionary, and their meaning does not depend on the installed rules.
+type event interface {
+	Value
+	// points returns the change of the team's score.
+	points() int64
+	// fold updates the team's state, except for its score and leaderboard row.
+	// It returns an error if the event contradicts the preceding ones.
+	fold(h *hunt, t *team, at fsm.Time) error
+}
+
+// events is the registry of event types. A row's index is the type's tag in
+// journals, so rows are only ever appended.
+var events = []func() event{
+	func() event { return new(registered) },
+	func() event { return new(patched) },
+	func() event { return new(tokenRotated) },
+	func() event { return new(submitted) },
+	func() event { return new(solved) },
+}
+
+var eventIndex = indexTypes(events, func(create func() event) any { return create() })
+
+// record holds the events of one command. The first identifies the command, and
+// the others are its consequences.
+type record struct {
+	at     fsm.Time
+	score  int64 // after the events; set by Execute, so that a retry can report it
+	events []event
+
+	replayed bool // read from the journal for a retry; not stored
+}
+
+func newRecord(at fsm.Time, events ...event) record { return record{at: at, events: events} }
+
+func (rec *record) code(c *codec) {
+	signed(c, &rec.at)
+	signed(c, &rec.score)
+	list(c, &rec.events, anyLength, codeEvent)
+	c.require(len(rec.events) > 0, "record without events")
+}
+
+func codeEvent(c *codec, e *event) {
+	var tag uint8
+	if c.w != nil {
+		tag = eventIndex.of(*e)
+	}
+	if unsigned(c, &tag); int(tag) >= len(events) {
+		c.require(false, "unknown event type")
+		return
+	}
+	if c.r != nil {
+		*e = events[tag]()
+	}
+	(*e).code(c)
+}
+
+func (rec *record) points() (sum int64) {
+	for _, e := range rec.events {
+		sum += e.points()
+	}
+	return sum
+}
+
+// find returns the first event of type E in rec, or nil.
+func find[E event](rec *record) (found E) {
+	for _, e := range rec.events {
+		if e, ok := e.(E); ok {
+			return e
+		}
+	}
+	return found
+}
+
+// mustDecode decodes a record that Fold has accepted.
+func mustDecode(stored partition.Record) *record {
+	rec := new(record)
+	if err := unmarshal(stored.Data, rec); err != nil {
+		panic("game: decoding a folded record: " + err.Error())
+	}
+	return rec
+}
+
+// Fold implements partition.Hunt. It is the only function that changes a team.
+// It works from the stored bytes even during Apply, so a field that is missing
+// from an event's encoding has no effect from the start, not just after a restore.
+func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
+	stored := j.At(j.Len() - 1)
+	spec, err := specOf(stored.Kind)
+	if err != nil {
+		return err
+	}
+	var rec record
+	if err := unmarshal(stored.Data, &rec); err != nil {
+		return err
+	}
+	t, exists := h.teams.Get(id)
+	switch _, registers := rec.events[0].(*registered); {
+	case exists == registers:
+		return errors.New("the first record, and no other, must register the team")
+	case rec.at > now:
+		return errTimeOrder
+	case !exists:
+		t = &team{id: id, journal: j}
+		h.teams.Set(id, t)
+	}
+	before := h.standing(t)
+	for _, e := range rec.events {
+		if err := e.fold(h, t, rec.at); err != nil {
+			return err
+		}
+	}
+	if t.score += rec.points(); t.score != rec.score {
+		return fmt.Errorf("the recorded score is %d, but the events add up to %d", rec.score, t.score)
+	}
+	if spec.player {
+		t.stored += len(stored.Key) + len(stored.Data) + bytesPerRecord
+	}
+	h.boards.move(before, h.standing(t))
+	return nil
+}
+
+var errTimeOrder = errors.New("the event's time is before the team's last event or after the log time")
+
+// advance records the time of an event of play. Registration and profile changes
+// do not call it, so that an import may predate them.
+func (t *team) advance(at fsm.Time) error {
+	if t.precedes(at) {
+		return errTimeOrder
+	}
+	t.lastEvent = at
+	return nil
+}
+
+// precedes reports whether at is earlier than the team's last event of play.
+func (t *team) precedes(at fsm.Time) bool { return at < t.lastEvent }

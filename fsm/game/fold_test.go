@@ -1,0 +1,201 @@
+package game
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// forger commits the body of each command as a record and does not fold it,
+// like a faulty release whose snapshot a correct one has to reject.
+type forger struct{ partition.Hunt }
+
+func (forger) Execute(_ fsm.Time, c *partition.Command, commit func([]byte) *fsm.Error) (partition.Result, error) {
+	return partition.Result{Err: commit(c.Body)}, nil
+}
+
+func (forger) Fold(fsm.Time, fsm.TeamID, *partition.Journal) error { return nil }
+
+func (forger) Verify(partition.Hunt) error { return nil }
+
+func TestFoldRejectsContradictions(t *testing.T) {
+	base := snapshot(t, populated(t, 1, 4).Freeze()) // three wrong answers and a right one
+	wrong := func(change func(*record, *submitted)) record {
+		e := &submitted{number: 5, clue: 9, solves: 1, attempts: 1}
+		rec := record{at: epoch, score: 10, events: []event{e}}
+		change(&rec, e)
+		return rec
+	}
+	only := func(score int64, e event) record { return record{at: epoch, score: score, events: []event{e}} }
+	for _, tc := range []struct {
+		want string // in the error; empty if the record is valid
+		rec  record
+	}{
+		{"", wrong(func(*record, *submitted) {})},
+		{"event's time", wrong(func(r *record, _ *submitted) { r.at-- })},
+		{"event's time", wrong(func(r *record, _ *submitted) { r.at++ })},
+		{"add up to 10", wrong(func(r *record, _ *submitted) { r.score++ })},
+		{"without events", wrong(func(r *record, _ *submitted) { r.events = nil })},
+		{"add up to 5, 1, 1", wrong(func(_ *record, e *submitted) { e.number++ })},
+		{"add up to 5, 1, 1", wrong(func(_ *record, e *submitted) { e.solves-- })},
+		{"add up to 5, 1, 1", wrong(func(_ *record, e *submitted) { e.attempts++ })},
+		{"unknown clue", wrong(func(_ *record, e *submitted) { e.clue++ })},
+		{"unknown verdict", wrong(func(_ *record, e *submitted) { e.verdict = verdictEnd })},
+		{"already solved", only(10, &solved{clue: 0})},
+		{"unranked solve has points", only(15, &solved{clue: 1, award: 5})},
+		{"unknown clue", only(10, &solved{clue: 1, unlocked: []uint32{10}})},
+		{"must register", only(10, &registered{})},
+		{"unknown team kind", only(10, &patched{kind: new(Test + 1)})},
+		{"not consecutive", only(10, &tokenRotated{generation: 3})},
+	} {
+		m, err := partition.Restore(func(state []byte) (partition.Hunt, error) {
+			h, err := NewHunt(state)
+			return forger{h}, err
+		}, bytes.NewReader(base))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var b batch
+		b.Add(epoch, &partition.Command{Kind: kindOf(&Submit{}), Envelope: to(benchTeam(0), "new"), Body: marshal(&tc.rec)})
+		apply(t, &machine{Machine: m}, &b)
+		_, err = restore(bytes.NewReader(snapshot(t, m.Freeze())))
+		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("got %v, want %q", err, tc.want)
+		}
+	}
+	if _, err := NewHunt(marshal(&huntState{dict: []fsm.ClueID{"a", "a"}})); err == nil {
+		t.Error("a dictionary with a duplicate was accepted")
+	}
+}
+
+// TestApplyDoesNotRetainEntry checks that the log may reuse an entry's memory.
+func TestApplyDoesNotRetainEntry(t *testing.T) {
+	m, entry := newMachine(), goldenBatch(goldenRules().Encode()).Bytes()
+	if _, err := m.Apply(entry); err != nil {
+		t.Fatal(err)
+	}
+	clear(entry)
+	if err := m.Check(); err != nil || m.Hash() != goldenMachine(t).Hash() {
+		t.Errorf("the state changed with the entry: %v", err)
+	}
+}
+
+// TestLaterRelease checks that input which a later release may accept stops the
+// replica, whereas input which no release accepts is only rejected.
+func TestLaterRelease(t *testing.T) {
+	unknown := &partition.Command{Kind: partition.FirstGameKind + partition.Kind(len(commands)), Envelope: to(benchTeam(0), "x")}
+	for _, c := range []*partition.Command{unknown, partition.InstallHunt("h", 1, 2, []byte{rulesVersion + 1})} {
+		var b batch
+		b.Add(epoch, c)
+		if results, err := populated(t, 1, 1).Apply(b.Bytes()); err == nil {
+			t.Errorf("kind %d: %+v", c.Kind, results)
+		}
+	}
+	if _, err := Decode(unknown); err == nil {
+		t.Error("an unknown kind was decoded")
+	}
+	malformed := Encode(benchSubmit(0, 1))
+	malformed.Body = append(malformed.Body, 0)
+	if r := applyOne(t, populated(t, 1, 1), malformed); r.Err == nil || r.Err.Kind != fsm.Invalid {
+		t.Errorf("malformed body: %+v", r)
+	}
+}
+
+// TestNoCommandStops checks that no values in a command's fields can stop a
+// replica or break an invariant.
+func TestNoCommandStops(t *testing.T) {
+	base := snapshot(t, populated(t, 3, 2).Freeze())
+	rapid.Check(t, func(t *rapid.T) {
+		m, err := restore(bytes.NewReader(base))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range rapid.SliceOfN(rapid.OneOf(arbitraryCommands...), 1, 20).Draw(t, "commands") {
+			var b batch
+			if !b.Add(fsm.Time(rapid.Int64().Draw(t, "now")), c) {
+				t.Skip("too long")
+			}
+			if _, err := m.run(b.Bytes()); err != nil {
+				t.Fatalf("%+v: %v", c, err)
+			}
+		}
+		if err := m.Check(); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+var arbitraryCommands = []*rapid.Generator[Command]{
+	arbitrary(func(c *CreateTeam) { c.Team += "x" }),
+	arbitrary(func(*PatchTeam) {}),
+	arbitrary(func(*RotateToken) {}),
+	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
+}
+
+// arbitrary generates commands with arbitrary fields. Half of them are addressed
+// to an existing team and passed to aim.
+func arbitrary[T any, P interface {
+	*T
+	Command
+}](aim func(P)) *rapid.Generator[Command] {
+	return rapid.Custom(func(t *rapid.T) Command {
+		c := P(new(rapid.Make[T]().Draw(t, "command")))
+		if e := c.Header(); rapid.Bool().Draw(t, "aimed") {
+			*e = to(benchTeam(rapid.IntRange(0, 2).Draw(t, "team")), e.Key)
+			e.Version = 1
+			aim(c)
+		}
+		return c
+	})
+}
+
+// TestRegistriesAreCovered fails if a new command or event is missing from the
+// golden files, which also seed the fuzzers, or from the random tests.
+func TestRegistriesAreCovered(t *testing.T) {
+	kinds, tags := map[partition.Kind]bool{}, map[uint8]bool{}
+	team, _ := goldenMachine(t).hunt("h", 300).teams.Get("red")
+	for i := range team.journal.Len() {
+		stored := team.journal.At(i)
+		kinds[stored.Kind] = true
+		for _, e := range mustDecode(stored).events {
+			tags[eventIndex.of(e)] = true
+		}
+	}
+	if len(kinds) != len(commands) || len(tags) != len(events) {
+		t.Errorf("goldenCommands covers %d of %d commands and %d of %d events", len(kinds), len(commands), len(tags), len(events))
+	}
+	if len(arbitraryCommands) != len(commands) {
+		t.Errorf("arbitraryCommands covers %d of %d commands", len(arbitraryCommands), len(commands))
+	}
+	gen, generated := newGenerator(seeded(1), 1, 5, 12, 1), map[partition.Kind]bool{}
+	for range 2_000 {
+		if _, op := gen.next(); encode(op).ForTeam() {
+			generated[encode(op).Kind] = true
+		}
+	}
+	if len(generated) != len(commands) {
+		t.Errorf("the generator, and so the model, covers %d of %d commands", len(generated), len(commands))
+	}
+}
+
+func TestDigestHashCollision(t *testing.T) {
+	if hashAnswer(0, 1<<32) != hashAnswer(0, 1) {
+		t.Fatal("the digests do not collide")
+	}
+	m := populated(t, 1, 0)
+	for n, step := range []struct {
+		digest uint64
+		want   Verdict
+	}{{1 << 32, VerdictIncorrect}, {1, VerdictIncorrect}, {1 << 32, VerdictDuplicate}} {
+		c := benchSubmit(0, n)
+		c.Digest = step.digest
+		if r := applyOne(t, m, c); r.Err != nil || r.Submission.Verdict != step.want {
+			t.Errorf("submission %d: %s", n, describe(&r))
+		}
+	}
+}

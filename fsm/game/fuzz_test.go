@@ -1,0 +1,128 @@
+package game
+
+import (
+	"bytes"
+	"reflect"
+	"testing"
+
+	"cairn/fsm/partition"
+)
+
+// Every decoder: it never panics, and what it accepts it would write again,
+// byte for byte. (That it allocates little for little input is its readers'
+// design: lists grow as elements come.)
+
+func FuzzDecode(f *testing.F) {
+	var b batch
+	f.Add(b.Bytes())
+	for _, c := range goldenCommands(goldenRules().Encode()) {
+		b.Add(c.Now, c.Command)
+		f.Add(b.Bytes())
+	}
+	seed := bytes.Clone(b.Bytes())
+	f.Fuzz(func(t *testing.T, entry []byte) {
+		cmds, err := partition.Decode(entry)
+		if err != nil {
+			return
+		}
+		var again batch
+		for _, c := range cmds {
+			if !again.Add(c.Now, &c.Command) {
+				t.Fatal("the decoded commands do not fit in an entry")
+			}
+			if cmd, err := Decode(&c.Command); err == nil && !bytes.Equal(Encode(cmd).Body, c.Command.Body) {
+				t.Fatalf("body %x is encoded again as %x", c.Command.Body, Encode(cmd).Body)
+			}
+		}
+		if !bytes.Equal(again.Bytes(), entry) {
+			t.Fatalf("%x is written again as %x", entry, again.Bytes())
+		}
+		m := newMachine()
+		if _, err := m.Apply(seed); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := m.Apply(entry); err == nil {
+			if err := m.Check(); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}
+
+// FuzzDecodeRules compares what is inside the packing: deflate has many forms
+// of the same bytes.
+func FuzzDecodeRules(f *testing.F) {
+	f.Add(goldenRules().Encode())
+	f.Add(tenClues().Encode())
+	f.Add((&Rules{}).Encode())
+	f.Fuzz(func(t *testing.T, b []byte) {
+		rules, err := DecodeRules(b)
+		if err != nil {
+			return
+		}
+		again, err := DecodeRules(rules.Encode())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !bytes.Equal(marshal(rules), marshal(again)) {
+			t.Fatal("rules change when they are packed again")
+		}
+	})
+}
+
+// FuzzReadRules is FuzzDecodeRules without the compression, which hides the bytes
+// from the fuzzer.
+func FuzzReadRules(f *testing.F) {
+	f.Add(marshal(goldenRules()))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		rules, err := Unmarshal[Rules](b)
+		if err != nil {
+			return
+		}
+		if again := marshal(rules); !bytes.Equal(again, b) {
+			t.Fatalf("%x is encoded again as %x", b, again)
+		}
+		if rules.Validate() != nil {
+			return
+		}
+		m := populated(t, 1, 0)
+		applyOne(t, m, partition.InstallHunt("h", 1, 2, rules.Encode()))
+		h := m.hunt("h", 1)
+		team, _ := h.teams.Get(benchTeam(0))
+		for i := range h.rules.Clues {
+			h.unlockedBy(team, i)
+			h.viewClue(team, i)
+		}
+	})
+}
+
+// FuzzReadAnswers covers every type of result and query response.
+func FuzzReadAnswers(f *testing.F) {
+	samples := goldenValues(f, goldenMachine(f))
+	for i, v := range samples {
+		f.Add(uint8(i), marshal(v))
+	}
+	f.Fuzz(func(t *testing.T, which uint8, b []byte) {
+		v := reflect.New(reflect.TypeOf(samples[int(which)%len(samples)]).Elem()).Interface().(Value)
+		if unmarshal(b, v) == nil && !bytes.Equal(marshal(v), b) {
+			t.Fatalf("%x is encoded again as %x", b, marshal(v))
+		}
+	})
+}
+
+func FuzzRestore(f *testing.F) {
+	f.Add(snapshot(f, newMachine().Freeze()))
+	f.Add(snapshot(f, goldenMachine(f).Freeze()))
+	f.Fuzz(func(t *testing.T, image []byte) {
+		m, err := restore(bytes.NewReader(image))
+		if err != nil {
+			return
+		}
+		if again := snapshot(t, m.Freeze()); !bytes.Equal(again, image) {
+			t.Fatalf("%x is written again as %x", image, again)
+		}
+		m.Board("h", 300, "", nil, 10)
+		m.Stats("h", 300)
+		_, _ = m.Submissions("h", 300, "red", 0, 10)
+	})
+}

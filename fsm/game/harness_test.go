@@ -1,0 +1,204 @@
+package game
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// machine is a partition that runs the game, with its queries.
+type machine struct {
+	*partition.Machine
+	Reader
+}
+
+func newMachine() *machine {
+	m := partition.New(NewHunt)
+	return &machine{m, Query(m)}
+}
+
+func restore(r io.Reader) (*machine, error) {
+	m, err := partition.Restore(NewHunt, r)
+	return &machine{m, Query(m)}, err
+}
+
+// operation is a Command or one of the partition's own commands.
+type operation interface{ Header() *partition.Envelope }
+
+func encode(op operation) *partition.Command {
+	if cmd, ok := op.(Command); ok {
+		return Encode(cmd)
+	}
+	return op.(*partition.Command)
+}
+
+func decode(c *partition.Command) operation {
+	if !c.ForTeam() {
+		return c
+	}
+	cmd, err := Decode(c)
+	if err != nil {
+		panic(err)
+	}
+	return cmd
+}
+
+// batch is a partition.Batch of operations.
+type batch struct{ partition.Batch }
+
+func (b *batch) Add(now fsm.Time, op operation) bool { return b.Batch.Add(now, encode(op)) }
+
+// outcome is a decoded partition.Result.
+type outcome struct {
+	Err        *fsm.Error
+	Submission *Submission
+	Team       *Team
+	Created    bool
+	Checkpoint bool
+}
+
+// run applies an entry and decodes the results.
+func (m *machine) run(entry []byte) ([]outcome, error) {
+	results, err := m.Apply(entry)
+	if err != nil {
+		return nil, err
+	}
+	cmds, _ := partition.Decode(entry)
+	out := make([]outcome, len(results))
+	for i, res := range results {
+		o := &out[i]
+		o.Err, o.Checkpoint = res.Err, res.Checkpoint
+		if res.Err != nil || !cmds[i].Command.ForTeam() {
+			continue
+		}
+		switch op := decode(&cmds[i].Command); op.(type) {
+		case *Submit:
+			o.Submission, err = Unmarshal[Submission](res.Body)
+		default:
+			_, creates := op.(*CreateTeam)
+			o.Created = creates && !res.Replayed
+			o.Team, err = Unmarshal[Team](res.Body)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// apply applies a batch whose commands must all succeed.
+func apply(t testing.TB, m *machine, b *batch) []partition.Result {
+	t.Helper()
+	results, err := m.Apply(b.Bytes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range results {
+		if r.Err != nil {
+			t.Fatal(r.Err)
+		}
+	}
+	return results
+}
+
+func applyAt(t testing.TB, m *machine, now fsm.Time, op operation) outcome {
+	t.Helper()
+	var b batch
+	if !b.Add(now, op) {
+		t.Fatalf("%T does not fit in an entry", op)
+	}
+	results, err := m.run(b.Bytes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return results[0]
+}
+
+func applyOne(t testing.TB, m *machine, op operation) outcome {
+	t.Helper()
+	return applyAt(t, m, epoch, op)
+}
+
+func snapshot(t testing.TB, f *partition.Frozen) []byte {
+	t.Helper()
+	var buf bytes.Buffer
+	n, err := f.WriteTo(&buf)
+	if err != nil || n != int64(buf.Len()) {
+		t.Fatalf("WriteTo reported %d bytes of %d, %v", n, buf.Len(), err)
+	}
+	return buf.Bytes()
+}
+
+// restored returns a machine restored from m's snapshot, which must have m's hash.
+func restored(t testing.TB, m *machine) *machine {
+	t.Helper()
+	out, err := restore(bytes.NewReader(snapshot(t, m.Freeze())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if out.Hash() != m.Hash() {
+		t.Fatal("the restored machine has a different hash")
+	}
+	return out
+}
+
+// to addresses a team of the hunt that populated creates.
+func to(team fsm.TeamID, key string) partition.Envelope {
+	return partition.Envelope{Hunt: "h", Incarnation: 1, Team: team, Key: key}
+}
+
+// populated returns a machine with hunt h, which has ten clues, and teams that
+// have each made some submissions.
+func populated(t testing.TB, teams, submissions int) *machine {
+	t.Helper()
+	m := newMachine()
+	var b batch
+	add := func(op operation) {
+		if !b.Add(epoch, op) {
+			apply(t, m, &b)
+			b.Reset()
+			b.Add(epoch, op)
+		}
+	}
+	add(partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
+	add(partition.InstallHunt("h", 1, 1, tenClues().Encode()))
+	for i := range teams {
+		add(&CreateTeam{Envelope: to(benchTeam(i), "k"), Name: "A team of some name"})
+	}
+	for n := range submissions {
+		for i := range teams {
+			add(benchSubmit(i, n))
+		}
+	}
+	apply(t, m, &b)
+	return m
+}
+
+func tenClues() *Rules {
+	r := &Rules{Ranking: []Criterion{ByPoints, ByLastSolve}}
+	for i := range 10 {
+		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10})
+	}
+	return r
+}
+
+func benchTeam(i int) fsm.TeamID { return fsm.TeamID(fmt.Sprintf("team-%06d", i)) }
+
+// benchSubmit returns answer n of team i. Each clue gets three wrong answers and
+// then the right one.
+func benchSubmit(i, n int) *Submit {
+	answer := fmt.Sprintf("an answer %d", n)
+	c := &Submit{
+		Envelope: to(benchTeam(i), fmt.Sprintf("%08d-%08d-0123456789", i, n)),
+		Clue:     fsm.ClueID(fmt.Sprintf("clue-%d", n/4%10)), Answer: answer, Digest: digest(answer),
+	}
+	c.Version, c.Generation = 1, 1
+	if n%4 == 3 {
+		c.Match = Correct
+	}
+	return c
+}

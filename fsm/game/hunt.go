@@ -1,0 +1,138 @@
+package game
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// MaxClueIDs limits the distinct clue ids in all versions of one incarnation.
+const MaxClueIDs = 1 << 16
+
+// hunt is the state of one incarnation of a hunt in one partition.
+//
+// Invariants, enforced by Fold and checked by Verify:
+//
+//  1. The times of a team's events of play never decrease or exceed the log time.
+//  2. A team's score is the sum of its events' points.
+//  3. A clue that is solved is not solved again.
+//  4. Every clue of the rules has a number in the dictionary, which never changes.
+//  5. The leaderboards hold exactly the listed teams, each at its current rank key.
+//  6. The statistics equal a recount over the competing teams.
+type hunt struct {
+	durable huntState
+	encoded []byte // of durable
+
+	version uint64
+	rules   *Rules
+	number  map[fsm.ClueID]uint32 // inverse of the dictionary
+	numbers []uint32              // numbers[i] is the number of rules.Clues[i]
+	index   map[fsm.ClueID]int    // position in rules.Clues
+	feeds   [][]uint16            // feeds[i] lists the clues whose condition names clue i
+
+	teams  *btree.Map[fsm.TeamID, *team]
+	boards boards
+	tally  tally
+}
+
+// huntState is the part of a hunt that depends on earlier versions of its rules.
+type huntState struct {
+	// dict numbers every clue id that any version has used. Events store these
+	// numbers, so a version can reorder, remove and restore clues without
+	// changing any team.
+	dict []fsm.ClueID
+}
+
+func (s *huntState) code(c *codec) {
+	list(c, &s.dict, MaxClueIDs, text)
+}
+
+// NewHunt is the partition.Game that implements these rules.
+func NewHunt(state []byte) (partition.Hunt, error) {
+	h := &hunt{number: map[fsm.ClueID]uint32{}, teams: btree.NewMap[fsm.TeamID, *team](0)}
+	if state != nil {
+		if err := unmarshal(state, &h.durable); err != nil {
+			return nil, err
+		}
+	}
+	for n, id := range h.durable.dict {
+		if _, known := h.number[id]; known {
+			return nil, fmt.Errorf("clue %.64q has two numbers", id)
+		}
+		h.number[id] = uint32(n)
+	}
+	return h, nil
+}
+
+// State implements partition.Hunt.
+func (h *hunt) State() []byte { return h.encoded }
+
+// Install implements partition.Hunt. Malformed rules are Invalid, and rules that
+// would overflow the dictionary are TooLarge.
+func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
+	rules, err := DecodeRules(encoded)
+	if errors.Is(err, errRulesVersion) {
+		return nil, err
+	}
+	if err != nil {
+		return fsm.Errorf(fsm.Invalid, "invalid rules: %v", err), nil
+	}
+	added, rejected := h.newClues(rules)
+	if rejected != nil {
+		return rejected, nil
+	}
+	for _, id := range added {
+		id = fsm.ClueID(strings.Clone(string(id)))
+		h.number[id] = uint32(len(h.durable.dict))
+		h.durable.dict = append(h.durable.dict, id)
+	}
+	h.tally.clues = append(h.tally.clues, make([]clueTally, len(h.durable.dict)-len(h.tally.clues))...)
+	h.encoded = marshal(&h.durable)
+	h.version, h.rules = version, rules
+	h.indexRules()
+	h.rebuildBoards()
+	return nil, nil
+}
+
+// newClues returns the ids that are not in the dictionary, or TooLarge if they
+// would not fit.
+func (h *hunt) newClues(rules *Rules) (ids []fsm.ClueID, err *fsm.Error) {
+	for i := range rules.Clues {
+		if _, known := h.number[rules.Clues[i].ID]; !known {
+			ids = append(ids, rules.Clues[i].ID)
+		}
+	}
+	if len(h.durable.dict)+len(ids) > MaxClueIDs {
+		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's versions use more than %d clue ids; "+
+			"reuse earlier ids, or delete the hunt and create it again", MaxClueIDs)
+	}
+	return ids, nil
+}
+
+func (h *hunt) indexRules() {
+	clues := h.rules.Clues
+	h.numbers = make([]uint32, len(clues))
+	h.index = make(map[fsm.ClueID]int, len(clues))
+	h.feeds = make([][]uint16, len(clues))
+	for i := range clues {
+		h.index[clues[i].ID], h.numbers[i] = i, h.number[clues[i].ID]
+		h.indexCondition(&clues[i].Unlock, uint16(i))
+	}
+}
+
+// clueID returns the id of a clue number that checkClues has accepted.
+func (h *hunt) clueID(n uint32) fsm.ClueID { return h.durable.dict[n] }
+
+func (h *hunt) checkClues(numbers ...uint32) error {
+	for _, n := range numbers {
+		if int64(n) >= int64(len(h.durable.dict)) {
+			return fmt.Errorf("unknown clue number %d", n)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,150 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Reader queries a partition. Queries modify nothing, so they may run
+// concurrently under a read lock that excludes Apply and Freeze. Their results
+// share no mutable memory with the partition.
+//
+// If the hunt's incarnation is not installed, lists, leaderboards and statistics
+// are empty, and a team is NotFound. A team that belongs to another partition is
+// Unavailable.
+type Reader struct{ m *partition.Machine }
+
+// Query returns a Reader of m, which must have been created with NewHunt.
+func Query(m *partition.Machine) Reader { return Reader{m} }
+
+func (q Reader) hunt(id fsm.HuntID, inc fsm.Incarnation) *hunt {
+	h, _ := q.m.Hunt(id, inc).(*hunt)
+	return h
+}
+
+func (q Reader) lookup(id fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, generation uint32) (*hunt, *team, error) {
+	if err := q.m.CheckOwner(id, team); err != nil {
+		return nil, nil, err
+	}
+	h := q.hunt(id, inc)
+	if h == nil {
+		return nil, nil, fsm.Errorf(fsm.NotFound, "there is no hunt %s", id)
+	}
+	t, err := h.team(team, generation)
+	if err != nil {
+		return nil, nil, err
+	}
+	return h, t, nil
+}
+
+// Team returns a team with the clues whose unlock conditions hold. The caller
+// must check whether the hunt has started, because a query has no clock.
+func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team, error) {
+	h, t, err := q.lookup(hunt, inc, id, 0)
+	if err != nil {
+		return nil, err
+	}
+	view := h.view(t)
+	for i := range h.rules.Clues {
+		if h.unlocked(t, i) {
+			view.Clues = append(view.Clues, h.viewClue(t, i))
+		}
+	}
+	return view, nil
+}
+
+// Teams returns at most limit teams whose ids are greater than after, ordered by
+// id and without their clues.
+func (q Reader) Teams(hunt fsm.HuntID, inc fsm.Incarnation, after fsm.TeamID, limit int) []Team {
+	h := q.hunt(hunt, inc)
+	if h == nil || limit <= 0 {
+		return nil
+	}
+	var out []Team
+	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
+		if id != after {
+			out = append(out, *h.view(t))
+		}
+		return len(out) < limit
+	})
+	return out
+}
+
+// maxPageText bounds the bytes of players' text in a page of submissions. JSON
+// escaping can expand it sixfold, and a slow client keeps the response in memory.
+const maxPageText = 64 << 10
+
+// Submissions returns at most limit submissions whose numbers are less than below
+// (0 for no bound), newest first. It returns fewer if their texts are long; there
+// are more unless the last number is 1.
+func (q Reader) Submissions(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, below uint32, limit int) ([]Submission, error) {
+	h, t, err := q.lookup(hunt, inc, id, 0)
+	if err != nil {
+		return nil, err
+	}
+	var out []Submission
+	number, size := uint32(t.submissions()), 0
+	for i := len(t.answers) - 1; i >= 0 && len(out) < limit && size <= maxPageText; i-- {
+		if t.answers[i] == 0 {
+			continue
+		}
+		if below == 0 || number < below {
+			stored := t.journal.At(i)
+			s := h.submission(string(stored.Key), mustDecode(stored))
+			out, size = append(out, *s), size+len(s.Answer)+len(s.Player)+len(s.Reply)
+		}
+		number--
+	}
+	return out, nil
+}
+
+// Board returns at most limit rows that follow after (nil for the top) on a
+// division's leaderboard ("" for the overall one).
+func (q Reader) Board(hunt fsm.HuntID, inc fsm.Incarnation, division string, after *Place, limit int) Page {
+	if h := q.hunt(hunt, inc); h != nil {
+		return h.page(division, after, limit)
+	}
+	return Page{}
+}
+
+// Better counts the listed teams whose key is strictly better than p's. It
+// excludes p's own team, whose key may have improved since p was read.
+func (q Reader) Better(hunt fsm.HuntID, inc fsm.Incarnation, p Place) int {
+	h := q.hunt(hunt, inc)
+	if h == nil {
+		return 0
+	}
+	n := better(h.boards.all, p.Key)
+	if t, ok := h.teams.Get(p.Team); ok {
+		if s := h.standing(t); s.listed && s.place.Key.Less(p.Key) {
+			n--
+		}
+	}
+	return n
+}
+
+// Stats returns a hunt's statistics.
+func (q Reader) Stats(hunt fsm.HuntID, inc fsm.Incarnation) Stats {
+	if h := q.hunt(hunt, inc); h != nil {
+		return h.stats()
+	}
+	return Stats{}
+}
+
+// Fits returns TooLarge if installing rules as the hunt's next version would
+// exceed MaxClueIDs.
+func (q Reader) Fits(hunt fsm.HuntID, inc fsm.Incarnation, rules *Rules) error {
+	if h := q.hunt(hunt, inc); h != nil {
+		if _, err := h.newClues(rules); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckGeneration returns Unauthenticated if the team's token of this generation
+// was revoked. For generation 0 it only checks that the team exists.
+func (q Reader) CheckGeneration(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, generation uint32) error {
+	_, _, err := q.lookup(hunt, inc, id, generation)
+	return err
+}

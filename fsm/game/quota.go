@@ -1,0 +1,76 @@
+package game
+
+import "cairn/fsm"
+
+// Limits on what a team's players can store. They leave room in the journal for
+// changes by organizers.
+const (
+	MaxSubmissions = 10_000  // submissions of one team
+	MaxHistory     = 8 << 20 // bytes
+
+	// A self-registered team may store OpenQuota bytes, plus SolveQuota for each
+	// ranked solve; a typical submission takes 100. Together with the hunt's
+	// max_teams, this bounds the memory that anonymous clients can consume.
+	OpenQuota  = 48 << 10
+	SolveQuota = 8 << 10
+)
+
+// Memory used by indexes and derived state.
+const (
+	bytesPerRecord = 16
+	bytesPerClue   = 64
+)
+
+// size returns the bytes that count against the quota.
+func (t *team) size() int { return t.stored + bytesPerClue*len(t.clues) }
+
+// quota returns the size at which requests with a token of this generation are
+// rejected. Only the first token of a self-registered team has the small quota,
+// so an organizer lifts it by issuing a new token.
+func (t *team) quota(generation uint32) int {
+	if t.public && generation == 1 {
+		return min(OpenQuota+SolveQuota*int(t.solves), MaxHistory)
+	}
+	return MaxHistory
+}
+
+// checkQuota must be called before an answer is judged: rejecting only wrong
+// answers would reveal the verdict for free.
+func (t *team) checkQuota(generation uint32) *fsm.Error {
+	switch {
+	case t.size() >= MaxHistory:
+		return fsm.Errorf(fsm.AttemptsExhausted, "the team's submissions have reached the limit of %d MiB", MaxHistory>>20)
+	case t.size() >= t.quota(generation):
+		return fsm.Errorf(fsm.AttemptsExhausted, "the team has used the storage of a self-registered team; ask an organizer for a new token")
+	}
+	return nil
+}
+
+// CheckRepeat returns AttemptsExhausted if a team that has used three quarters of
+// its storage repeats an answer or answers a solved clue. This reserves the rest
+// for new answers when a faulty client resends under new keys. It returns nil for
+// a known key, and for a submission that Apply would reject anyway.
+func (q Reader) CheckRepeat(c *Submit) error {
+	h, t, err := q.lookup(c.Hunt, c.Incarnation, c.Team, c.Generation)
+	if err != nil || t.submissions() < MaxSubmissions/4*3 && t.size() < t.quota(c.Generation)/4*3 {
+		return nil //nolint:nilerr // Apply reports it
+	}
+	now := q.m.LogTime()
+	n, exists := h.number[c.Clue]
+	_, retry := t.journal.Find(kindOf(c), c.Key)
+	if !exists || retry || c.Version != h.version || h.checkPlay(t, c.time(now), now) != nil {
+		return nil //nolint:nilerr // Apply reports it
+	}
+	repeats := t.solved.has(n)
+	if c.Match != Correct {
+		for range t.sameAnswers(n, c.Digest) {
+			repeats = true
+			break
+		}
+	}
+	if repeats {
+		return fsm.Errorf(fsm.AttemptsExhausted, "the team has already sent this answer or solved the clue, "+
+			"and is too close to its submission limit for repetitions to be accepted")
+	}
+	return nil
+}

@@ -1,0 +1,128 @@
+package game
+
+import (
+	"errors"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// MaxName limits the bytes of a team's name, its division and a player's name.
+const MaxName = 800
+
+// ErrRegistrationOver rejects a self-registration in a hunt that is closed or has ended.
+var ErrRegistrationOver = fsm.Errorf(fsm.HuntOver, "the hunt is over and accepts no more teams")
+
+// CreateTeam registers a team; its result is a Team. If the team exists and was
+// created with another key, the command is a Conflict.
+type CreateTeam struct {
+	partition.Envelope
+	Public   bool // self-registration: requires open registration and a hunt that is not over
+	Name     string
+	Kind     TeamKind
+	Division string
+}
+
+func (cmd *CreateTeam) code(c *codec) {
+	boolean(c, &cmd.Public)
+	text(c, &cmd.Name)
+	unsigned(c, &cmd.Kind)
+	text(c, &cmd.Division)
+}
+
+func (cmd *CreateTeam) validate() *fsm.Error {
+	switch {
+	case !fsm.ValidID(string(cmd.Team)):
+		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
+	case cmd.Kind > Test:
+		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", cmd.Kind)
+	}
+	return checkLengths(field{"name", cmd.Name, MaxName}, field{"division", cmd.Division, MaxName})
+}
+
+func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	switch {
+	case t != nil:
+		return record{}, fsm.Errorf(fsm.Conflict, "team %s already exists; choose another id", cmd.Team)
+	case cmd.Public && !h.rules.Registration:
+		return record{}, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organizers for a team")
+	case cmd.Public && h.rules.over(now):
+		return record{}, ErrRegistrationOver
+	}
+	return newRecord(now, &registered{public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division}), nil
+}
+
+func (*CreateTeam) matches(*hunt, *record) bool { return true }
+
+// result reports the first generation even to a retry after a rotation: the key
+// of the registration must not yield a valid token once that one is revoked.
+func (*CreateTeam) result(h *hunt, t *team, _ *record) Value {
+	view := h.view(t)
+	view.Generation = 1
+	return view
+}
+
+type registered struct {
+	public   bool
+	name     string
+	kind     TeamKind
+	division string
+}
+
+func (e *registered) code(c *codec) {
+	boolean(c, &e.public)
+	text(c, &e.name)
+	unsigned(c, &e.kind)
+	c.require(e.kind <= Test, "unknown team kind")
+	text(c, &e.division)
+}
+
+func (*registered) points() int64 { return 0 }
+
+func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
+	if t.generation != 0 {
+		return errors.New("the team is already registered")
+	}
+	t.name, t.division = strings.Clone(e.name), strings.Clone(e.division)
+	t.kind, t.public, t.created, t.generation = e.kind, e.public, at, 1
+	if t.competes() {
+		h.countTeam(t, 1)
+	}
+	return nil
+}
+
+// RotateToken revokes a team's tokens by incrementing its generation; its result
+// is a Team. A retry reports the generation that the first attempt issued.
+type RotateToken struct {
+	partition.Envelope
+}
+
+func (*RotateToken) code(*codec) {}
+
+func (*RotateToken) validate() *fsm.Error { return nil }
+
+func (*RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	return newRecord(now, &tokenRotated{generation: t.generation + 1}), nil
+}
+
+func (*RotateToken) matches(*hunt, *record) bool { return true }
+
+func (*RotateToken) result(h *hunt, t *team, rec *record) Value {
+	view := h.view(t)
+	view.Generation = find[*tokenRotated](rec).generation
+	return view
+}
+
+type tokenRotated struct{ generation uint32 }
+
+func (e *tokenRotated) code(c *codec) { unsigned(c, &e.generation) }
+
+func (*tokenRotated) points() int64 { return 0 }
+
+func (e *tokenRotated) fold(_ *hunt, t *team, _ fsm.Time) error {
+	if t.generation++; t.generation != e.generation {
+		return errors.New("token generations are not consecutive")
+	}
+	return nil
+}

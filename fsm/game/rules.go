@@ -1,0 +1,98 @@
+package game
+
+import (
+	"fmt"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Limits of a hunt's rules.
+const (
+	MaxClues  = 2_000
+	MaxPoints = 1_000_000 // of one clue
+)
+
+// Rules is the part of a hunt's document that partitions need. It contains no
+// prompts and no answers.
+type Rules struct {
+	State        State
+	Starts, Ends fsm.Time // zero means unbounded
+	Unranked     bool     // after Ends, submissions are recorded without points instead of being rejected
+	Registration bool     // teams may register themselves
+	Ranking      []Criterion
+	Finish       fsm.ClueID // empty if the hunt has no finish clue
+	Clues        []ClueRule
+}
+
+// ClueRule holds the rules of one clue.
+type ClueRule struct {
+	ID     fsm.ClueID
+	Round  string // empty if the clue is in no round
+	Points int64
+	Limit  uint32 // of incorrect answers; 0 means unlimited
+	Unlock Cond   // includes the round's condition
+}
+
+func (r *Rules) code(c *codec) {
+	unsigned(c, &r.State)
+	signed(c, &r.Starts)
+	signed(c, &r.Ends)
+	boolean(c, &r.Unranked)
+	boolean(c, &r.Registration)
+	list(c, &r.Ranking, MaxCriteria, unsigned)
+	text(c, &r.Finish)
+	conds := 0
+	list(c, &r.Clues, MaxClues, func(c *codec, clue *ClueRule) {
+		text(c, &clue.ID)
+		text(c, &clue.Round)
+		signed(c, &clue.Points)
+		unsigned(c, &clue.Limit)
+		clue.Unlock.code(c, MaxDepth, &conds)
+	})
+}
+
+// Validate returns an Invalid error if the rules exceed a limit or are
+// inconsistent. It does not detect cycles among unlock conditions.
+func (r *Rules) Validate() error {
+	switch {
+	case r.State > Closed:
+		return fsm.Errorf(fsm.Invalid, "unknown state %d", r.State)
+	case len(r.Clues) > MaxClues:
+		return fsm.Errorf(fsm.Invalid, "%d clues exceed the limit of %d", len(r.Clues), MaxClues)
+	case len(r.Ranking) > MaxCriteria:
+		return fsm.Errorf(fsm.Invalid, "%d ranking criteria exceed the limit of %d", len(r.Ranking), MaxCriteria)
+	case r.Finish != "" && !fsm.ValidID(string(r.Finish)):
+		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
+	}
+	for i, c := range r.Ranking {
+		if c >= criterionEnd || slices.Contains(r.Ranking[:i], c) {
+			return fsm.Errorf(fsm.Invalid, "ranking criterion %d is unknown or repeated", i+1)
+		}
+	}
+	seen, conds := make(map[fsm.ClueID]bool, len(r.Clues)), 0
+	for i := range r.Clues {
+		c := &r.Clues[i]
+		switch {
+		case !fsm.ValidID(string(c.ID)):
+			return fsm.Errorf(fsm.Invalid, "clue %d has no valid id", i+1)
+		case seen[c.ID]:
+			return fsm.Errorf(fsm.Invalid, "duplicate clue %s", c.ID)
+		}
+		seen[c.ID] = true
+		if err := c.validate(len(r.Clues), &conds); err != nil {
+			return fsm.Errorf(fsm.Invalid, "clue %s: %s", c.ID, err)
+		}
+	}
+	return nil
+}
+
+func (c *ClueRule) validate(clues int, conds *int) error {
+	switch {
+	case c.Round != "" && !fsm.ValidID(c.Round):
+		return fmt.Errorf("round is not a valid id")
+	case c.Points < 0 || c.Points > MaxPoints:
+		return fmt.Errorf("points are outside 0..%d", MaxPoints)
+	}
+	return c.Unlock.validate(clues, MaxDepth, conds)
+}

@@ -1,0 +1,45 @@
+package game
+
+import "cairn/fsm"
+
+// State is the organizer's switch for a hunt.
+type State uint8
+
+const (
+	Open State = iota // the schedule decides
+	Draft
+	Paused
+	Closed
+)
+
+func (r *Rules) ended(at fsm.Time) bool { return r.Ends != 0 && at >= r.Ends }
+
+// over reports whether the hunt accepts no more play.
+func (r *Rules) over(at fsm.Time) bool { return r.State == Closed || r.ended(at) && !r.Unranked }
+
+// ranked reports whether what t does at the given time counts for its score.
+func (h *hunt) ranked(t *team, at fsm.Time) bool { return t.kind == Normal && !h.rules.ended(at) }
+
+// checkPlay returns the reason why t may not play at the given time, which is now
+// except for an import.
+func (h *hunt) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
+	switch r := h.rules; {
+	case t.status == Disqualified:
+		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.id)
+	case r.State == Draft:
+		return fsm.Errorf(fsm.HuntNotOpen, "the hunt is not open yet")
+	case r.State == Paused:
+		return fsm.Errorf(fsm.HuntPaused, "the hunt is paused; try again when it resumes")
+	case r.State == Closed:
+		return fsm.Errorf(fsm.HuntOver, "the hunt is closed")
+	case at > now:
+		return fsm.Errorf(fsm.Invalid, "at is in the future: %v; the current time is %v", at, now)
+	case t.precedes(at):
+		return fsm.Errorf(fsm.Invalid, "at is %v, before the team's last event at %v", at, t.lastEvent)
+	case r.Starts != 0 && at < r.Starts && t.kind != Test:
+		return fsm.Errorf(fsm.HuntNotOpen, "the hunt starts at %v", r.Starts)
+	case r.over(at):
+		return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.Ends)
+	}
+	return nil
+}

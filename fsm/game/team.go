@@ -1,0 +1,177 @@
+package game
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// TeamKind distinguishes test teams, which may play before the start and are
+// never ranked.
+type TeamKind uint8
+
+const (
+	Normal TeamKind = iota
+	Test
+)
+
+// TeamStatus controls visibility: only active teams are on leaderboards, and a
+// disqualified team cannot play.
+type TeamStatus uint8
+
+const (
+	Active TeamStatus = iota
+	Hidden
+	Disqualified
+)
+
+// team is the fold of a team's journal.
+type team struct {
+	id      fsm.TeamID
+	journal *partition.Journal
+
+	name       string
+	kind       TeamKind
+	status     TeamStatus
+	division   string
+	meta       string
+	created    fsm.Time
+	generation uint32 // of the valid token, from 1
+	public     bool   // self-registered
+	stored     int    // bytes of the records that count against the quota
+
+	score     int64
+	solves    uint32   // ranked ones
+	solved    bitset   // ranked or not
+	lastSolve fsm.Time // of a ranked solve
+	lastScore fsm.Time // of the team's own events that raised its score
+	lastEvent fsm.Time
+	clues     []progress // ordered by clue number
+	verdicts  [Verdicts]int
+	answers   []uint32 // by journal position: hashAnswer of a submission, else 0
+}
+
+// progress is a team's state of one clue.
+type progress struct {
+	clue     uint32
+	attempts uint32 // incorrect answers
+	solved   bool
+	ranked   bool // the solve counts
+	solvedAt fsm.Time
+}
+
+func (t *team) progress(clue uint32) progress {
+	if i, ok := t.search(clue); ok {
+		return t.clues[i]
+	}
+	return progress{clue: clue}
+}
+
+func (t *team) search(clue uint32) (int, bool) {
+	return slices.BinarySearchFunc(t.clues, clue, func(p progress, n uint32) int { return int(p.clue) - int(n) })
+}
+
+// setProgress stores p and updates the statistics.
+func (h *hunt) setProgress(t *team, p progress) {
+	i, ok := t.search(p.clue)
+	if !ok {
+		t.clues = slices.Insert(t.clues, i, progress{clue: p.clue})
+	}
+	before := t.clues[i]
+	t.clues[i] = p
+	if t.competes() {
+		h.countProgress(t, before, p)
+	}
+}
+
+// competes reports whether t appears in leaderboards and statistics.
+func (t *team) competes() bool { return t.generation > 0 && t.kind == Normal && t.status == Active }
+
+// team returns NotFound for an unknown team and Unauthenticated for a revoked
+// token. Generation 0 stands for an organizer and is always valid.
+func (h *hunt) team(id fsm.TeamID, generation uint32) (*team, *fsm.Error) {
+	t, ok := h.teams.Get(id)
+	if !ok {
+		return nil, fsm.Errorf(fsm.NotFound, "there is no team %s", id)
+	}
+	if generation != 0 && generation != t.generation {
+		return nil, fsm.Errorf(fsm.Unauthenticated, "this token of team %s was revoked; use the latest one", id)
+	}
+	return t, nil
+}
+
+// Team is the current state of a team.
+type Team struct {
+	ID         fsm.TeamID
+	Name       string
+	Kind       TeamKind
+	Status     TeamStatus
+	Division   string
+	Meta       string // a JSON object, or empty
+	Created    fsm.Time
+	Generation uint32 // of the valid token; in a result, of the token that the command issued
+	Score      int64
+	Solves     uint32   // ranked ones
+	FinishedAt fsm.Time // zero if the team has not finished
+	LastSolve  fsm.Time // zero if it has no ranked solve
+	Submitted  uint32   // number of submissions
+	Listed     bool     // it is on the leaderboard
+	Rank       RankKey  // set if Listed; comparable across partitions
+	Version    uint64   // of the rules in the team's partition
+	Clues      []Clue   // the unlocked clues in the hunt's order; set only by Reader.Team
+}
+
+func (t *Team) code(c *codec) {
+	text(c, &t.ID)
+	text(c, &t.Name)
+	unsigned(c, &t.Kind)
+	unsigned(c, &t.Status)
+	c.require(t.Kind <= Test && t.Status <= Disqualified, "unknown team kind or status")
+	text(c, &t.Division)
+	text(c, &t.Meta)
+	signed(c, &t.Created)
+	unsigned(c, &t.Generation)
+	signed(c, &t.Score)
+	unsigned(c, &t.Solves)
+	signed(c, &t.FinishedAt)
+	signed(c, &t.LastSolve)
+	unsigned(c, &t.Submitted)
+	boolean(c, &t.Listed)
+	t.Rank.code(c)
+	unsigned(c, &t.Version)
+	values(c, &t.Clues, MaxClues)
+}
+
+func (h *hunt) view(t *team) *Team {
+	s := h.standing(t)
+	finished, _ := h.finishedAt(t)
+	return &Team{
+		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta,
+		Created: t.created, Generation: t.generation, Score: t.score, Solves: t.solves, FinishedAt: finished,
+		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
+		Version: h.version,
+	}
+}
+
+// Clue is a team's state of an unlocked clue.
+type Clue struct {
+	ID       fsm.ClueID
+	Attempts uint32   // incorrect answers
+	Limit    uint32   // of Attempts; 0 means unlimited
+	SolvedAt fsm.Time // zero if unsolved
+	Ranked   bool     // the solve counts
+}
+
+func (v *Clue) code(c *codec) {
+	text(c, &v.ID)
+	unsigned(c, &v.Attempts)
+	unsigned(c, &v.Limit)
+	signed(c, &v.SolvedAt)
+	boolean(c, &v.Ranked)
+}
+
+func (h *hunt) viewClue(t *team, i int) Clue {
+	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
+	return Clue{ID: rule.ID, Attempts: p.attempts, Limit: rule.Limit, SolvedAt: p.solvedAt, Ranked: p.ranked}
+}
