@@ -266,7 +266,7 @@ type job struct {
 	mark *tracing.SpanRef // nil: it is not followed
 	ctx  context.Context
 	span trace.Span
-	ride raftgroup.Ride
+	ride raftgroup.Future
 	err  error
 }
 

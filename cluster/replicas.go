@@ -322,7 +322,7 @@ func (rs *replicas) openOne(p fsm.PartitionID, name fsm.Replica, create bool) er
 		return err
 	}
 	r.queue = raftgroup.NewQueue(r.group, rs.pacer, raftgroup.QueueEvents{
-		Committed: n.conf.Events.Committed, Refused: n.conf.Events.Refused,
+		Committed: n.conf.Events.Committed, Rejected: n.conf.Events.Refused,
 	})
 	rs.mu.Lock()
 	closed := rs.closed

@@ -7,38 +7,37 @@ import (
 	"time"
 )
 
-// TestPacer: who comes while a wave is away leaves with the next one, all
-// together once the last of it is done, and an entry that takes too long is left
-// behind so that a stuck group stalls nobody.
+// TestPacer checks that entries that arrive during a round form the next one, which starts when
+// the previous round is complete or its stuck entry is detached.
 func TestPacer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPacer()
 		stuck := p.Acquire()
 		start := time.Now()
-		wave := make(chan func(bool), 3)
+		round := make(chan func(bool), 3)
 		for range 3 {
-			go func() { wave <- p.Acquire() }()
+			go func() { round <- p.Acquire() }()
 		}
 		synctest.Wait()
-		if len(wave) > 0 {
-			t.Error("an entry left before the one before it was done")
+		if len(round) > 0 {
+			t.Error("a round started before the previous one was complete")
 		}
 		var second []func(bool)
 		for range 3 {
-			second = append(second, <-wave)
+			second = append(second, <-round)
 		}
 		if took := time.Since(start); took != maxHold {
-			t.Errorf("an entry that was never done held the others up for %v, want %v", took, maxHold)
+			t.Errorf("a stuck entry delayed the others by %v, want %v", took, maxHold)
 		}
 		last := acquired(p)
-		stuck(false) // late: must not end a wave that is not its own
+		stuck(false) // a detached entry must not affect a later round
 		second[0](true)
-		second[0](true) // twice: must not end another's part
+		second[0](true) // a second release must not count for another entry
 		second[1](true)
 		synctest.Wait()
 		select {
 		case <-last:
-			t.Error("the next wave left before the last one was over")
+			t.Error("the next round started early")
 		default:
 		}
 		second[2](true)
@@ -46,15 +45,15 @@ func TestPacer(t *testing.T) {
 		select {
 		case <-last:
 		default:
-			t.Error("the next wave did not leave when the last one was over")
+			t.Error("the next round did not start")
 		}
 		time.Sleep(time.Second)
 	})
 }
 
-// TestPacerLeavesBehind: a stuck entry holds the others up for a few times of what
-// entries take, not for the longest that any may.
-func TestPacerLeavesBehind(t *testing.T) {
+// TestPacerDetaches checks that a stuck entry delays others by a multiple of the mean latency, not
+// by maxHold.
+func TestPacerDetaches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPacer()
 		for range 100 {
@@ -62,7 +61,7 @@ func TestPacerLeavesBehind(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			release(true)
 		}
-		for range p.most() { // all waves that may be away are stuck
+		for range p.currentLimit() { // every permitted round is stuck
 			p.Acquire()
 		}
 		start := time.Now()
@@ -83,21 +82,20 @@ func acquired(p *Pacer) <-chan struct{} {
 	return got
 }
 
-// TestPacerAdapts: entries that wait for distance raise the limit, entries that
-// wait for each other lower it.
+// TestPacerAdapts checks that constant latency raises the limit and contention lowers it.
 func TestPacerAdapts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPacer()
-		load := func(took func(waves int) time.Duration) {
+		load := func(took func(rounds int) time.Duration) {
 			var all sync.WaitGroup
 			for range 5 {
 				all.Go(func() {
 					for range 2000 {
 						release := p.Acquire()
 						p.mu.Lock()
-						waves := p.waves
+						rounds := p.rounds
 						p.mu.Unlock()
-						time.Sleep(took(waves))
+						time.Sleep(took(rounds))
 						release(true)
 					}
 				})
@@ -105,18 +103,18 @@ func TestPacerAdapts(t *testing.T) {
 			all.Wait()
 		}
 		load(func(int) time.Duration { return 3 * time.Millisecond })
-		if p.most() != maxWaves {
-			t.Errorf("with a distant disk the limit is %d, want %d", p.most(), maxWaves)
+		if p.currentLimit() != maxRounds {
+			t.Errorf("with constant latency the limit is %d, want %d", p.currentLimit(), maxRounds)
 		}
-		load(func(waves int) time.Duration { return time.Duration(waves) * 3 * time.Millisecond / 2 })
-		if p.most() > 2 {
-			t.Errorf("with one disk for all the limit is %d, want at most 2", p.most())
+		load(func(rounds int) time.Duration { return time.Duration(rounds) * 3 * time.Millisecond / 2 })
+		if p.currentLimit() > 2 {
+			t.Errorf("under contention the limit is %d, want at most 2", p.currentLimit())
 		}
 	})
 }
 
-// TestPacerGap: where entries wait for each other, a quick one does not let the next wave
-// leave at once. Who is alone waits for nothing.
+// TestPacerGap checks that rounds start a gap apart under contention, and that an uncontended
+// entry never waits.
 func TestPacerGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPacer()
@@ -128,30 +126,30 @@ func TestPacerGap(t *testing.T) {
 			release(true)
 			return waited
 		}
-		for range judgeAfter / 2 { // the limit does not rise yet
+		for range adjustAfter / 2 { // too few to raise the limit
 			if waited := enter(time.Millisecond); waited > 0 {
-				t.Fatalf("one that is alone waited %v", waited)
+				t.Fatalf("an uncontended entry waited %v", waited)
 			}
 		}
-		for range 100 { // others' entries are in the way: 4 ms more than twice the fastest
+		for range 100 { // contention: 4 ms above twice the minimum
 			enter(6 * time.Millisecond)
 		}
 		if waited := enter(time.Millisecond); waited < time.Millisecond || waited > 2*time.Millisecond {
-			t.Errorf("after a long entry the next one left %v later, want almost 2ms", waited)
+			t.Errorf("after a long entry the next one started %v later, want almost 2ms", waited)
 		}
 		if waited := enter(time.Millisecond); waited < 6*time.Millisecond || waited > 7*time.Millisecond {
-			t.Errorf("after a quick entry the next one left %v later, want almost 7ms", waited)
+			t.Errorf("after a fast entry the next one started %v later, want almost 7ms", waited)
 		}
 		time.Sleep(time.Second)
 		if waited := enter(time.Millisecond); waited > 0 {
-			t.Errorf("after a rest an entry waited %v", waited)
+			t.Errorf("after an idle period an entry waited %v", waited)
 		}
-		for range 3 { // together
+		for range 3 {
 			go enter(time.Millisecond)
 		}
 		synctest.Wait()
-		if p.mu.Lock(); p.waves > 0 || len(p.queue) != 3 {
-			t.Errorf("%d waves away and %d entries waiting in a gap, want none and 3", p.waves, len(p.queue))
+		if p.mu.Lock(); p.rounds > 0 || len(p.queue) != 3 {
+			t.Errorf("%d rounds in flight and %d entries waiting in a gap, want none and 3", p.rounds, len(p.queue))
 		}
 		p.mu.Unlock()
 		time.Sleep(maxGap)
@@ -163,8 +161,8 @@ func TestPacerGap(t *testing.T) {
 	})
 }
 
-// most is how many waves may be on their way at present.
-func (p *Pacer) most() int {
+// currentLimit returns the number of rounds that may be in flight.
+func (p *Pacer) currentLimit() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.limit

@@ -11,23 +11,21 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Limits of one partition's queue. Beyond them a request is refused with
-// Overloaded, which means that nothing was done.
+// Bounds of one partition's queue. A request beyond them fails with Overloaded.
 const (
-	MaxQueued      = 16384   // requests waiting
-	MaxQueuedBytes = 8 << 20 // of commands waiting
+	MaxQueued      = 16384   // requests
+	MaxQueuedBytes = 8 << 20 // bytes of commands
 )
 
-// Queue feeds a partition's group. It is where commands become batches: the
-// next entry is everything that queued while the last one was being committed,
-// so batches grow with load and a lone request never waits.
+// Queue batches the proposals of a partition's leader. Each entry holds everything that was queued
+// while the previous one was being committed, so batches grow with load and a request on an idle
+// queue does not wait.
 //
-// Reads ride along. A read that joins the queue is answered once an entry
-// proposed after its arrival has been applied here: only then is it certain that
-// this replica led after the read began and has everything acknowledged before.
-// (An entry that was already under way proves nothing: its acknowledgements may
-// be older than the read, and a successor may lead by now.) With nothing else to
-// propose the entry is empty, and all reads that wait share it.
+// The queue also provides read barriers. A read completes when an entry proposed after its arrival
+// has been applied locally, which proves that this replica was the leader after the read began and
+// has every earlier acknowledged write. An entry that was already in flight proves neither: its
+// acknowledgments may predate the read. If no command is queued, the waiting reads share an empty
+// entry.
 type Queue struct {
 	group  *Group
 	pacer  *Pacer
@@ -43,34 +41,34 @@ type Queue struct {
 	done   chan struct{}
 }
 
-// QueueEvents are told what a queue does; a nil func is not called.
+// QueueEvents are optional callbacks of a queue.
 type QueueEvents struct {
-	// Committed: an entry of n commands was committed; waited is how long its
-	// oldest one queued.
+	// Committed reports a committed entry with n commands, and how long its oldest request was
+	// queued.
 	Committed func(n int, waited time.Duration)
-	// Refused: a request was not admitted, or its deadline passed while it
-	// queued; reason is queue_full or deadline.
-	Refused func(reason string)
+	// Rejected reports a request that found the queue full (queue_full) or expired in it
+	// (deadline).
+	Rejected func(reason string)
 }
 
-// item is one request in the queue. A nil command is a read.
+// item is a queued request. A nil command is a read.
 type item struct {
 	command *partition.Command
 	size    int
-	at      time.Time // when it was admitted
-	clock   fsm.Time  // what the wall clock said then
+	at      time.Time // when it was queued
+	clock   fsm.Time  // the cluster's time at that moment
 	ctx     context.Context
-	answer  chan answer
-	left    bool // the queue: it may have been proposed. Guarded by the queue's mutex
+	done    chan outcome
+	taken   bool // it was dequeued and may have been proposed; guarded by Queue.mu
 }
 
-type answer struct {
+type outcome struct {
 	index  uint64 // of the entry that held the request
 	result partition.Result
 	err    error
 }
 
-// NewQueue starts the queue of a group. Close it before the group.
+// NewQueue starts the queue of a group. Close the queue before the group.
 func NewQueue(g *Group, p *Pacer, events QueueEvents) *Queue {
 	q := &Queue{
 		group: g, pacer: p, now: time.Now, events: events,
@@ -80,25 +78,24 @@ func NewQueue(g *Group, p *Pacer, events QueueEvents) *Queue {
 	return q
 }
 
-// Close ends the queue once what waits in it has been proposed or refused. New
-// requests are refused from now on.
+// Close rejects new requests and returns when all queued ones have completed.
 func (q *Queue) Close() {
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()
-	q.poke()
+	q.signal()
 	<-q.done
 }
 
-// Depth is the number of requests waiting.
+// Depth returns the number of queued requests.
 func (q *Queue) Depth() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return len(q.items)
 }
 
-// TakeWait is the longest that a command queued since TakeWait was called last, one that
-// still waits included.
+// TakeWait returns the longest queueing time since the previous call, including that of requests
+// still queued.
 func (q *Queue) TakeWait() time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -110,13 +107,14 @@ func (q *Queue) TakeWait() time.Duration {
 	return wait
 }
 
-// Do proposes one command and returns its result as applied here. Errors:
+// Do proposes one command and returns the result of applying it locally. A rejection by the state
+// machine is in the result. The errors are:
 //
-//   - NotLeader: nothing was done; Error.Leader names the leader, if known;
-//   - Overloaded: nothing was done, as the queue was full or the deadline passed in it;
-//   - OutcomeUnknown: it may have been, or may yet be.
-//
-// A refusal by the rules of the game is in the result.
+//   - NotLeader: not applied; Error.Leader names the leader, if known.
+//   - Overloaded: not applied; the queue was full, or ctx ended while it was queued.
+//   - Unavailable: not applied; the node's clock is not verified yet.
+//   - TooLarge: not applied; it does not fit into an entry.
+//   - OutcomeUnknown: it may have been applied, or may be later.
 func (q *Queue) Do(ctx context.Context, c *partition.Command) (partition.Result, error) {
 	r, err := q.Start(ctx, c)
 	if err != nil {
@@ -125,8 +123,8 @@ func (q *Queue) Do(ctx context.Context, c *partition.Command) (partition.Result,
 	return r.Wait()
 }
 
-// Read returns when this replica's state includes everything acknowledged
-// before the call. Errors are those of Do; none of them needs the read's outcome.
+// Read returns when the local state includes every write acknowledged before the call. Its errors
+// are those of Do, and a retry is always safe.
 func (q *Queue) Read(ctx context.Context) error {
 	r, err := q.Start(ctx, nil)
 	if err != nil {
@@ -146,58 +144,57 @@ func (q *Queue) DoAt(ctx context.Context, c *partition.Command) (index uint64, r
 	return a.index, a.result, a.err
 }
 
-// Ride is a command in the queue.
-type Ride struct {
+// Future is the pending result of a queued request.
+type Future struct {
 	q  *Queue
 	it *item
 }
 
-var errUntimely = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "this node has just started, and the others have yet to say whether its clock is right; nothing was done"}
+var errClockUnverified = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "the leader has just started and its clock is not verified yet; the request was not applied"}
 
-// Start is the first half of Do: it queues a command. Who has several queues
-// them all before waiting for the first.
-func (q *Queue) Start(ctx context.Context, c *partition.Command) (Ride, error) {
+// Start queues a command without waiting for it, so that a caller can put several commands into
+// one entry. Do is Start followed by Future.Wait.
+func (q *Queue) Start(ctx context.Context, c *partition.Command) (Future, error) {
 	if !q.group.Leads() {
-		return Ride{}, q.group.NotLeader()
+		return Future{}, q.group.NotLeader()
 	}
-	if timely := q.group.conf.ClockValid; c != nil && timely != nil && !timely() {
-		return Ride{}, errUntimely
+	if valid := q.group.conf.ClockValid; c != nil && valid != nil && !valid() {
+		return Future{}, errClockUnverified
 	}
-	it := &item{command: c, size: weight(c), at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, answer: make(chan answer, 1)}
-	return Ride{q, it}, q.admit(it)
+	it := &item{command: c, size: weight(c), at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, done: make(chan outcome, 1)}
+	return Future{q, it}, q.enqueue(it)
 }
 
-// Wait is the second half of Do.
-func (r Ride) Wait() (partition.Result, error) {
+// Wait blocks until the command is applied or the context of Start ends. See Queue.Do.
+func (r Future) Wait() (partition.Result, error) {
 	a := r.wait()
 	return a.result, a.err
 }
 
-func (r Ride) wait() answer {
+func (r Future) wait() outcome {
 	select {
-	case a := <-r.it.answer:
+	case a := <-r.it.done:
 		return a
 	case <-r.it.ctx.Done():
-		if !r.q.hasLeft(r.it) { // nor will it: take looks at its deadline
-			return answer{err: errLate}
+		if !r.q.isTaken(r.it) { // take drops it, because its context has ended
+			return outcome{err: errExpired}
 		}
-		return answer{err: fsm.Errorf(fsm.OutcomeUnknown, "no answer before the deadline; retry with the same key")}
+		return outcome{err: fsm.Errorf(fsm.OutcomeUnknown, "no result before the deadline; retry with the same key")}
 	}
 }
 
-// errLate is the answer of what waited here for as long as it had.
-var errLate = fsm.Errorf(fsm.Overloaded, "this partition has too much to do to take this in time; nothing was done, try again")
+var errExpired = fsm.Errorf(fsm.Overloaded, "the request expired in the partition's queue and was not applied")
 
-var errFull = fsm.Errorf(fsm.Overloaded, "this partition has more to do than it can; nothing was done, try again")
+var errFull = fsm.Errorf(fsm.Overloaded, "the partition's queue is full; the request was not applied")
 
-// hasLeft reports whether a request may have been proposed.
-func (q *Queue) hasLeft(it *item) bool {
+// isTaken reports whether a request may have been proposed.
+func (q *Queue) isTaken(it *item) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return it.left
+	return it.taken
 }
 
-func (q *Queue) admit(it *item) error {
+func (q *Queue) enqueue(it *item) error {
 	q.mu.Lock()
 	full := len(q.items) >= MaxQueued || q.bytes+it.size > MaxQueuedBytes
 	closed := q.closed
@@ -211,29 +208,29 @@ func (q *Queue) admit(it *item) error {
 	case closed:
 		return q.group.NotLeader()
 	case full:
-		q.refuse("queue_full")
+		q.reject("queue_full")
 		return errFull
 	}
 	if first {
-		q.poke()
+		q.signal()
 	}
 	return nil
 }
 
-func (q *Queue) refuse(reason string) {
-	if q.events.Refused != nil {
-		q.events.Refused(reason)
+func (q *Queue) reject(reason string) {
+	if q.events.Rejected != nil {
+		q.events.Rejected(reason)
 	}
 }
 
-func (q *Queue) poke() {
+func (q *Queue) signal() {
 	select {
 	case q.wake <- struct{}{}:
 	default:
 	}
 }
 
-// run proposes batches one after another.
+// run proposes one batch at a time until the queue is closed and drained.
 func (q *Queue) run() {
 	defer close(q.done)
 	var batch partition.Batch
@@ -246,23 +243,23 @@ func (q *Queue) run() {
 			}
 			release(done)
 		}
-		if q.isOver() {
+		if q.drained() {
 			return
 		}
 	}
 }
 
-// isOver reports whether nothing is left and nothing comes: who was admitted just before the end
-// has an answer to get, and has woken run for it.
-func (q *Queue) isOver() bool {
+// drained reports whether the queue is closed and empty. A request queued just before Close still
+// needs its result, and has signaled run.
+func (q *Queue) drained() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.closed && len(q.items) == 0
 }
 
-// take moves what fits into one entry from the queue into the batch. The time
-// of a command is when it was admitted: waiting for a slow disk costs no team
-// its place. Requests whose deadline passed are dropped: nothing was done.
+// take moves as many requests as fit into one entry from the queue to b, and drops those whose
+// context has ended. A command keeps the timestamp of its arrival, so that a slow disk does not
+// affect a team's rank.
 func (q *Queue) take(b *partition.Batch) (items []*item) {
 	b.Reset()
 	q.mu.Lock()
@@ -274,17 +271,17 @@ func (q *Queue) take(b *partition.Batch) (items []*item) {
 	for _, it := range q.items {
 		if err := it.ctx.Err(); err != nil {
 			if errors.Is(err, context.DeadlineExceeded) {
-				q.refuse("deadline")
+				q.reject("deadline")
 			}
-			it.answer <- answer{err: errLate}
+			it.done <- outcome{err: errExpired}
 		} else if it.command != nil && !b.Add(it.clock, it.command) {
 			if len(items) > 0 {
 				break
 			}
-			it.answer <- answer{err: fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes", partition.MaxEntry)}
+			it.done <- outcome{err: fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes", partition.MaxEntry)}
 		} else {
 			items = append(items, it)
-			it.left = true
+			it.taken = true
 		}
 		q.bytes -= it.size
 		n++
@@ -293,7 +290,7 @@ func (q *Queue) take(b *partition.Batch) (items []*item) {
 	return items
 }
 
-// weight is what a request counts against MaxQueuedBytes; c is nil for a read.
+// weight returns the bytes that a request counts against MaxQueuedBytes; c is nil for a read.
 func weight(c *partition.Command) int {
 	if c == nil {
 		return 0
@@ -301,14 +298,14 @@ func weight(c *partition.Command) int {
 	return c.Size()
 }
 
-// commit proposes the batch and hands every rider its result. It reports whether
-// the entry was committed.
+// commit proposes the batch and completes its requests. It reports whether the entry was
+// committed.
 func (q *Queue) commit(b *partition.Batch, items []*item) bool {
-	var entry []byte // empty: only reads ride, a barrier is enough
+	var entry []byte // empty if there are only reads
 	if b.Len() > 0 {
 		entry = b.Bytes()
 	}
-	waited := q.now().Sub(items[0].at) // until now: what follows is the log's time
+	waited := q.now().Sub(items[0].at) // excludes replication
 	index, out, err := q.group.Propose(entry)
 	if err == nil && q.events.Committed != nil {
 		q.events.Committed(b.Len(), waited)
@@ -319,7 +316,7 @@ func (q *Queue) commit(b *partition.Batch, items []*item) bool {
 	}
 	next := 0
 	for _, it := range items {
-		a := answer{index: index, err: err}
+		a := outcome{index: index, err: err}
 		if err == nil {
 			tracing.Committed(it.ctx, index, b.Len())
 		}
@@ -327,7 +324,7 @@ func (q *Queue) commit(b *partition.Batch, items []*item) bool {
 			a.result = results[next]
 			next++
 		}
-		it.answer <- a
+		it.done <- a
 	}
 	return err == nil
 }

@@ -15,7 +15,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// game is a partition's machine behind a group.
+// game adapts a partition's state machine to a group.
 type game struct {
 	mu          sync.Mutex
 	m           *partition.Machine
@@ -40,7 +40,7 @@ func (g *game) Freeze() io.WriterTo       { return g.m.Freeze() }
 func (g *game) Restore(r io.Reader) error { return errors.New("not in this test") }
 func (g *game) count() int                { g.mu.Lock(); defer g.mu.Unlock(); return g.entries }
 
-// queued is a group of three whose leader has a queue.
+// queued is a group whose leader has a queue.
 type queued struct {
 	w   *world
 	all []*member
@@ -48,9 +48,9 @@ type queued struct {
 	q   *Queue
 	ev  struct {
 		sync.Mutex
-		sizes   []int
-		waited  time.Duration // of the newest entry
-		refused []string
+		sizes    []int
+		waited   time.Duration // of the latest entry
+		rejected []string
 	}
 }
 
@@ -79,7 +79,7 @@ func newQueued(t *testing.T, p *Pacer) *queued {
 			defer s.ev.Unlock()
 			s.ev.sizes, s.ev.waited = append(s.ev.sizes, n), waited
 		},
-		Refused: func(r string) { s.ev.Lock(); defer s.ev.Unlock(); s.ev.refused = append(s.ev.refused, r) },
+		Rejected: func(r string) { s.ev.Lock(); defer s.ev.Unlock(); s.ev.rejected = append(s.ev.rejected, r) },
 	})
 	if _, err := s.q.Do(t.Context(), partition.Init(0, fsm.SplitSlots(1)[0], 0)); err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func (s *queued) close(t *testing.T) {
 	closeAll(t, s.all)
 }
 
-// joined adds two followers that hold a counter, which is enough to acknowledge.
+// joined adds two followers.
 func (s *queued) joined(t *testing.T) {
 	t.Helper()
 	for i := range 2 {
@@ -123,8 +123,7 @@ func submit(key string) *partition.Command {
 	})
 }
 
-// TestQueueBatches: what queues while an entry is being committed becomes one
-// entry, in order, and everybody gets the answer to their own.
+// TestQueueBatches checks that concurrent commands share entries and that each gets its result.
 func TestQueueBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newQueued(t, NewPacer())
@@ -136,7 +135,7 @@ func TestQueueBatches(t *testing.T) {
 			all.Go(func() {
 				res, err := s.q.Do(t.Context(), submit("k"))
 				if err != nil || res.Err == nil || res.Err.Kind != fsm.Stale {
-					t.Errorf("an answer is lost or somebody else's: %+v, %v", res, err)
+					t.Errorf("missing or wrong result: %+v, %v", res, err)
 				}
 			})
 		}
@@ -147,7 +146,7 @@ func TestQueueBatches(t *testing.T) {
 	})
 }
 
-// TestQueuedAlone: who finds the queue empty has not queued, however long the followers take.
+// TestQueuedAlone checks that the reported queueing time excludes replication.
 func TestQueuedAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newQueued(t, NewPacer())
@@ -167,8 +166,8 @@ func TestQueuedAlone(t *testing.T) {
 	})
 }
 
-// TestReadsShareABarrier: reads alone cost one empty entry together, change
-// nothing, and a leader that was cut off answers none of them.
+// TestReadsShareABarrier checks that concurrent reads share empty entries, and that an isolated
+// leader serves none.
 func TestReadsShareABarrier(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newQueued(t, NewPacer())
@@ -191,43 +190,43 @@ func TestReadsShareABarrier(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		if err := s.q.Read(ctx); err == nil {
-			t.Error("a leader that is cut off answered a default read")
+			t.Error("an isolated leader served a default read")
 		}
 		s.w.isolate("n0", false)
 		time.Sleep(10 * time.Second)
 	})
 }
 
-// TestQueueIsBounded fills the queue of a leader that cannot commit: what does
-// not fit is refused at once, what waited past its deadline was never proposed.
+// TestQueueIsBounded fills the queue of a leader that cannot commit. Excess commands are rejected
+// at once, and commands that expire in the queue are never proposed.
 func TestQueueIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		got, refused := fill(t)
-		if got[fsm.OutcomeUnknown] > partition.MaxBatch || got[fsm.Overloaded]+got[fsm.OutcomeUnknown] != moreThanWait {
+		got, rejected := fill(t)
+		if got[fsm.OutcomeUnknown] > partition.MaxBatch || got[fsm.Overloaded]+got[fsm.OutcomeUnknown] != overfill {
 			t.Errorf("outcomes: %v", got)
 		}
-		if refused["queue_full"] < partition.MaxBatch || refused["deadline"] < MaxQueued/2 || refused["queue_full"]+refused["deadline"] != got[fsm.Overloaded] {
-			t.Errorf("refused or dropped: %v", refused)
+		if rejected["queue_full"] < partition.MaxBatch || rejected["deadline"] < MaxQueued/2 || rejected["queue_full"]+rejected["deadline"] != got[fsm.Overloaded] {
+			t.Errorf("rejected or dropped: %v", rejected)
 		}
 	})
 }
 
-// moreThanWait is what fill asks: one entry's worth is under way, a queue's worth waits,
-// and as much as an entry more comes.
-const moreThanWait = MaxQueued + 2*partition.MaxBatch
+// overfill is the number of commands that fill sends: one entry in flight, a full queue, and
+// one more entry's worth.
+const overfill = MaxQueued + 2*partition.MaxBatch
 
-// fill asks a leader that cannot commit, for a second, and returns how many got each answer
-// and how many the queue refused or dropped, by reason.
-func fill(t *testing.T) (got map[fsm.Kind]int, refused map[string]int) {
+// fill sends commands with a timeout of one second to a leader that cannot commit. It returns the
+// errors by kind and the queue's rejections by reason.
+func fill(t *testing.T) (got map[fsm.Kind]int, rejected map[string]int) {
 	s := newQueued(t, NewPacer())
 	defer s.close(t)
 	s.joined(t)
 	s.w.isolate("n0", true)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	kinds := make(chan fsm.Kind, moreThanWait)
+	kinds := make(chan fsm.Kind, overfill)
 	var all sync.WaitGroup
-	for range moreThanWait {
+	for range overfill {
 		all.Go(func() {
 			_, err := s.q.Do(ctx, submit("k"))
 			kinds <- fsm.KindOf(err)
@@ -242,15 +241,15 @@ func fill(t *testing.T) (got map[fsm.Kind]int, refused map[string]int) {
 	time.Sleep(20 * time.Second)
 	s.ev.Lock()
 	defer s.ev.Unlock()
-	refused = map[string]int{}
-	for _, reason := range s.ev.refused {
-		refused[reason]++
+	rejected = map[string]int{}
+	for _, reason := range s.ev.rejected {
+		rejected[reason]++
 	}
-	return got, refused
+	return got, rejected
 }
 
-// TestTooLargeCommand: one command that no entry can hold is refused, and those
-// behind it go on.
+// TestTooLargeCommand checks that a command larger than an entry is rejected and does not block
+// the queue.
 func TestTooLargeCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newQueued(t, NewPacer())
@@ -266,8 +265,7 @@ func TestTooLargeCommand(t *testing.T) {
 	})
 }
 
-// TestDoAt: the index is of the entry that held the command, for each of those who
-// shared it.
+// TestDoAt checks that every command gets the index of the entry that held it.
 func TestDoAt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newQueued(t, NewPacer())
@@ -291,15 +289,16 @@ func TestDoAt(t *testing.T) {
 	})
 }
 
-// TestQueueLeft: what its sender gave up for other reasons than its deadline is not done, and was not refused.
-func TestQueueLeft(t *testing.T) {
+// TestQueueCanceled checks that a canceled command is not proposed and does not count as a
+// rejection.
+func TestQueueCanceled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newQueued(t, NewPacer())
 		defer s.close(t)
 		s.joined(t)
 		s.w.isolate("n0", true)
 		var all sync.WaitGroup
-		all.Go(func() { _, _ = s.q.Do(t.Context(), submit("first")) }) // is on its way
+		all.Go(func() { _, _ = s.q.Do(t.Context(), submit("first")) }) // stays in flight
 		synctest.Wait()
 		ctx, leave := context.WithCancel(t.Context())
 		all.Go(func() {
@@ -311,8 +310,8 @@ func TestQueueLeft(t *testing.T) {
 		leave()
 		s.w.isolate("n0", false)
 		all.Wait()
-		if _, err := s.q.Do(t.Context(), submit("third")); err != nil || len(s.ev.refused) > 0 {
-			t.Errorf("%v, refused: %v", err, s.ev.refused)
+		if _, err := s.q.Do(t.Context(), submit("third")); err != nil || len(s.ev.rejected) > 0 {
+			t.Errorf("%v, rejected: %v", err, s.ev.rejected)
 		}
 	})
 }

@@ -158,7 +158,7 @@ var Mutants = []Mutant{
 		var rest []*item
 		for _, it := range q.items {
 			if it.command == nil {
-				it.answer <- answer{}
+				it.done <- outcome{}
 			} else {
 				rest = append(rest, it)
 			}
