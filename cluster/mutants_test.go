@@ -28,7 +28,7 @@ var (
 	directed = map[string]trial{
 		"no-fsync":         {"", "TestPowerCutOfAll", ""},
 		"fast-heartbeats":  {"raftgroup", "TestHeartbeatsDoNotLoseEntries", ""},
-		"disk-later":       {"raftgroup", "TestSendsAheadOfItsDisk", ""},
+		"disk-later":       {"raftgroup", "TestReplicatesDuringLocalWrite", ""},
 		"rash-removal":     {"raftgroup", "TestConfigurationCommitted", ""},
 		"dedup-off":        {"", "TestKeyOutlives", ""},
 		"stale-as-strong":  {"", "TestReadBehindEntryUnderWay", ""},
@@ -40,7 +40,7 @@ var (
 		"verify-leader":    {"", "TestReadBehindEntryUnderWay", ""},
 		"read-under-way":   {"", "TestReadBehindEntryUnderWay", ""},
 		"name-again":       {"", "TestWipedReplica", ""},
-		"nominate-anyone":  {"raftgroup", "TestNonVoterStands", ""},
+		"nominate-anyone":  {"raftgroup", "TestNonVoterDoesNotCampaign", ""},
 		"time-back":        {"", "TestSkewedLeaders", ""},
 		"any-version":      {"", "TestLaggingCatalog", ""},
 		"new-key":          {"", "TestLostAnswer", ""},

@@ -11,8 +11,8 @@ import (
 	"cairn/fsm"
 )
 
-// controllersOf reads "a* b/x c*! d-" as members, the longest-standing first:
-// * votes, ! is dead, ? is unfit, ~ drains, - leaves, /x is in zone x.
+// controllersOf parses members such as "a* b/x c*! d-", oldest first: * is a voter, ! dead, ?
+// unfit, ~ draining, - leaving, and /x in zone x.
 func controllersOf(spec string) (members []ControllerNode, voters map[fsm.Replica]bool) {
 	voters = map[fsm.Replica]bool{}
 	for at, s := range strings.Fields(spec) {
@@ -38,7 +38,7 @@ func controllersOf(spec string) (members []ControllerNode, voters map[fsm.Replic
 	return members, voters
 }
 
-// wantedVoters names the wished voters, in order of input.
+// wantedVoters returns the names of the desired voters, in input order.
 func wantedVoters(want []DesiredReplica) string {
 	s := ""
 	for _, w := range want {
@@ -51,14 +51,14 @@ func wantedVoters(want []DesiredReplica) string {
 
 func TestControllerPreferred(t *testing.T) {
 	for _, tt := range []struct{ why, members, want string }{
-		{"it does well", "a* b* c*", ""},
-		{"whatever the others are", "a* b*~ c*? d*!", ""},
+		{"a healthy leader stays", "a* b* c*", ""},
+		{"regardless of the others", "a* b*~ c*? d*!", ""},
 		{"a drained leader", "a*~ b* c*", "b"},
-		{"a slow one", "a*? b* c*", "b"},
-		{"one that leaves", "a*- b* c*", "b"},
-		{"to nobody who is drained, slow, dead or leaves", "a*~ b*~ c*! d*- e*? f*", "f"},
-		{"nor to who does not vote", "a*~ b c*", "c"},
-		{"there is nobody", "a*~ b*~ c", ""},
+		{"a slow leader", "a*? b* c*", "b"},
+		{"a leaving leader", "a*- b* c*", "b"},
+		{"skips draining, slow, dead and leaving voters", "a*~ b*~ c*! d*- e*? f*", "f"},
+		{"skips non-voters", "a*~ b c*", "c"},
+		{"no candidate", "a*~ b*~ c", ""},
 	} {
 		members, voters := controllersOf(tt.members)
 		got := ControllerPreferred(members, func(r fsm.Replica) bool { return voters[r] }, members[0].Replica)
@@ -68,50 +68,50 @@ func TestControllerPreferred(t *testing.T) {
 	}
 }
 
-func TestControllerWant(t *testing.T) {
+func TestDesiredControllerMembers(t *testing.T) {
 	for _, tt := range []struct{ why, members, want string }{
-		{"nobody", "", ""},
+		{"no members", "", ""},
 		{"alone", "a*", "a"},
-		{"two: a second vote would only be one more to lose", "a* b", "a"},
-		{"three: two newcomers at once", "a* b c", "abc"},
-		{"or the second of them", "a* b* c", "abc"},
+		{"two members have one voter", "a* b", "a"},
+		{"three members promote two at once", "a* b c", "abc"},
+		{"three members with two voters", "a* b* c", "abc"},
 		{"four", "a* b* c* d", "abc"},
-		{"five: the fourth first", "a* b* c* d e", "abcd"},
-		{"then the fifth", "a* b* c* d* e", "abcde"},
+		{"five members promote the fourth first", "a* b* c* d e", "abcd"},
+		{"five members promote the fifth", "a* b* c* d* e", "abcde"},
 		{"more", "a* b* c* d* e* f g", "abcde"},
 
-		{"a dead voter stays while nobody can replace it", "a* b* c*!", "abc"},
-		{"nor does the group grow by a dead one", "a* b!", "a"},
-		{"nor by one of two", "a* b c!", "a"},
-		{"it is replaced", "a* b* c*! d", "abd"},
-		{"even the founder", "a*! b* c* d", "bcd"},
+		{"a dead voter stays without a replacement", "a* b* c*!", "abc"},
+		{"a dead member is not promoted", "a* b!", "a"},
+		{"no promotion without three live members", "a* b c!", "a"},
+		{"a dead voter is replaced", "a* b* c*! d", "abd"},
+		{"the oldest voter is replaced if dead", "a*! b* c* d", "bcd"},
 		{"one at a time", "a*! b*! c* d* e* f g", "acdef"},
-		{"who is back does not replace who does well", "a b* c* d*", "bcd"},
-		{"in between there are four, and the dead one goes", "a*! b* c* d*", "bcd"},
+		{"a recovered member does not replace a healthy voter", "a b* c* d*", "bcd"},
+		{"of four voters the dead one is demoted", "a*! b* c* d*", "bcd"},
 		{"first grow, then replace", "a*! b* c* d e f", "abcd"},
 
-		{"an unfit newcomer votes rather than nobody", "a* b* c?", "abc"},
-		{"rather than one that leaves", "a* b* c*- d?", "abd"},
-		{"rather than a dead one", "a* b* c*! d?", "abd"},
-		{"not instead of one that is unfit too", "a* b* c*? d?", "abc"},
-		{"nor of one that does well", "a? b* c* d*", "bcd"},
-		{"and is replaced by one that does well", "a* b* c*? d", "abd"},
+		{"an unfit member is better than no voter", "a* b* c?", "abc"},
+		{"an unfit member replaces a leaving voter", "a* b* c*- d?", "abd"},
+		{"an unfit member replaces a dead voter", "a* b* c*! d?", "abd"},
+		{"an unfit member does not replace an unfit voter", "a* b* c*? d?", "abc"},
+		{"an unfit member does not replace a healthy voter", "a? b* c* d*", "bcd"},
+		{"a healthy member replaces an unfit voter", "a* b* c*? d", "abd"},
 
-		{"one that leaves is replaced", "a*- b* c* d", "bcd"},
-		{"or missed", "a* b* c*-", "ab"},
-		{"until one voter is enough", "a* b* c-", "a"},
-		{"it stays while nobody else can vote", "a*- b!", "a"},
-		{"everybody leaves", "a*- b*- c*-", "abc"},
-		{"all but a dead one", "a*- b*- c*- d!", "abc"},
-		{"the dead one goes before the one that leaves", "a* b* c*- d*! e*!", "abcd"},
+		{"a leaving voter is replaced", "a*- b* c* d", "bcd"},
+		{"a leaving voter is demoted without a replacement", "a* b* c*-", "ab"},
+		{"two remaining members have one voter", "a* b* c-", "a"},
+		{"a leaving voter stays if no other can vote", "a*- b!", "a"},
+		{"all members leave", "a*- b*- c*-", "abc"},
+		{"all live members leave", "a*- b*- c*- d!", "abc"},
+		{"a dead voter is demoted before a leaving one", "a* b* c*- d*! e*!", "abcd"},
 
-		{"a newcomer in a new zone", "a*/x b/x c/y d/z", "acd"},
+		{"new voters prefer new zones", "a*/x b/x c/y d/z", "acd"},
 		{"a zone without a voter gets one", "a*/x b*/x c*/x d/y e!/y", "abd"},
-		{"and keeps it", "a*/x b*/x c/x d*/y e!/y", "abd"},
-		{"as few as can be in each", "a*/x b*/x c*/x d*/y e*/y f/z g/z", "abdef"},
-		{"who does well is not replaced within a zone", "a/x b*/x c*/y d*/z", "bcd"},
-		{"but who replaces", "a*/x b*/y c*!/z d/x e!/x f/z", "abcf"},
-		{"and who goes", "a*/x b*/x c*/y d*/z", "acd"},
+		{"a zone keeps its voter", "a*/x b*/x c/x d*/y e!/y", "abd"},
+		{"voters are spread evenly over zones", "a*/x b*/x c*/x d*/y e*/y f/z g/z", "abdef"},
+		{"a healthy voter is not replaced within its zone", "a/x b*/x c*/y d*/z", "bcd"},
+		{"zones decide which member is promoted", "a*/x b*/y c*!/z d/x e!/x f/z", "abcf"},
+		{"zones decide which voter is demoted", "a*/x b*/x c*/y d*/z", "acd"},
 	} {
 		t.Run(tt.why, func(t *testing.T) {
 			members, voters := controllersOf(tt.members)
@@ -121,17 +121,17 @@ func TestControllerWant(t *testing.T) {
 			}
 			for i, w := range want {
 				if w.Replica != members[i].Replica {
-					t.Errorf("%s: the order of input is lost: %v", tt.members, want)
+					t.Errorf("%s: the input order is not preserved: %v", tt.members, want)
 				}
 			}
 		})
 	}
 }
 
-// TestControllerWantConverges lets members come, die, return and leave and
-// carries the wishes out, one at a time: from three voters on a wish changes at
-// most one, and once that ends a few wishes lead to rest.
-func TestControllerWantConverges(t *testing.T) {
+// TestDesiredControllerMembersConverges applies each result while members join, fail, recover and
+// leave. With three or more voters a step changes at most one, and the configuration converges
+// once the events stop.
+func TestDesiredControllerMembersConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members, voters := controllersOf("a*")
 		step := func() bool {
@@ -158,7 +158,7 @@ func TestControllerWantConverges(t *testing.T) {
 				}
 			}
 			if len(voters) == 0 {
-				t.Fatalf("nobody votes")
+				t.Fatalf("no voters")
 			}
 			return added+dropped > 0
 		}
@@ -185,14 +185,15 @@ func TestControllerWantConverges(t *testing.T) {
 		steps := 0
 		for step() {
 			if steps++; steps > 2*MaxControllerVoters {
-				t.Fatalf("no rest: %+v, voters %v", members, voters)
+				t.Fatalf("no convergence: %+v, voters %v", members, voters)
 			}
 		}
 		checkControllers(t, members, voters)
 	})
 }
 
-// checkControllers holds voters at rest to what ControllerWant promises.
+// checkControllers checks a converged configuration against the contract of
+// DesiredControllerMembers.
 func checkControllers(t *rapid.T, members []ControllerNode, voters map[fsm.Replica]bool) {
 	stay, live, fit, bad, gone := 0, 0, 0, 0, 0
 	for _, m := range members {
@@ -222,6 +223,6 @@ func checkControllers(t *rapid.T, members []ControllerNode, voters map[fsm.Repli
 	case live >= number && (gone > 0 || len(voters) != number):
 		t.Fatalf("%d voters, %d of them dead or leaving, with %d living members: %+v %v", len(voters), gone, live, members, voters)
 	case bad > 0 && fit >= len(voters):
-		t.Fatalf("%d bad voters with %d members that do well: %+v %v", bad, fit, members, voters)
+		t.Fatalf("%d bad voters with %d healthy members: %+v %v", bad, fit, members, voters)
 	}
 }

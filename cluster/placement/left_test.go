@@ -6,9 +6,9 @@ import (
 	"cairn/fsm"
 )
 
-// TestLeftWithAVote: a node that has left the cluster with its vote in the controller's group
-// may answer now and never again. In every group of up to six with such a vote, the next step
-// leaves a majority to those who stay, if they are one.
+// TestLeftWithAVote covers a node that has left the cluster but is still a controller voter, and
+// may stop at any time. For every such group of up to six, the next step must preserve a live
+// majority without it.
 func TestLeftWithAVote(t *testing.T) {
 	left, seen := rep("z"), 0
 	for n, all := 1, states; n <= 5; n, all = n+1, all*states {
@@ -19,26 +19,26 @@ func TestLeftWithAVote(t *testing.T) {
 			for _, m := range append(nodes, ControllerNode{Replica: left, Alive: true}) {
 				g.Members = append(g.Members, Member{Replica: m.Replica, Voter: votes[m.Replica], Alive: m.Alive, Stable: m.Alive, CaughtUp: m.Alive, Match: 1})
 			}
-			if !stands(g, left) {
+			if !hasQuorumWithout(g, left) {
 				continue
 			}
 			seen++
 			g.Desired = DesiredControllerMembers(nodes, func(r fsm.Replica) bool { return votes[r] })
 			s := Next(g)
-			if after := taken(g, s); !stands(after, left) {
+			if after := applyStep(g, s); !hasQuorumWithout(after, left) {
 				t.Errorf("%v: %v %s leaves no majority once %s is gone", g.Members, s.Action, s.Replica.Node, left.Node)
 			}
 		}
 	}
 	if seen == 0 {
-		t.Error("this test shows nothing")
+		t.Error("no group met the precondition")
 	}
 }
 
-// states are those of a member that stays: well, unfit or dead, each with a vote or without.
+// states is the number of states of a remaining member: healthy, unfit or dead, as a voter or not.
 const states = 6
 
-// controllersIn reads a number as n members; the first one leads.
+// controllersIn decodes n members from code. The first is the leader.
 func controllersIn(code, n int) (nodes []ControllerNode, votes map[fsm.Replica]bool) {
 	votes = map[fsm.Replica]bool{}
 	for i := range n {
@@ -54,8 +54,8 @@ func controllersIn(code, n int) (nodes []ControllerNode, votes map[fsm.Replica]b
 	return nodes, votes
 }
 
-// stands reports whether a group has a live majority without one of its voters' answers.
-func stands(g Group, without fsm.Replica) bool {
+// hasQuorumWithout reports whether a group has a live majority if one voter stops responding.
+func hasQuorumWithout(g Group, without fsm.Replica) bool {
 	voters, live := 0, 0
 	for _, m := range g.Members {
 		if m.Voter {
@@ -68,8 +68,8 @@ func stands(g Group, without fsm.Replica) bool {
 	return live > voters/2
 }
 
-// taken is the group after a step.
-func taken(g Group, s Step) Group {
+// applyStep returns the group after a step.
+func applyStep(g Group, s Step) Group {
 	var members []Member
 	for _, m := range g.Members {
 		if m.Replica == s.Replica {

@@ -11,8 +11,8 @@ import (
 
 func rep(name string) fsm.Replica { return fsm.Replica{Node: fsm.NodeID(name), Incarnation: 1} }
 
-// members reads "a* b c-" as members: * votes, ! is dead, - has not caught up,
-// -+ neither, but keeps pace, ~ is alive but not steady; the first is the leader.
+// members parses members such as "a*", "b" and "c-": * is a voter, ! dead, - not caught up, +
+// keeping pace, and ~ not yet stable. The first is the leader.
 func members(spec ...string) []Member {
 	var out []Member
 	for _, s := range spec {
@@ -53,35 +53,35 @@ func TestNext(t *testing.T) {
 		prefer  string
 		step    string
 	}{
-		{"at rest", list{"a*"}, list{"a*"}, "a", "wait "},
-		{"a second node gets a copy", list{"a*"}, list{"a*", "b"}, "a", "add_nonvoter b"},
-		{"which does not vote", list{"a*", "b"}, list{"a*", "b"}, "a", "wait "},
-		{"a third comes", list{"a*", "b"}, list{"a*", "b*", "c*"}, "a", "add_nonvoter c"},
-		{"two newcomers wait for each other", list{"a*", "b", "c-"}, list{"a*", "b*", "c*"}, "a", "wait "},
-		{"and are promoted together", list{"a*", "b", "c"}, list{"a*", "b*", "c*"}, "a", "promote b"},
-		{"back to back", list{"a*", "b*", "c"}, list{"a*", "b*", "c*"}, "a", "promote c"},
-		{"even if the second falls behind", list{"a*", "b*", "c-"}, list{"a*", "b*", "c*"}, "a", "wait "},
-		{"a live replica is replaced: add first", list{"a*", "b*", "c*"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
-		{"catch up", list{"a*", "b*", "c*", "d-"}, list{"a*", "b*", "d*"}, "a", "wait "},
-		{"promote", list{"a*", "b*", "c*", "d"}, list{"a*", "b*", "d*"}, "a", "promote d"},
-		{"or who keeps pace", list{"a*", "b*", "c*", "d-+"}, list{"a*", "b*", "d*"}, "a", "promote d"},
-		{"then remove", list{"a*", "b*", "c*", "d*"}, list{"a*", "b*", "d*"}, "a", "remove c"},
-		{"a dead one is replaced: its successor first", list{"a*", "b*", "c*!"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
-		{"it may come back meanwhile", list{"a*", "b*", "c*!", "d-"}, list{"a*", "b*", "d*"}, "a", "wait "},
-		{"of two dead ones each costs a quorum", list{"a*", "b*", "c*", "d*!", "e*!"}, list{"a*", "b*", "c*", "f*", "g*"}, "a", "remove d"},
-		{"then it goes", list{"a*", "b*", "c*!", "d"}, list{"a*", "b*", "d*"}, "a", "remove c"},
-		{"one that is to lose its vote loses it first", list{"a*", "b*", "c*!", "d"}, list{"a*", "b*", "c", "d*"}, "a", "demote c"},
-		{"once another can have it", list{"a*", "b*", "c*!", "d-"}, list{"a*", "b*", "c", "d*"}, "a", "wait "},
-		{"but never below a live majority", list{"a*", "b*!", "c*!"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
-		{"a leader that is to go hands over", list{"a*", "b*", "c*"}, list{"b*", "c*"}, "c", "transfer c"},
-		{"to somebody who is caught up", list{"a*", "b*", "c*-+"}, list{"b*", "c*"}, "c", "transfer b"},
-		{"who leaves stays while a wished one is dead", list{"a*", "b*", "c*", "d*!"}, list{"a*", "b*", "d*"}, "a", "wait "},
-		{"or is only back for a moment", list{"a*", "b*", "c*", "d*~"}, list{"a*", "b*", "d*"}, "a", "remove c"},
-		{"or to nobody", list{"a*", "b*-", "c*-"}, list{"b*", "c*"}, "c", "wait "},
+		{"converged", list{"a*"}, list{"a*"}, "a", "wait "},
+		{"a second node gets a replica", list{"a*"}, list{"a*", "b"}, "a", "add_nonvoter b"},
+		{"the second replica does not vote", list{"a*", "b"}, list{"a*", "b"}, "a", "wait "},
+		{"a third node is added", list{"a*", "b"}, list{"a*", "b*", "c*"}, "a", "add_nonvoter c"},
+		{"two new replicas wait for each other", list{"a*", "b", "c-"}, list{"a*", "b*", "c*"}, "a", "wait "},
+		{"the first of two is promoted", list{"a*", "b", "c"}, list{"a*", "b*", "c*"}, "a", "promote b"},
+		{"the second of two is promoted", list{"a*", "b*", "c"}, list{"a*", "b*", "c*"}, "a", "promote c"},
+		{"a lagging second replica is not promoted", list{"a*", "b*", "c-"}, list{"a*", "b*", "c*"}, "a", "wait "},
+		{"replace a live replica: add", list{"a*", "b*", "c*"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
+		{"replace a live replica: wait for catch-up", list{"a*", "b*", "c*", "d-"}, list{"a*", "b*", "d*"}, "a", "wait "},
+		{"replace a live replica: promote", list{"a*", "b*", "c*", "d"}, list{"a*", "b*", "d*"}, "a", "promote d"},
+		{"replace a live replica: promote one that keeps pace", list{"a*", "b*", "c*", "d-+"}, list{"a*", "b*", "d*"}, "a", "promote d"},
+		{"replace a live replica: remove", list{"a*", "b*", "c*", "d*"}, list{"a*", "b*", "d*"}, "a", "remove c"},
+		{"replace a dead replica: add first", list{"a*", "b*", "c*!"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
+		{"replace a dead replica: keep it during catch-up", list{"a*", "b*", "c*!", "d-"}, list{"a*", "b*", "d*"}, "a", "wait "},
+		{"two dead voters are removed first", list{"a*", "b*", "c*", "d*!", "e*!"}, list{"a*", "b*", "c*", "f*", "g*"}, "a", "remove d"},
+		{"replace a dead replica: remove before promoting", list{"a*", "b*", "c*!", "d"}, list{"a*", "b*", "d*"}, "a", "remove c"},
+		{"a dead voter is demoted before a promotion", list{"a*", "b*", "c*!", "d"}, list{"a*", "b*", "c", "d*"}, "a", "demote c"},
+		{"a dead voter is not demoted during catch-up", list{"a*", "b*", "c*!", "d-"}, list{"a*", "b*", "c", "d*"}, "a", "wait "},
+		{"no removal without a live majority", list{"a*", "b*!", "c*!"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
+		{"a leader that is to be removed transfers", list{"a*", "b*", "c*"}, list{"b*", "c*"}, "c", "transfer c"},
+		{"the transfer target must be caught up", list{"a*", "b*", "c*-+"}, list{"b*", "c*"}, "c", "transfer b"},
+		{"a live voter stays while a desired one is dead", list{"a*", "b*", "c*", "d*!"}, list{"a*", "b*", "d*"}, "a", "wait "},
+		{"the desired voter need not be stable", list{"a*", "b*", "c*", "d*~"}, list{"a*", "b*", "d*"}, "a", "remove c"},
+		{"no transfer without a target", list{"a*", "b*-", "c*-"}, list{"b*", "c*"}, "c", "wait "},
 		{"preferred leader", list{"a*", "b*", "c*"}, list{"a*", "b*", "c*"}, "b", "transfer b"},
-		{"not before it is steady", list{"a*", "b*~", "c*"}, list{"a*", "b*", "c*"}, "b", "wait "},
-		{"a voter too many is demoted", list{"a*", "b*"}, list{"a*", "b"}, "a", "demote b"},
-		{"not before who goes for good has gone", list{"a*", "b*", "c*"}, list{"a*", "b"}, "a", "remove c"},
+		{"the preferred leader must be stable", list{"a*", "b*~", "c*"}, list{"a*", "b*", "c*"}, "b", "wait "},
+		{"an extra voter is demoted", list{"a*", "b*"}, list{"a*", "b"}, "a", "demote b"},
+		{"removal precedes demotion", list{"a*", "b*", "c*"}, list{"a*", "b"}, "a", "remove c"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := Next(Group{
@@ -95,8 +95,8 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// TestNextRemovesThePredecessor: a node's replica under a new name means that the
-// old one is gone, though it answered a moment ago.
+// TestNextRemovesThePredecessor checks that a replica is removed once a later incarnation is
+// desired, even if it responded recently.
 func TestNextRemovesThePredecessor(t *testing.T) {
 	later := fsm.Replica{Node: "c", Incarnation: 2}
 	g := Group{
@@ -108,16 +108,16 @@ func TestNextRemovesThePredecessor(t *testing.T) {
 	}
 }
 
-// TestNextGivesWay: a leader whose node is wished again under a new name hands
-// over: the new replica cannot start beside it.
-func TestNextGivesWay(t *testing.T) {
+// TestNextYieldsToSuccessor checks that a leader transfers leadership if a later incarnation is
+// desired on its node.
+func TestNextYieldsToSuccessor(t *testing.T) {
 	later := fsm.Replica{Node: "a", Incarnation: 2}
 	g := Group{
 		Self: rep("a"), Members: members("a*", "b*", "c*"), ConfigIndex: 5, Committed: true,
 		Desired: append(wants("b*", "c*"), DesiredReplica{later, true}),
 	}
 	if s := Next(g); s.Action != Transfer || s.Replica == rep("a") {
-		t.Errorf("got %v of %v, want the leader to hand over", s.Action, s.Replica)
+		t.Errorf("got %v of %v, want a leadership transfer", s.Action, s.Replica)
 	}
 	g.Self = rep("b")
 	if s := Next(g); s.Action != Remove || s.Replica != rep("a") {
@@ -125,29 +125,29 @@ func TestNextGivesWay(t *testing.T) {
 	}
 }
 
-// TestNextLetsGo: a member of the controller that leaves goes, dead voters or not: it
-// ends soon, and would count among the voters then.
-func TestNextLetsGo(t *testing.T) {
+// TestNextDemotesLeavingVoter checks that a leaving controller voter is demoted even while another
+// voter is dead, because it will stop soon.
+func TestNextDemotesLeavingVoter(t *testing.T) {
 	g := Group{Self: rep("a"), Members: members("a*", "b*", "c*!", "d*"), ConfigIndex: 5, Committed: true, Desired: wants("a*", "c*", "d*", "b")}
 	if s := Next(g); s.Action != Demote || s.Replica != rep("b") {
-		t.Errorf("got %v of %v, want the one that leaves demoted", s.Action, s.Replica)
+		t.Errorf("got %v of %v, want the leaving voter demoted", s.Action, s.Replica)
 	}
 }
 
 func TestNextWaitsForTheLastChange(t *testing.T) {
 	g := Group{Self: rep("a"), Members: members("a*", "b*"), ConfigIndex: 11, Committed: true, Desired: wants("a*", "b*", "c*")}
 	if s := Next(g); s.Action != Wait {
-		t.Errorf("a live voter lacks the last change and still: %v", s)
+		t.Errorf("got %v while a live voter lacks the last change", s)
 	}
 	g.ConfigIndex, g.Committed = 5, false
 	if s := Next(g); s.Action != Wait {
-		t.Errorf("the last change is not committed and still: %v", s)
+		t.Errorf("got %v while the last change is uncommitted", s)
 	}
 }
 
-// TestNextConverges carries steps out on a model in which members come and go:
-// a step never leaves fewer live voters than a majority unless it was so before,
-// and once everybody stays the group becomes what is wished within few steps.
+// TestNextConverges applies steps to a model whose members fail and recover. No step may cost the
+// live majority, and the group must reach the desired configuration soon after all members
+// recover.
 func TestNextConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := []string{"a", "b", "c", "d", "e", "f"}
@@ -155,9 +155,9 @@ func TestNextConverges(t *testing.T) {
 		for range rapid.IntRange(0, 30).Draw(t, "steps") {
 			switch rapid.IntRange(0, 3).Draw(t, "event") {
 			case 0:
-				m.wish(rapid.Permutation(names).Draw(t, "wish")[:rapid.SampledFrom([]int{1, 3, 5}).Draw(t, "size")])
+				m.setDesired(rapid.Permutation(names).Draw(t, "desired")[:rapid.SampledFrom([]int{1, 3, 5}).Draw(t, "size")])
 			case 1:
-				n := rapid.SampledFrom(names).Draw(t, "who")
+				n := rapid.SampledFrom(names).Draw(t, "node")
 				m.dead[n] = !m.dead[n] && m.mayDie(n)
 			default:
 				m.step(t)
@@ -166,19 +166,19 @@ func TestNextConverges(t *testing.T) {
 		clear(m.dead)
 		for i := 0; !m.done(); i++ {
 			if i > 40 {
-				t.Fatalf("does not converge: %v wished, %v is", m.wished, m.voters)
+				t.Fatalf("no convergence: want %v, have %v", m.desired, m.voters)
 			}
 			m.step(t)
 		}
 	})
 }
 
-// model is a group whose steps succeed at once.
+// model is a group in which every step succeeds immediately.
 type model struct {
-	voters map[string]bool // members; true: votes
-	dead   map[string]bool
-	wished []string
-	leader string
+	voters  map[string]bool // all members; true for voters
+	dead    map[string]bool
+	desired []string
+	leader  string
 }
 
 func newModel(voters int, names []string) *model {
@@ -186,13 +186,13 @@ func newModel(voters int, names []string) *model {
 	for _, n := range names[:voters] {
 		m.voters[n] = true
 	}
-	m.wished = names[:voters]
+	m.desired = names[:voters]
 	return m
 }
 
-func (m *model) wish(names []string) { m.wished = names }
+func (m *model) setDesired(names []string) { m.desired = names }
 
-// mayDie keeps a majority alive, or nothing could be committed anyway.
+// mayDie reports whether a member can fail without costing the leader or the majority.
 func (m *model) mayDie(name string) bool {
 	if name == m.leader {
 		return false
@@ -214,10 +214,10 @@ func (m *model) step(t *rapid.T) {
 	for n, votes := range m.voters {
 		g.Members = append(g.Members, Member{Replica: rep(n), Voter: votes, Alive: !m.dead[n], Stable: !m.dead[n], CaughtUp: !m.dead[n]})
 	}
-	for _, n := range m.wished {
+	for _, n := range m.desired {
 		g.Desired = append(g.Desired, DesiredReplica{rep(n), true})
 	}
-	g.Preferred = fsm.NodeID(m.wished[0])
+	g.Preferred = fsm.NodeID(m.desired[0])
 	s := Next(g)
 	n := string(s.Replica.Node)
 	switch s.Action {
@@ -247,10 +247,10 @@ func (m *model) step(t *rapid.T) {
 }
 
 func (m *model) done() bool {
-	if len(m.voters) != len(m.wished) || m.leader != m.wished[0] {
+	if len(m.voters) != len(m.desired) || m.leader != m.desired[0] {
 		return false
 	}
-	for _, n := range m.wished {
+	for _, n := range m.desired {
 		if !m.voters[n] {
 			return false
 		}

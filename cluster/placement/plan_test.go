@@ -10,8 +10,8 @@ import (
 	"cairn/fsm/controller"
 )
 
-// nodesOf reads "a b/x c! d- e~" as nodes: /x is in zone x, ! is dead, - leaves, ~
-// is shunned, # is full.
+// nodesOf parses nodes such as "a b/x c! d- e~": /x is in zone x, ! dead, - leaving, ~ barred, and
+// # full.
 func nodesOf(spec string) []Node {
 	var out []Node
 	for _, s := range strings.Fields(spec) {
@@ -35,7 +35,8 @@ func nodesOf(spec string) []Node {
 	return out
 }
 
-// rowsOf reads "A*b*c* b*c*D*" as rows: * votes, the capital is preferred.
+// rowsOf parses rows such as "A*b*c* b*c*D*": * marks a voter, and the capital is the preferred
+// leader.
 func rowsOf(spec string) []controller.Partition {
 	var out []controller.Partition
 	for i, s := range strings.Fields(spec) {
@@ -55,7 +56,7 @@ func rowsOf(spec string) []controller.Partition {
 	return out
 }
 
-// planned writes changes as "0:A*b*c* join", in the notation of rowsOf.
+// planned formats changes as "0:A*b*c* join", in the notation of rowsOf.
 func planned(changes []Change) string {
 	var out []string
 	for _, c := range changes {
@@ -84,50 +85,50 @@ func TestPlanExamples(t *testing.T) {
 	}{
 		{"nothing to do", "a", "A*", nil, nil, nil, ""},
 		{"no members", "", "A*", nil, nil, nil, ""},
-		{"a second node gets a copy that does not vote", "a b", "A*", nil, nil, nil, "0:A*b join"},
-		{"which stays so", "a b", "A*b", nil, nil, nil, ""},
+		{"a second node gets a non-voter", "a b", "A*", nil, nil, nil, "0:A*b join"},
+		{"two nodes keep one voter", "a b", "A*b", nil, nil, nil, ""},
 		{"a third makes three voters", "a b c", "A*b A*b A*b", nil, nil, nil, "0:a*b*C* join, 1:a*B*c* join, 2:A*b*c* join"},
-		{"even where the second is on its way", "a b c", "A*b", nil, yes, nil, "0:A*b*c* join"},
+		{"a moving row still grows to three", "a b c", "A*b", nil, yes, nil, "0:A*b*c* join"},
 		{"a fourth takes its share", "a b c d", "A*b*c* a*B*c* a*b*C* A*b*c*", nil, nil, nil, "0:A*b*d* balance, 1:B*c*d* balance, 3:a*c*D* balance"},
 
-		{"death is repaired at once", "a b c! d", "A*b*c* a*B*c* a*b*C*", nil, nil, nil, "0:A*b*d* repair, 1:a*B*d* repair, 2:a*b*D* repair"},
-		{"on the move or not", "a b c! d", "A*b*c*", nil, yes, nil, "0:A*b*d* repair"},
-		{"with nowhere to go the dead one stays, and leads nothing", "a b c!", "A*b*c* a*b*C*", nil, nil, nil, "1:a*B*c* repair"},
-		{"not if the majority is lost", "a! b c! d", "A*b*c*", yes, nil, nil, ""},
-		{"a dead one of two", "a b! c", "A*b", nil, nil, nil, "0:A*c repair"},
-		{"a dead one of two, alone", "a b!", "A*b", nil, nil, nil, ""},
-		{"who is no member is replaced", "a b d", "A*b*c*", nil, nil, nil, "0:A*b*d* repair"},
-		{"or dropped", "a b", "A*b*c*", nil, nil, nil, "0:A*b repair"},
-		{"unless nobody is left to name", "a", "b*C*d*", nil, nil, nil, "0:A* repair"},
+		{"dead replicas are replaced immediately", "a b c! d", "A*b*c* a*B*c* a*b*C*", nil, nil, nil, "0:A*b*d* repair, 1:a*B*d* repair, 2:a*b*D* repair"},
+		{"a moving row is repaired", "a b c! d", "A*b*c*", nil, yes, nil, "0:A*b*d* repair"},
+		{"a dead replica without a replacement stays but does not lead", "a b c!", "A*b*c* a*b*C*", nil, nil, nil, "1:a*B*c* repair"},
+		{"a lost row is not changed", "a! b c! d", "A*b*c*", yes, nil, nil, ""},
+		{"one of two replicas is dead", "a b! c", "A*b", nil, nil, nil, "0:A*c repair"},
+		{"one of two replicas is dead without a replacement", "a b!", "A*b", nil, nil, nil, ""},
+		{"a non-member is replaced", "a b d", "A*b*c*", nil, nil, nil, "0:A*b*d* repair"},
+		{"a non-member is dropped", "a b", "A*b*c*", nil, nil, nil, "0:A*b repair"},
+		{"all replicas are on non-members", "a", "b*C*d*", nil, nil, nil, "0:A* repair"},
 
 		{"a node leaves", "a b c- d", "A*b*c* b*C*d*", nil, nil, nil, "0:A*b*d* leave, 1:a*B*d* leave"},
-		{"one at a time in a row", "a b- c- d e", "A*b*c*", nil, nil, nil, "0:A*c*e* leave"},
-		{"not while the row is on the move", "a b c- d", "A*b*c*", nil, yes, nil, ""},
+		{"one replica of a row leaves at a time", "a b- c- d e", "A*b*c*", nil, nil, nil, "0:A*c*e* leave"},
+		{"a moving row waits to leave", "a b c- d", "A*b*c*", nil, yes, nil, ""},
 		{"three become two", "a b c-", "A*b*c* a*b*C*", nil, nil, nil, "0:A*b leave, 1:aB* leave"},
 		{"two become one", "a- b", "A*b", nil, nil, nil, "0:B* leave"},
-		{"never nobody", "a- b-", "A*b", nil, nil, nil, ""},
-		{"nor the last that lives", "a- b!", "A*b", nil, nil, nil, ""},
-		{"a dead one is removed by force", "a b c-! d", "A*b*c*", nil, nil, nil, "0:A*b*d* leave"},
-		{"and three become two", "a b c-!", "A*b*c*", nil, nil, nil, "0:A*b leave"},
+		{"all nodes leave", "a- b-", "A*b", nil, nil, nil, ""},
+		{"the last live replica stays", "a- b!", "A*b", nil, nil, nil, ""},
+		{"a dead node is removed by force", "a b c-! d", "A*b*c*", nil, nil, nil, "0:A*b*d* leave"},
+		{"a forced removal shrinks the row", "a b c-!", "A*b*c*", nil, nil, nil, "0:A*b leave"},
 
-		{"a shunned node leads nothing", "a~ b c", "A*b*c*", nil, nil, nil, "0:a*B*c* leader"},
-		{"unless nobody else can", "a~ b", "A*b", nil, nil, nil, ""},
-		{"it leads again", "a b c", "a*B*c* a*B*c* a*b*C*", nil, nil, nil, "0:A*b*c* leader"},
-		{"not while the row is on the move", "a~ b c", "A*b*c*", nil, yes, nil, ""},
-		{"but a dead one goes", "a! b c", "A*b*c*", nil, yes, nil, "0:a*B*c* repair"},
+		{"a barred node does not lead", "a~ b c", "A*b*c*", nil, nil, nil, "0:a*B*c* leader"},
+		{"a barred node leads if no other can", "a~ b", "A*b", nil, nil, nil, ""},
+		{"an unbarred node leads again", "a b c", "a*B*c* a*B*c* a*b*C*", nil, nil, nil, "0:A*b*c* leader"},
+		{"a moving row keeps a barred leader", "a~ b c", "A*b*c*", nil, yes, nil, ""},
+		{"a moving row replaces a dead leader", "a! b c", "A*b*c*", nil, yes, nil, "0:a*B*c* repair"},
 
 		{"zones are covered from the start", "a/x b/x c/y d/z", "A*", nil, nil, nil, "0:A*c*d* join"},
-		{"or later", "a/x b/x c/x d/y e/z", "A*b*c*", nil, nil, nil, "0:A*c*e* zone"},
+		{"zones are covered later", "a/x b/x c/x d/y e/z", "A*b*c*", nil, nil, nil, "0:A*c*e* zone"},
 		{"one replica at a time", "a/x b/x c/x d/y e/z", "A*b*d*", nil, nil, nil, "0:A*d*e* zone"},
 		{"as far as there are zones", "a/x b/x c/y", "A*b*c*", nil, nil, nil, ""},
-		{"a repair stays in the zones", "a/x b/y c/z! d/x e/z", "A*b*c*", nil, nil, nil, "0:A*b*e* repair"},
+		{"a repair preserves zone coverage", "a/x b/y c/z! d/x e/z", "A*b*c*", nil, nil, nil, "0:A*b*e* repair"},
 
-		{"a busy leader gives", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{90, 90, 20, 20, 20, 20}, "0:a*B*c* load, 2:A*b*c* load"},
-		{"beside a row on the move, which keeps its own", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, yes[:1], []float64{90, 90, 20, 20, 20, 20}, "1:a*B*c* load, 2:A*b*c* load"},
-		{"busy nodes give replicas for quiet ones", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, nil, []float64{90, 10, 90, 10, 90, 10}, "0:a*B*d* balance, 1:c*E*f* balance, 2:A*c*e* balance, 3:b*D*f* balance"},
-		{"not while anything is on the move", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, yes[:1], []float64{90, 10, 90, 10, 90, 10}, ""},
-		{"not for a trifle", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{30, 30, 24, 24, 24, 24}, ""},
-		{"nor in an idle cluster", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{4, 4, 0, 0, 0, 0}, ""},
+		{"a loaded leader swaps leaderships", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{90, 90, 20, 20, 20, 20}, "0:a*B*c* load, 2:A*b*c* load"},
+		{"a moving row keeps its leader during a swap", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, yes[:1], []float64{90, 90, 20, 20, 20, 20}, "1:a*B*c* load, 2:A*b*c* load"},
+		{"loaded nodes swap replicas", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, nil, []float64{90, 10, 90, 10, 90, 10}, "0:a*B*d* balance, 1:c*E*f* balance, 2:A*c*e* balance, 3:b*D*f* balance"},
+		{"no replica swap while a row is moving", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, yes[:1], []float64{90, 10, 90, 10, 90, 10}, ""},
+		{"no swap for a small gain", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{30, 30, 24, 24, 24, 24}, ""},
+		{"no swap in an idle cluster", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{4, 4, 0, 0, 0, 0}, ""},
 	} {
 		t.Run(tt.why, func(t *testing.T) {
 			v := View{Nodes: nodesOf(tt.nodes), Table: rowsOf(tt.table), Lost: tt.lost, Moving: tt.moving, Rate: tt.rate, LongTermRate: tt.rate}
@@ -142,16 +143,16 @@ func TestPlanExamples(t *testing.T) {
 	}
 }
 
-// TestPlanFull: a node whose disk is full gets no new replicas, and one that has yet to come there
-// goes elsewhere, for it would never arrive. What it has stays.
+// TestPlanFull checks that a node with a full disk keeps its replicas but gets no new ones, and
+// that a replica waiting to be created there is placed elsewhere.
 func TestPlanFull(t *testing.T) {
 	for _, tt := range []struct{ why, nodes, table, missing, want string }{
-		{"it has what it has", "a b c# d", "A*b*c* B*a*d* C*b*d*", "", ""},
-		{"a dead one's place goes to another", "a b c! d# e", "A*b*c* a*b*E*", "", "0:A*b*e* repair"},
-		{"or to nobody", "a b c! d#", "A*b*c*", "", ""},
-		{"what has yet to come there goes elsewhere", "a b c# d", "A*b*c*", "c", "0:A*b*d* repair"},
-		{"if there is anybody", "a b c#", "A*b*c*", "c", ""},
-		{"what has yet to come to another is waited for", "a b c d", "A*b*c*", "c", ""},
+		{"existing replicas stay", "a b c# d", "A*b*c* B*a*d* C*b*d*", "", ""},
+		{"a repair avoids the full node", "a b c! d# e", "A*b*c* a*b*E*", "", "0:A*b*e* repair"},
+		{"no repair if only the full node is available", "a b c! d#", "A*b*c*", "", ""},
+		{"a pending replica is placed elsewhere", "a b c# d", "A*b*c*", "c", "0:A*b*d* repair"},
+		{"a pending replica stays without an alternative", "a b c#", "A*b*c*", "c", ""},
+		{"a pending replica on a node with space stays", "a b c d", "A*b*c*", "c", ""},
 	} {
 		t.Run(tt.why, func(t *testing.T) {
 			v := View{Nodes: nodesOf(tt.nodes), Table: rowsOf(tt.table), Missing: [][]fsm.NodeID{{fsm.NodeID(tt.missing)}}}
@@ -163,7 +164,7 @@ func TestPlanFull(t *testing.T) {
 	}
 }
 
-// TestPlanBurst: what is busy for a moment changes who leads, and moves no replica.
+// TestPlanBurst checks that a short burst moves leaderships but not replicas.
 func TestPlanBurst(t *testing.T) {
 	v := View{Nodes: nodesOf("a b c d e f"), Table: rowsOf("A*b*c* A*b*c* a*B*c* a*b*C* D*e*f* D*e*f* d*E*f* d*e*F*")}
 	v.Rate = []float64{200, 200, 10, 10, 10, 10, 10, 10}
@@ -172,6 +173,6 @@ func TestPlanBurst(t *testing.T) {
 	}
 	v.LongTermRate = v.Rate
 	if got := planned(Plan(v)); !strings.Contains(got, "balance") {
-		t.Errorf("a load that lasts: got %s, want replicas to move", got)
+		t.Errorf("sustained load: got %s, want replicas to move", got)
 	}
 }

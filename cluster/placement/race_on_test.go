@@ -2,6 +2,5 @@
 
 package placement
 
-// raced: the detector makes everything ten times slower, and nothing here runs
-// beside anything else.
+// raced skips large tests, which are sequential and ten times slower under the race detector.
 const raced = true

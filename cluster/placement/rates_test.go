@@ -11,7 +11,7 @@ import (
 	"cairn/fsm"
 )
 
-// noisy returns rates that are measured up to Noise too high or too low.
+// noisy returns the rates with a random relative error of up to Noise.
 func noisy(r *rand.Rand, rate []float64) []float64 {
 	out := slices.Clone(rate)
 	for i := range out {
@@ -20,8 +20,7 @@ func noisy(r *rand.Rand, rate []float64) []float64 {
 	return out
 }
 
-// measure returns the rates of nodes, in the order of id, by replica and by
-// leadership.
+// measure returns each node's total rate of replicas and of leaderships, in id order.
 func (w *world) measure(rate []float64) (replicas, leads []float64) {
 	at := map[fsm.NodeID]int{}
 	for i, n := range w.nodes {
@@ -37,7 +36,7 @@ func (w *world) measure(rate []float64) (replicas, leads []float64) {
 	return replicas, leads
 }
 
-// peak is the highest over the mean.
+// peak returns the ratio of the maximum to the mean.
 func peak(x []float64) float64 {
 	sum := 0.0
 	for _, v := range x {
@@ -46,14 +45,14 @@ func peak(x []float64) float64 {
 	return slices.Max(x) / (sum / float64(len(x)))
 }
 
-// drawRates draws true rates: alike, skewed, or with a few that are very busy.
+// drawRates draws true rates from one of several distributions.
 func drawRates(t *rapid.T, r *rand.Rand, partitions int) []float64 {
 	rate := make([]float64, partitions)
-	kind := rapid.SampledFrom([]string{"alike", "skewed", "busy few", "two kinds"}).Draw(t, "rates")
+	kind := rapid.SampledFrom([]string{"uniform", "skewed", "busy few", "two kinds"}).Draw(t, "rates")
 	scale := rapid.SampledFrom([]float64{1, 20, 1000}).Draw(t, "scale")
 	for i := range rate {
 		switch kind {
-		case "alike":
+		case "uniform":
 			rate[i] = scale
 		case "skewed":
 			rate[i] = scale * math.Pow(r.Float64(), -0.8)
@@ -69,13 +68,13 @@ func drawRates(t *rapid.T, r *rand.Rand, partitions int) []float64 {
 	return rate
 }
 
-// lateRows is how many rows may change in 100 plans after 200 quiet ones: few
-// exchanges that pay need a rare measurement to be sure of it.
+// lateRows is the number of rows that may still change in 100 plans after 200 without a change. A
+// few exchanges pass the noise margin only with a rare measurement.
 const lateRows = 16
 
-// mustCalm measures rates anew for every plan, until 200 of them change nothing, and
-// returns how many rows had changed before.
-func (w *world) mustCalm(t failer, rate []float64, r *rand.Rand) (changed int) {
+// mustConverge plans with fresh noise until 200 consecutive plans change nothing, and returns the
+// number of rows changed.
+func (w *world) mustConverge(t failer, rate []float64, r *rand.Rand) (changed int) {
 	t.Helper()
 	for quiet := 0; quiet < 200; quiet++ {
 		w.rate = noisy(r, rate)
@@ -83,37 +82,36 @@ func (w *world) mustCalm(t failer, rate []float64, r *rand.Rand) (changed int) {
 			changed, quiet = changed+n, 0
 		}
 		if changed > 10*len(w.table) {
-			t.Fatalf("%d changes of %d partitions and no rest", changed, len(w.table))
+			t.Fatalf("no convergence after %d changes to %d partitions", changed, len(w.table))
 		}
 	}
 	return changed
 }
 
-// TestPlanNoise measures rates anew, up to Noise off, for every plan. Whatever
-// they are the table comes to rest and stays there, as even in counts as without
-// rates.
+// TestPlanNoise checks that with noisy rates the table converges, stays converged, and has counts
+// as even as without rates.
 func TestPlanNoise(t *testing.T) {
-	late, runs, restless, most := 0, 0, 0, 0
+	late, runs, changedLate, most := 0, 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		w, rate, r := drawBusy(t)
-		changed := w.mustCalm(t, rate, r)
+		changed := w.mustConverge(t, rate, r)
 		again := 0
 		for range 100 {
 			w.rate = noisy(r, rate)
 			again += w.round(t)
 		}
 		if again > lateRows {
-			t.Fatalf("%d rows changed at rest", again)
+			t.Fatalf("%d rows changed after convergence", again)
 		}
-		w.mustRest(t)
+		w.mustBeConverged(t)
 		if runs, late, most = runs+1, late+again, max(most, changed); again > 0 {
-			restless++
+			changedLate++
 		}
 	})
-	t.Logf("%d runs: at most %d rows changed before rest; in 100 plans at rest %d rows, in %d of the runs", runs, most, late, restless)
+	t.Logf("%d runs: at most %d rows changed before convergence; %d rows in 100 later plans, in %d of the runs", runs, most, late, changedLate)
 }
 
-// drawBusy draws a cluster at rest and true rates for it.
+// drawBusy draws a converged cluster and its true rates.
 func drawBusy(t *rapid.T) (*world, []float64, *rand.Rand) {
 	r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 	w := newWorld(rapid.IntRange(1, 64).Draw(t, "partitions"))
@@ -125,15 +123,14 @@ func drawBusy(t *rapid.T) (*world, []float64, *rand.Rand) {
 	return w, drawRates(t, r, len(w.table)), r
 }
 
-// order is what a plan at rest may only lower, whatever the noise: sums of
-// squares of the nodes' counts of replicas, of their true rates, and the same of
-// leaderships, the first that differs deciding.
-func (w *world) order(rate []float64) (out []float64) {
-	alike := make([]float64, len(rate))
-	for i := range alike {
-		alike[i] = 1
+// potential returns a value that every plan must lower in lexicographic order: the sums of squares
+// of the nodes' replica counts, true replica rates, leadership counts and true leadership rates.
+func (w *world) potential(rate []float64) (out []float64) {
+	ones := make([]float64, len(rate))
+	for i := range ones {
+		ones[i] = 1
 	}
-	counts, leads := w.measure(alike)
+	counts, leads := w.measure(ones)
 	rates, leadRates := w.measure(rate)
 	for _, x := range [][]float64{counts, rates, leads, leadRates} {
 		sum := 0.0
@@ -145,8 +142,8 @@ func (w *world) order(rate []float64) (out []float64) {
 	return out
 }
 
-// TestPlanNoiseCannotCycle shows why it rests: each plan lowers an order that
-// does not depend on what is measured.
+// TestPlanNoiseCannotCycle checks the convergence argument: each plan lowers a potential that does
+// not depend on the noise.
 func TestPlanNoiseCannotCycle(t *testing.T) {
 	plans := 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -154,12 +151,12 @@ func TestPlanNoiseCannotCycle(t *testing.T) {
 		w.slow = 0
 		for range 100 {
 			w.rate = noisy(r, rate)
-			before := w.order(rate)
+			before := w.potential(rate)
 			if w.round(t) == 0 {
 				continue
 			}
 			plans++
-			if after := w.order(rate); slices.Compare(after, before) >= 0 {
+			if after := w.potential(rate); slices.Compare(after, before) >= 0 {
 				t.Fatalf("%v became %v", before, after)
 			}
 		}
@@ -167,13 +164,12 @@ func TestPlanNoiseCannotCycle(t *testing.T) {
 	t.Logf("%d plans with changes", plans)
 }
 
-// TestPlanRates shows what exchanges are worth: partitions whose rates are Zipf's,
-// and a few that are very busy.
+// TestPlanRates bounds the load of the busiest node, for Zipf rates and for a few hot partitions.
 func TestPlanRates(t *testing.T) {
 	for _, tt := range []struct {
 		nodes, partitions int
 		kind              string
-		replicas, leads   float64 // the most that the busiest node may have, in means
+		replicas, leads   float64 // limits for the busiest node, relative to the mean
 	}{
 		{3, 16, "zipf", 1.01, 2},
 		{6, 16, "zipf", 2, 3},
@@ -203,15 +199,15 @@ func TestPlanRates(t *testing.T) {
 		t.Logf("%d nodes, %d partitions, %s: the busiest node has %.2f of the mean instead of %.2f, %.2f instead of %.2f of leaderships; %d replicas moved",
 			tt.nodes, tt.partitions, tt.kind, peak(after), peak(before), peak(afterLeads), peak(beforeLeads), made)
 		if peak(after) > tt.replicas || peak(afterLeads) > tt.leads {
-			t.Errorf("that is more than %.2f and %.2f", tt.replicas, tt.leads)
+			t.Errorf("want at most %.2f and %.2f", tt.replicas, tt.leads)
 		}
-		w.mustRest(t)
+		w.mustBeConverged(t)
 	}
 }
 
-// TestLeadersByRateBesideCopies: a node whose partitions are hot is relieved while replicas are copied,
-// for however long. What is being copied keeps its leader, and the table rests meanwhile.
-func TestLeadersByRateBesideCopies(t *testing.T) {
+// TestLeadersByRateDuringCopies checks that leaderships move off an overloaded node during a long
+// copy, while the rows being copied keep their leaders.
+func TestLeadersByRateDuringCopies(t *testing.T) {
 	for name, happens := range map[string]func(*world){
 		"a node died":   func(w *world) { w.nodes[5].Dead = true },
 		"a node joined": func(w *world) { w.join(1, "") },
@@ -224,17 +220,17 @@ func TestLeadersByRateBesideCopies(t *testing.T) {
 			w.slow = math.MaxInt32
 			happens(w)
 			r, rate := rand.New(rand.NewPCG(1, 2)), slices.Repeat([]float64{100}, len(w.table))
-			w.mustCalm(t, rate, r)
+			w.mustConverge(t, rate, r)
 			for i, row := range w.table {
 				if row.Preferred == w.nodes[1].ID {
 					rate[i] = 1000
 				}
 			}
 			_, before := w.measure(rate)
-			w.mustCalm(t, rate, r) // which fails if a row on the move changes
+			w.mustConverge(t, rate, r) // fails if a moving row changes
 			_, after := w.measure(rate)
 			if slices.Max(w.left) == 0 {
-				t.Fatal("nothing is copied: this test shows nothing")
+				t.Fatal("precondition failed: no row is moving")
 			}
 			if peak(after) > 0.75*peak(before) {
 				t.Errorf("the busiest node leads %.2f of the mean, after %.2f", peak(after), peak(before))

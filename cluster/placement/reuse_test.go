@@ -10,12 +10,12 @@ import (
 	"cairn/fsm/controller"
 )
 
-// rows is a group and its row of the table: a node runs one replica at a time, and
-// starts the wished one only when the one before is out of the configuration.
+// rows models a group and its table row. A node runs one replica at a time, and starts the desired
+// one only after the previous one has left the configuration.
 type rows struct {
 	row     controller.Partition
 	next    uint64
-	members map[fsm.Replica]bool // true: votes
+	members map[fsm.Replica]bool // true for voters
 	runs    map[fsm.NodeID]fsm.Replica
 	dead    map[fsm.NodeID]bool
 	leader  fsm.Replica
@@ -37,7 +37,7 @@ func (m *rows) fresh(n fsm.NodeID) fsm.Replica {
 	return fsm.Replica{Node: n, Incarnation: m.next - 1}
 }
 
-// view is the configuration as the leader sees it.
+// view returns the leader's view of the configuration.
 func (m *rows) view() (out []Member) {
 	for r, votes := range m.members {
 		alive := !m.dead[r.Node] && m.runs[r.Node] == r
@@ -59,13 +59,13 @@ func (m *rows) live() (voters, live int) {
 	return voters, live
 }
 
-// wish changes the row as the controller does.
-func (m *rows) wish(nodes []fsm.NodeID) {
+// setDesired changes the row as the controller does.
+func (m *rows) setDesired(nodes []fsm.NodeID) {
 	c := controller.TargetChange{Preferred: nodes[0]}
 	for _, n := range nodes {
 		c.Target = append(c.Target, controller.DesiredReplica{Node: n, Voter: true})
 	}
-	back := ReusableReplicas(m.row, c, m.view())
+	reusable := ReusableReplicas(m.row, c, m.view())
 	var target []controller.TargetReplica
 	for _, n := range nodes {
 		r := fsm.Replica{}
@@ -74,7 +74,7 @@ func (m *rows) wish(nodes []fsm.NodeID) {
 				r = t.Replica
 			}
 		}
-		for _, b := range back {
+		for _, b := range reusable {
 			if b.Node == n {
 				r = b
 			}
@@ -87,7 +87,7 @@ func (m *rows) wish(nodes []fsm.NodeID) {
 	m.row.Target, m.row.Preferred = target, nodes[0]
 }
 
-// start has nodes drop what no configuration has and start what is wished.
+// start makes nodes drop removed replicas and start desired ones.
 func (m *rows) start() {
 	for _, t := range m.row.Target {
 		old, running := m.runs[t.Replica.Node]
@@ -117,32 +117,31 @@ func (m *rows) step(t *rapid.T) {
 	}
 	voters, live := m.live()
 	if live < before && live < 3 {
-		t.Fatalf("%v leaves %d live voters of %d that there were; wished %v", s, live, before, m.row.Target)
+		t.Fatalf("%v leaves %d of %d live voters; desired %v", s, live, before, m.row.Target)
 	}
 	if live <= voters/2 {
 		t.Fatalf("%v: %d of %d voters alive", s, live, voters)
 	}
 }
 
-// TestNextKeepsThree: rows are wished elsewhere and back again at any moment while
-// nodes come and go. No step leaves fewer than three live voters where there were
-// three, and in the end the group is as wished.
+// TestNextKeepsThree reassigns a row back and forth while nodes fail and recover. No step may
+// reduce three live voters to fewer, and the group must converge.
 func TestNextKeepsThree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := []fsm.NodeID{"a", "b", "c", "d", "e"}
 		m := newRows(names[:3])
 		for range rapid.IntRange(0, 40).Draw(t, "steps") {
 			switch rapid.IntRange(0, 4).Draw(t, "event") {
-			case 0: // newcomers are alive
+			case 0: // only live nodes are added
 				var able []fsm.NodeID
-				for _, n := range rapid.Permutation(names).Draw(t, "wish") {
+				for _, n := range rapid.Permutation(names).Draw(t, "desired") {
 					if !m.dead[n] || slices.ContainsFunc(m.row.Target, func(r controller.TargetReplica) bool { return r.Replica.Node == n }) {
 						able = append(able, n)
 					}
 				}
-				m.wish(able[:3])
+				m.setDesired(able[:3])
 			case 1:
-				n := rapid.SampledFrom(names).Draw(t, "who")
+				n := rapid.SampledFrom(names).Draw(t, "node")
 				was := m.dead[n]
 				m.dead[n] = !was && n != m.leader.Node
 				if voters, live := m.live(); live <= voters/2 {
@@ -155,7 +154,7 @@ func TestNextKeepsThree(t *testing.T) {
 		clear(m.dead)
 		for i := 0; !m.done(); i++ {
 			if i > 40 {
-				t.Fatalf("does not converge: %v wished, %v is, %v leads", m.row.Target, m.members, m.leader)
+				t.Fatalf("no convergence: want %v, have %v, leader %v", m.row.Target, m.members, m.leader)
 			}
 			m.step(t)
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The size that must plan in well under a second.
+// The size of cluster that must be planned in well under a second.
 const (
 	largeNodes      = 1000
 	largePartitions = 4096
@@ -14,9 +14,8 @@ const (
 
 var threeZones = []string{"x", "y", "z"}
 
-// TestPlanLarge lets a large cluster live through its life, to rest after each
-// stage: founding, a wave of joins, deaths of a tenth, their return, leaves, zones,
-// the death of a zone.
+// TestPlanLarge takes a large cluster through bootstrap, joins, failures, recoveries,
+// decommissions, zones and a zone failure, and checks convergence after each stage.
 func TestPlanLarge(t *testing.T) {
 	if testing.Short() || raced {
 		t.Skip("takes seconds")
@@ -26,25 +25,25 @@ func TestPlanLarge(t *testing.T) {
 	for _, stage := range []struct {
 		name   string
 		events int
-		do     func(k int) // the k-th of them; then it is planned once
+		do     func(k int) // applies the kth event; one plan follows each
 	}{
-		{"600 nodes found it", 1, func(int) { w.join(599, "x") }},
+		{"bootstrap with 600 nodes", 1, func(int) { w.join(599, "x") }},
 		{"400 more join", 1, func(int) { w.join(400, "x") }},
-		{"a tenth dies, one after another", 100, func(k int) { w.nodes[10*k+3].Dead = true }},
-		{"and comes back", 100, func(k int) { w.nodes[10*k+3].Dead = false }},
+		{"a tenth of the nodes fail in turn", 100, func(k int) { w.nodes[10*k+3].Dead = true }},
+		{"they recover", 100, func(k int) { w.nodes[10*k+3].Dead = false }},
 		{"20 leave", 20, func(k int) { w.nodes[50*k+7].Leaving = true }},
 		{"there are three zones", 1, func(int) {
 			for k := range w.nodes {
 				w.nodes[k].Zone = threeZones[k%3]
 			}
 		}},
-		{"one of them dies", 1, func(int) {
+		{"a zone fails", 1, func(int) {
 			for k := range w.nodes {
 				w.nodes[k].Dead = w.nodes[k].Zone == "x"
 			}
 		}},
 	} {
-		made, handed, plans := w.made, w.handed, 0
+		made, handed, plans := w.made, w.transfers, 0
 		var longest, total time.Duration
 		for changed := true; changed || plans < stage.events; plans++ {
 			if plans < stage.events {
@@ -57,31 +56,31 @@ func TestPlanLarge(t *testing.T) {
 			longest, total = max(longest, took), total+took
 			w.apply(changes)
 			if changed = len(changes) > 0; plans > 3*largePartitions {
-				t.Fatalf("%s: no rest after %d plans", stage.name, plans)
+				t.Fatalf("%s: no convergence after %d plans", stage.name, plans)
 			}
 		}
-		w.mustRest(t)
+		w.mustBeConverged(t)
 		w.depart()
 		t.Logf("%s: %d plans in %v, the longest %v; %d replicas made, %d leaderships of fit nodes moved",
-			stage.name, plans, total.Round(time.Millisecond), longest.Round(time.Microsecond), w.made-made, w.handed-handed)
+			stage.name, plans, total.Round(time.Millisecond), longest.Round(time.Microsecond), w.made-made, w.transfers-handed)
 	}
 }
 
-// largeWorld is a large cluster at rest, with rates or without.
+// largeWorld returns a large converged cluster, with or without rates.
 func largeWorld(zones []string, rates bool) *world {
 	w := newWorld(largePartitions)
 	w.nodes[0].Zone = zones[0]
 	for k := 1; k < largeNodes; k++ {
 		w.join(1, zones[k%len(zones)])
 	}
-	rest := func() {
+	converge := func() {
 		for changes := Plan(w.view()); len(changes) > 0; changes = Plan(w.view()) {
 			w.apply(changes)
 		}
 	}
 	w.apply(Plan(w.view()))
-	w.nodes[0].Leaving = true // which is faster than to give away in small portions
-	rest()
+	w.nodes[0].Leaving = true // converges faster than balancing within MaxMoving
+	converge()
 	w.depart()
 	if rates {
 		r := rand.New(rand.NewPCG(1, 2))
@@ -89,7 +88,7 @@ func largeWorld(zones []string, rates bool) *world {
 			w.rate = append(w.rate, 1000*r.ExpFloat64())
 		}
 	}
-	rest()
+	converge()
 	return w
 }
 
@@ -101,9 +100,9 @@ func BenchmarkPlan(b *testing.B) {
 		rates bool
 		event func(w *world)
 	}{
-		{"rest", []string{"x"}, false, func(*world) {}},
-		{"rest with zones", threeZones, false, func(*world) {}},
-		{"rest with zones and rates", threeZones, true, func(*world) {}},
+		{"converged", []string{"x"}, false, func(*world) {}},
+		{"converged with zones", threeZones, false, func(*world) {}},
+		{"converged with zones and rates", threeZones, true, func(*world) {}},
 		{"join", []string{"x"}, false, func(w *world) { w.join(1, "x") }},
 		{"death", []string{"x"}, false, func(w *world) { w.nodes[500].Dead = true }},
 		{"death of a zone", threeZones, false, func(w *world) {
@@ -122,7 +121,7 @@ func BenchmarkPlan(b *testing.B) {
 			}
 		})
 	}
-	b.Run("founding", func(b *testing.B) {
+	b.Run("bootstrap", func(b *testing.B) {
 		w := newWorld(largePartitions)
 		w.join(largeNodes-1, "")
 		v := w.view()

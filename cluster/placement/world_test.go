@@ -8,22 +8,21 @@ import (
 	"cairn/fsm/controller"
 )
 
-// world is a cluster that Plan's changes are carried out on: at once, or some
-// rounds later.
+// world is a cluster to which Plan's changes are applied, immediately or after some rounds.
 type world struct {
-	nodes  []Node
-	table  []controller.Partition
-	rate   []float64
-	slow   int   // rounds that a row whose replicas change is on the move
-	left   []int // rounds that each row is still on the move
-	next   uint64
-	joined int // nodes ever
-	index  map[fsm.NodeID]int
-	made   int // replicas made
-	handed int // rows whose preferred leader changed while it was a fit one
+	nodes     []Node
+	table     []controller.Partition
+	rate      []float64
+	slow      int   // rounds that a move takes
+	left      []int // remaining rounds of each row's move
+	next      uint64
+	joined    int // total nodes ever
+	index     map[fsm.NodeID]int
+	made      int // replicas created
+	transfers int // changes of a preferred leader that was eligible
 }
 
-// failer is a test, or a property's.
+// failer is implemented by testing.T and rapid.T.
 type failer interface {
 	Helper()
 	Fatalf(string, ...any)
@@ -31,7 +30,7 @@ type failer interface {
 
 func name(i int) fsm.NodeID { return fsm.NodeID(fmt.Sprintf("n%04d", i)) }
 
-// newWorld has one node, which founded all partitions.
+// newWorld returns a cluster with one node, which holds all partitions.
 func newWorld(partitions int) *world {
 	w := &world{nodes: []Node{{ID: name(0)}}, joined: 1, left: make([]int, partitions)}
 	for i := range partitions {
@@ -66,7 +65,7 @@ func (w *world) node(id fsm.NodeID) *Node {
 	return &w.nodes[i]
 }
 
-// depart removes the nodes that leave and hold nothing any more.
+// depart removes the leaving nodes that hold no replicas.
 func (w *world) depart() {
 	load, _ := w.loads()
 	w.nodes = slices.DeleteFunc(w.nodes, func(n Node) bool { return n.Leaving && load[n.ID] == 0 })
@@ -82,7 +81,7 @@ func (w *world) view() View {
 	return v
 }
 
-// majority reports whether a row's live voters are one.
+// majority reports whether a majority of a row's voters is alive.
 func (w *world) majority(row controller.Partition) bool {
 	voters, live := 0, 0
 	for _, t := range row.Target {
@@ -96,25 +95,25 @@ func (w *world) majority(row controller.Partition) bool {
 	return live > voters/2
 }
 
-// apply carries changes out as the controller's machine does: a node keeps its
-// replica, a newcomer gets a new one. It returns how many replicas were made.
+// apply applies changes as the controller does: a node keeps its replica, and a new node gets a
+// new one. It returns the number of replicas created.
 func (w *world) apply(changes []Change) (made int) {
 	for _, c := range changes {
 		row := &w.table[c.Partition]
 		old := row.Target
 		if n := w.node(row.Preferred); n != nil && c.Preferred != row.Preferred && !n.Dead && !n.Leaving && !n.Barred {
-			w.handed++
+			w.transfers++
 		}
 		row.Target, row.Preferred, row.Epoch = nil, c.Preferred, row.Epoch+1
-		for _, wish := range c.Target {
-			i := slices.IndexFunc(old, func(t controller.TargetReplica) bool { return t.Replica.Node == wish.Node })
+		for _, target := range c.Target {
+			i := slices.IndexFunc(old, func(t controller.TargetReplica) bool { return t.Replica.Node == target.Node })
 			if i < 0 {
 				w.next++
 				made++
-				row.Target = append(row.Target, controller.TargetReplica{Replica: fsm.Replica{Node: wish.Node, Incarnation: w.next}, Voter: wish.Voter})
+				row.Target = append(row.Target, controller.TargetReplica{Replica: fsm.Replica{Node: target.Node, Incarnation: w.next}, Voter: target.Voter})
 				continue
 			}
-			row.Target = append(row.Target, controller.TargetReplica{Replica: old[i].Replica, Voter: wish.Voter})
+			row.Target = append(row.Target, controller.TargetReplica{Replica: old[i].Replica, Voter: target.Voter})
 		}
 		if c.Reason != ReasonLeader && c.Reason != ReasonLoad && !slices.Equal(old, row.Target) {
 			w.left[c.Partition] = w.slow
@@ -124,8 +123,7 @@ func (w *world) apply(changes []Change) (made int) {
 	return made
 }
 
-// round plans and carries out once, having checked what is planned. It returns
-// the number of rows that changed.
+// round plans once, checks the changes and applies them. It returns the number of rows changed.
 func (w *world) round(t failer) int {
 	t.Helper()
 	v := w.view()
@@ -140,8 +138,7 @@ func (w *world) round(t failer) int {
 	return len(changes)
 }
 
-// settle plans until nothing changes and nothing is on the move. It returns how
-// many replicas were made.
+// settle plans until nothing changes or moves. It returns the number of replicas created.
 func (w *world) settle(t failer) (made int) {
 	t.Helper()
 	before := w.made
@@ -167,7 +164,7 @@ func (w *world) loads() (load, leads map[fsm.NodeID]int) {
 	return load, leads
 }
 
-// unsafe says what is wrong with planned changes; empty if nothing is.
+// unsafe describes how the changes violate the contract of Plan, or returns "".
 func (w *world) unsafe(v View, changes []Change) string {
 	moving := 0
 	for i := range v.Moving {
@@ -197,7 +194,7 @@ func (w *world) unsafe(v View, changes []Change) string {
 		}
 	}
 	if left > max(moving, MaxLeaving) || moved > max(moving, MaxMoving) {
-		return fmt.Sprintf("%d rows were on the move: with leave %d, with balance %d", moving, left, moved)
+		return fmt.Sprintf("%d rows were moving: %d with leave, %d with balance", moving, left, moved)
 	}
 	return ""
 }
@@ -205,24 +202,24 @@ func (w *world) unsafe(v View, changes []Change) string {
 // leaver returns the node that leaves a row.
 func (w *world) leaver(row controller.Partition, c Change) *Node {
 	for _, t := range row.Target {
-		if n := w.node(t.Replica.Node); n != nil && n.Leaving && !wishes(c, n.ID) {
+		if n := w.node(t.Replica.Node); n != nil && n.Leaving && !targets(c, n.ID) {
 			return n
 		}
 	}
 	return nil
 }
 
-func wishes(c Change, id fsm.NodeID) bool {
+func targets(c Change, id fsm.NodeID) bool {
 	return slices.ContainsFunc(c.Target, func(w controller.DesiredReplica) bool { return w.Node == id })
 }
 
 func (w *world) sameSet(row controller.Partition, c Change) bool {
 	return len(row.Target) == len(c.Target) && !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
-		return !wishes(c, t.Replica.Node)
+		return !targets(c, t.Replica.Node)
 	})
 }
 
-// unsafeChange holds one change to the promises of Plan.
+// unsafeChange checks one change.
 func (w *world) unsafeChange(v View, c Change) string {
 	row := v.Table[c.Partition]
 	has := func(id fsm.NodeID) bool {
@@ -238,19 +235,19 @@ func (w *world) unsafeChange(v View, c Change) string {
 		}
 	}
 	voters, leads := 0, false
-	for i, wish := range c.Target {
-		n := w.node(wish.Node)
+	for i, target := range c.Target {
+		n := w.node(target.Node)
 		switch {
 		case n == nil:
-			return "a replica on a node that is no member"
-		case i > 0 && c.Target[i-1].Node >= wish.Node:
-			return "nodes are out of order, or twice"
-		case !has(wish.Node) && (n.Dead || n.Leaving):
-			return "a new replica on a node that is dead or leaves"
+			return "a replica on a non-member"
+		case i > 0 && c.Target[i-1].Node >= target.Node:
+			return "nodes are out of order or duplicated"
+		case !has(target.Node) && (n.Dead || n.Leaving):
+			return "a new replica on a dead or leaving node"
 		}
-		if wish.Voter {
+		if target.Voter {
 			voters++
-			leads = leads || wish.Node == c.Preferred
+			leads = leads || target.Node == c.Preferred
 		}
 	}
 	dropped, live, kept := 0, 0, 0
@@ -259,12 +256,12 @@ func (w *world) unsafeChange(v View, c Change) string {
 		if n == nil || n.Dead {
 			continue
 		}
-		if !wishes(c, n.ID) {
+		if !targets(c, n.ID) {
 			dropped++
 		}
 		if t.Voter && !n.Leaving {
 			live++
-			if wishes(c, n.ID) {
+			if targets(c, n.ID) {
 				kept++
 			}
 		}
@@ -274,9 +271,9 @@ func (w *world) unsafeChange(v View, c Change) string {
 	case v.Lost[c.Partition]:
 		return "it is lost"
 	case c.Epoch != row.Epoch:
-		return "not from its epoch"
+		return "wrong epoch"
 	case !leads:
-		return "the preferred leader is no voter"
+		return "the preferred leader is not a voter"
 	case voters != 3 && voters != 1 || len(c.Target) >= 3 && voters != 3:
 		return fmt.Sprintf("%d voters", voters)
 	case len(c.Target) < min(Voters, usable) && len(c.Target) < len(row.Target):
@@ -284,11 +281,11 @@ func (w *world) unsafeChange(v View, c Change) string {
 	case len(c.Target) < min(len(row.Target), Voters, stay) && w.members(row) == len(row.Target):
 		return fmt.Sprintf("shrinks to %d replicas with %d members", len(c.Target), stay)
 	case dropped > 1:
-		return "two live replicas go at once"
+		return "two live replicas are removed at once"
 	case live > 0 && kept <= live/2:
-		return "the live voters that stay are no majority"
+		return "the remaining live voters are not a majority"
 	case moving && c.Reason != ReasonRepair && c.Reason != ReasonJoin && w.leaver(row, c) == nil:
-		return "it is on the move"
+		return "the row is moving"
 	}
 	return ""
 }

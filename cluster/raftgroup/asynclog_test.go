@@ -13,11 +13,11 @@ import (
 	"cairn/fsm"
 )
 
-// slowLog is a log whose writes wait while its disk is held.
+// slowLog is a log whose writes can be blocked.
 type slowLog struct {
 	*raft.InmemCommitTrackingStore
 	mu   sync.Mutex
-	held chan struct{} // nil: it is not
+	held chan struct{} // nil unless blocked
 }
 
 func (s *slowLog) hold() (release func()) {
@@ -45,9 +45,9 @@ func (s *slowLog) StoreLogs(logs []*raft.Log) error {
 	return s.InmemCommitTrackingStore.StoreLogs(logs)
 }
 
-// TestSendsAheadOfItsDisk: while a leader's disk writes an entry its followers get it, and
-// nobody is told that it lasts before it does here too.
-func TestSendsAheadOfItsDisk(t *testing.T) {
+// TestReplicatesDuringLocalWrite checks that followers receive an entry while the leader is still
+// writing it, and that it is not committed before that write completes.
+func TestReplicatesDuringLocalWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newWorld().three(t)
 		defer closeAll(t, all)
@@ -60,14 +60,14 @@ func TestSendsAheadOfItsDisk(t *testing.T) {
 			_, _, err := lead.group.Propose(number(7))
 			done <- err
 		}()
-		time.Sleep(time.Second) // far longer than a follower takes
+		time.Sleep(time.Second) // far longer than replication takes
 		for _, m := range all[1:] {
 			if last, _ := m.logs.LastIndex(); last != before+1 {
 				t.Errorf("%s has entries up to %d while the leader writes %d", m.node, last, before+1)
 			}
 		}
 		if last, _ := lead.logs.LastIndex(); last != before {
-			t.Fatalf("the leader has written %d: this shows nothing", last)
+			t.Fatalf("precondition failed: the leader has already written %d", last)
 		}
 		if got := lead.group.Commit(); got != before || len(done) > 0 {
 			t.Errorf("entries up to %d are committed, and %d is not on the leader's disk", got, before+1)
@@ -79,8 +79,8 @@ func TestSendsAheadOfItsDisk(t *testing.T) {
 	})
 }
 
-// TestLoneVoterWritesFirst: where one voter decides nothing is committed ahead of its disk.
-func TestLoneVoterWritesFirst(t *testing.T) {
+// TestSingleVoterWritesFirst checks that a single voter commits nothing before it is durable.
+func TestSingleVoterWritesFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, m := newWorld(), newMember(0)
 		w.start(t, m)
@@ -98,7 +98,7 @@ func TestLoneVoterWritesFirst(t *testing.T) {
 		}()
 		time.Sleep(time.Second)
 		if len(done) > 0 {
-			t.Error("an entry was committed that is on no disk")
+			t.Error("an entry was committed before it was durable")
 		}
 		release()
 		if err := <-done; err != nil {
@@ -107,22 +107,22 @@ func TestLoneVoterWritesFirst(t *testing.T) {
 	})
 }
 
-// TestAnswersWhenItLasts: a replica says that it has what it was sent once everything lasts
-// that it has, also what it stored as the leader before.
-func TestAnswersWhenItLasts(t *testing.T) {
+// TestAcknowledgesWhenDurable checks that a follower acknowledges entries only once they are
+// durable, including those that it stored as the previous leader.
+func TestAcknowledgesWhenDurable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		local, leader := fsm.Replica{Node: "n0", Incarnation: 1}, fsm.Replica{Node: "n1", Incarnation: 1}
 		tr := NewTransport(1, local, nil, errUnsent, 0)
 		defer tr.Close()
-		lasts := make(chan struct{})
+		durable := make(chan struct{})
 		tr.waitDurable = func(index uint64) error {
 			if index != 5 {
-				t.Errorf("it waits for entry %d, and was sent 5", index)
+				t.Errorf("waits for entry %d, want 5", index)
 			}
-			<-lasts
+			<-durable
 			return nil
 		}
-		go func() { // what raft does with entries that it knows: nothing
+		go func() { // Raft acknowledges entries that it already has without writing them
 			rpc := <-tr.rpcs
 			rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
 		}()
@@ -135,16 +135,16 @@ func TestAnswersWhenItLasts(t *testing.T) {
 		}()
 		synctest.Wait()
 		if len(done) > 0 {
-			t.Error("it answered before what it has lasts")
+			t.Error("the entry was acknowledged before it was durable")
 		}
-		close(lasts)
+		close(durable)
 		<-done
 	})
 }
 
-// TestAheadLog: what was not written yet can be read, and everything that is not an append
-// waits for it.
-func TestAheadLog(t *testing.T) {
+// TestAsyncLog checks that pending entries are readable and that every operation other than an
+// asynchronous append waits for them.
+func TestAsyncLog(t *testing.T) {
 	entries := func(from, to uint64) (logs []*raft.Log) {
 		for i := from; i <= to; i++ {
 			logs = append(logs, &raft.Log{Index: i, Term: 1})
@@ -153,10 +153,10 @@ func TestAheadLog(t *testing.T) {
 	}
 	for name, then := range map[string]func(a *asyncLog) error{
 		"delete": func(a *asyncLog) error { return a.DeleteRange(3, 4) },
-		"change of the voters": func(a *asyncLog) error {
+		"configuration change": func(a *asyncLog) error {
 			return a.StoreLog(&raft.Log{Index: 5, Term: 1, Type: raft.LogConfiguration})
 		},
-		"behind a snapshot": func(a *asyncLog) error { return a.StoreLogs(entries(101, 101)) },
+		"after a snapshot": func(a *asyncLog) error { return a.StoreLogs(entries(101, 101)) },
 		"as a follower": func(a *asyncLog) error {
 			a.allowed = func() bool { return false }
 			return a.StoreLogs(entries(5, 5))
@@ -196,25 +196,25 @@ func TestAheadLog(t *testing.T) {
 	}
 }
 
-// brokenLog refuses every write.
+// brokenLog fails every write.
 type brokenLog struct{ raft.LogStore }
 
-func (brokenLog) StoreLogs([]*raft.Log) error { return errors.New("no room") }
+func (brokenLog) StoreLogs([]*raft.Log) error { return errors.New("disk full") }
 
-// TestAheadLogFails: a write that fails is told once, and nothing counts as stored after it.
-func TestAheadLogFails(t *testing.T) {
+// TestAsyncLogFails checks that a failed write is reported once and fails all later writes.
+func TestAsyncLogFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var told []string
-		a := newAsyncLog(brokenLog{raft.NewInmemStore()}, func() bool { return true }, func(err error) { told = append(told, err.Error()) })
+		var reported []string
+		a := newAsyncLog(brokenLog{raft.NewInmemStore()}, func() bool { return true }, func(err error) { reported = append(reported, err.Error()) })
 		if err := a.StoreLog(&raft.Log{Index: 1}); err != nil {
-			t.Errorf("the write is not known to fail yet: %v", err)
+			t.Errorf("the asynchronous write returned %v", err)
 		}
 		synctest.Wait()
 		if a.waitDurable(allEntries) == nil || a.StoreLog(&raft.Log{Index: 2}) == nil {
-			t.Error("the log goes on after a write that failed")
+			t.Error("the log accepts writes after a failure")
 		}
-		if !slices.Equal(told, []string{"no room"}) {
-			t.Errorf("told: %q", told)
+		if !slices.Equal(reported, []string{"disk full"}) {
+			t.Errorf("reported errors: %q", reported)
 		}
 	})
 }

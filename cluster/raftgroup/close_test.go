@@ -7,8 +7,7 @@ import (
 	"cairn/fsm"
 )
 
-// TestCloseEndsProposals: a replica that stops leaves nobody waiting, whatever
-// became of their entries.
+// TestCloseEndsProposals checks that Close unblocks every proposer.
 func TestCloseEndsProposals(t *testing.T) {
 	const rounds, proposers = 200, 8
 	w := newWorld()
@@ -22,11 +21,11 @@ func TestCloseEndsProposals(t *testing.T) {
 		began := make(chan struct{}, proposers)
 		for range proposers {
 			proposing.Go(func() {
-				said := false
+				signaled := false
 				for {
 					_, _, err := m.group.Propose(number(1))
-					if err == nil && !said {
-						said = true
+					if err == nil && !signaled {
+						signaled = true
 						began <- struct{}{}
 					}
 					if fsm.KindOf(err) == fsm.OutcomeUnknown {

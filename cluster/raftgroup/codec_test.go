@@ -16,7 +16,6 @@ import (
 	"cairn/store"
 )
 
-// TestAppendRoundTrip: an append means the same on the other side.
 func TestAppendRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := &raft.AppendEntriesRequest{
@@ -51,8 +50,8 @@ func TestAppendRoundTrip(t *testing.T) {
 	})
 }
 
-// TestLargestConfiguration: everybody is in the controller's group, so its snapshots go with
-// the names of as many nodes as a cluster can have, as they are after a recovery.
+// TestLargestConfiguration checks that a snapshot can carry the largest configuration: the
+// controller group with the maximum number of members and the long incarnations of a recovery.
 func TestLargestConfiguration(t *testing.T) {
 	var conf raft.Configuration
 	for i := range controller.MaxMembers {
@@ -97,7 +96,7 @@ func TestLargestConfiguration(t *testing.T) {
 	}
 }
 
-// FuzzServe: whatever bytes a peer sends, they are refused or understood.
+// FuzzServe checks that no message from a peer causes a panic.
 func FuzzServe(f *testing.F) {
 	var w wire.Writer
 	envelope{"a.1", "b.2", 7}.append(&w)
@@ -106,7 +105,7 @@ func FuzzServe(f *testing.F) {
 	f.Add(uint8(KindVote), []byte{})
 	f.Fuzz(func(t *testing.T, kind uint8, body []byte) {
 		tr := NewTransport(1, mustReplica("a.1"), nil, errUnsent, 0)
-		tr.Close() // so that what is understood is not waited for
+		tr.Close() // so that valid messages do not block
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
 		tr.Serve(ctx, "b", Kind(kind), body)

@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestConfigurationCommitted: a leader that is cut off removes a member, which can yet be
-// taken back. It must not say that this is so: that member's node would delete what an
-// acknowledged entry may count on.
+// TestConfigurationCommitted checks that a removal by an isolated leader is not reported as
+// committed. Otherwise the removed node would delete a replica that an acknowledged entry may
+// depend on.
 func TestConfigurationCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -20,18 +20,18 @@ func TestConfigurationCommitted(t *testing.T) {
 		defer closeAll(t, all)
 		old, gone := all[0], all[2].group.Replica()
 		before := mustConf(t, old)
-		until(t, func() bool { // or they cannot elect without it
+		until(t, func() bool { // the followers need the configuration to hold an election
 			return mustConf(t, all[1]).Index == before.Index && mustConf(t, all[2]).Index == before.Index
 		})
 		if !before.Committed || before.Index == 0 {
-			t.Fatalf("at rest: %+v", before)
+			t.Fatalf("initial configuration: %+v", before)
 		}
 		w.isolate(old.node, true)
-		go old.group.Remove(gone, before.Index) // ends as unknown
+		go old.group.Remove(gone, before.Index) // ends with an unknown outcome
 		time.Sleep(100 * time.Millisecond)
 		during := mustConf(t, old)
 		if _, in := during.Has(gone); in {
-			t.Fatal("the leader has not begun to remove it: this test shows nothing")
+			t.Fatal("precondition failed: the leader has not appended the removal")
 		}
 		if during.Committed || during.Index <= before.Index {
 			t.Errorf("not replicated yet: %+v, before %+v", during, before)
@@ -55,8 +55,8 @@ func mustConf(t *testing.T, m *member) Configuration {
 	return c
 }
 
-// TestConfigurationIndex: a change that was planned from an older configuration is
-// refused, and the index outlives restarts, from the log and from a snapshot.
+// TestConfigurationIndex checks that a change based on an outdated configuration is rejected, and
+// that the index survives a restart from the log and from a snapshot.
 func TestConfigurationIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -67,7 +67,7 @@ func TestConfigurationIndex(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := all[0].group.Remove(all[2].group.Replica(), before.Index); err == nil {
-			t.Error("a change was made to another configuration than it was planned from")
+			t.Error("a change based on an outdated configuration succeeded")
 		}
 		now := mustConf(t, all[0])
 		for _, compact := range []bool{false, true} {
@@ -81,7 +81,7 @@ func TestConfigurationIndex(t *testing.T) {
 					t.Fatal(err)
 				}
 				if first, err := all[1].logs.FirstIndex(); err != nil || first <= now.Index {
-					t.Fatalf("the log begins at %d, %v: this test shows nothing", first, err)
+					t.Fatalf("precondition failed: the log starts at %d, %v", first, err)
 				}
 			}
 			if err := all[1].group.Close(); err != nil {
@@ -96,8 +96,7 @@ func TestConfigurationIndex(t *testing.T) {
 	})
 }
 
-// TestConfigs: what is replaced, cut off or behind a snapshot is not the newest
-// configuration; what is only compacted is.
+// TestConfigs checks the newest configuration after appends, truncation, compaction and snapshots.
 func TestConfigs(t *testing.T) {
 	conf := func(name string) raft.Configuration {
 		return raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(name)}}}
@@ -106,35 +105,35 @@ func TestConfigs(t *testing.T) {
 		return &raft.Log{Index: index, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf(name))}
 	}
 	for _, tt := range []struct {
-		name string
-		do   func(w watchedLog)
-		want uint64
-		sure bool
+		name      string
+		do        func(w watchedLog)
+		want      uint64
+		committed bool
 	}{
-		{"as it began", func(watchedLog) {}, 5, true},
-		{"one more", func(w watchedLog) { w.StoreLog(entry(9, "b")) }, 9, false},
+		{"initial", func(watchedLog) {}, 5, true},
+		{"appended", func(w watchedLog) { w.StoreLog(entry(9, "b")) }, 9, false},
 		{"applied", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.configs.commit(9, conf("b"), 9) }, 9, true},
 		{"replaced by another entry", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.StoreLog(&raft.Log{Index: 9}) }, 5, true},
-		{"cut off", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.DeleteRange(7, 9) }, 5, true},
-		{"cut off, of two", func(w watchedLog) {
+		{"truncated", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.DeleteRange(7, 9) }, 5, true},
+		{"second of two truncated", func(w watchedLog) {
 			w.StoreLogs([]*raft.Log{entry(9, "b"), entry(10, "c")})
 			w.DeleteRange(10, 10)
 		}, 9, false},
 		{"compacted before it", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.DeleteRange(1, 8) }, 9, false},
-		{"a snapshot goes beyond it", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.configs.commit(7, conf("c"), 20) }, 7, true},
+		{"covered by a snapshot", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.configs.commit(7, conf("c"), 20) }, 7, true},
 		{"read again", func(w watchedLog) { w.StoreLog(entry(5, "a")); w.GetLog(5, new(raft.Log)) }, 5, true},
 	} {
 		w := watchedLog{raft.NewInmemStore(), &configTracker{}}
 		w.configs.commit(5, conf("a"), 5)
 		tt.do(w)
-		if got, sure := w.configs.newest(); got.index != tt.want || sure != tt.sure {
-			t.Errorf("%s: %d, committed %v; want %d, %v", tt.name, got.index, sure, tt.want, tt.sure)
+		if got, committed := w.configs.newest(); got.index != tt.want || committed != tt.committed {
+			t.Errorf("%s: %d, committed %v; want %d, %v", tt.name, got.index, committed, tt.want, tt.committed)
 		}
 	}
 }
 
-// TestNewestNeverGoesBack: who asks while a configuration is committed hears of that one,
-// not of the one before: a group may have one voter by now.
+// TestNewestNeverGoesBack checks that a reader concurrent with a commit never sees the previous
+// configuration, which may have more voters.
 func TestNewestNeverGoesBack(t *testing.T) {
 	var c configTracker
 	var readers sync.WaitGroup

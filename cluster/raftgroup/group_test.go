@@ -11,7 +11,7 @@ import (
 	"cairn/fsm/wire"
 )
 
-// TestReplicates commits through one leader and sees every replica apply it.
+// TestReplicates checks that every replica applies what the leader commits.
 func TestReplicates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newWorld().three(t)
@@ -30,13 +30,13 @@ func TestReplicates(t *testing.T) {
 			return true
 		})
 		if _, _, err := all[1].group.Propose(number(1)); fsm.KindOf(err) != fsm.NotLeader || fsm.AsError(err).Leader != "n0" {
-			t.Errorf("a follower answers %q, want NotLeader naming n0", err)
+			t.Errorf("a follower returned %q, want NotLeader naming n0", err)
 		}
 	})
 }
 
-// TestFailover cuts the leader off: it must stop answering, its successor must
-// have everything that was acknowledged, and after the return it must follow.
+// TestFailover isolates the leader. It must stop acknowledging, its successor must have every
+// acknowledged entry, and it must catch up after the partition heals.
 func TestFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -52,7 +52,7 @@ func TestFailover(t *testing.T) {
 		w.isolate(old.node, true)
 		_, _, err := old.group.Propose(number(1000))
 		if k := fsm.KindOf(err); k != fsm.OutcomeUnknown {
-			t.Errorf("a leader without a quorum answers %v (%v), want outcome_unknown", k, err)
+			t.Errorf("a leader without a quorum returned %v (%v), want outcome_unknown", k, err)
 		}
 		var next *member
 		until(t, func() bool { next = leaderOf(all, old); return next != nil })
@@ -64,10 +64,9 @@ func TestFailover(t *testing.T) {
 	})
 }
 
-// TestSecondStands: the first follower that is told to stand lacks an entry and
-// cannot win; the one that has it wins at once when it is told next, though the
-// first has raised the term.
-func TestSecondStands(t *testing.T) {
+// TestSecondCampaign checks that an up-to-date follower can campaign and win immediately after a
+// lagging one has raised the term and lost.
+func TestSecondCampaign(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		all := w.three(t)
@@ -85,28 +84,27 @@ func TestSecondStands(t *testing.T) {
 		w.isolate(old.node, true)
 		leader, term := old.group.Replica(), old.group.Term()
 		if !behind.group.Campaign(term, leader) {
-			t.Fatal("the first follower does not stand")
+			t.Fatal("the first follower did not campaign")
 		}
 		time.Sleep(250 * time.Millisecond)
 		if behind.group.Leads() || ahead.group.Term() <= term {
-			t.Fatal("the first follower has won, or has not stood: the test shows nothing")
+			t.Fatal("precondition failed: the first follower won or did not campaign")
 		}
 		if !ahead.group.Campaign(term, leader) {
-			t.Error("the second follower does not stand")
+			t.Error("the second follower did not campaign")
 		}
 		time.Sleep(100 * time.Millisecond)
 		if !ahead.group.Leads() {
 			t.Error("the second follower does not lead")
 		}
 		if ahead.group.Campaign(term, leader) || behind.group.Campaign(term, leader) {
-			t.Error("a leader, or one that follows another, stands")
+			t.Error("a leader, or a follower of the new leader, campaigned")
 		}
 	})
 }
 
-// TestNonVoterStands: a replica without a vote is never made to stand, which would
-// depose a healthy leader.
-func TestNonVoterStands(t *testing.T) {
+// TestNonVoterDoesNotCampaign checks that Campaign on a non-voter does not depose the leader.
+func TestNonVoterDoesNotCampaign(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		all := w.three(t)
@@ -121,7 +119,7 @@ func TestNonVoterStands(t *testing.T) {
 		until(t, func() bool { return late.group.Leader() == old.Replica() && late.group.Applied() == old.Applied() })
 		term := old.Term()
 		if late.group.Campaign(term, old.Replica()) {
-			t.Error("it says that it stands")
+			t.Error("Campaign returned true")
 		}
 		time.Sleep(time.Second)
 		if !old.Leads() || old.Term() != term {
@@ -130,8 +128,8 @@ func TestNonVoterStands(t *testing.T) {
 	})
 }
 
-// TestReturnIsQuick: a follower that was away for minutes has everything within
-// a second of its return, not after raft's backoff of up to ten.
+// TestReturnIsQuick checks that a follower that was unreachable for minutes catches up within a
+// second, despite Raft's backoff of up to ten.
 func TestReturnIsQuick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -154,8 +152,8 @@ func TestReturnIsQuick(t *testing.T) {
 	})
 }
 
-// TestOpeningIsQuick: so it is when its node answers again long before it has read the
-// replica's data.
+// TestOpeningIsQuick checks the same for a node that is reachable long before it opens the
+// replica.
 func TestOpeningIsQuick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -169,8 +167,8 @@ func TestOpeningIsQuick(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		if sent := w.vain.Load(); sent > 1<<20 {
-			t.Errorf("%d KiB were sent while it could take nothing", sent>>10)
+		if sent := w.wasted.Load(); sent > 1<<20 {
+			t.Errorf("%d KiB were sent before the replica was open", sent>>10)
 		}
 		w.open(late.node, true)
 		began := time.Now()
@@ -181,10 +179,10 @@ func TestOpeningIsQuick(t *testing.T) {
 	})
 }
 
-// TestCatchUpTakesFewMessages: who lacks many small entries gets them in a few
-// messages, and who lacks large ones in messages that fit into a frame.
+// TestCatchUpTakesFewMessages checks that small entries are sent in large batches, and large ones
+// in messages that fit a frame.
 func TestCatchUpTakesFewMessages(t *testing.T) {
-	for name, c := range map[string]struct{ entries, ballast, most int }{
+	for name, c := range map[string]struct{ entries, padding, most int }{
 		"small": {1000, 0, 20},
 		"large": {60, 250 << 10, 20},
 	} {
@@ -195,7 +193,7 @@ func TestCatchUpTakesFewMessages(t *testing.T) {
 				defer closeAll(t, all)
 				w.isolate(all[2].node, true)
 				for range c.entries {
-					if _, _, err := all[0].group.Propose(append(number(1), make([]byte, c.ballast)...)); err != nil {
+					if _, _, err := all[0].group.Propose(append(number(1), make([]byte, c.padding)...)); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -214,8 +212,7 @@ func TestCatchUpTakesFewMessages(t *testing.T) {
 	}
 }
 
-// TestRestart closes a replica and opens it again from a snapshot and the log
-// behind it.
+// TestRestart reopens a replica from a snapshot and the rest of its log.
 func TestRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -244,8 +241,8 @@ func TestRestart(t *testing.T) {
 	})
 }
 
-// TestSnapshotInstall adds a replica long after the log was cut: it must get a
-// snapshot, and the applied index that goes with it.
+// TestSnapshotInstall adds a replica after compaction. It must receive a snapshot with its applied
+// index.
 func TestSnapshotInstall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -265,16 +262,15 @@ func TestSnapshotInstall(t *testing.T) {
 		}
 		until(t, func() bool { return late.group.Applied() == all[0].group.Applied() })
 		if sum, _ := late.sums.total(); sum != DefaultTrailing+100 {
-			t.Errorf("the newcomer has %d", sum)
+			t.Errorf("the new replica has the sum %d", sum)
 		}
 		if p := all[0].group.Peer(late.group.Replica()); p.Match < DefaultTrailing {
-			t.Errorf("the leader believes that the newcomer's log matches up to %d", p.Match)
+			t.Errorf("the new replica's match index is %d", p.Match)
 		}
 	})
 }
 
-// TestSnapshotMatches: a follower that got a snapshot, and needs nothing else, is
-// known to be caught up.
+// TestSnapshotMatches checks that installing a snapshot updates the match index.
 func TestSnapshotMatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -292,18 +288,17 @@ func TestSnapshotMatches(t *testing.T) {
 		until(t, func() bool { return away.group.Applied() == lead.Last() })
 		time.Sleep(10 * time.Millisecond)
 		if got := lead.Peer(away.group.Replica()).Match; got != lead.Last() {
-			t.Errorf("it matches to %d of %d", got, lead.Last())
+			t.Errorf("the match index is %d, want %d", got, lead.Last())
 		}
 	})
 }
 
-// TestMatchAtOnce: a new leader knows at once how far its followers are, though
-// nobody proposes anything: it may have been made the leader so that another node
-// can leave, and one that is not known to be caught up is in the way.
+// TestMatchAtOnce checks that a new leader learns its followers' match indexes without any
+// proposal. A decommission waits for them.
 func TestMatchAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
-		w.delay = 0 // answers are back before the new leader's other goroutines have run
+		w.delay = 0 // responses arrive before the new leader's other goroutines run
 		all := w.three(t)
 		defer closeAll(t, all)
 		lead := all[0]
@@ -318,15 +313,15 @@ func TestMatchAtOnce(t *testing.T) {
 			time.Sleep(commitTimeout / 2) // much longer than a round trip, and before the next idle append
 			for _, m := range all {
 				if r := m.group.Replica(); m != lead && lead.group.Peer(r).Match != lead.group.Last() {
-					t.Fatalf("round %d: %v matches to %d of %d", round, r, lead.group.Peer(r).Match, lead.group.Last())
+					t.Fatalf("round %d: the match index of %v is %d, want %d", round, r, lead.group.Peer(r).Match, lead.group.Last())
 				}
 			}
 		}
 	})
 }
 
-// TestIncarnations: a replica under a later incarnation must not take what was
-// meant for the earlier one.
+// TestIncarnations checks that a replica rejects messages for another incarnation or with a forged
+// sender.
 func TestIncarnations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -336,18 +331,18 @@ func TestIncarnations(t *testing.T) {
 		later := fsm.Replica{Node: "n1", Incarnation: 2}
 		_, _, err := tr.call("n1.2", KindTimeoutNow, time.Second, encodeTimeoutNow(tr, later))
 		if fsm.KindOf(err) != fsm.NotFound {
-			t.Errorf("a message to incarnation 2 is answered by incarnation 1: %v", err)
+			t.Errorf("incarnation 1 accepted a message for incarnation 2: %v", err)
 		}
 		forged := &end{w, "n2"}
 		_, err = forged.Call(context.Background(), "n1", uint8(KindTimeoutNow), 1, encodeTimeoutNow(tr, all[1].group.Replica()))
 		if fsm.KindOf(err) != fsm.Forbidden {
-			t.Errorf("n2 may speak as n0: %v", err)
+			t.Errorf("n2 impersonated n0: %v", err)
 		}
 	})
 }
 
-// TestStaleness: the bound is small while the leader is heard, grows with the
-// silence, and covers the lease and the clocks.
+// TestStaleness checks that the bound includes the lease and the clock skew, is small while in
+// contact with the leader, and grows without contact.
 func TestStaleness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -379,9 +374,8 @@ func TestStaleness(t *testing.T) {
 	})
 }
 
-// TestSilence: one that no leader ever spoke to has been silent since it was opened, and not
-// since the beginning of time.
-func TestSilence(t *testing.T) {
+// TestSinceLeaderContact checks that a replica that never had a leader counts from Open.
+func TestSinceLeaderContact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		all := append(w.three(t), newMember(3))
@@ -390,14 +384,14 @@ func TestSilence(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		for i, most := range []time.Duration{0, time.Second, time.Second, 10 * time.Second} {
 			if got := all[i].group.SinceLeaderContact(); got > most || i == 3 && got < most {
-				t.Errorf("%s has heard no leader for %v, want %v", all[i].node, got, most)
+				t.Errorf("%s has had no leader contact for %v, want %v", all[i].node, got, most)
 			}
 		}
 	})
 }
 
-// TestMemberAgain: a replica that was removed and is added again counts as empty until it
-// says otherwise: it may have dropped its data in between.
+// TestMemberAgain checks that the match index of a replica that is removed and added again is
+// reset, since it may have deleted its data.
 func TestMemberAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -407,7 +401,7 @@ func TestMemberAgain(t *testing.T) {
 		lead := leaderOf(all, nil)
 		r := all[(slices.Index(all, lead)+1)%3].group.Replica()
 		if lead.group.Peer(r).Match == 0 {
-			t.Fatal("this shows nothing: it has nothing yet")
+			t.Fatal("precondition failed: the match index is 0")
 		}
 		if err := lead.group.Remove(r, mustConf(t, lead).Index); err != nil {
 			t.Fatal(err)
@@ -417,7 +411,7 @@ func TestMemberAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		if p := lead.group.Peer(r); p.Match > 0 {
-			t.Errorf("it has said nothing since it is a member again, and counts as %+v", p)
+			t.Errorf("the re-added replica has not responded but has the state %+v", p)
 		}
 		w.isolate(r.Node, false)
 		time.Sleep(10 * time.Second)
@@ -430,8 +424,8 @@ func encodeTimeoutNow(t *Transport, to fsm.Replica) []byte {
 	return w.B
 }
 
-// TestRestartKeepsConfiguration stops all three replicas without a snapshot and
-// starts two of them: they must still know each other and elect a leader.
+// TestRestartKeepsConfiguration stops three replicas without a snapshot and restarts two. They
+// must recover the configuration and elect a leader.
 func TestRestartKeepsConfiguration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -439,7 +433,7 @@ func TestRestartKeepsConfiguration(t *testing.T) {
 		for range 20 {
 			all[0].group.Propose(number(1))
 		}
-		time.Sleep(2 * time.Second) // the followers learn what is committed
+		time.Sleep(2 * time.Second) // the followers learn the commit index
 		closeAll(t, all)
 		two := all[1:]
 		for _, m := range two {

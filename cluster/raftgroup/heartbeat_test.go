@@ -12,15 +12,13 @@ import (
 	"cairn/fsm"
 )
 
-// TestHeartbeatsDoNotLoseEntries holds a window of hashicorp/raft open in which
-// a heartbeat that is handled beside the main loop makes it lose acknowledged
-// entries (its issue 695): a candidate wins, is stopped between becoming leader
-// and starting to replicate, and a newer leader's heartbeats arrive meanwhile.
+// TestHeartbeatsDoNotLoseEntries reproduces hashicorp/raft issue 695, in which the heartbeat fast
+// path loses acknowledged entries. A candidate wins, is blocked before it starts replicating, and
+// receives heartbeats from a newer leader meanwhile.
 //
-// Over our Transport the logs must agree. The negative control hands heartbeats
-// to the fast path, as the library's own transport does, and must see them
-// disagree: otherwise this test could not fail. About every second of its runs does, and
-// fewer where the machine is busy, so it goes on until one has.
+// With Transport the logs must agree. The negative control enables the fast path, as the library's
+// transport does, and must diverge. About half of its runs do, fewer on a busy machine, so it
+// repeats until one does.
 func TestHeartbeatsDoNotLoseEntries(t *testing.T) {
 	for _, fast := range []bool{false, true} {
 		t.Run(fmt.Sprintf("fast=%v", fast), func(t *testing.T) {
@@ -43,9 +41,9 @@ func TestHeartbeatsDoNotLoseEntries(t *testing.T) {
 			}
 			switch {
 			case ran == 0:
-				t.Fatalf("the schedule came about in none of %d runs: this test shows nothing", runs)
+				t.Fatalf("the schedule was not reached in any of %d runs", runs)
 			case fast && diverged == 0:
-				t.Errorf("with the fast path none of %d runs diverged: the window is closed, or this test misses it", ran)
+				t.Errorf("none of %d runs with the fast path diverged: the bug is fixed, or this test misses it", ran)
 			case !fast && diverged > 0:
 				t.Errorf("%d of %d runs lost or disagree on acknowledged entries", diverged, ran)
 			}
@@ -53,14 +51,13 @@ func TestHeartbeatsDoNotLoseEntries(t *testing.T) {
 	}
 }
 
-// directed is three voters over our Transport whose leader notification can be
-// held: raft's main loop blocks on an unread NotifyCh.
+// directed is a group of three voters whose main loops can be blocked by not reading NotifyCh.
 type directed struct {
 	t      *testing.T
 	w      *world
 	nodes  []*directedNode
-	paused chan struct{} // closed: nobody but keep reads notifications any more
-	freed  chan struct{} // closed: everybody reads again
+	paused chan struct{} // once closed, only keep's notifications are read
+	freed  chan struct{} // once closed, all notifications are read again
 	keep   *directedNode
 	acked  []string
 }
@@ -73,7 +70,7 @@ type directedNode struct {
 	note  chan bool
 }
 
-// withFast makes the fast path of the negative control.
+// withFast enables the fast path for the negative control.
 type withFast struct {
 	*Transport
 	w *world
@@ -115,7 +112,7 @@ func newDirected(t *testing.T, fast bool) *directed {
 	return d
 }
 
-// read takes a node's notifications as the schedule says.
+// read consumes a node's notifications, except while the schedule blocks it.
 func (d *directed) read(n *directedNode) {
 	for {
 		select {
@@ -144,7 +141,7 @@ func (d *directed) apply(n *directedNode, s string) error {
 	return n.raft.Apply([]byte(s), time.Second).Error()
 }
 
-// run plays the schedule; false if it did not come about.
+// run executes the schedule and reports whether it reached the critical state.
 func (d *directed) run() bool {
 	time.Sleep(5 * time.Second)
 	for _, n := range d.nodes {
@@ -158,12 +155,12 @@ func (d *directed) run() bool {
 	time.Sleep(time.Second)
 	close(d.paused)
 	time.Sleep(time.Millisecond)
-	// The first leader is cut off with entries that nobody else has.
+	// Isolate the first leader with unreplicated entries.
 	d.w.isolate(d.keep.id, true)
 	for i := range 3 {
 		d.raftTail(i)
 	}
-	// Another one wins and is held; the first comes back and wins a later term.
+	// Another node wins and is blocked. The first then returns and wins a later term.
 	if !d.wait(10*time.Second, func() bool {
 		for _, n := range d.nodes {
 			if n != d.keep && n.raft.State() == raft.Leader {
@@ -183,7 +180,7 @@ func (d *directed) run() bool {
 			d.acked = append(d.acked, s)
 		}
 	}
-	time.Sleep(500 * time.Millisecond) // its heartbeats reach the one that is held
+	time.Sleep(500 * time.Millisecond) // its heartbeats reach the blocked node
 	close(d.freed)
 	time.Sleep(3 * time.Second)
 	for i := range 5 {
@@ -200,7 +197,7 @@ func (d *directed) raftTail(i int) {
 	d.keep.raft.Apply([]byte(fmt.Sprintf("tail-%d", i)), time.Second)
 }
 
-// disagreement says where the logs differ or what a majority of them lost.
+// disagreement describes a difference between the logs or a lost entry, or returns "".
 func (d *directed) disagreement() string {
 	last := uint64(0)
 	for _, n := range d.nodes {
@@ -254,14 +251,14 @@ func (d *directed) close() {
 	time.Sleep(time.Minute)
 }
 
-// TestLeaseOfTheReplaced: a leader that hears only a follower of a later leader steps down, though
-// a snapshot for that follower is on its way, or waits for its turn.
-func TestLeaseOfTheReplaced(t *testing.T) {
+// TestDeposedLeaderStepsDown checks that a leader whose only reachable follower is in a later term
+// steps down, even while a snapshot for that follower is pending.
+func TestDeposedLeaderStepsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		all := []*member{newMember(0), newMember(1), newMember(2)}
 		w.sends = make(chan struct{}, 1)
-		w.sends <- struct{}{} // the first one's snapshots wait
+		w.sends <- struct{}{} // blocks the first node's snapshots
 		w.start(t, all[0])
 		w.sends = nil
 		w.start(t, all[1])
@@ -288,9 +285,9 @@ func TestLeaseOfTheReplaced(t *testing.T) {
 		}
 		w.isolate(between.node, false)
 		until(t, func() bool { return between.group.Leader() == old.group.Replica() })
-		time.Sleep(unreachableWait + appendTimeout) // the append that waited for it ends
+		time.Sleep(unreachableWait + appendTimeout) // the append that was being retried ends
 		if !old.group.Leads() {
-			t.Fatal("it does not lead")
+			t.Fatal("the first node is not the leader")
 		}
 		w.mu.Lock()
 		w.cut[[2]fsm.NodeID{old.node, next.node}], w.cut[[2]fsm.NodeID{next.node, old.node}] = true, true

@@ -12,11 +12,11 @@ import (
 	"cairn/fsm"
 )
 
-// TestForgetsAnotherHistory: a leader that was cut off has entries that nobody took, and gets a
-// snapshot of what was decided in their place. They must be gone, or as the next leader it would
-// send them to who lacks entries, until its own first one is written.
-func TestForgetsAnotherHistory(t *testing.T) {
-	for _, beyond := range []int{1, 5000} { // the cut-off log ends before the snapshot, or behind it
+// TestSnapshotDropsConflictingEntries checks that a deposed leader deletes its uncommitted entries
+// when it installs a snapshot that replaces them. Otherwise it could replicate them as the next
+// leader.
+func TestSnapshotDropsConflictingEntries(t *testing.T) {
+	for _, beyond := range []int{1, 5000} { // the conflicting entries end before or after the snapshot
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld()
 			all := w.three(t)
@@ -57,8 +57,8 @@ func TestForgetsAnotherHistory(t *testing.T) {
 	}
 }
 
-// follower starts a replica whose log has entries from one index to another, of a term, and
-// a newest snapshot, and returns it with the transport of its leader.
+// follower starts a replica with the given snapshot and the log entries first to last of a term.
+// It also returns its leader's transport.
 func follower(t *testing.T, w *world, first, last, term uint64, snapshot raft.SnapshotMeta) (*member, *Transport) {
 	m, leader := newMember(0), fsm.Replica{Node: "n1", Incarnation: 1}
 	var conf raft.Configuration
@@ -82,7 +82,7 @@ func follower(t *testing.T, w *world, first, last, term uint64, snapshot raft.Sn
 	return m, w.nodes["n1"]
 }
 
-// appends sends entries of a term that follow on one of it, each the number 1.
+// appends sends the entries after prev up to last, each with the value 1.
 func appends(leader *Transport, prev, last, term uint64) (ok bool, err error) {
 	return sends(leader, entries(leader, prev, last, term))
 }
@@ -102,20 +102,20 @@ func sends(leader *Transport, q *raft.AppendEntriesRequest) (ok bool, err error)
 	return p.Success, err
 }
 
-// TestEndsWhereTheSnapshotDoes: the entries of another history end with the very index of the
-// snapshot that took their place. The next append is taken all the same, and no snapshot needed.
-func TestEndsWhereTheSnapshotDoes(t *testing.T) {
+// TestConflictEndsAtSnapshot checks that the next append is accepted when conflicting entries end
+// exactly at the snapshot's index.
+func TestConflictEndsAtSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, leader := follower(t, newWorld(), 1, 5, 2, raft.SnapshotMeta{Index: 5, Term: 3})
 		defer m.group.Close()
 		defer leader.Close()
 		if ok, err := appends(leader, 5, 6, 3); err != nil || !ok {
-			t.Errorf("it answers %v, %v", ok, err)
+			t.Errorf("got %v, %v", ok, err)
 		}
 	})
 }
 
-// older is a snapshot in term 3 that ends with an index, and its content: the sum is 10.
+// older returns a snapshot of term 3 that ends at the given index and has the sum 10.
 func older(end uint64) (*raft.InstallSnapshotRequest, []byte) {
 	content := append(binary.LittleEndian.AppendUint64(nil, end), make([]byte, len(frozenCounter{}))...)
 	content[8] = 10
@@ -125,10 +125,9 @@ func older(end uint64) (*raft.InstallSnapshotRequest, []byte) {
 	}, content
 }
 
-// TestSentAgain: a leader that heard no answer sends entries again that the replica has applied
-// and then cut off its log, or a snapshot that is older than what is here. Neither is refused,
-// or a snapshot would follow, and neither takes the replica back to where it was: it could not
-// go on from there without the entries that it has no more.
+// TestSentAgain resends entries that the follower has applied and compacted, and then an older
+// snapshot. The follower must accept both, or the leader would keep sending snapshots, and must
+// not roll back, or it would lack the compacted entries.
 func TestSentAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, leader := follower(t, newWorld(), 15, 20, 3, raft.SnapshotMeta{Index: 20, Term: 3})
@@ -136,7 +135,7 @@ func TestSentAgain(t *testing.T) {
 		defer leader.Close()
 		for _, a := range []struct{ prev, last, sum uint64 }{{0, 3, 0}, {10, 12, 0}, {10, 20, 0}, {10, 22, 2}, {10, 11, 2}, {21, 23, 3}} {
 			if ok, err := appends(leader, a.prev, a.last, 3); err != nil || !ok {
-				t.Fatalf("entries %d to %d: it answers %v, %v", a.prev+1, a.last, ok, err)
+				t.Fatalf("entries %d to %d: got %v, %v", a.prev+1, a.last, ok, err)
 			}
 			synctest.Wait()
 			if sum, _ := m.sums.total(); sum != a.sum {
@@ -146,14 +145,14 @@ func TestSentAgain(t *testing.T) {
 		q, content := older(12)
 		var p raft.InstallSnapshotResponse
 		if err := leader.InstallSnapshot("", "n0.1", q, &p, bytes.NewReader(content)); err != nil || !p.Success {
-			t.Fatalf("an older snapshot: it answers %+v, %v", p, err)
+			t.Fatalf("an older snapshot: got %+v, %v", p, err)
 		}
 		q.Term = 2
 		if err := leader.InstallSnapshot("", "n0.1", q, &p, bytes.NewReader(content)); err != nil || p.Success || p.Term != 3 {
-			t.Fatalf("a snapshot of a leader that was replaced: it answers %+v, %v", p, err)
+			t.Fatalf("a snapshot from a deposed leader: got %+v, %v", p, err)
 		}
 		if ok, err := appends(leader, 12, 24, 3); err != nil || !ok {
-			t.Fatalf("entries behind the older snapshot: it answers %v, %v", ok, err)
+			t.Fatalf("entries after the older snapshot: got %v, %v", ok, err)
 		}
 		synctest.Wait()
 		if sum, _ := m.sums.total(); sum != 4 {
@@ -162,8 +161,8 @@ func TestSentAgain(t *testing.T) {
 	})
 }
 
-// TestSnapshotBehindAnAppend: the disk stalls on an append for longer than the leader waits,
-// which then sends a snapshot that ends before the append does.
+// TestSnapshotBehindAnAppend stalls an append until the leader times out and sends a snapshot that
+// ends before that append does.
 func TestSnapshotBehindAnAppend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, leader := follower(t, newWorld(), 15, 20, 3, raft.SnapshotMeta{Index: 20, Term: 3})
@@ -176,20 +175,20 @@ func TestSnapshotBehindAnAppend(t *testing.T) {
 		q, content := older(30)
 		var p raft.InstallSnapshotResponse
 		if err := leader.InstallSnapshot("", "n0.1", q, &p, bytes.NewReader(content)); err != nil || !p.Success {
-			t.Fatalf("it answers %+v, %v", p, err)
+			t.Fatalf("got %+v, %v", p, err)
 		}
 		if ok, err := appends(leader, 30, 40, 3); err != nil || !ok {
-			t.Fatalf("entries behind the snapshot: it answers %v, %v", ok, err)
+			t.Fatalf("entries after the snapshot: got %v, %v", ok, err)
 		}
 		synctest.Wait()
 		if sum, _ := m.sums.total(); sum != 20 {
-			t.Errorf("the sum is %d, want 20; applied are %d of %d", sum, m.group.Applied(), m.group.Commit())
+			t.Errorf("the sum is %d, want 20; applied %d of %d", sum, m.group.Applied(), m.group.Commit())
 		}
 	})
 }
 
-// TestConfigurationBehindSnapshot: the same, where the append has a change of members that the
-// snapshot knows nothing of. It stays in force.
+// TestConfigurationBehindSnapshot is the same with a configuration change in the append, which
+// must remain in effect.
 func TestConfigurationBehindSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, leader := follower(t, newWorld(), 15, 20, 3, raft.SnapshotMeta{Index: 20, Term: 3})
@@ -207,15 +206,15 @@ func TestConfigurationBehindSnapshot(t *testing.T) {
 		q.Configuration = raft.EncodeConfiguration(raft.Configuration{Servers: conf.Servers[:2]})
 		var p raft.InstallSnapshotResponse
 		if err := leader.InstallSnapshot("", "n0.1", q, &p, bytes.NewReader(content)); err != nil || !p.Success {
-			t.Fatalf("it answers %+v, %v", p, err)
+			t.Fatalf("got %+v, %v", p, err)
 		}
 		again := *append40
 		again.LeaderCommitIndex = 40
 		if ok, err := sends(leader, &again); err != nil || !ok {
-			t.Fatalf("the entries again: it answers %v, %v", ok, err)
+			t.Fatalf("resent entries: got %v, %v", ok, err)
 		}
 		if now := m.group.raft.GetConfiguration().Configuration(); len(now.Servers) != 3 {
-			t.Errorf("raft goes by %+v", now)
+			t.Errorf("the configuration is %+v", now)
 		}
 	})
 }

@@ -9,16 +9,15 @@ import (
 	"cairn/fsm"
 )
 
-// TestAdopt: one of three goes on alone, under a new name, with everything in its
-// log; those of the old history, once they are back, have no part in it; and a
-// crash in the middle costs nothing but doing it again.
-func TestAdopt(t *testing.T) {
+// TestForceSingleVoter checks that one of three replicas continues alone under a new name with its
+// whole log, that it stays separate from the old group, and that the operation is idempotent.
+func TestForceSingleVoter(t *testing.T) {
 	for name, snapshot := range map[string]bool{"log": false, "snapshot and log": true} {
-		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { adopt(t, snapshot) }) })
+		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testForceSingleVoter(t, snapshot) }) })
 	}
 }
 
-func adopt(t *testing.T, snapshot bool) {
+func testForceSingleVoter(t *testing.T, snapshot bool) {
 	w := newWorld()
 	all := w.three(t)
 	for i := range uint64(50) {
@@ -31,7 +30,7 @@ func adopt(t *testing.T, snapshot bool) {
 			}
 		}
 	}
-	// The leader appends one more that nobody acknowledges: it may count.
+	// The leader appends an unacknowledged entry, which the recovery keeps.
 	w.isolate(all[0].node, true)
 	if _, _, err := all[0].group.Propose(number(1000)); fsm.KindOf(err) != fsm.OutcomeUnknown {
 		t.Fatal(err)
@@ -45,7 +44,7 @@ func adopt(t *testing.T, snapshot bool) {
 		Name: "g", Replica: fsm.Replica{Node: survivor.node, Incarnation: 1},
 		Logs: survivor.logs, Snapshots: survivor.snaps, Fatal: func(err error) { t.Error(err) },
 	}
-	for range 3 { // the second and third as after a crash
+	for range 3 { // repeated, as after a crash
 		conf.Machine = &counter{}
 		if err := ForceSingleVoter(conf, as); err != nil {
 			t.Fatal(err)
@@ -53,21 +52,21 @@ func adopt(t *testing.T, snapshot bool) {
 	}
 	survivor.sums = &counter{}
 	w.startAs(t, survivor, as)
-	w.isolate(survivor.node, false) // the others lead the old history meanwhile
+	w.isolate(survivor.node, false) // the others still form the old group
 	defer closeAll(t, all)
 	until(t, survivor.group.Leads)
 	if _, sum, err := survivor.group.Propose(number(1)); err != nil || sum != uint64(49*50/2+1000+1) {
 		t.Errorf("the sum is %d (%v), want all that was in the log", sum, err)
 	}
 	if survivor.group.Term() <= term {
-		t.Errorf("the new history is in term %d, the old one was in %d", survivor.group.Term(), term)
+		t.Errorf("the new group is in term %d, the old one was in %d", survivor.group.Term(), term)
 	}
 	got, err := survivor.group.Configuration()
 	if err != nil || len(got.Servers) != 1 || got.Servers[0] != (Server{as, true}) {
 		t.Errorf("the configuration is %+v, %v", got, err)
 	}
 	until(t, func() bool { return leaderOf(all, survivor) != nil })
-	for range 100 { // the two histories know nothing of each other
+	for range 100 { // the two groups must not affect each other
 		if _, _, err := survivor.group.Propose(number(0)); err != nil {
 			t.Fatal(err)
 		}
@@ -75,18 +74,18 @@ func adopt(t *testing.T, snapshot bool) {
 	until(t, func() bool { sum, _ := all[1].sums.total(); return sum == 49*50/2 })
 }
 
-// TestAdoptNothing: an empty replica is no survivor.
-func TestAdoptNothing(t *testing.T) {
+// TestForceSingleVoterEmpty checks that an empty replica is rejected.
+func TestForceSingleVoterEmpty(t *testing.T) {
 	m := newMember(0)
 	err := ForceSingleVoter(Config{Name: "g", Machine: m.sums, Logs: m.logs, Snapshots: m.snaps}, fsm.Replica{Node: "n0", Incarnation: 2})
 	if err == nil {
-		t.Error("an empty replica was adopted")
+		t.Error("an empty replica was accepted")
 	}
 }
 
-// TestReadOneHistory: behind a snapshot that a leader sent, the log still has entries that
-// this replica wrote as the leader before, and that nobody else took. They do not count.
-func TestReadOneHistory(t *testing.T) {
+// TestReplaySkipsDivergentEntries checks that entries of an earlier term after an installed
+// snapshot are ignored.
+func TestReplaySkipsDivergentEntries(t *testing.T) {
 	m := newMember(0)
 	conf := Config{Name: "g", Replica: fsm.Replica{Node: m.node, Incarnation: 1}, Machine: m.sums, Logs: m.logs, Snapshots: m.snaps}
 	m.sums.sum = 7
@@ -100,6 +99,6 @@ func TestReadOneHistory(t *testing.T) {
 	}
 	have, err := Replay(conf)
 	if sum, _ := m.sums.total(); err != nil || have.Index != 3 || have.Term != 2 || sum != 7 {
-		t.Errorf("it has %+v and %d, %v", have, sum, err)
+		t.Errorf("got %+v with the sum %d, %v", have, sum, err)
 	}
 }

@@ -7,9 +7,8 @@ import (
 	"cairn/fsm"
 )
 
-// TestProgressOfTerm: what followers answered counts in the term they answered in,
-// and not a moment longer or shorter: a leader that forgot the first answer of its
-// term would call that follower behind until the next append, a second later.
+// TestProgressOfTerm checks that a response counts in exactly its own term. Losing the first
+// response of a term would make a follower appear to lag until the next append.
 func TestProgressOfTerm(t *testing.T) {
 	p := newProgress()
 	start := time.Unix(100, 0)
@@ -21,44 +20,43 @@ func TestProgressOfTerm(t *testing.T) {
 		t.Errorf("in its term: %+v", got)
 	}
 	if got := p.Peer(4, "a"); got != (Peer{}) {
-		t.Errorf("of a term in which nobody answered yet: %+v", got)
+		t.Errorf("in a term without responses: %+v", got)
 	}
 	matched(4, "b", 9)
-	matched(3, "b", 5) // an answer that took long
+	matched(3, "b", 5) // a delayed response
 	matched(3, "a", 8)
 	if a, b := p.Peer(4, "a"), p.Peer(4, "b"); a.Match != 0 || b.Match != 9 {
-		t.Errorf("after the next term began: a %d, b %d; want nothing of the last one", a.Match, b.Match)
+		t.Errorf("in the next term: a %d, b %d; want 0 and 9", a.Match, b.Match)
 	}
 	matched(4, "b", 2)
 	if got := p.Peer(4, "b").Match; got != 2 {
-		t.Errorf("a log that was cut back matches to %d, want 2", got)
+		t.Errorf("after truncation the match index is %d, want 2", got)
 	}
 }
 
-// TestProgressForgotten: what a follower was asked before it was forgotten counts for nothing,
-// however late it answers. It may have dropped its data in between.
-func TestProgressForgotten(t *testing.T) {
+// TestProgressReset checks that responses to requests sent before a reset are ignored.
+func TestProgressReset(t *testing.T) {
 	p := newProgress()
 	at := func(s int64) time.Time { return time.Unix(100+s, 0) }
-	answer := func(term uint64, asked, now int64, match uint64) uint64 {
-		p.recordResponse(term, "a", at(asked), at(now), func(peer *Peer) { peer.Match = match })
+	respond := func(term uint64, sent, now int64, match uint64) uint64 {
+		p.recordResponse(term, "a", at(sent), at(now), func(peer *Peer) { peer.Match = match })
 		return p.Peer(term, "a").Match
 	}
-	answer(3, 0, 1, 7)
+	respond(3, 0, 1, 7)
 	p.reset("a", at(2))
 	for _, c := range []struct {
-		term       uint64
-		asked, now int64
-		says, want uint64
+		term        uint64
+		sent, now   int64
+		match, want uint64
 	}{
-		{3, 1, 3, 7, 0}, // it was on its way
-		{3, 2, 3, 7, 0}, // at the same moment
+		{3, 1, 3, 7, 0}, // sent before the reset
+		{3, 2, 3, 7, 0}, // sent at the time of the reset
 		{3, 3, 4, 1, 1},
 		{3, 1, 5, 7, 1},
-		{4, 1, 6, 8, 8}, // another term has its own
+		{4, 1, 6, 8, 8}, // a new term clears the reset
 	} {
-		if got := answer(c.term, c.asked, c.now, c.says); got != c.want {
-			t.Errorf("asked at %d and answered at %d in term %d: matches to %d, want %d", c.asked, c.now, c.term, got, c.want)
+		if got := respond(c.term, c.sent, c.now, c.match); got != c.want {
+			t.Errorf("sent at %d and received at %d in term %d: match index %d, want %d", c.sent, c.now, c.term, got, c.want)
 		}
 	}
 }
@@ -74,7 +72,7 @@ func TestProgressContact(t *testing.T) {
 	} {
 		p.recordResponse(1, "a", start, start.Add(c.at), func(*Peer) {})
 		if got := p.Peer(1, "a"); !got.LastResponse.Equal(start.Add(c.at)) || !got.ResponsiveSince.Equal(start.Add(c.since)) {
-			t.Errorf("an answer after %v: %+v, want contact since %v", c.at, got, c.since)
+			t.Errorf("a response after %v: %+v, want responsive since %v", c.at, got, c.since)
 		}
 	}
 }
@@ -82,7 +80,7 @@ func TestProgressContact(t *testing.T) {
 func TestProgressBehind(t *testing.T) {
 	p := newProgress()
 	if n, ok := p.applyLag(0); n != 0 || ok {
-		t.Errorf("before any leader spoke: %d behind, %v", n, ok)
+		t.Errorf("before any append: lag %d, %v", n, ok)
 	}
 	p.recordAppend(10, 5, time.Unix(100, 0))
 	for applied, want := range map[uint64]uint64{0: 10, 7: 3, 10: 0, 12: 0} {
@@ -92,8 +90,8 @@ func TestProgressBehind(t *testing.T) {
 	}
 }
 
-// TestAgeAcrossClocks: an append from a leader whose clock is far ahead may have been on its way for any
-// time: nobody is told how old the state is.
+// TestAgeAcrossClocks checks that there is no age bound if the leader's clock is ahead by more
+// than the skew.
 func TestAgeAcrossClocks(t *testing.T) {
 	const skew = 250 * time.Millisecond
 	now := time.Unix(1000, 0)

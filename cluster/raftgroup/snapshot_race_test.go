@@ -10,7 +10,7 @@ import (
 	"cairn/fsm"
 )
 
-// heldCounter is a counter whose snapshots are not written before its gate opens.
+// heldCounter is a counter whose snapshot writes block until gate is closed.
 type heldCounter struct {
 	*counter
 	gate chan struct{}
@@ -28,8 +28,8 @@ func (h heldWriter) WriteTo(w io.Writer) (int64, error) {
 	return h.WriterTo.WriteTo(w)
 }
 
-// TestOvertakenSnapshot: a follower is sent a snapshot while it writes one of its own, which is
-// older. As the next leader it fills another replica all the same.
+// TestOvertakenSnapshot installs a snapshot on a follower while it writes an older one. As the
+// next leader, it must still be able to initialize a new replica.
 func TestOvertakenSnapshot(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		t.Run(fmt.Sprint("late ", late), func(t *testing.T) {
@@ -38,7 +38,8 @@ func TestOvertakenSnapshot(t *testing.T) {
 	}
 }
 
-// overtaken has the follower's own snapshot be written before or after it is sent another.
+// overtaken completes the follower's own snapshot before the installation, or after it if late is
+// set.
 func overtaken(t *testing.T, late bool) {
 	w := newWorld()
 	w.linger = 10 * time.Millisecond
@@ -102,7 +103,7 @@ func propose(g *Group, times int) {
 	}
 }
 
-// startHeld starts a member whose snapshots wait for a gate.
+// startHeld starts a member with a heldCounter.
 func (w *world) startHeld(t *testing.T, m *member, gate chan struct{}) {
 	t.Helper()
 	var err error

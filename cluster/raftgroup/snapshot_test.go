@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestSnapshotsAtOnce: a leader fills four new followers, two at a time, and all of them.
+// TestSnapshotsAtOnce checks that a leader with two snapshot slots initializes four followers, two
+// at a time.
 func TestSnapshotsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -46,13 +47,13 @@ func TestSnapshotsAtOnce(t *testing.T) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.most != 2 {
-			t.Errorf("%d snapshots were on their way at once, want 2", w.most)
+			t.Errorf("%d snapshots were in flight at once, want 2", w.most)
 		}
 	})
 }
 
-// TestSnapshotsAreSpread: replicas whose partitions have as much to do do not all write their
-// snapshots at once, and none waits for more than half as long again.
+// TestSnapshotsAreSpread checks that stagger distributes thresholds evenly between 1 and 1.5 times
+// the base.
 func TestSnapshotsAreSpread(t *testing.T) {
 	const replicas, least = 300, 8192
 	var tenths [10]int

@@ -15,8 +15,8 @@ import (
 	"cairn/store/crashfs"
 )
 
-// cutVotes is a stable store on a machine whose power goes, once armed with the beginning of a
-// key, right after the first write to such a one: raft makes two of a vote, and of a bootstrap.
+// cutVotes is a stable store that simulates a power loss right after the first write to a key with
+// the armed prefix. That splits the two writes of a vote or a bootstrap.
 type cutVotes struct {
 	raft.StableStore
 	cut   func()
@@ -40,7 +40,7 @@ func (c cutVotes) wrote(key []byte) {
 	}
 }
 
-// voter is a replica on a disk that can be cut, and what its peers say to it.
+// voter is a replica on a crashable disk, driven by handwritten messages.
 type voter struct {
 	t     *testing.T
 	path  string
@@ -59,7 +59,8 @@ func (v *voter) must(err error) {
 	}
 }
 
-// start opens the replica, after begin has written to its store, and returns what ends it.
+// start opens the replica, after the begin functions have written to its store, and returns a
+// function that stops it.
 func (v *voter) start(begin ...func(*store.GroupLog, *store.Snapshots)) (stop func()) {
 	d, err := store.Open(v.path, store.Options{FS: v.disk, Segment: 1 << 20})
 	v.must(err)
@@ -83,7 +84,7 @@ func (v *voter) start(begin ...func(*store.GroupLog, *store.Snapshots)) (stop fu
 	return func() { v.must(v.Close()); v.must(d.Close()) }
 }
 
-// restart ends the replica, whose power went before, and opens what that left on the disk.
+// restart stops the replica after a power loss and reopens it from what is durable.
 func (v *voter) restart(stop func()) func() {
 	v.t.Helper()
 	stop()
@@ -92,28 +93,28 @@ func (v *voter) restart(stop func()) func() {
 	return v.start()
 }
 
-func (v *voter) ask(by fsm.Replica, kind Kind, write func(*wire.Writer)) []byte {
+func (v *voter) send(by fsm.Replica, kind Kind, write func(*wire.Writer)) []byte {
 	v.t.Helper()
 	var w wire.Writer
 	envelope{to: voterSelf.String(), from: by.String()}.append(&w)
 	write(&w)
-	answer, err := v.Serve(context.Background(), by.Node, kind, w.B)
+	resp, err := v.Serve(context.Background(), by.Node, kind, w.B)
 	v.must(err)
-	return answer
+	return resp
 }
 
-// votes asks for a vote.
+// votes requests a vote and reports whether it was granted.
 func (v *voter) votes(by fsm.Replica, q raft.RequestVoteRequest) bool {
 	v.t.Helper()
-	r := wire.NewReader(v.ask(by, KindVote, func(w *wire.Writer) { appendVote(w, &q) }))
+	r := wire.NewReader(v.send(by, KindVote, func(w *wire.Writer) { appendVote(w, &q) }))
 	readEnvelope(r)
 	r.Uvarint()
 	return r.Bool()
 }
 
-// TestVoteCutInHalf: a voter whose power went while it voted must not give that vote to a
-// candidate that lacks what it has acknowledged.
-func TestVoteCutInHalf(t *testing.T) {
+// TestCrashDuringVote checks that a crash between the writes of a vote does not give the vote to a
+// candidate that lacks acknowledged entries.
+func TestCrashDuringVote(t *testing.T) {
 	v := &voter{t: t, path: t.TempDir(), disk: crashfs.New(t.TempDir())}
 	old, leader := fsm.Replica{Node: "n2", Incarnation: 1}, fsm.Replica{Node: "n1", Incarnation: 1}
 	var conf raft.Configuration
@@ -122,17 +123,17 @@ func TestVoteCutInHalf(t *testing.T) {
 	}
 
 	stop := v.start()
-	if !v.votes(old, raft.RequestVoteRequest{Term: 1}) { // n2 led once, with this one's vote
+	if !v.votes(old, raft.RequestVoteRequest{Term: 1}) { // n2 leads term 1 with this vote
 		t.Fatal("no vote in term 1")
 	}
-	// n1 leads term 2. An answer is committed by n0 and n1; n2 was away.
-	v.ask(leader, KindAppend, func(w *wire.Writer) {
+	// n1 leads term 2 and commits an entry with n0, while n2 is down.
+	v.send(leader, KindAppend, func(w *wire.Writer) {
 		appendAppend(w, &raft.AppendEntriesRequest{Term: 2, LeaderCommitIndex: 2, Entries: []*raft.Log{
 			{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)},
 			{Index: 2, Term: 2, Type: raft.LogCommand, Data: number(7)},
 		}})
 	})
-	// n1 stands again, in term 3, and the power of n0 goes while it votes.
+	// n1 campaigns in term 3, and n0 loses power while voting.
 	v.armed = "LastVote"
 	v.votes(leader, raft.RequestVoteRequest{Term: 3, LastLogIndex: 2, LastLogTerm: 2, LeadershipTransfer: true})
 
@@ -145,8 +146,8 @@ func TestVoteCutInHalf(t *testing.T) {
 	}
 }
 
-// TestTailBehindSnapshot: a replica was filled by a snapshot and got entries behind it that
-// another leader never had. That leader's take their place, and nothing else is applied.
+// TestTailBehindSnapshot checks that uncommitted entries after an installed snapshot are replaced
+// by the next leader's, and are never applied.
 func TestTailBehindSnapshot(t *testing.T) {
 	v := &voter{t: t, path: t.TempDir(), disk: crashfs.New(t.TempDir())}
 	leader := fsm.Replica{Node: "n1", Incarnation: 1}
@@ -154,28 +155,28 @@ func TestTailBehindSnapshot(t *testing.T) {
 	for _, r := range []fsm.Replica{voterSelf, leader, {Node: "n2", Incarnation: 1}} {
 		conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(r.String()), Address: raft.ServerAddress(r.String())})
 	}
-	const end = 37 // of the snapshot
+	const end = 37 // last index of the snapshot
 	defer v.start(func(log *store.GroupLog, snaps *store.Snapshots) {
 		sink, err := snaps.Create(raft.SnapshotVersionMax, end, 3, conf, 1, nil)
 		v.must(err)
-		v.must((&frozen{end, (&counter{sum: 100, n: 1}).Freeze()}).Persist(sink)) // and closes it
+		v.must((&frozen{end, (&counter{sum: 100, n: 1}).Freeze()}).Persist(sink)) // closes sink
 		for i := range uint64(9) {
 			v.must(log.StoreLog(&raft.Log{Index: end + 1 + i, Term: 3, Type: raft.LogCommand, Data: number(1000)}))
 		}
 	})()
-	// Its first entry is the new leader's too. They come one by one, though all four are committed.
+	// The new leader shares the first entry. It sends its four committed entries one at a time.
 	terms, numbers := []uint64{3, 3, 4, 4, 4}, []uint64{1000, 1, 1, 1}
 	for i, n := range numbers {
 		at := end + uint64(i)
-		answer := wire.NewReader(v.ask(leader, KindAppend, func(w *wire.Writer) {
+		resp := wire.NewReader(v.send(leader, KindAppend, func(w *wire.Writer) {
 			appendAppend(w, &raft.AppendEntriesRequest{
 				Term: 4, PrevLogEntry: at, PrevLogTerm: terms[i], LeaderCommitIndex: end + 4,
 				Entries: []*raft.Log{{Index: at + 1, Term: terms[i+1], Type: raft.LogCommand, Data: number(n)}},
 			})
 		}))
 		var p raft.AppendEntriesResponse
-		if readAppendResponse(answer, readEnvelope(answer), &p); !p.Success {
-			t.Fatalf("entry %d is refused: a snapshot would be sent for it, again and again", at+1)
+		if readAppendResponse(resp, readEnvelope(resp), &p); !p.Success {
+			t.Fatalf("entry %d was rejected, which would cause an endless series of snapshots", at+1)
 		}
 	}
 	if last := v.Last(); last != end+4 {
@@ -189,9 +190,8 @@ func TestTailBehindSnapshot(t *testing.T) {
 	}
 }
 
-// TestBootstrapCutInHalf: a founder whose power went while it bootstrapped a group does it when it
-// is back.
-func TestBootstrapCutInHalf(t *testing.T) {
+// TestCrashDuringBootstrap checks that a bootstrap interrupted by a power loss can be repeated.
+func TestCrashDuringBootstrap(t *testing.T) {
 	v := &voter{t: t, path: t.TempDir(), disk: crashfs.New(t.TempDir())}
 	stop := v.start()
 	v.armed = "CurrentTerm"
@@ -199,12 +199,12 @@ func TestBootstrapCutInHalf(t *testing.T) {
 
 	defer v.restart(stop)()
 	if last := v.Last(); last != 0 {
-		t.Fatalf("its log ends at %d: the power did not go in between", last)
+		t.Fatalf("precondition failed: the log ends at %d, so the bootstrap was not interrupted", last)
 	}
 	v.must(v.Bootstrap())
 	for begun := time.Now(); !v.Leads(); time.Sleep(time.Millisecond) {
 		if time.Since(begun) > 30*time.Second {
-			t.Fatal("it leads nothing")
+			t.Fatal("the replica did not become leader")
 		}
 	}
 }

@@ -23,22 +23,22 @@ var errUnsent = errors.New("nothing was sent")
 
 var discard = slog.New(slog.DiscardHandler)
 
-// world is a network of nodes in memory. All its blocking is on channels and
-// timers, so it works inside a synctest bubble.
+// world is an in-memory network. It blocks only on channels and timers, so it works in a synctest
+// bubble.
 type world struct {
-	mu    sync.Mutex
-	nodes map[fsm.NodeID]*Transport
-	cut   map[[2]fsm.NodeID]bool // directed
-	away  map[fsm.NodeID]bool    // it answers, and has no replica yet
-	vain  atomic.Int64           // bytes that such ones were sent
-	delay time.Duration          // of every message
-	fast  map[fsm.NodeID]func(raft.RPC)
+	mu     sync.Mutex
+	nodes  map[fsm.NodeID]*Transport
+	cut    map[[2]fsm.NodeID]bool // directed
+	away   map[fsm.NodeID]bool    // reachable, but the replica is not open yet
+	wasted atomic.Int64           // bytes sent to such nodes
+	delay  time.Duration          // per message
+	fast   map[fsm.NodeID]func(raft.RPC)
 
-	appends, largest int // messages with entries, and the bytes of the largest
+	appends, largest int // number of appends with entries, and the size of the largest
 
-	sends         chan struct{} // see Config
-	streams, most int           // snapshots on their way, and the most at once
-	linger        time.Duration // that each of them takes
+	sends         chan struct{} // Config.SnapshotSlots
+	streams, most int           // snapshots in flight, now and at most
+	linger        time.Duration // duration of each snapshot transfer
 }
 
 func newWorld() *world {
@@ -76,10 +76,10 @@ func (e *end) Call(ctx context.Context, to fsm.NodeID, kind uint8, _ uint32, bod
 	peer, fast := e.w.reach(e.self, to)
 	e.w.count(Kind(kind), body)
 	if peer == nil {
-		return nil, fmt.Errorf("%w: no way from %s to %s", errUnsent, e.self, to)
+		return nil, fmt.Errorf("%w: no route from %s to %s", errUnsent, e.self, to)
 	}
 	if e.w.opening(to) {
-		e.w.vain.Add(int64(len(body)))
+		e.w.wasted.Add(int64(len(body)))
 		return nil, fsm.Errorf(fsm.NotFound, "no replica of the group is here")
 	}
 	answer, err := serveFast(peer, fast, Kind(kind), body)
@@ -88,7 +88,7 @@ func (e *end) Call(ctx context.Context, to fsm.NodeID, kind uint8, _ uint32, bod
 	}
 	time.Sleep(e.w.delay)
 	if back, _ := e.w.reach(to, e.self); back == nil {
-		return nil, errors.New("the answer was lost")
+		return nil, errors.New("the response was lost")
 	}
 	return answer, err
 }
@@ -99,14 +99,14 @@ func (w *world) opening(n fsm.NodeID) bool {
 	return w.away[n]
 }
 
-// open has a node answer for its group, or not yet.
+// open sets whether a node has opened its replica.
 func (w *world) open(n fsm.NodeID, open bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.away[n] = !open
 }
 
-// count takes a message into the counts.
+// count updates the append statistics.
 func (w *world) count(kind Kind, body []byte) {
 	r := wire.NewReader(body)
 	if e := readEnvelope(r); kind != KindAppend || len(readAppend(r, e).Entries) == 0 {
@@ -118,9 +118,8 @@ func (w *world) count(kind Kind, body []byte) {
 	w.largest = max(w.largest, len(body))
 }
 
-// serveFast handles a heartbeat as raft's own transport does: on the
-// connection's goroutine, beside the main loop. Only the negative control of the
-// directed test sets it up.
+// serveFast handles a heartbeat on the connection's goroutine, as the library's transport does.
+// Only the negative control of TestHeartbeatsDoNotLoseEntries enables it.
 func serveFast(peer *Transport, fast func(raft.RPC), kind Kind, body []byte) ([]byte, error) {
 	if fast == nil || kind != KindAppend {
 		return nil, nil
@@ -136,7 +135,7 @@ func serveFast(peer *Transport, fast func(raft.RPC), kind Kind, body []byte) ([]
 	var a raft.RPCResponse
 	select {
 	case a = <-answer:
-	case <-peer.ctx.Done(): // raft answers nothing once it stops
+	case <-peer.ctx.Done(): // Raft does not respond after shutdown
 		return nil, peer.ctx.Err()
 	}
 	if a.Error != nil {
@@ -162,7 +161,7 @@ func (e *end) Stream(_ context.Context, to fsm.NodeID, kind uint8, _ uint32) (ne
 	return &sending{near, sync.OnceFunc(func() { e.w.stream(-1) })}, nil
 }
 
-// sending is the near end of a snapshot's stream.
+// sending is the sender's end of a snapshot stream.
 type sending struct {
 	net.Conn
 	ended func()
@@ -180,7 +179,7 @@ func (w *world) stream(n int) {
 	w.most = max(w.most, w.streams)
 }
 
-// counter is a machine that adds up what it is given.
+// counter is a Machine that sums its entries.
 type counter struct {
 	mu  sync.Mutex
 	sum uint64
@@ -190,7 +189,7 @@ type counter struct {
 func (c *counter) Apply(_ uint64, entry []byte) (any, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(entry) < 8 { // what follows a number is ballast
+	if len(entry) < 8 { // any further bytes are padding
 		return nil, errors.New("not a number")
 	}
 	c.sum += binary.LittleEndian.Uint64(entry)
@@ -238,8 +237,8 @@ type member struct {
 	node  fsm.NodeID
 	group *Group
 	sums  *counter
-	logs  *raft.InmemCommitTrackingStore // offers what Open must not use
-	disk  *slowLog                       // before logs
+	logs  *raft.InmemCommitTrackingStore // supports commit tracking, which Open must not use
+	disk  *slowLog                       // wraps logs
 	snaps *raft.InmemSnapshotStore
 }
 

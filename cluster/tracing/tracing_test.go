@@ -12,44 +12,43 @@ import (
 	"cairn/fsm"
 )
 
-// TestAcrossNodes: what another node does for a request belongs to the part that asked
-// for it, and both belong to one trace.
+// TestAcrossNodes checks that a remote span is a child of the calling span, in the same trace.
 func TestAcrossNodes(t *testing.T) {
 	here, there := tracetest.NewSpanRecorder(), tracetest.NewSpanRecorder()
 	ctx, request := trace.NewTracerProvider(trace.WithSpanProcessor(here)).Tracer(Scope).Start(t.Context(), "request")
-	ctx, ask := Start(ctx, "ask")
-	marks, err := ReadRefs(AppendRefs(nil, []*SpanRef{nil, RefOf(ctx), nil}), 3)
-	if err != nil || marks[0] != nil || marks[2] != nil {
-		t.Fatalf("marks %v: %v", marks, err)
+	ctx, call := Start(ctx, "call")
+	refs, err := ReadRefs(AppendRefs(nil, []*SpanRef{nil, RefOf(ctx), nil}), 3)
+	if err != nil || refs[0] != nil || refs[2] != nil {
+		t.Fatalf("refs %v: %v", refs, err)
 	}
-	far, judge := marks[1].Resume(t.Context(), trace.NewTracerProvider(trace.WithSpanProcessor(there)), "judge")
+	far, serve := refs[1].Resume(t.Context(), trace.NewTracerProvider(trace.WithSpanProcessor(there)), "serve")
 	Committed(far, 7, 3)
-	End(judge, nil)
-	End(ask, fsm.Errorf(fsm.NotFound, "there is no team owls"))
+	End(serve, nil)
+	End(call, fsm.Errorf(fsm.NotFound, "there is no team owls"))
 	request.End()
-	asked, judged := here.Ended()[0], there.Ended()[0]
-	if asked.Status().Code != codes.Error || asked.Status().Description != fsm.NotFound.String() || asked.Parent().SpanID() != request.SpanContext().SpanID() {
-		t.Errorf("asked: %+v, parent %v", asked.Status(), asked.Parent().SpanID())
+	client, server := here.Ended()[0], there.Ended()[0]
+	if client.Status().Code != codes.Error || client.Status().Description != fsm.NotFound.String() || client.Parent().SpanID() != request.SpanContext().SpanID() {
+		t.Errorf("client span: %+v, parent %v", client.Status(), client.Parent().SpanID())
 	}
-	if judged.SpanContext().TraceID() != request.SpanContext().TraceID() || judged.Parent().SpanID() != ask.SpanContext().SpanID() {
-		t.Errorf("judged in %v for %v", judged.SpanContext(), judged.Parent())
+	if server.SpanContext().TraceID() != request.SpanContext().TraceID() || server.Parent().SpanID() != call.SpanContext().SpanID() {
+		t.Errorf("server span %v has parent %v", server.SpanContext(), server.Parent())
 	}
-	if e := judged.Events(); len(e) != 1 || e[0].Attributes[0].Value.AsInt64() != 7 || e[0].Attributes[1].Value.AsInt64() != 3 {
+	if e := server.Events(); len(e) != 1 || e[0].Attributes[0].Value.AsInt64() != 7 || e[0].Attributes[1].Value.AsInt64() != 3 {
 		t.Errorf("events %v", e)
 	}
 }
 
-// TestNotFollowed: a request that nobody follows costs no memory.
-func TestNotFollowed(t *testing.T) {
+// TestNotSampled checks that a request that is not sampled allocates nothing.
+func TestNotSampled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	if n := testing.AllocsPerRun(100, func() {
-		ctx, s := Start(ctx, "ask")
+		ctx, s := Start(ctx, "call")
 		Committed(ctx, 1, 1)
 		if RefOf(ctx) != nil {
-			t.Error("it has a mark")
+			t.Error("RefOf is not nil")
 		}
-		_, there := (*SpanRef)(nil).Resume(ctx, nil, "judge")
+		_, there := (*SpanRef)(nil).Resume(ctx, nil, "serve")
 		End(there, nil)
 		End(s, nil)
 	}); n > 0 {
@@ -61,13 +60,13 @@ func FuzzReadMarks(f *testing.F) {
 	f.Add(AppendRefs(nil, []*SpanRef{{Span: [8]byte{1}}, nil, {Trace: [16]byte{2}}}))
 	f.Add(make([]byte, 2*RefSize)) // the same command twice
 	f.Fuzz(func(t *testing.T, b []byte) {
-		marks, err := ReadRefs(b, 3)
+		refs, err := ReadRefs(b, 3)
 		if err != nil {
 			return
 		}
-		again, err := ReadRefs(AppendRefs(nil, marks), 3)
-		if err != nil || !slices.EqualFunc(marks, again, func(a, b *SpanRef) bool { return a == b || a != nil && b != nil && *a == *b }) {
-			t.Errorf("%v became %v: %v", marks, again, err)
+		again, err := ReadRefs(AppendRefs(nil, refs), 3)
+		if err != nil || !slices.EqualFunc(refs, again, func(a, b *SpanRef) bool { return a == b || a != nil && b != nil && *a == *b }) {
+			t.Errorf("%v became %v: %v", refs, again, err)
 		}
 	})
 }

@@ -16,7 +16,7 @@ import (
 	"cairn/fsm"
 )
 
-// TestIssue looks at every part of a node's certificate that grants something.
+// TestIssue checks every field of a node certificate that grants a privilege.
 func TestIssue(t *testing.T) {
 	ca := must(NewAuthority(testCluster))
 	_, pub, err := NewKey()
@@ -35,7 +35,7 @@ func TestIssue(t *testing.T) {
 	}
 }
 
-func TestIssueRefuses(t *testing.T) {
+func TestIssueRejects(t *testing.T) {
 	ca := must(NewAuthority(testCluster))
 	_, pub, _ := NewKey()
 	for _, tt := range []struct {
@@ -64,8 +64,8 @@ func TestIssueRefuses(t *testing.T) {
 	}
 }
 
-// TestAuthorityReloaded: what an authority signed before it was written down and
-// read again is still good, and so is what it signs after.
+// TestAuthorityReloaded checks that certificates issued before and after reloading the authority
+// are valid.
 func TestAuthorityReloaded(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	before := r.creds("a")
@@ -91,7 +91,7 @@ func TestAuthorityReloaded(t *testing.T) {
 	}
 }
 
-// forge signs a certificate for key that Issue would not have made.
+// forge signs a certificate that Issue would not produce.
 func forge(ca *Authority, pub any, change func(*x509.Certificate)) []byte {
 	template := &x509.Certificate{
 		URIs:                  []*url.URL{nodeURI(ca.cluster, "a")},
@@ -105,37 +105,37 @@ func forge(ca *Authority, pub any, change func(*x509.Certificate)) []byte {
 	return encodePEM(must(x509.CreateCertificate(rand.Reader, template, ca.cert, pub, ca.key)))
 }
 
-// forgeries are certificates of node "a", signed by the right CA, that must not
-// be accepted.
+// forgeries are changes that must invalidate a certificate of node "a", although the right CA
+// signed it.
 var forgeries = map[string]func(*x509.Certificate){
-	"another cluster":   func(c *x509.Certificate) { c.URIs[0] = nodeURI("other", "a") },
-	"another role":      func(c *x509.Certificate) { c.URIs[0].Path = "/admin/a" },
-	"another scheme":    func(c *x509.Certificate) { c.URIs[0].Scheme = "https" },
-	"a CA's name":       func(c *x509.Certificate) { c.URIs[0] = authorityURI(testCluster) },
-	"two names":         func(c *x509.Certificate) { c.URIs = append(c.URIs, nodeURI(testCluster, "b")) },
-	"a DNS name beside": func(c *x509.Certificate) { c.DNSNames = []string{"a.example"} },
-	"no name":           func(c *x509.Certificate) { c.URIs, c.DNSNames = nil, []string{"a"} },
-	"a query":           func(c *x509.Certificate) { c.URIs[0].RawQuery = "x=1" },
-	"a user":            func(c *x509.Certificate) { c.URIs[0].User = url.User("u") },
-	"a deeper path":     func(c *x509.Certificate) { c.URIs[0].Path = "/node/a/b" },
-	"may sign":          func(c *x509.Certificate) { c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign },
-	"no usage of ours":  func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning} },
+	"another cluster":        func(c *x509.Certificate) { c.URIs[0] = nodeURI("other", "a") },
+	"another role":           func(c *x509.Certificate) { c.URIs[0].Path = "/admin/a" },
+	"another scheme":         func(c *x509.Certificate) { c.URIs[0].Scheme = "https" },
+	"a CA's name":            func(c *x509.Certificate) { c.URIs[0] = authorityURI(testCluster) },
+	"two names":              func(c *x509.Certificate) { c.URIs = append(c.URIs, nodeURI(testCluster, "b")) },
+	"an additional DNS name": func(c *x509.Certificate) { c.DNSNames = []string{"a.example"} },
+	"no name":                func(c *x509.Certificate) { c.URIs, c.DNSNames = nil, []string{"a"} },
+	"a query":                func(c *x509.Certificate) { c.URIs[0].RawQuery = "x=1" },
+	"a user":                 func(c *x509.Certificate) { c.URIs[0].User = url.User("u") },
+	"a deeper path":          func(c *x509.Certificate) { c.URIs[0].Path = "/node/a/b" },
+	"may sign":               func(c *x509.Certificate) { c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign },
+	"wrong key usage":        func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning} },
 }
 
 func TestCredentialsValidate(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	good, other := r.creds("a"), r.creds("b")
-	stranger := newRig(t, newTCPNet()).creds("a")
+	foreign := newRig(t, newTCPNet()).creds("a")
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
 	}
 	bad := map[string]func(c *Credentials){
 		"no CA":                func(c *Credentials) { c.CA = nil },
-		"another CA":           func(c *Credentials) { c.CA = stranger.CA },
+		"another CA":           func(c *Credentials) { c.CA = foreign.CA },
 		"a node for a CA":      func(c *Credentials) { c.CA = other.Cert },
-		"two CAs":              func(c *Credentials) { c.CA = append(append([]byte(nil), c.CA...), stranger.CA...) },
+		"two CAs":              func(c *Credentials) { c.CA = append(append([]byte(nil), c.CA...), foreign.CA...) },
 		"no certificate":       func(c *Credentials) { c.Cert = nil },
-		"another's":            func(c *Credentials) { c.Cert = other.Cert },
+		"wrong certificate":    func(c *Credentials) { c.Cert = other.Cert },
 		"no key":               func(c *Credentials) { c.Key = nil },
 		"another's key":        func(c *Credentials) { c.Key = other.Key },
 		"another node":         func(c *Credentials) { c.Node = "b" },
@@ -156,8 +156,8 @@ func TestCredentialsValidate(t *testing.T) {
 		})
 	}
 	for name, change := range map[string]func(*x509.Certificate){
-		"unchanged": func(*x509.Certificate) {}, // or the table above shows nothing
-		// As early releases made them, and as a clock that is behind sees them.
+		"unchanged": func(*x509.Certificate) {}, // positive control
+		// Validity dates are ignored.
 		"expired":       func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) },
 		"not yet valid": func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Minute) },
 	} {
@@ -185,7 +185,7 @@ func TestSeal(t *testing.T) {
 			t.Fatal("a flipped bit went unnoticed")
 		}
 		if _, err := Unseal(key, sealed[:rapid.IntRange(0, len(sealed)-1).Draw(t, "cut")], aad); err == nil {
-			t.Fatal("a cut went unnoticed")
+			t.Fatal("a truncated value was accepted")
 		}
 		if _, err := Unseal(key, sealed, append(aad, 0)); err == nil {
 			t.Fatal("other additional data opened it")
@@ -197,7 +197,7 @@ func TestSeal(t *testing.T) {
 	})
 }
 
-// TestSealIsRandom: one nonce used twice would give the CA's key away.
+// TestSealIsRandom checks for a fresh nonce. Reusing one would expose the CA key.
 func TestSealIsRandom(t *testing.T) {
 	var key [32]byte
 	one, two := Seal(key, []byte("x"), nil), Seal(key, []byte("x"), nil)

@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// BenchmarkCall measures calls of 200 bytes over loopback TCP and TLS, with
-// deadlines, from so many callers at a time. ns/op is the inverse of the
-// throughput; with one caller it is the round trip.
+// BenchmarkCall measures 200-byte calls with deadlines over loopback TLS, by number of concurrent
+// callers. With one caller, ns/op is the round-trip time.
 func BenchmarkCall(b *testing.B) {
 	for _, callers := range []int{1, 64, 256, 512} {
 		b.Run(fmt.Sprint(callers), func(b *testing.B) {

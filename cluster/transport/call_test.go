@@ -15,16 +15,16 @@ import (
 	"cairn/fsm"
 )
 
-// TestCallCarriesEverything: the handler sees what the caller said, and the
-// caller what the handler answered, at the edges of every field.
-func TestCallCarriesEverything(t *testing.T) {
+// TestCallRoundTrip checks that every field and the body arrive unchanged, at their boundary
+// values.
+func TestCallRoundTrip(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	type seen struct {
 		from  fsm.NodeID
 		kind  uint8
 		group uint32
 		size  int
-		left  time.Duration // 0: no deadline
+		left  time.Duration // 0 without a deadline
 	}
 	var got seen
 	r.start("b", func(c *Config) {
@@ -47,7 +47,7 @@ func TestCallCarriesEverything(t *testing.T) {
 		{255, 1<<32 - 1, 1, time.Hour},
 		{1, 2, maxPooled + 1, 5 * time.Second},
 		{1, 2, MaxBody, 5 * time.Second},
-		{1, 2, 100, 0}, // after a large one: a reused buffer shows only its own bytes
+		{1, 2, 100, 0}, // a reused buffer must not leak the previous body
 	} {
 		ctx := context.Background()
 		if tt.limit != 0 {
@@ -57,9 +57,9 @@ func TestCallCarriesEverything(t *testing.T) {
 		for i := range body {
 			body[i] = byte(i * 7)
 		}
-		answer, err := a.Call(ctx, "b", tt.kind, tt.group, body)
-		if err != nil || !bytes.Equal(answer, body) {
-			t.Fatalf("%+v: %d bytes, %v", tt, len(answer), err)
+		resp, err := a.Call(ctx, "b", tt.kind, tt.group, body)
+		if err != nil || !bytes.Equal(resp, body) {
+			t.Fatalf("%+v: %d bytes, %v", tt, len(resp), err)
 		}
 		left := got.left
 		got.left = 0
@@ -75,8 +75,8 @@ func TestCallCarriesEverything(t *testing.T) {
 	}
 }
 
-// TestRemoteErrors: what the handler says arrives as it was said, and is never
-// taken for a verdict about the connection.
+// TestRemoteErrors checks that a handler's error arrives unchanged and never matches ErrUnsent or
+// ErrLost.
 func TestRemoteErrors(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var fail error
@@ -100,14 +100,14 @@ func TestRemoteErrors(t *testing.T) {
 			t.Errorf("%v: got %#v", tt.fail, err)
 		}
 		if errors.Is(err, ErrUnsent) || errors.Is(err, ErrLost) {
-			t.Errorf("%v: a remote verdict looks like a local one", tt.fail)
+			t.Errorf("%v: a remote error matches a local one", tt.fail)
 		}
 	}
 }
 
-// TestAnswerTooLarge: an answer over the limit is an error, and the connection
-// lives on.
-func TestAnswerTooLarge(t *testing.T) {
+// TestResponseTooLarge checks that an oversized response is an error and leaves the connection
+// open.
+func TestResponseTooLarge(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	size := MaxBody + 1
 	r.start("b", func(c *Config) {
@@ -122,15 +122,15 @@ func TestAnswerTooLarge(t *testing.T) {
 	}
 	size--
 	if b, err := a.Call(within(t, 10*time.Second), "b", 1, 1, nil); err != nil || len(b) != MaxBody {
-		t.Errorf("the largest answer: %d bytes, %v", len(b), err)
+		t.Errorf("the largest response: %d bytes, %v", len(b), err)
 	}
 	if lost.Load() != 0 {
 		t.Error("the connection was lost")
 	}
 }
 
-// TestAnswersOutOfOrder: a call that takes long holds up nobody.
-func TestAnswersOutOfOrder(t *testing.T) {
+// TestResponsesOutOfOrder checks that a slow call does not block others.
+func TestResponsesOutOfOrder(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	release := make(chan struct{})
 	r.start("b", func(c *Config) {
@@ -146,7 +146,7 @@ func TestAnswersOutOfOrder(t *testing.T) {
 	go func() {
 		b, err := a.Call(within(t, 30*time.Second), "b", 1, 0, nil)
 		if err == nil && b[0] != 1 {
-			err = errors.New("another call's answer")
+			err = errors.New("another call's response")
 		}
 		slow <- err
 	}()
@@ -161,8 +161,8 @@ func TestAnswersOutOfOrder(t *testing.T) {
 	}
 }
 
-// TestCancel: a caller that gives up returns at once, its handler's context ends
-// long before the deadline, and neither disturbs another call.
+// TestCancel checks that a canceled call returns immediately, cancels its handler, and leaves the
+// connection usable.
 func TestCancel(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	started, ended := make(chan struct{}, 1), make(chan error, 1)
@@ -182,7 +182,7 @@ func TestCancel(t *testing.T) {
 	defer cancel()
 	go func() { <-started; cancel() }()
 	if _, err := a.Call(ctx, "b", 1, 1, nil); !errors.Is(err, ErrLost) || !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v, want ErrLost for the caller's own reason", err)
+		t.Errorf("got %v, want ErrLost and context.Canceled", err)
 	}
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("the handler's context ended with %v", err)
@@ -192,9 +192,9 @@ func TestCancel(t *testing.T) {
 	}
 }
 
-// TestManyCallers: 10,000 calls at a time, from three nodes, each gets its own
-// answer. Many are cancelled on the way, which must not mix anything up; their
-// requests are still being served, so the next ones may be refused for a while.
+// TestManyCallers checks that each of 10,000 concurrent calls from three nodes gets its own
+// response, while many are canceled. Canceled requests may still be in handlers, so later ones can
+// be rejected for a while.
 func TestManyCallers(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	all := make(chan struct{})
@@ -202,7 +202,7 @@ func TestManyCallers(t *testing.T) {
 	const callers = 10_000
 	r.start("b", func(c *Config) {
 		c.Handle = func(ctx context.Context, _ fsm.NodeID, _ uint8, _ uint32, body []byte) ([]byte, error) {
-			out := append([]byte(nil), body...) // before waiting: a reused buffer would show
+			out := append([]byte(nil), body...) // copied before blocking, to detect buffer reuse
 			if arrived.Add(1) == callers {
 				close(all)
 			}
@@ -224,13 +224,13 @@ func TestManyCallers(t *testing.T) {
 					cancel()
 					continue
 				}
-				answer, err := nodes[i%3].Call(ctx, "b", 1, 1, body)
+				resp, err := nodes[i%3].Call(ctx, "b", 1, 1, body)
 				for round > 0 && fsm.KindOf(err) == fsm.Overloaded {
 					runtime.Gosched()
-					answer, err = nodes[i%3].Call(ctx, "b", 1, 1, body)
+					resp, err = nodes[i%3].Call(ctx, "b", 1, 1, body)
 				}
-				if err != nil || !bytes.Equal(answer, body) {
-					t.Errorf("caller %d round %d: %d bytes, %v", i, round, len(answer), err)
+				if err != nil || !bytes.Equal(resp, body) {
+					t.Errorf("caller %d round %d: %d bytes, %v", i, round, len(resp), err)
 					return
 				}
 			}
@@ -239,8 +239,8 @@ func TestManyCallers(t *testing.T) {
 	wg.Wait()
 }
 
-// TestTooManyCalls: the call after the last one that may wait is refused by this
-// node, at once, and when one is answered there is room again.
+// TestTooManyCalls checks that a call beyond maxCalls is rejected locally, and that calls succeed
+// again afterwards.
 func TestTooManyCalls(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	release := make(chan struct{})
@@ -267,11 +267,11 @@ func TestTooManyCalls(t *testing.T) {
 		t.Errorf("got %v, want Overloaded and ErrUnsent", err)
 	}
 	if _, err := a.Call(Urgent(ctx), "b", 1, 1, nil); err == nil || errors.Is(err, ErrUnsent) {
-		t.Errorf("an urgent call: %v, want what the node says", err)
+		t.Errorf("an urgent call: got %v, want the remote error", err)
 	}
 	close(release)
 	wg.Wait()
 	if _, err := a.Call(ctx, "b", 1, 1, nil); err != nil {
-		t.Errorf("with room again: %v", err)
+		t.Errorf("after the calls returned: %v", err)
 	}
 }

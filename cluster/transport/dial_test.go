@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// TestDialWithoutNames: a node that was reached once is reached again while its name leads
-// nowhere, since the name server is silent.
-func TestDialWithoutNames(t *testing.T) {
+// TestDialWithoutDNS checks the fallback to the last known address when DNS does not respond.
+func TestDialWithoutDNS(t *testing.T) {
 	was := net.DefaultResolver
 	defer func() { net.DefaultResolver = was }()
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {

@@ -17,10 +17,10 @@ import (
 	"cairn/fsm"
 )
 
-// TestFrameGolden fixes the bytes of every type: a change of any of them is a
-// new version of the protocol.
+// TestFrameGolden pins the encoding of every frame type. Any change requires a new protocol
+// version.
 func TestFrameGolden(t *testing.T) {
-	refusal := encodeError(&fsm.Error{Kind: fsm.Overloaded, Msg: "no", After: time.Second})
+	rejection := encodeError(&fsm.Error{Kind: fsm.Overloaded, Msg: "no", After: time.Second})
 	for _, tt := range []struct {
 		name string
 		h    header
@@ -29,7 +29,7 @@ func TestFrameGolden(t *testing.T) {
 	}{
 		{"request", header{typ: typeRequest, id: 0x0102, kind: 3, group: 4, deadline: 5}, "hi", "14000000 01 0201000000000000 03 04000000 05000000 6869"},
 		{"response", header{typ: typeResponse, id: 7}, "", "12000000 02 0700000000000000 00 00000000 00000000"},
-		{"error", header{typ: typeError, id: 7}, string(refusal), "1b000000 03 0700000000000000 00 00000000 00000000 11 80a8d6b907 026e6f"},
+		{"error", header{typ: typeError, id: 7}, string(rejection), "1b000000 03 0700000000000000 00 00000000 00000000 11 80a8d6b907 026e6f"},
 		{"cancel", header{typ: typeCancel, id: 7}, "", "12000000 04 0700000000000000 00 00000000 00000000"},
 		{"ping", header{typ: typePing}, "", "12000000 05 0000000000000000 00 00000000 00000000"},
 		{"pong", header{typ: typePong}, "", "12000000 06 0000000000000000 00 00000000 00000000"},
@@ -50,15 +50,15 @@ func TestFrameGolden(t *testing.T) {
 	}
 }
 
-// endless is a reader that fails the test when anybody asks for a body.
-type endless struct {
+// headerOnly is a reader that fails the test if it is read beyond the header.
+type headerOnly struct {
 	t    *testing.T
 	head []byte
 }
 
-func (e *endless) Read(b []byte) (int, error) {
+func (e *headerOnly) Read(b []byte) (int, error) {
 	if len(e.head) == 0 {
-		e.t.Error("a frame that breaks the rules was read beyond its header")
+		e.t.Error("an invalid frame was read beyond its header")
 		return 0, io.EOF
 	}
 	n := copy(b, e.head)
@@ -66,7 +66,7 @@ func (e *endless) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-func TestFrameRefused(t *testing.T) {
+func TestFrameRejected(t *testing.T) {
 	request := func(size uint32) []byte {
 		b := appendFrame(nil, header{typ: typeRequest, id: 1}, nil)
 		b[0], b[1], b[2], b[3] = byte(size), byte(size>>8), byte(size>>16), byte(size>>24)
@@ -76,31 +76,30 @@ func TestFrameRefused(t *testing.T) {
 		frame []byte
 		limit int
 	}{
-		"4 GiB":               {request(math.MaxUint32), MaxBody},
-		"one over":            {request(MaxFrame + 1), MaxBody},
-		"one over a small":    {request(18 + 101), 100},
-		"shorter than header": {request(17), MaxBody},
-		"empty":               {request(0), MaxBody},
-		"type 0":              {appendFrame(nil, header{}, nil), MaxBody},
-		"type 9":              {appendFrame(nil, header{typ: typeEnd}, nil), MaxBody},
-		"a ping with an id":   {appendFrame(nil, header{typ: typePing, id: 1}, nil), MaxBody},
-		"a pong with a body":  {appendFrame(nil, header{typ: typePong}, []byte("x")), MaxBody},
-		"an answer's group":   {appendFrame(nil, header{typ: typeResponse, id: 1, group: 1}, nil), MaxBody},
-		"an answer's time":    {appendFrame(nil, header{typ: typeResponse, id: 1, deadline: 1}, nil), MaxBody},
+		"4 GiB":                      {request(math.MaxUint32), MaxBody},
+		"one over":                   {request(MaxFrame + 1), MaxBody},
+		"one over a small limit":     {request(18 + 101), 100},
+		"shorter than header":        {request(17), MaxBody},
+		"empty":                      {request(0), MaxBody},
+		"type 0":                     {appendFrame(nil, header{}, nil), MaxBody},
+		"type 9":                     {appendFrame(nil, header{typ: typeEnd}, nil), MaxBody},
+		"a ping with an id":          {appendFrame(nil, header{typ: typePing, id: 1}, nil), MaxBody},
+		"a pong with a body":         {appendFrame(nil, header{typ: typePong}, []byte("x")), MaxBody},
+		"a response with a group":    {appendFrame(nil, header{typ: typeResponse, id: 1, group: 1}, nil), MaxBody},
+		"a response with a deadline": {appendFrame(nil, header{typ: typeResponse, id: 1, deadline: 1}, nil), MaxBody},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if h, err := readHeader(&endless{t, tt.frame[:headerSize]}, tt.limit); !errors.Is(err, errFrame) {
+			if h, err := readHeader(&headerOnly{t, tt.frame[:headerSize]}, tt.limit); !errors.Is(err, errFrame) {
 				t.Errorf("got %+v, %v, want errFrame", h, err)
 			}
 		})
 	}
 	if _, err := readHeader(bytes.NewReader(request(MaxFrame)), MaxBody); err != nil {
-		t.Errorf("the largest frame is refused: %v", err)
+		t.Errorf("the largest frame is rejected: %v", err)
 	}
 }
 
-// FuzzFrame: every frame that is read is the encoding of what was read, and
-// nothing that is read goes over the limit.
+// FuzzFrame checks that every accepted frame is canonical and within the limit.
 func FuzzFrame(f *testing.F) {
 	f.Add(appendFrame(nil, header{typ: typeRequest, id: 1, kind: 2, group: 3, deadline: 4}, []byte("body")))
 	f.Add(appendFrame(nil, header{typ: typeError, id: 1}, encodeError(ErrLost)))
@@ -114,7 +113,7 @@ func FuzzFrame(f *testing.F) {
 				return
 			}
 			if h.size > limit {
-				t.Fatalf("a body of %d is let through", h.size)
+				t.Fatalf("a body of %d bytes was accepted", h.size)
 			}
 			body, err := readBody(r, h)
 			if err != nil {
@@ -130,7 +129,7 @@ func FuzzFrame(f *testing.F) {
 	})
 }
 
-// checkError: an error's body that decodes to a kind we know encodes the same.
+// checkError checks that an error body of a known kind is canonical.
 func checkError(t *testing.T, body []byte) {
 	e, err := decodeError(body)
 	if err != nil || e.Kind == fsm.Internal {
@@ -141,7 +140,7 @@ func checkError(t *testing.T, body []byte) {
 	}
 }
 
-func TestErrorTravels(t *testing.T) {
+func TestErrorRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := &fsm.Error{
 			Kind:  fsm.Kind(rapid.IntRange(0, fsm.Kinds-1).Draw(t, "kind")),
@@ -176,7 +175,7 @@ func TestErrorTravels(t *testing.T) {
 
 func TestDeadlineIn(t *testing.T) {
 	for left, want := range map[time.Duration]uint32{
-		-time.Second:                 1, // 0 would be no deadline at all
+		-time.Second:                 1, // 0 would mean no deadline
 		time.Nanosecond:              1,
 		time.Millisecond:             1,
 		time.Millisecond + 1:         2,

@@ -25,8 +25,8 @@ import (
 var joinKey, joinPublic, _ = NewKey()
 
 // joinTo joins over the rig's network.
-func joinTo(t *testing.T, r *rig, print string, req []byte) ([]byte, error) {
-	return Join(within(t, 30*time.Second), r.net.dial, "b", print, joinKey, req)
+func joinTo(t *testing.T, r *rig, fp string, req []byte) ([]byte, error) {
+	return Join(within(t, 30*time.Second), r.net.dial, "b", fp, joinKey, req)
 }
 
 func TestJoin(t *testing.T) {
@@ -42,22 +42,22 @@ func TestJoin(t *testing.T) {
 			return append([]byte("welcome "), req...), nil
 		}
 	})
-	print := r.ca.Fingerprint()
+	fp := r.ca.Fingerprint()
 	largest := bytes.Repeat([]byte("x"), MaxJoinRequest)
 	for _, req := range [][]byte{nil, []byte("me"), largest} {
-		if got, err := joinTo(t, r, print, req); err != nil || string(got) != "welcome "+string(req) {
+		if got, err := joinTo(t, r, fp, req); err != nil || string(got) != "welcome "+string(req) {
 			t.Errorf("%d bytes: got %.20q, %v", len(req), got, err)
 		}
 	}
 	for req, want := range map[string]fsm.Kind{"used": fsm.Unauthenticated, "huge": fsm.TooLarge, string(largest) + "x": fsm.TooLarge} {
-		if _, err := joinTo(t, r, print, []byte(req)); fsm.KindOf(err) != want || errors.Is(err, ErrLost) {
+		if _, err := joinTo(t, r, fp, []byte(req)); fsm.KindOf(err) != want || errors.Is(err, ErrLost) {
 			t.Errorf("%.20q: got %v, want %v", req, err, want)
 		}
 	}
 }
 
-// TestJoinProvesPossession: the handler sees a public key only if the client signed
-// the handshake with its private key. Every handshake shows a member's certificate.
+// TestJoinProvesPossession checks that the handler sees a public key only if the client signed the
+// handshake with its private key. Member certificates are public.
 func TestJoinProvesPossession(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var seen atomic.Pointer[ecdsa.PublicKey]
@@ -86,10 +86,9 @@ func TestJoinProvesPossession(t *testing.T) {
 	}
 }
 
-// TestJoinNeverTellsStrangers: the request, which holds the token, is not sent to
-// a server that does not prove to belong to the token's cluster. A false server
-// may well show the right CA's certificate: it is public.
-func TestJoinNeverTellsStrangers(t *testing.T) {
+// TestJoinAuthenticatesServer checks that the token is not sent to a server that fails to prove
+// membership, even one that presents the right CA's public certificate.
+func TestJoinAuthenticatesServer(t *testing.T) {
 	good := newRig(t, newTCPNet())
 	foreign := newRig(t, newTCPNet())
 	b, theirs := good.creds("b"), foreign.creds("b")
@@ -137,16 +136,16 @@ func TestJoinNeverTellsStrangers(t *testing.T) {
 	r := &rig{tb: t, ca: good.ca, net: newTCPNet()}
 	i := startImpostor(t, r, "b", server(forge(good.ca, key.Public(), func(*x509.Certificate) {}), b.Key, b.CA))
 	if _, err := Join(within(t, time.Second), r.net.dial, "b", good.ca.Fingerprint(), joinKey, []byte(token)); !errors.Is(err, ErrLost) {
-		t.Errorf("a true server that never answers properly: got %v, want ErrLost: the table shows nothing", err)
+		t.Errorf("positive control: got %v, want ErrLost", err)
 	}
-	eventually(t, "the true server has the token", func() bool { return bytes.Contains(i.received(), []byte(token)) })
+	eventually(t, "the genuine server has the token", func() bool { return bytes.Contains(i.received(), []byte(token)) })
 }
 
-// TestJoinForeignIsForbidden: a wrong address is not something to retry.
+// TestJoinForeignIsForbidden checks that a node of another cluster yields a permanent error.
 func TestJoinForeignIsForbidden(t *testing.T) {
 	r := newRig(t, newTCPNet())
-	refused := make(chan error, 8)
-	r.start("b", func(c *Config) { c.Events.Rejected = func(_ string, err error) { refused <- err } })
+	rejected := make(chan error, 8)
+	r.start("b", func(c *Config) { c.Events.Rejected = func(_ string, err error) { rejected <- err } })
 	_, err := joinTo(t, r, newRig(t, newTCPNet()).ca.Fingerprint(), nil)
 	if fsm.KindOf(err) != fsm.Forbidden || !errors.Is(err, ErrUnsent) {
 		t.Errorf("got %v, want Forbidden and ErrUnsent", err)
@@ -158,17 +157,17 @@ func TestJoinForeignIsForbidden(t *testing.T) {
 	if id, err := Identify(within(t, time.Second), r.net.dial, "b", r.ca.Fingerprint()); err != nil || id != "b" {
 		t.Errorf("a node of the same cluster: %q, %v", id, err)
 	}
-	for err = range refused { // the last one only looked: nobody is to be told of it, see linkEvents
+	for err = range rejected { // the last connection was a probe, which must be reported as io.EOF so that it is not logged
 		if errors.Is(err, io.EOF) {
 			break
 		}
 	}
 	if _, err := Join(within(t, time.Second), r.net.dial, "nowhere", r.ca.Fingerprint(), joinKey, nil); !errors.Is(err, ErrUnsent) || fsm.KindOf(err) != fsm.Unavailable {
-		t.Errorf("nobody there: got %v, want Unavailable and ErrUnsent", err)
+		t.Errorf("no listener: got %v, want Unavailable and ErrUnsent", err)
 	}
 }
 
-// TestJoinAtHTTP: the port of clients is what people mix up with the node port.
+// TestJoinAtHTTP checks the error for a join sent to the HTTP port by mistake.
 func TestJoinAtHTTP(t *testing.T) {
 	s := httptest.NewServer(http.NotFoundHandler())
 	defer s.Close()
@@ -178,12 +177,12 @@ func TestJoinAtHTTP(t *testing.T) {
 	}
 	_, err := Join(within(t, 10*time.Second), dial, s.Listener.Addr().String(), newRig(t, newTCPNet()).ca.Fingerprint(), joinKey, nil)
 	if !errors.Is(err, ErrUnsent) || !strings.Contains(err.Error(), "--cluster") {
-		t.Errorf("got %v, which does not say what to give instead", err)
+		t.Errorf("got %v, want a hint about --cluster", err)
 	}
 }
 
-// TestJoinBounded: a request over the limit is never read, and one that does not
-// come ends after joinTimeout.
+// TestJoinBounded checks that an oversized request is not read and that an incomplete one times
+// out.
 func TestJoinBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
@@ -210,10 +209,10 @@ func TestJoinBounded(t *testing.T) {
 			if send != nil {
 				tc.Write(send)
 			}
-			// Either it is answered with an error, or the server hangs up.
+			// The server must send an error or close the connection.
 			h, err := readHeader(tc, MaxJoinResponse)
 			if err == nil && h.typ != typeError {
-				t.Errorf("%s: answered with type %d", name, h.typ)
+				t.Errorf("%s: got a frame of type %d", name, h.typ)
 			}
 			if took := time.Since(start); took > joinTimeout {
 				t.Errorf("%s: open for %v", name, took)
@@ -226,8 +225,7 @@ func TestJoinBounded(t *testing.T) {
 	})
 }
 
-// TestJoinLimits: at most maxJoins requests are handled at a time, and beyond a
-// burst only joinRate a second. Those refused are told when to come back.
+// TestJoinLimits checks the limit on concurrent joins, and that rejections carry a retry delay.
 func TestJoinLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
@@ -240,7 +238,7 @@ func TestJoinLimits(t *testing.T) {
 				return nil, nil
 			}
 		})
-		crowd := func(n int) (ok, overloaded, limited int) {
+		joinMany := func(n int) (ok, overloaded, limited int) {
 			var mu sync.Mutex
 			var wg sync.WaitGroup
 			for range n {
@@ -264,16 +262,16 @@ func TestJoinLimits(t *testing.T) {
 			wg.Wait()
 			return ok, overloaded, limited
 		}
-		if ok, overloaded, _ := crowd(20); ok != maxJoins || overloaded != 20-maxJoins {
+		if ok, overloaded, _ := joinMany(20); ok != maxJoins || overloaded != 20-maxJoins {
 			t.Errorf("20 at once: %d handled and %d overloaded, want %d and the rest", ok, overloaded, maxJoins)
 		}
 		var limited int
-		for range 4 * joinBurst { // one after the other, no pause but the handler's
-			_, _, l := crowd(1)
+		for range 4 * joinBurst { // sequential, paced only by the handler
+			_, _, l := joinMany(1)
 			limited += l
 		}
-		if limited != 0 { // two a second: under the rate
-			t.Errorf("%d refused under the rate", limited)
+		if limited != 0 { // two per second is below the rate limit
+			t.Errorf("%d rejected below the rate limit", limited)
 		}
 		if m := most.Load(); m != maxJoins {
 			t.Errorf("%d handled at once, want %d", m, maxJoins)
@@ -288,8 +286,8 @@ func errOr(err error) error {
 	return err
 }
 
-// TestJoinGateRate is the token bucket alone, against the arithmetic.
-func TestJoinGateRate(t *testing.T) {
+// TestJoinLimiterRate checks the token bucket.
+func TestJoinLimiterRate(t *testing.T) {
 	now := time.Unix(0, 0)
 	g := newJoinLimiter(now)
 	let := func() (n int) {
@@ -306,7 +304,7 @@ func TestJoinGateRate(t *testing.T) {
 	if n := let(); n != 2*joinRate {
 		t.Errorf("%d after two seconds, want %d", n, 2*joinRate)
 	}
-	now = now.Add(-time.Hour) // the clock was set back: no credit, no debt
+	now = now.Add(-time.Hour) // a backward clock step neither adds nor removes tokens
 	if n := let(); n != 0 {
 		t.Errorf("%d after the clock was set back", n)
 	}

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// sink is a connection that keeps what is written and can be made to block.
+// sink is a connection that records writes and can block them.
 type sink struct {
 	net.Conn
-	gate   chan struct{} // a Write waits for one receive; nil: none does
+	gate   chan struct{} // if not nil, each Write waits for it
 	fail   error
 	writes [][]byte
 }
@@ -31,8 +31,8 @@ func (s *sink) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestOutboxCombines: what is put during a write goes out in one next write, in
-// order, and only the first put is told to flush.
+// TestOutboxCombines checks that frames queued during a write are sent in order in the next one,
+// and that only the first put must flush.
 func TestOutboxCombines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sink{gate: make(chan struct{})}
@@ -45,7 +45,7 @@ func TestOutboxCombines(t *testing.T) {
 			return first
 		}
 		if !put(1) {
-			t.Fatal("nobody is told to flush")
+			t.Fatal("the first put was not asked to flush")
 		}
 		done := make(chan error, 1)
 		go func() { done <- o.flush() }()
@@ -63,14 +63,14 @@ func TestOutboxCombines(t *testing.T) {
 			t.Errorf("written %x", s.writes)
 		}
 		if !put(5) {
-			t.Error("after it was empty nobody is told to flush")
+			t.Error("a put on an idle outbox was not asked to flush")
 		}
 	})
 }
 
-// TestOutboxGivesWay: whoever can run when a write begins has his frame in it.
-func TestOutboxGivesWay(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // nobody runs before the first gives way
+// TestOutboxYields checks that a write includes the frames of all runnable goroutines.
+func TestOutboxYields(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the others run only when the first yields
 	s := &sink{}
 	o := &outbox{conn: s}
 	var wg sync.WaitGroup
@@ -86,14 +86,14 @@ func TestOutboxGivesWay(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if len(s.writes) > 2 { // two, if the runtime took the first one's turn from it
+	if len(s.writes) > 2 { // two if the first goroutine was preempted
 		t.Errorf("%d writes for 8 frames that were ready, want one", len(s.writes))
 	}
 }
 
-// TestOutboxRoom: beyond maxPending a put waits, until a write makes room, its
-// context ends, or the outbox is closed; control frames still fit, to a limit.
-func TestOutboxRoom(t *testing.T) {
+// TestOutboxFull checks that beyond maxPending a put blocks until a write, the end of its context
+// or close, while control frames fit up to maxControl.
+func TestOutboxFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sink{gate: make(chan struct{})}
 		o := &outbox{conn: s}
@@ -114,25 +114,25 @@ func TestOutboxRoom(t *testing.T) {
 		}
 		for range maxPending / (headerSize + len(big)) {
 			if waits(put(t.Context())) {
-				t.Fatal("waits while there is room")
+				t.Fatal("put blocked below maxPending")
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		hurried, patient := put(ctx), put(t.Context())
-		if !waits(hurried) || !waits(patient) {
-			t.Fatal("over maxPending, and nobody waits")
+		short, long := put(ctx), put(t.Context())
+		if !waits(short) || !waits(long) {
+			t.Fatal("put did not block above maxPending")
 		}
 		if _, err := o.putControl(header{typ: typePing}, nil); err != nil {
 			t.Errorf("a ping: %v", err)
 		}
-		if err := <-hurried; !errors.Is(err, context.DeadlineExceeded) {
+		if err := <-short; !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want the context's end", err)
 		}
 		done := make(chan error, 1)
 		go func() { done <- o.flush() }()
 		synctest.Wait() // the first write has taken everything
-		if err := <-patient; err != nil {
+		if err := <-long; err != nil {
 			t.Errorf("with room: %v", err)
 		}
 		for o.pendingBytes()+headerSize+len(big) <= maxControl {
@@ -159,8 +159,8 @@ func (o *outbox) pendingBytes() int {
 	return len(o.pending)
 }
 
-// TestOutboxTaken: after a write has failed, exactly the frames that no write
-// had begun with are known to be unsent.
+// TestOutboxTaken checks that after a failed write, exactly the frames not passed to it are
+// unsent.
 func TestOutboxTaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sink{gate: make(chan struct{}), fail: errors.New("cut")}
@@ -190,8 +190,8 @@ func TestOutboxTaken(t *testing.T) {
 	})
 }
 
-// TestOutboxConcurrent: whoever puts, every frame goes out whole and once, and
-// each putter's in its order.
+// TestOutboxConcurrent checks that concurrent frames are each written once, whole, and in
+// per-sender order.
 func TestOutboxConcurrent(t *testing.T) {
 	const putters, frames = 8, 2000
 	s := &sink{}

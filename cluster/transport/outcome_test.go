@@ -11,32 +11,32 @@ import (
 	"cairn/fsm"
 )
 
-// outcome is one row of the truth table in DESIGN.md.
+// outcome is one row of the table of outcomes in DESIGN.md.
 type outcome struct {
 	name string
 	want error // ErrUnsent or ErrLost
-	// call makes the situation and the call. started is signalled by b's
-	// handler, which then never answers.
+	// call sets up the situation and makes the call. b's handler signals started and never
+	// responds.
 	call func(t *testing.T, a, b *Link, started <-chan struct{}) error
 }
 
 var outcomes = []outcome{
 	{"no address is known", ErrUnsent, func(t *testing.T, a, _ *Link, _ <-chan struct{}) error {
-		return ask(t, a, "nobody")
+		return ping(t, a, "unknown")
 	}},
-	{"nobody listens", ErrUnsent, func(t *testing.T, a, b *Link, _ <-chan struct{}) error {
+	{"connection refused", ErrUnsent, func(t *testing.T, a, b *Link, _ <-chan struct{}) error {
 		b.Close()
-		err := ask(t, a, "b")
+		err := ping(t, a, "b")
 		if !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Errorf("the cause is lost: %v", err)
 		}
 		return err
 	}},
-	{"in the pause after a failed dial", ErrUnsent, func(t *testing.T, a, b *Link, _ <-chan struct{}) error {
+	{"during the backoff after a failed dial", ErrUnsent, func(t *testing.T, a, b *Link, _ <-chan struct{}) error {
 		b.Close()
-		ask(t, a, "b")
+		ping(t, a, "b")
 		start := time.Now()
-		err := ask(t, a, "b")
+		err := ping(t, a, "b")
 		if took := time.Since(start); took > time.Second {
 			t.Errorf("took %v, want at once", took)
 		}
@@ -57,25 +57,25 @@ var outcomes = []outcome{
 	}},
 	{"this link was closed before", ErrUnsent, func(t *testing.T, a, _ *Link, _ <-chan struct{}) error {
 		a.Close()
-		return ask(t, a, "b")
+		return ping(t, a, "b")
 	}},
 	{"this link is closed meanwhile", ErrLost, func(t *testing.T, a, _ *Link, started <-chan struct{}) error {
 		go func() { <-started; a.Close() }()
-		return ask(t, a, "b")
+		return ping(t, a, "b")
 	}},
-	{"the node stopped, and we noticed", ErrUnsent, func(t *testing.T, a, b *Link, _ <-chan struct{}) error {
+	{"the node stopped and the connection is known to be closed", ErrUnsent, func(t *testing.T, a, b *Link, _ <-chan struct{}) error {
 		connect(t, a)
 		b.Close()
-		eventually(t, "the connection is given up", func() bool { return a.peers["b"].live() == nil })
-		return ask(t, a, "b")
+		eventually(t, "the connection is closed", func() bool { return a.peers["b"].live() == nil })
+		return ping(t, a, "b")
 	}},
 	{"the node stops while it handles the call", ErrLost, func(t *testing.T, a, b *Link, started <-chan struct{}) error {
 		go func() { <-started; b.Close() }()
-		return ask(t, a, "b")
+		return ping(t, a, "b")
 	}},
 	{"the connection is cut while it handles the call", ErrLost, func(t *testing.T, a, b *Link, started <-chan struct{}) error {
 		go func() { <-started; b.Drop("a") }()
-		return ask(t, a, "b")
+		return ping(t, a, "b")
 	}},
 	{"the deadline passes while it handles the call", ErrLost, func(t *testing.T, a, _ *Link, _ <-chan struct{}) error {
 		connect(t, a)
@@ -86,12 +86,12 @@ var outcomes = []outcome{
 	}},
 }
 
-func ask(t *testing.T, l *Link, node fsm.NodeID) error {
+func ping(t *testing.T, l *Link, node fsm.NodeID) error {
 	_, err := l.Call(within(t, 30*time.Second), node, 1, 1, nil)
 	return err
 }
 
-// connect makes a call of kind 2, which b answers.
+// connect makes a call of kind 2, to which b responds.
 func connect(t *testing.T, a *Link) {
 	t.Helper()
 	if _, err := a.Call(within(t, 10*time.Second), "b", 2, 1, nil); err != nil {
@@ -115,13 +115,13 @@ func TestOutcomes(t *testing.T) {
 				c.Handle = func(ctx context.Context, _ fsm.NodeID, kind uint8, _ uint32, _ []byte) ([]byte, error) {
 					if kind == 1 {
 						started <- struct{}{}
-						<-release // whatever happens: no answer
+						<-release // never responds during the test
 					}
 					return nil, ctx.Err()
 				}
 			})
 			a := r.start("a", func(c *Config) {
-				c.Resolve = func(n fsm.NodeID) (string, bool) { return string(n), n != "nobody" }
+				c.Resolve = func(n fsm.NodeID) (string, bool) { return string(n), n != "unknown" }
 			})
 			t.Cleanup(func() { close(release) })
 			err := tt.call(t, a, b, started)
@@ -139,12 +139,11 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// TestHandshakeIsUnsent: a node that accepts and goes away at any point before it
-// has said ready cannot have seen the request.
+// TestHandshakeIsUnsent checks that any failure before the ready frame yields ErrUnsent.
 func TestHandshakeIsUnsent(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	conf := must(r.creds("b").identity()).serverTLS()
-	for name, answer := range map[string]func(net.Conn){
+	for name, serve := range map[string]func(net.Conn){
 		"at once":             func(net.Conn) {},
 		"after the handshake": func(c net.Conn) { must(serverHandshake(c, conf)) },
 		"with garbage":        func(c net.Conn) { must(serverHandshake(c, conf)).Write(make([]byte, headerSize)) },
@@ -161,11 +160,11 @@ func TestHandshakeIsUnsent(t *testing.T) {
 			go func() {
 				defer close(done)
 				raw := must(ln.Accept())
-				answer(raw)
+				serve(raw)
 				raw.Close()
 			}()
 			a := r.start("a", nil)
-			if err := ask(t, a, "b"); !errors.Is(err, ErrUnsent) {
+			if err := ping(t, a, "b"); !errors.Is(err, ErrUnsent) {
 				t.Errorf("got %v, want ErrUnsent", err)
 			}
 			ln.Close()

@@ -20,13 +20,13 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const testCluster = "01JCLUSTER"
 
-// network is what a rig's nodes meet on: addresses, and what dials and listens.
+// network listens and dials for a rig's nodes.
 type network interface {
 	listen(node fsm.NodeID) net.Listener
 	dial(ctx context.Context, addr string) (net.Conn, error)
 }
 
-// tcpNet is loopback. An address is a node's id.
+// tcpNet uses loopback TCP. Addresses are node ids.
 type tcpNet struct {
 	mu    sync.Mutex
 	addrs map[string]string
@@ -52,23 +52,22 @@ func (n *tcpNet) dial(ctx context.Context, addr string) (net.Conn, error) {
 	return DialTCP(ctx, real)
 }
 
-// memNet is a network of net.Pipe: all its blocking is on channels, so it works
-// in a synctest bubble, where a socket would stop the clock.
+// memNet uses net.Pipe, which works in a synctest bubble. A socket would stop the bubble's clock.
 type memNet struct {
-	hole atomic.Bool // what is written arrives nowhere
+	blackhole atomic.Bool // drop all writes
 
 	mu  sync.Mutex
 	lns map[string]*memListener
 }
 
-// memConn is one end of a connection that falls silent while the net has a hole.
+// memConn is one end of a memNet connection.
 type memConn struct {
 	net.Conn
 	net *memNet
 }
 
 func (c memConn) Write(b []byte) (int, error) {
-	if c.net.hole.Load() {
+	if c.net.blackhole.Load() {
 		return len(b), nil
 	}
 	return c.Conn.Write(b)
@@ -127,8 +126,8 @@ func (n *memNet) dial(ctx context.Context, addr string) (net.Conn, error) {
 	}
 }
 
-// rig is a set of nodes of one cluster on one network. A node's address is its
-// id. What it starts is stopped when the test ends.
+// rig is a test cluster on one network. A node's address is its id, and all nodes stop when the
+// test ends.
 type rig struct {
 	tb  testing.TB
 	ca  *Authority
@@ -139,7 +138,7 @@ func newRig(tb testing.TB, net network) *rig {
 	return &rig{tb: tb, ca: must(NewAuthority(testCluster)), net: net}
 }
 
-// creds are of a node of the rig's cluster.
+// creds issues credentials for a node.
 func (r *rig) creds(node fsm.NodeID) Credentials {
 	key, pub, err := NewKey()
 	if err != nil {
@@ -177,7 +176,7 @@ func (r *rig) start(node fsm.NodeID, tune func(*Config)) *Link {
 	return l
 }
 
-// echo answers with the request.
+// echo responds with the request.
 func echo(_ context.Context, _ fsm.NodeID, _ uint8, _ uint32, body []byte) ([]byte, error) {
 	return append([]byte(nil), body...), nil
 }
@@ -199,14 +198,14 @@ func eventually(tb testing.TB, what string, ok func() bool) {
 	}
 }
 
-// within is a context for a call that must end by itself.
+// within returns a context with a timeout.
 func within(tb testing.TB, d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	tb.Cleanup(cancel)
 	return ctx
 }
 
-// serverHandshake is the accepting side's TLS, for tests that go on by hand.
+// serverHandshake performs the server's TLS handshake, for tests that write frames directly.
 func serverHandshake(raw net.Conn, conf *tls.Config) (*tls.Conn, error) {
 	tc := tls.Server(raw, conf)
 	return tc, tc.Handshake()

@@ -12,8 +12,7 @@ import (
 	"cairn/fsm"
 )
 
-// member connects to "b" as node "a", up to ready, and leaves the rest to the
-// test.
+// member connects to "b" as node "a" and returns the connection after the ready frame.
 func member(t *testing.T, r *rig) *tls.Conn {
 	t.Helper()
 	raw := must(r.net.dial(t.Context(), "b"))
@@ -32,18 +31,18 @@ func requestFrame(id uint64, body string) []byte {
 	return appendFrame(nil, header{typ: typeRequest, id: id}, []byte(body))
 }
 
-// TestServerEndsConnection: even an authenticated member that breaks the protocol
-// is hung up on, at once, and its handlers' contexts end.
+// TestServerEndsConnection checks that a protocol violation by a member closes its connection
+// immediately and cancels its handlers.
 func TestServerEndsConnection(t *testing.T) {
 	oversize := requestFrame(2, "")
 	oversize[3] = 0xff
 	for name, bad := range map[string][]byte{
-		"a response":            appendFrame(nil, header{typ: typeResponse, id: 1}, nil),
-		"ready":                 appendFrame(nil, header{typ: typeReady}, nil),
-		"a stream in the midst": appendFrame(nil, header{typ: typeStream}, nil),
-		"an id that is in use":  requestFrame(1, "again"),
-		"4 GiB":                 oversize,
-		"type 0":                make([]byte, headerSize),
+		"a response":                     appendFrame(nil, header{typ: typeResponse, id: 1}, nil),
+		"ready":                          appendFrame(nil, header{typ: typeReady}, nil),
+		"a stream frame after a request": appendFrame(nil, header{typ: typeStream}, nil),
+		"an id that is in use":           requestFrame(1, "again"),
+		"4 GiB":                          oversize,
+		"type 0":                         make([]byte, headerSize),
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -61,7 +60,7 @@ func TestServerEndsConnection(t *testing.T) {
 				start := time.Now()
 				tc.Write(bad)
 				if _, err := readHeader(tc, MaxBody); err == nil {
-					t.Error("it is answered")
+					t.Error("got a response")
 				}
 				<-ended
 				synctest.Wait()
@@ -73,9 +72,9 @@ func TestServerEndsConnection(t *testing.T) {
 	}
 }
 
-// TestServerRefusesOverload: a peer that does not count its own calls is refused
-// what is over the limits, by number and by bytes, and nothing else happens to it.
-func TestServerRefusesOverload(t *testing.T) {
+// TestServerRejectsOverload checks that requests beyond the count and byte limits are rejected
+// without closing the connection.
+func TestServerRejectsOverload(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
 		size, limit int
@@ -94,7 +93,7 @@ func TestServerRefusesOverload(t *testing.T) {
 					}
 				})
 				tc := member(t, r)
-				for range 2 { // what was answered leaves its room, and its id
+				for range 2 { // completed requests free their slots and ids
 					overload(t, tc, tt.limit, make([]byte, tt.size))
 					for range tt.limit {
 						release <- struct{}{}
@@ -108,8 +107,7 @@ func TestServerRefusesOverload(t *testing.T) {
 	}
 }
 
-// overload sends as many requests as may be served, and one more, which must be
-// refused.
+// overload sends limit requests and one more, which must be rejected.
 func overload(t *testing.T, tc *tls.Conn, limit int, body []byte) {
 	t.Helper()
 	for id := range uint64(limit) {
@@ -126,7 +124,7 @@ func overload(t *testing.T, tc *tls.Conn, limit int, body []byte) {
 	}
 }
 
-// TestServerCutMidFrame: a request that does not arrive whole reaches no handler.
+// TestServerCutMidFrame checks that a truncated request reaches no handler.
 func TestServerCutMidFrame(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
@@ -148,23 +146,23 @@ func TestServerCutMidFrame(t *testing.T) {
 	})
 }
 
-// TestCallerEndsConnection: an accepting side that breaks the protocol loses the
-// connection, and the call's outcome is unknown.
+// TestCallerEndsConnection checks that a protocol violation by the server closes the connection
+// with ErrLost.
 func TestCallerEndsConnection(t *testing.T) {
 	oversize := appendFrame(nil, header{typ: typeResponse, id: 1}, nil)
 	oversize[3] = 0xff
 	for name, bad := range map[string][]byte{
-		"a request":           requestFrame(1, ""),
-		"ready again":         appendFrame(nil, header{typ: typeReady}, nil),
-		"4 GiB":               oversize,
-		"garbage for a error": appendFrame(nil, header{typ: typeError, id: 1}, []byte{0xff}),
-		"a huge error":        appendFrame(nil, header{typ: typeError, id: 1}, make([]byte, maxErrorBody+1)),
-		"half a response":     appendFrame(nil, header{typ: typeResponse, id: 1}, []byte("half"))[:headerSize+2],
+		"a request":         requestFrame(1, ""),
+		"ready again":       appendFrame(nil, header{typ: typeReady}, nil),
+		"4 GiB":             oversize,
+		"a malformed error": appendFrame(nil, header{typ: typeError, id: 1}, []byte{0xff}),
+		"a huge error":      appendFrame(nil, header{typ: typeError, id: 1}, make([]byte, maxErrorBody+1)),
+		"half a response":   appendFrame(nil, header{typ: typeResponse, id: 1}, []byte("half"))[:headerSize+2],
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig(t, newMemNet())
-				byHand(t, r, "b", func(tc *tls.Conn) {
+				rawServer(t, r, "b", func(tc *tls.Conn) {
 					h, err := readHeader(tc, MaxBody)
 					if err != nil || h.typ != typeRequest {
 						return
@@ -176,7 +174,7 @@ func TestCallerEndsConnection(t *testing.T) {
 					io.Copy(io.Discard, tc)
 				})
 				start := time.Now()
-				if err := ask(t, r.start("a", nil), "b"); !errors.Is(err, ErrLost) || time.Since(start) != 0 {
+				if err := ping(t, r.start("a", nil), "b"); !errors.Is(err, ErrLost) || time.Since(start) != 0 {
 					t.Errorf("got %v after %v, want ErrLost at once", err, time.Since(start))
 				}
 			})
@@ -184,18 +182,17 @@ func TestCallerEndsConnection(t *testing.T) {
 	}
 }
 
-// TestUnknownAnswersAreIgnored: answers to calls that gave up, or never were, do
-// no harm.
-func TestUnknownAnswersAreIgnored(t *testing.T) {
+// TestUnknownResponsesAreIgnored sends responses with unknown ids.
+func TestUnknownResponsesAreIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
-		byHand(t, r, "b", func(tc *tls.Conn) {
+		rawServer(t, r, "b", func(tc *tls.Conn) {
 			for {
 				h, err := readHeader(tc, MaxBody)
 				if err != nil {
 					return
 				}
-				for _, id := range []uint64{h.id + 7, h.id, h.id, 0} { // twice, too
+				for _, id := range []uint64{h.id + 7, h.id, h.id, 0} { // including a duplicate
 					tc.Write(appendFrame(nil, header{typ: typeResponse, id: id}, []byte{byte(id)}))
 				}
 			}

@@ -15,41 +15,39 @@ import (
 	"cairn/fsm"
 )
 
-// These tests run in virtual time over net.Pipe: every timeout of the package is
-// met, and measured, in milliseconds. A mutex held while something blocks, or a
-// goroutine that Close leaves behind, stops the bubble's clock and fails them.
+// These tests run in virtual time over net.Pipe, so they can assert exact timeouts. Blocking while
+// holding a mutex, or leaking a goroutine from Close, fails them.
 
-// TestSilence: when a link is cut so that nothing arrives and nothing breaks, a
-// call fails with ErrLost within callerPatience beats, and when the link is back
-// the next call goes through.
-func TestSilence(t *testing.T) {
+// TestBlackhole checks that a call over a link that drops everything fails with ErrLost at the
+// keepalive timeout, and that the next call succeeds after recovery.
+func TestBlackhole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newMemNet()
 		r := newRig(t, n)
 		r.start("b", nil)
 		var cause error
 		a := r.start("a", func(c *Config) { c.Events.Disconnected = func(_ fsm.NodeID, err error) { cause = err } })
-		if err := ask(t, a, "b"); err != nil {
+		if err := ping(t, a, "b"); err != nil {
 			t.Fatal(err)
 		}
-		n.hole.Store(true)
+		n.blackhole.Store(true)
 		start := time.Now()
-		err := ask(t, a, "b")
+		err := ping(t, a, "b")
 		if took := time.Since(start); !errors.Is(err, ErrLost) || took > (callerIdleTicks+1)*keepaliveTick || took < (callerIdleTicks-1)*keepaliveTick {
 			t.Errorf("after %v: %v, want ErrLost after about %v", took, err, callerIdleTicks*keepaliveTick)
 		}
 		if !errors.Is(cause, errKeepalive) {
 			t.Errorf("Disconnected for %v", cause)
 		}
-		n.hole.Store(false)
-		if err := ask(t, a, "b"); err != nil {
+		n.blackhole.Store(false)
+		if err := ping(t, a, "b"); err != nil {
 			t.Errorf("healed: %v", err)
 		}
 	})
 }
 
-// TestIdle: a connection that nobody uses stays open for a day, and notices by
-// itself, on both sides, when the other end is no longer there.
+// TestIdle checks that an idle connection stays open for a day, and that both sides detect a dead
+// peer without a call.
 func TestIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newMemNet()
@@ -61,7 +59,7 @@ func TestIdle(t *testing.T) {
 			c.Events.Disconnected = func(fsm.NodeID, error) { lost.Add(1) }
 		})
 		for range 24 {
-			if err := ask(t, a, "b"); err != nil {
+			if err := ping(t, a, "b"); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Hour)
@@ -69,7 +67,7 @@ func TestIdle(t *testing.T) {
 		if connected.Load() != 1 || lost.Load() != 0 {
 			t.Errorf("%d connections, %d lost, want one that stays", connected.Load(), lost.Load())
 		}
-		n.hole.Store(true)
+		n.blackhole.Store(true)
 		time.Sleep((serverIdleTicks + 1) * keepaliveTick)
 		synctest.Wait()
 		if lost.Load() != 1 || openConns(a) != 0 || openConns(b) != 0 {
@@ -78,15 +76,14 @@ func TestIdle(t *testing.T) {
 	})
 }
 
-// TestLongCall: a call without a deadline may take for ever, as long as the
-// connection lives.
+// TestLongCall checks that a call without a deadline never times out on a live connection.
 func TestLongCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
 		r.start("b", func(c *Config) {
 			c.Handle = func(ctx context.Context, _ fsm.NodeID, _ uint8, _ uint32, _ []byte) ([]byte, error) {
 				if _, ok := ctx.Deadline(); ok {
-					t.Error("a deadline came from nowhere")
+					t.Error("the handler has a deadline")
 				}
 				time.Sleep(time.Hour)
 				return []byte("done"), nil
@@ -98,9 +95,9 @@ func TestLongCall(t *testing.T) {
 	})
 }
 
-// TestDeadlineTravels: the handler's context ends when the caller's does, to the
-// millisecond, though nobody tells it.
-func TestDeadlineTravels(t *testing.T) {
+// TestDeadlinePropagates checks that the handler's context ends at the caller's deadline without a
+// cancel frame.
+func TestDeadlinePropagates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newMemNet()
 		r := newRig(t, n)
@@ -108,7 +105,7 @@ func TestDeadlineTravels(t *testing.T) {
 		r.start("b", func(c *Config) {
 			c.Handle = func(ctx context.Context, _ fsm.NodeID, _ uint8, _ uint32, _ []byte) ([]byte, error) {
 				start := time.Now()
-				n.hole.Store(true) // the caller's cancel will not arrive
+				n.blackhole.Store(true) // drops the cancel frame
 				<-ctx.Done()
 				took <- time.Since(start)
 				return nil, ctx.Err()
@@ -126,9 +123,8 @@ func TestDeadlineTravels(t *testing.T) {
 	})
 }
 
-// TestBackoff: a node that is not there is dialled less and less often however
-// often it is called, and calls in between fail at once; when it is there again,
-// it is found within backoffMax.
+// TestBackoff checks that redials back off exponentially, that calls in between fail immediately,
+// and that a recovered node is reached within backoffMax.
 func TestBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newMemNet()
@@ -142,7 +138,7 @@ func TestBackoff(t *testing.T) {
 		})
 		for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) {
 			start := time.Now()
-			if err := ask(t, a, "b"); !errors.Is(err, ErrUnsent) || !errors.Is(err, errUnreachable) || time.Since(start) != 0 {
+			if err := ping(t, a, "b"); !errors.Is(err, ErrUnsent) || !errors.Is(err, errUnreachable) || time.Since(start) != 0 {
 				t.Fatalf("after %v: %v", time.Since(start), err)
 			}
 		}
@@ -157,32 +153,30 @@ func TestBackoff(t *testing.T) {
 		}
 		r.start("b", nil)
 		time.Sleep(backoffMax)
-		if err := ask(t, a, "b"); err != nil {
-			t.Errorf("it is back: %v", err)
+		if err := ping(t, a, "b"); err != nil {
+			t.Errorf("after recovery: %v", err)
 		}
 	})
 }
 
-// TestCrashLoop: a node that welcomes everybody and dies is not dialled in a
-// tight loop.
+// TestCrashLoop checks that a node that accepts and then closes is not dialed in a tight loop.
 func TestCrashLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
-		var welcomed int
-		byHand(t, r, "b", func(tc *tls.Conn) { welcomed++; tc.NetConn().Close() })
+		var accepted int
+		rawServer(t, r, "b", func(tc *tls.Conn) { accepted++; tc.NetConn().Close() })
 		a := r.start("a", nil)
 		for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
-			ask(t, a, "b")
+			ping(t, a, "b")
 		}
-		if welcomed < 5 || welcomed > 30 {
-			t.Errorf("connected %d times in 10 s", welcomed)
+		if accepted < 5 || accepted > 30 {
+			t.Errorf("connected %d times in 10 s", accepted)
 		}
 	})
 }
 
-// byHand runs node's listener: every connection is authenticated, told ready and
-// given to serve.
-func byHand(t *testing.T, r *rig, node fsm.NodeID, serve func(*tls.Conn)) {
+// rawServer listens as node, authenticates each connection, sends ready and calls serve.
+func rawServer(t *testing.T, r *rig, node fsm.NodeID, serve func(*tls.Conn)) {
 	ln := r.net.listen(node)
 	conf := must(r.creds(node).identity()).serverTLS()
 	var wg sync.WaitGroup
@@ -204,14 +198,13 @@ func byHand(t *testing.T, r *rig, node fsm.NodeID, serve func(*tls.Conn)) {
 	t.Cleanup(func() { ln.Close(); wg.Wait() })
 }
 
-// TestStalledNode: when a node takes no more bytes, a caller still returns when
-// its context ends, and once the connection is given up, those whose request was
-// being written get ErrLost and those behind them ErrUnsent.
+// TestStalledNode checks calls to a node that stops reading. A caller returns at its deadline.
+// When the connection times out, requests being written get ErrLost and queued ones ErrUnsent.
 func TestStalledNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
 		stop := make(chan struct{})
-		byHand(t, r, "b", func(*tls.Conn) { <-stop }) // reads nothing
+		rawServer(t, r, "b", func(*tls.Conn) { <-stop }) // reads nothing
 		a := r.start("a", nil)
 		t.Cleanup(func() { close(stop) })
 		type result struct {
@@ -228,11 +221,11 @@ func TestStalledNode(t *testing.T) {
 			synctest.Wait()
 			return out
 		}
-		written, behind, hurried := ask(time.Minute, 100), ask(time.Minute, 100), ask(time.Second, 100)
+		written, behind, short := ask(time.Minute, 100), ask(time.Minute, 100), ask(time.Second, 100)
 		ask(time.Minute, MaxBody-1000)
 		ask(time.Minute, MaxBody-1000)
-		waiting := ask(time.Minute, MaxBody) // for room behind all that
-		if got := <-hurried; !errors.Is(got.err, ErrLost) || got.took != time.Second {
+		waiting := ask(time.Minute, MaxBody) // blocks on the full outbox
+		if got := <-short; !errors.Is(got.err, ErrLost) || got.took != time.Second {
 			t.Errorf("a caller with a second: %v after %v", got.err, got.took)
 		}
 		if got := <-written; !errors.Is(got.err, ErrLost) || got.took > (callerIdleTicks+1)*keepaliveTick {
@@ -247,8 +240,7 @@ func TestStalledNode(t *testing.T) {
 	})
 }
 
-// TestSlowReader: a caller that reads no answers costs the server a bounded
-// amount of memory for a bounded time, then its connection and its handlers end.
+// TestSlowReader checks that the server closes the connection of a caller that reads no responses.
 func TestSlowReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
@@ -277,7 +269,7 @@ func TestSlowReader(t *testing.T) {
 		}
 		synctest.Wait()
 		if served.Load() != 100 {
-			t.Fatalf("%d served: not reading answers stopped the reading of requests", served.Load())
+			t.Fatalf("%d served: unread responses blocked the reading of requests", served.Load())
 		}
 		start := time.Now()
 		time.Sleep(writeTimeout)
@@ -288,9 +280,8 @@ func TestSlowReader(t *testing.T) {
 	})
 }
 
-// TestAnswersTooLate: an answer that waits for a slow reader goes when its call's time is
-// over, and takes neither memory nor the way of those that somebody waits for.
-func TestAnswersTooLate(t *testing.T) {
+// TestExpiredResponses checks that a response blocked by a slow reader is dropped at its deadline.
+func TestExpiredResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
 		b := r.start("b", func(c *Config) {
@@ -299,38 +290,38 @@ func TestAnswersTooLate(t *testing.T) {
 			}
 		})
 		tc := member(t, r)
-		const patience = writeTimeout / 4
+		const timeout = writeTimeout / 4
 		for id := range uint64(100) {
-			tc.Write(appendFrame(nil, header{typ: typeRequest, id: id, deadline: deadlineIn(patience)}, nil))
+			tc.Write(appendFrame(nil, header{typ: typeRequest, id: id, deadline: deadlineIn(timeout)}, nil))
 		}
-		time.Sleep(2 * patience)
+		time.Sleep(2 * timeout)
 		go io.Copy(io.Discard, tc)
 		synctest.Wait()
 		if _, bytes := b.Sent(); bytes > 2*maxPending {
-			t.Errorf("%d MiB were sent, though nobody waited for them any more", bytes>>20)
+			t.Errorf("%d MiB were sent after their deadlines", bytes>>20)
 		}
 	})
 }
 
-// TestHandshakeTimeout: a stranger that says nothing, or stops half way, is cut
-// after handshakeTimeout, and no more than maxStrangers may try at a time.
+// TestHandshakeTimeout checks that incomplete handshakes end after handshakeTimeout, and that at
+// most maxUnauthenticated are open.
 func TestHandshakeTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
-		var refused atomic.Int64
-		b := r.start("b", func(c *Config) { c.Events.Rejected = func(string, error) { refused.Add(1) } })
+		var rejected atomic.Int64
+		b := r.start("b", func(c *Config) { c.Events.Rejected = func(string, error) { rejected.Add(1) } })
 		start := time.Now()
 		var raws []net.Conn
 		for range maxUnauthenticated {
 			raws = append(raws, must(r.net.dial(t.Context(), "b")))
-			synctest.Wait() // b takes them in this order
+			synctest.Wait() // fixes the order of acceptance
 		}
-		if n := openConns(b); n != maxUnauthenticated || refused.Load() != 0 {
-			t.Errorf("%d open, %d refused", n, refused.Load())
+		if n := openConns(b); n != maxUnauthenticated || rejected.Load() != 0 {
+			t.Errorf("%d open, %d rejected", n, rejected.Load())
 		}
 		extra := must(r.net.dial(t.Context(), "b"))
 		if _, err := raws[0].Read(make([]byte, 1)); err == nil || time.Since(start) != 0 {
-			t.Errorf("the first of one more than may try: %v after %v", err, time.Since(start))
+			t.Errorf("the oldest connection was not evicted immediately: %v after %v", err, time.Since(start))
 		}
 		raws[1].Write([]byte{22, 3, 1}) // half of a record's header
 		time.Sleep(handshakeTimeout)
@@ -341,14 +332,14 @@ func TestHandshakeTimeout(t *testing.T) {
 		for _, c := range append(raws, extra) {
 			c.Close()
 		}
-		if err := ask(t, r.start("a", nil), "b"); err != nil {
+		if err := ping(t, r.start("a", nil), "b"); err != nil {
 			t.Errorf("a node afterwards: %v", err)
 		}
 	})
 }
 
-// TestDialTimeout: a node that accepts and then says nothing fails the call after
-// handshakeTimeout, and a caller that has less time returns when it is up.
+// TestDialTimeout checks that a call to a node that accepts but never responds fails at
+// handshakeTimeout or its own earlier deadline.
 func TestDialTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
@@ -365,7 +356,7 @@ func TestDialTimeout(t *testing.T) {
 		t.Cleanup(func() { ln.Close() })
 		a := r.start("a", nil)
 		for limit, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Minute: handshakeTimeout} {
-			time.Sleep(2 * handshakeTimeout) // the last attempt is over
+			time.Sleep(2 * handshakeTimeout) // let the previous attempt end
 			start := time.Now()
 			_, err := a.Call(within(t, limit), "b", 1, 1, nil)
 			if took := time.Since(start); !errors.Is(err, ErrUnsent) || !errors.Is(err, context.DeadlineExceeded) || took != want {

@@ -13,8 +13,7 @@ import (
 	"cairn/fsm"
 )
 
-// TestStream: bytes pass both ways whole, from the first on, and both ends see a
-// proper end as one.
+// TestStream checks that data passes intact in both directions and that a clean close is io.EOF.
 func TestStream(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	type opened struct {
@@ -46,7 +45,7 @@ func TestStream(t *testing.T) {
 		t.Errorf("%d bytes, %v, want %d", len(got), err, len(sent))
 	}
 	s.Close()
-	eventually(t, "both ends are forgotten", func() bool { return openConns(a) == 0 })
+	eventually(t, "the stream is unregistered", func() bool { return openConns(a) == 0 })
 }
 
 func openConns(l *Link) int {
@@ -55,7 +54,7 @@ func openConns(l *Link) int {
 	return len(l.conns.open)
 }
 
-// TestStreamCut: an end that nobody meant is never io.EOF.
+// TestStreamCut checks that an aborted stream never ends with io.EOF.
 func TestStreamCut(t *testing.T) {
 	for name, cut := range map[string]func(a, b *Link){
 		"the node stops":      func(_, b *Link) { b.Close() },
@@ -87,17 +86,17 @@ func TestStreamCut(t *testing.T) {
 			}
 			cut(a, b)
 			if err := <-ends; err == nil {
-				t.Error("the accepting end took it for a proper end")
+				t.Error("the accepting end saw a clean close")
 			}
 			s.SetReadDeadline(time.Now().Add(10 * time.Second))
 			if _, err := s.Read(make([]byte, 1)); err == nil || errors.Is(err, io.EOF) {
-				t.Errorf("the dialling end: %v", err)
+				t.Errorf("the dialing end: %v", err)
 			}
 		})
 	}
 }
 
-// hangUp closes every connection as the kernel does for a process that died.
+// hangUp closes every connection as the kernel does when a process exits.
 func hangUp(l *Link) {
 	l.conns.mu.Lock()
 	defer l.conns.mu.Unlock()
@@ -106,17 +105,17 @@ func hangUp(l *Link) {
 	}
 }
 
-// TestStreamRefused: a stream that could not be opened says that nothing was sent.
-func TestStreamRefused(t *testing.T) {
+// TestStreamUnsent checks that a failure to open a stream is ErrUnsent.
+func TestStreamUnsent(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	a := r.start("a", nil)
 	r.start("b", nil)
-	cancelled, cancel := context.WithCancel(context.Background())
+	canceled, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := a.Stream(within(t, 10*time.Second), "nobody", 1, 1); !errors.Is(err, ErrUnsent) {
-		t.Errorf("nobody there: got %v, want ErrUnsent", err)
+	if _, err := a.Stream(within(t, 10*time.Second), "unknown", 1, 1); !errors.Is(err, ErrUnsent) {
+		t.Errorf("no listener: got %v, want ErrUnsent", err)
 	}
-	if _, err := a.Stream(cancelled, "b", 1, 1); !errors.Is(err, ErrUnsent) {
+	if _, err := a.Stream(canceled, "b", 1, 1); !errors.Is(err, ErrUnsent) {
 		t.Errorf("the context had ended: got %v, want ErrUnsent", err)
 	}
 	a.Close()
@@ -125,8 +124,8 @@ func TestStreamRefused(t *testing.T) {
 	}
 }
 
-// TestPerPeerLimit: a member that opens more connections than it may is refused
-// the next, and may open one again after it closed one.
+// TestPerPeerLimit checks that a member cannot exceed maxPerPeer connections, and can connect
+// again after closing one.
 func TestPerPeerLimit(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var open atomic.Int64

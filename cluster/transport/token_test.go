@@ -8,15 +8,15 @@ import (
 )
 
 func TestJoinToken(t *testing.T) {
-	print := must(NewAuthority(testCluster)).Fingerprint()
-	token, err := NewJoinToken("join-1", print)
+	fp := must(NewAuthority(testCluster)).Fingerprint()
+	token, err := NewJoinToken("join-1", fp)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if id, got, err := ParseJoinToken(token); id != "join-1" || got != print || err != nil {
+	if id, got, err := ParseJoinToken(token); id != "join-1" || got != fp || err != nil {
 		t.Errorf("got %q %q %v", id, got, err)
 	}
-	if other := must(NewJoinToken("join-1", print)); other == token || HashToken(other) == HashToken(token) {
+	if other := must(NewJoinToken("join-1", fp)); other == token || HashToken(other) == HashToken(token) {
 		t.Error("two tokens are the same")
 	}
 	secret := token[strings.LastIndexByte(token, '.')+1:]
@@ -29,12 +29,12 @@ func TestJoinToken(t *testing.T) {
 		"a character less":  token[:len(token)-1],
 		"a character more":  token + "a",
 		"a space":           token + " ",
-		"upper case":        joinPrefix + "join-1." + print + "." + strings.ToUpper(secret),
-		"two parts":         joinPrefix + "join-1." + print,
+		"upper case":        joinPrefix + "join-1." + fp + "." + strings.ToUpper(secret),
+		"two parts":         joinPrefix + "join-1." + fp,
 		"four parts":        token + "." + secret,
-		"no id":             joinPrefix + "." + print + "." + secret,
-		"a bad id":          joinPrefix + "Join." + print + "." + secret,
-		"a bad fingerprint": joinPrefix + "join-1." + print[1:] + "." + secret,
+		"no id":             joinPrefix + "." + fp + "." + secret,
+		"a bad id":          joinPrefix + "Join." + fp + "." + secret,
+		"a bad fingerprint": joinPrefix + "join-1." + fp[1:] + "." + secret,
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, _, err := ParseJoinToken(bad)
@@ -42,30 +42,30 @@ func TestJoinToken(t *testing.T) {
 				t.Fatalf("got %v, want Invalid", err)
 			}
 			if len(bad) > 60 && strings.Contains(err.Error(), secret[:20]) {
-				t.Errorf("the error tells the secret: %v", err)
+				t.Errorf("the error reveals the secret: %v", err)
 			}
 		})
 	}
 	for _, id := range []string{"", "a.b", "A"} {
-		if _, err := NewJoinToken(id, print); err == nil {
+		if _, err := NewJoinToken(id, fp); err == nil {
 			t.Errorf("a token with the id %q was made", id)
 		}
 	}
 }
 
-// FuzzParseJoinToken: whatever is accepted is what NewJoinToken could have made.
+// FuzzParseJoinToken checks that only well-formed tokens are accepted.
 func FuzzParseJoinToken(f *testing.F) {
-	print := must(NewAuthority(testCluster)).Fingerprint()
-	f.Add(must(NewJoinToken("t", print)))
+	fp := must(NewAuthority(testCluster)).Fingerprint()
+	f.Add(must(NewJoinToken("t", fp)))
 	f.Add("cairn_j_..")
 	f.Fuzz(func(t *testing.T, s string) {
-		id, print, err := ParseJoinToken(s)
+		id, fp, err := ParseJoinToken(s)
 		if err != nil {
 			return
 		}
-		head := joinPrefix + id + "." + print + "."
+		head := joinPrefix + id + "." + fp + "."
 		if !strings.HasPrefix(s, head) || !fsm.ValidID(id) || strings.Contains(s[len(head):], ".") {
-			t.Errorf("%q was read as %q %q", s, id, print)
+			t.Errorf("%q was read as %q %q", s, id, fp)
 		}
 	})
 }

@@ -15,9 +15,8 @@ import (
 	"cairn/fsm"
 )
 
-// knock connects to a node as whoever conf says, and returns the type of the
-// first frame, or why there was none.
-func knock(t *testing.T, r *rig, node fsm.NodeID, conf *tls.Config) (frameType, error) {
+// firstFrame connects to a node with conf and returns the type of its first frame.
+func firstFrame(t *testing.T, r *rig, node fsm.NodeID, conf *tls.Config) (frameType, error) {
 	t.Helper()
 	raw := must(r.net.dial(context.Background(), string(node)))
 	defer raw.Close()
@@ -30,7 +29,7 @@ func knock(t *testing.T, r *rig, node fsm.NodeID, conf *tls.Config) (frameType, 
 	return h.typ, err
 }
 
-// caller is a TLS configuration that presents a certificate and trusts anybody.
+// caller returns a TLS configuration that presents a certificate and does not verify the server.
 func caller(cert, key []byte) *tls.Config {
 	conf := baseTLS(protoNode)
 	conf.InsecureSkipVerify = true
@@ -43,25 +42,24 @@ func caller(cert, key []byte) *tls.Config {
 	return conf
 }
 
-// TestListenerRefuses: nobody but a node of this cluster gets as far as the first
-// frame, and nothing of what they send reaches a handler.
-func TestListenerRefuses(t *testing.T) {
+// TestListenerRejects checks that only nodes of this cluster get a ready frame or reach a handler.
+func TestListenerRejects(t *testing.T) {
 	r := newRig(t, newTCPNet())
-	var reached, refused atomic.Int64
+	var reached, rejected atomic.Int64
 	r.start("b", func(c *Config) {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			reached.Add(1)
 			return nil, nil
 		}
-		c.Events.Rejected = func(string, error) { refused.Add(1) }
+		c.Events.Rejected = func(string, error) { rejected.Add(1) }
 	})
 	good := r.creds("a")
 	key := must(parseKey(good.Key))
-	stranger := newRig(t, newTCPNet()).creds("a")
+	foreign := newRig(t, newTCPNet()).creds("a")
 
 	bad := map[string]*tls.Config{
 		"no certificate":     caller(nil, nil),
-		"wrong CA":           caller(stranger.Cert, stranger.Key),
+		"wrong CA":           caller(foreign.Cert, foreign.Key),
 		"TLS 1.2":            caller(good.Cert, good.Key),
 		"no ALPN":            caller(good.Cert, good.Key),
 		"another ALPN":       caller(good.Cert, good.Key),
@@ -75,40 +73,40 @@ func TestListenerRefuses(t *testing.T) {
 	}
 	for name, conf := range bad {
 		t.Run(name, func(t *testing.T) {
-			before := refused.Load()
-			if typ, err := knock(t, r, "b", conf); err == nil {
-				t.Errorf("let in: first frame of type %d", typ)
+			before := rejected.Load()
+			if typ, err := firstFrame(t, r, "b", conf); err == nil {
+				t.Errorf("accepted with a first frame of type %d", typ)
 			}
-			eventually(t, "a Refused event", func() bool { return refused.Load() > before })
+			eventually(t, "a Rejected event", func() bool { return rejected.Load() > before })
 		})
 	}
-	if typ, err := knock(t, r, "b", caller(good.Cert, good.Key)); typ != typeReady || err != nil {
-		t.Errorf("a node with a good certificate: type %d, %v; the table shows nothing", typ, err)
+	if typ, err := firstFrame(t, r, "b", caller(good.Cert, good.Key)); typ != typeReady || err != nil {
+		t.Errorf("positive control: type %d, %v", typ, err)
 	}
 	if n := reached.Load(); n != 0 {
 		t.Errorf("%d requests reached the handler", n)
 	}
 }
 
-// TestListenerIsProbed: who connects and says nothing, as load balancers and joins do to see
-// whether the port is open, can be told from who broke off.
+// TestListenerIsProbed checks that a port probe, as from a load balancer, can be distinguished
+// from an aborted handshake.
 func TestListenerIsProbed(t *testing.T) {
 	r := newRig(t, newTCPNet())
-	refused := make(chan error, 1)
-	r.start("b", func(c *Config) { c.Events.Rejected = func(_ string, err error) { refused <- err } })
-	for _, said := range []string{"", "\x16\x03\x01"} {
+	rejected := make(chan error, 1)
+	r.start("b", func(c *Config) { c.Events.Rejected = func(_ string, err error) { rejected <- err } })
+	for _, sent := range []string{"", "\x16\x03\x01"} {
 		raw := must(r.net.dial(t.Context(), "b"))
-		if _, err := raw.Write([]byte(said)); err != nil {
+		if _, err := raw.Write([]byte(sent)); err != nil {
 			t.Fatal(err)
 		}
 		raw.Close()
-		if err := <-refused; errors.Is(err, io.EOF) != (said == "") {
-			t.Errorf("after %q: %v", said, err)
+		if err := <-rejected; errors.Is(err, io.EOF) != (sent == "") {
+			t.Errorf("after %q: %v", sent, err)
 		}
 	}
 }
 
-// signedByMember is a certificate of "a" that a member signed with its own key.
+// signedByMember returns a certificate for "a" signed with a member's key.
 func signedByMember(r *rig) []byte {
 	c := r.creds("a")
 	key := must(parseKey(c.Key))
@@ -116,24 +114,24 @@ func signedByMember(r *rig) []byte {
 	return forge(member, key.Public(), func(*x509.Certificate) {})
 }
 
-func TestListenerRefusesPlaintext(t *testing.T) {
+func TestListenerRejectsPlaintext(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	r.start("b", nil)
 	raw := must(r.net.dial(context.Background(), "b"))
 	defer raw.Close()
 	raw.SetDeadline(time.Now().Add(10 * time.Second))
 	raw.Write(appendFrame(nil, header{typ: typeRequest, id: 1}, []byte("let me in")))
-	answer, err := io.ReadAll(raw)
+	resp, err := io.ReadAll(raw)
 	if ne, ok := errors.AsType[net.Error](err); ok && ne.Timeout() {
 		t.Fatal("the connection stays open")
 	}
-	if len(answer) > 0 && answer[0] != 21 { // a TLS alert record
-		t.Errorf("answered %q", answer)
+	if len(resp) > 0 && resp[0] != 21 { // a TLS alert record
+		t.Errorf("got the response %q", resp)
 	}
 }
 
-// TestJoinProtocolReachesNoHandler: a client without a certificate that
-// negotiates the join protocol is never served calls, whatever it sends.
+// TestJoinProtocolReachesNoHandler checks that a client without a certificate cannot make calls or
+// open streams by negotiating the join protocol.
 func TestJoinProtocolReachesNoHandler(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var reached atomic.Bool
@@ -154,7 +152,7 @@ func TestJoinProtocolReachesNoHandler(t *testing.T) {
 			if tc.Handshake() == nil {
 				tc.Write(appendFrame(nil, header{typ: typ}, nil))
 				if h, err := readHeader(tc, MaxBody); err == nil && h.typ != typeError {
-					t.Errorf("%v, frame %d: answered with type %d", both, typ, h.typ)
+					t.Errorf("%v, frame %d: got a frame of type %d", both, typ, h.typ)
 				}
 			}
 			raw.Close()
@@ -165,8 +163,8 @@ func TestJoinProtocolReachesNoHandler(t *testing.T) {
 	}
 }
 
-// impostor answers at a node's address with another certificate (or, without a
-// configuration, not in TLS), and keeps what is sent to it after the handshake.
+// impostor listens at a node's address with another certificate, or without TLS if it has no
+// configuration, and records what it receives after the handshake.
 type impostor struct {
 	wg  sync.WaitGroup
 	mu  sync.Mutex
@@ -209,26 +207,26 @@ func (i *impostor) serve(raw net.Conn, conf *tls.Config) {
 	i.got = append(i.got, b...)
 }
 
-// received is what came after the handshake, once all connections have ended.
+// received returns the data from the connections that have ended.
 func (i *impostor) received() []byte {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.got
 }
 
-// TestDiallerRefuses: a call is not sent to anybody but the node it is for.
-func TestDiallerRefuses(t *testing.T) {
+// TestDialerRejects checks that a call is sent only to the intended node.
+func TestDialerRejects(t *testing.T) {
 	good := newRig(t, newTCPNet())
 	asB := func(cert, key []byte) *tls.Config {
 		conf := caller(cert, key)
 		conf.ClientAuth = tls.RequestClientCert
 		return conf
 	}
-	stranger, other := newRig(t, newTCPNet()).creds("b"), good.creds("c")
+	foreign, other := newRig(t, newTCPNet()).creds("b"), good.creds("c")
 	b := good.creds("b")
 	key := must(parseKey(b.Key))
 	bad := map[string]*tls.Config{
-		"wrong CA":     asB(stranger.Cert, stranger.Key),
+		"wrong CA":     asB(foreign.Cert, foreign.Key),
 		"another node": asB(other.Cert, other.Key),
 		"TLS 1.2":      asB(b.Cert, b.Key),
 		"no ALPN":      asB(b.Cert, b.Key),
@@ -263,12 +261,12 @@ func TestDiallerRefuses(t *testing.T) {
 		a := r.start("a", nil)
 		_, err := a.Call(within(t, time.Second), "b", 1, 1, []byte("secret"))
 		if !errors.Is(err, ErrLost) {
-			t.Errorf("got %v, want ErrLost (sent, and never answered): the table shows nothing", err)
+			t.Errorf("positive control: got %v, want ErrLost", err)
 		}
 	})
 }
 
-// TestMember: who is refused by the hook is told so before it has sent anything.
+// TestMember checks that Config.Member rejects a node before any request is sent.
 func TestMember(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var reached atomic.Bool
@@ -292,12 +290,12 @@ func TestMember(t *testing.T) {
 	}
 	d := r.start("d", func(c *Config) { c.Member = func(n fsm.NodeID) bool { return n != "b" } })
 	if _, err := d.Call(within(t, 10*time.Second), "b", 1, 1, nil); !errors.Is(err, ErrUnsent) || fsm.KindOf(err) != fsm.Forbidden {
-		t.Errorf("dialling who is no member: got %v", err)
+		t.Errorf("dialing a non-member: got %v", err)
 	}
 }
 
-// TestDrop: a removed node's calls and streams break in both directions, and it
-// does not come back.
+// TestDrop checks that a removed node's calls and streams fail in both directions, and that it
+// cannot reconnect.
 func TestDrop(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var removed atomic.Bool
@@ -332,7 +330,7 @@ func TestDrop(t *testing.T) {
 	if _, err := s.Read(make([]byte, 1)); err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("the stream ended with %v, want a broken connection", err)
 	}
-	eventually(t, "a is refused", func() bool {
+	eventually(t, "a is rejected", func() bool {
 		_, err := a.Call(within(t, 10*time.Second), "b", 1, 1, nil)
 		return errors.Is(err, ErrUnsent) && fsm.KindOf(err) == fsm.Forbidden
 	})

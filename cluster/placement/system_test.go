@@ -11,61 +11,61 @@ import (
 	"cairn/fsm/controller"
 )
 
-// whole is a cluster in which everything works together that decides where replicas are:
-// Plan and GiveBack, the controller's machine, Next for each group, and nodes that start what
-// is wished and drop what is not. A turn is a few seconds.
-type whole struct {
+// system combines everything that places replicas: Plan, ReusableReplicas, the controller's state
+// machine, Next for each group, and nodes that start and drop replicas. One turn represents a few
+// seconds.
+type system struct {
 	t      *rapid.T
 	m      *controller.Machine
 	now    fsm.Time
 	turns  int
 	up     map[fsm.NodeID]bool
-	downAt map[fsm.NodeID]int // the turn in which the log said so
-	groups []*copies
-	fill   int // turns that a new replica takes to be filled
-	made   int // replicas
-	story  []string
+	downAt map[fsm.NodeID]int // turn in which the node was recorded as down
+	groups []*groupState
+	fill   int // turns that a new replica needs to catch up
+	made   int // replicas created
+	trace  []string
 }
 
-// copies is one partition's group, and what nodes have of it.
-type copies struct {
-	members map[fsm.Replica]bool // true: votes
+// groupState is a partition's configuration and its replicas on the nodes.
+type groupState struct {
+	members map[fsm.Replica]bool // true for voters
 	leader  fsm.Replica
 	runs    map[fsm.NodeID]fsm.Replica
 	filled  map[fsm.Replica]int
-	used    map[fsm.NodeID]uint64 // highest incarnation that ran there
+	used    map[fsm.NodeID]uint64 // highest incarnation that ran on the node
 	damaged map[fsm.NodeID]fsm.Replica
 }
 
-func newWhole(t *rapid.T, partitions, fill int) *whole {
-	w := &whole{t: t, m: controller.New(), up: map[fsm.NodeID]bool{}, downAt: map[fsm.NodeID]int{}, fill: fill}
-	founder := w.member("")
+func newSystem(t *rapid.T, partitions, fill int) *system {
+	w := &system{t: t, m: controller.New(), up: map[fsm.NodeID]bool{}, downAt: map[fsm.NodeID]int{}, fill: fill}
+	first := w.member("")
 	w.do(&controller.Bootstrap{
 		Cluster: "C", Now: 1, Partitions: partitions, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
-		Member: founder, Tokens: []controller.Token{{ID: "j", Role: "join", Hash: [32]byte{1}}},
+		Member: first, Tokens: []controller.Token{{ID: "j", Role: "join", Hash: [32]byte{1}}},
 	})
-	founded := &controller.MarkBootstrapped{}
+	bootstrapped := &controller.MarkBootstrapped{}
 	for _, row := range w.m.State().Partitions() {
-		founded.Partitions = append(founded.Partitions, row.ID)
+		bootstrapped.Partitions = append(bootstrapped.Partitions, row.ID)
 		r := row.Target[0].Replica
-		w.groups = append(w.groups, &copies{
-			members: map[fsm.Replica]bool{r: true}, runs: map[fsm.NodeID]fsm.Replica{founder.ID: r}, filled: map[fsm.Replica]int{r: fill},
-			used: map[fsm.NodeID]uint64{founder.ID: r.Incarnation}, damaged: map[fsm.NodeID]fsm.Replica{},
+		w.groups = append(w.groups, &groupState{
+			members: map[fsm.Replica]bool{r: true}, runs: map[fsm.NodeID]fsm.Replica{first.ID: r}, filled: map[fsm.Replica]int{r: fill},
+			used: map[fsm.NodeID]uint64{first.ID: r.Incarnation}, damaged: map[fsm.NodeID]fsm.Replica{},
 		})
 	}
-	w.do(founded)
+	w.do(bootstrapped)
 	return w
 }
 
-// member is a new node.
-func (w *whole) member(zone string) controller.Member {
+// member creates a node.
+func (w *system) member(zone string) controller.Member {
 	id := name(len(w.up))
 	w.up[id] = true
 	return controller.Member{ID: id, Name: string(id), Address: "a", Zone: zone, Level: controller.FeatureLevel}
 }
 
-// do applies a command, which must stand.
-func (w *whole) do(c controller.Command) {
+// do applies a command that must succeed.
+func (w *system) do(c controller.Command) {
 	w.now++
 	res, err := w.m.Apply(controller.Encode(c))
 	if err != nil || res.Err != nil {
@@ -73,26 +73,26 @@ func (w *whole) do(c controller.Command) {
 	}
 }
 
-func (w *whole) note(format string, args ...any) {
-	w.story = append(w.story, fmt.Sprintf("%d: "+format, append([]any{w.turns}, args...)...))
+func (w *system) note(format string, args ...any) {
+	w.trace = append(w.trace, fmt.Sprintf("%d: "+format, append([]any{w.turns}, args...)...))
 }
 
-func (w *whole) fail(format string, args ...any) {
+func (w *system) fail(format string, args ...any) {
 	w.t.Helper()
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
-		w.note("partition %d: wished %v, preferred %s; is %v, led by %v", i, row.Target, row.Preferred, g.members, g.leader)
+		w.note("partition %d: want %v, preferred %s; have %v, leader %v", i, row.Target, row.Preferred, g.members, g.leader)
 	}
-	w.t.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(w.story, "\n"))
+	w.t.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(w.trace, "\n"))
 }
 
-// present are the members that have not left.
-func (w *whole) present() []controller.Member {
+// present returns the members that have not left.
+func (w *system) present() []controller.Member {
 	return slices.DeleteFunc(w.m.State().Members(), func(m controller.Member) bool { return m.State == controller.Left })
 }
 
-// look is a group as its leader sees it.
-func (w *whole) look(g *copies) (out []Member) {
+// leaderView returns the leader's view of a group.
+func (w *system) leaderView(g *groupState) (out []Member) {
 	for r, votes := range g.members {
 		alive := w.up[r.Node] && g.runs[r.Node] == r
 		out = append(out, Member{Replica: r, Voter: votes, Alive: alive, Stable: alive, CaughtUp: alive && g.filled[r] >= w.fill})
@@ -101,10 +101,10 @@ func (w *whole) look(g *copies) (out []Member) {
 	return out
 }
 
-// majority reports whether a group has one without a node.
-func (w *whole) majority(g *copies, without fsm.NodeID) bool {
+// majority reports whether a group has a live majority without a node.
+func (w *system) majority(g *groupState, without fsm.NodeID) bool {
 	voters, live := 0, 0
-	for _, m := range w.look(g) {
+	for _, m := range w.leaderView(g) {
 		if m.Voter {
 			voters++
 			if m.CaughtUp && m.Replica.Node != without {
@@ -115,9 +115,9 @@ func (w *whole) majority(g *copies, without fsm.NodeID) bool {
 	return live > voters/2
 }
 
-// elect gives a group a leader if it can have one.
-func (w *whole) elect(g *copies) bool {
-	members := w.look(g)
+// elect gives a group a leader if it has a majority.
+func (w *system) elect(g *groupState) bool {
+	members := w.leaderView(g)
 	able := func(m Member) bool { return m.Voter && m.CaughtUp }
 	switch i := slices.IndexFunc(members, able); {
 	case !w.majority(g, ""):
@@ -128,13 +128,13 @@ func (w *whole) elect(g *copies) bool {
 	return !g.leader.IsZero()
 }
 
-// reconcile has a group's leader take steps until it is to wait.
-func (w *whole) reconcile(row controller.Partition, g *copies) {
+// reconcile applies Next until it returns Wait.
+func (w *system) reconcile(row controller.Partition, g *groupState) {
 	for steps := 0; w.elect(g); steps++ {
 		if steps > 20 {
-			w.fail("partition %d goes round in circles", row.ID)
+			w.fail("partition %d does not converge", row.ID)
 		}
-		v := Group{Self: g.leader, Members: w.look(g), Committed: true, Preferred: row.Preferred, KeepLiveVoters: true}
+		v := Group{Self: g.leader, Members: w.leaderView(g), Committed: true, Preferred: row.Preferred, KeepLiveVoters: true}
 		for _, t := range row.Target {
 			v.Desired = append(v.Desired, DesiredReplica{t.Replica, t.Voter})
 		}
@@ -153,23 +153,23 @@ func (w *whole) reconcile(row controller.Partition, g *copies) {
 		}
 		w.note("partition %d: %v %v, %s", row.ID, s.Action, s.Replica, s.Reason)
 		if !w.majority(g, "") {
-			w.fail("partition %d lost its majority by that", row.ID)
+			w.fail("partition %d lost its majority in that step", row.ID)
 		}
 	}
 }
 
-// keep is what a node makes of a row.
-func (w *whole) keep(row controller.Partition, g *copies, id fsm.NodeID) {
-	var wish fsm.Replica
+// manageReplica starts or drops a node's replica according to its row.
+func (w *system) manageReplica(row controller.Partition, g *groupState, id fsm.NodeID) {
+	var desired fsm.Replica
 	for _, t := range row.Target {
 		if t.Replica.Node == id {
-			wish = t.Replica
+			desired = t.Replica
 		}
 	}
-	if old, ok := g.damaged[id]; ok && wish != old {
+	if old, ok := g.damaged[id]; ok && desired != old {
 		delete(g.damaged, id)
 	}
-	if _, in := g.members[g.runs[id]]; !in && g.runs[id] != wish && !g.leader.IsZero() {
+	if _, in := g.members[g.runs[id]]; !in && g.runs[id] != desired && !g.leader.IsZero() {
 		delete(g.runs, id)
 	}
 	if !g.runs[id].IsZero() {
@@ -177,17 +177,17 @@ func (w *whole) keep(row controller.Partition, g *copies, id fsm.NodeID) {
 		return
 	}
 	switch {
-	case wish.IsZero() || !g.damaged[id].IsZero():
-	case wish.Incarnation <= g.used[id]:
-		g.damaged[id] = wish
+	case desired.IsZero() || !g.damaged[id].IsZero():
+	case desired.Incarnation <= g.used[id]:
+		g.damaged[id] = desired
 	default:
-		g.used[id], g.runs[id] = wish.Incarnation, wish
+		g.used[id], g.runs[id] = desired.Incarnation, desired
 		w.made++
 	}
 }
 
-// detect has the log say who is there.
-func (w *whole) detect() {
+// detect records nodes as up or down in the controller.
+func (w *system) detect() {
 	for _, m := range w.present() {
 		switch {
 		case m.State == controller.Alive && !w.up[m.ID]:
@@ -199,8 +199,8 @@ func (w *whole) detect() {
 	}
 }
 
-// view is what Plan sees, and rows whose replicas are to be renewed.
-func (w *whole) view() (v View, renew []controller.TargetChange) {
+// view returns the input for Plan, and the rows with replicas to recreate.
+func (w *system) view() (v View, renew []controller.TargetChange) {
 	v.Table = w.m.State().Partitions()
 	for _, m := range w.present() {
 		down := m.State == controller.Down
@@ -222,21 +222,21 @@ func (w *whole) view() (v View, renew []controller.TargetChange) {
 			renew = append(renew, c)
 		}
 		v.Lost = append(v.Lost, !w.majority(g, ""))
-		v.Moving = append(v.Moving, !g.as(row))
+		v.Moving = append(v.Moving, !g.matches(row))
 	}
 	return v, renew
 }
 
-// as reports whether a group is as its row wishes.
-func (g *copies) as(row controller.Partition) bool {
+// matches reports whether a group's configuration equals its row.
+func (g *groupState) matches(row controller.Partition) bool {
 	return len(g.members) == len(row.Target) && !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
 		votes, in := g.members[t.Replica]
 		return !in || votes != t.Voter
 	})
 }
 
-// place changes the table, and reports whether it did.
-func (w *whole) place() bool {
+// place plans and applies changes to the table, and reports whether there were any.
+func (w *system) place() bool {
 	v, renew := w.view()
 	if len(renew) > 0 {
 		w.do(&controller.SetTargets{Changes: renew})
@@ -246,7 +246,7 @@ func (w *whole) place() bool {
 	for _, c := range Plan(v) {
 		w.note("partition %d: %s, %v led by %s", c.Partition, c.Reason, c.Target, c.Preferred)
 		cmd.Changes = append(cmd.Changes, c.TargetChange)
-		for _, r := range ReusableReplicas(v.Table[c.Partition], c.TargetChange, w.look(w.groups[c.Partition])) {
+		for _, r := range ReusableReplicas(v.Table[c.Partition], c.TargetChange, w.leaderView(w.groups[c.Partition])) {
 			cmd.Keep = append(cmd.Keep, controller.ReusedReplica{Partition: c.Partition, Replica: r})
 		}
 	}
@@ -256,26 +256,26 @@ func (w *whole) place() bool {
 	return len(cmd.Changes) > 0
 }
 
-// holds reports whether a node has anything, by the table or in fact.
-func (w *whole) holds(id fsm.NodeID) bool {
+// holds reports whether a node has a replica in the table, in a configuration or running.
+func (w *system) holds(id fsm.NodeID) bool {
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
-		if row.HasTarget(id) || w.up[id] && !g.runs[id].IsZero() || slices.ContainsFunc(w.look(g), func(m Member) bool { return m.Replica.Node == id }) {
+		if row.HasTarget(id) || w.up[id] && !g.runs[id].IsZero() || slices.ContainsFunc(w.leaderView(g), func(m Member) bool { return m.Replica.Node == id }) {
 			return true
 		}
 	}
 	return false
 }
 
-// turn lets everybody do what is to be done now. It reports whether the table changed.
-func (w *whole) turn() bool {
+// turn runs every component once and reports whether the table changed.
+func (w *system) turn() bool {
 	w.turns++
 	w.detect()
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
 		for _, m := range w.present() {
 			if w.up[m.ID] {
-				w.keep(row, g, m.ID)
+				w.manageReplica(row, g, m.ID)
 			}
 		}
 		w.reconcile(row, g)

@@ -7,19 +7,18 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestPlanBusyRests: that a node is busy moves something once, whatever is measured.
-func TestPlanBusyRests(t *testing.T) {
+// TestPlanBusyConverges checks that plans converge with busy nodes and noisy rates.
+func TestPlanBusyConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, rate, r := drawBusy(t)
 		for i := range w.nodes {
 			w.nodes[i].Busy = r.IntN(3) == 0
 		}
-		w.mustCalm(t, rate, r)
+		w.mustConverge(t, rate, r)
 	})
 }
 
-// TestPlanBusy: of nodes that hold as much, the one that is busier for other reasons leads
-// fewer partitions, and less of what is busy.
+// TestPlanBusy checks that a busy node gets fewer and less loaded leaderships.
 func TestPlanBusy(t *testing.T) {
 	w := newWorld(64)
 	w.join(3, "")
@@ -40,11 +39,11 @@ func TestPlanBusy(t *testing.T) {
 		t.Errorf("it leads %d of 64 partitions, and %.2f of the mean rate instead of %.2f", n, share(after), share(before))
 	}
 	if more := Plan(w.view()); len(more) > 0 {
-		t.Errorf("it does not rest: %+v", more)
+		t.Errorf("the plan has not converged: %+v", more)
 	}
 }
 
-// share is the first over the mean.
+// share returns the ratio of x[0] to the mean.
 func share(x []float64) float64 {
 	sum := 0.0
 	for _, v := range x {

@@ -6,9 +6,9 @@ import (
 	"testing/synctest"
 )
 
-// TestStrangersKeepNobodyOut: a member gets in however many strangers hold connections
-// open and say nothing.
-func TestStrangersKeepNobodyOut(t *testing.T) {
+// TestUnauthenticatedCannotLockOut checks that a member can connect however many idle
+// unauthenticated connections are open.
+func TestUnauthenticatedCannotLockOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
 		b := r.start("b", nil)
@@ -17,8 +17,8 @@ func TestStrangersKeepNobodyOut(t *testing.T) {
 			raws = append(raws, must(r.net.dial(t.Context(), "b")))
 		}
 		synctest.Wait()
-		if err := ask(t, r.start("a", nil), "b"); err != nil {
-			t.Errorf("a member beside %d silent strangers: %v", maxUnauthenticated, err)
+		if err := ping(t, r.start("a", nil), "b"); err != nil {
+			t.Errorf("a member with %d idle unauthenticated connections open: %v", maxUnauthenticated, err)
 		}
 		for range 10 * maxUnauthenticated {
 			raws = append(raws, must(r.net.dial(t.Context(), "b")))

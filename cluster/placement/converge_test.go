@@ -11,9 +11,9 @@ import (
 	"cairn/fsm/controller"
 )
 
-// rest says what is wrong with a world at rest; empty if nothing is.
-func (w *world) rest() string {
-	usable, stay, zones, shunned := 0, 0, map[string]bool{}, false
+// violation describes how a converged world violates the contract of Plan, or returns "".
+func (w *world) violation() string {
+	usable, stay, zones, barred := 0, 0, map[string]bool{}, false
 	for _, n := range w.nodes {
 		if !n.Leaving {
 			stay++
@@ -21,7 +21,7 @@ func (w *world) rest() string {
 		if !n.Dead && !n.Leaving {
 			usable++
 			zones[w.zone(&n)] = true
-			shunned = shunned || n.Barred
+			barred = barred || n.Barred
 		}
 	}
 	fixed := false
@@ -30,17 +30,17 @@ func (w *world) rest() string {
 			fixed = true
 			continue
 		}
-		if bad := w.restRow(row, usable, min(Voters, stay), len(zones)); bad != "" {
+		if bad := w.rowViolation(row, usable, min(Voters, stay), len(zones)); bad != "" {
 			return fmt.Sprintf("partition %d: %s: %+v, nodes %+v", row.ID, bad, row, w.nodes)
 		}
 	}
 	if fixed || usable < Voters {
 		return ""
 	}
-	return w.even(len(zones) < 2, shunned)
+	return w.imbalance(len(zones) < 2, barred)
 }
 
-// zone is where a node is; one that does not say so, as others do, is somewhere else.
+// zone returns a node's effective zone; see Node.Zone.
 func (w *world) zone(n *Node) string {
 	if n.Zone == "" && slices.ContainsFunc(w.nodes, func(n Node) bool { return n.Zone != "" }) {
 		return string(n.ID)
@@ -48,8 +48,8 @@ func (w *world) zone(n *Node) string {
 	return n.Zone
 }
 
-// restRow holds one row at rest to the promises of Plan.
-func (w *world) restRow(row controller.Partition, usable, want, zones int) string {
+// rowViolation checks one converged row.
+func (w *world) rowViolation(row controller.Partition, usable, want, zones int) string {
 	voters, spanned, fit, replaceable := 0, map[string]bool{}, 0, false
 	for _, t := range row.Target {
 		n := w.node(t.Replica.Node)
@@ -67,20 +67,20 @@ func (w *world) restRow(row controller.Partition, usable, want, zones int) strin
 	case voters != map[int]int{1: 1, 2: 1, 3: 3}[len(row.Target)]:
 		return fmt.Sprintf("%d voters", voters)
 	case usable >= want && (len(row.Target) != want || replaceable):
-		return fmt.Sprintf("not %d replicas on nodes that live and stay", want)
+		return fmt.Sprintf("fewer or more than %d replicas on usable nodes", want)
 	case usable < want && len(row.Target) < usable:
 		return "not every usable node has a replica"
 	case fit > 0 && (leader.Dead || leader.Leaving || leader.Barred):
 		return "the wrong leader"
 	case usable >= want && len(spanned) < min(want, zones):
-		return "a zone too few"
+		return "too few zones"
 	}
 	return ""
 }
 
-// even compares the counts of nodes at rest: all of them if zones do not
-// matter, those of a zone otherwise. A shunned node may have less.
-func (w *world) even(anywhere, shunned bool) string {
+// imbalance compares the counts of converged nodes: of all nodes if anywhere is set, and otherwise
+// within each zone. A barred node may have fewer.
+func (w *world) imbalance(anywhere, barred bool) string {
 	load, leads := w.loads()
 	for _, a := range w.nodes {
 		for _, b := range w.nodes {
@@ -90,7 +90,7 @@ func (w *world) even(anywhere, shunned bool) string {
 			if load[a.ID]-load[b.ID] > 1 {
 				return fmt.Sprintf("%s has %d replicas, %s %d", a.ID, load[a.ID], b.ID, load[b.ID])
 			}
-			if anywhere && !shunned && leads[a.ID]-leads[b.ID] > 1 {
+			if anywhere && !barred && leads[a.ID]-leads[b.ID] > 1 {
 				return fmt.Sprintf("%s has %d leaderships, %s %d", a.ID, leads[a.ID], b.ID, leads[b.ID])
 			}
 		}
@@ -98,15 +98,15 @@ func (w *world) even(anywhere, shunned bool) string {
 	return ""
 }
 
-func (w *world) mustRest(t failer) {
+func (w *world) mustBeConverged(t failer) {
 	t.Helper()
-	if bad := w.rest(); bad != "" {
+	if bad := w.violation(); bad != "" {
 		t.Fatalf("%s", bad)
 	}
 }
 
-// TestPlanGrows adds nodes one at a time and holds every settled table to the
-// promises of Plan; a node that joins causes no more new replicas than it takes.
+// TestPlanGrows adds nodes one at a time and checks each converged table. A join must not create
+// more replicas than the new node's share.
 func TestPlanGrows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		partitions := rapid.IntRange(1, 64).Draw(t, "partitions")
@@ -116,7 +116,7 @@ func TestPlanGrows(t *testing.T) {
 		for n := 2; n <= nodes; n++ {
 			w.join(1, "")
 			made := w.settle(t)
-			w.mustRest(t)
+			w.mustBeConverged(t)
 			if most := 3 * partitions / n; n > 3 && made > most {
 				t.Fatalf("node %d of %d partitions: %d new replicas, its share is %d", n, partitions, made, most)
 			}
@@ -124,9 +124,9 @@ func TestPlanGrows(t *testing.T) {
 	})
 }
 
-// TestPlanDeath kills a node of an even cluster: exactly its replicas are made
-// anew, in one plan. Rarely that cannot be even, whatever the plan, and then some
-// more move. When the node is back it gets its share and no more.
+// TestPlanDeath fails one node of a balanced cluster. One plan replaces exactly its replicas,
+// except in rare cases where balance requires more moves. When the node recovers, it gets only its
+// share.
 func TestPlanDeath(t *testing.T) {
 	runs, uneven := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -142,7 +142,7 @@ func TestPlanDeath(t *testing.T) {
 			t.Fatalf("%d replicas died, %d were made at once", died, w.made-made)
 		}
 		w.settle(t)
-		w.mustRest(t)
+		w.mustBeConverged(t)
 		if runs++; w.made-made > died {
 			uneven++
 		}
@@ -153,7 +153,7 @@ func TestPlanDeath(t *testing.T) {
 		if made, most := w.settle(t), 3*len(w.table)/len(w.nodes); made > most {
 			t.Fatalf("the node is back: %d replicas were made, its share is %d", made, most)
 		}
-		w.mustRest(t)
+		w.mustBeConverged(t)
 	})
 	t.Logf("%d deaths; more replicas moved than died in %d", runs, uneven)
 	if uneven > 2+runs/50 {
@@ -161,9 +161,8 @@ func TestPlanDeath(t *testing.T) {
 	}
 }
 
-// TestPlanChurn lets members come, die, return, leave and be shunned in any
-// order. Every change on the way is safe (see unsafeChange), and once that ends
-// the table comes to rest as promised.
+// TestPlanChurn lets members join, fail, recover, leave and be barred in any order. Every change
+// must be safe (see unsafeChange), and the table must converge afterwards.
 func TestPlanChurn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(rapid.IntRange(1, 40).Draw(t, "partitions"))
@@ -171,7 +170,7 @@ func TestPlanChurn(t *testing.T) {
 		zones := []string{"x", "y", "z", "w"}[:rapid.IntRange(1, 4).Draw(t, "zones")]
 		w.nodes[0].Zone = zones[0]
 		for range rapid.IntRange(0, 60).Draw(t, "events") {
-			n := &w.nodes[rapid.IntRange(0, len(w.nodes)-1).Draw(t, "who")]
+			n := &w.nodes[rapid.IntRange(0, len(w.nodes)-1).Draw(t, "node")]
 			switch rapid.IntRange(0, 9).Draw(t, "event") {
 			case 0, 1:
 				w.join(rapid.IntRange(1, 3).Draw(t, "joining"), rapid.SampledFrom(zones).Draw(t, "zone"))
@@ -196,12 +195,12 @@ func TestPlanChurn(t *testing.T) {
 		if !slices.ContainsFunc(w.nodes, func(n Node) bool { return !n.Leaving }) {
 			return
 		}
-		w.mustRest(t)
+		w.mustBeConverged(t)
 	})
 }
 
-// TestPlanZones lets a cluster with zones grow: every row covers them, and
-// within a zone nodes are even. With zones of equal size all nodes are.
+// TestPlanZones grows a cluster with zones. Every row must cover the zones, and nodes must be
+// balanced within a zone, and across zones of equal size.
 func TestPlanZones(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(rapid.IntRange(1, 64).Draw(t, "partitions"))
@@ -211,11 +210,11 @@ func TestPlanZones(t *testing.T) {
 			w.join(size, string(rune('a'+z)))
 			if rapid.Bool().Draw(t, "settle") {
 				w.settle(t)
-				w.mustRest(t)
+				w.mustBeConverged(t)
 			}
 		}
 		w.settle(t)
-		w.mustRest(t)
+		w.mustBeConverged(t)
 		equal := sizes[0] + 1
 		for _, size := range sizes[1:] {
 			if size != equal {
@@ -235,8 +234,8 @@ func TestPlanZones(t *testing.T) {
 	})
 }
 
-// TestPlanZonesOneByOne: the nodes of a cluster are restarted in turn, each with the zone that
-// it is in. None gets much more than its share on the way, and few replicas move for it.
+// TestPlanZonesOneByOne assigns zones during a rolling restart. No node may get much more than its
+// share, and few replicas may move.
 func TestPlanZonesOneByOne(t *testing.T) {
 	w := newWorld(64)
 	w.join(9, "")
@@ -246,18 +245,17 @@ func TestPlanZonesOneByOne(t *testing.T) {
 		w.nodes[i].Zone = string(rune('a' + i%3))
 		made += w.settle(t)
 		if load, _ := w.loads(); load[w.nodes[i].ID] > share+share/2 {
-			t.Errorf("the %d. node with a zone has %d replicas, its share is %d", i+1, load[w.nodes[i].ID], share)
+			t.Errorf("node number %d to get a zone has %d replicas, its share is %d", i+1, load[w.nodes[i].ID], share)
 		}
 	}
-	w.mustRest(t)
+	w.mustBeConverged(t)
 	if made > 3*64/2 {
 		t.Errorf("%d of %d replicas moved", made, 3*64)
 	}
 }
 
-// TestPlanStable: a plan is complete. Planning from its result changes nothing,
-// unless a limit cut it short or a row needs a second replica moved, which it may
-// only when the first has arrived.
+// TestPlanStable checks that planning again changes nothing, unless a limit truncated the first
+// plan or a row needs a second move.
 func TestPlanStable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(rapid.IntRange(1, 40).Draw(t, "partitions"))
@@ -298,8 +296,8 @@ func TestPlanStable(t *testing.T) {
 	})
 }
 
-// TestPlanWaits holds back moves for balance while others are under way, but
-// never copies that are missing.
+// TestPlanWaits checks that moves in progress delay moves for balance, but never the creation of
+// missing replicas.
 func TestPlanWaits(t *testing.T) {
 	w := newWorld(16)
 	w.join(2, "")

@@ -14,34 +14,33 @@ import (
 	"cairn/fsm/wire"
 )
 
-// drum is a link whose peers agree at once, and that notes when it was called.
-type drum struct {
+// recordingLink accepts every append immediately and records the time of each call.
+type recordingLink struct {
 	mu    sync.Mutex
 	times []time.Time
 }
 
-func (d *drum) Call(_ context.Context, _ fsm.NodeID, _ uint8, _ uint32, body []byte) ([]byte, error) {
+func (d *recordingLink) Call(_ context.Context, _ fsm.NodeID, _ uint8, _ uint32, body []byte) ([]byte, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.times = append(d.times, time.Now())
-	asked := readEnvelope(wire.NewReader(body))
+	req := readEnvelope(wire.NewReader(body))
 	var w wire.Writer
-	envelope{to: asked.from, from: asked.to, sent: fsm.TimeOf(time.Now())}.append(&w)
+	envelope{to: req.from, from: req.to, sent: fsm.TimeOf(time.Now())}.append(&w)
 	appendAppendResponse(&w, &raft.AppendEntriesResponse{Term: 1, Success: true})
 	return w.B, nil
 }
 
-func (*drum) Stream(context.Context, fsm.NodeID, uint8, uint32) (net.Conn, error) {
+func (*recordingLink) Stream(context.Context, fsm.NodeID, uint8, uint32) (net.Conn, error) {
 	return nil, errUnsent
 }
 
-// TestHeartbeatsKeepTime: the heartbeats of all groups of a node leave together,
-// once a beat; the first to a follower, or to one that has been silent, at once;
-// and entries never wait.
-func TestHeartbeatsKeepTime(t *testing.T) {
+// TestHeartbeatsAreAligned checks that the heartbeats of all groups are sent together, once per
+// interval. Entries, and heartbeats to a new or unresponsive follower, are sent immediately.
+func TestHeartbeatsAreAligned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const beat = 500 * time.Millisecond
-		d := &drum{}
+		d := &recordingLink{}
 		var groups []*Transport
 		for id := range uint32(8) {
 			groups = append(groups, NewTransport(id, mustReplica("a.1"), d, errUnsent, beat))
@@ -66,7 +65,7 @@ func TestHeartbeatsKeepTime(t *testing.T) {
 		var wg sync.WaitGroup
 		for i, tr := range groups {
 			wg.Go(func() {
-				for range 10 { // as raft does, each at moments of its own
+				for range 10 { // like Raft, each group has its own schedule
 					time.Sleep(time.Duration(200+20*i) * time.Millisecond)
 					send(tr, &raft.AppendEntriesRequest{})
 				}
@@ -78,7 +77,7 @@ func TestHeartbeatsKeepTime(t *testing.T) {
 			instants[at]++
 		}
 		if len(instants) > 11 {
-			t.Errorf("80 heartbeats of 8 groups left at %d moments, want one a beat", len(instants))
+			t.Errorf("80 heartbeats of 8 groups were sent at %d distinct times, want one per interval", len(instants))
 		}
 		took("an entry", 0, func() { send(groups[0], &raft.AppendEntriesRequest{PrevLogEntry: 3}) })
 		time.Sleep(beat)
