@@ -17,28 +17,27 @@ import (
 	"cairn/cluster/simtest"
 )
 
-// root is the module's.
+// root is the module root.
 const root = "../.."
 
-// programs are the builds of a test process.
+// programs holds the paths of the binaries under test.
 type programs struct {
 	dir     string
-	current string // this tree's
-	old     string // of an older commit; empty: there is none
+	current string // built from this tree
+	old     string // built from an older commit; empty if there is none
 
-	always []simtest.Change // in all but the old one: the mutants', if MUTANT names one
+	always []simtest.Change // applied to every build of this tree; includes the mutants if MUTANT is set
 
 	mu    sync.Mutex
-	clock string // with a clock that can be moved; empty: not built yet
+	clock string // built with an adjustable clock; empty until needed
 }
 
 var builds programs
 
-// snapshots are taken often: a run of some minutes would see none, and no replica filled
-// from one.
+// snapshots makes snapshots frequent enough that a run of a few minutes takes and installs some.
 var snapshots = simtest.Change{File: "cluster/raftgroup/config.go", Old: "const DefaultTrailing = 2048", New: "const DefaultTrailing = 64"}
 
-// make builds what every run needs, in dir.
+// make builds the binaries that every run needs, in dir.
 func (p *programs) make(dir string) error {
 	p.dir, p.current = dir, filepath.Join(dir, "cairn")
 	p.always = []simtest.Change{snapshots}
@@ -54,7 +53,7 @@ func (p *programs) make(dir string) error {
 	return p.makeOld()
 }
 
-// build builds the program of the module at root, with changes, as the file to.
+// build builds the module at root with changes applied, and writes the binary to the path to.
 func build(ctx context.Context, root, to string, changes []simtest.Change) error {
 	dir, err := os.MkdirTemp(filepath.Dir(to), "overlay-")
 	if err != nil {
@@ -81,23 +80,23 @@ func build(ctx context.Context, root, to string, changes []simtest.Change) error
 	return nil
 }
 
-// racing: the nodes have the race detector. A run in which it finds one fails.
+// racing reports whether the nodes are built with the race detector. A race fails the run.
 func racing() bool { return os.Getenv("RACE") != "" }
 
-// program is what the nodes of a plan run at first.
+// program returns the binary that the nodes start with.
 func (p *programs) program(t *testing.T, needs need) string {
 	t.Helper()
 	switch {
 	case needs&clocks != 0:
-		return p.movable(t)
+		return p.clockBinary(t)
 	case needs&older != 0:
 		return p.old
 	}
 	return p.current
 }
 
-// movable builds this tree with a clock that can be moved, once.
-func (p *programs) movable(t *testing.T) string {
+// clockBinary builds this tree with an adjustable clock, once.
+func (p *programs) clockBinary(t *testing.T) string {
 	t.Helper()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -111,17 +110,17 @@ func (p *programs) movable(t *testing.T) string {
 	return p.clock
 }
 
-// askedForOld: it is built only for who needs it.
+// askedForOld reports whether any requested nemesis needs the older binary.
 func askedForOld() bool {
 	asked := os.Getenv("NEMESIS")
 	return asked == "every" && os.Getenv("MUTANT") != "every" || strings.Contains(asked, "mixed")
 }
 
-// untagged is what is old while there is no tag: a commit of feature level 2.
+// untagged is the older commit to use until there is a release tag.
 const untagged = "f71356e598cff630f48b03373f6dcf62c2eb59fe"
 
-// oldCommit is what CAIRN_OLD_COMMIT names, or else the newest tag before this commit; empty if this copy of
-// the repository has none.
+// oldCommit returns CAIRN_OLD_COMMIT, or else the newest tag before this commit, or else untagged.
+// It returns "" if the repository has none of them.
 func oldCommit() string {
 	if named := os.Getenv("CAIRN_OLD_COMMIT"); named != "" {
 		return named
@@ -139,7 +138,7 @@ func oldCommit() string {
 func (p *programs) makeOld() error {
 	commit := oldCommit()
 	if commit == "" {
-		return nil // probe says so
+		return nil // reported by probe
 	}
 	tree := filepath.Join(p.dir, "old")
 	if err := os.Mkdir(tree, 0o700); err != nil {
@@ -170,10 +169,10 @@ func git(args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// dirty ends the name of a commit if the tree has changes of the program.
+// dirty is the suffix of the commit name if the tree has uncommitted changes to Go code.
 const dirty = "-dirty"
 
-// commit is what the results are about: the tree as it was when the test began.
+// commit names the state of the tree when the test started.
 var commit = sync.OnceValue(func() string {
 	head, err := git("rev-parse", "--short=12", "HEAD")
 	if err != nil {
@@ -185,10 +184,10 @@ var commit = sync.OnceValue(func() string {
 	return head
 })
 
-// TestClockChanges: what they replace is still there.
+// TestClockChanges checks that the clock overlay still applies and compiles.
 func TestClockChanges(t *testing.T) {
 	if testing.Short() || os.Getenv("NEMESIS") == "" {
 		t.Skip("builds the standard library: NEMESIS=clock-jump (make jepsen) runs it")
 	}
-	builds.movable(t)
+	builds.clockBinary(t)
 }

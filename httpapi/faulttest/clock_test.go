@@ -11,14 +11,12 @@ import (
 	"cairn/cluster/simtest"
 )
 
-// clockVariable names the file that tells a node how far its wall clock is off, in
-// nanoseconds. It does not begin with CAIRN_: it is no setting of the program.
+// clockVariable names the file that holds a node's wall clock offset in nanoseconds. It lacks the
+// CAIRN_ prefix because it is not a product setting.
 const clockVariable = "FAULTS_CLOCK"
 
-// clockChanges make the wall clock of the whole program one that can be moved: all
-// that asks for the time, the standard library's checks of certificates included, is
-// told another. Time that was measured is not, as it is with a real clock that jumps:
-// the monotonic clock goes on.
+// clockChanges add an adjustable offset to time.Now for the whole program, including the standard
+// library. As with a real clock step, the monotonic clock is unaffected.
 var clockChanges = []simtest.Change{
 	{
 		File: simtest.Goroot + "src/time/time.go",
@@ -39,7 +37,7 @@ var clockChanges = []simtest.Change{
 
 import "sync/atomic"
 
-// FaultSkew is how far Now is off, in nanoseconds.
+// FaultSkew is the offset of Now, in nanoseconds.
 var FaultSkew atomic.Int64
 `,
 	},
@@ -52,7 +50,7 @@ import (
 	"time"
 )
 
-// The clock is moved as the file says, from before main on.
+// Apply the offset before main starts, then poll the file for changes.
 func init() {
 	file := os.Getenv("` + clockVariable + `")
 	move := func() {
@@ -79,7 +77,7 @@ func init() {
 
 func (r *rig) clockFile(i int) string { return filepath.Join(r.dir, "clock-"+strconv.Itoa(i)) }
 
-// setClock has a node's wall clock be off by so much, if it can be.
+// setClock sets a node's wall clock offset. It affects only binaries built with clockChanges.
 func (r *rig) setClock(i int, off time.Duration) {
 	path := r.clockFile(i)
 	err := os.WriteFile(path+".tmp", []byte(strconv.FormatInt(int64(off), 10)), 0o600)

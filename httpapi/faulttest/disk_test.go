@@ -18,14 +18,14 @@ import (
 	"cairn/store/lazyfs"
 )
 
-// disk is a node's, if it can fail.
+// disk is a node's fault-injecting file system.
 type disk struct {
 	backing, mnt string
 	seed         uint64
-	fs           *lazyfs.FS // nil: not mounted
+	fs           *lazyfs.FS // nil until mounted
 }
 
-// mountDisks gives every node a disk that can fail, before it first starts.
+// mountDisks mounts a lazyfs for every node, before the nodes start.
 func (r *rig) mountDisks(most int, seed uint64) {
 	r.t.Helper()
 	for i := range most {
@@ -43,8 +43,7 @@ func (r *rig) mountDisks(most int, seed uint64) {
 	}
 }
 
-// sweep unmounts what a run left that was ended before its end: mounts below root whose
-// server is gone.
+// sweep unmounts the stale mounts below root that an aborted run left behind.
 func sweep(root string) error {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
@@ -57,7 +56,7 @@ func sweep(root string) error {
 		}
 		var st unix.Stat_t
 		if err := unix.Stat(fields[1], &st); !errors.Is(err, unix.ENOTCONN) {
-			continue // it belongs to a run that goes on
+			continue // still in use by another run
 		}
 		if err := unix.Unmount(fields[1], unix.MNT_DETACH); err != nil {
 			return fmt.Errorf("unmount %s: %w", fields[1], err)
@@ -78,7 +77,7 @@ func (d *disk) unmount() error {
 	return d.fs.Unmount()
 }
 
-// powerCut ends nodes that are then without what they had not synced.
+// powerCut kills nodes and discards their unsynced writes.
 func (r *rig) powerCut(tear bool, list ...int) error {
 	r.down(list...)
 	for _, i := range list {
@@ -87,7 +86,7 @@ func (r *rig) powerCut(tear bool, list ...int) error {
 		if err != nil {
 			return err
 		}
-		r.say("%s lost %d unsynced pages, %d were written in part or whole", r.Name(i), dropped, kept)
+		r.logf("%s lost %d unsynced pages, %d were written in part or whole", r.Name(i), dropped, kept)
 		r.count.add("pages lost", dropped)
 		if err := d.mount(); err != nil {
 			return err
@@ -97,16 +96,16 @@ func (r *rig) powerCut(tear bool, list ...int) error {
 	return nil
 }
 
-// damage is a change of a file that can be undone.
+// damage is a reversible corruption of a file.
 type damage struct {
 	path string
 	at   int64
-	old  []byte // from there on
+	old  []byte // original bytes from at onward
 	what string
 }
 
-// rot changes a file of a stopped node: one bit, or its end is gone.
-func rot(rng *rand.Rand, dir string, truncate bool) (*damage, error) {
+// corruptFile flips one bit in, or truncates, a random file of a stopped node.
+func corruptFile(rng *rand.Rand, dir string, truncate bool) (*damage, error) {
 	var files []string
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
@@ -132,7 +131,7 @@ func rot(rng *rand.Rand, dir string, truncate bool) (*damage, error) {
 		return nil, err
 	}
 	if truncate {
-		d.old, d.what = text[d.at:], fmt.Sprintf("%s cut off at %d of %d", name, d.at, len(text))
+		d.old, d.what = text[d.at:], fmt.Sprintf("%s truncated to %d of %d bytes", name, d.at, len(text))
 		return d, os.Truncate(path, d.at)
 	}
 	bit := rng.IntN(8)
@@ -140,7 +139,7 @@ func rot(rng *rand.Rand, dir string, truncate bool) (*damage, error) {
 	return d, writeAt(path, d.at, []byte{text[d.at] ^ 1<<bit})
 }
 
-// undo puts back what was there.
+// undo restores the original bytes.
 func (d *damage) undo() error { return writeAt(d.path, d.at, d.old) }
 
 func writeAt(path string, at int64, b []byte) error {
@@ -153,16 +152,15 @@ func writeAt(path string, at int64, b []byte) error {
 	return err
 }
 
-// TestDamageIsUndone: what rot did to a file is one bit, or its end, and undo puts it
-// back.
+// TestDamageIsUndone checks that undo reverses corruptFile.
 func TestDamageIsUndone(t *testing.T) {
 	dir := t.TempDir()
-	path, text := filepath.Join(dir, "file"), []byte("what is written here, and stays")
+	path, text := filepath.Join(dir, "file"), []byte("the original contents of the file")
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for seed := range uint64(50) {
-		d, err := rot(rand.New(rand.NewPCG(seed, 0)), dir, seed%2 == 0)
+		d, err := corruptFile(rand.New(rand.NewPCG(seed, 0)), dir, seed%2 == 0)
 		if err != nil {
 			t.Fatal(err)
 		}

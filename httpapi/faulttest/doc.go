@@ -1,36 +1,31 @@
-// Package faulttest hurts clusters of real processes and judges what their clients
-// saw.
+// Package faulttest injects faults into clusters of real processes and checks what their clients
+// observed.
 //
-// One run is one cluster, one nemesis and one seed:
+// A run is one cluster, one nemesis and one seed:
 //
-//   - A rig starts the nodes and keeps them running, as an init system would. Each
-//     lives in a network namespace of its own (package netns), and if the nemesis
-//     needs it, on a disk that forgets what was not synced (package lazyfs) and with
-//     a clock that can be moved (an overlay of the standard library). Nodes are the
-//     program as it is built from this tree; nothing in its source knows of this suite.
-//   - Players are processes too, each in a namespace of its own. They play
-//     cluster/simtest's workload, and each writes the history of what it saw.
-//   - The nemesis hurts the rig: a quiet time, then faults of random length with
-//     pauses between them, all drawn from the seed. Then everything is healed, and
-//     every node is asked for everything.
-//   - The checkers of cluster/simtest judge the histories. A run fails on any
-//     finding; if a node ended by itself that had no reason to, or said panic; if
-//     the cluster did not heal; and if too little happened to prove anything.
+//   - A rig starts the nodes and restarts them like an init system. Each node has its
+//     own network namespace (package netns). If the nemesis needs them, it also has
+//     a disk that loses unsynced writes (package lazyfs) and an adjustable clock
+//     (a build overlay). The product code has no hooks for these tests.
+//   - Player processes, each in its own namespace, run the workload of
+//     cluster/simtest and record their histories.
+//   - After a quiet period, the nemesis injects faults whose durations and pauses are
+//     drawn from the seed. All faults are then healed and every node is audited.
+//   - The checkers of cluster/simtest verify the histories. A run fails on any
+//     finding, on an unexpected exit or a panic of a node, if the cluster does not
+//     recover, or if too little happened for the run to be meaningful.
 //
-// "go test" of this package is one short run with a mix of faults. "make jepsen" has
-// all nemeses in turn, for TIME each (5m), writes a row for each to the results file
-// and prints the table; what the file has for this commit is not run again.
-// "make jepsen NEMESIS=halves SEED=7 TIME=2m" is one run. The seed fixes what is
-// done and when, not how the processes interleave: a run that found something is
-// told by its files, which are kept.
+// "go test" does one short run with mixed faults. "make jepsen" runs every nemesis for TIME
+// (default 5m), appends a row per run to the results file and prints the table; it skips runs that
+// already passed on this commit. "make jepsen NEMESIS=halves SEED=7 TIME=2m" does one run. The
+// seed fixes the schedule of faults but not the interleaving of processes, so the files of a
+// failed run are kept.
 //
-// "RACE=1" gives the nodes the race detector. "MUTANT=early-ack" makes the nodes a
-// program with that deliberate fault, and the run fails if nothing finds it;
-// "MUTANT=every" tries those that show within a minute, each under the nemesis that
-// brings it out.
+// RACE=1 builds the nodes with the race detector. MUTANT=early-ack builds them with that
+// deliberate bug, and the run fails unless it is detected. MUTANT=every runs each mutant that can
+// be detected within a minute, under the nemesis that exposes it.
 //
-// It needs no root: without, it makes itself a user namespace in which it is root. Where
-// the system permits none, or has no /dev/net/tun for everybody, hosts are processes on
-// loopback behind relays (package relay; "RELAYS=1" has them anywhere). Without /dev/fuse
-// there are no faults of disks. The run says so, in capitals.
+// Root is not required: the test re-executes itself in a user namespace. Without user namespaces
+// or /dev/net/tun, or with RELAYS=1, the hosts are processes on loopback behind relays (package
+// relay). Without /dev/fuse there are no disk faults. The output reports each missing capability.
 package faulttest

@@ -9,13 +9,13 @@ import (
 	"testing"
 )
 
-// terms is who led each group in each term, as the nodes' logs tell. Two leaders of one
-// term could both commit, and then both acknowledge: Raft promises that there is only one.
+// terms maps each group and term to its leader, according to the nodes' logs. Raft guarantees at
+// most one leader per term.
 type terms map[string]string
 
 var leaderLine = regexp.MustCompile(`msg="leadership changed".* group=(\S+) leads=true term=([1-9]\d*)`)
 
-// add reads a node's log, and returns what the node led that another one led too.
+// add parses a node's log and returns a finding for each term that another node also led.
 func (t terms) add(node string, log []byte) (findings []string) {
 	for _, m := range leaderLine.FindAllSubmatch(log, -1) {
 		what := fmt.Sprintf("%s in term %s", m[1], m[2])
@@ -34,13 +34,13 @@ func TestTerms(t *testing.T) {
 	led := terms{}
 	first := line("p0000", true, 2) + line("p0000", false, 0) + line("p0001", true, 3) + line("p0000", true, 4)
 	second := line("p0000", true, 3) + line("p0001", false, 3) + line("p0000", true, 0)
-	for _, log := range []string{first, first} { // a process that was started again goes on with its log
+	for _, log := range []string{first, first} { // a restarted process appends to its log
 		if got := led.add("a", []byte(log)); got != nil {
-			t.Errorf("one leader a term: %q", got)
+			t.Errorf("one leader per term: %q", got)
 		}
 	}
 	if got := led.add("b", []byte(second)); got != nil {
-		t.Errorf("another one in other terms: %q", got)
+		t.Errorf("another leader in other terms: %q", got)
 	}
 	if got, want := led.add("c", []byte(line("p0001", true, 3))), []string{"a and c both led p0001 in term 3"}; !slices.Equal(got, want) {
 		t.Errorf("two leaders of one term: got %q, want %q", got, want)

@@ -10,21 +10,21 @@ import (
 )
 
 var clockNemeses = []nemesis{
-	{name: "clock-jump", needs: clocks, proof: "clocks moved", hurt: clockJump},
-	{name: "clock-skew", needs: clocks, proof: "clocks moved", hurt: clockSkew},
-	{name: "clock-strobe", needs: clocks, proof: "clocks moved", hurt: clockStrobe},
+	{name: "clock-jump", needs: clocks, counter: "clocks moved", inject: clockJump},
+	{name: "clock-skew", needs: clocks, counter: "clocks moved", inject: clockSkew},
+	{name: "clock-strobe", needs: clocks, counter: "clocks moved", inject: clockStrobe},
 }
 
-// clockJump sets clocks forward or back by an hour, and right again.
+// clockJump steps clocks forward or back by an hour.
 func clockJump(r *rig, rng *rand.Rand) (string, func(), error) {
-	list, by := oneOf(anyone, leading, controlling, minority, everyone)(r, rng), time.Hour
+	list, by := oneOf(anyNode, leading, controlling, minority, allNodes)(r, rng), time.Hour
 	if rng.IntN(2) == 0 {
 		by = -by
 	}
 	return fmt.Sprintf("clocks of %s jump by %v", r.name(list), by), r.moveClocks(list, func() time.Duration { return by }), nil
 }
 
-// clockSkew has every clock be off by up to two seconds.
+// clockSkew offsets every clock by up to two seconds.
 func clockSkew(r *rig, rng *rand.Rand) (string, func(), error) {
 	list := r.wanted()
 	return "clocks are off by up to 2s", r.moveClocks(list, func() time.Duration {
@@ -32,8 +32,8 @@ func clockSkew(r *rig, rng *rand.Rand) (string, func(), error) {
 	}), nil
 }
 
-// moveClocks moves clocks, and returns what sets them right.
-func (r *rig) moveClocks(list []int, by func() time.Duration) (right func()) {
+// moveClocks offsets clocks and returns a function that resets them.
+func (r *rig) moveClocks(list []int, by func() time.Duration) (reset func()) {
 	for _, i := range list {
 		r.setClock(i, by())
 	}
@@ -45,15 +45,15 @@ func (r *rig) moveClocks(list []int, by func() time.Duration) (right func()) {
 	}
 }
 
-// clockStrobe sets clocks forward and back, again and again.
+// clockStrobe repeatedly steps clocks forward and back.
 func clockStrobe(r *rig, rng *rand.Rand) (string, func(), error) {
-	list, by := oneOf(anyone, leading, controlling, minority)(r, rng), time.Duration(100+rng.IntN(10_000))*time.Millisecond
+	list, by := oneOf(anyNode, leading, controlling, minority)(r, rng), time.Duration(100+rng.IntN(10_000))*time.Millisecond
 	own := rand.New(rand.NewPCG(rng.Uint64(), 0))
 	heal := r.during(func(ctx context.Context) {
 		for ctx.Err() == nil {
-			right := r.moveClocks(list, func() time.Duration { return by })
+			reset := r.moveClocks(list, func() time.Duration { return by })
 			wait(ctx, time.Duration(50+own.IntN(400))*time.Millisecond)
-			right()
+			reset()
 			wait(ctx, time.Duration(50+own.IntN(400))*time.Millisecond)
 		}
 	})

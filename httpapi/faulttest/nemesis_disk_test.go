@@ -10,25 +10,24 @@ import (
 	"time"
 )
 
-// fatal is how a node ends whose disk fails, refusal how one that cannot start with
-// what it finds.
-var fatal, refusal = []string{"exit status 70"}, []string{"exit status 70", "exit status 1"}
+// The allowed exits of a node whose disk fails: at run time, or also at startup.
+var runtimeExits, startupExits = []string{"exit status 70"}, []string{"exit status 70", "exit status 1"}
 
 var diskNemeses = []nemesis{
-	{name: "slow-disk", needs: disks, proof: "slow disks", excuses: fatal, hurt: slowDisk},
-	{name: "eio", needs: disks, proof: "failing disks", excuses: refusal, hurt: failSyncs},
-	{name: "enospc", needs: disks, proof: "failing disks", excuses: refusal, hurt: failWrites},
-	{name: "eio-powercut", needs: disks, proof: "power cuts", excuses: refusal, hurt: failThenCut},
-	{name: "powercut-one", needs: disks, proof: "power cuts", hurt: powerCut(oneOf(anyone, leading))},
-	{name: "powercut-minority", needs: disks, proof: "power cuts", hurt: powerCut(minority)},
-	{name: "powercut-all", needs: disks, proof: "power cuts", dark: true, hurt: powerCut(everyone)},
-	{name: "bitflip", proof: "files damaged", excuses: refusal, hurt: decay(false)},
-	{name: "truncate", proof: "files damaged", excuses: refusal, hurt: decay(true)},
+	{name: "slow-disk", needs: disks, counter: "slow disks", allowedExits: runtimeExits, inject: slowDisk},
+	{name: "eio", needs: disks, counter: "failing disks", allowedExits: startupExits, inject: failSyncs},
+	{name: "enospc", needs: disks, counter: "failing disks", allowedExits: startupExits, inject: failWrites},
+	{name: "eio-powercut", needs: disks, counter: "power cuts", allowedExits: startupExits, inject: failThenCut},
+	{name: "powercut-one", needs: disks, counter: "power cuts", inject: powerCut(oneOf(anyNode, leading))},
+	{name: "powercut-minority", needs: disks, counter: "power cuts", inject: powerCut(minority)},
+	{name: "powercut-all", needs: disks, counter: "power cuts", noQuorum: true, inject: powerCut(allNodes)},
+	{name: "bitflip", counter: "files damaged", allowedExits: startupExits, inject: corrupt(false)},
+	{name: "truncate", counter: "files damaged", allowedExits: startupExits, inject: corrupt(true)},
 }
 
-// slowDisk makes syncs slow, up to far beyond what a node may lead with.
+// slowDisk delays fsync, up to far beyond the threshold for a slow node.
 func slowDisk(r *rig, rng *rand.Rand) (string, func(), error) {
-	list, delay := oneOf(anyone, leading, controlling, minority)(r, rng), time.Duration(20+rng.IntN(800))*time.Millisecond
+	list, delay := oneOf(anyNode, leading, controlling, minority)(r, rng), time.Duration(20+rng.IntN(800))*time.Millisecond
 	for _, i := range list {
 		r.disks[i].fs.DelaySyncs(delay)
 	}
@@ -40,8 +39,8 @@ func slowDisk(r *rig, rng *rand.Rand) (string, func(), error) {
 	}, nil
 }
 
-// failSyncs has syncs fail, and forget. The node must end; its supervisor starts it
-// again, perhaps for nothing.
+// failSyncs makes fsync fail and drop the dirty pages. The node must exit, and its supervisor
+// restarts it.
 func failSyncs(r *rig, rng *rand.Rand) (string, func(), error) {
 	list := fewOrLeader(r, rng)
 	for _, i := range list {
@@ -55,29 +54,29 @@ func failSyncs(r *rig, rng *rand.Rand) (string, func(), error) {
 	}, nil
 }
 
-// endWithin is how long a node has to end whose disk fails.
-const endWithin = 3 * time.Second
+// exitWithin is how long a node may keep running after its disk fails.
+const exitWithin = 3 * time.Second
 
-// failThenCut has a sync fail, so that the kernel forgets what it shows, lets the node
-// start on what is shown, and cuts the power later. It is always the same disk that
-// lies: of two of them no quorum could be sure.
+// failThenCut fails an fsync, so that the page cache shows data that will never be written,
+// restarts the node on that data, and cuts its power later. It always picks the same disk, because
+// no quorum can tolerate two such disks.
 func failThenCut(r *rig, rng *rand.Rand) (string, func(), error) {
-	if r.liar == nil {
-		r.liar = fewOrLeader(r, rng)
+	if r.lossyDisk == nil {
+		r.lossyDisk = fewOrLeader(r, rng)
 	}
-	i, before := r.liar[0], len(r.deaths())
+	i, before := r.lossyDisk[0], len(r.deaths())
 	r.disks[i].fs.FailSyncs(syscall.EIO)
-	err := r.poll(endWithin, func() error {
+	err := r.poll(exitWithin, func() error {
 		if len(r.deaths()) == before {
-			return errors.New("it goes on")
+			return errors.New("the node is still running")
 		}
 		return nil
 	})
 	r.disks[i].fs.FailSyncs(0)
 	if err != nil {
-		r.t.Errorf("syncs fail on %s for %v: %v", r.name(r.liar), endWithin, err)
+		r.t.Errorf("syncs fail on %s for %v: %v", r.name(r.lossyDisk), exitWithin, err)
 	}
-	return "a sync failed on " + r.name(r.liar) + ", then a power cut", func() {
+	return "a sync failed on " + r.name(r.lossyDisk) + ", then a power cut", func() {
 		if err := r.powerCut(false, i); err != nil {
 			r.t.Error(err)
 		}
@@ -85,7 +84,7 @@ func failThenCut(r *rig, rng *rand.Rand) (string, func(), error) {
 	}, nil
 }
 
-// failWrites has the disk be full.
+// failWrites simulates a full disk.
 func failWrites(r *rig, rng *rand.Rand) (string, func(), error) {
 	list := fewOrLeader(r, rng)
 	for _, i := range list {
@@ -99,10 +98,10 @@ func failWrites(r *rig, rng *rand.Rand) (string, func(), error) {
 	}, nil
 }
 
-// powerCut ends nodes without what they had not synced, and starts them later.
-func powerCut(who pick) func(*rig, *rand.Rand) (string, func(), error) {
+// powerCut kills nodes, discards their unsynced writes, and restarts them when the fault ends.
+func powerCut(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 	return func(r *rig, rng *rand.Rand) (string, func(), error) {
-		list, tear := who(r, rng), rng.IntN(2) == 0
+		list, tear := target(r, rng), rng.IntN(2) == 0
 		what := "power cut of " + r.name(list)
 		if tear {
 			what += ", torn"
@@ -111,42 +110,42 @@ func powerCut(who pick) func(*rig, *rand.Rand) (string, func(), error) {
 	}
 }
 
-// refuseWithin is how long a node with a damaged file has to serve or to end.
-const refuseWithin = 20 * time.Second
+// startOrExitWithin is how long a node with a corrupt file has to become ready or exit.
+const startOrExitWithin = 20 * time.Second
 
-// decay damages a file of a node while it is down. One node's data may be damaged at a
-// time: it stays the same one until the cluster is whole again. If it refuses to
-// start, the damage is undone, as an operator would who has a copy.
-func decay(truncate bool) func(*rig, *rand.Rand) (string, func(), error) {
+// corrupt corrupts a file of a stopped node. It keeps picking the same node until the cluster is
+// healthy again. If the node cannot start, the file is restored, as from a backup.
+func corrupt(truncate bool) func(*rig, *rand.Rand) (string, func(), error) {
 	return func(r *rig, rng *rand.Rand) (string, func(), error) {
 		victim := r.victim(rng)
 		r.down(victim)
-		d, err := rot(rng, r.Data(victim), truncate)
+		d, err := corruptFile(rng, r.Data(victim), truncate)
 		if err != nil {
 			r.up(victim)
 			return "", nil, err
 		}
 		r.count.add("files damaged", 1)
-		return fmt.Sprintf("damage on %s: %s", r.name([]int{victim}), d.what), func() { r.nurse(victim, d) }, nil
+		return fmt.Sprintf("damage on %s: %s", r.name([]int{victim}), d.what), func() { r.startCorrupt(victim, d) }, nil
 	}
 }
 
-// victim is the one node whose data may be damaged now.
+// victim returns the only node whose data may be corrupted now.
 func (r *rig) victim(rng *rand.Rand) int {
-	if r.sick == nil || r.whole() == nil {
-		r.sick = &sickness{node: r.someone(rng)}
+	if r.corrupted == nil || r.healthy() == nil {
+		r.corrupted = &corruptNode{node: r.randomNode(rng)}
 	}
-	return r.sick.node
+	return r.corrupted.node
 }
 
-// sickness is a node whose data may not be whole.
-type sickness struct{ node int }
+// corruptNode is a node whose data may be corrupt.
+type corruptNode struct{ node int }
 
-// nurse starts a damaged node.
-func (r *rig) nurse(victim int, d *damage) {
+// startCorrupt starts a node with a corrupt file, and restores the file if the node does not
+// become ready.
+func (r *rig) startCorrupt(victim int, d *damage) {
 	before := len(r.deaths())
 	r.up(victim)
-	err := r.poll(refuseWithin, func() error {
+	err := r.poll(startOrExitWithin, func() error {
 		if len(r.deaths()) > before+1 {
 			return nil
 		}
@@ -156,7 +155,7 @@ func (r *rig) nurse(victim int, d *damage) {
 	if err == nil && len(r.deaths()) <= before+1 {
 		return
 	}
-	r.say("%s does not serve with %s (%v): that is undone", r.Name(victim), d.what, err)
+	r.logf("%s does not start with %s (%v): restoring the file", r.Name(victim), d.what, err)
 	r.count.add("damage undone", 1)
 	r.down(victim)
 	if err := d.undo(); err != nil {

@@ -14,18 +14,18 @@ import (
 )
 
 var memberNemeses = []nemesis{
-	{name: "drain", proof: "drained", hurt: drain},
-	{name: "churn", proof: "joined", spare: true, hurt: churn},
-	{name: "mixed", needs: older, proof: "programs changed", hurt: changeProgram},
+	{name: "drain", counter: "drained", inject: drain},
+	{name: "churn", counter: "joined", spare: true, inject: churn},
+	{name: "mixed", needs: older, counter: "programs changed", inject: changeProgram},
 }
 
 const (
-	// joinWithin and leaveWithin bound what may take a while with other faults.
+	// joinWithin and leaveWithin allow for concurrent faults.
 	joinWithin  = 30 * time.Second
 	leaveWithin = 90 * time.Second
 )
 
-// drain moves leaderships away from a node, and allows them again.
+// drain drains a node, and undrains it when the fault ends.
 func drain(r *rig, rng *rand.Rand) (string, func(), error) {
 	victim := leading(r, rng)[0]
 	name := r.Name(victim)
@@ -34,45 +34,45 @@ func drain(r *rig, rng *rand.Rand) (string, func(), error) {
 	}
 	return "drain " + name, func() {
 		if _, err := r.admin(50, r.wanted()...).Undrain(r.ctx, name); err != nil {
-			r.say("undrain %s: %v", name, err)
+			r.logf("undrain %s: %v", name, err)
 		}
 	}, nil
 }
 
-// churn joins a new node, and has one leave when it is over: any but the founder,
-// through which they join. Who left is the next to join, with nothing on its disk.
+// churn joins a new node, and decommissions one when the fault ends. It keeps the first node,
+// through which the others join. The decommissioned node is the next to join, with an empty disk.
 func churn(r *rig, rng *rand.Rand) (string, func(), error) {
-	who := slices.IndexFunc(r.nodes, func(m *member) bool { return m.out })
-	if who < 0 { // the last one could not leave
+	target := slices.IndexFunc(r.nodes, func(m *member) bool { return m.out })
+	if target < 0 { // the previous decommission failed
 		return drain(r, rng)
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, joinWithin)
 	defer cancel()
-	r.born(who)
-	if err := r.join(ctx, who); err != nil {
-		r.say("%v", err)
-		if who < r.Nodes() {
-			r.Kill(who)
+	r.countStart(target)
+	if err := r.join(ctx, target); err != nil {
+		r.logf("%v", err)
+		if target < r.Nodes() {
+			r.Kill(target)
 		}
 		return "a node that could not join", func() {}, nil
 	}
 	r.count.add("joined", 1)
-	m := r.nodes[who]
+	m := r.nodes[target]
 	m.out = false
 	m.expect(true)
-	return "join " + r.Name(who), func() {
+	return "join " + r.Name(target), func() {
 		list := slices.DeleteFunc(r.some(rng, len(r.nodes)), func(i int) bool { return i == 0 })
 		r.leave(rng, list[0])
 	}, nil
 }
 
-// join starts a node that has nothing yet, or nothing any more.
-func (r *rig) join(ctx context.Context, who int) error {
-	if who == r.Nodes() {
+// join starts a node with an empty data directory.
+func (r *rig) join(ctx context.Context, target int) error {
+	if target == r.Nodes() {
 		_, err := r.Add(ctx)
 		return err
 	}
-	old, err := filepath.Glob(filepath.Join(r.Data(who), "*"))
+	old, err := filepath.Glob(filepath.Join(r.Data(target), "*"))
 	if err != nil {
 		return err
 	}
@@ -81,41 +81,40 @@ func (r *rig) join(ctx context.Context, who int) error {
 			return err
 		}
 	}
-	return r.Restart(ctx, who)
+	return r.Restart(ctx, target)
 }
 
-// leave has a node leave; its process must end with 0.
-func (r *rig) leave(rng *rand.Rand, who int) {
-	m, name, begin := r.nodes[who], r.Name(who), time.Now()
+// leave decommissions a node, whose process must exit with status 0.
+func (r *rig) leave(rng *rand.Rand, target int) {
+	m, name, begin := r.nodes[target], r.Name(target), time.Now()
 	m.expect(false)
 	err := r.poll(leaveWithin, func() error {
-		_, err := r.admin(1, r.someone(rng)).Leave(r.ctx, name)
+		_, err := r.admin(1, r.randomNode(rng)).Leave(r.ctx, name)
 		return err
 	})
 	if err != nil {
 		m.expect(true)
-		r.count.add("not left", 1)
-		r.say("%s could not be asked to leave: %v", name, err)
+		r.count.add("failed decommissions", 1)
+		r.logf("the request to decommission %s failed: %v", name, err)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, leaveWithin)
 	defer cancel()
-	err = r.Ended(ctx, who)
+	err = r.Ended(ctx, target)
 	if err != nil {
-		r.count.add("not left", 1)
-		r.say("%s was to leave: %v", name, err)
+		r.count.add("failed decommissions", 1)
+		r.logf("%s did not leave: %v", name, err)
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		m.expect(true) // it is still there
+		m.expect(true) // still running
 		return
 	}
 	m.out = true
-	r.say("%s left after %v", name, time.Since(begin).Round(100*time.Millisecond))
+	r.logf("%s left after %v", name, time.Since(begin).Round(100*time.Millisecond))
 }
 
-// changeProgram restarts a node with the other build: the older one, with which all
-// begin, or this tree's. One node always has the older one, so that there is a way
-// back for the others.
+// changeProgram restarts a node with the other binary. All nodes start with the older one, and at
+// least one keeps it, so that the others can still downgrade.
 func changeProgram(r *rig, rng *rand.Rand) (string, func(), error) {
 	list := r.some(rng, len(r.nodes))
 	newer := 0

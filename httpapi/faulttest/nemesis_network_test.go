@@ -18,22 +18,22 @@ const (
 )
 
 var networkNemeses = []nemesis{
-	{name: "halves", needs: network, proof: dropped, hurt: partition(halves)},
-	{name: "isolate", needs: network, proof: dropped, hurt: partition(isolated(anyone))},
-	{name: "isolate-leader", needs: network, proof: dropped, hurt: partition(isolated(leading))},
-	{name: "isolate-controller", needs: network, proof: dropped, hurt: partition(isolated(controlling))},
-	{name: "deaf", needs: network, proof: dropped, hurt: partition(deaf)},
-	{name: "mute", needs: network, proof: dropped, hurt: partition(mute)},
-	{name: "bridge", needs: network, proof: dropped, hurt: partition(bridge)},
-	{name: "ring", needs: network, proof: dropped, hurt: partition(ring)},
-	{name: "flap", needs: network, proof: dropped, hurt: flap},
-	{name: "loss", needs: network, proof: dropped, hurt: partition(lossy)},
-	{name: "delay", needs: network, proof: delayed, hurt: partition(late)},
-	{name: "lost-answers", needs: network, proof: dropped, hurt: partition(lostAnswers)},
+	{name: "halves", needs: network, counter: dropped, inject: partition(halves)},
+	{name: "isolate", needs: network, counter: dropped, inject: partition(isolated(anyNode))},
+	{name: "isolate-leader", needs: network, counter: dropped, inject: partition(isolated(leading))},
+	{name: "isolate-controller", needs: network, counter: dropped, inject: partition(isolated(controlling))},
+	{name: "block-inbound", needs: network, counter: dropped, inject: partition(blockInbound)},
+	{name: "block-outbound", needs: network, counter: dropped, inject: partition(blockOutbound)},
+	{name: "bridge", needs: network, counter: dropped, inject: partition(bridge)},
+	{name: "ring", needs: network, counter: dropped, inject: partition(ring)},
+	{name: "flap", needs: network, counter: dropped, inject: flap},
+	{name: "loss", needs: network, counter: dropped, inject: partition(lossy)},
+	{name: "delay", needs: network, counter: delayed, inject: partition(delayPackets)},
+	{name: "lost-responses", needs: network, counter: dropped, inject: partition(dropResponses)},
 }
 
-// fault is what some links become, and what that is called.
-type fault func(*rig, *rand.Rand) (map[way]netns.Link, string)
+// fault returns the changed links and a description.
+type fault func(*rig, *rand.Rand) (map[route]netns.Link, string)
 
 func partition(f fault) func(*rig, *rand.Rand) (string, func(), error) {
 	return func(r *rig, rng *rand.Rand) (string, func(), error) {
@@ -42,70 +42,70 @@ func partition(f fault) func(*rig, *rand.Rand) (string, func(), error) {
 	}
 }
 
-func halves(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
+func halves(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	some := minority(r, rng)
 	return both(some, r.others(some...), netns.Link{Drop: true}), "cut off from the others " + r.name(some)
 }
 
-func isolated(who pick) fault {
-	return func(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
-		some := who(r, rng)
+func isolated(target pick) fault {
+	return func(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
+		some := target(r, rng)
 		return both(some, r.others(some...), netns.Link{Drop: true}), "isolate " + r.name(some)
 	}
 }
 
-// deaf nodes hear nobody, and all hear them.
-func deaf(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
+// blockInbound drops the packets that some nodes receive from the others.
+func blockInbound(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	some := fewOrLeader(r, rng)
-	return cut(r.others(some...), some), "deaf " + r.name(some)
+	return cut(r.others(some...), some), "block inbound packets of " + r.name(some)
 }
 
-// mute nodes hear all, and nobody hears them.
-func mute(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
+// blockOutbound drops the packets that some nodes send to the others.
+func blockOutbound(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	some := fewOrLeader(r, rng)
-	return cut(some, r.others(some...)), "mute " + r.name(some)
+	return cut(some, r.others(some...)), "block outbound packets of " + r.name(some)
 }
 
-// bridge: two halves that see each other only through one node.
-func bridge(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
+// bridge splits the nodes into two halves that share only one node.
+func bridge(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	list := r.some(rng, len(r.nodes))
 	middle := len(list) / 2
 	return both(list[:middle], list[middle+1:], netns.Link{Drop: true}),
 		fmt.Sprintf("%s and %s see each other only through %s", r.name(list[:middle]), r.name(list[middle+1:]), r.name(list[middle:middle+1]))
 }
 
-// ring: every node sees a majority, itself included, and no two see the same one.
-func ring(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
+// ring gives every node a different majority that it can reach.
+func ring(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	list := r.some(rng, len(r.nodes))
 	n := len(list)
-	seen := n / 2 / 2 // neighbours on each side
-	fault := map[way]netns.Link{}
+	seen := n / 2 / 2 // neighbors on each side
+	fault := map[route]netns.Link{}
 	for a := range list {
 		for b := range list {
 			if apart := min((a-b+n)%n, (b-a+n)%n); apart > seen {
-				fault[way{list[a], list[b]}] = netns.Link{Drop: true}
+				fault[route{list[a], list[b]}] = netns.Link{Drop: true}
 			}
 		}
 	}
 	return fault, "a ring of " + r.name(list)
 }
 
-// flap cuts and mends, every few hundred milliseconds.
+// flap partitions and heals the network every few hundred milliseconds.
 func flap(r *rig, rng *rand.Rand) (string, func(), error) {
 	own := rand.New(rand.NewPCG(rng.Uint64(), 0))
 	heal := r.during(func(ctx context.Context) {
 		for ctx.Err() == nil {
-			links, _ := []fault{halves, isolated(leading), mute, deaf}[own.IntN(4)](r, own)
+			links, _ := []fault{halves, isolated(leading), blockOutbound, blockInbound}[own.IntN(4)](r, own)
 			lift := r.links.impose(links)
 			wait(ctx, time.Duration(200+own.IntN(1300))*time.Millisecond)
 			lift()
 			wait(ctx, time.Duration(100+own.IntN(700))*time.Millisecond)
 		}
 	})
-	return "cut and mend again and again", heal, nil
+	return "flapping partitions", heal, nil
 }
 
-// hosts are all nodes and players.
+// hosts returns all nodes and players.
 func (r *rig) hosts() (list []int) {
 	for i := range len(r.nodes) + players {
 		list = append(list, i)
@@ -113,14 +113,14 @@ func (r *rig) hosts() (list []int) {
 	return list
 }
 
-// lossy loses and doubles packets, everywhere.
-func lossy(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
+// lossy drops and duplicates packets on all links.
+func lossy(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	link := netns.Link{Loss: 0.05 + 0.25*rng.Float64(), Duplicate: 0.1 * rng.Float64()}
-	return every(r.hosts(), r.hosts(), link), fmt.Sprintf("lose %.0f %% of all packets, double %.0f %%", link.Loss*100, link.Duplicate*100)
+	return every(r.hosts(), r.hosts(), link), fmt.Sprintf("drop %.0f %% of all packets, duplicate %.0f %%", link.Loss*100, link.Duplicate*100)
 }
 
-// late delays packets between all nodes, or those of some.
-func late(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
+// delayPackets delays packets between all nodes, or to and from some.
+func delayPackets(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	delay := time.Duration(50+rng.IntN(250)) * time.Millisecond
 	link := netns.Link{Delay: delay, Jitter: delay / 3}
 	some := r.others()
@@ -131,8 +131,8 @@ func late(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
 	return both(some, r.others(), link), fmt.Sprintf("delay packets of %s by %v", r.name(some), delay)
 }
 
-// lostAnswers: what some nodes answer does not reach the clients.
-func lostAnswers(r *rig, rng *rand.Rand) (map[way]netns.Link, string) {
+// dropResponses drops the packets from some nodes to the clients.
+func dropResponses(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	some := leaderAndMore(r, rng)
-	return cut(some, r.hosts()[len(r.nodes):]), "lose the answers to clients of " + r.name(some)
+	return cut(some, r.hosts()[len(r.nodes):]), "drop the responses to clients from " + r.name(some)
 }

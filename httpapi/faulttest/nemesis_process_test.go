@@ -12,26 +12,25 @@ import (
 )
 
 var processNemeses = []nemesis{
-	{name: "kill-one", proof: "killed", hurt: kill(anyone)},
-	{name: "kill-leader", proof: "killed", hurt: kill(leading)},
-	{name: "kill-controller", proof: "killed", hurt: kill(controlling)},
-	{name: "kill-minority", proof: "killed", hurt: kill(oneOf(minority, leaderAndMore))},
-	{name: "kill-majority", proof: "killed", dark: true, hurt: kill(majority)},
-	{name: "kill-all", proof: "killed", dark: true, hurt: kill(everyone)},
-	{name: "pause-one", proof: "paused", hurt: pause(anyone)},
-	{name: "pause-leader", proof: "paused", hurt: pause(leading)},
-	{name: "pause-controller", proof: "paused", hurt: pause(controlling)},
-	{name: "pause-minority", proof: "paused", hurt: pause(oneOf(minority, leaderAndMore))},
-	{name: "pause-majority", proof: "paused", dark: true, hurt: pause(majority)},
-	{name: "starve", proof: "starved", hurt: starve(oneOf(anyone, leading, controlling, minority))},
-	{name: "rolling-restart", proof: "restarted", hurt: rollingRestart},
+	{name: "kill-one", counter: "killed", inject: kill(anyNode)},
+	{name: "kill-leader", counter: "killed", inject: kill(leading)},
+	{name: "kill-controller", counter: "killed", inject: kill(controlling)},
+	{name: "kill-minority", counter: "killed", inject: kill(oneOf(minority, leaderAndMore))},
+	{name: "kill-majority", counter: "killed", noQuorum: true, inject: kill(majority)},
+	{name: "kill-all", counter: "killed", noQuorum: true, inject: kill(allNodes)},
+	{name: "pause-one", counter: "paused", inject: pause(anyNode)},
+	{name: "pause-leader", counter: "paused", inject: pause(leading)},
+	{name: "pause-controller", counter: "paused", inject: pause(controlling)},
+	{name: "pause-minority", counter: "paused", inject: pause(oneOf(minority, leaderAndMore))},
+	{name: "pause-majority", counter: "paused", noQuorum: true, inject: pause(majority)},
+	{name: "starve", counter: "starved", inject: starve(oneOf(anyNode, leading, controlling, minority))},
+	{name: "rolling-restart", counter: "restarted", inject: rollingRestart},
 }
 
-// kill ends nodes with SIGKILL. They come back when it is over, or some of them at
-// once.
-func kill(who pick) func(*rig, *rand.Rand) (string, func(), error) {
+// kill sends SIGKILL to nodes. They restart when the fault ends, or some immediately.
+func kill(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 	return func(r *rig, rng *rand.Rand) (string, func(), error) {
-		list := who(r, rng)
+		list := target(r, rng)
 		r.down(list...)
 		if rng.IntN(3) > 0 {
 			return "kill " + r.name(list), func() { r.up(list...) }, nil
@@ -42,10 +41,10 @@ func kill(who pick) func(*rig, *rand.Rand) (string, func(), error) {
 	}
 }
 
-// pause stops nodes where they stand, with SIGSTOP: their connections stay.
-func pause(who pick) func(*rig, *rand.Rand) (string, func(), error) {
+// pause sends SIGSTOP to nodes. Their connections stay open.
+func pause(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 	return func(r *rig, rng *rand.Rand) (string, func(), error) {
-		list := who(r, rng)
+		list := target(r, rng)
 		for _, i := range list {
 			r.signal(i, syscall.SIGSTOP)
 		}
@@ -58,13 +57,13 @@ func pause(who pick) func(*rig, *rand.Rand) (string, func(), error) {
 	}
 }
 
-// starvePeriod is the time in which a starved node runs for a share.
+// starvePeriod is the duty cycle period of a starved node.
 const starvePeriod = 100 * time.Millisecond
 
-// starve has nodes run for only a tenth to a half of the time.
-func starve(who pick) func(*rig, *rand.Rand) (string, func(), error) {
+// starve lets nodes run for only 10 to 50% of the time.
+func starve(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 	return func(r *rig, rng *rand.Rand) (string, func(), error) {
-		list, share := who(r, rng), 0.1+0.4*rng.Float64()
+		list, share := target(r, rng), 0.1+0.4*rng.Float64()
 		runs := time.Duration(share * float64(starvePeriod))
 		r.count.add("starved", len(list))
 		heal := r.during(func(ctx context.Context) {
@@ -83,7 +82,7 @@ func starve(who pick) func(*rig, *rand.Rand) (string, func(), error) {
 	}
 }
 
-// during runs f until what it returns is called.
+// during runs f until the returned function is called.
 func (r *rig) during(f func(ctx context.Context)) (end func()) {
 	ctx, cancel := context.WithCancel(r.ctx)
 	var one sync.WaitGroup
@@ -94,25 +93,25 @@ func (r *rig) during(f func(ctx context.Context)) (end func()) {
 	}
 }
 
-// rollingRestart restarts nodes in turn by SIGTERM, each when the last one is ready
-// again, or not.
+// rollingRestart restarts nodes in turn with SIGTERM, with or without waiting for each to become
+// ready.
 func rollingRestart(r *rig, rng *rand.Rand) (string, func(), error) {
-	list, patient := r.some(rng, len(r.nodes)), rng.IntN(2) == 0
+	list, awaitReady := r.some(rng, len(r.nodes)), rng.IntN(2) == 0
 	heal := r.during(func(ctx context.Context) {
 		for _, i := range list {
 			if ctx.Err() != nil {
 				return
 			}
 			r.restart(i)
-			for until := time.Now().Add(10 * time.Second); patient && time.Now().Before(until) && wait(ctx, pollEvery); {
+			for until := time.Now().Add(10 * time.Second); awaitReady && time.Now().Before(until) && wait(ctx, pollEvery); {
 				if _, err := r.admin(1, i).Ready(ctx); err == nil {
 					break
 				}
 			}
 		}
 	})
-	if patient {
-		return "restart in turn " + r.name(list), heal, nil
+	if awaitReady {
+		return "rolling restart of " + r.name(list), heal, nil
 	}
-	return "restart without patience " + r.name(list), heal, nil
+	return "rolling restart, without waiting for readiness, of " + r.name(list), heal, nil
 }

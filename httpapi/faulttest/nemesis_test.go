@@ -9,43 +9,42 @@ import (
 	"strings"
 )
 
-// need is what a nemesis asks of the machine and of the rig.
+// need is a capability that a nemesis requires.
 type need uint
 
 const (
-	network need = 1 << iota // faults of links
-	disks                    // mounts of package lazyfs
-	clocks                   // the build whose clock can be moved
-	older                    // the build of an older commit
+	network need = 1 << iota // link faults
+	disks                    // lazyfs mounts
+	clocks                   // the binary with an adjustable clock
+	older                    // the binary of an older commit
 )
 
-// nemesis is a way to hurt a rig.
+// nemesis is a kind of fault.
 type nemesis struct {
-	name  string
-	needs need
-	proof string // what must have been counted, or the run proves nothing; see rig.counted
-	// excuses: how nodes may end by themselves under it, because their disk is broken.
-	excuses []string
-	spare   bool // it joins a node
-	mix     bool // it is one of several others at a time, or two
-	// dark: nobody has a quorum meanwhile, so nothing is asked of that time, and it
-	// takes longer until there are leaders again.
-	dark bool
-	// hurt begins a fault and says what it is; heal ends it.
-	hurt func(*rig, *rand.Rand) (what string, heal func(), err error)
+	name    string
+	needs   need
+	counter string // counter that must be nonzero after the run; see rig.counted
+	// allowedExits lists the exit statuses that this fault may cause.
+	allowedExits []string
+	spare        bool // it needs a spare node
+	mix          bool // it picks one or two other nemeses at a time
+	// noQuorum means that the fault stops all progress, and that recovery takes longer.
+	noQuorum bool
+	// inject starts a fault and returns its description and a function that heals it.
+	inject func(*rig, *rand.Rand) (what string, heal func(), err error)
 }
 
-// pick chooses nodes that should run.
+// pick selects nodes among those that should be running.
 type pick func(*rig, *rand.Rand) []int
 
-func anyone(r *rig, rng *rand.Rand) []int        { return []int{r.someone(rng)} }
+func anyNode(r *rig, rng *rand.Rand) []int       { return []int{r.randomNode(rng)} }
 func leading(r *rig, rng *rand.Rand) []int       { return []int{r.leader(rng)} }
 func controlling(r *rig, rng *rand.Rand) []int   { return []int{r.controller(rng)} }
 func minority(r *rig, rng *rand.Rand) []int      { return r.some(rng, (len(r.wanted())-1)/2) }
 func majority(r *rig, rng *rand.Rand) []int      { return r.some(rng, len(r.wanted())/2+1) }
-func everyone(r *rig, _ *rand.Rand) []int        { return r.wanted() }
-func fewOrLeader(r *rig, rng *rand.Rand) []int   { return oneOf(anyone, leading, controlling)(r, rng) }
-func leaderAndMore(r *rig, rng *rand.Rand) []int { return union(leading(r, rng), anyone(r, rng)) }
+func allNodes(r *rig, _ *rand.Rand) []int        { return r.wanted() }
+func fewOrLeader(r *rig, rng *rand.Rand) []int   { return oneOf(anyNode, leading, controlling)(r, rng) }
+func leaderAndMore(r *rig, rng *rand.Rand) []int { return union(leading(r, rng), anyNode(r, rng)) }
 
 func oneOf(picks ...pick) pick {
 	return func(r *rig, rng *rand.Rand) []int { return picks[rng.IntN(len(picks))](r, rng) }
@@ -57,7 +56,7 @@ func union(a, b []int) []int {
 	return slices.Compact(list)
 }
 
-// name tells nodes.
+// name formats a list of nodes.
 func (r *rig) name(list []int) string {
 	var names []string
 	for _, i := range list {
@@ -66,40 +65,40 @@ func (r *rig) name(list []int) string {
 	return strings.Join(names, " ")
 }
 
-// nemeses are all there are, in the order in which "make jepsen" runs them. The last
-// ones choose among the others.
+// nemeses returns all nemeses in the order of "make jepsen". The last ones combine the others.
 func nemeses() []nemesis {
 	list := slices.Concat(processNemeses, networkNemeses, diskNemeses, clockNemeses, memberNemeses)
 	return append(list,
 		anyOf("short", list, "kill-one", "kill-leader", "kill-controller", "pause-leader", "pause-one",
-			"halves", "isolate-leader", "mute", "powercut-one"),
+			"halves", "isolate-leader", "block-outbound", "powercut-one"),
 		anyOf("partitions-and-crashes", list, "kill-one", "kill-leader", "kill-minority", "pause-leader", "pause-minority",
-			"halves", "isolate", "isolate-leader", "mute", "deaf", "bridge", "ring", "flap", "loss"),
+			"halves", "isolate", "isolate-leader", "block-outbound", "block-inbound", "bridge", "ring", "flap", "loss"),
 		anyOf("mixed-and-crashes", list, "mixed", "kill-one", "kill-leader", "kill-controller", "pause-leader", "halves", "isolate-leader"),
 		anyOf("all", list),
 	)
 }
 
-// anyOf is a nemesis that is one of the others at a time; all but mixed versions if none is named.
+// anyOf returns a nemesis that picks from the named ones, or from all except mixed versions if
+// there are no names.
 func anyOf(name string, list []nemesis, names ...string) nemesis {
-	out := nemesis{name: name, proof: "faults", mix: true}
+	out := nemesis{name: name, counter: "faults", mix: true}
 	var pool []nemesis
 	for _, n := range list {
 		if slices.Contains(names, n.name) || len(names) == 0 && n.needs&older == 0 {
 			pool = append(pool, n)
 			out.needs |= n.needs
-			out.excuses = append(out.excuses, n.excuses...)
+			out.allowedExits = append(out.allowedExits, n.allowedExits...)
 			out.spare = out.spare || n.spare
 		}
 	}
-	out.hurt = func(r *rig, rng *rand.Rand) (string, func(), error) {
+	out.inject = func(r *rig, rng *rand.Rand) (string, func(), error) {
 		able := slices.DeleteFunc(slices.Clone(pool), func(n nemesis) bool { return n.needs&^r.has != 0 })
-		return able[rng.IntN(len(able))].hurt(r, rng)
+		return able[rng.IntN(len(able))].inject(r, rng)
 	}
 	return out
 }
 
-// counted is a count of what was done.
+// counted returns a fault counter.
 func (r *rig) counted(what string) int {
 	switch sum := r.network.Total(); what {
 	case dropped:
@@ -114,7 +113,7 @@ func (r *rig) counted(what string) int {
 	return r.count.of(what)
 }
 
-// deaths are the ends of nodes that nobody ended.
+// deaths describes the unexpected exits of nodes.
 func (r *rig) deaths() (list []string) {
 	for _, m := range r.nodes {
 		m.mu.Lock()

@@ -12,9 +12,8 @@ import (
 	"cairn/cluster/simtest"
 )
 
-// TestOutcomes: what a client may conclude from a node that it could not reach, and
-// from one that it could and that did not answer. A submission that may have been
-// sent may have happened.
+// TestOutcomes checks the classification of connection failures. A submission that may have been
+// sent has an unknown outcome.
 func TestOutcomes(t *testing.T) {
 	silent := listen(t, func(net.Conn) {})
 	broken := listen(t, func(c net.Conn) {
@@ -27,16 +26,16 @@ func TestOutcomes(t *testing.T) {
 		c.Close()
 	})
 	r := &remote{
-		known: known{URLs: []string{"http://" + freePort(t), silent, broken, confused}},
-		asked: time.Second, http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}},
+		clusterInfo: clusterInfo{URLs: []string{"http://" + freePort(t), silent, broken, confused}},
+		timeout:     time.Second, http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}},
 	}
 	defer r.http.CloseIdleConnections()
 	for node, want := range []struct {
 		what         string
 		submit, read simtest.Outcome
 	}{
-		{"nobody listens", simtest.NotApplied, simtest.NotApplied},
-		{"no answer", simtest.Unknown, simtest.NotApplied},
+		{"connection refused", simtest.NotApplied, simtest.NotApplied},
+		{"no response", simtest.Unknown, simtest.NotApplied},
 		{"the connection breaks", simtest.Unknown, simtest.NotApplied},
 		{"no JSON", simtest.Unknown, simtest.Unknown},
 	} {

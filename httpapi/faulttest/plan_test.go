@@ -18,47 +18,44 @@ import (
 )
 
 const (
-	// quiet is how long nothing is wrong at first, and calm at the end.
+	// quiet and calm are the periods without faults at the start and the end.
 	quiet = 4 * time.Second
 	calm  = 3 * time.Second
-	// A fault lasts from faultLeast to faultMost, and the pause to the next from
-	// pauseLeast to pauseMost.
-	faultLeast, faultMost = 3 * time.Second, 8 * time.Second
-	pauseLeast, pauseMost = 2 * time.Second, 5 * time.Second
-	// dawn is how much longer the pause is after a fault that left nobody with a quorum.
-	dawn = 6 * time.Second
+	// The ranges of a fault's duration and of the pause before the next.
+	minFault, maxFault = 3 * time.Second, 8 * time.Second
+	minPause, maxPause = 2 * time.Second, 5 * time.Second
+	// recoveryPause is the extra pause after a fault that removes the quorum.
+	recoveryPause = 6 * time.Second
 )
 
 // plan is one run.
 type plan struct {
 	nemesis
-	seed  uint64
-	lasts time.Duration
+	seed     uint64
+	duration time.Duration
 
-	// mutant is which deliberate fault the nodes' program is to have, of
-	// simtest.Mutants. Then the suite is on trial: it has to find it.
+	// mutant names the entry of simtest.Mutants that the run must detect, if any.
 	mutant string
 }
 
-// trials are the mutants that real processes convicted within a minute, and the nemesis
-// under which each showed its fault. The others did not in that time: in virtual time
-// TestMutants has them all.
+// trials lists the mutants that real processes expose within a minute, each with its nemesis.
+// TestMutants covers all mutants in virtual time.
 var trials = []struct{ mutant, nemesis string }{
 	{"answers-deposed", "isolate-leader"},
 	{"dedup-off", "kill-one"},
 	{"early-ack", "isolate-leader"},
-	{"new-key", "lost-answers"},
+	{"new-key", "lost-responses"},
 	{"no-fsync", "powercut-all"},
 	{"stale-as-strong", "delay"},
 	{"time-back", "clock-skew"},
 }
 
-// plansOf are the runs that NEMESIS and MUTANT ask for.
+// plansOf returns the runs selected by NEMESIS and MUTANT.
 func plansOf(names, mutant string) (plans []*plan, err error) {
 	add := func(name, mutant string) {
 		n, known := nemesisNamed(name)
 		if !known {
-			err = fmt.Errorf("NEMESIS: there is no %q", name)
+			err = fmt.Errorf("NEMESIS: unknown nemesis %q", name)
 		}
 		plans = append(plans, &plan{nemesis: n, mutant: mutant})
 	}
@@ -83,7 +80,7 @@ func plansOf(names, mutant string) (plans []*plan, err error) {
 	return plans, err
 }
 
-// spares is how many nodes may join.
+// spares returns the number of nodes that may join.
 func (p *plan) spares() int {
 	if p.spare {
 		return 1
@@ -91,7 +88,7 @@ func (p *plan) spares() int {
 	return 0
 }
 
-// available is what a rig for a plan can have on this machine.
+// available returns the capabilities to enable for a plan on this machine.
 func available(p *plan) need {
 	has := machine.has
 	if p.needs&disks == 0 {
@@ -103,14 +100,14 @@ func available(p *plan) need {
 	return has
 }
 
-// machine is what can be had here, and why not the rest.
+// machine records this machine's capabilities, and why others are missing.
 var machine struct {
 	has     need
-	relays  bool // stand in for namespaces
+	relays  bool // use relays instead of namespaces
 	without []string
 }
 
-// probe finds out what the machine has.
+// probe detects the machine's capabilities.
 func probe() {
 	machine.has = clocks | network
 	lacks := func(what string, err error) { machine.without = append(machine.without, "NO "+what+": "+err.Error()) }
@@ -159,7 +156,7 @@ func probeDisk() error {
 	return fs.Unmount()
 }
 
-// nemesisNamed finds one; false if there is none.
+// nemesisNamed looks up a nemesis.
 func nemesisNamed(name string) (nemesis, bool) {
 	for _, n := range nemeses() {
 		if n.name == name {
@@ -169,43 +166,43 @@ func nemesisNamed(name string) (nemesis, bool) {
 	return nemesis{}, false
 }
 
-// between draws a time.
+// between returns a random duration in [least, most).
 func between(rng *rand.Rand, least, most time.Duration) time.Duration {
 	return least + time.Duration(rng.Int64N(int64(most-least)))
 }
 
-// haunt hurts the rig and heals it, in turn, until the time is nearly over.
-func (r *rig) haunt(p *plan, end time.Duration) {
+// runNemesis alternately injects and heals faults until shortly before end.
+func (r *rig) runNemesis(p *plan, end time.Duration) {
 	rng := rand.New(rand.NewPCG(p.seed, 1))
-	for pause := quiet; ; pause = between(rng, pauseLeast, pauseMost) {
-		lasts := between(rng, faultLeast, faultMost)
-		if r.log.Now()+pause+faultLeast+calm > end || !wait(r.ctx, pause) {
+	for pause := quiet; ; pause = between(rng, minPause, maxPause) {
+		duration := between(rng, minFault, maxFault)
+		if r.log.Now()+pause+minFault+calm > end || !wait(r.ctx, pause) {
 			return
 		}
-		lasts = min(lasts, end-calm-r.log.Now())
+		duration = min(duration, end-calm-r.log.Now())
 		n := 1
 		if p.mix && rng.IntN(2) == 0 {
 			n = 2
 		}
 		var heals []func()
 		for range n {
-			if heal := r.hurt(p, rng); heal != nil {
+			if heal := r.inject(p, rng); heal != nil {
 				heals = append(heals, heal)
 			}
 		}
-		wait(r.ctx, lasts)
+		wait(r.ctx, duration)
 		for _, heal := range heals {
 			heal()
 		}
-		if p.dark {
-			wait(r.ctx, dawn)
+		if p.noQuorum {
+			wait(r.ctx, recoveryPause)
 		}
 	}
 }
 
-// hurt begins one fault, and returns what ends it; nil if it could not begin.
-func (r *rig) hurt(p *plan, rng *rand.Rand) (end func()) {
-	what, heal, err := p.nemesis.hurt(r, rng)
+// inject starts one fault and returns a function that heals it, or nil if it could not start.
+func (r *rig) inject(p *plan, rng *rand.Rand) (end func()) {
+	what, heal, err := p.nemesis.inject(r, rng)
 	if err != nil {
 		r.t.Errorf("%s: %v", p.name, err)
 		if heal == nil {
@@ -213,19 +210,19 @@ func (r *rig) hurt(p *plan, rng *rand.Rand) (end func()) {
 		}
 	}
 	r.count.add("faults", 1)
-	r.say("%s", what)
+	r.logf("%s", what)
 	over := r.log.Fault(what)
 	return func() {
 		heal()
 		over()
-		r.say("over: %s", what)
+		r.logf("healed: %s", what)
 	}
 }
 
 func TestNemesesHaveNames(t *testing.T) {
 	seen := map[string]bool{}
 	for _, n := range nemeses() {
-		if n.name == "" || seen[n.name] || n.proof == "" || n.hurt == nil {
+		if n.name == "" || seen[n.name] || n.counter == "" || n.inject == nil {
 			t.Errorf("%+v", n)
 		}
 		seen[n.name] = true
@@ -233,7 +230,7 @@ func TestNemesesHaveNames(t *testing.T) {
 	for _, tr := range trials {
 		_, known := nemesisNamed(tr.nemesis)
 		if !known || !slices.ContainsFunc(simtest.Mutants, func(m simtest.Mutant) bool { return m.Name == tr.mutant }) {
-			t.Errorf("there is no %+v", tr)
+			t.Errorf("unknown mutant or nemesis in %+v", tr)
 		}
 	}
 	for _, n := range []string{"short", "all"} {

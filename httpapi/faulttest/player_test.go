@@ -25,51 +25,51 @@ import (
 )
 
 const (
-	// players are the processes whose clients play. Teams have clients in two of them:
-	// playersClients is no multiple of their number.
+	// players is the number of client processes. The clients per process are not a multiple of
+	// clientsOfTeam, so some teams span two processes.
 	players       = 3
 	clients       = 18
 	clientsOfTeam = 4
-	// roundLasts is how long a team is played for, at least.
-	roundLasts = 6 * time.Second
-	movePause  = 100 * time.Millisecond
-	// callTimeout is what a client waits, and nodeTimeout what the node is given: its
-	// answer that it could not do it in time should arrive.
+	// minRound is the minimum duration of a round.
+	minRound  = 6 * time.Second
+	movePause = 100 * time.Millisecond
+	// callTimeout is the client's timeout. nodeTimeout is the shorter one sent to the node, so
+	// that its timeout response arrives.
 	callTimeout = 2 * time.Second
 	nodeTimeout = 1700 * time.Millisecond
-	// mostTeams is how many fit on one page of a board.
-	mostTeams = 900
-	// playVariable makes this program a player: it names the file with its part.
+	// maxTeams keeps the board within one page.
+	maxTeams = 900
+	// playVariable makes the test binary a player. It names the file with the player's part.
 	playVariable = "FAULTS_PLAY"
 )
 
-// workloadOf is what is played for a time.
-func workloadOf(seed uint64, lasts time.Duration) simtest.Workload {
+// workloadOf returns a workload of the given duration.
+func workloadOf(seed uint64, duration time.Duration) simtest.Workload {
 	w := simtest.Workload{
-		Seed: seed, Clients: clients, PerTeam: clientsOfTeam, Round: roundLasts, Rounds: 1,
+		Seed: seed, Clients: clients, PerTeam: clientsOfTeam, Round: minRound, Rounds: 1,
 		Pause: movePause, Timeout: callTimeout, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
 	}
-	sides := w.Teams()
-	w.Round = max(roundLasts, lasts*time.Duration(sides)/mostTeams)
-	w.Rounds = max(1, int((lasts+w.Round-1)/w.Round))
+	active := w.Teams()
+	w.Round = max(minRound, duration*time.Duration(active)/maxTeams)
+	w.Rounds = max(1, int((duration+w.Round-1)/w.Round))
 	return w
 }
 
-// part is what a player is told.
+// part is the configuration of one player.
 type part struct {
-	Known    known            `json:"known"`
+	Known    clusterInfo      `json:"known"`
 	Workload simtest.Workload `json:"workload"`
 	Count    int              `json:"count"`
 	Old      bool             `json:"old"`   // see remote
-	Begin    int64            `json:"begin"` // of the run, on the system's monotonic clock, in nanoseconds
+	Begin    int64            `json:"begin"` // start of the run in nanoseconds of CLOCK_MONOTONIC
 	History  string           `json:"history"`
 }
 
-// monotonic is the clock that all processes share and nothing moves.
+// monotonic reads CLOCK_MONOTONIC, which all processes share and no fault changes.
 func monotonic() int64 {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
-		panic(err) // it has always been there
+		panic(err) // always supported on Linux
 	}
 	return ts.Nano()
 }
@@ -90,7 +90,7 @@ func playPart(path string) error {
 	}
 	out := bufio.NewWriterSize(file, 1<<16)
 	log := simtest.NewLog(time.Now().Add(-time.Duration(monotonic()-p.Begin)), out)
-	r := &remote{known: p.Known, asked: nodeTimeout, old: p.Old, http: &http.Client{Transport: &http.Transport{
+	r := &remote{clusterInfo: p.Known, timeout: nodeTimeout, old: p.Old, http: &http.Client{Transport: &http.Transport{
 		DialContext: (&net.Dialer{}).DialContext, MaxIdleConnsPerHost: clients, IdleConnTimeout: 30 * time.Second,
 	}}}
 	var organizer sync.WaitGroup
@@ -108,13 +108,13 @@ func playPart(path string) error {
 	return file.Close()
 }
 
-// play runs the players until they are through, and returns their errors.
+// play starts the players and returns a function that waits for them.
 func (r *rig) play(w simtest.Workload, begin int64, old bool) (wait func() error) {
 	done := make(chan error, players)
 	for i := range players {
 		first := i * w.Clients / players
 		p := part{
-			Known: r.known, Workload: w, Count: (i+1)*w.Clients/players - first, Begin: begin, Old: old,
+			Known: r.clusterInfo, Workload: w, Count: (i+1)*w.Clients/players - first, Begin: begin, Old: old,
 			History: historyFile(r.dir, i),
 		}
 		p.Workload.First = first
@@ -143,16 +143,16 @@ func historyFile(dir string, player int) string {
 	return filepath.Join(dir, fmt.Sprintf("history-%d.ndjson", player))
 }
 
-// player runs one of them. It lives where its place is, and dies with this thread.
-func (r *rig) player(i int, part string, lasts time.Duration) error {
-	runtime.LockOSThread() // for good
+// player runs one player in its namespace. The process is killed if this thread exits.
+func (r *rig) player(i int, part string, duration time.Duration) error {
+	runtime.LockOSThread() // never unlocked, because the thread changes its namespace
 	place := r.places[len(r.nodes)+i]
 	if place.Enter != nil {
 		if err := place.Enter(); err != nil {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(r.ctx, lasts+healWithin)
+	ctx, cancel := context.WithTimeout(r.ctx, duration+healWithin)
 	defer cancel()
 	out, err := os.Create(filepath.Join(r.dir, "player-"+strconv.Itoa(i)+".log"))
 	if err != nil {
@@ -173,7 +173,7 @@ func (r *rig) player(i int, part string, lasts time.Duration) error {
 	return nil
 }
 
-// histories reads what all players and the rig wrote down.
+// histories merges the histories of the players and the rig.
 func (r *rig) histories() ([]simtest.Op, error) {
 	ops, err := r.log.Ops()
 	if err != nil {
@@ -195,10 +195,10 @@ func (r *rig) histories() ([]simtest.Op, error) {
 }
 
 func TestWorkloadsFitTheirTime(t *testing.T) {
-	for _, lasts := range []time.Duration{time.Second, 30 * time.Second, 5 * time.Minute, 3 * time.Hour} {
-		w := workloadOf(1, lasts)
-		if w.Duration() < lasts || w.Duration() > lasts+w.Round || w.Teams() > mostTeams+w.Teams()/w.Rounds {
-			t.Errorf("%v: %v of rounds of %v", lasts, w, w.Round)
+	for _, duration := range []time.Duration{time.Second, 30 * time.Second, 5 * time.Minute, 3 * time.Hour} {
+		w := workloadOf(1, duration)
+		if w.Duration() < duration || w.Duration() > duration+w.Round || w.Teams() > maxTeams+w.Teams()/w.Rounds {
+			t.Errorf("%v: %v of rounds of %v", duration, w, w.Round)
 		}
 	}
 }

@@ -24,39 +24,39 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// pageSize is the largest page: a board of more teams would be several answers.
+// pageSize is the maximum page size. A strong board must fit in one page.
 const pageSize = 1000
 
-// known is what a client of the cluster needs to know of it.
-type known struct {
-	URLs   []string              `json:"urls"` // of all nodes that there may be
+// clusterInfo is what a client needs to use the cluster.
+type clusterInfo struct {
+	URLs   []string              `json:"urls"` // of all node slots
 	Admin  string                `json:"admin"`
 	Tokens map[fsm.TeamID]string `json:"tokens"`
-	Hunt   fsm.Incarnation       `json:"hunt"`  // the hunt's, which its ETags name
-	Lives  string                `json:"lives"` // the directory with a file for each node that counts its starts
+	Hunt   fsm.Incarnation       `json:"hunt"`  // the incarnation in the hunt's ETags
+	Lives  string                `json:"lives"` // directory with each node's start counter
 }
 
-// remote is a cluster of processes, as faulttest asks it: one node, once.
+// remote implements simtest.Cluster over HTTP.
 type remote struct {
-	known
-	http  *http.Client
-	asked time.Duration // what a node is given for a request; its answer has until the caller's deadline
-	sent  atomic.Int64  // answers
+	clusterInfo
+	http    *http.Client
+	timeout time.Duration // timeout sent to the node; the client waits until the context's deadline
+	sent    atomic.Int64  // submissions
 
 	replicas []int // nodes that Hashes compares
-	old      bool  // one of them is of an older program, which has no checkpoints, and defects
+	old      bool  // some nodes run the older binary
 }
 
 var _ simtest.Cluster = (*remote)(nil)
 
-// at is the client of one node with a token.
+// at returns a client for one node, without retries.
 func (r *remote) at(node int, token string) *client.Client {
-	return &client.Client{Addrs: r.URLs[node : node+1], Token: token, HTTP: r.http, Timeout: r.asked, Attempts: 1}
+	return &client.Client{Addrs: r.URLs[node : node+1], Token: token, HTTP: r.http, Timeout: r.timeout, Attempts: 1}
 }
 
 func (r *remote) Nodes() int { return len(r.URLs) }
 
-// Submit sends one answer in four as an organizer's batch.
+// Submit sends every fourth submission as an organizer's batch.
 func (r *remote) Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (simtest.Result, error) {
 	if r.sent.Add(1)%4 == 0 && !r.old {
 		return r.stream(ctx, node, rest.BatchLine{Key: key, Team: team, Clue: clue, Answer: answer})
@@ -68,12 +68,12 @@ func (r *remote) Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm
 	return resultOf(s)
 }
 
-// resultOf is a submission as the history has it. An answer that is not what it
-// should be is nobody's idea of "unavailable".
+// resultOf converts a submission for the history. A malformed response is Invalid, so that the
+// checkers report it.
 func resultOf(s *rest.Submission) (simtest.Result, error) {
 	n, err := strconv.Atoi(s.Submission)
 	if err != nil {
-		return simtest.Result{}, fsm.Errorf(fsm.Invalid, "a submission is called %q", s.Submission)
+		return simtest.Result{}, fsm.Errorf(fsm.Invalid, "invalid submission id %q", s.Submission)
 	}
 	return simtest.Result{
 		Number: n, Key: s.Key, Clue: s.Clue, Answer: s.Answer, Verdict: s.Verdict, At: s.At, Version: s.HuntVersion,
@@ -89,9 +89,9 @@ func (r *remote) Team(ctx context.Context, node int, team fsm.TeamID) (simtest.S
 	return stateOf(t), nil
 }
 
-// Glance asks by itself: the Go client does not tell how old an answer is.
+// StaleTeam uses plain HTTP, because the Go client does not return the staleness.
 func (r *remote) StaleTeam(ctx context.Context, node int, team fsm.TeamID) (out simtest.State, age time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, r.asked)
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	url := fmt.Sprintf("%s/v1/hunts/%s/teams/%s?consistency=stale", r.URLs[node], simtest.HuntID, team)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -113,7 +113,7 @@ func (r *remote) StaleTeam(ctx context.Context, node int, team fsm.TeamID) (out 
 	}
 	var t rest.Team
 	if err := json.NewDecoder(resp.Body).Decode(&t); err != nil {
-		return out, 0, fsm.Errorf(fsm.Unavailable, "a cut answer: %v", err)
+		return out, 0, fsm.Errorf(fsm.Unavailable, "truncated response: %v", err)
 	}
 	age, err = time.ParseDuration(resp.Header.Get("Cairn-Staleness"))
 	return stateOf(&t), age, err
@@ -133,7 +133,7 @@ func (r *remote) Board(ctx context.Context, node int) ([]simtest.Row, error) {
 		return nil, err
 	}
 	if b.NextPageToken != "" {
-		return nil, fsm.Errorf(fsm.Invalid, "the board has more than %d teams, and no strong board is two answers", pageSize)
+		return nil, fsm.Errorf(fsm.Invalid, "the board has more than %d teams and cannot be read in one request", pageSize)
 	}
 	rows := make([]simtest.Row, len(b.Leaderboard))
 	for i, row := range b.Leaderboard {
@@ -154,7 +154,7 @@ func (r *remote) Hunt(ctx context.Context, node int) (version uint64, number int
 }
 
 func (r *remote) Edit(ctx context.Context, node, number int, onto uint64) (version uint64, err error) {
-	etag := fmt.Sprintf(`"v%d-%d"`, onto, r.known.Hunt)
+	etag := fmt.Sprintf(`"v%d-%d"`, onto, r.clusterInfo.Hunt)
 	h, _, err := r.at(node, r.Admin).PutHunt(ctx, simtest.HuntID, etag, simtest.Document(number))
 	if err != nil {
 		return 0, err
@@ -162,8 +162,8 @@ func (r *remote) Edit(ctx context.Context, node, number int, onto uint64) (versi
 	return h.Version, nil
 }
 
-// Table asks for the node's copy of the routing table. The answer is of the life in
-// which the node was before and is after: who starts it counts first.
+// Table reads the node's routing table. It fails if the node's start counter, which is incremented
+// before each start, changes during the call.
 func (r *remote) Table(ctx context.Context, node int) (simtest.Table, error) {
 	before := r.life(node)
 	t, err := r.at(node, r.Admin).Routing(ctx)
@@ -171,24 +171,24 @@ func (r *remote) Table(ctx context.Context, node int) (simtest.Table, error) {
 		return simtest.Table{}, err
 	}
 	if after := r.life(node); after != before {
-		return simtest.Table{}, fsm.Errorf(fsm.Unavailable, "the node was started meanwhile")
+		return simtest.Table{}, fsm.Errorf(fsm.Unavailable, "the node restarted during the call")
 	}
 	table := simtest.Table{Life: before, Version: t.Version}
 	for _, p := range t.Partitions {
-		if !r.old { // an older program does not tell
+		if !r.old { // the older binary does not report epochs
 			table.Epochs = append(table.Epochs, p.Epoch)
 		}
 	}
 	return table, nil
 }
 
-// life reads how often a node was started; one that never was has none.
+// life returns how often a node has been started.
 func (r *remote) life(node int) int {
 	text, err := os.ReadFile(lifeFile(r.Lives, node))
 	if err != nil {
 		return 0
 	}
-	n, _ := strconv.Atoi(string(text)) // written whole, see rig.count
+	n, _ := strconv.Atoi(string(text)) // written atomically by rig.countStart
 	return n
 }
 
@@ -218,17 +218,16 @@ func (r *remote) history(ctx context.Context, node int, team fsm.TeamID, c clien
 	}
 }
 
-// Hashes are those of all replicas' states at a checkpoint; without checkpoints,
-// those of everything that stale reads tell of each partition's teams, through each of
-// the nodes: one that has a replica answers from it. Replicas that are behind get time
-// to catch up; those that stay different, or do not tell, are told.
+// Hashes returns all replicas' state hashes at a checkpoint. With the older binary it hashes each
+// partition's teams as read stale through each node, which uses its own replica if it has one.
+// Lagging replicas get time to catch up.
 func (r *remote) Hashes(ctx context.Context, node int) ([]simtest.Hash, error) {
-	look := r.checkpoint
+	read := r.checkpoint
 	if r.old {
-		look = r.hashes
+		read = r.hashes
 	}
 	for {
-		hashes, same, err := look(ctx, node)
+		hashes, same, err := read(ctx, node)
 		if err != nil || same || !r.old && differ(hashes) {
 			return hashes, err
 		}
@@ -239,8 +238,8 @@ func (r *remote) Hashes(ctx context.Context, node int) ([]simtest.Hash, error) {
 	}
 }
 
-// differ reports whether two replicas told different hashes. Of states behind one entry that
-// is final: the next one's may well be the same.
+// differ reports whether two replicas returned different hashes. At a checkpoint this is final;
+// retrying could hide it.
 func differ(hashes []simtest.Hash) bool {
 	sums := map[int]string{}
 	for _, h := range hashes {
@@ -253,8 +252,7 @@ func differ(hashes []simtest.Hash) bool {
 	return false
 }
 
-// checkpoint has all replicas hash their states once, and says whether all told the
-// same.
+// checkpoint runs one consistency check and reports whether all replicas agree.
 func (r *remote) checkpoint(ctx context.Context, node int) (out []simtest.Hash, same bool, err error) {
 	list, err := r.at(node, r.Admin).Checkpoint(ctx, nil)
 	if err != nil {
@@ -273,7 +271,7 @@ func (r *remote) checkpoint(ctx context.Context, node int) (out []simtest.Hash, 
 	return out, same, nil
 }
 
-// hashes reads all once, and says whether all are the same.
+// hashes hashes stale reads through every node and reports whether all agree.
 func (r *remote) hashes(ctx context.Context, node int) (out []simtest.Hash, same bool, err error) {
 	table, err := r.at(node, r.Admin).Routing(ctx)
 	if err != nil {
@@ -298,7 +296,7 @@ func (r *remote) hashes(ctx context.Context, node int) (out []simtest.Hash, same
 	return out, same, nil
 }
 
-// sums are the hashes of the partitions as one node tells their teams.
+// sums returns a hash per partition of its teams, as read through one node.
 func (r *remote) sums(ctx context.Context, node int, table *rest.Routing) (map[fsm.PartitionID]string, error) {
 	texts := map[fsm.PartitionID][]byte{}
 	for _, team := range sorted(r.Tokens) {
@@ -328,7 +326,7 @@ func (r *remote) sums(ctx context.Context, node int, table *rest.Routing) (map[f
 	return sums, nil
 }
 
-// partitionOf is the partition of a team of the hunt.
+// partitionOf returns a team's partition.
 func partitionOf(table *rest.Routing, team fsm.TeamID) fsm.PartitionID {
 	slot := fsm.SlotOf(simtest.HuntID, team)
 	for _, p := range table.Partitions {
@@ -336,7 +334,7 @@ func partitionOf(table *rest.Routing, team fsm.TeamID) fsm.PartitionID {
 			return p.ID
 		}
 	}
-	return fsm.PartitionID(len(table.Partitions)) // of no partition
+	return fsm.PartitionID(len(table.Partitions)) // not a valid partition
 }
 
 func sorted(tokens map[fsm.TeamID]string) []fsm.TeamID {

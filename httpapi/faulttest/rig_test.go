@@ -28,75 +28,74 @@ import (
 const (
 	nodes      = 5
 	partitions = 8
-	// startWithin bounds the founding, healWithin the way back to a whole cluster
-	// once nothing is wrong any more.
+	// startWithin bounds the bootstrap, and healWithin the recovery after the last fault.
 	startWithin = 2 * time.Minute
 	healWithin  = 2 * time.Minute
 	pollEvery   = 20 * time.Millisecond
-	// superviseEvery is how often is looked for nodes that should run, and restartAfter
-	// how long one is left that ended by itself.
+	// superviseEvery is the supervisor's poll interval, and restartAfter its delay after an
+	// unexpected exit.
 	superviseEvery = 100 * time.Millisecond
 	restartAfter   = 500 * time.Millisecond
 )
 
-// flags make the cluster notice and move within the time of a fault.
+// flags shorten failure detection and reassignment to fit within a fault.
 var flags = []string{
 	"--partitions", strconv.Itoa(partitions), "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0",
 	"--node-timeout", "2s", "--reassign-after", "3s",
 }
 
-// rig is a cluster that can be hurt.
+// rig is a cluster of processes with fault injection.
 type rig struct {
 	*local.Cluster
-	known known
-	t     *testing.T
-	dir   string
-	log   *simtest.Log
-	has   need
-	nodes []*member // those that there may be
-	http  *http.Client
-	count counts
-	meter leaderMeter
-	links links
-	disks []*disk // none without
+	clusterInfo clusterInfo
+	t           *testing.T
+	dir         string
+	log         *simtest.Log
+	has         need
+	nodes       []*member // including spares
+	http        *http.Client
+	count       counts
+	meter       leaderMeter
+	links       links
+	disks       []*disk // empty without disk faults
 
-	worthless bool // nobody needs the run's files: it found nothing
+	discardFiles bool // the run passed, so its files can be deleted
 
-	sick  *sickness    // of decay
-	liar  []int        // of failThenCut
-	newer map[int]bool // of changeProgram
+	corrupted *corruptNode // state of the corrupt nemesis
+	lossyDisk []int        // state of failThenCut
+	newer     map[int]bool // state of changeProgram
 
-	network wires
-	places  []local.Place // of nodes and then of players
+	network fabric
+	places  []local.Place // nodes first, then players
 	ctx     context.Context
 	stop    context.CancelFunc
 	all     sync.WaitGroup
 }
 
-// member is a node, as its supervisor knows it.
+// member is the supervisor's state for a node.
 type member struct {
-	out bool // it is no member of the cluster now; of churn
+	out bool // not currently a cluster member; see churn
 
 	mu     sync.Mutex
-	want   bool // it should run
-	ran    bool // it was started, and nobody has ended it since
+	want   bool // should be running
+	ran    bool // started and not deliberately stopped since
 	lives  int
-	deaths []string // it ended by itself
+	deaths []string // unexpected exits
 }
 
-// newRig starts a cluster for a run and ends it with the test.
+// newRig starts a cluster that stops when the test ends.
 func newRig(t *testing.T, p *plan, dir string, log *simtest.Log) *rig {
 	t.Helper()
-	r := &rig{t: t, dir: dir, log: log, has: available(p), known: known{Lives: filepath.Join(dir, "lives")}, newer: map[int]bool{}}
+	r := &rig{t: t, dir: dir, log: log, has: available(p), clusterInfo: clusterInfo{Lives: filepath.Join(dir, "lives")}, newer: map[int]bool{}}
 	r.ctx, r.stop = context.WithCancel(context.Background())
-	for _, d := range []string{r.known.Lives, filepath.Join(dir, "nodes")} {
+	for _, d := range []string{r.clusterInfo.Lives, filepath.Join(dir, "nodes")} {
 		if err := os.MkdirAll(d, 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
 	most := nodes + p.spares()
 	t.Cleanup(r.end)
-	r.settleDown(most, p)
+	r.setUpNetwork(most, p)
 	if r.has&disks != 0 {
 		r.mountDisks(most, p.seed)
 	}
@@ -106,7 +105,7 @@ func newRig(t *testing.T, p *plan, dir string, log *simtest.Log) *rig {
 		r.setClock(i, 0)
 	}
 	for i := range nodes {
-		r.born(i)
+		r.countStart(i)
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, startWithin)
 	defer cancel()
@@ -118,36 +117,36 @@ func newRig(t *testing.T, p *plan, dir string, log *simtest.Log) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.known.Admin = r.AdminToken()
+	r.clusterInfo.Admin = r.AdminToken()
 	for i := range r.nodes {
 		r.all.Go(func() { r.supervise(i) })
 	}
 	r.all.Go(r.measure)
-	r.eventually(startWithin, "the cluster settles", r.whole)
+	r.eventually(startWithin, "the cluster settles", r.healthy)
 	return r
 }
 
-// wires are what connects the hosts of a rig: a netns.Network, or else a relay.Network.
-type wires interface {
+// fabric connects the hosts of a rig. It is a netns.Network or a relay.Network.
+type fabric interface {
 	Set(from, to int, l netns.Link)
 	Total() netns.Counts
 	Close()
 }
 
-// settleDown finds a place for each node and player, and one for this process.
-func (r *rig) settleDown(most int, p *plan) {
+// setUpNetwork creates a host for each node and player, and one for this process.
+func (r *rig) setUpNetwork(most int, p *plan) {
 	if machine.relays {
-		r.settleOnLoopback(most, p.seed)
+		r.setUpRelays(most, p.seed)
 	} else {
-		r.settleInNamespaces(most, p.seed)
+		r.setUpNamespaces(most, p.seed)
 	}
-	r.links.network, r.known.URLs = r.network, r.known.URLs[:most]
+	r.links.network, r.clusterInfo.URLs = r.network, r.clusterInfo.URLs[:most]
 	for i := range r.places {
 		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i), simtest.MutantVariable+"="+p.mutant)
 	}
 }
 
-func (r *rig) settleInNamespaces(most int, seed uint64) {
+func (r *rig) setUpNamespaces(most int, seed uint64) {
 	w, err := netns.New(most+players+1, seed)
 	if err != nil {
 		r.t.Fatal(err)
@@ -157,14 +156,13 @@ func (r *rig) settleInNamespaces(most int, seed uint64) {
 		h := w.Host(i)
 		place := local.Place{HTTP: h.Addr.String() + ":8080", Cluster: h.Addr.String() + ":7400", Enter: h.Enter}
 		r.places = append(r.places, place)
-		r.known.URLs = append(r.known.URLs, "http://"+place.HTTP)
+		r.clusterInfo.URLs = append(r.clusterInfo.URLs, "http://"+place.HTTP)
 	}
-	r.reach(w.Host(most + players).Dial)
+	r.useDialer(w.Host(most + players).Dial)
 }
 
-// settleOnLoopback gives every node ports of its own there, and tells everybody those of
-// the relays before them.
-func (r *rig) settleOnLoopback(most int, seed uint64) {
+// setUpRelays gives every node its own loopback ports and advertises the relays in front of them.
+func (r *rig) setUpRelays(most int, seed uint64) {
 	w := relay.New(most+players+1, seed)
 	r.network = w
 	for i := range most + players {
@@ -179,17 +177,17 @@ func (r *rig) settleOnLoopback(most int, seed uint64) {
 		}
 		place.Env = []string{fmt.Sprintf("%s=%d", relay.HostVariable, i), "CAIRN_ADVERTISE=" + peers}
 		r.places = append(r.places, place)
-		r.known.URLs = append(r.known.URLs, "http://"+web)
+		r.clusterInfo.URLs = append(r.clusterInfo.URLs, "http://"+web)
 	}
-	r.reach((&net.Dialer{}).DialContext)
+	r.useDialer((&net.Dialer{}).DialContext)
 }
 
-// reach has this process's requests go through dial.
-func (r *rig) reach(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
+// useDialer routes this process's requests through dial.
+func (r *rig) useDialer(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
 	r.http = &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 16, IdleConnTimeout: 5 * time.Second}}
 }
 
-// freePort is a loopback address that nobody listens on now.
+// freePort returns a loopback address that is currently unused.
 func freePort(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -209,7 +207,7 @@ func (r *rig) end() {
 			r.signal(i, syscall.SIGCONT)
 		}
 		if r.t.Failed() {
-			r.KillAll() // what they would still do must not hide what they did
+			r.KillAll() // a graceful shutdown would change the state to be examined
 		}
 		r.Stop()
 	}
@@ -222,22 +220,22 @@ func (r *rig) end() {
 	if r.network != nil {
 		r.network.Close()
 	}
-	if r.worthless && !r.t.Failed() {
+	if r.discardFiles && !r.t.Failed() {
 		if err := os.RemoveAll(r.dir); err != nil {
 			r.t.Error(err)
 		}
 	}
 }
 
-// say tells what happens, with the run's time.
-func (r *rig) say(format string, args ...any) {
+// logf logs a message with the run's time.
+func (r *rig) logf(format string, args ...any) {
 	r.t.Logf("%7.1fs "+format, append([]any{r.log.Now().Seconds()}, args...)...)
 }
 
-// born counts a node's start, before it.
-func (r *rig) born(i int) {
+// countStart increments a node's start counter. Call it before starting the node.
+func (r *rig) countStart(i int) {
 	r.nodes[i].lives++
-	path := lifeFile(r.known.Lives, i)
+	path := lifeFile(r.clusterInfo.Lives, i)
 	err := os.WriteFile(path+".tmp", []byte(strconv.Itoa(r.nodes[i].lives)), 0o600)
 	if err == nil {
 		err = os.Rename(path+".tmp", path)
@@ -247,7 +245,7 @@ func (r *rig) born(i int) {
 	}
 }
 
-// supervise starts a node again that should run and does not.
+// supervise restarts a node whenever it should be running and is not.
 func (r *rig) supervise(i int) {
 	m := r.nodes[i]
 	for wait(r.ctx, superviseEvery) {
@@ -256,13 +254,13 @@ func (r *rig) supervise(i int) {
 		case !m.want:
 		case r.PID(i) != 0:
 			m.ran = true
-		case m.ran: // and has ended
+		case m.ran: // it has exited
 			m.ran = false
-			m.deaths = append(m.deaths, fmt.Sprintf("%s ended by itself: %v", r.Name(i), r.Ended(r.ctx, i)))
-			r.say("%s", m.deaths[len(m.deaths)-1])
+			m.deaths = append(m.deaths, fmt.Sprintf("%s exited unexpectedly: %v", r.Name(i), r.Ended(r.ctx, i)))
+			r.logf("%s", m.deaths[len(m.deaths)-1])
 			wait(r.ctx, restartAfter)
 		default:
-			r.born(i)
+			r.countStart(i)
 			if err := r.Launch(i); err != nil {
 				r.t.Error(err)
 			}
@@ -272,15 +270,14 @@ func (r *rig) supervise(i int) {
 	}
 }
 
-// expect says that a node runs and should, or that it is about to end by itself and
-// may.
+// expect sets whether a node is running and should be, or is allowed to exit.
 func (m *member) expect(running bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.want, m.ran = running, running
 }
 
-// down ends nodes at once, with SIGKILL, and keeps them down.
+// down kills nodes with SIGKILL and keeps them down.
 func (r *rig) down(list ...int) {
 	var all sync.WaitGroup
 	for _, i := range list {
@@ -295,7 +292,7 @@ func (r *rig) down(list ...int) {
 	r.count.add("killed", len(list))
 }
 
-// up lets nodes run again, unless they have left meanwhile.
+// up lets the supervisor restart nodes, unless they have left the cluster.
 func (r *rig) up(list ...int) {
 	for _, i := range list {
 		r.nodes[i].mu.Lock()
@@ -304,7 +301,7 @@ func (r *rig) up(list ...int) {
 	}
 }
 
-// restart ends a node by SIGTERM; its supervisor starts it again.
+// restart stops a node with SIGTERM. Its supervisor starts it again.
 func (r *rig) restart(i int) {
 	r.nodes[i].mu.Lock()
 	defer r.nodes[i].mu.Unlock()
@@ -313,7 +310,7 @@ func (r *rig) restart(i int) {
 	r.count.add("restarted", 1)
 }
 
-// wanted are the nodes that should run.
+// wanted returns the nodes that should be running.
 func (r *rig) wanted() (list []int) {
 	for i, m := range r.nodes {
 		m.mu.Lock()
@@ -325,7 +322,7 @@ func (r *rig) wanted() (list []int) {
 	return list
 }
 
-// signal reaches a node that runs.
+// signal sends a signal to a node, if it is running.
 func (r *rig) signal(i int, sig syscall.Signal) {
 	if pid := r.PID(i); pid != 0 {
 		if err := syscall.Kill(pid, sig); err != nil && !errors.Is(err, unix.ESRCH) {
@@ -334,17 +331,18 @@ func (r *rig) signal(i int, sig syscall.Signal) {
 	}
 }
 
-// admin is a client of some nodes with the admin's token that does not try for long.
+// admin returns a client for the given nodes with the admin token and a short timeout.
 func (r *rig) admin(attempts int, list ...int) *client.Client {
-	cl := &client.Client{Token: r.known.Admin, HTTP: r.http, Timeout: time.Second, Attempts: attempts}
+	cl := &client.Client{Token: r.clusterInfo.Admin, HTTP: r.http, Timeout: time.Second, Attempts: attempts}
 	for _, i := range list {
-		cl.Addrs = append(cl.Addrs, r.known.URLs[i])
+		cl.Addrs = append(cl.Addrs, r.clusterInfo.URLs[i])
 	}
 	return cl
 }
 
-// whole says what is not as it should be once nothing is wrong any more.
-func (r *rig) whole() error {
+// healthy returns an error unless every node is ready and every partition has three caught-up
+// voters.
+func (r *rig) healthy() error {
 	ctx, cancel := context.WithTimeout(r.ctx, 3*time.Second)
 	defer cancel()
 	want := r.wanted()
@@ -371,8 +369,7 @@ func (r *rig) whole() error {
 	return nil
 }
 
-// eventually polls check until it returns nil, and ends the test with its last error
-// if it does not in time.
+// eventually polls check until it returns nil, and fails the test with its last error on timeout.
 func (r *rig) eventually(within time.Duration, what string, check func() error) {
 	r.t.Helper()
 	if err := r.poll(within, check); err != nil {
@@ -390,7 +387,7 @@ func (r *rig) poll(within time.Duration, check func() error) error {
 	}
 }
 
-// wait returns after d, or false when ctx ends first.
+// wait sleeps for d. It returns false if ctx is done first.
 func wait(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -402,7 +399,7 @@ func wait(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// counts are what was done to the rig, by name.
+// counts holds the fault counters by name.
 type counts struct {
 	mu sync.Mutex
 	m  map[string]int

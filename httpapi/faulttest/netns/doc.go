@@ -1,18 +1,14 @@
 //go:build linux
 
-// Package netns makes a network that a test can hurt, of hosts that are network
-// namespaces of this kernel.
+// Package netns provides a network with fault injection, whose hosts are Linux network namespaces.
 //
-// Each host has an address of its own and sees the others through one device, a
-// TUN, whose other end this process holds. A switch here reads every packet that
-// a host sends and passes it on to the host that it is for, or does what the Link
-// of these two says: drop it, lose some, delay it, send it twice. So a real TCP
-// meets real trouble, in one direction if need be, without a packet filter or a
-// traffic scheduler in the kernel. The switch counts what it passed and dropped:
-// a fault that dropped nothing has proved nothing.
+// Each host has its own address and one TUN device, whose other end this process holds. A switch
+// reads every packet and forwards, drops, delays or duplicates it according to the Link between
+// the two hosts. Real TCP is thus exposed to directional faults without a packet filter or traffic
+// control in the kernel. The switch counts packets, so that a test can verify that a fault had an
+// effect.
 //
-// Processes are born into a host (Enter); this process reaches it by Dial. It
-// needs /dev/net/tun and root, or BeRoot, which is enough. Nothing is left behind:
-// devices end with the files that hold them, and namespaces with the last process
-// inside.
+// Use Enter to start processes on a host, and Dial to connect from one. The package needs
+// /dev/net/tun and root, or BeRoot. It needs no cleanup: a device ends with its file, and a
+// namespace with its last process.
 package netns

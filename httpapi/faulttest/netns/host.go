@@ -16,28 +16,26 @@ import (
 
 const (
 	device = "tun0"
-	// mtu of the hosts' devices, in bytes: packets cost this process CPU, so they
-	// are large ones.
+	// mtu is large because every packet costs the switch CPU time.
 	mtu = 9000
-	// queue is how many packets of a host may wait for the switch.
+	// queue is the number of packets from a host that may wait for the switch.
 	queue = 4096
 )
 
-// Host is one namespace. Its methods may be called at the same time.
+// Host is one network namespace. It is safe for concurrent use.
 type Host struct {
 	Addr netip.Addr
 
-	ns  *os.File // keeps the namespace, and is the way in
+	ns  *os.File // keeps the namespace alive; used by Enter
 	tun *os.File
 }
 
-// newHost makes a namespace with a loopback and a device that has addr. The thread
-// that does so has left this process's own namespace and ends.
+// newHost creates a namespace with a loopback device and a TUN device at addr.
 func newHost(addr netip.Addr) (*Host, error) {
 	h := &Host{Addr: addr}
 	made := make(chan error)
 	go func() {
-		runtime.LockOSThread() // for good: the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		made <- h.make()
 	}()
 	if err := <-made; err != nil {
@@ -49,7 +47,7 @@ func newHost(addr netip.Addr) (*Host, error) {
 
 func (h *Host) make() error {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		return fmt.Errorf("make a network namespace: %w", err)
+		return fmt.Errorf("create a network namespace: %w", err)
 	}
 	var err error
 	if h.ns, err = os.Open("/proc/thread-self/ns/net"); err != nil {
@@ -61,7 +59,7 @@ func (h *Host) make() error {
 	return h.configure()
 }
 
-// openTUN makes the device. The file may be polled only when it is one.
+// openTUN creates the device. The descriptor is pollable only after TUNSETIFF.
 func openTUN() (*os.File, error) {
 	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -74,13 +72,12 @@ func openTUN() (*os.File, error) {
 	req.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 	if err := unix.IoctlIfreq(fd, unix.TUNSETIFF, req); err != nil {
 		unix.Close(fd)
-		return nil, fmt.Errorf("make a TUN device: %w", err)
+		return nil, fmt.Errorf("create a TUN device: %w", err)
 	}
 	return os.NewFile(uintptr(fd), device), nil
 }
 
-// configure gives the devices of the calling thread's namespace their addresses
-// and brings them up.
+// configure assigns addresses to the devices in the calling thread's namespace and brings them up.
 func (h *Host) configure() error {
 	s, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -107,7 +104,7 @@ func (h *Host) configure() error {
 		step.set(req)
 		err = unix.IoctlIfreq(s, step.ioctl, req)
 		if step.ioctl == unix.SIOCSIFTXQLEN && errors.Is(err, unix.EPERM) {
-			continue // the root of a user namespace has 500 places, the device's own
+			continue // not permitted in a user namespace; the default of 500 applies
 		}
 		if err != nil {
 			return fmt.Errorf("configure %s (ioctl %#x): %w", step.device, step.ioctl, err)
@@ -116,15 +113,15 @@ func (h *Host) configure() error {
 	return nil
 }
 
-// must panics on what cannot be: an IPv4 address has four bytes.
+// must panics on an error that a valid IPv4 address cannot cause.
 func must(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// Enter moves the calling thread to the host, with what it starts and the sockets
-// that it makes from then on. The thread must be locked and must end there.
+// Enter moves the calling thread, and its future sockets and child processes, to the host. The
+// thread must be locked and never unlocked.
 func (h *Host) Enter() error {
 	if err := unix.Setns(int(h.ns.Fd()), unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("enter the namespace of %s: %w", h.Addr, err)
@@ -132,8 +129,7 @@ func (h *Host) Enter() error {
 	return nil
 }
 
-// Dial connects from the host, as net.Dialer's DialContext does, to an address
-// that is no name.
+// Dial is like net.Dialer.DialContext from the host. The address must be numeric.
 func (h *Host) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	type dialed struct {
 		conn net.Conn
@@ -141,7 +137,7 @@ func (h *Host) Dial(ctx context.Context, network, address string) (net.Conn, err
 	}
 	done := make(chan dialed, 1)
 	go func() {
-		runtime.LockOSThread() // for good: a socket belongs to where its maker was
+		runtime.LockOSThread() // never unlocked; a socket belongs to the namespace of the thread that creates it
 		if err := h.Enter(); err != nil {
 			done <- dialed{nil, err}
 			return

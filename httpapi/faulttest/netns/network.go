@@ -13,28 +13,25 @@ import (
 	"time"
 )
 
-// MaxHosts of a network.
+// MaxHosts is the maximum size of a network.
 const MaxHosts = 100
 
-// late is how many packets may be on the way of a link that delays; what comes
-// beyond is dropped.
-const late = 8192
+// maxDelayed is the number of delayed packets per link. Further ones are dropped.
+const maxDelayed = 8192
 
-// Link is what happens to packets from one host to another. The zero Link passes
-// them all.
+// Link describes the faults on packets from one host to another. The zero Link has none.
 type Link struct {
 	Drop      bool
-	Loss      float64       // the share that is lost, 0 to 1
-	Duplicate float64       // the share that comes twice
-	Delay     time.Duration // of each, more or less
-	Jitter    time.Duration // by so much, without overtaking
+	Loss      float64       // fraction dropped, 0 to 1
+	Duplicate float64       // fraction duplicated
+	Delay     time.Duration // mean added latency
+	Jitter    time.Duration // maximum deviation from Delay; packets stay in order
 }
 
-// Counts of packets.
+// Counts holds packet counters.
 type Counts struct{ Passed, Dropped, Delayed, Doubled uint64 }
 
-// Network is hosts and the switch between them. Its methods may be called at the
-// same time.
+// Network is a set of hosts and the switch between them. It is safe for concurrent use.
 type Network struct {
 	hosts []*Host
 	pairs [][]*pair // by sender and receiver
@@ -50,14 +47,14 @@ type pair struct {
 	line                              chan delayed
 }
 
-// delayed is a packet on its way.
+// delayed is a packet waiting for delivery.
 type delayed struct {
 	due    time.Time
 	packet []byte
 }
 
-// New makes a network of n hosts whose links pass everything. The seed is of what
-// is lost.
+// New creates a network of n hosts without faults. The seed determines random loss, duplication
+// and jitter.
 func New(n int, seed uint64) (*Network, error) {
 	if n > MaxHosts {
 		return nil, fmt.Errorf("a network has at most %d hosts", MaxHosts)
@@ -74,7 +71,7 @@ func New(n int, seed uint64) (*Network, error) {
 	for range n {
 		row := make([]*pair, n)
 		for to := range row {
-			row[to] = &pair{to: w.hosts[to].tun, line: make(chan delayed, late)}
+			row[to] = &pair{to: w.hosts[to].tun, line: make(chan delayed, maxDelayed)}
 			row[to].link.Store(&Link{})
 			w.all.Go(func() { row[to].deliver(w.end) })
 		}
@@ -86,19 +83,19 @@ func New(n int, seed uint64) (*Network, error) {
 	return w, nil
 }
 
-// Host is one of the hosts.
+// Host returns the ith host.
 func (w *Network) Host(i int) *Host { return w.hosts[i] }
 
-// Set changes a link from now on.
+// Set changes the link from one host to another.
 func (w *Network) Set(from, to int, l Link) { w.pairs[from][to].link.Store(&l) }
 
-// Counts are those of one link so far.
+// Counts returns the counters of one link.
 func (w *Network) Counts(from, to int) Counts {
 	p := w.pairs[from][to]
 	return Counts{p.passed.Load(), p.dropped.Load(), p.delayed.Load(), p.doubled.Load()}
 }
 
-// Total is the counts of all links.
+// Total returns the counters summed over all links.
 func (w *Network) Total() (sum Counts) {
 	for from := range w.hosts {
 		for to := range w.hosts {
@@ -110,8 +107,7 @@ func (w *Network) Total() (sum Counts) {
 	return sum
 }
 
-// Close ends the switch: the hosts' devices are gone, and whoever lives there is
-// alone.
+// Close stops the switch and removes the hosts' devices.
 func (w *Network) Close() {
 	close(w.end)
 	for _, h := range w.hosts {
@@ -120,37 +116,37 @@ func (w *Network) Close() {
 	w.all.Wait()
 }
 
-// forward passes on what one host sends, until its device is closed.
+// forward forwards one host's packets until its device is closed.
 func (w *Network) forward(from int, rng *rand.Rand) {
 	buf := make([]byte, 1<<16)
-	last := make([]time.Time, len(w.hosts)) // when the newest delayed packet is due
+	last := make([]time.Time, len(w.hosts)) // due time of the last delayed packet, by receiver
 	for {
 		n, err := w.hosts[from].tun.Read(buf)
 		if errors.Is(err, os.ErrClosed) {
 			return
 		}
 		if err != nil {
-			continue // a packet that could not be read is lost
+			continue // treat as packet loss
 		}
 		to, ok := w.receiver(buf[:n])
 		if !ok {
 			continue
 		}
-		w.pairs[from][to].take(buf[:n], rng, &last[to])
+		w.pairs[from][to].send(buf[:n], rng, &last[to])
 	}
 }
 
-// receiver reads whom an IPv4 packet is for.
+// receiver returns the destination host of an IPv4 packet.
 func (w *Network) receiver(packet []byte) (int, bool) {
 	if len(packet) < 20 || packet[0]>>4 != 4 {
-		return 0, false // an IPv6 device announces itself to no one
+		return 0, false // for example an IPv6 router solicitation
 	}
 	at := int(packet[19]) - 1
 	return at, [3]byte(packet[16:19]) == [3]byte{10, 77, 0} && at >= 0 && at < len(w.hosts)
 }
 
-// take does with a packet what the link says. last is for the link's sender alone.
-func (p *pair) take(packet []byte, rng *rand.Rand, last *time.Time) {
+// send applies the link's faults to a packet. Only the sender's goroutine accesses last.
+func (p *pair) send(packet []byte, rng *rand.Rand, last *time.Time) {
 	l := p.link.Load()
 	if l.Drop || l.Loss > 0 && rng.Float64() < l.Loss {
 		p.dropped.Add(1)
@@ -167,7 +163,7 @@ func (p *pair) take(packet []byte, rng *rand.Rand, last *time.Time) {
 		due = due.Add(time.Duration(rng.Int64N(int64(2*l.Jitter))) - l.Jitter)
 	}
 	if due.Before(*last) {
-		due = *last // packets of a link keep their order, across changes of it too
+		due = *last // keep packets in order, also when the link changes
 	}
 	for range copies {
 		if !due.After(now) {
@@ -184,7 +180,7 @@ func (p *pair) take(packet []byte, rng *rand.Rand, last *time.Time) {
 	}
 }
 
-// deliver passes on what was delayed.
+// deliver writes delayed packets when they are due.
 func (p *pair) deliver(end <-chan struct{}) {
 	for {
 		select {
@@ -201,7 +197,7 @@ func (p *pair) deliver(end <-chan struct{}) {
 	}
 }
 
-// write hands a packet to the receiver, whose kernel takes it or drops it.
+// write passes a packet to the receiver's kernel.
 func (p *pair) write(packet []byte) {
 	if _, err := p.to.Write(packet); err != nil {
 		p.dropped.Add(1)

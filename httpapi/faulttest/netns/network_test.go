@@ -16,11 +16,10 @@ import (
 	"go.uber.org/goleak"
 )
 
-// soon is longer than any packet is on its way here, and patience how long a test
-// waits for what must not come.
+// soon is the timeout for an expected packet, and quietFor the wait for one that must not arrive.
 const (
 	soon     = 10 * time.Second
-	patience = 300 * time.Millisecond
+	quietFor = 300 * time.Millisecond
 )
 
 func TestMain(m *testing.M) {
@@ -32,7 +31,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// newNetwork skips the test where there can be none.
+// newNetwork skips the test if namespaces are unavailable.
 func newNetwork(t *testing.T, hosts int) *Network {
 	t.Helper()
 	w, err := New(hosts, 1)
@@ -43,7 +42,7 @@ func newNetwork(t *testing.T, hosts int) *Network {
 	return w
 }
 
-// echo answers, on a host, with what it is sent, and returns its address.
+// echo starts an echo server on a host and returns its address.
 func echo(t *testing.T, h *Host) string {
 	t.Helper()
 	listening := make(chan net.Listener)
@@ -83,7 +82,7 @@ func echo(t *testing.T, h *Host) string {
 	return l.Addr().String()
 }
 
-// dial connects one host to another's echo.
+// dial connects from a host.
 func dial(t *testing.T, h *Host, address string) net.Conn {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), soon)
@@ -96,8 +95,8 @@ func dial(t *testing.T, h *Host, address string) net.Conn {
 	return conn
 }
 
-// ask sends text and waits for its echo.
-func ask(conn net.Conn, text string, within time.Duration) error {
+// roundTrip sends text and waits for its echo.
+func roundTrip(conn net.Conn, text string, within time.Duration) error {
 	conn.SetDeadline(time.Now().Add(within))
 	if _, err := io.WriteString(conn, text); err != nil {
 		return err
@@ -110,39 +109,40 @@ func TestNetwork(t *testing.T) {
 	w := newNetwork(t, 3)
 	address := echo(t, w.Host(1))
 	conn := dial(t, w.Host(0), address)
-	if err := ask(conn, "hello", soon); err != nil {
+	if err := roundTrip(conn, "hello", soon); err != nil {
 		t.Fatal(err)
 	}
 	large := make([]byte, 1<<20)
-	if err := ask(conn, string(large), soon); err != nil {
+	if err := roundTrip(conn, string(large), soon); err != nil {
 		t.Fatalf("a large message: %v", err)
 	}
 	if c := w.Counts(0, 1); c.Passed == 0 || c.Dropped != 0 {
 		t.Errorf("counts %+v", c)
 	}
 	if c := w.Counts(0, 2); c != (Counts{}) {
-		t.Errorf("to who was not asked: %+v", c)
+		t.Errorf("counts of an unused link: %+v", c)
 	}
 }
 
-// TestDrop cuts each direction, and heals it: what was sent meanwhile arrives.
+// TestDrop blocks each direction in turn, and checks that data sent meanwhile arrives after
+// healing.
 func TestDrop(t *testing.T) {
 	w := newNetwork(t, 2)
 	address := echo(t, w.Host(1))
-	for _, way := range [][2]int{{0, 1}, {1, 0}} {
+	for _, route := range [][2]int{{0, 1}, {1, 0}} {
 		conn := dial(t, w.Host(0), address)
-		w.Set(way[0], way[1], Link{Drop: true})
-		before := w.Counts(way[0], way[1])
-		if err := ask(conn, "lost", patience); err == nil {
-			t.Errorf("%v: it was answered", way)
+		w.Set(route[0], route[1], Link{Drop: true})
+		before := w.Counts(route[0], route[1])
+		if err := roundTrip(conn, "lost", quietFor); err == nil {
+			t.Errorf("%v: got a response", route)
 		}
-		if w.Counts(way[0], way[1]).Dropped == before.Dropped {
-			t.Errorf("%v: nothing was dropped", way)
+		if w.Counts(route[0], route[1]).Dropped == before.Dropped {
+			t.Errorf("%v: nothing was dropped", route)
 		}
-		w.Set(way[0], way[1], Link{})
+		w.Set(route[0], route[1], Link{})
 		conn.SetDeadline(time.Now().Add(soon))
 		if _, err := io.ReadFull(conn, make([]byte, 4)); err != nil {
-			t.Errorf("%v: healed, and not answered: %v", way, err)
+			t.Errorf("%v: no response after healing: %v", route, err)
 		}
 	}
 }
@@ -153,12 +153,12 @@ func TestDelayAndLoss(t *testing.T) {
 	const delay = 60 * time.Millisecond
 	w.Set(0, 1, Link{Delay: delay, Jitter: delay / 3})
 	begin := time.Now()
-	if err := ask(conn, "later", soon); err != nil || time.Since(begin) < delay*2/3 {
+	if err := roundTrip(conn, "later", soon); err != nil || time.Since(begin) < delay*2/3 {
 		t.Errorf("after %v: %v", time.Since(begin), err)
 	}
 	w.Set(0, 1, Link{Loss: 0.2, Duplicate: 0.2})
 	for range 30 {
-		if err := ask(conn, "now and then", soon); err != nil {
+		if err := roundTrip(conn, "now and then", soon); err != nil {
 			t.Fatal(err)
 		}
 	}

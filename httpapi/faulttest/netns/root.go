@@ -11,14 +11,12 @@ import (
 	"syscall"
 )
 
-// BeRoot lets a program that nobody gave root have what it needs of it here: networks
-// and mounts. It runs the program once more, with the same arguments, as the root of a
-// user namespace (user_namespaces(7)), in which it may make others and outside of which
-// it may do no more than before.
+// BeRoot gives an unprivileged program the privileges for networks and mounts. It re-executes the
+// program with the same arguments as root of a new user namespace (user_namespaces(7)), which
+// grants nothing outside that namespace.
 //
-// It returns the exit code of that run, with which the caller is to exit. ran is false
-// where there was none: with root already (what the run itself sees), or, with why, where
-// the system permits no user namespaces.
+// If ran is true, the caller should exit with code. ran is false if the process is already root,
+// as the re-executed one is, or if user namespaces are unavailable, in which case why is set.
 func BeRoot() (code int, ran bool, why error) {
 	if os.Geteuid() == 0 {
 		return 0, false, nil
@@ -27,7 +25,7 @@ func BeRoot() (code int, ran bool, why error) {
 	if err != nil {
 		return 0, false, err
 	}
-	runtime.LockOSThread() // the other run ends with this thread
+	runtime.LockOSThread() // Pdeathsig kills the child when this thread exits
 	defer runtime.UnlockOSThread()
 	cmd := exec.Command(self, os.Args[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
@@ -38,13 +36,13 @@ func BeRoot() (code int, ran bool, why error) {
 		Pdeathsig:   syscall.SIGKILL,
 	}
 	if err := cmd.Start(); err != nil {
-		return 0, false, fmt.Errorf("no root, and no user namespace to have it in: %w", err)
+		return 0, false, fmt.Errorf("not root, and cannot create a user namespace: %w", err)
 	}
 	err = cmd.Wait()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() > 0 {
 		return exit.ExitCode(), true, nil
 	}
-	if err != nil { // it was killed
+	if err != nil { // killed by a signal
 		fmt.Fprintln(os.Stderr, err)
 		return 1, true, nil
 	}

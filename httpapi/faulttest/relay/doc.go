@@ -1,14 +1,14 @@
 //go:build linux
 
-// Package relay stands in for package netns where the system permits no networks: hosts
-// are processes on loopback that reach each other through relays of this process, which
-// do to what they carry what the netns.Link of the two hosts says.
+// Package relay replaces package netns where network namespaces are unavailable. Hosts are
+// processes on loopback that connect through TCP relays, which apply the netns.Link between the
+// two hosts.
 //
-// A relay sees a stream and no packets, so it does what TCP would make of them: what is
-// dropped arrives once the link passes it again, the end of a connection too; what is
-// lost is late by a retransmission; nothing comes twice. It differs from a network in
-// that a port seems open behind a link that drops.
+// A relay sees a byte stream, so it emulates the effect of packet faults on TCP. Dropped data,
+// including the end of a connection, arrives once the link heals. Lost data is delayed by a
+// retransmission, and nothing is duplicated. Unlike on a real network, a connection attempt
+// succeeds across a link that drops.
 //
-// A host is what HostVariable says in the environment of a process. A relay looks up
-// whose connection it was that it accepted, so the processes must be of this user.
+// HostVariable in a process's environment assigns it to a host. A relay finds the owner of a
+// connection in /proc, so all processes must belong to the same user.
 package relay

@@ -16,17 +16,17 @@ import (
 )
 
 const (
-	// chunk is how many bytes are carried, and counted, as one packet at most.
+	// chunk is the maximum number of bytes that count as one packet.
 	chunk = 16 << 10
-	// ahead is how many of them may be on their way; then who sends them has to wait.
-	ahead = 64
-	// again is how late a lost packet is: Linux sends it again after that at the earliest.
-	again = 200 * time.Millisecond
-	// lookEvery is how often is looked whether a link passes anything again.
-	lookEvery = 5 * time.Millisecond
+	// window is the number of chunks in flight before the sender blocks.
+	window = 64
+	// retransmitDelay is the minimum retransmission timeout of Linux.
+	retransmitDelay = 200 * time.Millisecond
+	// pollInterval is how often a blocked link is checked.
+	pollInterval = 5 * time.Millisecond
 )
 
-// Network is the relays between hosts. Its methods may be called at the same time.
+// Network is a set of relays between hosts. It is safe for concurrent use.
 type Network struct {
 	hosts int
 	seed  uint64
@@ -36,7 +36,7 @@ type Network struct {
 
 	mu    sync.Mutex
 	open  map[io.Closer]bool // listeners and connections
-	count uint64             // of connections
+	count uint64             // derives each connection's random seed
 }
 
 // pair is a directed pair of hosts.
@@ -45,8 +45,8 @@ type pair struct {
 	passed, dropped, delayed atomic.Uint64
 }
 
-// New makes a network of n hosts whose links pass everything. This process is on the last
-// of them. The seed is of what is lost.
+// New creates a network of n hosts without faults. This process is on the last host. The seed
+// determines random loss and jitter.
 func New(n int, seed uint64) *Network {
 	w := &Network{hosts: n, seed: seed, pairs: make([]pair, n*n), end: make(chan struct{}), open: map[io.Closer]bool{}}
 	for i := range w.pairs {
@@ -55,13 +55,12 @@ func New(n int, seed uint64) *Network {
 	return w
 }
 
-// pair of two hosts.
 func (w *Network) pair(from, to int) *pair { return &w.pairs[from*w.hosts+to] }
 
-// Set changes a link from now on.
+// Set changes the link from one host to another.
 func (w *Network) Set(from, to int, l netns.Link) { w.pair(from, to).link.Store(&l) }
 
-// Total is the counts of all links.
+// Total returns the counters summed over all links.
 func (w *Network) Total() (sum netns.Counts) {
 	for i := range w.pairs {
 		p := &w.pairs[i]
@@ -70,14 +69,13 @@ func (w *Network) Total() (sum netns.Counts) {
 	return sum
 }
 
-// Open returns an address at which all hosts reach target, which is a port of one of
-// them.
+// Open starts a relay to target, an address on the given host, and returns the relay's address.
 func (w *Network) Open(host int, target string) (address string, err error) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		return "", err
 	}
-	w.keep(l)
+	w.track(l)
 	w.all.Go(func() {
 		for {
 			conn, err := l.Accept()
@@ -92,8 +90,8 @@ func (w *Network) Open(host int, target string) (address string, err error) {
 	return l.Addr().String(), nil
 }
 
-// keep has Close close something, at once if that has happened already.
-func (w *Network) keep(c io.Closer) {
+// track registers c to be closed by Close, or closes it now if the network is closed.
+func (w *Network) track(c io.Closer) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	select {
@@ -104,15 +102,15 @@ func (w *Network) keep(c io.Closer) {
 	}
 }
 
-// forget is the end of keep.
-func (w *Network) forget(c io.Closer) {
+// untrack closes and unregisters c.
+func (w *Network) untrack(c io.Closer) {
 	c.Close()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.open, c)
 }
 
-// Close ends all relays and what they carry.
+// Close closes all relays and their connections.
 func (w *Network) Close() {
 	w.mu.Lock()
 	close(w.end)
@@ -123,26 +121,26 @@ func (w *Network) Close() {
 	w.all.Wait()
 }
 
-// relay carries one connection to a host until both ends have ended it.
+// relay forwards one connection to a host until both directions have ended.
 func (w *Network) relay(client *net.TCPConn, to int, target string) {
-	w.keep(client)
-	defer w.forget(client)
+	w.track(client)
+	defer w.untrack(client)
 	from, err := hostOf(addrPort(client.RemoteAddr()), addrPort(client.LocalAddr()), w.hosts-1)
 	if err != nil || from < 0 || from >= w.hosts {
 		return
 	}
 	there, back := w.pair(from, to), w.pair(to, from)
-	if !w.passes(there) || !w.passes(back) {
+	if !w.awaitOpen(there) || !w.awaitOpen(back) {
 		return
 	}
 	conn, err := net.Dial("tcp4", target)
 	if err != nil {
-		reset(client) // as the port itself would
+		reset(client) // emulate a refused connection
 		return
 	}
 	server := conn.(*net.TCPConn)
-	w.keep(server)
-	defer w.forget(server)
+	w.track(server)
+	defer w.untrack(server)
 	w.mu.Lock()
 	w.count += 2
 	n := w.count
@@ -155,17 +153,17 @@ func (w *Network) relay(client *net.TCPConn, to int, target string) {
 
 func addrPort(a net.Addr) netip.AddrPort { return a.(*net.TCPAddr).AddrPort() }
 
-// reset ends a connection as who is gone does.
+// reset closes a connection with a TCP RST.
 func reset(c *net.TCPConn) {
 	c.SetLinger(0)
 	c.Close()
 }
 
-// passes waits until a link drops nothing; false if the network has ended before.
-func (w *Network) passes(p *pair) bool {
+// awaitOpen blocks while a link drops packets. It returns false if the network closes.
+func (w *Network) awaitOpen(p *pair) bool {
 	for p.link.Load().Drop {
 		select {
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		case <-w.end:
 			return false
 		}
@@ -173,22 +171,21 @@ func (w *Network) passes(p *pair) bool {
 	return true
 }
 
-// piece is what was read at once. The last one of a connection has the error with which
-// it ended, io.EOF if it was in order.
+// piece is the result of one read. The last piece of a connection has its error, or io.EOF.
 type piece struct {
 	data []byte
 	due  time.Time
 	err  error
 }
 
-// carry passes on what one end sends until it has ended or the other is gone.
+// carry forwards one direction of a connection until either end closes.
 func (w *Network) carry(p *pair, from, to *net.TCPConn, rng *rand.Rand) {
-	line := make(chan piece, ahead)
+	line := make(chan piece, window)
 	gone := make(chan struct{})
 	var reader sync.WaitGroup
 	reader.Go(func() { read(p, from, rng, line, gone) })
 	for next := range line {
-		if !w.until(next.due) || !w.passes(p) {
+		if !w.until(next.due) || !w.awaitOpen(p) {
 			break
 		}
 		if next.err == io.EOF {
@@ -200,7 +197,7 @@ func (w *Network) carry(p *pair, from, to *net.TCPConn, rng *rand.Rand) {
 			continue
 		}
 		if _, err := to.Write(next.data); err != nil {
-			reset(from) // it hears that nobody is there
+			reset(from) // the receiver is gone
 			break
 		}
 		p.passed.Add(1)
@@ -209,7 +206,7 @@ func (w *Network) carry(p *pair, from, to *net.TCPConn, rng *rand.Rand) {
 	reader.Wait()
 }
 
-// until waits for a time; false if the network has ended before.
+// until sleeps until due. It returns false if the network closes.
 func (w *Network) until(due time.Time) bool {
 	left := time.Until(due)
 	if left <= 0 {
@@ -223,7 +220,7 @@ func (w *Network) until(due time.Time) bool {
 	}
 }
 
-// read puts what one end sends into the line, until it has ended or the line is gone.
+// read queues pieces on line until the connection ends or gone is closed.
 func read(p *pair, from *net.TCPConn, rng *rand.Rand, line chan<- piece, gone <-chan struct{}) {
 	defer close(line)
 	var last time.Time
@@ -242,8 +239,7 @@ func read(p *pair, from *net.TCPConn, rng *rand.Rand, line chan<- piece, gone <-
 	}
 }
 
-// due is when a piece that was sent now arrives, unless its link drops it: not before the
-// last one.
+// due returns the delivery time of a piece sent now, which is never before last.
 func (p *pair) due(rng *rand.Rand, last time.Time) time.Time {
 	l, due := p.link.Load(), time.Now()
 	if l.Delay > 0 {
@@ -255,7 +251,7 @@ func (p *pair) due(rng *rand.Rand, last time.Time) time.Time {
 	}
 	lost := l.Loss > 0 && rng.Float64() < l.Loss
 	if lost {
-		due = due.Add(again)
+		due = due.Add(retransmitDelay)
 	}
 	if lost || l.Drop {
 		p.dropped.Add(1)

@@ -18,18 +18,18 @@ import (
 )
 
 const (
-	// soon is what an answer may take that has to come, and patience how long a test
-	// waits for one that must not.
+	// soon is the timeout for an expected response, and quietFor the wait for one that must not
+	// arrive.
 	soon     = 10 * time.Second
-	patience = 100 * time.Millisecond
-	// asker makes this program a process of its own that sends what it reads to an address,
-	// and prints the answers.
-	asker = "RELAY_ASK"
+	quietFor = 100 * time.Millisecond
+	// clientVariable makes the test binary a client that connects its stdin and stdout to the
+	// given address.
+	clientVariable = "RELAY_ASK"
 )
 
 func TestMain(m *testing.M) {
-	if address := os.Getenv(asker); address != "" {
-		if err := ask(address); err != nil {
+	if address := os.Getenv(clientVariable); address != "" {
+		if err := runClient(address); err != nil {
 			fmt.Println(err)
 			os.Exit(1)
 		}
@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-func ask(address string) error {
+func runClient(address string) error {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return err
@@ -51,19 +51,19 @@ func ask(address string) error {
 	return err
 }
 
-// process is one that asks, on a host.
+// process is a client process on a host.
 type process struct {
-	t       *testing.T
-	in      io.WriteCloser
-	answers chan string // what came, as it came
-	cmd     *exec.Cmd
+	t      *testing.T
+	in     io.WriteCloser
+	output chan string // output as it arrives
+	cmd    *exec.Cmd
 }
 
-// start has a host connect to an address.
+// start starts a client on a host.
 func start(t *testing.T, host int, address string) *process {
 	t.Helper()
-	p := &process{t: t, answers: make(chan string), cmd: exec.Command(os.Args[0])}
-	p.cmd.Env = append(os.Environ(), asker+"="+address, fmt.Sprintf("%s=%d", HostVariable, host))
+	p := &process{t: t, output: make(chan string), cmd: exec.Command(os.Args[0])}
+	p.cmd.Env = append(os.Environ(), clientVariable+"="+address, fmt.Sprintf("%s=%d", HostVariable, host))
 	var err error
 	if p.in, err = p.cmd.StdinPipe(); err != nil {
 		t.Fatal(err)
@@ -76,64 +76,63 @@ func start(t *testing.T, host int, address string) *process {
 		t.Fatal(err)
 	}
 	go func() {
-		defer close(p.answers)
+		defer close(p.output)
 		buf := make([]byte, 1<<16)
 		for {
 			n, err := out.Read(buf)
 			if err != nil {
 				return
 			}
-			p.answers <- string(buf[:n])
+			p.output <- string(buf[:n])
 		}
 	}()
 	t.Cleanup(func() {
 		p.cmd.Process.Kill()
-		for range p.answers {
+		for range p.output {
 		}
 		p.cmd.Wait()
 	})
 	return p
 }
 
-func (p *process) say(text string) {
+func (p *process) send(text string) {
 	p.t.Helper()
 	if _, err := io.WriteString(p.in, text); err != nil {
 		p.t.Fatal(err)
 	}
 }
 
-// hears waits for an answer, whole.
-func (p *process) hears(want string) {
+// expect waits for the given response.
+func (p *process) expect(want string) {
 	p.t.Helper()
 	got, late := "", time.After(soon)
 	for len(got) < len(want) {
 		select {
-		case more, ok := <-p.answers:
+		case more, ok := <-p.output:
 			if !ok {
 				p.t.Fatalf("the connection ended after %d of %d bytes", len(got), len(want))
 			}
 			got += more
 		case <-late:
-			p.t.Fatalf("%d of %d bytes came", len(got), len(want))
+			p.t.Fatalf("received %d of %d bytes", len(got), len(want))
 		}
 	}
 	if got != want {
-		p.t.Fatalf("%.40q came, not %.40q", got, want)
+		p.t.Fatalf("got %.40q, want %.40q", got, want)
 	}
 }
 
-// hearsNothing waits for an answer that must not come, nor an end.
-func (p *process) hearsNothing(why string) {
+// expectNothing checks that no data or EOF arrives.
+func (p *process) expectNothing(why string) {
 	p.t.Helper()
 	select {
-	case got, ok := <-p.answers:
-		p.t.Fatalf("%s: it heard %q (%v)", why, got, ok)
-	case <-time.After(patience):
+	case got, ok := <-p.output:
+		p.t.Fatalf("%s: got %q (%v)", why, got, ok)
+	case <-time.After(quietFor):
 	}
 }
 
-// echo answers with what it is sent, on host 1 of a network, and returns how others reach
-// it there and its own listener.
+// echo starts an echo server on host 1, and returns its relay's address and its own listener.
 func echo(t *testing.T, w *Network) (string, net.Listener) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -166,32 +165,32 @@ func newNetwork(t *testing.T) *Network {
 	return w
 }
 
-// TestRelay: what is sent arrives, large or small, and an end too. Who has no host gets
-// no answer.
+// TestRelay checks that small and large messages and EOF are forwarded, and that a process without
+// a host is disconnected.
 func TestRelay(t *testing.T) {
 	w := newNetwork(t)
 	address, _ := echo(t, w)
 	p := start(t, 0, address)
 	for _, text := range []string{"hello", strings.Repeat("large ", 1<<18)} {
-		p.say(text)
-		p.hears(text)
+		p.send(text)
+		p.expect(text)
 	}
 	p.in.Close()
 	select {
-	case _, ok := <-p.answers:
+	case _, ok := <-p.output:
 		if ok {
-			t.Error("more came than was sent")
+			t.Error("received more than was sent")
 		}
 	case <-time.After(soon):
-		t.Error("the end did not arrive")
+		t.Error("no EOF")
 	}
 	if c := w.Total(); c.Passed == 0 || c.Dropped+c.Delayed != 0 {
 		t.Errorf("counts %+v", c)
 	}
 	select {
-	case got, ok := <-start(t, 3, address).answers:
+	case got, ok := <-start(t, 3, address).output:
 		if ok && !strings.Contains(got, "reset") {
-			t.Errorf("a process on no host heard %q", got)
+			t.Errorf("a process without a host received %q", got)
 		}
 	case <-time.After(soon):
 		t.Error("a process on no host is still connected")
@@ -210,55 +209,55 @@ func TestRelay(t *testing.T) {
 	}
 }
 
-// TestDrop cuts each direction between two hosts, and no others. Once it is healed, what was
-// sent meanwhile arrives.
+// TestDrop blocks each direction between two hosts, and checks that other hosts are unaffected and
+// that the data arrives after healing.
 func TestDrop(t *testing.T) {
 	w := newNetwork(t)
 	address, _ := echo(t, w)
 	p, other := start(t, 0, address), start(t, 2, address)
-	p.say("before")
-	p.hears("before")
-	for _, way := range [][2]int{{0, 1}, {1, 0}} {
+	p.send("before")
+	p.expect("before")
+	for _, route := range [][2]int{{0, 1}, {1, 0}} {
 		before := w.Total().Dropped
-		w.Set(way[0], way[1], netns.Link{Drop: true})
-		p.say("later")
-		p.hearsNothing(fmt.Sprint(way, " is cut"))
-		other.say("at once")
-		other.hears("at once")
+		w.Set(route[0], route[1], netns.Link{Drop: true})
+		p.send("later")
+		p.expectNothing(fmt.Sprint(route, " is cut"))
+		other.send("at once")
+		other.expect("at once")
 		late := start(t, 0, address)
-		late.say("new")
-		late.hearsNothing("a new connection")
+		late.send("new")
+		late.expectNothing("a new connection")
 		if w.Total().Dropped == before {
-			t.Errorf("%v: nothing was dropped", way)
+			t.Errorf("%v: nothing was dropped", route)
 		}
-		w.Set(way[0], way[1], netns.Link{})
-		p.hears("later")
-		late.hears("new")
+		w.Set(route[0], route[1], netns.Link{})
+		p.expect("later")
+		late.expect("new")
 	}
 }
 
-// TestEndBehindCut: who is cut off does not hear that the other has died.
+// TestEndBehindCut checks that a close is not delivered across a blocked link.
 func TestEndBehindCut(t *testing.T) {
 	w := newNetwork(t)
 	address, l := echo(t, w)
 	p := start(t, 0, address)
-	p.say("before")
-	p.hears("before")
+	p.send("before")
+	p.expect("before")
 	w.Set(1, 0, netns.Link{Drop: true})
-	p.in.Close() // the echo ends the connection then
-	p.hearsNothing("the end of a connection behind a cut")
+	p.in.Close() // the echo server then closes the connection
+	p.expectNothing("the end of a connection behind a cut")
 	l.Close()
 	late := start(t, 0, address)
-	late.hearsNothing("a port that is closed, behind a cut")
+	late.expectNothing("a port that is closed, behind a cut")
 	w.Set(1, 0, netns.Link{})
-	for _, who := range []*process{p, late} {
+	for _, client := range []*process{p, late} {
 		select {
-		case got, ok := <-who.answers:
+		case got, ok := <-client.output:
 			if ok && !strings.Contains(got, "reset") {
-				t.Errorf("it heard %q", got)
+				t.Errorf("got %q", got)
 			}
 		case <-time.After(soon):
-			t.Error("healed, and the end did not arrive")
+			t.Error("no EOF after healing")
 		}
 	}
 }
@@ -271,8 +270,8 @@ func TestDelayAndLoss(t *testing.T) {
 	for _, l := range []netns.Link{{Delay: delay, Jitter: delay / 3}, {Loss: 1}} {
 		w.Set(0, 1, l)
 		begin := time.Now()
-		p.say("later")
-		p.hears("later")
+		p.send("later")
+		p.expect("later")
 		if took := time.Since(begin); took < delay*2/3 {
 			t.Errorf("%+v: after %v", l, took)
 		}

@@ -14,14 +14,14 @@ import (
 	"strings"
 )
 
-// HostVariable names, in the environment of a process, the number of its host.
+// HostVariable is the environment variable that holds a process's host number.
 const HostVariable = "FAULTS_HOST"
 
-// errNobody: the connection has ended, or is of a process without a host.
-var errNobody = errors.New("nobody's connection")
+// errNoOwner means that the connection has ended or belongs to a process without a host.
+var errNoOwner = errors.New("the connection has no known owner")
 
-// hostOf returns the host of the process that has the other end of a connection within
-// this machine, which is at from there and went to to. This process is on host self.
+// hostOf returns the host of the local process that owns the connection between from and to. This
+// process is on host self.
 func hostOf(from, to netip.AddrPort, self int) (int, error) {
 	socket, err := socketOf(from, to)
 	if err != nil {
@@ -40,11 +40,11 @@ func hostOf(from, to netip.AddrPort, self int) (int, error) {
 			return host, nil
 		}
 	}
-	return 0, errNobody
+	return 0, errNoOwner
 }
 
-// socketOf finds a connection in the kernel's table (proc_pid_net(5)), and returns what
-// its file descriptors are called.
+// socketOf looks up a connection in /proc/net/tcp (proc_pid_net(5)) and returns the link target of
+// its file descriptors.
 func socketOf(from, to netip.AddrPort) (string, error) {
 	table, err := os.ReadFile("/proc/net/tcp")
 	if err != nil {
@@ -57,17 +57,16 @@ func socketOf(from, to netip.AddrPort) (string, error) {
 			return "socket:[" + f[inode] + "]", nil
 		}
 	}
-	return "", errNobody
+	return "", errNoOwner
 }
 
-// kernelAddress writes an IPv4 address as the kernel's table does: the address as one
-// number of this machine's byte order.
+// kernelAddress formats an IPv4 address as /proc/net/tcp does, in native byte order.
 func kernelAddress(a netip.AddrPort) string {
 	ip := a.Addr().Unmap().As4()
 	return fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(ip[:]), a.Port())
 }
 
-// hostIn reads the host of a process; false if it has none, or is not ours to read.
+// hostIn returns the host in a process's environment, or false if it has none or is unreadable.
 func hostIn(environ string) (int, bool) {
 	raw, err := os.ReadFile(environ)
 	if err != nil {

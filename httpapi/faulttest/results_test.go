@@ -18,17 +18,17 @@ import (
 	"cairn/cluster/simtest"
 )
 
-// row is what came of one run: a line of the results file.
+// row is the result of one run, and one line of the results file.
 type row struct {
 	Commit  string          `json:"commit"`
 	Nemesis string          `json:"nemesis"`
 	Mutant  string          `json:"mutant,omitempty"`
-	Race    bool            `json:"race,omitempty"` // the nodes had the race detector
+	Race    bool            `json:"race,omitempty"` // the nodes ran with the race detector
 	Seed    uint64          `json:"seed"`
 	Time    string          `json:"time"`
 	Date    string          `json:"date"`
 	Wall    string          `json:"wall"`
-	Healed  string          `json:"healed"` // how long it took to be whole at the end
+	Healed  string          `json:"healed"` // time until the cluster was healthy after the last fault
 	Summary simtest.Summary `json:"summary"`
 
 	Workloads map[simtest.Kind]simtest.Tally `json:"workloads"`
@@ -36,10 +36,10 @@ type row struct {
 	Counts    map[string]int `json:"counts"`
 	Anomalies map[string]int `json:"anomalies"` // by checker
 	Findings  []string       `json:"findings,omitempty"`
-	Without   []string       `json:"without,omitempty"` // what the machine could not do
+	Without   []string       `json:"without,omitempty"` // capabilities that the machine lacked
 }
 
-// name is what was run.
+// name identifies the run's configuration.
 func (r *row) name() string {
 	name := strings.TrimSuffix(r.Nemesis+" "+r.Mutant, " ")
 	if r.Race {
@@ -48,16 +48,16 @@ func (r *row) name() string {
 	return name
 }
 
-// book is the results file and the directories of runs beside it.
-type book struct {
+// resultStore is the results file and the run directories next to it.
+type resultStore struct {
 	root, path string
 	rows       []row
-	resume     bool // runs that are in it are not run again
+	resume     bool // skip runs that already have a result
 }
 
-// openBook reads the results so far. Runs are skipped only if every nemesis is asked
-// for: who names one, or a seed, wants it to run. Of a mutant, a run that found nothing is what failed.
-func openBook(t *testing.T) *book {
+// openResults reads the existing results. Runs are skipped only for NEMESIS=every without a seed
+// or a mutant, since for a mutant a run without findings is a failure.
+func openResults(t *testing.T) *resultStore {
 	t.Helper()
 	root := os.Getenv("CAIRN_FAULTS_DIR")
 	if root == "" {
@@ -69,7 +69,7 @@ func openBook(t *testing.T) *book {
 	if err := sweep(root); err != nil {
 		t.Log(err)
 	}
-	b := &book{root: root, path: filepath.Join(root, "results.ndjson"), resume: os.Getenv("NEMESIS") == "every" && os.Getenv("MUTANT") == "" && os.Getenv("SEED") == ""}
+	b := &resultStore{root: root, path: filepath.Join(root, "results.ndjson"), resume: os.Getenv("NEMESIS") == "every" && os.Getenv("MUTANT") == "" && os.Getenv("SEED") == ""}
 	file, err := os.Open(b.path)
 	if os.IsNotExist(err) {
 		return b
@@ -82,7 +82,7 @@ func openBook(t *testing.T) *book {
 	s.Buffer(nil, 16<<20)
 	for s.Scan() {
 		var r row
-		if json.Unmarshal(s.Bytes(), &r) == nil { // one that was cut off is run again
+		if json.Unmarshal(s.Bytes(), &r) == nil { // a truncated row is run again
 			b.rows = append(b.rows, r)
 		}
 	}
@@ -92,22 +92,22 @@ func openBook(t *testing.T) *book {
 	return b
 }
 
-// has reports whether the results have a run of this commit that found nothing. Those
-// of a tree with changes do not count: they may be of other changes.
-func (b *book) has(p *plan) bool {
+// has reports whether this commit already has a clean result for p. Results from a modified tree
+// do not count.
+func (b *resultStore) has(p *plan) bool {
 	if !b.resume || strings.HasSuffix(commit(), dirty) || commit() == "unknown" {
 		return false
 	}
 	for _, r := range b.rows {
-		if r.Commit == commit() && r.Nemesis == p.name && r.Mutant == p.mutant && r.Race == racing() && r.Time == p.lasts.String() && len(r.Findings) == 0 {
+		if r.Commit == commit() && r.Nemesis == p.name && r.Mutant == p.mutant && r.Race == racing() && r.Time == p.duration.String() && len(r.Findings) == 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// dir makes the directory of a run.
-func (b *book) dir(t *testing.T, p *plan) string {
+// dir creates the directory of a run.
+func (b *resultStore) dir(t *testing.T, p *plan) string {
 	t.Helper()
 	dir := filepath.Join(b.root, fmt.Sprintf("%s-%d-%s", p.name, p.seed, time.Now().UTC().Format("150405")))
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -117,7 +117,7 @@ func (b *book) dir(t *testing.T, p *plan) string {
 }
 
 // add appends a row.
-func (b *book) add(t *testing.T, r *row) {
+func (b *resultStore) add(t *testing.T, r *row) {
 	t.Helper()
 	b.rows = append(b.rows, *r)
 	line, err := json.Marshal(r)
@@ -134,9 +134,8 @@ func (b *book) add(t *testing.T, r *row) {
 	}
 }
 
-// print shows the rows of this commit, oldest first, and then what became of each workload
-// in them.
-func (b *book) print(t *testing.T) {
+// print logs this commit's rows, oldest first, followed by their outcomes per workload.
+func (b *resultStore) print(t *testing.T) {
 	t.Helper()
 	var out strings.Builder
 	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', tabwriter.AlignRight)
@@ -146,7 +145,7 @@ func (b *book) print(t *testing.T) {
 		fmt.Fprintf(kinds, "%s\t", kind)
 	}
 	fmt.Fprintln(kinds)
-	fmt.Fprintln(w, "nemesis\ttime\tfaults\toperations\tacknowledged\tunder faults\ta second before/under/between\tunknown\trefused\tnothing done\tleader changes\tdropped\thealed\tanomalies\t")
+	fmt.Fprintln(w, "nemesis\ttime\tfaults\toperations\tacknowledged\tunder faults\tper second before/under/between\tunknown\trejected\tnot applied\tleader changes\tdropped\thealed\tanomalies\t")
 	for _, r := range b.rows {
 		if r.Commit != commit() {
 			continue
@@ -168,7 +167,7 @@ func (b *book) print(t *testing.T) {
 	t.Logf("%s at commit %s:\n%s", b.path, commit(), out.String())
 }
 
-// anomalies are the counts of all checkers that found something.
+// anomalies formats the number of findings per checker.
 func anomalies(by map[string]int) string {
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(by)) {

@@ -88,32 +88,32 @@ func (r *remote) ListTeams(ctx context.Context, node int, hunt fsm.HuntID, token
 	return err
 }
 
-// stream sends an answer as an organizer's batch does, twice: both lines must be answered
-// alike. What one of them was told counts if the other failed.
+// stream sends a submission twice in one organizer batch. Both lines must get the same result; if
+// one fails, the other's result is used.
 func (r *remote) stream(ctx context.Context, node int, line rest.BatchLine) (out simtest.Result, err error) {
-	var told []simtest.Result
-	var refused error
+	var results []simtest.Result
+	var rejected error
 	lost := r.organizer(node).SubmitBatch(ctx, simtest.HuntID, slices.Values([]rest.BatchLine{line, line}), func(b rest.BatchResult) error {
 		if b.Error != nil {
-			refused = worse(refused, client.ProblemError(b.Error))
+			rejected = worse(rejected, client.ProblemError(b.Error))
 			return nil
 		}
 		one, err := resultOf(b.Submission)
-		told = append(told, one)
+		results = append(results, one)
 		return err
 	})
 	switch {
-	case len(told) == 2 && (told[0].Number != told[1].Number || told[0].Verdict != told[1].Verdict):
-		return out, fsm.Errorf(fsm.Invalid, "one stream told the same answer as %+v and as %+v", told[0], told[1])
-	case len(told) > 0:
-		return told[0], nil
+	case len(results) == 2 && (results[0].Number != results[1].Number || results[0].Verdict != results[1].Verdict):
+		return out, fsm.Errorf(fsm.Invalid, "one batch returned %+v and %+v for the same submission", results[0], results[1])
+	case len(results) > 0:
+		return results[0], nil
 	case lost != nil:
-		return out, worse(refused, lost)
+		return out, worse(rejected, lost)
 	}
-	return out, refused
+	return out, rejected
 }
 
-// worse is the error that tells less of what became of an answer.
+// worse returns the error with the less certain outcome.
 func worse(a, b error) error {
 	if o, _ := simtest.OutcomeOf(a); a != nil && (b == nil || o == simtest.Unknown) {
 		return a

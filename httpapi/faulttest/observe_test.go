@@ -20,8 +20,8 @@ import (
 // measureEvery is how often the nodes' counters are read.
 const measureEvery = time.Second
 
-// leaderMeter adds up a counter over the lives of nodes. What a node counted after
-// the last look of a life is lost: the sum is a lower bound.
+// leaderMeter sums a counter across node restarts. Increments after the last scrape before a
+// restart are lost, so the sum is a lower bound.
 type leaderMeter struct {
 	mu   sync.Mutex
 	last map[int]float64
@@ -37,12 +37,12 @@ func (m *leaderMeter) take(node int, value float64) {
 	if was, known := m.last[node]; known && value >= was {
 		m.sum += value - was
 	} else if known {
-		m.sum += value // a new life
+		m.sum += value // the node restarted
 	}
 	m.last[node] = value
 }
 
-// begin forgets what was counted so far: it was the founding.
+// begin discards the elections of the bootstrap.
 func (m *leaderMeter) begin() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -55,7 +55,7 @@ func (m *leaderMeter) total() int {
 	return int(m.sum)
 }
 
-// measure reads the nodes' counts of leader changes until the rig ends.
+// measure scrapes the nodes' leader change counters until the rig stops.
 func (r *rig) measure() {
 	for wait(r.ctx, measureEvery) {
 		for _, i := range r.wanted() {
@@ -66,11 +66,11 @@ func (r *rig) measure() {
 	}
 }
 
-// metric is the sum of a metric's samples on a node.
+// metric returns the sum of a metric's samples on a node.
 func (r *rig) metric(i int, name string) (sum float64, ok bool) {
 	ctx, cancel := context.WithTimeout(r.ctx, measureEvery/2)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.known.URLs[i]+"/metrics", nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.clusterInfo.URLs[i]+"/metrics", nil)
 	if err != nil {
 		return 0, false
 	}
@@ -82,7 +82,7 @@ func (r *rig) metric(i int, name string) (sum float64, ok bool) {
 	for s := bufio.NewScanner(io.LimitReader(resp.Body, 8<<20)); s.Scan(); {
 		if rest, is := strings.CutPrefix(s.Text(), name+"{"); is {
 			if _, value, cut := strings.Cut(rest, "} "); cut {
-				v, _ := strconv.ParseFloat(value, 64) // what is no number counts nothing
+				v, _ := strconv.ParseFloat(value, 64) // an invalid value counts as 0
 				sum, ok = sum+v, true
 			}
 		}
@@ -90,20 +90,20 @@ func (r *rig) metric(i int, name string) (sum float64, ok bool) {
 	return sum, ok && resp.StatusCode == http.StatusOK
 }
 
-// someone is a node that should run.
-func (r *rig) someone(rng *rand.Rand) int {
+// randomNode returns a random node that should be running.
+func (r *rig) randomNode(rng *rand.Rand) int {
 	list := r.wanted()
 	return list[rng.IntN(len(list))]
 }
 
-// some are n different nodes that should run, if there are so many.
+// some returns up to n random nodes that should be running.
 func (r *rig) some(rng *rand.Rand, n int) []int {
 	list := r.wanted()
 	rng.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 	return list[:min(n, len(list))]
 }
 
-// others are the nodes that there may be without some.
+// others returns all node slots except the given ones.
 func (r *rig) others(some ...int) (list []int) {
 	for i := range r.nodes {
 		if !slices.Contains(some, i) {
@@ -113,11 +113,11 @@ func (r *rig) others(some ...int) (list []int) {
 	return list
 }
 
-// ask asks nodes in a random order until one answers.
-func (r *rig) ask(rng *rand.Rand, question func(ctx context.Context, cl *client.Client) error) {
+// queryAny calls query on nodes in random order until it succeeds.
+func (r *rig) queryAny(rng *rand.Rand, query func(ctx context.Context, cl *client.Client) error) {
 	for _, i := range r.some(rng, len(r.nodes)) {
 		ctx, cancel := context.WithTimeout(r.ctx, time.Second)
-		err := question(ctx, r.admin(1, i))
+		err := query(ctx, r.admin(1, i))
 		cancel()
 		if err == nil {
 			return
@@ -125,10 +125,10 @@ func (r *rig) ask(rng *rand.Rand, question func(ctx context.Context, cl *client.
 	}
 }
 
-// leader is the node that leads most partitions, as far as can be told; else anyone.
+// leader returns the node that leads the most partitions, or a random one if that is unknown.
 func (r *rig) leader(rng *rand.Rand) int {
 	leads := map[string]int{}
-	r.ask(rng, func(ctx context.Context, cl *client.Client) error {
+	r.queryAny(rng, func(ctx context.Context, cl *client.Client) error {
 		table, err := cl.Routing(ctx)
 		if err != nil {
 			return err
@@ -140,20 +140,20 @@ func (r *rig) leader(rng *rand.Rand) int {
 	})
 	best := -1
 	for _, i := range r.wanted() {
-		if n := leads[r.known.URLs[i]]; n > 0 && (best < 0 || n > leads[r.known.URLs[best]]) {
+		if n := leads[r.clusterInfo.URLs[i]]; n > 0 && (best < 0 || n > leads[r.clusterInfo.URLs[best]]) {
 			best = i
 		}
 	}
 	if best < 0 {
-		return r.someone(rng)
+		return r.randomNode(rng)
 	}
 	return best
 }
 
-// controller is the node that leads the controller's group; else anyone.
+// controller returns the controller's leader, or a random node if it is unknown.
 func (r *rig) controller(rng *rand.Rand) int {
 	found := -1
-	r.ask(rng, func(ctx context.Context, cl *client.Client) error {
+	r.queryAny(rng, func(ctx context.Context, cl *client.Client) error {
 		cluster, err := cl.Cluster(ctx)
 		if err != nil {
 			return err
@@ -166,12 +166,12 @@ func (r *rig) controller(rng *rand.Rand) int {
 		return nil
 	})
 	if found < 0 || !slices.Contains(r.wanted(), found) {
-		return r.someone(rng)
+		return r.randomNode(rng)
 	}
 	return found
 }
 
-// named is the number of a node, -1 if it is none of this rig's.
+// named returns the index of a node, or -1.
 func (r *rig) named(name string) int {
 	for i := range r.Nodes() {
 		if r.Name(i) == name {
