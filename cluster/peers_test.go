@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -155,9 +156,12 @@ func TestStoppedNodeOfMany(t *testing.T) {
 		for !led(asked) {
 			asked++
 		}
+		// The calls bypass admission, which would keep them below the transport's limit.
+		call := rpc.Call{Method: rpc.IDConfig, Local: func(context.Context) error { return nil }, Decode: func([]byte) error { return nil }}
+		p, _ := from.partitionOf(t.Context(), h.ID, team(asked))
 		for range 5000 {
 			all.Go(func() {
-				if _, _, err := from.Team(t.Context(), h, team(asked), Default); err != nil {
+				if err := from.router.Route(t.Context(), rpc.GroupOf(p), call); err != nil {
 					t.Error(err)
 				}
 			})

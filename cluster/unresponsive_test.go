@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/rpc"
 )
 
@@ -57,7 +58,8 @@ func TestLostCallCountsOnce(t *testing.T) {
 		var all sync.WaitGroup
 		for i := range many {
 			all.Go(func() {
-				if _, err := s.submit((lead+1)%3, h, team(0), "a", "no", fmt.Sprint(i)); err != nil {
+				in := Submission{Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: fmt.Sprint(i), Class: admission.Bulk}
+				if _, err := s.live((lead+1)%3).Submit(t.Context(), in); err != nil {
 					t.Error(err)
 				}
 			})
