@@ -7,17 +7,16 @@ import (
 	"cairn/store/journal"
 )
 
-// A batch of the journal is what one commit changes, group by group:
+// A journal batch holds the changes of one commit, by group:
 //
-//	n uint32, then n times: group uint32, size of its part uint32
+//	n uint32, then n times: group uint32, part size uint32
 //	n parts, each:
-//	    length of the record uint16, record (a state; length 0: the group was dropped)
+//	    record length uint16, record (a state; length 0: the group was dropped)
 //	    entries to the end, each: index uint64, size uint32, entry
 //
-// A part holds the whole record, so the newest part of a group says all of the
-// group but where its older entries are. The first batch of a segment is a
-// checkpoint: the records of all groups. So the newest segment says all of all
-// groups, and the older ones are kept for the entries that are in them.
+// Every part contains the group's complete record. The first batch of a segment is a checkpoint
+// with the records of all groups. The newest segment therefore holds the latest record of every
+// group, and older segments are kept only for their entries.
 const (
 	batchFixed  = 4
 	batchLine   = 8
@@ -26,17 +25,16 @@ const (
 	recordPrefix = 2
 )
 
-// change is what a commit makes of one group.
+// change is one group's part of a commit.
 type change struct {
 	group *GroupLog
-	state *state // the record; nil: dropped
-	// keep: of the entries that were there before, those up to here stay.
+	state *state // the new record; nil drops the group
+	// keep is the highest index of the existing entries that are retained.
 	keep    uint64
 	entries []stored
 }
 
-// stored is an entry in a batch: a new one, or one that is moved out of an old
-// segment.
+// stored is an entry in a batch, either new or relocated from an old segment.
 type stored struct {
 	index uint64
 	sum   uint32
@@ -45,7 +43,7 @@ type stored struct {
 	at    int // offset in the batch
 }
 
-// appendBatch encodes changes, and notes where in the batch each entry is.
+// appendBatch encodes changes and records each entry's offset in the batch.
 func appendBatch(b []byte, changes []*change) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(len(changes)))
 	lines := len(b)
@@ -72,14 +70,13 @@ func appendBatch(b []byte, changes []*change) []byte {
 	return b
 }
 
-// part is where a group's part of a batch is.
+// part is the location of one group's data in a batch.
 type part struct {
 	group    uint32
 	from, to int // offsets in the batch
 }
 
-// parts returns where the parts of a batch are; false if that is lost, or is not
-// what appendBatch writes.
+// parts returns the locations of a batch's parts, or false if the header is lost or malformed.
 func parts(b *journal.Batch) ([]part, bool) {
 	if !b.Intact(0, batchFixed) {
 		return nil, false
@@ -101,8 +98,8 @@ func parts(b *journal.Batch) ([]part, bool) {
 	return found, at == len(b.Data)
 }
 
-// openPart decodes a part: its record, nil if the group was dropped, and its
-// entries, whose values share b's memory. With an error it returns what it found until then.
+// openPart decodes a part into its record (nil if the group was dropped) and its entries, whose
+// values alias b. On error it also returns what it had decoded so far.
 func openPart(b []byte) (*state, []stored, error) {
 	r := reader{b: b}
 	var s *state
@@ -121,7 +118,7 @@ func openPart(b []byte) (*state, []stored, error) {
 		entries = append(entries, e)
 	}
 	if r.short {
-		return s, entries, fmt.Errorf("a part of %d bytes does not end where it should", len(b))
+		return s, entries, fmt.Errorf("malformed part of %d bytes", len(b))
 	}
 	return s, entries, nil
 }

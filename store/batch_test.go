@@ -11,8 +11,7 @@ import (
 	"cairn/store/journal"
 )
 
-// TestParts: a batch is read as it was written, and what is not quite a batch is
-// none.
+// TestParts checks that a batch round-trips and that malformed batches are rejected.
 func TestParts(t *testing.T) {
 	s := &state{replica: "node.1", first: 1, last: 1}
 	whole := appendBatch(nil, []*change{
@@ -44,8 +43,8 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// TestOneCommit: whatever goes into one commit has the effect that it would have
-// one after the other, entries that are moved at the same time included.
+// TestOneCommit checks that the requests in one commit, including relocations, have the same
+// effect as when applied one at a time.
 func TestOneCommit(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		path := ramDir(t)
@@ -55,7 +54,7 @@ func TestOneCommit(t *testing.T) {
 		must(t, err)
 		g, err := l.Create(1, "node.1")
 		must(t, err)
-		w := &twin{log: g, first: 1, term: 1}
+		w := &model{log: g, first: 1, term: 1}
 		for range rapid.IntRange(1, 4).Draw(rt, "commits") {
 			must(t, l.commit(&request{apply: func(txn *txn) error {
 				for range rapid.IntRange(1, 6).Draw(rt, "requests") {
@@ -78,8 +77,8 @@ func TestOneCommit(t *testing.T) {
 	})
 }
 
-// drawRequest adds a request to a commit under way.
-func drawRequest(rt *rapid.T, t testing.TB, txn *txn, w *twin) {
+// drawRequest adds a random request to txn.
+func drawRequest(rt *rapid.T, t testing.TB, txn *txn, w *model) {
 	kind := rapid.SampledFrom([]string{"append", "append", "cut front", "cut back", "move"}).Draw(rt, "kind")
 	if len(w.terms) == 0 {
 		kind = "append"
@@ -97,13 +96,13 @@ func drawRequest(rt *rapid.T, t testing.TB, txn *txn, w *twin) {
 		must(t, txn.append(w.log, first, values))
 	case "cut front":
 		n := rapid.IntRange(1, len(w.terms)).Draw(rt, "n")
-		must(t, txn.cutFront(w.log, w.first+uint64(n)-1))
+		must(t, txn.truncateFront(w.log, w.first+uint64(n)-1))
 		w.first, w.terms = w.first+uint64(n), w.terms[n:]
 	case "cut back":
 		n := rapid.IntRange(1, len(w.terms)).Draw(rt, "n")
-		must(t, txn.cutBack(w.log, w.last()-uint64(n)+1))
+		must(t, txn.truncateBack(w.log, w.last()-uint64(n)+1))
 		w.terms = w.terms[:len(w.terms)-n]
-	case "move": // what was read of a segment before the commit began
+	case "move": // entries read from a segment before the commit began
 		segment := rapid.SampledFrom(w.log.logs.journal.Segments()).Draw(rt, "segment").Number
 		found, _ := w.log.index.in(segment, 1, 1<<20)
 		var entries []stored
@@ -115,9 +114,9 @@ func drawRequest(rt *rapid.T, t testing.TB, txn *txn, w *twin) {
 	}
 }
 
-// TestMoveIsLate: entries that were read to be moved, and were moved, replaced or
-// dropped before they are written, stay as they are.
-func TestMoveIsLate(t *testing.T) {
+// TestStaleMove checks that a relocation is skipped if its entries were moved, replaced or dropped
+// after being read.
+func TestStaleMove(t *testing.T) {
 	d := open(t, ramDir(t), Options{})
 	l, err := d.Logs()
 	must(t, err)
@@ -137,11 +136,11 @@ func TestMoveIsLate(t *testing.T) {
 		}
 		step = append(step, m)
 	}
-	must(t, l.commit(&request{apply: func(*txn) error { return l.roll(0) }})) // so that they are in an old one
+	must(t, l.commit(&request{apply: func(*txn) error { return l.roll(0) }})) // make their segment an old one
 	must(t, g.DeleteRange(1, 3))
 	must(t, g.StoreLogs(logEntries(7, 9, 3)))
 	must(t, l.Drop(2))
-	again, err := l.Create(2, "node.2")
+	retryRead, err := l.Create(2, "node.2")
 	must(t, err)
 	if !l.move(segment, step) {
 		t.Fatal("the log is closed")
@@ -156,17 +155,17 @@ func TestMoveIsLate(t *testing.T) {
 		if err := g.GetLog(i, &got); err != nil || got.Term != term {
 			t.Errorf("entry %d is of term %d, %v, want %d", i, got.Term, err, term)
 		}
-		if at, _ := g.index.place(i); at.segment == segment {
+		if at, _ := g.index.location(i); at.segment == segment {
 			t.Errorf("entry %d was not moved", i)
 		}
 	}
 	if first, err := g.FirstIndex(); err != nil || first != 4 {
 		t.Errorf("the log begins at %d, %v", first, err)
 	}
-	if last, err := again.LastIndex(); err != nil || last != 0 || l.used[segment] != 0 {
+	if last, err := retryRead.LastIndex(); err != nil || last != 0 || l.used[segment] != 0 {
 		t.Errorf("the new log of group 2 ends at %d, %v; %d bytes are left", last, err, l.used[segment])
 	}
-	if !l.move(segment, step) { // once more, of nothing
+	if !l.move(segment, step) { // repeating it is a no-op
 		t.Fatal("the log is closed")
 	}
 }

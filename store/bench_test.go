@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// openGroups makes a log with n groups and counts its commits.
+// openGroups creates a log with n groups and counts its commits.
 func openGroups(b testing.TB, n int) ([]*GroupLog, *atomic.Int64) {
 	b.Helper()
 	commits := new(atomic.Int64)
@@ -29,8 +29,8 @@ func openGroups(b testing.TB, n int) ([]*GroupLog, *atomic.Int64) {
 	return groups, commits
 }
 
-// BenchmarkStoreLogs appends entries of 1 KiB, one a call, and compacts every
-// 4,096: one group alone, and 16 groups at once.
+// BenchmarkStoreLogs appends one 1 KiB entry per call and truncates every 4,096 entries, with 1
+// and 16 concurrent groups.
 func BenchmarkStoreLogs(b *testing.B) {
 	for _, n := range []int{1, 4, 16} {
 		b.Run(fmt.Sprintf("groups=%d", n), func(b *testing.B) {
@@ -61,7 +61,7 @@ func BenchmarkStoreLogs(b *testing.B) {
 	}
 }
 
-// BenchmarkGetLog reads entries of 1 KiB: those just appended, and old ones.
+// BenchmarkGetLog reads cached and uncached entries of 1 KiB.
 func BenchmarkGetLog(b *testing.B) {
 	groups, _ := openGroups(b, 1)
 	g := groups[0]

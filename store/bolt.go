@@ -11,23 +11,21 @@ import (
 	"cairn/store/boltcheck"
 )
 
-// lockWait is how long bbolt waits for its lock on a file. Nobody else has it
-// while LOCK is ours, unless a process that did not take LOCK does.
+// lockWait is how long bbolt waits for its file lock. Only a process that ignores LOCK can be
+// holding it.
 const lockWait = time.Second
 
-// checkBolt verifies the structure of a bbolt file, byte by byte: bbolt itself
-// trusts what it maps, falls back to the older of its two meta pages without a
-// word, and dies of a bad page in a goroutine of its own.
+// checkBolt verifies the structure of a bbolt file. bbolt itself trusts the mapped file, silently
+// falls back to the older meta page, and can panic in its own goroutine on a bad page.
 func checkBolt(path string) error {
-	err := again(func() error { return boltcheck.File(path) })
+	err := retryRead(func() error { return boltcheck.File(path) })
 	if bad, ok := errors.AsType[*boltcheck.Finding](err); ok {
-		return damagedf("file "+path, "%v", bad)
+		return corruptf("file "+path, "%v", bad)
 	}
 	return unreadable("file "+path, err)
 }
 
-// guard runs fn and turns a panic of bbolt, or a fault of the memory that bbolt
-// maps its file to, into an error.
+// guard runs fn and converts a bbolt panic, or a fault in its memory map, into an error.
 func guard(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

@@ -16,10 +16,9 @@ import (
 	"cairn/store/journal"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
-// TestGolden pins the formats. A change of one needs a new Format and a reader
-// for the old one.
+// TestGolden pins the formats. Changing one requires a new Format and a reader for the old one.
 func TestGolden(t *testing.T) {
 	entry, err := newEntry(&raft.Log{
 		Index: 5, Term: 3, Type: raft.LogConfiguration, Data: []byte("data"), Extensions: []byte("ext"),
@@ -43,10 +42,10 @@ func TestGolden(t *testing.T) {
 			{group: &GroupLog{group: 3}}, // dropped
 		}),
 		"segments": encodeSegments([]journal.Segment{{Number: 7, Size: 16 << 20}, {Number: 9, Size: 512}}),
-		"witness":  witness(s).Data,
+		"controller_record":  encodeRecord(s).Data,
 		"snapshot": snapshot,
 		"file":     seal("name", []byte("content\n")),
-		"register": register{
+		"registry": registry{
 			7: {Group: 7, Replica: "node.1"}, 3: {Group: 3, Replica: "node.2", Quarantined: true},
 		}.encode(),
 	} {
@@ -64,7 +63,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// FuzzEntry: a stored entry is refused, or is the encoding of what it decodes to.
+// FuzzEntry checks that an accepted entry re-encodes to the same bytes.
 func FuzzEntry(f *testing.F) {
 	v, err := newEntry(&raft.Log{Term: 3, Data: []byte("data"), Extensions: []byte("ext")})
 	must(f, err)
@@ -72,7 +71,7 @@ func FuzzEntry(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, v []byte) {
 		if _, _, err := checkEntry(v, 7, 5); err == nil {
-			return // the fuzzer found a right checksum, which is fine
+			return // the fuzzer found a valid checksum
 		}
 		if len(v) < entryHeader {
 			return
@@ -88,22 +87,22 @@ func FuzzEntry(f *testing.F) {
 		}
 		var l raft.Log
 		openEntry(v, 5, &l)
-		again, err := newEntry(&l)
-		if err != nil || !bytes.Equal(again[8:], v[8:]) {
-			t.Fatalf("%x is encoded as %x, %v", v, again, err)
+		retryRead, err := newEntry(&l)
+		if err != nil || !bytes.Equal(retryRead[8:], v[8:]) {
+			t.Fatalf("%x is encoded as %x, %v", v, retryRead, err)
 		}
-		for _, place := range []struct {
+		for _, location := range []struct {
 			group uint32
 			index uint64
 		}{{8, 5}, {7, 6}} {
-			if _, _, err := checkEntry(v, place.group, place.index); err == nil {
-				t.Fatalf("entry 5 of group 7 passes for entry %d of group %d", place.index, place.group)
+			if _, _, err := checkEntry(v, location.group, location.index); err == nil {
+				t.Fatalf("entry 5 of group 7 passes for entry %d of group %d", location.index, location.group)
 			}
 		}
 	})
 }
 
-// FuzzState: decodeState and appendState are inverse, but for the order of keys.
+// FuzzState checks that decodeState and appendState are inverses, up to key order.
 func FuzzState(f *testing.F) {
 	f.Add(appendState(nil, &state{replica: "node.1", first: 1, last: 2, stable: map[string][]byte{"k": []byte("v")}}))
 	f.Add([]byte{})
@@ -112,15 +111,15 @@ func FuzzState(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := decodeState(appendState(nil, s))
-		if err != nil || !reflect.DeepEqual(s, again) {
-			t.Fatalf("%+v became %+v, %v", s, again, err)
+		retryRead, err := decodeState(appendState(nil, s))
+		if err != nil || !reflect.DeepEqual(s, retryRead) {
+			t.Fatalf("%+v became %+v, %v", s, retryRead, err)
 		}
 	})
 }
 
-// FuzzBatch: whatever a batch is, also one with holes, reading it ends. What is
-// accepted and has no holes is written and read back the same.
+// FuzzBatch checks that decoding terminates on any batch, even with holes, and that an accepted
+// batch without holes round-trips.
 func FuzzBatch(f *testing.F) {
 	s := &state{replica: "node.1", first: 1, last: 2, stable: map[string][]byte{"k": []byte("v")}}
 	whole := appendBatch(nil, []*change{
@@ -158,13 +157,13 @@ func FuzzBatch(f *testing.F) {
 			}
 			changes = append(changes, &change{group: &GroupLog{group: p.group}, state: s, entries: entries})
 		}
-		again := appendBatch(nil, changes)
-		found, ok = parts(&journal.Batch{Data: again})
+		retryRead := appendBatch(nil, changes)
+		found, ok = parts(&journal.Batch{Data: retryRead})
 		if !ok || len(found) != len(changes) {
-			t.Fatalf("%x was written as %x, which is refused", b, again)
+			t.Fatalf("%x was written as %x, which is rejected", b, retryRead)
 		}
 		for i, p := range found {
-			s, entries, err := openPart(again[p.from:p.to])
+			s, entries, err := openPart(retryRead[p.from:p.to])
 			if err != nil || p.group != changes[i].group.group || !reflect.DeepEqual(s, changes[i].state) || len(entries) != len(changes[i].entries) {
 				t.Fatalf("group %d became group %d with %+v, %v", changes[i].group.group, p.group, s, err)
 			}
@@ -177,7 +176,7 @@ func FuzzBatch(f *testing.F) {
 	})
 }
 
-// FuzzSegments: what is accepted is written and read back the same.
+// FuzzSegments checks that an accepted segment list round-trips.
 func FuzzSegments(f *testing.F) {
 	f.Add([]byte("1 512\n3 16777216\n"))
 	f.Add([]byte("3 512\n1 512\n"))
@@ -187,9 +186,9 @@ func FuzzSegments(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := decodeSegments(encodeSegments(list))
-		if err != nil || !slices.Equal(list, again) {
-			t.Fatalf("%v became %v, %v", list, again, err)
+		retryRead, err := decodeSegments(encodeSegments(list))
+		if err != nil || !slices.Equal(list, retryRead) {
+			t.Fatalf("%v became %v, %v", list, retryRead, err)
 		}
 		for i, s := range list {
 			if s.Number == 0 || i > 0 && s.Number <= list[i-1].Number || s.Size <= 0 || s.Size%journal.SectorSize != 0 {
@@ -199,17 +198,17 @@ func FuzzSegments(f *testing.F) {
 	})
 }
 
-// FuzzRegister: what is accepted is written and read back the same.
-func FuzzRegister(f *testing.F) {
+// FuzzRegistry checks that an accepted registry round-trips.
+func FuzzRegistry(f *testing.F) {
 	f.Add([]byte("7 node.1 live\n8 node.2 quarantined\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		r, err := decodeRegister(b)
+		r, err := decodeRegistry(b)
 		if err != nil {
 			return
 		}
-		again, err := decodeRegister(r.encode())
-		if err != nil || !reflect.DeepEqual(r, again) {
-			t.Fatalf("%v became %v, %v", r, again, err)
+		retryRead, err := decodeRegistry(r.encode())
+		if err != nil || !reflect.DeepEqual(r, retryRead) {
+			t.Fatalf("%v became %v, %v", r, retryRead, err)
 		}
 	})
 }

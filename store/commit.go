@@ -6,32 +6,30 @@ import (
 	"time"
 )
 
-// Group commit. Everything that waits for the disk goes into one batch of the
-// journal, whichever group it is of: a sync costs the same for one entry and for
-// a hundred. There is no writer goroutine. The first caller writes for itself and
-// returns; those who come meanwhile queue, and the first of them writes for all.
-// So a lone caller pays one write and no switch of goroutines.
+// Group commit. All pending writes of all groups go into one journal batch, because a sync costs
+// the same for one entry as for a hundred. There is no writer goroutine. The first caller writes
+// its own request. Callers that arrive meanwhile queue, and the first of them writes the next
+// batch. An uncontended caller therefore pays for one write and no goroutine hand-off.
 
-// maxCommitBytes ends a commit's share of the queue: whoever waits behind
-// megabytes of others' entries gets a commit of its own next.
+// maxCommitBytes caps the entry bytes per commit. Requests beyond it go into the next commit.
 const maxCommitBytes = 4 << 20
 
-// request is one caller's share of a commit.
+// request is one caller's part of a commit.
 type request struct {
-	// apply makes the changes. An error refuses the request and must come before
-	// the first change.
+	// apply stages the changes. An error rejects the request and must be returned before anything
+	// is staged.
 	apply   func(*txn) error
 	entries int
 	bytes   int
 
 	err  error
-	wake chan bool // true: write the queue; false: done
+	wake chan bool // true: become the writer; false: done
 }
 
-// txn is a commit under way.
+// txn is a commit in progress.
 type txn struct{ changes []*change }
 
-// commit carries r out with whatever else waits, and returns r's own refusal.
+// commit writes r together with other queued requests, and returns r's own error.
 func (l *Logs) commit(r *request) error {
 	l.mu.Lock()
 	if closed := l.closed; closed || l.dir.dead.Load() {
@@ -52,9 +50,8 @@ func (l *Logs) commit(r *request) error {
 		l.writing = true
 		l.mu.Unlock()
 	}
-	// Whoever can run may have something to write too: a write costs as much as
-	// a request does otherwise, so one for more of them is worth a moment. A lone
-	// caller finds nobody to give way to.
+	// Yield so that runnable goroutines can join this batch; a write is expensive enough to be
+	// worth sharing. If none is runnable, this returns immediately.
 	runtime.Gosched()
 	l.mu.Lock()
 	batch := l.take() // begins with r
@@ -65,7 +62,7 @@ func (l *Logs) commit(r *request) error {
 	return r.err
 }
 
-// take removes the next commit's share from the queue.
+// take removes the requests for the next commit from the queue.
 func (l *Logs) take() []*request {
 	n, bytes := 0, 0
 	for n < len(l.queue) && (n == 0 || bytes+l.queue[n].bytes <= maxCommitBytes) {
@@ -74,17 +71,16 @@ func (l *Logs) take() []*request {
 	}
 	batch := l.queue[:n:n]
 	if l.queue = l.queue[n:]; len(l.queue) == 0 {
-		l.queue = nil // or it would keep what was written
+		l.queue = nil // release the written requests
 	}
 	return batch
 }
 
-// release wakes those whom the writer wrote for, and the next writer. Deferred,
-// so that in a test, where a fatal error ends only the writer's goroutine,
-// nobody waits for ever.
+// release wakes the callers in batch and the next writer. It is deferred so that waiters do not
+// hang in tests, where a fatal error ends only the writer's goroutine.
 func (l *Logs) release(batch []*request, writer *request) {
 	if l.dir.dead.Load() {
-		refuse(batch)
+		failAll(batch)
 	}
 	for _, r := range batch {
 		if r != writer {
@@ -100,18 +96,17 @@ func (l *Logs) release(batch []*request, writer *request) {
 	l.writing = false
 }
 
-func refuse(batch []*request) {
+func failAll(batch []*request) {
 	for _, r := range batch {
 		r.err = errClosed
 	}
 }
 
-// write carries a batch of requests out in one commit. An error of the disk is
-// fatal.
+// write commits a batch of requests. An I/O error is fatal.
 func (l *Logs) write(batch []*request) {
 	if l.dir.dead.Load() {
 		l.dir.awaitEnd()
-		refuse(batch)
+		failAll(batch)
 		return
 	}
 	defer l.dir.watch.end(l.dir.watch.begin(opLogWrite))
@@ -119,7 +114,7 @@ func (l *Logs) write(batch []*request) {
 	defer l.dir.writing.Store(0)
 	took, err := l.transact(batch)
 	if err != nil {
-		l.dir.fail(fmt.Errorf("write the partitions' log: %w", err))
+		l.dir.fail(fmt.Errorf("write the partition log: %w", err))
 	}
 	l.dir.commits.Add(1)
 	l.dir.committing.Add(int64(took))
@@ -134,11 +129,11 @@ func (l *Logs) write(batch []*request) {
 	}
 }
 
-// transact applies requests, writes, and publishes. It returns the errors of the
-// disk only, and the time that writing and syncing took.
+// transact applies the requests, writes the batch and publishes the changes. It returns the time
+// spent writing and syncing, and only I/O errors.
 func (l *Logs) transact(batch []*request) (time.Duration, error) {
 	t := &txn{}
-	defer t.forget()
+	defer t.unstage()
 	for _, r := range batch {
 		r.err = r.apply(t)
 	}
@@ -166,15 +161,15 @@ func (l *Logs) transact(batch []*request) (time.Duration, error) {
 		}
 	}
 	if cap(l.payload) > maxCommitBytes {
-		l.payload = nil // a rare large one must not stay in memory
+		l.payload = nil // do not retain an unusually large buffer
 	}
 	return took, nil
 }
 
-// edit returns the change of a group within the commit, or errDropped.
+// edit returns g's staged change, or errDropped.
 func (t *txn) edit(g *GroupLog) (*change, error) {
 	if g.staged == nil && g.snapshot() == nil {
-		return nil, errDropped // and no change: another log may have the group's number now
+		return nil, errDropped // stage nothing: another log may have this group number by now
 	}
 	if c := t.change(g); c.state != nil {
 		return c, nil
@@ -182,8 +177,8 @@ func (t *txn) edit(g *GroupLog) (*change, error) {
 	return nil, errDropped
 }
 
-// change returns the change of a group within the commit. A group that has no
-// state yet gets one from the caller.
+// change returns g's staged change, creating it if necessary. For a new group the caller sets the
+// state.
 func (t *txn) change(g *GroupLog) *change {
 	if g.staged == nil {
 		g.staged = &change{group: g}
@@ -195,14 +190,14 @@ func (t *txn) change(g *GroupLog) *change {
 	return g.staged
 }
 
-// drop ends a group.
+// drop stages the deletion of a group.
 func (t *txn) drop(g *GroupLog) {
 	c := t.change(g)
 	c.state, c.keep, c.entries = nil, 0, nil
 }
 
-// forget ends the commit for its groups.
-func (t *txn) forget() {
+// unstage clears the staged changes of the commit's groups.
+func (t *txn) unstage() {
 	for _, c := range t.changes {
 		c.group.staged = nil
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// eventually waits for what other goroutines are about to do.
+// eventually polls until holds returns true.
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); !holds(); {
@@ -27,14 +27,14 @@ func eventually(t testing.TB, what string, holds func() bool) {
 	}
 }
 
-// goroutine names the goroutine that calls it.
+// goroutine returns the ID of the calling goroutine.
 func goroutine() string {
 	b := make([]byte, 64)
 	b, _, _ = bytes.Cut(b[:runtime.Stack(b, false)], []byte("["))
 	return string(b)
 }
 
-// TestLoneCaller: one commit for each call, on the caller's own goroutine.
+// TestLoneCaller checks that each uncontended call commits on the caller's goroutine.
 func TestLoneCaller(t *testing.T) {
 	type commit struct {
 		goroutine                string
@@ -63,7 +63,7 @@ func TestLoneCaller(t *testing.T) {
 	}
 }
 
-// newLogs makes the empty logs of n groups.
+// newLogs creates empty logs for n groups.
 func newLogs(t *testing.T, d *Dir, n uint32) (*Logs, []*GroupLog) {
 	t.Helper()
 	l, err := d.Logs()
@@ -77,8 +77,7 @@ func newLogs(t *testing.T, d *Dir, n uint32) (*Logs, []*GroupLog) {
 	return l, logs
 }
 
-// TestGroupCommit: whoever comes while somebody writes goes into the next
-// commit, all of them into one.
+// TestGroupCommit checks that all callers that arrive during a write share the next commit.
 func TestGroupCommit(t *testing.T) {
 	const groups = 16
 	held, hold := make(chan struct{}), make(chan struct{})
@@ -102,7 +101,7 @@ func TestGroupCommit(t *testing.T) {
 			}
 		})
 	}
-	store(logs[0]) // its commit is held until everybody else has come
+	store(logs[0]) // its commit is blocked until all others are queued
 	<-held
 	for _, g := range logs[1:] {
 		store(g)
@@ -120,14 +119,14 @@ func TestGroupCommit(t *testing.T) {
 	}
 }
 
-// TestWriterGivesWay: whoever can run when a commit begins is in it.
-func TestWriterGivesWay(t *testing.T) {
+// TestWriterYields checks that goroutines that are runnable when a commit starts join it.
+func TestWriterYields(t *testing.T) {
 	const groups = 8
 	var callers []int
 	d := open(t, ramDir(t), Options{Metrics: Metrics{Commit: func(_ time.Duration, n, _, _ int) { callers = append(callers, n) }}})
 	_, logs := newLogs(t, d, groups)
 	callers = nil
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // nobody runs before the first waits or gives way
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the others run only if the first blocks or yields
 	var wg sync.WaitGroup
 	for _, g := range logs {
 		wg.Go(func() {
@@ -137,13 +136,12 @@ func TestWriterGivesWay(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if len(callers) > 2 { // two, if the runtime took the first one's turn from it
+	if len(callers) > 2 { // two if the first goroutine was preempted
 		t.Fatalf("commits with %v callers, want one with %d", callers, groups)
 	}
 }
 
-// TestTakeIsBounded: a commit ends where its bytes do, and a request beyond
-// the limit gets one of its own.
+// TestTakeIsBounded checks the byte limit of a commit, and that an oversized request gets its own.
 func TestTakeIsBounded(t *testing.T) {
 	l := &Logs{}
 	for _, bytes := range []int{1, maxCommitBytes - 1, 1, maxCommitBytes + 1, 1, 1} {
@@ -159,8 +157,8 @@ func TestTakeIsBounded(t *testing.T) {
 	}
 }
 
-// TestRefusalHurtsNobody: a request that is refused leaves those beside it alone.
-func TestRefusalHurtsNobody(t *testing.T) {
+// TestRejectionIsIsolated checks that a rejected request does not affect others.
+func TestRejectionIsIsolated(t *testing.T) {
 	d := open(t, ramDir(t), Options{})
 	l, err := d.Logs()
 	must(t, err)
@@ -187,7 +185,7 @@ func TestRefusalHurtsNobody(t *testing.T) {
 		}
 	}
 	if d.dead.Load() {
-		t.Fatal("a refusal was fatal")
+		t.Fatal("a rejection was fatal")
 	}
 	must(t, g.StoreLog(logEntry(4, 1)))
 	if last, err := g.LastIndex(); err != nil || last != 4 {
@@ -204,8 +202,7 @@ func seventeenth(g *GroupLog) (err error) {
 	return err
 }
 
-// TestDeleteIsOneCommit: a truncation, however long, costs one write of a few
-// bytes, so it holds nobody up.
+// TestDeleteIsOneCommit checks that a truncation of any length is one small write.
 func TestDeleteIsOneCommit(t *testing.T) {
 	const entries = 5_000
 	var commits atomic.Int64
@@ -229,8 +226,8 @@ func TestDeleteIsOneCommit(t *testing.T) {
 	}
 }
 
-// TestWriteErrorIsFatal: after a commit failed nobody is told that one succeeded,
-// nobody is told anything before the cause, and nobody is left waiting.
+// TestWriteErrorIsFatal checks that after a failed commit no call succeeds, returns before
+// OnFatal, or hangs.
 func TestWriteErrorIsFatal(t *testing.T) {
 	path := ramDir(t)
 	var f fatal
@@ -249,8 +246,8 @@ func TestWriteErrorIsFatal(t *testing.T) {
 		must(t, err)
 		groups = append(groups, g)
 	}
-	awaitTidy(t, l)
-	must(t, os.RemoveAll(filepath.Join(path, logsDir))) // the next segment cannot be made
+	awaitCompaction(t, l)
+	must(t, os.RemoveAll(filepath.Join(path, logsDir))) // the next segment cannot be created
 	var wg sync.WaitGroup
 	for _, g := range groups {
 		wg.Go(func() {
@@ -266,7 +263,7 @@ func TestWriteErrorIsFatal(t *testing.T) {
 						t.Errorf("entry %d of group %d: %v, before the cause is known", i, g.group, err)
 					}
 					if last := g.snapshot().last; last != published {
-						t.Errorf("entry %d of group %d was refused, and is there", last, g.group)
+						t.Errorf("entry %d of group %d was rejected, and is there", last, g.group)
 					}
 					return
 				}
@@ -282,8 +279,8 @@ func TestWriteErrorIsFatal(t *testing.T) {
 	}
 }
 
-// TestRotWhileRunning: an entry that changed on disk is never returned.
-func TestRotWhileRunning(t *testing.T) {
+// TestCorruptionWhileRunning checks that an entry modified on disk is never returned.
+func TestCorruptionWhileRunning(t *testing.T) {
 	path := ramDir(t)
 	var f fatal
 	d := open(t, path, Options{OnFatal: f.on})
@@ -293,10 +290,10 @@ func TestRotWhileRunning(t *testing.T) {
 	must(t, err)
 	needle := []byte("needle in the log")
 	must(t, g.StoreLog(&raft.Log{Index: 1, Term: 1, Data: needle}))
-	g.index.recent.keep(2, 2) // read it from the file
+	g.index.recent.keep(2, 2) // bypass the cache
 	files, err := filepath.Glob(filepath.Join(path, logsDir, "*.log"))
 	must(t, err)
-	rotten := 0
+	corruptSnapshot := 0
 	for _, file := range files {
 		b, err := os.ReadFile(file)
 		must(t, err)
@@ -305,11 +302,11 @@ func TestRotWhileRunning(t *testing.T) {
 			must(t, err)
 			_, err = rot.WriteAt([]byte("N"), int64(i))
 			must(t, errors.Join(err, rot.Close()))
-			rotten++
+			corruptSnapshot++
 		}
 	}
-	if rotten != 1 {
-		t.Fatalf("the entry is in %d files", rotten)
+	if corruptSnapshot != 1 {
+		t.Fatalf("the entry is in %d files", corruptSnapshot)
 	}
 	done := make(chan struct{})
 	go func() {
@@ -323,12 +320,11 @@ func TestRotWhileRunning(t *testing.T) {
 	}
 }
 
-// TestWrongPlace: an entry that is whole, and is another one than was asked for,
-// is never returned.
-func TestWrongPlace(t *testing.T) {
-	for name, wrong := range map[string]func(g *GroupLog, last []place){
-		"of another index": func(g *GroupLog, _ []place) { g.index.places[0] = g.index.places[1] },
-		"of another term":  func(g *GroupLog, was []place) { g.index.places[0].addr = was[0].addr },
+// TestWrongLocation checks that an intact entry is not returned in place of another.
+func TestWrongLocation(t *testing.T) {
+	for name, wrong := range map[string]func(g *GroupLog, last []location){
+		"of another index": func(g *GroupLog, _ []location) { g.index.locations[0] = g.index.locations[1] },
+		"of another term":  func(g *GroupLog, was []location) { g.index.locations[0].addr = was[0].addr },
 	} {
 		t.Run(name, func(t *testing.T) {
 			var f fatal
@@ -338,9 +334,9 @@ func TestWrongPlace(t *testing.T) {
 			g, err := l.Create(1, "node.1")
 			must(t, err)
 			must(t, g.StoreLogs(logEntries(7, 8, 1)))
-			was := slices.Clone(g.index.places)
+			was := slices.Clone(g.index.locations)
 			must(t, g.StoreLogs(logEntries(7, 8, 2)))
-			g.index.recent.keep(1, 0) // read it from the file
+			g.index.recent.keep(1, 0) // bypass the cache
 			must(t, g.GetLog(7, new(raft.Log)))
 			wrong(g, was)
 			done := make(chan struct{})
@@ -356,7 +352,7 @@ func TestWrongPlace(t *testing.T) {
 	}
 }
 
-// TestRecentIsBounded: what is kept in memory has a limit, and is what was stored.
+// TestRecentIsBounded checks the size limit and the content of the entry cache.
 func TestRecentIsBounded(t *testing.T) {
 	var r recent
 	entry := func(i uint64) []byte { return bytes.Repeat([]byte{byte(i)}, 10_000) }

@@ -21,34 +21,33 @@ const (
 	controllerLog     = "raft.db"
 	controllerReplica = "replica"
 
-	// controllerGroup takes the group's place in the sums of the entries.
+	// controllerGroup is the group number used in the checksums of controller entries.
 	controllerGroup = math.MaxUint32
-	// witnessIndex is the index under which raft-boltdb keeps the record.
-	witnessIndex = math.MaxUint64
-	// controllerRoom is how large the log can become on a disk that is full, in bytes: some
-	// thousand entries. All voters write the same ones, and would end together.
-	controllerRoom = 4 << 20
-	// frame is what stands in front of an entry's data: its sum, and that of the
-	// entry before.
+	// recordIndex is the log index under which the state record is stored.
+	recordIndex = math.MaxUint64
+	// controllerPrealloc is the space preallocated for the log in bytes, enough for a few thousand
+	// entries. All voters write the same entries, so on full disks they would all fail at once.
+	controllerPrealloc = 4 << 20
+	// frame is the size of the prefix of an entry's data: its checksum and that of the previous
+	// entry.
 	frame = 8
 )
 
-// ControllerStore is the controller's Raft log and stable store: raft-boltdb,
-// which does not notice damage, behind checksums.
+// ControllerStore is the controller's Raft log and stable store. It adds checksums to raft-boltdb,
+// which does not detect corruption.
 //
-// Every entry carries the same sums as those of a GroupLog. What a group's
-// record says, terms and votes included, is here one more entry, under the
-// highest index there is. It is written in the transaction of the entries that
-// it tells of, and stands in the page with the newest of them, so it costs no
-// sync. A page cannot hide the newest entries without hiding the record, and the
-// file's check (free and used pages must add up) finds pages of the past.
+// Entries carry the same checksums as in a GroupLog. The state record, which includes the term and
+// vote, is an extra entry at the highest possible index. It is written in the same transaction and
+// page as the newest entries, so it needs no extra sync, and losing that page cannot lose the
+// entries without the record. Stale pages are detected by checkBolt, which requires free and used
+// pages to add up.
 //
-// Entries before or behind those that the record has are what a crash within
-// DeleteRange left; opening removes them. Gaps are treated as by GroupLog.
+// Entries outside the record's range are left by a crash in DeleteRange and are removed on open.
+// Gaps are handled as in GroupLog.
 type ControllerStore struct {
 	dir   *Dir
 	bolt  *raftboltdb.BoltStore
-	write sync.Mutex // one writer at a time; it owns the next state
+	write sync.Mutex // serializes writers
 	state atomic.Pointer[state]
 }
 
@@ -57,10 +56,9 @@ var (
 	_ raft.StableStore = (*ControllerStore)(nil)
 )
 
-// OpenController opens the controller's log for a replica, or makes an empty one
-// if the node has none, and verifies every entry. It fails if the log there is of
-// another replica, and with ErrCorrupt if it is not whole: DropController, and
-// join the controller under a new name.
+// OpenController opens the controller's log for a replica, creating it if necessary, and verifies
+// every entry. It fails if the log belongs to another replica. After ErrCorrupt, the caller must
+// call DropController and rejoin under a new replica ID.
 func (d *Dir) OpenController(replica string) (*ControllerStore, error) {
 	if err := checkReplica(replica); err != nil {
 		return nil, err
@@ -95,20 +93,20 @@ func (d *Dir) openController(replica string) (*ControllerStore, error) {
 	name, err := readSealed(filepath.Join(dir, controllerReplica))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, damagedf("directory "+controllerDir, "its file %s is missing", controllerReplica)
+		return nil, corruptf("directory "+controllerDir, "its file %s is missing", controllerReplica)
 	case err != nil:
 		return nil, err
 	case string(name) != replica:
-		return nil, fmt.Errorf("store: it is the log of replica %s, not of %s", name, replica)
+		return nil, fmt.Errorf("store: the log belongs to replica %s, not %s", name, replica)
 	}
 	path := filepath.Join(dir, controllerLog)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil, damagedf("directory "+controllerDir, "its file %s is missing", controllerLog)
+		return nil, corruptf("directory "+controllerDir, "its file %s is missing", controllerLog)
 	}
 	if err := checkBolt(path); err != nil {
 		return nil, err
 	}
-	if err := reserve(path, controllerRoom); err != nil {
+	if err := reserve(path, controllerPrealloc); err != nil {
 		return nil, err
 	}
 	c := &ControllerStore{dir: d}
@@ -120,9 +118,9 @@ func (d *Dir) openController(replica string) (*ControllerStore, error) {
 		err = guard(c.clean)
 	}
 	if err == nil {
-		// bbolt has written one of the two pages that lead to everything. The other may be one that
-		// the kernel shows and the disk has not, since its write failed.
-		err = guard(func() error { return c.bolt.StoreLog(witness(c.state.Load())) })
+		// bbolt has now rewritten one of its two meta pages. Rewrite the other too: after a failed
+		// write it may exist only in the page cache.
+		err = guard(func() error { return c.bolt.StoreLog(encodeRecord(c.state.Load())) })
 	}
 	if err != nil {
 		return nil, errors.Join(err, c.bolt.Close())
@@ -130,8 +128,8 @@ func (d *Dir) openController(replica string) (*ControllerStore, error) {
 	return c, nil
 }
 
-// createController makes the directory under another name, complete, and renames
-// it. So what has the right name was complete once.
+// createController builds the directory under a temporary name and renames it, so a directory with
+// the final name was complete when it was created.
 func (d *Dir) createController(dir, replica string) error {
 	temp := dir + tempSuffix
 	if err := d.disk.RemoveAll(temp); err != nil {
@@ -147,15 +145,15 @@ func (d *Dir) createController(dir, replica string) error {
 	if err := c.open(filepath.Join(temp, controllerLog)); err != nil {
 		return err
 	}
-	err := c.bolt.StoreLog(witness(&state{replica: replica}))
+	err := c.bolt.StoreLog(encodeRecord(&state{replica: replica}))
 	if err := errors.Join(err, c.bolt.Close(), d.disk.SyncDir(temp)); err != nil {
 		return err
 	}
 	return d.disk.renameSynced(temp, dir)
 }
 
-// open opens raft-boltdb. Its free list is written: the check of the file needs
-// it, and this log is small.
+// open opens raft-boltdb with a persisted free list, which checkBolt needs. The cost is negligible
+// for this small log.
 func (c *ControllerStore) open(path string) (err error) {
 	c.bolt, err = raftboltdb.New(raftboltdb.Options{
 		Path:        path,
@@ -164,8 +162,7 @@ func (c *ControllerStore) open(path string) (err error) {
 	return err
 }
 
-// DropController deletes the controller's log, which must not be in use. If there
-// is none, that is no error.
+// DropController deletes the controller's log, if there is one. The log must not be in use.
 func (d *Dir) DropController() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -175,7 +172,7 @@ func (d *Dir) DropController() error {
 		}
 		d.controller = nil
 	}
-	// One rename, because half a log must not be found.
+	// Remove it atomically, so that a crash cannot leave a partial log.
 	if err := d.disk.removeDir(filepath.Join(d.path, controllerDir)); err != nil {
 		return fmt.Errorf("drop the controller's log: %w", err)
 	}
@@ -185,35 +182,35 @@ func (d *Dir) DropController() error {
 // load verifies the record and every entry.
 func (c *ControllerStore) load(replica string) error {
 	var l raft.Log
-	if err := c.bolt.GetLog(witnessIndex, &l); err != nil {
-		return damagedf("file "+controllerLog, "its record cannot be read: %v", err)
+	if err := c.bolt.GetLog(recordIndex, &l); err != nil {
+		return corruptf("file "+controllerLog, "its record cannot be read: %v", err)
 	}
-	s, err := openWitness(&l)
+	s, err := decodeRecord(&l)
 	if err != nil {
-		return damagedf("file "+controllerLog, "%v", err)
+		return corruptf("file "+controllerLog, "%v", err)
 	}
 	if s.replica != replica {
-		return damagedf("file "+controllerLog, "its record is of replica %s", s.replica)
+		return corruptf("file "+controllerLog, "its record belongs to replica %s", s.replica)
 	}
 	tail := uint32(0)
 	for i := s.first; i <= s.last && i != 0; i++ {
 		_, sum, prev, err := c.read(i)
 		if err != nil {
-			return damagedf("file "+controllerLog, "%v", err)
+			return corruptf("file "+controllerLog, "%v", err)
 		}
 		if i > s.first && prev != tail {
-			return damagedf("file "+controllerLog, "entry %d does not follow entry %d", i, i-1)
+			return corruptf("file "+controllerLog, "entry %d does not follow entry %d", i, i-1)
 		}
 		tail = sum
 	}
 	if tail != s.tail {
-		return damagedf("file "+controllerLog, "entry %d is not the one that was written last", s.last)
+		return corruptf("file "+controllerLog, "entry %d does not match the record's checksum", s.last)
 	}
 	c.state.Store(s)
 	return nil
 }
 
-// clean removes what a crash within DeleteRange left before and behind the log.
+// clean removes entries outside the log's range, which a crash in DeleteRange can leave.
 func (c *ControllerStore) clean() error {
 	s := c.state.Load()
 	for {
@@ -221,7 +218,7 @@ func (c *ControllerStore) clean() error {
 		if err != nil {
 			return err
 		}
-		if first == witnessIndex || (s.last > 0 && first >= s.first) {
+		if first == recordIndex || (s.last > 0 && first >= s.first) {
 			break
 		}
 		last := first + deleteStep - 1
@@ -245,22 +242,22 @@ func (c *ControllerStore) clean() error {
 	return nil
 }
 
-// witness encodes the record as an entry: the state and a sum.
-func witness(s *state) *raft.Log {
+// encodeRecord encodes the state and its checksum as a log entry.
+func encodeRecord(s *state) *raft.Log {
 	data := appendState(nil, s)
 	data = binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
-	return &raft.Log{Index: witnessIndex, Data: data}
+	return &raft.Log{Index: recordIndex, Data: data}
 }
 
-func openWitness(l *raft.Log) (*state, error) {
+func decodeRecord(l *raft.Log) (*state, error) {
 	end := len(l.Data) - 4
-	if l.Index != witnessIndex || end < 0 || binary.BigEndian.Uint32(l.Data[end:]) != crc32.Checksum(l.Data[:end], castagnoli) {
+	if l.Index != recordIndex || end < 0 || binary.BigEndian.Uint32(l.Data[end:]) != crc32.Checksum(l.Data[:end], castagnoli) {
 		return nil, errors.New("its record has a wrong checksum")
 	}
 	return decodeState(l.Data[:end])
 }
 
-// seal returns l as raft-boltdb stores it, and its sum.
+// seal returns l in the form stored in raft-boltdb, and its checksum.
 func (c *ControllerStore) seal(l *raft.Log, prev uint32) (*raft.Log, uint32, error) {
 	v, err := newEntry(l)
 	if err != nil {
@@ -272,7 +269,7 @@ func (c *ControllerStore) seal(l *raft.Log, prev uint32) (*raft.Log, uint32, err
 	return &sealed, sum, nil
 }
 
-// read returns an entry in the encoding of a GroupLog, verified, and its sums.
+// read returns a verified entry in GroupLog's encoding, its checksum and that of its predecessor.
 func (c *ControllerStore) read(index uint64) (v []byte, sum, prev uint32, err error) {
 	var l raft.Log
 	if err := c.bolt.GetLog(index, &l); err != nil {

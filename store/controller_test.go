@@ -17,7 +17,7 @@ func TestControllerBelongsToOneReplica(t *testing.T) {
 	c, err := d.OpenController("node.1")
 	must(t, err)
 	must(t, c.StoreLogs(logEntries(1, 10, 1)))
-	if again, err := d.OpenController("node.1"); err != nil || again != c {
+	if retryRead, err := d.OpenController("node.1"); err != nil || retryRead != c {
 		t.Fatalf("opened twice: %v", err)
 	}
 	for range 2 { // while it is open, and after a restart
@@ -28,7 +28,7 @@ func TestControllerBelongsToOneReplica(t *testing.T) {
 		d = open(t, path, Options{})
 	}
 	must(t, d.DropController())
-	must(t, d.DropController()) // of nothing
+	must(t, d.DropController()) // idempotent
 	c, err = d.OpenController("node.2")
 	must(t, err)
 	if last, err := c.LastIndex(); err != nil || last != 0 || c.Replica() != "node.2" {
@@ -36,7 +36,7 @@ func TestControllerBelongsToOneReplica(t *testing.T) {
 	}
 }
 
-// TestControllerLost: a part that is missing is damage, not a new beginning.
+// TestControllerLost checks that a missing file is corruption, not an empty log.
 func TestControllerLost(t *testing.T) {
 	for _, part := range []string{controllerReplica, controllerLog} {
 		path := ramDir(t)
@@ -52,7 +52,7 @@ func TestControllerLost(t *testing.T) {
 	}
 }
 
-// TestControllerCrashWithinCreate: what has not got its name is made anew.
+// TestControllerCrashWithinCreate checks that a leftover temporary directory is replaced.
 func TestControllerCrashWithinCreate(t *testing.T) {
 	path := ramDir(t)
 	d := open(t, path, Options{})
@@ -64,8 +64,8 @@ func TestControllerCrashWithinCreate(t *testing.T) {
 	must(t, err)
 }
 
-// TestControllerCrashWithinDelete: the record is ahead of the deletion, and
-// opening makes up for it.
+// TestControllerCrashWithinDelete checks that opening completes a deletion whose record was
+// already written.
 func TestControllerCrashWithinDelete(t *testing.T) {
 	for _, test := range []struct {
 		name        string
@@ -84,13 +84,13 @@ func TestControllerCrashWithinDelete(t *testing.T) {
 				_, s.tail, _, err = c.read(s.last)
 				must(t, err)
 			}
-			must(t, c.store(s, nil)) // and here the power goes
+			must(t, c.store(s, nil)) // simulate a power loss here
 			must(t, d.Close())
 
 			d = open(t, path, Options{})
 			c, err = d.OpenController("node.1")
 			must(t, err)
-			if first, _ := c.bolt.FirstIndex(); test.first > 0 && first != test.first || test.first == 0 && first != witnessIndex {
+			if first, _ := c.bolt.FirstIndex(); test.first > 0 && first != test.first || test.first == 0 && first != recordIndex {
 				t.Errorf("the file begins at %d", first)
 			}
 			if err := c.bolt.GetLog(test.last+1, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {
@@ -112,15 +112,15 @@ func TestControllerCrashWithinDelete(t *testing.T) {
 	}
 }
 
-// TestControllerRecordIsHidden: raft-boltdb alone would find the log shorter by
-// its last entries, or the vote of yesterday, and say nothing.
+// TestControllerRecordIsHidden checks that lost trailing entries or a lost record are detected,
+// which raft-boltdb alone would not do.
 func TestControllerRecordIsHidden(t *testing.T) {
 	path := ramDir(t)
 	d := open(t, path, Options{})
 	c, err := d.OpenController("node.1")
 	must(t, err)
 	must(t, c.StoreLogs(logEntries(1, 20, 1)))
-	must(t, c.bolt.DeleteRange(15, witnessIndex-1)) // behind the decorator's back
+	must(t, c.bolt.DeleteRange(15, recordIndex-1)) // bypass the wrapper
 	must(t, d.Close())
 	d = open(t, path, Options{})
 	if _, err := d.OpenController("node.1"); !errors.Is(err, ErrCorrupt) {
@@ -129,7 +129,7 @@ func TestControllerRecordIsHidden(t *testing.T) {
 	must(t, d.DropController())
 	c, err = d.OpenController("node.1")
 	must(t, err)
-	must(t, c.bolt.DeleteRange(witnessIndex, witnessIndex))
+	must(t, c.bolt.DeleteRange(recordIndex, recordIndex))
 	must(t, d.Close())
 	d = open(t, path, Options{})
 	if _, err := d.OpenController("node.1"); !errors.Is(err, ErrCorrupt) {
@@ -137,10 +137,10 @@ func TestControllerRecordIsHidden(t *testing.T) {
 	}
 }
 
-// TestControllerCutsBesideWrites: whoever wants to write, or to vote, does not wait until a long
-// log is cut off.
-func TestControllerCutsBesideWrites(t *testing.T) {
-	d := open(t, t.TempDir(), Options{}) // on a disk that syncs, if there is one
+// TestControllerWritesDuringTruncation checks that a long truncation does not block appends and
+// votes.
+func TestControllerWritesDuringTruncation(t *testing.T) {
+	d := open(t, t.TempDir(), Options{}) // on a real disk, if available
 	c, err := d.OpenController("node.1")
 	must(t, err)
 	const many = 60 * deleteStep

@@ -8,11 +8,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// deleteStep is how many entries one transaction deletes at most: it has to touch
-// every one of them.
+// deleteStep is the maximum number of entries deleted per transaction, which has to visit each.
 const deleteStep = 512
 
-// Replica returns the name that the log was made for.
+// Replica returns the ID of the replica that owns the log.
 func (c *ControllerStore) Replica() string { return c.state.Load().replica }
 
 // FirstIndex returns the index of the first entry, 0 if there is none.
@@ -21,8 +20,7 @@ func (c *ControllerStore) FirstIndex() (uint64, error) { return c.state.Load().f
 // LastIndex returns the index of the last entry, 0 if there is none.
 func (c *ControllerStore) LastIndex() (uint64, error) { return c.state.Load().last, nil }
 
-// GetLog reads an entry: raft.ErrLogNotFound if it is not in the log. One that
-// is there and is not what was written ends the process.
+// GetLog reads an entry, or returns raft.ErrLogNotFound. A corrupt entry is fatal.
 func (c *ControllerStore) GetLog(index uint64, l *raft.Log) error {
 	has := func() bool {
 		s := c.state.Load()
@@ -41,7 +39,7 @@ func (c *ControllerStore) GetLog(index uint64, l *raft.Log) error {
 	case err == nil:
 		openEntry(v, index, l)
 		return nil
-	case !has(): // deleted meanwhile
+	case !has(): // deleted concurrently
 		return raft.ErrLogNotFound
 	default:
 		return c.fail("read", err)
@@ -51,9 +49,8 @@ func (c *ControllerStore) GetLog(index uint64, l *raft.Log) error {
 // StoreLog appends one entry.
 func (c *ControllerStore) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs appends entries with consecutive indexes. When it returns nil they
-// last. It fails, and changes nothing, if an entry has more than MaxEntry bytes
-// or the indexes are not consecutive.
+// StoreLogs appends entries and returns once they are durable. It fails without effect if an entry
+// exceeds MaxEntry bytes or the indexes are not consecutive.
 func (c *ControllerStore) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
@@ -62,8 +59,8 @@ func (c *ControllerStore) StoreLogs(logs []*raft.Log) error {
 	defer c.write.Unlock()
 	first := logs[0].Index
 	for i, l := range logs {
-		if l.Index == 0 || l.Index == witnessIndex || l.Index != first+uint64(i) {
-			return fmt.Errorf("store: entry %d stands where %d should", l.Index, first+uint64(i))
+		if l.Index == 0 || l.Index == recordIndex || l.Index != first+uint64(i) {
+			return fmt.Errorf("store: got entry %d, want %d", l.Index, first+uint64(i))
 		}
 		if n := len(l.Data) + len(l.Extensions); n > MaxEntry {
 			return fmt.Errorf("store: entry %d has %d bytes, more than %d", l.Index, n, MaxEntry)
@@ -71,7 +68,7 @@ func (c *ControllerStore) StoreLogs(logs []*raft.Log) error {
 	}
 	if s := c.state.Load(); s.last != 0 && first != s.last+1 {
 		if first > s.last {
-			first = s.first // a gap: nothing of the old stays
+			first = s.first // a gap: discard the whole log
 		}
 		if err := c.deleteRange(first, s.last); err != nil {
 			return err
@@ -94,10 +91,9 @@ func (c *ControllerStore) StoreLogs(logs []*raft.Log) error {
 	return c.store(s, sealed)
 }
 
-// store writes entries with the record of the state that they make, in one
-// transaction. The caller holds write.
+// store writes entries and the resulting state record in one transaction. The caller holds write.
 func (c *ControllerStore) store(s *state, sealed []*raft.Log) error {
-	err := c.timed(func() error { return c.bolt.StoreLogs(append(sealed, witness(s))) })
+	err := c.timed(func() error { return c.bolt.StoreLogs(append(sealed, encodeRecord(s))) })
 	if err != nil {
 		return c.fail("write", err)
 	}
@@ -105,18 +101,18 @@ func (c *ControllerStore) store(s *state, sealed []*raft.Log) error {
 	return nil
 }
 
-// DeleteRange deletes the entries from lo to hi, both included, as far as there
-// are any. They must reach the log's beginning or its end.
+// DeleteRange deletes the existing entries in [lo, hi]. The range must include the first or the
+// last entry of the log.
 func (c *ControllerStore) DeleteRange(lo, hi uint64) error {
 	c.write.Lock()
 	defer c.write.Unlock()
 	return c.deleteRange(lo, hi)
 }
 
-// deleteRange writes the record first: after a crash, opening deletes what the
-// record no longer has. Cutting off thousands of entries takes dozens of syncs; where others
-// stay behind them, nobody uses their indexes again, and who wants to write or to vote gets
-// its turn between the steps. The caller holds write.
+// deleteRange writes the record first, so that clean can finish the deletion after a crash.
+// Deleting thousands of entries takes dozens of syncs. If later entries remain, the deleted
+// indexes cannot be reused, so the lock is released between steps to let appends and votes
+// proceed. The caller holds write.
 func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 	s := c.state.Load().clone()
 	lo, hi = max(lo, s.first), min(hi, s.last)
@@ -144,7 +140,7 @@ func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 		return err
 	}
 	stay := s.last > hi
-	for lo <= hi { // from the end: what a crash leaves behind the log has no gap
+	for lo <= hi { // from the end, so that a crash leaves no gap in the leftover entries
 		from := max(lo, hi-min(hi, deleteStep)+1)
 		if err := c.timed(func() error { return c.bolt.DeleteRange(from, hi) }); err != nil {
 			return c.fail("write", err)
@@ -158,8 +154,7 @@ func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 	return nil
 }
 
-// Set stores a value under a key; when it returns nil, the value lasts. The
-// limits are those of GroupLog.Set.
+// Set durably stores a value under a key, with the limits of GroupLog.Set.
 func (c *ControllerStore) Set(key, value []byte) error {
 	c.write.Lock()
 	defer c.write.Unlock()
@@ -170,7 +165,7 @@ func (c *ControllerStore) Set(key, value []byte) error {
 	return c.store(s, nil)
 }
 
-// Get returns the value of a key. The error of a missing one reads "not found".
+// Get returns the value of a key, or an error with the text "not found".
 func (c *ControllerStore) Get(key []byte) ([]byte, error) { return c.state.Load().get(key) }
 
 // SetUint64 stores a number under a key.
@@ -178,19 +173,18 @@ func (c *ControllerStore) SetUint64(key []byte, value uint64) error {
 	return c.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
 
-// GetUint64 returns the number of a key. The error of a missing one reads "not
-// found".
+// GetUint64 returns the number stored under a key, or an error with the text "not found".
 func (c *ControllerStore) GetUint64(key []byte) (uint64, error) {
 	return c.state.Load().getUint64(key)
 }
 
-// timed runs one call of raft-boltdb under the watchdog.
+// timed runs a raft-boltdb call under the watchdog.
 func (c *ControllerStore) timed(call func() error) error {
 	defer c.dir.watch.end(c.dir.watch.begin(opControllerWrite))
 	return guard(call)
 }
 
-// fail ends the process, unless the log was just closed.
+// fail reports a fatal error, unless the log was closed.
 func (c *ControllerStore) fail(verb string, err error) error {
 	if err != errClosed {
 		c.dir.fail(fmt.Errorf("%s the controller's log: %w", verb, err))

@@ -23,19 +23,17 @@ import (
 	"cairn/store/lazyfs"
 )
 
-// Crash tests: a child process works on a file system that forgets what was not
-// synced, and says on a pipe what was acknowledged to it. Then it is killed, the
-// power is cut, and what is left must contain all of that.
+// Crash tests. A child process works on lazyfs and reports each acknowledged write on a pipe. The
+// test kills it, simulates a power loss, and checks that every reported write survived.
 
 const (
-	childDir    = "CAIRN_STORE_TEST_DIR"    // set: this process is the child
-	childNoSync = "CAIRN_STORE_TEST_NOSYNC" // set: it does not sync its log
-	childFatal  = 70                        // its exit code after OnFatal
-	childHung   = 2 * time.Second           // a busy machine takes a while, too
+	childDir    = "CAIRN_STORE_TEST_DIR"    // set in the child process
+	childNoSync = "CAIRN_STORE_TEST_NOSYNC" // disables syncing in the child
+	childFatal  = 70                        // the child's exit code after OnFatal
+	childHung   = 2 * time.Second           // generous, for busy machines
 
 	childGroups = 3
-	// childSegment is so small that every power cut finds segments begun, given up
-	// and emptied.
+	// childSegment is small so that every run creates, drops and compacts segments.
 	childSegment = 64 << 10
 )
 
@@ -49,9 +47,8 @@ func init() {
 	}
 }
 
-// childMain works until it is killed. It writes a line for each thing that was
-// acknowledged: "log GROUP INDEX", "term GROUP TERM", "snapshot INDEX", "file N";
-// group "c" is the controller.
+// childMain runs until it is killed. It prints one line per acknowledged write: "log GROUP INDEX",
+// "term GROUP TERM", "snapshot INDEX" or "file N". Group "c" is the controller.
 func childMain(dir string) {
 	fatal := func(err error) {
 		fmt.Fprintln(os.Stderr, err)
@@ -88,14 +85,14 @@ func childMain(dir string) {
 		wg.Go(func() { childWork(fmt.Sprint(group), g, say, check) })
 	}
 	wg.Go(func() {
-		if err := childSnapshots(d, s, say); !IsDiskFull(err) { // which a log meets too, and there it is the end
+		if err := childSnapshots(d, s, say); !IsDiskFull(err) { // the logs will hit it too, and there it is fatal
 			check(err)
 		}
 	})
 	wg.Wait()
 }
 
-// childSnapshots writes snapshots and a small file, counting on from the child before this one.
+// childSnapshots writes snapshots and a small file, continuing the previous child's numbering.
 func childSnapshots(d *Dir, s *Snapshots, say func(string, ...any)) error {
 	done := uint64(0)
 	if data, err := d.ReadFile("counter"); err == nil {
@@ -142,7 +139,7 @@ func childWork(name string, s logStore, say func(string, ...any), check func(err
 	}
 }
 
-// rig is a lossy file system with a child on it.
+// rig is a lazyfs mount on which child processes run.
 type rig struct {
 	t       *testing.T
 	backing string
@@ -151,7 +148,7 @@ type rig struct {
 	fs      *lazyfs.FS
 }
 
-// newRig mounts, or skips the test if that is not possible here.
+// newRig mounts lazyfs, or skips the test if it cannot.
 func newRig(t *testing.T, env ...string) *rig {
 	t.Helper()
 	root := t.TempDir()
@@ -159,7 +156,7 @@ func newRig(t *testing.T, env ...string) *rig {
 	must(t, os.Mkdir(r.backing, 0o700))
 	must(t, os.Mkdir(r.mnt, 0o700))
 	if err := r.mount(1); err != nil {
-		t.Skipf("NO CRASH TEST: it needs /dev/fuse and the right to mount: %v", err)
+		t.Skipf("SKIPPED: the crash test needs /dev/fuse and permission to mount: %v", err)
 	}
 	t.Cleanup(func() { must(t, r.fs.Unmount()) })
 	return r
@@ -173,11 +170,11 @@ func (r *rig) mount(seed uint64) error {
 	return err
 }
 
-// acked is what a child was told lasts: the highest number of each kind.
+// acked holds the highest acknowledged number of each kind of write.
 type acked map[string]uint64
 
-// run starts a child, and calls stop when it has had enough acknowledgements. It
-// returns what the child knows, and how it ended.
+// run starts a child and calls stop after enough acknowledgments. It returns the acknowledged
+// writes and how the child exited.
 func (r *rig) run(enough int, stop func(*os.Process)) (acked, *os.ProcessState, string) {
 	r.t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run=^$")
@@ -202,11 +199,11 @@ func (r *rig) run(enough int, stop func(*os.Process)) (acked, *os.ProcessState, 
 			stop(cmd.Process)
 		}
 	}
-	_ = cmd.Wait() // how it ended is in its state
+	_ = cmd.Wait() // reported through ProcessState
 	return known, cmd.ProcessState, stderr.String()
 }
 
-// lost opens what is on disk and says what of known is not there.
+// lost opens the directory and returns an error if any write in known is missing.
 func (r *rig) lost(known acked) error {
 	d, err := Open(filepath.Join(r.backing, "data"), Options{Segment: childSegment})
 	if err != nil {
@@ -225,7 +222,7 @@ func (r *rig) lost(known acked) error {
 	for group := range uint32(childGroups) {
 		g, err := l.Open(group, "node.1")
 		if errors.Is(err, fs.ErrNotExist) && known[fmt.Sprint("log ", group)] == 0 {
-			continue // the cut came before it was made
+			continue // power was lost before it was created
 		}
 		if err != nil {
 			return err
@@ -278,8 +275,7 @@ func lostOfLog(name string, s logStore, known acked) error {
 
 func kill(p *os.Process) { _ = p.Kill() }
 
-// cuts cuts the power n times in a row, on the same directory, and says what was
-// lost each time.
+// cuts simulates n successive power losses on one directory and returns what each lost.
 func cuts(t *testing.T, n int, tear bool, env ...string) (lost []error) {
 	r := newRig(t, env...)
 	seed := uint64(time.Now().UnixNano())
@@ -288,8 +284,8 @@ func cuts(t *testing.T, n int, tear bool, env ...string) (lost []error) {
 	total := 0
 	for i := range n {
 		known := acked{}
-		// With the power on, a child that starts after another was killed sees what
-		// the kernel has not written yet, and builds on it.
+		// Without a power loss in between, a child sees the unsynced data of a killed predecessor
+		// and relies on it.
 		for range 1 + rng.IntN(2) {
 			enough := 30 + rng.IntN(400)
 			more, state, stderr := r.run(enough, kill)
@@ -330,14 +326,14 @@ func TestPowerCut(t *testing.T) {
 	}
 }
 
-// TestPowerCutControl: without syncs something is lost, so the rig can tell.
+// TestPowerCutControl is the negative control: without syncs, the rig must detect data loss.
 func TestPowerCutControl(t *testing.T) {
 	if lost := cuts(t, cutsPerTest(), true, childNoSync+"=1"); len(lost) == 0 {
 		t.Fatal("a store that does not sync lost nothing: the rig proves nothing")
 	}
 }
 
-// TestDiskErrors: the process ends, and what it acknowledged is there.
+// TestDiskErrors checks that disk faults end the process without losing acknowledged writes.
 func TestDiskErrors(t *testing.T) {
 	tests := []struct {
 		name  string
@@ -346,7 +342,7 @@ func TestDiskErrors(t *testing.T) {
 	}{
 		{"sync fails", func(l *lazyfs.FS) { l.FailSyncs(syscall.EIO) }, "input/output error"},
 		{"disk full", func(l *lazyfs.FS) { l.FailWrites(syscall.ENOSPC) }, "no space left"},
-		{"disk hangs", func(l *lazyfs.FS) { l.DelaySyncs(3 * childHung) }, "the disk hangs"},
+		{"disk hangs", func(l *lazyfs.FS) { l.DelaySyncs(3 * childHung) }, "the disk is hung"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -362,9 +358,8 @@ func TestDiskErrors(t *testing.T) {
 	}
 }
 
-// TestAfterAFailedSync: the process ended, and what it could not sync is still shown to the next
-// one, as Linux does. Whatever that one acknowledges outlives a power cut, and so does what was
-// there before.
+// TestAfterAFailedSync restarts after a failed sync, with the unsynced data still visible as on
+// Linux. Everything acknowledged before and after the restart must survive a power loss.
 func TestAfterAFailedSync(t *testing.T) {
 	r := newRig(t)
 	known := acked{}

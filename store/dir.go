@@ -17,15 +17,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Format is the number of the layout and formats that this package writes. A
-// directory of a later one is refused.
+// Format is the version of the directory layout and file formats. Open rejects any other.
 const Format = 2
 
 const (
 	lockFile      = "LOCK"
 	versionFile   = "VERSION"
 	filesDir      = "files"
-	registerFile  = "replicas"
+	registryFile  = "replicas"
 	logsDir       = "logs"
 	segmentsFile  = "segments" // in logsDir
 	controllerDir = "controller"
@@ -33,40 +32,37 @@ const (
 	quarantineDir = "quarantine"
 )
 
-// Options of a data directory. The zero value works.
+// Options configure a data directory. The zero value is valid.
 type Options struct {
-	// Existing refuses (ErrForeign) to make a data directory where none is.
+	// Existing makes Open return ErrForeign instead of creating a data directory.
 	Existing bool
-	// Logger gets what happens rarely: damage, quarantine, leftovers removed.
-	// Default: nothing is logged.
+	// Logger receives rare events such as corruption and quarantine. Nil disables logging.
 	Logger *slog.Logger
-	// OnFatal ends the process after an error of the disk, and must not return;
-	// a test may end its goroutine instead. Default: a panic that nothing can
-	// recover from.
+	// OnFatal terminates the process after an I/O error and must not return; a test may end the
+	// goroutine instead. The default is an unrecoverable panic.
 	OnFatal func(error)
-	// HungAfter is how long one call may take before the disk counts as hung,
-	// which is fatal too. Default 10 s.
+	// HungAfter is how long a call may take before the disk is considered hung, which is fatal.
+	// The default is 10 s.
 	HungAfter time.Duration
-	// Metrics are told what the partitions' log does.
+	// Metrics receives measurements of the partition log.
 	Metrics Metrics
-	// SnapshotsOf names the snapshots of a partition's group. With it, damage of entries that
-	// the newest one has costs a log only those. Default: any damage is the group's.
+	// SnapshotsOf returns the name of a partition group's snapshot store. If it is set, corruption
+	// of entries covered by the newest snapshot only truncates the log. Otherwise any corruption
+	// fails the group.
 	SnapshotsOf func(group uint32) string
-	// Segment is the size of a file of the partitions' log, in bytes. Default 16 MiB.
+	// Segment is the segment size of the partition log in bytes. The default is 16 MiB.
 	Segment int64
-	// NoSync leaves syncs of the partitions' log out. For tests that must see
-	// data lost.
+	// NoSync disables syncing of the partition log, for tests that must observe data loss.
 	NoSync bool
-	// FS is the file system; nil is the operating system's. For tests in which power
-	// is cut, see package crashfs.
+	// FS is the file system; nil means OS. Package crashfs provides one that simulates power loss.
 	FS FS
 }
 
-// Metrics are called after each commit to the partitions' log, one at a
-// time; a nil one is not called. They must be quick and must not call the store.
+// Metrics holds optional callbacks that run serially after each commit to the partition log. They
+// must be fast and must not call the store.
 type Metrics struct {
-	// Commit: how long it took to write and sync, how many callers
-	// shared it, how many entries and bytes of entries it appended.
+	// Commit reports the time spent writing and syncing, the number of callers that shared the
+	// commit, and the entries and entry bytes appended.
 	Commit func(took time.Duration, callers, entries, bytes int)
 }
 
@@ -79,7 +75,7 @@ func (o Options) withDefaults() Options {
 	}
 	if o.OnFatal == nil {
 		o.OnFatal = func(err error) {
-			go panic(err) // on a goroutine of its own: no deferred recover can swallow it
+			go panic(err) // in a new goroutine, so that no deferred recover can catch it
 			select {}
 		}
 	}
@@ -92,7 +88,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Dir is an open data directory. Its methods may be called from any goroutine.
+// Dir is an open data directory. It is safe for concurrent use.
 type Dir struct {
 	path  string
 	opts  Options
@@ -100,37 +96,36 @@ type Dir struct {
 	lock  lock
 	watch *watchdog
 	dead  atomic.Bool   // OnFatal was called
-	ended chan struct{} // closed once it returned or ended its goroutine: in tests
+	ended chan struct{} // closed when OnFatal returns or ends its goroutine (tests only)
 	end   sync.Once     // closes ended
 
 	commits, committing atomic.Int64 // see Commits
-	writing             atomic.Int64 // when the commit under way began, in nanoseconds since 1970; 0: none is
+	writing             atomic.Int64 // start of the current commit in Unix nanoseconds; 0 if idle
 
-	filesMu sync.Mutex    // one writer of small files at a time
-	reserve sync.Mutex    // while it is made or given up
-	short   atomic.Uint64 // bytes that were free and not enough for a snapshot
+	filesMu sync.Mutex    // serializes writes of small files
+	reserve sync.Mutex    // guards the reserve file
+	short   atomic.Uint64 // free bytes that were too few for a snapshot
 
-	mu         sync.Mutex // what is open
+	mu         sync.Mutex // guards the fields below
 	closed     bool
 	logs       *Logs
 	controller *ControllerStore
 	snapshots  map[string]*Snapshots
 }
 
-// Open opens the data directory at path, or makes one of an absent or empty
-// directory, with mode 0700, unless it must exist. It fails with ErrLocked if another process has it
-// open, with ErrForeign if something else is in it or a later version wrote it,
-// and with ErrCorrupt if its VERSION file is.
+// Open opens the data directory at path. Unless Options.Existing is set, it initializes a missing
+// or empty directory with mode 0700. It returns ErrLocked if another process has the directory
+// open, ErrForeign if it holds other data or another format, and ErrCorrupt if VERSION is corrupt.
 func Open(path string, o Options) (*Dir, error) {
 	if o.Existing {
 		if _, err := os.Stat(filepath.Join(path, versionFile)); err != nil {
-			return nil, fmt.Errorf("%w: %s holds no node's data: %w", ErrForeign, path, err)
+			return nil, fmt.Errorf("%w: %s contains no node data: %w", ErrForeign, path, err)
 		}
 	}
 	o = o.withDefaults()
 	on := disk{o.FS}
 	if err := on.MkdirAll(path, 0o700); err != nil {
-		return nil, fmt.Errorf("make the data directory: %w", err)
+		return nil, fmt.Errorf("create the data directory: %w", err)
 	}
 	lock, err := lockDir(path)
 	if err != nil {
@@ -144,14 +139,13 @@ func Open(path string, o Options) (*Dir, error) {
 	return d, nil
 }
 
-// lock is a directory's lock. The file says who has it; the directory itself is locked as
-// well, for people who are told of a lock may delete the file.
+// lock is an exclusive lock on a data directory. The file records the holder's PID. The directory
+// itself is locked too, because an operator who sees a lock error may delete the file.
 type lock struct{ dir, file *os.File }
 
 func (l lock) Close() error { return errors.Join(l.file.Close(), l.dir.Close()) }
 
-// lockDir takes the directory's lock. The kernel drops it with the process, however that
-// ends.
+// lockDir acquires the directory's lock. The kernel releases it when the process exits.
 func lockDir(path string) (l lock, err error) {
 	if l.dir, err = os.Open(path); err != nil {
 		return l, fmt.Errorf("lock the data directory: %w", err)
@@ -173,21 +167,21 @@ func lockDir(path string) (l lock, err error) {
 		return l, fmt.Errorf("%w: process %s has %s open; stop it, or use another directory",
 			ErrLocked, cmp.Or(strings.TrimSpace(string(holder[:n])), "(unknown)"), path)
 	}
-	// Not synced, not checked: it matters only while this process lives.
+	// The PID matters only while this process runs, so it is not synced and errors are ignored.
 	_ = l.file.Truncate(0)
 	_, _ = l.file.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
 	return l, nil
 }
 
-// prepare makes an empty directory a data directory, accepts one of a format it
-// knows, and removes what a crash has left half done.
+// prepare initializes an empty directory, or checks the format of an existing one and removes
+// temporary files left by a crash.
 func (d disk) prepare(path string) error {
 	version, err := readSealed(filepath.Join(path, versionFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return d.furnishEmpty(path)
+		return d.initialize(path)
 	}
 	if errors.Is(err, ErrCorrupt) {
-		return fmt.Errorf("%w. It only says that the layout is version %d: if the rest of the directory is whole, restore "+
+		return fmt.Errorf("%w. The file only records layout version %d: if the rest of the directory is intact, restore "+
 			"the file from another node's directory; otherwise move the directory away and join the cluster again with an empty one", err, Format)
 	}
 	if err != nil {
@@ -198,7 +192,7 @@ func (d disk) prepare(path string) error {
 	}
 	for _, sub := range subdirectories {
 		if info, err := os.Stat(filepath.Join(path, sub)); err != nil || !info.IsDir() {
-			return damagedf("the data directory", "its directory %s is missing", sub)
+			return corruptf("the data directory", "its directory %s is missing", sub)
 		}
 	}
 	for _, sub := range append([]string{"."}, subdirectories...) {
@@ -206,7 +200,7 @@ func (d disk) prepare(path string) error {
 			return err
 		}
 	}
-	// Half a snapshot may be what fills the disk: the logs need room to open.
+	// A partial snapshot may be filling the disk, and the logs need space to open.
 	groups, err := os.ReadDir(filepath.Join(path, snapshotsDir))
 	for _, g := range groups {
 		if g.IsDir() {
@@ -216,9 +210,8 @@ func (d disk) prepare(path string) error {
 	return err
 }
 
-// settle removes what a crash left half done in a directory, and makes the rest last:
-// a process that was killed may have left a name that nobody had synced. Whoever has
-// read the file may build on it.
+// settle removes temporary files from a directory and syncs it. A killed process may have left
+// unsynced directory entries, which must be durable before this process relies on them.
 func (d disk) settle(dir string) error {
 	if err := d.removeTemporaries(dir); err != nil {
 		return err
@@ -228,9 +221,9 @@ func (d disk) settle(dir string) error {
 
 var subdirectories = []string{filesDir, snapshotsDir, quarantineDir}
 
-// furnishEmpty makes a data directory of an empty directory. VERSION comes last: a
-// directory that has it has everything else.
-func (d disk) furnishEmpty(path string) error {
+// initialize turns an empty directory into a data directory. VERSION is written last, so its
+// presence implies that everything else exists.
+func (d disk) initialize(path string) error {
 	if err := checkEmpty(path); err != nil {
 		return err
 	}
@@ -252,17 +245,17 @@ func checkFormat(version string) error {
 	n, err := strconv.Atoi(strings.TrimSpace(version))
 	switch {
 	case err != nil || n < 1:
-		return damagedf(versionFile, "it says %q", version)
+		return corruptf(versionFile, "it contains %q", version)
 	case n > Format:
-		return fmt.Errorf("%w: it has format %d and this program knows %d; run the newer version that wrote it", ErrForeign, n, Format)
+		return fmt.Errorf("%w: it has format %d, but this build supports %d; run the newer version that wrote it", ErrForeign, n, Format)
 	case n < Format:
-		return fmt.Errorf("%w: it has format %d, which only versions before the first release wrote; this program knows %d", ErrForeign, n, Format)
+		return fmt.Errorf("%w: it has the pre-release format %d; this build supports %d", ErrForeign, n, Format)
 	}
 	return nil
 }
 
-// checkEmpty refuses a directory with anything in it but what a first Open cut
-// off by a crash, or the making of a file system, leaves there.
+// checkEmpty rejects a directory that contains anything but lost+found and the leftovers of an
+// interrupted first Open.
 func checkEmpty(path string) error {
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -273,32 +266,30 @@ func checkEmpty(path string) error {
 		case lockFile, versionFile + tempSuffix, "lost+found":
 		case filesDir, snapshotsDir, quarantineDir:
 			if inside, err := os.ReadDir(filepath.Join(path, e.Name())); err != nil || len(inside) > 0 {
-				return errors.Join(err, fmt.Errorf("%w: it has %s/ with files in it, and no %s; name an empty directory, or restore the file", ErrForeign, e.Name(), versionFile))
+				return errors.Join(err, fmt.Errorf("%w: it contains files in %s/ but no %s; use an empty directory, or restore the file", ErrForeign, e.Name(), versionFile))
 			}
 		default:
-			return fmt.Errorf("%w: it has %q in it, and no %s; name an empty directory", ErrForeign, e.Name(), versionFile)
+			return fmt.Errorf("%w: it contains %q but no %s; use an empty directory", ErrForeign, e.Name(), versionFile)
 		}
 	}
 	return nil
 }
 
-// fail ends the process because of err. It does not return.
+// fail reports a fatal error. It does not return.
 func (d *Dir) fail(err error) {
 	d.dead.Store(true)
 	defer d.end.Do(func() { close(d.ended) })
 	err = fmt.Errorf("store %s: %w", d.path, err)
-	d.opts.Logger.Error("fatal error of the store", "error", err)
+	d.opts.Logger.Error("fatal storage error", "error", err)
 	d.opts.OnFatal(err)
 	panic(err) // OnFatal returned
 }
 
-// awaitEnd waits for the end of the process, for a goroutine that would write while
-// another one ends it: an error of its own might be told first, and be taken for
-// the cause.
+// awaitEnd blocks a writer while another goroutine is terminating the process. Otherwise the
+// writer's own error might be reported first and be mistaken for the cause.
 func (d *Dir) awaitEnd() { <-d.ended }
 
-// Close closes what was opened through d and gives the lock up. Nothing may be
-// under way.
+// Close closes everything opened through d and releases the lock. No calls may be in progress.
 func (d *Dir) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -318,13 +309,13 @@ func (d *Dir) Close() error {
 	return errors.Join(errs...)
 }
 
-// Commits returns how many commits of the partitions' log there were since the
-// directory was opened, and the time that writing and syncing took in all.
+// Commits returns the number of commits to the partition log since Open, and the total time spent
+// writing and syncing them.
 func (d *Dir) Commits() (n int64, took time.Duration) {
 	return d.commits.Load(), time.Duration(d.committing.Load())
 }
 
-// Committing is how long the commit under way has taken; 0 if there is none.
+// Committing returns the age of the commit in progress, or 0 if there is none.
 func (d *Dir) Committing() time.Duration {
 	if began := d.writing.Load(); began != 0 {
 		return max(0, time.Duration(time.Now().UnixNano()-began))
@@ -332,5 +323,5 @@ func (d *Dir) Committing() time.Duration {
 	return 0
 }
 
-// errClosed is the answer of a directory that was closed.
+// errClosed is returned after Close.
 var errClosed = fmt.Errorf("store: %w", fs.ErrClosed)

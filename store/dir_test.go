@@ -26,7 +26,7 @@ func TestOpenMakesAPrivateDirectory(t *testing.T) {
 	}))
 }
 
-// TestOpenExisting: what must exist is not made.
+// TestOpenExisting checks that Options.Existing does not create a directory.
 func TestOpenExisting(t *testing.T) {
 	empty := ramDir(t)
 	for _, path := range []string{empty, filepath.Join(empty, "absent")} {
@@ -44,14 +44,14 @@ func TestOpenExisting(t *testing.T) {
 	}
 }
 
-func TestOpenRefuses(t *testing.T) {
+func TestOpenRejects(t *testing.T) {
 	tests := []struct {
 		name string
-		with func(t *testing.T, path string) // what is in the directory
+		with func(t *testing.T, path string) // populates the directory
 		want error
 		says string
 	}{
-		{"a directory of somebody else", func(t *testing.T, path string) {
+		{"an unrelated directory", func(t *testing.T, path string) {
 			must(t, os.WriteFile(filepath.Join(path, "thesis.tex"), nil, 0o600))
 		}, ErrForeign, "thesis.tex"},
 		{"files without a version", func(t *testing.T, path string) {
@@ -63,8 +63,8 @@ func TestOpenRefuses(t *testing.T) {
 		}, ErrForeign, "newer version"},
 		{"an earlier format", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, versionFile), fmt.Appendln(nil, Format-1)))
-		}, ErrForeign, "before the first release"},
-		{"a version that is no number", func(t *testing.T, path string) {
+		}, ErrForeign, "pre-release format"},
+		{"a non-numeric version", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, versionFile), []byte("one\n")))
 		}, ErrCorrupt, "one"},
 		{"a version without its checksum", func(t *testing.T, path string) {
@@ -90,13 +90,13 @@ func TestOpenRefuses(t *testing.T) {
 				t.Fatalf("got %v, want %v that says %q", err, test.want, test.says)
 			}
 			if after := tree(t, path); after != before {
-				t.Fatalf("the refused directory was changed:\n%s\nbefore:\n%s", after, before)
+				t.Fatalf("the rejected directory was changed:\n%s\nbefore:\n%s", after, before)
 			}
 		})
 	}
 }
 
-// tree lists a directory but for its lock.
+// tree lists a directory, excluding its lock file.
 func tree(t *testing.T, path string) string {
 	t.Helper()
 	var b strings.Builder
@@ -115,13 +115,13 @@ func TestOpenTwice(t *testing.T) {
 	if _, err := Open(path, Options{}); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), "stop it") {
 		t.Fatalf("a second process got %v, want ErrLocked", err)
 	}
-	must(t, os.Remove(filepath.Join(path, lockFile))) // as people do when they are told of a lock
+	must(t, os.Remove(filepath.Join(path, lockFile))) // as an operator might after a lock error
 	if second, err := Open(path, Options{}); !errors.Is(err, ErrLocked) {
 		t.Errorf("without the file a second process got %v, want ErrLocked", err)
 		must(t, second.Close())
 	}
 	must(t, d.Close())
-	must(t, d.Close()) // again does nothing
+	must(t, d.Close()) // idempotent
 	must(t, open(t, path, Options{}).Close())
 }
 
@@ -173,7 +173,7 @@ func TestFiles(t *testing.T) {
 	if err := d.WriteFile("big", make([]byte, MaxFile+1)); err == nil {
 		t.Error("a file beyond the limit was accepted")
 	}
-	// One file in the place of another is damage too.
+	// A file copied over another is corruption too.
 	must(t, d.WriteFile("node.crt", []byte("certificate")))
 	must(t, os.Rename(filepath.Join(path, filesDir, "node.crt"), filepath.Join(path, filesDir, "node.key")))
 	if _, err := d.ReadFile("node.key"); !errors.Is(err, ErrCorrupt) {
@@ -198,7 +198,7 @@ func TestFileWriteFails(t *testing.T) {
 	}
 }
 
-// FuzzUnseal: what unseal accepts is exactly what seal makes.
+// FuzzUnseal checks that unseal accepts only what seal produces.
 func FuzzUnseal(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(seal("name", []byte("some data")))

@@ -1,39 +1,35 @@
-// Package store is everything that a node keeps on disk: its identity and
-// keys, the controller's Raft log, one log for all partition groups, and
-// snapshots. It knows nothing of what is in an entry.
+// Package store manages everything that a node keeps on disk: its identity and keys, the
+// controller's Raft log, one log shared by all partition groups, and snapshots. Entries are opaque
+// to it.
 //
-// Open makes or locks a data directory:
+// Open creates or locks a data directory:
 //
-//	LOCK                 held with flock for as long as the directory is open
-//	VERSION              the format's number
+//	LOCK                 held with flock while the directory is open
+//	VERSION              the format version
 //	files/NAME           small files: identity, certificates, keys, addresses
-//	replicas             the register: which replica of which group runs here
-//	logs/NUMBER.log      the log of all partition groups, in segments
-//	logs/segments        which segments there are
-//	logs/spare           a file to make the next segment of
-//	controller/replica   whose log raft.db is
+//	replicas             the registry: the local replica of each group
+//	logs/NUMBER.log      segments of the partition log
+//	logs/segments        the list of segments
+//	logs/spare           a preallocated file for the next segment
+//	controller/replica   the replica that owns raft.db
 //	controller/raft.db   the controller's log (raft-boltdb)
-//	snapshots/NAME/      the newest snapshots of one group, and what is left of a damaged log
-//	quarantine/          the last damaged log, for whoever looks into it
+//	snapshots/NAME/      a group's latest snapshots and salvaged entries
+//	quarantine/          the last corrupt log, kept for inspection
 //
-// Three rules hold everywhere:
+// The package makes three guarantees:
 //
-//   - What was acknowledged survives a power cut. Every write is synced before
-//     the call returns, and what a start finds is synced before anybody builds on
-//     it.
-//   - What was acknowledged is read back as it was written, or not at all.
-//     Every byte that matters is under a checksum, and every checksum is vouched
-//     for by another one, up to one that can only be right or recognizably wrong.
-//     There is one limit: what a crash leaves of the last batch in the newest
-//     segment is forgotten, and a disk that clears a sector there leaves the same.
-//     Damage found while opening is ErrCorrupt: the caller throws the replica away
-//     and gets a new one. Damage found later ends the process, and the restart
-//     finds it again.
-//   - An error of the disk ends the process (Options.OnFatal). After a failed
-//     sync the kernel has dropped what it could not write, so neither trying
-//     again nor carrying on is honest. A call that hangs ends it too: a leader
-//     whose disk stalls would keep its followers otherwise.
+//   - Acknowledged writes survive a power loss. Every write is synced before the
+//     call returns, and data found at startup is synced before it is used.
+//   - Acknowledged writes are read back intact or not at all. All data is
+//     checksummed, and the checksums are chained so that stale or missing data is
+//     detected too. The one exception is a zeroed sector in the last batch of the
+//     newest segment, which is indistinguishable from a torn write. Corruption
+//     found at startup returns ErrCorrupt, and the caller replaces the replica.
+//     Corruption found later is fatal, and is found again on restart.
+//   - An I/O error is fatal (Options.OnFatal). After a failed fsync the kernel has
+//     dropped the dirty pages, so neither retrying nor continuing is safe. A hung
+//     call is fatal too; otherwise a leader with a stalled disk would remain
+//     leader.
 //
-// DESIGN.md beside this file has the formats byte by byte, the story of a crash
-// at every step, what damage is found how, and what is not found.
+// DESIGN.md describes the formats, crash recovery and the limits of corruption detection.
 package store

@@ -10,31 +10,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// MaxEntry is the size of the largest entry, data and extensions together, in
-// bytes. It is far above what Cairn proposes.
+// MaxEntry is the maximum size of an entry's data and extensions in bytes. It is far above what
+// Cairn proposes.
 const MaxEntry = 8 << 20
 
-// An entry of a group's log is stored as
+// A log entry is stored as
 //
 //	 0  sum    uint32  CRC32C over group, index and everything below
-//	 4  prev   uint32  sum of the entry before; 0 in a log's very first
+//	 4  prev   uint32  sum of the previous entry; 0 at the start of a log
 //	 8  term   uint64
-//	16  at     int64   AppendedAt in nanoseconds since 1970; noTime if zero
+//	16  at     int64   AppendedAt in Unix nanoseconds; noTime if zero
 //	24  type   uint8
 //	25  data   uint32  length of Data
 //	29  Data, then Extensions to the end
 //
-// sum makes an entry proof of itself: of its content, its group and its place.
-// prev makes the log a chain, so that the last sum, which the group's record
-// repeats, vouches for every entry before it: an older entry of the same index
-// cannot take the place of the right one.
+// sum covers the entry's content, group and index. prev chains the entries, and the group's record
+// stores the last sum, so a stale entry with the same index is detected anywhere in the log.
 const entryHeader = 29
 
-// noTime stands for the zero time.Time, which has no count of nanoseconds.
+// noTime encodes the zero time.Time, which is outside the range of UnixNano.
 const noTime = math.MinInt64
 
-// newEntry encodes all of an entry but sum and prev, which sealEntry sets. The
-// result shares nothing with l.
+// newEntry encodes an entry except for sum and prev, which sealEntry sets. The result does not
+// alias l.
 func newEntry(l *raft.Log) ([]byte, error) {
 	if n := len(l.Data) + len(l.Extensions); n > MaxEntry {
 		return nil, fmt.Errorf("store: entry %d has %d bytes, more than %d", l.Index, n, MaxEntry)
@@ -48,7 +46,7 @@ func newEntry(l *raft.Log) ([]byte, error) {
 	return append(v, l.Extensions...), nil
 }
 
-// sealEntry puts an encoded entry into its place and returns its sum.
+// sealEntry sets the checksums of an encoded entry and returns its sum.
 func sealEntry(v []byte, group uint32, index uint64, prev uint32) uint32 {
 	binary.BigEndian.PutUint32(v[4:], prev)
 	sum := entrySum(v, group, index)
@@ -57,14 +55,13 @@ func sealEntry(v []byte, group uint32, index uint64, prev uint32) uint32 {
 }
 
 func entrySum(v []byte, group uint32, index uint64) uint32 {
-	var place [12]byte
-	binary.BigEndian.PutUint32(place[:], group)
-	binary.BigEndian.PutUint64(place[4:], index)
-	return crc32.Update(crc32.Checksum(place[:], castagnoli), castagnoli, v[4:])
+	var location [12]byte
+	binary.BigEndian.PutUint32(location[:], group)
+	binary.BigEndian.PutUint64(location[4:], index)
+	return crc32.Update(crc32.Checksum(location[:], castagnoli), castagnoli, v[4:])
 }
 
-// checkEntry returns the two sums of a stored entry, or an error if it is not
-// the entry of this group and index.
+// checkEntry verifies a stored entry against its group and index, and returns its two checksums.
 func checkEntry(v []byte, group uint32, index uint64) (sum, prev uint32, err error) {
 	if len(v) < entryHeader {
 		return 0, 0, fmt.Errorf("entry %d has only %d bytes", index, len(v))
@@ -74,13 +71,13 @@ func checkEntry(v []byte, group uint32, index uint64) (sum, prev uint32, err err
 		return 0, 0, fmt.Errorf("entry %d has a wrong checksum", index)
 	}
 	if data := binary.BigEndian.Uint32(v[25:]); uint64(data) > uint64(len(v)-entryHeader) {
-		return 0, 0, fmt.Errorf("entry %d says it has %d bytes of data in %d", index, data, len(v))
+		return 0, 0, fmt.Errorf("entry %d declares %d bytes of data but has %d in total", index, data, len(v))
 	}
 	return sum, binary.BigEndian.Uint32(v[4:]), nil
 }
 
-// openEntry decodes an entry that checkEntry has passed. l shares v's memory.
-// Empty Data and Extensions come back nil, and AppendedAt in UTC.
+// openEntry decodes an entry verified by checkEntry. l aliases v. Empty Data and Extensions are
+// nil, and AppendedAt is in UTC.
 func openEntry(v []byte, index uint64, l *raft.Log) {
 	end := entryHeader + int(binary.BigEndian.Uint32(v[25:]))
 	*l = raft.Log{
@@ -111,5 +108,5 @@ func fromNanoseconds(n int64) time.Time {
 	return time.Unix(0, n).UTC()
 }
 
-// entrySumOf returns the sum that a stored entry has.
+// entrySumOf returns the checksum stored in an entry.
 func entrySumOf(v []byte) uint32 { return binary.BigEndian.Uint32(v) }

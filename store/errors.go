@@ -6,24 +6,23 @@ import (
 	"syscall"
 )
 
-// ErrCorrupt says that what is on disk is not what was written there. Whatever
-// returned it must not be used; its message names the file and the finding.
-var ErrCorrupt = errors.New("damaged on disk")
+// ErrCorrupt reports that data on disk differs from what was written. The affected object must not
+// be used. The wrapping error names the file and the problem.
+var ErrCorrupt = errors.New("corrupt")
 
-// ErrLocked says that another process has the data directory open.
+// ErrLocked reports that another process has the data directory open.
 var ErrLocked = errors.New("the data directory is in use")
 
-// ErrForeign says that a directory holds something else than Cairn's data, or
-// data of a later format.
-var ErrForeign = errors.New("not a data directory this program can use")
+// ErrForeign reports that a directory holds unrelated files or an unsupported format.
+var ErrForeign = errors.New("not a usable data directory")
 
-// damagedf makes an ErrCorrupt about what, which is a file or a part of one.
-func damagedf(what, format string, args ...any) error {
+// corruptf returns an ErrCorrupt for what, which names a file or a part of one.
+func corruptf(what, format string, args ...any) error {
 	return fmt.Errorf("%s is %w: %s", what, ErrCorrupt, fmt.Sprintf(format, args...))
 }
 
-// unreadable makes an ErrCorrupt of the error of a disk that cannot read what is there: that
-// is how most rot shows, since disks have checksums of their own.
+// unreadable converts EIO into ErrCorrupt. Disks have their own checksums, so most corruption
+// shows up as a read error.
 func unreadable(what string, err error) error {
 	if errors.Is(err, syscall.EIO) {
 		return fmt.Errorf("%s is %w: it cannot be read: %w", what, ErrCorrupt, err)
@@ -31,9 +30,9 @@ func unreadable(what string, err error) error {
 	return err
 }
 
-// again reads once more what the disk could not read. It may have been away for a moment, as one
-// behind a network is that changes its way, for all nodes at once; and damaged data is given up.
-func again(read func() error) error {
+// retryRead retries a read once after EIO. A network disk can fail briefly, on all nodes at once,
+// during a path failover, and reporting that as corruption would discard good data.
+func retryRead(read func() error) error {
 	err := read()
 	if errors.Is(err, syscall.EIO) {
 		return read()
@@ -41,6 +40,6 @@ func again(read func() error) error {
 	return err
 }
 
-// errNotFound is what a raft.StableStore must answer for a missing key: raft
-// compares the text and takes any other error for a broken disk.
+// errNotFound is the error that a raft.StableStore must return for a missing key. Raft compares
+// the text and treats any other error as a storage failure.
 var errNotFound = errors.New("not found")

@@ -11,14 +11,14 @@ import (
 	"strings"
 )
 
-// castagnoli is the polynomial of every checksum here: processors have an
-// instruction for it, and it finds every burst of up to 32 wrong bits.
+// castagnoli is the polynomial of all checksums. It is hardware-accelerated and detects every
+// error burst of up to 32 bits.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 const (
-	// MaxFile is the size of the largest small file, in bytes.
+	// MaxFile is the maximum size of a small file in bytes.
 	MaxFile = 4 << 20
-	// maxName is the length of the longest name of a small file or a group.
+	// maxName is the maximum length of the name of a small file or snapshot store.
 	maxName = 64
 
 	sealMagic = "cairn f1"
@@ -27,9 +27,8 @@ const (
 	tempSuffix = ".tmp"
 )
 
-// seal appends the trailer that makes a small file's damage visible. It comes
-// last so that a certificate is still readable with cat. The name is under the
-// checksum: a file that was renamed is not what it claims to be.
+// seal appends a checksum trailer to a small file. Using a trailer keeps certificates readable
+// with cat. The checksum covers the name, so a renamed file is detected.
 func seal(name string, data []byte) []byte {
 	out := make([]byte, 0, len(data)+sealSize)
 	out = append(out, data...)
@@ -43,13 +42,13 @@ func unseal(name string, sealed []byte) ([]byte, error) {
 	end := len(sealed) - sealSize
 	switch {
 	case end < 0:
-		return nil, damagedf("file "+name, "it is cut off after %d bytes", len(sealed))
+		return nil, corruptf("file "+name, "it is truncated to %d bytes", len(sealed))
 	case string(sealed[end:end+len(sealMagic)]) != sealMagic:
-		return nil, damagedf("file "+name, "its trailer is missing")
+		return nil, corruptf("file "+name, "its trailer is missing")
 	case binary.BigEndian.Uint32(sealed[len(sealed)-8:]) != uint32(end):
-		return nil, damagedf("file "+name, "its length is wrong")
+		return nil, corruptf("file "+name, "its length is wrong")
 	case binary.BigEndian.Uint32(sealed[len(sealed)-4:]) != sealSum(name, sealed[:len(sealed)-4]):
-		return nil, damagedf("file "+name, "its checksum is wrong")
+		return nil, corruptf("file "+name, "its checksum is wrong")
 	}
 	return sealed[:end:end], nil
 }
@@ -58,18 +57,17 @@ func sealSum(name string, sealed []byte) uint32 {
 	return crc32.Update(crc32.Checksum([]byte(name), castagnoli), castagnoli, sealed)
 }
 
-// readSealed reads a sealed file. An error that is not fs.ErrNotExist or
-// ErrCorrupt is the disk's.
+// readSealed reads a sealed file. Errors other than fs.ErrNotExist and ErrCorrupt are I/O errors.
 func readSealed(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
 	}
 	if info.Size() > MaxFile+int64(sealSize) {
-		return nil, damagedf("file "+filepath.Base(path), "it has %d bytes", info.Size())
+		return nil, corruptf("file "+filepath.Base(path), "it has %d bytes", info.Size())
 	}
 	var sealed []byte
-	err = again(func() (err error) {
+	err = retryRead(func() (err error) {
 		sealed, err = os.ReadFile(path)
 		return err
 	})
@@ -79,25 +77,23 @@ func readSealed(path string) ([]byte, error) {
 	return unseal(filepath.Base(path), sealed)
 }
 
-// checkName accepts the names of small files and of groups: they become names
-// in the file system.
+// checkName checks that the name of a small file or snapshot store is a safe file name.
 func checkName(name string) error {
 	if name == "" || len(name) > maxName || strings.HasSuffix(name, tempSuffix) {
-		return fmt.Errorf("store: %q is no name for a file (1 to %d characters, not ending in %s)", name, maxName, tempSuffix)
+		return fmt.Errorf("store: invalid file name %q (1 to %d characters, not ending in %s)", name, maxName, tempSuffix)
 	}
 	for i, c := range []byte(name) {
 		switch {
 		case 'a' <= c && c <= 'z', '0' <= c && c <= '9':
 		case i > 0 && (c == '-' || c == '_' || c == '.'):
 		default:
-			return fmt.Errorf("store: %q is no name for a file (a to z, 0 to 9, and after the first - _ .)", name)
+			return fmt.Errorf("store: invalid file name %q (a-z and 0-9; also - _ . after the first character)", name)
 		}
 	}
 	return nil
 }
 
-// ReadFile returns the content of a small file: fs.ErrNotExist if there is
-// none, ErrCorrupt if it is not what WriteFile wrote.
+// ReadFile returns the content of a small file, fs.ErrNotExist or ErrCorrupt.
 func (d *Dir) ReadFile(name string) ([]byte, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
@@ -109,8 +105,8 @@ func (d *Dir) ReadFile(name string) ([]byte, error) {
 	return data, err
 }
 
-// ReadFile returns what Dir.ReadFile does, of a directory that another process may have open:
-// small files are replaced whole.
+// ReadFile is Dir.ReadFile for a directory that another process may have open. That is safe
+// because small files are replaced atomically.
 func ReadFile(dir, name string) ([]byte, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
@@ -118,9 +114,8 @@ func ReadFile(dir, name string) ([]byte, error) {
 	return readSealed(filepath.Join(dir, filesDir, name))
 }
 
-// WriteFile replaces a small file of at most MaxFile bytes. When it returns nil, the
-// content lasts; after a crash within it, the file has its old content or the new. If the
-// disk has no room, that is an error, and the old content stays.
+// WriteFile atomically and durably replaces a small file of at most MaxFile bytes. If the disk is
+// full, it returns an error and keeps the old content.
 func (d *Dir) WriteFile(name string, data []byte) error {
 	if err := checkName(name); err != nil {
 		return err
@@ -128,7 +123,7 @@ func (d *Dir) WriteFile(name string, data []byte) error {
 	if len(data) > MaxFile {
 		return fmt.Errorf("store: file %s would have %d bytes, more than %d", name, len(data), MaxFile)
 	}
-	d.filesMu.Lock() // two writers of one name share its temporary file
+	d.filesMu.Lock() // concurrent writers of one name would share a temporary file
 	defer d.filesMu.Unlock()
 	defer d.watch.end(d.watch.begin(opFileWrite))
 	path := filepath.Join(d.path, filesDir, name)

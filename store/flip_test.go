@@ -18,12 +18,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Bit flips: whatever byte of whatever file changes while the node is down, each
-// part of the directory reads exactly as before, or is refused as damaged. A part
-// is a small file, the register, a group's log with its stable keys, the
-// controller's log with its, or the snapshots of a group.
+// Bit flip tests. After any byte of any file changes while the node is down, each part of the
+// directory must read exactly as before or be rejected as corrupt. The parts are each small file,
+// the registry, each log with its stable store, and each group's snapshots.
 
-// logEntry makes an entry whose content follows from its place, of 1 to 700 bytes.
+// logEntry returns an entry of 1 to 700 bytes derived from its index and term.
 func logEntry(index, term uint64) *raft.Log {
 	data := fmt.Sprintf("entry %d of term %d ", index, term)
 	return &raft.Log{
@@ -46,9 +45,9 @@ type logStore interface {
 	raft.StableStore
 }
 
-// liveALittle does to a log what raft does: votes, appends in small batches, a
-// conflict, a compaction. So the file has pages of the past in it.
-func liveALittle(t testing.TB, s logStore, entries uint64) {
+// exerciseLog votes, appends, overwrites and truncates like Raft, which leaves stale data in the
+// file.
+func exerciseLog(t testing.TB, s logStore, entries uint64) {
 	t.Helper()
 	for i := uint64(1); i <= entries; i += 7 {
 		must(t, s.StoreLogs(logEntries(i, i+6, 1)))
@@ -64,12 +63,11 @@ func liveALittle(t testing.TB, s logStore, entries uint64) {
 	must(t, s.SetUint64([]byte("CurrentTerm"), 78))
 }
 
-// flipSegment is the size of a segment here: so small that most of it is in use,
-// and that there are several.
+// flipSegment is small, so that there are several segments and most of their bytes are in use.
 const flipSegment = 64 << 10
 
-// furnish fills a directory with some of everything.
-func furnish(t testing.TB, path string) {
+// populate fills a directory with every kind of file.
+func populate(t testing.TB, path string) {
 	t.Helper()
 	d, err := Open(path, Options{Segment: flipSegment})
 	must(t, err)
@@ -80,11 +78,11 @@ func furnish(t testing.TB, path string) {
 	for g := range uint32(4) {
 		log, err := l.Create(g*100, fmt.Sprintf("node.%d", g))
 		must(t, err)
-		liveALittle(t, log, 60*uint64(g))
+		exerciseLog(t, log, 60*uint64(g))
 	}
 	must(t, l.Quarantine(0))
-	// The newest segment: the last that one group writes is a batch of several
-	// sectors, and of another one there are many small ones.
+	// In the newest segment, one group ends with a multi-sector batch and another has many small
+	// ones.
 	large, err := l.Open(200, "node.2")
 	must(t, err)
 	next, err := large.LastIndex()
@@ -99,7 +97,7 @@ func furnish(t testing.TB, path string) {
 	}
 	c, err := d.OpenController("node.1")
 	must(t, err)
-	liveALittle(t, c, 150)
+	exerciseLog(t, c, 150)
 	for _, name := range []string{"controller", "p0007"} {
 		s, err := d.Snapshots(name)
 		must(t, err)
@@ -121,8 +119,8 @@ func writeSnapshot(t testing.TB, s *Snapshots, index uint64, content string) {
 	must(t, sink.Close())
 }
 
-// observe opens a directory and tells what each part of it says. A part that is
-// refused is absent; errors other than ErrCorrupt and ErrForeign are told.
+// observe opens a directory and returns the content of each part. A rejected part is omitted;
+// errors other than ErrCorrupt and ErrForeign are included.
 func observe(path string) (parts map[string]string) {
 	parts = map[string]string{}
 	note := func(part, what string, err error) {
@@ -149,7 +147,7 @@ func observe(path string) (parts map[string]string) {
 	note("logs", "", err)
 	if err != nil {
 		if err := restartLogs(d); err != nil {
-			parts["logs"] = "it cannot begin anew: " + err.Error()
+			parts["logs"] = "cannot recreate the log: " + err.Error()
 		}
 	} else {
 		for _, info := range l.Groups() {
@@ -171,7 +169,7 @@ func observe(path string) (parts map[string]string) {
 	} else {
 		note("controller", "", err)
 		if err := restartController(d); err != nil {
-			parts["controller"] = "it cannot begin anew: " + err.Error()
+			parts["controller"] = "cannot recreate the log: " + err.Error()
 		}
 	}
 	for _, name := range []string{"controller", "p0007"} {
@@ -181,7 +179,7 @@ func observe(path string) (parts map[string]string) {
 	return parts
 }
 
-// restartLogs does what a node does whose log is damaged: it begins anew.
+// restartLogs replaces a corrupt partition log with an empty one, as a node does.
 func restartLogs(d *Dir) error {
 	if _, err := d.QuarantineLogs(); err != nil {
 		return err
@@ -204,7 +202,7 @@ func restartController(d *Dir) error {
 	return c.StoreLogs(logEntries(1, 10, 1))
 }
 
-// replaceGroup puts a new replica in the place of a damaged one.
+// replaceGroup replaces a corrupt replica with a new one.
 func replaceGroup(l *Logs, group uint32) error {
 	if err := l.Quarantine(group); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -216,7 +214,7 @@ func replaceGroup(l *Logs, group uint32) error {
 	return g.StoreLogs(logEntries(1, 10, 1))
 }
 
-// readLog tells everything that a log says.
+// readLog returns the entire content of a log as text.
 func readLog(s logStore) string {
 	var b strings.Builder
 	first, err := s.FirstIndex()
@@ -257,59 +255,59 @@ func readSnapshots(d *Dir, name string) (string, error) {
 
 const pageSize = 4096
 
-// mutation changes something in a directory and says what.
+// mutation corrupts a directory and returns a description.
 type mutation func(t testing.TB, rng *rand.Rand, dir string) string
 
 func TestBitFlips(t *testing.T) {
 	root := ramDir(t)
 	original := filepath.Join(root, "original")
-	furnish(t, original)
+	populate(t, original)
 	if list := segmentList(t, original); len(list) < 3 {
 		t.Fatalf("there are segments %v only", list)
 	}
 	want := observe(clone(t, original, filepath.Join(root, "untouched")))
-	if len(want) != 2+2+4-1+1+2 { // files, register and logs, groups but the quarantined, controller, snapshots
+	if len(want) != 2+2+4-1+1+2 { // files, registry and logs, live groups, controller, snapshots
 		t.Fatalf("the untouched directory has parts %v", slices.Sorted(maps.Keys(want)))
 	}
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	places := 100
+	locations := 100
 	if *long {
-		places = 5_000
+		locations = 5_000
 	} else if os.Getenv("CAIRN_LONG") == "1" {
-		places = 1_000
+		locations = 1_000
 	}
-	damage := func(name string, change mutation) {
+	corruption := func(name string, change mutation) {
 		t.Run(name, func(t *testing.T) {
 			refused := 0
-			for range places {
+			for range locations {
 				copied := clone(t, original, filepath.Join(root, "changed"))
 				what := change(t, rng, copied)
 				got := observe(copied)
-				if !sameOrRefused(t, want, got) {
+				if !sameOrRejected(t, want, got) {
 					t.Fatalf("after %s (seed %d)", what, seed)
 				}
 				if len(got) < len(want) {
 					refused++
 				}
 			}
-			t.Logf("%d of %d changes were refused, the others changed nothing that is read", refused, places)
+			t.Logf("%d of %d changes were rejected, the others changed nothing that is read", refused, locations)
 			if refused == 0 {
-				t.Error("not one change was noticed: the test tests nothing")
+				t.Error("no mutation was detected: the test is vacuous")
 			}
 		})
 	}
 	classes := fileClasses(t, original)
 	for _, class := range slices.Sorted(maps.Keys(classes)) {
-		damage(class, inFile(classes[class], flip))
+		corruption(class, inFile(classes[class], flip))
 	}
-	damage("references in "+controllerLog, inFile(classes[controllerLog], repoint))
-	damage("sectors exchanged", exchangeSectors)
-	damage("a sector of zeros", zeroSector)
+	corruption("references in "+controllerLog, inFile(classes[controllerLog], repoint))
+	corruption("sectors exchanged", exchangeSectors)
+	corruption("a sector of zeros", zeroSector)
 }
 
-// inFile changes the bytes of one of some files.
+// inFile returns a mutation that edits one of files at random.
 func inFile(files []string, edit func(testing.TB, *rand.Rand, []byte) int) mutation {
 	return func(t testing.TB, rng *rand.Rand, dir string) string {
 		t.Helper()
@@ -322,19 +320,19 @@ func inFile(files []string, edit func(testing.TB, *rand.Rand, []byte) int) mutat
 	}
 }
 
-// sameOrRefused says whether every part that got has reads as in want.
-func sameOrRefused(t *testing.T, want, got map[string]string) bool {
+// sameOrRejected reports whether every part in got equals that in want.
+func sameOrRejected(t *testing.T, want, got map[string]string) bool {
 	ok := true
 	for part, what := range got {
 		if was, known := want[part]; !known || was != what {
-			t.Errorf("%s reads otherwise:\ngot  %.2000s\nwant %.2000s", part, what, was)
+			t.Errorf("%s reads differently:\ngot  %.2000s\nwant %.2000s", part, what, was)
 			ok = false
 		}
 	}
 	return ok
 }
 
-// fileClasses groups a directory's files by what can be in them.
+// fileClasses groups a directory's files by kind.
 func fileClasses(t testing.TB, dir string) map[string][]string {
 	classes := map[string][]string{}
 	must(t, filepath.WalkDir(dir, func(path string, e os.DirEntry, err error) error {
@@ -343,14 +341,14 @@ func fileClasses(t testing.TB, dir string) map[string][]string {
 		}
 		name, err := filepath.Rel(dir, path)
 		if name == lockFile || name == reserveFile {
-			return err // says nothing
+			return err // holds no data
 		}
 		class := strings.Split(name, string(filepath.Separator))[0]
 		if class == controllerDir {
 			class = e.Name()
 		}
 		if name == filepath.Join(logsDir, "spare") {
-			return err // says nothing
+			return err // holds no data
 		}
 		classes[class] = append(classes[class], name)
 		return err
@@ -358,7 +356,7 @@ func fileClasses(t testing.TB, dir string) map[string][]string {
 	return classes
 }
 
-// clone copies a directory over to, which it empties first.
+// clone replaces the directory to with a copy of from.
 func clone(t testing.TB, from, to string) string {
 	t.Helper()
 	must(t, os.RemoveAll(to))
@@ -366,7 +364,7 @@ func clone(t testing.TB, from, to string) string {
 	return to
 }
 
-// flip changes one byte of a file: one bit of it, or several.
+// flip changes one or more bits of one byte.
 func flip(t testing.TB, rng *rand.Rand, b []byte) (at int) {
 	t.Helper()
 	at = rng.IntN(len(b))
@@ -378,9 +376,8 @@ func flip(t testing.TB, rng *rand.Rand, b []byte) (at int) {
 	return at
 }
 
-// repoint takes eight bytes that can be a reference to a page of a bbolt file
-// and makes them one to another page: what a flip rarely hits, and what brings
-// pages of the past back.
+// repoint redirects a likely page reference in a bbolt file to another page. This revives stale
+// pages, which a random flip rarely does.
 func repoint(t testing.TB, rng *rand.Rand, b []byte) (at int) {
 	t.Helper()
 	pages := uint64(len(b) / pageSize)

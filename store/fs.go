@@ -10,9 +10,8 @@ import (
 	"cairn/store/journal"
 )
 
-// FS is what a data directory is changed with; see journal.FS. Everything goes
-// through it but LOCK, which nobody needs after a crash, and what bbolt does in the
-// controller's file.
+// FS is the file system through which a data directory is modified; see journal.FS. Only LOCK,
+// which does not matter after a crash, and bbolt's access to the controller's log bypass it.
 type FS interface {
 	journal.FS
 	Mkdir(name string, perm fs.FileMode) error
@@ -29,12 +28,11 @@ func (OS) Mkdir(name string, perm fs.FileMode) error    { return os.Mkdir(name, 
 func (OS) MkdirAll(name string, perm fs.FileMode) error { return os.MkdirAll(name, perm) }
 func (OS) RemoveAll(name string) error                  { return os.RemoveAll(name) }
 
-// disk makes changes that are complete or were never made, out of single ones.
+// disk builds atomic operations on top of an FS.
 type disk struct{ FS }
 
-// writeSealed replaces a sealed file. After a crash the old content or the new
-// one is there: the new one is complete and synced under another name before
-// the rename, and the rename is synced before writeSealed returns.
+// writeSealed atomically and durably replaces a sealed file: it writes and syncs a temporary file,
+// renames it and syncs the directory.
 func (d disk) writeSealed(path string, data []byte) error {
 	temp := path + tempSuffix
 	if err := d.writeSynced(temp, seal(filepath.Base(path), data)); err != nil {
@@ -43,7 +41,7 @@ func (d disk) writeSealed(path string, data []byte) error {
 	return d.renameSynced(temp, path)
 }
 
-// writeSynced makes a file of mode 0600 and syncs it.
+// writeSynced creates a file with mode 0600 and syncs it.
 func (d disk) writeSynced(path string, data []byte) error {
 	f, err := d.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
@@ -56,7 +54,7 @@ func (d disk) writeSynced(path string, data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// renameSynced renames within one directory and makes that last.
+// renameSynced renames within one directory and syncs the directory.
 func (d disk) renameSynced(from, to string) error {
 	if err := d.Rename(from, to); err != nil {
 		return err
@@ -64,8 +62,8 @@ func (d disk) renameSynced(from, to string) error {
 	return d.SyncDir(filepath.Dir(to))
 }
 
-// removeDir removes a directory with all that is in it, all at once: a crash
-// leaves at most a temporary, which the next Open removes.
+// removeDir atomically removes a directory tree. A crash leaves at most a temporary directory,
+// which the next Open removes.
 func (d disk) removeDir(path string) error {
 	temp := path + tempSuffix
 	if err := d.RemoveAll(temp); err != nil {
@@ -78,8 +76,8 @@ func (d disk) removeDir(path string) error {
 	return errors.Join(err, d.RemoveAll(temp))
 }
 
-// removeTemporaries removes what a crash cut off: files that had not got their
-// name yet, and directories that had lost it already.
+// removeTemporaries removes the files and directories of creations and removals that a crash
+// interrupted.
 func (d disk) removeTemporaries(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

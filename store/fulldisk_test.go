@@ -13,11 +13,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fullDisk returns a directory on a disk of a size, and what takes all that is left of it.
+// fullDisk returns a directory on a file system of the given size, and a function that fills it.
 func fullDisk(t *testing.T, size string) (path string, fill func(ballast string)) {
 	path = t.TempDir()
 	if err := unix.Mount("tmpfs", path, "tmpfs", 0, "size="+size); err != nil {
-		t.Skipf("NO FULL DISK: it needs the right to mount: %v", err)
+		t.Skipf("SKIPPED: the full-disk test needs permission to mount: %v", err)
 	}
 	t.Cleanup(func() { must(t, unix.Unmount(path, unix.MNT_DETACH)) })
 	return path, func(ballast string) {
@@ -33,8 +33,8 @@ func fullDisk(t *testing.T, size string) (path string, fill func(ballast string)
 	}
 }
 
-// onSmallDisk opens a store with one group on a disk that fill leaves no room on. The test ends if
-// the store would end its process.
+// onSmallDisk opens a store with one group on a small file system. A fatal store error fails the
+// test.
 func onSmallDisk(t *testing.T) (d *Dir, l *Logs, g *GroupLog, fill func() (ballast string)) {
 	t.Helper()
 	path, write := fullDisk(t, "128m")
@@ -52,8 +52,8 @@ func onSmallDisk(t *testing.T) (d *Dir, l *Logs, g *GroupLog, fill func() (balla
 	}
 }
 
-// TestFullDisk: snapshots and small files are refused when the disk is full, and nothing else
-// happens: the logs go on in the room that they have, and all is well when there is more again.
+// TestFullDisk checks that on a full disk snapshots and small files fail without a fatal error,
+// the logs continue in their preallocated space, and everything works again once space is freed.
 func TestFullDisk(t *testing.T) {
 	d, _, g, fill := onSmallDisk(t)
 	s, err := d.Snapshots("p0000")
@@ -79,7 +79,7 @@ func TestFullDisk(t *testing.T) {
 		}
 	}
 	done := make(chan bool)
-	go func() { // which a fatal error ends
+	go func() { // a fatal error would end this goroutine
 		defer close(done)
 		must(t, d.WriteFile("probe", []byte("old")))
 		if err := snapshot(1000); !IsDiskFull(err) {
@@ -104,28 +104,28 @@ func TestFullDisk(t *testing.T) {
 	<-done
 }
 
-// TestRollsOnFullDisk: on a disk without a free block the logs go on into the segment that was
-// made ahead, and a replica can be dropped, which is what gives room.
+// TestRollsOnFullDisk checks that with no free block the log rolls into its spare segment, and
+// that a replica can be dropped to free space.
 func TestRollsOnFullDisk(t *testing.T) {
 	_, l, g, fill := onSmallDisk(t)
-	l.tidying.Wait() // the next segment is there
+	l.compaction.Wait() // the spare segment exists
 	fill()
 	done := make(chan bool)
-	go func() { // which a fatal error ends
+	go func() { // a fatal error would end this goroutine
 		defer close(done)
 		for i := range uint64(20) {
 			must(t, g.StoreLog(&raft.Log{Index: i + 1, Term: 1, Data: make([]byte, 1<<20)}))
 		}
 		if n := len(l.journal.Segments()); n < 2 {
-			t.Errorf("there are %d segments: this shows nothing", n)
+			t.Errorf("only %d segments: the test is vacuous", n)
 		}
 		must(t, l.Drop(1))
 	}()
 	<-done
 }
 
-// TestStartsAfterFullDisk: a process was killed in a snapshot, and others filled the disk since.
-// What it left of the snapshot must not keep the next one from starting.
+// TestStartsAfterFullDisk checks that a partial snapshot left by a killed process does not prevent
+// a start on a full disk.
 func TestStartsAfterFullDisk(t *testing.T) {
 	path, fill := fullDisk(t, "128m")
 	d, err := Open(path, Options{})
@@ -155,8 +155,8 @@ func TestStartsAfterFullDisk(t *testing.T) {
 	t.Error("the node does not start any more")
 }
 
-// TestRoomForTwoSnapshots: a disk with room for two snapshots is enough: the one that is only
-// kept for people must not stand in the way of the next.
+// TestRoomForTwoSnapshots checks that space for two snapshots suffices, because the older one is
+// deleted first.
 func TestRoomForTwoSnapshots(t *testing.T) {
 	path, _ := fullDisk(t, "100m")
 	index := uint64(1)
@@ -186,8 +186,8 @@ func TestRoomForTwoSnapshots(t *testing.T) {
 	}
 }
 
-// TestControllerOnFullDisk: whatever happens to members is an entry of the controller, so it
-// must not end all of them in the same moment when their disks are full.
+// TestControllerOnFullDisk checks that the controller's log accepts entries on a full disk.
+// Otherwise one membership change could stop all nodes at once.
 func TestControllerOnFullDisk(t *testing.T) {
 	path, fill := fullDisk(t, "64m")
 	d, err := Open(filepath.Join(path, "data"), Options{OnFatal: func(err error) { t.Errorf("the process ends: %v", err); runtime.Goexit() }})
@@ -197,7 +197,7 @@ func TestControllerOnFullDisk(t *testing.T) {
 	must(t, err)
 	fill(filepath.Join(path, "ballast"))
 	done := make(chan bool)
-	go func() { // which a fatal error ends
+	go func() { // a fatal error would end this goroutine
 		defer close(done)
 		for i := range uint64(1000) {
 			must(t, c.StoreLog(&raft.Log{Index: i + 1, Term: 1, Data: make([]byte, 300)}))

@@ -14,25 +14,23 @@ import (
 
 // GroupLog is one group's Raft log and stable store.
 //
-// StoreLogs returns when its entries are synced. It takes ownership of nothing:
-// entries are copied. What GetLog returns shares memory with nothing that
-// changes, and must not be changed.
+// StoreLogs copies its entries and returns once they are durable. Entries returned by GetLog may
+// share immutable memory and must not be modified.
 //
-// The log has no gaps. Entries that do not follow the last one replace what
-// stands at and after their first index, and if they lie beyond the end,
-// everything: raft leaves a gap only behind a snapshot that covers all before
-// it. GroupLog does not claim to be a raft.MonotonicLogStore: raft would then
-// delete the whole log after installing a snapshot, entries behind the
-// snapshot that were acknowledged included.
+// The log has no gaps. Appending at or before the last index replaces the entries from that index
+// on. Appending after a gap replaces the whole log, because Raft leaves a gap only after a
+// snapshot that covers all earlier entries. GroupLog deliberately does not implement
+// raft.MonotonicLogStore: Raft would then delete the whole log after installing a snapshot,
+// including acknowledged entries that follow the snapshot.
 type GroupLog struct {
-	logs   *Logs
-	group  uint32
-	damage error // found when the file was opened; then the rest is unusable
+	logs       *Logs
+	group      uint32
+	corruption error // set on open; if non-nil, the other fields are unusable
 
-	staged *change // in the commit under way; whoever writes owns it
+	staged *change // change in the current commit; owned by the writer
 
 	mu    sync.RWMutex
-	state *state // nil: dropped, or damaged; what it points to never changes
+	state *state // immutable; nil if dropped or corrupt
 	index index
 }
 
@@ -41,14 +39,14 @@ var (
 	_ raft.StableStore = (*GroupLog)(nil)
 )
 
-// snapshot returns the state as it was committed last, nil if there is none.
+// snapshot returns the last committed state, or nil.
 func (g *GroupLog) snapshot() *state {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	return g.state
 }
 
-// publish makes a change visible that lasts: its batch begins at addr.
+// publish makes a durable change visible. Its batch starts at addr.
 func (g *GroupLog) publish(c *change, segment, addr uint32, used usage) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -63,12 +61,12 @@ func (g *GroupLog) publish(c *change, segment, addr uint32, used usage) {
 		if e.moved {
 			value = nil
 		}
-		at := place{segment: segment, addr: addr + uint32(e.at), size: uint32(len(e.value)), sum: e.sum}
+		at := location{segment: segment, addr: addr + uint32(e.at), size: uint32(len(e.value)), sum: e.sum}
 		g.index.put(e.index, at, value, used)
 	}
 }
 
-// Replica returns the name that the log was created for.
+// Replica returns the ID of the replica that owns the log.
 func (g *GroupLog) Replica() string {
 	if s := g.snapshot(); s != nil {
 		return s.replica
@@ -101,21 +99,20 @@ func (g *GroupLog) current() (*state, error) {
 	return nil, errDropped
 }
 
-// GetLog reads an entry: raft.ErrLogNotFound if it is not in the log. One that
-// is there and is not what was written ends the process.
+// GetLog reads an entry, or returns raft.ErrLogNotFound. A corrupt entry is fatal.
 func (g *GroupLog) GetLog(index uint64, l *raft.Log) error {
 	v, at, err := g.find(index)
 	for v == nil && err == nil {
-		var damage error
-		if v, damage = g.read(index, at); damage == nil {
+		var corruption error
+		if v, corruption = g.read(index, at); corruption == nil {
 			break
 		}
 		was := at
-		if v, at, err = g.find(index); v == nil && err == nil && at == was { // neither moved nor deleted meanwhile
+		if v, at, err = g.find(index); v == nil && err == nil && at == was { // not moved or deleted concurrently
 			if g.logs.isClosed() {
 				return errClosed
 			}
-			g.logs.dir.fail(fmt.Errorf("read the log of group %d: %w", g.group, damage))
+			g.logs.dir.fail(fmt.Errorf("read the log of group %d: %w", g.group, corruption))
 		}
 	}
 	if err == nil {
@@ -124,34 +121,34 @@ func (g *GroupLog) GetLog(index uint64, l *raft.Log) error {
 	return err
 }
 
-// find returns an entry that is in memory, or the place of one that is not.
-func (g *GroupLog) find(index uint64) ([]byte, place, error) {
+// find returns an entry if it is cached, and its location otherwise.
+func (g *GroupLog) find(index uint64) ([]byte, location, error) {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	if g.state == nil {
-		return nil, place{}, errDropped
+		return nil, location{}, errDropped
 	}
 	if v := g.index.recent.get(index); v != nil {
-		return v, place{}, nil
+		return v, location{}, nil
 	}
-	if at, ok := g.index.place(index); ok {
+	if at, ok := g.index.location(index); ok {
 		return nil, at, nil
 	}
-	return nil, place{}, raft.ErrLogNotFound
+	return nil, location{}, raft.ErrLogNotFound
 }
 
 // read reads an entry from the journal.
-func (g *GroupLog) read(index uint64, at place) ([]byte, error) {
+func (g *GroupLog) read(index uint64, at location) ([]byte, error) {
 	defer g.logs.dir.watch.end(g.logs.dir.watch.begin(opLogRead))
 	v, err := g.logs.journal.Read(at.segment, at.addr, int(at.size))
 	if errors.Is(err, journal.ErrCorrupt) {
-		err = damagedf(logsDir, "%v", err)
+		err = corruptf(logsDir, "%v", err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if sum, _, err := checkEntry(v, g.group, index); err != nil || sum != at.sum {
-		return nil, damagedf(logsDir, "entry %d is not what was written: %v", index, err)
+		return nil, corruptf(logsDir, "entry %d fails verification: %v", index, err)
 	}
 	return v, nil
 }
@@ -159,9 +156,8 @@ func (g *GroupLog) read(index uint64, at place) ([]byte, error) {
 // StoreLog appends one entry.
 func (g *GroupLog) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs appends entries with consecutive indexes. When it returns nil they
-// last. It fails, and changes nothing, if an entry has more than MaxEntry bytes
-// or the indexes are not consecutive. A crash within it leaves some of the first.
+// StoreLogs appends entries and returns once they are durable. It fails without effect if an entry
+// exceeds MaxEntry bytes or the indexes are not consecutive. A crash may persist only a prefix.
 func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
@@ -170,7 +166,7 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 	values := make([][]byte, len(logs))
 	for i, l := range logs {
 		if l.Index == 0 || l.Index != first+uint64(i) {
-			return fmt.Errorf("store: entry %d stands where %d should", l.Index, first+uint64(i))
+			return fmt.Errorf("store: got entry %d, want %d", l.Index, first+uint64(i))
 		}
 		v, err := newEntry(l)
 		if err != nil {
@@ -178,7 +174,7 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 		}
 		values[i] = v
 	}
-	if err := g.makeWay(first); err != nil {
+	if err := g.truncateFor(first); err != nil {
 		return err
 	}
 	for len(values) > 0 {
@@ -201,8 +197,8 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// makeWay removes what cannot stay beside an entry of index first.
-func (g *GroupLog) makeWay(first uint64) error {
+// truncateFor deletes the entries that conflict with an append at index first.
+func (g *GroupLog) truncateFor(first uint64) error {
 	s, err := g.current()
 	switch {
 	case err != nil:
@@ -223,7 +219,7 @@ func (t *txn) append(g *GroupLog, first uint64, values [][]byte) error {
 	}
 	s := c.state
 	if s.last != 0 && first != s.last+1 {
-		return fmt.Errorf("store: entry %d appended behind entry %d by two callers at once", first, s.last)
+		return fmt.Errorf("store: concurrent append: entry %d does not follow entry %d", first, s.last)
 	}
 	if s.first == 0 {
 		s.first = first
@@ -236,8 +232,8 @@ func (t *txn) append(g *GroupLog, first uint64, values [][]byte) error {
 	return nil
 }
 
-// DeleteRange deletes the entries from lo to hi, both included, as far as there
-// are any. They must reach the log's beginning or its end.
+// DeleteRange deletes the existing entries in [lo, hi]. The range must include the first or the
+// last entry of the log.
 func (g *GroupLog) DeleteRange(lo, hi uint64) error {
 	s, err := g.current()
 	if err != nil {
@@ -249,17 +245,17 @@ func (g *GroupLog) DeleteRange(lo, hi uint64) error {
 	case s.last == 0 || lo > hi:
 		return nil
 	case lo == s.first:
-		r.apply = func(t *txn) error { return t.cutFront(g, hi) }
+		r.apply = func(t *txn) error { return t.truncateFront(g, hi) }
 	case hi == s.last:
-		r.apply = func(t *txn) error { return t.cutBack(g, lo) }
+		r.apply = func(t *txn) error { return t.truncateBack(g, lo) }
 	default:
 		return fmt.Errorf("store: deleting %d..%d out of %d..%d would leave a gap", lo, hi, s.first, s.last)
 	}
 	return g.logs.commit(r)
 }
 
-// cutFront deletes the entries up to and including upTo.
-func (t *txn) cutFront(g *GroupLog, upTo uint64) error {
+// truncateFront deletes the entries up to and including upTo.
+func (t *txn) truncateFront(g *GroupLog, upTo uint64) error {
 	c, err := t.edit(g)
 	if err != nil || c.state.last == 0 {
 		return err
@@ -272,14 +268,14 @@ func (t *txn) cutFront(g *GroupLog, upTo uint64) error {
 	return nil
 }
 
-// cutBack deletes the entries from from on.
-func (t *txn) cutBack(g *GroupLog, from uint64) error {
+// truncateBack deletes the entries starting at index from.
+func (t *txn) truncateBack(g *GroupLog, from uint64) error {
 	c, err := t.edit(g)
 	switch {
 	case err != nil || c.state.last == 0 || from > c.state.last:
 		return err
 	case from <= c.state.first:
-		return t.cutFront(g, c.state.last)
+		return t.truncateFront(g, c.state.last)
 	}
 	c.entries = slices.DeleteFunc(c.entries, func(e stored) bool { return e.index >= from })
 	c.state.last, c.keep = from-1, min(c.keep, from-1)
@@ -287,7 +283,7 @@ func (t *txn) cutBack(g *GroupLog, from uint64) error {
 	return nil
 }
 
-// sumOf returns the sum of an entry as it is within a commit.
+// sumOf returns the checksum of an entry, taking the staged change into account.
 func (g *GroupLog) sumOf(c *change, index uint64) uint32 {
 	for _, e := range c.entries {
 		if e.index == index {
@@ -296,12 +292,12 @@ func (g *GroupLog) sumOf(c *change, index uint64) uint32 {
 	}
 	g.mu.RLock()
 	defer g.mu.RUnlock()
-	p, _ := g.index.place(index)
+	p, _ := g.index.location(index)
 	return p.sum
 }
 
-// Set stores a value under a key; when it returns nil, the value lasts. At most
-// 16 keys of 64 bytes, with values of 1,024 bytes.
+// Set durably stores a value under a key. The limits are 16 keys, 64 bytes per key and 1,024 bytes
+// per value.
 func (g *GroupLog) Set(key, value []byte) error {
 	return g.logs.commit(&request{apply: func(t *txn) error {
 		c, err := t.edit(g)
@@ -312,7 +308,7 @@ func (g *GroupLog) Set(key, value []byte) error {
 	}})
 }
 
-// Get returns the value of a key. The error of a missing one reads "not found".
+// Get returns the value of a key, or an error with the text "not found".
 func (g *GroupLog) Get(key []byte) ([]byte, error) {
 	s, err := g.current()
 	if err != nil {
@@ -326,8 +322,7 @@ func (g *GroupLog) SetUint64(key []byte, value uint64) error {
 	return g.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
 
-// GetUint64 returns the number of a key. The error of a missing one reads "not
-// found".
+// GetUint64 returns the number stored under a key, or an error with the text "not found".
 func (g *GroupLog) GetUint64(key []byte) (uint64, error) {
 	s, err := g.current()
 	if err != nil {

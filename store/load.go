@@ -14,15 +14,14 @@ import (
 	"cairn/store/journal"
 )
 
-// openJournal opens the journal in a directory whose list of segments was read
-// before.
+// openJournal opens the journal at path with the given segment list.
 func (d *Dir) openJournal(path string, list []journal.Segment, visit func(*journal.Batch)) (*journal.Journal, error) {
 	return journal.Open(path, list, journal.Options{
 		Size:   d.opts.Segment,
 		NoSync: d.opts.NoSync,
 		FS:     d.disk,
 		Save: func(list []journal.Segment) error {
-			return d.writeVital(filepath.Join(path, segmentsFile), encodeSegments(list))
+			return d.writeCritical(filepath.Join(path, segmentsFile), encodeSegments(list))
 		},
 	}, visit)
 }
@@ -43,33 +42,33 @@ func decodeSegments(b []byte) ([]journal.Segment, error) {
 		n, err := strconv.ParseUint(number, 10, 32)
 		s, err2 := strconv.ParseInt(size, 10, 64)
 		if err := errors.Join(err, err2); err != nil {
-			return nil, fmt.Errorf("the list of segments has a line %q", line)
+			return nil, fmt.Errorf("invalid line %q in the segment list", line)
 		}
 		newer := len(list) == 0 || uint32(n) > list[len(list)-1].Number
 		if n == 0 || !newer || s <= 0 || s > journal.MaxSegment || s%journal.SectorSize != 0 {
-			return nil, fmt.Errorf("the list of segments has segment %d of %d bytes", n, s)
+			return nil, fmt.Errorf("invalid segment %d of %d bytes in the segment list", n, s)
 		}
 		list = append(list, journal.Segment{Number: uint32(n), Size: s})
 	}
 	if len(list) == 0 {
-		return nil, errors.New("the list of segments is empty")
+		return nil, errors.New("the segment list is empty")
 	}
 	return list, nil
 }
 
-// load verifies the whole log, fills groups, and begins a new segment. What it
-// returns concerns all groups; damage of one is kept with that group.
+// load verifies the whole log, populates groups and starts a new segment. A returned error affects
+// all groups; corruption of a single group is recorded in its GroupLog.
 func (l *Logs) load(path string) error {
 	data, err := readSealed(filepath.Join(path, segmentsFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return damagedf("file "+segmentsFile, "it is missing")
+		return corruptf("file "+segmentsFile, "it is missing")
 	}
 	if err != nil {
 		return err
 	}
 	list, err := decodeSegments(data)
 	if err != nil {
-		return damagedf("file "+segmentsFile, "%v", err)
+		return corruptf("file "+segmentsFile, "%v", err)
 	}
 	r := replay{newest: list[len(list)-1].Number, groups: map[uint32]*replayed{}}
 	if l.journal, err = l.dir.openJournal(path, list, r.visit); err != nil {
@@ -77,7 +76,7 @@ func (l *Logs) load(path string) error {
 	}
 	err = l.adopt(&r)
 	if err == nil {
-		err = l.saveDamaged(&r)
+		err = l.saveCorrupt(&r)
 	}
 	if err == nil {
 		err = l.roll(0)
@@ -94,16 +93,16 @@ type replay struct {
 	groups map[uint32]*replayed
 }
 
-// replayed is what has been read of one group.
+// replayed is the replay state of one group.
 type replayed struct {
-	state  *state // of the newest part that could be read
-	lost   bool   // a newer part could not be read
-	places map[uint64]link
+	state     *state // from the newest readable part
+	lost      bool   // a newer part was unreadable
+	locations map[uint64]link
 }
 
-// link is an entry's place, and the sum that it has of the one before.
+// link is an entry's location and the checksum of its predecessor.
 type link struct {
-	place
+	location
 	prev uint32
 }
 
@@ -118,7 +117,7 @@ func (r *replay) visit(b *journal.Batch) {
 	}
 	for _, p := range found {
 		if !b.Intact(p.from, p.to) {
-			r.scraps(b, p)
+			r.partialPart(b, p)
 			r.lose(b.Segment, p.group)
 			continue
 		}
@@ -126,9 +125,9 @@ func (r *replay) visit(b *journal.Batch) {
 	}
 }
 
-// lose notes that parts of groups could not be read. Only those in the newest
-// segment are missed for themselves: it has the last record of every group. What
-// is missing elsewhere is missed if it is an entry.
+// lose records that parts of the given groups were unreadable. This matters only in the newest
+// segment, which holds every group's latest record. A loss in an older segment is detected as a
+// missing entry, if the entry is still live.
 func (r *replay) lose(segment uint32, groups ...uint32) {
 	if segment != r.newest {
 		return
@@ -141,13 +140,13 @@ func (r *replay) lose(segment uint32, groups ...uint32) {
 func (r *replay) group(group uint32) *replayed {
 	g := r.groups[group]
 	if g == nil {
-		g = &replayed{places: map[uint64]link{}}
+		g = &replayed{locations: map[uint64]link{}}
 		r.groups[group] = g
 	}
 	return g
 }
 
-// checkpoint forgets the groups that the first batch of a segment does not name.
+// checkpoint drops the groups that are absent from the first batch of a segment.
 func (r *replay) checkpoint(named []part) {
 	keep := map[uint32]bool{}
 	for _, p := range named {
@@ -156,8 +155,8 @@ func (r *replay) checkpoint(named []part) {
 	maps.DeleteFunc(r.groups, func(group uint32, _ *replayed) bool { return !keep[group] })
 }
 
-// part takes a group's part of a batch. Entries that are not in first..last any
-// more are left where they are: the chain of sums tells in the end which count.
+// part replays one group's part of a batch. Entries outside first..last are not removed here; the
+// checksum chain later determines which entries are live.
 func (r *replay) part(b *journal.Batch, p part) {
 	g := r.group(p.group)
 	s, entries, err := openPart(b.Data[p.from:p.to])
@@ -173,17 +172,18 @@ func (r *replay) part(b *journal.Batch, p part) {
 	for _, e := range entries {
 		sum, prev, err := checkEntry(e.value, p.group, e.index)
 		if err != nil {
-			continue // it is missed later if it counts
+			continue // reported later if the entry is live
 		}
-		at := place{segment: b.Segment, addr: b.Addr + uint32(p.from+e.at), size: uint32(len(e.value)), sum: sum}
-		g.places[e.index] = link{at, prev}
+		at := location{segment: b.Segment, addr: b.Addr + uint32(p.from+e.at), size: uint32(len(e.value)), sum: sum}
+		g.locations[e.index] = link{at, prev}
 	}
 }
 
-// scraps takes what can be read of a part that is not whole: its record, and entries. What is lost of it is
-// zeros here, which might be right by chance, and cannot be read again.
-func (r *replay) scraps(b *journal.Batch, p part) {
-	s, entries, _ := openPart(b.Data[p.from:p.to]) // an error: what is behind a hole cannot be found
+// partialPart recovers the record and entries from the intact ranges of a corrupt part. Lost
+// ranges read as zeros, which might pass a checksum by chance but could not be read again, so they
+// are skipped.
+func (r *replay) partialPart(b *journal.Batch, p part) {
+	s, entries, _ := openPart(b.Data[p.from:p.to]) // on error, data after a hole is lost
 	if s == nil {
 		return
 	}
@@ -196,24 +196,24 @@ func (r *replay) scraps(b *journal.Batch, p part) {
 			continue
 		}
 		if sum, prev, err := checkEntry(e.value, p.group, e.index); err == nil {
-			at := place{segment: b.Segment, addr: b.Addr + uint32(p.from+e.at), size: uint32(len(e.value)), sum: sum}
-			r.group(p.group).places[e.index] = link{at, prev}
+			at := location{segment: b.Segment, addr: b.Addr + uint32(p.from+e.at), size: uint32(len(e.value)), sum: sum}
+			r.group(p.group).locations[e.index] = link{at, prev}
 		}
 	}
 }
 
-// index verifies that the group is whole and returns where its entries are. Those up to
-// covered are in a snapshot: what is missing of them is left out, with all before it.
+// index verifies the group's log and returns its index. Entries up to covered are in a snapshot,
+// so if one of them is missing, the log is truncated to start after it.
 func (g *replayed) index(used usage, covered uint64) (index, error) {
 	switch {
 	case g.lost:
-		return index{}, errors.New("what was written last of it cannot be read")
+		return index{}, errors.New("its latest write is unreadable")
 	case g.state == nil:
 		return index{}, errors.New("its record is missing")
 	}
 	x, s, tail, mine := index{}, g.state.clone(), uint32(0), usage{}
 	for i := s.first; i <= s.last && i > 0; i++ {
-		at, ok := g.places[i]
+		at, ok := g.locations[i]
 		follows := i == s.first || at.prev == tail
 		switch {
 		case !ok && i > covered:
@@ -227,10 +227,10 @@ func (g *replayed) index(used usage, covered uint64) (index, error) {
 			x, mine, s.first = index{}, usage{}, i
 		}
 		tail = at.sum
-		x.put(i, at.place, nil, mine)
+		x.put(i, at.location, nil, mine)
 	}
 	if tail != s.tail || s.first > s.last {
-		return index{}, fmt.Errorf("entry %d is not the one that was written last", s.last)
+		return index{}, fmt.Errorf("entry %d does not match the record's checksum", s.last)
 	}
 	g.state = s
 	for segment, n := range mine {
@@ -239,10 +239,10 @@ func (g *replayed) index(used usage, covered uint64) (index, error) {
 	return x, nil
 }
 
-// adopt makes groups of what was read. Groups that the register does not have as
-// live, which a crash within Create, Drop or Quarantine left, are left behind.
+// adopt creates a GroupLog for each live group in the registry. It ignores other replayed groups,
+// which are left by a crash in Create, Drop or Quarantine.
 func (l *Logs) adopt(r *replay) error {
-	for group, info := range l.register {
+	for group, info := range l.registry {
 		if info.Quarantined {
 			continue
 		}
@@ -255,20 +255,20 @@ func (l *Logs) adopt(r *replay) error {
 		x, err := was.index(l.used, 0)
 		if err != nil {
 			if covered := l.dir.covered(group); covered > 0 {
-				l.dir.opts.Logger.Warn("damage found", "group", group, "error", err, "snapshot", covered)
+				l.dir.opts.Logger.Warn("corruption detected", "group", group, "error", err, "snapshot", covered)
 				x, err = was.index(l.used, covered)
 			}
 		}
 		if err != nil {
-			g.damage = damagedf(fmt.Sprintf("the log of group %d", group), "%v", err)
-			l.dir.opts.Logger.Error("damage found", "group", group, "error", err)
+			g.corruption = corruptf(fmt.Sprintf("the log of group %d", group), "%v", err)
+			l.dir.opts.Logger.Error("corruption detected", "group", group, "error", err)
 			continue
 		}
-		if was.state.replica == info.was && info.was != "" { // see Rename; the checkpoint writes it down
+		if was.state.replica == info.was && info.was != "" { // see Rename; the checkpoint persists it
 			was.state.replica = info.Replica
 		}
 		if was.state.replica != info.Replica {
-			return damagedf("file "+registerFile, "group %d is of replica %s there, and of %s in %s",
+			return corruptf("file "+registryFile, "it assigns group %d to replica %s, but the log has %s in %s",
 				group, info.Replica, was.state.replica, logsDir)
 		}
 		g.state, g.index = was.state, x
@@ -277,7 +277,7 @@ func (l *Logs) adopt(r *replay) error {
 	return nil
 }
 
-// covered is the last entry that a group's newest snapshot has, if that is whole; else 0.
+// covered returns the index of a group's newest snapshot, or 0 if it is missing or corrupt.
 func (d *Dir) covered(group uint32) uint64 {
 	if d.opts.SnapshotsOf == nil {
 		return 0
@@ -291,7 +291,7 @@ func (d *Dir) covered(group uint32) uint64 {
 	return metas[0].Index
 }
 
-// checkpoint is the first batch of a segment: the records of all groups.
+// checkpoint encodes the first batch of a segment: the records of all groups.
 func (l *Logs) checkpoint() []byte {
 	changes := make([]*change, 0, len(l.live))
 	for _, group := range slices.Sorted(maps.Keys(l.live)) {

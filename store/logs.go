@@ -12,48 +12,45 @@ import (
 	"cairn/store/journal"
 )
 
-// Logs are the Raft logs of all partition groups of a node, in one journal with
-// one sync for everything that waits. Its methods may be called from any
-// goroutine.
+// Logs holds the Raft logs of all partition groups on a node in one journal, with group commit. It
+// is safe for concurrent use.
 //
 // Invariants:
 //
-//  1. A group has a record if the register has it as live; the reverse holds
-//     but for what a crash within Create, Drop, Rename or Quarantine left, which the
-//     next opening leaves behind.
-//  2. The newest segment has the last record of every group.
-//  3. For each of a group's entries first..last its index has the place of the
-//     newest copy, each is linked to the one before, the last one with the
-//     record's tail.
-//  4. A segment with an entry of an index is kept.
+//  1. Every live group in the registry has a record. The converse holds except
+//     after a crash in Create, Drop, Rename or Quarantine, which the next open
+//     cleans up.
+//  2. The newest segment holds the latest record of every group.
+//  3. A group's index locates the newest copy of each entry in first..last. Each
+//     entry is chained to its predecessor, and the last matches the record's tail.
+//  4. A segment is kept while any index refers to it.
 type Logs struct {
 	dir     *Dir
 	journal *journal.Journal
 
-	admin    sync.Mutex // Create, Drop, Rename and Quarantine, one at a time
-	register register   // guarded by admin
+	admin    sync.Mutex // serializes Create, Drop, Rename and Quarantine
+	registry registry   // guarded by admin
 
-	// Of whoever writes:
+	// Owned by the writer:
 	live    map[uint32]*GroupLog // the groups with a record
 	used    usage
-	payload []byte // of the batch
+	payload []byte // reused buffer for the encoded batch
 
-	tidying sync.WaitGroup
+	compaction sync.WaitGroup
 
-	mu      sync.Mutex
-	closed  bool
-	writing bool       // somebody is writing, or about to
-	tidy    bool       // a goroutine is tidying up
-	queue   []*request // what waits for the writer
-	groups  map[uint32]*GroupLog
+	mu         sync.Mutex
+	closed     bool
+	writing    bool       // a caller is writing or about to write
+	compacting bool       // the compaction goroutine is running
+	queue      []*request // requests waiting for the writer
+	groups     map[uint32]*GroupLog
 }
 
 var errDropped = fmt.Errorf("store: the group's log was dropped: %w", fs.ErrClosed)
 
-// Logs opens the partitions' log, or returns it if it is open. Everything in it
-// is verified first. ErrCorrupt means that no group's log can be used (see
-// QuarantineLogs); damage that concerns one group only is told by Groups and by
-// that group's Open.
+// Logs opens and verifies the partition log, or returns it if it is already open. ErrCorrupt means
+// that no group's log is usable; see QuarantineLogs. Corruption of a single group is reported by
+// Groups and by Logs.Open.
 func (d *Dir) Logs() (*Logs, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -65,7 +62,7 @@ func (d *Dir) Logs() (*Logs, error) {
 	}
 	l, err := d.openLogs()
 	if err != nil {
-		return nil, fmt.Errorf("open the partitions' log: %w", err)
+		return nil, fmt.Errorf("open the partition log: %w", err)
 	}
 	d.logs = l
 	return l, nil
@@ -73,11 +70,11 @@ func (d *Dir) Logs() (*Logs, error) {
 
 func (d *Dir) openLogs() (*Logs, error) {
 	path := filepath.Join(d.path, logsDir)
-	register, err := d.readyLogs(path)
+	registry, err := d.readyLogs(path)
 	if err != nil {
 		return nil, err
 	}
-	l := &Logs{dir: d, register: register, live: map[uint32]*GroupLog{}, used: usage{}, groups: map[uint32]*GroupLog{}}
+	l := &Logs{dir: d, registry: registry, live: map[uint32]*GroupLog{}, used: usage{}, groups: map[uint32]*GroupLog{}}
 	if err := l.load(path); err != nil {
 		return nil, err
 	}
@@ -85,28 +82,28 @@ func (d *Dir) openLogs() (*Logs, error) {
 	return l, nil
 }
 
-// readyLogs returns the register and makes sure that there is a journal to it.
-// The first opening writes an empty register and then an empty journal, so a live
-// replica without one, and one without a register, mean that one was lost.
-func (d *Dir) readyLogs(path string) (register, error) {
+// readyLogs returns the registry and ensures that the journal exists. The first open writes an
+// empty registry and then an empty journal, so live replicas without a journal, or a journal
+// without a registry, mean data loss.
+func (d *Dir) readyLogs(path string) (registry, error) {
 	_, statErr := os.Stat(path)
 	missing := errors.Is(statErr, fs.ErrNotExist)
 	if statErr != nil && !missing {
 		return nil, statErr
 	}
-	r, err := d.readRegister()
+	r, err := d.readRegistry()
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && missing:
-		if err := d.writeRegister(register{}); err != nil {
+		if err := d.writeRegistry(registry{}); err != nil {
 			return nil, err
 		}
-		r = register{}
+		r = registry{}
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, damagedf("file "+registerFile, "it is missing, and %s is there", logsDir)
+		return nil, corruptf("file "+registryFile, "it is missing, but %s exists", logsDir)
 	case err != nil:
 		return nil, err
 	case missing && r.live() > 0:
-		return nil, damagedf("directory "+logsDir, "it is missing, and %s names %d replicas", registerFile, r.live())
+		return nil, corruptf("directory "+logsDir, "it is missing, but %s lists %d replicas", registryFile, r.live())
 	}
 	if missing {
 		return r, d.createJournal(path)
@@ -114,8 +111,8 @@ func (d *Dir) readyLogs(path string) (register, error) {
 	return r, nil
 }
 
-// createJournal makes a journal without groups under another name and renames
-// it: a directory of that name is always a complete one.
+// createJournal builds an empty journal under a temporary name and renames it, so a directory with
+// the final name is never incomplete.
 func (d *Dir) createJournal(path string) error {
 	temp := path + tempSuffix
 	if err := d.disk.RemoveAll(temp); err != nil {
@@ -134,37 +131,36 @@ func (d *Dir) createJournal(path string) error {
 	return d.disk.renameSynced(temp, path)
 }
 
-// Groups returns the register, by group, with what is known of damage.
+// Groups returns the registry sorted by group, with any corruption found on open.
 func (l *Logs) Groups() []GroupInfo {
 	l.admin.Lock()
 	defer l.admin.Unlock()
-	infos := l.register.sorted()
+	infos := l.registry.sorted()
 	for i := range infos {
 		if g := l.group(infos[i].Group); g != nil {
-			infos[i].Err = g.damage
+			infos[i].Err = g.corruption
 		}
 	}
 	return infos
 }
 
-// Create makes an empty log for a replica that has never run. It fails if the
-// node already has a replica of the group, or has had one of this name whose
-// data was quarantined.
+// Create creates an empty log for a new replica. It fails if the node has a live replica of the
+// group, or a quarantined one with the same ID.
 func (l *Logs) Create(group uint32, replica string) (*GroupLog, error) {
 	if err := checkReplica(replica); err != nil {
 		return nil, err
 	}
 	l.admin.Lock()
 	defer l.admin.Unlock()
-	if old, ok := l.register[group]; ok {
+	if old, ok := l.registry[group]; ok {
 		switch {
 		case !old.Quarantined:
-			return nil, fmt.Errorf("store: group %d has replica %s here; drop it before making %s", group, old.Replica, replica)
+			return nil, fmt.Errorf("store: group %d already has replica %s; drop it before creating %s", group, old.Replica, replica)
 		case old.Replica == replica:
-			return nil, fmt.Errorf("store: replica %s of group %d was quarantined; its name must not be used again", replica, group)
+			return nil, fmt.Errorf("store: replica %s of group %d was quarantined; its ID must not be reused", replica, group)
 		}
 	}
-	if len(l.register) >= maxReplicas {
+	if len(l.registry) >= maxReplicas {
 		return nil, fmt.Errorf("store: this node has %d replicas, which is the limit", maxReplicas)
 	}
 	g := &GroupLog{logs: l, group: group}
@@ -175,64 +171,64 @@ func (l *Logs) Create(group uint32, replica string) (*GroupLog, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.setRegister(l.register.with(GroupInfo{Group: group, Replica: replica}))
+	l.setRegistry(l.registry.with(GroupInfo{Group: group, Replica: replica}))
 	l.setGroup(group, g)
 	return g, nil
 }
 
-// Open returns the log of a replica that was created before, the same each time:
-// fs.ErrNotExist if the node has none of that group and name, ErrCorrupt if it
-// was found damaged, or lies in quarantine.
+// Open returns the log of an existing replica; repeated calls return the same value. It returns
+// fs.ErrNotExist if the node has no such replica, and ErrCorrupt if the log is corrupt or
+// quarantined.
 func (l *Logs) Open(group uint32, replica string) (*GroupLog, error) {
 	l.admin.Lock()
 	defer l.admin.Unlock()
-	info, ok := l.register[group]
+	info, ok := l.registry[group]
 	switch {
 	case !ok:
-		return nil, fmt.Errorf("store: no log of group %d here: %w", group, fs.ErrNotExist)
+		return nil, fmt.Errorf("store: no log for group %d: %w", group, fs.ErrNotExist)
 	case info.Replica != replica:
 		return nil, fmt.Errorf("store: group %d has replica %s here, not %s: %w", group, info.Replica, replica, fs.ErrNotExist)
 	case info.Quarantined:
-		return nil, damagedf(fmt.Sprintf("replica %s", replica), "it was quarantined; ask for a replica of a new name")
+		return nil, corruptf(fmt.Sprintf("replica %s", replica), "it was quarantined and needs a new incarnation")
 	}
 	g := l.group(group)
-	if g.damage != nil {
-		return nil, g.damage
+	if g.corruption != nil {
+		return nil, g.corruption
 	}
 	return g, nil
 }
 
-// Drop forgets a group and deletes its log. Its Raft must have stopped. A group
-// that is not here is no error. Its snapshots are DropSnapshots' business.
+// Drop deletes a group's log and registry entry, if any. The group's Raft instance must be
+// stopped. Use DropSnapshots to delete its snapshots.
 func (l *Logs) Drop(group uint32) error {
 	l.admin.Lock()
 	defer l.admin.Unlock()
-	return l.remove(group, l.register.without(group))
+	return l.remove(group, l.registry.without(group))
 }
 
-// Quarantine deletes a group's log, because it or a snapshot is damaged, and
-// remembers the replica's name, so that nobody uses it again. Its Raft must have
-// stopped. What could be read is kept, see Salvage.
+// Quarantine deletes the log of a group whose log or snapshot is corrupt, and keeps the replica's
+// ID in the registry to prevent its reuse. The group's Raft instance must be stopped. Readable
+// entries are saved; see Salvage.
 func (l *Logs) Quarantine(group uint32) error {
 	l.admin.Lock()
 	defer l.admin.Unlock()
-	info, ok := l.register[group]
+	info, ok := l.registry[group]
 	if !ok {
-		return fmt.Errorf("store: no log of group %d here: %w", group, fs.ErrNotExist)
+		return fmt.Errorf("store: no log for group %d: %w", group, fs.ErrNotExist)
 	}
-	if g := l.group(group); g != nil && g.damage == nil { // else it was saved when that was found
-		if err := g.saveWhole(); err != nil {
-			return fmt.Errorf("keep what is left of the log of group %d: %w", group, err)
+	if g := l.group(group); g != nil && g.corruption == nil { // a corrupt log was already saved on open
+		if err := g.saveIntact(); err != nil {
+			return fmt.Errorf("save the readable entries of group %d: %w", group, err)
 		}
 	}
 	info.Quarantined = true
 	l.dir.opts.Logger.Warn("replica quarantined", "group", group, "replica", info.Replica)
-	return l.remove(group, l.register.with(info))
+	return l.remove(group, l.registry.with(info))
 }
 
-// Rename gives a group's log, with all that is in it, to a replica of another
-// name. The old one must have stopped, and is not to be used again. It lasts from
-// the register on, whatever the log says yet.
+// Rename transfers a group's log to a new replica ID. The old replica must be stopped and must not
+// be used again. The rename is durable once the registry is written, even if the log's record is
+// not yet.
 func (l *Logs) Rename(group uint32, from, to string) error {
 	if err := checkReplica(to); err != nil {
 		return err
@@ -240,10 +236,10 @@ func (l *Logs) Rename(group uint32, from, to string) error {
 	l.admin.Lock()
 	defer l.admin.Unlock()
 	g := l.group(group)
-	if info, ok := l.register[group]; !ok || info.Replica != from || info.Quarantined || g == nil || g.damage != nil {
-		return fmt.Errorf("store: no sound log of group %d and replica %s here: %w", group, from, fs.ErrNotExist)
+	if info, ok := l.registry[group]; !ok || info.Replica != from || info.Quarantined || g == nil || g.corruption != nil {
+		return fmt.Errorf("store: no intact log for group %d and replica %s: %w", group, from, fs.ErrNotExist)
 	}
-	l.setRegister(l.register.with(GroupInfo{Group: group, Replica: to, was: from}))
+	l.setRegistry(l.registry.with(GroupInfo{Group: group, Replica: to, was: from}))
 	err := l.commit(&request{apply: func(t *txn) error {
 		c, err := t.edit(g)
 		if err != nil {
@@ -255,30 +251,30 @@ func (l *Logs) Rename(group uint32, from, to string) error {
 	if err != nil {
 		return err
 	}
-	l.setRegister(l.register.with(GroupInfo{Group: group, Replica: to}))
+	l.setRegistry(l.registry.with(GroupInfo{Group: group, Replica: to}))
 	return nil
 }
 
-// finishRenames forgets the old names: the checkpoint that load wrote has the
-// new ones.
+// finishRenames removes old replica IDs from the registry, after load has written a checkpoint
+// with the new ones.
 func (l *Logs) finishRenames() {
 	l.admin.Lock()
 	defer l.admin.Unlock()
-	done := l.register
-	for _, info := range l.register {
+	done := l.registry
+	for _, info := range l.registry {
 		if info.was != "" {
 			done = done.with(GroupInfo{Group: info.Group, Replica: info.Replica})
 		}
 	}
-	if len(done) > 0 && !maps.Equal(done, l.register) {
-		l.setRegister(done)
+	if len(done) > 0 && !maps.Equal(done, l.registry) {
+		l.setRegistry(done)
 	}
 }
 
-// remove writes the register first: a crash then leaves data that nobody claims,
-// not a claim without data.
-func (l *Logs) remove(group uint32, r register) error {
-	l.setRegister(r)
+// remove writes the registry first, so that a crash leaves unregistered data rather than a
+// registered replica without data.
+func (l *Logs) remove(group uint32, r registry) error {
+	l.setRegistry(r)
 	g := l.group(group)
 	if g == nil {
 		return nil
@@ -290,12 +286,12 @@ func (l *Logs) remove(group uint32, r register) error {
 	}})
 }
 
-// setRegister makes r last, or ends the process. The caller holds admin.
-func (l *Logs) setRegister(r register) {
-	if err := l.dir.writeRegister(r); err != nil {
-		l.dir.fail(fmt.Errorf("write the register: %w", err))
+// setRegistry persists r. Failure is fatal. The caller holds admin.
+func (l *Logs) setRegistry(r registry) {
+	if err := l.dir.writeRegistry(r); err != nil {
+		l.dir.fail(fmt.Errorf("write the registry: %w", err))
 	}
-	l.register = r
+	l.registry = r
 }
 
 func (l *Logs) group(group uint32) *GroupLog {
@@ -318,6 +314,6 @@ func (l *Logs) close() error {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
-	l.tidying.Wait()
+	l.compaction.Wait()
 	return l.journal.Close()
 }

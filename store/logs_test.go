@@ -23,9 +23,9 @@ func openLogs(t testing.TB, path string) (*Dir, *Logs) {
 	return d, l
 }
 
-// TestRegister: a node knows at start what it runs, and an index of one group
-// says nothing of another.
-func TestRegister(t *testing.T) {
+// TestRegistry checks that the registry survives a restart and that groups have independent
+// indexes.
+func TestRegistry(t *testing.T) {
 	path := ramDir(t)
 	d, l := openLogs(t, path)
 	for _, group := range []uint32{7, 3, 1 << 31} {
@@ -33,16 +33,16 @@ func TestRegister(t *testing.T) {
 		must(t, err)
 		must(t, g.StoreLogs(logEntries(uint64(group), uint64(group)+3, 1)))
 	}
-	if again, err := d.Logs(); err != nil || again != l {
+	if retryRead, err := d.Logs(); err != nil || retryRead != l {
 		t.Fatalf("the log was opened twice: %v", err)
 	}
 	must(t, l.Drop(3))
-	must(t, l.Drop(3)) // of nothing
+	must(t, l.Drop(3)) // an unknown group
 	must(t, d.Close())
 
 	d, l = openLogs(t, path)
 	if got := fmt.Sprint(l.Groups()); got != "[{7 node.7 false <nil> } {2147483648 node.2147483648 false <nil> }]" {
-		t.Fatalf("the register says %s", got)
+		t.Fatalf("the registry says %s", got)
 	}
 	g, err := l.Open(1<<31, "node.2147483648")
 	must(t, err)
@@ -61,8 +61,7 @@ func TestRegister(t *testing.T) {
 	must(t, d.Close())
 }
 
-// TestDropped: a log that was dropped answers nothing any more, and nothing of it
-// is left after the next start.
+// TestDropped checks that a dropped log rejects all calls and is gone after a restart.
 func TestDropped(t *testing.T) {
 	path := ramDir(t)
 	d, l := openLogs(t, path)
@@ -82,7 +81,7 @@ func TestDropped(t *testing.T) {
 			t.Errorf("segment %d has %d bytes of entries, and there are no groups", segment, n)
 		}
 	}
-	if len(l.live) > 0 || len(g.index.places) > 0 {
+	if len(l.live) > 0 || len(g.index.locations) > 0 {
 		t.Error("the dropped group is still known")
 	}
 	before := l.journal.Newest().Number
@@ -96,7 +95,7 @@ func TestDropped(t *testing.T) {
 	}
 }
 
-// TestQuarantine: a quarantined replica's name is never used again, its group is.
+// TestQuarantine checks that a quarantined replica's ID cannot be reused but its group can.
 func TestQuarantine(t *testing.T) {
 	path := ramDir(t)
 	d, l := openLogs(t, path)
@@ -116,12 +115,12 @@ func TestQuarantine(t *testing.T) {
 	_, err = l.Create(1, "node.2")
 	must(t, err)
 	if got := fmt.Sprint(l.Groups()); got != "[{1 node.2 false <nil> }]" {
-		t.Fatalf("the register says %s", got)
+		t.Fatalf("the registry says %s", got)
 	}
 }
 
-// TestRename: a log changes its owner's name and nothing else, and a crash at any
-// point of it leaves the old name or the new one, with the same log.
+// TestRename checks that Rename changes only the replica ID, and that a crash at any point leaves
+// the same log under the old or the new ID.
 func TestRename(t *testing.T) {
 	path := ramDir(t)
 	d, l := openLogs(t, path)
@@ -130,7 +129,7 @@ func TestRename(t *testing.T) {
 	must(t, g.StoreLogs(logEntries(1, 20, 1)))
 	must(t, g.SetUint64([]byte("CurrentTerm"), 7))
 	if err := l.Rename(1, "node.2", "node.9"); !errors.Is(err, fs.ErrNotExist) {
-		t.Fatalf("a log was taken from whom it is not: %v", err)
+		t.Fatalf("Rename from the wrong replica: %v", err)
 	}
 	want := func(name, old string) {
 		t.Helper()
@@ -143,8 +142,8 @@ func TestRename(t *testing.T) {
 		if term, err := g.GetUint64([]byte("CurrentTerm")); err != nil || term != 7 || g.Replica() != name {
 			t.Fatalf("%s is at term %d: %v", g.Replica(), term, err)
 		}
-		if raw, err := d.readRegister(); err != nil || raw[1] != (GroupInfo{Group: 1, Replica: name}) {
-			t.Fatalf("the register has %+v, %v", raw[1], err)
+		if raw, err := d.readRegistry(); err != nil || raw[1] != (GroupInfo{Group: 1, Replica: name}) {
+			t.Fatalf("the registry has %+v, %v", raw[1], err)
 		}
 	}
 	must(t, l.Rename(1, "node.1", "node.2"))
@@ -153,10 +152,9 @@ func TestRename(t *testing.T) {
 	d, l = openLogs(t, path)
 	want("node.2", "node.1")
 
-	// A crash between the register and the log, and one between the log and the
-	// register.
+	// Crash after the first registry write, and before the second.
 	for _, was := range []string{"node.2", "node.3"} {
-		must(t, d.writeRegister(register{1: {Group: 1, Replica: "node.3", was: was}}))
+		must(t, d.writeRegistry(registry{1: {Group: 1, Replica: "node.3", was: was}}))
 		for range 2 {
 			must(t, d.Close())
 			d, l = openLogs(t, path)
@@ -165,7 +163,7 @@ func TestRename(t *testing.T) {
 	}
 }
 
-// TestCrashWithinCreateAndDrop: what nobody claims is removed at the next start.
+// TestCrashWithinCreateAndDrop checks that unregistered data is removed at the next start.
 func TestCrashWithinCreateAndDrop(t *testing.T) {
 	path := ramDir(t)
 	d, l := openLogs(t, path)
@@ -174,13 +172,13 @@ func TestCrashWithinCreateAndDrop(t *testing.T) {
 		must(t, err)
 		must(t, g.StoreLogs(logEntries(1, 20, 1)))
 	}
-	// The register before Create wrote it, or after Drop did; the file otherwise.
-	must(t, d.writeRegister(l.register.without(1).with(GroupInfo{Group: 2, Replica: "node.1", Quarantined: true})))
+	// Simulate the registry before Create updated it, or after Drop did.
+	must(t, d.writeRegistry(l.registry.without(1).with(GroupInfo{Group: 2, Replica: "node.1", Quarantined: true})))
 	must(t, d.Close())
 
 	_, l = openLogs(t, path)
 	if got := fmt.Sprint(l.Groups()); got != "[{0 node.1 false <nil> } {2 node.1 true <nil> }]" {
-		t.Fatalf("the register says %s", got)
+		t.Fatalf("the registry says %s", got)
 	}
 	if len(l.live) != 1 {
 		t.Fatalf("%d groups have a record", len(l.live))
@@ -197,34 +195,34 @@ func TestCrashWithinCreateAndDrop(t *testing.T) {
 	}
 }
 
-// TestLostLogs: files that are missing, or do not belong together, are damage of
-// all groups; QuarantineLogs gets the node going again and remembers the names.
+// TestLostLogs checks that missing or mismatched files are corruption of all groups, and that
+// QuarantineLogs recovers the node and keeps the replica IDs.
 func TestLostLogs(t *testing.T) {
 	tests := []struct {
-		name   string
-		damage func(t *testing.T, path string)
-		lost   string
+		name       string
+		corruption func(t *testing.T, path string)
+		lost       string
 	}{
 		{"no log", func(t *testing.T, path string) { must(t, os.RemoveAll(filepath.Join(path, logsDir))) }, "[{1 node.1 true <nil> }]"},
-		{"no register", func(t *testing.T, path string) { must(t, os.Remove(filepath.Join(path, registerFile))) }, "[]"},
+		{"no register", func(t *testing.T, path string) { must(t, os.Remove(filepath.Join(path, registryFile))) }, "[]"},
 		{"no list of segments", func(t *testing.T, path string) {
 			must(t, os.Remove(filepath.Join(path, logsDir, segmentsFile)))
 		}, "[{1 node.1 true <nil> }]"},
 		{"an empty list of segments", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, logsDir, segmentsFile), nil))
 		}, "[{1 node.1 true <nil> }]"},
-		{"a list of segments that is none", func(t *testing.T, path string) {
+		{"a malformed segment list", func(t *testing.T, path string) {
 			must(t, os.WriteFile(filepath.Join(path, logsDir, segmentsFile), []byte("1 512\n"), 0o600))
 		}, "[{1 node.1 true <nil> }]"},
 		{"an empty log", func(t *testing.T, path string) {
 			must(t, os.RemoveAll(filepath.Join(path, logsDir)))
 			must(t, os.Mkdir(filepath.Join(path, logsDir), 0o700))
 		}, "[{1 node.1 true <nil> }]"},
-		{"an old register", func(t *testing.T, path string) {
-			must(t, disk{OS{}}.writeSealed(filepath.Join(path, registerFile), register{1: {Group: 1, Replica: "node.0"}}.encode()))
+		{"an old registry", func(t *testing.T, path string) {
+			must(t, disk{OS{}}.writeSealed(filepath.Join(path, registryFile), registry{1: {Group: 1, Replica: "node.0"}}.encode()))
 		}, "[{1 node.0 true <nil> }]"},
-		{"a register that is none", func(t *testing.T, path string) {
-			must(t, os.WriteFile(filepath.Join(path, registerFile), []byte("1 node.1 live\n"), 0o600))
+		{"a malformed registry", func(t *testing.T, path string) {
+			must(t, os.WriteFile(filepath.Join(path, registryFile), []byte("1 node.1 live\n"), 0o600))
 		}, "[]"},
 	}
 	for _, test := range tests {
@@ -237,13 +235,13 @@ func TestLostLogs(t *testing.T) {
 				t.Fatal("a log in use was quarantined")
 			}
 			must(t, d.Close())
-			test.damage(t, path)
+			test.corruption(t, path)
 
 			d = open(t, path, Options{})
 			if _, err := d.Logs(); !errors.Is(err, ErrCorrupt) {
 				t.Fatalf("Logs: %v, want ErrCorrupt", err)
 			}
-			for range 2 { // a crash in the middle leads to a second time
+			for range 2 { // a crash leads to a second call
 				lost, err := d.QuarantineLogs()
 				must(t, err)
 				if got := fmt.Sprint(lost); got != test.lost {
@@ -264,12 +262,10 @@ func TestLostLogs(t *testing.T) {
 	}
 }
 
-// TestLostSegment: the newest segment says all of all groups. Without it, or a
-// part of it, each of them is damaged, also after another start, until it is
-// replaced. The older segments have what they had an hour ago, and that must not
-// pass for the newest.
+// TestLostSegment checks that losing all or part of the newest segment makes every group corrupt,
+// across restarts, until it is replaced. The stale records in older segments must not be used.
 func TestLostSegment(t *testing.T) {
-	for name, damage := range map[string]func(t *testing.T, file string, size int64){
+	for name, corruption := range map[string]func(t *testing.T, file string, size int64){
 		"missing":                func(t *testing.T, file string, _ int64) { must(t, os.Remove(file)) },
 		"empty":                  func(t *testing.T, file string, _ int64) { must(t, os.Truncate(file, 0)) },
 		"cut behind what counts": func(t *testing.T, file string, size int64) { must(t, os.Truncate(file, size-1)) },
@@ -304,7 +300,7 @@ func TestLostSegment(t *testing.T) {
 				t.Fatalf("there are segments %v only", l.journal.Segments())
 			}
 			must(t, d.Close())
-			damage(t, filepath.Join(path, logsDir, fmt.Sprintf("%08d.log", newest.Number)), size)
+			corruption(t, filepath.Join(path, logsDir, fmt.Sprintf("%08d.log", newest.Number)), size)
 
 			for range 2 {
 				d = open(t, path, o)
@@ -316,7 +312,7 @@ func TestLostSegment(t *testing.T) {
 					}
 				}
 				if n := len(l.Groups()); n != groups {
-					t.Fatalf("the register names %d groups", n)
+					t.Fatalf("the registry names %d groups", n)
 				}
 				must(t, d.Close())
 			}
@@ -339,17 +335,17 @@ func TestLostSegment(t *testing.T) {
 	}
 }
 
-// TestOneGroupDamaged: the others go on, and the damaged one stays so until it is
-// replaced.
-func TestOneGroupDamaged(t *testing.T) {
+// TestOneGroupCorrupt checks that a corrupt group stays so until it is replaced, and does not
+// affect the others.
+func TestOneGroupCorrupt(t *testing.T) {
 	for _, test := range []struct {
 		name  string
-		after func(t *testing.T, g *GroupLog) // what the group writes behind entry 10
+		after func(t *testing.T, g *GroupLog) // writes that follow entry 10
 		hit   uint64
 		says  string
 	}{
-		{"its last entry", func(*testing.T, *GroupLog) {}, 10, "what was written last"},
-		{"its last entry of many", func(t *testing.T, g *GroupLog) { must(t, g.StoreLogs(logEntries(11, 20, 1))) }, 20, "what was written last"},
+		{"its last entry", func(*testing.T, *GroupLog) {}, 10, "latest write is unreadable"},
+		{"its last entry of many", func(t *testing.T, g *GroupLog) { must(t, g.StoreLogs(logEntries(11, 20, 1))) }, 20, "latest write is unreadable"},
 		{"an earlier entry", func(t *testing.T, g *GroupLog) { must(t, g.StoreLogs(logEntries(11, 20, 1))) }, 10, "entry 10 "},
 		{"an entry before a vote", func(t *testing.T, g *GroupLog) { must(t, g.SetUint64([]byte("LastVoteTerm"), 7)) }, 10, "entry 10 "},
 	} {
@@ -359,24 +355,24 @@ func TestOneGroupDamaged(t *testing.T) {
 			healthy, err := l.Create(0, "node.1")
 			must(t, err)
 			must(t, healthy.StoreLogs(logEntries(1, 9, 1)))
-			rotten, err := l.Create(1, "node.1")
+			corruptSnapshot, err := l.Create(1, "node.1")
 			must(t, err)
-			must(t, rotten.StoreLogs(logEntries(1, 9, 1)))
-			must(t, rotten.StoreLog(logEntry(10, 1)))
-			test.after(t, rotten)
-			at, _ := rotten.index.place(test.hit)
+			must(t, corruptSnapshot.StoreLogs(logEntries(1, 9, 1)))
+			must(t, corruptSnapshot.StoreLog(logEntry(10, 1)))
+			test.after(t, corruptSnapshot)
+			at, _ := corruptSnapshot.index.location(test.hit)
 			must(t, healthy.StoreLogs(logEntries(10, 20, 1)))
 			must(t, d.Close())
 			flipAt(t, path, at)
 
-			for i := range uint64(2) { // the rotten segment is the newest, and then it is not
+			for i := range uint64(2) { // first the corrupt segment is the newest, then it is not
 				d, l = openLogs(t, path)
 				_, err := l.Open(1, "node.1")
 				if !errors.Is(err, ErrCorrupt) || i == 0 && !strings.Contains(err.Error(), test.says) {
 					t.Fatalf("Open: %v, want ErrCorrupt of %s", err, test.says)
 				}
 				if infos := l.Groups(); infos[0].Err != nil || !errors.Is(infos[1].Err, ErrCorrupt) {
-					t.Fatalf("the register says %v", infos)
+					t.Fatalf("the registry says %v", infos)
 				}
 				healthy, err = l.Open(0, "node.1")
 				must(t, err)
@@ -390,7 +386,7 @@ func TestOneGroupDamaged(t *testing.T) {
 			must(t, d.Close())
 			_, l = openLogs(t, path)
 			if got := fmt.Sprint(l.Groups()); got != "[{0 node.1 false <nil> } {1 node.2 false <nil> }]" {
-				t.Fatalf("the register says %s", got)
+				t.Fatalf("the registry says %s", got)
 			}
 			healthy, err = l.Open(0, "node.1")
 			must(t, err)
@@ -400,7 +396,7 @@ func TestOneGroupDamaged(t *testing.T) {
 }
 
 // flipAt changes the last byte of a stored entry.
-func flipAt(t testing.TB, path string, at place) {
+func flipAt(t testing.TB, path string, at location) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(path, logsDir, fmt.Sprintf("%08d.log", at.segment)), os.O_RDWR, 0)
 	must(t, err)
@@ -413,14 +409,13 @@ func flipAt(t testing.TB, path string, at place) {
 	must(t, errors.Join(err, f.Close()))
 }
 
-// TestDamageBehindASnapshot: entries that a snapshot has are only kept for followers that lag.
-// Damage of one costs the log what is before it, and no more; that of a later one, or of the
-// snapshot, is damage of the replica.
-func TestDamageBehindASnapshot(t *testing.T) {
+// TestCorruptionCoveredBySnapshot checks that corruption of an entry covered by a snapshot only
+// truncates the log. Corruption of a later entry, or of the snapshot too, fails the replica.
+func TestCorruptionCoveredBySnapshot(t *testing.T) {
 	for _, test := range []struct {
-		hit, first uint64 // 0: it is refused
-		rotten     bool   // the snapshot, too
-	}{{hit: 1, first: 2}, {hit: 10, first: 11}, {hit: 12, first: 13}, {hit: 13}, {hit: 20}, {hit: 10, rotten: true}} {
+		hit, first      uint64 // 0: the log is rejected
+		corruptSnapshot bool   // corrupt the snapshot too
+	}{{hit: 1, first: 2}, {hit: 10, first: 11}, {hit: 12, first: 13}, {hit: 13}, {hit: 20}, {hit: 10, corruptSnapshot: true}} {
 		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
 			path := ramDir(t)
 			o := Options{SnapshotsOf: func(uint32) string { return "p0001" }}
@@ -439,17 +434,17 @@ func TestDamageBehindASnapshot(t *testing.T) {
 			_, err = io.WriteString(sink, "the state")
 			must(t, err)
 			must(t, sink.Close())
-			at, _ := g.index.place(test.hit)
+			at, _ := g.index.location(test.hit)
 			must(t, d.Close())
 			flipAt(t, path, at)
-			if test.rotten {
+			if test.corruptSnapshot {
 				name := filepath.Join(path, snapshotsDir, "p0001", sink.ID()+snapshotSuffix)
 				b, err := os.ReadFile(name)
 				must(t, err)
 				b[len(b)-20] ^= 1
 				must(t, os.WriteFile(name, b, 0o600))
 			}
-			for range 2 { // the second time there is nothing left to be found
+			for range 2 { // the second open finds no corruption
 				d = open(t, path, o)
 				l, err = d.Logs()
 				must(t, err)

@@ -10,13 +10,12 @@ import (
 	"strings"
 )
 
-// QuarantineLogs gives up the log of all partition groups, after Logs has said
-// that it is damaged. It marks every replica in the register as quarantined,
-// moves the log to quarantine/ in place of the one that is there, and returns
-// the replicas that were lost. The next Logs begins with an empty one.
+// QuarantineLogs discards the partition log after Logs returned ErrCorrupt. It marks every
+// registered replica as quarantined, moves the log to quarantine/, replacing that directory's
+// contents, and returns the lost replicas. The next call to Logs creates an empty log.
 //
-// If the register is damaged too, it is moved as well, and nil is returned:
-// then only the controller knows which replicas this node had.
+// If the registry is corrupt too, it is also moved and the result is nil. Only the controller then
+// knows which replicas this node had.
 func (d *Dir) QuarantineLogs() ([]GroupInfo, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -24,32 +23,32 @@ func (d *Dir) QuarantineLogs() ([]GroupInfo, error) {
 	case d.closed:
 		return nil, errClosed
 	case d.logs != nil:
-		return nil, errors.New("store: the partitions' log is open, so it is not damaged")
+		return nil, errors.New("store: cannot quarantine the partition log while it is open")
 	}
 	lost, err := d.quarantineLogs()
 	if err != nil {
-		return nil, fmt.Errorf("quarantine the partitions' log: %w", err)
+		return nil, fmt.Errorf("quarantine the partition log: %w", err)
 	}
-	d.opts.Logger.Warn("the partitions' log was quarantined", "replicas", len(lost), "directory", quarantineDir)
+	d.opts.Logger.Warn("quarantined the partition log", "replicas", len(lost), "directory", quarantineDir)
 	return lost, nil
 }
 
-// quarantineLogs can be cut off anywhere and repeated: the register, which comes
-// first, already says that nothing in the file counts.
+// quarantineLogs can be repeated after a crash at any point, because it marks the replicas in the
+// registry before it moves the log.
 func (d *Dir) quarantineLogs() ([]GroupInfo, error) {
 	n, err := d.nextQuarantine()
 	if err != nil {
 		return nil, err
 	}
-	r, err := d.readRegister()
+	r, err := d.readRegistry()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		r = register{}
+		r = registry{}
 	case errors.Is(err, ErrCorrupt):
-		if err := d.moveAside(registerFile, n); err != nil {
+		if err := d.moveToQuarantine(registryFile, n); err != nil {
 			return nil, err
 		}
-		r = register{}
+		r = registry{}
 	case err != nil:
 		return nil, err
 	}
@@ -57,10 +56,10 @@ func (d *Dir) quarantineLogs() ([]GroupInfo, error) {
 		info.Quarantined = true
 		r[group] = info
 	}
-	if err := d.writeRegister(r); err != nil {
+	if err := d.writeRegistry(r); err != nil {
 		return nil, err
 	}
-	if err := d.moveAside(logsDir, n); err != nil {
+	if err := d.moveToQuarantine(logsDir, n); err != nil {
 		return nil, err
 	}
 	if len(r) == 0 {
@@ -69,9 +68,9 @@ func (d *Dir) quarantineLogs() ([]GroupInfo, error) {
 	return r.sorted(), nil
 }
 
-// KeepSnapshots moves a group's snapshots to quarantine/, in place of those of it that are there:
-// they may be all that is left of the group, for people to look at. Its Raft must have stopped.
-// If it has none, that is no error. The next QuarantineLogs removes them.
+// KeepSnapshots moves a group's snapshots, if any, to quarantine/ for inspection, replacing
+// earlier ones of that group. They may be the last copy of the group's data. The group's Raft
+// instance must be stopped. The next QuarantineLogs deletes them.
 func (d *Dir) KeepSnapshots(name string) error {
 	if err := checkName(name); err != nil {
 		return err
@@ -88,12 +87,12 @@ func (d *Dir) KeepSnapshots(name string) error {
 		err = d.disk.Rename(from, to)
 	}
 	if err = errors.Join(err, d.disk.SyncDir(filepath.Dir(to)), d.disk.SyncDir(filepath.Dir(from))); err != nil {
-		return fmt.Errorf("keep the snapshots of %s: %w", name, err)
+		return fmt.Errorf("quarantine the snapshots of %s: %w", name, err)
 	}
 	return nil
 }
 
-// nextQuarantine removes what lies in quarantine and returns the next number.
+// nextQuarantine empties the quarantine directory and returns the next sequence number.
 func (d *Dir) nextQuarantine() (int, error) {
 	dir := filepath.Join(d.path, quarantineDir)
 	entries, err := os.ReadDir(dir)
@@ -113,8 +112,8 @@ func (d *Dir) nextQuarantine() (int, error) {
 	return next, nil
 }
 
-// moveAside moves a file or a directory, if it is there, to quarantine/N.name.
-func (d *Dir) moveAside(name string, n int) error {
+// moveToQuarantine moves a file or directory, if it exists, to quarantine/N.name.
+func (d *Dir) moveToQuarantine(name string, n int) error {
 	to := filepath.Join(d.path, quarantineDir, strconv.Itoa(n)+"."+name)
 	err := d.disk.Rename(filepath.Join(d.path, name), to)
 	if errors.Is(err, fs.ErrNotExist) {

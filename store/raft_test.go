@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// counter is a state machine that counts entries and remembers the last.
+// counter is a state machine that counts entries and stores the last one.
 type counter struct {
 	n    int
 	last string
@@ -43,8 +43,8 @@ func (f frozen) Persist(sink raft.SnapshotSink) error {
 
 func (frozen) Release() {}
 
-// TestRaftRunsOnIt: raft itself votes, appends, snapshots, compacts and comes
-// back, on each kind of log.
+// TestRaftRunsOnIt runs real Raft elections, appends, snapshots, compaction and restarts on each
+// kind of log.
 func TestRaftRunsOnIt(t *testing.T) {
 	for name, disk := range map[string]func(testing.TB) (logStore, *Dir){
 		"group": func(t testing.TB) (logStore, *Dir) { d := newGroupDisk(t).(*groupDisk); return d.Open(t), d.dir },
@@ -86,7 +86,7 @@ func TestRaftRunsOnIt(t *testing.T) {
 	}
 }
 
-// startRaft starts a group of one member.
+// startRaft starts a single-member group.
 func startRaft(t *testing.T, d *Dir, s logStore) (*raft.Raft, *counter, func()) {
 	t.Helper()
 	snapshots, err := d.Snapshots("raft")

@@ -1,18 +1,18 @@
 package store
 
-// recentBytes is how much of a log's newest end is kept in memory, per group, besides
-// the last entry: replication reads an entry right after it was appended.
+// recentBytes is the size of each group's cache of its newest entries. Replication reads an entry
+// right after it is appended.
 const recentBytes = 256 << 10
 
-// recent holds the newest entries of a log as they are stored, at most
-// recentBytes of them, or one. What it gives out is never changed.
+// recent caches the newest encoded entries of a log: up to recentBytes, but at least one entry.
+// Cached entries are immutable.
 type recent struct {
 	first   uint64 // index of entries[0]
 	entries [][]byte
 	bytes   int
 }
 
-// append adds an entry that follows the last one, or starts a log anew.
+// append adds an entry, resetting the cache if it does not follow the last one.
 func (r *recent) append(index uint64, entry []byte) {
 	if index != r.first+uint64(len(r.entries)) {
 		r.first, r.entries, r.bytes = index, nil, 0
@@ -22,7 +22,7 @@ func (r *recent) append(index uint64, entry []byte) {
 	r.dropFront(func() bool { return r.bytes > recentBytes && len(r.entries) > 1 })
 }
 
-// keep forgets what is not in first..last.
+// keep removes the entries outside [first, last].
 func (r *recent) keep(first, last uint64) {
 	r.dropFront(func() bool { return r.first < first })
 	for n := len(r.entries); n > 0 && r.first+uint64(n)-1 > last; n-- {
@@ -41,7 +41,7 @@ func (r *recent) dropFront(more func() bool) {
 	}
 }
 
-// get returns the entry of an index, or nil.
+// get returns the cached entry at index, or nil.
 func (r *recent) get(index uint64) []byte {
 	if index < r.first || index-r.first >= uint64(len(r.entries)) {
 		return nil

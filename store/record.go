@@ -8,21 +8,20 @@ import (
 )
 
 const (
-	// maxReplica is the length of the longest replica name.
+	// maxReplica is the maximum length of a replica ID.
 	maxReplica = 128
-	// maxStable, maxStableKey and maxStableValue limit a stable store, which
-	// for raft holds three keys.
+	// Limits of a stable store. Raft uses three keys.
 	maxStable      = 16
 	maxStableKey   = 64
 	maxStableValue = 1024
 )
 
-// state is what is known of one log beside its entries. A published state is
-// never changed; a commit works on a clone.
+// state is a log's metadata, stored as its record. A published state is immutable; a commit
+// modifies a clone.
 type state struct {
 	replica     string
 	first, last uint64 // 0, 0: no entries
-	tail        uint32 // sum of entry last; 0: no entries
+	tail        uint32 // checksum of the last entry; 0 if there is none
 	stable      map[string][]byte
 }
 
@@ -34,7 +33,7 @@ func (s *state) clone() *state {
 // set replaces the stable map, because clones share it.
 func (s *state) set(key string, value []byte) error {
 	if key == "" || len(key) > maxStableKey || len(value) > maxStableValue {
-		return fmt.Errorf("store: key %q with %d bytes is beyond the limits (%d and %d)", key, len(value), maxStableKey, maxStableValue)
+		return fmt.Errorf("store: key %q with a value of %d bytes exceeds the limits (%d and %d bytes)", key, len(value), maxStableKey, maxStableValue)
 	}
 	if _, ok := s.stable[key]; !ok && len(s.stable) >= maxStable {
 		return fmt.Errorf("store: %q would be the %dth key", key, maxStable+1)
@@ -47,8 +46,8 @@ func (s *state) set(key string, value []byte) error {
 	return nil
 }
 
-// appendState encodes s behind b: replica, first, last, tail, then the
-// stable keys in order. Lengths are a byte, or two for values.
+// appendState appends the encoding of s: replica, first, last, tail, then the stable keys in
+// order. Lengths take one byte, or two for values.
 func appendState(b []byte, s *state) []byte {
 	b = append(b, byte(len(s.replica)))
 	b = append(b, s.replica...)
@@ -56,7 +55,7 @@ func appendState(b []byte, s *state) []byte {
 	b = binary.BigEndian.AppendUint64(b, s.last)
 	b = binary.BigEndian.AppendUint32(b, s.tail)
 	b = append(b, byte(len(s.stable)))
-	keys := make([]string, 0, maxStable) // on the stack: this is done for every entry
+	keys := make([]string, 0, maxStable) // stays on the stack; this runs for every append
 	for key := range s.stable {
 		keys = append(keys, key)
 	}
@@ -70,7 +69,7 @@ func appendState(b []byte, s *state) []byte {
 	return b
 }
 
-// decodeState is the inverse of appendState for a whole b.
+// decodeState is the inverse of appendState and rejects trailing bytes.
 func decodeState(b []byte) (*state, error) {
 	r := reader{b: b}
 	s := &state{stable: map[string][]byte{}}
@@ -82,15 +81,14 @@ func decodeState(b []byte) (*state, error) {
 	}
 	switch {
 	case r.short || len(r.b) > 0:
-		return nil, fmt.Errorf("a record of %d bytes does not end where it should", len(b))
+		return nil, fmt.Errorf("malformed record of %d bytes", len(b))
 	case s.first > s.last, s.first == 0 && s.last > 0:
-		return nil, fmt.Errorf("a record with first %d and last %d", s.first, s.last)
+		return nil, fmt.Errorf("invalid record: first %d, last %d", s.first, s.last)
 	}
 	return s, nil
 }
 
-// reader takes big-endian fields off b. Beyond the end it gives zeros and sets
-// short.
+// reader reads big-endian fields from b. Past the end it returns zeros and sets short.
 type reader struct {
 	b     []byte
 	short bool
@@ -148,7 +146,7 @@ func (s *state) getUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(v) != 8 {
-		return 0, fmt.Errorf("store: the value of %q has %d bytes and is no number", key, len(v))
+		return 0, fmt.Errorf("store: the value of %q has %d bytes and is not a uint64", key, len(v))
 	}
 	return binary.BigEndian.Uint64(v), nil
 }

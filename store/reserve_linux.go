@@ -6,9 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reserve has the file system keep room for a file to grow to a size. What is in the file,
-// and its size, stay as they are. Without room, or where it cannot be asked for, there is
-// none.
+// reserve preallocates size bytes for a file without changing its content or length. It is best
+// effort: a full disk or an unsupported file system is not an error.
 func reserve(path string, size int64) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

@@ -12,12 +12,11 @@ import (
 	"cairn/store/journal"
 )
 
-// Changes of whole sectors: what a journal has instead of references that can
-// point elsewhere. The one change that is not noticed, by design, is a sector of
-// the very last batch that has zeros, or what an older segment had there: that is
-// what a crash leaves.
+// Whole-sector mutations, the journal's equivalent of misdirected page references. By design, one
+// is undetectable: a sector of the very last batch that reverts to zeros or older content looks
+// like a torn write.
 
-// segmentFile is a segment on disk, as bytes.
+// segmentFile is the raw content of a segment.
 type segmentFile struct {
 	number uint32
 	path   string
@@ -33,7 +32,7 @@ func segmentList(t testing.TB, dir string) []journal.Segment {
 	return list
 }
 
-// segmentFiles reads the segments of a directory, the newest last.
+// segmentFiles reads a directory's segments, oldest first.
 func segmentFiles(t testing.TB, dir string) (files []segmentFile) {
 	t.Helper()
 	for _, s := range segmentList(t, dir) {
@@ -52,7 +51,7 @@ func (f *segmentFile) sector(at int) []byte {
 	return f.bytes[at*journal.SectorSize:][:journal.SectorSize]
 }
 
-// lastBatch returns where the last batch begins, and where it ends.
+// lastBatch returns the start and end of the last batch.
 func (f *segmentFile) lastBatch() (from, to int) {
 	var last uint32
 	for at := range f.count() {
@@ -68,7 +67,7 @@ func (f *segmentFile) lastBatch() (from, to int) {
 	return from, to
 }
 
-// drawSector returns a sector that is in use, in most cases.
+// drawSector returns a random sector, usually one in use.
 func (f *segmentFile) drawSector(rng *rand.Rand) int {
 	if _, end := f.lastBatch(); rng.IntN(10) > 0 {
 		return rng.IntN(end)
@@ -76,8 +75,7 @@ func (f *segmentFile) drawSector(rng *rand.Rand) int {
 	return rng.IntN(f.count())
 }
 
-// exchangeSectors copies a sector over another one of the same segment or of
-// another one.
+// exchangeSectors copies one sector over another, within or across segments.
 func exchangeSectors(t testing.TB, rng *rand.Rand, dir string) string {
 	t.Helper()
 	files := segmentFiles(t, dir)
@@ -101,13 +99,13 @@ func exchangeSectors(t testing.TB, rng *rand.Rand, dir string) string {
 	return ""
 }
 
-// asUnwritten says whether a sector would look as if its place was never written.
+// asUnwritten reports whether the copied sector would classify as unwritten.
 func asUnwritten(source *segmentFile, from int, target *segmentFile, to int) bool {
 	s := source.sector(from)
 	return from == to && binary.BigEndian.Uint32(s[4:]) < target.number || bytes.Count(s, []byte{0}) == len(s)
 }
 
-// zeroSector clears a sector, but none of the last batch.
+// zeroSector zeroes a sector outside the last batch.
 func zeroSector(t testing.TB, rng *rand.Rand, dir string) string {
 	t.Helper()
 	files := segmentFiles(t, dir)

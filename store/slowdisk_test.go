@@ -12,8 +12,8 @@ import (
 	"cairn/store/journal"
 )
 
-// steady is a disk that writes so many bytes a second, all of them when it is told to sync:
-// kernels keep what is written in memory, up to gigabytes.
+// steady is a disk with a fixed write rate that does all its work during sync, like a kernel that
+// caches gigabytes of dirty pages.
 type steady struct {
 	OS
 	rate int
@@ -40,9 +40,9 @@ func (f *steadyFile) Sync() error {
 	return f.File.Sync()
 }
 
-// TestLargeSnapshotIsNoHungDisk: a disk that writes steadily does not hang, however large a
-// snapshot is. Time and rate are a tenth of, say, a disk of 160 MB/s and the default of 10 s: the
-// snapshot is then one of 2.4 GB, or 16 partitions' of 150 MB at once.
+// TestLargeSnapshotIsNoHungDisk checks that a large snapshot on a slow but working disk does not
+// trip the watchdog. Scaled up by ten in time and rate, it is a 2.4 GB snapshot at 160 MB/s with
+// the default HungAfter.
 func TestLargeSnapshotIsNoHungDisk(t *testing.T) {
 	var told atomic.Value
 	d := open(t, ramDir(t), Options{FS: steady{rate: 16 << 20}, HungAfter: time.Second, OnFatal: func(err error) {

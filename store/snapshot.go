@@ -20,37 +20,37 @@ import (
 )
 
 const (
-	// retain is how many snapshots of a group are kept. Raft is offered only the
-	// newest; the one before is there for an operator.
+	// retain is the number of snapshots kept per group. Raft sees only the newest; the previous
+	// one is for operators.
 	retain = 2
-	// MaxSnapshot is the size of the largest snapshot, in bytes.
+	// MaxSnapshot is the maximum size of a snapshot in bytes.
 	MaxSnapshot = 16 << 30
-	// snapshotBuffer is how much of a snapshot is written or read at once.
+	// snapshotBuffer is the I/O buffer size for snapshots.
 	snapshotBuffer = 256 << 10
-	// snapshotStep is how much of a snapshot is written between syncs: one of all of it
-	// could take so long that the disk seems to hang, and holds up the logs.
+	// snapshotStep is the number of bytes written between syncs. A single sync of a large snapshot
+	// could trip the watchdog and stall the logs.
 	snapshotStep = 8 << 20
 )
 
-// Snapshots are one group's snapshots, a raft.SnapshotStore.
+// Snapshots is one group's raft.SnapshotStore.
 //
-// List returns the newest one only. Raft falls back to an older snapshot when it
-// cannot open the newest, but the log behind the newest may be gone, and then the
-// replica would go back in time without a word. So a damaged newest snapshot is
-// damage of the replica: List or Open says so, and raft does not start.
+// List returns only the newest snapshot. Raft falls back to an older one if it cannot open the
+// newest, but the log in between may be compacted, and the replica would silently lose state. A
+// corrupt newest snapshot therefore makes the replica corrupt: List or Open fails, and Raft does
+// not start.
 type Snapshots struct {
 	dir  *Dir
 	name string
 	path string
 
 	mu     sync.Mutex
-	number uint32 // of the last snapshot made
+	number uint32 // sequence number of the last snapshot created
 }
 
 var _ raft.SnapshotStore = (*Snapshots)(nil)
 
-// Snapshots returns the snapshot store of a group, the same for the same name
-// ("controller", "p0007"), and removes what a crash left half written in it.
+// Snapshots returns the snapshot store with the given name ("controller", "p0007"); repeated calls
+// return the same value. The first call removes partial snapshots left by a crash.
 func (d *Dir) Snapshots(name string) (*Snapshots, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func (s *Snapshots) prepare() error {
 	if errors.Is(err, fs.ErrExist) {
 		err = s.dir.disk.removeTemporaries(s.path)
 	}
-	if err == nil { // of an old one too: it may be there because this sync failed
+	if err == nil { // even if it existed: an earlier sync may have failed
 		err = s.dir.disk.SyncDir(filepath.Dir(s.path))
 	}
 	if err != nil {
@@ -99,14 +99,14 @@ func (d *Dir) DropSnapshots(name string) error {
 	defer d.mu.Unlock()
 	delete(d.snapshots, name)
 	path := filepath.Join(d.path, snapshotsDir, name)
-	// One rename, because an older snapshot must not be found without the newer.
+	// Remove them atomically, so that a crash cannot leave an older snapshot without the newer.
 	if err := d.disk.removeDir(path); err != nil {
 		return fmt.Errorf("drop the snapshots of %s: %w", name, err)
 	}
 	return nil
 }
 
-// SnapshotGroups names the groups that have a place for snapshots here.
+// SnapshotGroups returns the names of the existing snapshot stores.
 func (d *Dir) SnapshotGroups() ([]string, error) {
 	entries, err := os.ReadDir(filepath.Join(d.path, snapshotsDir))
 	var names []string
@@ -118,7 +118,7 @@ func (d *Dir) SnapshotGroups() ([]string, error) {
 	return names, err
 }
 
-// ids returns the snapshots, the newest first.
+// ids returns the snapshot IDs, newest first.
 func (s *Snapshots) ids() ([]string, error) {
 	entries, err := os.ReadDir(s.path)
 	if err != nil {
@@ -134,8 +134,7 @@ func (s *Snapshots) ids() ([]string, error) {
 	return ids, nil
 }
 
-// List returns the newest snapshot, or nothing if there is none; ErrCorrupt if
-// its header is.
+// List returns the newest snapshot, if any. It returns ErrCorrupt if its header is corrupt.
 func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 	defer s.dir.watch.end(s.dir.watch.begin(opSnapshotRead))
 	ids, err := s.ids()
@@ -149,9 +148,8 @@ func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 	return []*raft.SnapshotMeta{meta}, f.Close()
 }
 
-// Open verifies a whole snapshot, and returns it for reading if it is what was
-// written, ErrCorrupt otherwise. Damage that happens after the check gives
-// ErrCorrupt instead of the last bytes.
+// Open verifies a whole snapshot and returns a reader for its content, or ErrCorrupt. If the file
+// is corrupted after that check, the reader returns ErrCorrupt in place of the last bytes.
 func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	f, meta, at, err := openSnapshot(s.path, id)
 	if err != nil {
@@ -170,7 +168,7 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta, content, nil
 }
 
-// content returns a reader that stands at the first byte of the content.
+// content returns a reader positioned at the start of the content.
 func (s *Snapshots) content(f *os.File, meta *raft.SnapshotMeta, at int64) (*contentReader, error) {
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return nil, err
@@ -185,11 +183,10 @@ func (s *Snapshots) content(f *os.File, meta *raft.SnapshotMeta, at int64) (*con
 	}, nil
 }
 
-// Verify checks the newest snapshot whole, and that a log with the entries
-// first..last (0, 0: none) goes on from it. ErrCorrupt means that the replica
-// cannot be started.
+// Verify checks the newest snapshot, and that a log with the entries first..last (0, 0 if empty)
+// continues it without a gap. ErrCorrupt means that the replica cannot start.
 func (s *Snapshots) Verify(first, last uint64) error {
-	return again(func() error { return s.verify(first, last) })
+	return retryRead(func() error { return s.verify(first, last) })
 }
 
 func (s *Snapshots) verify(first, last uint64) error {
@@ -209,12 +206,12 @@ func (s *Snapshots) verify(first, last uint64) error {
 		covered = metas[0].Index
 	}
 	if last > 0 && first > covered+1 {
-		return damagedf("replica "+s.name, "its log begins at %d and its newest snapshot ends at %d", first, covered)
+		return corruptf("replica "+s.name, "its log begins at %d and its newest snapshot ends at %d", first, covered)
 	}
 	return nil
 }
 
-// Create begins a snapshot. Nothing of it is visible before its sink is closed.
+// Create starts a snapshot, which becomes visible when its sink is closed.
 func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, _ raft.Transport,
 ) (raft.SnapshotSink, error) {
@@ -231,11 +228,11 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	if err != nil {
 		return nil, err
 	}
-	// Raft is offered only the newest: the one before must not take the room of the next.
+	// Raft uses only the newest snapshot, so free the space of the older ones first.
 	if err := s.reap("", 1); err != nil {
-		s.dir.fail(fmt.Errorf("make room for a snapshot of %s: %w", s.name, err))
+		s.dir.fail(fmt.Errorf("delete old snapshots of %s: %w", s.name, err))
 	}
-	if err := s.startRoom(); err != nil {
+	if err := s.checkStartSpace(); err != nil {
 		return nil, err
 	}
 	k := &sink{store: s, id: id, path: filepath.Join(s.path, id+snapshotSuffix), sum: snapshotSum(id, head)}
@@ -253,12 +250,12 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	return k, nil
 }
 
-// sink writes one snapshot. An error of the disk is fatal, unless it only has no room:
-// then the snapshot is to be given up.
+// sink writes one snapshot. I/O errors are fatal, except for a full disk, after which the caller
+// must cancel the snapshot.
 type sink struct {
 	store *Snapshots
 	id    string
-	path  string // once it is complete
+	path  string // final path
 	f     journal.File
 	w     *bufio.Writer
 	size  uint64
@@ -267,11 +264,10 @@ type sink struct {
 	done  bool
 }
 
-// ID names the snapshot for Open.
+// ID returns the snapshot's ID for Open.
 func (k *sink) ID() string { return k.id }
 
-// try makes one step under the watchdog. Its error says that there is no room; any other
-// one ends the process.
+// try runs step under the watchdog. It returns only disk-full errors; any other is fatal.
 func (k *sink) try(step func() error) error {
 	watch := k.store.dir.watch
 	defer watch.end(watch.begin(opSnapshotWrite))
@@ -285,13 +281,13 @@ func (k *sink) try(step func() error) error {
 	return err
 }
 
-// Write appends to the content, which can have MaxSnapshot bytes.
+// Write appends to the content, up to MaxSnapshot bytes in total.
 func (k *sink) Write(b []byte) (int, error) {
 	switch {
 	case k.done:
 		return 0, errClosed
 	case k.size+uint64(len(b)) > MaxSnapshot:
-		return 0, fmt.Errorf("store: a snapshot with more than %d bytes", int64(MaxSnapshot))
+		return 0, fmt.Errorf("store: snapshot exceeds %d bytes", int64(MaxSnapshot))
 	}
 	err := k.try(func() error {
 		_, err := k.w.Write(b)
@@ -299,7 +295,7 @@ func (k *sink) Write(b []byte) (int, error) {
 			return err
 		}
 		k.since = 0
-		return errors.Join(k.w.Flush(), k.f.Sync(), k.store.leaveRoom(k.size+uint64(len(b))))
+		return errors.Join(k.w.Flush(), k.f.Sync(), k.store.checkHeadroom(k.size+uint64(len(b))))
 	})
 	if err != nil {
 		return 0, err
@@ -309,10 +305,9 @@ func (k *sink) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Close makes the snapshot last and visible, in this order: content and checksum
-// are synced, the file gets its name, the name is synced. Then older snapshots
-// are deleted. Without room for the rest it is given up. A second Close, or one after
-// Cancel, does nothing.
+// Close makes the snapshot durable and visible: it syncs the content and checksum, renames the
+// file and syncs the directory. It then deletes older snapshots. If the disk is full, the snapshot
+// is canceled. Close does nothing after Close or Cancel.
 func (k *sink) Close() error {
 	if k.done {
 		return nil
@@ -338,13 +333,13 @@ func (k *sink) Close() error {
 		}
 		return k.store.dir.disk.renameSynced(k.path+tempSuffix, k.path)
 	})
-	if err != nil { // nobody knows whether it is there
+	if err != nil { // the outcome of the rename is unknown
 		k.store.dir.fail(err)
 	}
 	return k.try(func() error { return k.store.reap(k.id, retain) })
 }
 
-// Cancel gives the snapshot up.
+// Cancel discards the snapshot.
 func (k *sink) Cancel() error {
 	if k.done {
 		return nil
@@ -353,8 +348,8 @@ func (k *sink) Cancel() error {
 	return k.try(func() error { return errors.Join(k.f.Close(), k.store.dir.disk.Remove(k.path+tempSuffix)) })
 }
 
-// reap deletes all snapshots but the newest keep, and made, which raft is about to
-// open.
+// reap deletes all snapshots except the newest keep and the one with ID made, which Raft is about
+// to open.
 func (s *Snapshots) reap(made string, keep int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -23,7 +23,7 @@ func snapshots(t testing.TB, path string) *Snapshots {
 	return s
 }
 
-// newest reads the snapshot that raft is offered: its index and content.
+// newest returns the index and content of the snapshot that List offers.
 func newest(t testing.TB, s *Snapshots) (uint64, string) {
 	t.Helper()
 	metas, err := s.List()
@@ -100,14 +100,14 @@ func TestSnapshots(t *testing.T) {
 	}
 }
 
-// TestSnapshotGivenUp: neither Cancel nor a crash leaves anything.
-func TestSnapshotGivenUp(t *testing.T) {
+// TestSnapshotAbandoned checks that neither Cancel nor a crash leaves files behind.
+func TestSnapshotAbandoned(t *testing.T) {
 	path := ramDir(t)
 	s := snapshots(t, path)
 	writeSnapshot(t, s, 5, "good")
 	for _, end := range []func(raft.SnapshotSink){
 		func(k raft.SnapshotSink) { must(t, k.Cancel()) },
-		func(k raft.SnapshotSink) { must(t, k.(*sink).w.Flush()); must(t, k.(*sink).f.Close()) }, // the power goes
+		func(k raft.SnapshotSink) { must(t, k.(*sink).w.Flush()); must(t, k.(*sink).f.Close()) }, // simulate a power loss
 	} {
 		sink, err := s.Create(1, 50, 3, raft.Configuration{}, 0, nil)
 		must(t, err)
@@ -127,8 +127,8 @@ func TestSnapshotGivenUp(t *testing.T) {
 	}
 }
 
-// TestSnapshotOrder: what counts is the index; the one just made is never
-// deleted, because raft is about to open it.
+// TestSnapshotOrder checks that snapshots are ordered by index, and that the one just created is
+// kept because Raft is about to open it.
 func TestSnapshotOrder(t *testing.T) {
 	s := snapshots(t, ramDir(t))
 	for _, index := range []uint64{200, 300, 1 << 40} {
@@ -148,8 +148,8 @@ func TestSnapshotOrder(t *testing.T) {
 	}
 }
 
-// TestSnapshotRefuses what it could not give back.
-func TestSnapshotRefuses(t *testing.T) {
+// TestSnapshotRejects checks that snapshots that could not be read back are rejected.
+func TestSnapshotRejects(t *testing.T) {
 	s := snapshots(t, ramDir(t))
 	long := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(strings.Repeat("x", 256))}}}
 	many := raft.Configuration{Servers: make([]raft.Server, maxServers+1)}
@@ -171,8 +171,8 @@ func TestSnapshotRefuses(t *testing.T) {
 	}
 }
 
-// TestSnapshotVerify: a log must go on where the snapshot ends, and a damaged
-// snapshot is never passed over for an older one.
+// TestSnapshotVerify checks that the log must continue the snapshot, and that a corrupt snapshot
+// never falls back to an older one.
 func TestSnapshotVerify(t *testing.T) {
 	path := ramDir(t)
 	s := snapshots(t, path)
@@ -206,7 +206,7 @@ func TestSnapshotVerify(t *testing.T) {
 			t.Errorf("%s: raft is offered a snapshot of %d", name, metas[0].Index)
 		}
 	}
-	// Rot between Open's check and the last read gives an error, not an end.
+	// Corruption after Open's check returns an error, not EOF.
 	must(t, os.WriteFile(file, b, 0o600))
 	_, content, err := s.Open(ids[0])
 	must(t, err)
@@ -215,7 +215,7 @@ func TestSnapshotVerify(t *testing.T) {
 		t.Errorf("content that changed while it was read: %v, want ErrCorrupt", err)
 	}
 	must(t, content.Close())
-	// Who knows the size, as a leader that sends it does, may never ask for the end.
+	// A reader that knows the size, like a leader sending the snapshot, may never read to EOF.
 	must(t, os.WriteFile(file, b, 0o600))
 	meta, content, err := s.Open(ids[0])
 	must(t, err)
@@ -226,8 +226,8 @@ func TestSnapshotVerify(t *testing.T) {
 	must(t, content.Close())
 }
 
-// FuzzSnapshotHeader: no header makes it panic or allocate beyond its limits,
-// and an accepted one is exactly what is written for what it says.
+// FuzzSnapshotHeader checks that no header causes a panic or an excessive allocation, and that an
+// accepted one is canonical.
 func FuzzSnapshotHeader(f *testing.F) {
 	id := snapshotID(7, 3, 1)
 	head, err := encodeSnapshotHeader(&raft.SnapshotMeta{ID: id, Index: 7, Term: 3, Configuration: raft.Configuration{
@@ -236,7 +236,7 @@ func FuzzSnapshotHeader(f *testing.F) {
 	must(f, err)
 	f.Add(head)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if n := len(b); n >= 4 { // a right checksum, to get past it
+		if n := len(b); n >= 4 { // fix the checksum to reach the decoder
 			b = append(bytes.Clone(b[:n-4]), 0, 0, 0, 0)
 			sum := snapshotSum(id, b[:n-4])
 			b[n-4], b[n-3], b[n-2], b[n-1] = byte(sum>>24), byte(sum>>16), byte(sum>>8), byte(sum)
@@ -245,21 +245,21 @@ func FuzzSnapshotHeader(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := encodeSnapshotHeader(meta); err != nil || !bytes.Equal(again, b[:n]) {
-			t.Fatalf("%x is written as %x, %v", b[:n], again, err)
+		if retryRead, err := encodeSnapshotHeader(meta); err != nil || !bytes.Equal(retryRead, b[:n]) {
+			t.Fatalf("%x is written as %x, %v", b[:n], retryRead, err)
 		}
 	})
 }
 
-// forgetful is a file system of which a directory's first sync fails.
-type forgetful struct {
+// failingSyncFS fails the first sync of a directory.
+type failingSyncFS struct {
 	OS
 	dir    string
 	failed bool
-	synced int // times, since
+	synced int // successful syncs since the failure
 }
 
-func (f *forgetful) SyncDir(name string) error {
+func (f *failingSyncFS) SyncDir(name string) error {
 	if name != f.dir {
 		return f.OS.SyncDir(name)
 	}
@@ -271,13 +271,12 @@ func (f *forgetful) SyncDir(name string) error {
 	return f.OS.SyncDir(name)
 }
 
-// TestSnapshotsAfterAFailedSync: the place for a group's snapshots was made, and the sync that
-// makes its name last failed. Whoever tries again must not take it for one that lasts: a power
-// cut would take it away with snapshots that the log was cut off for.
+// TestSnapshotsAfterAFailedSync checks that a retry syncs a snapshot directory whose first sync
+// failed. Otherwise a power loss could remove it after the log was truncated.
 func TestSnapshotsAfterAFailedSync(t *testing.T) {
 	path := ramDir(t)
 	must(t, open(t, path, Options{}).Close())
-	disk := &forgetful{dir: filepath.Join(path, snapshotsDir), failed: true}
+	disk := &failingSyncFS{dir: filepath.Join(path, snapshotsDir), failed: true}
 	d := open(t, path, Options{FS: disk})
 	disk.failed, disk.synced = false, 0
 	if _, err := d.Snapshots("p0001"); !errors.Is(err, syscall.EIO) {

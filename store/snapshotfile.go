@@ -17,7 +17,7 @@ const (
 	snapshotMagic  = "cairn s1"
 	snapshotSuffix = ".snap"
 
-	// maxSnapshotHeader limits the header, which names a group's members.
+	// maxSnapshotHeader limits the header, which lists the group's members.
 	maxSnapshotHeader = 256 << 10
 	maxServers        = 1024
 	maxServerField    = 255
@@ -26,24 +26,24 @@ const (
 	snapshotTrailer = 12
 )
 
-// A snapshot is one file, INDEX-TERM-NUMBER.snap in hexadecimal:
+// A snapshot is one file named INDEX-TERM-NUMBER.snap, in hexadecimal:
 //
-//	"cairn s1", length of the header uint32
-//	header: index, term, index of the configuration, each uint64;
-//	        members uint16; each: suffrage uint8, id, address (length uint8)
-//	sum of the header uint32: CRC32C over the name and all of the above
+//	"cairn s1", header length uint32
+//	header: index, term, configuration index, each uint64;
+//	        member count uint16; each: suffrage uint8, ID, address (length uint8)
+//	header checksum uint32: CRC32C over the name and all of the above
 //	content
-//	length of the content uint64
-//	sum uint32: CRC32C over the name and all of the above
+//	content length uint64
+//	checksum uint32: CRC32C over the name and all of the above
 //
-// The name is under both sums: a renamed snapshot is damaged.
+// Both checksums cover the name, so a renamed snapshot is detected.
 
-// snapshotID names a snapshot. number tells two of the same index apart.
+// snapshotID returns a snapshot's ID. number distinguishes snapshots with the same index and term.
 func snapshotID(index, term uint64, number uint32) string {
 	return fmt.Sprintf("%016x-%016x-%08x", index, term, number)
 }
 
-// parseSnapshotID is the inverse of snapshotID for a file's name.
+// parseSnapshotID parses a snapshot's file name.
 func parseSnapshotID(file string) (id string, number uint32, ok bool) {
 	id, ok = strings.CutSuffix(file, snapshotSuffix)
 	var index, term uint64
@@ -54,7 +54,7 @@ func parseSnapshotID(file string) (id string, number uint32, ok bool) {
 	return id, number, ok
 }
 
-// encodeSnapshotHeader returns all that comes before the content.
+// encodeSnapshotHeader encodes everything before the content.
 func encodeSnapshotHeader(meta *raft.SnapshotMeta) ([]byte, error) {
 	if n := len(meta.Configuration.Servers); n > maxServers {
 		return nil, fmt.Errorf("store: a snapshot with %d members, more than %d", n, maxServers)
@@ -85,8 +85,8 @@ func snapshotSum(id string, b []byte) uint32 {
 	return crc32.Update(crc32.Checksum([]byte(id), castagnoli), castagnoli, b)
 }
 
-// decodeSnapshotHeader reads what comes before the content of a snapshot file of
-// size bytes, and returns it with its own length.
+// decodeSnapshotHeader reads the header of a snapshot file of size bytes, and returns the metadata
+// and the header's length.
 func decodeSnapshotHeader(r io.Reader, id string, size int64) (*raft.SnapshotMeta, int64, error) {
 	b := make([]byte, snapshotFixed, 256)
 	if _, err := io.ReadFull(r, b); err != nil {
@@ -94,7 +94,7 @@ func decodeSnapshotHeader(r io.Reader, id string, size int64) (*raft.SnapshotMet
 	}
 	n := binary.BigEndian.Uint32(b[len(snapshotMagic):])
 	if string(b[:len(snapshotMagic)]) != snapshotMagic || n > maxSnapshotHeader {
-		return nil, 0, damagedf("snapshot "+id, "its first bytes are wrong")
+		return nil, 0, corruptf("snapshot "+id, "its magic or header length is invalid")
 	}
 	b = append(b, make([]byte, n+4)...)
 	if _, err := io.ReadFull(r, b[snapshotFixed:]); err != nil {
@@ -103,7 +103,7 @@ func decodeSnapshotHeader(r io.Reader, id string, size int64) (*raft.SnapshotMet
 	end := len(b) - 4
 	content := size - int64(len(b)) - int64(snapshotTrailer)
 	if content < 0 || binary.BigEndian.Uint32(b[end:]) != snapshotSum(id, b[:end]) {
-		return nil, 0, damagedf("snapshot "+id, "its header's checksum or its size is wrong")
+		return nil, 0, corruptf("snapshot "+id, "its header's checksum or its size is wrong")
 	}
 	f := reader{b: b[snapshotFixed:end]}
 	meta := &raft.SnapshotMeta{
@@ -118,16 +118,16 @@ func decodeSnapshotHeader(r io.Reader, id string, size int64) (*raft.SnapshotMet
 		})
 	}
 	if f.short || len(f.b) > 0 {
-		return nil, 0, damagedf("snapshot "+id, "its header does not end where it should")
+		return nil, 0, corruptf("snapshot "+id, "its header is malformed")
 	}
 	return meta, int64(len(b)), nil
 }
 
-// openSnapshot opens a snapshot file and reads its header. The file stands at the
-// first byte of the content, which is at the offset returned.
+// openSnapshot opens a snapshot file and reads its header. The file is positioned at the start of
+// the content, whose offset is returned.
 func openSnapshot(dir, id string) (f *os.File, meta *raft.SnapshotMeta, content int64, err error) {
 	if _, _, ok := parseSnapshotID(id + snapshotSuffix); !ok {
-		return nil, nil, 0, fmt.Errorf("store: %q names no snapshot: %w", id, fs.ErrNotExist)
+		return nil, nil, 0, fmt.Errorf("store: invalid snapshot ID %q: %w", id, fs.ErrNotExist)
 	}
 	f, err = os.Open(filepath.Join(dir, id+snapshotSuffix))
 	if err != nil {
@@ -138,26 +138,26 @@ func openSnapshot(dir, id string) (f *os.File, meta *raft.SnapshotMeta, content 
 		meta, content, err = decodeSnapshotHeader(f, id, info.Size())
 	}
 	if err == io.EOF || err == io.ErrUnexpectedEOF {
-		err = damagedf("snapshot "+id, "it is cut off")
+		err = corruptf("snapshot "+id, "it is truncated")
 	}
 	if err != nil {
-		_ = f.Close() // it was only read
+		_ = f.Close() // read-only
 		return nil, nil, 0, unreadable("snapshot "+id, err)
 	}
 	return f, meta, content, nil
 }
 
-// contentReader reads a snapshot's content and gives ErrCorrupt instead of its last
-// bytes if it is not what was written: who knows the size may ask for no more, and
-// who was sent it all would take it for whole.
+// contentReader reads a snapshot's content. On a checksum mismatch it returns ErrCorrupt in place
+// of the last bytes, because a caller that knows the size may never read to EOF, and a peer that
+// received every byte would accept the snapshot.
 type contentReader struct {
 	watch *watchdog
 	f     *os.File
 	id    string
-	left  int64  // of the content
-	size  int64  // of the content
-	sum   uint32 // of everything so far
-	end   error  // what Read says once nothing is left
+	left  int64  // unread content bytes
+	size  int64  // total content bytes
+	sum   uint32 // running checksum
+	end   error  // returned by Read at the end
 }
 
 func (c *contentReader) Read(b []byte) (int, error) {
@@ -172,7 +172,7 @@ func (c *contentReader) Read(b []byte) (int, error) {
 	c.left -= int64(n)
 	c.sum = crc32.Update(c.sum, castagnoli, b[:n])
 	if err == io.EOF {
-		err = damagedf("snapshot "+c.id, "it is cut off")
+		err = corruptf("snapshot "+c.id, "it is truncated")
 	}
 	if err == nil && c.left == 0 {
 		if c.end = c.finish(); c.end != io.EOF {
@@ -182,15 +182,15 @@ func (c *contentReader) Read(b []byte) (int, error) {
 	return n, unreadable("snapshot "+c.id, err)
 }
 
-// finish checks the trailer, where the file stands now.
+// finish verifies the trailer at the current file position.
 func (c *contentReader) finish() error {
 	var trailer [snapshotTrailer]byte
 	if _, err := io.ReadFull(c.f, trailer[:]); err != nil {
-		return damagedf("snapshot "+c.id, "it is cut off")
+		return corruptf("snapshot "+c.id, "it is truncated")
 	}
 	sum := crc32.Update(c.sum, castagnoli, trailer[:8])
 	if binary.BigEndian.Uint64(trailer[:]) != uint64(c.size) || binary.BigEndian.Uint32(trailer[8:]) != sum {
-		return damagedf("snapshot "+c.id, "its checksum is wrong")
+		return corruptf("snapshot "+c.id, "its checksum is wrong")
 	}
 	return io.EOF
 }

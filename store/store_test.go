@@ -16,11 +16,11 @@ import (
 	"cairn/store/storetest"
 )
 
-// long runs the suites that take minutes: go test ./store -long.
+// long enables the suites that take minutes.
 var long = flag.Bool("long", false, "run the long suites too")
 
-// child is the main function of a child process, where crash tests are possible;
-// it says whether this is one.
+// child runs the crash tests' child process, on platforms that support them, and reports whether
+// this process is one.
 var child = func() bool { return false }
 
 func TestMain(m *testing.M) {
@@ -37,7 +37,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// open opens a directory and closes it when the test ends, if it still is open.
+// open opens a directory and closes it at the end of the test.
 func open(t testing.TB, path string, o Options) *Dir {
 	t.Helper()
 	d, err := Open(path, o)
@@ -46,8 +46,8 @@ func open(t testing.TB, path string, o Options) *Dir {
 	return d
 }
 
-// ramDir is a directory for tests to which no power cut comes: on a memory file
-// system where there is one, because thousands of syncs take minutes elsewhere.
+// ramDir returns a temporary directory, in memory if possible, because thousands of real syncs
+// take minutes.
 func ramDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "cairn-store-")
@@ -58,7 +58,7 @@ func ramDir(t testing.TB) string {
 	return dir
 }
 
-// fatal is an OnFatal that keeps the error and ends the goroutine that met it.
+// fatal is an OnFatal that records the error and ends the calling goroutine.
 type fatal struct{ err atomic.Pointer[error] }
 
 func (f *fatal) on(err error) {
@@ -113,20 +113,18 @@ func (d *controllerDisk) Open(t testing.TB) storetest.Store {
 	return c
 }
 
-// memory is raft's own store for tests: it shows that the suite asks for what
-// raft needs, and not for what our stores happen to do.
+// memory is Raft's in-memory store. Running the suite on it shows that the suite tests Raft's
+// requirements, not quirks of this package.
 type memory struct{}
 
 func (memory) Open(testing.TB) storetest.Store { return raft.NewInmemStore() }
 
-// newGroupDisk has smaller segments than nodes have: filling large ones with zeros
-// would take longer than all else here.
+// newGroupDisk uses small segments, because preallocating large ones would dominate the run time.
 func newGroupDisk(t testing.TB) storetest.Disk {
 	return &groupDisk{path: filepath.Join(ramDir(t), "data"), options: Options{Segment: 1 << 20}}
 }
 
-// newTinyDisk has segments so small that the log begins a new one all the time,
-// gives old ones up, and empties them.
+// newTinyDisk uses tiny segments, so that the log constantly rolls and compacts.
 func newTinyDisk(t testing.TB) storetest.Disk {
 	return &groupDisk{path: filepath.Join(ramDir(t), "data"), options: Options{Segment: tinySegment}}
 }
@@ -154,8 +152,8 @@ func TestInmemStore(t *testing.T) {
 		storetest.Options{Volatile: true, Gaps: true, ZeroForMissing: true})
 }
 
-func TestGroupLogTwin(t *testing.T) { storetest.RunTwin(t, newGroupDisk) }
+func TestGroupLogModel(t *testing.T) { storetest.RunModel(t, newGroupDisk) }
 
-func TestTinySegmentsTwin(t *testing.T) { storetest.RunTwin(t, newTinyDisk) }
+func TestTinySegmentsModel(t *testing.T) { storetest.RunModel(t, newTinyDisk) }
 
-func TestControllerStoreTwin(t *testing.T) { storetest.RunTwin(t, newControllerDisk) }
+func TestControllerStoreModel(t *testing.T) { storetest.RunModel(t, newControllerDisk) }

@@ -16,7 +16,7 @@ import (
 	"cairn/store/journal"
 )
 
-// worn is a disk that cannot read one of its sectors of 4 KiB: the one with a text.
+// worn is a disk that cannot read the 4 KiB page containing a given text.
 type worn struct {
 	OS
 	text []byte
@@ -24,7 +24,7 @@ type worn struct {
 
 type wornFile struct {
 	journal.File
-	bad int64 // where it is; -1: not in this file
+	bad int64 // offset of the bad page; -1 if not in this file
 }
 
 func (w worn) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
@@ -44,14 +44,13 @@ func (f wornFile) ReadAt(b []byte, at int64) (int, error) {
 	return f.File.ReadAt(b, at)
 }
 
-// TestUnreadableSector: what a disk cannot read any more is damage of whom it belongs to, as
-// wrong bytes are, and not a reason to start none of the others.
+// TestUnreadableSector checks that a read error is corruption of only the groups stored there.
 func TestUnreadableSector(t *testing.T) {
 	path, text := ramDir(t), []byte("this is in the sector that wears out")
 	d := open(t, path, Options{})
 	l, err := d.Logs()
 	must(t, err)
-	for _, group := range []uint32{1, 0, 2} { // a batch whose beginning is lost may have been of any that wrote nothing later
+	for _, group := range []uint32{1, 0, 2} { // a lost batch header affects every group without a later record
 		g, err := l.Create(group, "node.1")
 		must(t, err)
 		for i, data := range [][]byte{make([]byte, 8192), text, make([]byte, 8192)} {
@@ -72,11 +71,10 @@ func TestUnreadableSector(t *testing.T) {
 	}
 }
 
-// away is a disk that answers no read for a while, as one behind a network may when the power
-// comes back everywhere.
-type away struct {
+// flakyFS fails all reads for a while, as a network disk may after a site-wide power loss.
+type flakyFS struct {
 	OS
-	reads *int // that it refuses yet
+	reads *int // reads still to fail
 }
 
 type awayFile struct {
@@ -84,7 +82,7 @@ type awayFile struct {
 	reads *int
 }
 
-func (a away) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
+func (a flakyFS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
 	f, err := a.OS.OpenFile(name, flag, perm)
 	return awayFile{f, a.reads}, err
 }
@@ -97,9 +95,9 @@ func (f awayFile) ReadAt(b []byte, at int64) (int, error) {
 	return f.File.ReadAt(b, at)
 }
 
-// TestDiskWasAway: what cannot be read for a moment only is no damage. All nodes may find it so
-// at once, and nothing would be left.
-func TestDiskWasAway(t *testing.T) {
+// TestTransientReadErrors checks that temporary read errors are not corruption. They can hit all
+// nodes at once, which would discard every replica.
+func TestTransientReadErrors(t *testing.T) {
 	for _, reads := range []int{1, 5, 17} {
 		path := ramDir(t)
 		d := open(t, path, Options{})
@@ -109,8 +107,8 @@ func TestDiskWasAway(t *testing.T) {
 		must(t, err)
 		must(t, g.StoreLog(&raft.Log{Index: 1, Term: 1, Data: make([]byte, 8192)}))
 		must(t, d.Close())
-		for range 2 { // a node that cannot start is started again
-			d = open(t, path, Options{FS: away{reads: &reads}})
+		for range 2 { // a failed start is retried
+			d = open(t, path, Options{FS: flakyFS{reads: &reads}})
 			if l, err = d.Logs(); err == nil || errors.Is(err, ErrCorrupt) {
 				break
 			}
@@ -123,11 +121,11 @@ func TestDiskWasAway(t *testing.T) {
 	}
 }
 
-// TestReadsAgain: the same of what is read whole, as snapshots and small files are.
-func TestReadsAgain(t *testing.T) {
+// TestRetryRead checks the same for snapshots and small files.
+func TestRetryRead(t *testing.T) {
 	for fails, tries := range []int{1, 2, 2} {
 		n := 0
-		err := again(func() error {
+		err := retryRead(func() error {
 			if n++; n <= fails {
 				return unreadable("it", syscall.EIO)
 			}
@@ -139,7 +137,7 @@ func TestReadsAgain(t *testing.T) {
 	}
 }
 
-// TestUnreadableFile: so it is with whole files.
+// TestUnreadableFile checks that a persistently unreadable file is corrupt.
 func TestUnreadableFile(t *testing.T) {
 	path := ramDir(t)
 	d := open(t, path, Options{})

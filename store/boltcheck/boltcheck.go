@@ -1,15 +1,13 @@
-// Package boltcheck verifies the structure of a bbolt file without trusting any
-// byte of it, and without bbolt.
+// Package boltcheck verifies the structure of an untrusted bbolt file without using bbolt.
 //
-// bbolt has a check of its own, which works on a mapped file with unsafe
-// pointers: a wrong page number or length makes it read outside the mapping,
-// which ends the process, and opening a file without a written free list does
-// the same in a goroutine that nobody can guard. So a file that may be damaged
-// has to be looked at before bbolt sees it. File reads it page by page and
-// checks every bound. What passes, bbolt can walk.
+// bbolt's own check reads the mapped file through unsafe pointers, so a bad page number or length
+// crashes the process. Opening a file without a persisted free list does the same in a goroutine
+// whose panic cannot be recovered. A possibly corrupt file must therefore be checked before bbolt
+// opens it. File reads it page by page and checks every bound, so that bbolt can safely traverse a
+// file that passes.
 //
-// Layout (bbolt v1.5.0, internal/common: meta.go, page.go, bucket.go; integers
-// are little-endian, as on the machines we run on):
+// Layout (bbolt v1.5.0, internal/common: meta.go, page.go, bucket.go; integers are little-endian,
+// as on all supported platforms):
 //
 //	page     id u64, flags u16, count u16, overflow u32, then elements
 //	meta     magic u32, version u32, page size u32, flags u32, root bucket
@@ -17,16 +15,19 @@
 //	         transaction u64, FNV-1a of the above u64; pages 0 and 1
 //	branch   elements of pos u32, key size u32, child page u64
 //	leaf     elements of flags u32, pos u32, key size u32, value size u32;
-//	         pos counts from the element; flag 1: the value is a bucket
+//	         pos is relative to the element; flag 1: the value is a bucket
 //	bucket   root page u64, sequence u64; root page 0: a page follows inline
 //	freelist count page numbers u64; count 0xffff: the real count comes first
 //
-// It finds: a meta page that is not intact (bbolt would silently use the older
-// one; the 64 bytes lie in one sector, which a disk writes whole or not at all,
-// so a power cut does not explain it), pages out of bounds, of the wrong kind or
-// number, in use twice, or both in use and free, keys out of order or out of the
-// range that their parent gives them, and elements that reach out of their
-// page. It does not look into values: their owner has to.
+// File detects:
+//   - a corrupt meta page, where bbolt would silently use the older one (the 64
+//     bytes lie in one sector, so a torn write cannot explain it);
+//   - pages that are out of bounds, have the wrong type or ID, are referenced
+//     twice, or are both in use and free;
+//   - keys that are out of order or outside their parent's range;
+//   - elements that extend past their page.
+//
+// It does not check values.
 package boltcheck
 
 import (
@@ -52,25 +53,25 @@ const (
 	metaFlag     = 0x04
 	freelistFlag = 0x10
 
-	// noFreelist stands for a free list that is not written.
+	// noFreelist marks a file without a persisted free list.
 	noFreelist = 1<<64 - 1
 
 	minPageSize = 1 << 10
 	maxPageSize = 1 << 16
-	// maxDepth of nested pages and buckets. A tree of 4 KiB pages with 2^64
-	// entries is 32 deep.
+	// maxDepth limits the nesting of pages and buckets. A tree of 4 KiB pages with 2^64 entries
+	// has depth 32.
 	maxDepth = 64
 )
 
-// Finding is damage. Any other error of File is the file system's.
+// Finding reports corruption. Any other error from File is an I/O error.
 type Finding struct{ What string }
 
 func (f *Finding) Error() string { return f.What }
 
 func found(format string, args ...any) error { return &Finding{fmt.Sprintf(format, args...)} }
 
-// File verifies a bbolt file. Nobody may write to it meanwhile. It reads every
-// page in use once, and needs a bit of memory for each page of the file.
+// File verifies a bbolt file, which must not be written concurrently. It reads every page in use
+// once and needs one bit of memory per page.
 func File(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -98,7 +99,7 @@ func check(r io.ReaderAt, size int64) error {
 		return err
 	}
 	if m.freelist == noFreelist {
-		return nil // bbolt takes all other pages for free
+		return nil // bbolt treats all other pages as free
 	}
 	return c.freelist(m.freelist)
 }
@@ -109,9 +110,9 @@ type meta struct {
 
 type checker struct {
 	r         io.ReaderAt
-	size      int64 // of the file, in bytes
+	size      int64 // file size in bytes
 	pageSize  int64
-	highWater uint64   // pages are below it
+	highWater uint64   // all page IDs are lower
 	seen      []uint64 // bit set of the pages in use
 	used      uint64
 }
@@ -124,7 +125,7 @@ func (c *checker) metas() (meta, error) {
 	}
 	c.pageSize = int64(binary.LittleEndian.Uint32(first[pageHeader+8:]))
 	if c.pageSize < minPageSize || c.pageSize > maxPageSize || c.pageSize&(c.pageSize-1) != 0 {
-		return meta{}, found("meta page 0 says that a page has %d bytes", c.pageSize)
+		return meta{}, found("meta page 0 has invalid page size %d", c.pageSize)
 	}
 	a, err := c.meta(0)
 	if err != nil {
@@ -138,7 +139,7 @@ func (c *checker) metas() (meta, error) {
 		a, b = b, a
 	}
 	if a.txid != b.txid+1 {
-		return meta{}, found("the meta pages are of transactions %d and %d", a.txid, b.txid)
+		return meta{}, found("the meta pages have non-consecutive transactions %d and %d", a.txid, b.txid)
 	}
 	if a.highWater < 4 || a.highWater > uint64(c.size/c.pageSize) {
 		return meta{}, found("the file has %d bytes and should have %d pages of %d", c.size, a.highWater, c.pageSize)
@@ -159,7 +160,7 @@ func (c *checker) meta(id uint64) (meta, error) {
 	case p.u64(72) != h.Sum64():
 		return meta{}, found("meta page %d has a wrong checksum", id)
 	case p.u32(16) != magic || p.u32(20) != version || int64(p.u32(24)) != c.pageSize:
-		return meta{}, found("meta page %d is of another format", id)
+		return meta{}, found("meta page %d has an unsupported format", id)
 	case p.id() != id || p.flags() != metaFlag || m.txid%2 != id:
 		return meta{}, found("meta page %d is in the wrong place", id)
 	}
@@ -175,8 +176,7 @@ func (c *checker) bucket(root uint64, depth int) error {
 	return c.tree(p, nil, nil, depth)
 }
 
-// tree checks a page and what hangs on it: its keys are at least from and below
-// to; nil is no bound.
+// tree checks the subtree at p, whose keys must be in [from, to). A nil bound is unlimited.
 func (c *checker) tree(p page, from, to []byte, depth int) error {
 	if depth > maxDepth {
 		return found("page %d is more than %d deep", p.id(), maxDepth)
@@ -187,7 +187,7 @@ func (c *checker) tree(p page, from, to []byte, depth int) error {
 	case branchFlag:
 		return c.branch(p, from, to, depth)
 	default:
-		return found("page %d is of kind %#x where a branch or a leaf should be", p.id(), p.flags())
+		return found("page %d has type %#x, want a branch or a leaf", p.id(), p.flags())
 	}
 }
 
@@ -197,7 +197,7 @@ func (c *checker) leaf(p page, from, to []byte, depth int) error {
 		at := pageHeader + i*leafElement
 		key, value, ok := p.cut(at, pageHeader+p.count()*leafElement, p.u32(at+4), p.u32(at+8), p.u32(at+12))
 		if !ok {
-			return found("element %d of page %d reaches out of the page", i, p.id())
+			return found("element %d of page %d extends past the page", i, p.id())
 		}
 		if err := checkKey(p, i, key, last, from, to); err != nil {
 			return err
@@ -226,7 +226,7 @@ func (c *checker) nested(p page, value []byte, depth int) error {
 	}
 	inline := page{b: value[bucketHeader:]}
 	if len(inline.b) < pageHeader || inline.flags() != leafFlag {
-		return found("page %d has an inline bucket that is no leaf", p.id())
+		return found("page %d has an inline bucket that is not a leaf", p.id())
 	}
 	return c.tree(inline, nil, nil, depth)
 }
@@ -245,7 +245,7 @@ func (c *checker) branch(p page, from, to []byte, depth int) error {
 		at := pageHeader + i*branchElement
 		key, _, ok := p.cut(at, pageHeader+p.count()*branchElement, p.u32(at), p.u32(at+4), 0)
 		if !ok {
-			return found("element %d of page %d reaches out of the page", i, p.id())
+			return found("element %d of page %d extends past the page", i, p.id())
 		}
 		if err := checkKey(p, i, key, last, from, to); err != nil {
 			return err
@@ -272,22 +272,21 @@ func (c *checker) branch(p page, from, to []byte, depth int) error {
 func checkKey(p page, i int, key, last, from, to []byte) error {
 	switch {
 	case i > 0 && bytes.Compare(last, key) >= 0:
-		return found("key %d of page %d is not above the one before", i, p.id())
+		return found("key %d of page %d is out of order", i, p.id())
 	case from != nil && bytes.Compare(key, from) < 0, to != nil && bytes.Compare(key, to) >= 0:
 		return found("key %d of page %d is out of its parent's range", i, p.id())
 	}
 	return nil
 }
 
-// freelist checks that the written free list and the pages in use are exactly
-// all pages.
+// freelist checks that every page is either free or in use, and not both.
 func (c *checker) freelist(id uint64) error {
 	p, err := c.page(id)
 	if err != nil {
 		return err
 	}
 	if p.flags() != freelistFlag {
-		return found("page %d is of kind %#x where the free list should be", id, p.flags())
+		return found("page %d has type %#x, want the free list", id, p.flags())
 	}
 	start, n := pageHeader, uint64(p.count())
 	if n == 0xffff {
@@ -318,11 +317,11 @@ func (c *checker) page(id uint64) (page, error) {
 	}
 	p := page{b: head}
 	if p.id() != id {
-		return page{}, found("page %d says it is page %d", id, p.id())
+		return page{}, found("page %d has ID %d", id, p.id())
 	}
 	more := uint64(p.overflow())
 	if more >= c.highWater-id {
-		return page{}, found("page %d reaches beyond the last page", id)
+		return page{}, found("page %d extends past the last page", id)
 	}
 	for i := range more + 1 {
 		if !c.use(id + i) {
@@ -336,7 +335,7 @@ func (c *checker) page(id uint64) (page, error) {
 	return p, c.readAt(p.b[c.pageSize:], (int64(id)+1)*c.pageSize)
 }
 
-// use marks a page and says whether it was in bounds and unmarked.
+// use marks a page and reports whether it was in bounds and unmarked.
 func (c *checker) use(id uint64) bool {
 	if id >= c.highWater || c.seen[id/64]&(1<<(id%64)) != 0 {
 		return false
@@ -362,7 +361,7 @@ func (p page) flags() uint16    { return binary.LittleEndian.Uint16(p.b[8:]) }
 func (p page) count() int       { return int(binary.LittleEndian.Uint16(p.b[10:])) }
 func (p page) overflow() uint32 { return p.u32(12) }
 
-// u32 and u64 read a field; beyond the page they give zero, which cut refuses.
+// u32 and u64 read a field. Past the end of the page they return zero, which cut rejects.
 func (p page) u32(at int) uint32 {
 	if at+4 > len(p.b) {
 		return 0
@@ -377,8 +376,8 @@ func (p page) u64(at int) uint64 {
 	return binary.LittleEndian.Uint64(p.b[at:])
 }
 
-// cut returns the key and the value of an element: pos bytes behind the element,
-// which is at at, and not before end, where the elements end.
+// cut returns the key and value of the element at offset at. They start pos bytes after the
+// element, and must lie between end, the end of the element array, and the end of the page.
 func (p page) cut(at, end int, pos, keySize, valueSize uint32) (key, value []byte, ok bool) {
 	start := int64(at) + int64(pos)
 	middle := start + int64(keySize)

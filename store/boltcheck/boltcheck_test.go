@@ -22,9 +22,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// makeFile makes a bbolt file with everything that one can have: branches three
-// levels deep, values over several pages, buckets in buckets, inline and empty
-// ones, free pages and pages of the past.
+// makeFile creates a bbolt file with every structure: three levels of branches, overflow pages,
+// nested, inline and empty buckets, and free and stale pages.
 func makeFile(t testing.TB, noFreelistSync bool) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "x.db")
@@ -60,7 +59,7 @@ func makeFile(t testing.TB, noFreelistSync bool) []byte {
 	return bytes.TrimRight(b, "\x00")
 }
 
-// padded gives back the zeros at the end that makeFile cut off.
+// padded restores the trailing zeros that makeFile trimmed.
 func padded(b []byte) []byte { return append(bytes.Clone(b), make([]byte, 64<<10)...) }
 
 func checkBytes(b []byte) error { return check(bytes.NewReader(b), int64(len(b))) }
@@ -81,7 +80,7 @@ func TestGoodFiles(t *testing.T) {
 	}
 }
 
-// TestFindings names what is found.
+// TestFindings checks the message for each kind of corruption.
 func TestFindings(t *testing.T) {
 	good := makeFile(t, false)
 	le := binary.LittleEndian
@@ -98,15 +97,15 @@ func TestFindings(t *testing.T) {
 	}{
 		{"the newer meta page", func(b []byte) { page(b, newer)[70]++ }, "wrong checksum"},
 		{"the older meta page", func(b []byte) { page(b, 1-newer)[40]++ }, "wrong checksum"},
-		{"the page size", func(b []byte) { page(b, 0)[24]++ }, "says that a page has"},
-		{"the meta pages change places", func(b []byte) {
+		{"the page size", func(b []byte) { page(b, 0)[24]++ }, "invalid page size"},
+		{"swapped meta pages", func(b []byte) {
 			tmp := bytes.Clone(b[:1024])
 			copy(b, b[1024:2048])
 			copy(b[1024:], tmp)
 		}, "wrong place"},
-		{"a meta page of long ago", func(b []byte) { copy(page(b, 1-newer)[16:80], page(b, newer)[16:80]) }, "wrong place"},
-		{"a page's number", func(b []byte) { page(b, freelist)[0]++ }, "says it is page"},
-		{"the free list's kind", func(b []byte) { page(b, freelist)[8] = leafFlag }, "where the free list should be"},
+		{"a stale meta page", func(b []byte) { copy(page(b, 1-newer)[16:80], page(b, newer)[16:80]) }, "wrong place"},
+		{"a page's number", func(b []byte) { page(b, freelist)[0]++ }, "has ID"},
+		{"the free list's kind", func(b []byte) { page(b, freelist)[8] = leafFlag }, "want the free list"},
 		{"the free list's length", func(b []byte) { le.PutUint16(page(b, freelist)[10:], 60_000) }, "the free list has 60000 pages"},
 		{"a page is not free", func(b []byte) { le.PutUint16(page(b, freelist)[10:], le.Uint16(page(b, freelist)[10:])-1) }, "neither free nor in use"},
 		{"a page is free twice", func(b []byte) { copy(page(b, freelist)[24:32], page(b, freelist)[16:24]) }, "free and in use"},
@@ -129,8 +128,8 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// TestPassedFilesAreSafe: bbolt walks a file that passes without a panic, and
-// with the same keys in the same order, whatever was changed in it.
+// TestPassedFilesAreSafe checks that bbolt can traverse any mutated file that passes, without a
+// panic and with keys in order.
 func TestPassedFilesAreSafe(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
@@ -162,7 +161,7 @@ func TestPassedFilesAreSafe(t *testing.T) {
 	}
 }
 
-// walk opens a file with bbolt and reads all of it.
+// walk opens a file with bbolt and reads everything.
 func walk(t *testing.T, path string, b []byte, noFreelistSync bool) {
 	t.Helper()
 	must(t, os.WriteFile(path, b, 0o600))

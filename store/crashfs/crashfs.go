@@ -1,26 +1,24 @@
-// Package crashfs is a file system for tests that forgets what was not synced when
-// the power is cut. It needs no rights and no child process, and a cut costs
-// microseconds: thousands of them fit into a test.
+// Package crashfs is a test file system that simulates power loss by discarding unsynced changes.
+// It needs no privileges or child process, and a simulated crash takes microseconds, so a test can
+// run thousands.
 //
-// Files are real ones, in a real directory. What is changed and does not last yet is
-// noted with what was there before; a sync forgets the note, and a power cut undoes
-// what is noted. So a build that syncs pays almost nothing, and what is read is
-// always what a process would read.
+// Files live in a real directory. Each change that is not yet durable has an undo record; a sync
+// drops the record, and a power loss applies the remaining ones. Code that syncs therefore pays
+// almost nothing, and reads always see what a real process would.
 //
-// The rules are those of POSIX and no more:
+// It guarantees only what POSIX does:
 //
-//   - what is written lasts after a sync of its file, or when the write returns if the file
-//     was opened for writing through; or when it is older than Writeback, as kernels do.
-//     A slow disk is at it meanwhile: a cut then leaves what it would leave of the rest;
-//   - making, renaming and removing a name lasts after a sync of its directory;
-//     a cut undoes a number of the newest of them, in order;
-//   - with tear, each unsynced sector is on the disk or is not.
+//   - A write is durable after its file is synced, on return if the file was
+//     opened with O_DSYNC, or once it is older than Writeback. While a slow disk
+//     delays a write or sync, the data counts as unsynced.
+//   - Creating, renaming or removing a file is durable after its directory is
+//     synced. A power loss undoes a suffix of the unsynced directory operations.
+//   - With tear, each unsynced sector independently survives or is lost.
 //
-// Cut is the moment, Restore what is found when the power is back: between them the
-// process, which does not know yet that it is dead, may do what it likes.
+// Cut marks the moment of the power loss, and Restore rolls the disk back to it. The process may
+// keep running in between; all its changes are undone.
 //
-// What the operating system is asked for directly (bbolt, which maps its file) lasts
-// at once: for that there is lazyfs.
+// Writes that bypass the FS, such as bbolt's, are durable immediately. Use lazyfs to test those.
 package crashfs
 
 import (
@@ -39,66 +37,64 @@ import (
 )
 
 const (
-	// sector is what a disk writes whole or not at all.
+	// sector is the disk's atomic write unit in bytes.
 	sector = 512
-	// Writeback is after how long a kernel writes by itself.
+	// Writeback is the age at which the kernel writes dirty data back without a sync.
 	Writeback = 10 * time.Second
 )
 
-// FS is the disk of one machine, under one directory. Use it for as long as the
-// machine lives, through any number of processes.
+// FS is the disk of one simulated machine. It outlives the processes that use it.
 type FS struct {
-	trash string // a directory for what was removed, and may come back
+	trash string // holds removed files until the removal is durable
 
-	mu    sync.Mutex
-	nodes map[string]*node
-	notes []*note // oldest first
-	cut   bool    // the power is off: nothing lasts any more
-	bin   int     // number of the next thing in trash
-	seq   int     // of the newest note
-	slow  time.Duration
-	lag   time.Duration // the same, until calm
-	calm  time.Time
-	off   chan struct{} // closed at the cut
+	mu       sync.Mutex
+	nodes    map[string]*node
+	records  []*undoRecord // oldest first
+	cut      bool          // the power is off; nothing becomes durable
+	bin      int           // name of the next file in trash
+	seq      int           // sequence number of the newest undo record
+	slow     time.Duration
+	lag      time.Duration // like slow, but only until lagUntil
+	lagUntil time.Time
+	off      chan struct{} // closed by Cut
 }
 
 var _ store.FS = (*FS)(nil)
 
-// node is a file or a directory. Its path changes when it, or one above it, is
-// renamed.
+// node is a file or directory. Its path is updated when it or an ancestor is renamed.
 type node struct{ path string }
 
-// note is a change that does not last yet.
-type note struct {
+// undoRecord describes a change that is not yet durable.
+type undoRecord struct {
 	seq   int
 	at    time.Time
-	after bool  // made without power
-	file  *node // whose content it changes; nil: it changes names
-	dir   *node // with these names
+	after bool  // made after Cut
+	file  *node // the file written; nil for a directory operation
+	dir   *node // the directory modified
 	undo  func(keep func() bool) error
 }
 
-// New returns the disk for a directory; trash is an empty directory beside it.
+// New returns a simulated disk. trash is an empty directory on the same file system as the data.
 func New(trash string) *FS {
 	return &FS{trash: trash, nodes: map[string]*node{}, off: make(chan struct{})}
 }
 
-// Slow makes every sync, and write through, of the partitions' log take that long.
+// Slow delays every sync and O_DSYNC write of the partition log.
 func (f *FS) Slow(by time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.slow = by
 }
 
-// Lag is Slow until a time, beside it: the slower of the two counts.
+// Lag is like Slow but expires at until. If both are set, the longer delay applies.
 func (f *FS) Lag(by time.Duration, until time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.lag, f.calm = by, until
+	f.lag, f.lagUntil = by, until
 }
 
-// Cut is the power cut. What waits for a slow disk goes on: the sooner a process without
-// power ends, the less it does that is on no disk of this kind.
+// Cut simulates a power loss. It unblocks calls delayed by a slow disk, so that the process stops
+// soon and does little that a real one could not have done.
 func (f *FS) Cut() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -109,14 +105,14 @@ func (f *FS) Cut() {
 	}
 }
 
-// Restore brings back what the disk had at the cut. The process must have ended.
-// Without tear it is what was synced and nothing else; with it, some of the rest. It
-// returns how many unsynced changes there were at the cut.
+// Restore rolls the disk back to the moment of Cut. The process must have stopped. Without tear,
+// only synced changes survive; with tear, a random part of the others does too. It returns the
+// number of unsynced changes at the time of Cut.
 func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	names := 0
-	for _, n := range f.notes {
+	for _, n := range f.records {
 		if n.after {
 			continue
 		}
@@ -124,12 +120,12 @@ func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 			names++
 		}
 	}
-	lost := names // of the newest changes of names
+	lost := names // number of the newest directory operations to undo
 	if tear && names > 0 {
 		lost = rng.IntN(names + 1)
 	}
-	for i := len(f.notes) - 1; i >= 0; i-- {
-		n, keep := f.notes[i], func() bool { return false }
+	for i := len(f.records) - 1; i >= 0; i-- {
+		n, keep := f.records[i], func() bool { return false }
 		switch {
 		case n.after:
 		case n.file == nil:
@@ -145,7 +141,7 @@ func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 	if f.cut {
 		f.cut, f.off = false, make(chan struct{})
 	}
-	f.notes, f.nodes = nil, map[string]*node{}
+	f.records, f.nodes = nil, map[string]*node{}
 	return unsynced, errors.Join(err, empty(f.trash))
 }
 
@@ -157,35 +153,35 @@ func empty(dir string) error {
 	return err
 }
 
-// age forgets what the kernel has written by itself. The caller holds mu.
+// age makes writes older than Writeback durable. The caller holds mu.
 func (f *FS) age() {
 	now := time.Now()
-	f.forget(func(n *note) bool { return n.file != nil && now.Sub(n.at) > Writeback })
+	f.forget(func(n *undoRecord) bool { return n.file != nil && now.Sub(n.at) > Writeback })
 }
 
-// forget is what makes changes last. The caller holds mu.
-func (f *FS) forget(lasts func(*note) bool) {
+// forget makes the matching changes durable by dropping their undo records. The caller holds mu.
+func (f *FS) forget(durable func(*undoRecord) bool) {
 	if f.cut {
 		return
 	}
-	kept := f.notes[:0]
-	for _, n := range f.notes {
-		if !lasts(n) {
+	kept := f.records[:0]
+	for _, n := range f.records {
+		if !durable(n) {
 			kept = append(kept, n)
 		}
 	}
-	clear(f.notes[len(kept):])
-	f.notes = kept
+	clear(f.records[len(kept):])
+	f.records = kept
 	if len(kept) == 0 && f.bin > 0 {
 		f.bin = 0
-		_ = empty(f.trash) // what stays there is only in the way
+		_ = empty(f.trash) // leftovers are harmless
 	}
 }
 
-// note adds a change. The caller holds mu.
-func (f *FS) note(file, dir *node, undo func(keep func() bool) error) {
+// record adds an undo record. The caller holds mu.
+func (f *FS) record(file, dir *node, undo func(keep func() bool) error) {
 	f.seq++
-	f.notes = append(f.notes, &note{seq: f.seq, at: time.Now(), after: f.cut, file: file, dir: dir, undo: undo})
+	f.records = append(f.records, &undoRecord{seq: f.seq, at: time.Now(), after: f.cut, file: file, dir: dir, undo: undo})
 }
 
 // node returns the node at a path. The caller holds mu.
@@ -201,7 +197,7 @@ func (f *FS) node(path string) *node {
 
 func (f *FS) parent(path string) *node { return f.node(filepath.Dir(filepath.Clean(path))) }
 
-// move renames on the real file system, and the nodes with it. The caller holds mu.
+// move renames on the real file system and updates the nodes. The caller holds mu.
 func (f *FS) move(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
@@ -224,7 +220,7 @@ func (f *FS) move(from, to string) error {
 	return nil
 }
 
-// discard moves what is at a path to the trash. The caller holds mu.
+// discard moves path to the trash. The caller holds mu.
 func (f *FS) discard(path string) (restore func() error, err error) {
 	path = filepath.Clean(path)
 	bin := filepath.Join(f.trash, strconv.Itoa(f.bin))
@@ -236,7 +232,7 @@ func (f *FS) discard(path string) (restore func() error, err error) {
 	return func() error { return f.move(bin, filepath.Join(dir.path, name)) }, nil
 }
 
-// Rename renames, in place of what has the name.
+// Rename renames from, replacing to if it exists.
 func (f *FS) Rename(from, to string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -254,7 +250,7 @@ func (f *FS) Rename(from, to string) error {
 		return errors.Join(err, restore())
 	}
 	source, target := f.parent(from), f.parent(to)
-	f.note(nil, target, func(func() bool) error {
+	f.record(nil, target, func(func() bool) error {
 		err := f.move(filepath.Join(target.path, filepath.Base(to)), filepath.Join(source.path, filepath.Base(from)))
 		return errors.Join(err, restore())
 	})
@@ -273,11 +269,11 @@ func (f *FS) remove(name string) error {
 	if err != nil {
 		return err
 	}
-	f.note(nil, f.parent(name), func(func() bool) error { return restore() })
+	f.record(nil, f.parent(name), func(func() bool) error { return restore() })
 	return nil
 }
 
-// RemoveAll removes whatever is there, all at once.
+// RemoveAll atomically removes name, if it exists.
 func (f *FS) RemoveAll(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -287,7 +283,7 @@ func (f *FS) RemoveAll(name string) error {
 	return f.remove(name)
 }
 
-// Mkdir makes a directory.
+// Mkdir creates a directory.
 func (f *FS) Mkdir(name string, perm fs.FileMode) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -298,22 +294,21 @@ func (f *FS) Mkdir(name string, perm fs.FileMode) error {
 	return nil
 }
 
-// made notes that there is a new name. The caller holds mu.
+// made records the creation of name. The caller holds mu.
 func (f *FS) made(name string) {
 	dir, base := f.parent(name), filepath.Base(name)
-	f.note(nil, dir, func(func() bool) error { return os.RemoveAll(filepath.Join(dir.path, base)) })
+	f.record(nil, dir, func(func() bool) error { return os.RemoveAll(filepath.Join(dir.path, base)) })
 }
 
-// MkdirAll makes a directory with those above it. It lasts at once: only the first
-// start needs it.
+// MkdirAll creates a directory and its parents. Unlike Mkdir, it is durable immediately.
 func (f *FS) MkdirAll(name string, perm fs.FileMode) error { return os.MkdirAll(name, perm) }
 
-// SyncDir makes the names in a directory last.
+// SyncDir makes a directory's entries durable.
 func (f *FS) SyncDir(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	dir := f.node(name)
-	f.forget(func(n *note) bool { return n.file == nil && n.dir == dir })
+	f.forget(func(n *undoRecord) bool { return n.file == nil && n.dir == dir })
 	return nil
 }
 
@@ -325,13 +320,13 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, er
 	_, statErr := os.Lstat(name)
 	through := throughOf(flag)
 	truncate := flag&os.O_TRUNC != 0
-	flag = flag&^(os.O_TRUNC|os.O_WRONLY|through) | os.O_RDWR // what was there before is read
+	flag = flag&^(os.O_TRUNC|os.O_WRONLY|through) | os.O_RDWR // undo records need to read the old content
 	o, err := os.OpenFile(name, flag, perm)
 	if err != nil {
 		return nil, err
 	}
 	if errors.Is(statErr, fs.ErrNotExist) {
-		delete(f.nodes, name) // what had the name before is another file
+		delete(f.nodes, name) // an earlier file of this name is unrelated
 		f.made(name)
 	}
 	file := &file{fs: f, f: o, node: f.node(name), through: through != 0, log: strings.HasPrefix(filepath.Base(filepath.Dir(name)), "logs")}

@@ -23,7 +23,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// machine is a disk with a directory.
+// machine returns a simulated disk and a directory on it.
 func machine(t *testing.T) (f *FS, path string) {
 	t.Helper()
 	trash := t.TempDir()
@@ -46,8 +46,8 @@ func write(t *testing.T, o journal.File, s string, at int64) {
 	must(t, err)
 }
 
-// cuts are changes of a directory with a file "old", and the files that are there after
-// a power cut, with their content.
+// cuts lists changes to a directory containing the file "old", and the files expected after a
+// power loss.
 var cuts = []struct {
 	name string
 	do   func(t *testing.T, f *FS, in func(string) string)
@@ -112,8 +112,7 @@ var cuts = []struct {
 	}, map[string]string{"old": "content"}},
 }
 
-// TestCut: what is there after a power cut is what was synced, name by name and
-// file by file.
+// TestCut checks that exactly the synced names and contents survive a power loss.
 func TestCut(t *testing.T) {
 	for _, tt := range cuts {
 		t.Run(tt.name, func(t *testing.T) {
@@ -140,7 +139,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// TestTear: of what was not synced, each sector is there or is not.
+// TestTear checks that each unsynced sector survives or is lost as a whole.
 func TestTear(t *testing.T) {
 	f, path := machine(t)
 	name := filepath.Join(path, "a")
@@ -158,7 +157,7 @@ func TestTear(t *testing.T) {
 		case bytes.Equal(s, bytes.Repeat([]byte{1}, sector)):
 			kept++
 		case !bytes.Equal(s, make([]byte, sector)):
-			t.Error("a sector is of neither time")
+			t.Error("a sector has neither its old nor its new content")
 		}
 	}
 	if kept == 0 || kept == 8 {
@@ -166,7 +165,7 @@ func TestTear(t *testing.T) {
 	}
 }
 
-// TestWriteback: what a kernel has had for long enough lasts without a sync.
+// TestWriteback checks that old enough writes are durable without a sync.
 func TestWriteback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, path := machine(t)
@@ -187,8 +186,8 @@ func TestWriteback(t *testing.T) {
 	})
 }
 
-// TestStore cuts the power of a data directory at any moment, torn or not, over and
-// over: what was acknowledged is there, and nothing passes for damaged.
+// TestStore repeatedly cuts power to a store at random moments, with and without torn writes.
+// Acknowledged writes must survive, and nothing may be reported as corrupt.
 func TestStore(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -208,9 +207,8 @@ func TestStore(t *testing.T) {
 	}
 }
 
-// work opens the store, which has at least acked entries, appends some, takes
-// snapshots, and is without power from a random moment on. It returns what was
-// acknowledged before.
+// work opens the store, which must have at least acked entries, then appends and takes snapshots
+// until a random power loss. It returns the last index acknowledged before it.
 func work(t *testing.T, f *FS, path string, rng *rand.Rand, acked uint64) uint64 {
 	t.Helper()
 	d, err := store.Open(path, store.Options{FS: f, Segment: 16 << 10, OnFatal: func(err error) { t.Error(err) }})

@@ -13,8 +13,8 @@ type file struct {
 	f       *os.File
 	node    *node
 	through bool
-	log     bool  // of the partitions' log, see Slow
-	at      int64 // of Write
+	log     bool  // part of the partition log; see Slow
+	at      int64 // offset for Write
 }
 
 func (o *file) Write(b []byte) (int, error) {
@@ -35,8 +35,8 @@ func (o *file) WriteAt(b []byte, at int64) (int, error) {
 	return n, err
 }
 
-// write writes, and returns the number of the newest note. What is written through has one
-// while a slow disk is at it.
+// write writes b and returns the newest undo sequence number. An O_DSYNC write gets an undo record
+// only while a slow disk delays it, or after Cut.
 func (o *file) write(b []byte, at int64, slow bool) (n, seq int, err error) {
 	o.fs.mu.Lock()
 	defer o.fs.mu.Unlock()
@@ -49,12 +49,12 @@ func (o *file) write(b []byte, at int64, slow bool) (n, seq int, err error) {
 	return n, o.fs.seq, err
 }
 
-// slow is how long the disk takes now, and what ends that early.
+// slow returns the current delay and a channel that ends it early.
 func (o *file) slow() (time.Duration, <-chan struct{}) {
 	o.fs.mu.Lock()
 	defer o.fs.mu.Unlock()
 	by := o.fs.slow
-	if time.Now().Before(o.fs.calm) {
+	if time.Now().Before(o.fs.lagUntil) {
 		by = max(by, o.fs.lag)
 	}
 	if !o.log {
@@ -70,15 +70,14 @@ func wait(slow time.Duration, off <-chan struct{}) {
 	}
 }
 
-// settle makes what the file had by a note last.
+// settle makes the file's changes up to seq durable.
 func (o *file) settle(seq int) {
 	o.fs.mu.Lock()
 	defer o.fs.mu.Unlock()
-	o.fs.forget(func(n *note) bool { return n.file == o.node && n.seq <= seq })
+	o.fs.forget(func(n *undoRecord) bool { return n.file == o.node && n.seq <= seq })
 }
 
-// remember notes what is in n bytes from at on, before they are written. The caller
-// holds the file system's mu.
+// remember records the n bytes at offset at before they are overwritten. The caller holds fs.mu.
 func (o *file) remember(at int64, n int) error {
 	info, err := o.f.Stat()
 	if err != nil {
@@ -89,17 +88,18 @@ func (o *file) remember(at int64, n int) error {
 		return err
 	}
 	size, node := info.Size(), o.node
-	o.fs.note(node, nil, func(keep func() bool) error { return revert(node.path, at, n, old, size, keep) })
+	o.fs.record(node, nil, func(keep func() bool) error { return revert(node.path, at, n, old, size, keep) })
 	return nil
 }
 
-// revert puts old back where n bytes were written at, but for the sectors to keep.
+// revert undoes a write of n bytes at offset at, except in the sectors for which keep returns
+// true.
 func revert(path string, at int64, n int, old []byte, size int64, keep func() bool) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
-	end := size // of the file, afterwards
+	end := size // resulting file size
 	for from := at; from < at+int64(n) && err == nil; {
 		to := min((from/sector+1)*sector, at+int64(n))
 		if keep() {
@@ -128,7 +128,7 @@ func (o *file) Truncate(size int64) error {
 	return o.truncate(size)
 }
 
-// truncate changes the size. The caller holds the file system's mu.
+// truncate changes the file's size. The caller holds fs.mu.
 func (o *file) truncate(size int64) error {
 	info, err := o.f.Stat()
 	if err != nil || info.Size() == size {
@@ -142,7 +142,7 @@ func (o *file) truncate(size int64) error {
 		}
 	}
 	was := info.Size()
-	o.fs.note(node, nil, func(func() bool) error {
+	o.fs.record(node, nil, func(func() bool) error {
 		f, err := os.OpenFile(node.path, os.O_RDWR, 0)
 		if err != nil {
 			return err
@@ -156,7 +156,7 @@ func (o *file) truncate(size int64) error {
 	return o.f.Truncate(size)
 }
 
-// Sync makes the content last.
+// Sync makes the content durable.
 func (o *file) Sync() error {
 	slow, off := o.slow()
 	o.fs.mu.Lock()

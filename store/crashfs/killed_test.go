@@ -11,7 +11,7 @@ import (
 	"cairn/store"
 )
 
-// killer is a disk whose process is killed when it is about to sync a directory.
+// killer is a disk that kills its process just before a directory sync.
 type killer struct {
 	*FS
 	at string
@@ -24,9 +24,9 @@ func (k *killer) SyncDir(name string) error {
 	return k.FS.SyncDir(name)
 }
 
-// TestKilledBeforeTheNameLasts: a process is killed after a snapshot got its name and before
-// that was synced. The next one finds the snapshot and builds on it: so it must last.
-func TestKilledBeforeTheNameLasts(t *testing.T) {
+// TestKilledBeforeDirSync kills a process between renaming a snapshot and syncing its directory.
+// The next process relies on the snapshot, so it must make it durable.
+func TestKilledBeforeDirSync(t *testing.T) {
 	f, path := machine(t)
 	disk := &killer{FS: f}
 	open := func() (*store.Dir, *store.GroupLog, *store.Snapshots) {
@@ -70,7 +70,7 @@ func TestKilledBeforeTheNameLasts(t *testing.T) {
 	disk.at = ""
 	must(t, d.Close())
 
-	d, g, s = open() // the process is started again, and the leader goes on behind the snapshot
+	d, g, s = open() // restart; the leader continues after the snapshot
 	must(t, verify(g, s))
 	if metas, err := s.List(); err != nil || len(metas) != 1 || metas[0].Index != 1000 {
 		t.Fatalf("it finds %v, %v", metas, err)

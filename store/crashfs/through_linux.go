@@ -2,5 +2,5 @@ package crashfs
 
 import "golang.org/x/sys/unix"
 
-// throughOf is the part of flags that asks for writing through.
+// throughOf returns the flag bits that request synchronous writes.
 func throughOf(flag int) int { return flag & unix.O_DSYNC }

@@ -2,6 +2,5 @@
 
 package crashfs
 
-// throughOf is the part of flags that asks for writing through: none, see package
-// journal.
+// throughOf returns 0, because package journal uses synchronous writes only on Linux.
 func throughOf(int) int { return 0 }

@@ -21,9 +21,9 @@ func (j *Journal) path(segment uint32) string {
 	return filepath.Join(j.dir, fmt.Sprintf("%08d%s", segment, suffix))
 }
 
-// newFile makes the file of a segment: of the spare one if it is there. Its name
-// lasts before anything is written to it: a crash that gave it its old name back
-// would leave a spare file with sectors of a number that is used again.
+// newFile creates a segment's file, from the spare file if there is one. The name is synced before
+// the first write. Otherwise a crash could undo the rename and leave a spare file containing
+// sectors with a segment number that will be reused.
 func (j *Journal) newFile(s Segment) (File, error) {
 	path := j.path(s.Number)
 	taken, err := j.takeSpare(path, s.Size)
@@ -43,8 +43,8 @@ func (j *Journal) newFile(s Segment) (File, error) {
 	return j.o.FS.OpenFile(path, flags, 0)
 }
 
-// takeSpare gives the spare file, if there is one of that size, another name. It
-// does so while nobody makes another: that one would take the place of this one.
+// takeSpare renames the spare file to path if there is one of the right size. It holds mu during
+// the rename, so that a concurrent Prepare cannot replace the file.
 func (j *Journal) takeSpare(path string, size int64) (bool, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -55,8 +55,7 @@ func (j *Journal) takeSpare(path string, size int64) (bool, error) {
 	return true, j.o.FS.Rename(filepath.Join(j.dir, spareFile), path)
 }
 
-// fill makes a file of zeros that are on the disk: writing over them changes
-// nothing but data, so that each sync of a batch is one of data only.
+// fill creates a file of zeros and syncs it, so that later writes need only a data sync.
 func (j *Journal) fill(path string, size int64) error {
 	f, err := j.o.FS.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
@@ -75,8 +74,8 @@ func (j *Journal) fill(path string, size int64) error {
 	return errors.Join(err, f.Close())
 }
 
-// Prepare makes a spare file, if there is none, so that the next Roll need not.
-// An error harms nothing.
+// Prepare creates a spare file, if there is none, to speed up the next Roll. An error leaves the
+// journal usable.
 func (j *Journal) Prepare() error {
 	j.mu.Lock()
 	if j.spare || j.preparing {
@@ -90,7 +89,7 @@ func (j *Journal) Prepare() error {
 	if err == nil {
 		err = j.o.FS.Rename(path+temporary, path)
 	}
-	if err != nil { // half a file would take the room that is left
+	if err != nil { // a partial file would use up the remaining space
 		err = errors.Join(err, j.o.FS.Remove(path+temporary))
 	}
 	j.mu.Lock()
@@ -99,9 +98,9 @@ func (j *Journal) Prepare() error {
 	return err
 }
 
-// discard closes a segment that is not in the list any more. Its file becomes
-// the spare one: what is in it has a lower number than any segment to come. The
-// caller holds mu.
+// discard closes a segment that was removed from the list, and recycles its file as the spare or
+// deletes it. Recycling is safe because its sectors have a lower number than any future segment.
+// The caller holds mu.
 func (j *Journal) discard(s Segment) error {
 	f := j.files[s.Number]
 	if f == nil {
@@ -118,9 +117,9 @@ func (j *Journal) discard(s Segment) error {
 	return j.o.FS.Rename(j.path(s.Number), filepath.Join(j.dir, spareFile))
 }
 
-// tidy removes what a crash left: segments that are not in the list, of which
-// one may have a number that is used next, and files half made.
-func (j *Journal) tidy() error {
+// removeLeftovers removes temporary files and unlisted segments left by a crash. An unlisted
+// segment may have the next segment's number.
+func (j *Journal) removeLeftovers() error {
 	entries, err := os.ReadDir(j.dir)
 	if err != nil {
 		return err
@@ -149,33 +148,34 @@ func (j *Journal) tidy() error {
 }
 
 const (
-	// pageSize is how much is lost with a place that the disk cannot read.
+	// pageSize is the amount of data lost with one unreadable sector.
 	pageSize = 4096
-	// maxUnreadable is how many of them are tried in a segment. Each can take the disk
-	// seconds; what is behind them counts as lost too.
+	// maxUnreadable is the number of failed page reads after which the rest of a segment counts as
+	// lost. Each failure can take seconds.
 	maxUnreadable = 16
 )
 
-// gap is a place in a segment's file that the disk could not read.
+// gap is an offset in a segment file that could not be read.
 type gap struct {
 	f  File
 	at int64
 }
 
-// passing returns an error if one of the gaps can be read now: then the disk was only away for
-// a while, as one behind a network may be, for all nodes at once. What it has is not damaged.
-func passing(gaps []gap) error {
+// checkTransient returns an error if one of the gaps is readable now. The failure was then
+// transient, as can happen to network disks on all nodes at once, and must not be treated as
+// corruption.
+func checkTransient(gaps []gap) error {
 	for _, g := range gaps {
 		if _, err := g.f.ReadAt(make([]byte, SectorSize), g.at); err == nil {
-			return fmt.Errorf("the disk could not be read for a while, and can be now: start again (%w)", syscall.EIO)
+			return fmt.Errorf("transient read error on the disk: restart the node (%w)", syscall.EIO)
 		}
 	}
 	return nil
 }
 
-// readWhole returns what a segment's file has of size bytes. In place of what the disk cannot
-// read are bytes that make wrong sectors: it is damage, of whom it belongs to. The last such
-// place that was tried is added to gaps.
+// readWhole reads up to size bytes of a segment file. Unreadable pages are filled with bytes that
+// classify as corrupt sectors, so only the batches stored there are affected. The last offset that
+// failed is appended to gaps.
 func readWhole(f File, size int64, gaps *[]gap) ([]byte, error) {
 	b := make([]byte, size)
 	n, err := io.ReadFull(io.NewSectionReader(f, 0, size), b)
@@ -215,7 +215,7 @@ func readPages(f File, b []byte, gaps *[]gap) (n int, err error) {
 	return n, nil
 }
 
-// syncDir makes the names in the directory last.
+// syncDir makes the directory's entries durable.
 func (j *Journal) syncDir() error {
 	if j.o.NoSync {
 		return nil

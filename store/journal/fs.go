@@ -7,20 +7,19 @@ import (
 	"os"
 )
 
-// FS is what the journal changes on a disk with. What it only reads, it reads from
-// the operating system: an FS may refuse, delay or forget, but keeps files where
-// their names say.
+// FS is the file system through which the journal writes. Some reads go directly to the operating
+// system, so an FS may fail, delay or lose writes, but must keep files at their real paths.
 type FS interface {
-	// OpenFile is os.OpenFile for files that are written.
+	// OpenFile is os.OpenFile for writable files.
 	OpenFile(name string, flag int, perm fs.FileMode) (File, error)
 	Rename(from, to string) error
 	Remove(name string) error
-	// SyncDir makes the names in a directory last.
+	// SyncDir makes a directory's entries durable.
 	SyncDir(name string) error
 }
 
-// File is a file that is written. With the flag for writing through, a write lasts
-// when it returns; without it, when Sync has returned.
+// File is a writable file. A write is durable when it returns if the file was opened with O_DSYNC,
+// and after Sync otherwise.
 type File interface {
 	io.Writer
 	io.ReaderAt
@@ -38,7 +37,7 @@ var _ FS = OS{}
 func (OS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	f, err := os.OpenFile(name, flag, perm)
 	if err != nil {
-		return nil, err // not a File of nil
+		return nil, err // avoid a non-nil File holding a nil pointer
 	}
 	return f, nil
 }

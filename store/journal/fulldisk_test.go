@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// small is a disk with room for so many more bytes.
+// small is a disk with a fixed number of free bytes.
 type small struct {
 	OS
 	left *int
@@ -22,7 +22,7 @@ type smallFile struct {
 func (s small) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	f, err := s.OS.OpenFile(name, flag, perm)
 	if err != nil || flag&os.O_CREATE == 0 {
-		return f, err // a segment: all of it is there already
+		return f, err // a segment, which is already allocated
 	}
 	return smallFile{f, s.left}, nil
 }
@@ -37,7 +37,7 @@ func (f smallFile) WriteAt(b []byte, at int64) (int, error) {
 	return n, err
 }
 
-// TestPrepareLeavesNothing: when there is no room for a spare file, what there is stays free.
+// TestPrepareLeavesNothing checks that a failed Prepare frees the space it used.
 func TestPrepareLeavesNothing(t *testing.T) {
 	dir, left := t.TempDir(), DefaultSize+10<<20
 	j, err := Open(dir, nil, Options{FS: small{left: &left}, Save: func([]Segment) error { return nil }}, func(*Batch) {})

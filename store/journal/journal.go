@@ -10,38 +10,37 @@ import (
 	"sync"
 )
 
-// DefaultSize of a segment, in bytes.
+// DefaultSize is the default segment size in bytes.
 const DefaultSize = 16 << 20
 
-// ErrCorrupt says that what is in a segment is not what was written.
-var ErrCorrupt = errors.New("damaged")
+// ErrCorrupt reports that a segment's content differs from what was written.
+var ErrCorrupt = errors.New("corrupt")
 
-// ErrGone says that a segment is not part of the journal, or not any more.
+// ErrGone reports that a segment is not, or is no longer, in the journal.
 var ErrGone = errors.New("the segment is gone")
 
-// Segment names a file of the journal.
+// Segment describes a journal file.
 type Segment struct {
-	Number uint32 // from 1, never used again
+	Number uint32 // starts at 1 and is never reused
 	Size   int64  // in bytes, a multiple of SectorSize
 }
 
-// Options of a journal.
+// Options configure a journal.
 type Options struct {
-	// Size of a segment. Default DefaultSize, at most MaxSegment. A batch that
-	// needs more gets a segment as large as it needs.
+	// Size is the segment size in bytes, at most MaxSegment. The default is DefaultSize. A batch
+	// that does not fit gets a larger segment.
 	Size int64
-	// NoSync leaves out what makes writes last. For tests that must see data lost.
+	// NoSync disables syncing, for tests that must observe data loss.
 	NoSync bool
-	// Save keeps the list of segments, the newest last; when it returns nil, the
-	// list lasts, and an error leaves the old one. Must be set.
+	// Save durably and atomically stores the segment list, oldest first. It is required.
 	Save func([]Segment) error
-	// FS is the file system. Default OS.
+	// FS is the file system. The default is OS.
 	FS FS
 }
 
-// Journal is an open journal. Append and Roll are for one caller at a time; the
-// rest may be called from any goroutine. After an error of Append or Roll the
-// journal must not be used: what is on disk is not known.
+// Journal is an open journal. Calls to Append and Roll must be serialized; the other methods may
+// be called from any goroutine. After Append or Roll fails, the state on disk is unknown and the
+// journal must not be used.
 type Journal struct {
 	dir string
 	o   Options
@@ -53,17 +52,16 @@ type Journal struct {
 	current Segment
 
 	mu        sync.RWMutex
-	list      []Segment // the newest last
+	list      []Segment // oldest first
 	files     map[uint32]File
-	spare     bool // there is a file to make a segment of
+	spare     bool // a spare file exists
 	preparing bool
 }
 
-// Open opens the journal in a directory, which exists, with the list that Save
-// kept last, empty at first. It visits the batches of all segments in order, and
-// removes files that are of no segment. A segment that is missing, or has
-// another size, is visited as damage. Before anything is appended, Roll must
-// begin another segment.
+// Open opens the journal in an existing directory with the list last passed to Save, which is
+// empty for a new journal. It visits the batches of all segments in order and removes unlisted
+// files. A missing or short segment is visited as a lost batch. The caller must call Roll before
+// the first Append.
 func Open(dir string, list []Segment, o Options, visit func(*Batch)) (*Journal, error) {
 	if o.FS == nil {
 		o.FS = OS{}
@@ -75,10 +73,10 @@ func Open(dir string, list []Segment, o Options, visit func(*Batch)) (*Journal, 
 	j := &Journal{dir: dir, o: o, list: slices.Clone(list), files: map[uint32]File{}}
 	err := j.load(visit)
 	if err == nil {
-		err = j.syncDir() // the list may be newer than what lasts of the directory
+		err = j.syncDir() // the list may be newer than the durable directory entries
 	}
 	if err == nil {
-		err = j.tidy()
+		err = j.removeLeftovers()
 	}
 	if err != nil {
 		return nil, errors.Join(err, j.Close())
@@ -99,8 +97,8 @@ func (j *Journal) load(visit func(*Batch)) error {
 		}
 		j.files[s.Number] = f
 		if i == len(j.list)-1 && !j.o.NoSync {
-			// A process that was killed left what the kernel had not written yet.
-			// Whoever has seen it may build on it, so it must last.
+			// A killed process may have left unsynced data in the page cache. It must be durable
+			// before the caller relies on it.
 			if err := f.Sync(); err != nil {
 				return err
 			}
@@ -118,19 +116,19 @@ func (j *Journal) load(visit func(*Batch)) error {
 			visit(&Batch{Segment: s.Number})
 		}
 		if i == len(j.list)-1 && !j.o.NoSync {
-			if err := confirm(f, b, &last); err != nil {
+			if err := rewriteLast(f, b, &last); err != nil {
 				return err
 			}
 		}
 	}
-	return passing(gaps)
+	return checkTransient(gaps)
 }
 
-// confirm writes the last batch again, as it was read. A process whose write failed ended
-// before the batch counted; but the kernel may show it all the same, as one that is on the
-// disk, and sync nothing (Rebello et al., "Can Applications Recover from fsync Failures?",
-// USENIX ATC 2020). Whoever reads it builds on it.
-func confirm(f File, segment []byte, last *Batch) error {
+// rewriteLast writes the last batch again. If its original write failed, the process exited
+// without acknowledging it, but the kernel may have kept the pages and marked them clean, so that
+// a sync does nothing (Rebello et al., "Can Applications Recover from fsync Failures?", USENIX ATC
+// 2020). The caller is about to rely on the batch, so it must be durable.
+func rewriteLast(f File, segment []byte, last *Batch) error {
 	if len(last.Data) == 0 || len(last.Holes) > 0 {
 		return nil
 	}
@@ -141,9 +139,8 @@ func confirm(f File, segment []byte, last *Batch) error {
 	return f.Sync()
 }
 
-// Append writes a batch and returns, once it lasts, the address of its first
-// byte in the newest segment. The caller has asked Fits. More than MaxBatch bytes
-// are an error.
+// Append durably writes a batch of at most MaxBatch bytes and returns the address of its first
+// byte in the newest segment. The caller must check Fits first.
 func (j *Journal) Append(data []byte) (addr uint32, err error) {
 	if len(data) > MaxBatch {
 		return 0, fmt.Errorf("a batch of %d bytes is larger than %d", len(data), MaxBatch)
@@ -163,8 +160,7 @@ func (j *Journal) Append(data []byte) (addr uint32, err error) {
 	return addr, nil
 }
 
-// Fits tells whether a batch of n bytes fits into what is left of the newest
-// segment.
+// Fits reports whether a batch of n bytes fits in the rest of the newest segment.
 func (j *Journal) Fits(n int) bool {
 	return int64(j.end+sectors(n))*SectorSize <= j.current.Size
 }
@@ -172,17 +168,16 @@ func (j *Journal) Fits(n int) bool {
 // Newest returns the segment that Append writes to.
 func (j *Journal) Newest() Segment { return j.current }
 
-// Segments returns all segments, the newest last.
+// Segments returns all segments, oldest first.
 func (j *Journal) Segments() []Segment {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	return slices.Clone(j.list)
 }
 
-// Roll begins a segment with a first batch, which must say all that counts
-// beside what is in the segments that stay, and gives up those in drop. The
-// segment has room for a batch of at least room bytes after the first. A crash
-// within Roll leaves the old segments as they were, or all done.
+// Roll starts a new segment with the batch first and removes the segments in drop. first must hold
+// all state that is not in the retained segments. The new segment has space for another batch of
+// at least room bytes. Roll is atomic across a crash.
 func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 	next := Segment{Number: 1, Size: max(j.o.Size, int64(sectors(len(first))+sectors(room))*SectorSize)}
 	if n := len(j.list); n > 0 {
@@ -190,7 +185,7 @@ func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 	}
 	f, err := j.newFile(next)
 	if err != nil {
-		return fmt.Errorf("make segment %d: %w", next.Number, err)
+		return fmt.Errorf("create segment %d: %w", next.Number, err)
 	}
 	j.mu.Lock()
 	j.files[next.Number] = f
@@ -209,7 +204,7 @@ func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 	})
 	list = append(list, next)
 	if err := j.o.Save(list); err != nil {
-		return fmt.Errorf("save the list of segments: %w", err)
+		return fmt.Errorf("save the segment list: %w", err)
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -222,8 +217,8 @@ func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 	return nil
 }
 
-// Read returns n bytes from an address on: ErrGone if the segment was dropped,
-// ErrCorrupt if a sector is not what was written.
+// Read returns the n bytes at addr. It returns ErrGone if the segment was dropped, and ErrCorrupt
+// if a sector fails verification.
 func (j *Journal) Read(segment, addr uint32, n int) ([]byte, error) {
 	f := j.file(segment)
 	if f == nil {
@@ -231,7 +226,7 @@ func (j *Journal) Read(segment, addr uint32, n int) ([]byte, error) {
 	}
 	b, err := read(f, segment, addr, n)
 	if err != nil && j.file(segment) != f {
-		return nil, ErrGone // dropped meanwhile: another segment may be in its file by now
+		return nil, ErrGone // dropped concurrently; its file may have been recycled
 	}
 	return b, err
 }
@@ -251,7 +246,7 @@ func read(f File, segment, addr uint32, n int) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	}
-	out := b[:0] // contents move forward only
+	out := b[:0] // compacts in place
 	for at := first; at <= last; at++ {
 		s := b[(at-first)*SectorSize:][:SectorSize]
 		if classify(s, segment, at).kind != written {
@@ -263,7 +258,7 @@ func read(f File, segment, addr uint32, n int) ([]byte, error) {
 	return out[from : from+n : from+n], nil
 }
 
-// Close closes the files. Nothing may be under way.
+// Close closes the files. No calls may be in progress.
 func (j *Journal) Close() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -13,8 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// ramDir is a directory for tests to which no power cut comes: on a memory file
-// system where there is one.
+// ramDir returns a temporary directory, in memory if possible.
 func ramDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "cairn-journal-")
@@ -25,7 +24,7 @@ func ramDir(t testing.TB) string {
 	return dir
 }
 
-// disk is a directory with the list that a journal in it has saved.
+// disk is a journal directory with its saved segment list.
 type disk struct {
 	dir     string
 	size    int64
@@ -36,7 +35,7 @@ type disk struct {
 
 func newDisk(t testing.TB, size int64) *disk { return &disk{dir: ramDir(t), size: size} }
 
-// visited is what an opening was told of a batch.
+// visited is a batch reported by Open.
 type visited struct {
 	segment, addr uint32
 	first, whole  bool
@@ -73,7 +72,7 @@ func (d *disk) names(t testing.TB) (names []string) {
 	return names
 }
 
-// model is what a journal has to have.
+// model is the expected content of a journal.
 type model struct {
 	segments []uint32
 	batches  map[uint32][]visited
@@ -108,8 +107,8 @@ func (m *model) roll(t testing.TB, j *Journal, first []byte, room int, drop []ui
 	m.add(j.Newest().Number, address(0), first)
 }
 
-// TestJournal: whatever is appended, rolled, given up and opened again, exactly
-// what is in the segments that were kept is visited and read, the rest is gone.
+// TestJournal checks that after random appends, rolls, drops and reopens, exactly the batches of
+// the retained segments are visited and readable.
 func TestJournal(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newDisk(t, 16*SectorSize)
@@ -153,7 +152,7 @@ func TestJournal(t *testing.T) {
 	})
 }
 
-// compare reads everything, and some that is not there.
+// compare reads all batches, and some dropped ones.
 func compare(t *rapid.T, d *disk, j *Journal, m *model) {
 	var numbers []uint32
 	for _, s := range j.Segments() {
@@ -176,7 +175,7 @@ func compare(t *rapid.T, d *disk, j *Journal, m *model) {
 	for s := range m.batches {
 		if !slices.Contains(m.segments, s) {
 			if _, err := j.Read(s, address(0), 1); !errors.Is(err, ErrGone) {
-				t.Fatalf("a segment that was given up: %v, want ErrGone", err)
+				t.Fatalf("a dropped segment: %v, want ErrGone", err)
 			}
 		}
 	}
@@ -186,8 +185,7 @@ func compare(t *rapid.T, d *disk, j *Journal, m *model) {
 	}
 }
 
-// TestRecycle: a segment that is given up is the next one's file, but for one of
-// another size.
+// TestRecycle checks that a dropped segment's file is reused unless it has another size.
 func TestRecycle(t *testing.T) {
 	d := newDisk(t, 8*SectorSize)
 	j, _ := d.open(t)
@@ -206,7 +204,7 @@ func TestRecycle(t *testing.T) {
 	if got := d.names(t); !slices.Equal(got, []string{"00000003.log", "00000004.log", "spare"}) {
 		t.Fatalf("files %v", got)
 	}
-	must(t, j.Prepare()) // there is one
+	must(t, j.Prepare()) // a spare file already exists
 	must(t, j.Roll([]byte("5"), 0, nil))
 	after, err := os.Stat(d.path(5))
 	must(t, err)
@@ -230,8 +228,7 @@ func TestRecycle(t *testing.T) {
 	must(t, j.Close())
 }
 
-// TestPrepareBesideRolls: spare files that are made, taken, and left by segments
-// that are given up, all at once, do not get into each other's way.
+// TestPrepareBesideRolls creates, consumes and recycles spare files concurrently.
 func TestPrepareBesideRolls(t *testing.T) {
 	d := newDisk(t, 4*SectorSize)
 	j, _ := d.open(t)
@@ -256,7 +253,7 @@ func TestPrepareBesideRolls(t *testing.T) {
 	var want []visited
 	for i := range 3000 {
 		var drop []uint32
-		if i%3 > 0 { // with one that is left behind now and then
+		if i%3 > 0 { // occasionally retain a segment
 			drop = []uint32{j.Newest().Number}
 			want = nil
 		}
@@ -277,8 +274,8 @@ func TestPrepareBesideRolls(t *testing.T) {
 	must(t, j.Close())
 }
 
-// TestReadDamage: what changes while the journal is open is never returned.
-func TestReadDamage(t *testing.T) {
+// TestReadCorruption checks that data modified while the journal is open is never returned.
+func TestReadCorruption(t *testing.T) {
 	d := newDisk(t, 8*SectorSize)
 	j, _ := d.open(t)
 	must(t, j.Roll(content(3*Content, 0), 0, nil))
@@ -312,10 +309,10 @@ func TestReadDamage(t *testing.T) {
 	}
 }
 
-// TestLimits: a batch that cannot be written is refused before anything is.
+// TestLimits checks that an oversized batch is rejected before anything is written.
 func TestLimits(t *testing.T) {
 	d := newDisk(t, 1<<40)
-	d.noSync = true // a hole in place of zeros
+	d.noSync = true // use sparse files
 	j, _ := d.open(t)
 	must(t, j.Roll(nil, MaxBatch, nil))
 	if s := j.Newest(); s.Size != MaxSegment {
@@ -338,7 +335,7 @@ func TestLimits(t *testing.T) {
 	must(t, j.Close())
 }
 
-// BenchmarkAppend writes batches that last when Append returns.
+// BenchmarkAppend measures durable appends.
 func BenchmarkAppend(b *testing.B) {
 	for _, size := range []int{1 << 10, 16 << 10} {
 		b.Run(fmt.Sprintf("%dKiB", size>>10), func(b *testing.B) {

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// What a crash leaves of files, and what damage does.
+// Tests of crash leftovers and lost files.
 
-// TestStrays: what a crash left is removed, what is not the journal's is not.
+// TestStrays checks that crash leftovers are removed and unrelated files are kept.
 func TestStrays(t *testing.T) {
 	d := newDisk(t, 8*SectorSize)
 	j, _ := d.open(t)
@@ -30,11 +30,10 @@ func TestStrays(t *testing.T) {
 	must(t, j.Close())
 }
 
-// TestCrashWithinRoll: whatever a Roll has done before a crash, but for keeping
-// its list, the old segments are as they were, and the number is used again
-// without a trace of what stood there.
+// TestCrashWithinRoll checks that a crash before Roll saves its list leaves the old segments
+// intact, and that the segment number is reused without stale content.
 func TestCrashWithinRoll(t *testing.T) {
-	large := content(5*Content, 7) // what the Roll that is cut off wrote
+	large := content(5*Content, 7) // written by the interrupted Roll
 	for name, left := range map[string]func(t *testing.T, d *disk){
 		"nothing": func(*testing.T, *disk) {},
 		"a file half made": func(t *testing.T, d *disk) {
@@ -94,8 +93,8 @@ func TestCrashWithinRoll(t *testing.T) {
 	}
 }
 
-// TestLostSegments: a segment that is missing, short, or was never begun, is
-// visited as damage, and the others are read.
+// TestLostSegments checks that a missing, short or unwritten segment is reported as lost, and that
+// the others are read.
 func TestLostSegments(t *testing.T) {
 	for name, damage := range map[string]func(t *testing.T, d *disk, s uint32){
 		"missing":        func(t *testing.T, d *disk, s uint32) { must(t, os.Remove(d.path(s))) },
@@ -139,11 +138,11 @@ func TestLostSegments(t *testing.T) {
 					if b.whole {
 						read[b.data] = true
 					} else if b.segment != lost {
-						t.Errorf("segment %d is told to be damaged, and it was %d", b.segment, lost)
+						t.Errorf("segment %d is reported as corrupt, want %d", b.segment, lost)
 					}
 				}
 				if !told {
-					t.Error("nothing is said of damage")
+					t.Error("no corruption was reported")
 				}
 				for s := uint32(1); s <= 3; s++ {
 					if s != lost && (!read[fmt.Sprint("first ", s)] || !read[fmt.Sprint("second ", s)]) {

@@ -2,25 +2,24 @@ package journal
 
 import "encoding/binary"
 
-// Batch is a batch that was found in a segment.
+// Batch is a batch read from a segment.
 type Batch struct {
 	// Segment is the segment's number, and Addr the address of the data's first
 	// byte in it (see Journal.Read).
 	Segment, Addr uint32
-	// First: it is the first batch of its segment.
+	// First is set for the first batch of a segment.
 	First bool
-	// Data is the batch; nil: it is lost whole, and perhaps others beside it.
-	// It is valid until the next batch is visited.
+	// Data is the batch's content, valid until the next batch is visited. Nil means that one or
+	// more whole batches are lost.
 	Data []byte
-	// Holes are the parts of Data that are lost, as offsets into it, in order.
-	// Their bytes are zeros.
+	// Holes are the lost ranges of Data, in order. They are filled with zeros.
 	Holes []Hole
 }
 
-// Hole is a range of bytes, the end excluded.
+// Hole is the byte range [From, To).
 type Hole struct{ From, To int }
 
-// Intact tells whether no byte of from..to is lost, the end excluded.
+// Intact reports whether all bytes in [from, to) are present.
 func (b *Batch) Intact(from, to int) bool {
 	if b.Data == nil || from < 0 || to > len(b.Data) {
 		return false
@@ -38,16 +37,15 @@ type scanner struct {
 	segment uint32
 	bytes   []byte
 	sectors []sector
-	last    uint32 // number of the newest batch of which there is a sector
-	data    []byte // of the batch that is visited
+	last    uint32 // highest batch number in any written sector
+	data    []byte // content of the current batch
 	holes   []Hole
 }
 
-// scan visits what is in a segment, in order: whole batches, damaged ones, and
-// a Batch without Data where something is lost whose extent is not known. A last
-// batch that lacks a sector was cut off by a crash and is left out; not so the
-// first one, which was whole before the list of segments named the segment.
-// Nothing is said of wrong sectors behind the end, where nothing was written.
+// scan visits a segment's batches in order: intact ones, ones with holes, and a Batch without Data
+// for a loss of unknown extent. A last batch with an unwritten sector is torn and is skipped,
+// unless it is also the first, which was durable before the segment was listed. Corrupt sectors
+// past the end of the log are ignored.
 func scan(segment uint32, b []byte, visit func(*Batch)) {
 	s := &scanner{segment: segment, bytes: b, sectors: make([]sector, len(b)/SectorSize), data: []byte{}}
 	for at := range s.sectors {
@@ -66,9 +64,9 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 			if head.batch > next {
 				visit(&Batch{Segment: segment})
 			}
-			n, cutOff := s.collect(at)
+			n, torn := s.collect(at)
 			switch {
-			case cutOff && head.batch == s.last && at > 0:
+			case torn && head.batch == s.last && at > 0:
 				return
 			case n > 0:
 				visit(&Batch{Segment: segment, Addr: address(at), First: at == 0, Data: s.data, Holes: s.holes})
@@ -77,19 +75,19 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 			}
 		}
 		if head.kind == unwritten && s.last <= next && at > 0 {
-			return // the end, or a batch that was cut off before its first sector
+			return // the end, or a torn batch whose first sector is unwritten
 		}
 		visit(&Batch{Segment: segment})
 		at, next = s.resume(at+1, next)
 	}
 }
 
-// address is where the data of a batch begins whose first sector is at.
+// address returns the address of the data of a batch that starts at sector at.
 func address(at int) uint32 { return uint32(at*Content + lengthSize) }
 
-// collect gathers the batch that begins at, and says how many sectors it has: 0
-// if that cannot be. cutOff: a sector of it was never written.
-func (s *scanner) collect(at int) (n int, cutOff bool) {
+// collect assembles the batch that starts at sector at. It returns the number of sectors, or 0 if
+// the length is invalid, and whether any sector is unwritten.
+func (s *scanner) collect(at int) (n int, torn bool) {
 	batch := s.sectors[at].batch
 	length := int(binary.BigEndian.Uint32(s.bytes[at*SectorSize+sectorHeader:]))
 	if length > MaxBatch || at+sectors(length) > len(s.sectors) {
@@ -109,16 +107,15 @@ func (s *scanner) collect(at int) (n int, cutOff bool) {
 			s.data = append(s.data, s.bytes[from:to]...)
 			continue
 		}
-		cutOff = cutOff || is.kind == unwritten
+		torn = torn || is.kind == unwritten
 		start := len(s.data)
 		s.data = append(s.data, zeros[:to-from]...)
 		s.holes = append(s.holes, Hole{start, len(s.data)})
 	}
-	return n, cutOff
+	return n, torn
 }
 
-// resume finds the next batch behind something that cannot be read. Without one
-// it returns the end.
+// resume returns the next batch after an unreadable range, or the end of the segment.
 func (s *scanner) resume(at int, next uint32) (int, uint32) {
 	for ; at < len(s.sectors); at++ {
 		if is := s.sectors[at]; is.kind == written && is.part == 0 && is.batch >= next {

@@ -9,13 +9,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// found is what a scan said of a segment.
+// found is the result of scanning a segment.
 type found struct {
 	whole map[uint32][]byte // intact batches by address
-	holed map[uint32]Batch  // damaged ones
-	lost  int               // how often something was lost whose extent is not known
-	first int               // how many were called the first
-	order []uint32          // the addresses as they were visited
+	holed map[uint32]Batch  // batches with holes
+	lost  int               // losses of unknown extent
+	first int               // batches with First set
+	order []uint32          // addresses in the order visited
 }
 
 func scanned(segment uint32, image []byte) found {
@@ -45,12 +45,12 @@ func scanned(segment uint32, image []byte) found {
 type image struct {
 	bytes   []byte
 	segment uint32
-	end     int      // position behind the last batch
+	end     int      // position after the last batch
 	starts  []int    // position of each batch
-	batches [][]byte // what is in them
+	batches [][]byte // content of each batch
 }
 
-// drawImage writes batches over zeros, or over what older segments left.
+// drawImage writes batches over zeros or over an older segment's sectors.
 func drawImage(t *rapid.T, sectors int) *image {
 	im := &image{bytes: make([]byte, sectors*SectorSize)}
 	for range rapid.IntRange(1, 3).Draw(t, "lives") {
@@ -68,8 +68,8 @@ func drawData(t *rapid.T) []byte {
 	return content(n, rapid.IntRange(0, 250).Draw(t, "content"))
 }
 
-// write adds a batch if it fits. Of its sectors only those that keep says reach
-// the disk; nil: all do, and it is acknowledged.
+// write adds a batch if it fits. Only the sectors selected by keep reach the disk; nil writes all
+// of them and acknowledges the batch.
 func (im *image) write(data []byte, keep []bool) bool {
 	sectors := appendBatch(nil, im.segment, uint32(len(im.batches)+1), im.end, data)
 	if im.end*SectorSize+len(sectors) > len(im.bytes) {
@@ -87,8 +87,7 @@ func (im *image) write(data []byte, keep []bool) bool {
 	return true
 }
 
-// cut writes a last batch that is cut off by a crash: any of its sectors may be
-// there, but not all.
+// cut writes a torn last batch: any proper subset of its sectors.
 func (im *image) cut(t *rapid.T) {
 	data := drawData(t)
 	n := sectors(len(data))
@@ -97,9 +96,9 @@ func (im *image) cut(t *rapid.T) {
 	im.write(data, keep)
 }
 
-// TestCutOff: after a power cut within the last batch, a scan finds exactly the
-// acknowledged ones, and nothing that it would call damage.
-func TestCutOff(t *testing.T) {
+// TestTornWrite checks that a scan after a torn write finds exactly the acknowledged batches and
+// no corruption.
+func TestTornWrite(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		im := drawImage(t, 40)
 		if rapid.Bool().Draw(t, "cut") {
@@ -107,7 +106,7 @@ func TestCutOff(t *testing.T) {
 		}
 		got := scanned(im.segment, im.bytes)
 		if got.lost > 0 || len(got.holed) > 0 {
-			t.Fatalf("a crash was taken for damage: %d times lost, %d damaged", got.lost, len(got.holed))
+			t.Fatalf("a torn write was reported as corruption: %d losses, %d batches with holes", got.lost, len(got.holed))
 		}
 		if got.first != 1 || len(got.order) != len(im.batches) {
 			t.Fatalf("%d batches, %d of them the first, want %d", len(got.order), got.first, len(im.batches))
@@ -120,8 +119,8 @@ func TestCutOff(t *testing.T) {
 	})
 }
 
-// TestWholeUnacknowledged: a last batch that was written whole counts, whoever
-// was or was not told.
+// TestWholeUnacknowledged checks that a complete last batch is kept even if it was never
+// acknowledged.
 func TestWholeUnacknowledged(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		im := drawImage(t, 40)
@@ -140,9 +139,8 @@ func TestWholeUnacknowledged(t *testing.T) {
 	})
 }
 
-// TestChangedByte: whatever byte of a written sector changes, also of the last
-// one and also beside a batch that a crash has cut off: its batch is told to be
-// damaged, and the others are read as they were written.
+// TestChangedByte checks that changing any byte of a written sector marks only its batch as
+// corrupt, even in the last batch or next to a torn one.
 func TestChangedByte(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		im := drawImage(t, 40)
@@ -155,14 +153,12 @@ func TestChangedByte(t *testing.T) {
 			im.cut(t)
 		}
 		im.bytes[at] ^= byte(rapid.IntRange(1, 255).Draw(t, "change"))
-		wantDamage(t, im, hit)
+		wantCorruption(t, im, hit)
 	})
 }
 
-// TestLostSector: a sector of zeros, or one that stood elsewhere in this segment,
-// or one of another segment, is noticed as well. The one limit is the last batch:
-// where it has zeros, or what stood there before, it looks like one that was cut
-// off.
+// TestLostSector checks that zeroed and misplaced sectors are detected. The exception is a sector
+// of the last batch that reverts to zeros or its previous content, which looks torn.
 func TestLostSector(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		im := drawImage(t, 40)
@@ -191,13 +187,12 @@ func TestLostSector(t *testing.T) {
 		default:
 			copy(sector, newer)
 		}
-		wantDamage(t, im, hit)
+		wantCorruption(t, im, hit)
 	})
 }
 
-// wantDamage checks that all batches are whole but for the one that was hit, and
-// that this is told.
-func wantDamage(t *rapid.T, im *image, hit int) {
+// wantCorruption checks that the batch hit is reported as corrupt and all others are intact.
+func wantCorruption(t *rapid.T, im *image, hit int) {
 	got := scanned(im.segment, im.bytes)
 	for i, want := range im.batches {
 		addr := address(im.starts[i])
@@ -209,7 +204,7 @@ func wantDamage(t *rapid.T, im *image, hit int) {
 		}
 		holed, ok := got.holed[addr]
 		if !ok && got.lost == 0 || got.whole[addr] != nil {
-			t.Fatalf("the damage of batch %d of %d is not told", hit+1, len(im.batches))
+			t.Fatalf("the corruption of batch %d of %d was not reported", hit+1, len(im.batches))
 		}
 		if ok {
 			wantHoles(t, holed, want)
@@ -220,7 +215,7 @@ func wantDamage(t *rapid.T, im *image, hit int) {
 	}
 }
 
-// wantHoles checks that what is not in a hole is what was written.
+// wantHoles checks that the bytes outside the holes are as written.
 func wantHoles(t *rapid.T, b Batch, want []byte) {
 	if len(b.Data) != len(want) {
 		t.Fatalf("a damaged batch has %d bytes, want %d", len(b.Data), len(want))
@@ -238,9 +233,8 @@ func wantHoles(t *rapid.T, b Batch, want []byte) {
 	}
 }
 
-// TestNeverBegun: a segment that is in the list has a first batch. Without one it
-// is damaged, whatever else there is.
-func TestNeverBegun(t *testing.T) {
+// TestMissingFirstBatch checks that a listed segment without its first batch is corrupt.
+func TestMissingFirstBatch(t *testing.T) {
 	older := &image{bytes: make([]byte, 40*SectorSize), segment: 1}
 	for i := range 5 {
 		older.write(content(700, i), nil)
@@ -282,8 +276,8 @@ func TestIntact(t *testing.T) {
 	}
 }
 
-// sketch makes a segment of a short description, four bytes a sector: its kind,
-// its batch, its part, and the length that it names. So the fuzzer comes far.
+// sketch builds a segment with valid checksums from four bytes per sector: kind, batch, part and
+// length. This lets the fuzzer get past the checksums.
 func sketch(segment uint32, plan []byte) (b []byte) {
 	for at := 0; len(plan) >= 4 && at < 64; at, plan = at+1, plan[4:] {
 		s := make([]byte, SectorSize)
@@ -302,7 +296,7 @@ func sketch(segment uint32, plan []byte) (b []byte) {
 		binary.BigEndian.PutUint16(s[12:], uint16(plan[2]))
 		binary.BigEndian.PutUint32(s[sectorHeader:], uint32(plan[3])<<(plan[0]/32*4)) // up to 4 GiB
 		binary.BigEndian.PutUint32(s, sectorSum(s, at))
-		if plan[0]%6 == 3 { // wrong
+		if plan[0]%6 == 3 { // corrupt
 			s[SectorSize-1]++
 		}
 		b = append(b, s...)
@@ -310,8 +304,7 @@ func sketch(segment uint32, plan []byte) (b []byte) {
 	return b
 }
 
-// FuzzScan: whatever is on the disk, a scan ends, and what it says fits into the
-// segment.
+// FuzzScan checks that a scan of any content terminates and stays within the segment.
 func FuzzScan(f *testing.F) {
 	f.Add([]byte{}, []byte{})
 	f.Add([]byte{4, 1, 0, 9, 36, 2, 0, 90, 4, 2, 1, 0, 4, 3, 0, 7}, []byte("raw"))

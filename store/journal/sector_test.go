@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -18,7 +18,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// content is n bytes that are not zeros and follow from seed.
+// content returns n non-zero bytes derived from seed.
 func content(n, seed int) []byte {
 	b := make([]byte, n)
 	for i := range b {
@@ -27,7 +27,7 @@ func content(n, seed int) []byte {
 	return b
 }
 
-// TestGolden pins the format. A change of it needs a new store.Format.
+// TestGolden pins the format. Changing it requires a new store.Format.
 func TestGolden(t *testing.T) {
 	got := []byte(hex.Dump(appendBatch(nil, 3, 2, 5, content(600, 0))))
 	path := filepath.Join("testdata", "batch.hex")
@@ -42,8 +42,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestSectors: a batch takes as many sectors as its length says, also where the
-// last one is full.
+// TestSectors checks the number of sectors per batch, including an exactly full last sector.
 func TestSectors(t *testing.T) {
 	for n, want := range map[int]int{
 		0: 1, 1: 1, Content - lengthSize: 1, Content - lengthSize + 1: 2, 2*Content - lengthSize: 2, MaxBatch: 1 << 16,
@@ -57,10 +56,10 @@ func TestSectors(t *testing.T) {
 	}
 }
 
-// TestClassify: a sector says what it is only where it was written.
+// TestClassify checks that a sector is valid only at the position where it was written.
 func TestClassify(t *testing.T) {
 	const segment, batch, at = 5, 3, 7
-	sectors := appendBatch(nil, segment, batch, at, content(Content, 1)) // two of them
+	sectors := appendBatch(nil, segment, batch, at, content(Content, 1)) // two sectors
 	second := sectors[SectorSize:]
 	flipped := bytes.Clone(second)
 	flipped[100] ^= 0x10
@@ -72,13 +71,13 @@ func TestClassify(t *testing.T) {
 	}{
 		"the first":               {sectors, segment, at, sector{kind: written, batch: batch}},
 		"the second":              {second, segment, at + 1, sector{kind: written, batch: batch, part: 1}},
-		"at another position":     {second, segment, at, sector{kind: wrong}},
+		"at another position":     {second, segment, at, sector{kind: corrupt}},
 		"of an older segment":     {second, segment + 1, at + 1, sector{kind: unwritten}},
-		"of a newer segment":      {second, segment - 1, at + 1, sector{kind: wrong}},
+		"of a newer segment":      {second, segment - 1, at + 1, sector{kind: corrupt}},
 		"zeros":                   {zeros[:], segment, at, sector{kind: unwritten}},
-		"zeros but for one bit":   {append(make([]byte, SectorSize-1), 1), segment, at, sector{kind: wrong}},
-		"a flipped bit":           {flipped, segment, at + 1, sector{kind: wrong}},
-		"half old and half zeros": {append(bytes.Clone(sectors[:SectorSize/2]), zeros[:SectorSize/2]...), segment, at, sector{kind: wrong}},
+		"zeros but for one bit":   {append(make([]byte, SectorSize-1), 1), segment, at, sector{kind: corrupt}},
+		"a flipped bit":           {flipped, segment, at + 1, sector{kind: corrupt}},
+		"half old and half zeros": {append(bytes.Clone(sectors[:SectorSize/2]), zeros[:SectorSize/2]...), segment, at, sector{kind: corrupt}},
 	} {
 		if got := classify(test.b, test.segment, test.at); got != test.want {
 			t.Errorf("%s: %+v, want %+v", name, got, test.want)

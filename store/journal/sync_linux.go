@@ -4,8 +4,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// writeThrough makes a write return when its data lasts: a call less than
-// fdatasync after it.
+// writeThrough makes each write durable on return, which saves an fdatasync call.
 const writeThrough = unix.O_DSYNC
 
 func syncData(File) error { return nil }

@@ -2,7 +2,7 @@
 
 package journal
 
-// writeThrough: elsewhere the flag may mean the drive's cache only.
+// writeThrough is unused outside Linux, where O_DSYNC may not flush the drive's cache.
 const writeThrough = 0
 
 func syncData(f File) error { return f.Sync() }

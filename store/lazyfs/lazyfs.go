@@ -1,23 +1,20 @@
 //go:build linux
 
-// Package lazyfs is a file system for tests that forgets what was not synced.
+// Package lazyfs is a FUSE file system for tests that loses unsynced data on a simulated power
+// loss.
 //
-// It shows a backing directory through FUSE. What a process writes there stays
-// in memory until it syncs the file; then it goes to the backing directory. So
-// the backing directory always holds what would survive a power cut, and Crash is
-// one. With tear, a cut also writes some of the unsynced pages, in no order, and
-// some of them only in part: what a disk does that reorders its queue.
+// Writes stay in memory until their file is synced, and only then reach the backing directory,
+// which therefore always holds exactly the durable state. With tear, Crash also persists a random
+// subset of the unsynced pages, some of them partially, like a disk that reorders its queue.
 //
-// A failed sync (FailSyncs) forgets what it should have written, and the next one
-// succeeds without it: what Linux does (Rebello et al., "Can Applications Recover
-// from fsync Failures?", USENIX ATC 2020).
+// A failed sync (FailSyncs) marks the dirty pages clean, so the next sync succeeds without writing
+// them, as on Linux (Rebello et al., "Can Applications Recover from fsync Failures?", USENIX ATC
+// 2020).
 //
-// Names are not lazy: making, renaming and removing files lasts at once. A store
-// that forgets to sync a directory is not caught here.
+// Directory operations are durable immediately, so a missing directory sync is not detected.
 //
-// The process that mounts must not map files of the mount into its own memory,
-// because a page fault that it would have to serve itself stops it: let a child
-// process do the work.
+// The process that mounts the file system must not mmap its files, because it would deadlock
+// serving its own page fault. Use a child process.
 package lazyfs
 
 import (
@@ -37,7 +34,7 @@ import (
 
 const (
 	pageSize   = 4096
-	sectorSize = 512 // what a disk writes whole or not at all
+	sectorSize = 512 // the disk's atomic write unit
 )
 
 // FS is a mounted file system.
@@ -52,8 +49,7 @@ type FS struct {
 	syncDelay             atomic.Int64
 }
 
-// Mount shows the directory backing at the directory mnt. It needs /dev/fuse and
-// the right to mount.
+// Mount mounts the directory backing at mnt. It needs /dev/fuse and permission to mount.
 func Mount(backing, mnt string, seed uint64) (*FS, error) {
 	var st syscall.Stat_t
 	if err := syscall.Stat(backing, &st); err != nil {
@@ -73,19 +69,19 @@ func Mount(backing, mnt string, seed uint64) (*FS, error) {
 	return l, nil
 }
 
-// FailSyncs makes every sync, of files and of directories, fail with errno, and forget;
-// 0: no more.
+// FailSyncs makes every file and directory sync fail with errno and drop the dirty pages. Zero
+// clears the fault.
 func (l *FS) FailSyncs(errno syscall.Errno) { l.syncErrno.Store(int32(errno)) }
 
-// FailWrites makes every write fail with errno; 0: no more.
+// FailWrites makes every write fail with errno. Zero clears the fault.
 func (l *FS) FailWrites(errno syscall.Errno) { l.writeErrno.Store(int32(errno)) }
 
-// DelaySyncs makes every sync take that much longer.
+// DelaySyncs delays every sync by d.
 func (l *FS) DelaySyncs(d time.Duration) { l.syncDelay.Store(int64(d)) }
 
-// Crash is a power cut: what was not synced is gone, or, with tear, is on disk in
-// part. The processes that used the mount must have ended. It unmounts, so that
-// no cache remembers, and returns how many pages were dropped and kept.
+// Crash simulates a power loss: unsynced data is lost or, with tear, partly persisted. All
+// processes using the mount must have exited. Crash unmounts to invalidate the kernel's caches,
+// and returns the numbers of pages dropped and kept.
 func (l *FS) Crash(tear bool) (dropped, kept int, err error) {
 	l.mu.Lock()
 	for _, f := range l.files {
@@ -103,7 +99,7 @@ func (l *FS) Crash(tear bool) (dropped, kept int, err error) {
 	return dropped, kept, err
 }
 
-// Unmount ends the file system. A second call does nothing.
+// Unmount unmounts the file system. It is idempotent.
 func (l *FS) Unmount() error {
 	l.mu.Lock()
 	server := l.server
@@ -115,14 +111,14 @@ func (l *FS) Unmount() error {
 	return server.Unmount()
 }
 
-// file is the state of one inode: what the backing file has is durable.
+// file is the state of one inode. The backing file holds its durable content.
 type file struct {
 	mu      sync.Mutex
 	backing *os.File
 	image   []byte       // what readers see
 	dirty   map[int]bool // pages of the image that were not synced
 	resized bool         // the image's length was not synced
-	least   int          // length since the last sync, while resized: what was beyond is gone
+	least   int          // if resized, the minimum length since the last sync
 }
 
 func (f *file) resize(n int) {
@@ -156,7 +152,7 @@ func (f *file) sync() error {
 	return nil
 }
 
-// write writes n bytes of the image to the backing file, as far as there are any.
+// write copies up to n bytes of the image to the backing file.
 func (f *file) write(start, n int) error {
 	end := min(start+n, len(f.image))
 	if start >= end {
@@ -189,7 +185,7 @@ func (f *file) crash(tear bool, rng *rand.Rand) (dropped, kept int, err error) {
 	return dropped, kept, nil
 }
 
-// state returns the state of a backing file, loading it if open says so.
+// state returns the state of a backing file, loading it if open is set.
 func (l *FS) state(path string, open bool) (*file, syscall.Errno) {
 	var st syscall.Stat_t
 	if err := syscall.Stat(path, &st); err != nil {
@@ -213,8 +209,7 @@ func (l *FS) state(path string, open bool) (*file, syscall.Errno) {
 	return f, 0
 }
 
-// forget drops the state of a file that is losing its name: its inode's number
-// may come back as another file's.
+// forget drops the state of a file that is being unlinked, because its inode number may be reused.
 func (l *FS) forget(path string) {
 	var st syscall.Stat_t
 	if syscall.Stat(path, &st) != nil {
@@ -233,7 +228,7 @@ type node struct {
 	fs *FS
 }
 
-// WrapChild makes nodes of ours of those that LoopbackNode finds.
+// WrapChild wraps the nodes that LoopbackNode creates.
 func (n *node) WrapChild(_ context.Context, found fs.InodeEmbedder) fs.InodeEmbedder {
 	return &node{found.(*fs.LoopbackNode), n.fs}
 }
@@ -250,7 +245,7 @@ func (n *node) Open(context.Context, uint32) (fs.FileHandle, uint32, syscall.Err
 	return &handle{f, n.fs}, 0, 0
 }
 
-// OpendirHandle makes a directory's syncs fail and wait like those of files.
+// OpendirHandle applies the injected sync faults to directories.
 func (n *node) OpendirHandle(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	h, flags, errno := n.LoopbackNode.OpendirHandle(ctx, flags)
 	if errno != 0 {
@@ -301,7 +296,7 @@ func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs
 	return inode, errno
 }
 
-// setSize corrects the size that the backing file gives.
+// setSize replaces the backing file's size with that of the image.
 func (l *FS) setSize(path string, attr *fuse.Attr) {
 	if f, errno := l.state(path, false); errno == 0 && f != nil {
 		f.mu.Lock()
@@ -357,7 +352,7 @@ func (h *handle) Write(_ context.Context, b []byte, off int64) (uint32, syscall.
 	return uint32(len(b)), 0
 }
 
-// sync is a sync but for its work: it takes a while, or fails.
+// sync applies the injected sync delay and error.
 func (l *FS) sync() syscall.Errno {
 	time.Sleep(time.Duration(l.syncDelay.Load()))
 	return syscall.Errno(l.syncErrno.Load())
@@ -377,7 +372,7 @@ func (h *handle) Fsync(context.Context, uint32) syscall.Errno {
 func (h *handle) Flush(context.Context) syscall.Errno   { return 0 }
 func (h *handle) Release(context.Context) syscall.Errno { return 0 }
 
-// directory is an open directory, listing what LoopbackNode makes of one.
+// directory wraps LoopbackNode's handle of an open directory.
 type directory struct {
 	listing
 	fs *FS

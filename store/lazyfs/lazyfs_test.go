@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// TestCutAndGrown: a file that was cut and then grown has zeros where it was cut, on disk
-// too once it is synced, and what was there before until then.
-func TestCutAndGrown(t *testing.T) {
+// TestTruncateAndGrow checks that a file that is truncated and extended has zeros in between, and
+// keeps its old content on disk until it is synced.
+func TestTruncateAndGrow(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	old := bytes.Repeat([]byte("old."), 3*pageSize/4)
 	if err := os.WriteFile(path, old, 0o600); err != nil {
@@ -38,12 +38,12 @@ func TestCutAndGrown(t *testing.T) {
 	}
 }
 
-// TestDirectorySyncs: the sync of a directory fails when syncs do, and works when they work.
+// TestDirectorySyncs checks that injected sync errors apply to directories.
 func TestDirectorySyncs(t *testing.T) {
 	mnt := t.TempDir()
 	l, err := Mount(t.TempDir(), mnt, 1)
 	if err != nil {
-		t.Skipf("NO FILE SYSTEM: it needs /dev/fuse and the right to mount: %v", err)
+		t.Skipf("SKIPPED: lazyfs needs /dev/fuse and permission to mount: %v", err)
 	}
 	defer l.Unmount()
 	if err := os.WriteFile(filepath.Join(mnt, "file"), nil, 0o600); err != nil {

@@ -1,5 +1,4 @@
-// Package storetest is the contract of a Raft log and stable store as a test
-// suite. Whatever takes the place of a store has to pass it.
+// Package storetest is a conformance suite for Raft log and stable stores.
 package storetest
 
 import (
@@ -13,26 +12,25 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Store is what is tested.
+// Store is the implementation under test.
 type Store interface {
 	raft.LogStore
 	raft.StableStore
 }
 
-// Disk is where stores are opened: the same one each time, with what the last
-// one left there.
+// Disk opens a store on the same persistent storage each time.
 type Disk interface {
 	// Open opens the store, and closes it first if it is open.
 	Open(t testing.TB) Store
 }
 
-// Options say what a kind of store is not asked to do.
+// Options exempt a store from parts of the suite.
 type Options struct {
-	// Volatile stores forget everything when they are opened again.
+	// Volatile means that the store loses its content when reopened.
 	Volatile bool
-	// Gaps are kept by a store that does not treat a gap as a new beginning.
+	// Gaps means that the store keeps older entries after an append that leaves a gap.
 	Gaps bool
-	// ZeroForMissing numbers: GetUint64 of a missing key is 0 and no error.
+	// ZeroForMissing means that GetUint64 returns 0 and no error for a missing key.
 	ZeroForMissing bool
 }
 
@@ -60,7 +58,7 @@ func RunLogStore(t *testing.T, newDisk func(testing.TB) Disk, o Options) {
 	}
 }
 
-// entry makes an entry whose content follows from its place.
+// entry returns an entry whose content is derived from its index and term.
 func entry(index, term uint64) *raft.Log {
 	return &raft.Log{
 		Index: index, Term: term, Type: raft.LogCommand,
@@ -83,8 +81,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// wantRange checks that the log is exactly first..last with entry's content, and
-// that nothing stands around it.
+// wantRange checks that the log holds exactly the entries first..last, as made by entry.
 func wantRange(t testing.TB, s Store, first, last, term uint64) {
 	t.Helper()
 	gotFirst, err := s.FirstIndex()
@@ -120,7 +117,7 @@ func wantEntry(t testing.TB, s Store, want *raft.Log) {
 	}
 }
 
-// reopened runs check now, and again on a store opened anew.
+// reopened runs check before and after reopening the store.
 func reopened(t testing.TB, d Disk, s Store, o Options, check func(Store)) {
 	t.Helper()
 	check(s)
@@ -189,7 +186,7 @@ func testDeleteBack(t *testing.T, d Disk, o Options) {
 
 func testDeleteAll(t *testing.T, d Disk, o Options) {
 	s := d.Open(t)
-	must(t, s.DeleteRange(1, 10)) // of nothing
+	must(t, s.DeleteRange(1, 10)) // the log is already empty
 	must(t, s.StoreLogs(entries(5, 2000, 1)))
 	must(t, s.DeleteRange(5, 2000))
 	reopened(t, d, s, o, func(s Store) { wantRange(t, s, 0, 0, 0) })
@@ -198,7 +195,7 @@ func testDeleteAll(t *testing.T, d Disk, o Options) {
 	reopened(t, d, s, o, func(s Store) { wantRange(t, s, 7000, 7010, 2) })
 }
 
-// d2 is the store to go on with after reopened.
+// d2 returns the store to use after a call to reopened.
 func d2(t testing.TB, d Disk, s Store, o Options) Store {
 	if o.Volatile {
 		return s
@@ -206,7 +203,7 @@ func d2(t testing.TB, d Disk, s Store, o Options) Store {
 	return d.Open(t)
 }
 
-// testOverwrite stores the last entry again: the new one counts.
+// testOverwrite checks that storing the last index again replaces the entry.
 func testOverwrite(t *testing.T, d Disk, o Options) {
 	s := d.Open(t)
 	must(t, s.StoreLogs(entries(1, 10, 1)))
@@ -218,7 +215,7 @@ func testOverwrite(t *testing.T, d Disk, o Options) {
 	})
 }
 
-// testGap stores entries beyond the end, as raft does behind a snapshot.
+// testGap appends beyond the end, as Raft does after installing a snapshot.
 func testGap(t *testing.T, d Disk, o Options) {
 	if o.Gaps {
 		t.Skip("this store keeps what is before a gap")
@@ -250,7 +247,7 @@ func testLargeEntries(t *testing.T, d Disk, o Options) {
 	})
 }
 
-// testOwnsItsMemory changes what was stored after it was stored.
+// testOwnsItsMemory modifies the caller's buffers after storing them.
 func testOwnsItsMemory(t *testing.T, d Disk, o Options) {
 	if o.Volatile {
 		t.Skip("this store shares memory with its caller")
@@ -299,8 +296,8 @@ func testStable(t *testing.T, d Disk, o Options) {
 	})
 }
 
-// testConcurrency does what raft does at the same time: one goroutine appends,
-// one votes, one compacts, several read.
+// testConcurrency mimics Raft's concurrency: one goroutine appends, one votes, one compacts and
+// several read.
 func testConcurrency(t *testing.T, d Disk, o Options) {
 	const last, batch, keep = 600, 3, 50
 	s := d.Open(t)

@@ -7,14 +7,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestCleanIsQuick: a crash right after a compaction of the controller's log began must not
-// cost the next start a transaction, that is two syncs, for every single entry.
-func TestCleanIsQuick(t *testing.T) {
+// TestCleanIsBatched checks that recovery from a crash during truncation of the controller's log
+// does not use one transaction, and two syncs, per entry.
+func TestCleanIsBatched(t *testing.T) {
 	path := t.TempDir() // a real disk
 	d := open(t, path, Options{})
 	c, err := d.OpenController("node.1")
 	must(t, err)
-	const last, keep = 8192, 2048 // raft's snapshots here are that far apart, and leave so many
+	const last, keep = 8192, 2048 // Raft's snapshot interval and trailing entries
 	var logs []*raft.Log
 	for i := range uint64(last) {
 		logs = append(logs, &raft.Log{Index: i + 1, Term: 1, Data: []byte("x")})
@@ -22,7 +22,7 @@ func TestCleanIsQuick(t *testing.T) {
 	must(t, c.StoreLogs(logs))
 	s := c.state.Load().clone()
 	s.first = last - keep + 1
-	must(t, c.store(s, nil)) // deleteRange begins with the record; here the process is killed
+	must(t, c.store(s, nil)) // simulate a crash after deleteRange wrote the record
 	must(t, d.Close())
 
 	began := time.Now()

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// operation is a kind of call that may hang on a disk.
+// operation is a kind of I/O call that may hang.
 type operation uint8
 
 const (
@@ -27,18 +27,18 @@ func (o operation) String() string {
 }
 
 const (
-	// watchSlots is how many calls are watched at once. One beyond them goes
-	// unwatched: when so many hang, the first of them has been noticed.
+	// watchSlots is the number of concurrent calls that are monitored. Further calls are not,
+	// which is safe because a hung disk also blocks the monitored ones.
 	watchSlots = 64
-	// watchTicks is the number of looks after which a call counts as hung.
+	// watchTicks is the number of ticks after which a call is considered hung.
 	watchTicks = 10
 )
 
-// watchdog notices calls that do not return. A call costs two atomic writes and
-// no timer; one goroutine looks at all of them, watchTicks times per HungAfter.
+// watchdog detects I/O calls that do not return. A call costs a few atomic operations and no
+// timer; one goroutine polls all calls watchTicks times per HungAfter.
 //
-// It counts its own looks, not time, so a process that was stopped for a minute
-// (a debugger, a suspended machine) does not blame the disk when it goes on.
+// It counts ticks rather than elapsed time, so a process that was suspended or stopped in a
+// debugger does not report a hung disk when it resumes.
 type watchdog struct {
 	tickets atomic.Uint64
 	slots   [watchSlots]atomic.Uint64 // ticket<<8 | operation; 0: free
@@ -46,8 +46,8 @@ type watchdog struct {
 	stopped chan struct{}
 }
 
-// startWatchdog looks every hungAfter/watchTicks until close, and calls hung
-// once, from its own goroutine, when a call has been under way for hungAfter.
+// startWatchdog polls until close. When a call has been running for hungAfter, it calls hung once
+// from its own goroutine.
 func startWatchdog(hungAfter time.Duration, hung func(error)) *watchdog {
 	w := &watchdog{stop: make(chan struct{}), stopped: make(chan struct{})}
 	go func() {
@@ -55,7 +55,7 @@ func startWatchdog(hungAfter time.Duration, hung func(error)) *watchdog {
 		ticker := time.NewTicker(hungAfter / watchTicks)
 		defer ticker.Stop()
 		var seen [watchSlots]uint64
-		var looks [watchSlots]int
+		var ticks [watchSlots]int
 		for {
 			select {
 			case <-w.stop:
@@ -65,11 +65,11 @@ func startWatchdog(hungAfter time.Duration, hung func(error)) *watchdog {
 			for i := range w.slots {
 				now := w.slots[i].Load()
 				if now == 0 || now != seen[i] {
-					seen[i], looks[i] = now, 0
+					seen[i], ticks[i] = now, 0
 					continue
 				}
-				if looks[i]++; looks[i] >= watchTicks {
-					hung(fmt.Errorf("a %v has not returned for %v: the disk hangs", operation(now&0xff), hungAfter))
+				if ticks[i]++; ticks[i] >= watchTicks {
+					hung(fmt.Errorf("a %v has not returned for %v: the disk is hung", operation(now&0xff), hungAfter))
 					return
 				}
 			}
@@ -78,7 +78,7 @@ func startWatchdog(hungAfter time.Duration, hung func(error)) *watchdog {
 	return w
 }
 
-// begin marks the start of a call and returns what end needs.
+// begin marks the start of a call and returns the slot to pass to end.
 func (w *watchdog) begin(op operation) (slot int) {
 	ticket := w.tickets.Add(1)
 	mark := ticket<<8 | uint64(op)

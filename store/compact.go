@@ -6,25 +6,24 @@ import (
 	"cairn/store/journal"
 )
 
-// Segments are given up when no entry of a log is in them. A group that gets few
-// entries would hold a segment for each of them for ever, while others fill one
-// after the other: so when the segments are more than twice what their entries
-// need, what is left in the emptiest of them is written again at the end.
+// A segment is deleted when it holds no live entry. A mostly idle group could pin one segment per
+// entry while busy groups keep filling new ones. So when the segments take more than twice the
+// space of their live entries, compaction rewrites the entries of the emptiest segments at the end
+// of the log.
 
 const (
-	// spareSegments are how many old segments are kept without a look at what is
-	// in them.
+	// spareSegments is the number of old segments tolerated regardless of their utilization.
 	spareSegments = 2
-	// tidyVictims is how many segments are emptied after each roll: more than
-	// one, so that their number falls.
-	tidyVictims = 2
-	// tidyStep is how many bytes of entries are written again in one commit:
-	// others wait for no more.
-	tidyStep = 256 << 10
+	// compactVictims is the number of segments compacted after each roll. It exceeds one so that
+	// the total shrinks.
+	compactVictims = 2
+	// compactStep is the number of entry bytes rewritten per commit, which bounds the delay for
+	// other writers.
+	compactStep = 256 << 10
 )
 
-// roll begins a segment with room for a batch, gives up those without entries,
-// and sees to it that there will be more of them. The caller writes.
+// roll starts a segment with space for a batch of room bytes, drops the segments without live
+// entries and starts compaction. The caller must be the writer.
 func (l *Logs) roll(room int) error {
 	var drop []uint32
 	for _, s := range l.journal.Segments() {
@@ -41,15 +40,15 @@ func (l *Logs) roll(room int) error {
 	victims := l.victims(l.journal.Segments())
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.tidy && !l.closed {
-		l.tidy = true
-		l.tidying.Go(func() { l.tidyUp(victims) })
+	if !l.compacting && !l.closed {
+		l.compacting = true
+		l.compaction.Go(func() { l.compact(victims) })
 	}
 	return nil
 }
 
-// victims returns the segments to be emptied: those with the fewest bytes of
-// entries, if there are too many, but never the newest.
+// victims returns the segments to compact if there are too many: those with the fewest live bytes,
+// excluding the newest.
 func (l *Logs) victims(segments []journal.Segment) []uint32 {
 	var live, size int64
 	for _, s := range segments {
@@ -64,22 +63,22 @@ func (l *Logs) victims(segments []journal.Segment) []uint32 {
 		return int(l.used[a.Number] - l.used[b.Number])
 	})
 	var victims []uint32
-	for _, s := range byUse[:min(len(byUse), tidyVictims)] {
+	for _, s := range byUse[:min(len(byUse), compactVictims)] {
 		victims = append(victims, s.Number)
 	}
 	return victims
 }
 
-// tidyUp makes a spare file for the next roll and empties segments.
-func (l *Logs) tidyUp(victims []uint32) {
+// compact prepares a spare file for the next roll and evacuates the victims.
+func (l *Logs) compact(victims []uint32) {
 	defer func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.tidy = false
+		l.compacting = false
 	}()
-	l.dir.setAside()
+	l.dir.ensureReserve()
 	if err := l.journal.Prepare(); err != nil {
-		l.dir.opts.Logger.Warn("preparing a file for the partitions' log failed; the next one is made when it is needed", "error", err)
+		l.dir.opts.Logger.Warn("failed to preallocate a log segment; it will be allocated on demand", "error", err)
 	}
 	for _, segment := range victims {
 		if !l.evacuate(segment) {
@@ -88,7 +87,7 @@ func (l *Logs) tidyUp(victims []uint32) {
 	}
 }
 
-// all returns the groups.
+// all returns all groups.
 func (l *Logs) all() []*GroupLog {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -99,9 +98,8 @@ func (l *Logs) all() []*GroupLog {
 	return all
 }
 
-// evacuate writes all entries again that are in a segment, those of many groups in
-// one commit: there may be a thousand that have one each. False: the log was
-// closed.
+// evacuate rewrites all live entries of a segment. It batches across groups, because a thousand
+// groups may have one entry each. It returns false if the log was closed.
 func (l *Logs) evacuate(segment uint32) bool {
 	var step []moving
 	size := 0
@@ -109,7 +107,7 @@ func (l *Logs) evacuate(segment uint32) bool {
 		for next := uint64(1); next > 0; {
 			m := moving{group: g}
 			g.mu.RLock()
-			found, after := g.index.in(segment, next, tidyStep-size)
+			found, after := g.index.in(segment, next, compactStep-size)
 			g.mu.RUnlock()
 			for _, index := range found {
 				if v := g.copyOf(index, segment); v != nil {
@@ -120,7 +118,7 @@ func (l *Logs) evacuate(segment uint32) bool {
 			if len(m.entries) > 0 {
 				step = append(step, m)
 			}
-			if size >= tidyStep {
+			if size >= compactStep {
 				if !l.move(segment, step) {
 					return false
 				}
@@ -132,14 +130,14 @@ func (l *Logs) evacuate(segment uint32) bool {
 	return l.move(segment, step)
 }
 
-// moving is what one group has to move.
+// moving holds the entries of one group to relocate.
 type moving struct {
 	group   *GroupLog
 	entries []stored
 }
 
-// move writes entries of a segment again. A group that was dropped meanwhile is
-// left out. False: the log was closed.
+// move rewrites entries of a segment, skipping groups that were dropped meanwhile. It returns
+// false if the log was closed.
 func (l *Logs) move(segment uint32, step []moving) bool {
 	if len(step) == 0 {
 		return !l.isClosed()
@@ -152,11 +150,11 @@ func (l *Logs) move(segment uint32, step []moving) bool {
 	}}) == nil
 }
 
-// copyOf reads an entry in a segment, nil if it is not there any more. What
-// cannot be read is left to whoever asks for it.
+// copyOf reads an entry, or returns nil if it is no longer in segment. An unreadable entry is also
+// skipped; the error surfaces when Raft reads it.
 func (g *GroupLog) copyOf(index uint64, segment uint32) []byte {
 	g.mu.RLock()
-	at, ok := g.index.place(index)
+	at, ok := g.index.location(index)
 	g.mu.RUnlock()
 	if !ok || at.segment != segment {
 		return nil
@@ -168,8 +166,7 @@ func (g *GroupLog) copyOf(index uint64, segment uint32) []byte {
 	return v
 }
 
-// move adds entries to a commit that are still where they were read, and still
-// part of the log.
+// move stages those entries that are still live and still in segment.
 func (t *txn) move(g *GroupLog, segment uint32, entries []stored) {
 	c, err := t.edit(g)
 	if err != nil {
@@ -178,7 +175,7 @@ func (t *txn) move(g *GroupLog, segment uint32, entries []stored) {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	for _, e := range entries {
-		at, ok := g.index.place(e.index)
+		at, ok := g.index.location(e.index)
 		if ok && at.segment == segment && c.state.first <= e.index && e.index <= c.keep {
 			c.entries = append(c.entries, e)
 		}

@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestRemains: what can be read of a damaged replica stays, however often the directory is opened:
-// all entries but the one that rotted, and the newest snapshot that is whole.
-func TestRemains(t *testing.T) {
+// TestSalvage checks that the intact entries and the newest intact snapshot of a corrupt replica
+// stay readable across restarts.
+func TestSalvage(t *testing.T) {
 	const last, older, newer, hit = 20, 8, 12, 15
 	for name, test := range map[string]struct{ entry, snapshot bool }{
 		"an entry": {entry: true}, "the newest snapshot": {snapshot: true}, "both": {true, true},
@@ -38,7 +38,7 @@ func TestRemains(t *testing.T) {
 				must(t, errors.Join(err, sink.Close()))
 				newest = filepath.Join(path, snapshotsDir, "p0001", sink.ID()+snapshotSuffix)
 			}
-			at, _ := g.index.place(hit)
+			at, _ := g.index.location(hit)
 			must(t, d.Close())
 			if test.entry {
 				flipAt(t, path, at)
@@ -55,30 +55,30 @@ func TestRemains(t *testing.T) {
 				d = open(t, path, o)
 				l, err = d.Logs()
 				must(t, err)
-				if test.snapshot { // the log does not know of that: its owner does
+				if test.snapshot { // the log's owner detects this, not the log
 					must(t, l.Quarantine(1))
 				}
 				if _, err := l.Open(1, "node.1"); !errors.Is(err, ErrCorrupt) {
 					t.Errorf("it opens: %v", err)
 				}
-				wantRemains(t, d, whole, last, map[bool]uint64{true: hit}[test.entry])
+				wantSalvage(t, d, whole, last, map[bool]uint64{true: hit}[test.entry])
 				must(t, d.Close())
 			}
 			d = open(t, path, o)
 			left, err := d.Salvage(1)
 			must(t, err)
 			must(t, left.QuarantineCorruptSnapshots())
-			sink, err := left.Create(1, last, 1, raft.Configuration{}, 0, nil) // a crash may come before it is whole
+			sink, err := left.Create(1, last, 1, raft.Configuration{}, 0, nil) // a crash may interrupt it
 			must(t, err)
-			wantRemains(t, d, whole, last, map[bool]uint64{true: hit}[test.entry])
+			wantSalvage(t, d, whole, last, map[bool]uint64{true: hit}[test.entry])
 			must(t, errors.Join(sink.Cancel(), left.Close(), d.Close()))
 		})
 	}
 }
 
-// wantRemains checks that the newest whole snapshot is at whole, and that all entries up to last are
-// there but one; 0: none is missing.
-func wantRemains(t *testing.T, d *Dir, whole, last, missing uint64) {
+// wantSalvage checks that the newest intact snapshot has index whole, and that all entries up to
+// last are present except missing (0 for none).
+func wantSalvage(t *testing.T, d *Dir, whole, last, missing uint64) {
 	t.Helper()
 	left, err := d.Salvage(1)
 	must(t, err)
@@ -99,18 +99,18 @@ func wantRemains(t *testing.T, d *Dir, whole, last, missing uint64) {
 	}
 }
 
-// TestScrapsAreNotWhole: a sector of which only zeros were part of an entry is lost, and zeros take its
-// place. The entry seems right, and cannot be read again: its group is damaged all the same.
-func TestScrapsAreNotWhole(t *testing.T) {
+// TestZeroFilledHoleIsCorrupt loses a sector in which an entry had only zeros. The zero-filled
+// entry passes its checksum but cannot be read again, so the group must still be corrupt.
+func TestZeroFilledHoleIsCorrupt(t *testing.T) {
 	path := ramDir(t)
 	d := open(t, path, Options{})
 	_, groups := newLogs(t, d, 1)
 	g := groups[0]
 	must(t, g.StoreLog(&raft.Log{Index: 1, Term: 1, Data: make([]byte, 4096)}))
-	at, _ := g.index.place(1)
-	must(t, g.StoreLog(logEntry(2, 1))) // the record comes again, whole
+	at, _ := g.index.location(1)
+	must(t, g.StoreLog(logEntry(2, 1))) // writes an intact record
 	must(t, d.Close())
-	flipAt(t, path, at) // its last byte, and so the sector
+	flipAt(t, path, at) // corrupts the sector of its last byte
 	d = open(t, path, Options{})
 	l, err := d.Logs()
 	must(t, err)

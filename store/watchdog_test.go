@@ -15,13 +15,13 @@ func TestWatchdog(t *testing.T) {
 		w := startWatchdog(hungAfter, func(err error) { hung <- err })
 		defer w.close()
 
-		// Calls that return are no matter, however many there are.
+		// Calls that return never trigger it.
 		for range 200 {
 			slot := w.begin(opLogWrite)
 			time.Sleep(hungAfter / 20)
 			w.end(slot)
 		}
-		// One that nearly takes too long is no matter either.
+		// Neither does a call just under the limit.
 		slot := w.begin(opSnapshotWrite)
 		time.Sleep(hungAfter - time.Millisecond)
 		w.end(slot)
@@ -30,7 +30,7 @@ func TestWatchdog(t *testing.T) {
 			t.Fatalf("after %v: %v", time.Since(start), err)
 		default:
 		}
-		// One that hangs is noticed, among calls that do not.
+		// A hung call is detected among calls that return.
 		began := time.Now()
 		w.begin(opLogWrite)
 		for len(hung) == 0 && time.Since(began) < 2*hungAfter {
@@ -48,7 +48,7 @@ func TestWatchdog(t *testing.T) {
 	})
 }
 
-// TestWatchdogSlots: more calls than slots at once are no error.
+// TestWatchdogSlots checks that more concurrent calls than slots are tolerated.
 func TestWatchdogSlots(t *testing.T) {
 	w := startWatchdog(time.Hour, func(error) { t.Error("nothing hangs") })
 	defer w.close()

@@ -7,29 +7,29 @@ import (
 	"pgregory.net/rapid"
 )
 
-// twin is a log as simple as it can be.
-type twin struct {
+// model is a minimal reference implementation of a log.
+type model struct {
 	first uint64
 	logs  []*raft.Log // from first on
 	kv    map[string]string
 }
 
-func (w *twin) last() uint64 { return w.first + uint64(len(w.logs)) - 1 }
+func (w *model) last() uint64 { return w.first + uint64(len(w.logs)) - 1 }
 
-func (w *twin) store(first uint64, logs []*raft.Log) {
+func (w *model) store(first uint64, logs []*raft.Log) {
 	if len(w.logs) == 0 || first < w.first || first > w.last()+1 {
 		w.first, w.logs = first, nil
 	}
 	w.logs = append(w.logs[:first-w.first:first-w.first], logs...)
 }
 
-// RunTwin is the property behind the suite: a store behaves as its naive twin
-// does, whatever is done to it. It is apart because it needs many disks.
-func RunTwin(t *testing.T, newDisk func(testing.TB) Disk) {
+// RunModel checks that a store behaves like the model under random operations. It is separate from
+// RunLogStore because it needs many disks.
+func RunModel(t *testing.T, newDisk func(testing.TB) Disk) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newDisk(t)
 		s := d.Open(t)
-		w := &twin{kv: map[string]string{}}
+		w := &model{kv: map[string]string{}}
 		term := uint64(1)
 		rt.Repeat(map[string]func(*rapid.T){
 			"append": func(rt *rapid.T) {
@@ -71,13 +71,13 @@ func RunTwin(t *testing.T, newDisk func(testing.TB) Disk) {
 			},
 			"open again": func(*rapid.T) { s = d.Open(t) },
 			"": func(rt *rapid.T) {
-				compareTwin(rt, s, w)
+				compareModel(rt, s, w)
 			},
 		})
 	})
 }
 
-func compareTwin(t *rapid.T, s Store, w *twin) {
+func compareModel(t *rapid.T, s Store, w *model) {
 	first, err := s.FirstIndex()
 	last, err2 := s.LastIndex()
 	if err != nil || err2 != nil {

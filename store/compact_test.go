@@ -44,13 +44,13 @@ func wantLog(t testing.TB, g *GroupLog, first, last uint64) {
 	}
 }
 
-// awaitTidy waits until nobody empties segments.
-func awaitTidy(t testing.TB, l *Logs) {
+// awaitCompaction waits until compaction is idle.
+func awaitCompaction(t testing.TB, l *Logs) {
 	t.Helper()
 	eventually(t, "tidying ends", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		return !l.tidy
+		return !l.compacting
 	})
 }
 
@@ -66,14 +66,13 @@ func dirSize(t testing.TB, path string) (size int64) {
 	return size
 }
 
-// TestFileStopsGrowing: logs that snapshots keep short keep the directory short,
-// also beside groups that get few entries and keep them long: each of their
-// entries would hold a segment.
+// TestFileStopsGrowing checks that disk usage stays bounded when logs are truncated, even beside
+// idle groups whose entries would each pin a segment.
 func TestFileStopsGrowing(t *testing.T) {
 	for _, test := range []struct {
 		name         string
 		quiet        uint32
-		every, keeps uint64 // a round, and of the entries of a quiet group
+		every, keeps uint64 // a quiet group's append interval in rounds, and its retained entries
 	}{
 		{"one quiet group", 1, 1, 300},
 		{"many quiet groups", 300, 20, 3},
@@ -103,19 +102,19 @@ func TestFileStopsGrowing(t *testing.T) {
 				for k := range test.every {
 					turn(busy+int((r*test.every+k)%uint64(test.quiet)), 1, test.keeps)
 				}
-				awaitTidy(t, l) // one processor may be busy with writing, and leave it behind
+				awaitCompaction(t, l) // on one CPU, writes can outrun compaction
 				if r%50 != 49 {
 					continue
 				}
 				live := int64(0)
 				for _, g := range groups {
-					for _, p := range g.index.places {
+					for _, p := range g.index.locations {
 						live += int64(p.size)
 					}
 				}
-				// The newest one, those that are emptied and not given up yet, and one
-				// that was filled while they were.
-				most := spareSegments + 2*live/size + 1 + tidyVictims + 1
+				// Allow for the newest segment, the victims not yet dropped, and one filled during
+				// compaction.
+				most := spareSegments + 2*live/size + 1 + compactVictims + 1
 				n := int64(len(l.journal.Segments()))
 				segments = append(segments, int(n))
 				if bytes := dirSize(t, filepath.Join(path, logsDir)); n > most || bytes > (n+1)*size+1000 {
@@ -136,12 +135,11 @@ func TestFileStopsGrowing(t *testing.T) {
 	}
 }
 
-// TestVictims: those with the fewest bytes in use are emptied, if there are more
-// than twice as many as their entries need, and never the newest.
+// TestVictims checks that the emptiest old segments are chosen once utilization falls below half.
 func TestVictims(t *testing.T) {
 	for _, test := range []struct {
 		name string
-		used []int64 // of each segment of 1,000 bytes, the newest last
+		used []int64 // live bytes per 1,000-byte segment, oldest first
 		want []uint32
 	}{
 		{"one", []int64{10}, nil},
@@ -165,8 +163,8 @@ func TestVictims(t *testing.T) {
 	}
 }
 
-// TestMoved: entries that were written again are read as before, now and after
-// the next start, and what a log forgot meanwhile does not come back.
+// TestMoved checks that relocated entries read the same before and after a restart, and that
+// deleted ones do not reappear.
 func TestMoved(t *testing.T) {
 	path := ramDir(t)
 	o := Options{Segment: tinySegment}
@@ -183,16 +181,16 @@ func TestMoved(t *testing.T) {
 		for i := from; i < to; i += 5 {
 			must(t, busy.StoreLogs(logEntries(i, i+4, 1)))
 			compact(t, busy, 10)
-			awaitTidy(t, l)
+			awaitCompaction(t, l)
 		}
 	}
-	var written []place
-	for i := uint64(1); i <= 30; i++ { // an entry in each segment, and one that it replaces
+	var written []location
+	for i := uint64(1); i <= 30; i++ { // one entry per segment, plus an overwritten one
 		for _, g := range []*GroupLog{quiet, dropped} {
 			must(t, g.StoreLogs(logEntries(i, i+1, 2)))
 			must(t, g.StoreLog(logEntry(i, 1)))
 		}
-		written = append(written, quiet.index.places[i-1])
+		written = append(written, quiet.index.locations[i-1])
 		turn(25*i, 25*i+25)
 	}
 	must(t, quiet.SetUint64([]byte("CurrentTerm"), 7))
@@ -203,7 +201,7 @@ func TestMoved(t *testing.T) {
 	turn(1500, 2000)
 	moved := 0
 	for i := uint64(6); i <= 25; i++ {
-		if at, _ := quiet.index.place(i); at != written[i-1] {
+		if at, _ := quiet.index.location(i); at != written[i-1] {
 			moved++
 		}
 	}
@@ -212,7 +210,7 @@ func TestMoved(t *testing.T) {
 	}
 	for range 3 {
 		wantLog(t, quiet, 6, 25)
-		quiet.index.recent.keep(1, 0) // read it from the file
+		quiet.index.recent.keep(1, 0) // bypass the cache
 		wantLog(t, quiet, 6, 25)
 		if term, err := quiet.GetUint64([]byte("CurrentTerm")); err != nil || term != 7 {
 			t.Fatalf("the term became %d, %v", term, err)
@@ -229,19 +227,19 @@ func TestMoved(t *testing.T) {
 	}
 }
 
-// twin is one group's log in a test that does many things at once, and what has
-// to be in it. Its entries are logEntry's, of the terms that are here.
-type twin struct {
+// model pairs a group's log with its expected content: entries from logEntry with the listed
+// terms.
+type model struct {
 	log   *GroupLog
 	first uint64
 	terms []uint64 // of the entries from first on
-	term  uint64   // the newest, and the value of CurrentTerm
+	term  uint64   // the latest term, also stored as CurrentTerm
 }
 
-func (w *twin) last() uint64 { return w.first + uint64(len(w.terms)) - 1 }
+func (w *model) last() uint64 { return w.first + uint64(len(w.terms)) - 1 }
 
-// act does to a log one of the things that raft does.
-func (w *twin) act(rng *rand.Rand, keep int) error {
+// act performs a random Raft operation on the log.
+func (w *model) act(rng *rand.Rand, keep int) error {
 	if len(w.terms) == 0 {
 		w.first = max(w.first, 1)
 	}
@@ -260,7 +258,7 @@ func (w *twin) act(rng *rand.Rand, keep int) error {
 			return err
 		}
 		return nil
-	case n < 19: // another leader
+	case n < 19: // a new leader overwrites
 		cut := 1 + rng.IntN(4)
 		w.terms = w.terms[:len(w.terms)-cut]
 		w.term++
@@ -272,8 +270,8 @@ func (w *twin) act(rng *rand.Rand, keep int) error {
 	}
 }
 
-// read reads an entry in the middle, which is in no memory.
-func (w *twin) read(rng *rand.Rand) error {
+// read reads an uncached entry from the middle of the log.
+func (w *model) read(rng *rand.Rand) error {
 	if len(w.terms) == 0 {
 		return nil
 	}
@@ -290,7 +288,7 @@ func (w *twin) read(rng *rand.Rand) error {
 }
 
 // check compares the whole log.
-func (w *twin) check(t testing.TB) {
+func (w *model) check(t testing.TB) {
 	t.Helper()
 	first, err := w.log.FirstIndex()
 	must(t, err)
@@ -308,16 +306,15 @@ func (w *twin) check(t testing.TB) {
 	}
 }
 
-// TestTidyTwin: groups that append, truncate and compact at once, others that
-// come and go, segments that are begun, emptied and given up all the time: every
-// log is what its twin is, also after a start.
-func TestTidyTwin(t *testing.T) {
+// TestCompactionModel appends, truncates, creates and drops groups concurrently while segments
+// roll and compact. Every log must match its model, also after a restart.
+func TestCompactionModel(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	path := ramDir(t)
 	o := Options{Segment: tinySegment}
 	const groups, rounds, acts = 6, 4, 400
-	var twins []*twin
+	var twins []*model
 	for round := range rounds {
 		d := open(t, path, o)
 		l, err := d.Logs()
@@ -326,7 +323,7 @@ func TestTidyTwin(t *testing.T) {
 			if round == 0 {
 				g, err := l.Create(i, "node.1")
 				must(t, err)
-				twins = append(twins, &twin{log: g, first: 1, term: 1})
+				twins = append(twins, &model{log: g, first: 1, term: 1})
 				continue
 			}
 			twins[i].log, err = l.Open(i, "node.1")
@@ -352,7 +349,7 @@ func TestTidyTwin(t *testing.T) {
 		}
 		wg.Go(func() {
 			for i := range uint32(20) {
-				if err := comeAndGo(l, groups+i%3); err != nil {
+				if err := createAndDrop(l, groups+i%3); err != nil {
 					t.Error(err)
 					return
 				}
@@ -367,8 +364,8 @@ func TestTidyTwin(t *testing.T) {
 	}
 }
 
-// comeAndGo makes a group, gives it something to hold, and drops it.
-func comeAndGo(l *Logs, group uint32) error {
+// createAndDrop creates a group, appends to it and drops it.
+func createAndDrop(l *Logs, group uint32) error {
 	g, err := l.Create(group, "node.1")
 	if err != nil {
 		return err

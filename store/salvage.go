@@ -15,18 +15,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// What can be read of a damaged log outlives it, because nobody else may have the group: it is written
-// beside the group's snapshots before the log goes, and goes with them.
+// The readable entries of a corrupt log may be the last copy in the cluster. They are saved next
+// to the group's snapshots before the log is deleted, and are deleted together with the snapshots.
 //
-//	snapshots/NAME/entries    index uint64, size uint32, CRC32C uint32 of both, the entry as the log had it; repeated
+//	snapshots/NAME/entries    repeated: index uint64, size uint32, CRC32C of both uint32, stored entry
 
 const (
 	entriesFile = "entries"
 	entryHead   = 16
 )
 
-// saveEntries writes what read returns of the entries first..last beside the group's snapshots. It
-// returns nil for one that cannot be read. If there is none, what was written before stays.
+// saveEntries writes the entries first..last to the group's snapshot directory. read returns nil
+// for an unreadable entry. If the log is empty, a previously saved file is kept.
 func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint64) []byte) error {
 	if d.opts.SnapshotsOf == nil || last == 0 {
 		return nil
@@ -36,7 +36,7 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 		return err
 	}
 	path := filepath.Join(dir, entriesFile)
-	if err := d.disk.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // of a start that was cut off: the log still has it
+	if err := d.disk.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // from an interrupted start; the log still has its entries
 		return err
 	}
 	f, err := d.disk.OpenFile(path+tempSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -60,11 +60,11 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 	if err = errors.Join(err, f.Close()); err != nil || n == 0 {
 		removed := d.disk.Remove(path + tempSuffix)
 		if covered := d.covered(group); IsDiskFull(err) && removed == nil && first <= covered {
-			return d.saveEntries(group, covered+1, last, read) // the others are in a snapshot
+			return d.saveEntries(group, covered+1, last, read) // a snapshot covers the rest
 		}
 		return errors.Join(err, removed)
 	}
-	d.opts.Logger.Warn("what can be read of a damaged replica's log is kept", "group", group, "entries", n, "missing", last-first+1-n)
+	d.opts.Logger.Warn("saved the readable entries of a corrupt replica", "group", group, "entries", n, "missing", last-first+1-n)
 	return errors.Join(d.disk.renameSynced(path+tempSuffix, path), d.disk.SyncDir(filepath.Dir(dir)))
 }
 
@@ -74,27 +74,27 @@ func appendHead(b []byte, index uint64, size int) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// saveDamaged saves the entries of the groups whose logs were found damaged: they are not in what is
-// about to be written of all.
-func (l *Logs) saveDamaged(r *replay) error {
+// saveCorrupt saves the entries of the corrupt groups, which the next checkpoint omits.
+func (l *Logs) saveCorrupt(r *replay) error {
 	for group, g := range l.groups {
 		was := r.groups[group]
-		if g.damage == nil || was == nil || was.state == nil {
+		if g.corruption == nil || was == nil || was.state == nil {
 			continue
 		}
 		err := l.dir.saveEntries(group, was.state.first, was.state.last, func(i uint64) []byte { return l.salvage(group, was, i) })
 		if err != nil {
-			return fmt.Errorf("keep what is left of the log of group %d: %w", group, err)
+			return fmt.Errorf("save the readable entries of group %d: %w", group, err)
 		}
 	}
 	return nil
 }
 
-// salvage reads an entry of a damaged log; nil if it cannot, or if another one has taken its place.
+// salvage reads an entry of a corrupt log. It returns nil if the entry is unreadable or was
+// overwritten.
 func (l *Logs) salvage(group uint32, was *replayed, index uint64) []byte {
-	at, ok := was.places[index]
-	next, followed := was.places[index+1]
-	followed = followed && (index+1 != was.state.last || next.sum == was.state.tail) // else that one was replaced
+	at, ok := was.locations[index]
+	next, followed := was.locations[index+1]
+	followed = followed && (index+1 != was.state.last || next.sum == was.state.tail) // otherwise the successor is stale
 	replaced := followed && next.prev != at.sum
 	if index == was.state.last {
 		replaced = at.sum != was.state.tail
@@ -112,8 +112,8 @@ func (l *Logs) salvage(group uint32, was *replayed, index uint64) []byte {
 	return v
 }
 
-// saveWhole saves the entries of a log that is whole itself, and of no use without its snapshot.
-func (g *GroupLog) saveWhole() error {
+// saveIntact saves the entries of an intact log whose snapshot is corrupt.
+func (g *GroupLog) saveIntact() error {
 	s := g.snapshot()
 	if s == nil {
 		return nil
@@ -130,9 +130,9 @@ func (g *GroupLog) saveWhole() error {
 	})
 }
 
-// Salvage is what is left of a group whose replica here is damaged: the newest snapshot that is whole,
-// as a raft.SnapshotStore to read from, and the entries of the log that could be read, some of which may
-// be missing. Close it.
+// Salvage gives read access to the recoverable data of a corrupt replica: its newest intact
+// snapshot, as a raft.SnapshotStore, and the readable log entries, which may have gaps. The caller
+// must close it.
 type Salvage struct {
 	*Snapshots
 	group   uint32
@@ -142,16 +142,16 @@ type Salvage struct {
 	last    uint64
 }
 
-// span is where an entry is in the file.
+// span is the location of an entry in the file.
 type span struct {
 	at   int64
 	size uint32
 }
 
-// Salvage opens what is left of a group, which may be nothing.
+// Salvage opens the recoverable data of a group, which may be empty.
 func (d *Dir) Salvage(group uint32) (*Salvage, error) {
 	if d.opts.SnapshotsOf == nil {
-		return nil, errors.New("store: nobody has said where a group's snapshots are")
+		return nil, errors.New("store: Options.SnapshotsOf is not set")
 	}
 	s, err := d.Snapshots(d.opts.SnapshotsOf(group))
 	if err != nil {
@@ -163,13 +163,13 @@ func (d *Dir) Salvage(group uint32) (*Salvage, error) {
 		return r, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read what is left of group %d: %w", group, err)
+		return nil, fmt.Errorf("read the saved entries of group %d: %w", group, err)
 	}
 	r.scan()
 	return r, nil
 }
 
-// scan notes where the entries are, up to a place that cannot be read.
+// scan indexes the entries up to the first unreadable header.
 func (r *Salvage) scan() {
 	b := bufio.NewReaderSize(r.f, snapshotBuffer)
 	head := make([]byte, entryHead)
@@ -187,13 +187,13 @@ func (r *Salvage) scan() {
 		}
 		r.last = index
 		if _, err := b.Discard(int(size)); err != nil {
-			return // the last one is cut off, as reading it will tell
+			return // the last entry is truncated; GetLog detects that
 		}
 		at += int64(size) + entryHead
 	}
 }
 
-// List returns the newest snapshot that is whole, or nothing if there is none.
+// List returns the newest intact snapshot, if any.
 func (r *Salvage) List() ([]*raft.SnapshotMeta, error) {
 	ids, err := r.ids()
 	for _, id := range ids {
@@ -208,8 +208,8 @@ func (r *Salvage) List() ([]*raft.SnapshotMeta, error) {
 	return nil, err
 }
 
-// QuarantineCorruptSnapshots moves the snapshots that are newer than the one that is whole, and so damaged, to
-// quarantine/: the next one that is made is the newest then, and making it does not delete the whole one.
+// QuarantineCorruptSnapshots moves the snapshots newer than the newest intact one to quarantine/.
+// The next snapshot created is then the newest, and creating it does not delete the intact one.
 func (r *Salvage) QuarantineCorruptSnapshots() error {
 	whole, err := r.List()
 	if err != nil {
@@ -228,10 +228,10 @@ func (r *Salvage) QuarantineCorruptSnapshots() error {
 	return errors.Join(err, r.dir.disk.SyncDir(filepath.Join(r.dir.path, quarantineDir)), r.dir.disk.SyncDir(r.path))
 }
 
-// Entries are the indexes of the first and the last entry that are left; 0, 0 if none is.
+// Entries returns the indexes of the first and last saved entries, or 0, 0 if there are none.
 func (r *Salvage) Entries() (first, last uint64) { return r.first, r.last }
 
-// GetLog reads an entry: raft.ErrLogNotFound if it is missing.
+// GetLog reads an entry, or returns raft.ErrLogNotFound if it is missing or corrupt.
 func (r *Salvage) GetLog(index uint64, l *raft.Log) error {
 	s, ok := r.entries[index]
 	if !ok {
@@ -248,7 +248,8 @@ func (r *Salvage) GetLog(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// Release moves the entries to quarantine/ as well: all that could be made of them is in a snapshot.
+// Release moves the saved entries to quarantine/. Call it once they have been applied to a
+// snapshot.
 func (r *Salvage) Release() error {
 	to := filepath.Join(r.dir.path, quarantineDir, r.name+"-"+entriesFile)
 	err := r.dir.disk.Rename(filepath.Join(r.path, entriesFile), to)
@@ -258,7 +259,7 @@ func (r *Salvage) Release() error {
 	return err
 }
 
-// Close closes the file of the entries.
+// Close closes the entries file.
 func (r *Salvage) Close() error {
 	if r.f == nil {
 		return nil

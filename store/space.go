@@ -1,0 +1,105 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"cairn/store/journal"
+)
+
+// A full disk is not fatal in itself: the write is abandoned and existing data is intact. Only a
+// failed log write is fatal, because the entries may already have been sent to peers. Snapshots
+// therefore leave headroom for the logs. Identical nodes hold the same partitions and fill up at
+// the same time, and the headroom keeps them running until an operator can react.
+
+// IsDiskFull reports whether err is ENOSPC or EDQUOT.
+func IsDiskFull(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
+
+const (
+	// reserveFile is a placeholder that is deleted when a full disk prevents writing a small file
+	// that the logs need in order to continue or to free space.
+	reserveFile = "reserve"
+	reserveSize = 64 << 10
+)
+
+// ensureReserve creates the reserve file if it is missing and there is space.
+func (d *Dir) ensureReserve() {
+	d.reserve.Lock()
+	defer d.reserve.Unlock()
+	path := filepath.Join(d.path, reserveFile)
+	if info, err := os.Lstat(path); err == nil && info.Size() == reserveSize {
+		return
+	}
+	if err := d.disk.writeSynced(path, make([]byte, reserveSize)); err != nil {
+		_ = d.disk.Remove(path)
+	}
+}
+
+// writeCritical is writeSealed for files that the logs depend on. On a full disk it deletes the
+// reserve file and retries.
+func (d *Dir) writeCritical(path string, data []byte) error {
+	err := d.disk.writeSealed(path, data)
+	if !IsDiskFull(err) {
+		return err
+	}
+	d.reserve.Lock()
+	defer d.reserve.Unlock()
+	if gone := d.disk.Remove(filepath.Join(d.path, reserveFile)); gone != nil {
+		return err
+	}
+	d.opts.Logger.Warn("disk full; deleted the reserve file", "file", filepath.Base(path))
+	return d.disk.writeSealed(path, data)
+}
+
+// Free returns the bytes available to this process on the directory's file system.
+func (d *Dir) Free() (uint64, error) {
+	var disk unix.Statfs_t
+	if err := unix.Statfs(d.path, &disk); err != nil {
+		return 0, err
+	}
+	return disk.Bavail * uint64(disk.Bsize), nil
+}
+
+// LowOnSpace reports whether free space is below the logs' headroom, or barely above what was too
+// little for the last snapshot that failed.
+func (d *Dir) LowOnSpace() bool {
+	free, err := d.Free()
+	short := d.short.Load()
+	return err == nil && (free < d.headroom() || free < short+short/8)
+}
+
+// headroom returns the size of two log segments.
+func (d *Dir) headroom() uint64 { return 2 * uint64(cmp.Or(d.opts.Segment, journal.DefaultSize)) }
+
+// checkHeadroom returns a disk-full error if free space is below the logs' headroom. written is
+// the size of the snapshot so far.
+func (s *Snapshots) checkHeadroom(written uint64) error {
+	return s.requireFree(s.dir.headroom(), written)
+}
+
+// checkStartSpace is checkHeadroom for a new snapshot. One that replaces another needs only about
+// the size of the old one, because without it the log could not be compacted and would fill the
+// disk.
+func (s *Snapshots) checkStartSpace() error {
+	least := s.dir.headroom()
+	if ids, err := s.ids(); err == nil && len(ids) > 0 {
+		if info, err := os.Stat(filepath.Join(s.path, ids[0]+snapshotSuffix)); err == nil {
+			least = min(least, uint64(info.Size())+reserveSize)
+		}
+	}
+	return s.requireFree(least, 0)
+}
+
+func (s *Snapshots) requireFree(least, written uint64) error {
+	free, err := s.dir.Free()
+	if err != nil || free >= least {
+		return err
+	}
+	s.dir.short.Store(free + written)
+	return fmt.Errorf("the remaining %d MiB of disk space are reserved for the logs: %w", free>>20, unix.ENOSPC)
+}
