@@ -41,10 +41,10 @@ func TestGolden(t *testing.T) {
 			{group: &GroupLog{group: 7}, state: s, entries: []stored{{index: 5, value: entry}}},
 			{group: &GroupLog{group: 3}}, // dropped
 		}),
-		"segments": encodeSegments([]journal.Segment{{Number: 7, Size: 16 << 20}, {Number: 9, Size: 512}}),
-		"controller_record":  encodeRecord(s).Data,
-		"snapshot": snapshot,
-		"file":     seal("name", []byte("content\n")),
+		"segments":          encodeSegments([]journal.Segment{{Number: 7, Size: 16 << 20}, {Number: 9, Size: 512}}),
+		"controller_record": encodeRecord(s).Data,
+		"snapshot":          snapshot,
+		"file":              seal("name", []byte("content\n")),
 		"registry": registry{
 			7: {Group: 7, Replica: "node.1"}, 3: {Group: 3, Replica: "node.2", Quarantined: true},
 		}.encode(),

@@ -19,27 +19,27 @@ import (
 )
 
 const (
-	// maxBatchLines and maxBatchBytes bound one request of a batch; further lines go into
-	// the next request. The body fits nginx's default limit of 1 MiB.
+	// maxBatchLines and maxBatchBytes limit one request of a batch; further lines go into the
+	// next. The body fits nginx's default limit of 1 MiB.
 	maxBatchLines = 1000
 	maxBatchBytes = 512 << 10
-	// maxLine bounds a line of a batch's response, in bytes.
+	// maxLine limits one line of a batch response, in bytes.
 	maxLine = 1 << 20
 )
 
-// SubmitBatch sends lines and calls result for each, in the order of the lines. It
-// sends one finite request after another, so it works through proxies that are not
-// full duplex. A request is sent when it is full or lines has ended: lines must not
-// wait for a result. A line that failed has result.Error set.
+// SubmitBatch sends lines and calls result for each, in order. It uses a sequence of finite
+// requests, so it works through proxies that are not full duplex. A request is sent when it is
+// full or lines has ended, so lines must not wait for a result. A failed line has result.Error
+// set.
 //
 // It returns nil when every line has a result. Otherwise the error is one of:
 //
 //   - ErrUnreachable: the lines without a result were not sent.
-//   - ErrLost: a response was cut short, or the node was silent for twice Timeout. The
-//     lines without a result may have been applied; send them again with the same keys.
-//   - The error of a line with At that must be sent again (Unavailable, Overloaded,
-//     OutcomeUnknown), if another request would follow: that is not sent, because a later
-//     line of the same team would be judged first.
+//   - ErrLost: a response was truncated, or the node sent nothing for twice Timeout.
+//     The lines without a result may have been applied; resend them with the same keys.
+//   - The retryable error (such as Unavailable, Overloaded or OutcomeUnknown) of a line
+//     with At, if more requests would follow. They are not sent, because a later line of
+//     the same team would be applied first.
 //   - The error of result or ctx, or the cluster's rejection of a whole request.
 func (c *Client) SubmitBatch(ctx context.Context, hunt fsm.HuntID, lines iter.Seq[rest.BatchLine], result func(rest.BatchResult) error) error {
 	var pending error
@@ -53,7 +53,7 @@ func (c *Client) SubmitBatch(ctx context.Context, hunt fsm.HuntID, lines iter.Se
 			}
 		}
 		err := postBatch(ctx, c, path("hunts", string(hunt))+"/submissions:batch", b, func(sent rest.BatchLine, r rest.BatchResult) error {
-			if r.Error != nil && sent.At != nil && repeatable(ProblemError(r.Error), true) {
+			if r.Error != nil && sent.At != nil && retryable(ProblemError(r.Error), true) {
 				pending = ProblemError(r.Error)
 			}
 			return result(r)
@@ -65,8 +65,7 @@ func (c *Client) SubmitBatch(ctx context.Context, hunt fsm.HuntID, lines iter.Se
 	return nil
 }
 
-// CreateTeams is SubmitBatch for teams: a team that exists is answered with the
-// token that it has now.
+// CreateTeams is SubmitBatch for teams. For an existing team, the result holds its current token.
 func (c *Client) CreateTeams(ctx context.Context, hunt fsm.HuntID, teams iter.Seq[rest.NewTeam], result func(rest.TeamLine) error) error {
 	encode := func(b []byte, t *rest.NewTeam) []byte {
 		line, _ := json.Marshal(t) // a struct of strings always encodes
@@ -113,8 +112,8 @@ func batches[T any](lines iter.Seq[T], encode func([]byte, *T) []byte) iter.Seq[
 	}
 }
 
-// postBatch sends one request and calls result with each line and its result. A node that
-// is unreachable is skipped. One that failed otherwise is not the first that the next call tries.
+// postBatch sends one request and calls result with each line and its result. It skips unreachable
+// nodes. After any other retryable error, the next call starts with another node.
 func postBatch[T, R any](ctx context.Context, c *Client, path string, b batch[T], result func(T, R) error) error {
 	var err error
 	for range c.Addrs {
@@ -126,7 +125,7 @@ func postBatch[T, R any](ctx context.Context, c *Client, path string, b batch[T]
 			}
 			return result(b.lines[i], r)
 		})
-		if repeatable(err, true) {
+		if retryable(err, true) {
 			c.preferred.CompareAndSwap(at, at+1)
 		}
 		if !errors.Is(err, ErrUnreachable) {
@@ -136,7 +135,7 @@ func postBatch[T, R any](ctx context.Context, c *Client, path string, b batch[T]
 	return err
 }
 
-// errSilent ends a request whose node hangs or has disappeared.
+// errSilent cancels a request to a node that is hung or gone.
 var errSilent = errors.New("results are outstanding and the node is silent")
 
 // postLines posts a body of n lines to one node and calls result for each line of the response.
@@ -148,7 +147,7 @@ func (c *Client) postLines(ctx context.Context, addr, path string, body []byte, 
 		return err
 	}
 	req.Header.Set("Content-Type", "application/x-ndjson")
-	limit := 2 * c.timeout() // twice what the cluster takes for a line at most
+	limit := 2 * c.timeout() // twice the cluster's timeout for one line
 	silence := time.AfterFunc(limit, func() { cancel(errSilent) })
 	defer silence.Stop()
 	resp, err := c.http().Do(req)
@@ -183,8 +182,8 @@ func (c *Client) postLines(ctx context.Context, addr, path string, body []byte, 
 	return nil
 }
 
-// wholeLines splits at line ends and leaves out what has none: a stream that
-// breaks in the middle of an answer gave no answer.
+// wholeLines is a bufio.SplitFunc that drops an unterminated last line, which is a truncated
+// result.
 func wholeLines(data []byte, atEOF bool) (advance int, line []byte, err error) {
 	if i := bytes.IndexByte(data, '\n'); i >= 0 {
 		return i + 1, data[:i], nil

@@ -24,10 +24,10 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// batchLines is how many lines guesses has.
+// batchLines is the number of lines that guesses yields.
 const batchLines = 2000
 
-// guesses are lines of one team.
+// guesses yields submissions of one team.
 func guesses(yield func(rest.BatchLine) bool) {
 	for i := range batchLines {
 		if !yield(rest.BatchLine{Key: fmt.Sprint(i), Team: "red", Clue: "gate", Answer: fmt.Sprintf("guess %d", i)}) {
@@ -36,8 +36,7 @@ func guesses(yield func(rest.BatchLine) bool) {
 	}
 }
 
-// withRed is a fresh client of a node with a hunt and a team, and of an address
-// where nobody answers, which it tries first.
+// withRed returns a node with one hunt and team, and a client that tries a dead address first.
 func withRed(t *testing.T) (*apitest.Cluster, *client.Client) {
 	t.Helper()
 	ctx := context.Background()
@@ -49,10 +48,10 @@ func withRed(t *testing.T) (*apitest.Cluster, *client.Client) {
 	if _, _, err := c.CreateTeam(ctx, "maze", rest.NewTeam{ID: "red", Name: "Red"}, ""); err != nil {
 		t.Fatal(err)
 	}
-	return fake, dial(t, nobody(t), addr)
+	return fake, dial(t, deadAddress(t), addr)
 }
 
-// TestBatchAll: every line is answered, in order, by the node that can be reached.
+// TestBatchAll checks that the reachable node returns a result for every line, in order.
 func TestBatchAll(t *testing.T) {
 	ctx := context.Background()
 	_, c := withRed(t)
@@ -69,8 +68,8 @@ func TestBatchAll(t *testing.T) {
 	}
 }
 
-// TestBatchRequests: every request has a length, which nginx's default limit admits, and all use
-// one connection.
+// TestBatchRequests checks that each request has a Content-Length within nginx's default limit,
+// and that all share one connection.
 func TestBatchRequests(t *testing.T) {
 	fake, _ := withRed(t)
 	h := httpapi.New(httpapi.Config{Cluster: fake})
@@ -93,8 +92,8 @@ func TestBatchRequests(t *testing.T) {
 	}
 }
 
-// TestBatchOrderAcrossRequests: no request follows one with a dated line that must be sent
-// again, because the team's next line would be judged first.
+// TestBatchOrderAcrossRequests checks that no request follows one with a timestamped line that
+// must be retried, which would reorder the team's submissions.
 func TestBatchOrderAcrossRequests(t *testing.T) {
 	fake, c := withRed(t)
 	var judged atomic.Int64
@@ -115,8 +114,8 @@ func TestBatchOrderAcrossRequests(t *testing.T) {
 	}
 }
 
-// TestBatchEnough: the error of result ends the stream and comes back.
-func TestBatchEnough(t *testing.T) {
+// TestBatchCallbackError checks that an error from result ends the batch and is returned.
+func TestBatchCallbackError(t *testing.T) {
 	ctx := context.Background()
 	_, c := withRed(t)
 	enough := errors.New("enough")
@@ -125,8 +124,8 @@ func TestBatchEnough(t *testing.T) {
 	}
 }
 
-// TestBatchRefused: a stream that is refused as a whole says why.
-func TestBatchRefused(t *testing.T) {
+// TestBatchRejected checks the error when a whole request is rejected.
+func TestBatchRejected(t *testing.T) {
 	ctx := context.Background()
 	_, c := withRed(t)
 	if err := c.SubmitBatch(ctx, "nowhere", guesses, func(rest.BatchResult) error { return nil }); fsm.KindOf(err) != fsm.NotFound {
@@ -134,7 +133,7 @@ func TestBatchRefused(t *testing.T) {
 	}
 }
 
-// TestBatchCancelled: ctx ends the stream; lines may have been sent.
+// TestBatchCancelled checks that canceling ctx ends the batch with an unknown outcome.
 func TestBatchCancelled(t *testing.T) {
 	_, c := withRed(t)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -145,7 +144,7 @@ func TestBatchCancelled(t *testing.T) {
 	}
 }
 
-// TestBatchNodeDies: a stream that breaks is lost, whatever was answered.
+// TestBatchNodeDies checks that a broken response is ErrLost, even after some results.
 func TestBatchNodeDies(t *testing.T) {
 	ctx := context.Background()
 	fake, _ := withRed(t)
@@ -167,13 +166,13 @@ func TestBatchNodeDies(t *testing.T) {
 
 // TestBatchUnreachable: lines that reached no node are not reported as lost.
 func TestBatchUnreachable(t *testing.T) {
-	if err := dial(t, nobody(t)).SubmitBatch(t.Context(), "maze", guesses, nil); !errors.Is(err, client.ErrUnreachable) {
+	if err := dial(t, deadAddress(t)).SubmitBatch(t.Context(), "maze", guesses, nil); !errors.Is(err, client.ErrUnreachable) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// TestBatchLineRefused: a refused line is a result, with the cluster's advice.
-func TestBatchLineRefused(t *testing.T) {
+// TestBatchLineRejected checks that a rejected line is returned as a result with its retry delay.
+func TestBatchLineRejected(t *testing.T) {
 	ctx := context.Background()
 	fake, c := withRed(t)
 	fake.Before = func(context.Context, game.Submission) error {
@@ -191,8 +190,8 @@ func TestBatchLineRefused(t *testing.T) {
 	}
 }
 
-// frozen is a node that takes lines and says nothing, as one whose machine has lost its
-// power does; it notes who was asked.
+// frozen is a transport that accepts requests and never responds, like a node that lost power. It
+// records the hosts contacted.
 type frozen struct{ asked []string }
 
 func (f *frozen) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -203,8 +202,8 @@ func (f *frozen) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, context.Cause(r.Context())
 }
 
-// TestBatchFrozen: a node that owes answers and is silent is given up, and the next
-// stream goes to another one.
+// TestBatchFrozen checks that a silent node with outstanding results times out, and that the next
+// batch goes to another node.
 func TestBatchFrozen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &frozen{}
@@ -220,9 +219,8 @@ func TestBatchFrozen(t *testing.T) {
 	})
 }
 
-// TestBatchPatient: a node is not given up while it owes nothing, nor while the caller
-// takes its time with an answer.
-func TestBatchPatient(t *testing.T) {
+// TestBatchSlowCaller checks that time spent in the caller does not count toward the timeout.
+func TestBatchSlowCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &client.Client{Addrs: []string{"http://one"}, HTTP: &http.Client{Transport: echo{}}}
 		slow := func(yield func(rest.BatchLine) bool) {
@@ -239,7 +237,7 @@ func TestBatchPatient(t *testing.T) {
 	})
 }
 
-// echo answers each line with itself.
+// echo responds to each line with the line itself.
 type echo struct{}
 
 func (echo) RoundTrip(r *http.Request) (*http.Response, error) {

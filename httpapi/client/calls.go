@@ -11,20 +11,20 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// Consistency of a read; see the API.
+// Consistency is the consistency level of a read.
 type Consistency string
 
 const (
-	// Default reads are linearizable; boards are at most 1 s old.
+	// Default reads are linearizable, except that leaderboards may be up to 1 s old.
 	Default Consistency = ""
-	// Strong boards and stats include everything acknowledged before.
+	// Strong leaderboards and statistics include every previously acknowledged write.
 	Strong Consistency = "strong"
-	// Stale reads come from any replica.
+	// Stale reads may be served by any replica.
 	Stale Consistency = "stale"
 )
 
-// Page asks for a page of a list: at most Size rows (0: 100, at most 1,000)
-// after Token (empty: from the top), which is the last page's NextPageToken.
+// Page selects a page of a list. Size is the number of rows (default 100, at most 1,000). Token is
+// the previous page's NextPageToken, or empty for the first page.
 type Page struct {
 	Size        int
 	Token       string
@@ -57,33 +57,33 @@ func path(segments ...string) string {
 	return p
 }
 
-// CreateHunt puts a hunt, a JSON document, into the catalog. Created is false
-// if the same document was there already; another one is a Conflict.
+// CreateHunt creates a hunt from a JSON document. If the hunt exists with the same document,
+// created is false; with a different one, the error is Conflict.
 func (c *Client) CreateHunt(ctx context.Context, document []byte) (h *rest.Hunt, created bool, err error) {
 	r, err := c.do(ctx, call{method: http.MethodPost, path: path("hunts"), raw: document, safe: true, out: &h})
 	return h, err == nil && r.status == http.StatusCreated, err
 }
 
-// Hunts lists the hunts the token may see.
+// Hunts lists the hunts visible to the token.
 func (c *Client) Hunts(ctx context.Context, p Page) (out *rest.Hunts, err error) {
 	return out, c.get(ctx, path("hunts"), p.query(), &out)
 }
 
-// Hunt returns a hunt and its ETag, which PutHunt wants.
+// Hunt returns a hunt and the ETag to pass to PutHunt.
 func (c *Client) Hunt(ctx context.Context, hunt fsm.HuntID) (h *rest.Hunt, etag string, err error) {
 	r, err := c.do(ctx, call{method: http.MethodGet, path: path("hunts", string(hunt)), safe: true, out: &h})
 	return h, r.header.Get("ETag"), err
 }
 
-// PutHunt replaces a hunt's document if etag is its version's
-// (PreconditionFailed), and returns the new ETag.
+// PutHunt replaces a hunt's document and returns the new ETag. It fails with PreconditionFailed if
+// etag is not current.
 func (c *Client) PutHunt(ctx context.Context, hunt fsm.HuntID, etag string, document []byte) (h *rest.Hunt, newETag string, err error) {
 	r, err := c.do(ctx, call{method: http.MethodPut, path: path("hunts", string(hunt)), ifMatch: etag, raw: document, out: &h})
 	return h, r.header.Get("ETag"), err
 }
 
-// SetHuntState sets the organizer's switch: draft, open, paused or closed. It is not sent
-// again once it may have been done: others may have set it since.
+// SetHuntState sets a hunt's state to draft, open, paused or closed. It is not retried after an
+// unknown outcome, because a retry could overwrite a later change.
 func (c *Client) SetHuntState(ctx context.Context, hunt fsm.HuntID, in rest.HuntState) (h *rest.Hunt, err error) {
 	_, err = c.do(ctx, call{method: http.MethodPost, path: path("hunts", string(hunt), "state"), body: in, out: &h})
 	return h, err
@@ -95,8 +95,8 @@ func (c *Client) DeleteHunt(ctx context.Context, hunt fsm.HuntID) error {
 	return err
 }
 
-// CreateTeam registers a team. With an empty key one is made up. Created is
-// false if the same key had created the team before.
+// CreateTeam registers a team. If the idempotency key is empty, one is generated. created is false
+// if the key had already created the team.
 func (c *Client) CreateTeam(ctx context.Context, hunt fsm.HuntID, in rest.NewTeam, key string) (t *rest.TeamCreated, created bool, err error) {
 	r, err := c.do(ctx, call{
 		method: http.MethodPost, path: path("hunts", string(hunt), "teams"),
@@ -105,13 +105,12 @@ func (c *Client) CreateTeam(ctx context.Context, hunt fsm.HuntID, in rest.NewTea
 	return t, err == nil && r.status == http.StatusCreated, err
 }
 
-// Teams lists the teams of a hunt by id.
+// Teams lists a hunt's teams, sorted by ID.
 func (c *Client) Teams(ctx context.Context, hunt fsm.HuntID, p Page) (out *rest.Teams, err error) {
 	return out, c.get(ctx, path("hunts", string(hunt), "teams"), p.query(), &out)
 }
 
-// Team returns a team with its state of every unlocked clue, and its rank if
-// asked.
+// Team returns a team with its progress on each unlocked clue and, if rank is set, its rank.
 func (c *Client) Team(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, rank bool, cons Consistency) (out *rest.Team, err error) {
 	q := cons.in(url.Values{})
 	if rank {
@@ -120,8 +119,8 @@ func (c *Client) Team(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, ran
 	return out, c.get(ctx, path("hunts", string(hunt), "teams", string(team)), q, &out)
 }
 
-// PatchTeam changes the fields of in that are set. It is not sent again once it may have
-// been done: others may have changed them since.
+// PatchTeam updates the fields that are set in in. It is not retried after an unknown outcome,
+// because a retry could overwrite a later change.
 func (c *Client) PatchTeam(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, in rest.TeamPatch) (out *rest.Team, err error) {
 	_, err = c.do(ctx, call{
 		method: http.MethodPatch, path: path("hunts", string(hunt), "teams", string(team)),
@@ -130,8 +129,8 @@ func (c *Client) PatchTeam(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID
 	return out, err
 }
 
-// RotateToken gives a team a new token and voids the old ones. With an empty
-// key one is made up.
+// RotateToken issues a new team token and revokes the old ones. If the idempotency key is empty,
+// one is generated.
 func (c *Client) RotateToken(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, key string) (out *rest.TeamCreated, err error) {
 	_, err = c.do(ctx, call{
 		method: http.MethodPost, path: path("hunts", string(hunt), "teams", string(team), "token"),
@@ -145,10 +144,10 @@ func (c *Client) Clues(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, co
 	return out, c.get(ctx, path("hunts", string(hunt), "teams", string(team), "clues"), cons.in(url.Values{}), &out)
 }
 
-// Submit answers a clue. With an empty key one is made up; the result carries
-// it.
+// Submit submits an answer to a clue. If the idempotency key is empty, one is generated; the
+// result includes it.
 func (c *Client) Submit(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, in rest.NewSubmission, key string) (out *rest.Submission, err error) {
-	if !utf8.ValidString(in.Answer) { // JSON would make another answer of it
+	if !utf8.ValidString(in.Answer) { // JSON encoding would alter it
 		return nil, fsm.Errorf(fsm.Invalid, "the answer is not UTF-8; nothing was sent")
 	}
 	_, err = c.do(ctx, call{
@@ -163,13 +162,12 @@ func (c *Client) Submissions(ctx context.Context, hunt fsm.HuntID, team fsm.Team
 	return out, c.get(ctx, path("hunts", string(hunt), "teams", string(team), "submissions"), p.query(), &out)
 }
 
-// Stats returns a hunt's counts.
+// Stats returns a hunt's statistics.
 func (c *Client) Stats(ctx context.Context, hunt fsm.HuntID, cons Consistency) (out *rest.Stats, err error) {
 	return out, c.get(ctx, path("hunts", string(hunt), "stats"), cons.in(url.Values{}), &out)
 }
 
-// Leaderboard returns a page of a hunt's board, of one division if one is
-// named.
+// Leaderboard returns a page of a hunt's leaderboard, limited to division unless it is empty.
 func (c *Client) Leaderboard(ctx context.Context, hunt fsm.HuntID, division string, p Page) (out *rest.Leaderboard, err error) {
 	q := p.query()
 	if division != "" {
@@ -188,17 +186,17 @@ func (c *Client) WholeLeaderboard(ctx context.Context, hunt fsm.HuntID, division
 	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), q, &out)
 }
 
-// WhoAmI says whom the token speaks for.
+// WhoAmI returns the principal that the token authenticates.
 func (c *Client) WhoAmI(ctx context.Context) (out *rest.WhoAmI, err error) {
 	return out, c.get(ctx, path("whoami"), nil, &out)
 }
 
-// Routing says which node leads which partition.
+// Routing returns the leader of each partition.
 func (c *Client) Routing(ctx context.Context) (out *rest.Routing, err error) {
 	return out, c.get(ctx, path("routing"), nil, &out)
 }
 
-// Cluster returns the cluster at a glance.
+// Cluster returns a summary of the cluster's state.
 func (c *Client) Cluster(ctx context.Context) (out *rest.Cluster, err error) {
 	return out, c.get(ctx, path("cluster"), nil, &out)
 }
@@ -208,30 +206,30 @@ func (c *Client) Nodes(ctx context.Context) (out *rest.Nodes, err error) {
 	return out, c.get(ctx, path("cluster", "nodes"), nil, &out)
 }
 
-// Drain moves leaderships away from a node and keeps them away. A node is named
-// by its id, its name, or the beginning of its id, here and below.
+// Drain transfers all leaderships away from a node and keeps it from leading. Here and below, node
+// is an ID, an ID prefix or a name.
 func (c *Client) Drain(ctx context.Context, node string) (*rest.Node, error) {
 	return c.change(ctx, http.MethodPost, node, "drain", nil)
 }
 
-// Undrain ends a drain, or keeps a node that is leaving.
+// Undrain cancels a drain or a decommission.
 func (c *Client) Undrain(ctx context.Context, node string) (*rest.Node, error) {
 	return c.change(ctx, http.MethodPost, node, "undrain", nil)
 }
 
-// Leave begins to move everything away from a node, which then leaves. It
-// returns at once; the node's state tells how far it is.
+// Leave starts decommissioning a node and returns immediately. The node's state shows the
+// progress.
 func (c *Client) Leave(ctx context.Context, node string) (*rest.Node, error) {
 	return c.change(ctx, http.MethodPost, node, "leave", nil)
 }
 
-// Remove begins to replace a dead node.
+// Remove starts the forced removal of a dead node.
 func (c *Client) Remove(ctx context.Context, node string) (*rest.Node, error) {
 	return c.change(ctx, http.MethodDelete, node, "", url.Values{"force": {"true"}})
 }
 
-// change changes what is wanted of a node. It is not sent again once it may have been done:
-// others may want something else since.
+// change sets a node's admin state. It is not retried after an unknown outcome, because a retry
+// could overwrite a later change.
 func (c *Client) change(ctx context.Context, method, node, what string, query url.Values) (out *rest.Node, err error) {
 	p := path("cluster", "nodes", node)
 	if what != "" {
@@ -241,7 +239,7 @@ func (c *Client) change(ctx context.Context, method, node, what string, query ur
 	return out, err
 }
 
-// Transfer hands a partition to a voter, and returns once that one leads.
+// Transfer transfers a partition's leadership to a voter and waits until it leads.
 func (c *Client) Transfer(ctx context.Context, p fsm.PartitionID, to string) (out *rest.Partition, err error) {
 	_, err = c.do(ctx, call{
 		method: http.MethodPost, path: path("cluster", "partitions", strconv.Itoa(int(p)), "transfer"),
@@ -250,8 +248,8 @@ func (c *Client) Transfer(ctx context.Context, p fsm.PartitionID, to string) (ou
 	return out, err
 }
 
-// Recover gives up what partitions without a majority lost, those named or all.
-// Unless accept is set, it only says what that would be.
+// Recover performs unsafe recovery of the given partitions that lost their quorum, or of all of
+// them. Acknowledged writes may be lost. Unless accept is set, it only returns the plan.
 func (c *Client) Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (out *rest.Recoveries, err error) {
 	_, err = c.do(ctx, call{
 		method: http.MethodPost, path: path("cluster", "recover"),
@@ -260,9 +258,8 @@ func (c *Client) Recover(ctx context.Context, partitions []fsm.PartitionID, acce
 	return out, err
 }
 
-// Checkpoint compares the states of the replicas of partitions, those named or
-// all: see [rest.Checkpoint]. It takes as long as replicas that do not answer are
-// waited for, which the client's Timeout bounds.
+// Checkpoint runs a consistency check across the replicas of the given partitions, or of all; see
+// [rest.Checkpoint]. It waits for unresponsive replicas up to the client's Timeout.
 func (c *Client) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (out *rest.Checkpoints, err error) {
 	_, err = c.do(ctx, call{
 		method: http.MethodPost, path: path("cluster", "checkpoint"),
@@ -276,13 +273,13 @@ func (c *Client) Partitions(ctx context.Context) (out *rest.Partitions, err erro
 	return out, c.get(ctx, path("cluster", "partitions"), nil, &out)
 }
 
-// Snapshots lists the register of snapshots.
+// Snapshots lists the latest snapshot of each partition.
 func (c *Client) Snapshots(ctx context.Context) (out *rest.Snapshots, err error) {
 	return out, c.get(ctx, path("cluster", "snapshots"), nil, &out)
 }
 
-// CreateToken makes an admin, organizer or join token. It is not sent again once it may
-// have been done: a repeat would make a second one.
+// CreateToken creates an admin, organizer or join token. It is not retried after an unknown
+// outcome, because that could create a second token.
 func (c *Client) CreateToken(ctx context.Context, in rest.NewToken) (out *rest.TokenCreated, err error) {
 	_, err = c.do(ctx, call{method: http.MethodPost, path: path("tokens"), body: in, out: &out})
 	return out, err
@@ -299,8 +296,8 @@ func (c *Client) RevokeToken(ctx context.Context, id string) error {
 	return err
 }
 
-// Live returns the checks of /livez of one node, the preferred one, as text; an
-// error of Kind Unavailable if one fails.
+// Live returns the /livez checks of the preferred node as text, with an Unavailable error if one
+// fails.
 func (c *Client) Live(ctx context.Context) (string, error) { return c.checks(ctx, "/livez") }
 
 // Ready is Live for /readyz.

@@ -40,7 +40,7 @@ func serve(t *testing.T, h http.Handler) string {
 	return ts.URL
 }
 
-// node is the real API in front of a cluster in memory.
+// node serves the real API over an in-memory cluster.
 func node(t *testing.T) (*apitest.Cluster, string) {
 	c := apitest.New()
 	return c, serve(t, httpapi.New(httpapi.Config{Cluster: c}))
@@ -56,8 +56,8 @@ func dial(t *testing.T, addrs ...string) *client.Client {
 	return c
 }
 
-// nobody returns an address that refuses connections.
-func nobody(t *testing.T) string {
+// deadAddress returns an address that refuses connections.
+func deadAddress(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -185,8 +185,8 @@ func values[T any](list ...T) iter.Seq[T] {
 	}
 }
 
-// scripted answers the n-th request with the n-th of its steps, and the last one
-// for ever: a status, or 0 to break the connection.
+// scripted handles the nth request with the nth step, repeating the last. A step is a status code,
+// or 0 to drop the connection.
 func scripted(t *testing.T, steps ...int) (addr string, requests *atomic.Int64) {
 	requests = new(atomic.Int64)
 	return serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -204,7 +204,7 @@ func scripted(t *testing.T, steps ...int) (addr string, requests *atomic.Int64) 
 	})), requests
 }
 
-// TestRetries: what is sent again, how often, and as what it is reported.
+// TestRetries checks which requests are retried, how often, and the resulting error.
 func TestRetries(t *testing.T) {
 	read := func(c *client.Client) error { _, err := c.WhoAmI(context.Background()); return err }
 	keyed := func(c *client.Client) error {
@@ -254,10 +254,10 @@ func TestRetries(t *testing.T) {
 	}
 }
 
-// TestNextNode: an unreachable node is passed over at once, and remembered.
+// TestNextNode checks that an unreachable node is skipped without delay, and by later requests.
 func TestNextNode(t *testing.T) {
 	addr, requests := scripted(t, 200)
-	c := dial(t, nobody(t), addr)
+	c := dial(t, deadAddress(t), addr)
 	begin := time.Now()
 	for range 3 {
 		if _, err := c.WhoAmI(context.Background()); err != nil {
@@ -267,26 +267,27 @@ func TestNextNode(t *testing.T) {
 	if requests.Load() != 3 || time.Since(begin) > 5*time.Second {
 		t.Errorf("%d requests in %v", requests.Load(), time.Since(begin))
 	}
-	alone := dial(t, nobody(t))
+	alone := dial(t, deadAddress(t))
 	alone.Attempts = 1
 	if _, err := alone.CreateToken(context.Background(), rest.NewToken{}); !errors.Is(err, client.ErrUnreachable) || fsm.KindOf(err) != fsm.Unavailable {
 		t.Errorf("got %v", err)
 	}
 }
 
-// TestManyDead: more nodes are down than a request has attempts, and one is not.
+// TestManyDead checks that the one live node is found when more nodes are down than there are
+// attempts.
 func TestManyDead(t *testing.T) {
 	addr, _ := scripted(t, 200)
-	down := nobody(t)
+	down := deadAddress(t)
 	addrs := slices.Repeat([]string{down}, client.DefaultAttempts+1)
 	if _, err := dial(t, append(addrs, addr)...).WhoAmI(context.Background()); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestHonoursAdviceAndContext: Retry-After is waited for, but never beyond the
-// context.
-func TestHonoursAdviceAndContext(t *testing.T) {
+// TestHonorsRetryAfterAndContext checks that the client waits for Retry-After, but not past the
+// context's deadline.
+func TestHonorsRetryAfterAndContext(t *testing.T) {
 	var times [2]time.Time
 	var n atomic.Int64
 	addr := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -332,11 +333,11 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// TestWhyWasSaid: what a node that answered gave as its reason is told, whoever was asked
-// last; and that the last try did nothing does not hide that an earlier one's answer was lost.
-func TestWhyWasSaid(t *testing.T) {
+// TestFinalError checks that a node's own error is preferred to a later connection failure, and
+// that a later rejection does not hide an earlier unknown outcome.
+func TestFinalError(t *testing.T) {
 	c, addr := node(t)
-	cl := dial(t, addr, nobody(t))
+	cl := dial(t, addr, deadAddress(t))
 	cl.Attempts = 4
 	c.Fault = func(string) error { return fsm.Errorf(fsm.Unavailable, "no quorum") }
 	if _, err := cl.Nodes(t.Context()); fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "no quorum") {
@@ -355,9 +356,9 @@ func TestWhyWasSaid(t *testing.T) {
 	}
 }
 
-// TestNoWayDown: a proxy that redirects from https to http, as one does whose application
-// does not know that it is behind TLS, does not get the token sent in the clear.
-func TestNoWayDown(t *testing.T) {
+// TestNoDowngrade checks that a redirect from HTTPS to HTTP, common behind misconfigured proxies,
+// does not expose the token.
+func TestNoDowngrade(t *testing.T) {
 	var leaked atomic.Value
 	plain := serve(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { leaked.Store(r.Header.Get("Authorization")) }))
 	secure := httptest.NewTLSServer(http.RedirectHandler(plain, http.StatusTemporaryRedirect))
@@ -370,8 +371,7 @@ func TestNoWayDown(t *testing.T) {
 	}
 }
 
-// uplink is a slow line to a node, which gives a body 15 s, or as much more than the request
-// asks for.
+// uplink is a slow link to a node that allows 15 s for a body, or longer if the request asks.
 type uplink struct{ perSecond int }
 
 func (u uplink) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -398,7 +398,7 @@ func (u uplink) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// TestLargeHunt: a hunt of 3 MB gets through a line of a megabit a second.
+// TestLargeHunt uploads a 3 MB hunt at 1 Mbit/s.
 func TestLargeHunt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &client.Client{Addrs: []string{"http://one"}, HTTP: &http.Client{Transport: uplink{125_000}}}

@@ -11,37 +11,35 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// routesFor is how long a direct client goes by what it was told of leaders
-// before it asks again. Being wrong costs one hop between nodes, no more.
-const routesFor = 5 * time.Second
+// routesTTL is how long the routing table is cached. A stale entry costs only one extra hop.
+const routesTTL = 5 * time.Second
 
-// routes is what a direct client knows of who leads what.
+// routes caches the routing table for Client.Direct.
 type routes struct {
-	mu    sync.Mutex
-	table *rest.Routing
-	asked time.Time // zero: ask at once
+	mu      sync.Mutex
+	table   *rest.Routing
+	fetched time.Time // time of the last fetch; zero forces a refresh
 }
 
-// leader returns the base URL of the node that leads the team's partition, or
-// nothing if it is not known or not asked for. One caller at a time asks the
-// cluster; the others go by what is known meanwhile.
+// leader returns the base URL of the leader of the team's partition, or "" if it is unknown or
+// Direct is off. One caller refreshes an expired table while the others keep using it.
 func (c *Client) leader(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID) string {
 	if !c.Direct {
 		return ""
 	}
 	r := &c.routes
 	r.mu.Lock()
-	table, ask := r.table, time.Since(r.asked) > routesFor
-	if ask {
-		r.asked = time.Now()
+	table, refresh := r.table, time.Since(r.fetched) > routesTTL
+	if refresh {
+		r.fetched = time.Now()
 	}
 	r.mu.Unlock()
-	if ask {
+	if refresh {
 		fresh := new(rest.Routing)
 		k := call{method: http.MethodGet, path: path("routing"), safe: true, out: fresh}
 		at := c.preferred.Load()
 		if _, err := c.once(ctx, c.addr(at), k); err != nil {
-			c.preferred.CompareAndSwap(at, at+1) // the next caller need not wait for it too
+			c.preferred.CompareAndSwap(at, at+1) // try another node next time
 		} else {
 			table = fresh
 			r.mu.Lock()
@@ -55,8 +53,8 @@ func (c *Client) leader(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID) s
 	return c.Base(table.Leader(hunt, team))
 }
 
-// Base is the base URL of a node whose HTTP address the cluster told: it is
-// spoken to as the first of Addrs. Empty for an empty address.
+// Base returns the base URL for a node's advertised HTTP address, with the scheme of Addrs[0]. It
+// returns "" for an empty address.
 func (c *Client) Base(address string) string {
 	if address == "" {
 		return ""
@@ -65,9 +63,9 @@ func (c *Client) Base(address string) string {
 	return scheme + "://" + address
 }
 
-// forget makes the next request ask who leads: a leader did not serve.
-func (r *routes) forget() {
+// invalidate discards the table after a request to a leader failed.
+func (r *routes) invalidate() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.table, r.asked = nil, time.Time{}
+	r.table, r.fetched = nil, time.Time{}
 }

@@ -17,14 +17,14 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// judge answers submissions, and says by table who leads.
-type judge struct {
+// fakeNode serves submissions and a routing table.
+type fakeNode struct {
 	table               atomic.Pointer[rest.Routing]
 	submissions, tables atomic.Int64
 	down                atomic.Bool
 }
 
-func (j *judge) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (j *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/routing"):
 		j.tables.Add(1)
@@ -39,10 +39,10 @@ func (j *judge) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestDirect: a direct client sends submissions to the leader it was told of,
-// elsewhere as soon as that one does not serve, and then asks again.
+// TestDirect checks that submissions go to the known leader, and that a failure there falls back
+// to another node and refreshes the table.
 func TestDirect(t *testing.T) {
-	var entry, leader judge
+	var entry, leader fakeNode
 	at := serve(t, &entry)
 	split := fsm.SplitSlots(4)
 	table := func(addr string) *rest.Routing {
@@ -74,18 +74,18 @@ func TestDirect(t *testing.T) {
 	for i := 0; table("x").Leader("maze", other) != ""; i++ {
 		other = fsm.TeamID("other-" + string(rune('a'+i)))
 	}
-	submit(other, 1, 2, 1) // nobody known: any node
+	submit(other, 1, 2, 1) // no known leader: any node
 	leader.down.Store(true)
 	entry.table.Store(table(at))
 	submit("ours", 2, 2, 1)
-	submit("ours", 3, 2, 2) // asked again, and told of another
+	submit("ours", 3, 2, 2) // the refreshed table names another leader
 	entry.table.Store(&rest.Routing{SlotFunction: fsm.SlotVersion + 1, Partitions: table(at).Partitions})
 	if got := entry.table.Load().Leader("maze", "ours"); got != "" {
 		t.Errorf("a slot function that is not known leads to %q", got)
 	}
 }
 
-// freezing is a cluster whose first node freezes after it has told once who leads.
+// freezing is a cluster whose first node freezes after serving the routing table once.
 type freezing struct{ asked map[string]int }
 
 func (f *freezing) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -106,8 +106,7 @@ func (f *freezing) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// TestDirectFrozen: a frozen node costs one submission time, and not one every few seconds
-// for as long as the leader serves.
+// TestDirectFrozen checks that a frozen node delays one submission, not one per table refresh.
 func TestDirectFrozen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &freezing{asked: map[string]int{}}

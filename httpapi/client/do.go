@@ -21,7 +21,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// call is one request, before a node is chosen for it.
+// call describes a request independently of the node it is sent to.
 type call struct {
 	method  string
 	path    string // escaped
@@ -29,13 +29,13 @@ type call struct {
 	key     string // Idempotency-Key
 	ifMatch string
 	body    any    // encoded as JSON, or
-	raw     []byte // sent as it is
-	leader  string // whom to try first, if not empty
-	safe    bool   // doing it twice is doing it once
-	out     any    // pointer to what the answer is decoded into; nil to drop it
+	raw     []byte // sent unchanged
+	leader  string // base URL to try first, if set
+	safe    bool   // idempotent, so it can be retried after an unknown outcome
+	out     any    // pointer to decode the response into; nil discards it
 }
 
-// reply is what a caller may want beside the body.
+// reply holds the status and headers of a response.
 type reply struct {
 	status int
 	header http.Header
@@ -43,13 +43,13 @@ type reply struct {
 
 func orNewKey(key string) string {
 	if key == "" {
-		return secret.Text() // it may open a team: nobody is to guess it
+		return secret.Text() // unguessable, because replaying the key can return a team's token
 	}
 	return key
 }
 
-// replaced reports whether a text in some JSON was not UTF-8: encoding/json writes this escape in
-// the place of such bytes, and of nothing else.
+// replaced reports whether encoding/json replaced invalid UTF-8 in raw. It writes the escape
+// \ufffd for such bytes and for nothing else.
 func replaced(raw []byte) bool {
 	for rest := raw; ; {
 		at := bytes.Index(rest, []byte(`\ufffd`))
@@ -57,14 +57,14 @@ func replaced(raw []byte) bool {
 			return false
 		}
 		escapes := at - len(bytes.TrimRight(rest[:at], `\`))
-		if escapes%2 == 0 { // else somebody wrote it
+		if escapes%2 == 0 { // otherwise the backslash is itself escaped
 			return true
 		}
 		rest = rest[at+1:]
 	}
 }
 
-// do sends k until it has a definite answer, or may not be sent again.
+// do sends k, retrying until it gets a definite response or cannot retry.
 func (c *Client) do(ctx context.Context, k call) (reply, error) {
 	if k.body != nil {
 		raw, err := json.Marshal(k.body)
@@ -72,7 +72,7 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 			return reply{}, fmt.Errorf("client: encode the request: %w", err)
 		}
 		if replaced(raw) {
-			return reply{}, fsm.Errorf(fsm.Invalid, "a text of the request is not UTF-8; nothing was sent")
+			return reply{}, fsm.Errorf(fsm.Invalid, "the request contains a string that is not UTF-8; nothing was sent")
 		}
 		k.raw = raw
 	}
@@ -80,13 +80,13 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 	if attempts <= 0 {
 		attempts = DefaultAttempts
 	}
-	lost := false  // an answer: what was asked may have been done
-	var said error // what a node that answered gave as its reason
+	lost := false     // an attempt had an unknown outcome
+	var nodeErr error // the last retryable error from a node that responded
 	end := func(err error) error {
-		if said != nil && errors.Is(err, ErrUnreachable) {
-			err = said // it tells more than that another node is down
+		if nodeErr != nil && errors.Is(err, ErrUnreachable) {
+			err = nodeErr // more informative than another node being down
 		}
-		return k.unsure(err, lost)
+		return k.finalError(err, lost)
 	}
 	for n := 1; ; n++ {
 		at := c.preferred.Load()
@@ -97,49 +97,51 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 		}
 		r, err := c.once(ctx, addr, k)
 		lost = lost || fsm.KindOf(err) == fsm.OutcomeUnknown
-		if repeatable(err, false) && !errors.Is(err, ErrUnreachable) {
-			said = err
+		if retryable(err, false) && !errors.Is(err, ErrUnreachable) {
+			nodeErr = err
 		}
 		if errors.Is(err, ErrUnreachable) && n < len(c.Addrs) {
-			attempts++ // nobody was asked, and others are left who may answer
+			attempts++ // an unreachable node does not count while others remain
 		}
-		if err == nil || n >= attempts || ctx.Err() != nil || !repeatable(err, k.safe) {
+		if err == nil || n >= attempts || ctx.Err() != nil || !retryable(err, k.safe) {
 			return r, end(err)
 		}
 		if direct {
-			c.routes.forget()
+			c.routes.invalidate()
 		} else {
 			c.preferred.CompareAndSwap(at, at+1)
 		}
 		if c.Retrying != nil {
 			c.Retrying(err)
 		}
-		if !c.pause(ctx, n, err) {
+		if !c.backoff(ctx, n, err) {
 			return r, end(err)
 		}
 	}
 }
 
-// unsure is the error with which a call ends. That the last try did nothing says nothing of
-// one whose answer was lost. Whoever asks again under the same key learns what came of it.
-func (k *call) unsure(err error, lost bool) error {
+// finalError returns the error to report for a call. If an earlier attempt had an unknown outcome,
+// a last attempt that was not applied still leaves it unknown. The message includes the
+// idempotency key, with which a retry learns the outcome.
+func (k *call) finalError(err error, lost bool) error {
 	kind := fsm.KindOf(err)
-	if err == nil || !lost || k.method == http.MethodGet || kind != fsm.OutcomeUnknown && kind != fsm.Internal && !repeatable(err, false) {
+	if err == nil || !lost || k.method == http.MethodGet || kind != fsm.OutcomeUnknown && kind != fsm.Internal && !retryable(err, false) {
 		return err
 	}
 	if kind != fsm.OutcomeUnknown {
-		err = fsm.Errorf(fsm.OutcomeUnknown, "an answer was lost, and then: %v", err)
+		err = fsm.Errorf(fsm.OutcomeUnknown, "a response was lost, and the retry failed: %v", err)
 	}
 	if k.key != "" {
-		err = fmt.Errorf("%w (its key is %s: the same again with that key counts once)", err, k.key)
+		err = fmt.Errorf("%w (its key is %s: a retry with this key is applied at most once)", err, k.key)
 	}
 	return err
 }
 
 func (c *Client) addr(i uint32) string { return c.Addrs[int(i)%len(c.Addrs)] }
 
-// repeatable: nothing was done, or nothing is done twice.
-func repeatable(err error, safe bool) bool {
+// retryable reports whether a request that failed with err may be retried. safe means that the
+// request is idempotent.
+func retryable(err error, safe bool) bool {
 	switch fsm.KindOf(err) {
 	case fsm.Unavailable, fsm.Overloaded, fsm.RateLimited:
 		return true
@@ -149,14 +151,14 @@ func repeatable(err error, safe bool) bool {
 	return false
 }
 
-// pause waits before attempt n+1: not at all while there are nodes that were
-// not tried and the last one was unreachable, else a jittered and growing time,
-// and never less than the cluster asked for. It reports false if ctx ends first.
-func (c *Client) pause(ctx context.Context, n int, err error) bool {
+// backoff waits before attempt n+1. There is no delay if the last node was unreachable and others
+// remain untried. Otherwise it is exponential with jitter, plus the delay that the cluster
+// suggested. backoff returns false if ctx would end first.
+func (c *Client) backoff(ctx context.Context, n int, err error) bool {
 	if errors.Is(err, ErrUnreachable) && n < len(c.Addrs) {
 		return ctx.Err() == nil
 	}
-	d := min(firstPause<<min(n-1, 16), maxPause)
+	d := min(minBackoff<<min(n-1, 16), maxBackoff)
 	d = d/2 + rand.N(d/2)
 	if e, ok := errors.AsType[*fsm.Error](err); ok && e.After > 0 {
 		d += e.After
@@ -198,22 +200,22 @@ func (c *Client) once(ctx context.Context, addr string, k call) (reply, error) {
 	r := reply{resp.StatusCode, resp.Header}
 	switch {
 	case err != nil:
-		return r, sent.classify(addr, k.method, fmt.Errorf("read the answer: %w", err))
+		return r, sent.classify(addr, k.method, fmt.Errorf("read the response: %w", err))
 	case len(data) > maxBody:
-		return r, fmt.Errorf("client: the answer of %s is larger than %d bytes", addr, maxBody)
+		return r, fmt.Errorf("client: the response from %s exceeds %d bytes", addr, maxBody)
 	case resp.StatusCode >= 400:
 		return r, problemError(resp, data)
 	case k.out == nil:
 		return r, nil
 	}
 	if err := json.Unmarshal(data, k.out); err != nil {
-		return r, fmt.Errorf("client: %s %s answered by %s with something else: %w", k.method, k.path, addr, err)
+		return r, fmt.Errorf("client: %s %s: invalid response from %s: %w", k.method, k.path, addr, err)
 	}
 	return r, nil
 }
 
-// redirected says whether a request was sent elsewhere and did not arrive there as it was:
-// a 301 to 303 makes a GET of a write, and a stream cannot be sent again.
+// redirected returns an error if a request was redirected but not delivered unchanged: statuses
+// 301 to 303 turn a write into a GET, and some redirects are not followed.
 func redirected(addr, method string, resp *http.Response) error {
 	to := resp.Request.URL
 	if resp.Request.Method == method {
@@ -226,7 +228,7 @@ func redirected(addr, method string, resp *http.Response) error {
 	if to.Scheme != "https" && strings.HasPrefix(addr, "https:") {
 		advice = "the token would be sent there in the clear"
 	}
-	return fsm.Errorf(fsm.Invalid, "%s redirects to %s://%s, and nothing was done: %s", addr, to.Scheme, to.Host, advice)
+	return fsm.Errorf(fsm.Invalid, "%s redirects to %s://%s, so the request was not applied: %s", addr, to.Scheme, to.Host, advice)
 }
 
 // connected records whether a request got a connection, after which its bytes
@@ -235,7 +237,7 @@ type connected struct{ got bool }
 
 func (s *connected) classify(addr, method string, err error) error {
 	if u, ok := errors.AsType[*url.Error](err); ok {
-		err = u.Err // its text repeats method and URL
+		err = u.Err // drop the method and URL from the message
 	}
 	if !s.got || method == http.MethodGet {
 		return unreachable(addr, err)
@@ -245,7 +247,7 @@ func (s *connected) classify(addr, method string, err error) error {
 
 func (c *Client) request(ctx context.Context, addr string, k call, body io.Reader) (*http.Request, *connected, error) {
 	sent := &connected{}
-	// GotConn runs on the goroutine that waits in Do, so a plain bool will do.
+	// GotConn runs on the goroutine that calls Do, so a plain bool is safe.
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(httptrace.GotConnInfo) { sent.got = true },
 	})
@@ -258,8 +260,8 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 		return nil, nil, fmt.Errorf("client: %w", err)
 	}
 	for name, value := range map[string]string{"token": c.Token, "Idempotency-Key": k.key, "If-Match": k.ifMatch} {
-		if strings.ContainsFunc(value, unicode.IsControl) { // net/http would say so as if nobody could be reached
-			return nil, nil, fsm.Errorf(fsm.Invalid, "the %s has a control character, perhaps the end of a line; nothing was sent", name)
+		if strings.ContainsFunc(value, unicode.IsControl) { // net/http would report this as a transport error
+			return nil, nil, fsm.Errorf(fsm.Invalid, "the %s contains a control character, such as a newline; nothing was sent", name)
 		}
 	}
 	h := req.Header
@@ -281,12 +283,12 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 	return req, sent, nil
 }
 
-// cdnStatus is the first of the codes with which Cloudflare, and others like it, say what went
-// wrong between them and the node: 520 to 530.
+// cdnStatus is the first of the status codes (520 to 530) that CDNs such as Cloudflare use for
+// failures to reach the origin.
 const cdnStatus = 520
 
-// problemError makes the *fsm.Error of an answer that is not a success. A body
-// that is no problem+json comes from something between us and the node.
+// problemError converts an error response into an *fsm.Error. A body that is not problem+json
+// comes from a proxy.
 func problemError(resp *http.Response, body []byte) error {
 	var p rest.Problem
 	if json.Unmarshal(body, &p) != nil || p.Code == "" {
@@ -298,10 +300,10 @@ func problemError(resp *http.Response, body []byte) error {
 			return fsm.Errorf(fsm.TooLarge, "a proxy at %s rejected the request as too large: raise its body limit (nginx: client_max_body_size)", resp.Request.URL.Host)
 		case s == http.StatusServiceUnavailable, (s == http.StatusBadGateway || s >= cdnStatus) && resp.Request.Method == http.MethodGet:
 			kind = fsm.Unavailable
-		case s == http.StatusBadGateway, s == http.StatusGatewayTimeout, s >= cdnStatus: // it may have been passed on
+		case s == http.StatusBadGateway, s == http.StatusGatewayTimeout, s >= cdnStatus: // the proxy may have forwarded it
 			kind = fsm.OutcomeUnknown
 		}
-		return fsm.Errorf(kind, "unexpected answer %s from %s", resp.Status, resp.Request.URL.Host)
+		return fsm.Errorf(kind, "unexpected response %s from %s", resp.Status, resp.Request.URL.Host)
 	}
 	e := ProblemError(&p)
 	if s, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && e.After == 0 {
@@ -310,8 +312,7 @@ func problemError(resp *http.Response, body []byte) error {
 	return e
 }
 
-// ProblemError turns a problem, of an answer or of a batch's line, back into
-// the error it was made from.
+// ProblemError converts the problem in a response or batch line into an *fsm.Error.
 func ProblemError(p *rest.Problem) *fsm.Error {
 	e := &fsm.Error{Kind: fsm.KindByCode(p.Code), Msg: p.Detail, After: time.Duration(p.RetryAfterMS) * time.Millisecond}
 	if e.Msg == "" {

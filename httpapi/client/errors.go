@@ -8,11 +8,11 @@ import (
 )
 
 var (
-	// ErrUnreachable is wrapped when no node could be reached: nothing was done.
+	// ErrUnreachable means that no node could be reached. The request was not applied.
 	ErrUnreachable = errors.New("no node could be reached")
-	// ErrLost is wrapped when the connection broke, or the wait for the answer
-	// ended, after a write may have been sent: it may or may not have happened.
-	ErrLost = errors.New("the connection was lost before the answer came")
+	// ErrLost means that the connection broke or timed out after a write may have been sent. The
+	// write may have been applied.
+	ErrLost = errors.New("the connection was lost before the response arrived")
 )
 
 // transportError is a failure below HTTP.
@@ -27,17 +27,17 @@ func (e *transportError) Error() string {
 	return fmt.Sprintf("%s: %v: %v", e.addr, e.sentinel, e.cause)
 }
 
-// Unwrap gives the sentinel, the kind for fsm.KindOf, and the cause.
+// Unwrap returns the sentinel, an error with the kind for fsm.KindOf, and the cause.
 func (e *transportError) Unwrap() []error {
 	return []error{e.sentinel, fsm.Errorf(e.kind, "%s", e.sentinel), e.cause}
 }
 
-// unreachable: nothing reached the node, or nothing it could have changed.
+// unreachable wraps the failure of a request that cannot have changed anything.
 func unreachable(addr string, cause error) error {
 	return &transportError{ErrUnreachable, fsm.Unavailable, addr, cause}
 }
 
-// lost: the write may have arrived.
+// lost wraps the failure of a write that may have been applied.
 func lost(addr string, cause error) error {
 	return &transportError{ErrLost, fsm.OutcomeUnknown, addr, cause}
 }

@@ -29,9 +29,9 @@ const (
 	statusRetry = time.Second
 )
 
-// Status returns the state of the cluster, also while it has no quorum. It asks all of Addrs at
-// once, so that dead and frozen nodes do not hold it up. In order of preference
-// it returns the controller's view, a node's local view, a node's error, or ErrUnreachable.
+// Status returns the state of the cluster, even without a quorum. It queries all of Addrs
+// concurrently, so that dead and frozen nodes do not delay it. In order of preference it returns
+// the controller's view, a node's local view, a node's error, or ErrUnreachable.
 func (c *Client) Status(ctx context.Context) (*Status, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
@@ -77,7 +77,7 @@ func (c *Client) statusOf(ctx context.Context, addr string) (*Status, error) {
 	get := func(route string, out any) error {
 		for n := 1; ; n++ {
 			_, err := c.once(ctx, addr, call{method: http.MethodGet, path: route, query: Page{Consistency: Stale}.query(), out: out})
-			if err == nil || !repeatable(err, true) || !c.pause(retry, n, err) {
+			if err == nil || !retryable(err, true) || !c.backoff(retry, n, err) {
 				return err
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestTextsThatCannotBeSent: what JSON or HTTP would change or refuse is not sent, and the error says
-// what is wrong, not that nobody could be reached.
+// TestTextsThatCannotBeSent checks that strings that JSON or HTTP would alter or reject fail
+// locally with a specific error, not ErrUnreachable.
 func TestTextsThatCannotBeSent(t *testing.T) {
 	var asked atomic.Int64
 	ts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

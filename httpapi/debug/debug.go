@@ -1,5 +1,4 @@
-// Package debug is a node's debug port: profiles of the process, its log and metrics, for
-// whoever sits at the machine.
+// Package debug serves a node's loopback debug port: profiles, logs and metrics.
 package debug
 
 import (
@@ -8,10 +7,9 @@ import (
 	"net/http/pprof"
 )
 
-// Handler answers with net/http/pprof's profiles at /debug/pprof/, with the log
-// at /debug/log, and with metrics at /metrics. It is for a loopback address only. It refuses (403) a request whose Host is another one: a
-// page in the operator's browser can send requests there under a name of its own
-// (DNS rebinding), and would read the answers.
+// Handler serves pprof at /debug/pprof/, the log at /debug/log and metrics at /metrics. It must be
+// bound to a loopback address. It rejects other Host headers with 403, because otherwise a web
+// page in the operator's browser could read the responses through DNS rebinding.
 func Handler(log *Log, metrics http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
@@ -23,14 +21,14 @@ func Handler(log *Log, metrics http.Handler) http.Handler {
 	mux.Handle("GET /metrics", metrics)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !Loopback(r.Host) {
-			http.Error(w, "The debug port answers only to localhost.", http.StatusForbidden)
+			http.Error(w, "The debug port is available only to localhost.", http.StatusForbidden)
 			return
 		}
 		mux.ServeHTTP(w, r)
 	})
 }
 
-// Loopback reports whether HOST:PORT, or HOST, names this machine to itself.
+// Loopback reports whether addr, HOST or HOST:PORT, is a loopback address.
 func Loopback(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"cairn/httpapi/debug"
 )
 
-// TestHandler: profiles for this machine, nothing for a page that calls it by
-// another name, and never the command line.
+// TestHandler checks that profiles are served only for a loopback Host, and that the command line
+// never is.
 func TestHandler(t *testing.T) {
 	metrics := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "cairn_nodes 3") })
 	for _, c := range []struct {
@@ -41,7 +41,7 @@ func TestHandler(t *testing.T) {
 	}
 }
 
-// TestLoopback: only what cannot be reached from another machine.
+// TestLoopback checks that only addresses unreachable from other machines are accepted.
 func TestLoopback(t *testing.T) {
 	for addr, want := range map[string]bool{
 		"127.0.0.1:6060": true, "127.8.8.8:1": true, "[::1]:6060": true, "localhost:6060": true, "localhost": true,

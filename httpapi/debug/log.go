@@ -12,66 +12,65 @@ import (
 
 // Limits of a Log.
 const (
-	// Recent is how many lines it remembers, and maxRecentLine how much of one, in
-	// bytes.
+	// Recent is the number of lines kept, and maxRecentLine the maximum bytes kept per line.
 	Recent        = 2048
 	maxRecentLine = 4 << 10
-	// behind is how many lines may wait for one who reads along; beyond it lines are
-	// left out, and the reader is told how many.
-	behind = 1024
-	// maxReaders read along at once.
+	// readerBuffer is the number of lines buffered per follower. Further lines are dropped, and
+	// the follower receives their count.
+	readerBuffer = 1024
+	// maxReaders is the maximum number of concurrent followers.
 	maxReaders = 8
 )
 
-// Log remembers the newest lines of a node's log, and lets whoever sits at the
-// machine read along, in more detail than the log itself has if they like: the
-// details are made only while somebody reads them.
+// Log keeps a node's most recent log lines and streams new ones to followers. A follower can
+// request a lower level than the node logs at; such records are generated only while it is
+// connected.
 type Log struct {
-	detail atomic.Int64 // the lowest level that anybody reads
+	minLevel atomic.Int64 // lowest level requested by any follower
 
 	mu      sync.Mutex
-	lines   [Recent]string // the next goes to written % Recent
+	lines   [Recent]string // ring buffer; the next index is written % Recent
 	written int
-	level   slog.Level // of the line that is being written
+	level   slog.Level // level of the line being written
 	readers map[*reader]struct{}
 }
 
-// reader is one who reads along.
+// reader is a client that follows the log.
 type reader struct {
-	level slog.Level
-	lines chan string
-	lost  int
+	level   slog.Level
+	lines   chan string
+	dropped int
 }
 
-// nobody reads details: above all levels.
-const nobody = 1 << 10
+// levelOff is above all levels and means that there are no followers.
+const levelOff = 1 << 10
 
 // NewLog returns an empty log.
 func NewLog() *Log {
 	l := &Log{readers: map[*reader]struct{}{}}
-	l.detail.Store(nobody)
+	l.minLevel.Store(levelOff)
 	return l
 }
 
-// Handler returns a handler that passes records on to next and shows them to l.
+// Handler returns a handler that sends records to both next and l.
 func (l *Log) Handler(next slog.Handler) slog.Handler {
 	return &tee{next: next, tap: slog.NewTextHandler((*tap)(l), &slog.HandlerOptions{Level: slog.LevelDebug}), log: l}
 }
 
-// tee is a handler with a tap.
+// tee sends records to next and to the Log.
 type tee struct {
 	next, tap slog.Handler
 	log       *Log
 }
 
 func (t *tee) Enabled(ctx context.Context, level slog.Level) bool {
-	return t.next.Enabled(ctx, level) || int64(level) >= t.log.detail.Load()
+	return t.next.Enabled(ctx, level) || int64(level) >= t.log.minLevel.Load()
 }
 
 func (t *tee) Handle(ctx context.Context, r slog.Record) error {
 	t.log.mu.Lock()
 	t.log.level = r.Level
-	_ = t.tap.Handle(ctx, r) // a tap never fails
+	_ = t.tap.Handle(ctx, r) // tap.Write never fails
 	t.log.mu.Unlock()
 	if !t.next.Enabled(ctx, r.Level) {
 		return nil
@@ -87,16 +86,16 @@ func (t *tee) WithGroup(name string) slog.Handler {
 	return &tee{t.next.WithGroup(name), t.tap.WithGroup(name), t.log}
 }
 
-// tap is the end of a Log that is written to. The caller holds mu.
+// tap is the io.Writer side of a Log. The caller holds mu.
 type tap Log
 
-// Write takes one line.
+// Write receives one line.
 func (t *tap) Write(b []byte) (int, error) {
 	line := string(b[:min(len(b), maxRecentLine)])
 	if len(line) < len(b) {
 		line += "...\n"
 	}
-	if t.level >= slog.LevelInfo { // details are not worth forgetting the rest for
+	if t.level >= slog.LevelInfo { // debug lines would evict the more important ones
 		t.lines[t.written%Recent] = line
 		t.written++
 	}
@@ -107,15 +106,15 @@ func (t *tap) Write(b []byte) (int, error) {
 		select {
 		case r.lines <- line:
 		default:
-			r.lost++
+			r.dropped++
 		}
 	}
 	return len(b), nil
 }
 
-// join returns the newest n lines, and one who reads along from there unless follow
-// is false; ok is false if there are too many.
-func (l *Log) join(n int, level slog.Level, follow bool) (recent []string, r *reader, ok bool) {
+// subscribe returns the last n lines and, if follow is set, a reader for those that follow. ok is
+// false if there are too many readers.
+func (l *Log) subscribe(n int, level slog.Level, follow bool) (recent []string, r *reader, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := max(0, l.written-min(n, Recent)); i < l.written; i++ {
@@ -127,40 +126,40 @@ func (l *Log) join(n int, level slog.Level, follow bool) (recent []string, r *re
 	if len(l.readers) >= maxReaders {
 		return nil, nil, false
 	}
-	r = &reader{level: level, lines: make(chan string, behind)}
+	r = &reader{level: level, lines: make(chan string, readerBuffer)}
 	l.readers[r] = struct{}{}
-	l.tune()
+	l.updateLevel()
 	return recent, r, true
 }
 
-func (l *Log) leave(r *reader) {
+func (l *Log) unsubscribe(r *reader) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.readers, r)
-	l.tune()
+	l.updateLevel()
 }
 
-// tune has details made that somebody reads. The caller holds mu.
-func (l *Log) tune() {
-	detail := int64(nobody)
+// updateLevel recomputes the lowest requested level. The caller holds mu.
+func (l *Log) updateLevel() {
+	minLevel := int64(levelOff)
 	for r := range l.readers {
-		detail = min(detail, int64(r.level))
+		minLevel = min(minLevel, int64(r.level))
 	}
-	l.detail.Store(detail)
+	l.minLevel.Store(minLevel)
 }
 
-// gap is how many lines were left out for r since it was asked last.
-func (l *Log) gap(r *reader) int {
+// takeDropped returns and resets the number of lines dropped for r.
+func (l *Log) takeDropped(r *reader) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	n := r.lost
-	r.lost = 0
+	n := r.dropped
+	r.dropped = 0
 	return n
 }
 
-// ServeHTTP answers GET with the newest ?lines=N lines (200; at most Recent) of level
-// info and above, and with ?follow=true with what comes after them too, of ?level=L
-// (debug, info, warn or error) and above, until the client goes.
+// ServeHTTP returns the last ?lines=N lines (default 200, at most Recent) of level info and above.
+// With ?follow=true it then streams new lines of ?level=L (debug, info, warn or error) and above
+// until the client disconnects.
 func (l *Log) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n, level, follow := 200, slog.LevelInfo, r.FormValue("follow") == "true"
 	if s := r.FormValue("lines"); s != "" {
@@ -176,23 +175,23 @@ func (l *Log) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	recent, reading, ok := l.join(n, level, follow)
+	recent, reading, ok := l.subscribe(n, level, follow)
 	if !ok {
-		http.Error(w, fmt.Sprintf("%d read along already, and no more can", maxReaders), http.StatusTooManyRequests)
+		http.Error(w, fmt.Sprintf("at most %d clients can follow the log at once", maxReaders), http.StatusTooManyRequests)
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	for _, line := range recent {
-		fmt.Fprint(w, line) // a client that has gone is noticed below
+		fmt.Fprint(w, line) // a disconnect is detected in stream
 	}
 	if reading != nil {
-		defer l.leave(reading)
-		l.pass(w, r, reading)
+		defer l.unsubscribe(reading)
+		l.stream(w, r, reading)
 	}
 }
 
-// pass writes lines until the client goes.
-func (l *Log) pass(w http.ResponseWriter, r *http.Request, reading *reader) {
+// stream writes lines until the client disconnects.
+func (l *Log) stream(w http.ResponseWriter, r *http.Request, reading *reader) {
 	out := http.NewResponseController(w)
 	for {
 		if err := out.Flush(); err != nil {
@@ -200,8 +199,8 @@ func (l *Log) pass(w http.ResponseWriter, r *http.Request, reading *reader) {
 		}
 		select {
 		case line := <-reading.lines:
-			if n := l.gap(reading); n > 0 {
-				fmt.Fprintf(w, "(%d lines were left out: they came faster than they were read)\n", n)
+			if n := l.takeDropped(reading); n > 0 {
+				fmt.Fprintf(w, "(%d lines were dropped because the client was too slow)\n", n)
 			}
 			if _, err := fmt.Fprint(w, line); err != nil {
 				return

@@ -15,7 +15,7 @@ import (
 	"cairn/httpapi/debug"
 )
 
-// served is a log behind a server, and the logger that writes it.
+// served starts a server for a Log, and returns a logger that writes to it.
 func served(t *testing.T) (log *slog.Logger, url string, beneath *strings.Builder) {
 	t.Helper()
 	l := debug.NewLog()
@@ -41,7 +41,7 @@ func get(t *testing.T, url string) (*http.Response, *bufio.Scanner) {
 	return resp, bufio.NewScanner(resp.Body)
 }
 
-// TestRecent: the newest lines, in order, however many came before.
+// TestRecent checks that the newest lines are returned in order after the buffer wraps.
 func TestRecent(t *testing.T) {
 	log, url, _ := served(t)
 	for i := range debug.Recent + 10 {
@@ -60,14 +60,14 @@ func TestRecent(t *testing.T) {
 	}
 }
 
-// TestFollow: whoever reads along sees details, with the attributes that a logger has;
-// the log beneath never does, and nobody makes details that nobody reads.
+// TestFollow checks that debug records, with the logger's attributes, reach a follower but not the
+// underlying handler, and are not generated without a follower.
 func TestFollow(t *testing.T) {
 	log, url, beneath := served(t)
 	log = log.With("node", "n1").WithGroup("g")
 	log.Info("before")
 	if log.Enabled(t.Context(), slog.LevelDebug) {
-		t.Error("details are made though nobody reads them")
+		t.Error("debug records are enabled without a follower")
 	}
 	_, lines := get(t, url+"?follow=true&level=debug")
 	expect := func(want string) {
@@ -86,10 +86,11 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestReaderGoes: one who goes is forgotten: details end, and there is room again.
-func TestReaderGoes(t *testing.T) {
+// TestReaderDisconnects checks that a disconnect frees the follower's slot and disables debug
+// records.
+func TestReaderDisconnects(t *testing.T) {
 	log, url, _ := served(t)
-	for range 9 { // one more than may read at once
+	for range 9 { // one more than maxReaders
 		resp, _ := get(t, url+"?follow=true&level=debug")
 		if resp.StatusCode != http.StatusOK || !log.Enabled(t.Context(), slog.LevelDebug) {
 			t.Fatalf("%s, details %t", resp.Status, log.Enabled(t.Context(), slog.LevelDebug))
@@ -97,17 +98,18 @@ func TestReaderGoes(t *testing.T) {
 		resp.Body.Close()
 		for end := time.Now().Add(10 * time.Second); log.Enabled(t.Context(), slog.LevelDebug); time.Sleep(5 * time.Millisecond) {
 			if time.Now().After(end) {
-				t.Fatal("details are still made for a reader who has gone")
+				t.Fatal("debug records are still enabled after the follower left")
 			}
 		}
 	}
 }
 
-// TestSlowReader: one who does not read holds nobody up, and is told what is missing.
+// TestSlowReader checks that a stalled follower does not block logging and receives the count of
+// dropped lines.
 func TestSlowReader(t *testing.T) {
 	log, url, _ := served(t)
 	_, lines := get(t, url+"?follow=true&lines=0")
-	long := strings.Repeat("x", 8<<10) // more than the sockets' buffers hold, in all
+	long := strings.Repeat("x", 8<<10) // in total, more than the socket buffers hold
 	for i := range 4000 {
 		log.Info(long, "n", i)
 	}
@@ -117,15 +119,15 @@ func TestSlowReader(t *testing.T) {
 		if len(lines.Text()) > 5<<10 {
 			t.Fatalf("a line of %d bytes", len(lines.Text()))
 		}
-		told = strings.Contains(lines.Text(), "lines were left out")
+		told = strings.Contains(lines.Text(), "lines were dropped")
 	}
 	if !told {
-		t.Error("lines are missing and nobody said so")
+		t.Error("lines were dropped without a notice")
 	}
 }
 
-// TestLogRefusals: what is asked for wrongly is said, and readers are bounded.
-func TestLogRefusals(t *testing.T) {
+// TestLogRejections checks invalid parameters and the limit on followers.
+func TestLogRejections(t *testing.T) {
 	_, url, _ := served(t)
 	for _, query := range []string{"?lines=many", "?lines=-1", "?level=loud"} {
 		if resp, _ := get(t, url+query); resp.StatusCode != http.StatusBadRequest {
@@ -141,6 +143,6 @@ func TestLogRefusals(t *testing.T) {
 		t.Errorf("one more reader: %s", resp.Status)
 	}
 	if resp, _ := get(t, url); resp.StatusCode != http.StatusOK {
-		t.Errorf("who only looks: %s", resp.Status)
+		t.Errorf("a request without follow: %s", resp.Status)
 	}
 }

@@ -40,7 +40,10 @@ const (
 )
 
 // advice is what a message must hold to count as saying what to do.
-var advice = regexp.MustCompile(`(?i)restore|move .* away|join .* again|use another|name an? `)
+var advice = regexp.MustCompile(`(?i)restore|move .* away|join .* again|use another|use an empty|name an? `)
+
+// corruption matches the log of a node that detected corrupt data.
+var corruption = regexp.MustCompile(`damaged|corrupt`)
 
 // TestBitFlips flips a bit of a random file of a stopped node, starts it, and
 // asks everybody: never may there be a wrong answer. The node works as if nothing
@@ -171,7 +174,7 @@ func (f *flipped) one(n int) string {
 		}
 		outcome = f.start(victim, b)
 	}
-	if outcome == "works" && strings.Contains(f.c.logSince(victim, mark), "damaged") {
+	if outcome == "works" && corruption.MatchString(f.c.logSince(victim, mark)) {
 		outcome = "heals"
 	}
 	for i := range f.c.Nodes() {

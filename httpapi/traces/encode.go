@@ -9,8 +9,8 @@ import (
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 )
 
-// encode returns spans of one provider as OTLP has them. Its TracesData is on the wire
-// what a collector's ExportTraceServiceRequest is.
+// encode converts the spans of one provider to OTLP. TracesData has the same wire format as the
+// collector's ExportTraceServiceRequest.
 func encode(spans []trace.ReadOnlySpan) *otlp.TracesData {
 	if len(spans) == 0 {
 		return &otlp.TracesData{}
@@ -30,7 +30,7 @@ func encodeSpan(s trace.ReadOnlySpan) *otlp.Span {
 	trace, span := id.TraceID(), id.SpanID()
 	out := &otlp.Span{
 		TraceId: trace[:], SpanId: span[:], Name: s.Name(), Flags: uint32(id.TraceFlags()),
-		Kind:              otlp.Span_SpanKind(s.SpanKind()), // the same numbers
+		Kind:              otlp.Span_SpanKind(s.SpanKind()), // the enum values match
 		StartTimeUnixNano: uint64(s.StartTime().UnixNano()), EndTimeUnixNano: uint64(s.EndTime().UnixNano()),
 		Attributes: encodeAttributes(s.Attributes()), Status: &otlp.Status{Message: s.Status().Description},
 	}
@@ -49,7 +49,7 @@ func encodeSpan(s trace.ReadOnlySpan) *otlp.Span {
 	return out
 }
 
-// encodeAttributes knows the types that Cairn uses; others go as text.
+// encodeAttributes encodes int64 values natively and all others as strings.
 func encodeAttributes(attrs []attribute.KeyValue) []*common.KeyValue {
 	out := make([]*common.KeyValue, 0, len(attrs))
 	for _, a := range attrs {

@@ -1,8 +1,8 @@
-// Package traces sends what there is to tell of the requests that are followed to an
-// OpenTelemetry collector: OTLP over HTTP, in protobuf.
+// Package traces exports the spans of sampled requests to an OpenTelemetry collector, using OTLP
+// over HTTP with protobuf.
 //
-// OpenTelemetry's own exporter does the same and makes the program a third larger, for
-// it brings gRPC along.
+// OpenTelemetry's own exporter is not used because it depends on gRPC, which makes the binary a
+// third larger.
 package traces
 
 import (
@@ -26,31 +26,31 @@ import (
 )
 
 const (
-	// path is where a collector takes traces, unless the address names another.
+	// path is the default URL path of a collector's trace endpoint.
 	path = "/v1/traces"
-	// sendTimeout bounds one sending, and stopTimeout the last one.
+	// sendTimeout limits one export, and stopTimeout the final flush.
 	sendTimeout = 10 * time.Second
 	stopTimeout = 2 * time.Second
-	// maxAnswer is how many bytes of a collector's answer are read.
-	maxAnswer = 4 << 10
+	// maxResponse is the number of bytes read from a collector's response.
+	maxResponse = 4 << 10
 )
 
-// Config says who is followed, and who is told.
+// Config configures sampling and export.
 type Config struct {
 	// Collector is the http or https address of an OpenTelemetry collector.
 	Collector string
-	// Headers are sent along, as "name=value,name=value" with escapes as in a URL: for
-	// collectors that ask who sends.
+	// Headers are added to each export, for example for authentication. The format is
+	// "name=value,name=value" with URL-escaped values.
 	Headers string
-	// Share is how many requests are followed, 0 to 1, besides those of callers who say
-	// that theirs are.
+	// Share is the sampling ratio, from 0 to 1. A request with a parent span follows the parent's
+	// sampling decision instead.
 	Share float64
 }
 
-// Validate says what is wrong with c.
+// Validate returns an error if c is invalid.
 func (c Config) Validate() error {
-	if !(c.Share >= 0 && c.Share <= 1) { // NaN is not either
-		return errors.New("the share of requests that are followed must be 0 to 1")
+	if !(c.Share >= 0 && c.Share <= 1) { // also rejects NaN
+		return errors.New("the trace sampling ratio must be from 0 to 1")
 	}
 	if c.Collector == "" {
 		return nil
@@ -59,9 +59,9 @@ func (c Config) Validate() error {
 	return err
 }
 
-// Start returns the provider of a node's traces. Stop sends the last ones. A node never
-// waits for the collector: what it does not take is lost, and the log is told when that
-// begins and when it is over; what is more than 2,048 parts of requests is lost, too.
+// Start returns a node's tracer provider and a function that flushes and stops it. Requests never
+// wait for the collector: spans are dropped if an export fails or more than 2,048 are queued. The
+// start and end of an outage are logged.
 func Start(conf Config, node, version string, log *slog.Logger) (p api.TracerProvider, stop func(), err error) {
 	s, err := newSender(conf, log)
 	if err != nil {
@@ -80,12 +80,12 @@ func Start(conf Config, node, version string, log *slog.Logger) (p api.TracerPro
 		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		defer cancel()
 		if err := provider.Shutdown(ctx); err != nil {
-			log.Warn("the last traces are lost", "err", err)
+			log.Warn("failed to flush traces", "err", err)
 		}
 	}, nil
 }
 
-// sender is an exporter of the SDK.
+// sender implements trace.SpanExporter.
 type sender struct {
 	url     string
 	headers http.Header
@@ -94,18 +94,18 @@ type sender struct {
 	failing atomic.Bool
 }
 
-// newSender's errors repeat nothing: addresses and headers may hold secrets.
+// newSender omits its input from errors, because addresses and headers may contain secrets.
 func newSender(conf Config, log *slog.Logger) (*sender, error) {
 	u, err := url.Parse(conf.Collector)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, errors.New("that is not the address of a collector, such as http://localhost:4318")
+		return nil, errors.New("invalid collector address; use a URL such as http://localhost:4318")
 	}
 	if strings.Trim(u.Path, "/") == "" {
 		u.Path = path
 	}
 	s := &sender{
 		url: u.String(), headers: http.Header{"Content-Type": {"application/x-protobuf"}}, log: log,
-		// Elsewhere nobody is to see the headers, and a redirected POST has no body.
+		// A redirect could leak the headers to another host and drop the POST body.
 		client: http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
 	}
 	for _, pair := range strings.Split(conf.Headers, ",") {
@@ -115,7 +115,7 @@ func newSender(conf Config, log *slog.Logger) (*sender, error) {
 		name, value, ok := strings.Cut(pair, "=")
 		value, err := url.PathUnescape(strings.TrimSpace(value))
 		if !ok || err != nil {
-			return nil, errors.New("the headers for the collector are not name=value, separated by commas")
+			return nil, errors.New("invalid collector headers; use name=value pairs separated by commas")
 		}
 		s.headers.Set(strings.TrimSpace(name), value)
 	}
@@ -127,12 +127,12 @@ func (s *sender) ExportSpans(ctx context.Context, spans []trace.ReadOnlySpan) er
 	err := s.send(ctx, spans)
 	if failing := err != nil; s.failing.Swap(failing) != failing {
 		if failing {
-			s.log.Warn("the collector does not take traces; they are lost", "err", err)
+			s.log.Warn("trace export is failing; spans are dropped", "err", err)
 		} else {
-			s.log.Info("the collector takes traces again")
+			s.log.Info("trace export recovered")
 		}
 	}
-	return nil // told
+	return nil // already logged
 }
 
 func (s *sender) send(ctx context.Context, spans []trace.ReadOnlySpan) error {
@@ -153,9 +153,9 @@ func (s *sender) send(ctx context.Context, spans []trace.ReadOnlySpan) error {
 		return err
 	}
 	defer resp.Body.Close()
-	answer, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer)) // for the error, and to use the connection again
+	detail, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponse)) // for the error message and connection reuse
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s: %q", resp.Status, answer)
+		return fmt.Errorf("%s: %q", resp.Status, detail)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// TestCollector: a collector gets what a request did, and who did it.
+// TestCollector checks the spans and resource attributes that a collector receives.
 func TestCollector(t *testing.T) {
 	got := make(chan *otlp.TracesData, 1)
 	collector := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -66,8 +66,8 @@ func TestCollector(t *testing.T) {
 	}
 }
 
-// TestCollectorRefuses: the log is told once, and once when it is over.
-func TestCollectorRefuses(t *testing.T) {
+// TestCollectorRejects checks that an outage is logged once when it starts and once when it ends.
+func TestCollectorRejects(t *testing.T) {
 	var refuse atomic.Bool
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if refuse.Load() {
@@ -89,7 +89,7 @@ func TestCollectorRefuses(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if text := log.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, "no more room") || !strings.Contains(text, "again") {
+	if text := log.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, "no more room") || !strings.Contains(text, "recovered") {
 		t.Errorf("logged %s", text)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -99,7 +99,7 @@ func TestCollectorRefuses(t *testing.T) {
 	}
 }
 
-// TestRedirect: nobody else gets the headers, and what is not taken is not called taken.
+// TestRedirect checks that a redirect is not followed and counts as a failure.
 func TestRedirect(t *testing.T) {
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the redirect was followed") }))
 	defer other.Close()
