@@ -25,15 +25,14 @@ const (
 	// warmup is the longest warm-up phase. It is at most a fifth of the measurement.
 	warmup       = 2 * time.Second
 	maxLoadHunts = 1000
-	// loadPatience is how long after the last phase what is due is still sent.
-	loadPatience = 15 * time.Second
+	// loadDrainTimeout is how long after the last phase overdue requests are still sent.
+	loadDrainTimeout = 15 * time.Second
 )
 
-// loadFlags of "bench load".
 type loadFlags struct {
 	phases, burst, mix    string
 	rate                  float64
-	lasts                 time.Duration
+	duration              time.Duration
 	clients, hunts, teams int
 	skew, huntSkew        float64
 	seed                  uint64
@@ -42,9 +41,9 @@ type loadFlags struct {
 	nodes                 int
 }
 
-// plan checks the flags, and is the load but for the cluster and its hunts.
+// plan validates the flags and returns the plan, without addresses and hunts.
 func (f *loadFlags) plan() (load.Plan, error) {
-	p := load.Plan{Clue: load.Clue, Skew: f.skew, HuntSkew: f.huntSkew, Seed: f.seed, Polite: f.polite, Clients: f.clients, Patience: loadPatience, Run: "load"}
+	p := load.Plan{Clue: load.Clue, Skew: f.skew, HuntSkew: f.huntSkew, Seed: f.seed, Polite: f.polite, Clients: f.clients, DrainTimeout: loadDrainTimeout, Run: "load"}
 	var err error
 	if p.Phases, err = f.schedule(); err != nil {
 		return p, &usageError{err}
@@ -61,7 +60,7 @@ func (f *loadFlags) plan() (load.Plan, error) {
 	case f.clients < 1 || f.clients > maxConcurrency:
 		return p, usagef("--concurrency must be 1 to %d", maxConcurrency)
 	case f.teams < p.Clients || f.teams > maxBenchTeams:
-		return p, usagef("--teams must be %d, which is how many clients there are, to %d", p.Clients, maxBenchTeams)
+		return p, usagef("--teams must be between %d (the number of clients) and %d", p.Clients, maxBenchTeams)
 	case f.hunts < 1 || f.hunts > min(maxLoadHunts, f.teams):
 		return p, usagef("--hunts must be 1 to %d, and at most --teams", maxLoadHunts)
 	case f.skew != 0 && f.skew <= 1 || f.huntSkew != 0 && f.huntSkew <= 1:
@@ -72,26 +71,27 @@ func (f *loadFlags) plan() (load.Plan, error) {
 	return p, nil
 }
 
-// schedule is the phases: as they are given, or a warm-up, and bursts or none.
+// schedule returns the phases from --phases, or else a warm-up followed by a steady or bursty
+// load.
 func (f *loadFlags) schedule() ([]load.Phase, error) {
 	if f.phases != "" {
 		if f.burst != "" || f.rate != 0 {
-			return nil, errors.New("--phases says all of when and how much: leave --rate and --burst out")
+			return nil, errors.New("--phases cannot be combined with --rate or --burst")
 		}
 		return load.ParsePhases(f.phases)
 	}
-	first := load.Phase{Name: "warm-up", For: min(warmup, f.lasts/5), Rate: f.rate}
+	first := load.Phase{Name: "warm-up", For: min(warmup, f.duration/5), Rate: f.rate}
 	if f.burst != "" {
 		if f.rate <= 0 {
-			return nil, errors.New("--burst needs the --rate that it is a multiple of")
+			return nil, errors.New("--burst requires --rate")
 		}
-		bursts, err := load.Bursts(f.burst, f.rate, f.lasts)
+		bursts, err := load.Bursts(f.burst, f.rate, f.duration)
 		if err != nil {
 			return nil, fmt.Errorf("--burst: %w", err)
 		}
 		return append([]load.Phase{first}, bursts...), nil
 	}
-	steady := load.Phase{Name: "steady", For: f.lasts, Rate: f.rate}
+	steady := load.Phase{Name: "steady", For: f.duration, Rate: f.rate}
 	if f.rate == 0 {
 		first.Clients, steady.Clients = f.clients, f.clients
 	}
@@ -107,35 +107,28 @@ func (a *app) benchLoad() *cobra.Command {
 	var f loadFlags
 	cmd := &cobra.Command{
 		Use:   "load",
-		Short: "Put a mix of requests on a cluster, in phases",
-		Long: `Put a load on a running cluster, or with --nodes on a new one on this machine: a mix
-of submissions and reads, in phases, for teams and hunts that are asked for evenly or
-by Zipf's law. The hunts are made for it and deleted at the end.
+		Short: "Generate a mix of requests, in phases",
+		Long: `Generate load on a running cluster or, with --nodes, on a new local one. The command
+creates its own hunts and deletes them at the end. Every submission is a new wrong
+answer.
 
-A phase with a rate is an open loop: requests are due whatever is answered, latencies
-count from when they were due, and belong to the phase in which they were. Each of the
---concurrency clients has its own: what is due while it waits for an answer is sent late.
-They connect before the load begins.
-After an error a client goes on to the next --addr.
-ACCEPTED/S is what was accepted while the phase lasted, whenever it was due. A phase
-of N clients is a closed loop: each sends the next when the last is answered. Phases
-of one name are counted together.
+A phase with a rate is an open loop: requests are scheduled regardless of responses, and
+latency is measured from the scheduled time. Each client has one request in flight, so
+requests that become due while it waits are sent late. A phase with a number of clients
+is a closed loop. Phases with the same name are reported together. ACCEPTED/S counts the
+responses received during the phase, and percentiles cover accepted requests only.
 
-Each request is one try. What the cluster refused for want of room (503 overloaded,
-429) is counted apart from what was accepted and from errors, and not tried again.
-Retry-After is not waited for, as the load is what is given, not what the cluster
-would like. All requests come from one address, of which a node takes only so many:
-start the nodes of a cluster that is tested with --address-rate 0 --team-rate 0. With
---polite a client holds back what is due until it may come back, and that is counted.
-Its requests are due up to a quarter of its period early or late: people do not keep
-step.
-Percentiles are of what was accepted. Submissions are new and wrong.
+Requests are not retried. Rejections (429, and 503 overloaded) are counted separately
+from errors. After an error, a client switches to the next --addr. Clients ignore
+Retry-After unless --polite is set; polite clients skip the requests that are due before
+then (DEFERRED), and add jitter to their schedule. All requests come from one address,
+so start the nodes with --address-rate 0 --team-rate 0.
 
-Requests:
-  submit  a submission of a team
-  clues   the clues of a team
-  board   the first page of a hunt's leaderboard, without a token
-  team    a team with its state`,
+Kinds of requests for --mix:
+  submit  submit an answer
+  clues   list a team's clues
+  board   read the first page of a leaderboard, without a token
+  team    read a team's state`,
 		Example: `  cairn bench load --phases "warm:10s@500, burst:5s@4000, calm:20s@500"
   cairn bench load --rate 800 --burst 5x/1s/10s --for 1m --mix submit=80,clues=10,board=9,team=1
   cairn bench load --nodes 3 --phases "warm:5s@64c,peak:10s@512c" --hunts 20 --hunt-skew 1.2 --skew 1.1`,
@@ -152,24 +145,24 @@ Requests:
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.phases, "phases", "", "`NAME:TIME@RATE[,...]`, with Nc in the place of RATE for N clients")
-	flags.Float64Var(&f.rate, "rate", 0, "`N` requests a second in all (default: as fast as answers come)")
-	flags.StringVar(&f.burst, "burst", "", "`Nx/TIME/EVERY`: at N times the rate for a time, again and again")
-	flags.DurationVar(&f.lasts, "for", 10*time.Second, "time of the load, after a warm-up, unless --phases says it")
-	flags.StringVar(&f.mix, "mix", "", "parts of the requests, `submit=N,clues=N,board=N,team=N` (default: submissions only)")
+	flags.StringVar(&f.phases, "phases", "", "phases as `NAME:TIME@RATE[,...]`; use Nc in place of RATE for N clients")
+	flags.Float64Var(&f.rate, "rate", 0, "`N` requests per second in total (default: closed loop)")
+	flags.StringVar(&f.burst, "burst", "", "periodic bursts as `Nx/TIME/EVERY`: N times the rate for TIME, every EVERY")
+	flags.DurationVar(&f.duration, "for", 10*time.Second, "duration after the warm-up; ignored with --phases")
+	flags.StringVar(&f.mix, "mix", "", "request weights, `submit=N,clues=N,board=N,team=N` (default: submissions only)")
 	flags.IntVarP(&f.clients, "concurrency", "c", loadClients, "`N` clients")
-	flags.IntVar(&f.teams, "teams", benchTeams, "`N` teams, in all hunts together")
+	flags.IntVar(&f.teams, "teams", benchTeams, "`N` teams across all hunts")
 	flags.IntVar(&f.hunts, "hunts", 1, "`N` hunts")
-	flags.Float64Var(&f.skew, "skew", 0, "choose teams of a hunt by Zipf's law with exponent `S`, such as 1.1 (default: evenly)")
-	flags.Float64Var(&f.huntSkew, "hunt-skew", 0, "choose hunts by Zipf's law with exponent `S` (default: evenly)")
-	flags.BoolVar(&f.polite, "polite", false, "have a client that was refused send nothing until it may come back")
-	flags.Uint64Var(&f.seed, "seed", 1, "`N` that the choice of requests, hunts and teams follows from")
-	flags.BoolVar(&f.direct, "direct", false, "send what concerns a team to the node that leads its partition")
-	flags.IntVar(&f.nodes, "nodes", 0, "start a cluster of `N` nodes on this machine and load that")
+	flags.Float64Var(&f.skew, "skew", 0, "choose teams from a Zipf distribution with exponent `S`, such as 1.1 (default: uniform)")
+	flags.Float64Var(&f.huntSkew, "hunt-skew", 0, "choose hunts from a Zipf distribution with exponent `S` (default: uniform)")
+	flags.BoolVar(&f.polite, "polite", false, "honor Retry-After")
+	flags.Uint64Var(&f.seed, "seed", 1, "random `SEED` for the choice of requests, hunts and teams")
+	flags.BoolVar(&f.direct, "direct", false, "send a team's requests to the leader of its partition")
+	flags.IntVar(&f.nodes, "nodes", 0, "run against a new local cluster of `N` nodes")
 	return a.online(cmd)
 }
 
-// loadLocal loads a new cluster of child processes.
+// loadLocal runs the load against a new cluster of child processes.
 func (a *app) loadLocal(ctx context.Context, f *loadFlags, plan load.Plan) error {
 	fmt.Fprintf(a.Stderr, "Starting %d nodes ...\n", f.nodes)
 	cl, remove, err := local.StartTemp(ctx, "cairn-load-", local.Config{Nodes: f.nodes, Flags: local.NoRateLimits()})
@@ -188,18 +181,17 @@ func (a *app) loadLocal(ctx context.Context, f *loadFlags, plan load.Plan) error
 	return a.load(ctx, c, f, plan, cl.PIDs())
 }
 
-// load makes the hunts, puts the load on the cluster, and reports. The CPU of
-// pids, the nodes if they are known, is reported too.
+// load creates the hunts, runs the load and prints the report, including the CPU usage of pids.
 func (a *app) load(ctx context.Context, c *client.Client, f *loadFlags, plan load.Plan, pids []int) error {
 	name := "bench-" + strconv.FormatUint(rand.Uint64(), 36)
 	if f.nodes == 0 {
-		defer func() { a.dropHunts(context.WithoutCancel(ctx), c, plan.Hunts) }()
+		defer func() { a.deleteHunts(context.WithoutCancel(ctx), c, plan.Hunts) }()
 	}
 	fmt.Fprintf(a.Stderr, "Registering %s in %s ...\n", count(f.teams, "team"), count(f.hunts, "hunt"))
 	for i := range f.hunts {
 		hunt := load.Hunt{ID: fsm.HuntID(fmt.Sprintf("%s-%d", name, i))}
 		teams := (f.teams + f.hunts - 1 - i) / f.hunts
-		plan.Hunts = append(plan.Hunts, hunt) // so that it is deleted, whatever happens
+		plan.Hunts = append(plan.Hunts, hunt) // added first, so that it is deleted even after an error
 		hunt, err := load.CreateHunt(ctx, c, hunt.ID, teams)
 		if err != nil {
 			return err
@@ -217,16 +209,16 @@ func (a *app) load(ctx context.Context, c *client.Client, f *loadFlags, plan loa
 		}
 		plan.Leader = leader
 	}
-	lasts := time.Duration(0)
+	duration := time.Duration(0)
 	for _, p := range plan.Phases {
-		lasts += p.For
+		duration += p.For
 	}
-	fmt.Fprintf(a.Stderr, "Measuring: %d clients, seed %d, %v ...\n", plan.Clients, plan.Seed, lasts)
+	fmt.Fprintf(a.Stderr, "Measuring: %d clients, seed %d, %v ...\n", plan.Clients, plan.Seed, duration)
 	var used *meter
-	plan.Begins = func() { used = newMeter(pids) }
+	plan.OnStart = func() { used = newMeter(pids) }
 	r, err := load.Run(ctx, plan)
 	if ctx.Err() != nil {
-		return errors.New("stopped before it was measured")
+		return errors.New("interrupted before the measurement finished")
 	}
 	if err != nil {
 		return err
@@ -235,10 +227,10 @@ func (a *app) load(ctx context.Context, c *client.Client, f *loadFlags, plan loa
 	return a.reportLoad(out)
 }
 
-// dropHunts deletes what was made, from a cluster that lives on.
-func (a *app) dropHunts(ctx context.Context, c *client.Client, hunts []load.Hunt) {
+// deleteHunts removes the load's hunts from an existing cluster.
+func (a *app) deleteHunts(ctx context.Context, c *client.Client, hunts []load.Hunt) {
 	for _, h := range hunts {
-		ctx, cancel := context.WithTimeout(ctx, lastWords)
+		ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 		if err := c.DeleteHunt(ctx, h.ID); err != nil && fsm.KindOf(err) != fsm.NotFound {
 			fmt.Fprintf(a.Stderr, "cairn: delete hunt %s: %v\n", h.ID, err)
 		}

@@ -27,32 +27,32 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// Limits of a bundle.
+// Limits of a debug bundle.
 const (
-	maxPiece     = 16 << 20 // bytes of one piece; what is beyond is cut off, a log's beginning
-	maxBundle    = 64 << 20 // of all, before they are compressed; what is beyond is left out
-	maxLog       = 4 << 20  // of a log
-	pieceTimeout = 30 * time.Second
+	maxEntry     = 16 << 20 // bytes per entry; longer entries are truncated
+	maxBundle    = 64 << 20 // bytes in total, uncompressed; further entries are omitted
+	maxLog       = 4 << 20  // bytes from the end of a log
+	entryTimeout = 30 * time.Second
 	cpuProfile   = 5 * time.Second
 )
 
-// secret is what no bundle may hold: tokens, whoever's. They are told on a
-// founding node's stderr, which ends up in its log.
+// secret matches tokens, which are redacted. The initial node prints tokens on stderr, so they can
+// appear in its log.
 var secret = regexp.MustCompile(`cairn_[a-z]_[A-Za-z0-9_.:=+/-]+`)
 
-const hidden = "cairn_HIDDEN"
+const redacted = "cairn_REDACTED"
 
-// bundle is an archive in the making.
+// bundle writes an archive. Its exported fields are the manifest.
 type bundle struct {
 	tar  *tar.Writer
 	now  time.Time
 	size int64
-	say  func(format string, args ...any)
+	logf func(format string, args ...any)
 
 	Version string    `json:"version"`
 	Made    time.Time `json:"made"`
 	Pieces  []string  `json:"pieces"`
-	Missing []missing `json:"missing"` // what could not be had, and why
+	Missing []missing `json:"missing"` // entries that could not be collected
 }
 
 type missing struct {
@@ -60,15 +60,15 @@ type missing struct {
 	Error string `json:"error"`
 }
 
-// bundleSources is what a bundle is made of besides the cluster's own answers.
+// bundleSources are the optional sources in addition to the cluster's API.
 type bundleSources struct {
-	debug []string // base URLs of nodes' debug ports
-	data  string   // a node's directory
-	log   string   // a node's log
+	debug []string // base URLs of debug ports
+	data  string   // a node's data directory
+	log   string   // a node's log file
 }
 
 func (a *app) debugCommand() *cobra.Command {
-	return group("debug", "Find out what is wrong", groupTools, a.online(a.debugBundle()), a.debugLog())
+	return group("debug", "Diagnose problems", groupTools, a.online(a.debugBundle()), a.debugLog())
 }
 
 func (a *app) debugBundle() *cobra.Command {
@@ -76,17 +76,15 @@ func (a *app) debugBundle() *cobra.Command {
 	var from bundleSources
 	cmd := &cobra.Command{
 		Use:   "bundle",
-		Short: "Collect what a report of a fault needs into one archive",
-		Long: `Collect what a cluster says of itself, and the metrics and health of each node,
-into a .tar.gz that can go with a report of a fault. On a node's machine it can
-take more: profiles, metrics and log from its --debug port, the names and sizes of its files, and
-the end of its log.
+		Short: "Collect diagnostics for a bug report into an archive",
+		Long: `Collect the cluster's status and each node's metrics and health checks into a .tar.gz
+archive. On a node's machine it can also collect profiles, metrics and recent logs from
+the debug port, a listing of the data directory, and the tail of a log file.
 
-It holds no token, no answer and no name of a player: tokens are taken out
-of the log, and of the data only names and sizes of files are read. It does hold
-the names and addresses of nodes, and with --log or --debug the ids of teams that were
-changed with a --reason, and that reason. What cannot be had is listed in manifest.json,
-and is no error.`,
+The archive contains no tokens, answers or player names: tokens are redacted, and no
+data file is read. It does contain node names and addresses and, with --log or --debug,
+the IDs of teams that were changed with a --reason, and that reason. Entries that cannot
+be collected are listed in manifest.json and are not an error.`,
 		Example: "  cairn debug bundle\n  cairn debug bundle --to fault.tar.gz --debug http://127.0.0.1:6060 --data /var/lib/cairn --log /var/log/cairn.log",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -96,7 +94,7 @@ and is no error.`,
 			}
 			out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 			if err != nil {
-				return fmt.Errorf("make the bundle: %w", err)
+				return fmt.Errorf("create the bundle: %w", err)
 			}
 			b, err := a.bundle(ctx, c, out, now, from)
 			if err := errors.Join(err, out.Close()); err != nil {
@@ -104,26 +102,26 @@ and is no error.`,
 			}
 			body := map[string]any{"file": to, "pieces": b.Pieces, "missing": b.Missing}
 			return a.emit(answer{body, func(p *page) {
-				p.printf("Wrote %s: %d pieces\n", to, len(b.Pieces))
+				p.printf("Wrote %s: %d entries\n", to, len(b.Pieces))
 				for _, m := range b.Missing {
 					p.printf("Missing: %s: %s\n", m.Piece, m.Error)
 				}
 			}})
 		}),
 	}
-	cmd.Flags().StringVar(&to, "to", "", "the new `FILE` (default: cairn-debug-TIME.tar.gz)")
-	cmd.Flags().StringSliceVar(&from.debug, "debug", nil, "`URL[,URL...]` of debug ports of nodes, for profiles, logs and metrics")
-	cmd.Flags().StringVar(&from.data, "data", "", "a node's `DIR`, for names and sizes of its files")
-	cmd.Flags().StringVar(&from.log, "log", "", "a node's log `FILE`, for its end")
+	cmd.Flags().StringVar(&to, "to", "", "`FILE` to create (default: cairn-debug-TIME.tar.gz)")
+	cmd.Flags().StringSliceVar(&from.debug, "debug", nil, "collect profiles, logs and metrics from these debug ports, `URL[,URL...]`")
+	cmd.Flags().StringVar(&from.data, "data", "", "list the files in this data `DIR`")
+	cmd.Flags().StringVar(&from.log, "log", "", "include the tail of this log `FILE`")
 	return cmd
 }
 
-// bundle writes the archive. What it lacks is in its manifest.
+// bundle writes the archive. Entries that cannot be collected are listed in the manifest.
 func (a *app) bundle(ctx context.Context, c *client.Client, out io.Writer, now time.Time, from bundleSources) (*bundle, error) {
-	packed := gzip.NewWriter(out)
+	compressed := gzip.NewWriter(out)
 	b := &bundle{
-		tar: tar.NewWriter(packed), now: now, Version: a.Version, Made: now,
-		say: func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) },
+		tar: tar.NewWriter(compressed), now: now, Version: a.Version, Made: now,
+		logf: func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) },
 	}
 	collect := []func() error{
 		func() error { return b.cluster(ctx, c) },
@@ -143,10 +141,10 @@ func (a *app) bundle(ctx context.Context, c *client.Client, out io.Writer, now t
 	if err != nil {
 		return nil, err
 	}
-	return b, errors.Join(b.write("manifest.json", manifest), b.tar.Close(), packed.Close())
+	return b, errors.Join(b.write("manifest.json", manifest), b.tar.Close(), compressed.Close())
 }
 
-// cluster takes what the cluster says, and each node.
+// cluster adds the cluster's status, and each node's metrics and health checks.
 func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 	var nodes *rest.Nodes
 	status, statusErr := c.Status(ctx) // works without a quorum, when a bundle is needed most
@@ -155,7 +153,7 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 	} else {
 		nodes = &rest.Nodes{Nodes: status.Cluster.Nodes, Local: status.Cluster.Local}
 	}
-	for _, piece := range []struct {
+	for _, entry := range []struct {
 		name string
 		get  func(ctx context.Context) (any, error)
 	}{
@@ -164,8 +162,8 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 		{"partitions.json", func(context.Context) (any, error) { return status.Partitions, statusErr }},
 		{"snapshots.json", func(ctx context.Context) (any, error) { return c.Snapshots(ctx) }},
 	} {
-		if err := b.add(ctx, piece.name, func(ctx context.Context) ([]byte, error) {
-			v, err := piece.get(ctx)
+		if err := b.add(ctx, entry.name, func(ctx context.Context) ([]byte, error) {
+			v, err := entry.get(ctx)
 			if err != nil {
 				return nil, err
 			}
@@ -174,15 +172,15 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 			return err
 		}
 	}
-	bases := map[string]string{} // of the nodes, by name
+	bases := map[string]string{} // base URLs by directory in the archive
 	if nodes != nil {
 		for _, n := range nodes.Nodes {
-			if n.State == "left" { // whoever has its address now
+			if n.State == "left" { // its address may have been reused
 				continue
 			}
-			bases[path.Join("nodes", clean(n.Name)+"-"+clean(string(n.ID)))] = "http://" + n.HTTP // no secret goes there, and TLS is the business of what stands in front
+			bases[path.Join("nodes", clean(n.Name)+"-"+clean(string(n.ID)))] = "http://" + n.HTTP // no token is sent, and TLS is terminated by a proxy
 		}
-	} else { // of those that were named
+	} else { // fall back to --addr
 		for i, addr := range c.Addrs {
 			bases[fmt.Sprintf("nodes/%d", i+1)] = addr
 		}
@@ -195,7 +193,7 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 	for _, dir := range slices.Sorted(maps.Keys(bases)) {
 		for _, p := range []string{"/metrics", "/readyz?verbose", "/livez?verbose"} {
 			name := dir + strings.TrimSuffix(p, "?verbose") + ".txt"
-			pages = append(pages, page{name, ahead(ctx, func(ctx context.Context) ([]byte, error) { return get(ctx, c.HTTP, bases[dir]+p) })})
+			pages = append(pages, page{name, prefetch(ctx, func(ctx context.Context) ([]byte, error) { return get(ctx, c.HTTP, bases[dir]+p) })})
 		}
 	}
 	for _, p := range pages {
@@ -206,27 +204,27 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 	return nil
 }
 
-// ahead begins to get a piece at once, and returns what waits for it: nodes that hang, of
-// which there may be many when somebody needs a bundle, take their time together.
-func ahead(ctx context.Context, get func(context.Context) ([]byte, error)) func(context.Context) ([]byte, error) {
-	type piece struct {
+// prefetch starts fetching an entry and returns a function that waits for it, so that the timeouts
+// of unresponsive nodes overlap.
+func prefetch(ctx context.Context, get func(context.Context) ([]byte, error)) func(context.Context) ([]byte, error) {
+	type entry struct {
 		data []byte
 		err  error
 	}
-	got := make(chan piece, 1)
+	got := make(chan entry, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
+		ctx, cancel := context.WithTimeout(ctx, entryTimeout)
 		defer cancel()
 		data, err := get(ctx)
-		got <- piece{data, err}
+		got <- entry{data, err}
 	}()
 	return func(context.Context) ([]byte, error) {
-		p := <-got // within pieceTimeout
+		p := <-got // bounded by entryTimeout
 		return p.data, p.err
 	}
 }
 
-// profiles takes what debug ports have to say.
+// profiles adds the profiles, logs and metrics of the debug ports.
 func (b *bundle) profiles(ctx context.Context, hc *http.Client, ports []string) error {
 	for i, port := range ports {
 		base := strings.TrimSuffix(port, "/")
@@ -246,7 +244,7 @@ func (b *bundle) profiles(ctx context.Context, hc *http.Client, ports []string) 
 	return nil
 }
 
-// files lists a node's directory: modes, sizes, times and names.
+// files adds a listing of a data directory, without file contents.
 func (b *bundle) files(dir string) error {
 	if dir == "" {
 		return nil
@@ -259,7 +257,7 @@ func (b *bundle) files(dir string) error {
 			}
 			info, err := d.Info()
 			if errors.Is(err, fs.ErrNotExist) {
-				return nil // it went meanwhile
+				return nil // deleted during the walk
 			}
 			if err != nil {
 				return err
@@ -272,7 +270,7 @@ func (b *bundle) files(dir string) error {
 	})
 }
 
-// log takes the end of a log.
+// log adds the tail of a log file.
 func (b *bundle) log(name string) error {
 	if name == "" {
 		return nil
@@ -289,24 +287,24 @@ func (b *bundle) log(name string) error {
 		}
 		from := max(0, info.Size()-maxLog)
 		text, err := io.ReadAll(io.NewSectionReader(f, from, maxLog))
-		if from > 0 { // half a line may be half a token, which nobody would know
+		if from > 0 { // a partial line may hold a partial token, which would not be redacted
 			_, text, _ = bytes.Cut(text, []byte("\n"))
 		}
 		return text, err
 	})
 }
 
-// add takes a piece, or notes why it cannot be had. The error is one of writing.
+// add writes an entry, or records why it could not be collected. It returns only write errors.
 func (b *bundle) add(ctx context.Context, name string, get func(context.Context) ([]byte, error)) error {
-	b.say("Collecting %s ...", name)
-	ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
+	b.logf("Collecting %s ...", name)
+	ctx, cancel := context.WithTimeout(ctx, entryTimeout)
 	defer cancel()
 	data, err := get(ctx)
 	if err == nil && b.size+int64(len(data)) > maxBundle {
 		err = fmt.Errorf("the bundle would be larger than %d MiB", maxBundle>>20)
 	}
 	if err != nil {
-		b.Missing = append(b.Missing, missing{name, secret.ReplaceAllString(err.Error(), hidden)})
+		b.Missing = append(b.Missing, missing{name, secret.ReplaceAllString(err.Error(), redacted)})
 		return nil
 	}
 	if err := b.write(name, data); err != nil {
@@ -316,10 +314,10 @@ func (b *bundle) add(ctx context.Context, name string, get func(context.Context)
 	return nil
 }
 
-// write puts a piece into the archive, without secrets.
+// write adds an entry to the archive, with tokens redacted.
 func (b *bundle) write(name string, data []byte) error {
-	if !strings.HasSuffix(name, ".pprof") { // which is packed, and holds names of functions only
-		data = secret.ReplaceAll(data, []byte(hidden))
+	if !strings.HasSuffix(name, ".pprof") { // profiles are compressed and contain only function names
+		data = secret.ReplaceAll(data, []byte(redacted))
 	}
 	b.size += int64(len(data))
 	if err := b.tar.WriteHeader(&tar.Header{Name: "cairn-debug/" + name, Mode: 0o600, Size: int64(len(data)), ModTime: b.now}); err != nil {
@@ -329,7 +327,7 @@ func (b *bundle) write(name string, data []byte) error {
 	return err
 }
 
-// get fetches a page, whatever its status: a node that is not ready says why.
+// get fetches a URL. It accepts status 503, whose body explains why a node is not ready.
 func get(ctx context.Context, hc *http.Client, page string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, page, nil)
 	if err != nil {
@@ -346,10 +344,10 @@ func get(ctx context.Context, hc *http.Client, page string) ([]byte, error) {
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusServiceUnavailable {
 		return nil, fmt.Errorf("status %s", resp.Status)
 	}
-	return io.ReadAll(io.LimitReader(resp.Body, maxPiece))
+	return io.ReadAll(io.LimitReader(resp.Body, maxEntry))
 }
 
-// clean keeps of a node's name what a file's name may have.
+// clean replaces the characters that are unsafe in a file name.
 func clean(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' {

@@ -38,7 +38,7 @@ func TestCutToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	b := &bundle{tar: tar.NewWriter(&out), say: func(string, ...any) {}}
+	b := &bundle{tar: tar.NewWriter(&out), logf: func(string, ...any) {}}
 	if err := b.log(name); err != nil {
 		t.Fatal(err)
 	}
@@ -72,12 +72,12 @@ func TestHungNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.HTTP = &http.Client{Transport: hung{}}
-		b := &bundle{tar: tar.NewWriter(io.Discard), say: func(string, ...any) {}}
+		b := &bundle{tar: tar.NewWriter(io.Discard), logf: func(string, ...any) {}}
 		began := time.Now()
 		if err := b.cluster(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
-		if took := time.Since(began); took > pieceTimeout || len(b.Missing) != 3*8 {
+		if took := time.Since(began); took > entryTimeout || len(b.Missing) != 3*8 {
 			t.Errorf("after %v these are missing: %v", took, b.Missing)
 		}
 	})

@@ -16,25 +16,23 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// compareWithin is how long a checkpoint may take: states may be large, and a
-// node hashes one after the other.
-const compareWithin = 30 * time.Second
+// checkTimeout is the default timeout of a consistency check. It is long because a node hashes its
+// replicas one at a time.
+const checkTimeout = 30 * time.Second
 
-// checkpointCommand compares the replicas' states.
+// checkpointCommand runs a consistency check of the replicas.
 func (a *app) checkpointCommand() *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "checkpoint [PARTITION...]",
-		Short: "Compare the states of the partitions' replicas",
-		Long: `Compare the states of the replicas of all partitions, or of those named. Each
-partition's leader writes an entry into its log, every replica hashes the state
-that it has behind that entry, and the hashes are compared. Players are not
-disturbed. A replica that does not answer in time is missing, which says nothing
-of its state.
+		Short: "Check that the replicas of each partition are consistent",
+		Long: `Check the consistency of the given partitions, or of all. Each partition's leader
+appends a marker to its log, every replica hashes its state at that entry, and the
+hashes are compared. Players are not affected. A replica that does not respond in time
+is reported as missing, which says nothing about its state.
 
-Exit code 0: the replicas that answered agree. 1: some have different states;
-the message names them and says what to do. 5: of some partition there is
-nothing to compare.`,
+The exit code is 0 if all responding replicas agree, 1 if some differ, and 5 if a
+partition could not be checked.`,
 		Example: "  cairn operator checkpoint\n  cairn operator checkpoint 3 7 -o json",
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			ids, err := partitionIDs(args)
@@ -61,11 +59,11 @@ nothing to compare.`,
 			return nil
 		}),
 	}
-	cmd.Flags().DurationVar(&timeout, "timeout", compareWithin, "how long to wait for replicas, at most 60s")
+	cmd.Flags().DurationVar(&timeout, "timeout", checkTimeout, "how long to wait for replicas, at most 60s")
 	return cmd
 }
 
-// shownHash is how much of a hash the table shows: enough to see what is equal.
+// shownHash is the number of hash characters in the table.
 const shownHash = 12
 
 func checkpointTable(all []rest.Checkpoint, name map[fsm.NodeID]string) *table {
@@ -89,7 +87,7 @@ func checkpointTable(all []rest.Checkpoint, name map[fsm.NodeID]string) *table {
 	return t
 }
 
-// checkpointSummary is of partitions whose replicas agree.
+// checkpointSummary summarizes a check that found no difference.
 func checkpointSummary(all []rest.Checkpoint) string {
 	missing := 0
 	for _, p := range all {
@@ -102,12 +100,11 @@ func checkpointSummary(all []rest.Checkpoint) string {
 	if missing == 0 {
 		return count(len(all), "partition") + " compared: all replicas agree."
 	}
-	return fmt.Sprintf("%s compared: the replicas that answered agree. %s did not: start their nodes and compare again.",
+	return fmt.Sprintf("%s compared: the replicas that responded agree. %s did not respond: start their nodes and compare again.",
 		count(len(all), "partition"), count(missing, "replica"))
 }
 
-// checkpointVerdict is an error if replicas differ, or if there is a partition of
-// which nothing could be compared.
+// checkpointVerdict returns an error if replicas differ or a partition could not be checked.
 func checkpointVerdict(all []rest.Checkpoint, name map[fsm.NodeID]string) error {
 	var differ, not []string
 	var one, unclear bool
@@ -115,7 +112,7 @@ func checkpointVerdict(all []rest.Checkpoint, name map[fsm.NodeID]string) error 
 		if p.Agree {
 			continue
 		}
-		nodes, agree := apart(p, name)
+		nodes, agree := divergent(p, name)
 		switch {
 		case len(nodes) == 0:
 			not = append(not, fmt.Sprintf("partition %d was not compared: %s", p.ID, whyNot(p)))
@@ -142,8 +139,9 @@ func checkpointVerdict(all []rest.Checkpoint, name map[fsm.NodeID]string) error 
 	return nil
 }
 
-// apart names who differs, and says whether most others agree.
-func apart(p rest.Checkpoint, name map[fsm.NodeID]string) (nodes []string, agree bool) {
+// divergent returns the nodes whose state differs, and whether the others form an agreeing
+// majority.
+func divergent(p rest.Checkpoint, name map[fsm.NodeID]string) (nodes []string, agree bool) {
 	for _, r := range p.Replicas {
 		if r.Differs {
 			nodes = append(nodes, nameOf(name, r.Node))
@@ -158,16 +156,17 @@ func whyNot(p rest.Checkpoint) string {
 	if p.Detail != "" {
 		return p.Detail
 	}
-	return "no replica had a hash in time; try again, with a longer --timeout if states are large"
+	return "no replica returned a hash in time; retry, with a longer --timeout if the state is large"
 }
 
-// What to do about replicas that differ.
+// Advice for replicas that differ.
 const (
-	differsAdvice = `A node that differs must not lead, or what it has is copied to the others:
-  1. If it leads the partition ("cairn partitions"), hand it over to one that agrees: cairn operator transfer PARTITION NODE
-  2. Keep its log and a copy of its data directory for a report of the fault.
-  3. Restart it and compare again: it makes its state anew from its newest snapshot and its log.
-  4. If it differs still: cairn leave --node NODE, then join it again with an empty directory.`
-	unclearAdvice = `No majority has the same state, so nobody can tell which one is right. Let nothing be repaired or moved until that
-is known: pause the hunts, keep copies of the data directories of all nodes named, and report the fault.`
+	differsAdvice = `A divergent node must not lead, or its state can be copied to other replicas:
+  1. If it leads the partition ("cairn partitions"), transfer leadership to a node that agrees: cairn operator transfer PARTITION NODE
+  2. Keep its log and a copy of its data directory for a bug report.
+  3. Restart it, which rebuilds its state from its latest snapshot and log, and compare again.
+  4. If it still differs, run "cairn leave --node NODE" and rejoin it with an empty directory.`
+	unclearAdvice = `No majority has the same state, so the correct state is unknown. Do not repair or move
+replicas: pause the hunts, keep copies of the data directories of all listed nodes, and
+report the bug.`
 )

@@ -1,17 +1,13 @@
-// Package cli is the command line of cairn: every command, its flags, what it
-// prints and how it exits. Commands that talk to a cluster do so through
-// [cairn/httpapi/client] and see nothing that another client could not see;
-// "serve" and "join" only read their flags and hand a [ServeConfig] to whoever
-// runs nodes.
+// Package cli implements the commands of cairn. Commands that access a cluster use only
+// [cairn/httpapi/client]. "serve" and "join" validate their flags and call package server.
 //
-// What every command keeps to:
+// All commands follow these conventions:
 //
-//   - Data goes to stdout; progress, advice and errors go to stderr.
-//   - -o json prints the body of the REST answer, pages merged.
-//   - A flag beats its CAIRN_ variable, which beats the --config file, which
-//     beats the default (settings.go).
-//   - The exit code tells a script what kind of failure it was (exit.go).
-//   - Colour, bars and redrawing appear on a terminal only (screen.go).
+//   - Data goes to stdout; progress, hints and errors go to stderr.
+//   - -o json prints the body of the REST response, with pages merged.
+//   - A flag overrides its CAIRN_ variable, which overrides the --config file (settings.go).
+//   - The exit code identifies the kind of failure (exit.go).
+//   - Color, progress bars and redrawing are used only on a terminal (screen.go).
 package cli
 
 import (
@@ -47,7 +43,7 @@ type Config struct {
 // CLI runs command lines.
 type CLI struct{ cfg Config }
 
-// New returns the command line of a process.
+// New returns a CLI, with defaults for the unset fields of cfg.
 func New(cfg Config) *CLI {
 	if cfg.Version == "" {
 		cfg.Version = buildVersion()
@@ -86,16 +82,15 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 	return exitCode(err)
 }
 
-// app is one run: the process's configuration and the flags that all commands
-// share.
+// app holds the state of one invocation: the configuration and the shared flags.
 type app struct {
 	Config
 	addrs  []string
 	token  string
-	data   string // makes a token, in place of token
+	data   string // a data directory from which to derive the token
 	output string
 	config string
-	// redraws: the terminal shows what is drawn in place, and nothing may come between.
+	// redraws is set while the output is redrawn in place, when nothing else may be printed.
 	redraws bool
 }
 
@@ -112,12 +107,12 @@ func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "cairn",
 		Short: "A treasure-hunt engine that runs as a cluster",
-		Long: `Cairn is a treasure-hunt engine that runs as a cluster: organizers create
-hunts, teams submit answers to clues, and every answer is judged, scored and
-remembered exactly once, whichever node fails.
+		Long: `Cairn is a treasure-hunt engine that runs as a cluster. Organizers create hunts and
+teams submit answers to clues. Every answer is judged, scored and stored exactly once,
+even if a node fails.
 
-  cairn demo                          see it run: three nodes, forty teams, one minute
-  cairn serve --data ./n1             found a cluster of one node
+  cairn demo                          run a one-minute demo with three nodes
+  cairn serve --data ./n1             bootstrap a cluster of one node
   cairn join HOST:7400 --data ./n2    add a node to it`,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
@@ -128,7 +123,7 @@ remembered exactly once, whichever node fails.
 	root.SetErr(a.Stderr)
 	root.AddGroup(
 		&cobra.Group{ID: groupNode, Title: "Run a node:"},
-		&cobra.Group{ID: groupCluster, Title: "Look after a cluster:"},
+		&cobra.Group{ID: groupCluster, Title: "Manage a cluster:"},
 		&cobra.Group{ID: groupHunt, Title: "Run a hunt:"},
 		&cobra.Group{ID: groupTools, Title: "Tools:"},
 	)
@@ -136,8 +131,8 @@ remembered exactly once, whichever node fails.
 	root.SetCompletionCommandGroupID(groupTools)
 
 	f := root.PersistentFlags()
-	f.StringVar(&a.config, "config", "", "YAML `FILE` of settings, one flag name a line (addr: http://…)")
-	f.StringVarP(&a.output, "output", "o", "table", "`FORMAT` of the answer: table or json")
+	f.StringVar(&a.config, "config", "", "YAML `FILE` that maps flag names to values (addr: http://…)")
+	f.StringVarP(&a.output, "output", "o", "table", "output `FORMAT`: table or json")
 	for _, cmd := range a.commands() {
 		root.AddCommand(cmd)
 	}
@@ -154,8 +149,8 @@ func (a *app) commands() []*cobra.Command {
 	}
 }
 
-// watchEntry wraps every command's body so that Run can tell a wrong command
-// line (the body never ran) from a command that failed.
+// watchEntry wraps every command's RunE, so that Run can distinguish a usage error, where RunE
+// never ran, from a failed command.
 func (a *app) watchEntry(root *cobra.Command) *bool {
 	entered := new(bool)
 	var wrap func(cmd *cobra.Command)
@@ -174,8 +169,8 @@ func (a *app) watchEntry(root *cobra.Command) *bool {
 	return entered
 }
 
-// loadSettings fills flags from the environment and the --config file, and
-// checks what all commands share.
+// loadSettings fills flags from the environment and the --config file, and validates the shared
+// flags.
 func (a *app) loadSettings(cmd *cobra.Command, _ []string) error {
 	if err := applySettings(cmd, a.Getenv); err != nil {
 		return err
@@ -186,8 +181,8 @@ func (a *app) loadSettings(cmd *cobra.Command, _ []string) error {
 	return nil
 }
 
-// group is a command that only holds others: by itself it is a usage error
-// that lists them.
+// group returns a command that only contains subcommands. Running it is a usage error that lists
+// them.
 func group(use, short, groupID string, subs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short, GroupID: groupID,
@@ -200,7 +195,7 @@ func group(use, short, groupID string, subs ...*cobra.Command) *cobra.Command {
 			if len(args) == 0 {
 				return fmt.Errorf("%s needs one of: %s", cmd.CommandPath(), want)
 			}
-			return fmt.Errorf("%s has no %q; it has: %s", cmd.CommandPath(), args[0], want)
+			return fmt.Errorf("%s has no subcommand %q; available: %s", cmd.CommandPath(), args[0], want)
 		},
 		RunE: func(*cobra.Command, []string) error { return nil },
 	}

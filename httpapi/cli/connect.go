@@ -17,14 +17,13 @@ import (
 // defaultAddr is where a node on this machine listens by default.
 const defaultAddr = "http://127.0.0.1:8080"
 
-// completionTimeout bounds what a press of the Tab key may take.
+// completionTimeout bounds the requests made for shell completion.
 const completionTimeout = 2 * time.Second
 
-// online gives cmd, and all below it, the flags of commands that talk to a
-// cluster.
+// online adds --addr and --token to cmd and its subcommands.
 func (a *app) online(cmd *cobra.Command) *cobra.Command {
 	f := cmd.PersistentFlags()
-	f.StringSliceVar(&a.addrs, "addr", []string{defaultAddr}, "base `URL[,URL...]` of nodes; any will do")
+	f.StringSliceVar(&a.addrs, "addr", []string{defaultAddr}, "base `URL[,URL...]` of one or more nodes")
 	f.StringVar(&a.token, "token", "", "bearer `TOKEN`")
 	return cmd
 }
@@ -39,7 +38,7 @@ func (a *app) connect() (*client.Client, error) {
 	}
 	a.token = strings.TrimSpace(a.token) // a token from a file ends with a newline
 	if strings.ContainsFunc(a.token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, usagef("--token or CAIRN_TOKEN holds more than a token: blanks, lines or other characters that no token has")
+		return nil, usagef("--token or CAIRN_TOKEN contains whitespace or other invalid characters")
 	}
 	c, err := client.New(a.addrs, a.token)
 	if err != nil {
@@ -48,8 +47,7 @@ func (a *app) connect() (*client.Client, error) {
 	return c, nil
 }
 
-// call wraps the body of a command that talks to the cluster: it connects, and
-// names the addresses when none of them answers.
+// call adapts the body of a command that needs a client. It adds a hint if no node is reachable.
 func (a *app) call(body func(ctx context.Context, c *client.Client, args []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, err := a.connect()
@@ -57,28 +55,28 @@ func (a *app) call(body func(ctx context.Context, c *client.Client, args []strin
 			return err
 		}
 		defer c.HTTP.CloseIdleConnections()
-		c.Retrying = a.impatience()
+		c.Retrying = a.retryNotifier()
 		err = body(cmd.Context(), c, args)
 		if errors.Is(err, client.ErrUnreachable) {
-			return fmt.Errorf("%w\nIs a node running there? Name others with --addr or CAIRN_ADDR", err)
+			return fmt.Errorf("%w\nIs a node running there? Set other addresses with --addr or CAIRN_ADDR", err)
 		}
 		return err
 	}
 }
 
-// tellEvery is how often a command says why it takes so long.
-const tellEvery = 3 * time.Second
+// retryNoticeInterval is the minimum time between two notices about retries.
+const retryNoticeInterval = 3 * time.Second
 
-// impatience returns what says on stderr, now and then, why requests are sent again.
-func (a *app) impatience() func(error) {
+// retryNotifier returns a function that reports retries on stderr, at a limited rate.
+func (a *app) retryNotifier() func(error) {
 	var mu sync.Mutex
 	last := time.Now()
 	return func(err error) {
 		mu.Lock()
 		defer mu.Unlock()
-		if now := time.Now(); now.Sub(last) >= tellEvery && !a.redraws {
+		if now := time.Now(); now.Sub(last) >= retryNoticeInterval && !a.redraws {
 			last = now
-			fmt.Fprintf(a.Stderr, "No answer yet: %s; trying again.\n", printable(strings.TrimRight(err.Error(), ".")))
+			fmt.Fprintf(a.Stderr, "No response yet: %s; retrying.\n", printable(strings.TrimRight(err.Error(), ".")))
 		}
 	}
 }
@@ -110,8 +108,7 @@ func (a *app) completeHunt(cmd *cobra.Command, args []string, _ string) ([]strin
 	return ids, none
 }
 
-// pages calls fetch with one page token after the other, from the empty one,
-// until it returns an empty one.
+// pages calls fetch with each page token in turn, starting with "", until it returns "".
 func pages(fetch func(token string) (next string, err error)) error {
 	for token := ""; ; {
 		next, err := fetch(token)
@@ -119,7 +116,7 @@ func pages(fetch func(token string) (next string, err error)) error {
 			return err
 		}
 		if next == token {
-			return fsm.Errorf(fsm.Internal, "the list does not end: a page names itself as the next one")
+			return fsm.Errorf(fsm.Internal, "pagination does not advance: the server repeated a page token")
 		}
 		token = next
 	}

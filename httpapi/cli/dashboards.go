@@ -7,7 +7,7 @@ import (
 )
 
 func (a *app) dashboardsCommand() *cobra.Command {
-	return group("dashboards", "The Grafana dashboard and the Prometheus alerts", groupTools, a.dashboardsExport())
+	return group("dashboards", "Export the Grafana dashboard and the Prometheus alerts", groupTools, a.dashboardsExport())
 }
 
 func (a *app) dashboardsExport() *cobra.Command {
@@ -15,14 +15,13 @@ func (a *app) dashboardsExport() *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "Write the dashboard, the rules and their tests into files",
-		Long: `Write a dashboard for Grafana, recording rules and alerts for Prometheus, and the
-tests of these rules for promtool. They fit the metrics of this version of
-cairn: export them again after an upgrade.
+		Short: "Write the dashboard, the rules and their tests to files",
+		Long: `Write a Grafana dashboard, Prometheus recording rules and alerts, and promtool tests for
+those rules. They match the metrics of this version of cairn, so export them again after
+an upgrade.
 
-Files that are there already and differ are overwritten only with --force;
-without it nothing is written then. The head of the rules says how Prometheus
-takes them and which nodes it has to scrape.`,
+If an existing file differs, nothing is written unless --force is set. The comment at
+the top of the rules file explains how to load it and which nodes to scrape.`,
 		Example: "  cairn dashboards export --dir /etc/prometheus/cairn\n  cairn dashboards export --dir /etc/prometheus/cairn --force",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -46,7 +45,7 @@ takes them and which nodes it has to scrape.`,
 			}})
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "`DIR` to write into; it is made if it is not there")
+	cmd.Flags().StringVar(&dir, "dir", ".", "output `DIR`; created if needed")
 	cmd.Flags().BoolVar(&force, "force", false, "overwrite files that differ")
 	cmd.MarkFlagDirname("dir") // cannot fail: the flag was just declared
 	return cmd

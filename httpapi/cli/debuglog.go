@@ -15,7 +15,7 @@ import (
 	"cairn/fsm"
 )
 
-// debugPort is where "cairn serve --debug" is told to listen in all examples.
+// debugPort is the debug address used in all examples.
 const debugPort = "http://127.0.0.1:6060"
 
 func (a *app) debugLog() *cobra.Command {
@@ -24,12 +24,12 @@ func (a *app) debugLog() *cobra.Command {
 	var follow bool
 	cmd := &cobra.Command{
 		Use:   "log",
-		Short: "Read along with a node's log, in more detail than it has if you like",
-		Long: `Show the newest lines of a node's log, and with --follow what comes after them.
-With --level debug that has details which the log itself does not: the node makes
-them only while somebody reads them, so nothing has to be set or started again.
+		Short: "Show or follow a node's log",
+		Long: `Show the most recent lines of a node's log and, with --follow, stream new ones. --level
+debug adds records that the regular log omits. The node produces them only while they
+are being read, so it needs no reconfiguration or restart.
 
-It asks the node's --debug port, on the node's machine.`,
+Run this on the node's machine, because it uses the node's --debug port.`,
 		Example: "  cairn debug log --lines 50\n  cairn debug log --follow --level debug --debug http://127.0.0.1:6060",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -41,32 +41,32 @@ It asks the node's --debug port, on the node's machine.`,
 		},
 	}
 	cmd.Flags().StringVar(&port, "debug", debugPort, "`URL` of the node's debug port")
-	cmd.Flags().IntVar(&lines, "lines", 200, "`N` lines of those that were written")
+	cmd.Flags().IntVar(&lines, "lines", 200, "show the last `N` lines")
 	cmd.Flags().StringVar(&level, "level", "info", "with --follow, the lowest `LEVEL`: debug, info, warn or error")
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on until Ctrl-C")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "stream new lines until Ctrl-C")
 	return cmd
 }
 
-// readLog copies what a debug port answers.
+// readLog copies the response of a debug port to stdout.
 func (a *app) readLog(ctx context.Context, page string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, page, nil)
 	if err != nil {
-		return usagef("--debug is no URL, such as %s", debugPort)
+		return usagef("--debug must be a URL, such as %s", debugPort)
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		if ctx.Err() != nil {
-			return nil // Ctrl-C is how one stops reading
+			return nil // Ctrl-C is the normal way to stop
 		}
-		return fsm.Errorf(fsm.Unavailable, "ask the debug port: %v; a node has one if it runs with --debug 127.0.0.1:6060", err)
+		return fsm.Errorf(fsm.Unavailable, "connect to the debug port: %v; enable it with \"cairn serve --debug 127.0.0.1:6060\"", err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		why, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10))
-		return fmt.Errorf("the debug port answered: %s", strings.TrimSpace(string(why)))
+		return fmt.Errorf("the debug port responded: %s", strings.TrimSpace(string(why)))
 	}
 	if _, err := io.Copy(a.Stdout, resp.Body); err != nil && ctx.Err() == nil {
-		return errors.Join(errors.New("the node ended, or its debug port did"), err)
+		return errors.Join(errors.New("the connection to the debug port was lost"), err)
 	}
 	return nil
 }

@@ -19,26 +19,24 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// Limits and times of a demo.
+// Limits and timings of the demo.
 const (
 	maxDemoTeams = 1000
-	// solveWithin is the part of the demo in which an average team solves all.
+	// solveWithin is the fraction of the demo in which an average team solves every clue.
 	solveWithin = 0.8
-	// killEvery is the average pause between two kills, downFor the time until
-	// the killed node starts again.
+	// killEvery is the mean time between kills, and downFor the time until the node is restarted.
 	killEvery = 5 * time.Second
 	downFor   = 2 * time.Second
 	// settleTimeout bounds the wait for replicas to spread.
 	settleTimeout = 3 * time.Minute
-	// lastWords bounds what is still asked of the cluster at the end.
-	lastWords = 15 * time.Second
-	boardRows = 10
+	// cleanupTimeout bounds the final requests to the cluster.
+	cleanupTimeout = 15 * time.Second
+	boardRows      = 10
 )
 
-// demoFlags of "cairn demo".
 type demoFlags struct {
 	nodes, teams int
-	lasts        time.Duration
+	duration     time.Duration
 	seed         uint64
 	kill         bool
 }
@@ -47,13 +45,13 @@ func (a *app) demoCommand() *cobra.Command {
 	var flags demoFlags
 	cmd := &cobra.Command{
 		Use:     "demo",
-		Short:   "Watch a real cluster play a hunt, on this machine",
+		Short:   "Play a simulated hunt on a local cluster",
 		GroupID: groupNode,
-		Long: `Run a real cluster of child processes on free loopback ports, in a temporary
-directory, and let simulated teams play the sample hunt on it. It prints the
-nodes' URLs and the admin token first, so you can look at it from another
-terminal, then a live line, then the final board and whether every answer was
-counted exactly once. Ctrl-C ends it early; either way nothing is left behind.`,
+		Long: `Start a cluster of child processes on free loopback ports, in a temporary directory, and
+play the sample hunt with simulated teams. The command first prints the nodes' URLs and
+the admin token, for use from another terminal. At the end it prints the leaderboard and
+checks that every answer was counted exactly once. Ctrl-C ends the demo early. All
+processes and files are removed either way.`,
 		Example: `  cairn demo
   cairn demo --nodes 5 --teams 100 --for 2m --kill`,
 		Args: cobra.NoArgs,
@@ -63,14 +61,14 @@ counted exactly once. Ctrl-C ends it early; either way nothing is left behind.`,
 				return usagef("--nodes must be 1 to %d", local.MaxNodes)
 			case flags.teams < 1 || flags.teams > maxDemoTeams:
 				return usagef("--teams must be 1 to %d", maxDemoTeams)
-			case flags.lasts <= 0:
+			case flags.duration <= 0:
 				return usagef("--for must be positive")
 			case flags.kill && flags.nodes < 3:
-				return usagef("--kill needs at least 3 nodes: fewer have no majority without the killed one")
+				return usagef("--kill needs at least 3 nodes, to keep a quorum")
 			}
 			err := a.demo(cmd.Context(), flags)
 			if cmd.Context().Err() != nil && err != nil {
-				fmt.Fprintln(a.Stderr, "Stopped before there was anything to show.")
+				fmt.Fprintln(a.Stderr, "Interrupted before the demo started.")
 				return nil
 			}
 			return err
@@ -78,14 +76,14 @@ counted exactly once. Ctrl-C ends it early; either way nothing is left behind.`,
 	}
 	f := cmd.Flags()
 	f.IntVar(&flags.nodes, "nodes", 3, "`N` nodes")
-	f.DurationVar(&flags.lasts, "for", time.Minute, "how long the teams play")
+	f.DurationVar(&flags.duration, "for", time.Minute, "how long the teams play")
 	f.IntVar(&flags.teams, "teams", 40, "`N` teams")
-	f.Uint64Var(&flags.seed, "seed", 1, "`N` that the teams' behavior follows from")
-	f.BoolVar(&flags.kill, "kill", false, "kill a random node every few seconds and start it again")
+	f.Uint64Var(&flags.seed, "seed", 1, "random `SEED` for the teams' behavior")
+	f.BoolVar(&flags.kill, "kill", false, "kill and restart a random node every few seconds")
 	return cmd
 }
 
-// demo runs a cluster, a game on it, and takes both away again.
+// demo starts a cluster, plays a hunt on it, and removes it.
 func (a *app) demo(ctx context.Context, flags demoFlags) error {
 	doc, err := hunt.ParseYAML(a.Sample)
 	if err != nil {
@@ -102,32 +100,32 @@ func (a *app) demo(ctx context.Context, flags demoFlags) error {
 		return err
 	}
 	defer c.HTTP.CloseIdleConnections()
-	a.introduce(cl, doc)
+	a.printAccess(cl, doc)
 	if err := settle(ctx, cl); err != nil {
 		return err
 	}
-	teams, err := enrol(ctx, c, doc, flags)
+	teams, err := createDemoHunt(ctx, c, doc, flags)
 	if err != nil {
 		return err
 	}
 
-	g := newGame(cl, c, doc.ID)
-	playCtx, stop := context.WithTimeout(ctx, flags.lasts)
+	g := newDemoMonitor(cl, c, doc.ID)
+	playCtx, stop := context.WithTimeout(ctx, flags.duration)
 	defer stop()
 	var background sync.WaitGroup
 	background.Go(func() { g.observe(playCtx) })
-	background.Go(func() { a.narrate(playCtx, g, flags.lasts) })
+	background.Go(func() { a.showProgress(playCtx, g, flags.duration) })
 	if flags.kill {
 		background.Go(func() { g.killNodes(playCtx, rand.New(rand.NewPCG(flags.seed, 0))) })
 	}
 	tried := play.Run(playCtx, play.Config{
 		Hunt: doc, Teams: teams, Addrs: cl.URLs(), HTTP: c.HTTP, Seed: flags.seed,
-		For:       time.Duration(solveWithin * float64(flags.lasts)),
+		For:       time.Duration(solveWithin * float64(flags.duration)),
 		Submitted: g.submitted, Wrong: g.wrong,
 	})
 	stop()
 	background.Wait()
-	return a.finale(context.WithoutCancel(ctx), g, tried)
+	return a.finishDemo(context.WithoutCancel(ctx), g, tried)
 }
 
 func settle(ctx context.Context, cl *local.Cluster) error {
@@ -136,8 +134,8 @@ func settle(ctx context.Context, cl *local.Cluster) error {
 	return cl.Settled(ctx)
 }
 
-// introduce tells where the cluster is and how to look at it.
-func (a *app) introduce(cl *local.Cluster, doc *hunt.Document) {
+// printAccess prints the addresses and the token of the demo cluster.
+func (a *app) printAccess(cl *local.Cluster, doc *hunt.Document) {
 	fmt.Fprintln(a.Stderr)
 	for i, url := range cl.URLs() {
 		fmt.Fprintf(a.Stderr, "  %-4s %s\n", cl.Name(i), url)
@@ -152,8 +150,8 @@ From another terminal:
 `, cl.AdminToken(), strings.Join(cl.URLs(), ","), cl.AdminToken(), doc.ID)
 }
 
-// enrol creates the hunt and its teams.
-func enrol(ctx context.Context, c *client.Client, doc *hunt.Document, flags demoFlags) ([]play.Team, error) {
+// createDemoHunt creates the hunt and its teams.
+func createDemoHunt(ctx context.Context, c *client.Client, doc *hunt.Document, flags demoFlags) ([]play.Team, error) {
 	if _, _, err := c.CreateHunt(ctx, doc.JSON()); err != nil {
 		return nil, fmt.Errorf("create the sample hunt: %w", err)
 	}
@@ -171,19 +169,19 @@ func enrol(ctx context.Context, c *client.Client, doc *hunt.Document, flags demo
 	return teams, nil
 }
 
-// narrate keeps the live line up to date until ctx ends.
-func (a *app) narrate(ctx context.Context, g *game, lasts time.Duration) {
+// showProgress updates the status line until ctx is done.
+func (a *app) showProgress(ctx context.Context, g *demoMonitor, duration time.Duration) {
 	l := newLive(newScreen(a.Stderr, a.Getenv))
 	ticker := time.NewTicker(redrawEvery)
 	defer ticker.Stop()
 	start := time.Now()
-	draw := func(int) string { return g.line(time.Since(start), lasts) }
+	draw := func(int) string { return g.line(time.Since(start), duration) }
 	for {
 		select {
 		case <-ctx.Done():
 			l.finish(draw)
 			return
-		case text := <-g.news:
+		case text := <-g.messages:
 			l.printf("%s", text)
 		case <-ticker.C:
 			l.status(draw)
@@ -191,10 +189,9 @@ func (a *app) narrate(ctx context.Context, g *game, lasts time.Duration) {
 	}
 }
 
-// finale prints the final board and checks the cluster's books against the
-// players' own.
-func (a *app) finale(ctx context.Context, g *game, tried int) error {
-	ctx, cancel := context.WithTimeout(ctx, lastWords)
+// finishDemo prints the final leaderboard and checks the cluster's counts against the players'.
+func (a *app) finishDemo(ctx context.Context, g *demoMonitor, tried int) error {
+	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	board, _, err := readBoard(ctx, g.client, g.hunt, "", boardRows, client.Strong)
 	if err != nil {
@@ -215,13 +212,13 @@ func (a *app) finale(ctx context.Context, g *game, tried int) error {
 	return mine.audit(stats, tried)
 }
 
-// counts are the players' own books.
+// counts are the results that the players received.
 type counts struct {
-	keys     map[string]bool // that have a result
-	verdicts map[string]int  // by key, so each once
-	retried  int             // results of keys that had one
+	keys     map[string]bool // idempotency keys that have a result
+	verdicts map[string]int  // each key counts once
+	retried  int             // results for keys that already had one
 	kills    int
-	wrong    []string // what must not happen
+	wrong    []string // violated invariants
 }
 
 func (c *counts) total() int {
@@ -246,23 +243,23 @@ func (c *counts) sentence() string {
 	return s
 }
 
-// audit compares the players' books with the cluster's. An answer under way
-// when the time was up may have counted without its player knowing: so the
-// cluster remembers at least what players were told, and at most what they tried.
+// audit compares the players' counts with the cluster's. A submission in flight at the end may
+// have been applied without a response, so the cluster must have stored at least what was
+// acknowledged and at most what was attempted.
 func (c *counts) audit(stats *rest.Stats, tried int) error {
-	remembered := 0
+	stored := 0
 	for _, v := range verdicts {
 		n := stats.Submissions[v]
-		remembered += n
+		stored += n
 		if n < c.verdicts[v] {
-			c.wrong = append(c.wrong, fmt.Sprintf("players were told %d times %q, the cluster remembers %d", c.verdicts[v], v, n))
+			c.wrong = append(c.wrong, fmt.Sprintf("%d submissions were acknowledged as %q, but the cluster stored %d", c.verdicts[v], v, n))
 		}
 	}
-	if remembered > tried {
-		c.wrong = append(c.wrong, fmt.Sprintf("players tried %d answers, the cluster remembers %d", tried, remembered))
+	if stored > tried {
+		c.wrong = append(c.wrong, fmt.Sprintf("players sent %d submissions, but the cluster stored %d", tried, stored))
 	}
 	if len(c.wrong) > 0 {
-		return fsm.Errorf(fsm.Internal, "the demo saw what must not happen:\n  %s", strings.Join(c.wrong, "\n  "))
+		return fsm.Errorf(fsm.Internal, "the demo detected violations:\n  %s", strings.Join(c.wrong, "\n  "))
 	}
 	return nil
 }

@@ -12,43 +12,42 @@ import (
 	"cairn/httpapi/dashboards"
 )
 
-// Exit codes. Scripts rely on them: none ever changes its meaning.
+// Exit codes. Scripts depend on them, so their meaning never changes.
 const (
-	exitOK       = 0
-	exitFailed   = 1 // anything else; the request can never succeed as written
-	exitUsage    = 2 // the command line is wrong; nothing was tried
-	exitNotFound = 3
-	exitRefused  = 4 // not allowed, or lost to the current state
-	exitNotNow   = 5 // nothing was done; trying again later is safe
-	exitUnknown  = 6 // it may have happened; retry with the same key
+	exitOK          = 0
+	exitFailed      = 1 // any other failure; retrying does not help
+	exitUsage       = 2 // invalid command line; nothing was attempted
+	exitNotFound    = 3
+	exitRejected    = 4 // not permitted, or in conflict with the current state
+	exitUnavailable = 5 // not applied; safe to retry later
+	exitUnknown     = 6 // may have been applied; retry with the same key
 )
 
-// exitByKind maps every kind of error. An array, so that a kind that is added
-// without a line here exits 1.
+// exitByKind maps error kinds to exit codes. A kind without an entry exits 1.
 var exitByKind = [fsm.Kinds]int{
 	fsm.Internal:             exitFailed,
 	fsm.Invalid:              exitFailed,
-	fsm.Unauthenticated:      exitRefused,
-	fsm.Forbidden:            exitRefused,
-	fsm.ClueLocked:           exitRefused,
+	fsm.Unauthenticated:      exitRejected,
+	fsm.Forbidden:            exitRejected,
+	fsm.ClueLocked:           exitRejected,
 	fsm.NotFound:             exitNotFound,
-	fsm.Conflict:             exitRefused,
-	fsm.HuntNotOpen:          exitRefused,
-	fsm.HuntPaused:           exitRefused,
-	fsm.HuntOver:             exitRefused,
-	fsm.AttemptsExhausted:    exitRefused,
-	fsm.PreconditionFailed:   exitRefused,
-	fsm.PreconditionRequired: exitRefused,
+	fsm.Conflict:             exitRejected,
+	fsm.HuntNotOpen:          exitRejected,
+	fsm.HuntPaused:           exitRejected,
+	fsm.HuntOver:             exitRejected,
+	fsm.AttemptsExhausted:    exitRejected,
+	fsm.PreconditionFailed:   exitRejected,
+	fsm.PreconditionRequired: exitRejected,
 	fsm.TooLarge:             exitFailed,
 	fsm.KeyReused:            exitFailed,
-	fsm.Cooldown:             exitRefused,
-	fsm.RateLimited:          exitRefused,
-	fsm.Overloaded:           exitNotNow,
-	fsm.Unavailable:          exitNotNow,
+	fsm.Cooldown:             exitRejected,
+	fsm.RateLimited:          exitRejected,
+	fsm.Overloaded:           exitUnavailable,
+	fsm.Unavailable:          exitUnavailable,
 	fsm.OutcomeUnknown:       exitUnknown,
 }
 
-// usageError is a wrong command line.
+// usageError is an invalid command line.
 type usageError struct{ err error }
 
 func (e *usageError) Error() string { return e.err.Error() }
@@ -72,8 +71,7 @@ func exitCode(err error) int {
 	return exitFailed
 }
 
-// advice is the line after an error that says what to do next; empty where the
-// error says it itself.
+// advice returns a hint to print after an error, or "" if the error needs none.
 func advice(cmd *cobra.Command, err error) string {
 	if _, ok := errors.AsType[*usageError](err); ok {
 		return fmt.Sprintf("Run \"%s --help\" for its flags and examples.", cmd.CommandPath())
@@ -84,22 +82,22 @@ func advice(cmd *cobra.Command, err error) string {
 	switch fsm.KindOf(err) {
 	case fsm.Unavailable:
 		if errors.Is(err, client.ErrUnreachable) || cmd.Name() == "log" || cmd.Name() == "join" {
-			return "" // see call; and a port that does not answer says nothing of a majority
+			return "" // call adds its own hint, and an unreachable port does not imply a lost quorum
 		}
 		if errors.Is(err, errLocalView) {
 			return ""
 		}
-		if slices.Contains([]string{"status", "nodes", "partitions", "list-peers"}, cmd.Name()) { // "cairn status" would fail alike
+		if slices.Contains([]string{"status", "nodes", "partitions", "list-peers"}, cmd.Name()) { // "cairn status" would fail the same way
 			return quorumAdvice
 		}
 		return "\"cairn status\" shows whether a quorum is lost, which nodes are down, and what to do."
 	case fsm.Unauthenticated:
 		if cmd.Name() == "join" || cmd.Name() == "serve" {
-			return "Give a join token with --token or CAIRN_JOIN_TOKEN; \"cairn token create --role join\" makes one."
+			return "Set a join token with --token or CAIRN_JOIN_TOKEN; \"cairn token create --role join\" creates one."
 		}
-		return "Give a token with --token or CAIRN_TOKEN. A founding node prints the admin token once, on its first start, or writes it to --admin-token-file."
+		return "Set a token with --token or CAIRN_TOKEN. The initial node prints the admin token on its first start, or writes it to --admin-token-file."
 	case fsm.OutcomeUnknown:
-		return "It may or may not have happened. Look before you repeat it; a submission is safe to repeat with the same --key."
+		return "The request may or may not have been applied. Check before you retry; a submission is safe to retry with the same --key."
 	}
 	return ""
 }

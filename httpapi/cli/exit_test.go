@@ -56,7 +56,7 @@ func TestUnreachable(t *testing.T) {
 	}
 	c.Attempts = 1
 	err = c.DeleteHunt(t.Context(), "h")
-	if code := exitCode(err); code != exitNotNow {
-		t.Errorf("%v exits %d, want %d", err, code, exitNotNow)
+	if code := exitCode(err); code != exitUnavailable {
+		t.Errorf("%v exits %d, want %d", err, code, exitUnavailable)
 	}
 }

@@ -20,15 +20,15 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// maxDocument bounds a hunt's file, in bytes, as the API does.
+// maxDocument is the size limit of a hunt file in bytes, the same as in the API.
 const maxDocument = 16 << 20
 
 func (a *app) huntCommand() *cobra.Command {
 	return a.online(group("hunt", "Create, change and list hunts", groupHunt,
 		a.huntCreate(), a.huntList(), a.huntShow(), a.huntUpdate(),
-		a.huntState("open", "open", "Open a hunt: its schedule decides when teams may play"),
-		a.huntState("pause", "paused", "Pause a hunt: answers are refused until it is opened again"),
-		a.huntState("close", "closed", "Close a hunt: answers are refused, and teams see the solutions"),
+		a.huntState("open", "open", "Open a hunt, so that teams can play according to its schedule"),
+		a.huntState("pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
+		a.huntState("close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
 		a.huntDelete(), a.huntValidate(),
 	))
 }
@@ -38,8 +38,8 @@ func (a *app) huntCreate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create -f FILE",
 		Short: "Create a hunt from a JSON or YAML file",
-		Long: `Create a hunt from a JSON or YAML file. The same document again changes
-nothing; another document under the same id is refused (see "hunt update").`,
+		Long: `Create a hunt from a JSON or YAML file. Repeating the command with the same document has
+no effect. A different document with the same ID is rejected; see "hunt update".`,
 		Example: "  cairn hunt create -f hunt.yaml\n  cairn hunt create -f - < hunt.json",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -53,9 +53,9 @@ nothing; another document under the same id is refused (see "hunt update").`,
 			}
 			return a.emit(answer{h, func(p *page) {
 				if created {
-					p.printf("Created hunt %s, version %d, %s.\n", h.ID, h.Version, opening(h))
+					p.printf("Created hunt %s, version %d, %s.\n", h.ID, h.Version, describeState(h))
 				} else {
-					p.printf("Hunt %s is there already, just so: version %d, %s.\n", h.ID, h.Version, opening(h))
+					p.printf("Hunt %s already exists with this document: version %d, %s.\n", h.ID, h.Version, describeState(h))
 				}
 			}})
 		}),
@@ -69,20 +69,23 @@ func (a *app) huntUpdate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update -f FILE",
 		Short: "Replace a hunt's document",
-		Long: `Replace a hunt's document. The hunt is the one whose id is in the file. When it
-answers, no submission that starts later is judged under the old document. Only
-"hunt open", "pause" and "close" change the state: that of the file is for "hunt create".
-Without --if-match the version that is current now is replaced, whatever it is; it tells
-what it changed, so that you see if a colleague's edit is among it.
+		Long: `Replace the document of the hunt whose ID is in the file. Once the command returns, no
+new submission is judged under the old document. The file's state is ignored: use "hunt
+open", "hunt pause" and "hunt close". Without --if-match the command replaces the
+current version and lists the changes, so check that it did not revert someone else's
+edit.
 
-What was judged stays: solved clues keep the points they gave. A team whose answer
-was wrong only under the old document sends it again; if its attempts are spent,
-raise the clue's limit. A clue that is taken out counts no more towards what opens
-others: lower their numbers too, or keep it. A clue under another id is another
-clue, which every team can solve for points again: keep the ids. What was solved
-after the end, under "after_end: unranked", does not count when the end is moved:
-move it before, or pause the hunt. Nor does an end that is moved back take points away
-that were given after it.`,
+Past submissions are not judged again:
+
+  - Solved clues keep the points that they awarded.
+  - A team must resubmit an answer that was wrong only under the old document. If it
+    has no attempts left, raise the clue's limit.
+  - A removed clue no longer counts toward unlock conditions, so lower their
+    thresholds or keep the clue.
+  - A clue with a changed ID is a new clue, which every team can solve again for points.
+  - With "after_end: unranked", solves after the end stay unranked if the end is
+    extended. Extend it in time, or pause the hunt.
+  - Moving the end earlier does not remove points that were awarded after it.`,
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -91,7 +94,7 @@ that were given after it.`,
 				return err
 			}
 			etag := ifMatch
-			if etag != "" && etag != "*" && !strings.HasSuffix(etag, `"`) { // a shell took the quotes off
+			if etag != "" && etag != "*" && !strings.HasSuffix(etag, `"`) { // the shell removed the quotes
 				etag = `"` + strings.TrimPrefix(etag, "W/") + `"`
 			}
 			var before *rest.Hunt
@@ -106,18 +109,18 @@ that were given after it.`,
 			}
 			switch {
 			case h.State == "draft" && doc.State == "open":
-				fmt.Fprintf(a.Stderr, "Hunt %s stays a draft, which nobody can play: \"cairn hunt open %s\" opens it.\n", h.ID, h.ID)
-			case doc.State != h.State && doc.State != "open": // which is what a file says that does not say it
-				fmt.Fprintf(a.Stderr, "The file says %s, and hunt %s stays %s: an update does not change the state.\n", doc.State, h.ID, h.State)
+				fmt.Fprintf(a.Stderr, "Hunt %s is still a draft and cannot be played; open it with \"cairn hunt open %s\".\n", h.ID, h.ID)
+			case doc.State != h.State && doc.State != "open": // "open" is the default, so the file may not have set it
+				fmt.Fprintf(a.Stderr, "The file says %s, but hunt %s stays %s: an update does not change the state.\n", doc.State, h.ID, h.State)
 			}
 			if before != nil && len(before.Document) > 0 {
 				if changed := differences(before.Document, h.Document); len(changed) > 0 {
 					fmt.Fprintf(a.Stderr, "Changed from version %d: %s.\n", before.Version, strings.Join(changed, ", "))
 				}
 			}
-			a.noteTakenOut(ctx, c, doc)
+			a.warnRemovedClues(ctx, c, doc)
 			return a.emit(answer{h, func(p *page) {
-				p.printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, opening(h))
+				p.printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
 			}})
 		}),
 	}
@@ -126,17 +129,17 @@ that were given after it.`,
 	return cmd
 }
 
-// noteTakenOut names clues that teams solved and that are no longer in the hunt: who only
-// corrected an id learns it while the old one can still be put back.
-func (a *app) noteTakenOut(ctx context.Context, c *client.Client, doc *hunt.Document) {
+// warnRemovedClues warns about solved clues that are no longer in the hunt, so that an accidental
+// change of an ID can be reverted in time.
+func (a *app) warnRemovedClues(ctx context.Context, c *client.Client, doc *hunt.Document) {
 	stats, err := c.Stats(ctx, doc.ID, client.Default)
 	if err != nil {
-		return // the update is done, and this was a service
+		return // the update succeeded; the warning is best effort
 	}
 	for _, clue := range stats.Clues {
 		gone := !slices.ContainsFunc(doc.Clues, func(in hunt.Clue) bool { return in.ID == clue.ID })
 		if gone && clue.Solved > 0 {
-			fmt.Fprintf(a.Stderr, "Clue %s, solved by %s, is out of the hunt, and what it gave stays. If it only has another id now, that is another clue, which gives points again: put the old id back.\n",
+			fmt.Fprintf(a.Stderr, "Clue %s, solved by %s, was removed; its points are kept. If you only changed its ID, restore the old ID, or teams can solve it again for points.\n",
 				clue.ID, count(clue.Solved, "team"))
 		}
 	}
@@ -145,7 +148,7 @@ func (a *app) noteTakenOut(ctx context.Context, c *client.Client, doc *hunt.Docu
 func (a *app) huntList() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Short: "List the hunts that the token may see",
+		Short: "List the hunts that the token can access",
 		Args:  cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			hunts, err := allHunts(ctx, c)
@@ -179,7 +182,7 @@ func allHunts(ctx context.Context, c *client.Client) (*rest.Hunts, error) {
 func (a *app) huntShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show HUNT",
-		Short:             "Show a hunt and, to organizers, how it goes",
+		Short:             "Show a hunt and, for organizers, its statistics",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -252,16 +255,15 @@ func (a *app) huntState(verb, state, short string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{h, func(p *page) { p.printf("Hunt %s is %s.\n", h.ID, opening(h)) }})
+			return a.emit(answer{h, func(p *page) { p.printf("Hunt %s is %s.\n", h.ID, describeState(h)) }})
 		}),
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` that is kept with the change")
+	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` to store with the change")
 	return cmd
 }
 
-// opening is a hunt's state with its schedule, so that whoever wrote a time in another zone
-// reads it when the hunt is made.
-func opening(h *rest.Hunt) string {
+// describeState returns a hunt's state with its schedule, which makes time zone mistakes visible.
+func describeState(h *rest.Hunt) string {
 	text := h.State
 	if h.State != "open" {
 		return text
@@ -280,13 +282,13 @@ func (a *app) huntDelete() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "delete HUNT --yes",
 		Short: "Delete a hunt with all its teams and submissions",
-		Long: `Delete a hunt with all its teams and submissions, and the organizer tokens that are for
-this hunt alone: who has only such a token cannot make it again.`,
+		Long: `Delete a hunt with all its teams and submissions, and the organizer tokens that are
+restricted to it. Such a token therefore cannot recreate the hunt.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			if !yes {
-				return usagef("this deletes %s with all its teams, submissions and organizer tokens, for good; say --yes if you mean it", args[0])
+				return usagef("this permanently deletes %s with all its teams, submissions and organizer tokens; confirm with --yes", args[0])
 			}
 			if err := c.DeleteHunt(ctx, fsm.HuntID(args[0])); err != nil {
 				return err
@@ -295,7 +297,7 @@ this hunt alone: who has only such a token cannot make it again.`,
 			return nil
 		}),
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do it")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm the deletion")
 	return cmd
 }
 
@@ -303,11 +305,10 @@ func (a *app) huntValidate() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "validate -f FILE",
-		Short: "Check a hunt's file without a server",
-		Long: `Check a hunt's file without a server: unknown fields, wrong types, unknown and
-duplicate ids, cycles, clues that can never be reached or solved, limits. Every
-problem is told, with the place it is at. Warnings go to stderr, and do not make
-the file invalid.`,
+		Short: "Validate a hunt file without a server",
+		Long: `Validate a hunt file without a server. It reports every unknown field, wrong type,
+unknown or duplicate ID, cycle, unreachable or unsolvable clue and exceeded limit, with
+its location. Warnings go to stderr and do not make the file invalid.`,
 		Example: "  cairn hunt validate -f hunt.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -329,7 +330,7 @@ the file invalid.`,
 				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 			}
 			return a.emit(answer{body, func(p *page) {
-				p.printf("%s is a good hunt: id %s, %s, %s.\n", file, doc.ID, count(len(doc.Rounds), "round"), count(len(doc.Clues), "clue"))
+				p.printf("%s is valid: id %s, %s, %s.\n", file, doc.ID, count(len(doc.Rounds), "round"), count(len(doc.Clues), "clue"))
 			}})
 		},
 	}
@@ -342,14 +343,14 @@ func fileFlag(cmd *cobra.Command, file *string) {
 	cmd.MarkFlagRequired("file") // cannot fail: the flag was just declared
 }
 
-// readHunt reads and checks a hunt's file, and tells every problem in it on
-// stderr. JSON is recognized by its name or, on standard input, by its "{".
+// readHunt reads and validates a hunt file, and prints its problems on stderr. JSON is recognized
+// by the file extension or, without one, by a leading "{".
 func (a *app) readHunt(path string) (*hunt.Document, error) {
 	data, err := a.readFile(path, maxDocument)
 	if err != nil {
 		return nil, err
 	}
-	data = bytes.TrimPrefix(data, []byte("\ufeff")) // some editors begin a file with it
+	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
 	parse := hunt.ParseYAML
 	if ext := strings.ToLower(filepath.Ext(path)); ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
 		parse = hunt.Parse
@@ -359,7 +360,7 @@ func (a *app) readHunt(path string) (*hunt.Document, error) {
 		for _, p := range bad.Problems {
 			fmt.Fprintf(a.Stderr, "%s: %s\n", path, printable(p.String()))
 		}
-		return nil, fsm.Errorf(fsm.Invalid, "%s is not a hunt: it has %s", path, count(len(bad.Problems), "problem"))
+		return nil, fsm.Errorf(fsm.Invalid, "%s is invalid: it has %s", path, count(len(bad.Problems), "problem"))
 	}
 	if err == nil {
 		for _, w := range doc.Warnings() {
@@ -390,10 +391,10 @@ func (a *app) readFile(path string, limit int64) ([]byte, error) {
 	return data, nil
 }
 
-// maxPage is the largest page that lists give.
+// maxPage is the largest page size of the API.
 const maxPage = 1000
 
-// clockFormat is how times are shown to people: to the second, UTC.
+// clockFormat is the display format of times, in UTC.
 const clockFormat = "2006-01-02 15:04:05Z"
 
 func when(t *fsm.Time) string {
@@ -410,5 +411,5 @@ func yesNo(b bool) string {
 	return "no"
 }
 
-// verdicts in the order in which they are told.
+// verdicts lists the verdicts in display order.
 var verdicts = []string{"correct", "incorrect", "nudge", "duplicate", "already_solved"}

@@ -9,18 +9,17 @@ import (
 	"strings"
 )
 
-// maxDifferences are named; of the others only the number.
+// maxDifferences limits the differences that are listed individually.
 const maxDifferences = 12
 
-// differences names what is not the same in two documents of a hunt, as they are stored:
-// fields, and of clues and rounds, by their ids, which are new, gone or have other fields.
-// Whoever sends an older file learns from it that a colleague's edit was taken back.
+// differences lists the changes between two stored hunt documents: changed fields, and added,
+// removed or changed clues and rounds. It reveals when an outdated file reverts another edit.
 func differences(old, now []byte) (out []string) {
 	var a, b map[string]json.RawMessage
 	if json.Unmarshal(old, &a) != nil || json.Unmarshal(now, &b) != nil {
-		return nil // this is a service
+		return nil // the list is best effort
 	}
-	delete(a, "state") // which an update leaves as it is, whatever the document says
+	delete(a, "state") // an update does not change the state
 	delete(b, "state")
 	for _, field := range fieldsThatDiffer(a, b) {
 		if field != "clues" && field != "rounds" {
@@ -35,7 +34,7 @@ func differences(old, now []byte) (out []string) {
 			case was[id] == nil:
 				out = append(out, "new "+what+" "+id)
 			case is[id] == nil:
-				out = append(out, what+" "+id+" taken out")
+				out = append(out, what+" "+id+" removed")
 			default:
 				if fields := fieldsThatDiffer(was[id], is[id]); len(fields) > 0 {
 					out = append(out, fmt.Sprintf("%s %s (%s)", what, id, strings.Join(fields, ", ")))

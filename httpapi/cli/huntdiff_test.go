@@ -13,7 +13,7 @@ func TestDifferences(t *testing.T) {
 		{`{"id":"h","title":"B","clues":[{"id":"a","answers":["x"],"points":1},{"id":"b"},{"id":"c"}]}`, "title"},
 		{
 			`{"id":"h","title":"A","public":true,"clues":[{"id":"a","answers":["x","y"],"points":2},{"id":"c"},{"id":"d"}]}`,
-			"clue a (answers, points)|clue b taken out|new clue d|public",
+			"clue a (answers, points)|clue b removed|new clue d|public",
 		},
 		{`{"id":"h","title":"A","clues":[{"id":"b"},{"id":"a","answers":["x"],"points":1},{"id":"c"}]}`, "order of clues"},
 		{`{"id":"h","after":"A","title":"A","clues":[{"id":"b"},{"id":"a","answers":["x"],"points":1},{"id":"c"}]}`, "after|order of clues"},

@@ -6,12 +6,12 @@ import (
 	"sync"
 )
 
-// input is standard input for as long as ctx lasts. A read of a terminal or a pipe cannot be
-// called off: it is left behind when Ctrl-C ends the command that waits for it.
+// input makes reads of standard input cancelable. A read of a terminal or a pipe cannot be
+// interrupted, so it runs in a goroutine that is abandoned when ctx is done.
 type input struct {
 	ctx   context.Context
 	from  io.Reader
-	start sync.Once // at the first Read: few commands read it
+	start sync.Once // started lazily, because few commands read it
 	r     *io.PipeReader
 }
 

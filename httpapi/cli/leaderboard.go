@@ -44,7 +44,7 @@ func (a *app) leaderboardCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.IntVarP(&limit, "limit", "n", 100, "at most `N` rows; 0: all")
 	f.StringVar(&division, "division", "", "only this `DIVISION`")
-	f.BoolVar(&strong, "strong", false, "count everything acknowledged before, not up to 1 s less; needs a token")
+	f.BoolVar(&strong, "strong", false, "include every acknowledged submission, bypassing the 1 s cache; requires a token")
 	watchFlag(cmd, &watch)
 	return a.online(cmd)
 }

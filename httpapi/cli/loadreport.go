@@ -13,29 +13,28 @@ import (
 	"cairn/httpapi/cli/load"
 )
 
-// loadReport is the outcome of "bench load", as -o json shows it.
+// loadReport is the result of "bench load", in the format of -o json.
 type loadReport struct {
 	Seed     uint64      `json:"seed"`
 	Clients  int         `json:"clients"`
 	Schedule []loadSpan  `json:"schedule"`
-	Phases   []loadPhase `json:"phases"` // in the order of their first appearance
+	Phases   []loadPhase `json:"phases"` // in order of first appearance
 	Series   loadSeries  `json:"series"`
-	// Cores that were busy, on average: with the generator, and with all nodes. Absent
-	// where that is not known.
+	// Mean number of cores used by the generator and by all nodes. Omitted if unknown.
 	GeneratorCores *float64 `json:"generator_cores,omitempty"`
 	ClusterCores   *float64 `json:"cluster_cores,omitempty"`
 }
 
-// loadSpan is a phase as it was planned.
+// loadSpan is a planned phase.
 type loadSpan struct {
 	Phase   string  `json:"phase"`
 	From    float64 `json:"from_seconds"`
 	Seconds float64 `json:"seconds"`
-	Rate    float64 `json:"rate,omitempty"`    // requests a second, of an open loop
-	Clients int     `json:"clients,omitempty"` // of a closed loop
+	Rate    float64 `json:"rate,omitempty"`    // requests per second, in an open loop
+	Clients int     `json:"clients,omitempty"` // in a closed loop
 }
 
-// loadPhase is what became of the requests that were due in the phases of a name.
+// loadPhase holds the results of the requests scheduled in all phases with the same name.
 type loadPhase struct {
 	Phase   string  `json:"phase"`
 	Seconds float64 `json:"seconds"`
@@ -43,20 +42,20 @@ type loadPhase struct {
 	Requests []loadRow `json:"requests"` // by kind
 }
 
-// loadRow is what became of the requests of a kind.
+// loadRow holds the results of one kind of request.
 type loadRow struct {
 	Request     string           `json:"request"` // "all", or a kind
 	Offered     int64            `json:"offered"`
 	Accepted    int64            `json:"accepted"`
-	Rejected    int64            `json:"rejected"`           // because there was too much to do
-	Deferred    int64            `json:"deferred,omitempty"` // by clients that had been told to wait
+	Rejected    int64            `json:"rejected"`           // with status 429 or 503
+	Deferred    int64            `json:"deferred,omitempty"` // not sent because of Retry-After
 	Failed      int64            `json:"failed"`
 	Errors      map[string]int64 `json:"errors"`
 	OfferedRate float64          `json:"offered_per_second"`
-	// While the phase lasted, whenever they were due: what was offered beyond what the cluster
-	// can do is accepted later.
+	// AcceptedRate counts responses received during the phase, regardless of when the requests
+	// were scheduled.
 	AcceptedRate float64 `json:"accepted_per_second"`
-	// Of the accepted, from when they were due; 0 if there are none.
+	// Latencies of accepted requests, from their scheduled time; 0 if there are none.
 	P50  float64 `json:"p50_ms"`
 	P90  float64 `json:"p90_ms"`
 	P99  float64 `json:"p99_ms"`
@@ -64,24 +63,24 @@ type loadRow struct {
 	Max  float64 `json:"max_ms"`
 }
 
-// loadSeries is what happened over time. Requests are offered in the step in
-// which they were due, and accepted, refused or failed in that of their answer.
+// loadSeries is a time series. A request counts as offered in the step in which it was scheduled,
+// and as accepted, rejected or failed in the step of its response.
 type loadSeries struct {
 	Step   float64     `json:"step_seconds"`
 	Points []loadPoint `json:"points"`
 }
 
-// loadPoint is one step. Its counts are of the whole step.
+// loadPoint holds the totals of one step.
 type loadPoint struct {
-	At       float64 `json:"at_seconds"` // its begin
+	At       float64 `json:"at_seconds"` // start of the step
 	Offered  int64   `json:"offered"`
 	Accepted int64   `json:"accepted"`
 	Rejected int64   `json:"rejected"`
 	Deferred int64   `json:"deferred,omitempty"`
 	Errors   int64   `json:"errors"`
-	P50      float64 `json:"p50_ms"` // of those due in it and accepted
+	P50      float64 `json:"p50_ms"` // of accepted requests scheduled in this step
 	P99      float64 `json:"p99_ms"`
-	InFlight int64   `json:"in_flight"` // due and not answered, at its end
+	InFlight int64   `json:"in_flight"` // scheduled but unanswered at the end of the step
 }
 
 func inMillis(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
@@ -91,10 +90,10 @@ func msAt(h *hdrhistogram.Histogram, percentile float64) float64 {
 	return float64(h.ValueAtQuantile(percentile)) / 1e3
 }
 
-func loadRowOf(what string, t *load.Tally, lasts time.Duration) loadRow {
+func loadRowOf(what string, t *load.Tally, duration time.Duration) loadRow {
 	return loadRow{
 		Request: what, Offered: t.Offered(), Accepted: t.Accepted, Rejected: t.Rejected, Deferred: t.Deferred, Failed: t.Failed(), Errors: t.Errors,
-		OfferedRate: float64(t.Offered()) / lasts.Seconds(), AcceptedRate: float64(t.Meanwhile) / lasts.Seconds(),
+		OfferedRate: float64(t.Offered()) / duration.Seconds(), AcceptedRate: float64(t.Completed) / duration.Seconds(),
 		P50: msAt(t.Latency, 50), P90: msAt(t.Latency, 90), P99: msAt(t.Latency, 99), P999: msAt(t.Latency, 99.9), Max: float64(t.Latency.Max()) / 1e3,
 	}
 }
@@ -129,16 +128,16 @@ func reportOf(plan load.Plan, r *load.Report, used *meter) *loadReport {
 	return out
 }
 
-// reportLoad prints the report. Errors fail it: its figures are then not what
-// they seem.
+// reportLoad prints the report. It returns an error if any request failed, because the figures are
+// then misleading.
 func (a *app) reportLoad(r *loadReport) error {
 	failed := int64(0)
 	err := a.emit(answer{r, func(p *page) {
 		p.table(loadTable(r))
 		if r.GeneratorCores != nil {
-			p.printf("The generator kept %.2f cores busy", *r.GeneratorCores)
+			p.printf("The generator used %.2f cores", *r.GeneratorCores)
 			if r.ClusterCores != nil {
-				p.printf(", the nodes together %.2f", *r.ClusterCores)
+				p.printf(", and the nodes %.2f", *r.ClusterCores)
 			}
 			p.WriteString(".\n")
 		}
@@ -157,8 +156,7 @@ func (a *app) reportLoad(r *loadReport) error {
 	return err
 }
 
-// loadTable has a row a phase, and below it one a kind of request if there are
-// several.
+// loadTable has one row per phase, followed by one per kind of request if there are several.
 func loadTable(r *loadReport) *table {
 	t := newTable("PHASE", ">TIME", "REQUEST", ">OFFERED", ">OFFERED/S", ">ACCEPTED/S", ">REJECTED", ">DEFERRED", ">ERRORS", ">P50", ">P90", ">P99", ">P99.9", ">MAX")
 	for _, p := range r.Phases {
@@ -168,51 +166,50 @@ func loadTable(r *loadReport) *table {
 		} else if len(p.Requests) == 1 {
 			rows = p.Requests
 		}
-		name, lasts := p.Phase, strconv.FormatFloat(p.Seconds, 'g', 4, 64)+" s"
+		name, duration := p.Phase, strconv.FormatFloat(p.Seconds, 'g', 4, 64)+" s"
 		for _, row := range rows {
-			t.add(name, lasts, row.Request, thousands(int(row.Offered)), thousands(int(row.OfferedRate)), thousands(int(row.AcceptedRate)),
+			t.add(name, duration, row.Request, thousands(int(row.Offered)), thousands(int(row.OfferedRate)), thousands(int(row.AcceptedRate)),
 				thousands(int(row.Rejected)), thousands(int(row.Deferred)), thousands(int(row.Failed)), millis(row.P50), millis(row.P90), millis(row.P99), millis(row.P999), millis(row.Max))
-			name, lasts = "", ""
+			name, duration = "", ""
 		}
 	}
 	return t
 }
 
-// meter tells the CPU time that the generator, which is this process, and the
-// nodes take.
+// meter measures the CPU time of the generator (this process) and of the nodes.
 type meter struct {
-	nodes       []int
-	self, their time.Duration
-	known       bool
+	nodes         []int
+	self, nodeCPU time.Duration
+	known         bool
 }
 
 func newMeter(nodes []int) *meter {
 	m := &meter{nodes: nodes}
-	m.self, m.their, m.known = m.read()
+	m.self, m.nodeCPU, m.known = m.read()
 	return m
 }
 
-func (m *meter) read() (self, their time.Duration, ok bool) {
+func (m *meter) read() (self, nodeCPU time.Duration, ok bool) {
 	self, err := load.CPU([]int{os.Getpid()})
-	their, err2 := load.CPU(m.nodes)
-	return self, their, err == nil && err2 == nil
+	nodeCPU, err2 := load.CPU(m.nodes)
+	return self, nodeCPU, err == nil && err2 == nil
 }
 
-// cores is how many were busy on average, since the meter was made.
-func (m *meter) cores(lasts time.Duration) (self, their *float64) {
+// cores returns the mean number of cores used since the meter was created.
+func (m *meter) cores(duration time.Duration) (self, nodeCPU *float64) {
 	mine, nodes, ok := m.read()
-	if !ok || !m.known || lasts <= 0 {
+	if !ok || !m.known || duration <= 0 {
 		return nil, nil
 	}
 	of := func(d time.Duration) *float64 {
-		v := d.Seconds() / lasts.Seconds()
+		v := d.Seconds() / duration.Seconds()
 		return &v
 	}
 	self = of(mine - m.self)
 	if len(m.nodes) > 0 {
-		their = of(nodes - m.their)
+		nodeCPU = of(nodes - m.nodeCPU)
 	}
-	return self, their
+	return self, nodeCPU
 }
 
 func millis(ms float64) string { return micros(int64(ms * 1e3)) }

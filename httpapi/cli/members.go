@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	// goneWithin is how long leave and remove wait by default.
-	goneWithin = 5 * time.Minute
-	// drainedWithin is how long drain waits by default.
-	drainedWithin = time.Minute
-	// memberEvery is how often they look.
-	memberEvery = 500 * time.Millisecond
-	// endsWithin is how long leave waits for the process of a node that has left. That
-	// learns from the others that it has: whoever stops them next would leave it behind.
-	endsWithin = 10 * time.Second
+	// leaveTimeout is the default timeout of leave and remove.
+	leaveTimeout = 5 * time.Minute
+	// drainTimeout is the default timeout of drain.
+	drainTimeout = time.Minute
+	// memberPollInterval is how often these commands poll.
+	memberPollInterval = 500 * time.Millisecond
+	// exitTimeout is how long leave waits for the node's process to exit. The node learns of its
+	// removal from the other nodes, so stopping them earlier would leave it running.
+	exitTimeout = 10 * time.Second
 )
 
 func (a *app) leaveCommand() *cobra.Command {
@@ -32,21 +32,19 @@ func (a *app) leaveCommand() *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:     "leave",
-		Short:   "Move everything away from a node and take it out of the cluster",
+		Short:   "Decommission a node",
 		GroupID: groupCluster,
-		Long: `Move everything away from a node and take it out of the cluster: leaderships
-first, then replicas; then the node stops being a member and its process exits
-with 0. Without --node the node at --addr leaves. It is refused when it would
-leave a partition without a quorum.
+		Long: `Decommission a node: transfer its leaderships, move its replicas, and remove it from the
+cluster. Its process then exits with code 0. Without --node, the node at --addr leaves.
+The request is rejected if a partition would lose its quorum.
 
-The move goes on by itself: Ctrl-C stops only the waiting, and "cairn undrain"
-makes the node stay. Once it has left, its data directory cannot be used again: the
-machine joins with an empty one.`,
+Ctrl-C stops only the waiting; "cairn undrain" cancels the decommission. The data
+directory of a node that has left cannot be reused: rejoin with an empty one.`,
 		Example: "  cairn leave --addr http://10.0.0.4:8080\n  cairn leave --node n4",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			if node == "" && len(a.addrs) > 1 {
-				return usagef("which node is to leave? Name it with --node, or give one --addr")
+				return usagef("several addresses are set: select the node with --node, or give one --addr")
 			}
 			name := node
 			if name == "" {
@@ -59,8 +57,8 @@ machine joins with an empty one.`,
 			return a.awaitGone(ctx, c, n, timeout, serves)
 		}),
 	}
-	cmd.Flags().StringVar(&node, "node", "", "`NODE` that leaves: an id, a name, or the beginning of an id")
-	cmd.Flags().DurationVar(&timeout, "timeout", goneWithin, "how long to wait")
+	cmd.Flags().StringVar(&node, "node", "", "`NODE` to decommission: a name, an ID, or an ID prefix")
+	cmd.Flags().DurationVar(&timeout, "timeout", leaveTimeout, "how long to wait")
 	return a.online(cmd)
 }
 
@@ -72,16 +70,16 @@ func (a *app) removeCommand() *cobra.Command {
 		Use:     "remove",
 		Short:   "Remove a dead node from the cluster",
 		GroupID: groupCluster,
-		Long: `Remove a dead node from the cluster: its replicas are made again on other nodes, at
-once, if there are any without one. Where fewer than three nodes would remain, join a
-new one first, under another name: of two members only one has a vote. It is refused
-for a node that is alive ("cairn leave"), and when a partition has no quorum without
-it. Its data directory cannot be used again.`,
+		Long: `Remove a dead node from the cluster. Its replicas are rebuilt immediately on other
+nodes, if there are enough. If fewer than three nodes would remain, first join a new one
+under a different name, because a cluster of two has only one voter. The request is
+rejected if the node is alive (use "cairn leave") or a partition has no quorum without
+it. Its data directory cannot be reused.`,
 		Example: "  cairn remove --node n4 --force",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			if !force {
-				return usagef("removing a node is for dead ones, and for good: say --force. A live node leaves with \"cairn leave\"")
+				return usagef("removal is permanent and only for dead nodes; confirm with --force. For a live node use \"cairn leave\"")
 			}
 			n, err := c.Remove(ctx, node)
 			if err != nil {
@@ -91,14 +89,14 @@ it. Its data directory cannot be used again.`,
 		}),
 	}
 	needNode(cmd, &node)
-	cmd.Flags().BoolVar(&force, "force", false, "yes, it is dead and will not come back")
-	cmd.Flags().DurationVar(&timeout, "timeout", goneWithin, "how long to wait")
+	cmd.Flags().BoolVar(&force, "force", false, "confirm that the node is permanently lost")
+	cmd.Flags().DurationVar(&timeout, "timeout", leaveTimeout, "how long to wait")
 	return a.online(cmd)
 }
 
-// needNode declares --node, which must be given.
+// needNode declares the required flag --node.
 func needNode(cmd *cobra.Command, node *string) {
-	cmd.Flags().StringVar(node, "node", "", "`NODE`: an id, a name, or the beginning of an id")
+	cmd.Flags().StringVar(node, "node", "", "`NODE`: a name, an ID, or an ID prefix")
 	cmd.MarkFlagRequired("node") // cannot fail: the flag was just declared
 }
 
@@ -107,10 +105,10 @@ func (a *app) drainCommand() *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:     "drain",
-		Short:   "Move leaderships away from a node and keep them away",
+		Short:   "Transfer all leaderships away from a node",
 		GroupID: groupCluster,
-		Long: `Move leaderships away from a node and keep them away until "cairn undrain". The
-node keeps its replicas, which go on following.`,
+		Long: `Transfer all leaderships away from a node, and prevent it from leading until "cairn
+undrain". The node keeps its replicas as followers.`,
 		Example: "  cairn drain --node n2",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -118,13 +116,13 @@ node keeps its replicas, which go on following.`,
 			if err != nil {
 				return err
 			}
-			return a.await(ctx, c, n, timeout, nil, func(h holding) (string, bool, error) {
+			return a.await(ctx, c, n, timeout, nil, func(h nodeProgress) (string, bool, error) {
 				return fmt.Sprintf("%s leads %s", n.Name, counted(h.leads, "partition")), h.leads == 0, h.still(n.Name, "draining")
 			}, "drained")
 		}),
 	}
 	needNode(cmd, &node)
-	cmd.Flags().DurationVar(&timeout, "timeout", drainedWithin, "how long to wait")
+	cmd.Flags().DurationVar(&timeout, "timeout", drainTimeout, "how long to wait")
 	return a.online(cmd)
 }
 
@@ -132,7 +130,7 @@ func (a *app) undrainCommand() *cobra.Command {
 	var node string
 	cmd := &cobra.Command{
 		Use:     "undrain",
-		Short:   "Let leaderships come back to a node, or keep one that is leaving",
+		Short:   "Cancel a node's drain or decommission",
 		GroupID: groupCluster,
 		Example: "  cairn undrain --node n2",
 		Args:    cobra.NoArgs,
@@ -148,59 +146,59 @@ func (a *app) undrainCommand() *cobra.Command {
 	return a.online(cmd)
 }
 
-// holding is what a node has.
-type holding struct {
-	state, duty     string
-	replicas, leads int
+// nodeProgress is a node's state and what it still hosts.
+type nodeProgress struct {
+	state, adminState string
+	replicas, leads   int
 }
 
-// still is an error if somebody has called off what the node was told to do.
-func (h holding) still(name, duty string) error {
-	if h.duty == duty || h.state == "left" {
+// still returns an error if the node's admin state was changed by another request.
+func (h nodeProgress) still(name, adminState string) error {
+	if h.adminState == adminState || h.state == "left" {
 		return nil
 	}
-	return fsm.Errorf(fsm.Conflict, "node %s is not %s any more: somebody told it otherwise meanwhile", name, duty)
+	return fsm.Errorf(fsm.Conflict, "node %s is no longer %s: another request changed its state", name, adminState)
 }
 
-// serves reports whether a node's process lives, as far as that can be seen from here.
+// serves reports whether a node responds at addr.
 func serves(addr string) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), memberEvery)
+	ctx, cancel := context.WithTimeout(context.Background(), memberPollInterval)
 	defer cancel()
 	_, err := (&client.Client{Addrs: []string{"http://" + addr}, Attempts: 1}).Live(ctx)
 	return err == nil
 }
 
-// awaitGone waits until a node has left, and then, for endsWithin, until it serves no more.
+// awaitGone waits until a node has left, and then up to exitTimeout until it stops serving.
 func (a *app) awaitGone(ctx context.Context, c *client.Client, n *rest.Node, timeout time.Duration, serves func(addr string) bool) error {
 	var left time.Time
 	empty := false
-	ended := func() error { // nobody answers
+	ended := func() error { // called while no node is reachable
 		if !empty || serves(n.HTTP) {
 			return nil
 		}
-		return fsm.Errorf(fsm.OutcomeUnknown, "%s had nothing left, and its process has ended, so it has left; but no other node can be reached to say so: look with --addr of another", n.Name)
+		return fsm.Errorf(fsm.OutcomeUnknown, "%s had no replicas and its process has exited, so it has probably left, but no other node is reachable to confirm it: check with another --addr", n.Name)
 	}
-	return a.await(ctx, c, n, timeout, ended, func(h holding) (string, bool, error) {
-		empty = h.duty == "leaving" && h.replicas+h.leads == 0
+	return a.await(ctx, c, n, timeout, ended, func(h nodeProgress) (string, bool, error) {
+		empty = h.adminState == "leaving" && h.replicas+h.leads == 0
 		if h.state == "left" {
 			if left.IsZero() {
 				left = time.Now()
 			}
-			return n.Name + " has left, and its process ends", time.Since(left) >= endsWithin || !serves(n.HTTP), nil
+			return n.Name + " has left; waiting for its process to exit", time.Since(left) >= exitTimeout || !serves(n.HTTP), nil
 		}
 		return fmt.Sprintf("%s has %s left and leads %s", n.Name, counted(h.replicas, "replica"), counted(h.leads, "partition")), false, h.still(n.Name, "leaving")
 	}, "left the cluster")
 }
 
-// await shows progress until done says so, or unheard, if it is set: that is asked while no node
-// can be reached.
-func (a *app) await(ctx context.Context, c *client.Client, n *rest.Node, timeout time.Duration, unheard func() error, done func(holding) (string, bool, error), end string) error {
+// await polls and shows progress until done reports true. While no node is reachable it calls
+// onUnreachable, if that is set, and stops on its error.
+func (a *app) await(ctx context.Context, c *client.Client, n *rest.Node, timeout time.Duration, onUnreachable func() error, done func(nodeProgress) (string, bool, error), end string) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	status := newLive(newScreen(a.Stderr, a.Getenv))
 	last := ""
 	for {
-		h, node, err := look(ctx, c, n)
+		h, node, err := pollNode(ctx, c, n)
 		switch {
 		case err == nil:
 			line, ok, off := done(h)
@@ -213,8 +211,8 @@ func (a *app) await(ctx context.Context, c *client.Client, n *rest.Node, timeout
 			}
 			last = line
 			status.status(func(int) string { return line })
-		case unheard != nil && errors.Is(err, client.ErrUnreachable):
-			if err := unheard(); err != nil {
+		case onUnreachable != nil && errors.Is(err, client.ErrUnreachable):
+			if err := onUnreachable(); err != nil {
 				return err
 			}
 		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Unavailable && fsm.KindOf(err) != fsm.OutcomeUnknown && !errors.Is(err, client.ErrUnreachable):
@@ -222,24 +220,24 @@ func (a *app) await(ctx context.Context, c *client.Client, n *rest.Node, timeout
 		}
 		select {
 		case <-ctx.Done():
-			return fsm.Errorf(fsm.OutcomeUnknown, "%s; it goes on by itself: look with \"cairn nodes --watch\"", orDash(last))
-		case <-time.After(memberEvery):
+			return fsm.Errorf(fsm.OutcomeUnknown, "%s; the operation continues in the background: follow it with \"cairn nodes --watch\"", orDash(last))
+		case <-time.After(memberPollInterval):
 		}
 	}
 }
 
-// look asks what a node has. It learns the other nodes' addresses on the way: the
-// one that answers may be the one that goes.
-func look(ctx context.Context, c *client.Client, n *rest.Node) (holding, *rest.Node, error) {
+// pollNode fetches a node's progress. It also adds the other nodes' addresses to c, because the
+// responding node may be the one that is leaving.
+func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress, *rest.Node, error) {
 	nodes, err := c.Nodes(ctx)
 	if err != nil {
-		return holding{}, nil, err
+		return nodeProgress{}, nil, err
 	}
 	parts, err := c.Partitions(ctx)
 	if err != nil {
-		return holding{}, nil, err
+		return nodeProgress{}, nil, err
 	}
-	h, found := holding{state: "left"}, n // a node that is not listed any more has left
+	h, found := nodeProgress{state: "left"}, n // a node that is no longer listed has left
 	known := map[string]bool{}
 	for _, addr := range c.Addrs {
 		known[strings.TrimSuffix(addr, "/")] = true
@@ -247,7 +245,7 @@ func look(ctx context.Context, c *client.Client, n *rest.Node) (holding, *rest.N
 	for i := range nodes.Nodes {
 		m := &nodes.Nodes[i]
 		if m.ID == n.ID {
-			h.state, h.duty, found = m.State, m.Duty, m
+			h.state, h.adminState, found = m.State, m.Duty, m
 		} else if url := c.Base(m.HTTP); m.State == "alive" && !known[url] {
 			c.Addrs = append(c.Addrs, url)
 		}
@@ -263,7 +261,7 @@ func look(ctx context.Context, c *client.Client, n *rest.Node) (holding, *rest.N
 		}
 	}
 	if found.Load != nil {
-		found.Load.Leading, found.Load.Replicas = h.leads, h.replicas // what it told itself is older
+		found.Load.Leading, found.Load.Replicas = h.leads, h.replicas // more recent than its last heartbeat
 	}
 	return h, found, nil
 }

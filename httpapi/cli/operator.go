@@ -13,10 +13,10 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// operatorCommand is what is rarely needed.
+// operatorCommand groups the rarely needed administrative commands.
 func (a *app) operatorCommand() *cobra.Command {
-	raft := group("raft", "Look into the Raft groups, and lead them elsewhere", "", a.listPeersCommand(), a.transferCommand(), a.raftRecoverCommand())
-	return a.online(group("operator", "Look into groups, compare replicas and hand leaderships over", groupCluster, raft, a.transferCommand(), a.checkpointCommand()))
+	raft := group("raft", "Inspect and manage the Raft groups", "", a.listPeersCommand(), a.transferCommand(), a.raftRecoverCommand())
+	return a.online(group("operator", "Inspect Raft groups, check replicas and transfer leadership", groupCluster, raft, a.transferCommand(), a.checkpointCommand()))
 }
 
 // peer is a member of a group, as list-peers shows it.
@@ -34,8 +34,8 @@ func (a *app) listPeersCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list-peers",
 		Short: "List the members of the Raft groups",
-		Long: `List the members of the Raft groups, the controller first: the groups' real
-configurations, as their leaders have them.`,
+		Long: `List the members of the Raft groups, starting with the controller. These are the current
+configurations, as reported by the groups' leaders.`,
 		Example: "  cairn operator raft list-peers\n  cairn operator raft list-peers --group controller\n  cairn operator raft list-peers --group 7",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -50,12 +50,12 @@ configurations, as their leaders have them.`,
 				}
 			}
 			if len(shown) == 0 {
-				return fsm.Errorf(fsm.NotFound, "there is no group %q: it is controller, or a partition's number", only)
+				return fsm.Errorf(fsm.NotFound, "group %q not found: use controller or a partition number", only)
 			}
 			return cmp.Or(a.emit(answer{map[string]any{"peers": shown}, func(p *page) { p.table(peerTable(shown)) }}), localViewError(s))
 		}),
 	}
-	cmd.Flags().StringVar(&only, "group", "", "only this `GROUP`: controller, or a partition's number")
+	cmd.Flags().StringVar(&only, "group", "", "show only this `GROUP`: controller or a partition number")
 	return cmd
 }
 
@@ -97,7 +97,7 @@ func partitionIDs(args []string) (ids []fsm.PartitionID, err error) {
 	for _, arg := range args {
 		id, err := strconv.ParseUint(arg, 10, 16)
 		if err != nil {
-			return nil, usagef("%q is no partition's number", arg)
+			return nil, usagef("%q is not a partition number", arg)
 		}
 		ids = append(ids, fsm.PartitionID(id))
 	}
@@ -107,9 +107,10 @@ func partitionIDs(args []string) (ids []fsm.PartitionID, err error) {
 func (a *app) transferCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "transfer PARTITION NODE",
-		Short: "Hand a partition to another of its voters",
-		Long: `Hand a partition to another of its voters: the node becomes the preferred leader
-and takes over as soon as it has caught up. Balance may hand it on later.`,
+		Short: "Transfer a partition's leadership to another voter",
+		Long: `Transfer a partition's leadership to another voter. The node becomes the preferred
+leader and takes over once it has caught up. Rebalancing may move the leadership again
+later.`,
 		Example: "  cairn operator transfer 7 n2",
 		Args:    cobra.ExactArgs(2),
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {

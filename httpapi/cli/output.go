@@ -12,18 +12,16 @@ import (
 	"cairn/fsm"
 )
 
-// watchEvery is the pause between two looks of --watch. Boards are at most 1 s
-// old, so looking more often would show the same.
+// watchEvery is the refresh interval of --watch. Leaderboards are cached for one second.
 const watchEvery = time.Second
 
-// answer is what a command has to say: the REST body for -o json, and how a
-// person wants to see it.
+// answer is a command's output: the REST body for -o json, and a function that renders it as text.
 type answer struct {
 	body any
 	text func(p *page)
 }
 
-// page collects the text of an answer.
+// page buffers text output.
 type page struct {
 	bytes.Buffer
 	screen *screen
@@ -38,7 +36,7 @@ func (p *page) table(t *table) {
 	t.write(&p.Buffer, columns, p.screen.bold) // a Buffer's Write cannot fail
 }
 
-// json prints v as indented JSON with the characters as they are.
+// json prints v as indented JSON, without HTML escaping.
 func (a *app) json(v any) error {
 	enc := json.NewEncoder(a.Stdout)
 	enc.SetEscapeHTML(false)
@@ -53,7 +51,7 @@ func writeLine(w io.Writer, v any) error {
 	return enc.Encode(v)
 }
 
-// emit prints an answer in the form that -o asks for.
+// emit prints the output in the format selected by -o.
 func (a *app) emit(ans answer) error {
 	if a.output == "json" {
 		return a.json(ans.body)
@@ -64,9 +62,9 @@ func (a *app) emit(ans answer) error {
 	return err
 }
 
-// show prints the answer of get once, or with watch again and again until ctx
-// ends: in place on a terminal, else one after the other, as lines of JSON with
-// -o json. While watching, an error that may pass is told and outlived.
+// show prints the result of get once or, with watch, repeatedly until ctx is done. A terminal is
+// redrawn in place, and -o json prints one line per refresh. While watching, transient errors are
+// reported and do not end the command.
 func (a *app) show(ctx context.Context, watch bool, get func(context.Context) (answer, error)) error {
 	ans, err := get(ctx)
 	if err != nil {
@@ -108,7 +106,7 @@ func (a *app) watch(ctx context.Context, out *screen, ans answer, get func(conte
 		if ctx.Err() != nil {
 			return nil
 		}
-		if code := exitCode(err); err != nil && code != exitNotNow && code != exitUnknown && fsm.KindOf(err) != fsm.RateLimited {
+		if code := exitCode(err); err != nil && code != exitUnavailable && code != exitUnknown && fsm.KindOf(err) != fsm.RateLimited {
 			return err
 		}
 		if err == nil {
@@ -117,19 +115,18 @@ func (a *app) watch(ctx context.Context, out *screen, ans answer, get func(conte
 	}
 }
 
-// after is the answer under a line that says why there is none that is newer.
+// after prefixes the output with the error that prevented a refresh, if there is one.
 func (ans answer) after(err error) answer {
 	if err == nil {
 		return ans
 	}
 	return answer{ans.body, func(p *page) {
-		p.printf("No newer answer: %s\n", strings.ReplaceAll(err.Error(), "\n", " "))
+		p.printf("Refresh failed: %s\n", strings.ReplaceAll(err.Error(), "\n", " "))
 		ans.text(p)
 	}}
 }
 
-// redraw prints an answer over the last one, which took some lines, and returns
-// how many it takes.
+// redraw overwrites the given number of lines with the new output, and returns its line count.
 func (a *app) redraw(out *screen, ans answer, lines int) (int, error) {
 	p := &page{screen: out}
 	ans.text(p)
@@ -148,9 +145,8 @@ func (a *app) redraw(out *screen, ans answer, lines int) (int, error) {
 	return strings.Count(text, "\n"), err
 }
 
-// fit leaves out what a terminal has no room for; 0 rows and columns are no limit. A
-// cursor cannot go back to what has scrolled away, and a line that wraps takes more rows
-// than it is counted for.
+// fit truncates text to the terminal's size; 0 means no limit. Redrawing requires that the text
+// neither scrolls nor wraps.
 func fit(text string, columns, rows int) string {
 	lines := strings.SplitAfter(text, "\n")
 	if rows > 1 && len(lines) > rows {

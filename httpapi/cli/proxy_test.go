@@ -155,11 +155,11 @@ func TestPlainToken(t *testing.T) {
 	defer secure.Close()
 	c := &client.Client{Addrs: []string{secure.URL}, Token: "cairn_a_secret", HTTP: secure.Client()}
 	n := &rest.Node{ID: "A", Name: "n1"}
-	if _, _, err := look(t.Context(), c, n); err != nil { // as "cairn drain", "leave" and "remove" do twice a second
+	if _, _, err := pollNode(t.Context(), c, n); err != nil { // as "cairn drain", "leave" and "remove" do twice a second
 		t.Fatal(err)
 	}
 	down = true
-	look(t.Context(), c, n)
+	pollNode(t.Context(), c, n)
 	if leaked != "" {
 		t.Errorf("sent without TLS: Authorization: %s", leaked)
 	}
@@ -169,8 +169,8 @@ func TestPlainToken(t *testing.T) {
 func TestReadWithoutNode(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	defer proxy.Close()
-	if code, _, errs := runCairn(t, proxy.URL, "hunt", "list"); code != exitNotNow {
-		t.Errorf("exit %d, want %d\n%s", code, exitNotNow, errs)
+	if code, _, errs := runCairn(t, proxy.URL, "hunt", "list"); code != exitUnavailable {
+		t.Errorf("exit %d, want %d\n%s", code, exitUnavailable, errs)
 	}
 }
 

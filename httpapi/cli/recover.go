@@ -13,33 +13,32 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// recoverCommand is the last resort for partitions without a majority.
+// recoverCommand performs an unsafe recovery of partitions that have lost their quorum.
 func (a *app) recoverCommand() *cobra.Command {
 	var accept bool
 	cmd := &cobra.Command{
 		Use:   "recover [PARTITION...]",
-		Short: "Go on without a majority, and accept what that loses",
-		Long: `Have partitions that lost the majority of their replicas for good go on from the
-best replica that is left: those named, or all that have lost it.
+		Short: "Recover partitions that have lost their quorum (unsafe)",
+		Long: `Recover partitions that have permanently lost a majority of their replicas, from the
+most up-to-date surviving replica. Without arguments, all such partitions are recovered.
 
-An answer is acknowledged once a majority has it. The replica that is left may
-not have been among them, so answers that teams were told are accepted may be
-missing afterwards: the newest ones, of the last moments before the failure or,
-if the replica had fallen behind, more. Where a majority can be had again, by
-starting a node or by bringing its disk back, do that instead: nothing is lost.
+A submission is acknowledged once a majority has it. The survivor may not have been part
+of that majority, so acknowledged submissions can be lost: the last ones before the
+failure, or more if the survivor was lagging. If you can restore a majority by starting
+a node or reattaching its disk, do that instead, because it loses nothing.
 
-If no whole copy is left, or a damaged one has all that it has and more, the partition
-goes on from what can be read of that one, and the table says so. It may lack entries from
-before, too.
+If no intact replica remains, or a damaged one is further ahead, the partition is
+salvaged from the readable part of the damaged replica, and the table says so. Older
+entries may then be missing too.
 
-A partition of which nothing is left on any node is founded anew, empty, if it is
-named: all its teams and their submissions are gone for good. That is refused while
-a node that is up, or that does not count as down yet, may have a replica of it.
+A partition with no replica on any node is recreated empty, but only if it is named
+explicitly. All its teams and submissions are lost. This is rejected while a node that
+is not marked down may have a replica.
 
-The replicas that are given up never count again. Nodes that come back with them
-keep their last state in quarantine/, for people to look at, and delete the rest.
+Abandoned replicas never rejoin. If their nodes return, they keep the last state in
+quarantine/ for inspection and delete the rest.
 
-Without --accept-loss the command only shows what it would do.`,
+Without --accept-loss, the command only shows what it would do.`,
 		Example: "  cairn partitions recover\n  cairn partitions recover --accept-loss\n  cairn partitions recover 3 7 --accept-loss",
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			ids, err := partitionIDs(args)
@@ -62,7 +61,7 @@ Without --accept-loss the command only shows what it would do.`,
 			}})
 		}),
 	}
-	cmd.Flags().BoolVar(&accept, "accept-loss", false, "do it, and lose what only the replicas that are given up have")
+	cmd.Flags().BoolVar(&accept, "accept-loss", false, "perform the recovery, losing entries that only the abandoned replicas have")
 	return cmd
 }
 
@@ -70,16 +69,16 @@ func recovered(out *rest.Recoveries) string {
 	n := len(out.Recoveries)
 	switch {
 	case n == 0:
-		return "No partition counts as lost: there is nothing to recover. Nodes that stopped just now must be down first, see \"cairn nodes\"."
+		return "No partition has lost its quorum: there is nothing to recover. A node that stopped recently must first be marked down; see \"cairn nodes\"."
 	case out.Done:
-		return count(n, "partition") + " recovered, from one replica each; the others are made anew." + emptied(out, "is empty now: its", "are empty now: their")
+		return count(n, "partition") + " recovered, each from one replica; the other replicas are being rebuilt." + emptied(out, "is empty now: its", "are empty now: their")
 	}
-	return count(n, "partition") + ` without a majority. Nothing was done.
-First try to start the nodes that are given up below: with them nothing is lost.
-If they are gone for good, say it again with --accept-loss.` + emptied(out, "would begin empty, once it is named: its", "would begin empty, once they are named: their")
+	return count(n, "partition") + ` without a quorum. Nothing was done.
+First try to start the nodes listed as abandoned below: with them, nothing is lost.
+If they are permanently lost, run this command again with --accept-loss.` + emptied(out, "would be recreated empty if named: its", "would be recreated empty if named: their")
 }
 
-// emptied says of how many partitions nothing is left.
+// emptied returns a warning about the partitions that have no replica left, if there are any.
 func emptied(out *rest.Recoveries, one, many string) string {
 	n := 0
 	for _, r := range out.Recoveries {
@@ -93,11 +92,11 @@ func emptied(out *rest.Recoveries, one, many string) string {
 	case 1:
 		many = one
 	}
-	return fmt.Sprintf("\nNOTHING IS LEFT of %s, which %s teams and submissions are gone for good.", count(n, "partition"), many)
+	return fmt.Sprintf("\nNO REPLICA IS LEFT of %s, which %s teams and submissions are permanently lost.", count(n, "partition"), many)
 }
 
 func recoveryTable(all []rest.Recovery, name map[fsm.NodeID]string) *table {
-	t := newTable(">PARTITION", "GOES ON FROM", ">LAST ENTRY", "GIVEN UP")
+	t := newTable(">PARTITION", "SURVIVOR", ">LAST ENTRY", "ABANDONED")
 	for _, r := range all {
 		var gone []string
 		for _, g := range r.GivenUp {
@@ -108,7 +107,7 @@ func recoveryTable(all []rest.Recovery, name map[fsm.NodeID]string) *table {
 			from += ", damaged"
 		}
 		if r.Founder != "" {
-			from = "nothing, on " + nameOf(name, r.Founder)
+			from = "none, recreated on " + nameOf(name, r.Founder)
 		}
 		t.add(strconv.Itoa(int(r.Partition)), from, strconv.FormatUint(r.Last, 10), strings.Join(gone, " "))
 	}

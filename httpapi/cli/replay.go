@@ -19,7 +19,6 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// replayFlags of "cairn replay".
 type replayFlags struct {
 	speed   string
 	atLeast time.Duration
@@ -33,20 +32,20 @@ func (a *app) replayCommand() *cobra.Command {
 		Use:     "replay HUNT FILE.ndjson[.gz]",
 		Short:   "Import many submissions, each exactly once",
 		GroupID: groupHunt,
-		Long: `Import many submissions: a file of one JSON object a line, plain or gzipped, with
-the fields key, team, clue, answer and, optionally, at. A line that gets no
-definite result, because a node failed, a connection broke or the hunt is paused, is
-sent again with the same key while its team's later lines wait: every line counts once,
-and each team's lines are judged in the file's order, whatever --workers says.
+		Long: `Import submissions from a file with one JSON object per line, plain or gzipped, with the
+fields key, team, clue, answer and, optionally, at. A line without a definite result,
+because a node failed, a connection broke or the hunt is paused, is retried with the
+same key while its team's later lines wait. Every line counts once, and each team's
+lines are judged in file order, regardless of --workers.
 
-A replay that was stopped is resumed by running it again: what is counted
-already comes back as replayed and changes nothing.
+To resume an interrupted replay, run it again. Lines that were already counted are
+reported as replayed and change nothing.
 
-A file with a line that cannot be sent is refused whole, and standard input is read
-up to such a line: what a team answered later would be judged before it, and it never.
+To preserve the order of each team's submissions, a file with an invalid line is
+rejected as a whole, and standard input is read only up to the first invalid line.
 
-It exits 0 only when every line has a result. Lines that have none are told on
-stderr with their number; a summary comes on stdout.`,
+The exit code is 0 only if every line has a result. Failed lines are reported on stderr
+with their line numbers, and a summary is printed on stdout.`,
 		Example: `  cairn replay sample submissions.ndjson.gz
   cairn replay sample submissions.ndjson.gz --speed 60    # an hour a minute
   cairn replay sample big.ndjson --min-duration 10m --workers 8
@@ -59,14 +58,13 @@ stderr with their number; a summary comes on stdout.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.speed, "speed", "max", "`N` times faster than real time, by \"at\"; max: as fast as possible")
+	f.StringVar(&flags.speed, "speed", "max", "replay `N` times faster than real time, based on \"at\"; max for no pacing")
 	f.DurationVar(&flags.atLeast, "min-duration", 0, "spread the lines evenly over at least this time")
-	f.IntVar(&flags.workers, "workers", 4, "requests in flight at once")
-	f.DurationVar(&flags.giveUp, "give-up", 2*time.Minute, "stop when no line has had a result for so long")
+	f.IntVar(&flags.workers, "workers", 4, "number of concurrent requests")
+	f.DurationVar(&flags.giveUp, "give-up", 2*time.Minute, "stop after this long without any result")
 	return a.online(cmd)
 }
 
-// replay runs one replay and reports on it.
 func (a *app) replay(ctx context.Context, hunt fsm.HuntID, path string, flags replayFlags) error {
 	pace, err := flags.pace()
 	if err != nil {
@@ -76,7 +74,7 @@ func (a *app) replay(ctx context.Context, hunt fsm.HuntID, path string, flags re
 		return err
 	}
 	if pace.AtLeast > 0 && pace.Total == 0 {
-		return usagef("--min-duration needs a file with lines, not standard input or a pipe: they are counted first")
+		return usagef("--min-duration needs a non-empty regular file, because the lines are counted first")
 	}
 	in, closeIn, err := a.openLines(path)
 	if err != nil {
@@ -102,26 +100,26 @@ func (a *app) replay(ctx context.Context, hunt fsm.HuntID, path string, flags re
 		},
 		Bad: func(bad *replay.LineError) {
 			done++
-			progress.printf("%v; nothing behind it was read: mend it and run the same command again", bad)
+			progress.printf("%v; later lines were not read: fix it and run the same command again", bad)
 		},
 	})
 	progress.finish(draw)
 	if err := a.emit(summary(&sum)); err != nil {
 		return err
 	}
-	if err != nil && ctx.Err() != nil { // its input was closed for that, which may be noticed first
+	if err != nil && ctx.Err() != nil { // cancellation closes the input, and that error can arrive first
 		err = ctx.Err()
 	}
 	return replayOutcome(&sum, err)
 }
 
-// replayOutcome turns how a replay ended into the command's error.
+// replayOutcome converts the result of a replay to the command's error.
 func replayOutcome(sum *replay.Summary, err error) error {
 	switch {
 	case errors.Is(err, context.Canceled):
-		return fmt.Errorf("stopped with %d lines under way; run the same command again to go on", sum.Unanswered)
+		return fmt.Errorf("interrupted with %d lines in flight; run the same command again to resume", sum.Unanswered)
 	case errors.Is(err, replay.ErrStalled):
-		return fsm.Errorf(fsm.OutcomeUnknown, "%v: %d lines have none. Look at \"cairn status\", then run the same command again to go on", err, sum.Unanswered)
+		return fsm.Errorf(fsm.OutcomeUnknown, "%v: %d lines have no result. Check \"cairn status\", then run the same command again to resume", err, sum.Unanswered)
 	case err != nil:
 		return fmt.Errorf("after %d lines: %w", sum.Lines, err)
 	case !sum.Complete():
@@ -187,12 +185,12 @@ func (a *app) openLines(path string) (*replay.Reader, func() error, error) {
 	return r, closeIn, nil
 }
 
-// maxTold is how many bad lines are told one by one.
-const maxTold = 100
+// maxReported limits the invalid lines that are printed.
+const maxReported = 100
 
-// checkLines reads a file once through, for the bar and the pace, and because a bad line can
-// never be judged once its team's next ones are. It returns 0 for standard input and pipes,
-// which can be read only once: there a replay ends with a bad line.
+// checkLines validates and counts a file's lines in advance, because an invalid line cannot be
+// submitted in order once its team's later lines have been. It returns 0 for standard input and
+// pipes, which can be read only once; their replay stops at the first invalid line.
 func (a *app) checkLines(ctx context.Context, path string) (int, error) {
 	if path == "-" {
 		return 0, nil
@@ -207,7 +205,7 @@ func (a *app) checkLines(ctx context.Context, path string) (int, error) {
 	defer closeIn()
 	bad := 0
 	lines, err := r.Check(ctx, func(line *replay.LineError) {
-		if bad++; bad <= maxTold {
+		if bad++; bad <= maxReported {
 			fmt.Fprintln(a.Stderr, printable(line.Error()))
 		}
 	})
@@ -215,13 +213,13 @@ func (a *app) checkLines(ctx context.Context, path string) (int, error) {
 		if err := a.emit(summary(&replay.Summary{Lines: lines, Errors: bad, Unanswered: lines - bad})); err != nil {
 			return 0, err
 		}
-		err = fsm.Errorf(fsm.Invalid, "%s has %s; nothing was sent: what a team answered later would be judged before", path, count(bad, "bad line"))
+		err = fsm.Errorf(fsm.Invalid, "%s has %s; nothing was sent", path, count(bad, "bad line"))
 	}
 	return lines, err
 }
 
-// sender sends a replay's requests. The replay chooses the node for each, so every address
-// has a client of its own.
+// sender returns the replay's send function. The replay selects the node of each request, so each
+// gets a client with a single address.
 func sender(c *client.Client, hunt fsm.HuntID) replay.Send {
 	return func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
 		node := &client.Client{Addrs: []string{c.Addrs[address%len(c.Addrs)]}, Token: c.Token, HTTP: c.HTTP}

@@ -201,7 +201,7 @@ func TestInterruptedInput(t *testing.T) {
 		}()
 		select {
 		case code := <-done:
-			if code != exitFailed || strings.HasPrefix(args, "replay") && (!json.Valid(stdout.Bytes()) || !strings.Contains(stderr.String(), "stopped")) {
+			if code != exitFailed || strings.HasPrefix(args, "replay") && (!json.Valid(stdout.Bytes()) || !strings.Contains(stderr.String(), "interrupted")) {
 				t.Errorf("cairn %s: exit %d\n%s%s", args, code, &stdout, &stderr)
 			}
 		case <-time.After(10 * time.Second):

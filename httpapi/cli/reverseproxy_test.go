@@ -139,8 +139,8 @@ func slowUpload(text string) io.Reader {
 	r, w := io.Pipe()
 	go func() {
 		defer w.Close()
-		for piece := range slices.Chunk([]byte(text), 16<<10) {
-			if _, err := w.Write(piece); err != nil {
+		for entry := range slices.Chunk([]byte(text), 16<<10) {
+			if _, err := w.Write(entry); err != nil {
 				return
 			}
 			time.Sleep(2 * time.Millisecond)

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 )
 
-// screen is an output stream with what is known of the terminal behind it.
+// screen is an output stream and the capabilities of its terminal.
 type screen struct {
 	w     io.Writer
 	tty   bool
@@ -19,8 +19,8 @@ type screen struct {
 	fd    int
 }
 
-// newScreen asks w whether it is a terminal. NO_COLOR (no-color.org) and
-// TERM=dumb turn colour off; a dumb terminal is not redrawn either.
+// newScreen detects whether w is a terminal. NO_COLOR (no-color.org) disables color, and TERM=dumb
+// also disables redrawing.
 func newScreen(w io.Writer, getenv func(string) string) *screen {
 	s := &screen{w: w}
 	if f, ok := w.(*os.File); ok && getenv("TERM") != "dumb" {
@@ -31,8 +31,7 @@ func newScreen(w io.Writer, getenv func(string) string) *screen {
 	return s
 }
 
-// size is the terminal's width and height in cells; 0, 0 for anything else:
-// no limit.
+// size returns the terminal's width and height in cells, or 0, 0 if there is no limit.
 func (s *screen) size() (columns, rows int) {
 	if !s.tty {
 		return 0, 0
@@ -44,13 +43,13 @@ func (s *screen) size() (columns, rows int) {
 	return columns, rows
 }
 
-// What a terminal takes as the begin and the end of bold text.
+// ANSI escape sequences for bold text.
 const (
 	boldOn  = "\x1b[1m"
 	boldOff = "\x1b[0m"
 )
 
-// bold marks a headline where colour is wanted.
+// bold emphasizes text if color is enabled.
 func (s *screen) bold(text string) string {
 	if !s.color {
 		return text
@@ -58,26 +57,25 @@ func (s *screen) bold(text string) string {
 	return boldOn + text + boldOff
 }
 
-// Intervals of a live line: what a terminal redraws often, a log gets seldom.
+// Minimum intervals between status updates on a terminal and on other streams.
 const (
 	redrawEvery = 100 * time.Millisecond
 	plainEvery  = 5 * time.Second
 )
 
-// live is a status line that changes in place below lines that stay. Where the
-// stream is no terminal, the status becomes an ordinary line now and then. Safe
-// for concurrent use.
+// live is a status line that is redrawn in place below the regular output. If the stream is not a
+// terminal, the status is printed periodically as a regular line. It is safe for concurrent use.
 type live struct {
 	screen *screen
 	now    func() time.Time
 
 	mu    sync.Mutex
-	shown string // what the terminal's last line holds
+	shown string // the terminal's last line
 	drawn time.Time
 }
 
-// newLive returns a status that a terminal shows at once, and a log after a
-// while: what is done by then needs no progress.
+// newLive returns a status line. If the stream is not a terminal, the first update is delayed, so
+// that short commands print no progress.
 func newLive(s *screen) *live {
 	l := &live{screen: s, now: time.Now}
 	if !s.tty {
@@ -86,8 +84,8 @@ func newLive(s *screen) *live {
 	return l
 }
 
-// status replaces the status line, unless the last change is too fresh. render
-// gets the width to fill, 0 for no limit.
+// status updates the status line, at a limited rate. render receives the available width, or 0 for
+// no limit.
 func (l *live) status(render func(columns int) string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -103,7 +101,7 @@ func (l *live) status(render func(columns int) string) {
 	l.draw(render)
 }
 
-// finish shows the last status whatever its age, and leaves it standing.
+// finish draws the final status and ends its line.
 func (l *live) finish(render func(columns int) string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -128,7 +126,7 @@ func (l *live) draw(render func(columns int) string) {
 	l.shown = line
 }
 
-// printf adds a line that stays, above the status.
+// printf prints a regular line above the status.
 func (l *live) printf(format string, args ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -146,8 +144,8 @@ const (
 	maxBar = 40
 )
 
-// bar draws done of total as a bar, the percentage, the counts, the rate and
-// the time left. An unknown total (0) leaves the counts and the rate.
+// bar renders a progress bar with the percentage, counts, rate and remaining time. If total is 0,
+// it renders only the count and the rate.
 func bar(columns, done, total int, elapsed time.Duration) string {
 	rate := 0.0
 	if elapsed > 0 {
@@ -172,7 +170,7 @@ func bar(columns, done, total int, elapsed time.Duration) string {
 	return "[" + strings.Repeat("#", full) + strings.Repeat(".", width-full) + "]" + text
 }
 
-// count writes n and what it counts.
+// count formats n with a noun, in the plural if needed.
 func count(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
@@ -180,7 +178,7 @@ func count(n int, what string) string {
 	return thousands(n) + " " + what + "s"
 }
 
-// thousands writes n with its digits in groups of three.
+// thousands formats n with thousands separators.
 func thousands(n int) string {
 	s := fmt.Sprint(n)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {

@@ -17,36 +17,36 @@ import (
 	"cairn/httpapi/server"
 )
 
-// Defaults of the settings that a cluster is founded with.
+// Defaults of the cluster settings that are fixed at bootstrap.
 const (
 	DefaultPartitions    = 16
 	DefaultNodeTimeout   = 5 * time.Second
 	DefaultReassignAfter = 30 * time.Second
 )
 
-// Limits of what a cluster may be founded with.
+// Limits of the node and cluster settings.
 const (
 	maxPartitions  = 1024
 	minNodeTimeout = 500 * time.Millisecond
-	// minReassignAfter is little for a restart, and enough for tests.
+	// minReassignAfter is too short for a real restart, but useful in tests.
 	minReassignAfter = time.Second
 	maxNodeName      = 64 // bytes
 )
 
-// DefaultTracesShare is how many of the requests are followed if any are.
+// DefaultTracesShare is the fraction of requests that is sampled when tracing is enabled.
 const DefaultTracesShare = 0.01
 
-// Defaults of how many requests a second a node takes from one client. They are
-// far beyond what people do, a team on many phones included.
+// Default rate limits per principal, in requests per second. They are far above human use, even by
+// a team with many phones.
 const (
 	DefaultTeamRate    = 50
 	DefaultStaffRate   = 1000
 	DefaultAddressRate = 200
-	// DefaultRegisterRate is how many teams a minute may register themselves from one address,
-	// which may be that of a whole venue.
+	// DefaultRegisterRate is in self-registrations per minute and address. A whole venue may share
+	// one address.
 	DefaultRegisterRate = 600
 	maxRate             = 1_000_000
-	// DefaultConnections is how many connections of clients may be open.
+	// DefaultConnections limits the open client connections.
 	DefaultConnections = 16_384
 )
 
@@ -61,10 +61,10 @@ type ServeConfig struct {
 	ReadyFile string
 }
 
-// Validate checks what can be checked without touching the machine.
+// Validate checks the configuration without accessing the system.
 func (c ServeConfig) Validate() error {
 	if c.Data == "" {
-		return errors.New("--data DIR is missing: a node keeps everything it must not forget there")
+		return errors.New("--data DIR is required: the directory for the node's durable state")
 	}
 	for _, a := range []struct{ flag, addr string }{{"--http", c.HTTP}, {"--cluster", c.Cluster}, {"--advertise", c.Advertise}, {"--debug", c.Debug}, {"--metrics", c.Metrics}} {
 		if a.addr == "" {
@@ -75,7 +75,7 @@ func (c ServeConfig) Validate() error {
 		}
 	}
 	if c.Debug != "" && !debug.Loopback(c.Debug) {
-		return fmt.Errorf("--debug %q must be a loopback address, such as 127.0.0.1:6060: whoever reaches it can read this process's memory and slow it down", c.Debug)
+		return fmt.Errorf("--debug %q must be a loopback address, such as 127.0.0.1:6060: the debug port is unauthenticated and exposes the process's memory", c.Debug)
 	}
 	for _, addr := range c.Join {
 		if host, port, err := net.SplitHostPort(addr); err != nil || host == "" || port == "" {
@@ -100,24 +100,22 @@ func (c ServeConfig) Validate() error {
 	}
 	switch {
 	case len(c.Name) > maxNodeName || strings.ContainsFunc(c.Name, notGraphic):
-		return fmt.Errorf("--name must be at most %d bytes without blanks or control characters", maxNodeName)
+		return fmt.Errorf("--name must be at most %d bytes, without whitespace or control characters", maxNodeName)
 	case c.Partitions < 0 || c.Partitions > maxPartitions:
-		return fmt.Errorf("--partitions must be 1 to %d; 2 to 4 for each machine you expect is a good number", maxPartitions)
+		return fmt.Errorf("--partitions must be 1 to %d; 2 to 4 per expected machine is recommended", maxPartitions)
 	case c.Connections < 1:
 		return errors.New("--connections must be at least 1")
 	case c.ShutdownDelay < 0:
 		return errors.New("--shutdown-delay must not be negative")
 	case c.NodeTimeout != 0 && c.NodeTimeout < minNodeTimeout:
-		return fmt.Errorf("--node-timeout must be at least %v, or every pause declares a node down", minNodeTimeout)
+		return fmt.Errorf("--node-timeout must be at least %v, or short pauses mark nodes as down", minNodeTimeout)
 	case c.ReassignAfter < 0:
 		return errors.New("--reassign-after must not be negative")
 	}
 	return nil
 }
 
-// Ready tells whoever started the node that it serves, and where: it writes
-// ReadyFile whole, or not at all. httpAddr and clusterAddr are the addresses
-// that were really bound, so a port of 0 can be learned; debugAddr may be empty.
+// Ready atomically writes the bound addresses to ReadyFile, if it is set.
 func (c ServeConfig) Ready(httpAddr, clusterAddr, debugAddr string) error {
 	if c.ReadyFile == "" {
 		return nil
@@ -134,15 +132,15 @@ func (a *app) serveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Annotations: map[string]string{ownSettings: ""},
 		Use:         "serve --data DIR",
-		Short:       "Run a node; on an empty directory, found a cluster",
+		Short:       "Run a node, bootstrapping a cluster if its directory is empty",
 		GroupID:     groupNode,
-		Long: `Run a node until it is stopped. On an empty directory it founds a cluster of one
-node and tells, once, on stderr, the admin token and a join token (many uses,
-24 hours); with --admin-token-file or --join-token-file it prints neither. On a
-directory that belongs to a cluster it takes its place there.
+		Long: `Run a node until it is stopped. With an empty data directory, it bootstraps a cluster of
+one node and prints the admin token and a join token (reusable, valid for 24 hours) once
+on stderr. With --admin-token-file or --join-token-file it prints neither. With an
+existing data directory, it rejoins its cluster.
 
-The first SIGTERM or Ctrl-C hands leaderships over and stops; a second one
-kills, which loses nothing either.`,
+The first SIGTERM or Ctrl-C transfers leaderships and shuts down. A second one kills the
+process, which does not lose data either.`,
 		Example: `  cairn serve --data ./n1
   cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400 --partitions 32
   CAIRN_JOIN_TOKEN=cairn_j_... cairn serve --data ./n2 --join cairn-1.example.com:7400`,
@@ -159,11 +157,11 @@ func (a *app) joinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Annotations: map[string]string{ownSettings: ""},
 		Use:         "join ADDR[,ADDR…] --token T --data DIR",
-		Short:       "Join a cluster and run a node of it",
+		Short:       "Run a node that joins an existing cluster",
 		GroupID:     groupNode,
-		Long: `Join the cluster that a member at ADDR (its --cluster address) belongs to, and
-run. Joining is retried with backoff. On a directory that already belongs to
-that cluster the node just runs; one of another cluster is refused.`,
+		Long: `Run a node that joins the cluster of the member whose --cluster address is ADDR. Joining
+is retried with backoff. If the data directory already belongs to that cluster, the node
+simply starts. A directory of another cluster is rejected.`,
 		Example: `  CAIRN_JOIN_TOKEN=cairn_j_... cairn join cairn-1.example.com:7400 --data ./n2
   CAIRN_JOIN_TOKEN=cairn_j_... cairn join 10.0.0.1:7400,10.0.0.2:7400 --data /var/lib/cairn`,
 		Args: cobra.ExactArgs(1),
@@ -178,36 +176,36 @@ that cluster the node just runs; one of another cluster is refused.`,
 
 // nodeFlags declares the flags that serve and join share.
 func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
-	f.StringVar(&cfg.Data, "data", "", "the node's `DIR`; made if it does not exist")
+	f.StringVar(&cfg.Data, "data", "", "data `DIR`; created if it does not exist")
 	f.StringVar(&cfg.HTTP, "http", ":8080", "listen `HOST:PORT` for clients")
 	f.StringVar(&cfg.Cluster, "cluster", ":7400", "listen `HOST:PORT` for other nodes")
 	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which other nodes reach --cluster")
-	f.StringVar(&cfg.Metrics, "metrics", "", "serve /metrics at `HOST:PORT`, and no more where clients are served")
-	f.StringVar(&cfg.Traces.Collector, "traces", "", "follow some requests, and tell the OpenTelemetry collector at `URL`, such as http://localhost:4318")
-	f.Float64Var(&cfg.Traces.Share, "traces-share", DefaultTracesShare, "the `SHARE` of the requests that is followed, 0 to 1, besides those whose sender asks for it")
-	f.StringVar(&cfg.Traces.Headers, "traces-headers", "", "`NAME=VALUE[,...]` for the collector to see (CAIRN_TRACES_HEADERS)")
+	f.StringVar(&cfg.Metrics, "metrics", "", "serve /metrics at `HOST:PORT` instead of on the client port")
+	f.StringVar(&cfg.Traces.Collector, "traces", "", "export traces to the OpenTelemetry collector at `URL`, such as http://localhost:4318")
+	f.Float64Var(&cfg.Traces.Share, "traces-share", DefaultTracesShare, "`FRACTION` of requests to sample, 0 to 1, in addition to those sampled by the client")
+	f.StringVar(&cfg.Traces.Headers, "traces-headers", "", "headers `NAME=VALUE[,...]` to send to the collector (CAIRN_TRACES_HEADERS)")
 	f.StringVar(&cfg.Debug, "debug", "", "listen `HOST:PORT` for profiles (pprof); loopback only (default: none)")
-	f.StringVar(&cfg.Name, "name", "", "the node's `NAME` (default: as before, at first the host's)")
-	f.StringVar(&cfg.Zone, "zone", "", "the `ZONE` the node stands in; replicas spread over zones (default: as before)")
-	f.StringVar(&cfg.JoinToken, "token", "", "join `TOKEN` (better CAIRN_JOIN_TOKEN, which \"ps\" does not show; in a --config file: join-token)")
+	f.StringVar(&cfg.Name, "name", "", "node `NAME` (default: the previous name, or the host name)")
+	f.StringVar(&cfg.Zone, "zone", "", "the node's `ZONE`; replicas are spread across zones (default: the previous zone)")
+	f.StringVar(&cfg.JoinToken, "token", "", "join `TOKEN` (prefer CAIRN_JOIN_TOKEN, which \"ps\" does not show, or join-token in --config)")
 	f.SetAnnotation("token", settingName, []string{"join-token"})
-	f.StringVar(&cfg.ExpectCluster, "expect-cluster", "", "refuse a directory that is empty or not of the cluster with this `ID`")
-	f.IntVar(&cfg.Partitions, "partitions", DefaultPartitions, "`N` partitions, fixed at the founding")
-	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "silence after which a node is down; set at the founding")
-	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter, "downtime after which a node's replicas move; set at the founding")
-	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "`N` requests a second from a team's token, at most; 0: any number")
-	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate, "`N` requests a second from an organizer's or admin's token, at most; 0: any number")
-	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate, "`N` requests a second without a token from an address, at most; 0: any number")
-	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate, "`N` teams a minute may register themselves from an address, at most; 0: any number")
-	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "`N` connections of clients at most; less if the system permits fewer files")
+	f.StringVar(&cfg.ExpectCluster, "expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
+	f.IntVar(&cfg.Partitions, "partitions", DefaultPartitions, "`N` partitions; fixed at bootstrap")
+	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "time without heartbeats after which a node is down; fixed at bootstrap")
+	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter, "downtime after which a node's replicas are moved; fixed at bootstrap")
+	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "limit each team token to `N` requests per second; 0 disables")
+	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate, "limit each organizer or admin token to `N` requests per second; 0 disables")
+	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate, "limit each address to `N` anonymous requests per second; 0 disables")
+	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate, "limit each address to `N` self-registrations per minute; 0 disables")
+	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "at most `N` client connections; also limited by the open file limit")
 	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "keep serving for this long after SIGTERM, with /readyz failing")
-	f.Var((*prefixes)(&cfg.Proxies), "proxy", "networks `CIDR[,CIDR...]` of proxies whose X-Forwarded-For is believed")
-	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "write the founding's admin token to this new `FILE`, and no token to stderr")
-	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "write the founding's join token to this new `FILE`, and no token to stderr")
-	f.StringVar(&cfg.ReadyFile, "ready-file", "", "write the bound addresses to this `FILE` (JSON) once the node serves")
+	f.Var((*prefixes)(&cfg.Proxies), "proxy", "trust X-Forwarded-For from proxies in `CIDR[,CIDR...]`")
+	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "at bootstrap, write the admin token to this new `FILE` and print no tokens")
+	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "at bootstrap, write the join token to this new `FILE` and print no tokens")
+	f.StringVar(&cfg.ReadyFile, "ready-file", "", "write the bound addresses to this `FILE` (JSON) once the node is serving")
 }
 
-// prefixes is a flag: networks, or addresses, with commas.
+// prefixes is a flag value: a comma-separated list of networks or addresses.
 type prefixes []netip.Prefix
 
 func (p *prefixes) Type() string { return "CIDRs" }
@@ -220,7 +218,7 @@ func (p *prefixes) String() string {
 	return strings.Join(out, ",")
 }
 
-// Set adds to what is there.
+// Set appends to the list.
 func (p *prefixes) Set(list string) error {
 	for _, s := range strings.Split(list, ",") {
 		n, err := netip.ParsePrefix(s)
@@ -228,15 +226,15 @@ func (p *prefixes) Set(list string) error {
 			n, err = addr.Prefix(addr.BitLen())
 		}
 		if err != nil {
-			return fmt.Errorf("%q is no network, such as 10.0.0.0/8, and no address", s)
+			return fmt.Errorf("%q is neither an address nor a network such as 10.0.0.0/8", s)
 		}
 		*p = append(*p, n.Masked())
 	}
 	return nil
 }
 
-// serve checks the flags and runs the node. A founding setting that nobody
-// asked for is zero, so that a restart with default flags warns of nothing.
+// serve validates the flags and runs the node. Cluster settings that were not set explicitly are
+// passed as zero, so that a restart with default flags logs no warning.
 func (a *app) serve(cmd *cobra.Command, cfg ServeConfig) error {
 	cfg.JoinToken = strings.TrimSpace(cfg.JoinToken) // a token from a file ends with a newline
 	if err := cfg.Validate(); err != nil {
@@ -254,12 +252,12 @@ func (a *app) serve(cmd *cobra.Command, cfg ServeConfig) error {
 	if !f.Changed("node-timeout") {
 		cfg.NodeTimeout = 0
 	} else if cfg.NodeTimeout == 0 {
-		return usagef("--node-timeout must be at least %v, or every pause declares a node down", minNodeTimeout)
+		return usagef("--node-timeout must be at least %v, or short pauses mark nodes as down", minNodeTimeout)
 	}
 	if !f.Changed("reassign-after") {
 		cfg.ReassignAfter = 0
 	} else if cfg.ReassignAfter < minReassignAfter {
-		return usagef("--reassign-after must be at least %v, or every restart copies what the node has", minReassignAfter)
+		return usagef("--reassign-after must be at least %v, or every restart moves the node's replicas", minReassignAfter)
 	}
 	cfg.Version, cfg.Stderr = a.Version, a.Stderr
 	return a.Serve(cmd.Context(), cfg)

@@ -16,21 +16,19 @@ import (
 // maxSettingsFile bounds a --config file, in bytes.
 const maxSettingsFile = 1 << 20
 
-// settingName is the annotation of a flag whose setting is not called like the
-// flag. The --token of "cairn join" is a join token: taking it from CAIRN_TOKEN,
-// where an organizer keeps another secret, would send that to a stranger.
+// settingName annotates a flag whose setting has a different name. The --token of "cairn join" is
+// a join token; reading it from CAIRN_TOKEN could send an organizer's token to an untrusted
+// address.
 const settingName = "cairn_setting"
 
-// ownSettings is the annotation of a command that runs for long, as a node does: its own
-// flags are settings. Those of other commands are not, only what many share (--addr,
-// --token): a node's name is not the name of the team that is added, and nobody removes
-// a node because of a variable.
+// ownSettings annotates a long-running command whose own flags are settings. For other commands
+// only the shared flags (--addr, --token) are, so that a variable meant for a node cannot name a
+// team or remove a node.
 const ownSettings = "cairn_own_settings"
 
-// applySettings gives every setting of cmd that the command line left alone its
-// value from the environment, or else from the --config file. A setting is
-// called like its flag; its variable is CAIRN_ and that name in capitals, with
-// "_" for "-". A variable that is set but empty counts as unset.
+// applySettings fills the settings that are not on the command line from the environment, or else
+// from the --config file. A setting has its flag's name; its variable is CAIRN_ followed by that
+// name in upper case, with "_" for "-". An empty variable counts as unset.
 func applySettings(cmd *cobra.Command, getenv func(string) string) error {
 	path := cmd.Flag("config")
 	if v := getenv(envName("config")); v != "" && !path.Changed {
@@ -66,8 +64,7 @@ func applySettings(cmd *cobra.Command, getenv func(string) string) error {
 	return first
 }
 
-// isSetting reports whether a flag of cmd may come from elsewhere than the command
-// line: the file cannot name itself, and asking for help is not a setting.
+// isSetting reports whether a flag of cmd can be set by the environment or the --config file.
 func isSetting(cmd *cobra.Command, f *pflag.Flag) bool {
 	_, all := cmd.Annotations[ownSettings]
 	return f.Name != "help" && f.Name != "config" && (all || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil)
@@ -84,8 +81,7 @@ func envName(setting string) string {
 	return "CAIRN_" + strings.ToUpper(strings.ReplaceAll(setting, "-", "_"))
 }
 
-// knownSettings are the settings of all commands: one file may serve many, so
-// a name is unknown only when no command has it.
+// knownSettings returns the settings of all commands, because they can share one file.
 func knownSettings(root *cobra.Command) map[string]bool {
 	known := map[string]bool{}
 	var walk func(cmd *cobra.Command)
@@ -105,12 +101,11 @@ func knownSettings(root *cobra.Command) map[string]bool {
 	return known
 }
 
-// setting is a value of the file and where it stands, as "file:line".
+// setting is a value from the file and its position, as "file:line".
 type setting struct{ value, origin string }
 
-// readSettings reads a --config file: a YAML mapping from setting to a plain
-// value or, for lists, a sequence of them. Anything else is an error that names
-// its line.
+// readSettings reads a --config file: a YAML mapping from setting names to scalars or lists of
+// scalars. Errors include the line number.
 func readSettings(path string, known map[string]bool) (map[string]setting, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -126,7 +121,7 @@ func readSettings(path string, known map[string]bool) (map[string]setting, error
 	return parseSettings(path, data, known)
 }
 
-// parseSettings is readSettings on the file's bytes; path is for messages.
+// parseSettings parses the contents of a --config file. path is used in errors.
 func parseSettings(path string, data []byte, known map[string]bool) (map[string]setting, error) {
 	docs, bad := yamldoc.Parse(data)
 	if bad != nil {
@@ -141,7 +136,7 @@ func parseSettings(path string, data []byte, known map[string]bool) (map[string]
 			name := entry[0].Value
 			origin := fmt.Sprintf("%s:%d", path, entry[0].Line)
 			if !known[name] {
-				return nil, fmt.Errorf("%s: unknown setting %q; settings are called like the long flags", origin, name)
+				return nil, fmt.Errorf("%s: unknown setting %q; settings have the names of the long flags", origin, name)
 			}
 			if earlier, ok := out[name]; ok {
 				return nil, fmt.Errorf("%s: mapping key %q already defined at %s", origin, name, earlier.origin)
@@ -156,8 +151,7 @@ func parseSettings(path string, data []byte, known map[string]bool) (map[string]
 	return out, nil
 }
 
-// plain returns a scalar's text, or a sequence's texts joined by commas, which
-// is how list flags are written.
+// plain returns a scalar's text, or a sequence's items joined by commas, as in list flags.
 func plain(n *yaml.Node) (string, bool) {
 	values := []*yaml.Node{n}
 	if n.Kind == yaml.SequenceNode {

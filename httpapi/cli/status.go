@@ -21,13 +21,13 @@ func (a *app) statusCommand() *cobra.Command {
 	var watch bool
 	cmd := &cobra.Command{
 		Use:     "status",
-		Short:   "Show the cluster at a glance",
+		Short:   "Show the cluster's status",
 		GroupID: groupCluster,
-		Long: `Show the cluster at a glance: its size, what does not work, and its nodes.
-With -o json: the body of GET /v1/cluster.
+		Long: `Show the cluster's size, its problems and its nodes. -o json prints the body of GET
+/v1/cluster.
 
-If the controller has no quorum, it shows what the responding node knows, says
-what to do, and exits 5. So do "cairn nodes" and "cairn partitions".`,
+If the controller has no quorum, the command shows the responding node's local view,
+suggests what to do, and exits 5. So do "cairn nodes" and "cairn partitions".`,
 		Example: `  cairn status
   cairn status --watch --addr http://10.0.0.1:8080,http://10.0.0.2:8080
   cairn status -o json`,
@@ -48,8 +48,8 @@ func (a *app) nodesCommand() *cobra.Command {
 		Use:     "nodes",
 		Short:   "List the nodes",
 		GroupID: groupCluster,
-		Long: `List the nodes. One that is "slow" leads nothing while its disk, its CPU or its
-clock is not fit for that; the log of the controller's leader says which.`,
+		Long: `List the nodes. A node is marked "slow" while its disk, CPU or clock prevents it from
+leading partitions. The log of the controller's leader gives the reason.`,
 		Example: "  cairn nodes\n  cairn nodes --watch",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -68,8 +68,8 @@ func (a *app) partitionsCommand() *cobra.Command {
 		Use:     "partitions",
 		Short:   "List the partitions and their replicas",
 		GroupID: groupCluster,
-		Long: `List the partitions and their replicas. Replicas are the group's real
-configuration; TARGET is shown where the partition table wishes another one.
+		Long: `List the partitions and their replicas. REPLICAS is the group's current
+configuration; TARGET shows the desired one, if it differs.
 "*" marks the leader, "~" a non-voter, "!" a replica that is not caught up, with the entry it has applied.
 
 States: "ok"; "repairing" while a replica is copied or catches up; "degraded" while
@@ -138,10 +138,10 @@ func localViewError(s *client.Status) error {
 // quorumAdvice says what to do when the controller has no quorum.
 const quorumAdvice = `Start the nodes that are down, on their data directories, or restore the network to them: service then resumes
 and nothing is lost. Do not restart the nodes that run.
-Only if the data of the others is gone for good, see "cairn operator raft recover --help".`
+Only if the data of the others is permanently lost, see "cairn operator raft recover --help".`
 
 func watchFlag(cmd *cobra.Command, watch *bool) {
-	cmd.Flags().BoolVarP(watch, "watch", "w", false, "look again every second until Ctrl-C")
+	cmd.Flags().BoolVarP(watch, "watch", "w", false, "refresh every second until Ctrl-C")
 }
 
 func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
@@ -180,7 +180,7 @@ func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
 	}
 	p.printf("\ncontroller  %s, table version %d\n", controller, c.TableVersion)
 	p.printf("hunts       %d\n\n", c.Hunts)
-	if c.Local == nil { // else localViewError says what to do
+	if c.Local == nil { // otherwise localViewError includes the advice
 		for _, w := range warnings(c, states, alive, members) {
 			p.printf("Warning: %s\n\n", w)
 		}
@@ -195,7 +195,7 @@ func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out [
 	switch {
 	case states["quorum_lost"] > 0:
 		out = append(out, "the quorum of "+count(states["quorum_lost"], "partition")+" is lost. Start the nodes that are down.\n"+
-			`Only if their data is gone for good, see "cairn partitions recover --help".`)
+			`Only if their data is permanently lost, see "cairn partitions recover --help".`)
 	case c.FailureTolerance > 0:
 	case members < replicas:
 		out = append(out, "no redundancy: the failure of one node can stop the cluster. Run at least 3 nodes (\"cairn join --help\").")
@@ -205,7 +205,7 @@ func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out [
 	switch {
 	case states["degraded"] == 0:
 	case alive < replicas:
-		out = append(out, "there is no node to repair onto. Start the nodes that are down, or add one (\"cairn join --help\").")
+		out = append(out, "no node is available for repairs. Start the nodes that are down, or add one (\"cairn join --help\").")
 	default:
 		out = append(out, "replicas are missing. Start the nodes that are down; otherwise their replicas are rebuilt\n"+
 			"after --reassign-after, on nodes that have disk space.")
@@ -213,8 +213,7 @@ func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out [
 	return out
 }
 
-// nodesText lists the members. Those that have left are only counted: over the years there
-// are many.
+// nodesText lists the members. Former members accumulate, so they are only counted.
 func nodesText(p *page, nodes []rest.Node) {
 	members := slices.DeleteFunc(slices.Clone(nodes), func(n rest.Node) bool { return n.State == "left" })
 	p.table(nodeTable(members))
@@ -265,12 +264,12 @@ func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *table {
 			target = append(target, nameOf(name, n))
 			differs = differs || !real[n]
 		}
-		wish := ""
+		desired := ""
 		if differs {
-			wish = strings.Join(target, " ")
+			desired = strings.Join(target, " ")
 		}
 		t.add(strconv.Itoa(int(p.ID)), fmt.Sprintf("%d-%d", p.Slots[0], p.Slots[1]), strconv.FormatUint(p.Epoch, 10), p.State,
-			orDash(nameOf(name, p.Leader)), strings.Join(replicas, " "), strconv.FormatUint(applied, 10), wish)
+			orDash(nameOf(name, p.Leader)), strings.Join(replicas, " "), strconv.FormatUint(applied, 10), desired)
 	}
 	return t
 }

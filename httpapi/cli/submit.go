@@ -17,12 +17,12 @@ func (a *app) submitCommand() *cobra.Command {
 		Use:     "submit HUNT CLUE ANSWER",
 		Short:   "Submit one answer",
 		GroupID: groupHunt,
-		Long: `Submit one answer and say how it was judged. It exits 0 whatever the verdict.
-With a team's token the team is known; an organizer names it with --team. If the
-outcome stays unknown, the same command with the same --key counts it once.
+		Long: `Submit one answer and print the verdict. The exit code is 0 for any verdict. A team
+token identifies the team; organizers select one with --team. If the outcome is unknown,
+repeat the command with the same --key: the answer counts once.
 
-An answer may begin with a dash. If it looks like a flag (-h, -o, --word), put
-it last, after "--".`,
+An answer may begin with a dash. If it looks like a flag (-h, -o, --word), put it last,
+after "--".`,
 		Example: `  CAIRN_TOKEN=cairn_t_... cairn submit sample lighthouse "keeper of the light"
   cairn submit sample lighthouse 1899 --team red --key r-17
   cairn submit sample thermometer -40 --team red`,
@@ -36,7 +36,7 @@ it last, after "--".`,
 					return err
 				}
 				if who.Team == "" {
-					return usagef("this token is not a team's: say for which with --team")
+					return usagef("this is not a team token: select a team with --team")
 				}
 				team = string(who.Team)
 			}

@@ -9,19 +9,17 @@ import (
 	"golang.org/x/text/width"
 )
 
-// table is rows of text that line up in columns, for people. Columns are
-// measured in terminal cells, so names of any script line up too.
+// table renders aligned columns. Widths are measured in terminal cells, so any script aligns.
 type table struct {
 	head  []string
-	right []bool // by column: flush right, for numbers
-	whole []bool // by column: never cut, for what people copy
-	times []bool // by column: cut at the front, as the hour says more than the year
+	right []bool // by column: right-aligned
+	whole []bool // by column: never truncated, because users copy the value
+	times []bool // by column: truncated at the start, to keep the time of day
 	rows  [][]string
 }
 
-// newTable makes a table with the given column titles; a title that starts
-// with ">" stands over a column that is flush right, one with "=" over one that is
-// never cut, and one with "@" over times.
+// newTable returns a table with the given column titles. The prefix ">" right-aligns a column, "="
+// prevents its truncation, and "@" marks it as a timestamp.
 func newTable(head ...string) *table {
 	n := len(head)
 	t := &table{head: make([]string, n), right: make([]bool, n), whole: make([]bool, n), times: make([]bool, n)}
@@ -31,8 +29,7 @@ func newTable(head ...string) *table {
 	return t
 }
 
-// add appends a row with a cell for every column. A line end does not end the row: an answer
-// may have one.
+// add appends a row with one cell per column. Newlines in a cell are replaced.
 func (t *table) add(cells ...string) {
 	row := make([]string, len(t.head))
 	for i := range row {
@@ -41,14 +38,14 @@ func (t *table) add(cells ...string) {
 	t.rows = append(t.rows, row)
 }
 
-// gap is the blank between two columns.
+// gap separates columns.
 const gap = "  "
 
-// minCut is how narrow, in cells, a column is cut at most.
+// minCut is the minimum width of a truncated column, in cells.
 const minCut = 12
 
-// write prints the table. If limit is not 0, the widest columns are cut until
-// a line fits into limit cells, as far as minCut allows.
+// write prints the table. If limit is not 0, the widest columns are truncated, down to minCut,
+// until a line fits in limit cells.
 func (t *table) write(w io.Writer, limit int, bold func(string) string) error {
 	widths := t.widths(limit)
 	var b strings.Builder
@@ -111,7 +108,7 @@ func (t *table) line(row []string, widths []int) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// cut shortens s to at most n terminal cells and marks the place.
+// cut truncates s to at most n terminal cells, ending with an ellipsis.
 func cut(s string, n int) string {
 	if cells(s) <= n {
 		return s
@@ -126,8 +123,8 @@ func cut(s string, n int) string {
 	return s
 }
 
-// cells is the number of terminal cells that s takes. Terminals differ where
-// several runes make one picture; this is what most do.
+// cells returns the width of s in terminal cells. For joined emoji, where terminals differ, it
+// follows the most common behavior.
 func cells(s string) int {
 	n, last := 0, rune(0)
 	for _, r := range s {
@@ -137,10 +134,10 @@ func cells(s string) int {
 	return n
 }
 
-// joiner (ZERO WIDTH JOINER) makes one picture of the runes on its sides.
+// joiner (ZERO WIDTH JOINER) combines the adjacent runes into one glyph.
 const joiner = '\u200d'
 
-// runeCells is what r adds after the rune last.
+// runeCells returns the width of r when it follows last.
 func runeCells(last, r rune) int {
 	if last == joiner || unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf) {
 		return 0
@@ -152,10 +149,8 @@ func runeCells(last, r rune) int {
 	return 1
 }
 
-// printable makes text that others chose safe to show on a terminal: control
-// characters could move the cursor, and direction marks could turn the rest of
-// the line round, so both are shown as a replacement character. A joiner stays:
-// it only makes one picture of two.
+// printable makes untrusted text safe for a terminal. It replaces control characters, which could
+// move the cursor, and direction controls, which could reverse the rest of the line.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -168,5 +163,5 @@ func printable(s string) string {
 	}, s)
 }
 
-// notGraphic reports whether r shows nothing of its own.
+// notGraphic reports whether r is invisible.
 func notGraphic(r rune) bool { return !unicode.IsGraphic(r) || unicode.IsSpace(r) }

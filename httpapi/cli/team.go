@@ -26,7 +26,7 @@ func (a *app) teamAdd() *cobra.Command {
 	var key string
 	cmd := &cobra.Command{
 		Use:               "add HUNT TEAM",
-		Short:             "Register a team and tell its token",
+		Short:             "Register a team and print its token",
 		Example:           "  cairn team add sample red --name \"The Red Team\"",
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
@@ -48,9 +48,9 @@ func (a *app) teamAdd() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&in.Name, "name", "", "the team's `NAME` (default: its id)")
-	f.StringVar(&in.Kind, "kind", "", "`KIND`: normal, or test: plays before the start and is never ranked")
-	f.StringVar(&in.Division, "division", "", "`DIVISION` on the board")
-	f.StringVar(&key, "key", "", "idempotency `KEY`: the same one again tells the same token again")
+	f.StringVar(&in.Kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
+	f.StringVar(&in.Division, "division", "", "leaderboard `DIVISION`")
+	f.StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key returns the same token")
 	return cmd
 }
 
@@ -61,35 +61,32 @@ func status(created bool) string {
 	return "exists"
 }
 
-// importTries is how often in a row a broken import goes on without getting a
-// single team further, and importPause the pause before each. importPatience is how often
-// it does so in all for a team that nothing could be done for just now.
+// An import gives up after importTries consecutive attempts without progress, importPause apart.
+// importRetryBudget limits the total retries of teams that failed with a transient error.
 const (
-	importTries    = 8
-	importPause    = 500 * time.Millisecond
-	importPatience = 5 * importTries
+	importTries       = 8
+	importPause       = 500 * time.Millisecond
+	importRetryBudget = 5 * importTries
 )
 
 func (a *app) teamImport() *cobra.Command {
 	return &cobra.Command{
 		Use:   "import HUNT FILE",
-		Short: "Register many teams and tell their tokens",
-		Long: `Register many teams from a file that a spreadsheet exported: values separated by
-tabs, commas or semicolons (or as a first line "sep=" declares), quoted as in CSV,
-in UTF-8 or UTF-16. The header line names the columns "team" (the id: a-z, 0-9, ".",
-"_", "-"), "name" and, optionally, "division", in any order and case;
-other columns are ignored with a warning.
-Spaces are part of a name; direction controls are removed from it, with a
-warning. The file is checked whole before the first team is registered.
+		Short: "Register teams from a file and print their tokens",
+		Long: `Register teams from a spreadsheet export: values separated by tabs, commas or semicolons
+(or as declared by a first line "sep="), quoted as in CSV, in UTF-8 or UTF-16. The
+header line names the columns "team" (the ID: a-z, 0-9, ".", "_", "-"), "name" and,
+optionally, "division", in any order and case. Other columns are ignored with a warning.
+Spaces in a name are kept; direction controls are removed with a warning. The whole file
+is validated before any team is registered.
 
-On stdout comes a line of tab-separated values for every team: team, name, token,
-status and, if any team has one, division. Cells are quoted where needed, and one
-that a spreadsheet would evaluate as a formula gets a leading apostrophe. This output
-can be imported again, and gives the same names; -o json prints them unescaped.
+The output has one line of tab-separated values per team: team, name, token, status and,
+if any team has one, division. Cells are quoted where needed, and a cell that a
+spreadsheet would evaluate as a formula gets a leading apostrophe. Importing this output
+yields the same names; -o json prints them unescaped.
 
-A team that an import made before keeps its token and has the status "exists", so
-an import that broke goes on, or can be run again; one that was made otherwise has
-"conflict".`,
+The import is safe to repeat: a team from an earlier import keeps its token and has the
+status "exists". A team that was created in another way has the status "conflict".`,
 		Example:           "  cairn team import sample teams.csv > tokens.tsv",
 		Annotations:       map[string]string{freeLastArgument: ""},
 		Args:              cobra.ExactArgs(2),
@@ -124,16 +121,16 @@ func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID
 		writeRow(out, columns...) // an error recurs in Flush
 	}
 	progress, start := newLive(newScreen(a.Stderr, a.Getenv)), time.Now()
-	done, failed := 0, map[int]int{}            // by what the exit code would be
-	try, held, patience := 0, 0, importPatience // held: how often in a row the next team was to be sent again
+	done, failed := 0, map[int]int{}             // by exit code
+	try, held, budget := 0, 0, importRetryBudget // held counts consecutive retries of the next team
 	draw := func(columns int) string { return bar(columns, done, len(teams), time.Since(start)) }
 	result := func(line rest.TeamLine) error {
 		if line.Error != nil {
 			err := client.ProblemError(line.Error)
-			if code := exitCode(err); held < importTries && patience > 0 && (code == exitNotNow || code == exitUnknown) {
+			if code := exitCode(err); held < importTries && budget > 0 && (code == exitUnavailable || code == exitUnknown) {
 				held++
-				patience-- // the teams of a partition that is lost must not hold up the others
-				return err // it is sent again, and what follows
+				budget--   // an unavailable partition must not block the other teams
+				return err // retry from this team
 			}
 		}
 		sent := teams[done]
@@ -143,7 +140,7 @@ func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID
 			progress.printf("team %s: %v", sent.ID, client.ProblemError(line.Error))
 		}
 		if line.Team != nil && line.Team.Name != sent.Name {
-			progress.printf("team %s is there already, as %s, and keeps that name (see \"cairn team update --help\")", sent.ID, printable(line.Team.Name))
+			progress.printf("team %s already exists as %s and keeps that name (see \"cairn team update --help\")", sent.ID, printable(line.Team.Name))
 		}
 		if line.Team != nil && sent.Division != "" && line.Team.Division != sent.Division {
 			progress.printf("team %s exists and is not moved to division %s (see \"cairn team update --help\")", sent.ID, printable(sent.Division))
@@ -157,7 +154,7 @@ func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID
 	for ; done < len(teams); try++ {
 		before, heldBefore := done, held
 		err := c.CreateTeams(ctx, hunt, slices.Values(teams[done:]), result)
-		if done > before || held > heldBefore { // it was answered
+		if done > before || held > heldBefore { // a node responded
 			try = 0
 		}
 		if done > before {
@@ -165,11 +162,11 @@ func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID
 		}
 		if err != nil {
 			code := exitCode(err)
-			passes := code == exitNotNow || code == exitUnknown || fsm.KindOf(err) == fsm.RateLimited
-			if try >= importTries || ctx.Err() != nil || !passes {
+			transient := code == exitUnavailable || code == exitUnknown || fsm.KindOf(err) == fsm.RateLimited
+			if try >= importTries || ctx.Err() != nil || !transient {
 				return err
 			}
-			progress.printf("%v; going on from team %d of %d", err, done+1, len(teams))
+			progress.printf("%v; resuming at team %d of %d", err, done+1, len(teams))
 			select {
 			case <-time.After(importPause):
 			case <-ctx.Done():
@@ -180,7 +177,7 @@ func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID
 	return cmp.Or(importOutcome(len(teams), failed), out.Flush())
 }
 
-// importOutcome is the error of an import in which so many teams failed, by exit code.
+// importOutcome returns the error of an import, given the number of failed teams by exit code.
 func importOutcome(all int, by map[int]int) error {
 	failed := 0
 	for _, n := range by {
@@ -189,9 +186,9 @@ func importOutcome(all int, by map[int]int) error {
 	switch {
 	case failed == 0:
 		return nil
-	case failed == by[exitNotNow]:
+	case failed == by[exitUnavailable]:
 		return fsm.Errorf(fsm.Unavailable, "%d of %d teams could not be registered now; run the same command again", failed, all)
-	case failed == by[exitNotNow]+by[exitUnknown]:
+	case failed == by[exitUnavailable]+by[exitUnknown]:
 		return fsm.Errorf(fsm.OutcomeUnknown, "%d of %d teams may not be registered; run the same command again", failed, all)
 	}
 	return fsm.Errorf(fsm.Invalid, "%d of %d teams could not be registered", failed, all)

@@ -24,7 +24,7 @@ func (a *app) tokenCreate() *cobra.Command {
 	var cmd *cobra.Command
 	cmd = &cobra.Command{
 		Use:   "create --role ROLE",
-		Short: "Create a token; its secret is told this once",
+		Short: "Create a token and print its secret, which is shown only once",
 		Example: `  cairn token create --role organizer --hunt sample --ttl 720h
   cairn token create --role join --uses 3
   TOKEN=$(cairn token create --role admin -o json | jq -r .token)
@@ -34,10 +34,10 @@ func (a *app) tokenCreate() *cobra.Command {
 			switch in.Role {
 			case "admin", "organizer", "join":
 			default:
-				return usagef("--role %q is none of admin, organizer, join; a team gets its token with \"cairn team add\"", in.Role)
+				return usagef("--role %q must be admin, organizer or join; team tokens come from \"cairn team add\"", in.Role)
 			}
 			if ttl <= 0 && cmd.Flags().Changed("ttl") {
-				return usagef("--ttl must be positive; without it the token never expires, and a join token after 24h")
+				return usagef("--ttl must be positive; by default, join tokens expire after 24h and other tokens never")
 			}
 			if ttl > 0 {
 				in.TTL = ttl.String()
@@ -58,8 +58,8 @@ func (a *app) tokenCreate() *cobra.Command {
 	f.StringVar(&in.Role, "role", "", "`ROLE`: admin, organizer or join")
 	f.StringVar(&hunt, "hunt", "", "limit an organizer to this `HUNT`")
 	f.DurationVar(&ttl, "ttl", 0, "time until it expires (default: never; join: 24h)")
-	f.Uint32Var(&in.Uses, "uses", 0, "how many nodes a join token admits (default: any number)")
-	f.StringVar(&a.data, "data", "", "in place of an admin's token, when all are lost: the data `DIR` of the node at --addr")
+	f.Uint32Var(&in.Uses, "uses", 0, "number of nodes that can join with the token (default: unlimited)")
+	f.StringVar(&a.data, "data", "", "authenticate with the data `DIR` of the node at --addr, if all admin tokens are lost")
 	cmd.MarkFlagRequired("role") // cannot fail: the flag was just declared
 	return cmd
 }

@@ -11,7 +11,7 @@ import (
 func (a *app) versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
-		Short:   "Say which cairn this is",
+		Short:   "Print the version",
 		GroupID: groupTools,
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -28,9 +28,8 @@ func (a *app) versionCommand() *cobra.Command {
 	}
 }
 
-// buildVersion is the module's version where the build knows it, else the
-// commit that it was built from ("+dirty": the tree held uncommitted changes),
-// else "devel".
+// buildVersion returns the module version if the build has one, and otherwise "devel" with the
+// commit, if known. "+dirty" marks uncommitted changes.
 func buildVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

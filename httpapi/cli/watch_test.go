@@ -28,7 +28,7 @@ func TestWatchOutlives(t *testing.T) {
 			cancel()
 			return answer{}, ctx.Err()
 		})
-		const away = "No newer answer: no network Advice\nred 1\n"
+		const away = "Refresh failed: no network Advice\nred 1\n"
 		want := "\r\x1b[Jred 1\n" + "\x1b[1A\r\x1b[J" + away + "\x1b[2A\r\x1b[J" + away + "\x1b[2A\r\x1b[Jred 2\n"
 		if err != nil || out.String() != want || told.Len() > 0 {
 			t.Errorf("%v, stderr %q, and on the screen\n%q, want\n%q", err, told.String(), out.String(), want)

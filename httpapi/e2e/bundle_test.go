@@ -84,7 +84,7 @@ func checkBundle(t *testing.T, pieces map[string][]byte, tokens ...string) {
 	}
 	for name, has := range map[string]string{
 		"cluster.json": `"table_version"`, "nodes.json": `"n3"`, "partitions.json": `"replicas"`, "snapshots.json": "{",
-		"files.txt": "controller", "log.txt": "admin token cairn_HIDDEN\njoin token cairn_HIDDEN\nend",
+		"files.txt": "controller", "log.txt": "admin token cairn_REDACTED\njoin token cairn_REDACTED\nend",
 		"debug/1/goroutines.txt": "goroutine ", "debug/1/heap.pprof": "", "debug/1/cpu.pprof": "", "manifest.json": `"missing"`,
 	} {
 		if data, ok := pieces["cairn-debug/"+name]; !ok || !bytes.Contains(data, []byte(has)) {

@@ -39,7 +39,7 @@ func TestReadme(t *testing.T) {
 	}
 	out := runTour(t, dir, freePorts(t, tour))
 	for _, want := range []string{
-		"is a good hunt",
+		"is valid",
 		`"key":"first-light","verdict":"correct"`,
 		`"replayed":true`,
 		`"leaderboard":[{"rank":1,"team":"red"`,

@@ -13,14 +13,13 @@ import (
 )
 
 const (
-	// maxResult bounds a line of a batch's answer, in bytes.
+	// maxResult limits a line of a batch response, in bytes.
 	maxResult = 1 << 20
 	batchBuf  = 64 << 10
 )
 
-// Batch sends submissions over the batch endpoint, in Streams requests at a time with
-// Concurrency lines in all. A line's time runs from when its request is sent
-// to when its result is read.
+// Batch measures the batch endpoint, with Concurrency lines in flight over Streams requests. A
+// line's latency runs from the start of its request until its result is read.
 func Batch(ctx context.Context, cfg Config) (*Result, error) {
 	window := cfg.Concurrency / max(cfg.Streams, 1)
 	if cfg.Streams < 1 || window < 1 || len(cfg.Teams) < cfg.Concurrency {
@@ -56,10 +55,10 @@ func Batch(ctx context.Context, cfg Config) (*Result, error) {
 	}, nil
 }
 
-// stage is what the streams share.
+// stage is the state shared by the streams.
 type stage struct {
 	cfg         Config
-	from, until time.Time // measured meanwhile
+	from, until time.Time // the measured interval
 
 	mu  sync.Mutex
 	all *Tally
@@ -83,7 +82,7 @@ func (b *batch) run(ctx context.Context, hc *http.Client) error {
 	cfg := &b.stage.cfg
 	t := newTally()
 	defer b.stage.add(t)
-	// Client w has the teams w, w+streams, ... for itself.
+	// Client w owns the teams w, w+streams, ...
 	mine := (len(cfg.Teams) - b.worker + cfg.Streams - 1) / cfg.Streams
 	for k := 0; time.Now().Before(b.stage.until); {
 		var body []byte
@@ -122,7 +121,7 @@ func (b *batch) post(ctx context.Context, hc *http.Client, body []byte, t *Tally
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // for the message only
-		return fmt.Errorf("submissions:batch answered %s: %s", resp.Status, text)
+		return fmt.Errorf("submissions:batch returned %s: %s", resp.Status, text)
 	}
 	scan := bufio.NewScanner(resp.Body)
 	scan.Buffer(nil, maxResult)
@@ -130,10 +129,9 @@ func (b *batch) post(ctx context.Context, hc *http.Client, body []byte, t *Tally
 	for ; scan.Scan(); results++ {
 		var bad error
 		if !bytes.Contains(scan.Bytes(), wanted[Submit]) {
-			bad = errors.New("another result")
+			bad = errors.New("unexpected result")
 		}
-		// What was sent in time counts whenever it is answered: lines that the cluster sits on
-		// are the slowest.
+		// Count lines by when they were sent, not answered, so that the slowest are not left out.
 		if !begin.Before(b.stage.from) && begin.Before(b.stage.until) {
 			t.note(time.Since(begin), bad)
 		}

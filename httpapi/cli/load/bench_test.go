@@ -72,14 +72,14 @@ func echo(b *testing.B) string {
 	}
 	b.Cleanup(func() { ln.Close() })
 	body := `{"submission":"12","verdict":"incorrect"}`
-	answer := fmt.Appendf(nil, "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+	response := fmt.Appendf(nil, "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
 	go func() {
 		for {
 			c, err := ln.Accept()
 			if err != nil {
 				return
 			}
-			go answers(c, answer)
+			go answers(c, response)
 		}
 	}()
 	return ln.Addr().String()
@@ -87,7 +87,7 @@ func echo(b *testing.B) string {
 
 // answers answers each request of a connection: each is less than a buffer, and
 // its body, if it has one, ends with a brace.
-func answers(c net.Conn, answer []byte) {
+func answers(c net.Conn, response []byte) {
 	defer c.Close()
 	r := bufio.NewReader(c)
 	for {
@@ -109,7 +109,7 @@ func answers(c net.Conn, answer []byte) {
 				return
 			}
 		}
-		if _, err := c.Write(answer); err != nil {
+		if _, err := c.Write(response); err != nil {
 			return
 		}
 	}

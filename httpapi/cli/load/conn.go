@@ -15,40 +15,39 @@ import (
 
 const (
 	dialTimeout = 5 * time.Second
-	// answerTimeout is longer than a node takes for any single request. An answer may
-	// take up to twice as long.
-	answerTimeout = 15 * time.Second
-	// keepFor is how long a connection is used again that was not used meanwhile: below the
-	// 60 s after which a node closes it.
-	keepFor = 50 * time.Second
-	// freshFor is the same of one that was not used yet: a node waits 5 s for the first request.
-	freshFor = 4 * time.Second
-	// maxAnswer bounds an answer's body, in bytes.
-	maxAnswer = 1 << 20
+	// responseTimeout exceeds a node's request deadline. The effective timeout is up to twice
+	// this.
+	responseTimeout = 15 * time.Second
+	// idleTimeout is how long an idle connection is reused. Nodes close it after 60 s.
+	idleTimeout = 50 * time.Second
+	// unusedTimeout is the same for a connection without a first request, which nodes close after
+	// 5 s.
+	unusedTimeout = 4 * time.Second
+	// maxResponse limits a response body, in bytes.
+	maxResponse = 1 << 20
 )
 
-// conn is a lean HTTP/1.1 client on one kept connection: it sends prepared
-// requests and reads answers with a Content-Length, which is what a node sends
-// for every short body. It dials again after an error. For one goroutine.
+// conn is a minimal HTTP/1.1 client on one persistent connection. It supports only responses with
+// a Content-Length, which nodes send for short bodies. It reconnects after an error, and is not
+// safe for concurrent use.
 type conn struct {
 	addr  string
-	dial  func(addr string) (net.Conn, error) // nil: TCP
+	dial  func(addr string) (net.Conn, error) // nil means TCP
 	c     net.Conn
 	r     *bufio.Reader
-	until time.Time // the deadline that c has
+	until time.Time // the current deadline of c
 	used  time.Time // when the last request was sent, or c was opened
 	asked bool      // a request was sent
 
-	req, body, answer []byte // buffers that are used again
+	req, body, response []byte // reused buffers
 }
 
-var errChunked = errors.New("an answer without Content-Length")
+var errChunked = errors.New("the response has no Content-Length")
 
-// do sends one whole request and returns the answer's status and its body,
-// which is valid until the next call.
+// do sends a request and returns the status and the body, which is valid until the next call.
 func (c *conn) do(req []byte) (status int, body []byte, err error) {
 	now := time.Now()
-	if age := now.Sub(c.used); age > keepFor || !c.asked && age > freshFor {
+	if age := now.Sub(c.used); age > idleTimeout || !c.asked && age > unusedTimeout {
 		c.close()
 	}
 	if err := c.connect(); err != nil {
@@ -62,7 +61,7 @@ func (c *conn) do(req []byte) (status int, body []byte, err error) {
 	return status, body, err
 }
 
-// connect opens the connection, unless it is open.
+// connect opens the connection if necessary.
 func (c *conn) connect() (err error) {
 	if c.c != nil {
 		return nil
@@ -72,7 +71,7 @@ func (c *conn) connect() (err error) {
 		dial = dialTCP
 	}
 	if c.c, err = dial(c.addr); err != nil {
-		c.c = nil // not a nil of another type
+		c.c = nil // avoid a typed nil
 		return fmt.Errorf("dial: %w", unwrap(err))
 	}
 	c.r, c.until, c.used, c.asked = bufio.NewReader(c.c), time.Time{}, time.Now(), false
@@ -85,7 +84,7 @@ func dialTLS(addr string) (net.Conn, error) {
 	return tls.DialWithDialer(&net.Dialer{Timeout: dialTimeout}, "tcp", addr, nil)
 }
 
-// hostPort is where a base URL leads.
+// hostPort returns the address of a base URL.
 func hostPort(u *url.URL) string {
 	port := u.Port()
 	if port == "" {
@@ -95,9 +94,9 @@ func hostPort(u *url.URL) string {
 }
 
 func (c *conn) exchange(req []byte) (status int, body []byte, err error) {
-	if now := time.Now(); c.until.Sub(now) < answerTimeout {
-		// A timer for each request would cost more than to wait twice as long at worst.
-		c.until = now.Add(2 * answerTimeout)
+	if now := time.Now(); c.until.Sub(now) < responseTimeout {
+		// Extending the deadline only occasionally is cheaper than a timer per request.
+		c.until = now.Add(2 * responseTimeout)
 		if err := c.c.SetDeadline(c.until); err != nil {
 			return 0, nil, err
 		}
@@ -132,24 +131,24 @@ func (c *conn) exchange(req []byte) (status int, body []byte, err error) {
 			last = bytes.EqualFold(value, []byte("close"))
 		}
 	}
-	if length < 0 || length > maxAnswer {
+	if length < 0 || length > maxResponse {
 		return 0, nil, errChunked
 	}
-	if cap(c.answer) < length {
-		c.answer = make([]byte, length)
+	if cap(c.response) < length {
+		c.response = make([]byte, length)
 	}
-	c.answer = c.answer[:length]
-	_, err = io.ReadFull(c.r, c.answer)
-	if last { // as proxies do after so many requests, and nodes that stop
+	c.response = c.response[:length]
+	_, err = io.ReadFull(c.r, c.response)
+	if last { // sent by proxies after many requests, and by nodes that shut down
 		c.close()
 	}
-	return status, c.answer, err
+	return status, c.response, err
 }
 
 // parseStatus reads "HTTP/1.1 200 OK".
 func parseStatus(line []byte) (int, error) {
 	if len(line) < 12 || !bytes.HasPrefix(line, []byte("HTTP/1.1 ")) {
-		return 0, errors.New("an answer that is not HTTP/1.1")
+		return 0, errors.New("the response is not HTTP/1.1")
 	}
 	status, err := strconv.Atoi(string(line[9:12]))
 	if err != nil {

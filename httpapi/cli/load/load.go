@@ -1,17 +1,13 @@
-// Package load puts a load on a cluster and measures what becomes of it. The
-// generator shares the machine with what it measures, so it is built to cost
-// little: requests are laid out by hand on kept connections (conn.go), and answers
-// are looked at, not parsed.
+// Package load generates load on a cluster and measures the results. The generator often shares a
+// machine with the cluster, so it minimizes its own CPU usage: it formats requests by hand, keeps
+// connections open, and matches responses without parsing them.
 //
-// Run does what a Plan says: phases, one after the other, of a mix of requests,
-// for teams and hunts that are asked for evenly or by Zipf's law. Single and
-// Batch are the plain measurements of submissions only.
+// Run executes a Plan: a sequence of phases with a mix of requests. Single and Batch are simpler
+// measurements of submissions only.
 //
-// Every submission is a new wrong answer with a new key, unless Repeat is set: the
-// cluster must judge, commit and remember each. Latencies go to an HDR histogram. With a
-// rate, a request's time starts when it was due, not when it was sent: a
-// pause of the cluster counts for everybody who would have come meanwhile
-// (without that, a slow answer hides those that had to wait behind it).
+// Unless Repeat is set, every submission is a new wrong answer with a new key, so the cluster must
+// judge, commit and store each. In an open loop, latency is measured from a request's scheduled
+// time and not from when it was sent, which avoids coordinated omission.
 package load
 
 import (
@@ -25,41 +21,41 @@ import (
 	"cairn/httpapi/cli/play"
 )
 
-// Config of one measurement.
+// Config configures a measurement. See Plan for the fields that they share.
 type Config struct {
 	Addrs       []string // base URLs; connections are spread over them
 	Hunt        fsm.HuntID
 	Clue        fsm.ClueID
 	Teams       []play.Team             // at least Concurrency; without Skew a team's submissions never overlap
-	Hunts       []Hunt                  // instead of Hunt and Teams, if not for a batch: asked for evenly
-	Token       string                  // an organizer's, for batches
-	Leader      func(fsm.TeamID) string // base URL of the node that a team's submissions go to; nil: any
-	Concurrency int                     // clients, or lines on the wire of a batch
-	Streams     int                     // batches only: concurrent requests they are spread over
-	Rate        float64                 // operations a second in all; 0: as fast as answers come
-	Polite      bool                    // a client that was refused sends nothing until it may come back
-	Skew        float64                 // above 1: teams by Zipf's law with this exponent; else evenly
-	Repeat      bool                    // each team's first submission of a client, repeated
+	Hunts       []Hunt                  // replaces Hunt and Teams, except in Batch
+	Token       string                  // an organizer token, for Batch
+	Leader      func(fsm.TeamID) string // base URL for a team's submissions; nil means any node
+	Concurrency int                     // clients or, in Batch, lines in flight
+	Streams     int                     // concurrent requests, in Batch
+	Rate        float64                 // total operations per second; 0 means a closed loop
+	Polite      bool                    // honor Retry-After
+	Skew        float64                 // Zipf exponent for choosing teams, if above 1
+	Repeat      bool                    // resend the same submissions
 	Warmup      time.Duration
-	For         time.Duration // measured, after the warm-up
-	PIDs        []int         // whose CPU is counted
-	Run         string        // makes keys new: any text that no run before had
+	For         time.Duration // measured duration, after the warm-up
+	PIDs        []int         // processes whose CPU time is measured
+	Run         string        // prefix of the idempotency keys; unique per run
 }
 
-// Result of one measurement.
+// Result is the result of a measurement.
 type Result struct {
-	Ops      int64            // done
-	Rejected int64            // because there was too much to do; nothing was done
-	Deferred int64            // not sent, because their client had been told to wait
-	Errors   map[string]int64 // by what was answered instead
+	Ops      int64            // accepted
+	Rejected int64            // with status 429 or 503
+	Deferred int64            // not sent because of Retry-After
+	Errors   map[string]int64 // counts by message
 	Elapsed  time.Duration
 	Latency  *hdrhistogram.Histogram // microseconds
-	// Lag is how late requests were sent whose client had nothing else to do, in
-	// microseconds: the generator's own part of the latencies. Only with a Rate.
+	// Lag is how late idle clients sent their requests, in microseconds: the generator's share of
+	// the latency. It is recorded only in an open loop.
 	Lag      *hdrhistogram.Histogram
-	CPU      time.Duration // of PIDs, meanwhile
-	Measured bool          // CPU is known
-	// Warmup is what became of the warm-up's requests; nil without one and for batches.
+	CPU      time.Duration // used by PIDs during the measurement
+	Measured bool          // whether CPU is valid
+	// Warmup holds the results of the warm-up. It is nil without one, and for Batch.
 	Warmup *Tally
 }
 
@@ -74,19 +70,19 @@ func (r *Result) CPUPerThousand() time.Duration {
 	return time.Duration(float64(r.CPU) * 1000 / float64(r.Ops))
 }
 
-// patience is Plan.Patience of a measurement: enough for a cluster that falls far behind, while one that is
-// gone for good is not asked for hours.
-const patience = 10 * time.Minute
+// drainTimeout is the Plan.DrainTimeout of Single. It lets a slow cluster catch up, but bounds the
+// wait for one that is down.
+const drainTimeout = 10 * time.Minute
 
-// Single sends one submission a request, Concurrency at a time.
+// Single measures submissions sent one per request.
 func Single(ctx context.Context, cfg Config) (*Result, error) {
 	if cfg.Hunts == nil {
 		cfg.Hunts = []Hunt{{cfg.Hunt, cfg.Teams}}
 	}
 	p := Plan{
 		Addrs: cfg.Addrs, Hunts: cfg.Hunts, Clue: cfg.Clue, Clients: cfg.Concurrency, Skew: cfg.Skew, Polite: cfg.Polite, Repeat: cfg.Repeat, Run: cfg.Run,
-		Patience: patience,
-		Phases:   []Phase{{"measured", cfg.For, cfg.Rate, cfg.Concurrency}},
+		DrainTimeout: drainTimeout,
+		Phases:       []Phase{{"measured", cfg.For, cfg.Rate, cfg.Concurrency}},
 	}
 	if cfg.Warmup > 0 {
 		p.Phases = append([]Phase{{"warm-up", cfg.Warmup, cfg.Rate, cfg.Concurrency}}, p.Phases...)
@@ -95,9 +91,9 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 		p.Leader = func(_ fsm.HuntID, team fsm.TeamID) string { return cfg.Leader(team) }
 	}
 	began := make(chan struct{})
-	p.Begins = func() { close(began) }
+	p.OnStart = func() { close(began) }
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // of the meter, if Run fails
+	defer cancel() // stops the CPU meter if Run fails
 	var r *Report
 	var err error
 	cpu, known := metered(ctx, cfg.PIDs, began, cfg.Warmup, cfg.For, func() {
@@ -109,7 +105,7 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 		return nil, err
 	}
 	all := r.Phases[len(r.Phases)-1].All()
-	// With a rate that is not kept, what was due is done later than that.
+	// If the cluster cannot sustain the rate, the work takes longer than planned.
 	took := max(cfg.For, r.Worked-cfg.Warmup)
 	var first *Tally
 	if cfg.Warmup > 0 {
@@ -122,9 +118,9 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	}, nil
 }
 
-// metered runs f and meanwhile reads the processes' CPU time, at both ends of a
-// span that begins so long after began was closed. It reports false if that is not known.
-func metered(ctx context.Context, pids []int, began <-chan struct{}, after, lasts time.Duration, f func()) (cpu time.Duration, known bool) {
+// metered runs f and measures the CPU time of pids over an interval that starts the given time
+// after began is closed. known is false if the measurement failed.
+func metered(ctx context.Context, pids []int, began <-chan struct{}, after, duration time.Duration, f func()) (cpu time.Duration, known bool) {
 	var wg sync.WaitGroup
 	if len(pids) > 0 {
 		wg.Go(func() {
@@ -137,7 +133,7 @@ func metered(ctx context.Context, pids []int, began <-chan struct{}, after, last
 				return
 			}
 			before, err := CPU(pids)
-			if err != nil || !pause(ctx, lasts) {
+			if err != nil || !pause(ctx, duration) {
 				return
 			}
 			after, err := CPU(pids)

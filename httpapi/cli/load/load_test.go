@@ -204,7 +204,7 @@ func TestPolite(t *testing.T) {
 }
 
 // TestAgain: each client has one key, with which it asks for each of its teams again and again.
-func TestAgain(t *testing.T) {
+func TestRepeat(t *testing.T) {
 	n, cfg := newNode(t)
 	cfg.Concurrency, cfg.Repeat = 3, true
 	r, err := Single(t.Context(), cfg)
@@ -219,7 +219,7 @@ func TestAgain(t *testing.T) {
 
 // TestRefused: what the cluster has no room for is neither done nor an error,
 // however much of it there is.
-func TestRefused(t *testing.T) {
+func TestRejected(t *testing.T) {
 	n, cfg := newNode(t)
 	cfg.Concurrency, n.refuse = 1, true
 	r, err := Single(t.Context(), cfg)
@@ -337,10 +337,10 @@ func TestParseStat(t *testing.T) {
 
 // TestAnswers: what is not a plain answer is an error, and the next request
 // goes over a new connection.
-func TestAnswers(t *testing.T) {
+func TestResponses(t *testing.T) {
 	for _, tt := range []struct {
-		name, answer string
-		ok           bool
+		name, response string
+		ok             bool
 	}{
 		{"plain", "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", true},
 		{"other case", "HTTP/1.1 200 OK\r\ncontent-length:2\r\n\r\nok", true},
@@ -357,7 +357,7 @@ func TestAnswers(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				buf.WriteString(tt.answer)
+				buf.WriteString(tt.response)
 				buf.Flush()
 				c.Close()
 			}))
@@ -403,7 +403,7 @@ func TestHostPort(t *testing.T) {
 }
 
 // TestLastAnswer: a proxy closes a connection after so many requests, and says so with the last answer.
-func TestLastAnswer(t *testing.T) {
+func TestConnectionClose(t *testing.T) {
 	n, cfg := newNode(t)
 	var asked atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

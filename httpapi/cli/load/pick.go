@@ -13,42 +13,41 @@ import (
 // Hunt is a hunt under load.
 type Hunt struct {
 	ID    fsm.HuntID
-	Teams []play.Team // the most popular first, if they are skewed
+	Teams []play.Team // with skew, in order of decreasing popularity
 }
 
-// place is a team by its indices.
-type place struct{ hunt, team int }
+// teamRef identifies a team by its indices in a Plan.
+type teamRef struct{ hunt, team int }
 
-// places lists all teams, those of one node together if clients know the
-// leaders: so each client needs few connections.
-func places(p *Plan) []place {
-	var all []place
+// teamRefs lists all teams. If leaders are known, teams are grouped by leader, so that each client
+// needs few connections.
+func teamRefs(p *Plan) []teamRef {
+	var all []teamRef
 	for h, hunt := range p.Hunts {
 		for t := range hunt.Teams {
-			all = append(all, place{h, t})
+			all = append(all, teamRef{h, t})
 		}
 	}
 	if p.Leader != nil {
-		slices.SortStableFunc(all, func(a, b place) int {
+		slices.SortStableFunc(all, func(a, b teamRef) int {
 			return cmp.Compare(p.Leader(p.Hunts[a.hunt].ID, p.Hunts[a.hunt].Teams[a.team].ID), p.Leader(p.Hunts[b.hunt].ID, p.Hunts[b.hunt].Teams[b.team].ID))
 		})
 	}
 	return all
 }
 
-// picker says what a client asks for next. It follows from the seed and the
-// client's number only, so a client asks for the same in every run.
+// picker chooses a client's requests, deterministically from the seed and the client's number.
 type picker struct {
 	plan  *Plan
-	mine  []place // of this client alone, if nothing is skewed
+	mine  []teamRef // this client's own teams, used without skew
 	rng   *rand.Rand
 	parts int
 	hunts *rand.Zipf
-	teams map[int]*rand.Zipf // by how many there are
+	teams map[int]*rand.Zipf // by number of teams
 	k     int
 }
 
-func newPicker(p *Plan, w int, mine []place) *picker {
+func newPicker(p *Plan, w int, mine []teamRef) *picker {
 	k := &picker{plan: p, mine: mine, rng: rand.New(rand.NewPCG(p.Seed, uint64(w))), parts: p.Mix.total(), teams: map[int]*rand.Zipf{}}
 	if p.HuntSkew > 1 {
 		k.hunts = k.zipf(p.HuntSkew, len(p.Hunts))
@@ -60,7 +59,7 @@ func (k *picker) zipf(skew float64, n int) *rand.Zipf {
 	return rand.NewZipf(k.rng, skew, 1, uint64(n-1))
 }
 
-func (k *picker) next() (Op, place) {
+func (k *picker) next() (Op, teamRef) {
 	op := Submit
 	if k.parts > 0 {
 		op = k.plan.Mix.at(k.rng.IntN(k.parts))
@@ -70,7 +69,7 @@ func (k *picker) next() (Op, place) {
 		k.k++
 		return op, at
 	}
-	var at place
+	var at teamRef
 	if k.hunts != nil {
 		at.hunt = int(k.hunts.Uint64())
 	} else {
@@ -90,7 +89,7 @@ func (k *picker) next() (Op, place) {
 	return op, at
 }
 
-// checkTeams reports hunts that cannot keep the clients busy.
+// checkTeams returns an error if there are too few teams for the clients.
 func checkTeams(hunts []Hunt, clients int) error {
 	teams := 0
 	for _, h := range hunts {

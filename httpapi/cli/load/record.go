@@ -8,22 +8,22 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Tally is what became of requests.
+// Tally counts the outcomes of requests.
 type Tally struct {
-	Accepted int64            // answered as they should be
-	Rejected int64            // 503 overloaded or 429: nothing was done
-	Deferred int64            // not sent, because their client had been told to wait
-	Errors   map[string]int64 // by what was answered instead
-	// Meanwhile is how many were accepted while the phase lasted, whenever they were due: what
-	// the cluster did in that time. Accepted ones may have been answered much later.
-	Meanwhile int64
-	// Latency of those accepted, in microseconds, from when they were due.
+	Accepted int64            // received the expected response
+	Rejected int64            // status 429, or 503 overloaded
+	Deferred int64            // not sent because of Retry-After
+	Errors   map[string]int64 // counts by message
+	// Completed counts the requests accepted during the phase, regardless of when they were
+	// scheduled. It measures the cluster's throughput in that interval.
+	Completed int64
+	// Latency of accepted requests, in microseconds from their scheduled time.
 	Latency *hdrhistogram.Histogram
 }
 
 func newTally() *Tally { return &Tally{Errors: map[string]int64{}, Latency: newHistogram()} }
 
-// Failed is how many ended in an error.
+// Failed returns the number of errors.
 func (t *Tally) Failed() int64 {
 	n := int64(0)
 	for _, k := range t.Errors {
@@ -32,21 +32,21 @@ func (t *Tally) Failed() int64 {
 	return n
 }
 
-// Offered is how many there were: those that were due, in an open loop.
+// Offered returns the total number of requests.
 func (t *Tally) Offered() int64 { return t.Accepted + t.Rejected + t.Deferred + t.Failed() }
 
 func (t *Tally) note(took time.Duration, err error) {
-	_, isRefusal := wasRefused(err)
+	_, isRejection := asRejection(err)
 	switch {
-	case isRefusal:
+	case isRejection:
 		t.Rejected++
-	case err == errHeld:
+	case err == errDeferred:
 		t.Deferred++
 	case err != nil:
 		t.Errors[err.Error()]++
 	default:
 		t.Accepted++
-		t.Latency.RecordValue(inRange(took)) // so it cannot fail
+		t.Latency.RecordValue(inRange(took)) // in range, so it cannot fail
 	}
 }
 
@@ -54,21 +54,21 @@ func (t *Tally) add(other *Tally) {
 	t.Accepted += other.Accepted
 	t.Rejected += other.Rejected
 	t.Deferred += other.Deferred
-	t.Meanwhile += other.Meanwhile
+	t.Completed += other.Completed
 	t.Latency.Merge(other.Latency)
 	for text, n := range other.Errors {
 		t.Errors[text] += n
 	}
 }
 
-// PhaseResult is what became of the requests that were due in a phase.
+// PhaseResult holds the outcomes of the requests scheduled in a phase.
 type PhaseResult struct {
 	Name string
-	For  time.Duration // of all phases of this name
-	Ops  [kinds]*Tally // nil where there was no such request
+	For  time.Duration // total of all phases with this name
+	Ops  [kinds]*Tally // nil for kinds without requests
 }
 
-// All sums up all kinds.
+// All returns the sum over all kinds.
 func (p *PhaseResult) All() *Tally {
 	all := newTally()
 	for _, t := range p.Ops {
@@ -79,40 +79,38 @@ func (p *PhaseResult) All() *Tally {
 	return all
 }
 
-// Point is one step of the time series. Requests are offered when they are due,
-// and accepted, refused or failed when the answer comes.
+// Point is one step of the time series. A request counts as offered when it is scheduled, and as
+// accepted, rejected or failed when its response arrives.
 type Point struct {
-	At                                            time.Duration // its begin
+	At                                            time.Duration // start of the step
 	Offered, Accepted, Rejected, Deferred, Errors int64
-	InFlight                                      int64 // due and not answered, at its end
-	// P50 and P99 are of the requests that were due in it and were accepted, from
-	// when they were due; 0 if there were none.
+	InFlight                                      int64 // scheduled but unanswered at the end of the step
+	// P50 and P99 are the latencies of accepted requests scheduled in this step, or 0.
 	P50, P99 time.Duration
 }
 
 const (
-	// maxPoints bounds a time series: a longer one has longer steps.
+	// maxPoints limits the length of a time series. Longer runs use longer steps.
 	maxPoints = 3600
-	// maxTail bounds how many steps there are after the last phase; what is answered
-	// even later counts for the last of them.
+	// maxTail limits the steps after the last phase. Later responses count toward the last step.
 	maxTail = 600
 	// seriesDigits are the significant digits of a step's latencies: with two, the
 	// histograms of the longest series take 95 MB.
 	seriesDigits = 2
 )
 
-// step is the length of a step of the series: a second, or more if it is long.
+// step returns the step length of a time series, at least one second.
 func step(all time.Duration) time.Duration {
 	return max((all+maxPoints*time.Second-1)/(maxPoints*time.Second), 1) * time.Second
 }
 
-// recorder collects what became of every request. One for all clients: a
-// histogram of 190 kB for each of thousands would cost more than the lock does.
+// recorder collects the outcomes of all requests. Clients share one, because a 190 kB histogram
+// for each of thousands of clients would cost more than the lock.
 type recorder struct {
 	step  time.Duration
 	most  int
-	ends  []time.Duration // of all phases
-	index []int           // of each phase's result
+	ends  []time.Duration // end time of each phase
+	index []int           // index in phases of each phase's result
 
 	mu     sync.Mutex
 	phases []PhaseResult
@@ -121,14 +119,14 @@ type recorder struct {
 	lag    *hdrhistogram.Histogram
 }
 
-// late counts how late a request was sent without need.
+// late records how late an idle client sent a request.
 func (r *recorder) late(by time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.lag.RecordValue(inRange(by)) // so it cannot fail
+	r.lag.RecordValue(inRange(by)) // in range, so it cannot fail
 }
 
-// point is a Point that is being made.
+// point accumulates a Point.
 type point struct {
 	Point
 	latency *hdrhistogram.Histogram
@@ -155,7 +153,7 @@ func newRecorder(phases []Phase) *recorder {
 	return r
 }
 
-// tally is that of a phase's requests of a kind. The caller holds mu.
+// tally returns the tally of a phase and kind. r.mu must be held.
 func (r *recorder) tally(phase int, op Op) *Tally {
 	of := &r.phases[r.index[phase]].Ops[op]
 	if *of == nil {
@@ -164,8 +162,7 @@ func (r *recorder) tally(phase int, op Op) *Tally {
 	return *of
 }
 
-// note counts a request of a phase that was due, and answered, at times since the
-// beginning.
+// note records a request. due and done are times since the start of the run.
 func (r *recorder) note(phase int, op Op, due, done time.Duration, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -176,40 +173,40 @@ func (r *recorder) note(phase int, op Op, due, done time.Duration, err error) {
 	}
 	begin := &r.points[int(due/r.step)]
 	begin.Offered++
-	_, isRefusal := wasRefused(err)
-	if !isRefusal {
+	_, isRejection := asRejection(err)
+	if !isRejection {
 		r.worked = max(r.worked, done)
 	}
 	switch {
-	case isRefusal:
+	case isRejection:
 		r.points[end].Rejected++
-	case err == errHeld:
+	case err == errDeferred:
 		r.points[end].Deferred++
 	case err != nil:
 		r.points[end].Errors++
 	default:
 		r.points[end].Accepted++
 		if now := sort.Search(len(r.ends), func(i int) bool { return done < r.ends[i] }); now < len(r.ends) {
-			r.tally(now, op).Meanwhile++
+			r.tally(now, op).Completed++
 		}
 		if begin.latency == nil {
 			begin.latency = hdrhistogram.New(1, maxLatency, seriesDigits)
 		}
-		begin.latency.RecordValue(inRange(done - due)) // so it cannot fail
+		begin.latency.RecordValue(inRange(done - due)) // in range, so it cannot fail
 	}
 }
 
-// series is to be called when all is done.
+// series returns the time series. Call it after the run.
 func (r *recorder) series() []Point {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := make([]Point, len(r.points))
-	flying := int64(0)
+	inFlight := int64(0)
 	for i := range r.points {
 		p := r.points[i].Point
 		p.At = time.Duration(i) * r.step
-		flying += p.Offered - p.Accepted - p.Rejected - p.Deferred - p.Errors
-		p.InFlight = flying
+		inFlight += p.Offered - p.Accepted - p.Rejected - p.Deferred - p.Errors
+		p.InFlight = inFlight
 		if h := r.points[i].latency; h != nil {
 			p.P50 = time.Duration(h.ValueAtQuantile(50)) * time.Microsecond
 			p.P99 = time.Duration(h.ValueAtQuantile(99)) * time.Microsecond
@@ -219,10 +216,10 @@ func (r *recorder) series() []Point {
 	return out
 }
 
-// maxLatency is the longest latency that is told apart, in microseconds.
+// maxLatency is the largest recordable latency, in microseconds.
 const maxLatency = int64(time.Hour / time.Microsecond)
 
 func newHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, maxLatency, 3) }
 
-// inRange is a latency as histograms take it.
+// inRange clamps a latency to the range of the histograms.
 func inRange(took time.Duration) int64 { return min(max(took.Microseconds(), 1), maxLatency) }

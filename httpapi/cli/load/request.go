@@ -12,9 +12,8 @@ import (
 	"cairn/httpapi/cli/play"
 )
 
-// key makes each submission another one, unless Plan.Repeat is set: the run, the client, and its
-// requests before. Letters between the numbers keep answers apart when judging drops all
-// other marks: 1-23 and 12-3 would be the same guess.
+// key makes a submission unique by run, client and request number. The numbers are separated by
+// letters because answer normalization drops punctuation, so 1-23 and 12-3 would be equal.
 type key struct {
 	run     string
 	worker  int
@@ -37,11 +36,10 @@ func appendAnswer(b []byte, clue fsm.ClueID, k key) []byte {
 	return append(b, '"')
 }
 
-// overloaded is what an answer contains that says so.
+// overloaded identifies an overload rejection in a response body.
 var overloaded = []byte(`"code":"overloaded"`)
 
-// wanted is what a good answer contains: a new wrong submission's, for one, that
-// it was judged so.
+// wanted is a substring of the expected response to each kind of request.
 var wanted = [kinds][]byte{
 	Submit:    []byte(`"verdict":"incorrect"`),
 	Clues:     []byte(`"clues":`),
@@ -49,41 +47,41 @@ var wanted = [kinds][]byte{
 	TeamState: []byte(`"score":`),
 }
 
-// refused is the cluster's answer when there is too much to do: when to come back.
-type refused time.Duration
+// rejection is an overload or rate-limit error. Its value is the Retry-After delay.
+type rejection time.Duration
 
-func (refused) Error() string { return "refused" }
+func (rejection) Error() string { return "rejected" }
 
-// refusal reads when to come back from an answer's retry_after_ms.
-func refusal(answer []byte) error {
-	_, rest, _ := bytes.Cut(answer, []byte(`"retry_after_ms":`))
+// parseRejection reads retry_after_ms from a response body.
+func parseRejection(response []byte) error {
+	_, rest, _ := bytes.Cut(response, []byte(`"retry_after_ms":`))
 	end := bytes.IndexFunc(rest, func(r rune) bool { return r < '0' || r > '9' })
 	ms, _ := strconv.Atoi(string(rest[:max(end, 0)])) // zero if there is none
-	return refused(time.Duration(ms) * time.Millisecond)
+	return rejection(time.Duration(ms) * time.Millisecond)
 }
 
-// wasRefused reports whether err is a refusal, and when to come back.
-func wasRefused(err error) (time.Duration, bool) {
-	after, ok := err.(refused) //nolint:errorlint // nobody wraps it
+// asRejection returns the Retry-After delay and true if err is a rejection.
+func asRejection(err error) (time.Duration, bool) {
+	after, ok := err.(rejection) //nolint:errorlint // nobody wraps it
 	return time.Duration(after), ok
 }
 
-// ask makes one request and checks its answer.
-func (c *conn) ask(p *Plan, op Op, hunt fsm.HuntID, team *play.Team, k key) error {
+// request sends one request and checks its response.
+func (c *conn) request(p *Plan, op Op, hunt fsm.HuntID, team *play.Team, k key) error {
 	if op == Submit {
 		c.submission(p.Clue, hunt, team, k)
 	} else {
 		c.read(op, hunt, team)
 	}
-	status, answer, err := c.do(c.req)
+	status, response, err := c.do(c.req)
 	switch {
 	case err != nil:
 		return err
-	case status == http.StatusTooManyRequests, status == http.StatusServiceUnavailable && bytes.Contains(answer, overloaded):
-		return refusal(answer)
+	case status == http.StatusTooManyRequests, status == http.StatusServiceUnavailable && bytes.Contains(response, overloaded):
+		return parseRejection(response)
 	case status != http.StatusOK:
 		return fmt.Errorf("status %d", status)
-	case !bytes.Contains(answer, wanted[op]):
+	case !bytes.Contains(response, wanted[op]):
 		return errOther[op]
 	}
 	return nil
@@ -93,7 +91,7 @@ var errOther = [kinds]error{
 	Submit: errors.New("another verdict"), Clues: errors.New("no clues"), Board: errors.New("no board"), TeamState: errors.New("no team"),
 }
 
-// submission lays out a request in c.req.
+// submission formats a submission in c.req.
 func (c *conn) submission(clue fsm.ClueID, hunt fsm.HuntID, team *play.Team, k key) {
 	c.body = append(appendAnswer(append(c.body[:0], `{"clue":"`...), clue, k), '}')
 	c.head("POST /v1/hunts/", hunt, team, "/submissions")
@@ -105,7 +103,7 @@ func (c *conn) submission(clue fsm.ClueID, hunt fsm.HuntID, team *play.Team, k k
 	c.req = append(c.req, c.body...)
 }
 
-// read lays out a request in c.req.
+// read formats a read request in c.req.
 func (c *conn) read(op Op, hunt fsm.HuntID, team *play.Team) {
 	switch op {
 	case Board:
@@ -118,7 +116,7 @@ func (c *conn) read(op Op, hunt fsm.HuntID, team *play.Team) {
 	c.req = append(c.req, "\r\n\r\n"...)
 }
 
-// head lays out the beginning of a request, of a team unless it is nil.
+// head formats the start of a request, authenticated as team unless that is nil.
 func (c *conn) head(begin string, hunt fsm.HuntID, team *play.Team, end string) {
 	req := append(c.req[:0], begin...)
 	req = append(req, hunt...)

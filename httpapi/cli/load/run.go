@@ -14,72 +14,65 @@ import (
 	"cairn/fsm"
 )
 
-// Plan is a load: which requests, when, and by how many clients. Each request
-// is one try. Unless it is Polite a client that is refused goes on with its next
-// request and does not wait as Retry-After asks, for what is measured is what is
-// offered.
+// Plan describes a load: which requests are sent, when, and by how many clients. Requests are
+// never retried.
 type Plan struct {
-	Addrs  []string                                // base URLs; clients are spread over them, and go on to the next after an error
-	Leader func(fsm.HuntID, fsm.TeamID) string     // base URL of the node that a team's requests go to; nil: any
-	Dial   func(hostPort string) (net.Conn, error) // nil: TCP
+	Addrs  []string                                // base URLs; clients are spread over them, and switch after an error
+	Leader func(fsm.HuntID, fsm.TeamID) string     // base URL for a team's requests; nil means any node
+	Dial   func(hostPort string) (net.Conn, error) // nil means TCP
 	Hunts  []Hunt
-	Clue   fsm.ClueID // of each hunt, that is answered wrong
-	// Clients is how many requests can be on the wire at once. In an open loop each has its own
-	// that are due; while it waits for an answer they are sent late, and their latency counts
-	// from when they were due. A phase's Clients are at most as many.
+	Clue   fsm.ClueID // the clue to answer incorrectly, in every hunt
+	// Clients limits the requests in flight, and the Clients of every phase. In an open loop each
+	// client has its own schedule, and sends late if it is still waiting for a response.
 	Clients int
 	Phases  []Phase
 	Mix     Mix
-	// Skew and HuntSkew, above 1, choose teams within a hunt, and hunts, by Zipf's law
-	// with this exponent: the k-th by 1/k^s. Else all come evenly, and without either
-	// a team's requests never overlap.
+	// Skew and HuntSkew, if above 1, are the Zipf exponents for choosing teams within a hunt, and
+	// hunts. Otherwise the choice is uniform. Without either, a team's requests never overlap.
 	Skew, HuntSkew float64
-	// Polite clients that were refused hold back what is due until they may come back, and do
-	// not keep step (when).
+	// Polite makes clients honor Retry-After by skipping the requests that are due before then. It
+	// also adds jitter to their schedule.
 	Polite bool
-	Seed   uint64 // what is asked for follows from it
-	// Repeat has each client make its first submission for a team again and again: all goes
-	// the same way, but there is nothing more to remember.
+	Seed   uint64 // determines the choice of requests
+	// Repeat makes each client resend its first submission for a team, so that requests take the
+	// full path but store nothing new.
 	Repeat bool
-	// Patience is how long after the last phase what is due is still sent; what is
-	// not sent by then is an error. 0: without end.
-	Patience time.Duration
-	Run      string // makes keys new: any text that no run before had
-	// Begins is called when the load does, after the clients have connected; nil: nobody wants to
-	// know.
-	Begins func()
+	// DrainTimeout is how long after the last phase overdue requests are still sent. The rest
+	// count as errors. Zero means no limit.
+	DrainTimeout time.Duration
+	Run          string // prefix of the idempotency keys; unique per run
+	// OnStart, if set, is called when the load starts, after the clients have connected.
+	OnStart func()
 }
 
-// Report is what became of a load.
+// Report is the result of a Plan.
 type Report struct {
 	Begin   time.Time
-	Elapsed time.Duration // until the last answer
-	Worked  time.Duration // until the last that was no refusal: those are held back, while nothing is done
-	Phases  []PhaseResult // in the order of their first appearance
+	Elapsed time.Duration // until the last response
+	Worked  time.Duration // until the last response that was not a rejection
+	Phases  []PhaseResult // in order of first appearance
 	Step    time.Duration // of the series
 	Series  []Point
-	// Lag is how late requests were sent whose client had nothing else to do, in
-	// microseconds: the generator's own part of the latencies in an open loop.
+	// Lag is how late idle clients sent their requests, in microseconds: the generator's share of
+	// the latency in an open loop.
 	Lag *hdrhistogram.Histogram
 }
 
-// maxErrors is how many errors in a row end a worker: then nothing is measured
-// but the speed of failing. In an open loop, where errors do not come any faster, it goes on if
-// anything was ever answered: what an outage costs is a thing to measure.
+// maxErrors consecutive errors end a run. The exception is an open loop that has had a successful
+// response, because it can measure the cost of an outage.
 const maxErrors = 100
 
 var (
-	// errFailing says that a worker met nothing but errors.
-	errFailing = errors.New("nothing but errors")
-	// errHeld is a request that a polite client did not send.
-	errHeld = errors.New("held back")
-	// errUnsent is a request that the clients did not come to.
+	// errFailing reports that a client reached maxErrors.
+	errFailing = errors.New("too many consecutive errors")
+	// errDeferred marks a request that a polite client skipped.
+	errDeferred = errors.New("deferred")
+	// errUnsent marks a request that was not sent before DrainTimeout.
 	errUnsent = errors.New("never sent: all clients were waiting")
 )
 
-// Run puts the load on the cluster, and returns when every request that was due
-// has been answered. Clients connect first: what that costs all of them together on this
-// machine says nothing about the cluster.
+// Run executes the plan and returns when every scheduled request has an outcome. Clients connect
+// before the measurement starts.
 func Run(ctx context.Context, p Plan) (*Report, error) {
 	if err := errors.Join(CheckPhases(p.Phases), checkTeams(p.Hunts, p.Clients)); err != nil {
 		return nil, err
@@ -88,7 +81,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	defer cancel()
 	rec := newRecorder(p.Phases)
 	r := &run{plan: p, rec: rec}
-	all := places(&p)
+	all := teamRefs(&p)
 	workers := make([]*worker, p.Clients)
 	for w := range workers {
 		mine := all[w*len(all)/p.Clients : (w+1)*len(all)/p.Clients]
@@ -96,8 +89,8 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 		defer workers[w].close()
 	}
 	connect(ctx, workers)
-	if r.begin = time.Now(); p.Begins != nil {
-		p.Begins()
+	if r.begin = time.Now(); p.OnStart != nil {
+		p.OnStart()
 	}
 	var wg sync.WaitGroup
 	errs := make([]error, p.Clients)
@@ -115,13 +108,13 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	return &Report{Begin: r.begin, Elapsed: time.Since(r.begin), Worked: rec.worked, Phases: rec.phases, Step: rec.step, Series: rec.series(), Lag: rec.lag}, ctx.Err()
 }
 
-// connecting is how many clients connect at once.
+// connecting is the number of clients that connect concurrently.
 const connecting = 64
 
-// connect has each client connect to where its first request goes, if that is known. Who cannot, or not
-// within freshFor, when the first ones are closed again, does so with that request.
+// connect opens each client's first connection, if its address is known. A client that fails, or
+// is not reached within unusedTimeout, connects with its first request.
 func connect(ctx context.Context, workers []*worker) {
-	ctx, cancel := context.WithTimeout(ctx, freshFor)
+	ctx, cancel := context.WithTimeout(ctx, unusedTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for first := range min(connecting, len(workers)) {
@@ -139,28 +132,28 @@ func connect(ctx context.Context, workers []*worker) {
 	wg.Wait()
 }
 
-// run is what the workers of a load share.
+// run is the state shared by the workers.
 type run struct {
 	plan  Plan
 	begin time.Time
 	rec   *recorder
 }
 
-// worker is one client: one request at a time.
+// worker is one client, with one request in flight.
 type worker struct {
-	run    *run
-	id     int
-	pick   *picker
-	conns  map[string]*conn // by base URL
-	timer  *time.Timer
-	sent   int
-	failed int           // in a row
-	moved  int           // to another address, so often
-	back   time.Duration // since the beginning, before which it may not come back
+	run     *run
+	id      int
+	pick    *picker
+	conns   map[string]*conn // by base URL
+	timer   *time.Timer
+	sent    int
+	failed  int           // consecutive errors
+	moved   int           // number of address switches
+	retryAt time.Duration // end of the Retry-After delay, from the start of the run
 }
 
-// work goes through the phases. Of the requests that are due in all open phases,
-// worker w has each that is w modulo the number of workers.
+// work runs all phases. In open loops, worker w sends the requests whose number is w modulo the
+// number of workers.
 func (w *worker) work(ctx context.Context) error {
 	r := w.run
 	from, number := time.Duration(0), int64(0)
@@ -175,21 +168,21 @@ func (w *worker) work(ctx context.Context) error {
 		first := (int64(w.id) - number%clients + clients) % clients
 		for j := first; j < p.due(); j += clients {
 			due := from + r.plan.when(p, j)
-			// Not to wake for what is held back leaves the cores to the cluster. The last one is waited for, or
-			// the load might end early.
-			held, idle := r.plan.Polite && due < w.back, time.Since(r.begin) < due
-			if (!held || j+clients >= p.due()) && !w.pause(ctx, due) {
+			// Do not sleep for deferred requests, which saves CPU. The last one is an exception,
+			// or the run could end early.
+			deferred, idle := r.plan.Polite && due < w.retryAt, time.Since(r.begin) < due
+			if (!deferred || j+clients >= p.due()) && !w.pause(ctx, due) {
 				return nil
 			}
-			if held {
+			if deferred {
 				op, _ := w.pick.next()
-				r.rec.note(i, op, due, due, errHeld)
+				r.rec.note(i, op, due, due, errDeferred)
 				continue
 			}
 			if idle {
 				r.rec.late(time.Since(r.begin) - due)
 			}
-			if r.plan.Patience > 0 && time.Since(r.begin) > last+r.plan.Patience {
+			if r.plan.DrainTimeout > 0 && time.Since(r.begin) > last+r.plan.DrainTimeout {
 				op, _ := w.pick.next()
 				r.rec.note(i, op, due, time.Since(r.begin), errUnsent)
 				continue
@@ -209,7 +202,7 @@ func (w *worker) work(ctx context.Context) error {
 	return nil
 }
 
-// closed sends the next request when the last is answered, until the phase ends.
+// closed runs a closed loop until the phase ends.
 func (w *worker) closed(ctx context.Context, phase int, from, until time.Duration) error {
 	if !w.pause(ctx, from) {
 		return nil
@@ -226,7 +219,7 @@ func (w *worker) closed(ctx context.Context, phase int, from, until time.Duratio
 	return nil
 }
 
-// one makes the next request, which was due at a time since the beginning.
+// one sends the next request. due is its scheduled time, from the start of the run.
 func (w *worker) one(phase int, due time.Duration) error {
 	p := &w.run.plan.Phases[phase]
 	op, at := w.pick.next()
@@ -234,11 +227,11 @@ func (w *worker) one(phase int, due time.Duration) error {
 	w.sent++
 	now := time.Since(w.run.begin)
 	w.run.rec.note(phase, op, due, now, err)
-	after, isRefusal := wasRefused(err)
-	if isRefusal {
-		w.back = now + after
+	after, isRejection := asRejection(err)
+	if isRejection {
+		w.retryAt = now + after
 	}
-	if err == nil || isRefusal {
+	if err == nil || isRejection {
 		w.failed = 0
 		return nil
 	}
@@ -250,12 +243,12 @@ func (w *worker) one(phase int, due time.Duration) error {
 	return nil
 }
 
-func (w *worker) send(op Op, at place) error {
+func (w *worker) send(op Op, at teamRef) error {
 	p := &w.run.plan
 	hunt := &p.Hunts[at.hunt]
 	team := &hunt.Teams[at.team]
 	addr := p.Addrs[(w.id+w.moved)%len(p.Addrs)]
-	if p.Leader != nil && w.failed == 0 { // else it may be gone
+	if p.Leader != nil && w.failed == 0 { // after an error the leader may be down
 		addr = p.Leader(hunt.ID, team.ID)
 	}
 	c, err := w.conn(addr)
@@ -266,7 +259,7 @@ func (w *worker) send(op Op, at place) error {
 	if p.Repeat {
 		k.request = 0
 	}
-	return c.ask(p, op, hunt.ID, team, k)
+	return c.request(p, op, hunt.ID, team, k)
 }
 
 // conn returns this client's connection to a base URL.
@@ -295,7 +288,7 @@ func (w *worker) close() {
 	}
 }
 
-// pause waits until a time since the beginning. It reports false if ctx ends
+// pause waits until the given time from the start of the run. It reports false if ctx is done
 // first.
 func (w *worker) pause(ctx context.Context, until time.Duration) bool {
 	d := until - time.Since(w.run.begin)

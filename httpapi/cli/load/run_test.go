@@ -29,7 +29,7 @@ const service = time.Millisecond
 type stub struct {
 	begin              time.Time
 	stallFrom, stallTo time.Duration                            // since begin: who comes meanwhile waits to its end
-	answer             func(n int) (status int, problem string) // of the n-th request; nil: all are good
+	response           func(n int) (status int, problem string) // of the n-th request; nil: all are good
 	conns              chan net.Conn
 
 	mu      sync.Mutex
@@ -53,8 +53,8 @@ func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(s.stallTo - now)
 	}
 	time.Sleep(service)
-	if s.answer != nil {
-		if status, code := s.answer(n); status != http.StatusOK {
+	if s.response != nil {
+		if status, code := s.response(n); status != http.StatusOK {
 			w.Header().Set("Retry-After", "7")
 			w.WriteHeader(status)
 			fmt.Fprintf(w, `{"code":%q}`, code)
@@ -163,8 +163,8 @@ func TestStall(t *testing.T) {
 			}
 		}
 		// What was accepted in the 1.7 s after it, the 500 included, is what the server did then.
-		if after := r.Phases[2].All(); stall.Meanwhile > 1 || after.Accepted != 1700 || after.Meanwhile < 2198 || after.Meanwhile > 2200 {
-			t.Errorf("in the stall %d were accepted; after it %d, and %d of those due then", stall.Meanwhile, after.Meanwhile, after.Accepted)
+		if after := r.Phases[2].All(); stall.Completed > 1 || after.Accepted != 1700 || after.Completed < 2198 || after.Completed > 2200 {
+			t.Errorf("in the stall %d were accepted; after it %d, and %d of those due then", stall.Completed, after.Completed, after.Accepted)
 		}
 		if got := r.Series[0].InFlight; got < 200 || got > 202 {
 			t.Errorf("%d in flight 200 ms after the stall's begin, want the 200 that were due", got)
@@ -183,14 +183,14 @@ func TestPhases(t *testing.T) {
 	s := &stub{}
 	against(t, s, Plan{Phases: phases(t, "warm:2s@100,burst:1s@1000,calm:1s@50,rest:1s@0,peak:1s@10c,burst:1s@1000")}, func(r *Report) {
 		want := []struct {
-			name    string
-			lasts   time.Duration
-			offered int64
+			name     string
+			duration time.Duration
+			offered  int64
 		}{{"warm", 2, 200}, {"burst", 2, 2000}, {"calm", 1, 50}, {"rest", 1, 0}, {"peak", 1, 10_000}}
 		for i, w := range want {
 			p := r.Phases[i]
 			all := p.All()
-			if p.Name != w.name || p.For != w.lasts*time.Second || all.Offered() != w.offered || all.Accepted != w.offered {
+			if p.Name != w.name || p.For != w.duration*time.Second || all.Offered() != w.offered || all.Accepted != w.offered {
 				t.Errorf("%s: %v, %d offered, %d accepted; want %+v", p.Name, p.For, all.Offered(), all.Accepted, w)
 			}
 		}
@@ -266,7 +266,7 @@ func TestZipf(t *testing.T) {
 	}
 	// Evenly, everybody comes in turn, and nobody twice at once.
 	p = &Plan{Hunts: hunts(2, 10)}
-	all := places(p)
+	all := teamRefs(p)
 	k = newPicker(p, 0, all[5:15])
 	for i := range 30 {
 		if _, at := k.next(); at != all[5+i%10] {
@@ -277,8 +277,8 @@ func TestZipf(t *testing.T) {
 
 // TestRefusals: what was refused is counted apart from what failed, is not
 // tried again, and nobody waits as Retry-After asks.
-func TestRefusals(t *testing.T) {
-	s := &stub{answer: func(n int) (int, string) {
+func TestRejections(t *testing.T) {
+	s := &stub{response: func(n int) (int, string) {
 		switch n % 10 {
 		case 0:
 			return http.StatusServiceUnavailable, "overloaded"
@@ -304,9 +304,9 @@ func TestRefusals(t *testing.T) {
 }
 
 // TestPatience: what is due when all clients wait is not sent for ever.
-func TestPatience(t *testing.T) {
+func TestDrainTimeout(t *testing.T) {
 	s := &stub{stallTo: 3 * time.Second}
-	against(t, s, Plan{Clients: 10, Patience: time.Second, Phases: phases(t, "all:1s@100")}, func(r *Report) {
+	against(t, s, Plan{Clients: 10, DrainTimeout: time.Second, Phases: phases(t, "all:1s@100")}, func(r *Report) {
 		all := r.Phases[0].All()
 		if all.Accepted != 10 || all.Errors[errUnsent.Error()] != 90 || s.n != 10 {
 			t.Errorf("%+v of %d requests", all, s.n)
@@ -346,9 +346,9 @@ func TestStep(t *testing.T) {
 
 // TestLateRefusal: a refusal that is held back beyond the end does not make the time longer in which the
 // rest was done. A late verdict does.
-func TestLateRefusal(t *testing.T) {
+func TestLateRejection(t *testing.T) {
 	for status, want := range map[int]time.Duration{http.StatusServiceUnavailable: time.Second, http.StatusOK: 4 * time.Second} {
-		s := &stub{answer: func(n int) (int, string) {
+		s := &stub{response: func(n int) (int, string) {
 			if n < 99 {
 				return http.StatusOK, ""
 			}

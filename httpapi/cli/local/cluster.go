@@ -1,8 +1,6 @@
-// Package local runs a real cluster of child processes on loopback, for the
-// demo, the benchmark and tests: real data directories, real sockets, real
-// kills. It needs no privileges and no fixed ports, so any number can run at
-// once, and it leaves nothing behind: every child is in a process group of its
-// own and dies with this process, however that ends (on Linux).
+// Package local runs a cluster of child processes on loopback, for the demo, benchmarks and tests.
+// It needs no privileges or fixed ports, so several clusters can run at once. Each child has its
+// own process group and, on Linux, is killed when this process exits for any reason.
 package local
 
 import (
@@ -26,24 +24,24 @@ import (
 const MaxNodes = 50
 
 const (
-	// startTimeout bounds a node's way to its ready file.
+	// startTimeout bounds the wait for a node's ready file.
 	startTimeout = 60 * time.Second
-	// stopTimeout is what a node has between SIGTERM and SIGKILL.
+	// stopTimeout is the time between SIGTERM and SIGKILL.
 	stopTimeout = 10 * time.Second
-	// pollEvery is the pause between two looks at a file or a node.
+	// pollEvery is the polling interval for files and nodes.
 	pollEvery = 20 * time.Millisecond
 )
 
-// Config of a cluster.
+// Config configures a cluster.
 type Config struct {
 	Binary string   // path of the cairn program
 	Dir    string   // an empty directory for everything the nodes write
 	Nodes  int      // 1 to MaxNodes
-	Flags  []string // more flags of "serve" and "join"
-	CPUs   []int    // on which the nodes run; none: on all
+	Flags  []string // additional flags of "serve" and "join"
+	CPUs   []int    // CPUs to pin the nodes to; nil means all
 
-	Place func(node int) Place // where a node runs; nil: on loopback, at any port
-	HTTP  *http.Client         // reaches the nodes, if this process does not by itself
+	Place func(node int) Place // each node's environment; nil means loopback with free ports
+	HTTP  *http.Client         // client for reaching the nodes, if the default cannot
 }
 
 // NoRateLimits returns the node flags that disable per-principal rate limits, for load tests.
@@ -51,29 +49,29 @@ func NoRateLimits() []string {
 	return []string{"--team-rate", "0", "--staff-rate", "0", "--address-rate", "0"}
 }
 
-// Place is where a node runs.
+// Place is the environment in which a node runs.
 type Place struct {
-	HTTP, Cluster string       // host:port it listens on
-	Env           []string     // more environment for it
-	Enter         func() error // not nil: takes the thread that will start it to where it is to run
+	HTTP, Cluster string       // listen addresses
+	Env           []string     // additional environment variables
+	Enter         func() error // if set, called on the thread that starts the node, for example to enter a namespace
 }
 
 // Cluster is a running cluster. Its methods are safe for concurrent use; Stop
 // must be called once and last.
 type Cluster struct {
 	cfg        Config
-	spawner    *spawner // of helpers, and of nodes that have no place of their own
+	spawner    *spawner // for helpers, and for nodes without Place.Enter
 	adminToken string
 	joinToken  string
-	joinAddr   string // the founder's, for the others
+	joinAddr   string // cluster address of the initial node
 
 	mu      sync.Mutex
-	nodes   []*node // only ever more
+	nodes   []*node // append-only
 	helpers []*process
 }
 
-// Start founds a cluster, joins the other nodes to it, and returns when every
-// node serves. On an error nothing is left running.
+// Start bootstraps a cluster, joins the other nodes, and returns when all are serving. After an
+// error, no process is left running.
 func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	if cfg.Nodes < 1 || cfg.Nodes > MaxNodes {
 		return nil, fmt.Errorf("a local cluster has 1 to %d nodes", MaxNodes)
@@ -84,7 +82,7 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	}
 	c := &Cluster{cfg: cfg, spawner: spawner}
 	for range cfg.Nodes {
-		if _, err := c.more(); err != nil {
+		if _, err := c.newNode(); err != nil {
 			c.Stop()
 			return nil, err
 		}
@@ -116,13 +114,13 @@ func StartTemp(ctx context.Context, prefix string, cfg Config) (c *Cluster, remo
 	}, nil
 }
 
-// more adds a node that was never started, and returns its number.
-func (c *Cluster) more() (int, error) {
+// newNode adds a node without starting it, and returns its index.
+func (c *Cluster) newNode() (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i := len(c.nodes)
 	name := "n" + strconv.Itoa(i+1)
-	n := &node{name: name, dir: filepath.Join(c.cfg.Dir, name), founder: i == 0, binary: c.cfg.Binary, spawner: c.spawner}
+	n := &node{name: name, dir: filepath.Join(c.cfg.Dir, name), initial: i == 0, binary: c.cfg.Binary, spawner: c.spawner}
 	n.place = Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0"}
 	if c.cfg.Place != nil {
 		n.place = c.cfg.Place(i)
@@ -130,26 +128,25 @@ func (c *Cluster) more() (int, error) {
 	if n.place.Enter != nil {
 		var err error
 		if n.spawner, err = newSpawner(c.cfg.CPUs, n.place.Enter); err != nil {
-			return 0, fmt.Errorf("the place of %s: %w", name, err)
+			return 0, fmt.Errorf("prepare the environment of %s: %w", name, err)
 		}
 	}
 	c.nodes = append(c.nodes, n)
 	return i, nil
 }
 
-// Add joins one more node, and returns its number once it serves.
+// Add joins another node and returns its index once it is serving.
 func (c *Cluster) Add(ctx context.Context) (int, error) {
 	if c.Nodes() >= MaxNodes {
 		return 0, fmt.Errorf("a local cluster has 1 to %d nodes", MaxNodes)
 	}
-	i, err := c.more()
+	i, err := c.newNode()
 	if err != nil {
 		return 0, err
 	}
 	return i, c.Restart(ctx, i)
 }
 
-// node and all return nodes.
 func (c *Cluster) node(i int) *node { return c.all()[i] }
 
 func (c *Cluster) all() []*node {
@@ -179,10 +176,10 @@ func (c *Cluster) start(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// AdminToken is the token that the founding node made.
+// AdminToken returns the admin token created at bootstrap.
 func (c *Cluster) AdminToken() string { return c.adminToken }
 
-// JoinToken admits more nodes.
+// JoinToken returns the join token created at bootstrap.
 func (c *Cluster) JoinToken() string { return c.joinToken }
 
 // Nodes is the number of nodes, running or not.
@@ -197,7 +194,7 @@ func (c *Cluster) Log(i int) string { return c.node(i).dir + ".log" }
 // Data is a node's data directory.
 func (c *Cluster) Data(i int) string { return c.node(i).dir }
 
-// URLs are the base URLs of all nodes. A node keeps its own over restarts.
+// URLs returns the base URLs of all nodes. They do not change across restarts.
 func (c *Cluster) URLs() []string {
 	nodes := c.all()
 	urls := make([]string, len(nodes))
@@ -217,7 +214,7 @@ func (c *Cluster) DebugURL(i int) string {
 	return n.ready.Debug
 }
 
-// PIDs are the process ids of the nodes that run.
+// PIDs returns the process IDs of the running nodes.
 func (c *Cluster) PIDs() []int {
 	var pids []int
 	for _, n := range c.all() {
@@ -233,9 +230,8 @@ func (c *Cluster) PIDs() []int {
 func (c *Cluster) adminTokenFile() string { return filepath.Join(c.cfg.Dir, "admin-token") }
 func (c *Cluster) joinTokenFile() string  { return filepath.Join(c.cfg.Dir, "join-token") }
 
-// Settled waits until all nodes are alive and every partition has a leader and
-// as many caught-up voters as the cluster's size wants: 1 of up to two nodes,
-// else 3.
+// Settled waits until all nodes are alive and every partition has a leader and the desired number
+// of caught-up voters: 3, or 1 in a cluster of fewer than three nodes.
 func (c *Cluster) Settled(ctx context.Context) error {
 	cl, err := client.New(c.URLs(), c.adminToken)
 	if err != nil {
@@ -258,7 +254,7 @@ func (c *Cluster) Settled(ctx context.Context) error {
 	}
 }
 
-// unsettled says what is not as it should be; empty if everything is.
+// unsettled returns the reason why the cluster has not settled, or "".
 func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 	nodes, err := cl.Nodes(ctx)
 	if err != nil {
@@ -289,8 +285,8 @@ func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 	return c.uneven(parts.Partitions)
 }
 
-// uneven says whether replicas are still to move: moves that only balance come a
-// few at a time, and in between every partition is as the table wishes.
+// uneven returns a reason if replicas are unbalanced. Rebalancing moves a few replicas at a time,
+// and between the moves every partition looks settled.
 func (c *Cluster) uneven(parts []rest.Partition) string {
 	count := map[fsm.NodeID]int{}
 	for _, p := range parts {
@@ -303,7 +299,7 @@ func (c *Cluster) uneven(parts []rest.Partition) string {
 		most, least = max(most, n), min(least, n)
 	}
 	if c.Nodes() >= 3 && (most-least > 1 || len(count) < min(c.Nodes(), 3*len(parts))) {
-		return fmt.Sprintf("the nodes are wished %d to %d replicas", least, most)
+		return fmt.Sprintf("the nodes are assigned %d to %d replicas", least, most)
 	}
 	return ""
 }
@@ -318,8 +314,8 @@ func caughtUp(p rest.Partition) int {
 	return len(seen)
 }
 
-// Helper runs another command of the same program beside the nodes until Stop,
-// with --ready-file added to args, and returns its address and process id.
+// Helper runs a program alongside the nodes until Stop, with --ready-file appended to args, and
+// returns its addresses and process ID.
 func (c *Cluster) Helper(ctx context.Context, name, binary string, args ...string) (Ready, int, error) {
 	base := filepath.Join(c.cfg.Dir, name)
 	proc, err := c.spawner.start(binary, append(args, "--ready-file", base+".ready"), nil, base+".log")
@@ -336,8 +332,7 @@ func (c *Cluster) Helper(ctx context.Context, name, binary string, args ...strin
 	return ready, proc.pid(), nil
 }
 
-// Stop ends all nodes: SIGTERM, and SIGKILL for what is left after 10 s. The
-// directory stays; it is the caller's.
+// Stop sends SIGTERM to all processes, and SIGKILL after 10 s. It does not remove the directory.
 func (c *Cluster) Stop() {
 	var wg sync.WaitGroup
 	for i := range c.all() {
@@ -355,7 +350,7 @@ func (c *Cluster) Stop() {
 	c.spawner.close()
 }
 
-// KillAll ends all nodes at once with SIGKILL, as a power cut would.
+// KillAll kills all nodes simultaneously with SIGKILL.
 func (c *Cluster) KillAll() {
 	var wg sync.WaitGroup
 	for i := range c.all() {

@@ -119,8 +119,8 @@ func TestCluster(t *testing.T) {
 	if !slices.Equal(c.URLs(), urls) {
 		t.Errorf("addresses changed from %v to %v", urls, c.URLs())
 	}
-	founder, _ := os.ReadFile(c.Log(0))
-	if n := strings.Count(string(founder), "--admin-token-file"); n != 1 {
+	initial, _ := os.ReadFile(c.Log(0))
+	if n := strings.Count(string(initial), "--admin-token-file"); n != 1 {
 		t.Errorf("the founder was told %d times to write its token", n)
 	}
 

@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// CPUs are those that this process may run on, in order.
+// CPUs returns the CPUs that this process may run on, in order.
 func CPUs() ([]int, error) {
 	var set unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &set); err != nil {
-		return nil, fmt.Errorf("ask for this process's CPUs: %w", err)
+		return nil, fmt.Errorf("get the CPU affinity: %w", err)
 	}
 	var cpus []int
 	for i := 0; len(cpus) < set.Count(); i++ {
@@ -23,10 +23,10 @@ func CPUs() ([]int, error) {
 	return cpus, nil
 }
 
-// Pin has every thread of a process, and those to come, run on some CPUs only.
+// Pin restricts all current and future threads of a process to the given CPUs.
 func Pin(pid int, cpus []int) error {
-	// Threads begin on their maker's CPUs: after a round that finds none that was
-	// not pinned, none can come any more.
+	// New threads inherit their creator's affinity, so a pass that finds no new thread is the
+	// last.
 	pinned := map[int]bool{}
 	for news := true; news; {
 		news = false
@@ -48,7 +48,7 @@ func Pin(pid int, cpus []int) error {
 	return nil
 }
 
-// pinThread has a thread, 0 for the caller's, run on some CPUs only.
+// pinThread restricts a thread, or the calling thread if id is 0, to the given CPUs.
 func pinThread(id int, cpus []int) error {
 	var set unix.CPUSet
 	for _, c := range cpus {

@@ -4,12 +4,12 @@ package local
 
 import "errors"
 
-var errCPUs = errors.New("processes can be kept to CPUs only on Linux")
+var errCPUs = errors.New("CPU pinning is supported only on Linux")
 
-// CPUs are those that this process may run on, in order.
+// CPUs is not supported on this system.
 func CPUs() ([]int, error) { return nil, errCPUs }
 
-// Pin has every thread of a process, and those to come, run on some CPUs only.
+// Pin is not supported on this system.
 func Pin(int, []int) error { return errCPUs }
 
 func pinThread(int, []int) error { return errCPUs }

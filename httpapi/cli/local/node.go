@@ -14,7 +14,7 @@ import (
 type node struct {
 	name    string
 	dir     string
-	founder bool
+	initial bool
 	place   Place
 	spawner *spawner
 
@@ -24,8 +24,8 @@ type node struct {
 	ready  Ready
 }
 
-// Kill ends a node with SIGKILL, as a crash would, and waits until it is gone.
-// A node that does not run is left alone.
+// Kill sends SIGKILL to a node and waits for it to exit. It does nothing if the node is not
+// running.
 func (c *Cluster) Kill(i int) {
 	n := c.node(i)
 	n.mu.Lock()
@@ -36,8 +36,8 @@ func (c *Cluster) Kill(i int) {
 	}
 }
 
-// Ended waits until a node's process has ended, and tells how: nil for exit code
-// 0. A node that was never started has.
+// Ended waits for a node's process to exit. It returns nil for exit code 0, or if the node was
+// never started.
 func (c *Cluster) Ended(ctx context.Context, i int) error {
 	n := c.node(i)
 	n.mu.Lock()
@@ -50,7 +50,7 @@ func (c *Cluster) Ended(ctx context.Context, i int) error {
 	case <-proc.done:
 		return proc.err
 	case <-ctx.Done():
-		return fmt.Errorf("%s still runs: %w", n.name, ctx.Err())
+		return fmt.Errorf("%s is still running: %w", n.name, ctx.Err())
 	}
 }
 
@@ -64,8 +64,8 @@ func (c *Cluster) Terminate(i int) {
 	}
 }
 
-// Restart starts a node that does not run, on its data and its addresses, and
-// returns when it serves again.
+// Restart starts a stopped node with its previous data and addresses, and waits until it is
+// serving.
 func (c *Cluster) Restart(ctx context.Context, i int) error {
 	n := c.node(i)
 	n.mu.Lock()
@@ -81,8 +81,8 @@ func (c *Cluster) Restart(ctx context.Context, i int) error {
 	return nil
 }
 
-// Launch starts a node that served before and does not run, and returns at once:
-// while the others are in trouble, it may be long until it serves.
+// Launch is like Restart for a node that has served before, but does not wait. Without a quorum,
+// the node may not serve for a long time.
 func (c *Cluster) Launch(i int) error {
 	n := c.node(i)
 	n.mu.Lock()
@@ -96,13 +96,13 @@ func (c *Cluster) Launch(i int) error {
 // launch starts a node's process; n.mu is held.
 func (c *Cluster) launch(n *node) error {
 	if n.proc != nil && !n.proc.exited() {
-		return fmt.Errorf("%s runs already", n.name)
+		return fmt.Errorf("%s is already running", n.name)
 	}
 	if err := os.Remove(n.readyFile()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	env := n.place.Env
-	if !n.founder { // not in the arguments, which everybody on the machine can read
+	if !n.initial { // not an argument, because those are visible to all users
 		env = append([]string{"CAIRN_JOIN_TOKEN=" + c.joinToken}, env...)
 	}
 	proc, err := n.spawner.start(n.binary, c.args(n, n.readyFile()), env, n.dir+".log")
@@ -115,7 +115,7 @@ func (c *Cluster) launch(n *node) error {
 
 func (n *node) readyFile() string { return n.dir + ".ready" }
 
-// Use has a node run another program from its next start on.
+// Use sets the binary for a node's next start.
 func (c *Cluster) Use(i int, binary string) {
 	n := c.node(i)
 	n.mu.Lock()
@@ -123,7 +123,7 @@ func (c *Cluster) Use(i int, binary string) {
 	n.binary = binary
 }
 
-// PID is a node's process id; 0 if it does not run.
+// PID returns a node's process ID, or 0 if it is not running.
 func (c *Cluster) PID(i int) int {
 	n := c.node(i)
 	n.mu.Lock()
@@ -134,15 +134,15 @@ func (c *Cluster) PID(i int) int {
 	return n.proc.pid()
 }
 
-// args of a node's command line. A node that ran before keeps its ports: the
-// others and the clients know them.
+// args returns a node's command line. A restarted node keeps its ports, which peers and clients
+// know.
 func (c *Cluster) args(n *node, readyFile string) []string {
 	http, cluster := n.place.HTTP, n.place.Cluster
 	if n.ready.HTTP != "" {
 		http, cluster = strings.TrimPrefix(n.ready.HTTP, "http://"), n.ready.Cluster
 	}
 	args := []string{"serve"}
-	if !n.founder {
+	if !n.initial {
 		args = []string{"join", c.joinAddr}
 	} else if n.proc == nil {
 		args = append(args, "--admin-token-file", c.adminTokenFile(), "--join-token-file", c.joinTokenFile())
@@ -151,7 +151,7 @@ func (c *Cluster) args(n *node, readyFile string) []string {
 	return append(args, c.cfg.Flags...)
 }
 
-// awaitReady waits for a node's ready file, or for its end.
+// awaitReady waits until the ready file exists or the process exits.
 func awaitReady(ctx context.Context, p *process, path string) (Ready, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -165,7 +165,7 @@ func awaitReady(ctx context.Context, p *process, path string) (Ready, error) {
 		case <-ctx.Done():
 			return Ready{}, fmt.Errorf("did not serve in time: %w", ctx.Err())
 		case <-p.done:
-			return Ready{}, fmt.Errorf("ended at once (%v)", p.state())
+			return Ready{}, fmt.Errorf("exited during startup (%v)", p.state())
 		case <-ticker.C:
 		}
 	}

@@ -69,7 +69,7 @@ func TestNoPlace(t *testing.T) {
 	place := Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0", Enter: func() error { return os.ErrPermission }}
 	self, _ := os.Executable()
 	_, err := Start(t.Context(), Config{Binary: self, Dir: t.TempDir(), Nodes: 1, Place: func(int) Place { return place }})
-	if err == nil || !strings.Contains(err.Error(), "the place of n1") {
+	if err == nil || !strings.Contains(err.Error(), "prepare the environment of n1") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -11,21 +11,20 @@ import (
 	"time"
 )
 
-// spawner starts children from one thread that lives as long as they do. On
-// Linux a child's parent-death signal comes when the *thread* that made it
-// ends, and Go ends threads as it likes, unless a goroutine is locked to one. A
-// child also begins on the CPUs of that thread.
+// spawner starts children from one dedicated thread. On Linux the parent-death signal is sent when
+// the creating thread exits, and Go may end any thread that is not locked to a goroutine. Children
+// also inherit that thread's CPU affinity.
 type spawner struct {
 	requests chan func()
 }
 
-// newSpawner returns one whose children run on some CPUs; none means all. If enter
-// is not nil, its thread begins with it.
+// newSpawner returns a spawner whose children run on the given CPUs, or on all if there are none.
+// enter, if set, runs first on its thread.
 func newSpawner(cpus []int, enter func() error) (*spawner, error) {
 	s := &spawner{requests: make(chan func())}
 	ready := make(chan error)
 	go func() {
-		runtime.LockOSThread() // for good: the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		ready <- prepare(cpus, enter)
 		for request := range s.requests {
 			request()
@@ -38,7 +37,7 @@ func newSpawner(cpus []int, enter func() error) (*spawner, error) {
 	return s, nil
 }
 
-// prepare makes the calling thread one whose children are where they should be.
+// prepare sets up the calling thread, whose settings the children inherit.
 func prepare(cpus []int, enter func() error) error {
 	if len(cpus) > 0 {
 		if err := pinThread(0, cpus); err != nil {
@@ -51,12 +50,12 @@ func prepare(cpus []int, enter func() error) error {
 	return nil
 }
 
-// close ends the thread; no child may run any more.
+// close ends the thread. All children must have exited.
 func (s *spawner) close() { close(s.requests) }
 
-// start runs a program with its output appended to the file log.
-// Its environment is this process's, and more.
-func (s *spawner) start(binary string, args, more []string, log string) (*process, error) {
+// start runs a program with additional environment variables, appending its output to the file
+// log.
+func (s *spawner) start(binary string, args, env []string, log string) (*process, error) {
 	out, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err
@@ -64,7 +63,7 @@ func (s *spawner) start(binary string, args, more []string, log string) (*proces
 	defer out.Close()
 	cmd := exec.Command(binary, args...)
 	cmd.Stdout, cmd.Stderr = out, out
-	cmd.Env = append(cleanEnv(os.Environ()), more...)
+	cmd.Env = append(cleanEnv(os.Environ()), env...)
 	cmd.SysProcAttr = attributes()
 
 	started := make(chan error, 1)
@@ -95,7 +94,7 @@ func cleanEnv(env []string) []string {
 // process is a started child.
 type process struct {
 	cmd  *exec.Cmd
-	done chan struct{} // closed when it has ended and was waited for
+	done chan struct{} // closed after Wait returns
 	err  error         // of Wait; read after done
 }
 
@@ -110,7 +109,7 @@ func (p *process) exited() bool {
 	}
 }
 
-// state says how the process ended; it must have.
+// state describes the exit status. The process must have exited.
 func (p *process) state() string {
 	if p.err != nil {
 		return p.err.Error()
@@ -129,13 +128,13 @@ func (p *process) stop(grace time.Duration) {
 	timer.Stop()
 }
 
-// signal reaches the process group, whose id is the child's. Once the child
-// was waited for, its id may belong to somebody else.
+// signal sends sig to the child's process group. It does nothing after the child has been reaped,
+// because the ID may have been reused.
 func (p *process) signal(sig syscall.Signal) {
 	if p.exited() {
 		return
 	}
 	if err := syscall.Kill(-p.pid(), sig); errors.Is(err, syscall.ESRCH) {
-		p.cmd.Process.Signal(sig) // not a group yet
+		p.cmd.Process.Signal(sig) // the group does not exist yet
 	}
 }

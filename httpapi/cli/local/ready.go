@@ -6,16 +6,14 @@ import (
 	"os"
 )
 
-// Ready is what a node tells, in a file, when it serves: the addresses that it
-// really bound.
+// Ready is the content of a ready file: the addresses that a node has bound.
 type Ready struct {
 	HTTP    string `json:"http"`            // base URL for clients
 	Cluster string `json:"cluster"`         // host:port for other nodes
 	Debug   string `json:"debug,omitempty"` // base URL of the debug port
 }
 
-// WriteReady writes r to path whole or not at all: whoever polls for the file
-// never reads half of it.
+// WriteReady writes r to path atomically.
 func WriteReady(path string, r Ready) error {
 	data, err := json.Marshal(r)
 	if err != nil {
@@ -31,8 +29,7 @@ func WriteReady(path string, r Ready) error {
 	return nil
 }
 
-// readReady reads the file that WriteReady wrote; ok is false while there is
-// none.
+// readReady reads a ready file. ok is false if it does not exist yet.
 func readReady(path string) (r Ready, ok bool, err error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {

@@ -8,7 +8,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// words are what teams guess when they do not know.
+// words are the wrong guesses.
 var words = [...]string{
 	"anchor", "binnacle", "compass", "dune", "ember", "fathom", "gull", "harbour", "island", "jetty", "kelp", "lantern",
 	"mast", "north", "oar", "pier", "quay", "reef", "sextant", "tide", "undertow", "vessel", "wreck", "yawl", "zephyr",
@@ -23,12 +23,11 @@ var (
 		"Albatrosses", "Barnacles", "Cartographers", "Dolphins", "Eels", "Foghorns", "Gulls", "Herons", "Islanders",
 		"Keepers", "Lanterns", "Mermaids", "Navigators", "Otters", "Puffins", "Riddlers", "Sextants", "Turtles", "Urchins", "Whales",
 	}
-	// abroad are names that show that any script will do.
-	abroad = [...]string{"Φάρος", "Маяк", "灯台クラブ", "등대지기", "Les Étoiles d’Été", "نجوم البحر", "Leuchtturmwärter", "🧭 North by Northwest"}
+	// nonASCII are team names in various scripts.
+	nonASCII = [...]string{"Φάρος", "Маяк", "灯台クラブ", "등대지기", "Les Étoiles d’Été", "نجوم البحر", "Leuchtturmwärter", "🧭 North by Northwest"}
 )
 
-// NewTeams makes n teams with ids and names, by the seed. Names may repeat once
-// all have been used.
+// NewTeams generates n teams from a seed. Names repeat once all have been used.
 func NewTeams(n int, seed uint64) []rest.NewTeam {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	order := rng.Perm(len(adjectives) * len(nouns))
@@ -36,8 +35,8 @@ func NewTeams(n int, seed uint64) []rest.NewTeam {
 	for i := range teams {
 		k := order[i%len(order)]
 		name := adjectives[k%len(adjectives)] + " " + nouns[k/len(adjectives)]
-		if i < len(abroad) {
-			name = abroad[i]
+		if i < len(nonASCII) {
+			name = nonASCII[i]
 		}
 		teams[i] = rest.NewTeam{ID: fsm.TeamID(fmt.Sprintf("team-%03d", i+1)), Name: name}
 	}

@@ -1,10 +1,8 @@
-// Package play simulates teams that play a hunt, as people do: they read, think,
-// guess wrong, fall for near-answers, and press the button again when the
-// answer does not come back. Each repeated submission carries its first key and
-// must get the first result: players count the times that it did not.
+// Package play simulates teams that play a hunt: they pause to think, guess wrong, submit near
+// misses, and retry. A retry uses the original idempotency key and must return the original
+// result.
 //
-// What a team does follows from the seed and its number; when the answers come
-// back follows from the cluster.
+// A team's choices are determined by the seed and its index; their timing depends on the cluster.
 package play
 
 import (
@@ -28,30 +26,29 @@ type Team struct {
 	Token string
 }
 
-// Config of a game.
+// Config configures a simulation.
 type Config struct {
-	Hunt  *hunt.Document // with its answers: somebody must know them
+	Hunt  *hunt.Document // including its answers
 	Teams []Team
-	Addrs []string      // base URLs of nodes; every team prefers another one
+	Addrs []string      // base URLs; each team prefers a different one
 	HTTP  *http.Client  // shared by all teams
 	For   time.Duration // how long an average team takes to solve everything
 	Seed  uint64
-	// Submitted is told every definite result and how long it took, retries
-	// included. Called from many goroutines.
+	// Submitted is called concurrently with every definite result and its latency, including
+	// retries.
 	Submitted func(took time.Duration, s *rest.Submission)
-	// Wrong is told of everything that must not happen: a refusal that the
-	// rules do not explain, a retry with another result. Called from many
-	// goroutines.
+	// Wrong is called concurrently for every violation: a rejection that the rules do not explain,
+	// or a retry with a different result.
 	Wrong func(team fsm.TeamID, err error)
 }
 
-// How players behave: chances of what a team does at a clue it thinks about.
+// Probabilities and timings of the players' behavior.
 const (
 	chanceWrong  = 0.32
 	chanceNudge  = 0.10
-	chanceRepeat = 0.05 // the same wrong answer again
-	chanceRetry  = 0.08 // the button pressed twice
-	// guesses is how many submissions a clue takes on average, for the pace.
+	chanceRepeat = 0.05 // repeat a wrong answer
+	chanceRetry  = 0.08 // retry with the same key
+	// guesses is the mean number of submissions per clue, used for pacing.
 	guesses = 1.8
 	// quickest and slowest bound a team's speed relative to the average.
 	quickest = 0.5
@@ -60,8 +57,8 @@ const (
 	minThink = 20 * time.Millisecond
 )
 
-// Run plays until every team has solved all it can, or ctx ends. It returns how
-// many different submissions were tried, with or without a result.
+// Run plays until every team has solved all it can, or ctx is done. It returns the number of
+// distinct submissions attempted, with or without a result.
 func Run(ctx context.Context, cfg Config) (tried int) {
 	var wg sync.WaitGroup
 	players := make([]*player, len(cfg.Teams))
@@ -82,8 +79,8 @@ type player struct {
 	team   Team
 	client *client.Client
 	rng    *rand.Rand
-	think  time.Duration // average, before a guess
-	number int           // of guesses, for keys
+	think  time.Duration // mean pause before a guess
+	number int           // guesses so far, used in keys
 	wrong  map[fsm.ClueID]string
 	stuck  map[fsm.ClueID]bool // out of attempts
 }
@@ -108,7 +105,7 @@ func newPlayer(cfg Config, i int) *player {
 // play guesses until nothing is left to solve, or ctx ends.
 func (p *player) play(ctx context.Context) {
 	for {
-		// Thinking times are exponential: mostly short, sometimes very long.
+		// Pauses are exponentially distributed.
 		if !sleep(ctx, time.Duration(p.rng.ExpFloat64()*float64(p.think))) {
 			return
 		}
@@ -184,8 +181,8 @@ func (p *player) submit(ctx context.Context, clue fsm.ClueID, answer, key string
 	}
 }
 
-// undecided reports whether the cluster said that it cannot tell, or not now: nothing was
-// got wrong, and the same request may be sent again.
+// undecided reports whether err is transient or has an unknown outcome, so that the request can be
+// retried.
 func undecided(err error) bool {
 	switch fsm.KindOf(err) {
 	case fsm.Unavailable, fsm.Overloaded, fsm.OutcomeUnknown, fsm.RateLimited:
@@ -194,8 +191,7 @@ func undecided(err error) bool {
 	return false
 }
 
-// answer is what the team says: mostly right, sometimes not. A team keeps its
-// last attempt for the answer it is sure of.
+// answer chooses an answer, which is usually correct. The last attempt is always correct.
 func (p *player) answer(clue rest.Clue) string {
 	def := p.cfg.Hunt.Clue(clue.ID)
 	right := def.Answers[p.rng.IntN(len(def.Answers))].Value

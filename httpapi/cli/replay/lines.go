@@ -18,17 +18,16 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// MaxLine is the longest line, in bytes, that the batch endpoint takes.
+// MaxLine is the batch endpoint's limit on the length of a line, in bytes.
 const MaxLine = 64 << 10
 
-// Line is one submission of a file. Number counts the file's lines from 1,
-// blank ones too, as an editor does.
+// Line is one submission of a file. Number is its line number, starting at 1.
 type Line struct {
 	Number int
 	rest.BatchLine
 }
 
-// LineError is a line that cannot be sent as it stands.
+// LineError describes an invalid line.
 type LineError struct {
 	Number int
 	Detail string
@@ -42,11 +41,10 @@ type Reader struct {
 	number int
 }
 
-// NewReader reads NDJSON, or gzip of it: it looks at the first bytes, because
-// standard input has no name that tells. It passes a byte order mark over: the first
-// line would be refused for it, and its team's next ones be judged before it.
+// NewReader reads NDJSON, which may be gzipped. It detects gzip by content, because standard input
+// has no file name, and it skips a byte order mark.
 func NewReader(r io.Reader) (*Reader, error) {
-	in := bufio.NewReaderSize(r, MaxLine+2) // a longest line and its CRLF
+	in := bufio.NewReaderSize(r, MaxLine+2) // the longest line and its CRLF
 	if magic, _ := in.Peek(2); bytes.Equal(magic, []byte{0x1f, 0x8b}) {
 		unzipped, err := gzip.NewReader(in)
 		if err != nil {
@@ -54,17 +52,16 @@ func NewReader(r io.Reader) (*Reader, error) {
 		}
 		in = bufio.NewReaderSize(unzipped, MaxLine+2)
 	}
-	if start, _ := in.Peek(len(mark)); string(start) == mark {
-		in.Discard(len(mark)) // cannot fail: it is there
+	if start, _ := in.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
+		in.Discard(len(byteOrderMark)) // cannot fail after Peek
 	}
 	return &Reader{in: in}, nil
 }
 
-// mark is the byte order mark that some editors begin a file with.
-const mark = "\ufeff"
+const byteOrderMark = "\ufeff"
 
-// Next returns the next line. A *LineError is that line's alone: the one after
-// it can be read. Any other error ends the file; io.EOF ends it well.
+// Next returns the next line, or io.EOF at the end. Reading can continue after a *LineError, but
+// not after any other error.
 func (r *Reader) Next() (Line, error) {
 	for {
 		text, err := r.text()
@@ -77,8 +74,8 @@ func (r *Reader) Next() (Line, error) {
 	}
 }
 
-// Check reads to the end, tells bad of every line that cannot be sent, and returns how many
-// lines there are, those among them.
+// Check reads all lines and calls bad for each invalid one. It returns the number of lines,
+// including those.
 func (r *Reader) Check(ctx context.Context, bad func(*LineError)) (lines int, err error) {
 	for ; ctx.Err() == nil; lines++ {
 		_, err := r.Next()
@@ -122,12 +119,11 @@ func (r *Reader) text() ([]byte, error) {
 	return text, nil
 }
 
-// parse is strict: a field that this program does not know would be lost on
-// its way, and the line would mean something else.
+// parse rejects unknown fields, because dropping one could change the meaning of the line.
 func (r *Reader) parse(text []byte) (Line, error) {
 	line := Line{Number: r.number}
 	if !utf8.Valid(text) {
-		return Line{}, r.errorf("not UTF-8: an answer would be judged that nobody gave")
+		return Line{}, r.errorf("not valid UTF-8")
 	}
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.DisallowUnknownFields()
@@ -135,29 +131,29 @@ func (r *Reader) parse(text []byte) (Line, error) {
 		return Line{}, r.errorf("not a submission: %v", err)
 	}
 	if _, err := dec.Token(); err != io.EOF {
-		return Line{}, r.errorf("not one JSON object: something follows it")
+		return Line{}, r.errorf("unexpected data after the JSON object")
 	}
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {
 		return Line{}, r.errorf("not a submission: %v", err)
 	}
 	for name, value := range fields {
-		if string(value) == "null" { // an "at" that is left out means now
-			return Line{}, r.errorf("%s is null: leave it out, or give it", name)
+		if string(value) == "null" { // would be treated as omitted, and an omitted "at" means now
+			return Line{}, r.errorf("%s is null: omit it or give a value", name)
 		}
 	}
 	answer := hunt.CheckAnswer(line.Answer)
 	switch {
 	case line.Key == "":
-		return Line{}, r.errorf("no key: without one, a line that is sent again would count twice")
+		return Line{}, r.errorf("no key: it is required, so that a retry does not count twice")
 	case len(line.Key) > partition.MaxKey || strings.ContainsFunc(line.Key, func(c rune) bool { return c < ' ' || c > '~' }):
 		return Line{}, r.errorf("the key must have at most %d printable ASCII characters", partition.MaxKey)
 	case line.At != nil && *line.At <= 0:
 		return Line{}, r.errorf("at is before 1970")
 	case !fsm.ValidID(string(line.Team)):
-		return Line{}, r.errorf("no team, or not a team's id: %.80q", line.Team)
+		return Line{}, r.errorf("missing or invalid team ID: %.80q", line.Team)
 	case !fsm.ValidID(string(line.Clue)):
-		return Line{}, r.errorf("no clue, or not a clue's id: %.80q", line.Clue)
+		return Line{}, r.errorf("missing or invalid clue ID: %.80q", line.Clue)
 	case answer != nil:
 		return Line{}, r.errorf("%v", answer)
 	}

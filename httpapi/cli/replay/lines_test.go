@@ -25,7 +25,7 @@ func TestReader(t *testing.T) {
 		{"blank lines count", "\n\n" + good + "\r\n\n" + good + "\n", "3 5"},
 		{"bad lines are told", good + "\nx\n" + good, "1 bad:2 3"},
 		{"unknown field", `{"key":"k","team":"t","clue":"c","answer":"a","colour":1}`, "bad:1"},
-		{"not UTF-8", good + "\n" + `{"key":"k","team":"t","clue":"c","answer":"caf` + "\xe9" + `"}`, "1 bad:2"},
+		{"not valid UTF-8", good + "\n" + `{"key":"k","team":"t","clue":"c","answer":"caf` + "\xe9" + `"}`, "1 bad:2"},
 		{"two objects", good + good, "bad:1"},
 		{"no key", `{"team":"t","clue":"c","answer":"a"}`, "bad:1"},
 		{"no team", `{"key":"k","clue":"c","answer":"a"}`, "bad:1"},

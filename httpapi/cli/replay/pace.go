@@ -6,19 +6,18 @@ import (
 	"cairn/fsm"
 )
 
-// Pace says when lines are due. The zero Pace says: at once.
+// Pace schedules lines. The zero Pace sends them immediately.
 type Pace struct {
-	// Speed is how many times faster than real time lines follow each other,
-	// by their "at". 0: as fast as possible. A line without "at" is due with
-	// the one before it.
+	// Speed is the replay speed relative to the lines' "at" times; 0 means unlimited. A line
+	// without "at" is due with the previous one.
 	Speed float64
-	// AtLeast stretches Total lines evenly over this time. Each line is due at
-	// the later of the two.
+	// AtLeast spreads Total lines evenly over this duration. If Speed is also set, the later time
+	// applies.
 	AtLeast time.Duration
 	Total   int
 }
 
-// clock is a Pace in use.
+// clock is the state of a Pace during a run.
 type clock struct {
 	Pace
 	first  fsm.Time      // "at" of the first line that has one

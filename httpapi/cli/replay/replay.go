@@ -1,20 +1,17 @@
-// Package replay sends a file of submissions to a cluster so that every line
-// is counted exactly once and every team's lines are judged in the file's
-// order, however often connections break and nodes fail on the way.
+// Package replay sends a file of submissions to a cluster. Every line counts exactly once, and
+// each team's lines are judged in file order, even if connections break and nodes fail.
 //
-// Lines are dealt to workers by a hash of their team. A worker has one finite
-// request to submissions:batch in flight at a time, with at most one line of a
-// team: only when a line has its result is the team's next one sent. So a line
-// that must be sent again, with the same key, never finds a later one of its
-// team judged before it. What has no definite result (the connection broke, or
-// the answer was unavailable, overloaded or outcome_unknown) is sent again after
-// a growing pause; after a failed request the next address is used.
+// Lines are assigned to workers by a hash of their team. A worker has one request to
+// submissions:batch in flight, with at most one line per team, and sends a team's next line only
+// after the previous one has a result. A retried line is therefore never overtaken. A line without
+// a definite result (a broken connection, unavailable, overloaded or outcome_unknown) is retried
+// with the same key and with backoff. After a failed request, the worker uses the next address.
 //
 //	Reader --> Pace --> worker 0: teams {a: 3 lines, d: 1} --> request {a, d} --> node
 //	               \--> worker 1: teams {b: 7 lines}       --> request {b}    --> node
 //
-// A run that was cut short is resumed by running it again: the keys make the
-// lines that are already counted come back as replayed.
+// An interrupted run is resumed by running it again: lines that were already counted are
+// deduplicated by their keys.
 package replay
 
 import (
@@ -37,16 +34,14 @@ import (
 const (
 	// MaxWorkers bounds Config.Workers.
 	MaxWorkers = 256
-	// window is how many lines a request has at most.
+	// window is the maximum number of lines per request.
 	window = 512
-	// maxQueued is how many lines a worker holds at most, and maxInbox how many
-	// more may wait for it, as they do during a request; beyond that the file is
-	// read no further. Both are larger than window so that a busy team or a slow
-	// request does not keep the others waiting.
+	// maxQueued limits the lines that a worker holds, and maxInbox those waiting for it. Beyond
+	// that, reading blocks. Both exceed window, so that a busy team or a slow request does not
+	// stall the other teams.
 	maxQueued = 16 * window
 	maxInbox  = 4 * window
-	// minPause and maxPause bound the growing pause before a line is sent
-	// again, and before the request that follows a failed one.
+	// minPause and maxPause bound the backoff of lines and of requests.
 	minPause = 25 * time.Millisecond
 	maxPause = 2 * time.Second
 )
@@ -60,41 +55,40 @@ const (
 // a node that does not respond.
 type Send func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error
 
-// Config of a run.
+// Config configures a run.
 type Config struct {
 	Send    Send
 	Workers int // 1 to MaxWorkers
 	Pace    Pace
-	// GiveUp ends the run when no line has had a result for so long although
-	// some are waiting for one.
+	// GiveUp ends the run if lines are pending but none gets a result for this long.
 	GiveUp time.Duration
-	// Result is told every line's definite result; Bad every line that could
-	// not be sent as it stands. Never called concurrently.
+	// Result is called with every definite result, and Bad with every invalid line. They are never
+	// called concurrently.
 	Result func(Line, rest.BatchResult)
 	Bad    func(*LineError)
 }
 
-// Summary is what became of the lines.
+// Summary counts the outcomes of the lines.
 type Summary struct {
 	Lines    int            `json:"lines"`
 	Verdicts map[string]int `json:"verdicts"` // recorded, now or earlier
 	Replayed int            `json:"replayed"` // of those, the ones recorded earlier
-	Errors   int            `json:"errors"`   // lines that were refused
-	// Unanswered lines have no definite result: the run was cut short.
+	Errors   int            `json:"errors"`   // rejected lines
+	// Unanswered lines have no definite result because the run was interrupted.
 	Unanswered int           `json:"unanswered"`
-	Resent     int           `json:"resent"` // times that a line was sent again
+	Resent     int           `json:"resent"` // number of retries
 	Elapsed    time.Duration `json:"-"`
 }
 
 // Complete reports whether every line has a recorded result.
 func (s *Summary) Complete() bool { return s.Errors == 0 && s.Unanswered == 0 }
 
-// ErrStalled ends a run in which nothing has had a result for Config.GiveUp.
+// ErrStalled reports that no line had a result for Config.GiveUp.
 var ErrStalled = errors.New("no line had a result for too long")
 
-// Run sends all lines of in. The Summary is right whatever the error; a nil
-// error says that no line is unanswered. Errors: what in.Next returns, the
-// node's refusal of a whole request, ErrStalled, or ctx's.
+// Run sends all lines of in. The Summary is valid even after an error, and a nil error means that
+// no line is unanswered. The error is that of in.Next, the rejection of a whole request,
+// ErrStalled, or that of ctx.
 func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
 	r := &run{cfg: cfg, start: time.Now(), sum: Summary{Verdicts: map[string]int{}}}
 	g, ctx := errgroup.WithContext(ctx)
@@ -108,7 +102,7 @@ func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
 	g.Go(func() error {
 		defer close(done)
 		work, workCtx := errgroup.WithContext(ctx)
-		work.Go(func() error { return r.deal(workCtx, in, workers) })
+		work.Go(func() error { return r.dispatch(workCtx, in, workers) })
 		for _, w := range workers {
 			work.Go(func() error { return w.loop(workCtx) })
 		}
@@ -123,7 +117,7 @@ func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
 	return r.sum, err
 }
 
-// run is what the workers share.
+// run is the state shared by the workers.
 type run struct {
 	cfg      Config
 	start    time.Time
@@ -132,12 +126,12 @@ type run struct {
 
 	mu  sync.Mutex // guards sum, why, and the calls of cfg.Result and cfg.Bad
 	sum Summary
-	why string // a line had to be sent again, the last time
+	why string // reason for the latest retry
 }
 
-// deal reads the file and hands every line, when it is due, to the worker of
-// its team. It ends with a bad line: once its team's next ones are judged, that can never be.
-func (r *run) deal(ctx context.Context, in *Reader, workers []*worker) error {
+// dispatch reads the file and passes each line to its team's worker when it is due. It stops at an
+// invalid line, which could no longer be submitted in order after its team's later lines.
+func (r *run) dispatch(ctx context.Context, in *Reader, workers []*worker) error {
 	defer func() {
 		for _, w := range workers {
 			close(w.in)
@@ -168,15 +162,14 @@ func (r *run) deal(ctx context.Context, in *Reader, workers []*worker) error {
 	}
 }
 
-// workerOf deals teams to workers: all lines of a team to the same one.
+// workerOf returns the index of a team's worker.
 func workerOf(team fsm.TeamID, workers int) int {
 	h := fnv.New32a()
 	io.WriteString(h, string(team))
 	return int(h.Sum32() % uint32(workers))
 }
 
-// watch ends the run when it stalls: with lines waiting and no result for
-// GiveUp. A line that is not due yet does not wait.
+// watch returns an error if due lines are waiting and none gets a result for GiveUp.
 func (r *run) watch(ctx context.Context, done <-chan struct{}) error {
 	ticker := time.NewTicker(max(r.cfg.GiveUp/20, time.Millisecond))
 	defer ticker.Stop()
@@ -198,7 +191,7 @@ func (r *run) watch(ctx context.Context, done <-chan struct{}) error {
 	}
 }
 
-// stalled is ErrStalled with the reason that was given last.
+// stalled returns ErrStalled with the reason for the latest retry.
 func (r *run) stalled() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -208,14 +201,14 @@ func (r *run) stalled() error {
 	return fmt.Errorf("%w (%v; the last reason: %s)", ErrStalled, r.cfg.GiveUp, r.why)
 }
 
-// trouble keeps why lines have to be sent again.
-func (r *run) trouble(why string) {
+// noteRetry records the reason for a retry.
+func (r *run) noteRetry(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.why = why
 }
 
-// due counts a line that is handed out now.
+// due counts a dispatched line.
 func (r *run) due() {
 	r.waiting.Add(1)
 	r.mu.Lock()

@@ -13,18 +13,18 @@ import (
 
 // worker replays its share of the teams, on one goroutine.
 //
-// Invariants, between two requests:
+// Invariants, between requests:
 //
-//  1. A team with lines is in exactly one of ready and resting: so a request
-//     has at most one line of a team, and it is the team's first.
-//  2. queued is the number of lines of all teams; there is no team without one.
+//  1. A team with lines is in exactly one of ready and delayed, so a request
+//     contains only the first line of a team.
+//  2. queued is the number of lines of all teams, and every team has at least one.
 type worker struct {
 	run *run
 	in  chan Line
 
 	teams   map[fsm.TeamID]*team
 	ready   []*team // the first line may be sent now
-	resting []*team // the first line must be sent again, later
+	delayed []*team // the first line is waiting for a retry
 	queued  int
 
 	address  int // of the next request
@@ -34,19 +34,18 @@ type worker struct {
 // team is a team with lines that have no result yet, in the file's order.
 type team struct {
 	lines []Line
-	tries int // of the first line, after the first try
+	tries int // retries of the first line
 	until time.Time
 }
 
-// tick is how often resting lines are looked at.
+// tick is the polling interval for delayed teams.
 const tick = 10 * time.Millisecond
 
 func newWorker(r *run, id int) *worker {
 	return &worker{run: r, in: make(chan Line, maxInbox), teams: map[fsm.TeamID]*team{}, address: id}
 }
 
-// loop returns nil when every line of the worker has a definite result, or why
-// that cannot come.
+// loop returns nil when every line of the worker has a definite result.
 func (w *worker) loop(ctx context.Context) error {
 	for in := w.in; in != nil || w.queued > 0; {
 		for len(in) > 0 && w.queued < maxQueued {
@@ -63,7 +62,7 @@ func (w *worker) loop(ctx context.Context) error {
 			accept = nil
 		}
 		var wake <-chan time.Time
-		if len(w.resting) > 0 {
+		if len(w.delayed) > 0 {
 			wake = time.After(tick)
 		}
 		select {
@@ -126,9 +125,9 @@ func (w *worker) send(ctx context.Context) error {
 	case len(flight) == 0:
 		return nil
 	}
-	w.run.trouble(cmp.Or(err, errTruncated).Error())
+	w.run.noteRetry(cmp.Or(err, errTruncated).Error())
 	for _, t := range flight {
-		w.rest(t, 0)
+		w.delay(t, 0)
 	}
 	w.address++
 	w.failures++
@@ -140,19 +139,19 @@ func (w *worker) handle(t *team, res rest.BatchResult) error {
 	w.failures = 0
 	if p := res.Error; p != nil {
 		switch kind := fsm.KindByCode(p.Code); {
-		case again(kind) || kind == fsm.Internal && t.tries < triesInside:
-			w.run.trouble(p.Detail)
-			w.rest(t, time.Duration(p.RetryAfterMS)*time.Millisecond)
+		case retryable(kind) || kind == fsm.Internal && t.tries < internalRetries:
+			w.run.noteRetry(p.Detail)
+			w.delay(t, time.Duration(p.RetryAfterMS)*time.Millisecond)
 			return nil
 		case kind == fsm.Unauthenticated:
-			return &fsm.Error{Kind: kind, Msg: p.Detail} // the token was revoked, for all that follow too
+			return &fsm.Error{Kind: kind, Msg: p.Detail} // the token was revoked, so all later lines would fail too
 		}
 	}
 	w.settle(t, res)
 	return nil
 }
 
-// settle ends a team's first line; the next one may go.
+// settle completes a team's first line and releases the next.
 func (w *worker) settle(t *team, res rest.BatchResult) {
 	line := t.lines[0]
 	t.lines, t.tries = t.lines[1:], 0
@@ -165,35 +164,35 @@ func (w *worker) settle(t *team, res rest.BatchResult) {
 	w.run.settle(line, res)
 }
 
-// rest keeps a team back until its first line may be sent again.
-func (w *worker) rest(t *team, atLeast time.Duration) {
+// delay holds a team back until its first line may be retried.
+func (w *worker) delay(t *team, atLeast time.Duration) {
 	t.tries++
 	t.until = time.Now().Add(max(pause(t.tries), min(atLeast, maxPause)))
-	w.resting = append(w.resting, t)
+	w.delayed = append(w.delayed, t)
 	w.run.resent()
 }
 
-// wakeUp makes the resting teams ready whose pause is over.
+// wakeUp moves the teams whose delay has expired to ready.
 func (w *worker) wakeUp(now time.Time) {
-	still := w.resting[:0]
-	for _, t := range w.resting {
+	still := w.delayed[:0]
+	for _, t := range w.delayed {
 		if t.until.After(now) {
 			still = append(still, t)
 		} else {
 			w.ready = append(w.ready, t)
 		}
 	}
-	clear(w.resting[len(still):])
-	w.resting = still
+	clear(w.delayed[len(still):])
+	w.delayed = still
 }
 
-// triesInside is how often a line is sent again on which a node failed inside, or for a reason that
-// only a later release knows: another leader may do better, and it may also be the line.
-const triesInside = 5
+// internalRetries limits the retries after an internal or unrecognized error. Another leader may
+// succeed, but the line itself may be the cause.
+const internalRetries = 5
 
-// again reports whether a line that failed so has no definite result yet. A pause is none: a
-// team's time never runs back, so a line that waits for its end could not follow those behind it.
-func again(k fsm.Kind) bool {
+// retryable reports whether a line that failed with k has no definite result yet. That includes a
+// paused hunt: a team's time is monotonic, so the line could not be submitted after later ones.
+func retryable(k fsm.Kind) bool {
 	switch k {
 	case fsm.Unavailable, fsm.Overloaded, fsm.OutcomeUnknown, fsm.RateLimited, fsm.HuntPaused:
 		return true
@@ -201,17 +200,16 @@ func again(k fsm.Kind) bool {
 	return false
 }
 
-// fatal reports whether a request failed in a way that another one would, too.
+// fatal reports whether every later request would fail in the same way.
 func fatal(err error) bool {
-	if err == nil || again(fsm.KindOf(err)) {
+	if err == nil || retryable(fsm.KindOf(err)) {
 		return false
 	}
 	_, told := errors.AsType[*fsm.Error](err)
 	return told && fsm.KindOf(err) != fsm.Internal || errors.Is(err, errMismatch)
 }
 
-// pause grows with every try and is jittered, so that what failed together does
-// not come back together.
+// pause returns an exponential backoff with jitter.
 func pause(tries int) time.Duration {
 	d := min(minPause<<min(tries-1, 16), maxPause)
 	return d/2 + rand.N(d/2)

@@ -51,9 +51,9 @@ func (a *app) teamUpdate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update HUNT TEAM",
 		Short: "Rename, hide or disqualify a team",
-		Long: `Change what is said of a team; what no flag names stays. A hidden team plays on and is on
-no board. A disqualified one is on none either, and its answers are refused. What a test team
-solved never counts, and cannot be solved again when it becomes a normal one.`,
+		Long: `Update the given fields of a team. A hidden team can still play but appears on no
+leaderboard. A disqualified team is also unlisted, and its answers are rejected. The
+solves of a test team never count, and cannot be repeated if it becomes a normal team.`,
 		Example: `  cairn team update sample red --name "The Redder Team"
   cairn team update sample red --status disqualified --reason "plays with blue"`,
 		Args:              cobra.ExactArgs(2),
@@ -61,9 +61,9 @@ solved never counts, and cannot be solved again when it becomes a normal one.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&name, "name", "", "the team's `NAME`")
-	f.StringVar(&kind, "kind", "", "`KIND`: normal, or test: plays before the start and is never ranked")
+	f.StringVar(&kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
 	f.StringVar(&status, "status", "", "`STATUS`: active, hidden or disqualified")
-	f.StringVar(&division, "division", "", "`DIVISION` on the board; empty: none")
+	f.StringVar(&division, "division", "", "leaderboard `DIVISION`; empty for none")
 	f.StringVar(&reason, "reason", "", "`TEXT` for the log of the node that makes the change")
 	cmd.RunE = a.call(func(ctx context.Context, c *client.Client, args []string) error {
 		given := func(flag string, value *string) *string {
@@ -77,7 +77,7 @@ solved never counts, and cannot be solved again when it becomes a normal one.`,
 			Status: given("status", &status), Division: given("division", &division),
 		}
 		if in == (rest.TeamPatch{}) {
-			return usagef("say what to change: --name, --kind, --status or --division")
+			return usagef("nothing to change: set --name, --kind, --status or --division")
 		}
 		in.Reason = reason
 		team, err := c.PatchTeam(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), in)
@@ -92,7 +92,7 @@ solved never counts, and cannot be solved again when it becomes a normal one.`,
 func (a *app) teamToken() *cobra.Command {
 	return &cobra.Command{
 		Use:               "token HUNT TEAM",
-		Short:             "Give a team a new token, and void its old ones",
+		Short:             "Issue a new team token and revoke the old ones",
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -113,10 +113,10 @@ func (a *app) teamHistory() *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "history HUNT TEAM",
-		Short: "Show what a team answered, and how it was judged",
-		Long: `Show a team's answers, newest first, and how each was judged: by the hunt's document of
-that VERSION. An answer that was refused is not among them, as it was not judged: to a
-locked clue, without an attempt left, or while the hunt was paused or over.`,
+		Short: "Show a team's submissions and their verdicts",
+		Long: `Show a team's submissions, newest first. VERSION is the version of the hunt under which
+each was judged. Rejected submissions are not listed: those to a locked clue, without
+attempts left, or while the hunt was paused or over.`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -135,7 +135,7 @@ locked clue, without an attempt left, or while the hunt was paused or over.`,
 				}
 				all.Submissions = append(all.Submissions, page.Submissions...)
 				if limit > 0 && len(all.Submissions) >= limit {
-					all.NextPageToken = page.NextPageToken // there are older ones
+					all.NextPageToken = page.NextPageToken // older submissions exist
 					return "", nil
 				}
 				return page.NextPageToken, nil
@@ -146,7 +146,7 @@ locked clue, without an attempt left, or while the hunt was paused or over.`,
 			return a.emit(answer{all, func(p *page) {
 				p.table(historyTable(all.Submissions))
 				if all.NextPageToken != "" {
-					p.printf("\nOlder ones follow: --limit 0 shows all.\n")
+					p.printf("\nOlder submissions exist: --limit 0 shows all.\n")
 				}
 			}})
 		}),

@@ -11,7 +11,7 @@ import (
 // files only (new, mode 0600) and none to Stderr, which is often a log: a join token grants
 // as much as an admin token.
 func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error {
-	tokens := fmt.Sprintf("These tokens are told this once:\n\n  admin token  %s\n  join token   %s   (many uses, 24 hours)", admin, join)
+	tokens := fmt.Sprintf("These tokens are shown only once:\n\n  admin token  %s\n  join token   %s   (reusable, valid for 24 hours)", admin, join)
 	if c.AdminTokenFile != "" || c.JoinTokenFile != "" {
 		var err error
 		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+shellQuote(c.Data)); err != nil {
@@ -23,7 +23,7 @@ func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error
 		tokens = "No token is printed, because a token file was given."
 	}
 	_, err := fmt.Fprintf(c.Stderr, `
-Founded cluster %s. %s
+Bootstrapped cluster %s. %s
 
 Next, from another shell or machine:
 

@@ -16,7 +16,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// Latencies are counted in microseconds, up to a minute, to three digits.
+// Latencies are recorded in microseconds, up to a minute, with three significant digits.
 const (
 	maxLatency    = int64(time.Minute / time.Microsecond)
 	latencyDigits = 3
@@ -30,18 +30,18 @@ func record(h *hdrhistogram.Histogram, took time.Duration) {
 	h.RecordValue(min(max(took.Microseconds(), 1), maxLatency)) // in range, so it cannot fail
 }
 
-// maxWrong is how many surprises a game lists.
-const maxWrong = 10
+// maxViolations limits the violations that the demo reports.
+const maxViolations = 10
 
-// observeEvery is the pause between two looks at the board and the partitions.
+// observeEvery is the polling interval for the leaderboard and the partitions.
 const observeEvery = time.Second
 
-// game is a demo that is being played, as seen from outside.
-type game struct {
-	cluster *local.Cluster
-	client  *client.Client
-	hunt    fsm.HuntID
-	news    chan string // lines that stay; kills
+// demoMonitor collects the statistics of a running demo.
+type demoMonitor struct {
+	cluster  *local.Cluster
+	client   *client.Client
+	hunt     fsm.HuntID
+	messages chan string // messages to print above the status line
 
 	mu      sync.Mutex
 	latency *hdrhistogram.Histogram
@@ -51,17 +51,16 @@ type game struct {
 	top     string
 }
 
-func newGame(cl *local.Cluster, c *client.Client, hunt fsm.HuntID) *game {
-	return &game{
-		cluster: cl, client: c, hunt: hunt, news: make(chan string, 16),
+func newDemoMonitor(cl *local.Cluster, c *client.Client, hunt fsm.HuntID) *demoMonitor {
+	return &demoMonitor{
+		cluster: cl, client: c, hunt: hunt, messages: make(chan string, 16),
 		latency: newHistogram(), counted: counts{verdicts: map[string]int{}, keys: map[string]bool{}},
 	}
 }
 
-// submitted takes one definite result in. Whether its key had a result before
-// is the players' own knowledge: a first result may well say "replayed", if the
-// answer before it was lost on the way.
-func (g *game) submitted(took time.Duration, s *rest.Submission) {
+// submitted records a definite result. Retries are detected by key and not by s.Replayed, which is
+// also set on the first result if an earlier response was lost.
+func (g *demoMonitor) submitted(took time.Duration, s *rest.Submission) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	record(g.latency, took)
@@ -74,22 +73,22 @@ func (g *game) submitted(took time.Duration, s *rest.Submission) {
 	}
 }
 
-func (g *game) wrong(team fsm.TeamID, err error) {
+func (g *demoMonitor) wrong(team fsm.TeamID, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.counted.wrong) < maxWrong {
+	if len(g.counted.wrong) < maxViolations {
 		g.counted.wrong = append(g.counted.wrong, fmt.Sprintf("%s: %v", team, err))
 	}
 }
 
-func (g *game) counts() *counts {
+func (g *demoMonitor) counts() *counts {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return &g.counted
 }
 
-// rate drops what is older than a second and counts the rest.
-func (g *game) rate(now time.Time) int {
+// rate returns the number of submissions in the last second. g.mu must be held.
+func (g *demoMonitor) rate(now time.Time) int {
 	keep := 0
 	for keep < len(g.recent) && now.Sub(g.recent[keep]) > time.Second {
 		keep++
@@ -98,15 +97,15 @@ func (g *game) rate(now time.Time) int {
 	return len(g.recent)
 }
 
-// line is the live line.
-func (g *game) line(elapsed, lasts time.Duration) string {
+// line returns the status line.
+func (g *demoMonitor) line(elapsed, duration time.Duration) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return fmt.Sprintf("%3.0f s of %.0f  %4d/s  p50 %s  p99 %s  leads %s  top %s",
-		elapsed.Seconds(), lasts.Seconds(), g.rate(time.Now()), micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
+		elapsed.Seconds(), duration.Seconds(), g.rate(time.Now()), micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
 }
 
-// micros writes a latency with two or three digits that matter.
+// micros formats a latency with two or three significant digits.
 func micros(us int64) string {
 	switch d := time.Duration(us) * time.Microsecond; {
 	case us == 0:
@@ -120,9 +119,9 @@ func micros(us int64) string {
 	}
 }
 
-// observe looks at the cluster and at the board until ctx ends. What it cannot
-// see right now, while a node is down, stays as it was.
-func (g *game) observe(ctx context.Context) {
+// observe polls the cluster and the leaderboard until ctx is done. After a failed poll it keeps
+// the previous values.
+func (g *demoMonitor) observe(ctx context.Context) {
 	ticker := time.NewTicker(observeEvery)
 	defer ticker.Stop()
 	for {
@@ -144,7 +143,7 @@ func (g *game) observe(ctx context.Context) {
 	}
 }
 
-func (g *game) countLeaders(ctx context.Context) string {
+func (g *demoMonitor) countLeaders(ctx context.Context) string {
 	nodes, err := g.client.Nodes(ctx)
 	if err != nil {
 		return ""
@@ -168,7 +167,7 @@ func (g *game) countLeaders(ctx context.Context) string {
 	return strings.Join(out, " ")
 }
 
-func (g *game) topThree(ctx context.Context) string {
+func (g *demoMonitor) topThree(ctx context.Context) string {
 	board, err := g.client.Leaderboard(ctx, g.hunt, "", client.Page{Size: 3})
 	if err != nil {
 		return ""
@@ -180,16 +179,15 @@ func (g *game) topThree(ctx context.Context) string {
 	return strings.Join(out, ", ")
 }
 
-// killNodes kills one random node after the other and starts it again, until
-// ctx ends. All nodes run when it returns, or try to.
-func (g *game) killNodes(ctx context.Context, rng *rand.Rand) {
+// killNodes repeatedly kills and restarts a random node until ctx is done.
+func (g *demoMonitor) killNodes(ctx context.Context, rng *rand.Rand) {
 	for wait(ctx, killEvery/2+time.Duration(rng.Int64N(int64(killEvery)))) {
 		i := rng.IntN(g.cluster.Nodes())
 		g.cluster.Kill(i)
 		g.mu.Lock()
 		g.counted.kills++
 		g.mu.Unlock()
-		g.tell("killed " + g.cluster.Name(i))
+		g.notify("killed " + g.cluster.Name(i))
 		if !wait(ctx, downFor) {
 			return
 		}
@@ -199,14 +197,14 @@ func (g *game) killNodes(ctx context.Context, rng *rand.Rand) {
 			}
 			return
 		}
-		g.tell("started " + g.cluster.Name(i) + " again")
+		g.notify("restarted " + g.cluster.Name(i))
 	}
 }
 
-// tell passes news to the narrator, if it still listens.
-func (g *game) tell(text string) {
+// notify queues a message for display, or drops it if the queue is full.
+func (g *demoMonitor) notify(text string) {
 	select {
-	case g.news <- text:
+	case g.messages <- text:
 	default:
 	}
 }
