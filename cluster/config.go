@@ -55,7 +55,7 @@ type Config struct {
 	// Now is the wall clock, for times that are stored, shown or compared between
 	// nodes; nil is time.Now. What is measured here goes by time.Now.
 	Now func() time.Time
-	// Phase shifts when this node does what is periodic, see cores.Next. Tests with several
+	// Phase shifts when this node does what is periodic, see clock.Next. Tests with several
 	// nodes in a process give each its own.
 	Phase time.Duration
 	// Logger must not block.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/cores"
+	"cairn/cluster/clock"
 	"cairn/fsm"
 )
 
@@ -45,7 +45,7 @@ const stallEvery = 125 * time.Millisecond
 
 func (m *stallMeter) run(ctx context.Context) {
 	for {
-		wait := cores.Next(stallEvery, 0)
+		wait := clock.Next(stallEvery, 0)
 		due := time.Now().Add(wait)
 		select {
 		case <-ctx.Done():

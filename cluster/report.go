@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/cores"
+	"cairn/cluster/clock"
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/placement"
 	"cairn/cluster/rpc"
@@ -25,7 +25,7 @@ const registerEvery = time.Second
 // a second.
 type reports struct {
 	node *Node
-	cpu  cores.Meter
+	cpu  clock.CPUMeter
 	load loadMeter
 
 	mu     sync.Mutex

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/cores"
+	"cairn/cluster/clock"
 	"cairn/cluster/simtest"
 )
 
@@ -149,7 +149,7 @@ func mustEnd(seed uint64) (ended func()) {
 	go func() {
 		defer look.Stop()
 		var used time.Duration
-		var meter cores.Meter
+		var meter clock.CPUMeter
 		for last := time.Now(); used < endlessCPU; {
 			select {
 			case <-done:

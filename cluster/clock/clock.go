@@ -14,7 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/cores"
 	"cairn/fsm"
 )
 
@@ -97,7 +96,7 @@ func (c *Clock) Wall() time.Time { return c.wall() }
 
 // Tick fires at the next multiple of d since the process started. Periodic tasks that use it
 // share their wakeups.
-func (c *Clock) Tick(d time.Duration) <-chan time.Time { return time.After(cores.Next(d, c.phase)) }
+func (c *Clock) Tick(d time.Duration) <-chan time.Time { return time.After(Next(d, c.phase)) }
 
 // Correct records how far the wall clock is ahead of the members' clocks, and settles the clock.
 func (c *Clock) Correct(offset time.Duration) {

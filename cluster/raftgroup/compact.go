@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/cluster/cores"
+	"cairn/cluster/clock"
 )
 
 // A snapshot is taken when the log has grown enough to justify writing the whole state. Growth is
@@ -35,7 +35,7 @@ func (g *Group) snapshotLoop(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(cores.Next(wait, g.conf.Phase)):
+		case <-time.After(clock.Next(wait, g.conf.Phase)):
 		}
 		wait = snapshotCheckInterval
 		select {

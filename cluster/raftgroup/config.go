@@ -41,7 +41,7 @@ type Config struct {
 	// ClockValid reports whether Now can be trusted. Until it can, a Queue rejects commands,
 	// because a partition's time never moves back. Nil means always.
 	ClockValid func() bool
-	// Phase shifts when heartbeats leave, see cores.Next.
+	// Phase shifts when heartbeats leave, see clock.Next.
 	Phase time.Duration
 	// Logger receives the library's log messages.
 	Logger *slog.Logger

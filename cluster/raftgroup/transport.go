@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/cluster/cores"
+	"cairn/cluster/clock"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -259,7 +259,7 @@ func (t *Transport) awaitBeat(term uint64, to string) {
 	if t.beat <= 0 || now.Sub(t.peers.Peer(term, to).LastResponse) >= t.beat {
 		return
 	}
-	beat := time.NewTimer(cores.Next(t.beat, t.phase))
+	beat := time.NewTimer(clock.Next(t.beat, t.phase))
 	defer beat.Stop()
 	select {
 	case <-beat.C:

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/cores"
+	"cairn/cluster/clock"
 )
 
 // Idle time is counted in ticks and not read from a clock. A paused process misses its ticks too,
@@ -48,7 +48,7 @@ func (p *keepalive) watch(done <-chan struct{}, limit int, ping func()) error {
 		select {
 		case <-done:
 			return errClosed
-		case <-time.After(cores.Next(keepaliveTick, 0)):
+		case <-time.After(clock.Next(keepaliveTick, 0)):
 		}
 		idle++
 		if p.active.Swap(false) {

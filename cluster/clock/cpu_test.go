@@ -1,4 +1,4 @@
-package cores
+package clock
 
 import (
 	"runtime"
@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-func TestMeter(t *testing.T) {
-	var m Meter
+func TestCPUMeter(t *testing.T) {
+	var m CPUMeter
 	if got := m.Read(); got != 0 {
 		t.Errorf("the first reading is %v", got)
 	}

@@ -1,19 +1,18 @@
-// Package cores measures CPU usage and aligns periodic timers.
-package cores
+package clock
 
 import (
 	"syscall"
 	"time"
 )
 
-// Meter tells how many cores this process used since it was last read.
-type Meter struct {
+// CPUMeter measures the CPU usage of this process. The zero value is ready to use.
+type CPUMeter struct {
 	at   time.Time
 	used time.Duration
 }
 
-// Read returns the mean number of cores since the last Read; 0 the first time.
-func (m *Meter) Read() float64 {
+// Read returns the mean number of cores used since the previous call, or 0 on the first call.
+func (m *CPUMeter) Read() float64 {
 	var all syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &all); err != nil {
 		return 0

@@ -1,4 +1,4 @@
-package cores
+package clock
 
 import (
 	"sync"
@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestNext: things of different periods that began at different times happen at the moments
-// of the most frequent one, and each as often as its period says.
+// TestNext checks that tasks with different periods and start times share their wakeups, and
+// that each runs once per period.
 func TestNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const shortest, long = 125 * time.Millisecond, 10 * time.Second
