@@ -106,7 +106,7 @@ func TestGroupCommit(t *testing.T) {
 	for _, g := range logs[1:] {
 		store(g)
 	}
-	eventually(t, "everybody queues", func() bool {
+	eventually(t, "all callers are queued", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return len(l.queue) == groups-1
@@ -298,10 +298,10 @@ func TestCorruptionWhileRunning(t *testing.T) {
 		b, err := os.ReadFile(file)
 		must(t, err)
 		if i := bytes.Index(b, needle); i >= 0 {
-			rot, err := os.OpenFile(file, os.O_WRONLY, 0)
+			raw, err := os.OpenFile(file, os.O_WRONLY, 0)
 			must(t, err)
-			_, err = rot.WriteAt([]byte("N"), int64(i))
-			must(t, errors.Join(err, rot.Close()))
+			_, err = raw.WriteAt([]byte("N"), int64(i))
+			must(t, errors.Join(err, raw.Close()))
 			corruptSnapshot++
 		}
 	}

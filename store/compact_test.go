@@ -47,7 +47,7 @@ func wantLog(t testing.TB, g *GroupLog, first, last uint64) {
 // awaitCompaction waits until compaction is idle.
 func awaitCompaction(t testing.TB, l *Logs) {
 	t.Helper()
-	eventually(t, "tidying ends", func() bool {
+	eventually(t, "compaction ends", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return !l.compacting

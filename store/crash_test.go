@@ -305,7 +305,7 @@ func cuts(t *testing.T, n int, tear bool, env ...string) (lost []error) {
 		}
 		must(t, r.mount(seed+uint64(i)))
 	}
-	t.Logf("%d power cuts, %d acknowledgements, %d cuts lost something", n, total, len(lost))
+	t.Logf("%d power cuts, %d acknowledgments, %d cuts lost something", n, total, len(lost))
 	return lost
 }
 

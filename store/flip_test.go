@@ -272,16 +272,16 @@ func TestBitFlips(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	locations := 100
+	mutations := 100
 	if *long {
-		locations = 5_000
+		mutations = 5_000
 	} else if os.Getenv("CAIRN_LONG") == "1" {
-		locations = 1_000
+		mutations = 1_000
 	}
 	corruption := func(name string, change mutation) {
 		t.Run(name, func(t *testing.T) {
-			refused := 0
-			for range locations {
+			rejected := 0
+			for range mutations {
 				copied := clone(t, original, filepath.Join(root, "changed"))
 				what := change(t, rng, copied)
 				got := observe(copied)
@@ -289,11 +289,11 @@ func TestBitFlips(t *testing.T) {
 					t.Fatalf("after %s (seed %d)", what, seed)
 				}
 				if len(got) < len(want) {
-					refused++
+					rejected++
 				}
 			}
-			t.Logf("%d of %d changes were rejected, the others changed nothing that is read", refused, locations)
-			if refused == 0 {
+			t.Logf("%d of %d changes were rejected, the others changed nothing that is read", rejected, mutations)
+			if rejected == 0 {
 				t.Error("no mutation was detected: the test is vacuous")
 			}
 		})

@@ -161,8 +161,8 @@ func TestRoomForTwoSnapshots(t *testing.T) {
 	path, _ := fullDisk(t, "100m")
 	index := uint64(1)
 	for start := range 4 {
-		told := error(nil)
-		d, err := Open(path, Options{Segment: 1 << 20, OnFatal: func(err error) { told = err; runtime.Goexit() }})
+		fatalErr := error(nil)
+		d, err := Open(path, Options{Segment: 1 << 20, OnFatal: func(err error) { fatalErr = err; runtime.Goexit() }})
 		must(t, err)
 		s, err := d.Snapshots("p0000")
 		must(t, err)
@@ -180,8 +180,8 @@ func TestRoomForTwoSnapshots(t *testing.T) {
 		}()
 		<-done
 		must(t, d.Close())
-		if told != nil {
-			t.Errorf("start %d: %v", start+1, told)
+		if fatalErr != nil {
+			t.Errorf("start %d: %v", start+1, fatalErr)
 		}
 	}
 }

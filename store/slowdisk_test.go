@@ -44,9 +44,9 @@ func (f *steadyFile) Sync() error {
 // trip the watchdog. Scaled up by ten in time and rate, it is a 2.4 GB snapshot at 160 MB/s with
 // the default HungAfter.
 func TestLargeSnapshotIsNoHungDisk(t *testing.T) {
-	var told atomic.Value
+	var fatalErr atomic.Value
 	d := open(t, ramDir(t), Options{FS: steady{rate: 16 << 20}, HungAfter: time.Second, OnFatal: func(err error) {
-		told.Store(err.Error())
+		fatalErr.Store(err.Error())
 		runtime.Goexit()
 	}})
 	s, err := d.Snapshots("p0000")
@@ -58,7 +58,7 @@ func TestLargeSnapshotIsNoHungDisk(t *testing.T) {
 		must(t, err)
 	}
 	must(t, sink.Close())
-	if err := told.Load(); err != nil {
+	if err := fatalErr.Load(); err != nil {
 		t.Errorf("the process was ended: %v", err)
 	}
 }

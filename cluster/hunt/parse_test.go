@@ -102,11 +102,11 @@ func TestSample(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden(t, hunts+"sample.json", append(pretty.Bytes(), '\n'))
-	twin, err := parseFile(t, hunts+"sample.json")
+	fromJSON, err := parseFile(t, hunts+"sample.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a, b := d.JSON(), twin.JSON(); !bytes.Equal(a, b) {
+	if a, b := d.JSON(), fromJSON.JSON(); !bytes.Equal(a, b) {
 		t.Errorf("the syntaxes disagree:\n%s\n%s", a, b)
 	}
 	if _, err := d.Rules(game.Open); err != nil {

@@ -121,21 +121,21 @@ func TestReachAgainstModel(t *testing.T) {
 		}
 		var problems Problems
 		d.validateReach(&problems)
-		told := ""
+		reported := ""
 		for _, p := range problems {
-			told += fmt.Sprintf(" %s %s ", d.Clues[pathIndex(t, p.Path)].ID, p.Detail)
+			reported += fmt.Sprintf(" %s %s ", d.Clues[pathIndex(t, p.Path)].ID, p.Detail)
 		}
 		g := newUnlockGraph(d)
 		for i, clue := range d.Clues {
 			if g.gates[i].open != solved[clue.ID] {
 				t.Fatalf("clue %s: reached %v, want %v", clue.ID, g.gates[i].open, solved[clue.ID])
 			}
-			if mentioned := strings.Contains(told, " "+string(clue.ID)+" "); !solved[clue.ID] && !mentioned {
-				t.Fatalf("clue %s stays locked, and the problems do not say so:%s", clue.ID, told)
+			if mentioned := strings.Contains(reported, " "+string(clue.ID)+" "); !solved[clue.ID] && !mentioned {
+				t.Fatalf("clue %s stays locked, and the problems do not say so:%s", clue.ID, reported)
 			}
 		}
 		if (len(problems) == 0) != (len(solved) == len(d.Clues)) {
-			t.Fatalf("%d of %d clues can be unlocked; problems:%s", len(solved), len(d.Clues), told)
+			t.Fatalf("%d of %d clues can be unlocked; problems:%s", len(solved), len(d.Clues), reported)
 		}
 	})
 }

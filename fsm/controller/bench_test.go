@@ -12,7 +12,7 @@ import (
 // full is a machine at the limit of hunts and tokens, with 50 members.
 func full(b *testing.B) *Machine {
 	b.Helper()
-	m := founded(b)
+	m := bootstrapped(b)
 	data := []byte("one document for all")
 	hash := sha256.Sum256(data)
 	apply(b, m, &PutChunk{Hash: hash, Total: len(data), Data: data})
@@ -44,7 +44,7 @@ func BenchmarkApply(b *testing.B) {
 			s := Snapshot{Replica: fsm.Replica{Node: "m1", Incarnation: 1}, Index: uint64(i + 1), Taken: 1}
 			return &RegisterSnapshots{[]Snapshot{s}}
 		},
-		"refused": func(int) Command { return &RevokeToken{ID: "unknown"} },
+		"rejected": func(int) Command { return &RevokeToken{ID: "unknown"} },
 	} {
 		b.Run(name, func(b *testing.B) {
 			m := full(b)
@@ -64,7 +64,7 @@ func BenchmarkUpload(b *testing.B) {
 	b.SetBytes(MaxDocument)
 	for i := 0; b.Loop(); i++ {
 		b.StopTimer()
-		m := founded(b)
+		m := bootstrapped(b)
 		data[0] = byte(i)
 		hash := sha256.Sum256(data)
 		b.StartTimer()
@@ -75,7 +75,7 @@ func BenchmarkUpload(b *testing.B) {
 }
 
 func BenchmarkPartitionOf(b *testing.B) {
-	s := founded(b).State()
+	s := bootstrapped(b).State()
 	var sum fsm.PartitionID
 	for i := 0; b.Loop(); i++ {
 		sum += s.PartitionOf(fsm.Slot(i * 7919))

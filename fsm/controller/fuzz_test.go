@@ -22,7 +22,7 @@ func FuzzDecode(f *testing.F) {
 		if again := Encode(c); !bytes.Equal(again, entry) {
 			t.Fatalf("%T has two encodings:\n%x\n%x", c, entry, again)
 		}
-		for _, m := range []*Machine{New(), founded(t)} {
+		for _, m := range []*Machine{New(), bootstrapped(t)} {
 			if _, err := m.Apply(entry); err != nil {
 				continue // a feature level beyond this build's
 			}
@@ -36,7 +36,7 @@ func FuzzDecode(f *testing.F) {
 // FuzzRestore checks that a restored state is valid and re-encodes to the same bytes.
 func FuzzRestore(f *testing.F) {
 	f.Add(snapshotOf(f, New().State()))
-	f.Add(snapshotOf(f, founded(f).State()))
+	f.Add(snapshotOf(f, bootstrapped(f).State()))
 	f.Add(snapshotOf(f, goldenState(f)))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, err := Restore(bytes.NewReader(b))

@@ -147,7 +147,7 @@ func TestResultsGolden(t *testing.T) {
 // goldenState is a small state with something in every table.
 func goldenState(t testing.TB) *State {
 	t.Helper()
-	m := founded(t)
+	m := bootstrapped(t)
 	doc := []byte("document")
 	hash := sha256.Sum256(doc)
 	for _, c := range []Command{

@@ -148,9 +148,9 @@ func (w *model) reuseReplicas(c *ReuseReplicas) fsm.Kind {
 			used[t.Replica.Incarnation] = true
 		}
 	}
-	wished := map[fsm.PartitionID]TargetChange{}
+	desired := map[fsm.PartitionID]TargetChange{}
 	for _, ch := range slices.Backward(c.Changes) { // the first counts
-		wished[ch.Partition] = ch
+		desired[ch.Partition] = ch
 	}
 	keep := map[fsm.PartitionID]map[fsm.NodeID]fsm.Replica{}
 	given := map[uint64]bool{}
@@ -165,7 +165,7 @@ func (w *model) reuseReplicas(c *ReuseReplicas) fsm.Kind {
 			return fsm.Invalid
 		case !ok:
 			return fsm.NotFound
-		case !slices.ContainsFunc(wished[p.ID].Target, is) || slices.Contains(wished[p.ID].Renew, node) || slices.ContainsFunc(p.Target, has):
+		case !slices.ContainsFunc(desired[p.ID].Target, is) || slices.Contains(desired[p.ID].Renew, node) || slices.ContainsFunc(p.Target, has):
 			return fsm.Invalid
 		case inc < max(p.Base, 1) || inc >= w.Replica:
 			return fsm.Invalid

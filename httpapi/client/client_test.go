@@ -234,7 +234,7 @@ func TestRetries(t *testing.T) {
 		{"a write without, not done", bare, []int{503, 200}, 2, 0, true, nil},
 		{"a write without, unknown", bare, []int{504, 200}, 1, fsm.OutcomeUnknown, false, nil},
 		{"a write without, cut", bare, []int{0, 200}, 1, fsm.OutcomeUnknown, false, client.ErrLost},
-		{"refused", keyed, []int{404, 200}, 1, fsm.NotFound, false, nil},
+		{"rejected", keyed, []int{404, 200}, 1, fsm.NotFound, false, nil},
 		{"a cooldown is not waited out", keyed, []int{429, 200}, 1, fsm.Cooldown, false, nil},
 		{"a fault inside", read, []int{500, 200}, 1, fsm.Internal, false, nil},
 	} {

@@ -114,14 +114,14 @@ func TestSlowReader(t *testing.T) {
 		log.Info(long, "n", i)
 	}
 	log.Info("the last one")
-	told := false
-	for !told && lines.Scan() {
+	reported := false
+	for !reported && lines.Scan() {
 		if len(lines.Text()) > 5<<10 {
 			t.Fatalf("a line of %d bytes", len(lines.Text()))
 		}
-		told = strings.Contains(lines.Text(), "lines were dropped")
+		reported = strings.Contains(lines.Text(), "lines were dropped")
 	}
-	if !told {
+	if !reported {
 		t.Error("lines were dropped without a notice")
 	}
 }

@@ -68,9 +68,9 @@ func TestCollector(t *testing.T) {
 
 // TestCollectorRejects checks that an outage is logged once when it starts and once when it ends.
 func TestCollectorRejects(t *testing.T) {
-	var refuse atomic.Bool
+	var reject atomic.Bool
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if refuse.Load() {
+		if reject.Load() {
 			http.Error(w, "no more room", http.StatusServiceUnavailable)
 		}
 	}))
@@ -83,8 +83,8 @@ func TestCollectorRejects(t *testing.T) {
 	if !strings.HasSuffix(s.url, "/own/path") {
 		t.Errorf("sends to %s", s.url)
 	}
-	for _, refuses := range []bool{false, true, true, false, false} {
-		refuse.Store(refuses)
+	for _, rejects := range []bool{false, true, true, false, false} {
+		reject.Store(rejects)
 		if err := s.ExportSpans(t.Context(), nil); err != nil {
 			t.Error(err)
 		}

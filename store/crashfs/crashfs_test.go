@@ -73,7 +73,7 @@ var cuts = []struct {
 		must(t, old.Truncate(2))
 		must(t, f.Remove(in("old")))
 	}, map[string]string{"old": "content"}},
-	{"begun anew", func(t *testing.T, f *FS, in func(string) string) {
+	{"truncated on open", func(t *testing.T, f *FS, in func(string) string) {
 		write(t, open(t, f, in("old"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC), "x", 0)
 	}, map[string]string{"old": "content"}},
 	{"replaced, and the name not synced", func(t *testing.T, f *FS, in func(string) string) {

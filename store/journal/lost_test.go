@@ -96,7 +96,7 @@ func TestCrashWithinRoll(t *testing.T) {
 // TestLostSegments checks that a missing, short or unwritten segment is reported as lost, and that
 // the others are read.
 func TestLostSegments(t *testing.T) {
-	for name, damage := range map[string]func(t *testing.T, d *disk, s uint32){
+	for name, corruption := range map[string]func(t *testing.T, d *disk, s uint32){
 		"missing":        func(t *testing.T, d *disk, s uint32) { must(t, os.Remove(d.path(s))) },
 		"empty":          func(t *testing.T, d *disk, s uint32) { must(t, os.Truncate(d.path(s), 0)) },
 		"short":          func(t *testing.T, d *disk, s uint32) { must(t, os.Truncate(d.path(s), SectorSize)) },
@@ -129,19 +129,19 @@ func TestLostSegments(t *testing.T) {
 					must(t, err)
 				}
 				must(t, j.Close())
-				damage(t, d, lost)
+				corruption(t, d, lost)
 				j, got := d.open(t)
-				told := false
+				reported := false
 				read := map[string]bool{}
 				for _, b := range got {
-					told = told || b.segment == lost && !b.whole
+					reported = reported || b.segment == lost && !b.whole
 					if b.whole {
 						read[b.data] = true
 					} else if b.segment != lost {
 						t.Errorf("segment %d is reported as corrupt, want %d", b.segment, lost)
 					}
 				}
-				if !told {
+				if !reported {
 					t.Error("no corruption was reported")
 				}
 				for s := uint32(1); s <= 3; s++ {

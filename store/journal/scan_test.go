@@ -198,7 +198,7 @@ func wantCorruption(t *rapid.T, im *image, hit int) {
 		addr := address(im.starts[i])
 		if i != hit {
 			if whole, ok := got.whole[addr]; !ok || !bytes.Equal(whole, want) {
-				t.Fatalf("batch %d of %d is not what was written, and batch %d was damaged", i+1, len(im.batches), hit+1)
+				t.Fatalf("batch %d of %d is not what was written, and batch %d was corrupt", i+1, len(im.batches), hit+1)
 			}
 			continue
 		}
@@ -218,7 +218,7 @@ func wantCorruption(t *rapid.T, im *image, hit int) {
 // wantHoles checks that the bytes outside the holes are as written.
 func wantHoles(t *rapid.T, b Batch, want []byte) {
 	if len(b.Data) != len(want) {
-		t.Fatalf("a damaged batch has %d bytes, want %d", len(b.Data), len(want))
+		t.Fatalf("a corrupt batch has %d bytes, want %d", len(b.Data), len(want))
 	}
 	for i := range want {
 		switch intact := b.Intact(i, i+1); {
@@ -246,7 +246,7 @@ func TestMissingFirstBatch(t *testing.T) {
 		"its first is torn": append(bytes.Clone(appendBatch(nil, 2, 1, 0, content(700, 1))[:SectorSize]), older.bytes[SectorSize:]...),
 	} {
 		if got := scanned(2, b); got.lost+len(got.holed) == 0 || len(got.whole) > 0 {
-			t.Errorf("%s: %d batches, no damage", name, len(got.whole))
+			t.Errorf("%s: %d batches, no corruption", name, len(got.whole))
 		}
 	}
 }
