@@ -46,7 +46,7 @@ func BenchmarkSubmit(b *testing.B) {
 	}
 }
 
-const benchHunt = `{"id":"h","title":"H","clues":[{"id":"a","title":"A","answers":["yes"]}]}`
+const benchHunt = `{"id":"h","title":"H","attempts":{"cooldown":"none"},"clues":[{"id":"a","title":"A","answers":["yes"]}]}`
 
 // benchCluster starts three nodes on loopback and a hunt with teams.
 func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {

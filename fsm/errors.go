@@ -34,6 +34,7 @@ const (
 	OutcomeUnknown                   // the request may have been applied; retry with the same key
 	Stale                            // matched under another hunt version; match again (internal to the cluster)
 	NotLeader                        // this replica is not the leader; try another (internal to the cluster)
+	HintNotAvailable                 // the hint cannot be taken before Error.At
 	kindEnd
 )
 
@@ -44,7 +45,7 @@ var codes = [kindEnd]string{
 	"internal", "invalid", "unauthenticated", "forbidden", "clue_locked", "not_found", "conflict",
 	"hunt_not_open", "hunt_paused", "hunt_over", "attempts_exhausted", "precondition_failed",
 	"precondition_required", "too_large", "key_reused", "cooldown", "rate_limited", "overloaded",
-	"unavailable", "outcome_unknown", "stale", "not_leader",
+	"unavailable", "outcome_unknown", "stale", "not_leader", "hint_not_available",
 }
 
 // String returns the stable error code used in the API.

@@ -102,7 +102,7 @@ func (a answer) code(t testing.TB) string {
 const (
 	maze = `{
 	"id": "maze", "title": "The maze", "description": "Find the way out.",
-	"starts_at": "2020-01-01T00:00:00Z", "registration": "open",
+	"starts_at": "2020-01-01T00:00:00Z", "registration": "open", "attempts": {"cooldown": "none"},
 	"rounds": [{"id": "outer", "title": "Outer ring"}],
 	"clues": [
 		{"id": "gate", "round": "outer", "title": "The gate", "prompt": "Who goes there?", "points": 10,

@@ -38,6 +38,7 @@ var kinds = [fsm.Kinds]struct {
 	fsm.PreconditionRequired: {http.StatusPreconditionRequired, "If-Match required", false},
 	fsm.TooLarge:             {http.StatusRequestEntityTooLarge, "Too large", false},
 	fsm.KeyReused:            {http.StatusUnprocessableEntity, "The idempotency key belongs to another request", false},
+	fsm.HintNotAvailable:     {http.StatusConflict, "The hint is not available yet", false},
 	fsm.Cooldown:             {http.StatusTooManyRequests, "Wait before the next attempt", true},
 	fsm.RateLimited:          {http.StatusTooManyRequests, "Too many requests", true},
 	fsm.Overloaded:           {http.StatusServiceUnavailable, "Overloaded; the request was not applied", true},

@@ -34,7 +34,7 @@ func (s *Service) Submit(ctx context.Context, in Submission) (*fsmgame.Submissio
 	}
 	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
 		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key},
-		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At,
+		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Class == admission.Bulk,
 	})
 	return result, err
 }

@@ -3,6 +3,7 @@ package hunt
 import (
 	"cmp"
 	"sync"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -17,16 +18,16 @@ const (
 	MaxClues          = 2_000
 	MaxTeams          = 1_000_000 // largest max_teams
 	MaxRounds         = 500
-	MaxAnswers        = 1_000     // answers per clue, and nudges per clue
-	MaxHints          = 100       // per clue
-	MaxText           = 64 << 10  // bytes of a description, prompt, solution or hint
-	MaxNameChars      = 200       // characters of a name or title
-	MaxAnswerChars    = 1_000     // characters of an answer
-	MaxPoints         = 1_000_000 // a clue's points, and a hint's cost
-	MaxAttempts       = 1_000_000 // attempt limit of a clue
-	MaxConditionDepth = 16        // depth of nested conditions
-	MaxConditions     = 250_000   // conditions of all clues, with rounds expanded
-	MaxRules          = 240 << 10 // bytes of encoded rules, which must fit in one log entry
+	MaxAnswers        = 1_000         // answers per clue, and nudges per clue
+	MaxHints          = game.MaxHints // per clue
+	MaxText           = 64 << 10      // bytes of a description, prompt, solution or hint
+	MaxNameChars      = 200           // characters of a name or title
+	MaxAnswerChars    = 1_000         // characters of an answer
+	MaxPoints         = 1_000_000     // a clue's points, and a hint's cost
+	MaxAttempts       = 1_000_000     // attempt limit of a clue
+	MaxConditionDepth = 16            // depth of nested conditions
+	MaxConditions     = 250_000       // conditions of all clues, with rounds expanded
+	MaxRules          = 240 << 10     // bytes of encoded rules, which must fit in one log entry
 )
 
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
@@ -51,6 +52,7 @@ type Document struct {
 	Clues            []Clue
 
 	Normalize Normalization // default for answers and nudges
+	Attempts  Attempts      // default for clues
 
 	explicitRanking bool // the document sets a ranking, so no default replaces it
 
@@ -67,17 +69,17 @@ type Round struct {
 
 // Clue is one puzzle.
 type Clue struct {
-	ID           fsm.ClueID
-	Round        string // empty: none
-	Title        string // empty: show the id
-	Prompt       string // Markdown
-	Solution     string // Markdown, shown once the hunt is closed
-	Points       int64
-	Answers      []Answer // accepted
-	Nudges       []Answer // near misses, which return their reply and cost no attempt
-	Unlock       Condition
-	Hints        []Hint
-	AttemptLimit int // wrong answers allowed; 0: unlimited
+	ID       fsm.ClueID
+	Round    string // empty: none
+	Title    string // empty: show the id
+	Prompt   string // Markdown
+	Solution string // Markdown, shown once the hunt is closed
+	Points   int64
+	Answers  []Answer // accepted
+	Nudges   []Answer // near misses, which return their reply and cost no attempt
+	Unlock   Condition
+	Hints    []Hint
+	Attempts Attempts
 }
 
 // Answer is an accepted answer or a nudge.
@@ -89,11 +91,13 @@ type Answer struct {
 	explicit bool // the document sets Normalize, which is kept even if it equals the default
 }
 
-// Hint is listed with its clue. Taking hints is not part of this version.
+// Hint is help that a team can buy. Hints are taken in any order.
 type Hint struct {
-	ID   string
-	Text string // Markdown
-	Cost int64  // points
+	ID      string
+	Text    string        // Markdown
+	Cost    int64         // points
+	Penalty time.Duration // added to the team's elapsed time
+	After   time.Duration // from the team's unlock of the clue until the hint is available
 }
 
 // Condition determines when a clue or round unlocks for a team. The zero Condition always holds.

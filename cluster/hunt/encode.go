@@ -38,6 +38,7 @@ func (d *Document) JSON() []byte {
 		}
 		w.text("finish_clue", string(d.FinishClue), "")
 		w.text("normalize", d.Normalize.String(), Loose.String())
+		w.attempts(&d.Attempts)
 		elements(&w, "rounds", d.Rounds, w.round)
 		elements(&w, "clues", d.Clues, w.clue)
 	})
@@ -70,10 +71,7 @@ func (w *writer) clue(c *Clue) {
 		elements(w, "nudges", c.Nudges, w.answer)
 		w.unlock(&c.Unlock)
 		elements(w, "hints", c.Hints, w.hint)
-		if c.AttemptLimit != 0 {
-			w.name("attempts")
-			w.object(func() { w.number("limit", int64(c.AttemptLimit)) })
-		}
+		w.attempts(&c.Attempts)
 	})
 }
 
@@ -97,6 +95,8 @@ func (w *writer) hint(h *Hint) {
 		w.text("id", h.ID, "")
 		w.text("text", h.Text, "")
 		w.number("cost", h.Cost)
+		w.duration("penalty", h.Penalty)
+		w.duration("after", h.After)
 	})
 }
 

@@ -56,6 +56,7 @@ func (r *reader) document(n *node) *Document {
 		"ranking":           r.ranking(&d.Ranking),
 		"finish_clue":       text(r, &d.FinishClue),
 		"normalize":         r.normalization(&d.Normalize),
+		"attempts":          r.attempts(&d.Attempts),
 		"rounds":            list(r, &d.Rounds, r.round),
 		"clues":             list(r, &d.Clues, r.clue),
 	})
@@ -94,7 +95,7 @@ func (r *reader) clue(to *Clue, n *node, path string) {
 		"nudges":   list(r, &to.Nudges, r.answer),
 		"unlock":   r.unlock(&to.Unlock),
 		"hints":    list(r, &to.Hints, r.hint),
-		"attempts": r.attempts(&to.AttemptLimit),
+		"attempts": r.attempts(&to.Attempts),
 	})
 }
 
@@ -128,28 +129,12 @@ func (r *reader) answer(to *Answer, n *node, path string) {
 
 func (r *reader) hint(to *Hint, n *node, path string) {
 	r.object(n, path, map[string]field{
-		"id":    text(r, &to.ID),
-		"text":  text(r, &to.Text),
-		"cost":  integer(r, &to.Cost),
-		"after": nil,
+		"id":      text(r, &to.ID),
+		"text":    text(r, &to.Text),
+		"cost":    integer(r, &to.Cost),
+		"penalty": r.duration(&to.Penalty, 0),
+		"after":   r.duration(&to.After, 0),
 	})
-}
-
-func (r *reader) attempts(to *int) field {
-	return func(n *node, path string) {
-		r.object(n, path, map[string]field{"limit": r.limit(to), "cooldown": nil})
-	}
-}
-
-// limit reads an attempt limit. Zero could mean either "no attempts" or "unlimited", so it is
-// rejected here, where it can still be distinguished from an absent field.
-func (r *reader) limit(to *int) field {
-	return func(n *node, path string) {
-		integer(r, to)(n, path)
-		if n.kind == numberNode && *to == 0 {
-			r.problem(n, path, "must be from 1 to %d; leave it out for no limit", MaxAttempts)
-		}
-	}
 }
 
 // unlock reads a condition. The fields present determine its operator.

@@ -26,11 +26,11 @@ func (d *Document) Rules(state game.State) (*game.Rules, error) {
 		rules.Ranking = append(rules.Ranking, game.Criterion(slices.Index(criteria[:], word)))
 	}
 	for i := range d.Clues {
-		rules.Clues[i] = c.clue(&d.Clues[i])
+		rules.Clues[i] = c.clue(&d.Clues[i], d.Attempts)
 	}
 	if n := len(rules.Encode()); n > MaxRules {
 		return nil, fsm.Errorf(fsm.TooLarge,
-			"the rules of the hunt take %d bytes, more than the %d that are allowed: use simpler unlock conditions or fewer clues", n, MaxRules)
+			"the rules of the hunt take %d bytes, more than the %d that are allowed: use simpler unlock conditions or fewer clues and hints", n, MaxRules)
 	}
 	return rules, nil
 }
@@ -60,7 +60,7 @@ func newCompiler(d *Document) *compiler {
 	return c
 }
 
-func (c *compiler) clue(clue *Clue) game.ClueRule {
+func (c *compiler) clue(clue *Clue, defaults Attempts) game.ClueRule {
 	unlock, round := c.cond(clue.Unlock), c.rounds[clue.Round]
 	switch {
 	case unlock.Op == game.Always:
@@ -68,9 +68,12 @@ func (c *compiler) clue(clue *Clue) game.ClueRule {
 	case round.Op != game.Always:
 		unlock = game.Cond{Op: game.All, Of: []game.Cond{round, unlock}}
 	}
-	return game.ClueRule{
-		ID: clue.ID, Round: clue.Round, Points: clue.Points, Limit: uint32(clue.AttemptLimit), Unlock: unlock,
+	rule := game.ClueRule{ID: clue.ID, Round: clue.Round, Points: clue.Points, Unlock: unlock}
+	rule.Limit, rule.Cooldown = clue.Attempts.compile(defaults)
+	for _, h := range clue.Hints {
+		rule.Hints = append(rule.Hints, game.HintRule{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, After: h.After})
 	}
+	return rule
 }
 
 func (c *compiler) cond(in Condition) game.Cond {

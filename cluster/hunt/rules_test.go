@@ -16,7 +16,7 @@ import (
 
 func TestRules(t *testing.T) {
 	d := mustParse(t, `{"id":"h","registration":"open","state":"draft","after_end":"unranked","ranking":["finish","solves"],"finish_clue":"b",
-		"starts_at":"1970-01-01T00:00:01Z","ends_at":"1970-01-01T00:00:02Z",
+		"attempts":{"cooldown":"none"},"starts_at":"1970-01-01T00:00:01Z","ends_at":"1970-01-01T00:00:02Z",
 		"rounds":[{"id":"one"},{"id":"two","unlock":{"at_least":1,"round":"one"}}],
 		"clues":[{"id":"a","round":"one","answers":["x"],"points":5},
 			{"id":"b","round":"two","answers":["x"],"attempts":{"limit":3}},

@@ -72,6 +72,7 @@ func (v *validator) top() {
 	v.text("description", d.Description)
 	v.name("registration_code", d.RegistrationCode)
 	v.amount("max_teams", int64(d.MaxTeams), MaxTeams)
+	v.attempts("attempts", &d.Attempts)
 	if _, ok := ParseState(d.State); !ok {
 		v.problem("state", "must be one of %s", strings.Join(states[:], ", "))
 	}
@@ -107,7 +108,7 @@ func (v *validator) clue(path string, c *Clue, seen map[string]string) {
 	v.text(under(path, "prompt"), c.Prompt)
 	v.text(under(path, "solution"), c.Solution)
 	v.amount(under(path, "points"), c.Points, MaxPoints)
-	v.amount(under(path, "attempts.limit"), int64(c.AttemptLimit), MaxAttempts)
+	v.attempts(under(path, "attempts"), &c.Attempts)
 	v.answers(path, c)
 	v.condition(under(path, "unlock"), &c.Unlock, 1)
 	if v.counted(under(path, "hints"), len(c.Hints), MaxHints) {
@@ -120,6 +121,8 @@ func (v *validator) clue(path string, c *Clue, seen map[string]string) {
 				v.problem(under(path, "text"), "is missing")
 			}
 			v.amount(under(path, "cost"), hint.Cost, MaxPoints)
+			v.duration(under(path, "penalty"), hint.Penalty)
+			v.duration(under(path, "after"), hint.After)
 		}
 	}
 }

@@ -37,14 +37,11 @@ func (d *Document) Warnings() Problems {
 		warnStrayField(&w, under(path, "prompt"), c.Prompt)
 		warnStrayField(&w, under(path, "solution"), c.Solution)
 		for j := range c.Answers {
-			warnAnswer(&w, at(under(path, "answers"), j), c, &c.Answers[j])
+			d.warnAnswer(&w, at(under(path, "answers"), j), c, &c.Answers[j])
 		}
 		warnSpellings(&w, under(path, "answers"), c)
 	}
-	if i := slices.IndexFunc(d.Clues, func(c Clue) bool { return len(c.Hints) > 0 }); i >= 0 {
-		w.add(0, under(at("clues", i), "hints"), "teams see that there are hints and what they cost; taking them is %s", notYet)
-	}
-	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.AttemptLimit > 0 }) {
+	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool { return d.attemptLimit(&c) > 0 }) {
 		w.add(0, "registration", "anyone can register up to %d teams, each with attempts of its own; set registration_code or a lower max_teams", d.TeamLimit())
 	}
 	return w
@@ -56,8 +53,8 @@ func warnStrayField(w *Problems, path, text string) {
 	}
 }
 
-func warnAnswer(w *Problems, path string, c *Clue, a *Answer) {
-	if c.AttemptLimit == 0 && shortNumber.MatchString(a.Value) {
+func (d *Document) warnAnswer(w *Problems, path string, c *Clue, a *Answer) {
+	if d.attemptLimit(c) == 0 && shortNumber.MatchString(a.Value) {
 		w.add(0, path, "a team can try every number until it reaches %s; set attempts: {limit: 9}", a.Value)
 	}
 	switch form := a.Normalize.Apply(a.Value); {

@@ -167,7 +167,7 @@ func listTask(what, want string) task {
 }
 
 func smallHunt(id fsm.HuntID) []byte {
-	doc, err := json.Marshal(map[string]any{"id": id, "title": "Small", "clues": []any{
+	doc, err := json.Marshal(map[string]any{"id": id, "title": "Small", "attempts": map[string]any{"cooldown": "none"}, "clues": []any{
 		map[string]any{"id": AdminClue, "title": "A clue", "points": 5, "answers": []string{right}},
 	}})
 	if err != nil {

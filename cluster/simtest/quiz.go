@@ -60,7 +60,9 @@ func Document(number int) []byte {
 		}
 		list = append(list, c)
 	}
-	doc, err := json.Marshal(clue{"id": HuntID, "title": fmt.Sprintf("Number %d", number), "clues": list})
+	doc, err := json.Marshal(clue{
+		"id": HuntID, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"}, "clues": list,
+	})
 	if err != nil {
 		panic(err) // unreachable for maps and strings
 	}

@@ -41,6 +41,9 @@ var commands = []commandSpec{
 	{new: func() Command { return new(PatchTeam) }, optionalKey: true},
 	{new: func() Command { return new(RotateToken) }, optionalKey: true},
 	{new: func() Command { return new(Submit) }, player: true},
+	{new: func() Command { return new(TakeHint) }, player: true},
+	{new: func() Command { return new(Adjust) }},
+	{new: func() Command { return new(Undo) }},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })

@@ -23,6 +23,10 @@ func describe(r *outcome) string {
 			created = "created "
 		}
 		return created + describeTeam(r.Team) + "\n"
+	case r.Hint != nil:
+		return describeHint(r.Hint)
+	case r.Adjustment != nil:
+		return describeAdjustment(r.Adjustment)
 	case r.Checkpoint:
 		return "checkpoint\n"
 	}
@@ -36,6 +40,7 @@ func describeSubmission(s *Submission) string {
 	option(b, s.Limit != 0, "/%d", s.Limit)
 	option(b, s.Reply != "", " reply=%s", s.Reply)
 	option(b, len(s.Unlocked) > 0, " unlocked=%s", s.Unlocked)
+	option(b, s.NextAttemptAt != 0, " next=%s", since(s.NextAttemptAt))
 	option(b, !s.Ranked, " unranked")
 	option(b, s.Replayed, " replayed")
 	option(b, s.Version != 1, " v%d", s.Version)
@@ -45,6 +50,7 @@ func describeSubmission(s *Submission) string {
 func describeTeam(t *Team) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s score=%d solves=%d submitted=%d generation=%d", t.ID, t.Score, t.Solves, t.Submitted, t.Generation)
+	option(b, t.Penalty != 0, " penalty=%v", t.Penalty)
 	option(b, t.Name != "", " name=%s", t.Name)
 	option(b, t.Division != "", " div=%s", t.Division)
 	option(b, t.Meta != "", " meta=%s", t.Meta)
@@ -59,6 +65,46 @@ func describeTeam(t *Team) string {
 		option(b, c.Limit != 0, "/%d", c.Limit)
 		option(b, c.SolvedAt != 0, " solved=%s", since(c.SolvedAt))
 		option(b, c.SolvedAt != 0 && !c.Ranked, " unranked")
+		option(b, c.NextAttemptAt != 0, " next=%s", since(c.NextAttemptAt))
+		for _, hint := range c.Hints {
+			fmt.Fprintf(b, "\n    hint %s cost=%d available=%s", hint.ID, hint.Cost, since(hint.AvailableAt))
+			option(b, hint.Taken, " taken")
+		}
+	}
+	return b.String()
+}
+
+func describeHint(r *HintResult) string {
+	b := &strings.Builder{}
+	fmt.Fprintf(b, "%s hint %s of %s cost=%d score=%d", since(r.At), r.Hint, r.Clue, r.Cost, r.Score)
+	option(b, r.Penalty != 0, " penalty=%v", r.Penalty)
+	option(b, r.Replayed, " replayed")
+	return b.String() + "\n"
+}
+
+func describeAdjustment(a *Adjustment) string {
+	b := &strings.Builder{}
+	fmt.Fprintf(b, "%s adjustment %d %v points=%d score=%d", since(a.At), a.ID, a.Kind, a.Points, a.Score)
+	option(b, a.Undone, " undone")
+	option(b, a.Replayed, " replayed")
+	return b.String() + "\n"
+}
+
+func (s *script) timeline(inc fsm.Incarnation, team fsm.TeamID, limit int) string {
+	entries, err := s.m.Timeline(s.hunt, inc, team, 0, limit)
+	if err != nil {
+		return fail(err)
+	}
+	b := &strings.Builder{}
+	for _, e := range entries {
+		fmt.Fprintf(b, "%d. %s %s", e.Seq, since(e.At), e.Type)
+		option(b, e.Adjustment != 0, " #%d", e.Adjustment)
+		option(b, e.Detail != "", " %s", e.Detail)
+		option(b, e.Clue != "", " clue=%s", e.Clue)
+		option(b, e.Text != "", " %q", e.Text)
+		option(b, e.Points != 0, " points=%+d score=%d", e.Points, e.Score)
+		option(b, e.Penalty != 0, " penalty=%v", e.Penalty)
+		b.WriteByte('\n')
 	}
 	return b.String()
 }
@@ -99,6 +145,8 @@ func (s *script) query(w words, inc fsm.Incarnation, team fsm.TeamID) string {
 			return fail(err)
 		}
 		return describeTeam(view) + "\n"
+	case "timeline":
+		return s.timeline(inc, team, limit)
 	case "history":
 		list, err := s.m.Submissions(s.hunt, inc, team, uint32(s.number("0"+w.opt["below"])), limit)
 		if err != nil {

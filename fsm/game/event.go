@@ -17,6 +17,8 @@ type event interface {
 	// fold updates the team's state, except for its score and leaderboard row.
 	// It returns an error if the event contradicts the preceding ones.
 	fold(h *hunt, t *team, at fsm.Time) error
+	// describe adds the event to its record's entry in the timeline.
+	describe(h *hunt, t *team, entry *Entry)
 }
 
 // events is the registry of event types. A row's index is the type's tag in
@@ -27,6 +29,10 @@ var events = []func() event{
 	func() event { return new(tokenRotated) },
 	func() event { return new(submitted) },
 	func() event { return new(solved) },
+	func() event { return new(unsolved) },
+	func() event { return new(hintTaken) },
+	func() event { return new(adjusted) },
+	func() event { return new(undone) },
 }
 
 var eventIndex = indexTypes(events, func(create func() event) any { return create() })

@@ -49,6 +49,13 @@ func TestFoldRejectsContradictions(t *testing.T) {
 		{"already solved", only(10, &solved{clue: 0})},
 		{"unranked solve has points", only(15, &solved{clue: 1, award: 5})},
 		{"unknown clue", only(10, &solved{clue: 1, unlocked: []uint32{10}})},
+		{"matches no solve", only(10, &unsolved{clue: 1})},
+		{"matches no solve", only(5, &unsolved{clue: 0, award: 5})},
+		{"already taken", record{at: epoch, score: 10, events: []event{&hintTaken{hint: "h"}, &hintTaken{hint: "h"}}}},
+		{"unknown clue", only(10, &hintTaken{clue: 10})},
+		{"not consecutive", only(10, &adjusted{id: 2, change: change{kind: AdjustCooldownReset}})},
+		{"invalid adjustment", only(10, &adjusted{id: 1, change: change{kind: AdjustUnlock}})},
+		{"matches no adjustment", only(10, &undone{id: 1})},
 		{"must register", only(10, &registered{})},
 		{"unknown team kind", only(10, &patched{kind: new(Test + 1)})},
 		{"not consecutive", only(10, &tokenRotated{generation: 3})},
@@ -135,6 +142,9 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(*PatchTeam) {}),
 	arbitrary(func(*RotateToken) {}),
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
+	arbitrary(func(c *TakeHint) { c.Clue, c.Hint = "clue-1", "h" }),
+	arbitrary(func(c *Adjust) { c.Clue, c.Kind = "clue-1", c.Kind%(AdjustUnsolve+1) }),
+	arbitrary(func(c *Undo) { c.ID %= 3 }),
 }
 
 // arbitrary generates commands with arbitrary fields. Half of them are addressed

@@ -91,7 +91,7 @@ func FuzzReadRules(f *testing.F) {
 		team, _ := h.teams.Get(benchTeam(0))
 		for i := range h.rules.Clues {
 			h.unlockedBy(team, i)
-			h.viewClue(team, i)
+			h.viewClue(team, i, epoch)
 		}
 	})
 }

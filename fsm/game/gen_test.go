@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -62,6 +63,8 @@ func (g *generator) next() (fsm.Time, operation) {
 		inc += fsm.Incarnation(g.pick(3)) - 1
 	}
 	switch n := g.pick(1000); {
+	case n < 200:
+		return now, g.hintOrAdjustment(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 780:
 		return now, g.submit(hunt, inc, life.version, now)
 	case n < 900:
@@ -120,6 +123,7 @@ func (g *generator) submit(hunt fsm.HuntID, inc fsm.Incarnation, version uint64,
 	if g.one(10) {
 		c.At = now - fsm.Time(g.pick(20)-1)*1_000_000
 	}
+	c.Import = g.one(10)
 	if g.one(3) {
 		c.Reply, c.Player = "well", "ann"
 	}
@@ -127,6 +131,34 @@ func (g *generator) submit(hunt fsm.HuntID, inc fsm.Incarnation, version uint64,
 		g.last = append(g.last, c)
 	} else {
 		g.last[g.pick(len(g.last))] = c
+	}
+	return c
+}
+
+func (g *generator) seconds(below int) time.Duration {
+	return time.Duration(g.pick(below)) * time.Second
+}
+
+func (g *generator) hintOrAdjustment(e partition.Envelope) Command {
+	if g.one(20) {
+		e.Generation = uint32(g.pick(3))
+	}
+	switch g.pick(4) {
+	case 0:
+		return &TakeHint{Envelope: e, Clue: g.clue(), Hint: strconv.Itoa(g.pick(2))}
+	case 1:
+		return &Undo{Envelope: e, ID: uint32(g.pick(1 + g.pick(24)))}
+	}
+	c := &Adjust{Envelope: e, Kind: AdjustmentKind(g.pick(len(adjustmentKinds))), Reason: "because"}
+	kind := adjustmentKinds[c.Kind]
+	if kind.needClue || g.one(2) {
+		c.Clue = g.clue()
+	}
+	if kind.max > 0 {
+		c.Value = int64(1 + g.pick(5))
+	}
+	if kind.min < 0 && g.one(2) {
+		c.Value = -c.Value
 	}
 	return c
 }
@@ -190,6 +222,15 @@ func (g *generator) rules() *Rules {
 		}
 		if g.one(3) {
 			c.Unlock = g.cond(len(clues), 2)
+		}
+		if g.one(2) {
+			c.Cooldown = Cooldown{
+				After: uint32(1 + g.pick(2)), Base: g.seconds(20) + time.Second, Max: g.seconds(200) + time.Second,
+				FactorPercent: uint32(100 + 50*g.pick(3)),
+			}
+		}
+		for i := range g.pick(3) {
+			c.Hints = append(c.Hints, HintRule{ID: strconv.Itoa(i), Cost: int64(g.pick(8)), Penalty: g.seconds(3), After: 100 * g.seconds(4)})
 		}
 		r.Clues = append(r.Clues, c)
 	}

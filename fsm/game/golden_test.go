@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -55,8 +56,8 @@ func goldenRules() *Rules {
 		State: Open, Starts: epoch, Ends: epoch + 3_600_000_000, Unranked: true, Registration: true,
 		Ranking: []Criterion{ByFinish, BySolves, ByPoints, ByLastSolve}, Finish: "gate",
 		Clues: []ClueRule{
-			{ID: "start", Round: "one", Points: 10, Limit: 3},
-			{ID: "gate", Points: 1_000_000, Unlock: Cond{Op: All, Of: []Cond{
+			{ID: "start", Round: "one", Points: 10, Limit: 3, Hints: []HintRule{{"h1", 3, time.Minute, time.Microsecond}}},
+			{ID: "gate", Points: 1_000_000, Cooldown: Cooldown{1, time.Second, time.Minute, 150}, Unlock: Cond{Op: All, Of: []Cond{
 				{Op: Solved, Clue: 0},
 				{Op: Any, Of: []Cond{{Op: Solved, Clue: 0}, {Op: Always}}},
 				{Op: AtLeast, K: 1, Of: []Cond{{Op: Solved, Clue: 1}, {Op: Solved, Clue: 0}}},
@@ -82,6 +83,8 @@ func goldenCommands(rules []byte) []timedOperation {
 	nudge.Version, nudge.Generation, nudge.Class = 2, 2, 1
 	right := nudge
 	right.Match, right.Key, right.Answer, right.At = Correct, "k2", "yes", 0
+	wrong := right
+	wrong.Match, wrong.Key, wrong.Clue, wrong.Import = Wrong, "k3", "gate", true
 	const later = epoch + 2_000_000
 	return []timedOperation{
 		{epoch, partition.Init(7, fsm.Range{First: 0, Last: fsm.Slots - 1}, 5)},
@@ -89,7 +92,12 @@ func goldenCommands(rules []byte) []timedOperation {
 		{epoch, &CreateTeam{Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north"}},
 		{epoch + 1, &RotateToken{Envelope: red("turn")}},
 		{epoch + 1, &nudge},
+		{later, &TakeHint{Envelope: red("k1"), Clue: "start", Hint: "h1", Player: "bob"}},
 		{later, &right},
+		{later, &wrong},
+		{later, &Adjust{Envelope: red("k1"), Kind: AdjustUnsolve, Clue: "start", Reason: "shared"}},
+		{later, &Adjust{Envelope: red("k2"), Kind: AdjustPoints, Value: -2, Reason: "late"}},
+		{later, &Undo{Envelope: red("k1"), ID: 1, Reason: "a mistake"}},
 		{later, &PatchTeam{
 			Envelope: red("patch"), Name: new("Red"), Kind: new(Test), Status: new(Hidden),
 			Division: new("south"), Meta: new(`{"a":1}`), Reason: "because",
@@ -125,7 +133,13 @@ func goldenValues(t testing.TB, m *machine) []Value {
 	if err != nil {
 		t.Fatal(err)
 	}
+	timeline, err := m.Timeline("h", 300, "red", 3, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
 	return []Value{
+		&timeline[0], &HintResult{"start", "h1", 3, time.Minute, -3, epoch, true},
+		&Adjustment{1, AdjustTime, "start", 5, "late", epoch, -1, 2, true, true},
 		team, &list[0], new(m.Board("h", 300, "", nil, 10)), new(m.Stats("h", 300)), &Place{RankKey{-1, 2, 3, 4}, "red"},
 	}
 }

@@ -57,6 +57,8 @@ type outcome struct {
 	Err        *fsm.Error
 	Submission *Submission
 	Team       *Team
+	Hint       *HintResult
+	Adjustment *Adjustment
 	Created    bool
 	Checkpoint bool
 }
@@ -78,6 +80,10 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 		switch op := decode(&cmds[i].Command); op.(type) {
 		case *Submit:
 			o.Submission, err = Unmarshal[Submission](res.Body)
+		case *TakeHint:
+			o.Hint, err = Unmarshal[HintResult](res.Body)
+		case *Adjust, *Undo:
+			o.Adjustment, err = Unmarshal[Adjustment](res.Body)
 		default:
 			_, creates := op.(*CreateTeam)
 			o.Created = creates && !res.Replayed
@@ -181,7 +187,7 @@ func populated(t testing.TB, teams, submissions int) *machine {
 func tenClues() *Rules {
 	r := &Rules{Ranking: []Criterion{ByPoints, ByLastSolve}}
 	for i := range 10 {
-		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10})
+		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10, Hints: []HintRule{{ID: "h", Cost: 1}}})
 	}
 	return r
 }

@@ -20,7 +20,7 @@ const MaxClueIDs = 1 << 16
 //
 //  1. The times of a team's events of play never decrease or exceed the log time.
 //  2. A team's score is the sum of its events' points.
-//  3. A clue that is solved is not solved again.
+//  3. A clue that is solved is not solved again, and a hint is not taken twice.
 //  4. Every clue of the rules has a number in the dictionary, which never changes.
 //  5. The leaderboards hold exactly the listed teams, each at its current rank key.
 //  6. The statistics equal a recount over the competing teams.
@@ -46,10 +46,13 @@ type huntState struct {
 	// numbers, so a version can reorder, remove and restore clues without
 	// changing any team.
 	dict []fsm.ClueID
+	// opened is the log time at which the hunt last stopped being a draft.
+	opened fsm.Time
 }
 
 func (s *huntState) code(c *codec) {
 	list(c, &s.dict, MaxClueIDs, text)
+	signed(c, &s.opened)
 }
 
 // NewHunt is the partition.Game that implements these rules.
@@ -92,6 +95,9 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 		h.durable.dict = append(h.durable.dict, id)
 	}
 	h.tally.clues = append(h.tally.clues, make([]clueTally, len(h.durable.dict)-len(h.tally.clues))...)
+	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
+		h.durable.opened = now
+	}
 	h.encoded = marshal(&h.durable)
 	h.version, h.rules = version, rules
 	h.indexRules()

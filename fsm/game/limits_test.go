@@ -147,6 +147,9 @@ func TestValidateRules(t *testing.T) {
 		"no such clue":   func(r *Rules) { r.Clues[1].Unlock = Cond{Op: Solved, Clue: 10} },
 		"k over n":       func(r *Rules) { r.Clues[1].Unlock = Cond{Op: AtLeast, K: 1} },
 		"negative k":     func(r *Rules) { r.Clues[1].Unlock = Cond{Op: AtLeast, K: -1} },
+		"hint twice":     func(r *Rules) { r.Clues[1].Hints = []HintRule{{ID: "h"}, {ID: "h"}} },
+		"hint cost":      func(r *Rules) { r.Clues[1].Hints[0].Cost = -1 },
+		"cooldown":       func(r *Rules) { r.Clues[1].Cooldown.After = 1 },
 		"too deep":       func(r *Rules) { r.Clues[1].Unlock = deep },
 		"too many conds": func(r *Rules) { r.Clues[1].Unlock = wide },
 	} {

@@ -58,6 +58,37 @@ func TestModel(t *testing.T) {
 	})
 }
 
+// TestModelLongHistories complements TestModel, whose histories are too short for
+// adjustments, undos and cooldowns to interact often.
+func TestModelLongHistories(t *testing.T) {
+	outcomes := map[string]int{}
+	for seed := range uint64(50) {
+		gen, m, naive := newGenerator(seeded(seed), 1, 3, 400, 30), newMachine(), &model{}
+		for n := 1; n <= 1_000; n++ {
+			now, op := gen.next()
+			got, want := applyAt(t, m, now, op), naive.apply(now, op)
+			if !same(got, want) {
+				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
+			}
+			if countOutcomes(outcomes, []outcome{got}); n%50 == 0 {
+				compareQueries(t, m, naive)
+			}
+		}
+		if err := m.Check(); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+	}
+	want := []string{"hint", "hint_not_available", "cooldown", "conflict"}
+	for _, kind := range adjustmentKinds {
+		want = append(want, kind.name+" undone=false", kind.name+" undone=true")
+	}
+	for _, name := range want {
+		if outcomes[name] < 10 {
+			t.Errorf("the histories have only %d outcomes %q", outcomes[name], name)
+		}
+	}
+}
+
 // same compares results, of refusals only the kind.
 func same(got, want outcome) bool {
 	if got.Err != nil && want.Err != nil {
@@ -66,7 +97,7 @@ func same(got, want outcome) bool {
 	return reflect.DeepEqual(got, want)
 }
 
-func compareQueries(t *rapid.T, m *machine, naive *model) {
+func compareQueries(t rapid.TB, m *machine, naive *model) {
 	if m.LogTime() != naive.now {
 		t.Fatalf("log time %v, want %v", m.LogTime(), naive.now)
 	}
@@ -91,15 +122,16 @@ func compareQueries(t *rapid.T, m *machine, naive *model) {
 	}
 }
 
-func compareTeam(t *rapid.T, m *machine, id fsm.HuntID, h *modelHunt, team *modelTeam) {
+func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *modelTeam) {
 	want := h.view(team)
-	for i, rule := range h.rules.Clues {
+	for i := range h.rules.Clues {
 		if h.open(team, i) {
-			c := Clue{ID: rule.ID, Attempts: team.attempts(rule.ID), Limit: rule.Limit}
-			if s := team.solve(rule.ID); s != nil {
-				c.SolvedAt, c.Ranked = s.At, s.Ranked
-			}
-			want.Clues = append(want.Clues, c)
+			want.Clues = append(want.Clues, h.clue(team, i, m.LogTime()))
+		}
+	}
+	for after := range uint32(2) {
+		if got, err := m.Timeline(id, h.inc, team.ID, after, len(team.timeline)); err != nil || !slices.Equal(got, team.timeline[after:]) {
+			t.Fatalf("timeline %+v, %v, want %+v", got, err, team.timeline[after:])
 		}
 	}
 	if got, err := m.Team(id, h.inc, team.ID); err != nil || !reflect.DeepEqual(*got, want) {
@@ -113,7 +145,7 @@ func compareTeam(t *rapid.T, m *machine, id fsm.HuntID, h *modelHunt, team *mode
 }
 
 // compareBoard reads the board in pages of every size up to 3.
-func compareBoard(t *rapid.T, m *machine, id fsm.HuntID, h *modelHunt, division string) {
+func compareBoard(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, division string) {
 	want := h.board(division)
 	for limit := 1; limit <= 3; limit++ {
 		var after *Place
@@ -221,6 +253,10 @@ func countOutcomes(outcomes map[string]int, results []outcome) {
 			outcomes["replayed"]++
 		case r.Submission != nil:
 			outcomes[r.Submission.Verdict.String()]++
+		case r.Hint != nil:
+			outcomes["hint"]++
+		case r.Adjustment != nil:
+			outcomes[fmt.Sprintf("%v undone=%v", r.Adjustment.Kind, r.Adjustment.Undone)]++
 		case r.Checkpoint:
 			outcomes["checkpoint"]++
 		default:

@@ -9,9 +9,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// model is the machine written a second time, naively: maps and lists, nothing
-// derived is kept, every answer is worked out from the submissions. Refusals
-// carry only a kind.
+// model is a naive second implementation of the partition and the game: it keeps
+// lists and maps, and recomputes every total. Its rejections carry only a kind.
 type model struct {
 	started bool
 	bounds  fsm.Range
@@ -20,19 +19,26 @@ type model struct {
 }
 
 type modelHunt struct {
-	deleted, inc fsm.Incarnation // inc 0: nothing installed
-	version      uint64
-	rules        *Rules
-	seen         []fsm.ClueID
-	teams        map[fsm.TeamID]*modelTeam
+	deleted, inc   fsm.Incarnation // inc 0: nothing installed
+	version        uint64
+	rules          *Rules
+	opened, newest fsm.Time
+	seen           []fsm.ClueID
+	teams          map[fsm.TeamID]*modelTeam
 }
 
 type modelTeam struct {
 	Team
-	createKey string
-	rotations map[string]uint32 // the generation that each key issued
-	subs      []Submission
-	digests   []uint64 // of subs
+	createKey   string
+	rotations   map[string]uint32 // the generation that each key issued
+	subs        []Submission
+	digests     []uint64 // of subs
+	solved      map[fsm.ClueID]*modelSolve
+	strikes     []modelStrike
+	hints       []HintResult
+	adjustments []*modelAdjustment
+	requests    map[string]modelRequest
+	timeline    []Entry
 }
 
 func rejected(k fsm.Kind) outcome { return outcome{Err: &fsm.Error{Kind: k}} }
@@ -61,11 +67,23 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 	case *CreateTeam:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.create(w.now, c) })
 	case *PatchTeam:
-		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.patch(c) })
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.patch(w.now, c) })
 	case *RotateToken:
-		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.rotate(c) })
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.rotate(w.now, c) })
 	case *Submit:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.submit(w.now, c) })
+	case *TakeHint:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
+			return h.once(c, func(t *modelTeam) outcome { return h.takeHint(t, w.now, c) })
+		})
+	case *Adjust:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
+			return h.once(c, func(t *modelTeam) outcome { return h.adjust(t, w.now, c) })
+		})
+	case *Undo:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
+			return h.once(c, func(t *modelTeam) outcome { return h.undo(t, w.now, c) })
+		})
 	}
 	panic("unknown command")
 }
@@ -94,6 +112,9 @@ func (w *model) install(c *partition.Command) outcome {
 	}
 	if c.Incarnation != h.inc {
 		*h = modelHunt{deleted: h.deleted, inc: c.Incarnation, teams: map[fsm.TeamID]*modelTeam{}}
+	}
+	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
+		h.opened = w.now
 	}
 	h.version, h.rules = c.Version, rules
 	for _, clue := range rules.Clues {
@@ -148,12 +169,14 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 	h.teams[c.Team] = &modelTeam{
 		Team:      Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1},
 		createKey: c.Key, rotations: map[string]uint32{},
+		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{},
 	}
+	h.teams[c.Team].record(Entry{At: now, Type: "registered"})
 	view := h.view(h.teams[c.Team])
 	return outcome{Team: &view, Created: true}
 }
 
-func (h *modelHunt) patch(c *PatchTeam) outcome {
+func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 	t := h.teams[c.Team]
 	if t == nil {
 		return rejected(fsm.NotFound)
@@ -173,17 +196,19 @@ func (h *modelHunt) patch(c *PatchTeam) outcome {
 	if c.Meta != nil {
 		t.Meta = *c.Meta
 	}
+	t.record(Entry{At: now, Type: "updated"})
 	view := h.view(t)
 	return outcome{Team: &view}
 }
 
-func (h *modelHunt) rotate(c *RotateToken) outcome {
+func (h *modelHunt) rotate(now fsm.Time, c *RotateToken) outcome {
 	t := h.teams[c.Team]
 	if t == nil {
 		return rejected(fsm.NotFound)
 	}
 	if c.Key == "" || t.rotations[c.Key] == 0 {
 		t.Generation++
+		t.record(Entry{At: now, Type: "token_rotated"})
 		t.rotations[c.Key] = t.Generation
 	}
 	view := h.view(t)
@@ -236,7 +261,7 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		{r.State == Paused, fsm.HuntPaused},
 		{r.State == Closed, fsm.HuntOver},
 		{at > now, fsm.Invalid},
-		{slices.ContainsFunc(t.subs, func(s Submission) bool { return at < s.At }), fsm.Invalid},
+		{t.playedAfter(at), fsm.Invalid},
 		{r.Starts != 0 && at < r.Starts && t.Kind != Test, fsm.HuntNotOpen},
 		{r.Ends != 0 && at >= r.Ends && !r.Unranked, fsm.HuntOver},
 		{clue < 0 && c.Generation == 0, fsm.NotFound},
@@ -244,8 +269,9 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		{len(t.subs) >= MaxSubmissions, fsm.AttemptsExhausted},
 		{
 			clue >= 0 && t.solve(c.Clue) == nil && r.Clues[max(0, clue)].Limit > 0 &&
-				t.attempts(c.Clue) >= r.Clues[max(0, clue)].Limit, fsm.AttemptsExhausted,
+				t.attempts(c.Clue) >= t.limit(&r.Clues[max(0, clue)]), fsm.AttemptsExhausted,
 		},
+		{!exempt(c) && now < t.nextAttempt(&r.Clues[max(0, clue)]), fsm.Cooldown},
 	} {
 		if rule.broken {
 			return rule.kind
@@ -254,13 +280,15 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 	return fsm.Internal
 }
 
+func exempt(c *Submit) bool { return c.Generation == 0 && (c.Import || c.At != 0) }
+
 func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule) outcome {
 	var before []bool
 	for i := range h.rules.Clues {
 		before = append(before, h.open(t, i))
 	}
 	s := Submission{
-		Number: uint32(len(t.subs) + 1), Key: c.Key, Clue: c.Clue, At: at, Version: h.version, Limit: rule.Limit,
+		Number: uint32(len(t.subs) + 1), Key: c.Key, Clue: c.Clue, At: at, Version: h.version, Limit: t.limit(rule),
 		Answer: c.Answer, Player: c.Player, Ranked: t.Kind == Normal && (h.rules.Ends == 0 || at < h.rules.Ends),
 	}
 	switch {
@@ -271,15 +299,23 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 	case c.Match == Correct:
 		s.Verdict, s.Reply = VerdictCorrect, c.Reply
 		if s.Ranked {
-			s.Points = rule.Points
+			s.Points, h.newest = rule.Points, max(h.newest, at)
 		}
+		t.solved[c.Clue] = &modelSolve{At: at, Ranked: s.Ranked, Points: s.Points}
 	default:
-		for i := range t.subs {
-			if t.subs[i].Verdict == VerdictIncorrect && t.subs[i].Clue == c.Clue && t.digests[i] == c.Digest {
+		sent := false
+		for i, earlier := range t.subs {
+			if earlier.Verdict == VerdictIncorrect && earlier.Clue == c.Clue && t.digests[i] == c.Digest {
 				s.Verdict = VerdictDuplicate
 			}
+			sent = sent || earlier.Clue == c.Clue && earlier.Answer == c.Answer
+		}
+		if rule.Cooldown.After > 0 && !exempt(c) && (s.Verdict == VerdictIncorrect || !sent) {
+			t.strikes = append(t.strikes, modelStrike{clue: c.Clue, at: at})
+			s.NextAttemptAt = t.nextAttempt(rule)
 		}
 	}
+	t.record(Entry{At: at, Type: "submission", Detail: s.Verdict.String(), Clue: c.Clue, Text: c.Answer, Player: c.Player})
 	t.subs, t.digests = append(t.subs, s), append(t.digests, c.Digest)
 	last := &t.subs[len(t.subs)-1]
 	last.Score, last.Solves, last.Attempts = t.score(), t.solves(), t.attempts(c.Clue)
@@ -292,14 +328,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 	return outcome{Submission: &s}
 }
 
-func (t *modelTeam) solve(clue fsm.ClueID) *Submission {
-	for i := range t.subs {
-		if t.subs[i].Clue == clue && t.subs[i].Verdict == VerdictCorrect {
-			return &t.subs[i]
-		}
-	}
-	return nil
-}
+func (t *modelTeam) solve(clue fsm.ClueID) *modelSolve { return t.solved[clue] }
 
 func (t *modelTeam) attempts(clue fsm.ClueID) (n uint32) {
 	for _, s := range t.subs {
@@ -310,16 +339,9 @@ func (t *modelTeam) attempts(clue fsm.ClueID) (n uint32) {
 	return n
 }
 
-func (t *modelTeam) score() (sum int64) {
-	for _, s := range t.subs {
-		sum += s.Points
-	}
-	return sum
-}
-
 func (t *modelTeam) solves() (n uint32) {
-	for _, s := range t.subs {
-		if s.Verdict == VerdictCorrect && s.Ranked {
+	for _, s := range t.solved {
+		if s.Ranked {
 			n++
 		}
 	}
@@ -328,7 +350,7 @@ func (t *modelTeam) solves() (n uint32) {
 
 func (h *modelHunt) open(t *modelTeam, clue int) bool {
 	rule := &h.rules.Clues[clue]
-	return t.solve(rule.ID) != nil || h.holds(t, rule.Unlock)
+	return t.solve(rule.ID) != nil || h.holds(t, rule.Unlock) || t.inEffect(AdjustUnlock, rule.ID) != nil
 }
 
 func (h *modelHunt) holds(t *modelTeam, c Cond) bool {
@@ -355,14 +377,15 @@ func (h *modelHunt) view(t *modelTeam) Team {
 	v := t.Team
 	v.Score, v.Solves, v.Submitted, v.Version = t.score(), t.solves(), uint32(len(t.subs)), h.version
 	var lastScore fsm.Time
-	for _, s := range t.subs {
-		if s.Points > 0 {
-			lastScore = s.At
+	v.Penalty = t.penalty()
+	for clue, s := range t.solved {
+		if s.Points > 0 && s.by == 0 {
+			lastScore = max(lastScore, s.At)
 		}
-		if s.Verdict == VerdictCorrect && s.Ranked {
-			v.LastSolve = s.At
-			present := slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == s.Clue })
-			if present && s.Clue == h.rules.Finish {
+		if s.Ranked {
+			v.LastSolve = max(v.LastSolve, s.At)
+			present := slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == clue })
+			if present && clue == h.rules.Finish {
 				v.FinishedAt = s.At
 			}
 		}
@@ -371,15 +394,15 @@ func (h *modelHunt) view(t *modelTeam) Team {
 		v.Listed = true
 		for i, by := range h.rules.Ranking {
 			v.Rank[i] = map[Criterion]int64{
-				ByPoints: -v.Score, BySolves: -int64(v.Solves), ByFinish: never(v.FinishedAt), ByLastSolve: never(v.LastSolve),
-				ByLastScore: never(lastScore),
+				ByPoints: -v.Score, BySolves: -int64(v.Solves), ByFinish: orLast(v.FinishedAt), ByLastSolve: orLast(v.LastSolve),
+				ByLastScore: orLast(lastScore),
 			}[by]
 		}
 	}
 	return v
 }
 
-func never(at fsm.Time) int64 {
+func orLast(at fsm.Time) int64 {
 	if at == 0 {
 		return math.MaxInt64
 	}
@@ -397,10 +420,9 @@ func (h *modelHunt) sorted() []*modelTeam {
 
 // board is the whole board of a division.
 func (h *modelHunt) board(division string) Page {
-	p := Page{Version: h.version}
+	p := Page{Version: h.version, AsOf: h.newest}
 	for _, t := range h.sorted() {
 		v := h.view(t)
-		p.AsOf = max(p.AsOf, v.LastSolve)
 		if v.Listed && (division == "" || division == v.Division) {
 			p.Rows = append(p.Rows, Row{
 				Place: Place{v.Rank, v.ID}, Name: v.Name, Division: v.Division, Score: v.Score, Solves: v.Solves,

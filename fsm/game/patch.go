@@ -95,6 +95,8 @@ func (e *patched) fold(h *hunt, t *team, _ fsm.Time) error {
 	return nil
 }
 
+func (*patched) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "updated" }
+
 func setString(field, value *string) {
 	if value != nil {
 		*field = strings.Clone(*value)

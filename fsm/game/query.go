@@ -47,7 +47,7 @@ func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team
 	view := h.view(t)
 	for i := range h.rules.Clues {
 		if h.unlocked(t, i) {
-			view.Clues = append(view.Clues, h.viewClue(t, i))
+			view.Clues = append(view.Clues, h.viewClue(t, i, q.m.LogTime()))
 		}
 	}
 	return view, nil

@@ -1,7 +1,6 @@
 package game
 
 import (
-	"math"
 	"slices"
 
 	"cairn/fsm"
@@ -57,7 +56,7 @@ func (h *hunt) rankKey(t *team) (key RankKey) {
 
 func orNever(at fsm.Time, ok bool) int64 {
 	if !ok {
-		return math.MaxInt64
+		return int64(never)
 	}
 	return int64(at)
 }

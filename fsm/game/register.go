@@ -92,6 +92,8 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
+func (*registered) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "registered" }
+
 // RotateToken revokes a team's tokens by incrementing its generation; its result
 // is a Team. A retry reports the generation that the first attempt issued.
 type RotateToken struct {
@@ -126,3 +128,5 @@ func (e *tokenRotated) fold(_ *hunt, t *team, _ fsm.Time) error {
 	}
 	return nil
 }
+
+func (*tokenRotated) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "token_rotated" }

@@ -1,8 +1,10 @@
 package game
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"cairn/fsm"
 )
@@ -11,6 +13,9 @@ import (
 const (
 	MaxClues  = 2_000
 	MaxPoints = 1_000_000 // of one clue
+
+	// MaxDuration limits a wait or a time penalty.
+	MaxDuration = 30 * 24 * time.Hour
 )
 
 // Rules is the part of a hunt's document that partitions need. It contains no
@@ -27,11 +32,13 @@ type Rules struct {
 
 // ClueRule holds the rules of one clue.
 type ClueRule struct {
-	ID     fsm.ClueID
-	Round  string // empty if the clue is in no round
-	Points int64
-	Limit  uint32 // of incorrect answers; 0 means unlimited
-	Unlock Cond   // includes the round's condition
+	ID       fsm.ClueID
+	Round    string // empty if the clue is in no round
+	Points   int64
+	Limit    uint32 // of incorrect answers; 0 means unlimited
+	Unlock   Cond   // includes the round's condition
+	Cooldown Cooldown
+	Hints    []HintRule
 }
 
 func (r *Rules) code(c *codec) {
@@ -49,6 +56,8 @@ func (r *Rules) code(c *codec) {
 		signed(c, &clue.Points)
 		unsigned(c, &clue.Limit)
 		clue.Unlock.code(c, MaxDepth, &conds)
+		clue.Cooldown.code(c)
+		values(c, &clue.Hints, MaxHints)
 	})
 }
 
@@ -94,5 +103,5 @@ func (c *ClueRule) validate(clues int, conds *int) error {
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
 	}
-	return c.Unlock.validate(clues, MaxDepth, conds)
+	return cmp.Or(c.Unlock.validate(clues, MaxDepth, conds), c.Cooldown.validate(), validateHints(c.Hints))
 }

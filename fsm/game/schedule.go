@@ -1,6 +1,10 @@
 package game
 
-import "cairn/fsm"
+import (
+	"time"
+
+	"cairn/fsm"
+)
 
 // State is the organizer's switch for a hunt.
 type State uint8
@@ -42,4 +46,23 @@ func (h *hunt) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
 		return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.Ends)
 	}
 	return nil
+}
+
+// start returns when t could first play.
+func (h *hunt) start(t *team) fsm.Time {
+	start := max(t.created, h.durable.opened)
+	if t.kind != Test {
+		start = max(start, h.rules.Starts)
+	}
+	return start
+}
+
+// micros converts a duration to a difference of times.
+func micros(d time.Duration) fsm.Time { return fsm.Time(d.Microseconds()) }
+
+// waitUntil returns an error that asks the client to retry at the given time.
+func waitUntil(kind fsm.Kind, problem string, at, now fsm.Time) *fsm.Error {
+	err := fsm.Errorf(kind, "%s until %v", problem, at)
+	err.At, err.After = at, time.Duration(at-now)*time.Microsecond
+	return err
 }

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"flag"
@@ -163,6 +164,8 @@ func (s *script) run(w words, below []string) string {
 		return s.apply(&RotateToken{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]}})
 	case "submit":
 		return s.apply(s.submit(w, inc, version))
+	case "hint", "adjust", "undo":
+		return s.apply(s.hintOrAdjustment(w, inc))
 	case "checkpoint":
 		return s.apply(partition.Checkpoint())
 	default:
@@ -178,6 +181,7 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 		Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Version: version, Team: fsm.TeamID(w.get(1)), Key: w.get(4)},
 		Clue:     fsm.ClueID(w.get(2)), Digest: digest(answer), Answer: answer, Player: w.opt["player"], Reply: w.opt["reply"], Match: map[string]Match{"wrong": Wrong, "right": Correct, "near": Nudged}[match],
 	}
+	c.Import = w.opt["import"] != ""
 	if g, ok := w.opt["gen"]; ok {
 		c.Generation = uint32(s.number(g))
 	}
@@ -185,6 +189,37 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 		c.At = epoch + s.span(at)
 	}
 	return c
+}
+
+// hintOrAdjustment reads one of
+//
+//	hint TEAM CLUE HINT KEY
+//	adjust TEAM KIND KEY [clue=CLUE] [value=N|DURATION]
+//	undo TEAM ID KEY
+func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
+	e := partition.Envelope{
+		Hunt: s.hunt, Incarnation: inc, Team: fsm.TeamID(w.get(1)), Key: w.get(len(w.at) - 1),
+		Generation: uint32(s.number("0" + w.opt["gen"])),
+	}
+	switch w.at[0] {
+	case "hint":
+		return &TakeHint{Envelope: e, Clue: fsm.ClueID(w.get(2)), Hint: w.get(3)}
+	case "undo":
+		return &Undo{Envelope: e, ID: uint32(s.number(w.get(2)))}
+	}
+	kind, ok := ParseAdjustmentKind(w.get(2))
+	value, err := strconv.ParseInt(cmp.Or(w.opt["value"], "0"), 10, 64)
+	if err != nil {
+		value = int64(s.duration(w.opt["value"]))
+	}
+	if !ok {
+		s.t.Fatalf("unknown adjustment %q", w.get(2))
+	}
+	reason, given := w.opt["reason"]
+	if !given {
+		reason = "script"
+	}
+	return &Adjust{Envelope: e, Kind: kind, Clue: fsm.ClueID(w.opt["clue"]), Value: value, Reason: reason}
 }
 
 // digest stands for the matcher's: of the answer without case and spaces.
@@ -227,17 +262,20 @@ func (s *script) number(v string) uint64 {
 	return n
 }
 
-func (s *script) span(v string) fsm.Time {
+func (s *script) span(v string) fsm.Time { return micros(s.duration(v)) }
+
+func (s *script) duration(v string) time.Duration {
 	d, err := time.ParseDuration(v)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return fsm.Time(d.Microseconds())
+	return d
 }
 
 // rules reads the options of an install and one clue a line:
 //
-//	ID POINTS [limit=N] [unlock=COND], COND = ID, all(COND,…), any(COND,…) or Nof(COND,…)
+//	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER,…] [unlock=COND]
+//	COND = ID, all(COND,…), any(COND,…) or Nof(COND,…)
 func (s *script) rules(w words, below []string) *Rules {
 	r := &Rules{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
 	r.Registration = w.opt["registration"] == "open"
@@ -265,6 +303,14 @@ func (s *script) rules(w words, below []string) *Rules {
 		c := ClueRule{ID: fsm.ClueID(w.at[0]), Points: int64(s.number(w.at[1]))}
 		if v, ok := w.opt["limit"]; ok {
 			c.Limit = uint32(s.number(v))
+		}
+		if f := strings.Split(w.opt["cooldown"], "/"); len(f) == 4 {
+			c.Cooldown = Cooldown{uint32(s.number(f[0])), s.duration(f[1]), s.duration(f[3]), uint32(s.number(f[2]))}
+		}
+		for hint := range strings.SplitSeq(w.opt["hints"], ",") {
+			if f := strings.Split(hint, "/"); len(f) == 4 {
+				c.Hints = append(c.Hints, HintRule{f[0], int64(s.number(f[1])), s.duration(f[2]), s.duration(f[3])})
+			}
 		}
 		if v, ok := w.opt["unlock"]; ok {
 			rest := ""

@@ -1,17 +1,21 @@
 package game
 
 import (
+	"cmp"
 	"errors"
 
 	"cairn/fsm"
 )
 
-// solved is the event that marks a clue as solved.
+// solved is the event that marks a clue as solved. It follows the submission,
+// adjustment or undo that caused it.
 type solved struct {
-	clue     uint32
-	ranked   bool
-	award    int64    // 0 unless ranked
-	unlocked []uint32 // clues that the solve unlocked under the rules of that time
+	clue       uint32
+	ranked     bool
+	award      int64    // 0 unless ranked
+	unlocked   []uint32 // clues that the solve unlocked under the rules of that time
+	adjustment uint32   // the AdjustSolve that granted it; 0 for the team's own
+	age        fsm.Time // for a restored solve: microseconds from the solve to this event
 }
 
 // solve returns the event of t solving clue i of the rules.
@@ -28,12 +32,14 @@ func (e *solved) code(c *codec) {
 	boolean(c, &e.ranked)
 	signed(c, &e.award)
 	list(c, &e.unlocked, MaxClues, unsigned)
+	unsigned(c, &e.adjustment)
+	signed(c, &e.age)
 }
 
 func (e *solved) points() int64 { return e.award }
 
 func (e *solved) fold(h *hunt, t *team, at fsm.Time) error {
-	if err := errors.Join(h.checkClues(e.clue), h.checkClues(e.unlocked...)); err != nil {
+	if err := cmp.Or(h.checkClues(e.clue), h.checkClues(e.unlocked...)); err != nil {
 		return err
 	}
 	p := t.progress(e.clue)
@@ -43,16 +49,57 @@ func (e *solved) fold(h *hunt, t *team, at fsm.Time) error {
 	case e.award != 0 && !e.ranked:
 		return errors.New("an unranked solve has points")
 	}
-	p.solved, p.ranked, p.solvedAt = true, e.ranked, at
+	p.solved, p.ranked, p.solvedAt, p.award, p.solvedBy = true, e.ranked, at-e.age, e.award, e.adjustment
 	h.setProgress(t, p)
 	t.solved = t.solved.with(e.clue, true)
+	t.countSolve(p)
 	if e.ranked {
-		t.solves++
-		t.lastSolve = at
-		h.tally.newest = max(h.tally.newest, at)
-	}
-	if e.award > 0 {
-		t.lastScore = at
+		h.tally.newest = max(h.tally.newest, p.solvedAt)
 	}
 	return nil
 }
+
+func (*solved) describe(*hunt, *team, *Entry) {}
+
+// countSolve adds a clue to the team's totals if it is a ranked solve.
+func (t *team) countSolve(p progress) {
+	if !p.ranked {
+		return
+	}
+	t.solves++
+	t.lastSolve = max(t.lastSolve, p.solvedAt)
+	if p.award > 0 && p.solvedBy == 0 {
+		t.lastScore = max(t.lastScore, p.solvedAt)
+	}
+}
+
+// unsolved compensates for a solved event. Clues that depended on the solve are
+// locked again, unless the team has solved them.
+type unsolved struct {
+	clue  uint32
+	award int64 // of the solve
+}
+
+func (e *unsolved) code(c *codec) {
+	unsigned(c, &e.clue)
+	signed(c, &e.award)
+}
+
+func (e *unsolved) points() int64 { return -e.award }
+
+func (e *unsolved) fold(h *hunt, t *team, _ fsm.Time) error {
+	p := t.progress(e.clue)
+	if !p.solved || p.award != e.award {
+		return errors.New("the revocation matches no solve")
+	}
+	p.solved, p.ranked, p.solvedAt, p.award, p.solvedBy = false, false, 0, 0, 0
+	h.setProgress(t, p)
+	t.solved = t.solved.with(e.clue, false)
+	t.solves, t.lastSolve, t.lastScore = 0, 0, 0
+	for _, p := range t.clues {
+		t.countSolve(p)
+	}
+	return nil
+}
+
+func (*unsolved) describe(*hunt, *team, *Entry) {}

@@ -63,6 +63,7 @@ type Submit struct {
 	Reply  string // of the answer or nudge that matched
 	Player string
 	At     fsm.Time // event time of an import; 0 for the log time
+	Import bool     // exempts an organizer's submission from cooldowns
 }
 
 func (cmd *Submit) code(c *codec) {
@@ -73,6 +74,7 @@ func (cmd *Submit) code(c *codec) {
 	text(c, &cmd.Reply)
 	text(c, &cmd.Player)
 	signed(c, &cmd.At)
+	boolean(c, &cmd.Import)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
@@ -85,16 +87,19 @@ func (cmd *Submit) validate() *fsm.Error {
 
 func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 
+func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
+
 func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	at := cmd.time(now)
 	i, err := cmd.admit(h, t, at, now)
 	if err != nil {
 		return record{}, err
 	}
-	p := t.progress(h.numbers[i])
+	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
+	counts := rule.Cooldown.enabled() && !cmd.imported()
 	e := &submitted{
 		number: uint32(t.submissions() + 1), ranked: h.ranked(t, at), clue: p.clue, version: h.version, digest: cmd.Digest,
-		solves: t.solves, attempts: p.attempts, limit: h.rules.Clues[i].Limit, answer: cmd.Answer, player: cmd.Player,
+		solves: t.solves, attempts: p.attempts, limit: rule.limit(p), answer: cmd.Answer, player: cmd.Player,
 	}
 	switch {
 	case p.solved:
@@ -105,10 +110,13 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		e.verdict, e.reply = VerdictCorrect, cmd.Reply
 		return newRecord(at, e, h.solve(t, i, e.ranked)), nil
 	case t.wasIncorrect(p.clue, cmd.Digest):
-		e.verdict = VerdictDuplicate
+		e.verdict, e.strike = VerdictDuplicate, counts && !t.hasSent(p.clue, cmd.Digest, cmd.Answer)
 	default:
-		e.verdict = VerdictIncorrect
+		e.verdict, e.strike = VerdictIncorrect, counts
 		e.attempts++
+	}
+	if e.strike {
+		e.wait = rule.Cooldown.wait(p.strikes + 1)
 	}
 	return newRecord(at, e), nil
 }
@@ -132,11 +140,7 @@ func (cmd *Submit) admit(h *hunt, t *team, at, now fsm.Time) (int, *fsm.Error) {
 	if err := t.checkQuota(cmd.Generation); err != nil {
 		return 0, err
 	}
-	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
-	if !p.solved && rule.Limit > 0 && p.attempts >= rule.Limit {
-		return 0, fsm.Errorf(fsm.AttemptsExhausted, "all %d attempts on clue %s are spent", rule.Limit, rule.ID)
-	}
-	return i, nil
+	return i, h.rules.Clues[i].checkAttempt(t.progress(h.numbers[i]), cmd.imported(), now)
 }
 
 func (cmd *Submit) matches(h *hunt, rec *record) bool {
@@ -158,6 +162,8 @@ type submitted struct {
 	solves   uint32 // before this submission
 	attempts uint32 // including this submission
 	limit    uint32
+	strike   bool     // counts towards the cooldown
+	wait     fsm.Time // microseconds of the cooldown that it started
 	reply    string
 	answer   string
 	player   string
@@ -173,6 +179,8 @@ func (e *submitted) code(c *codec) {
 	unsigned(c, &e.solves)
 	unsigned(c, &e.attempts)
 	unsigned(c, &e.limit)
+	boolean(c, &e.strike)
+	signed(c, &e.wait)
 	text(c, &e.reply)
 	text(c, &e.answer)
 	text(c, &e.player)
@@ -187,6 +195,11 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	p := t.progress(e.clue)
 	if e.verdict == VerdictIncorrect {
 		p.attempts++
+	}
+	if e.strike {
+		p.strikes, p.lastStrike = p.strikes+1, at
+	}
+	if e.verdict == VerdictIncorrect || e.strike {
 		h.setProgress(t, p)
 	}
 	t.verdicts[e.verdict]++
@@ -202,6 +215,11 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 			e.number, e.solves, e.attempts, t.submissions(), t.solves, p.attempts)
 	}
 	return nil
+}
+
+func (e *submitted) describe(h *hunt, _ *team, entry *Entry) {
+	entry.Type, entry.Detail, entry.Clue = "submission", e.verdict.String(), h.clueID(e.clue)
+	entry.Text, entry.Player = abbreviate(e.answer), abbreviate(e.player)
 }
 
 func (t *team) submissions() (n int) {
@@ -240,6 +258,15 @@ func (t *team) wasIncorrect(clue uint32, digest uint64) bool {
 	return false
 }
 
+func (t *team) hasSent(clue uint32, digest uint64, answer string) bool {
+	for e := range t.sameAnswers(clue, digest) {
+		if e.answer == answer {
+			return true
+		}
+	}
+	return false
+}
+
 // Submission is a recorded answer.
 type Submission struct {
 	Number   uint32 // position among the team's submissions, from 1
@@ -259,6 +286,8 @@ type Submission struct {
 	Replayed bool // this is the response to a retry
 	Answer   string
 	Player   string
+
+	NextAttemptAt fsm.Time // end of the cooldown that it started; zero if it started none
 }
 
 func (s *Submission) code(c *codec) {
@@ -279,6 +308,7 @@ func (s *Submission) code(c *codec) {
 	boolean(c, &s.Replayed)
 	text(c, &s.Answer)
 	text(c, &s.Player)
+	signed(c, &s.NextAttemptAt)
 }
 
 func (h *hunt) submission(key string, rec *record) *Submission {
@@ -287,6 +317,9 @@ func (h *hunt) submission(key string, rec *record) *Submission {
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.clueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
 		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
+	}
+	if e.wait > 0 {
+		s.NextAttemptAt = rec.at + e.wait
 	}
 	if solve := find[*solved](rec); solve != nil {
 		if solve.ranked {

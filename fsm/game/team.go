@@ -2,6 +2,7 @@ package game
 
 import (
 	"slices"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -50,15 +51,29 @@ type team struct {
 	clues     []progress // ordered by clue number
 	verdicts  [Verdicts]int
 	answers   []uint32 // by journal position: hashAnswer of a submission, else 0
+
+	penalty     time.Duration // does not affect ranks
+	hints       map[hintKey]struct{}
+	adjustments []adjustment
 }
 
 // progress is a team's state of one clue.
 type progress struct {
 	clue     uint32
 	attempts uint32 // incorrect answers
+	granted  int64  // attempts that organizers added to the limit
+
+	strikes    uint32 // see Cooldown
+	lastStrike fsm.Time
+
+	forced   bool // unlocked by an organizer
+	forcedAt fsm.Time
+
 	solved   bool
-	ranked   bool // the solve counts
+	ranked   bool   // the solve counts
+	solvedBy uint32 // the adjustment that granted the solve, or 0
 	solvedAt fsm.Time
+	award    int64
 }
 
 func (t *team) progress(clue uint32) progress {
@@ -112,14 +127,15 @@ type Team struct {
 	Created    fsm.Time
 	Generation uint32 // of the valid token; in a result, of the token that the command issued
 	Score      int64
-	Solves     uint32   // ranked ones
-	FinishedAt fsm.Time // zero if the team has not finished
-	LastSolve  fsm.Time // zero if it has no ranked solve
-	Submitted  uint32   // number of submissions
-	Listed     bool     // it is on the leaderboard
-	Rank       RankKey  // set if Listed; comparable across partitions
-	Version    uint64   // of the rules in the team's partition
-	Clues      []Clue   // the unlocked clues in the hunt's order; set only by Reader.Team
+	Penalty    time.Duration // sum of the time penalties
+	Solves     uint32        // ranked ones
+	FinishedAt fsm.Time      // zero if the team has not finished
+	LastSolve  fsm.Time      // zero if it has no ranked solve
+	Submitted  uint32        // number of submissions
+	Listed     bool          // it is on the leaderboard
+	Rank       RankKey       // set if Listed; comparable across partitions
+	Version    uint64        // of the rules in the team's partition
+	Clues      []Clue        // the unlocked clues in the hunt's order; set only by Reader.Team
 }
 
 func (t *Team) code(c *codec) {
@@ -133,6 +149,7 @@ func (t *Team) code(c *codec) {
 	signed(c, &t.Created)
 	unsigned(c, &t.Generation)
 	signed(c, &t.Score)
+	signed(c, &t.Penalty)
 	unsigned(c, &t.Solves)
 	signed(c, &t.FinishedAt)
 	signed(c, &t.LastSolve)
@@ -150,7 +167,7 @@ func (h *hunt) view(t *team) *Team {
 		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta,
 		Created: t.created, Generation: t.generation, Score: t.score, Solves: t.solves, FinishedAt: finished,
 		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
-		Version: h.version,
+		Version: h.version, Penalty: t.penalty,
 	}
 }
 
@@ -161,6 +178,10 @@ type Clue struct {
 	Limit    uint32   // of Attempts; 0 means unlimited
 	SolvedAt fsm.Time // zero if unsolved
 	Ranked   bool     // the solve counts
+
+	UnlockedAt    fsm.Time
+	NextAttemptAt fsm.Time // end of the last cooldown, which may have passed; zero if there is none
+	Hints         []Hint
 }
 
 func (v *Clue) code(c *codec) {
@@ -169,9 +190,21 @@ func (v *Clue) code(c *codec) {
 	unsigned(c, &v.Limit)
 	signed(c, &v.SolvedAt)
 	boolean(c, &v.Ranked)
+	signed(c, &v.UnlockedAt)
+	signed(c, &v.NextAttemptAt)
+	values(c, &v.Hints, MaxHints)
 }
 
-func (h *hunt) viewClue(t *team, i int) Clue {
+func (h *hunt) viewClue(t *team, i int, now fsm.Time) Clue {
 	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
-	return Clue{ID: rule.ID, Attempts: p.attempts, Limit: rule.Limit, SolvedAt: p.solvedAt, Ranked: p.ranked}
+	v := Clue{
+		ID: rule.ID, Attempts: p.attempts, Limit: rule.limit(p), SolvedAt: p.solvedAt, Ranked: p.ranked,
+		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: rule.nextAttempt(p),
+	}
+	for j := range rule.Hints {
+		hint := h.offerHint(p, &rule.Hints[j], v.UnlockedAt, now)
+		hint.Taken = t.hasHint(p.clue, hint.ID)
+		v.Hints = append(v.Hints, hint)
+	}
+	return v
 }

@@ -2,6 +2,8 @@ package game
 
 import (
 	"fmt"
+	"math"
+	"slices"
 
 	"cairn/fsm"
 )
@@ -95,10 +97,49 @@ func (h *hunt) indexCondition(cond *Cond, i uint16) {
 	}
 }
 
-// unlocked reports whether t may answer clue i of the rules. A solved clue stays
-// unlocked whatever its condition.
+// unlocked reports whether t may answer clue i of the rules. A clue that is solved,
+// or that an organizer unlocked, is unlocked whatever its condition.
 func (h *hunt) unlocked(t *team, i int) bool {
-	return t.solved.has(h.numbers[i]) || h.holds(&h.rules.Clues[i].Unlock, t.solved)
+	return t.solved.has(h.numbers[i]) || h.holds(&h.rules.Clues[i].Unlock, t.solved) || t.progress(h.numbers[i]).forced
+}
+
+// never is later than any event.
+const never = fsm.Time(math.MaxInt64)
+
+// unlockedAt returns when t unlocked clue i, which must be unlocked. The time is
+// derived from the installed rules and is never before the team could play.
+func (h *hunt) unlockedAt(t *team, i int) fsm.Time {
+	at, p := h.holdsSince(&h.rules.Clues[i].Unlock, t), t.progress(h.numbers[i])
+	if p.forced {
+		at = min(at, p.forcedAt)
+	}
+	if p.solved {
+		at = min(at, p.solvedAt)
+	}
+	return max(at, h.start(t))
+}
+
+// holdsSince returns the time at which cond became true, or never.
+func (h *hunt) holdsSince(cond *Cond, t *team) fsm.Time {
+	if cond.Op == Solved {
+		if p := t.progress(h.numbers[cond.Clue]); p.solved {
+			return p.solvedAt
+		}
+		return never
+	}
+	k := cond.required()
+	if k == 0 {
+		return 0
+	}
+	if k > len(cond.Of) {
+		return never
+	}
+	times := make([]fsm.Time, len(cond.Of))
+	for j := range times {
+		times[j] = h.holdsSince(&cond.Of[j], t)
+	}
+	slices.Sort(times)
+	return times[k-1]
 }
 
 func (h *hunt) holds(cond *Cond, solved bitset) bool {

@@ -41,6 +41,7 @@ var exitByKind = [fsm.Kinds]int{
 	fsm.TooLarge:             exitFailed,
 	fsm.KeyReused:            exitFailed,
 	fsm.Cooldown:             exitRejected,
+	fsm.HintNotAvailable:     exitRejected,
 	fsm.RateLimited:          exitRejected,
 	fsm.Overloaded:           exitUnavailable,
 	fsm.Unavailable:          exitUnavailable,

@@ -171,6 +171,8 @@ func (p *player) submit(ctx context.Context, clue fsm.ClueID, answer, key string
 			if !sleep(ctx, p.think) {
 				return nil
 			}
+		case fsm.KindOf(err) == fsm.Cooldown: // try again in a later turn
+			return nil
 		case fsm.KindOf(err) == fsm.AttemptsExhausted:
 			p.stuck[clue] = true
 			return nil

@@ -1,0 +1,294 @@
+package game
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+)
+
+// The model of hints, cooldowns and adjustments. An undo only marks its
+// adjustment, and every query skips marked adjustments.
+
+type modelSolve struct {
+	At     fsm.Time
+	Ranked bool
+	Points int64
+	by     uint32 // the adjustment; 0 for the team's own solve
+}
+
+type modelStrike struct {
+	clue    fsm.ClueID
+	at      fsm.Time
+	resetBy *modelAdjustment
+}
+
+type modelAdjustment struct {
+	Adjustment
+	revoked *modelSolve
+}
+
+// modelRequest is a recorded hint, adjustment or undo.
+type modelRequest struct {
+	request string
+	result  outcome
+}
+
+// inEffect returns the adjustments of one kind that were not undone.
+func (t *modelTeam) inEffect(kind AdjustmentKind, clue fsm.ClueID) (out []*modelAdjustment) {
+	for _, a := range t.adjustments {
+		if !a.Undone && a.Kind == kind && (clue == "" || a.Clue == clue) {
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+func (t *modelTeam) sum(kind AdjustmentKind, clue fsm.ClueID) (sum int64) {
+	for _, a := range t.inEffect(kind, clue) {
+		sum += a.Value
+	}
+	return sum
+}
+
+func (t *modelTeam) score() int64 {
+	sum := t.sum(AdjustPoints, "")
+	for _, s := range t.solved {
+		sum += s.Points
+	}
+	for _, hint := range t.hints {
+		sum -= hint.Cost
+	}
+	return sum
+}
+
+func (t *modelTeam) penalty() time.Duration {
+	sum := time.Duration(t.sum(AdjustTime, ""))
+	for _, hint := range t.hints {
+		sum += hint.Penalty
+	}
+	return sum
+}
+
+func (t *modelTeam) limit(rule *ClueRule) uint32 {
+	if rule.Limit == 0 {
+		return 0
+	}
+	return rule.Limit + uint32(t.sum(AdjustAttempts, rule.ID))
+}
+
+func (t *modelTeam) nextAttempt(rule *ClueRule) fsm.Time {
+	n, last, d := uint32(0), fsm.Time(0), rule.Cooldown
+	for _, s := range t.strikes {
+		if s.clue == rule.ID {
+			if last = s.at; s.resetBy == nil || s.resetBy.Undone {
+				n++
+			}
+		}
+	}
+	if d.After == 0 || n < d.After || t.solve(rule.ID) != nil {
+		return 0
+	}
+	wait := d.Base.Microseconds()
+	for range n - d.After {
+		wait = min(wait*int64(d.FactorPercent)/100, d.Max.Microseconds())
+	}
+	return last + fsm.Time(min(wait, d.Max.Microseconds()))
+}
+
+// record appends to the timeline, deriving the entry's effect from the totals.
+func (t *modelTeam) record(e Entry) Entry {
+	e.Seq, e.Score, e.Points, e.Penalty = uint32(len(t.timeline)+1), t.score(), t.score(), t.penalty()
+	for _, earlier := range t.timeline {
+		e.Points, e.Penalty = e.Points-earlier.Points, e.Penalty-earlier.Penalty
+	}
+	t.timeline = append(t.timeline, e)
+	return e
+}
+
+// playedAfter reports whether the team has an event of play later than at.
+func (t *modelTeam) playedAfter(at fsm.Time) bool {
+	return slices.ContainsFunc(t.timeline, func(e Entry) bool { return e.Detail != "" && at < e.At })
+}
+
+// unlockedAt tries the times of the team's events in order, until the clue is
+// unlocked by what had happened by then.
+func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
+	start := max(t.Created, h.opened)
+	if t.Kind != Test {
+		start = max(start, h.rules.Starts)
+	}
+	times := []fsm.Time{start}
+	for _, e := range t.timeline {
+		times = append(times, max(start, e.At))
+	}
+	slices.Sort(times)
+	for _, at := range times {
+		then := &modelTeam{solved: map[fsm.ClueID]*modelSolve{}}
+		for id, s := range t.solved {
+			if s.At <= at {
+				then.solved[id] = s
+			}
+		}
+		then.adjustments = slices.DeleteFunc(slices.Clone(t.adjustments), func(a *modelAdjustment) bool { return a.At > at })
+		if h.open(then, clue) {
+			return at
+		}
+	}
+	panic("the clue is locked")
+}
+
+func (h *modelHunt) over(now fsm.Time) bool {
+	return h.rules.State == Closed || h.rules.Ends != 0 && now >= h.rules.Ends && !h.rules.Unranked
+}
+
+func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
+	rule := &h.rules.Clues[i]
+	c := Clue{
+		ID: rule.ID, Attempts: t.attempts(rule.ID), Limit: t.limit(rule),
+		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: t.nextAttempt(rule),
+	}
+	if s := t.solve(rule.ID); s != nil {
+		c.SolvedAt, c.Ranked = s.At, s.Ranked
+	}
+	for _, r := range rule.Hints {
+		hint := Hint{ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: c.UnlockedAt + fsm.Time(r.After/time.Microsecond)}
+		if c.SolvedAt != 0 || h.over(now) {
+			hint = Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
+		}
+		hint.Taken = slices.ContainsFunc(t.hints, func(taken HintResult) bool { return taken.Clue == rule.ID && taken.Hint == r.ID })
+		c.Hints = append(c.Hints, hint)
+	}
+	return c
+}
+
+// once authorizes a command and deduplicates it by its type and key.
+func (h *modelHunt) once(c Command, do func(*modelTeam) outcome) outcome {
+	e := c.Header()
+	t := h.teams[e.Team]
+	if _, player := c.(*TakeHint); !player && e.Generation != 0 {
+		return rejected(fsm.Forbidden)
+	}
+	if t == nil {
+		return rejected(fsm.NotFound)
+	}
+	if e.Generation != 0 && e.Generation != t.Generation {
+		return rejected(fsm.Unauthenticated)
+	}
+	key, request := fmt.Sprintf("%T %s", c, e.Key), string(Encode(c).Body)
+	if earlier, ok := t.requests[key]; ok {
+		if earlier.request != request {
+			return rejected(fsm.KeyReused)
+		}
+		if r := earlier.result.Hint; r != nil {
+			again := *r
+			again.Replayed = true
+			return outcome{Hint: &again}
+		}
+		again := *earlier.result.Adjustment
+		again.Replayed = true
+		return outcome{Adjustment: &again}
+	}
+	entries := len(t.timeline)
+	result := do(t)
+	if len(t.timeline) > entries {
+		t.requests[key] = modelRequest{request, result}
+	}
+	return result
+}
+
+func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
+	r := h.rules
+	i := slices.IndexFunc(r.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
+	switch {
+	case t.Status == Disqualified:
+		return rejected(fsm.Forbidden)
+	case r.State == Paused:
+		return rejected(fsm.HuntPaused)
+	case r.State == Draft, r.State == Open && now < r.Starts && t.Kind != Test:
+		return rejected(fsm.HuntNotOpen)
+	case i < 0 && c.Generation == 0:
+		return rejected(fsm.NotFound)
+	case i < 0 || !h.open(t, i):
+		return rejected(fsm.ClueLocked)
+	}
+	hints := h.clue(t, i, now).Hints
+	j := slices.IndexFunc(hints, func(hint Hint) bool { return hint.ID == c.Hint })
+	result := HintResult{Clue: c.Clue, Hint: c.Hint, At: now}
+	switch {
+	case j < 0:
+		return rejected(fsm.NotFound)
+	case hints[j].Taken:
+	case now < hints[j].AvailableAt:
+		return rejected(fsm.HintNotAvailable)
+	default:
+		if t.Kind == Normal && (r.Ends == 0 || now < r.Ends) {
+			result.Cost, result.Penalty = hints[j].Cost, hints[j].Penalty
+		}
+		t.hints = append(t.hints, result)
+		t.record(Entry{At: now, Type: "hint", Detail: c.Hint, Clue: c.Clue})
+	}
+	result.Score = t.score()
+	return outcome{Hint: &result}
+}
+
+func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
+	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
+	a := &modelAdjustment{Adjustment: Adjustment{
+		ID: uint32(len(t.adjustments) + 1), Kind: c.Kind, Clue: c.Clue, Value: c.Value, Reason: c.Reason, At: now,
+	}}
+	switch solve := t.solve(c.Clue); {
+	case c.Clue != "" && i < 0 && (c.Kind != AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
+		return rejected(fsm.NotFound)
+	case c.Kind == AdjustSolve && solve != nil, c.Kind == AdjustUnsolve && solve == nil:
+		return rejected(fsm.Conflict)
+	case c.Kind == AdjustSolve:
+		solve = &modelSolve{At: now, Ranked: t.Kind == Normal, by: a.ID}
+		if solve.Ranked {
+			solve.Points, h.newest = h.rules.Clues[i].Points, now
+		}
+		t.solved[c.Clue] = solve
+	case c.Kind == AdjustUnsolve:
+		a.revoked = solve
+		delete(t.solved, c.Clue)
+	case c.Kind == AdjustCooldownReset:
+		for j, s := range t.strikes {
+			if (c.Clue == "" || s.clue == c.Clue) && (s.resetBy == nil || s.resetBy.Undone) {
+				t.strikes[j].resetBy = a
+			}
+		}
+	}
+	t.adjustments = append(t.adjustments, a)
+	return t.adjusted("adjustment", a.Adjustment, true)
+}
+
+func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
+	if c.ID == 0 || int(c.ID) > len(t.adjustments) {
+		return rejected(fsm.NotFound)
+	}
+	a := t.adjustments[c.ID-1]
+	switch solve := t.solve(a.Clue); {
+	case a.Undone:
+	case a.Kind == AdjustSolve && (solve == nil || solve.by != a.ID), a.Kind == AdjustUnsolve && solve != nil:
+		return rejected(fsm.Conflict)
+	case a.Kind == AdjustSolve:
+		delete(t.solved, a.Clue)
+	case a.Kind == AdjustUnsolve:
+		t.solved[a.Clue] = a.revoked
+	}
+	first := !a.Undone
+	a.Undone = true
+	result := a.Adjustment
+	result.At, result.Reason = now, c.Reason
+	return t.adjusted("undo", result, first)
+}
+
+func (t *modelTeam) adjusted(entryType string, a Adjustment, recorded bool) outcome {
+	if a.Score = t.score(); recorded {
+		a.Points = t.record(Entry{
+			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID, Value: a.Value,
+		}).Points
+	}
+	return outcome{Adjustment: &a}
+}

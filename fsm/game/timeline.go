@@ -1,0 +1,72 @@
+package game
+
+import (
+	"time"
+
+	"cairn/fsm"
+)
+
+// Entry is one record of a team's journal, as the team may see it.
+type Entry struct {
+	Seq        uint32 // position in the timeline, from 1
+	At         fsm.Time
+	Type       string // registered, updated, token_rotated, submission, hint, adjustment or undo
+	Detail     string // the verdict, the hint's id or the adjustment's kind
+	Clue       fsm.ClueID
+	Text       string // the abbreviated answer, or the organizer's reason
+	Player     string // abbreviated
+	Adjustment uint32 // id of the adjustment that was made or undone
+	Value      int64  // of that adjustment
+	Points     int64  // change of the score
+	Score      int64  // afterwards
+	// Penalty is the change of the team's time penalty.
+	Penalty time.Duration
+}
+
+func (e *Entry) code(c *codec) {
+	unsigned(c, &e.Seq)
+	signed(c, &e.At)
+	text(c, &e.Type)
+	text(c, &e.Detail)
+	text(c, &e.Clue)
+	text(c, &e.Text)
+	text(c, &e.Player)
+	unsigned(c, &e.Adjustment)
+	signed(c, &e.Value)
+	signed(c, &e.Points)
+	signed(c, &e.Score)
+	signed(c, &e.Penalty)
+}
+
+// Timeline returns the entries that follow position after, in the order in which
+// they were recorded. It returns fewer than limit only at the end.
+func (q Reader) Timeline(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int) ([]Entry, error) {
+	h, t, err := q.lookup(hunt, inc, id, 0)
+	if err != nil {
+		return nil, err
+	}
+	var out []Entry
+	for i := after; i < uint32(t.journal.Len()) && len(out) < limit; i++ {
+		rec := mustDecode(t.journal.At(int(i)))
+		entry := Entry{Seq: i + 1, At: rec.at, Points: rec.points(), Score: rec.score}
+		for _, e := range rec.events {
+			e.describe(h, t, &entry)
+		}
+		out = append(out, entry)
+	}
+	return out, nil
+}
+
+// abbreviate shortens a player's text, so that players cannot make a page of the
+// timeline large. Submissions returns the full text.
+func abbreviate(s string) string {
+	const limit = 64 // bytes
+	if len(s) <= limit {
+		return s
+	}
+	end := limit
+	for end > 0 && s[end]&0xc0 == 0x80 { // a UTF-8 continuation byte
+		end--
+	}
+	return s[:end] + "…"
+}

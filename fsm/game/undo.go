@@ -1,0 +1,125 @@
+package game
+
+import (
+	"errors"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Undo reverses an adjustment with a compensating event; its result is an
+// Adjustment. Undoing an adjustment again has no effect.
+//
+// A solve or unsolve can be undone only while the clue is in the state that it
+// produced; otherwise the command is a Conflict. Undoing an unsolve restores the
+// original solve with its time and points. What the team did in the meantime,
+// such as solving a clue that was unlocked for it, is not reversed.
+type Undo struct {
+	partition.Envelope
+	ID     uint32
+	Reason string // optional; shown to the team
+}
+
+func (cmd *Undo) code(c *codec) {
+	unsigned(c, &cmd.ID)
+	text(c, &cmd.Reason)
+}
+
+func (cmd *Undo) validate() *fsm.Error { return checkLengths(field{"reason", cmd.Reason, MaxReason}) }
+
+func (cmd *Undo) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	a := t.adjustment(cmd.ID)
+	if a == nil {
+		return record{}, fsm.Errorf(fsm.NotFound, "team %s has no adjustment %d", t.id, cmd.ID)
+	}
+	e := &undone{id: cmd.ID, refund: -a.valueIf(AdjustPoints), reason: cmd.Reason}
+	switch p := t.progress(a.clue); {
+	case a.undone:
+		return newRecord(now), nil
+	case a.kind == AdjustSolve && p.solvedBy != cmd.ID:
+		return record{}, fsm.Errorf(fsm.Conflict, "a later adjustment has already revoked this solve of clue %s", a.clueID(h))
+	case a.kind == AdjustSolve:
+		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
+	case a.kind == AdjustUnsolve && p.solved:
+		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment", a.clueID(h))
+	case a.kind == AdjustUnsolve:
+		was := a.before[0]
+		return newRecord(now, e, &solved{
+			clue: was.clue, ranked: was.ranked, award: was.award, adjustment: was.solvedBy, age: now - was.solvedAt,
+		}), nil
+	}
+	return newRecord(now, e), nil
+}
+
+func (cmd *Undo) matches(_ *hunt, rec *record) bool {
+	e := find[*undone](rec)
+	return e.id == cmd.ID && e.reason == cmd.Reason
+}
+
+func (cmd *Undo) result(h *hunt, t *team, rec *record) Value {
+	view := t.adjustment(cmd.ID).view(h, cmd.ID, cmd.Reason, rec)
+	view.Undone = true
+	return view
+}
+
+// adjustment returns the team's adjustment with this id, or nil.
+func (t *team) adjustment(id uint32) *adjustment {
+	if id == 0 || int64(id) > int64(len(t.adjustments)) {
+		return nil
+	}
+	return &t.adjustments[id-1]
+}
+
+// undone compensates for an adjusted event.
+type undone struct {
+	id     uint32
+	refund int64 // reverses an AdjustPoints
+	reason string
+}
+
+func (e *undone) code(c *codec) {
+	unsigned(c, &e.id)
+	signed(c, &e.refund)
+	text(c, &e.reason)
+}
+
+func (e *undone) points() int64 { return e.refund }
+
+func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
+	a := t.adjustment(e.id)
+	if a == nil || a.undone || e.refund != -a.valueIf(AdjustPoints) {
+		return errors.New("the undo matches no adjustment in effect")
+	}
+	a.undone = true
+	switch p := t.progress(a.clue); a.kind {
+	case AdjustPoints, AdjustSolve, AdjustUnsolve:
+	case AdjustTime:
+		t.penalty -= time.Duration(a.value)
+	case AdjustAttempts:
+		p.granted -= a.value
+		h.setProgress(t, p)
+	case AdjustCooldownReset:
+		for _, was := range a.before {
+			p := t.progress(was.clue)
+			p.strikes += was.strikes
+			h.setProgress(t, p)
+		}
+	case AdjustUnlock:
+		p.forced, p.forcedAt = false, 0
+		for _, other := range t.adjustments {
+			if other.kind == AdjustUnlock && other.clue == a.clue && !other.undone && !p.forced {
+				p.forced, p.forcedAt = true, other.at
+			}
+		}
+		h.setProgress(t, p)
+	}
+	a.before = nil
+	return t.advance(at)
+}
+
+func (e *undone) describe(h *hunt, t *team, entry *Entry) {
+	a := t.adjustment(e.id)
+	entry.Type, entry.Detail, entry.Clue, entry.Text = "undo", a.kind.String(), a.clueID(h), e.reason
+	entry.Adjustment, entry.Value, entry.Penalty = e.id, a.value, -time.Duration(a.valueIf(AdjustTime))
+}
