@@ -10,9 +10,8 @@ import (
 	"cairn/httpapi/server"
 )
 
-// TestFoundingSaysWhatIsNext: who founds a first cluster can copy what it says, and need
-// not find out which of its ports is the one to join at.
-func TestFoundingSaysWhatIsNext(t *testing.T) {
+// TestBootstrapPrintsNextSteps checks that the printed commands can be copied as they are.
+func TestBootstrapPrintsNextSteps(t *testing.T) {
 	var out bytes.Buffer
 	if err := (ServeConfig{Config: server.Config{Stderr: &out}}).Bootstrapped("c", "cairn_a_x", "cairn_j_x", "192.0.2.1:8080", "192.0.2.1:7400"); err != nil {
 		t.Fatal(err)
@@ -27,8 +26,8 @@ func TestFoundingSaysWhatIsNext(t *testing.T) {
 	}
 }
 
-// TestFoundingWithTokenFile: with either token file, no token is written to stderr.
-func TestFoundingWithTokenFile(t *testing.T) {
+// TestBootstrapWithTokenFile checks that with either token file, no token is written to stderr.
+func TestBootstrapWithTokenFile(t *testing.T) {
 	for _, files := range [][2]string{{"a", "j"}, {"a", ""}, {"", "j"}} {
 		var out bytes.Buffer
 		tokens := [2]string{"cairn_a_x", "cairn_j_x"}

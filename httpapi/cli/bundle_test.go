@@ -16,8 +16,7 @@ import (
 	"cairn/httpapi/client"
 )
 
-// TestCleanName: a node's name, which its operator chose, leads no file of a
-// bundle out of its folder.
+// TestCleanName checks that a node's name cannot escape its directory in a bundle.
 func TestCleanName(t *testing.T) {
 	for name, want := range map[string]string{
 		"n1": "n1", "Rack-3_b": "Rack-3_b", "../../etc/passwd": "______etc_passwd",
@@ -29,7 +28,7 @@ func TestCleanName(t *testing.T) {
 	}
 }
 
-// TestCutToken: a token on the edge of what is taken of a log is not in the bundle either.
+// TestCutToken checks that a token split by the start of the log's tail is left out.
 func TestCutToken(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "log")
 	rest := "a_SECRETSECRETSECRET\n"
@@ -47,8 +46,7 @@ func TestCutToken(t *testing.T) {
 	}
 }
 
-// hung is a cluster of eight nodes, and one that left: it tells of them, and none answers for
-// itself.
+// hung fakes a cluster of eight unresponsive nodes and one that has left.
 type hung struct{}
 
 func (hung) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -64,7 +62,8 @@ func (hung) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: body, Request: r}, nil
 }
 
-// TestHungNodes: nodes that hang take the time of one, and who has left is not asked.
+// TestHungNodes checks that the timeouts of unresponsive nodes overlap, and that former members
+// are skipped.
 func TestHungNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, err := client.New([]string{"10.0.0.1:8080"}, "")

@@ -10,7 +10,7 @@ import (
 	"cairn/httpapi/client"
 )
 
-// TestExitCodes: every kind of error has the exit code that scripts know.
+// TestExitCodes pins the exit code of every error kind.
 func TestExitCodes(t *testing.T) {
 	want := map[fsm.Kind]int{
 		fsm.Internal: 1, fsm.Invalid: 1, fsm.TooLarge: 1, fsm.KeyReused: 1,
@@ -48,7 +48,7 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-// TestUnreachable: nobody there is 5, through the real client.
+// TestUnreachable checks that an unreachable node gives exit code 5.
 func TestUnreachable(t *testing.T) {
 	c, err := client.New([]string{"http://127.0.0.1:1"}, "")
 	if err != nil {

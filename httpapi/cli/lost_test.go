@@ -18,8 +18,7 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// TestReplayStop: a node that is stopped cleanly ends a replay that has another
-// node to go on with.
+// TestReplayStop checks that a replay continues on another node after one shuts down.
 func TestReplayStop(t *testing.T) {
 	c := apitest.New()
 	stopping, stop := context.WithCancel(t.Context())
@@ -55,8 +54,7 @@ func TestReplayStop(t *testing.T) {
 	}
 }
 
-// TestImportElection: a team whose partition has no leader for a moment is left out
-// of an import, although nothing was done for it and a moment later it would be.
+// TestImportElection checks that an import retries a team whose partition briefly has no leader.
 func TestImportElection(t *testing.T) {
 	c := apitest.New()
 	node := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: c}))
@@ -77,8 +75,8 @@ func TestImportElection(t *testing.T) {
 	}
 }
 
-// TestTeamAddUnknown: after an unknown outcome the team exists, and its token can be had with
-// the key that was told.
+// TestTeamAddUnknown checks that after an unknown outcome, the printed key retrieves the team's
+// token.
 func TestTeamAddUnknown(t *testing.T) {
 	c := apitest.New()
 	h := httpapi.New(httpapi.Config{Cluster: c})
@@ -118,8 +116,8 @@ func (c withoutPartition) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTea
 	return c.inMemory.CreateTeam(ctx, cmd)
 }
 
-// TestImportLostPartition: a team that cannot be registered does not use up the tries of
-// streams: one that is refused once, at whatever time, costs the other teams nothing.
+// TestImportLostPartition checks that retries for an unavailable team do not use up the attempts
+// of the other teams.
 func TestImportLostPartition(t *testing.T) {
 	h := httpapi.New(httpapi.Config{Cluster: withoutPartition{apitest.New()}})
 	var streams atomic.Int64

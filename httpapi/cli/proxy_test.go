@@ -19,7 +19,7 @@ import (
 
 const twoClues = `{"id":"maze","clues":[{"id":"gate","points":10,"answers":["friend"]},{"id":"door","points":5,"answers":["open"]}]}`
 
-// runCairn runs a command as an admin, and returns its exit code and what it said.
+// runCairn runs a command as an admin, and returns its exit code and output.
 func runCairn(t *testing.T, addr string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
@@ -28,7 +28,7 @@ func runCairn(t *testing.T, addr string, args ...string) (code int, stdout, stde
 	return code, out.String(), errs.String()
 }
 
-// written is a file with a text.
+// written creates a file with the given text and returns its path.
 func written(t *testing.T, name, text string) string {
 	t.Helper()
 	f := filepath.Join(t.TempDir(), name)
@@ -38,8 +38,8 @@ func written(t *testing.T, name, text string) string {
 	return f
 }
 
-// TestRedirect: behind the usual "return 301 https://$host$request_uri" of a
-// proxy, a write becomes a GET, and its answer passes for the write's.
+// TestRedirect checks that a proxy's 301 redirect, which turns a write into a GET, is not mistaken
+// for success.
 func TestRedirect(t *testing.T) {
 	c := apitest.New()
 	node := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: c}))
@@ -71,8 +71,7 @@ func TestRedirect(t *testing.T) {
 	}
 }
 
-// TestRedirectedStream: behind such a proxy an import says which address to use, and does
-// not try for minutes.
+// TestRedirectedStream checks that a redirected import fails promptly and names the new address.
 func TestRedirectedStream(t *testing.T) {
 	for _, status := range []int{http.StatusMovedPermanently, http.StatusPermanentRedirect} {
 		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -95,8 +94,7 @@ func TestRedirectedStream(t *testing.T) {
 	}
 }
 
-// TestGateway: behind a balancer, whose node dies under one request, an answer is
-// given up as impossible (exit 1) instead of being sent again with its key.
+// TestGateway checks that a submission is retried with its key after a gateway error.
 func TestGateway(t *testing.T) {
 	h := httpapi.New(httpapi.Config{Cluster: apitest.New()})
 	var bad atomic.Int64 // status of the next answer to a POST, once
@@ -136,8 +134,8 @@ func TestGateway(t *testing.T) {
 	}
 }
 
-// TestPlainToken: a command that was told https:// sends the admin token in the
-// clear as soon as its proxy does not answer once.
+// TestPlainToken checks that a command given an https:// address never falls back to sending the
+// token over plain HTTP.
 func TestPlainToken(t *testing.T) {
 	var leaked string
 	plain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -165,7 +163,7 @@ func TestPlainToken(t *testing.T) {
 	}
 }
 
-// TestReadWithoutNode: a proxy without a node behind it leaves no doubt whether a read happened.
+// TestReadWithoutNode checks that a gateway error on a read is not reported as an unknown outcome.
 func TestReadWithoutNode(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	defer proxy.Close()
@@ -174,8 +172,8 @@ func TestReadWithoutNode(t *testing.T) {
 	}
 }
 
-// TestLostThenBroken: an answer was lost, and then the node or a proxy fails with a 500: the
-// team may exist all the same.
+// TestLostThenBroken checks that the outcome stays unknown if a lost response is followed by
+// status 500.
 func TestLostThenBroken(t *testing.T) {
 	h := httpapi.New(httpapi.Config{Cluster: apitest.New()})
 	var tries atomic.Int64

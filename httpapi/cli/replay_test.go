@@ -24,16 +24,16 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// flaky is a node over real HTTP that breaks connections and refuses lines, by
-// its seed. Its siblings share what is recorded.
+// flaky is an HTTP node that randomly breaks connections and rejects lines. Several share one
+// record.
 type flaky struct {
-	book *book
-	mu   sync.Mutex
-	rng  *rand.Rand
+	storedLines *storedLines
+	mu          sync.Mutex
+	rng         *rand.Rand
 }
 
-// book is what a cluster remembers.
-type book struct {
+// storedLines is the state that the fake nodes share.
+type storedLines struct {
 	mu     sync.Mutex
 	keys   map[fsm.TeamID][]string
 	broken int
@@ -70,11 +70,11 @@ func (f *flaky) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if roll < 0.05 {
 			res.Error = &rest.Problem{Code: "overloaded", Status: 503, RetryAfterMS: 1}
 		} else {
-			s := f.book.record(line)
+			s := f.storedLines.record(line)
 			res.Submission = &s
 		}
 		if roll > 0.98 {
-			f.hangUp(rc) // recorded, and nobody was told
+			f.hangUp(rc) // recorded, but not acknowledged
 			return
 		}
 		out, err := json.Marshal(res)
@@ -86,20 +86,20 @@ func (f *flaky) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// hangUp closes the connection at once, as the end of a process does. (A panic
-// of the handler would first read what is left of the body.)
+// hangUp closes the connection immediately, like a crash. A panic in the handler would first drain
+// the body.
 func (f *flaky) hangUp(rc *http.ResponseController) {
 	conn, _, err := rc.Hijack()
 	if err != nil {
 		panic(err)
 	}
 	conn.Close()
-	f.book.mu.Lock()
-	f.book.broken++
-	f.book.mu.Unlock()
+	f.storedLines.mu.Lock()
+	f.storedLines.broken++
+	f.storedLines.mu.Unlock()
 }
 
-func (b *book) record(line rest.BatchLine) rest.Submission {
+func (b *storedLines) record(line rest.BatchLine) rest.Submission {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	replayed := slices.Contains(b.keys[line.Team], line.Key)
@@ -109,14 +109,13 @@ func (b *book) record(line rest.BatchLine) rest.Submission {
 	return rest.Submission{Submission: "1", Key: line.Key, Verdict: "incorrect", Unlocked: []fsm.ClueID{}, Replayed: replayed}
 }
 
-// TestReplayOverHTTP runs the command against three flaky nodes, one of which
-// is not there at all: every line is recorded once and in its team's order, and
-// nothing of the command is left running.
+// TestReplayOverHTTP runs the command against three flaky nodes, one of which is down. Every line
+// must be recorded once and in its team's order, and no goroutine may leak.
 func TestReplayOverHTTP(t *testing.T) {
-	b := &book{keys: map[fsm.TeamID][]string{}}
+	b := &storedLines{keys: map[fsm.TeamID][]string{}}
 	addrs := []string{"http://127.0.0.1:1"}
 	for i := range 2 {
-		node := httptest.NewServer(&flaky{book: b, rng: rand.New(rand.NewPCG(uint64(i), 7))})
+		node := httptest.NewServer(&flaky{storedLines: b, rng: rand.New(rand.NewPCG(uint64(i), 7))})
 		defer node.Close()
 		addrs = append(addrs, node.URL)
 	}
@@ -165,10 +164,10 @@ func TestReplayOverHTTP(t *testing.T) {
 	goleak.VerifyNone(t, leaks)
 }
 
-// TestReplayPipe: a file that can be read only once, such as a shell's <(zcat *.gz), is
-// imported, and not just counted.
+// TestReplayPipe checks that a file that can be read only once, such as <(zcat *.gz), is not
+// consumed by counting its lines.
 func TestReplayPipe(t *testing.T) {
-	node := httptest.NewServer(&flaky{book: &book{keys: map[fsm.TeamID][]string{}}, rng: rand.New(rand.NewPCG(0, 7))})
+	node := httptest.NewServer(&flaky{storedLines: &storedLines{keys: map[fsm.TeamID][]string{}}, rng: rand.New(rand.NewPCG(0, 7))})
 	defer node.Close()
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -186,8 +185,8 @@ func TestReplayPipe(t *testing.T) {
 	}
 }
 
-// TestInterruptedInput: Ctrl-C ends a command that waits for standard input, and a replay
-// still sums up.
+// TestInterruptedInput checks that Ctrl-C ends a command that is reading standard input, and that
+// a replay still prints its summary.
 func TestInterruptedInput(t *testing.T) {
 	stdin, never := io.Pipe()
 	defer never.Close()

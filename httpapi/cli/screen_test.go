@@ -60,8 +60,8 @@ func TestThousands(t *testing.T) {
 	}
 }
 
-// TestLive: on a terminal the status is redrawn below lines that stay; in a log
-// it comes now and then, on lines of its own.
+// TestLive checks that the status is redrawn in place on a terminal, and printed periodically
+// elsewhere.
 func TestLive(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -78,7 +78,7 @@ func TestLive(t *testing.T) {
 			l.now = func() time.Time { return now }
 			text := func(s string) func(int) string { return func(int) string { return s } }
 			l.status(text("a"))
-			l.status(text("b")) // too fresh
+			l.status(text("b")) // rate limited
 			l.printf("news\n")
 			now = now.Add(plainEvery)
 			l.status(text("c"))
@@ -91,8 +91,7 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// TestFit: what --watch draws again and again takes no more rows than it has lines, or
-// every look would leave some of the last one on the screen.
+// TestFit checks that no line wraps, which would leave remnants on each redraw.
 func TestFit(t *testing.T) {
 	s := &screen{color: true}
 	text := s.bold("NAME  ADDRESS") + "\nn1    10.0.0.1:7400\nn2    日本\n\nas of now\n"
@@ -144,7 +143,7 @@ evil �[31m��     22  tab�here
 	}
 }
 
-// TestSecretsAreWhole: what people copy is there, however narrow the terminal.
+// TestSecretsAreWhole checks that tokens are never truncated.
 func TestSecretsAreWhole(t *testing.T) {
 	const secret = "cairn_o_0123456789abcdefghijklmnopqrstuvwxyz"
 	table := newTable("NAME", "=TOKEN")
@@ -158,8 +157,7 @@ func TestSecretsAreWhole(t *testing.T) {
 	}
 }
 
-// TestBoardFits: on a terminal of 80 columns a board still says at what time of the day
-// teams solved.
+// TestBoardFits checks that the time of day is still visible in 80 columns.
 func TestBoardFits(t *testing.T) {
 	at := fsm.TimeOf(time.Date(2026, 5, 2, 18, 4, 46, 0, time.UTC))
 	var b strings.Builder
@@ -173,8 +171,8 @@ func TestBoardFits(t *testing.T) {
 	}
 }
 
-// TestHistoryFits: on a terminal of 80 columns an answer takes one line of its team's history,
-// also one that was pasted with its line ends: a team could write what looks like other rows.
+// TestHistoryFits checks that each answer takes one line of 80 columns, so that an answer with
+// newlines cannot forge rows.
 func TestHistoryFits(t *testing.T) {
 	at := fsm.TimeOf(time.Date(2026, 5, 2, 18, 4, 46, 0, time.UTC))
 	var b strings.Builder
@@ -190,7 +188,7 @@ func TestHistoryFits(t *testing.T) {
 	}
 }
 
-// TestCut: what is cut fits, and nothing that fits is cut.
+// TestCut checks that truncated text fits, and that text that fits is unchanged.
 func TestCut(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := rapid.String().Draw(t, "s")

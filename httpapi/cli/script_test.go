@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// printConfig is a node that only shows what it was told.
+// printConfig is a fake Serve that prints its configuration.
 func printConfig(_ context.Context, cfg ServeConfig) error {
 	cfg.Stderr = nil
 	enc := json.NewEncoder(os.Stdout)
@@ -47,7 +47,7 @@ func printConfig(_ context.Context, cfg ServeConfig) error {
 	return enc.Encode(cfg)
 }
 
-// aloneOfThree is a copy whose other voters are silent.
+// aloneOfThree is a fake RecoverController whose other two voters are unreachable.
 func aloneOfThree(_ context.Context, data string, accept bool) (*server.ControllerCopy, error) {
 	return &server.ControllerCopy{
 		Cluster: "01C", Node: "01A", Index: 815, Term: 7, Members: 3, Partitions: 16, Hunts: 1, Interrupted: data == "begun", Saved: data == "aside", Done: accept,
@@ -59,10 +59,9 @@ func aloneOfThree(_ context.Context, data string, accept bool) (*server.Controll
 	}, nil
 }
 
-// TestScripts runs every script in testdata/cli. A script may hold a file
-// "routes": a server then answers by it at $CAIRN_ADDR, and notes what it was
-// asked in the file "requests". After a change run "go test ./httpapi/cli
-// -update", read the diff, and commit it only if you can explain every line.
+// TestScripts runs every script in testdata/cli. If a script has a file "routes", a fake server at
+// $CAIRN_ADDR responds according to it and logs to the file "requests". After a change, run "go
+// test ./httpapi/cli -update" and review the diff.
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:                "../../testdata/cli",
@@ -105,7 +104,7 @@ func setUpScript(env *testscript.Env) error {
 	return nil
 }
 
-// scriptServer answers requests by a list of routes.
+// scriptServer responds according to a list of routes.
 type scriptServer struct {
 	log string
 

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// probe is a tree of two commands; it returns what "run" got.
+// probe runs a tree of two commands and returns the flag values that "run" received.
 func probe(t *testing.T, args []string, env map[string]string) (got map[string]string, err error) {
 	t.Helper()
 	root := &cobra.Command{Use: "root", SilenceErrors: true, SilenceUsage: true}
@@ -86,8 +86,7 @@ func TestPrecedence(t *testing.T) {
 	})
 }
 
-// TestSettingsErrors: every error says where, and nothing is half-applied
-// quietly.
+// TestSettingsErrors checks that every invalid setting is reported with its origin.
 func TestSettingsErrors(t *testing.T) {
 	for _, tt := range []struct{ name, file, want string }{
 		{"unknown", "limit: 1\nlimmit: 2\n", `:2: unknown setting "limmit"`},
@@ -160,7 +159,7 @@ func FuzzSettings(f *testing.F) {
 	})
 }
 
-// TestNotSettings: what a command is to do now comes from its command line only.
+// TestNotSettings checks that a command's own flags come only from the command line.
 func TestNotSettings(t *testing.T) {
 	var addr, name string
 	cmd := &cobra.Command{Use: "add"}

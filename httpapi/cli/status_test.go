@@ -7,7 +7,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestSlowNode: of a node that leads nothing because it is not fit to, the table says so.
+// TestSlowNode checks that the node table marks slow nodes.
 func TestSlowNode(t *testing.T) {
 	p := &page{screen: &screen{}}
 	nodesText(p, []rest.Node{{Name: "n1", State: "alive"}, {Name: "n2", State: "alive", Slow: true}})

@@ -111,8 +111,7 @@ func TestImportRoundTrip(t *testing.T) {
 	}
 }
 
-// FuzzParseTeams: whatever is accepted is valid, and survives being written and
-// read again.
+// FuzzParseTeams checks that accepted teams are valid and survive a round trip.
 func FuzzParseTeams(f *testing.F) {
 	f.Add([]byte("team\tname\na\tA\nb\t\"B\"\n"))
 	f.Add([]byte("\ufeffname\tteam\r\n   x \ta\r\n"))

@@ -9,8 +9,8 @@ import (
 	"cairn/fsm"
 )
 
-// TestWatchOutlives: a board on a wall stays there while the network is away, under a line
-// that says so.
+// TestWatchOutlives checks that --watch keeps showing the last output, with a notice, during an
+// outage.
 func TestWatchOutlives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out, told bytes.Buffer

@@ -13,7 +13,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// lossy is a hunt of two clues whose partitions lose their majorities.
+// lossy is a cluster with a hunt whose partitions will lose their quorum.
 type lossy struct {
 	*cluster
 	hunt   fsm.HuntID
@@ -21,10 +21,8 @@ type lossy struct {
 	tokens map[fsm.TeamID]string
 }
 
-// TestAcceptLoss takes two of five nodes away with their disks: partitions that
-// had two replicas there answer unavailable until an operator accepts the loss,
-// and go on then with what the third one has; the others never notice. It prints
-// how long it took.
+// TestAcceptLoss destroys two of five nodes. Partitions that had two replicas on them are
+// unavailable until an operator recovers them from the third. The other partitions are unaffected.
 func TestAcceptLoss(t *testing.T) {
 	if !longForm {
 		t.Skip("takes a minute: CAIRN_LONG=1 (make sim) runs it; package cluster has a short form in virtual time")
@@ -44,7 +42,7 @@ func TestAcceptLoss(t *testing.T) {
 		return nil
 	})
 	t.Logf("after %v it could be recovered:\n%s", time.Since(began).Round(time.Second), c.cli("partitions", "recover").stdout)
-	c.refuses(3)
+	c.expectUnavailable(3)
 	recovering := time.Now()
 	c.mustCLI("partitions", "recover", "--accept-loss")
 	t.Logf("recovered in %v", time.Since(recovering).Round(10*time.Millisecond))
@@ -52,7 +50,7 @@ func TestAcceptLoss(t *testing.T) {
 	c.all("c1", "before")
 	stats, err := c.admin().Stats(t.Context(), c.hunt, client.Strong)
 	if err != nil || stats.Submissions["correct"] != 2*len(c.teams) {
-		t.Errorf("%d answers count, %d were given: %v", stats.Submissions["correct"], 2*len(c.teams), err)
+		t.Errorf("%d submissions are stored, %d were sent: %v", stats.Submissions["correct"], 2*len(c.teams), err)
 	}
 	eventually(t, settleWithin, "three replicas each again", func() error {
 		if out := c.cli("status"); strings.Contains(out.stdout, "quorum_lost") || strings.Contains(out.stdout, "repairing") || strings.Contains(out.stdout, "degraded") {
@@ -63,10 +61,9 @@ func TestAcceptLoss(t *testing.T) {
 	t.Logf("three replicas each after %v", time.Since(recovering).Round(100*time.Millisecond))
 }
 
-// TestControllerLoss kills three of five nodes, and takes the disks of two: the
-// controller's majority is gone. An operator has it go on from one of the two that
-// are left. The other, which never stopped, and the third one, which comes back,
-// give their own copies up.
+// TestControllerLoss kills three of five nodes and deletes the data of two, so that the controller
+// loses its quorum. After an unsafe recovery on one survivor, the other survivor and the restarted
+// node must discard their own copies.
 func TestControllerLoss(t *testing.T) {
 	if !longForm {
 		t.Skip("takes half a minute: CAIRN_LONG=1 (make sim) runs it; package cluster has a short form in virtual time")
@@ -82,7 +79,7 @@ func TestControllerLoss(t *testing.T) {
 	}
 	c.Kill(0)
 	if out := c.cli("operator", "raft", "recover", "--data", data, "--accept-loss"); out.code != 4 || !strings.Contains(out.stderr, "could go on together") {
-		t.Errorf("recovered while four voters answer: exit %d %s", out.code, out.stderr)
+		t.Errorf("recovery succeeded while four voters were reachable: exit %d %s", out.code, out.stderr)
 	}
 	c.lose(2)
 	c.lose(3)
@@ -93,8 +90,8 @@ func TestControllerLoss(t *testing.T) {
 		t.Errorf("shown: %s%s", shown.stdout, shown.stderr)
 	}
 	c.mustCLI("operator", "raft", "recover", "--data", data, "--accept-loss")
-	c.revive(0)
-	c.revive(4)
+	c.restart(0)
+	c.restart(4)
 	eventually(t, settleWithin, "every partition can be recovered", func() error {
 		out := c.cli("partitions", "recover")
 		if out.code != 0 || !strings.Contains(out.stderr, "Nothing was done") {
@@ -109,7 +106,7 @@ func TestControllerLoss(t *testing.T) {
 	c.mustCLI("remove", "--node", c.Name(2), "--force")
 	c.mustCLI("remove", "--node", c.Name(3), "--force")
 	c.spread("three nodes are left", 2, 3)
-	t.Logf("whole again after %v", time.Since(began).Round(100*time.Millisecond))
+	t.Logf("fully replicated after %v", time.Since(began).Round(100*time.Millisecond))
 	for _, i := range []int{1, 4} {
 		if log, err := os.ReadFile(c.Log(i)); err != nil || !strings.Contains(string(log), "starting again with an empty one") {
 			t.Errorf("%s kept its copy of the controller: %v", c.Name(i), err)
@@ -117,7 +114,7 @@ func TestControllerLoss(t *testing.T) {
 	}
 	stats, err := c.admin().Stats(t.Context(), c.hunt, client.Strong)
 	if err != nil || stats.Submissions["correct"] != 2*len(c.teams) {
-		t.Errorf("%d answers count, %d were given: %v", stats.Submissions["correct"], 2*len(c.teams), err)
+		t.Errorf("%d submissions are stored, %d were sent: %v", stats.Submissions["correct"], 2*len(c.teams), err)
 	}
 }
 
@@ -138,7 +135,7 @@ func (c *lossy) all(clue fsm.ClueID, key string) {
 	}
 }
 
-// even says what is not the same on all replicas.
+// even returns an error unless all replicas have applied the same entries.
 func (c *lossy) even() error {
 	parts, err := c.admin().Partitions(c.t.Context())
 	if err != nil {
@@ -154,7 +151,7 @@ func (c *lossy) even() error {
 	return nil
 }
 
-// lose kills a node and takes its disk away.
+// lose kills a node and deletes its data.
 func (c *lossy) lose(i int) {
 	c.t.Helper()
 	c.Kill(i)
@@ -163,8 +160,8 @@ func (c *lossy) lose(i int) {
 	}
 }
 
-// refuses wants some teams to get no answer, and none a wrong one.
-func (c *lossy) refuses(some int) {
+// expectUnavailable checks that some teams get no response, and that none gets a wrong one.
+func (c *lossy) expectUnavailable(some int) {
 	c.t.Helper()
 	lost := 0
 	for _, team := range c.teams {

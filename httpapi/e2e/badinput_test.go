@@ -18,11 +18,11 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// goodLines and goodLinesLong are how many good lines a bad one stands among.
+// goodLines and goodLinesLong are the numbers of valid lines around an invalid one.
 const goodLines, goodLinesLong = 20_000, 1_000_000
 
-// smokeBadInput sends what must not be taken: each is answered with a problem that
-// tells what is wrong, and leaves nothing behind.
+// smokeBadInput checks that invalid requests get a descriptive problem response and have no
+// effect.
 func smokeBadInput(t *testing.T, c *cluster) {
 	doc := quiz("bad", 3)
 	_, tokens := c.open(doc, 2)
@@ -32,7 +32,7 @@ func smokeBadInput(t *testing.T, c *cluster) {
 	for _, r := range []struct {
 		name, method, path, token, body string
 		status                          int
-		code, tells                     string
+		code, substring                 string
 	}{
 		{"unknown field of a hunt", "POST", hunts, admin, string(quiz("new", 1).with("colour", "red").json()), 400, "invalid", "colour"},
 		{"unknown field of a team", "POST", teams, admin, `{"id":"new","name":"n","colour":"red"}`, 400, "invalid", "colour"},
@@ -60,12 +60,12 @@ func smokeBadInput(t *testing.T, c *cluster) {
 		t.Run(strings.ReplaceAll(r.name, " ", "_"), func(t *testing.T) {
 			headers := []string{"If-Match", "*", "Idempotency-Key", "bad"}
 			status, h, body := c.send(0, r.method, r.path, r.token, strings.NewReader(r.body), headers...)
-			wantProblem(t, status, h, body, r.status, r.code, r.tells)
+			wantProblem(t, status, h, body, r.status, r.code, r.substring)
 		})
 	}
 	t.Run("expired_token", func(t *testing.T) { expiredToken(t, c) })
 	t.Run("body_cut_off", func(t *testing.T) { bodyCutOff(t, c) })
-	nothingHalfDone(t, c, doc)
+	checkNoEffect(t, c, doc)
 }
 
 // cycle is a hunt whose second and third clue unlock each other.
@@ -76,24 +76,24 @@ func cycle(id fsm.HuntID) string {
 	return string(doc.json())
 }
 
-// wantProblem wants a problem+json whose words hold tells.
-func wantProblem(t *testing.T, gotStatus int, h http.Header, body []byte, status int, code, tells string) {
+// wantProblem checks for a problem+json response whose text contains substring.
+func wantProblem(t *testing.T, gotStatus int, h http.Header, body []byte, status int, code, substring string) {
 	t.Helper()
 	var p rest.Problem
 	err := json.Unmarshal(body, &p)
 	if err != nil || gotStatus != status || h.Get("Content-Type") != "application/problem+json" || p.Status != status || p.Code != code {
 		t.Errorf("%d %s %.1000s (%v), want %d %s", gotStatus, h.Get("Content-Type"), body, err, status, code)
 	}
-	if !strings.Contains(p.Detail+show(p.Errors), tells) {
-		t.Errorf("%.1000s does not tell of %q", body, tells)
+	if !strings.Contains(p.Detail+show(p.Errors), substring) {
+		t.Errorf("%.1000s does not contain %q", body, substring)
 	}
 }
 
-// nothingHalfDone looks for traces of what was refused.
-func nothingHalfDone(t *testing.T, c *cluster, doc document) {
+// checkNoEffect checks that the rejected requests changed nothing.
+func checkNoEffect(t *testing.T, c *cluster, doc document) {
 	t.Helper()
 	if _, _, err := c.admin().Hunt(t.Context(), "new"); fsm.KindOf(err) != fsm.NotFound {
-		t.Errorf("a hunt that was refused: %v", err)
+		t.Errorf("the rejected hunt: %v", err)
 	}
 	h, _, err := c.admin().Hunt(t.Context(), doc.id())
 	if err != nil || h.Version != 1 {
@@ -104,12 +104,12 @@ func nothingHalfDone(t *testing.T, c *cluster, doc document) {
 		t.Errorf("the hunt has %s (%v), want 2 teams and no submissions", show(s), err)
 	}
 	tokens, err := c.admin().Tokens(t.Context(), client.Page{})
-	if err != nil || len(tokens.Tokens) != 3 { // two of the founding, and the one that expired
+	if err != nil || len(tokens.Tokens) != 3 { // two from bootstrap, and the expired one
 		t.Errorf("the cluster has the tokens %s (%v), want 3", show(tokens), err)
 	}
 }
 
-// forged changes a character in the middle of a token, which every bit counts of.
+// forged changes a character in the middle of a token, where no bit is padding.
 func forged(token string) string {
 	at, other := len(token)-8, "A"
 	if token[at] == 'A' {
@@ -118,7 +118,7 @@ func forged(token string) string {
 	return token[:at] + other + token[at+1:]
 }
 
-// expiredToken makes a token that expires soon, and uses it until it does.
+// expiredToken creates a short-lived token and uses it until it expires.
 func expiredToken(t *testing.T, c *cluster) {
 	const ttl = 2 * time.Second
 	made, err := c.admin().CreateToken(t.Context(), rest.NewToken{Role: "organizer", TTL: ttl.String()})
@@ -141,8 +141,7 @@ func expiredToken(t *testing.T, c *cluster) {
 	})
 }
 
-// bodyCutOff announces one byte more than it sends, and listens for the answer:
-// what came would be good by itself.
+// bodyCutOff sends a valid body with a Content-Length that is one byte too large.
 func bodyCutOff(t *testing.T, c *cluster) {
 	whole := map[string]string{
 		"/v1/hunts":                          string(quiz("new", 1).json()),
@@ -160,8 +159,7 @@ func bodyCutOff(t *testing.T, c *cluster) {
 	}
 }
 
-// sendPart sends a request that ends too early, by a connection of its own, and
-// returns the answer.
+// sendPart sends a truncated request on a new connection and returns the response.
 func sendPart(t *testing.T, c *cluster, path, rest string) *http.Response {
 	t.Helper()
 	host := strings.TrimPrefix(c.URLs()[0], "http://")
@@ -187,10 +185,10 @@ func sendPart(t *testing.T, c *cluster, path, rest string) *http.Response {
 	return resp
 }
 
-// TestBadLines puts lines that cannot be judged among very many good ones, and
-// breaks a stream off in the middle of one.
+// TestBadLines sends invalid lines among many valid ones, and a stream that ends in the middle of
+// a line.
 func TestBadLines(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3, "--partitions", "4")
 	doc := quiz("lines", 1)
 	c.open(doc, 200)
@@ -214,11 +212,11 @@ func TestBadLines(t *testing.T) {
 	c.wantCounts(doc.id(), judged+cutLines)
 }
 
-// cutLines is how many lines a stream has before the one in which it breaks off.
+// cutLines is the number of complete lines before the truncated one.
 const cutLines = 10
 
-// cutOffStream breaks a stream off in the middle of a line: the whole ones count,
-// and the answer's last line tells of the other.
+// cutOffStream ends a stream in the middle of a line. The complete lines must count, and the last
+// line of the response must report the truncated one.
 func cutOffStream(t *testing.T, c *cluster) {
 	t.Helper()
 	var cut bytes.Buffer
@@ -231,14 +229,14 @@ func cutOffStream(t *testing.T, c *cluster) {
 	answers, err := io.ReadAll(resp.Body)
 	lines := strings.Split(strings.TrimSpace(string(answers)), "\n")
 	if err != nil || len(lines) != cutLines+1 || strings.Count(string(answers), `"verdict":"incorrect"`) != cutLines || !strings.Contains(lines[cutLines], "broke off") {
-		t.Errorf("a stream cut off in line %d is answered (%v):\n%s", cutLines+1, err, answers)
+		t.Errorf("response to a stream truncated in line %d (%v):\n%s", cutLines+1, err, answers)
 	}
 }
 
-// streamed sends a body to submissions:batch and reads an answer to every line:
-// the bad one is invalid, and every other has its result, or was refused because
-// the node had too much to do. It returns how many were.
-func streamed(t *testing.T, c *cluster, hunt fsm.HuntID, body io.Reader, lines, bad int) (refused int) {
+// streamed sends a body to submissions:batch and checks the result of every line: the bad line is
+// invalid, and every other is accepted or rejected as overloaded. It returns the number of
+// rejections.
+func streamed(t *testing.T, c *cluster, hunt fsm.HuntID, body io.Reader, lines, bad int) (rejected int) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, c.URLs()[0]+"/v1/hunts/"+string(hunt)+"/submissions:batch", body)
 	if err != nil {
@@ -254,7 +252,7 @@ func streamed(t *testing.T, c *cluster, hunt fsm.HuntID, body io.Reader, lines, 
 	for s := bufio.NewScanner(resp.Body); s.Scan(); n++ {
 		var r rest.BatchResult
 		if err := json.Unmarshal(s.Bytes(), &r); err != nil {
-			t.Fatalf("answer %d is %s: %v", n, s.Bytes(), err)
+			t.Fatalf("result %d is %s: %v", n, s.Bytes(), err)
 		}
 		key := n
 		if n > bad {
@@ -263,26 +261,26 @@ func streamed(t *testing.T, c *cluster, hunt fsm.HuntID, body io.Reader, lines, 
 		switch {
 		case n == bad:
 			if r.Error == nil || r.Error.Code != "invalid" {
-				t.Errorf("the line that is not JSON is answered %s", s.Bytes())
+				t.Errorf("result of the invalid line: %s", s.Bytes())
 			}
 		case r.LineKey != fmt.Sprintf("k%d", key):
-			t.Fatalf("answer %d is %s: not that line's", n, s.Bytes())
+			t.Fatalf("result %d is %s, which belongs to another line", n, s.Bytes())
 		case r.Error != nil && r.Error.Code == "overloaded":
-			refused++
+			rejected++
 		case r.Error != nil || r.Verdict != "incorrect":
-			t.Fatalf("a good line is answered %s", s.Bytes())
+			t.Fatalf("result of a valid line: %s", s.Bytes())
 		}
 	}
-	if n != lines || refused > lines/2 {
-		t.Errorf("%d lines have %d answers, %d of them refusals", lines, n, refused)
+	if n != lines || rejected > lines/2 {
+		t.Errorf("%d lines have %d results, of which %d are rejections", lines, n, rejected)
 	}
-	return refused
+	return rejected
 }
 
-// TestRequestAfterStream sends a request on a connection that has carried a
-// stream: whatever ends a stream must not reach what comes after it.
+// TestRequestAfterStream checks that the end of a stream does not affect the next request on the
+// same connection.
 func TestRequestAfterStream(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	const times = 300
 	c := start(t, 1, "--partitions", "1")
 	doc := quiz("stream", 1)

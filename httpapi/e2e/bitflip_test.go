@@ -25,32 +25,29 @@ import (
 const (
 	flips, flipsLong                   = 4, 200
 	flipPartitions, flipPartitionsLong = 1, 2
-	// flipTeams is how many teams there are, flipGuesses how many answers of
-	// flipAnswer characters they give for each partition: enough that every group has
-	// a snapshot.
+	// flipTeams teams submit flipGuesses answers of flipAnswer characters per partition, which is
+	// enough for every group to take a snapshot.
 	flipTeams, flipGuesses, flipAnswer = 100, 14_000, 1000
-	// ballast is how many hunts make the controller's log worth a snapshot.
+	// ballast is the number of hunts that makes the controller take a snapshot.
 	ballast = 8
-	// reportLag is longer than it takes until the cluster no longer shows what a
-	// node reported before it was stopped.
+	// reportLag exceeds the time for which the cluster still shows a stopped node's last
+	// heartbeat.
 	reportLag = 2500 * time.Millisecond
-	// maxDeaths is how often a node may end itself after one flip before it has
-	// found all that is wrong.
+	// maxDeaths limits how often a node may exit after one flip, as it detects the corruption.
 	maxDeaths = 3
 )
 
-// advice is what a message must hold to count as saying what to do.
+// advice matches error messages that suggest a remedy.
 var advice = regexp.MustCompile(`(?i)restore|move .* away|join .* again|use another|use an empty|name an? `)
 
 // corruption matches the log of a node that detected corrupt data.
 var corruption = regexp.MustCompile(`damaged|corrupt`)
 
-// TestBitFlips flips a bit of a random file of a stopped node, starts it, and
-// asks everybody: never may there be a wrong answer. The node works as if nothing
-// were, or is filled again by its peers, or says what to do and ends; then the
-// bit is put back.
+// TestBitFlips flips a bit in a random file of a stopped node, restarts it, and checks that no node
+// returns a wrong response. The node must work normally, be repaired by its peers, or exit with
+// advice, in which case the bit is restored.
 func TestBitFlips(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3, "--partitions", strconv.Itoa(form(flipPartitions, flipPartitionsLong)))
 	rng := random(t)
 	f := newFlipped(t, c, rng)
@@ -65,24 +62,23 @@ func TestBitFlips(t *testing.T) {
 	}
 	t.Logf("%d flips: %v", n, outcomes)
 	for i := range c.Nodes() {
-		f.books.audit(t, c.at(i, c.AdminToken()), client.Default)
+		f.ledger.audit(t, c.at(i, c.AdminToken()), client.Default)
 	}
 }
 
-// flipped is a cluster with a hunt that does not change, whose truth is known,
-// and one that goes on.
+// flipped is a cluster with a static hunt, whose responses are known, and an active one.
 type flipped struct {
-	t     *testing.T
-	c     *cluster
-	rng   *rand.Rand
-	truth map[string][]byte // answers by path
-	live  []fsm.TeamID
-	books *books // of the hunt that goes on
+	t        *testing.T
+	c        *cluster
+	rng      *rand.Rand
+	expected map[string][]byte // responses by path
+	live     []fsm.TeamID
+	ledger   *ledger // of the active hunt
 }
 
 func newFlipped(t *testing.T, c *cluster, rng *rand.Rand) *flipped {
 	t.Helper()
-	f := &flipped{t: t, c: c, rng: rng, truth: map[string][]byte{}, books: newBooks("live")}
+	f := &flipped{t: t, c: c, rng: rng, expected: map[string][]byte{}, ledger: newLedger("live")}
 	still := quiz("still", 5)
 	teams, _ := c.open(still, flipTeams)
 	f.live, _ = c.open(quiz("live", 1), 8)
@@ -121,7 +117,7 @@ func heavy(n int, rng *rand.Rand) document {
 	return doc
 }
 
-// learn asks for everything that will be asked again, before anything is wrong.
+// learn records the expected responses, before any corruption.
 func (f *flipped) learn(hunt fsm.HuntID, teams []fsm.TeamID) {
 	f.t.Helper()
 	base := "/v1/hunts/" + string(hunt)
@@ -134,12 +130,11 @@ func (f *flipped) learn(hunt fsm.HuntID, teams []fsm.TeamID) {
 		if status != http.StatusOK {
 			f.t.Fatalf("%s: %d %s", path, status, body)
 		}
-		f.truth[path] = body
+		f.expected[path] = body
 	}
 }
 
-// strongly asks a board for everything acknowledged; what else there is gives
-// that by default.
+// strongly makes a leaderboard read strongly consistent. Other reads are by default.
 func strongly(path string) string {
 	if strings.Contains(path, "/leaderboard?") {
 		return path + "&consistency=strong"
@@ -154,7 +149,7 @@ func stalely(path string) string {
 	return path + "?consistency=stale"
 }
 
-// one flips one bit and returns what came of it.
+// one flips one bit and returns the outcome.
 func (f *flipped) one(n int) string {
 	f.t.Helper()
 	victim := f.rng.IntN(f.c.Nodes())
@@ -170,7 +165,7 @@ func (f *flipped) one(n int) string {
 	outcome := f.start(victim, b)
 	for deaths := 0; !f.heal(victim, what); deaths++ {
 		if deaths == maxDeaths {
-			f.t.Fatalf("%s: the node has ended %d times", what, deaths)
+			f.t.Fatalf("%s: the node has exited %d times", what, deaths)
 		}
 		outcome = f.start(victim, b)
 	}
@@ -178,11 +173,11 @@ func (f *flipped) one(n int) string {
 		outcome = "heals"
 	}
 	for i := range f.c.Nodes() {
-		f.ask(i, slices.Sorted(maps.Keys(f.truth)), strongly, true)
+		f.verify(i, slices.Sorted(maps.Keys(f.expected)), strongly, true)
 	}
-	f.askStale(victim)
+	f.verifyStale(victim)
 	key := fmt.Sprintf("k%d", n)
-	err := f.books.submit(f.t.Context(), f.c.at(victim, f.c.AdminToken()), f.live[n%len(f.live)], rest.NewSubmission{Clue: "c1", Answer: key}, key)
+	err := f.ledger.submit(f.t.Context(), f.c.at(victim, f.c.AdminToken()), f.live[n%len(f.live)], rest.NewSubmission{Clue: "c1", Answer: key}, key)
 	if err != nil {
 		f.t.Errorf("%s: a submission through the node: %v", what, err)
 	}
@@ -190,8 +185,8 @@ func (f *flipped) one(n int) string {
 	return outcome
 }
 
-// start starts the node. If it refuses, its message must help; then the bit is
-// put back and it must start.
+// start starts the node. If it fails, its error must contain advice, and it must start once the bit
+// is restored.
 func (f *flipped) start(victim int, b *bit) string {
 	f.t.Helper()
 	mark := f.c.logSize(victim)
@@ -201,22 +196,21 @@ func (f *flipped) start(victim int, b *bit) string {
 		return "works"
 	}
 	if f.c.pid(victim) != 0 {
-		f.t.Fatalf("%s neither serves nor ends; its log:\n%s", f.c.Name(victim), f.c.logSince(victim, mark))
+		f.t.Fatalf("%s neither serves nor exits; its log:\n%s", f.c.Name(victim), f.c.logSince(victim, mark))
 	}
 	if said := f.c.logSince(victim, mark); !strings.Contains(said, "cairn: ") || !advice.MatchString(said) {
-		f.t.Errorf("%s of %s is damaged, and the node ends without a word that helps:\n%s", b.name, f.c.Name(victim), said)
+		f.t.Errorf("%s of %s is corrupt, and the node exited without advice:\n%s", b.name, f.c.Name(victim), said)
 	}
 	b.flip(f.t)
-	f.c.revive(victim)
+	f.c.restart(victim)
 	return "refuses"
 }
 
-// heal waits until the cluster is whole again, and has been for longer than a
-// report of what was may be under way, and asks everybody meanwhile: an answer may
-// be missing, but not wrong. It returns false if the node ends.
+// heal waits until the cluster has been healthy for longer than reportLag. Meanwhile it queries all
+// nodes: a request may fail, but must not return wrong data. It returns false if the node exits.
 func (f *flipped) heal(victim int, what string) bool {
 	f.t.Helper()
-	paths := slices.Sorted(maps.Keys(f.truth))
+	paths := slices.Sorted(maps.Keys(f.expected))
 	end, whole := time.Now().Add(settleWithin), time.Time{}
 	for {
 		if f.c.pid(victim) == 0 {
@@ -234,35 +228,35 @@ func (f *flipped) heal(victim int, what string) bool {
 		}
 		path := paths[f.rng.IntN(len(paths)):]
 		for i := range f.c.Nodes() {
-			f.ask(i, path[:1], strongly, false)
+			f.verify(i, path[:1], strongly, false)
 		}
-		wait(f.t.Context(), form(pollEvery, 0)) // the short form leaves room for another test
+		wait(f.t.Context(), form(pollEvery, 0)) // the short form leaves CPU time for parallel tests
 	}
 }
 
-// ask compares answers of one node with the truth. Unless they must come, they
-// may be refused.
-func (f *flipped) ask(node int, paths []string, how func(string) string, must bool) {
+// verify compares a node's responses with the expected ones. Errors are tolerated unless must is
+// set.
+func (f *flipped) verify(node int, paths []string, how func(string) string, must bool) {
 	f.t.Helper()
 	for _, path := range paths {
-		status, _, body := f.c.get(node, how(path), "Cairn-Timeout", shortly.String())
-		if status == http.StatusOK && !bytes.Equal(body, f.truth[path]) {
-			f.t.Errorf("A WRONG ANSWER of %s to %s:\n%.2000s\nwant\n%.2000s", f.c.Name(node), how(path), body, f.truth[path])
+		status, _, body := f.c.get(node, how(path), "Cairn-Timeout", shortTimeout.String())
+		if status == http.StatusOK && !bytes.Equal(body, f.expected[path]) {
+			f.t.Errorf("WRONG RESPONSE from %s to %s:\n%.2000s\nwant\n%.2000s", f.c.Name(node), how(path), body, f.expected[path])
 		}
 		if must && status != http.StatusOK {
-			f.t.Errorf("%s answers %s with %d %s", f.c.Name(node), how(path), status, body)
+			f.t.Errorf("%s responded to %s with %d %s", f.c.Name(node), how(path), status, body)
 		}
 	}
 }
 
-// askStale reads what the node itself has. Nothing has changed for long, so
-// once it is caught up there is nothing to lag behind.
-func (f *flipped) askStale(node int) {
+// verifyStale reads the node's local replicas. The hunt is static, so they must be current once the
+// node has caught up.
+func (f *flipped) verifyStale(node int) {
 	f.t.Helper()
-	for path, want := range f.truth {
-		eventually(f.t, electWithin, f.c.Name(node)+" has the truth of its own", func() error {
+	for path, want := range f.expected {
+		eventually(f.t, electWithin, f.c.Name(node)+" serves the expected data locally", func() error {
 			if status, _, body := f.c.get(node, stalely(path)); status != http.StatusOK || !bytes.Equal(body, want) {
-				return fmt.Errorf("%s is answered %d %.2000s\nwant\n%.2000s", path, status, body, want)
+				return fmt.Errorf("%s returned %d %.2000s\nwant\n%.2000s", path, status, body, want)
 			}
 			return nil
 		})
@@ -276,8 +270,8 @@ type bit struct {
 	bit        int
 }
 
-// pick chooses a kind of file, a file of that kind, and a bit of it, so that a
-// small file is hit as often as a large one.
+// pick chooses a kind of file, then a file, then a bit, so that small files are hit as often as
+// large ones.
 func (f *flipped) pick(dir string) *bit {
 	f.t.Helper()
 	kinds := map[string][]string{}
@@ -308,7 +302,7 @@ func (f *flipped) pick(dir string) *bit {
 
 var digits = regexp.MustCompile(`[0-9]+`)
 
-// flip turns the bit over; twice puts it back.
+// flip inverts the bit.
 func (b *bit) flip(t *testing.T) {
 	t.Helper()
 	file, err := os.OpenFile(b.path, os.O_RDWR, 0)

@@ -17,11 +17,10 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestBundle collects a bundle from a cluster of which one node is dead: it has
-// what a report of a fault needs, says what is missing, and holds no secret, though
-// the log that it takes does.
+// TestBundle collects a debug bundle while one node is dead. The bundle must be complete, list
+// what is missing, and contain none of the tokens in the log.
 func TestBundle(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3, "--debug", "127.0.0.1:0", "--partitions", "4")
 	doc := []byte(`{"id":"attic","title":"Attic","clues":[{"id":"box","title":"Box","points":1,"answers":["xylophone-answer"]}]}`)
 	if _, _, err := c.admin().CreateHunt(t.Context(), doc); err != nil {
@@ -36,7 +35,7 @@ func TestBundle(t *testing.T) {
 	}
 	c.Kill(2)
 	log := filepath.Join(t.TempDir(), "log")
-	if err := os.WriteFile(log, []byte("a founding tells\nadmin token "+c.AdminToken()+"\njoin token "+c.JoinToken()+"\nend\n"), 0o600); err != nil {
+	if err := os.WriteFile(log, []byte("bootstrap output\nadmin token "+c.AdminToken()+"\njoin token "+c.JoinToken()+"\nend\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	to := filepath.Join(t.TempDir(), "bundle.tar.gz")
@@ -71,7 +70,7 @@ func TestBundle(t *testing.T) {
 	}
 }
 
-// checkBundle looks for what must be in a bundle, and for what must not.
+// checkBundle checks the required and the forbidden contents of a bundle.
 func checkBundle(t *testing.T, pieces map[string][]byte, tokens ...string) {
 	t.Helper()
 	secrets := append(tokens, "xylophone", "quasar", "Nightowls", "Pelican")

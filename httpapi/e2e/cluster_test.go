@@ -24,21 +24,20 @@ import (
 )
 
 const (
-	// startWithin bounds a cluster's founding and a node's start, settleWithin
-	// the way to a leader and caught-up voters everywhere.
+	// startWithin bounds the startup of a cluster or node, and settleWithin the time until every
+	// group has a leader and caught-up voters.
 	startWithin  = 2 * time.Minute
 	settleWithin = 2 * time.Minute
-	// electWithin bounds how long a group may be without a leader after one of
-	// its nodes is gone: several times the worst that was measured.
+	// electWithin bounds an election after a node failure. It is several times the worst measured
+	// value.
 	electWithin = 30 * time.Second
-	// pollEvery is the first pause between two looks at something, pollLater the
-	// longest: they double, because looking takes time from what is looked for.
+	// Polling backs off from pollEvery to pollLater, because it competes with the nodes for CPU.
 	pollEvery, pollLater = 20 * time.Millisecond, 160 * time.Millisecond
 	// logTail is how much of a node's log a failed test prints, in bytes.
 	logTail = 16 << 10
 )
 
-// cluster is a running cluster of processes that a test may hurt.
+// cluster is a running cluster of processes, with fault injection.
 type cluster struct {
 	*local.Cluster
 	t    *testing.T
@@ -46,8 +45,8 @@ type cluster struct {
 	http *http.Client
 }
 
-// start founds a cluster, waits until it has settled, and ends it with the
-// test. It skips the test if short ones are asked for.
+// start bootstraps a cluster, waits until it has settled, and stops it at the end of the test. It
+// skips the test under -short.
 func start(t *testing.T, nodes int, flags ...string) *cluster {
 	t.Helper()
 	skipShort(t)
@@ -77,7 +76,7 @@ func skipShort(t *testing.T) {
 	}
 }
 
-// end stops all nodes and reads their logs.
+// end stops all nodes and checks their logs for races and panics.
 func (c *cluster) end() {
 	for i := range c.Nodes() {
 		c.resume(i)
@@ -91,7 +90,7 @@ func (c *cluster) end() {
 		}
 		for _, sign := range []string{"WARNING: DATA RACE", "\npanic: ", "\nfatal error: "} {
 			if at := bytes.Index(log, []byte(sign)); at >= 0 {
-				c.t.Errorf("%s: its log holds %q:\n%s", c.Name(i), sign, log[at:min(len(log), at+logTail)])
+				c.t.Errorf("%s: its log contains %q:\n%s", c.Name(i), sign, log[at:min(len(log), at+logTail)])
 			}
 		}
 		if c.t.Failed() {
@@ -100,16 +99,15 @@ func (c *cluster) end() {
 	}
 }
 
-// settle waits until every node is alive and can serve, and every partition has
-// its leader and its voters, caught up.
+// settle waits until every node is ready and every partition has a leader and caught-up voters.
 func (c *cluster) settle() {
 	c.t.Helper()
 	eventually(c.t, settleWithin, "the cluster settles", c.settled)
 }
 
-// settled says what is not as settle wants it. What a node reports of itself may
-// be of its life before a restart, so each is asked as well; and a controller
-// that is still filling a replica would not survive the next fault.
+// settled returns an error until the cluster has settled. It asks each node directly, because a
+// heartbeat may predate a restart. It also requires all controller replicas to be promoted, so
+// that the controller survives the next fault.
 func (c *cluster) settled() error {
 	for i := range c.Nodes() {
 		if checks, err := c.at(i, "").Ready(c.t.Context()); err != nil {
@@ -130,8 +128,8 @@ func (c *cluster) settled() error {
 	return c.Settled(ctx)
 }
 
-// revive starts a node that was stopped or killed.
-func (c *cluster) revive(i int) {
+// restart starts a node that was stopped or killed.
+func (c *cluster) restart(i int) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), startWithin)
 	defer cancel()
@@ -140,8 +138,8 @@ func (c *cluster) revive(i int) {
 	}
 }
 
-// reviveAll starts all nodes at once: none of them can do anything alone.
-func (c *cluster) reviveAll() {
+// restartTogether starts all nodes concurrently, because none becomes ready without a quorum.
+func (c *cluster) restartTogether() {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), startWithin)
 	defer cancel()
@@ -156,7 +154,7 @@ func (c *cluster) reviveAll() {
 	}
 }
 
-// logSize is how much a node has logged, in bytes, logSince what it logged after.
+// logSize returns the size of a node's log in bytes, for use with logSince.
 func (c *cluster) logSize(i int) int {
 	c.t.Helper()
 	return len(c.logSince(i, 0))
@@ -171,8 +169,7 @@ func (c *cluster) logSince(i, size int) string {
 	return string(log[size:])
 }
 
-// pid is a node's process id; 0 if it does not run. The command line of every
-// node names it.
+// pid returns a node's process ID, or 0 if it is not running.
 func (c *cluster) pid(i int) int {
 	want := []byte("\x00--name\x00" + c.Name(i) + "\x00")
 	for _, pid := range c.PIDs() {
@@ -184,8 +181,7 @@ func (c *cluster) pid(i int) int {
 	return 0
 }
 
-// pause stops a node where it stands (SIGSTOP), resume lets it go on. To the
-// others a paused node is one that hangs: its connections stay open.
+// pause sends SIGSTOP to a node, and resume sends SIGCONT. A paused node's connections stay open.
 func (c *cluster) pause(i int)  { c.signal(i, syscall.SIGSTOP) }
 func (c *cluster) resume(i int) { c.signal(i, syscall.SIGCONT) }
 
@@ -197,12 +193,12 @@ func (c *cluster) signal(i int, sig syscall.Signal) {
 	}
 }
 
-// at returns a client that asks one node, once: nothing hides what it answers.
+// at returns a client for one node, without retries.
 func (c *cluster) at(i int, token string) *client.Client {
 	return &client.Client{Addrs: c.URLs()[i : i+1], Token: token, HTTP: c.http, Attempts: 1}
 }
 
-// any returns a client of all nodes that retries as a user's does.
+// any returns a client for all nodes, with the default retries.
 func (c *cluster) any(token string) *client.Client {
 	return &client.Client{Addrs: c.URLs(), Token: token, HTTP: c.http}
 }
@@ -210,13 +206,13 @@ func (c *cluster) any(token string) *client.Client {
 // admin is the client of all nodes with the admin's token.
 func (c *cluster) admin() *client.Client { return c.any(c.AdminToken()) }
 
-// get reads a path of one node as it is, with the admin's token.
+// get sends a GET request to one node, with the admin token.
 func (c *cluster) get(i int, path string, headers ...string) (int, http.Header, []byte) {
 	c.t.Helper()
 	return c.send(i, http.MethodGet, path, c.AdminToken(), nil, headers...)
 }
 
-// send makes one request of one node, with pairs of header names and values.
+// send sends a request to one node. headers are pairs of names and values.
 func (c *cluster) send(i int, method, path, token string, body io.Reader, headers ...string) (int, http.Header, []byte) {
 	c.t.Helper()
 	req, err := http.NewRequestWithContext(c.t.Context(), method, c.URLs()[i]+path, body)
@@ -241,21 +237,21 @@ func (c *cluster) send(i int, method, path, token string, body io.Reader, header
 	return resp.StatusCode, resp.Header, answer
 }
 
-// ran is what became of a command line.
-type ran struct {
+// commandResult is the output and exit code of a command.
+type commandResult struct {
 	stdout, stderr string
 	code           int
 }
 
-// cli runs the program as a user would, against all nodes and as the admin.
-func (c *cluster) cli(args ...string) ran {
+// cli runs a cairn command against all nodes, with the admin token.
+func (c *cluster) cli(args ...string) commandResult {
 	c.t.Helper()
 	return runCommand(c.t, []string{
 		"CAIRN_ADDR=" + strings.Join(c.URLs(), ","), "CAIRN_TOKEN=" + c.AdminToken(),
 	}, args...)
 }
 
-// mustCLI is cli for a command that has to succeed; it returns its stdout.
+// mustCLI runs a command that must succeed, and returns its stdout.
 func (c *cluster) mustCLI(args ...string) string {
 	c.t.Helper()
 	r := c.cli(args...)
@@ -265,7 +261,7 @@ func (c *cluster) mustCLI(args ...string) string {
 	return r.stdout
 }
 
-func runCommand(t *testing.T, env []string, args ...string) ran {
+func runCommand(t *testing.T, env []string, args ...string) commandResult {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), binary, args...)
 	var stdout, stderr bytes.Buffer
@@ -275,16 +271,16 @@ func runCommand(t *testing.T, env []string, args ...string) ran {
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		t.Fatal(err)
 	}
-	return ran{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
+	return commandResult{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
 
-// cleanEnv is this process's environment without settings of the program.
+// cleanEnv returns the environment without CAIRN_ variables.
 func cleanEnv() []string {
 	return slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "CAIRN_") })
 }
 
-// eventually polls check until it returns nil, and ends the test with its last
-// error if it does not within the time.
+// eventually polls check until it returns nil, and fails the test with the last error after the
+// timeout.
 func eventually(t *testing.T, within time.Duration, what string, check func() error) {
 	t.Helper()
 	end := time.Now().Add(within)

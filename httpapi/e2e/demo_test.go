@@ -22,11 +22,10 @@ const (
 	demoWithin = 2 * time.Minute
 )
 
-// TestDemo runs two demos at once: neither is in the other's way, and neither
-// leaves anything behind.
+// TestDemo checks that two concurrent demos do not interfere and leave nothing behind.
 func TestDemo(t *testing.T) {
 	skipShort(t)
-	besideAnother(t)
+	parallel(t)
 	var both sync.WaitGroup
 	for range 2 {
 		d := runLocal(t, "demo", "--for", form(demoLasts, demoLastsLong).String())
@@ -40,11 +39,10 @@ func TestDemo(t *testing.T) {
 	both.Wait()
 }
 
-// TestDemoInterrupted presses Ctrl-C at once, while nodes start, and while teams
-// play.
+// TestDemoInterrupted sends SIGINT immediately, while nodes start, and while teams play.
 func TestDemoInterrupted(t *testing.T) {
 	skipShort(t)
-	besideAnother(t)
+	parallel(t)
 	for _, after := range []string{"Starting", "admin token", " top "} {
 		t.Run("after"+strings.ReplaceAll(" "+strings.TrimSpace(after), " ", "_"), func(t *testing.T) {
 			d := runLocal(t, "demo", "--for", "5m")
@@ -65,11 +63,11 @@ func TestDemoInterrupted(t *testing.T) {
 	}
 }
 
-// TestDemoHangUp closes the terminal, of which the shell tells, and then the kernel: that is
-// an end like any other.
+// TestDemoHangUp checks for a clean shutdown when the terminal closes, which sends SIGHUP twice:
+// from the shell and from the kernel.
 func TestDemoHangUp(t *testing.T) {
 	skipShort(t)
-	besideAnother(t)
+	parallel(t)
 	d := runLocal(t, "demo", "--for", "5m")
 	eventually(t, demoWithin, "the demo starts nodes", func() error {
 		if !strings.Contains(d.stderr.String(), "admin token") {
@@ -88,11 +86,11 @@ func TestDemoHangUp(t *testing.T) {
 	d.wantNothingLeft()
 }
 
-// TestDemoPiped presses Ctrl-C on "cairn demo 2>&1 | tee log", which ends tee as well: that
-// nobody listens any more does not keep the demo from cleaning up.
+// TestDemoPiped simulates Ctrl-C on "cairn demo 2>&1 | tee log". The demo must clean up although
+// its output pipe is closed.
 func TestDemoPiped(t *testing.T) {
 	skipShort(t)
-	besideAnother(t)
+	parallel(t)
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -118,8 +116,7 @@ func TestDemoPiped(t *testing.T) {
 	d.wantNothingLeft()
 }
 
-// localRun is a running command that starts a cluster for itself, with all files in
-// a directory of its own.
+// localRun is a running command that starts its own cluster in a temporary directory.
 type localRun struct {
 	t              *testing.T
 	dir            string
@@ -143,10 +140,10 @@ func runLocal(t *testing.T, args ...string) *localRun {
 	return d
 }
 
-// finish waits for the end, which is good only with exit code 0.
+// finish waits for the command and returns an error unless it exits 0.
 func (d *localRun) finish() error { return d.cmd.Wait() }
 
-// wantNothingLeft looks for files, and for processes that name the directory.
+// wantNothingLeft checks that no file or process remains.
 func (d *localRun) wantNothingLeft() {
 	d.t.Helper()
 	left, err := os.ReadDir(d.dir)
@@ -158,8 +155,8 @@ func (d *localRun) wantNothingLeft() {
 	}
 }
 
-// processesNaming lists the processes with a text in their command line. One
-// that has ended and was not waited for has none.
+// processesNaming lists the processes whose command line contains text. Zombies have no command
+// line.
 func processesNaming(text string) (found []string) {
 	lines, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range lines {
@@ -170,7 +167,7 @@ func processesNaming(text string) (found []string) {
 	return found
 }
 
-// output is a buffer that may be read while it is written.
+// output is a buffer that is safe for concurrent use.
 type output struct {
 	mu  sync.Mutex
 	buf bytes.Buffer

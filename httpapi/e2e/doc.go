@@ -1,15 +1,14 @@
-// Package e2e holds tests of the whole program from outside: clusters of
-// real processes on real disks, spoken to over HTTP and the command line as
-// users do, and killed, paused and damaged as machines are.
+// Package e2e tests the cairn binary end to end. It runs clusters of real processes on real disks,
+// uses them through HTTP and the command line, and kills, pauses and corrupts nodes.
 //
-// It has nothing to import. What its tests have in common:
+// The tests follow these conventions:
 //
-//   - The program is built once per run, with the race detector if the tests
-//     are. A node's log that holds a data race or a panic fails the test.
-//   - Faults follow from a seed, which is printed; CAIRN_SEED=N sets it.
-//   - CAIRN_LONG=1 runs the long forms, see longForm and form.
-//   - Tests of anything but speed run while others do, see besideAnother.
+//   - TestSmoke runs in the fast tier. The other process tests are skipped under -short.
+//   - The binary is built once per run, with the race detector if the tests use it.
+//     A data race or a panic in a node's log fails the test.
+//   - Faults are derived from a printed seed, which CAIRN_SEED=N sets.
+//   - CAIRN_LONG=1 selects the long forms; see form.
+//   - Tests that do not measure performance run in parallel; see parallel.
 //   - The real hunt is read from ../shared/data, next to the repository.
-//   - Whatever waits polls a condition until a deadline that is generous: a
-//     busy machine makes the tests slower, not wrong.
+//   - Waits poll a condition with a generous deadline, so a busy machine only slows them.
 package e2e

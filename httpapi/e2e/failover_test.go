@@ -15,20 +15,18 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// failovers is how many kills TestFailover does, failoversLong what its long form
-// does.
+// Number of kills in the short and the long form of TestFailover.
 const failovers, failoversLong = 1, 20
 
-// TestFailover kills the node that leads the most partitions, again and again,
-// under load. It prints how long each of its partitions took until it accepted
-// again, those of the controller's leader apart; and nothing that was
-// acknowledged may be lost. In the end all replicas have the same state.
+// TestFailover repeatedly kills the node that leads the most partitions, under load, and logs how
+// long each partition was unavailable. No acknowledged write may be lost, and all replicas must
+// agree at the end.
 func TestFailover(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3)
 	doc := quiz("failover", 1)
 	teams, tokens := c.open(doc, 128)
-	f := &failover{c: c, hunt: doc.id(), tokens: tokens, books: newBooks(doc.id())}
+	f := &failover{c: c, hunt: doc.id(), tokens: tokens, ledger: newLedger(doc.id())}
 	f.choose(teams)
 	var others, controllers []time.Duration
 	for range form(failovers, failoversLong) {
@@ -44,14 +42,14 @@ func TestFailover(t *testing.T) {
 	}
 	t.Logf("until a partition accepts again: %s", spread(others))
 	t.Logf("when the node also led the controller: %s", spread(controllers))
-	f.books.audit(t, c.admin(), client.Default)
+	f.ledger.audit(t, c.admin(), client.Default)
 	c.settle()
 	if r := c.cli("operator", "checkpoint"); r.code != 0 || !strings.Contains(r.stderr, "all replicas agree") {
 		t.Errorf("after the kills the replicas' states are compared: exit %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 }
 
-// spread tells what a list of times looks like.
+// spread summarizes a list of durations.
 func spread(d []time.Duration) string {
 	if len(d) == 0 {
 		return "none"
@@ -67,7 +65,7 @@ type failover struct {
 	hunt   fsm.HuntID
 	tokens map[fsm.TeamID]string
 	teams  []fsm.TeamID // one of each partition
-	books  *books
+	ledger *ledger
 	round0 int
 }
 
@@ -83,14 +81,13 @@ func (f *failover) choose(teams []fsm.TeamID) {
 			return p.Slots[0] <= slot && slot <= p.Slots[1]
 		})
 		if i < 0 {
-			f.c.t.Fatalf("no team is of partition %d: take more teams", p.ID)
+			f.c.t.Fatalf("no team maps to partition %d: use more teams", p.ID)
 		}
 		f.teams = append(f.teams, teams[i])
 	}
 }
 
-// led returns the partitions by the node that leads them, and who leads the
-// controller.
+// led returns the partitions that each node leads, and the controller's leader.
 func (f *failover) led() (by [][]int, controller int) {
 	f.c.t.Helper()
 	cl, ctx := f.c.admin(), f.c.t.Context()
@@ -117,8 +114,8 @@ func (f *failover) led() (by [][]int, controller int) {
 	return by, controller
 }
 
-// spread waits until leaderships are spread, and returns what led does. It does not
-// wait for long: nodes that crash time after time are trusted less and less.
+// spread waits briefly for leaderships to be balanced, and returns the result of led. It does not
+// insist, because nodes that crash repeatedly regain leaderships more and more slowly.
 func (f *failover) spread() (by [][]int, controller int) {
 	f.c.t.Helper()
 	for end := time.Now().Add(electWithin); ; {
@@ -134,8 +131,8 @@ func (f *failover) spread() (by [][]int, controller int) {
 	}
 }
 
-// round kills the node that leads the most, waits until every partition has
-// accepted again, and brings it back.
+// round kills the node that leads the most partitions, waits until all accept writes again, and
+// restarts it.
 func (f *failover) round() (took []time.Duration, controller bool) {
 	f.c.t.Helper()
 	by, controllerAt := f.spread()
@@ -165,7 +162,7 @@ func (f *failover) round() (took []time.Duration, controller bool) {
 	wait(ctx, time.Second)
 	now := time.Now()
 	f.c.Kill(victim)
-	at <- now // only what is sent from here on counts
+	at <- now // only requests sent from now on count
 	for _, p := range by[victim] {
 		select {
 		case t := <-back[p]:
@@ -177,13 +174,13 @@ func (f *failover) round() (took []time.Duration, controller bool) {
 	close(stop)
 	playing.Wait()
 	f.c.t.Logf("%s led %d partitions, and the controller: %v; they accept again after %s", f.c.Name(victim), len(by[victim]), victim == controllerAt, spread(took))
-	f.c.revive(victim)
+	f.c.restart(victim)
 	f.c.settle()
 	return took, victim == controllerAt
 }
 
-// play submits for a team without a pause, through nodes that live, and says when
-// the first submission was accepted after the kill.
+// play submits continuously for a team through the surviving nodes, and reports when the first
+// submission after the kill was accepted.
 func (f *failover) play(ctx context.Context, team fsm.TeamID, urls []string, at chan time.Time, back chan<- time.Time, stop <-chan struct{}) {
 	cl := &client.Client{Addrs: urls, Token: f.tokens[team], HTTP: f.c.http}
 	var kill time.Time
@@ -192,11 +189,11 @@ func (f *failover) play(ctx context.Context, team fsm.TeamID, urls []string, at 
 		case <-stop:
 			return
 		case kill = <-at:
-			at <- kill // for the others
+			at <- kill // pass it on to the other players
 		default:
 		}
 		in := rest.NewSubmission{Clue: "c1", Answer: fmt.Sprintf("wrong %d %d", f.round0, n)}
-		err := f.books.submit(ctx, cl, team, in, fmt.Sprintf("k-%d-%d", f.round0, n))
+		err := f.ledger.submit(ctx, cl, team, in, fmt.Sprintf("k-%d-%d", f.round0, n))
 		if err == nil && !kill.IsZero() {
 			select {
 			case back <- time.Now():

@@ -74,34 +74,33 @@ func (c *cluster) open(doc document, n int) ([]fsm.TeamID, map[fsm.TeamID]string
 	return ids, tokens
 }
 
-// books are what a client was told about its submissions, to be held against
-// what the cluster remembers.
-type books struct {
+// ledger records the responses to submissions, for comparison with the cluster's history.
+type ledger struct {
 	hunt fsm.HuntID
 
-	mu    sync.Mutex
-	told  map[fsm.TeamID]map[string]rest.Submission // by key
-	doubt map[fsm.TeamID]map[string]rest.NewSubmission
+	mu             sync.Mutex
+	acked          map[fsm.TeamID]map[string]rest.Submission // by key
+	unknownOutcome map[fsm.TeamID]map[string]rest.NewSubmission
 }
 
-func newBooks(hunt fsm.HuntID) *books {
-	return &books{
-		hunt: hunt, told: map[fsm.TeamID]map[string]rest.Submission{}, doubt: map[fsm.TeamID]map[string]rest.NewSubmission{},
+func newLedger(hunt fsm.HuntID) *ledger {
+	return &ledger{
+		hunt: hunt, acked: map[fsm.TeamID]map[string]rest.Submission{}, unknownOutcome: map[fsm.TeamID]map[string]rest.NewSubmission{},
 	}
 }
 
-// submit sends a submission and notes what became of it: told, in doubt, or
-// nothing when the cluster says that nothing was done.
-func (b *books) submit(ctx context.Context, cl *client.Client, team fsm.TeamID, in rest.NewSubmission, key string) error {
+// submit sends a submission and records it as acknowledged or unknown. A rejected submission is
+// not recorded.
+func (b *ledger) submit(ctx context.Context, cl *client.Client, team fsm.TeamID, in rest.NewSubmission, key string) error {
 	s, err := cl.Submit(ctx, b.hunt, team, in, key)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
 	case err == nil:
-		set(b.told, team, key, *s)
-		delete(b.doubt[team], key)
+		set(b.acked, team, key, *s)
+		delete(b.unknownOutcome[team], key)
 	case fsm.KindOf(err) == fsm.OutcomeUnknown:
-		set(b.doubt, team, key, in)
+		set(b.unknownOutcome, team, key, in)
 	}
 	return err
 }
@@ -113,23 +112,23 @@ func set[V any](m map[fsm.TeamID]map[string]V, team fsm.TeamID, key string, v V)
 	m[team][key] = v
 }
 
-// resolve sends everything that is in doubt again, until nothing is.
-func (b *books) resolve(t *testing.T, cl *client.Client) {
+// resolve retries every submission with an unknown outcome until it has a definite one.
+func (b *ledger) resolve(t *testing.T, cl *client.Client) {
 	t.Helper()
-	for team, keys := range b.doubt {
+	for team, keys := range b.unknownOutcome {
 		for key, in := range maps.Clone(keys) {
 			eventually(t, electWithin, "a definite result of "+key, func() error { return b.submit(t.Context(), cl, team, in, key) })
 		}
 	}
 }
 
-// audit reads every team's history through one node: it must hold what was told,
-// each once and as it was told, and beside that only what is in doubt.
-func (b *books) audit(t *testing.T, cl *client.Client, cons client.Consistency) {
+// audit checks that every team's history contains each acknowledged submission exactly once, with
+// the same result, and otherwise only submissions with an unknown outcome.
+func (b *ledger) audit(t *testing.T, cl *client.Client, cons client.Consistency) {
 	t.Helper()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, team := range slices.Sorted(maps.Keys(b.told)) {
+	for _, team := range slices.Sorted(maps.Keys(b.acked)) {
 		got, err := history(t.Context(), cl, b.hunt, team, cons)
 		if err != nil {
 			t.Errorf("through %v: %v", cl.Addrs, err)
@@ -141,34 +140,34 @@ func (b *books) audit(t *testing.T, cl *client.Client, cons client.Consistency) 
 	}
 }
 
-func (b *books) compare(team fsm.TeamID, got []rest.Submission) error {
+func (b *ledger) compare(team fsm.TeamID, got []rest.Submission) error {
 	seen := map[string]bool{}
 	for i, s := range got {
 		if want := fmt.Sprint(len(got) - i); s.Submission != want {
-			return fmt.Errorf("number %s stands where %s should", s.Submission, want)
+			return fmt.Errorf("got submission number %s, want %s", s.Submission, want)
 		}
 		if seen[s.Key] {
-			return fmt.Errorf("key %s is there twice", s.Key)
+			return fmt.Errorf("key %s appears twice", s.Key)
 		}
 		seen[s.Key] = true
-		told, ok := b.told[team][s.Key]
-		if _, doubted := b.doubt[team][s.Key]; !ok && !doubted {
-			return fmt.Errorf("nobody sent %s", show(s))
+		result, ok := b.acked[team][s.Key]
+		if _, isUnknown := b.unknownOutcome[team][s.Key]; !ok && !isUnknown {
+			return fmt.Errorf("the history contains %s, which was never sent", show(s))
 		}
-		if ok && !sameResult(told, s) {
-			return fmt.Errorf("the history has %s, told was %s", show(s), show(told))
+		if ok && !sameResult(result, s) {
+			return fmt.Errorf("the history has %s, but the response was %s", show(s), show(result))
 		}
 	}
-	for key, told := range b.told[team] {
+	for key, result := range b.acked[team] {
 		if !seen[key] {
-			return fmt.Errorf("acknowledged and lost: %s", show(told))
+			return fmt.Errorf("acknowledged and lost: %s", show(result))
 		}
 	}
 	return nil
 }
 
-// sameResult compares two answers to one submission. A replay says that it is
-// one; the history repeats what was sent.
+// sameResult compares two results of one submission, ignoring the fields that differ between a
+// response, a replay and the history.
 func sameResult(a, b rest.Submission) bool {
 	a.Replayed, a.Answer, a.Player = b.Replayed, b.Answer, b.Player
 	return show(a) == show(b)

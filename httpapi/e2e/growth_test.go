@@ -8,9 +8,9 @@ import (
 	"cairn/httpapi/client"
 )
 
-// TestGrowth grows a cluster from one node to fifteen and shrinks it to three
-// while teams play: no submission fails, none is lost, none counts twice, and
-// after each step replicas and leaders are spread.
+// TestGrowth grows a cluster from one node to fifteen and shrinks it to three, under load. No
+// submission may fail, be lost or count twice, and replicas and leaders must be balanced after
+// each step.
 func TestGrowth(t *testing.T) {
 	if !longForm {
 		t.Skip("takes minutes: CAIRN_LONG=1 (make sim) runs it; TestMembership is the short form")
@@ -18,7 +18,7 @@ func TestGrowth(t *testing.T) {
 	c := start(t, 1)
 	doc := quiz("growth", 1)
 	teams, tokens := c.open(doc, 64)
-	p := &crowd{c: c, books: newBooks(doc.id()), tokens: tokens, hunt: doc.id()}
+	p := &workload{c: c, ledger: newLedger(doc.id()), tokens: tokens, hunt: doc.id()}
 	stop := p.play(teams)
 	defer stop()
 
@@ -44,10 +44,10 @@ func TestGrowth(t *testing.T) {
 		t.Errorf("%d of %d submissions failed, the first: %v", n, p.done.Load(), *p.first.Load())
 	}
 	t.Logf("%d submissions were acknowledged", p.done.Load())
-	p.books.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), client.Default)
 }
 
-// TestThirtyAtOnce joins thirty nodes at the same moment.
+// TestThirtyAtOnce joins thirty nodes concurrently.
 func TestThirtyAtOnce(t *testing.T) {
 	if !longForm {
 		t.Skip("wants 31 processes: CAIRN_LONG=1 (make sim) runs it")

@@ -15,14 +15,13 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// rounds is how often a change is made and looked for: what lags by
-// milliseconds is not seen every time.
+// rounds is the number of repetitions of each change, because a short lag is not always visible.
 var rounds = form(8, 20)
 
-// TestChangesAreInForce makes every kind of change through one node and, the
-// moment that it is answered, looks for it through all of them.
+// TestChangesAreInForce makes every kind of change through one node, and checks that all nodes
+// apply it as soon as it is acknowledged.
 func TestChangesAreInForce(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3, "--partitions", "4")
 	for name, test := range map[string]func(*testing.T, *cluster){
 		"state": changeState, "document": changeDocument, "disqualify": disqualify, "team_token": rotateTokens,
@@ -32,8 +31,7 @@ func TestChangesAreInForce(t *testing.T) {
 	}
 }
 
-// everywhere runs check for a client of each node, the one that made the change
-// last.
+// everywhere calls check with a client for each node, ending with the node that made the change.
 func (c *cluster) everywhere(token string, changed int, check func(cl *client.Client, node string)) {
 	for i := 1; i <= c.Nodes(); i++ {
 		node := (changed + i) % c.Nodes()
@@ -142,9 +140,9 @@ func rotateTokens(t *testing.T, c *cluster) {
 		}
 		c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
 			_, err := cl.Team(t.Context(), doc.id(), team, false, client.Default)
-			wantKind(t, "a void token reads through "+node, err, fsm.Unauthenticated)
+			wantKind(t, "a revoked token reads through "+node, err, fsm.Unauthenticated)
 			_, err = cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, node)
-			wantKind(t, "a void token submits through "+node, err, fsm.Unauthenticated)
+			wantKind(t, "a revoked token submits through "+node, err, fsm.Unauthenticated)
 		})
 		c.everywhere(made.Token, by, func(cl *client.Client, node string) {
 			if _, err := cl.Team(t.Context(), doc.id(), team, false, client.Default); err != nil {
@@ -188,12 +186,12 @@ func deleteHunts(t *testing.T, c *cluster) {
 		_, tokens := c.open(doc, 1)
 		cl := c.at(by, c.AdminToken())
 		if s, err := cl.Submit(t.Context(), doc.id(), "t1", rest.NewSubmission{Clue: "c1", Answer: right}, "once"); err != nil || s.Replayed || s.Submission != "1" {
-			t.Errorf("round %d: the first submission of this life is %s (%v)", n, show(s), err)
+			t.Errorf("round %d: the first submission of this incarnation is %s (%v)", n, show(s), err)
 		}
 		if old != "" {
 			c.everywhere(old, by, func(cl *client.Client, node string) {
 				_, err := cl.Team(t.Context(), doc.id(), "t1", false, client.Default)
-				wantKind(t, "a token of the hunt's earlier life, to "+node, err, fsm.Unauthenticated, fsm.Forbidden)
+				wantKind(t, "a token of the hunt's earlier incarnation, to "+node, err, fsm.Unauthenticated, fsm.Forbidden)
 			})
 		}
 		if err := cl.DeleteHunt(t.Context(), doc.id()); err != nil {
@@ -233,8 +231,8 @@ func retryElsewhere(t *testing.T, c *cluster) {
 	}
 }
 
-// sameKeyAtOnce presses the button through every node in the same moment: one
-// counts, and all are told the same.
+// sameKeyAtOnce sends one submission through all nodes concurrently. It must count once, and all
+// responses must agree.
 func sameKeyAtOnce(t *testing.T, c *cluster) {
 	const presses = 12
 	doc := quiz("at-once", 1)
@@ -242,7 +240,7 @@ func sameKeyAtOnce(t *testing.T, c *cluster) {
 	for _, team := range teams {
 		var mu sync.Mutex
 		fresh := 0
-		var told []byte
+		var result []byte
 		var all sync.WaitGroup
 		for n := range presses {
 			all.Go(func() {
@@ -258,23 +256,23 @@ func sameKeyAtOnce(t *testing.T, c *cluster) {
 				}
 				s.Replayed = false
 				b, err := json.Marshal(s)
-				if told == nil {
-					told = b
+				if result == nil {
+					result = b
 				}
-				if err != nil || !bytes.Equal(b, told) {
-					t.Errorf("one press is told %s (%v), another %s", b, err, told)
+				if err != nil || !bytes.Equal(b, result) {
+					t.Errorf("one request returned %s (%v), another %s", b, err, result)
 				}
 			})
 		}
 		all.Wait()
 		if fresh != 1 {
-			t.Errorf("%d of %d presses counted", fresh, presses)
+			t.Errorf("%d of %d requests counted", fresh, presses)
 		}
 	}
 }
 
-// move stops a node and starts it under other addresses; it returns its new base
-// URL. From then on it is none of the cluster's nodes 0 to n.
+// move restarts a node with new addresses and returns its new base URL. The cluster's index i no
+// longer refers to it.
 func (c *cluster) move(i int) string {
 	c.t.Helper()
 	c.Terminate(i)
@@ -287,10 +285,9 @@ func (c *cluster) move(i int) string {
 	return ready.HTTP
 }
 
-// TestAddressChange brings a node back under other addresses: it must find its
-// place again, and the others it.
+// TestAddressChange checks that a node rejoins after its addresses have changed.
 func TestAddressChange(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3, "--partitions", "2")
 	doc := quiz("moved", 2)
 	teams, tokens := c.open(doc, 8)
@@ -298,7 +295,7 @@ func TestAddressChange(t *testing.T) {
 	for _, node := range []string{c.URLs()[0], moved} {
 		eventually(t, settleWithin, "every team is served by "+node, func() error {
 			for _, team := range teams {
-				cl := &client.Client{Addrs: []string{node}, Token: tokens[team], HTTP: c.http, Attempts: 1, Timeout: shortly}
+				cl := &client.Client{Addrs: []string{node}, Token: tokens[team], HTTP: c.http, Attempts: 1, Timeout: shortTimeout}
 				if _, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, "key"); err != nil {
 					return err
 				}

@@ -18,28 +18,27 @@ import (
 )
 
 const (
-	// wrkConns is how many connections wrk keeps busy. What is on them when it stops
-	// the node may count and wrk does not.
+	// wrkConns is the number of wrk's connections. When wrk stops, the node may count one request
+	// per connection that wrk does not.
 	wrkConns = 32
-	// wrkWithin is when it must have stopped.
+	// wrkWithin bounds a run of wrk.
 	wrkWithin = time.Minute
 )
 
-// wrkLasts is how long wrk loads a node with each kind of request.
-var wrkLasts = form("1s", "2s")
+// wrkDuration is the duration of the load for each kind of request.
+var wrkDuration = form("1s", "2s")
 
-// TestWrk puts a load by other hands than ours on a cluster: every answer is
-// good, and the node counts as many requests as wrk does. The nodes refuse nobody
-// for want of room: that depends on what else the machine does.
+// TestWrk uses an independent load generator. Every response must be successful, and the node must
+// count as many requests as wrk.
 func TestWrk(t *testing.T) {
 	skipShort(t)
 	if _, err := exec.LookPath("wrk"); err != nil {
-		t.Skip("SKIPPED: wrk is not there, which loads a node as a stranger would; make deps installs it")
+		t.Skip("SKIPPED: wrk is not installed; run make deps")
 	}
 	c := start(t, 3, "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0")
 	hunt := quiz("wrk", 1)
 	teams, tokens := c.open(hunt, 64)
-	for _, id := range teams[:40] { // so that there is a board
+	for _, id := range teams[:40] { // populate the leaderboard
 		if _, err := c.any(tokens[id]).Submit(t.Context(), hunt.id(), id, rest.NewSubmission{Clue: "c1", Answer: right}, ""); err != nil {
 			t.Fatal(err)
 		}
@@ -61,29 +60,29 @@ func TestWrk(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			of := fmt.Sprintf(`method="%s",route="%s"`, tt.method, tt.route)
 			good, all := c.served(0, `code="200",`+of), c.served(0, of)
-			told := wrk(t, c.URLs()[0], tt.wanted, tt.requests())
-			if told.Requests == 0 || told.Good != told.Requests || told.Status+told.Connect+told.Read+told.Write+told.Timeout > 0 {
-				t.Fatalf("wrk saw answers that are not good: %s", told.out)
+			result := wrk(t, c.URLs()[0], tt.wanted, tt.requests())
+			if result.Requests == 0 || result.Good != result.Requests || result.Status+result.Connect+result.Read+result.Write+result.Timeout > 0 {
+				t.Fatalf("wrk received unexpected responses: %s", result.out)
 			}
-			// The last of them the node counts when it has answered them.
+			// The node counts a request after it has responded.
 			eventually(t, electWithin, "the node has counted what wrk did", func() error {
-				if got := c.served(0, `code="200",`+of) - good; got < told.Requests {
-					return fmt.Errorf("%d good answers, and wrk has %d", got, told.Requests)
+				if got := c.served(0, `code="200",`+of) - good; got < result.Requests {
+					return fmt.Errorf("the node counted %d successful responses, wrk %d", got, result.Requests)
 				}
 				return nil
 			})
-			if got := c.served(0, of) - all; got > told.Requests+wrkConns {
-				t.Errorf("the node counted %d requests, wrk made %d and had %d at most under way", got, told.Requests, wrkConns)
+			if got := c.served(0, of) - all; got > result.Requests+wrkConns {
+				t.Errorf("the node counted %d requests, wrk made %d and had %d at most under way", got, result.Requests, wrkConns)
 			}
 			if tt.method == "POST" {
-				c.counted(hunt.id(), told.Requests+40)
+				c.counted(hunt.id(), result.Requests+40)
 			}
-			t.Logf("%d requests in %s", told.Requests, wrkLasts)
+			t.Logf("%d requests in %s", result.Requests, wrkDuration)
 		})
 	}
 }
 
-// each formats a line for each team, of its id and its token.
+// each formats one line per team from its ID and token.
 func each(teams []fsm.TeamID, tokens map[fsm.TeamID]string, format string) []string {
 	lines := make([]string, len(teams))
 	for i, id := range teams {
@@ -92,16 +91,16 @@ func each(teams []fsm.TeamID, tokens map[fsm.TeamID]string, format string) []str
 	return lines
 }
 
-// wrkTold is what wrk says at its end. Good is how many answers it saw that held
-// what was wanted; the others are errors.
-type wrkTold struct {
+// wrkResult is wrk's summary. Good counts the responses with the expected content, and the fields
+// after it count errors.
+type wrkResult struct {
 	Requests, Good, Status, Connect, Read, Write, Timeout int
-	out                                                   string // all it says
+	out                                                   string // the full output
 }
 
-// wrk loads a node with the requests, which are expressions of Lua, in turn. Each
-// body is a new wrong answer.
-func wrk(t *testing.T, url, wanted string, requests []string) wrkTold {
+// wrk sends the requests, which are Lua expressions, to a node in turn. Each body is a new wrong
+// answer.
+func wrk(t *testing.T, url, wanted string, requests []string) wrkResult {
 	t.Helper()
 	script := filepath.Join(t.TempDir(), "load.lua")
 	err := os.WriteFile(script, []byte(`local threads = {}
@@ -135,19 +134,19 @@ end
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), wrkWithin)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(wrkConns), "-d"+wrkLasts, "--timeout", "20s", "-s", script, url).CombinedOutput()
+	out, err := exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(wrkConns), "-d"+wrkDuration, "--timeout", "20s", "-s", script, url).CombinedOutput()
 	if err != nil {
 		t.Fatalf("wrk: %v\n%s", err, out)
 	}
 	_, text, _ := strings.Cut(string(out), "told ")
-	told := wrkTold{out: string(out)}
-	if err := json.Unmarshal([]byte(text), &told); err != nil {
-		t.Fatalf("wrk says nothing of what it did: %v\n%s", err, out)
+	result := wrkResult{out: string(out)}
+	if err := json.Unmarshal([]byte(text), &result); err != nil {
+		t.Fatalf("wrk printed no summary: %v\n%s", err, out)
 	}
-	return told
+	return result
 }
 
-// served is how many requests a node has counted whose labels hold the text.
+// served returns a node's count of the requests whose labels contain the given text.
 func (c *cluster) served(i int, labels string) int {
 	c.t.Helper()
 	_, _, body := c.get(i, "/metrics")
@@ -165,8 +164,8 @@ func (c *cluster) served(i int, labels string) int {
 	return n
 }
 
-// counted fails the test unless the hunt has just so many submissions, and those
-// that were under way when wrk stopped.
+// counted checks that the hunt has the given number of submissions, plus at most those in flight
+// when wrk stopped.
 func (c *cluster) counted(hunt fsm.HuntID, want int) {
 	c.t.Helper()
 	stats, err := c.admin().Stats(c.t.Context(), hunt, client.Strong)
@@ -182,8 +181,8 @@ func (c *cluster) counted(hunt fsm.HuntID, want int) {
 	}
 }
 
-// TestBenchLoad: on a real cluster, what "bench load" offers is what its phases
-// say, every request of a calm one is accepted, and the nodes have seen them all.
+// TestBenchLoad checks that "bench load" offers what its phases specify, that a light load is
+// fully accepted, and that the nodes received every submission.
 func TestBenchLoad(t *testing.T) {
 	c := start(t, 3)
 	const submissions = `method="POST",route="/v1/hunts/{hunt}/teams/{team}/submissions"`
@@ -191,9 +190,9 @@ func TestBenchLoad(t *testing.T) {
 		"--hunts", "3", "--hunt-skew", "1.5", "--skew", "1.2", "--teams", "300", "-c", "64", "--direct", "-o", "json")
 	var report struct {
 		Phases []struct {
-			Phase                              string
+			Phase                               string
 			Offered, Accepted, Rejected, Failed int
-			Requests                           []struct {
+			Requests                            []struct {
 				Request           string
 				Offered, Accepted int
 				P50               float64 `json:"p50_ms"`

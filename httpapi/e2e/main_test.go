@@ -17,11 +17,10 @@ import (
 // binary is the program under test; TestMain builds it.
 var binary string
 
-// longForm asks for the forms of tests that take minutes.
+// longForm selects the variants of tests that take minutes.
 var longForm = os.Getenv("CAIRN_LONG") == "1"
 
-// form is a size of a test: its short form is part of every run, its long one of
-// "make sim".
+// form returns a test parameter for the short form or, in "make sim", for the long form.
 func form[V any](short, long V) V {
 	if longForm {
 		return long
@@ -29,25 +28,22 @@ func form[V any](short, long V) V {
 	return short
 }
 
-// atOnce is how many tests run at once of those that may: on two cores two of them
-// leave much of both idle.
-const atOnce = 3
+// minParallel is the minimum number of parallel tests. With fewer, two cores are mostly idle.
+const minParallel = 3
 
 // runAtOnce sets -parallel unless it was given.
-func runAtOnce() error {
+func setParallelism() error {
 	given := false
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
 	if given {
 		return nil
 	}
-	return flag.Set("test.parallel", strconv.Itoa(max(atOnce, runtime.GOMAXPROCS(0))))
+	return flag.Set("test.parallel", strconv.Itoa(max(minParallel, runtime.GOMAXPROCS(0))))
 }
 
-// besideAnother lets a test run while others do, for most of them wait most
-// of the time. It is not for tests that give a cluster all it can do, or ask how fast
-// it answers. Long forms print how long things took, and the race detector leaves
-// nothing of the machine to another cluster: those run alone.
-func besideAnother(t *testing.T) {
+// parallel marks a test as parallel. Do not use it in tests that saturate a cluster or measure
+// latency. Long forms, which log timings, and tests under the race detector always run alone.
+func parallel(t *testing.T) {
 	t.Helper()
 	if !longForm && !raceEnabled {
 		t.Parallel()
@@ -69,7 +65,7 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	if err := runAtOnce(); err != nil {
+	if err := setParallelism(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
@@ -96,8 +92,7 @@ func build(to string) error {
 	return nil
 }
 
-// random is the source of a test's faults. Its seed is printed, and CAIRN_SEED
-// sets it.
+// random returns a test's source of randomness. The seed is logged, and CAIRN_SEED sets it.
 func random(t *testing.T) *rand.Rand {
 	t.Helper()
 	seed := rand.Uint64()

@@ -16,16 +16,15 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestMembership grows a cluster from one node to five while teams play, restarts
-// every node in turn, loses one for good, and shrinks it to three: no submission
-// fails, none is lost, none counts twice, and after each step replicas and leaders
-// are spread.
+// TestMembership grows a cluster from one node to five under load, restarts each node in turn,
+// destroys one, and shrinks the cluster to three. No submission may fail, be lost or count twice,
+// and replicas and leaders must be balanced after each step.
 func TestMembership(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 1, "--reassign-after", form("3s", "5s"))
 	doc := quiz("members", 1)
 	teams, tokens := c.open(doc, 64)
-	p := &crowd{c: c, books: newBooks(doc.id()), tokens: tokens, hunt: doc.id()}
+	p := &workload{c: c, ledger: newLedger(doc.id()), tokens: tokens, hunt: doc.id()}
 	stop := p.play(teams)
 	defer stop()
 
@@ -47,33 +46,33 @@ func TestMembership(t *testing.T) {
 		t.Errorf("%d of %d submissions failed, the first: %s", n, p.done.Load(), *p.first.Load())
 	}
 	t.Logf("%d submissions were acknowledged", p.done.Load())
-	p.books.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), client.Default)
 }
 
-// crowd submits without end.
-type crowd struct {
+// workload submits continuously in the background.
+type workload struct {
 	c            *cluster
-	books        *books
+	ledger       *ledger
 	hunt         fsm.HuntID
 	tokens       map[fsm.TeamID]string
-	via          *balancer // sends each request once, where it says; nil: as clients do
+	via          *balancer // if set, selects the node for each request, which is not retried
 	done, failed atomic.Int64
 	first        atomic.Pointer[string]
 
 	mu   sync.Mutex
-	took []time.Duration // of what was acknowledged since the last lap
+	took []time.Duration // latencies since the last lap
 }
 
-// lap tells how long submissions took since the last one.
-func (p *crowd) lap(what string) {
+// lap logs and resets the latencies.
+func (p *workload) lap(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.c.t.Logf("%s: until an answer: %s", what, spread(p.took))
 	p.took = nil
 }
 
-// play begins, and returns what ends it.
-func (p *crowd) play(teams []fsm.TeamID) (stop func()) {
+// play starts the workload and returns a function that stops it.
+func (p *workload) play(teams []fsm.TeamID) (stop func()) {
 	workers := form(4, 8)
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
@@ -91,9 +90,8 @@ func (p *crowd) play(teams []fsm.TeamID) (stop func()) {
 	})
 }
 
-// one makes one submission, as a user's client does: it tries again with the same key,
-// on other nodes, and not for ever.
-func (p *crowd) one(team fsm.TeamID, key string) {
+// one sends one submission, with bounded retries on other nodes.
+func (p *workload) one(team fsm.TeamID, key string) {
 	ctx, cancel := context.WithTimeout(context.Background(), electWithin)
 	defer cancel()
 	began := time.Now()
@@ -103,7 +101,7 @@ func (p *crowd) one(team fsm.TeamID, key string) {
 	} else {
 		cl.Addrs = slices.DeleteFunc(p.c.URLs(), func(url string) bool { return url == "" })
 	}
-	err := p.books.submit(ctx, cl, team, rest.NewSubmission{Clue: "c1", Answer: "wrong " + key}, key)
+	err := p.ledger.submit(ctx, cl, team, rest.NewSubmission{Clue: "c1", Answer: "wrong " + key}, key)
 	if err == nil {
 		p.done.Add(1)
 		p.mu.Lock()
@@ -116,7 +114,7 @@ func (p *crowd) one(team fsm.TeamID, key string) {
 	p.failed.Add(1)
 }
 
-// addNodes joins nodes, all at once.
+// addNodes joins n nodes concurrently.
 func (c *cluster) addNodes(n int) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), startWithin)
@@ -132,12 +130,12 @@ func (c *cluster) addNodes(n int) {
 	}
 }
 
-// restartAll restarts the nodes in turn, as an operator does who waits for each.
+// restartAll performs a rolling restart.
 func (c *cluster) restartAll() {
 	c.t.Helper()
 	for i := range c.Nodes() {
 		c.Terminate(i)
-		c.revive(i)
+		c.restart(i)
 		eventually(c.t, settleWithin, c.Name(i)+" is ready", func() error {
 			checks, err := c.at(i, "").Ready(c.t.Context())
 			if err != nil {
@@ -148,7 +146,7 @@ func (c *cluster) restartAll() {
 	}
 }
 
-// leave has a node leave, and waits until its process has ended with 0.
+// leave decommissions a node and waits until its process has exited 0.
 func (c *cluster) leave(i int) {
 	c.t.Helper()
 	out := c.cli("leave", "--node", c.Name(i), "--timeout", settleWithin.String())
@@ -165,9 +163,8 @@ func (c *cluster) leave(i int) {
 	}
 }
 
-// spread waits until every partition has three caught-up voters, none of them on
-// a node that is gone, and no node has more than the average rounded up, plus one,
-// of replicas or of leaders.
+// spread waits until every partition has three caught-up voters, none on a gone node, and no
+// node's replicas or leaderships exceed the rounded-up mean by more than one.
 func (c *cluster) spread(after string, gone ...int) {
 	c.t.Helper()
 	began := time.Now()

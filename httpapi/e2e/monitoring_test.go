@@ -21,11 +21,10 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestPromtool: Prometheus' own tool finds nothing to say about a node's
-// metrics, nor about the rules and their tests that the program exports.
+// TestPromtool runs promtool on a node's metrics, and on the exported rules and their tests.
 func TestPromtool(t *testing.T) {
 	promtool := need(t, "promtool")
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 1)
 	_, header, metrics := c.get(0, "/metrics")
 	if ct := header.Get("Content-Type"); !strings.HasPrefix(ct, "text/plain") {
@@ -44,15 +43,15 @@ func TestPromtool(t *testing.T) {
 	}
 }
 
-// TestMetricsPort: metrics that have a port of their own are nowhere else.
+// TestMetricsPort checks that --metrics removes /metrics from the client port.
 func TestMetricsPort(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	addr := l.Addr().String()
-	l.Close() // the node's now
+	l.Close() // release the port for the node
 	c := start(t, 1, "--metrics", addr)
 	if status, _, _ := c.get(0, "/metrics"); status != http.StatusNotFound {
 		t.Errorf("clients get %d", status)
@@ -68,7 +67,7 @@ func TestMetricsPort(t *testing.T) {
 	}
 }
 
-// exportDashboards writes what the program ships into a new directory.
+// exportDashboards exports the dashboard and rules into a new directory.
 func (c *cluster) exportDashboards() string {
 	c.t.Helper()
 	dir := filepath.Join(c.t.TempDir(), "monitoring")
@@ -76,13 +75,12 @@ func (c *cluster) exportDashboards() string {
 	return dir
 }
 
-// TestPrometheus has a real Prometheus scrape a cluster of three with the rules
-// that are shipped: it must see all nodes, count what was submitted, answer every
-// question of the dashboard, and have nothing to alert about, until a node is
+// TestPrometheus scrapes a cluster with a real Prometheus and the exported rules. It must see all
+// nodes, count the submissions, evaluate every dashboard query, and raise no alert until a node is
 // killed.
 func TestPrometheus(t *testing.T) {
 	need(t, "prometheus")
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3)
 	dir := c.exportDashboards()
 	p := scrape(c, dir)
@@ -97,7 +95,7 @@ func TestPrometheus(t *testing.T) {
 	eventually(t, scrapedWithin, "it is counted at all", func() error { return p.is(`sum(cairn_submissions_total)`, fmt.Sprint(sum(sent))) })
 	eventually(t, scrapedWithin, "the rules record", func() error { return p.records(dir) })
 	eventually(t, scrapedWithin, "every partition is led", func() error { return p.is("max(cairn_partitions) - sum(cairn:partitions_led:sum)", "0") })
-	p.answers(dir)
+	p.checkResponds(dir)
 	eventually(t, scrapedWithin, "nothing alerts", func() error { return p.quiet() })
 
 	victim := c.controller(false)
@@ -106,7 +104,7 @@ func TestPrometheus(t *testing.T) {
 	eventually(t, scrapedWithin, "the node that was killed alerts", func() error {
 		states, err := p.alerts()
 		for _, name := range down {
-			if states[name] == "" && err == nil { // pending at first: the rules are as shipped
+			if states[name] == "" && err == nil { // pending is enough, because the rules keep their real delays
 				err = fmt.Errorf("alerts: %v", states)
 			}
 		}
@@ -117,13 +115,12 @@ func TestPrometheus(t *testing.T) {
 		t.Error(err)
 	}
 	eventually(t, electWithin, "nothing else alerts, for the others lead", func() error { return p.quiet(down...) })
-	c.revive(victim)
+	c.restart(victim)
 	c.settle()
 	eventually(t, scrapedWithin, "nothing alerts any more", func() error { return p.quiet() })
 }
 
-// playForPrometheus submits through all nodes, and returns how many submissions
-// got which verdict.
+// playForPrometheus submits through all nodes and returns the counts by verdict.
 func (c *cluster) playForPrometheus() map[string]int {
 	c.t.Helper()
 	doc := quiz("watched", 3)
@@ -157,7 +154,7 @@ func sum(counts map[string]int) (n int) {
 
 var recordLine = regexp.MustCompile(`(?m)^ *- record: (\S+)$`)
 
-// records says which recording rule of the exported ones has no value.
+// records returns an error if an exported recording rule has no value.
 func (p *prom) records(dir string) error {
 	text, err := os.ReadFile(filepath.Join(dir, "cairn-rules.yml"))
 	if err != nil {
@@ -175,12 +172,12 @@ func (p *prom) records(dir string) error {
 	return nil
 }
 
-// silent are panels that may have nothing to show in a healthy cluster.
-var silent = []string{"Changes of leaders", "HTTP errors", "Time of a snapshot"}
+// mayBeEmpty lists the panels that can be empty in a healthy cluster.
+var mayBeEmpty = []string{"Changes of leaders", "HTTP errors", "Time of a snapshot"}
 
-// answers asks Prometheus all that the exported dashboard asks, with what
-// Grafana puts in: each must be an expression and have an answer.
-func (p *prom) answers(dir string) {
+// checkResponds runs every dashboard query, with Grafana's variables substituted. Each must be
+// valid and return data.
+func (p *prom) checkResponds(dir string) {
 	p.t.Helper()
 	raw, err := os.ReadFile(filepath.Join(dir, "cairn-dashboard.json"))
 	if err != nil {
@@ -200,9 +197,9 @@ func (p *prom) answers(dir string) {
 	for _, panel := range d.Panels {
 		for _, target := range panel.Targets {
 			expr := fill.Replace(target.Expr)
-			eventually(p.t, scrapedWithin, "an answer to "+panel.Title, func() error {
+			eventually(p.t, scrapedWithin, "a response for "+panel.Title, func() error {
 				got, err := p.query(expr)
-				if err == nil && len(got) == 0 && !slices.Contains(silent, panel.Title) {
+				if err == nil && len(got) == 0 && !slices.Contains(mayBeEmpty, panel.Title) {
 					err = fmt.Errorf("%s has none", expr)
 				}
 				return err
@@ -211,6 +208,6 @@ func (p *prom) answers(dir string) {
 		}
 	}
 	if asked < 40 {
-		p.t.Errorf("the dashboard asks only %d questions", asked)
+		p.t.Errorf("the dashboard has only %d queries", asked)
 	}
 }

@@ -23,7 +23,7 @@ func TestOverload(t *testing.T) {
 	c := start(t, 3, "--team-rate", "0", "--address-rate", "0")
 	hunt := quiz("flood", 1)
 	teams, tokens := c.open(hunt, teamCount)
-	b := newBooks(hunt.id())
+	b := newLedger(hunt.id())
 	web := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: clients}}
 	defer web.CloseIdleConnections()
 

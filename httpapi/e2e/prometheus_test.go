@@ -26,15 +26,13 @@ import (
 )
 
 const (
-	// scrapeEvery is how often the tests' Prometheus asks the nodes and evaluates
-	// the rules.
+	// scrapeEvery is the scrape and evaluation interval.
 	scrapeEvery = "1s"
-	// scrapedWithin bounds how long it takes until Prometheus has seen something.
+	// scrapedWithin bounds the time until Prometheus observes a change.
 	scrapedWithin = time.Minute
 )
 
-// need finds a program of another package and skips the test, loudly, where it
-// is not installed.
+// need returns the path of an external program, or skips the test if it is not installed.
 func need(t *testing.T, program string) string {
 	t.Helper()
 	skipShort(t)
@@ -52,8 +50,8 @@ type prom struct {
 	http *http.Client
 }
 
-// scrape starts a Prometheus that scrapes every node of c and evaluates the
-// rules in dir, and ends it with the test.
+// scrape starts a Prometheus that scrapes every node and evaluates the rules in dir, until the
+// test ends.
 func scrape(c *cluster, dir string) *prom {
 	t := c.t
 	t.Helper()
@@ -69,7 +67,7 @@ func scrape(c *cluster, dir string) *prom {
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// It takes a port and does not tell which: another process may be faster.
+	// Prometheus cannot report a port that it chose, and another process may take ours first.
 	for range 5 {
 		if p := c.scrapeAt(program, config, freePort(t)); p != nil {
 			return p
@@ -89,15 +87,15 @@ func freePort(t *testing.T) string {
 	return ln.Addr().String()
 }
 
-// scrapeAt is scrape at an address; nil if that is taken.
+// scrapeAt is like scrape with a given address. It returns nil if the address is in use.
 func (c *cluster) scrapeAt(program, config, addr string) *prom {
 	t := c.t
 	t.Helper()
 	var log bytes.Buffer // read once the process has ended
 	cmd := exec.Command(program, "--config.file="+config, "--storage.tsdb.path="+t.TempDir(), "--web.listen-address="+addr)
 	cmd.Stdout, cmd.Stderr = &log, &log
-	// It dies with this process, however that ends: the kernel sends the signal
-	// when the thread that made it ends, so this one stays as long.
+	// The kernel sends the parent-death signal when the creating thread exits, so this thread must
+	// outlive the process.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	started, done := make(chan error, 1), make(chan struct{})
 	go func() {
@@ -145,7 +143,7 @@ func (c *cluster) scrapeAt(program, config, addr string) *prom {
 	return nil
 }
 
-// get asks its API, and decodes the data of the answer.
+// get calls the Prometheus API and decodes the response's data.
 func (p *prom) get(path string, query url.Values, data any) error {
 	ctx, cancel := context.WithTimeout(p.t.Context(), startWithin)
 	defer cancel()
@@ -193,7 +191,7 @@ func (p *prom) query(expr string) ([]series, error) {
 	return out.Result, nil
 }
 
-// is says what a query has for its only value, if that is not want.
+// is returns an error unless the query has the single value want.
 func (p *prom) is(expr, want string) error {
 	got, err := p.query(expr)
 	if err != nil {
@@ -205,7 +203,7 @@ func (p *prom) is(expr, want string) error {
 	return nil
 }
 
-// alerts are those that are pending or firing: by name their states.
+// alerts returns the state of each pending or firing alert, by name.
 func (p *prom) alerts() (map[string]string, error) {
 	var out struct {
 		Alerts []struct {
@@ -228,11 +226,11 @@ func (p *prom) alerts() (map[string]string, error) {
 	return states, nil
 }
 
-// busy are the alerts that a busy machine may cause: it makes tests slower, not
-// wrong. What they look at stays for minutes.
+// busy lists the alerts that a busy test machine can cause. They are ignored, because they persist
+// for minutes.
 var busy = []string{"CairnSubmissionsSlow", "CairnDiskSlow", "CairnClockOff", "CairnLeadersUnstable"}
 
-// quiet says which alerts are pending or firing but those that may.
+// quiet returns an error if any alert other than the given ones is pending or firing.
 func (p *prom) quiet(may ...string) error {
 	may = append(may, busy...)
 	states, err := p.alerts()

@@ -17,25 +17,24 @@ import (
 )
 
 const (
-	// shortly is what a request asks for while there is no quorum, and overrun how
-	// much later than that its answer may come on a busy machine.
-	shortly = 3 * time.Second
-	overrun = 3 * time.Second
-	// darkness is how long a cluster is left without its quorum: longer than a
-	// node trusts its copy of the tokens.
-	darkness = 8 * time.Second
-	// pauses is how many leaders TestPausedLeader stops, pausesLong how many its
-	// long form does.
+	// shortTimeout is the timeout of requests while there is no quorum, and overrun how much later
+	// the response may arrive on a busy machine.
+	shortTimeout = 3 * time.Second
+	overrun      = 3 * time.Second
+	// outage is how long the cluster stays without a quorum. It exceeds the time for which a node
+	// trusts its copy of the tokens.
+	outage = 8 * time.Second
+	// Number of paused leaders in the short and the long form of TestPausedLeader.
 	pauses, pausesLong = 1, 3
 )
 
-// TestQuorum takes two of three nodes away, one by one, and brings them back.
+// TestQuorum stops two of three nodes, one at a time, and restarts them.
 func TestQuorum(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3, "--partitions", "4")
 	doc := quiz("quorum", 40)
 	teams, tokens := c.open(doc, 12)
-	b := newBooks(doc.id())
+	b := newLedger(doc.id())
 	clue := 0
 	everyTeam := func(nodes ...int) {
 		t.Helper()
@@ -43,7 +42,7 @@ func TestQuorum(t *testing.T) {
 		for n, team := range teams {
 			cl := c.at(nodes[n%len(nodes)], tokens[team])
 			in, key := rest.NewSubmission{Clue: fsm.ClueID(fmt.Sprintf("c%d", clue)), Answer: right}, fmt.Sprintf("k%d", clue)
-			eventually(t, electWithin, "an answer to "+string(team), func() error { return b.submit(t.Context(), cl, team, in, key) })
+			eventually(t, electWithin, "a response for "+string(team), func() error { return b.submit(t.Context(), cl, team, in, key) })
 		}
 	}
 	everyTeam(0, 1, 2)
@@ -60,17 +59,17 @@ func TestQuorum(t *testing.T) {
 		return nil
 	})
 	c.Kill(2)
-	inTheDark(t, c, b, teams, tokens, full)
+	checkWithoutQuorum(t, c, b, teams, tokens, full)
 	if r := c.cli("status"); r.code != 5 || !strings.Contains(r.stdout, "1 of 3 alive") || !strings.Contains(r.stderr, "the quorum is lost") {
 		t.Errorf("status without a quorum: exit %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 
-	c.revive(2)
+	c.restart(2)
 	b.resolve(t, c.at(1, c.AdminToken()))
 	everyTeam(1, 2)
 	b.audit(t, c.at(1, c.AdminToken()), client.Default)
 	b.audit(t, c.at(2, c.AdminToken()), client.Default)
-	c.revive(0)
+	c.restart(0)
 	c.settle()
 	for i := range c.Nodes() {
 		b.audit(t, c.at(i, c.AdminToken()), client.Default)
@@ -81,67 +80,66 @@ func boardPath(hunt fsm.HuntID, consistency string) string {
 	return "/v1/hunts/" + string(hunt) + "/leaderboard?consistency=" + consistency
 }
 
-// inTheDark asks node 1, which is alone, for everything, again and again: nothing
-// may be acknowledged and nothing served as current, and every answer comes
-// within the request's deadline. What says that it is stale is still served, with
-// the board that was.
-func inTheDark(t *testing.T, c *cluster, b *books, teams []fsm.TeamID, tokens map[fsm.TeamID]string, board []byte) {
+// checkWithoutQuorum repeatedly sends requests to node 1, the only running node. It must
+// acknowledge nothing, serve no default read, and respond within the deadline. Stale reads must
+// still return the last leaderboard.
+func checkWithoutQuorum(t *testing.T, c *cluster, b *ledger, teams []fsm.TeamID, tokens map[fsm.TeamID]string, board []byte) {
 	t.Helper()
 	since := time.Now()
-	for round := 0; time.Since(since) < darkness; round++ {
+	for round := 0; time.Since(since) < outage; round++ {
 		var all sync.WaitGroup
 		for _, team := range teams {
 			all.Go(func() {
 				cl := c.at(1, tokens[team])
-				cl.Timeout = shortly
-				refused(t, "a submission", func(ctx context.Context) error {
+				cl.Timeout = shortTimeout
+				rejected(t, "a submission", func(ctx context.Context) error {
 					return b.submit(ctx, cl, team, rest.NewSubmission{Clue: "c40", Answer: right}, fmt.Sprintf("dark%d", round))
 				}, fsm.Unavailable, fsm.OutcomeUnknown)
-				refused(t, "a team", func(ctx context.Context) error {
+				rejected(t, "a team", func(ctx context.Context) error {
 					_, err := cl.Team(ctx, b.hunt, team, false, client.Default)
 					return err
 				}, fsm.Unavailable)
 			})
 		}
-		all.Go(func() { boardsInTheDark(t, c, b.hunt) })
+		all.Go(func() { checkBoardsWithoutQuorum(t, c, b.hunt) })
 		all.Wait()
 		staleBoard(t, c, b.hunt, board, time.Since(since))
 	}
 }
 
-// boardsInTheDark asks for what spans all partitions.
-func boardsInTheDark(t *testing.T, c *cluster, hunt fsm.HuntID) {
+// checkBoardsWithoutQuorum checks the requests that span all partitions.
+func checkBoardsWithoutQuorum(t *testing.T, c *cluster, hunt fsm.HuntID) {
 	admin := c.at(1, c.AdminToken())
-	admin.Timeout = shortly
-	refused(t, "a strong board", func(ctx context.Context) error {
+	admin.Timeout = shortTimeout
+	rejected(t, "a strong board", func(ctx context.Context) error {
 		_, err := admin.Leaderboard(ctx, hunt, "", client.Page{Consistency: client.Strong})
 		return err
 	}, fsm.Unavailable)
-	refused(t, "counts", func(ctx context.Context) error {
+	rejected(t, "counts", func(ctx context.Context) error {
 		_, err := admin.Stats(ctx, hunt, client.Default)
 		return err
 	}, fsm.Unavailable)
-	refused(t, "a change of state", func(ctx context.Context) error {
+	rejected(t, "a change of state", func(ctx context.Context) error {
 		_, err := admin.SetHuntState(ctx, hunt, rest.HuntState{State: "open"})
 		return err
 	}, fsm.Unavailable, fsm.OutcomeUnknown)
 }
 
-// refused runs one request that must fail in one of the ways, and in time.
-func refused(t *testing.T, what string, request func(context.Context) error, kinds ...fsm.Kind) {
+// rejected checks that a request fails in time, with one of the given kinds.
+func rejected(t *testing.T, what string, request func(context.Context) error, kinds ...fsm.Kind) {
 	t.Helper()
 	begin := time.Now()
 	wantKind(t, what+" without a quorum", request(t.Context()), kinds...)
-	if took := time.Since(begin); took > shortly+overrun {
-		t.Errorf("%s without a quorum was answered after %v, want %v", what, took, shortly)
+	if took := time.Since(begin); took > shortTimeout+overrun {
+		t.Errorf("%s without a quorum was answered after %v, want %v", what, took, shortTimeout)
 	}
 }
 
-// staleBoard reads the board of who does not mind its age.
+// staleBoard checks a stale read of the leaderboard.
 func staleBoard(t *testing.T, c *cluster, hunt fsm.HuntID, want []byte, alone time.Duration) {
 	t.Helper()
 	begin := time.Now()
-	status, h, body := c.send(1, http.MethodGet, boardPath(hunt, "stale"), "", nil, "Cairn-Timeout", shortly.String())
+	status, h, body := c.send(1, http.MethodGet, boardPath(hunt, "stale"), "", nil, "Cairn-Timeout", shortTimeout.String())
 	if status != http.StatusOK || !bytes.Equal(body, want) {
 		t.Errorf("a stale board without a quorum: %d %s, want %s", status, body, want)
 		return
@@ -151,19 +149,19 @@ func staleBoard(t *testing.T, c *cluster, hunt fsm.HuntID, want []byte, alone ti
 	}
 	if age, err := time.ParseDuration(h.Get("Cairn-Staleness")); err != nil || age <= 0 {
 		t.Errorf("Cairn-Staleness: %q", h.Get("Cairn-Staleness"))
-	} else if alone > 4*time.Second && age < alone-time.Second { // until its lease ends, a leader may not know
-		t.Errorf("alone for %v, the node calls its board at most %v old", alone, age)
+	} else if alone > 4*time.Second && age < alone-time.Second { // a leader may not notice its isolation until its lease ends
+		t.Errorf("isolated for %v, but the node reports a staleness of at most %v", alone, age)
 	}
 }
 
-// TestPausedLeader stops a leader where it stands, lets the others go on without
-// it, and wakes it up: it must not answer from the past.
+// TestPausedLeader pauses a leader, lets the others elect a new one, and resumes it. It must not
+// serve stale data.
 func TestPausedLeader(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3, "--partitions", "1")
 	doc := quiz("pause", 10)
 	teams, tokens := c.open(doc, 1)
-	team, b := teams[0], newBooks(doc.id())
+	team, b := teams[0], newLedger(doc.id())
 	for round := range form(pauses, pausesLong) {
 		leader := -1
 		eventually(t, electWithin, "a leader", func() error {
@@ -186,7 +184,7 @@ func TestPausedLeader(t *testing.T) {
 			return err
 		}
 		var asked sync.WaitGroup
-		asked.Go(func() { solves() }) // it waits in the socket; only a wrong answer is one
+		asked.Go(func() { solves() }) // queued in the socket; it may fail, but must not be stale
 		c.resume(leader)
 		asked.Wait()
 		eventually(t, electWithin, "an answer from the node that was paused", solves)

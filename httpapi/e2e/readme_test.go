@@ -17,14 +17,14 @@ import (
 	"time"
 )
 
-// TestReadme runs the README's tour, every ```sh block of it in one shell, in a
-// copy of the tree and on free ports. What the tour says must come true stands
-// here; that its commands succeed, the shell checks. The long form builds the copy.
+// TestReadme runs all sh blocks of the README in one shell, in a copy of the tree and on free
+// ports. Every command must succeed, and the output must contain the expected text. The long form
+// builds the copy.
 func TestReadme(t *testing.T) {
 	if testing.Short() {
 		t.Skip("SKIPPED: the tour runs a cluster, and -short was given")
 	}
-	besideAnother(t)
+	parallel(t)
 	readme, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +47,7 @@ func TestReadme(t *testing.T) {
 		"score   200 with 2 solves, rank 1",
 	} {
 		if !strings.Contains(out, want) {
-			t.Errorf("the tour never says %q; it says:\n%s", want, out)
+			t.Errorf("the tour's output lacks %q:\n%s", want, out)
 		}
 	}
 }
@@ -65,8 +65,7 @@ func shellBlocks(text string) string {
 // tourBuild is how the tour builds the program.
 const tourBuild = "go build -o cairn ."
 
-// buildHere has the tour build this tree rather than its copy in dir, which is the
-// same: what the tests have compiled of it is not compiled again.
+// buildHere makes the tour build this tree instead of its copy in dir, to reuse the build cache.
 func buildHere(t *testing.T, tour, dir string) string {
 	t.Helper()
 	if !strings.Contains(tour, tourBuild+"\n") {
@@ -82,9 +81,8 @@ func buildHere(t *testing.T, tour, dir string) string {
 
 var tourPort = regexp.MustCompile(`127\.0\.0\.1:(\d+)`)
 
-// freePorts replaces the tour's ports by ports that nobody listens on. It takes
-// them from below those that systems give to who asks for any: until the tour gets
-// to them, other tests do.
+// freePorts replaces the tour's ports with free ones. They are below the ephemeral range, so that
+// other tests cannot take them in the meantime.
 func freePorts(t *testing.T, tour string) string {
 	t.Helper()
 	const least, most, tries = 15_000, 30_000, 1000
@@ -107,7 +105,7 @@ func freePorts(t *testing.T, tour string) string {
 	})
 }
 
-// copyTree copies what a clone holds.
+// copyTree copies the files that a clone would contain.
 func copyTree(t *testing.T, root string) string {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "cairn")
@@ -124,7 +122,7 @@ func copyTree(t *testing.T, root string) string {
 			return filepath.SkipDir
 		case d.IsDir():
 			return os.MkdirAll(filepath.Join(to, rel), 0o755)
-		case !d.Type().IsRegular(), rel == "cairn": // a program that was built here is in no clone
+		case !d.Type().IsRegular(), rel == "cairn": // skip a locally built binary
 			return nil
 		}
 		raw, err := os.ReadFile(path)
@@ -139,12 +137,12 @@ func copyTree(t *testing.T, root string) string {
 	return to
 }
 
-// runTour runs the script in a session of its own and ends whatever it leaves.
+// runTour runs the script in a new session, and kills any processes that remain.
 func runTour(t *testing.T, dir, script string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
-	// -m: background jobs can be named by %1, as in a terminal.
+	// -m enables job control, so that %1 works as in a terminal.
 	cmd := exec.CommandContext(ctx, "bash", "-emc", script)
 	cmd.Dir = dir
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -157,14 +155,14 @@ func runTour(t *testing.T, dir, script string) string {
 	return string(out)
 }
 
-// endSession kills every process of a session: with job control each job is a
-// group of its own.
+// endSession kills every process of a session. With job control, each job has its own process
+// group.
 func endSession(session int) {
 	procs, _ := filepath.Glob("/proc/[0-9]*/stat")
 	for _, path := range procs {
 		raw, err := os.ReadFile(path)
 		if err != nil {
-			continue // it has ended
+			continue // already exited
 		}
 		pid, rest, _ := strings.Cut(string(raw), " ")
 		_, rest, _ = strings.Cut(rest, ") ")

@@ -19,7 +19,7 @@ import (
 // realData is the directory of the real hunt, which is not part of the repository.
 const realData = "../../../shared/data/gph2022"
 
-// What the whole data is known to hold, from its published statistics.
+// Totals of the real hunt, from its published statistics.
 const (
 	wholeTeams     = 919
 	wholeCorrect   = 9963
@@ -27,20 +27,20 @@ const (
 	wholeRanked    = 682
 )
 
-// recordedHunt is a hunt as it was in life: what was sent, and what came of it.
+// recordedHunt holds a hunt's submissions and its expected results.
 type recordedHunt struct {
 	dir                string
 	id                 fsm.HuntID
-	lines              map[fsm.TeamID][]rest.BatchLine // each team's, in their order
+	lines              map[fsm.TeamID][]rest.BatchLine // in submission order
 	teams              int
 	correct, incorrect int
 	board              []rest.Row // without names and scores
-	checks             int        // how often a cluster was held against it
+	checks             int        // number of calls of check
 }
 
-func (h *recordedHunt) total() int               { return h.correct + h.incorrect }
-func (h *recordedHunt) file(name string) string  { return filepath.Join(h.dir, name) }
-func (h *recordedHunt) path(under string) string { return "/v1/hunts/" + string(h.id) + under }
+func (h *recordedHunt) total() int                { return h.correct + h.incorrect }
+func (h *recordedHunt) file(name string) string   { return filepath.Join(h.dir, name) }
+func (h *recordedHunt) path(suffix string) string { return "/v1/hunts/" + string(h.id) + suffix }
 
 // loadRealHunt reads the real hunt. If its data is absent, it prints a warning and returns the
 // generated hunt instead.
@@ -166,7 +166,7 @@ func parseTime(s string) (*fsm.Time, error) {
 	return t, t.UnmarshalText([]byte(s))
 }
 
-// sameRow compares what expected ranks tell.
+// sameRow compares the fields that expected_ranks.tsv contains.
 func sameRow(a, b rest.Row) bool {
 	return a.Rank == b.Rank && a.Team == b.Team && a.Solves == b.Solves &&
 		sameTime(a.LastSolve, b.LastSolve) && sameTime(a.FinishedAt, b.FinishedAt)
@@ -174,7 +174,7 @@ func sameRow(a, b rest.Row) bool {
 
 func sameTime(a, b *fsm.Time) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
 
-// diffBoard returns the first difference between two boards; empty: none.
+// diffBoard describes the first difference between two leaderboards, or returns "".
 func diffBoard(got, want []rest.Row) string {
 	for i := range min(len(got), len(want)) {
 		if !sameRow(got[i], want[i]) {

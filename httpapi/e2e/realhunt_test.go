@@ -20,33 +20,32 @@ import (
 )
 
 const (
-	// longestDeath is how long a node that was killed lies dead at most.
-	longestDeath = 1500 * time.Millisecond
-	// oddPage is a page size that divides nothing.
+	// maxDowntime bounds the time until a killed node is restarted.
+	maxDowntime = 1500 * time.Millisecond
+	// oddPage is a page size that leaves a partial last page.
 	oddPage = 37
-	// readers is how many histories are read at once.
+	// readers is the number of histories that are read concurrently.
 	readers = 16
 )
 
-// fire is what a hunt is played under.
-type fire struct {
-	lasts    time.Duration // over at least this time its lines are spread
-	kills    int           // how often a node dies meanwhile, at least
-	maxKills int           // how often at most
-	apart    time.Duration // all nodes run for this to twice this between two kills
+// killSchedule describes the faults during a replay.
+type killSchedule struct {
+	duration time.Duration // minimum duration of the replay
+	kills    int           // minimum number of kills
+	maxKills int           // maximum number of kills
+	apart    time.Duration // all nodes run for one to two times this between kills
 }
 
 var (
-	// shortFire is full speed: two cores need this long, and where there are more
-	// the kills still find the hunt under way.
-	shortFire = fire{lasts: 8 * time.Second, kills: 2, maxKills: 3, apart: 1200 * time.Millisecond}
-	longFire  = fire{lasts: 60 * time.Second, kills: 10, maxKills: math.MaxInt, apart: 2 * time.Second}
+	// shortKills is about full speed on two cores. On faster machines, the pacing ensures that the
+	// kills happen during the replay.
+	shortKills = killSchedule{duration: 8 * time.Second, kills: 2, maxKills: 3, apart: 1200 * time.Millisecond}
+	longKills  = killSchedule{duration: 60 * time.Second, kills: 10, maxKills: math.MaxInt, apart: 2 * time.Second}
 )
 
-// TestRealHunt plays a real hunt while nodes are killed, cuts the power of all
-// of them at once, and plays it again: every submission counts exactly once, and
-// everybody is ranked as in life. Its long form paces the hunt, and kills more
-// often and in calm.
+// TestRealHunt replays a real hunt while nodes are killed, then kills all nodes at once, and
+// replays it again. Every submission must count exactly once, and the ranks must match the
+// published ones.
 func TestRealHunt(t *testing.T) {
 	h := loadRealHunt(t)
 	c := start(t, 3)
@@ -56,22 +55,22 @@ func TestRealHunt(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var nemesis sync.WaitGroup
 	var kills, leaders int
-	under := form(shortFire, longFire)
-	nemesis.Go(func() { kills, leaders = c.killNodes(ctx, rng, under) })
+	schedule := form(shortKills, longKills)
+	nemesis.Go(func() { kills, leaders = c.killNodes(ctx, rng, schedule) })
 	begin := time.Now()
-	sum := h.replay(c, "--min-duration", under.lasts.String())
+	sum := h.replay(c, "--min-duration", schedule.duration.String())
 	took := time.Since(begin)
 	cancel()
 	nemesis.Wait()
 	t.Logf("%d submissions in %.1f s, %d kills, %d of them of the controller's leader, %d lines sent again", sum.Lines, took.Seconds(), kills, leaders, sum.Resent)
-	if kills < under.kills || leaders == 0 || took < under.lasts {
-		t.Errorf("%d kills (%d of leaders) in %v: want %d, some of leaders, in at least %v", kills, leaders, took, under.kills, under.lasts)
+	if kills < schedule.kills || leaders == 0 || took < schedule.duration {
+		t.Errorf("%d kills (%d of leaders) in %v: want %d, some of leaders, in at least %v", kills, leaders, took, schedule.kills, schedule.duration)
 	}
 	c.settle()
 	before := h.check(c)
 
 	c.KillAll()
-	c.reviveAll()
+	c.restartTogether()
 	c.settle()
 	if after := h.check(c); !bytes.Equal(after, before) {
 		t.Errorf("after all nodes were killed at once the board is\n%.2000s\nand was\n%.2000s", after, before)
@@ -86,8 +85,7 @@ func TestRealHunt(t *testing.T) {
 	}
 }
 
-// TestRealHuntFullSpeed replays the hunt as fast as a fresh cluster takes it that
-// nobody hurts.
+// TestRealHuntFullSpeed replays the hunt as fast as possible, without faults.
 func TestRealHuntFullSpeed(t *testing.T) {
 	if !longForm {
 		t.Skip("CAIRN_LONG=1 (make sim) runs it; TestRealHunt's short form plays at full speed while nodes die")
@@ -147,12 +145,11 @@ func (h *recordedHunt) replay(c *cluster, flags ...string) replayed {
 	return sum
 }
 
-// killNodes kills a random node, lets it lie for a moment and starts it again,
-// until ctx ends or enough were killed. At first and every third time it is the
-// node that leads the controller. It returns how many were killed, and how many of
-// them led it.
-func (c *cluster) killNodes(ctx context.Context, rng *rand.Rand, under fire) (kills, leaders int) {
-	for kills < under.maxKills && wait(ctx, between(rng, under.apart, 2*under.apart)) {
+// killNodes repeatedly kills and restarts a random node, until ctx is done or the maximum is
+// reached. The first victim, and a third of the others, is the controller's leader. It returns the
+// number of kills, and how many hit that leader.
+func (c *cluster) killNodes(ctx context.Context, rng *rand.Rand, schedule killSchedule) (kills, leaders int) {
+	for kills < schedule.maxKills && wait(ctx, between(rng, schedule.apart, 2*schedule.apart)) {
 		i := rng.IntN(c.Nodes())
 		lead, err := c.controllerLeader(ctx)
 		if err == nil && (leaders == 0 || rng.IntN(3) == 0) {
@@ -163,7 +160,7 @@ func (c *cluster) killNodes(ctx context.Context, rng *rand.Rand, under fire) (ki
 		if err == nil && i == lead {
 			leaders++
 		}
-		wait(ctx, between(rng, 0, longestDeath))
+		wait(ctx, between(rng, 0, maxDowntime))
 		up, cancel := context.WithTimeout(context.WithoutCancel(ctx), startWithin)
 		err = c.Restart(up, i)
 		cancel()
@@ -195,9 +192,9 @@ func (c *cluster) controllerLeader(ctx context.Context) (int, error) {
 	return 0, fmt.Errorf("no leader of the controller is known")
 }
 
-// check compares everything that every node says of the hunt with what is known
-// of it, and returns the strong board, the same bytes from every node. In the short
-// form the histories come from one node, the next one at each check.
+// check compares every node's responses with the expected results, and returns the strong
+// leaderboard, which must be identical on all nodes. The short form reads the histories from one
+// node, a different one in each call.
 func (h *recordedHunt) check(c *cluster) []byte {
 	c.t.Helper()
 	h.checks++
@@ -210,7 +207,7 @@ func (h *recordedHunt) check(c *cluster) []byte {
 		}
 		status, _, body := c.get(i, h.path("/leaderboard?consistency=strong&page_size=1000"))
 		if status != 200 || board != nil && !bytes.Equal(body, board) {
-			c.t.Errorf("%s answers %d with a board of other bytes:\n%.2000s\nthan the node before:\n%.2000s", c.Name(i), status, body, board)
+			c.t.Errorf("%s responded %d with a leaderboard that differs:\n%.2000s\nfrom the previous node's:\n%.2000s", c.Name(i), status, body, board)
 		}
 		board = body
 	}
@@ -264,9 +261,8 @@ func (h *recordedHunt) checkBoard(c *cluster, node int) {
 	}
 }
 
-// checkHistories reads every team's history: each line once, in its place. So many
-// readers may be refused for a moment, as by any node that has much to do: they ask
-// it again.
+// checkHistories checks that every team's history has each line once, in order. It retries,
+// because the concurrent readers may overload the node.
 func (h *recordedHunt) checkHistories(c *cluster, node int) {
 	c.t.Helper()
 	cl := c.at(node, c.AdminToken())
@@ -281,7 +277,7 @@ func (h *recordedHunt) checkHistories(c *cluster, node int) {
 	}
 }
 
-// checkHistory compares a team's history with what it sent, in that order.
+// checkHistory compares a team's history with its submissions.
 func checkHistory(ctx context.Context, cl *client.Client, hunt fsm.HuntID, team fsm.TeamID, sent []rest.BatchLine) error {
 	got, err := history(ctx, cl, hunt, team, client.Default)
 	if err != nil {

@@ -18,18 +18,17 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// toRecover is what a node recovers from.
+// toRecover is the size of the state that a node recovers.
 type toRecover struct {
 	partitions int
-	// load is how many submissions there are, answer how long each one is: enough
-	// for a snapshot of every partition. tail is how many come after those.
+	// load submissions with answers of length answer are enough for every partition to take a
+	// snapshot. tail more follow the snapshots.
 	load, answer, tail int
-	// teams share them. A replay has one line of each on its way, so this is also
-	// what an entry of the log holds at most: with more, the log would need more
-	// rounds until it is as long as it ever gets.
+	// teams also limits the size of a log entry, because a replay has one line per team in flight.
+	// With more teams, the log would need more rounds to reach its maximum size.
 	teams int
-	// slack is how much the disk may be above the plateau beside grace. A short log
-	// is a few files, which come and go whole; plateau rounds must write more.
+	// slack is the disk growth allowed in addition to grace, because log files are created and
+	// deleted whole. The plateau rounds must write more than this.
 	slack int64
 }
 
@@ -39,17 +38,16 @@ var (
 )
 
 const (
-	// recoverWithin bounds a node's way from its start to what the others have.
+	// recoverWithin bounds the time for a restarted node to catch up.
 	recoverWithin = 60 * time.Second
-	// plateau is how many rounds of repeats in a row may not add more than grace
-	// to the most memory and disk that there was before; it must come within
-	// maxRepeats rounds.
+	// Within maxRepeats rounds of repeated submissions, there must be plateau consecutive rounds
+	// in which peak memory and disk usage grow by at most grace.
 	plateau, maxRepeats = 3, 16
 	grace               = 0.05
 )
 
-// TestRecover restarts a node after many submissions, and then sends the same
-// ones over and over: what is known already must cost nothing.
+// TestRecover restarts a node after many submissions. It then repeats the same submissions, which
+// must not increase memory or disk usage.
 func TestRecover(t *testing.T) {
 	size := form(shortRecover, longRecover)
 	load, tail := size.load, size.tail
@@ -79,8 +77,8 @@ func TestRecover(t *testing.T) {
 	t.Errorf("%d rounds of %d repeats, and memory or disk still grow", maxRepeats, load)
 }
 
-// recovers kills a node and starts it while the others stand still: what it has
-// then is from its own snapshots. When they go on it is level with them soon.
+// recovers kills a node and restarts it while the others are paused, so that its state comes from
+// its own snapshots. After they resume, it must catch up.
 func (c *cluster) recovers(victim int) {
 	t := c.t
 	t.Helper()
@@ -91,7 +89,7 @@ func (c *cluster) recovers(victim int) {
 		c.pause(i)
 	}
 	begin := time.Now()
-	c.revive(victim)
+	c.restart(victim)
 	t.Logf("serves again after %.2f s", time.Since(begin).Seconds())
 	alone := c.applied(victim)
 	for _, i := range others {
@@ -114,7 +112,7 @@ func (c *cluster) recovers(victim int) {
 	t.Logf("had %v from snapshots, and %v after %.2f s", alone, want, time.Since(begin).Seconds())
 }
 
-// applied is how far a node has applied each partition's log, as its metrics say.
+// applied returns a node's applied index for each partition, from its metrics.
 func (c *cluster) applied(i int) map[string]int {
 	c.t.Helper()
 	_, _, body := c.get(i, "/metrics")
@@ -130,13 +128,13 @@ func (c *cluster) applied(i int) map[string]int {
 		}
 	}
 	if len(out) == 0 {
-		c.t.Fatalf("the metrics of %s tell no applied index", c.Name(i))
+		c.t.Fatalf("the metrics of %s have no applied index", c.Name(i))
 	}
 	return out
 }
 
-// guesses writes wrong answers number from to number to, of some length each and
-// dealt to the teams, into a file for "cairn replay", and returns its name.
+// guesses writes the wrong answers numbered from to to, each of the given length and spread over
+// the teams, into a file for "cairn replay", and returns its path.
 func guesses(t *testing.T, teams []fsm.TeamID, from, to, length int) string {
 	t.Helper()
 	var b []byte
@@ -153,7 +151,7 @@ func guesses(t *testing.T, teams []fsm.TeamID, from, to, length int) string {
 	return file
 }
 
-// guess replays a file of n wrong answers, none or all of which are known.
+// guess replays a file of n wrong answers. known says whether they were submitted before.
 func (c *cluster) guess(hunt fsm.HuntID, file string, n int, known bool) {
 	c.t.Helper()
 	sum, replayed := c.replay(hunt, file), 0
@@ -165,8 +163,8 @@ func (c *cluster) guess(hunt fsm.HuntID, file string, n int, known bool) {
 	}
 }
 
-// awaitSnapshots waits until every node has a snapshot of every partition, and the
-// register one of each.
+// awaitSnapshots waits until every node has a snapshot of every partition, and the API lists one
+// for each.
 func (c *cluster) awaitSnapshots(partitions int) {
 	c.t.Helper()
 	eventually(c.t, recoverWithin, "snapshots of all partitions", func() error {
@@ -181,7 +179,7 @@ func (c *cluster) awaitSnapshots(partitions int) {
 	})
 }
 
-// haveSnapshots says which node has no snapshot of a group: each takes its own.
+// haveSnapshots returns an error if a node has no snapshot of a group.
 func (c *cluster) haveSnapshots(group string) error {
 	for i := range c.Nodes() {
 		files, err := filepath.Glob(filepath.Join(c.Data(i), "snapshots", group, "*.snap"))
@@ -192,7 +190,7 @@ func (c *cluster) haveSnapshots(group string) error {
 	return nil
 }
 
-// wantCounts compares the counts that every node tells.
+// wantCounts checks every node's statistics.
 func (c *cluster) wantCounts(hunt fsm.HuntID, incorrect int) {
 	c.t.Helper()
 	for i := range c.Nodes() {
@@ -203,7 +201,7 @@ func (c *cluster) wantCounts(hunt fsm.HuntID, incorrect int) {
 	}
 }
 
-// usage is what a node takes, in bytes.
+// usage is a node's resource usage, in bytes.
 type usage struct{ memory, disk int64 }
 
 func (u usage) String() string {
@@ -239,7 +237,7 @@ func resident(pid int) (int64, error) {
 	return 0, errors.New("no VmRSS")
 }
 
-// diskUsage adds up files, which may come and go meanwhile.
+// diskUsage sums the sizes of files, tolerating concurrent deletion.
 func diskUsage(dir string) (total int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -256,10 +254,8 @@ func diskUsage(dir string) (total int64, err error) {
 	return total, err
 }
 
-// flat reports whether no node took more than grace, and slack on its disk, above
-// its peak of before in any of the last plateau rounds. It is peaks that count: the
-// log's files come and go whole, so what they take goes up and down by one of them
-// all the time.
+// flat reports whether, in the last plateau rounds, no node exceeded its earlier peak by more than
+// grace, plus slack on disk. It compares peaks because disk usage oscillates by one log file.
 func flat(used [][]usage, slack int64) bool {
 	if len(used) <= plateau {
 		return false
@@ -274,7 +270,7 @@ func flat(used [][]usage, slack int64) bool {
 	return true
 }
 
-// peak is the most that a node took in some rounds.
+// peak returns a node's maximum usage over the given rounds.
 func peak(used [][]usage, node int) (most usage) {
 	for _, round := range used {
 		most.memory, most.disk = max(most.memory, round[node].memory), max(most.disk, round[node].disk)

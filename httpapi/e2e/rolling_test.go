@@ -9,13 +9,13 @@ import (
 	"cairn/httpapi/client"
 )
 
-// TestRollingRestart restarts every node in turn behind a load balancer that asks who is
-// ready, and never sends a request twice: none fails, and no client tries again.
+// TestRollingRestart restarts each node in turn behind a load balancer that polls readiness and
+// never retries. No request may fail.
 func TestRollingRestart(t *testing.T) {
 	c := start(t, 3, "--shutdown-delay", "2s")
 	doc := quiz("rolling", 1)
 	teams, tokens := c.open(doc, 64)
-	p := &crowd{c: c, books: newBooks(doc.id()), tokens: tokens, hunt: doc.id(), via: balance(t, c)}
+	p := &workload{c: c, ledger: newLedger(doc.id()), tokens: tokens, hunt: doc.id(), via: balance(t, c)}
 	stop := p.play(teams)
 	defer stop()
 	for range form(1, 5) {
@@ -29,36 +29,35 @@ func TestRollingRestart(t *testing.T) {
 		t.Errorf("only %d submissions were made", p.done.Load())
 	}
 	p.lap("behind a load balancer")
-	p.books.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), client.Default)
 }
 
-// balancer knows which nodes are ready.
+// balancer tracks which nodes are ready.
 type balancer struct {
-	nodes []*client.Client // one for each node, which asks it once
+	nodes []*client.Client // one per node, without retries
 	ready atomic.Pointer[[]string]
 	turn  atomic.Int64
 }
 
-// lookEvery is how often a balancer asks each node; a fraction of the time that nodes
-// linger.
-const lookEvery = 100 * time.Millisecond
+// probeInterval is the balancer's polling interval, a fraction of --shutdown-delay.
+const probeInterval = 100 * time.Millisecond
 
-// balance asks until the test ends.
+// balance starts a balancer that runs until the test ends.
 func balance(t *testing.T, c *cluster) *balancer {
 	b := &balancer{}
 	for i := range c.Nodes() {
 		b.nodes = append(b.nodes, c.at(i, ""))
 	}
-	b.look(t.Context())
+	b.probe(t.Context())
 	go func() {
-		for wait(t.Context(), lookEvery) {
-			b.look(t.Context())
+		for wait(t.Context(), probeInterval) {
+			b.probe(t.Context())
 		}
 	}()
 	return b
 }
 
-func (b *balancer) look(ctx context.Context) {
+func (b *balancer) probe(ctx context.Context) {
 	var ready []string
 	for _, node := range b.nodes {
 		if _, err := node.Ready(ctx); err == nil {
@@ -68,7 +67,7 @@ func (b *balancer) look(ctx context.Context) {
 	b.ready.Store(&ready)
 }
 
-// next is the address of a node that was ready at the last look.
+// next returns the address of a node that was ready at the last probe.
 func (b *balancer) next() string {
 	ready := *b.ready.Load()
 	return ready[int(b.turn.Add(1))%len(ready)]

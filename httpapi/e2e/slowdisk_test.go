@@ -12,14 +12,13 @@ import (
 	"cairn/store/lazyfs"
 )
 
-// slowSync is how much longer every sync of the slow disk takes: far beyond what
-// counts as slow, far below what ends a node.
+// slowSync is the added latency of each fsync: far above the threshold for a slow disk, and far
+// below that for a fatal error.
 const slowSync = 250 * time.Millisecond
 
-// TestSlowDisk gives one node of three a disk whose syncs become slow while teams
-// play. The node answers every heartbeat check. It must lose its leaderships, the
-// others must not wait for it once it has, and it leads again when its disk has
-// been well for a while. Its times are printed.
+// TestSlowDisk slows down the fsyncs of one node under load, while it still sends heartbeats. It
+// must lose its leaderships, must not delay the others as a follower, and must lead again after
+// its disk has recovered.
 func TestSlowDisk(t *testing.T) {
 	if !longForm {
 		t.Skip("takes a minute: CAIRN_LONG=1 (make sim) runs it")
@@ -45,7 +44,7 @@ func slowDisk(t *testing.T, leader bool) {
 	teams, tokens := c.open(doc, 64)
 	eventually(t, settleWithin, "it leads something", func() error { return c.slowAndLeads(victim, false, true) })
 
-	p := &crowd{c: c, books: newBooks(doc.id()), tokens: tokens, hunt: doc.id()}
+	p := &workload{c: c, ledger: newLedger(doc.id()), tokens: tokens, hunt: doc.id()}
 	stop := p.play(teams)
 	defer stop()
 	wait(t.Context(), 5*time.Second)
@@ -65,15 +64,15 @@ func slowDisk(t *testing.T, leader bool) {
 	}
 	disk.DelaySyncs(0)
 	well := time.Now()
-	eventually(t, settleWithin, "it is well and leads again", func() error { return c.slowAndLeads(victim, false, true) })
-	t.Logf("it leads again %v after its disk was well", time.Since(well).Round(100*time.Millisecond))
+	eventually(t, settleWithin, "it recovers and leads again", func() error { return c.slowAndLeads(victim, false, true) })
+	t.Logf("it leads again %v after its disk recovered", time.Since(well).Round(100*time.Millisecond))
 	p.lap("until it led again")
 
 	stop()
 	if n := p.failed.Load(); n > 0 {
 		t.Errorf("%d of %d submissions failed, the first: %v", n, p.done.Load(), *p.first.Load())
 	}
-	p.books.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), client.Default)
 }
 
 // diskOf moves a node's data to a file system whose syncs can be made slow.
@@ -98,7 +97,7 @@ func (c *cluster) diskOf(i int) *lazyfs.FS {
 			c.t.Error(err)
 		}
 	})
-	c.revive(i)
+	c.restart(i)
 	c.settle()
 	return disk
 }

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// TestSlowNode stops and continues a node half of the time: it answers every
-// heartbeat check and serves nobody well. It must lose its leaderships, and get
-// them back once it has been well for a while. Its times are printed.
+// TestSlowNode pauses a node half of the time, so that it sends heartbeats but serves poorly. It
+// must lose its leaderships, and regain them after it has recovered.
 func TestSlowNode(t *testing.T) {
 	if !longForm {
 		t.Skip("takes a minute: CAIRN_LONG=1 (make sim) runs it")
@@ -35,11 +34,11 @@ func TestSlowNode(t *testing.T) {
 	all.Wait()
 	c.resume(victim)
 	well := time.Now()
-	eventually(t, settleWithin, "it is well and leads again", func() error { return c.slowAndLeads(victim, false, true) })
-	t.Logf("it leads again %v after it was well", time.Since(well).Round(100*time.Millisecond))
+	eventually(t, settleWithin, "it recovers and leads again", func() error { return c.slowAndLeads(victim, false, true) })
+	t.Logf("it leads again %v after it recovered", time.Since(well).Round(100*time.Millisecond))
 }
 
-// controller is a node that leads the controller, or one that does not.
+// controller returns the controller's leader or, if leads is false, another node.
 func (c *cluster) controller(leads bool) int {
 	c.t.Helper()
 	nodes, err := c.admin().Nodes(c.t.Context())
@@ -57,7 +56,7 @@ func (c *cluster) controller(leads bool) int {
 	return -1
 }
 
-// slowAndLeads says what is otherwise: whether a node is slow, and leads.
+// slowAndLeads returns an error unless the node's slow mark and leadership are as given.
 func (c *cluster) slowAndLeads(i int, slow, leads bool) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 	defer cancel()

@@ -34,7 +34,7 @@ func TestSmoke(t *testing.T) {
 func smokeRetry(t *testing.T, c *cluster) {
 	doc := quiz("retry", 1)
 	teams, tokens := c.open(doc, 8)
-	b := newBooks(doc.id())
+	b := newLedger(doc.id())
 	for _, team := range teams {
 		for i := range c.Nodes() {
 			eventually(t, electWithin, "submit through "+c.Name(i), func() error {
@@ -71,7 +71,7 @@ func smokeReplay(t *testing.T, c *cluster) {
 func smokeLeaderCrash(t *testing.T, c *cluster) {
 	doc := quiz("crash", 1)
 	teams, tokens := c.open(doc, 8)
-	b := newBooks(doc.id())
+	b := newLedger(doc.id())
 	submitAll := func(answer string) {
 		for _, team := range teams {
 			eventually(t, electWithin, "submit "+answer, func() error {
@@ -83,7 +83,7 @@ func smokeLeaderCrash(t *testing.T, c *cluster) {
 	victim := max(c.leader(doc.id(), teams[0]), 0) // any node will do during an election
 	c.Kill(victim)
 	submitAll(right)
-	c.revive(victim)
+	c.restart(victim)
 	c.settle()
 	b.audit(t, c.admin(), client.Strong)
 }

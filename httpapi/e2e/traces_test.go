@@ -18,7 +18,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// collector takes traces, as an OpenTelemetry collector does.
+// collector is a fake OpenTelemetry collector.
 type collector struct {
 	mu    sync.Mutex
 	spans []span
@@ -53,7 +53,7 @@ func (c *collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// tree lists what a span consists of, each with its node, as a text.
+// tree formats a span's descendants, each with its node.
 func (c *collector) tree(parent []byte) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -74,14 +74,14 @@ func (c *collector) tree(parent []byte) string {
 	return list(parent, "")
 }
 
-// TestTraces: of a submission whose sender asks for it a collector learns what each node
-// did for it, also the one that judged it.
+// TestTraces checks that a submission sampled by the client produces spans on every node involved,
+// including the leader.
 func TestTraces(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	var got collector
 	server := httptest.NewServer(&got)
 	t.Cleanup(server.Close)
-	c := start(t, 3, "--traces", server.URL, "--traces-share", "0", "--partitions", "1") // of several some change their leader soon
+	c := start(t, 3, "--traces", server.URL, "--traces-share", "0", "--partitions", "1") // with several partitions, leaders would soon move
 	doc := []byte(`{"id":"attic","title":"Attic","clues":[{"id":"box","title":"Box","points":1,"answers":["a"]}]}`)
 	if _, _, err := c.admin().CreateHunt(t.Context(), doc); err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func TestTraces(t *testing.T) {
 	})
 	for _, s := range got.spans {
 		if hex.EncodeToString(s.TraceId) != trace {
-			t.Errorf("%s has %s, of another trace, though no other request was to be followed", s.node, s.Name)
+			t.Errorf("%s has %s from another trace, although no other request was sampled", s.node, s.Name)
 		}
 	}
 }

@@ -14,9 +14,8 @@ import (
 	"cairn/httpapi/cli/play"
 )
 
-// BenchmarkGenerator is what a request costs the process that makes it, with a
-// server in the same process that does next to nothing and allocates nothing.
-// An iteration is half a second of load, so look at the figures of a request.
+// BenchmarkGenerator measures the generator's cost per request, against a trivial in-process
+// server. An iteration is half a second of load, so use the per-request metrics.
 func BenchmarkGenerator(b *testing.B) {
 	for _, bb := range []struct {
 		name    string
@@ -64,7 +63,7 @@ func BenchmarkGenerator(b *testing.B) {
 	}
 }
 
-// echo serves the same good answer to whatever comes, and returns its address.
+// echo starts a server that always sends the same successful response, and returns its address.
 func echo(b *testing.B) string {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -79,15 +78,15 @@ func echo(b *testing.B) string {
 			if err != nil {
 				return
 			}
-			go answers(c, response)
+			go respond(c, response)
 		}
 	}()
 	return ln.Addr().String()
 }
 
-// answers answers each request of a connection: each is less than a buffer, and
-// its body, if it has one, ends with a brace.
-func answers(c net.Conn, response []byte) {
+// respond serves a connection. Each request must fit in a buffer, and its body, if any, must end
+// with a brace.
+func respond(c net.Conn, response []byte) {
 	defer c.Close()
 	r := bufio.NewReader(c)
 	for {

@@ -27,17 +27,17 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// node judges everything wrong and notes what it must not see.
+// node is a fake node that judges every answer incorrect and records protocol violations.
 type node struct {
 	mu     sync.Mutex
 	keys   map[string]bool
 	busy   map[fsm.TeamID]bool
 	faults []string
 	status int
-	refuse bool // every second one
+	reject bool // every second one
 	asked  map[fsm.TeamID]int
-	hold   <-chan time.Time // before the first answer to a batch; nil: none
-	cut    bool             // a batch's answer ends after its first line, as a node's that stops
+	hold   <-chan time.Time // if set, delays the first result of a batch
+	cut    bool             // end a batch response after its first line
 }
 
 func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -98,12 +98,12 @@ func (n *node) enter(team fsm.TeamID, key string) {
 	n.keys[key], n.busy[team] = true, true
 }
 
-// tooMuch counts a request, and reports whether it is to be refused.
+// tooMuch counts a request and reports whether to reject it.
 func (n *node) tooMuch(team fsm.TeamID) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.asked[team]++
-	return n.refuse && len(n.keys)%2 == 0
+	return n.reject && len(n.keys)%2 == 0
 }
 
 func (n *node) leave(team fsm.TeamID) {
@@ -131,8 +131,8 @@ func newNode(t *testing.T) (*node, Config) {
 	return n, cfg
 }
 
-// TestClosedLoop: requests are good, keys new, a team is never asked twice at
-// once, and what is counted is what was measured.
+// TestClosedLoop checks that requests are valid, keys are unique, a team's requests never overlap,
+// and only the measured interval is counted.
 func TestClosedLoop(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -163,8 +163,8 @@ func TestClosedLoop(t *testing.T) {
 	}
 }
 
-// TestBatchStall: lines that the cluster sat on when the time was up count, with the time
-// that they took: else a cluster that stands still looks as good as before.
+// TestBatchStall checks that lines still pending at the end are counted with their full latency,
+// so that a stall is visible.
 func TestBatchStall(t *testing.T) {
 	n, cfg := newNode(t)
 	cfg.Concurrency, cfg.Streams, cfg.Warmup = 5, 1, 0
@@ -175,7 +175,7 @@ func TestBatchStall(t *testing.T) {
 	}
 }
 
-// TestBatchCut: an answer that ends before that to every line is no measurement.
+// TestBatchCut checks that a truncated response fails the measurement.
 func TestBatchCut(t *testing.T) {
 	n, cfg := newNode(t)
 	cfg.Concurrency, cfg.Streams, n.cut = 5, 1, true
@@ -184,11 +184,11 @@ func TestBatchCut(t *testing.T) {
 	}
 }
 
-// TestPolite: a client that was refused sends nothing until it may come back; the
-// others do, and what it held back is counted.
+// TestPolite checks that a rejected client honors Retry-After, and that its skipped requests are
+// counted.
 func TestPolite(t *testing.T) {
 	n, cfg := newNode(t)
-	n.refuse = true // every second one
+	n.reject = true // every second one
 	cfg.Concurrency, cfg.Rate, cfg.Polite, cfg.Warmup = 10, 500, true, 0
 	r, err := Single(t.Context(), cfg)
 	if err != nil {
@@ -203,7 +203,7 @@ func TestPolite(t *testing.T) {
 	}
 }
 
-// TestAgain: each client has one key, with which it asks for each of its teams again and again.
+// TestRepeat checks that each client reuses one key for all of its teams.
 func TestRepeat(t *testing.T) {
 	n, cfg := newNode(t)
 	cfg.Concurrency, cfg.Repeat = 3, true
@@ -217,11 +217,10 @@ func TestRepeat(t *testing.T) {
 	}
 }
 
-// TestRefused: what the cluster has no room for is neither done nor an error,
-// however much of it there is.
+// TestRejected checks that rejections count neither as accepted nor as errors.
 func TestRejected(t *testing.T) {
 	n, cfg := newNode(t)
-	cfg.Concurrency, n.refuse = 1, true
+	cfg.Concurrency, n.reject = 1, true
 	r, err := Single(t.Context(), cfg)
 	if err != nil || len(r.Errors) > 0 || r.Ops == 0 {
 		t.Fatalf("%+v, %v", r, err)
@@ -252,7 +251,7 @@ func TestToLeaders(t *testing.T) {
 	}
 }
 
-// TestSkew: by Zipf's law the first team submits far more than the others.
+// TestSkew checks that the first team submits far more than the others.
 func TestSkew(t *testing.T) {
 	n, cfg := newNode(t)
 	cfg.Concurrency, cfg.Skew = 3, 1.5
@@ -263,13 +262,12 @@ func TestSkew(t *testing.T) {
 	for _, k := range n.asked {
 		all += k
 	}
-	if first := n.asked[cfg.Teams[0].ID]; first*4 < all { // it makes 0.43 of them, evenly it would be 0.02
+	if first := n.asked[cfg.Teams[0].ID]; first*4 < all { // expected share 0.43, against 0.02 without skew
 		t.Errorf("the first team made %d of %d", first, all)
 	}
 }
 
-// TestFailing: errors are counted by what they are, and nothing but errors ends
-// the measurement.
+// TestFailing checks that errors are counted by message, and that persistent errors end the run.
 func TestFailing(t *testing.T) {
 	n, cfg := newNode(t)
 	n.status, cfg.Concurrency = http.StatusServiceUnavailable, 2
@@ -290,7 +288,7 @@ func TestFailing(t *testing.T) {
 	}
 }
 
-// TestNodeGone: who asked a node that is gone goes on with another one, and what was measured is told.
+// TestNodeGone checks that clients switch to another node when theirs is down.
 func TestNodeGone(t *testing.T) {
 	_, cfg := newNode(t)
 	cfg.Addrs, cfg.Concurrency, cfg.Rate = append(cfg.Addrs, "http://127.0.0.1:1"), 4, 400
@@ -335,8 +333,7 @@ func TestParseStat(t *testing.T) {
 	}
 }
 
-// TestAnswers: what is not a plain answer is an error, and the next request
-// goes over a new connection.
+// TestResponses checks that an unsupported response is an error and causes a reconnect.
 func TestResponses(t *testing.T) {
 	for _, tt := range []struct {
 		name, response string
@@ -402,7 +399,7 @@ func TestHostPort(t *testing.T) {
 	}
 }
 
-// TestLastAnswer: a proxy closes a connection after so many requests, and says so with the last answer.
+// TestConnectionClose checks that the client reconnects after "Connection: close".
 func TestConnectionClose(t *testing.T) {
 	n, cfg := newNode(t)
 	var asked atomic.Int64
@@ -419,7 +416,7 @@ func TestConnectionClose(t *testing.T) {
 	}
 }
 
-// TestOutage: in an open loop an outage is measured, however many requests it takes.
+// TestOutage checks that an open loop continues through an outage.
 func TestOutage(t *testing.T) {
 	n, cfg := newNode(t)
 	var asked atomic.Int64

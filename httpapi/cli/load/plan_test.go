@@ -74,8 +74,7 @@ func TestBursts(t *testing.T) {
 	}
 }
 
-// FuzzParsePhases: what is accepted is within the limits, so that all requests
-// can be counted.
+// FuzzParsePhases checks that accepted phases are within the limits.
 func FuzzParsePhases(f *testing.F) {
 	f.Add("warm:10s@500, burst:5s@4000, calm:20s@500")
 	f.Add("peak:1m@64c")
@@ -97,8 +96,8 @@ func FuzzParsePhases(f *testing.F) {
 	})
 }
 
-// TestWhen: polite clients do not keep step, nor do they hurry, and together they keep the rate.
-// The others are as regular as clocks.
+// TestWhen checks that polite clients add jitter but keep the rate, and that other clients are
+// strictly periodic.
 func TestWhen(t *testing.T) {
 	const clients, seconds = 100, 200
 	phase := &Phase{Rate: 50, For: seconds * time.Second} // one client's period is 2 s

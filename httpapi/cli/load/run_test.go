@@ -19,8 +19,7 @@ import (
 	"cairn/httpapi/cli/play"
 )
 
-// The tests of Run are in bubbles: in virtual time the stub takes just as long
-// as it says, and everything else no time at all.
+// The tests of Run use synctest, so only the stub's delays take time.
 
 // service is how long the stub takes.
 const service = time.Millisecond
@@ -28,15 +27,15 @@ const service = time.Millisecond
 // stub is a server whose behavior is known.
 type stub struct {
 	begin              time.Time
-	stallFrom, stallTo time.Duration                            // since begin: who comes meanwhile waits to its end
-	response           func(n int) (status int, problem string) // of the n-th request; nil: all are good
+	stallFrom, stallTo time.Duration                            // since begin; requests in this interval block until its end
+	response           func(n int) (status int, problem string) // for the n-th request; nil means success
 	conns              chan net.Conn
 
 	mu      sync.Mutex
 	n       int
 	ops     map[string]int
 	seconds map[int]int // arrivals
-	log     []string    // of one client, what it asked for
+	log     []string    // the requests of one client
 }
 
 func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -64,7 +63,7 @@ func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	io.WriteString(w, body)
 }
 
-// kindOf is the kind of a request, and a good answer to it.
+// kindOf returns the kind of a request and a successful response.
 func kindOf(r *http.Request) (op, body string) {
 	part := strings.Split(r.URL.Path, "/")[4:] // "", "v1", "hunts", HUNT, ...
 	switch {
@@ -98,8 +97,8 @@ func (s *stub) dial(string) (net.Conn, error) {
 	return ours, nil
 }
 
-// against runs a load on the stub in virtual time. Unless it says otherwise, it
-// has 50 clients, and two hunts of 50 teams.
+// against runs a plan against the stub in virtual time, by default with 50 clients and two hunts
+// of 50 teams.
 func against(t *testing.T, s *stub, p Plan, check func(r *Report)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -145,9 +144,8 @@ func phases(t *testing.T, text string) []Phase {
 	return p
 }
 
-// TestStall: while the server stands still, every request that is due waits for
-// the rest of the stall, though only as many are sent as there are clients.
-// Counted from when it was sent, only those few would be slow.
+// TestStall checks for coordinated omission: every request scheduled during a stall must include
+// the rest of the stall in its latency, even if it was sent later.
 func TestStall(t *testing.T) {
 	s := &stub{stallFrom: 800 * time.Millisecond, stallTo: 1300 * time.Millisecond}
 	against(t, s, Plan{Phases: phases(t, "before:800ms@1000,stall:500ms@1000,after:1700ms@1000")}, func(r *Report) {
@@ -155,14 +153,14 @@ func TestStall(t *testing.T) {
 		if before.Accepted != 800 || before.Latency.Max() > 1100 || stall.Accepted != 500 {
 			t.Errorf("before: %d accepted, the slowest after %d us; in the stall: %d", before.Accepted, before.Latency.Max(), stall.Accepted)
 		}
-		// A request that is due u after the stall's begin waits 500 ms - u, and then for
-		// its turn: 50 clients do away with the 500 that wait in 10 ms.
+		// A request scheduled u into the stall waits 500 ms - u, plus up to 10 ms while 50 clients
+		// drain the backlog of 500.
 		for _, tt := range []struct{ q, ms float64 }{{10, 50}, {50, 250}, {90, 450}, {100, 500}} {
 			if got := float64(stall.Latency.ValueAtQuantile(tt.q)) / 1e3; got < tt.ms || got > tt.ms+13 {
 				t.Errorf("p%v of the stall is %v ms, want %v and up to 13 more", tt.q, got, tt.ms)
 			}
 		}
-		// What was accepted in the 1.7 s after it, the 500 included, is what the server did then.
+		// The following 1.7 s complete their own requests and the backlog.
 		if after := r.Phases[2].All(); stall.Completed > 1 || after.Accepted != 1700 || after.Completed < 2198 || after.Completed > 2200 {
 			t.Errorf("in the stall %d were accepted; after it %d, and %d of those due then", stall.Completed, after.Completed, after.Accepted)
 		}
@@ -178,7 +176,7 @@ func TestStall(t *testing.T) {
 	})
 }
 
-// TestPhases: each has its rate, or its clients, and those of one name are one.
+// TestPhases checks each phase's rate or clients, and that phases with one name are merged.
 func TestPhases(t *testing.T) {
 	s := &stub{}
 	against(t, s, Plan{Phases: phases(t, "warm:2s@100,burst:1s@1000,calm:1s@50,rest:1s@0,peak:1s@10c,burst:1s@1000")}, func(r *Report) {
@@ -202,8 +200,7 @@ func TestPhases(t *testing.T) {
 	})
 }
 
-// TestIdle: a client that asks seldom is not told of the connection that the server has
-// closed meanwhile.
+// TestIdle checks that a connection closed by the server while idle causes no error.
 func TestIdle(t *testing.T) {
 	against(t, &stub{}, Plan{Phases: phases(t, "seldom:10m@0.5,often:1s@100")}, func(r *Report) {
 		for _, p := range r.Phases {
@@ -214,8 +211,7 @@ func TestIdle(t *testing.T) {
 	})
 }
 
-// TestMix: requests come in the shares asked for, each kind where it belongs, and
-// the same seed asks for the same.
+// TestMix checks the shares of the kinds of requests, and that the seed determines them.
 func TestMix(t *testing.T) {
 	mix := Mix{80, 10, 9, 1}
 	var logs [3][]string
@@ -236,8 +232,8 @@ func TestMix(t *testing.T) {
 	}
 }
 
-// TestZipf: the k-th hunt, and the k-th team of a hunt, are asked for in
-// proportion to k^-s.
+// TestZipf checks that the k-th hunt, and the k-th team of a hunt, are chosen in proportion to
+// k^-s.
 func TestZipf(t *testing.T) {
 	const n = 200_000
 	p := &Plan{Hunts: hunts(5, 200), HuntSkew: 1.5, Skew: 1.2, Seed: 3}
@@ -264,7 +260,7 @@ func TestZipf(t *testing.T) {
 			}
 		}
 	}
-	// Evenly, everybody comes in turn, and nobody twice at once.
+	// Without skew, teams are chosen in turn and never concurrently.
 	p = &Plan{Hunts: hunts(2, 10)}
 	all := teamRefs(p)
 	k = newPicker(p, 0, all[5:15])
@@ -275,8 +271,8 @@ func TestZipf(t *testing.T) {
 	}
 }
 
-// TestRefusals: what was refused is counted apart from what failed, is not
-// tried again, and nobody waits as Retry-After asks.
+// TestRejections checks that rejections are counted separately and not retried, and that
+// Retry-After is ignored by default.
 func TestRejections(t *testing.T) {
 	s := &stub{response: func(n int) (int, string) {
 		switch n % 10 {
@@ -303,7 +299,7 @@ func TestRejections(t *testing.T) {
 	})
 }
 
-// TestPatience: what is due when all clients wait is not sent for ever.
+// TestDrainTimeout checks that overdue requests are eventually abandoned.
 func TestDrainTimeout(t *testing.T) {
 	s := &stub{stallTo: 3 * time.Second}
 	against(t, s, Plan{Clients: 10, DrainTimeout: time.Second, Phases: phases(t, "all:1s@100")}, func(r *Report) {
@@ -314,7 +310,7 @@ func TestDrainTimeout(t *testing.T) {
 	})
 }
 
-// TestPercentiles: a histogram's are those of the sorted list, to three digits.
+// TestPercentiles compares the histogram's percentiles with those of a sorted list.
 func TestPercentiles(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list := rapid.SliceOfN(rapid.Int64Range(1, maxLatency), 1, 300).Draw(t, "us")
@@ -333,7 +329,7 @@ func TestPercentiles(t *testing.T) {
 	})
 }
 
-// TestStep: however long a load, its series is bounded.
+// TestStep checks that the length of a time series is bounded.
 func TestStep(t *testing.T) {
 	for _, tt := range []struct{ all, want time.Duration }{
 		{time.Millisecond, time.Second}, {time.Hour, time.Second}, {time.Hour + 1, 2 * time.Second}, {maxFor, 24 * time.Second},
@@ -344,8 +340,8 @@ func TestStep(t *testing.T) {
 	}
 }
 
-// TestLateRefusal: a refusal that is held back beyond the end does not make the time longer in which the
-// rest was done. A late verdict does.
+// TestLateRejection checks that a late rejection does not extend the measured duration, while a
+// late verdict does.
 func TestLateRejection(t *testing.T) {
 	for status, want := range map[int]time.Duration{http.StatusServiceUnavailable: time.Second, http.StatusOK: 4 * time.Second} {
 		s := &stub{response: func(n int) (int, string) {

@@ -98,7 +98,7 @@ func TestCluster(t *testing.T) {
 		t.Fatalf("urls %v, pids %v, tokens %q %q", urls, pids, c.AdminToken(), c.JoinToken())
 	}
 	joined, _ := os.ReadFile(c.Log(2))
-	// Everybody on the machine can read a command line: no token in it.
+	// Command lines are visible to all users, so they must not contain a token.
 	if want := "join " + c.joinAddr + " --data " + c.Data(2); !strings.HasPrefix(string(joined), want) || strings.Contains(string(joined), c.JoinToken()) {
 		t.Errorf("node 3 was started with %q, want %q", joined, want)
 	}
@@ -135,7 +135,7 @@ func TestCluster(t *testing.T) {
 	}
 }
 
-// TestFailedStart tells why, and leaves nothing running.
+// TestFailedStart checks that a failed start reports the cause and leaves no process running.
 func TestFailedStart(t *testing.T) {
 	_, err := start(t, "--fail", "yes")
 	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "the disk is on fire") {
@@ -152,7 +152,7 @@ func TestFailedStart(t *testing.T) {
 	}
 }
 
-// doomedParent starts a cluster, tells its pids, and waits for its end.
+// doomedParent starts a cluster, prints its process IDs, and waits to be killed.
 func doomedParent(dir string) int {
 	self, err := os.Executable()
 	if err != nil {

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// TestCPUs: children begin on the CPUs that they are to run on, and this process
-// stays on its own.
+// TestCPUs checks that children are pinned and this process is not.
 func TestCPUs(t *testing.T) {
 	all, err := CPUs()
 	if err != nil || len(all) == 0 {

@@ -56,8 +56,7 @@ func TestChildrenDieWithParent(t *testing.T) {
 	}
 }
 
-// running reports whether a process exists and is more than a zombie that
-// nobody has waited for yet.
+// running reports whether a process exists and is not a zombie.
 func running(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err == nil && !bytes.Contains(stat, []byte(") Z "))

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// TestPlaces: a node listens where it is told, gets its environment, is started from
-// a thread that has entered its place, and can be started without waiting.
+// TestPlaces checks that a node gets the addresses, environment and thread of its Place, and that
+// Launch does not wait.
 func TestPlaces(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
@@ -64,7 +64,7 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// TestNoPlace: a place that cannot be entered is an error that says whose it is.
+// TestNoPlace checks that an error of Place.Enter names the node.
 func TestNoPlace(t *testing.T) {
 	place := Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0", Enter: func() error { return os.ErrPermission }}
 	self, _ := os.Executable()
@@ -74,7 +74,7 @@ func TestNoPlace(t *testing.T) {
 	}
 }
 
-// free is a loopback address that nobody listens on now.
+// free returns an unused loopback address.
 func free(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

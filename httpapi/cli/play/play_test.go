@@ -22,8 +22,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// judge is a small honest node: it unlocks everything, compares answers
-// letter by letter, and remembers keys, unless it forgets them.
+// judge is a fake node that unlocks every clue, compares answers exactly, and optionally
+// deduplicates by key.
 type judge struct {
 	doc     *hunt.Document
 	forgets bool
@@ -32,7 +32,7 @@ type judge struct {
 	solved  map[string]bool // team/clue
 	results map[string]rest.Submission
 	count   map[string]int
-	busy    int // requests to refuse before one is taken
+	busy    int // requests to reject before one is accepted
 }
 
 func (j *judge) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -99,7 +99,7 @@ func game(t *testing.T, j *judge) (results map[string]int, tried int, wrong []st
 	defer server.Close()
 	cfg := Config{
 		Hunt: j.doc, Addrs: []string{server.URL}, HTTP: server.Client(), Seed: 1,
-		For: time.Second, // so that players think as little as they may
+		For: time.Second, // the shortest possible pauses
 	}
 	for _, team := range NewTeams(8, 1) {
 		cfg.Teams = append(cfg.Teams, Team{team.ID, "token-" + string(team.ID)})
@@ -125,8 +125,8 @@ func game(t *testing.T, j *judge) (results map[string]int, tried int, wrong []st
 	return results, tried, wrong
 }
 
-// TestPlay: teams solve everything, some buttons are pressed twice, and all
-// that was tried has a result.
+// TestPlay checks that teams solve everything, retry sometimes, and get a result for every
+// submission.
 func TestPlay(t *testing.T) {
 	j := &judge{}
 	results, tried, wrong := game(t, j)
@@ -150,9 +150,8 @@ func TestPlay(t *testing.T) {
 	}
 }
 
-// TestForgetfulClusterIsConvicted: a cluster that counts a retry again is found
-// out.
-func TestForgetfulClusterIsConvicted(t *testing.T) {
+// TestDetectsDoubleCounting checks that a cluster that counts a retry again is reported.
+func TestDetectsDoubleCounting(t *testing.T) {
 	_, _, wrong := game(t, &judge{forgets: true})
 	if len(wrong) == 0 {
 		t.Fatal("nobody noticed")

@@ -22,12 +22,12 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// cluster is a naive cluster that remembers keys and fails as it is told. Only
-// one stream touches it at a time in a bubble with the lock of a channel.
+// cluster is a fake cluster that deduplicates by key and injects faults. It uses a channel as its
+// lock, for synctest.
 type cluster struct {
 	lock     chan struct{}
 	rng      *rand.Rand
-	faults   float64 // chance that something goes wrong with a line
+	faults   float64 // probability of a fault per line
 	recorded map[fsm.TeamID][]string
 	onWire   map[fsm.TeamID]int
 	tooMany  []fsm.TeamID // teams that had two lines on the wire
@@ -62,7 +62,7 @@ func (c *cluster) stream(ctx context.Context, address int, lines []rest.BatchLin
 		return fsm.Errorf(fsm.Unavailable, "connection refused")
 	}
 	mine := map[fsm.TeamID]int{}
-	defer c.locked(func() { // what was on this wire no longer is
+	defer c.locked(func() { // these lines are no longer in flight
 		for team, n := range mine {
 			c.onWire[team] -= n
 		}
@@ -79,7 +79,7 @@ func (c *cluster) stream(ctx context.Context, address int, lines []rest.BatchLin
 		var res *rest.BatchResult
 		broken := false
 		c.locked(func() { res, broken = c.judge(line) })
-		took := time.Millisecond // of the bubble: what judging takes
+		took := time.Millisecond // virtual time
 		if c.silent {
 			took = 20 * time.Second // until the client gives up
 		}
@@ -93,7 +93,7 @@ func (c *cluster) stream(ctx context.Context, address int, lines []rest.BatchLin
 	return nil
 }
 
-// judge records a line or not, and says so or not.
+// judge processes a line. A fault can occur before or after it is recorded.
 func (c *cluster) judge(line rest.BatchLine) (res *rest.BatchResult, broken bool) {
 	roll := c.rng.Float64() / max(c.faults, 1e-9)
 	fail := func(kind fsm.Kind) *rest.BatchResult {
@@ -153,8 +153,8 @@ func reader(t interface{ Fatal(...any) }, text []byte) *Reader {
 	return r
 }
 
-// TestExactlyOnceInOrder is the promise: whatever breaks, every line is
-// recorded once, each team's in order, with never two of a team on the wire.
+// TestExactlyOnceInOrder checks that under any faults every line is recorded once and in its
+// team's order, with at most one line per team in flight.
 func TestExactlyOnceInOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		seed := rapid.Uint64().Draw(rt, "seed")
@@ -176,7 +176,7 @@ func TestExactlyOnceInOrder(t *testing.T) {
 	})
 }
 
-// runOnce replays a file and says what is not as promised.
+// runOnce replays a file and describes the first violation, if any.
 func runOnce(t *testing.T, c *cluster, text []byte, want map[fsm.TeamID][]string, workers int) string {
 	n := bytes.Count(text, []byte("\n"))
 	told := map[string]int{}
@@ -249,8 +249,8 @@ func TestBusyTeamDoesNotBlock(t *testing.T) {
 	})
 }
 
-// TestStalls: with no way to get anything through, the run ends after GiveUp,
-// says why, and counts what it could not settle.
+// TestStalls checks that a run without progress ends after GiveUp, with the reason and the number
+// of unanswered lines.
 func TestStalls(t *testing.T) {
 	for name, prepare := range map[string]func(*cluster){
 		"refused": func(c *cluster) { c.down[0], c.down[1], c.down[2] = true, true, true },
@@ -280,9 +280,8 @@ func TestStalls(t *testing.T) {
 	}
 }
 
-// TestSilentStreamIsLeft: a node that takes lines and does not answer is left
-// for another one.
-func TestSilentStreamIsLeft(t *testing.T) {
+// TestUnresponsiveNode checks that the replay switches away from a node that never responds.
+func TestUnresponsiveNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		text, want := file(rand.New(rand.NewPCG(7, 0)), 50, 20)
 		dead, good := newCluster(7, 0), newCluster(7, 0)
@@ -324,7 +323,7 @@ func TestTruncated(t *testing.T) {
 	})
 }
 
-// TestEnds covers the ends that are no stall: each ends the run at once.
+// TestEnds covers the errors that end a run immediately.
 func TestEnds(t *testing.T) {
 	refuse := func(kind fsm.Kind) Send {
 		return func(context.Context, int, []rest.BatchLine, func(rest.BatchResult) error) error {
@@ -372,9 +371,9 @@ func TestEnds(t *testing.T) {
 	})
 }
 
-// TestRefusedLines: a definite refusal is a line's result, told and counted,
-// and its team goes on.
-func TestRefusedLines(t *testing.T) {
+// TestRejectedLines checks that a definite rejection is a line's result, and that its team
+// continues.
+func TestRejectedLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stream := func(_ context.Context, _ int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
 			for _, line := range lines {
@@ -403,8 +402,8 @@ func TestRefusedLines(t *testing.T) {
 	})
 }
 
-// TestPaused: a line that meets a paused hunt, or a node that fails inside, waits and is sent again
-// before those behind it, which would else be judged first and leave it no place.
+// TestPaused checks that after a paused hunt or an internal error, a line is retried before its
+// team's later lines.
 func TestPaused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refusals := []string{"hunt_paused", "internal"}
@@ -431,7 +430,7 @@ func TestPaused(t *testing.T) {
 	})
 }
 
-// TestPace: lines come when they are due and not before.
+// TestPace checks that lines are not sent before they are due.
 func TestPace(t *testing.T) {
 	at := func(s int) *fsm.Time {
 		v := fsm.Time(s) * 1e6
@@ -462,7 +461,7 @@ func TestPace(t *testing.T) {
 		text, _ := file(rand.New(rand.NewPCG(7, 0)), 100, 10)
 		start := time.Now()
 		pace := Pace{AtLeast: 10 * time.Minute, Total: 100}
-		// Slower than GiveUp between two lines: waiting for time is no stall.
+		// A gap longer than GiveUp between two lines is not a stall.
 		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: newCluster(1, 0).stream, Workers: 2, Pace: pace, GiveUp: time.Second}))
 		if took := time.Since(start); err != nil || !sum.Complete() || took < 590*time.Second || took > 601*time.Second {
 			t.Errorf("%+v, %v after %v", sum, err, took)

@@ -18,29 +18,28 @@ import (
 )
 
 const (
-	// players of one team press buttons at the same time, for playFor or
-	// playForLong, with a pause after each so that the history can be checked.
+	// players of one team send requests concurrently for playFor or playForLong. They pause after
+	// each, to keep the history small enough to check.
 	players              = 6
 	playFor, playForLong = 7 * time.Second, 15 * time.Second
 	playPause            = 20 * time.Millisecond
-	// enoughMoves prove something; they play for playOn longer if they have to.
-	enoughMoves = 500
-	playOn      = time.Minute
-	// checkWithin bounds the search for an order.
+	// minOps is the smallest meaningful history. Players continue for up to playOn to reach it.
+	minOps = 500
+	playOn = time.Minute
+	// checkWithin bounds the linearizability check.
 	checkWithin = time.Minute
 	linearClues = 3
 )
 
-// teamState is all that matters of a team: how many submissions were recorded,
-// and for each clue the wrong answers so far and whether it is solved.
+// teamState is the model's state: the number of recorded submissions and, for each clue, the wrong
+// answers and whether it is solved.
 type teamState struct {
 	recorded int
 	wrong    [linearClues]int
 	solved   [linearClues]bool
 }
 
-// move is what a player did: read the team, or give an answer to a clue. Every
-// wrong answer is a new one.
+// move is an operation's input: a read of the team, or a submission. Wrong answers never repeat.
 type move struct {
 	player int
 	read   bool
@@ -48,18 +47,17 @@ type move struct {
 	right  bool
 }
 
-// seen is what a player was told: of a submission its number, verdict and wrong
-// answers so far; of a read, the clues. Unknown: nothing; it may have happened.
+// seen is an operation's output: a submission's number, verdict and count of wrong answers, or the
+// state that a read returned. It is empty if the outcome is unknown.
 type seen struct {
 	unknown bool
 	number  string
 	verdict string
 	wrong   int
-	state   teamState // of a read; recorded is not shown
+	state   teamState // for a read; the API does not return recorded
 }
 
-// teamModel is a team as it must look to its players: as if every move happened
-// at one instant between its beginning and its end.
+// teamModel is the sequential specification of a team.
 var teamModel = porcupine.Model{
 	Init: func() any { return teamState{} },
 	Step: func(state, input, output any) (bool, any) {
@@ -85,12 +83,11 @@ func step(s teamState, m move, o seen) (bool, teamState) {
 	default:
 		s.wrong[m.clue]++
 	}
-	told := seen{number: fmt.Sprint(s.recorded), verdict: verdict, wrong: s.wrong[m.clue]}
-	return o.unknown || o == told, s
+	result := seen{number: fmt.Sprint(s.recorded), verdict: verdict, wrong: s.wrong[m.clue]}
+	return o.unknown || o == result, s
 }
 
-// TestModel: a history that must not be possible is found impossible. A checker
-// that accepts everything would accept a broken cluster.
+// TestModel checks that the checker rejects histories that are not linearizable.
 func TestModel(t *testing.T) {
 	first := seen{number: "1", verdict: "incorrect", wrong: 1}
 	second := seen{number: "2", verdict: "incorrect", wrong: 2}
@@ -118,10 +115,10 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// TestLinearizability has players of one team read and submit through all nodes
-// while the node that leads their partition is killed and started again.
+// TestLinearizability reads and submits for one team through all nodes, while its partition's
+// leader is killed and restarted.
 func TestLinearizability(t *testing.T) {
-	besideAnother(t)
+	parallel(t)
 	c := start(t, 3, "--partitions", "2", "--team-rate", "0")
 	rng := random(t)
 	doc := quiz("linear", linearClues)
@@ -129,21 +126,21 @@ func TestLinearizability(t *testing.T) {
 	team := teams[0]
 	r := &recorder{c: c, hunt: doc.id(), team: team, token: tokens[team], begin: time.Now()}
 
-	lasts := form(playFor, playForLong)
-	ctx, cancel := context.WithTimeout(t.Context(), lasts+playOn)
+	duration := form(playFor, playForLong)
+	ctx, cancel := context.WithTimeout(t.Context(), duration+playOn)
 	defer cancel()
 	var all sync.WaitGroup
 	for p := range players {
 		seed := rng.Uint64()
 		all.Go(func() { r.play(ctx, p, seed) })
 	}
-	wait(ctx, lasts/3)
+	wait(ctx, duration/3)
 	leader := max(c.leader(doc.id(), team), 0)
 	c.Kill(leader)
-	wait(ctx, lasts/4)
-	c.revive(leader)
-	wait(ctx, time.Until(r.begin.Add(lasts)))
-	for r.size() < enoughMoves && wait(ctx, playPause) { // on a machine that is busy
+	wait(ctx, duration/4)
+	c.restart(leader)
+	wait(ctx, time.Until(r.begin.Add(duration)))
+	for r.size() < minOps && wait(ctx, playPause) { // a busy machine needs more time
 	}
 	cancel()
 	all.Wait()
@@ -151,13 +148,13 @@ func TestLinearizability(t *testing.T) {
 	unknown := 0
 	for i := range r.ops {
 		if r.ops[i].Output.(seen).unknown {
-			r.ops[i].Return = int64(time.Since(r.begin)) // or any time later
+			r.ops[i].Return = int64(time.Since(r.begin)) // an unknown outcome can take effect at any later time
 			unknown++
 		}
 	}
 	t.Logf("%d operations, %d without a definite result", len(r.ops), unknown)
-	if len(r.ops) < enoughMoves {
-		t.Errorf("only %d operations: that proves nothing", len(r.ops))
+	if len(r.ops) < minOps {
+		t.Errorf("only %d operations, too few for a meaningful check", len(r.ops))
 	}
 	result, info := porcupine.CheckOperationsVerbose(teamModel, r.ops, checkWithin)
 	if result != porcupine.Ok {
@@ -169,7 +166,7 @@ func TestLinearizability(t *testing.T) {
 	}
 }
 
-// recorder writes the history down.
+// recorder records the history.
 type recorder struct {
 	c     *cluster
 	hunt  fsm.HuntID
@@ -187,14 +184,14 @@ func (r *recorder) size() int {
 	return len(r.ops)
 }
 
-// play is one player. What it does follows from the seed; each move goes to a
-// random node, once.
+// play runs one player. Its operations are derived from the seed, and each is sent once, to a
+// random node.
 func (r *recorder) play(ctx context.Context, player int, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for n := 0; wait(ctx, playPause); n++ {
 		m := move{player: player, read: rng.IntN(3) == 0, clue: rng.IntN(linearClues), right: rng.IntN(100) == 0}
 		cl := r.c.at(rng.IntN(r.c.Nodes()), r.token)
-		cl.Timeout = shortly
+		cl.Timeout = shortTimeout
 		call := int64(time.Since(r.begin))
 		out, happened := r.act(cl, m, fmt.Sprintf("p%d-%d", player, n))
 		if !happened {
@@ -207,8 +204,7 @@ func (r *recorder) play(ctx context.Context, player int, seed uint64) {
 	}
 }
 
-// act makes one move. It returns false if the cluster says that nothing was
-// done, or the answer to a read is missing.
+// act performs one operation. It returns false if a submission was not applied or a read failed.
 func (r *recorder) act(cl *client.Client, m move, key string) (out seen, happened bool) {
 	ctx := r.c.t.Context()
 	if m.read {

@@ -12,11 +12,11 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestRottenAlone changes a byte of the log of a node that is alone. Its partition has no other copy, so
-// nothing may be thrown away: the node serves the other one, and an operator has it go on from what
-// can be read. That is all but the entry that rotted.
-func TestRottenAlone(t *testing.T) {
-	besideAnother(t)
+// TestCorruptSingleNode corrupts one byte in the log of a single node. The partition has no other
+// replica, so its data must be kept. The node must serve its other partition, and an unsafe
+// recovery must salvage everything except the corrupt entry.
+func TestCorruptSingleNode(t *testing.T) {
+	parallel(t)
 	c := start(t, 1, "--partitions", "2")
 	doc := quiz("alone", 1)
 	teams, tokens := c.open(doc, 16)
@@ -33,11 +33,11 @@ func TestRottenAlone(t *testing.T) {
 	}
 	c.Kill(0)
 	flipText(t, filepath.Join(c.Data(0), "logs"), fmt.Sprintf("needle %s 2", teams[0]))
-	for range 2 { // an impatient supervisor
-		c.revive(0)
+	for range 2 { // as a supervisor would restart it
+		c.restart(0)
 		c.Kill(0)
 	}
-	c.revive(0)
+	c.restart(0)
 	eventually(t, settleWithin, "the partition can go on from its damaged copy", func() error {
 		out := c.cli("partitions", "recover")
 		if out.code != 0 || !strings.Contains(out.stdout, "damaged") {
@@ -49,7 +49,7 @@ func TestRottenAlone(t *testing.T) {
 		_, err := c.at(0, "").Ready(t.Context())
 		return err
 	})
-	t.Logf("an operator is told:\n%s", c.cli("partitions", "recover").stdout)
+	t.Logf("unexpected recovery output:\n%s", c.cli("partitions", "recover").stdout)
 	c.mustCLI("partitions", "recover", "--accept-loss")
 	gone := 0
 	for i := range each {
@@ -64,12 +64,12 @@ func TestRottenAlone(t *testing.T) {
 		}
 	}
 	if gone != 1 {
-		t.Errorf("%d of %d answers were forgotten, want the one that rotted", gone, each*len(teams))
+		t.Errorf("%d of %d submissions were lost, want only the corrupt one", gone, each*len(teams))
 	}
 	c.settle()
 }
 
-// flipText changes a byte of a text in one of a directory's files.
+// flipText corrupts one byte of the given text in a file of dir.
 func flipText(t *testing.T, dir, text string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*.log"))

@@ -15,22 +15,21 @@ import (
 )
 
 const (
-	// slowdown is what groups with a quorum may be slowed down by others that
-	// lost theirs: the most that the p99 may be of what it was.
+	// slowdown is the largest allowed ratio of the healthy partitions' p99 with and without
+	// requests to partitions that have lost their quorum.
 	slowdown = 1.3
-	// measureFor is how long a p99 is measured. The median of its ratios counts: it
-	// must be good after some round, of at most maxRounds, but not before minRounds
-	// or, in the long form, minRoundsLong.
+	// measureFor is the duration of one measurement. The median ratio must be acceptable after at
+	// most maxRounds rounds, and at least minRounds or minRoundsLong.
 	measureFor               = 2 * time.Second
 	minRounds, minRoundsLong = 1, 3
 	maxRounds                = 15
 	askers, lostAskers       = 8, 4
 )
 
-// TestLostGroupsSlowNobody pauses two of five nodes, so that some partitions
-// keep their quorum and some lose it, and goes on asking all of them. A paused
-// node is worse than a dead one: whoever asks it waits.
-func TestLostGroupsSlowNobody(t *testing.T) {
+// TestLostQuorumIsolation pauses two of five nodes, so that some partitions lose their quorum, and
+// checks that requests to them do not slow down the others. Paused nodes are the harder case,
+// because requests to them block.
+func TestLostQuorumIsolation(t *testing.T) {
 	c := start(t, 5, "--reassign-after", "1h")
 	doc := quiz("lost", 1)
 	teams, tokens := c.open(doc, 160)
@@ -49,7 +48,7 @@ func TestLostGroupsSlowNobody(t *testing.T) {
 	if raceEnabled {
 		t.Skipf("p99 ratios %.2f: not judged under the race detector", ratios)
 	}
-	t.Errorf("with groups that lost their quorum beside them the others' p99 is %.2f times what it was (median of %.2f), want at most %v", median(ratios), ratios, slowdown)
+	t.Errorf("requests to unavailable partitions raise the p99 of the others %.2f times (median of %.2f), want at most %v", median(ratios), ratios, slowdown)
 }
 
 type lostGroups struct {
@@ -59,11 +58,10 @@ type lostGroups struct {
 	tokens     map[fsm.TeamID]string
 	paused     []int
 	alive      []int
-	kept, lost []fsm.TeamID // of partitions with and without a quorum while two nodes are paused
+	kept, lost []fsm.TeamID // teams whose partitions keep or lose their quorum
 }
 
-// choose picks the two nodes whose pause leaves the most teams on the smaller
-// side.
+// choose picks the two nodes whose pause splits the teams most evenly.
 func (w *lostGroups) choose() {
 	w.c.t.Helper()
 	w.alive = nil
@@ -123,48 +121,47 @@ func (w *lostGroups) voters() func(fsm.TeamID) []int {
 	}
 }
 
-// round measures with everybody there, then without the two, and then without the
-// two while somebody goes on asking what they had. It returns the last p99 as a
-// multiple of the smaller of the others: pausing processes leaves more of the
-// machine to the rest, so being no slower than before proves little.
+// round measures the p99 with all nodes, with two paused, and with two paused while the
+// unavailable partitions receive requests. It returns the last divided by the smaller of the first
+// two, because pausing nodes also frees CPU.
 func (w *lostGroups) round(n int) float64 {
 	t := w.c.t
 	t.Helper()
 	before := w.measure(fmt.Sprintf("b%d", n), true)
-	w.c.settle() // the load has moved replicas, perhaps
+	w.c.settle() // the load may have moved replicas
 	w.choose()
 	t.Logf("pausing %s and %s leaves %d teams without a quorum, and %d with one", w.c.Name(w.paused[0]), w.c.Name(w.paused[1]), len(w.lost), len(w.kept))
 	for _, i := range w.paused {
 		w.c.pause(i)
 	}
-	w.answers(w.kept, fmt.Sprintf("e%d", n))
+	w.checkResponds(w.kept, fmt.Sprintf("e%d", n))
 	quiet := w.measure(fmt.Sprintf("q%d", n), false)
 	asked := w.measure(fmt.Sprintf("a%d", n), true)
 	for _, i := range w.paused {
 		w.c.resume(i)
 	}
 	w.c.settle()
-	w.answers(append(slices.Clone(w.kept), w.lost...), fmt.Sprintf("r%d", n))
+	w.checkResponds(append(slices.Clone(w.kept), w.lost...), fmt.Sprintf("r%d", n))
 	ratio := float64(asked) / float64(min(before, quiet))
-	t.Logf("p99 %v with all nodes, %v without two, %v while what they had is asked for: %.2f", before, quiet, asked, ratio)
+	t.Logf("p99 %v with all nodes, %v with two paused, %v with requests to unavailable partitions: %.2f", before, quiet, asked, ratio)
 	return ratio
 }
 
-// answers waits until every team's partition answers again.
-func (w *lostGroups) answers(teams []fsm.TeamID, key string) {
+// checkResponds waits until every team's partition is available.
+func (w *lostGroups) checkResponds(teams []fsm.TeamID, key string) {
 	w.c.t.Helper()
 	for _, team := range teams {
 		cl := w.c.at(w.alive[0], w.tokens[team])
-		cl.Timeout = shortly
-		eventually(w.c.t, electWithin, "an answer to "+string(team), func() error {
+		cl.Timeout = shortTimeout
+		eventually(w.c.t, electWithin, "a response for "+string(team), func() error {
 			_, err := cl.Submit(w.c.t.Context(), w.hunt, team, rest.NewSubmission{Clue: "c1", Answer: key}, key)
 			return err
 		})
 	}
 }
 
-// measure asks the partitions that keep their quorum, as fast as they answer, and
-// returns the p99; all others are asked at the same time, or are not.
+// measure returns the p99 of a closed loop on the partitions with a quorum. If others is set, the
+// remaining partitions receive requests too.
 func (w *lostGroups) measure(name string, others bool) time.Duration {
 	t := w.c.t
 	ctx, cancel := context.WithTimeout(t.Context(), measureFor)
@@ -174,14 +171,14 @@ func (w *lostGroups) measure(name string, others bool) time.Duration {
 	var all sync.WaitGroup
 	for a := range askers {
 		all.Go(func() {
-			w.ask(ctx, a, w.kept, name, func(d time.Duration, err error) {
+			w.runClient(ctx, a, w.kept, name, func(d time.Duration, err error) {
 				if ctx.Err() != nil {
-					return // cut short by the end of the measurement
+					return // canceled at the end of the measurement
 				}
 				mu.Lock()
 				defer mu.Unlock()
 				if took = append(took, d); err != nil {
-					t.Errorf("a group that has its quorum answers: %v", err)
+					t.Errorf("a partition with a quorum failed: %v", err)
 				}
 			})
 		})
@@ -190,7 +187,7 @@ func (w *lostGroups) measure(name string, others bool) time.Duration {
 		if !others {
 			break
 		}
-		all.Go(func() { w.ask(ctx, a, w.lost, name, func(time.Duration, error) {}) })
+		all.Go(func() { w.runClient(ctx, a, w.lost, name, func(time.Duration, error) {}) })
 	}
 	all.Wait()
 	slices.Sort(took)
@@ -200,17 +197,16 @@ func (w *lostGroups) measure(name string, others bool) time.Duration {
 	return took[len(took)*99/100]
 }
 
-// ask is one client that submits for one team after the other, through the nodes
-// that stay, until ctx ends.
-func (w *lostGroups) ask(ctx context.Context, asker int, teams []fsm.TeamID, name string, told func(time.Duration, error)) {
-	node := w.alive[asker%len(w.alive)]
-	for n := asker; ctx.Err() == nil; n += askers {
+// runClient submits for each team in turn, through the running nodes, until ctx is done.
+func (w *lostGroups) runClient(ctx context.Context, clientID int, teams []fsm.TeamID, name string, result func(time.Duration, error)) {
+	node := w.alive[clientID%len(w.alive)]
+	for n := clientID; ctx.Err() == nil; n += askers {
 		team := teams[n%len(teams)]
-		cl := client.Client{Addrs: w.c.URLs()[node : node+1], Token: w.tokens[team], HTTP: w.c.http, Attempts: 1, Timeout: shortly}
-		key := fmt.Sprintf("%s-%d-%d", name, asker, n)
+		cl := client.Client{Addrs: w.c.URLs()[node : node+1], Token: w.tokens[team], HTTP: w.c.http, Attempts: 1, Timeout: shortTimeout}
+		key := fmt.Sprintf("%s-%d-%d", name, clientID, n)
 		begin := time.Now()
 		_, err := cl.Submit(ctx, w.hunt, team, rest.NewSubmission{Clue: "c1", Answer: key}, key)
-		told(time.Since(begin), err)
+		result(time.Since(begin), err)
 	}
 }
 
