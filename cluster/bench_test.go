@@ -108,8 +108,8 @@ func waitEven(b *testing.B, nodes []*Node) {
 		for _, row := range nodes[0].meta.State().Partitions() {
 			for _, n := range nodes {
 				if n.id.Node == row.Preferred {
-					r := n.replicas.get(row.ID)
-					even = even && r != nil && r.group.Leads() && len(row.Target) == 3
+					r := n.replicas.Get(row.ID)
+					even = even && r != nil && r.Raft().Leads() && len(row.Target) == 3
 				}
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -161,11 +162,11 @@ func (n *Node) mark(ctx context.Context, p fsm.PartitionID) (out mark, err error
 	err = n.router.Route(ctx, rpc.GroupOf(p), rpc.Call{
 		Method: rpc.IDCheckpoint,
 		Local: func(ctx context.Context) error {
-			r := n.serving(p)
+			r := n.replicas.Serving(p)
 			if r == nil {
 				return fsm.NotLeaderError("")
 			}
-			raw, err := r.serveCheckpoint(ctx)
+			raw, err := serveCheckpoint(ctx, r)
 			if err != nil {
 				return err
 			}
@@ -177,16 +178,16 @@ func (n *Node) mark(ctx context.Context, p fsm.PartitionID) (out mark, err error
 }
 
 // serveCheckpoint proposes a checkpoint as the leader.
-func (r *replica) serveCheckpoint(ctx context.Context) ([]byte, error) {
-	index, res, err := r.queue.DoAt(ctx, partition.Checkpoint())
+func serveCheckpoint(ctx context.Context, r *replica.Replica) ([]byte, error) {
+	index, res, err := r.Queue().DoAt(ctx, partition.Checkpoint())
 	if err == nil && res.Err != nil {
 		err = res.Err
 	}
 	if err != nil {
 		return nil, err
 	}
-	_ = r.queue.Read(ctx) // with its entry the followers learn at once that the checkpoint's is committed
-	conf, err := r.group.Configuration()
+	_ = r.Queue().Read(ctx) // with its entry the followers learn at once that the checkpoint's is committed
+	conf, err := r.Raft().Configuration()
 	if err != nil {
 		return nil, err
 	}
@@ -206,11 +207,11 @@ func (n *Node) hashOf(ctx context.Context, p fsm.PartitionID, member fsm.Replica
 	w.Uvarint(index)
 	var silent time.Time // since when it has not answered
 	for attempt := 0; ; attempt++ {
-		var hash stateHash
-		var state hashState
+		var hash replica.Hash
+		var state replica.HashState
 		take := func(raw []byte) error {
 			r := wire.NewReader(raw)
-			state = hashState(r.U8())
+			state = replica.HashState(r.U8())
 			copy(hash[:], r.Bytes(len(hash)))
 			return r.Done()
 		}
@@ -225,9 +226,9 @@ func (n *Node) hashOf(ctx context.Context, p fsm.PartitionID, member fsm.Replica
 			},
 		})
 		switch {
-		case err == nil && state == hashKnown:
+		case err == nil && state == replica.HashKnown:
 			return ReplicaHash{Node: member.Node, Hash: hex.EncodeToString(hash[:])}
-		case err == nil && state == hashNone:
+		case err == nil && state == replica.HashNone:
 			out.Missing = "it did not apply the entry itself: it got a snapshot, or had more checkpoints than it remembers"
 			return out
 		case err == nil:
@@ -253,17 +254,13 @@ func (n *Node) serveStateHash(ctx context.Context, p fsm.PartitionID, body []byt
 	if err := rd.Done(); err != nil {
 		return nil, err
 	}
-	r := n.serving(p)
-	if r == nil || r.group.Replica().String() != name {
+	r := n.replicas.Serving(p)
+	if r == nil || r.Raft().Replica().String() != name {
 		return nil, fsm.Errorf(fsm.NotFound, "replica %s of partition %d does not run here, or has just started", name, p)
 	}
 	ctx, cancel := context.WithTimeout(ctx, hashPatience)
 	defer cancel()
-	var hash stateHash
-	state := hashPending
-	if r.group.Wait(ctx, index) == nil {
-		hash, state = r.machine.hashes.wait(ctx, index)
-	}
+	hash, state := r.StateHash(ctx, index)
 	var w wire.Writer
 	w.U8(uint8(state))
 	w.Bytes(hash[:])

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/replica"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -90,8 +91,8 @@ func TestReplicasAgree(t *testing.T) {
 
 		// One restarts from a snapshot and the log behind it, one from its log.
 		s.crash(2)
-		for _, r := range s.nodes[1].node.replicas.all() {
-			s.until("a snapshot is taken", func() bool { return r.group.Snapshot() == nil })
+		for _, r := range s.nodes[1].node.replicas.All() {
+			s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil })
 		}
 		for i := range 12 {
 			if _, err := s.submit(i, h, team(i), "b", "yes", "after"); err != nil {
@@ -116,10 +117,10 @@ func TestReplicasAgree(t *testing.T) {
 func (s *sim) atRest(told []string) {
 	s.t.Helper()
 	for _, sn := range s.nodes {
-		for _, r := range sn.node.replicas.all() {
-			r.machine.read(func(m *partition.Machine) {
-				if hash := m.Hash(); hex.EncodeToString(hash[:]) != told[r.id] {
-					s.t.Errorf("%s has %x in partition %d, told was %s", sn.name, hash, r.id, told[r.id])
+		for _, r := range sn.node.replicas.All() {
+			r.View(func(m *partition.Machine) {
+				if hash := m.Hash(); hex.EncodeToString(hash[:]) != told[r.ID()] {
+					s.t.Errorf("%s has %x in partition %d, told was %s", sn.name, hash, r.ID(), told[r.ID()])
 				}
 			})
 		}
@@ -167,8 +168,8 @@ func TestTamperedReplicaIsFound(t *testing.T) {
 // leading is the number of the node that leads a partition.
 func (s *sim) leading(p fsm.PartitionID) (int, bool) {
 	i := slices.IndexFunc(s.nodes, func(sn *simNode) bool {
-		r := sn.node.replicas.get(p)
-		return r != nil && r.group.Leads()
+		r := sn.node.replicas.Get(p)
+		return r != nil && r.Raft().Leads()
 	})
 	return max(i, 0), i >= 0
 }
@@ -176,12 +177,10 @@ func (s *sim) leading(p fsm.PartitionID) (int, bool) {
 // tamper renames a team on one node alone.
 func (s *sim) tamper(i int, p fsm.PartitionID, h HuntRef, id fsm.TeamID) {
 	s.t.Helper()
-	m := s.nodes[i].node.replicas.get(p).machine
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m := s.nodes[i].node.replicas.Get(p).Machine()
 	var b partition.Batch
-	b.Add(m.m.LogTime(), fsmgame.Encode(&fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Name: new("Cheats")}))
-	if res, err := m.m.Apply(b.Bytes()); err != nil || res[0].Err != nil {
+	b.Add(0, fsmgame.Encode(&fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Name: new("Cheats")}))
+	if res, err := m.Apply(0, b.Bytes()); err != nil || res.([]partition.Result)[0].Err != nil {
 		s.t.Fatalf("%+v, %v", res, err)
 	}
 }
@@ -210,9 +209,9 @@ func TestSlowHashIsMissing(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
 		s.create(2)
-		busy := s.nodes[1].node.replicas.hash
+		busy := s.nodes[1].node.replicas.Limits.Hashes
 		busy <- struct{}{}
-		for range maxFrozen + 1 {
+		for range replica.MaxPendingHashes + 1 {
 			s.agreed(0, 1)
 		}
 		<-busy
@@ -268,61 +267,6 @@ func TestJudge(t *testing.T) {
 			t.Errorf("%s: got %s, want %s; agree: %v", tt.hashes, got, tt.differ, c.Agree())
 		}
 	}
-}
-
-// TestHasherLimits: a node hashes one state after the other; what waits for too
-// long is dropped, and what is old forgotten; closing leaves nothing behind.
-func TestHasherLimits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		m, slots := partition.New(fsmgame.NewHunt), make(chan struct{}, maxHashing)
-		h := newHasher(slots)
-		states := func(from, to uint64) string {
-			got := ""
-			for i := from; i <= to; i++ {
-				_, state, _ := h.look(i)
-				got += string("-w+"[state])
-			}
-			return got
-		}
-		slots <- struct{}{} // another replica's
-		for i := range uint64(4) {
-			h.take(i+1, m.Freeze())
-		}
-		synctest.Wait()
-		if got := states(1, 5); got != "--ww-" {
-			t.Errorf("while another hashes: %s", got)
-		}
-		short, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		if _, state := h.wait(short, 4); state != hashPending {
-			t.Errorf("a hash that takes too long: %d", state)
-		}
-		<-slots
-		if hash, state := h.wait(t.Context(), 4); state != hashKnown || hash != m.Hash() {
-			t.Errorf("the hash is %x, %d", hash, state)
-		}
-		for i := range uint64(maxHashes) {
-			h.take(i+5, m.Freeze())
-			synctest.Wait()
-		}
-		if got := states(3, 12); got != "--"+strings.Repeat("+", maxHashes) {
-			t.Errorf("after many: %s", got)
-		}
-		slots <- struct{}{}
-		h.take(20, m.Freeze())
-		waited := make(chan hashState, 1)
-		go func() { _, state := h.wait(t.Context(), 20); waited <- state }()
-		synctest.Wait()
-		h.close()
-		h.close()
-		if state := <-waited; state != hashNone {
-			t.Errorf("closed, it gives %d", state)
-		}
-		h.take(21, m.Freeze())
-		if got := states(20, 21); got != "--" {
-			t.Errorf("closed, it has %s", got)
-		}
-	})
 }
 
 func TestCheckpointOfUnknownPartition(t *testing.T) {

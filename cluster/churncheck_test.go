@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -31,10 +33,10 @@ func (c *churn) inspect(n *Node) {
 	if n.meta.Raft().Leads() && n.meta.Raft().Term() == term {
 		c.leads("controller", term, n.ID())
 	}
-	for _, r := range n.replicas.all() {
-		term := r.group.Term()
-		if r.group.Leads() && r.group.Term() == term {
-			c.leads(r.group.Name(), term, n.ID())
+	for _, r := range n.replicas.All() {
+		term := r.Raft().Term()
+		if r.Raft().Leads() && r.Raft().Term() == term {
+			c.leads(r.Raft().Name(), term, n.ID())
 		}
 	}
 	// The table only moves on. A node that restarts begins with what its log and
@@ -61,19 +63,19 @@ func (c *churn) inspect(n *Node) {
 func (c *churn) inspectVoters() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	nodes, leader, newest := map[fsm.NodeID]*Node{}, map[fsm.PartitionID]*replica{}, map[fsm.PartitionID]uint64{}
+	nodes, leader, newest := map[fsm.NodeID]*Node{}, map[fsm.PartitionID]*replica.Replica{}, map[fsm.PartitionID]uint64{}
 	for _, sn := range c.nodes {
 		if sn.node == nil {
 			continue
 		}
 		nodes[sn.node.ID()] = sn.node
 		c.seen[sn.node.ID()] = time.Now()
-		for _, r := range sn.node.replicas.all() {
-			if term := r.group.Term(); term > newest[r.id] {
-				newest[r.id], leader[r.id] = term, nil
+		for _, r := range sn.node.replicas.All() {
+			if term := r.Raft().Term(); term > newest[r.ID()] {
+				newest[r.ID()], leader[r.ID()] = term, nil
 			}
-			if r.group.Leads() && r.group.Term() == newest[r.id] {
-				leader[r.id] = r
+			if r.Raft().Leads() && r.Raft().Term() == newest[r.ID()] {
+				leader[r.ID()] = r
 			}
 		}
 	}
@@ -81,17 +83,17 @@ func (c *churn) inspectVoters() {
 		if r == nil {
 			continue
 		}
-		conf, err := r.group.Configuration()
-		if err != nil || !conf.Committed || r.group.Term() != newest[id] {
+		conf, err := r.Raft().Configuration()
+		if err != nil || !conf.Committed || r.Raft().Term() != newest[id] {
 			continue
 		}
-		c.keepsQuorum(r.group.Name(), conf)
+		c.keepsQuorum(r.Raft().Name(), conf)
 		for _, s := range conf.Servers {
 			n := nodes[s.Replica.Node]
 			if n == nil || !s.Voter {
 				continue
 			}
-			if have := n.replicas.get(id); have == nil || have.group.Replica() != s.Replica {
+			if have := n.replicas.Get(id); have == nil || have.Raft().Replica() != s.Replica {
 				c.t.Errorf("partition %d counts on %s, which %s does not have", id, s.Replica, n.conf.Name)
 			}
 		}
@@ -117,7 +119,7 @@ func (c *churn) majority(conf raftgroup.Configuration) bool {
 	for _, s := range conf.Servers {
 		if s.Voter {
 			voters++
-			if time.Since(c.seen[s.Replica.Node]) < 2*aliveFor+c.look { // it may have lived until just before this look
+			if time.Since(c.seen[s.Replica.Node]) < 2*heartbeat.MaxAge+c.look { // it may have lived until just before this look
 				live++
 			}
 		}

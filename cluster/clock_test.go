@@ -160,8 +160,8 @@ func wrongClockLeads(t *testing.T, nodes int) {
 	lead, wrong, dies := w.hourAhead()
 	led := 0
 	leads := func() {
-		for _, r := range w.nodes[wrong].node.replicas.all() {
-			if r.group.Leads() {
+		for _, r := range w.nodes[wrong].node.replicas.All() {
+			if r.Raft().Leads() {
 				led++
 			}
 		}

@@ -176,7 +176,7 @@ func (s *sim) leads(g uint32) int {
 		if sn.node == nil {
 			continue
 		}
-		if local := sn.node.localGroup(g); local != nil && local.Leads() {
+		if local := sn.node.replicas.Group(g); local != nil && local.Leads() {
 			return i
 		}
 	}

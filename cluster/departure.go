@@ -54,7 +54,7 @@ func (rp *reports) holders() map[fsm.NodeID]bool {
 	st := rp.node.meta.State()
 	list := rp.list()
 	for id, h := range list {
-		if h.Age < aliveFor && len(h.Message.Replicas)+len(h.Message.Salvageable) > 0 {
+		if h.Age < heartbeat.MaxAge && len(h.Message.Replicas)+len(h.Message.Salvageable) > 0 {
 			out[id] = true
 		}
 	}
@@ -83,7 +83,7 @@ func (rp *reports) holders() map[fsm.NodeID]bool {
 				continue
 			}
 			for _, m := range st.Members() {
-				if h, told := list[m.ID]; !told || h.Age >= aliveFor {
+				if h, told := list[m.ID]; !told || h.Age >= heartbeat.MaxAge {
 					out[m.ID] = true
 				}
 			}
@@ -95,7 +95,7 @@ func (rp *reports) holders() map[fsm.NodeID]bool {
 // entries reports whether somebody who is heard has an entry of a partition's log.
 func entries(p fsm.PartitionID, reports heartbeat.Table) bool {
 	for _, h := range reports {
-		if h.Age < aliveFor && slices.ContainsFunc(h.Message.Replicas, func(r heartbeat.Replica) bool { return r.Partition == p && r.Last > 0 }) {
+		if h.Age < heartbeat.MaxAge && slices.ContainsFunc(h.Message.Replicas, func(r heartbeat.Replica) bool { return r.Partition == p && r.Last > 0 }) {
 			return true
 		}
 	}
@@ -129,8 +129,8 @@ func (n *Node) depart() {
 		}
 		m, ok := n.meta.State().Member(n.id.Node) // not ok: not even its own log is known to be true
 		left := ok && m.State == controller.Left
-		leaves := ok && m.AdminState == controller.Leaving && len(n.replicas.all()) == 0
-		alone := !n.meta.Raft().Leads() && time.Since(n.meta.Raft().LastContact()) > aliveFor
+		leaves := ok && m.AdminState == controller.Leaving && len(n.replicas.All()) == 0
+		alone := !n.meta.Raft().Leads() && time.Since(n.meta.Raft().LastContact()) > heartbeat.MaxAge
 		every = departEvery
 		if leaves {
 			every = departSoon
@@ -147,7 +147,7 @@ func (n *Node) depart() {
 		}
 		if left || some && leaves || !strange.IsZero() && time.Since(strange) >= strangerFor {
 			n.log.Info("this node is no member of the cluster any more: it has left, or was removed; the machine can join again with an empty data directory")
-			n.stopping.Store(true)
+			n.leadership.SetDraining(true)
 			n.conf.Left()
 			return
 		}

@@ -54,13 +54,13 @@ func TestLeaveBeforeCopied(t *testing.T) {
 		h := s.create(8)
 		s.played(h, 8)
 		old := s.nodes[0]
-		for _, r := range old.node.replicas.all() {
-			if err := r.group.Snapshot(); err != nil {
+		for _, r := range old.node.replicas.All() {
+			if err := r.Raft().Snapshot(); err != nil {
 				t.Fatal(err)
 			}
 		}
-		for range maxSends { // the copies take long
-			old.node.replicas.sends <- struct{}{}
+		for range cap(old.node.replicas.Limits.SnapshotSends) { // the copies take long
+			old.node.replicas.Limits.SnapshotSends <- struct{}{}
 		}
 		s.nodes = append(s.nodes, &simNode{name: "n1", data: filepath.Join(t.TempDir(), "data")})
 		s.start(1)
@@ -78,8 +78,8 @@ func TestLeaveBeforeCopied(t *testing.T) {
 		if m, _ := fresh.meta.State().Member(old.id); m.State == controller.Left || old.left.Load() {
 			t.Error("the node with the only copies was made to leave")
 		}
-		for range maxSends {
-			<-old.node.replicas.sends
+		for range cap(old.node.replicas.Limits.SnapshotSends) {
+			<-old.node.replicas.Limits.SnapshotSends
 		}
 		s.until("it has left", old.left.Load)
 		for i := range 8 {
@@ -100,7 +100,7 @@ func TestLeaveAndStopAll(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		leaves := s.nodes[2]
 		s.do("leave", func(ctx context.Context) error { return s.live(0).Leave(ctx, leaves.id) })
-		for len(leaves.node.replicas.all()) > 0 {
+		for len(leaves.node.replicas.All()) > 0 {
 			time.Sleep(time.Millisecond)
 		}
 		for i := range 2 {
@@ -206,17 +206,17 @@ func (s *sim) controllers() (voters []fsm.NodeID) {
 // to the one named.
 func (s *sim) handOver(p fsm.PartitionID, not fsm.NodeID) {
 	for i := range s.nodes {
-		r := s.live(i).replicas.get(p)
-		if r == nil || !r.group.Leads() {
+		r := s.live(i).replicas.Get(p)
+		if r == nil || !r.Raft().Leads() {
 			continue
 		}
-		conf, err := r.group.Configuration()
+		conf, err := r.Raft().Configuration()
 		if err != nil {
 			return
 		}
 		for _, m := range conf.Servers {
-			if m.Replica != r.group.Replica() && m.Replica.Node != not {
-				_ = r.group.TransferTo(m.Replica) // as it goes
+			if m.Replica != r.Raft().Replica() && m.Replica.Node != not {
+				_ = r.Raft().TransferTo(m.Replica) // as it goes
 				return
 			}
 		}

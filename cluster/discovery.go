@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/identity"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
@@ -61,7 +62,7 @@ func (n *Node) discover() {
 // followsController reports whether this node has caught up since its start, and leads
 // the controller or is in contact with its leader.
 func (n *Node) followsController() bool {
-	return n.meta.Synced() && (n.meta.Raft().Leads() || time.Since(n.meta.Raft().LastContact()) <= aliveFor)
+	return n.meta.Synced() && (n.meta.Raft().Leads() || time.Since(n.meta.Raft().LastContact()) <= heartbeat.MaxAge)
 }
 
 // rejectPeer returns the reason why a certificate outside the member list is rejected.

@@ -35,7 +35,7 @@ func tell(t *testing.T, nodes int, plot func(t *testing.T, s *story)) {
 		time.Sleep(20 * time.Second) // until nothing is moved to be in balance
 		plot(t, &story{faultWorld: w, group: func(i int) *raftgroup.Group {
 			if n := w.nodeAt(i); n != nil {
-				return n.localGroup(rpc.GroupOf(0))
+				return n.replicas.Group(rpc.GroupOf(0))
 			}
 			return nil
 		}})

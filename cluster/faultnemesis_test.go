@@ -303,7 +303,7 @@ func (w *faultWorld) groups(rng *rand.Rand) (out []*raftgroup.Group) {
 	which := uint32(rng.IntN(w.partitions + 1))
 	for _, i := range w.running() {
 		if l := w.alive(i); l != nil {
-			if g := l.node.localGroup(which); g != nil {
+			if g := l.node.replicas.Group(which); g != nil {
 				out = append(out, g)
 			}
 		}
@@ -406,8 +406,8 @@ func (w *faultWorld) lagCatalog(rng *rand.Rand) string {
 	w.net.hold(from, to, true)
 	time.Sleep(span(rng, 0, 5*time.Second))
 	moved := 0
-	for _, r := range l.node.replicas.all() {
-		if r.group.Campaign(r.group.Term(), r.group.Leader()) {
+	for _, r := range l.node.replicas.All() {
+		if r.Raft().Campaign(r.Raft().Term(), r.Raft().Leader()) {
 			moved++
 		}
 	}

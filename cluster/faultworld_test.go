@@ -14,6 +14,7 @@ import (
 
 	"cairn/cluster/clock"
 	"cairn/cluster/hunt"
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
@@ -124,7 +125,7 @@ func (w *faultWorld) add(i int) {
 // stored is the first that a new process asks for.
 func (w *faultWorld) stored(sn *simNode) store.Options {
 	sn.dead = &atomic.Bool{}
-	return store.Options{FS: sn.disk, Segment: 64 << 10, SnapshotsOf: SnapshotsOf, OnFatal: w.wails(sn, "disk")}
+	return store.Options{FS: sn.disk, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: w.wails(sn, "disk")}
 }
 
 // wails is told of what a process of a node cannot survive.
@@ -163,7 +164,7 @@ func (w *faultWorld) start(i int) bool {
 		return false
 	}
 	w.adopt(i, n, dir)
-	if damage := n.replicas.damage(); len(damage) > 0 {
+	if damage := n.replicas.Damaged(); len(damage) > 0 {
 		w.t.Errorf("%s found its data damaged after a crash: %v", sn.name, damage)
 	}
 	return true
@@ -478,10 +479,10 @@ func (w *faultWorld) hashes() (out []simtest.Hash) {
 		n := w.nodeAt(i)
 		sum := n.meta.State().Hash()
 		out = append(out, simtest.Hash{Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
-		for _, r := range n.replicas.all() {
+		for _, r := range n.replicas.All() {
 			var sum [32]byte
-			r.machine.read(func(m *partition.Machine) { sum = m.Hash() })
-			out = append(out, simtest.Hash{Partition: int(r.id), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
+			r.View(func(m *partition.Machine) { sum = m.Hash() })
+			out = append(out, simtest.Hash{Partition: int(r.ID()), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
 		}
 	}
 	return out

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -17,15 +16,6 @@ import (
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
-
-// TestUnreadableAnswer: what a leader has done and tells in a way that is not understood here,
-// as one of a later release might, may have been done. Nobody is told that it failed.
-func TestUnreadableAnswer(t *testing.T) {
-	answer := []byte{0x80}
-	if err := readResults(answer, []*passenger{{}}); fsm.KindOf(err) != fsm.OutcomeUnknown {
-		t.Errorf("of a partition: %s (%v)", fsm.KindOf(err), err)
-	}
-}
 
 // TestLargeResults: what was done is never refused, though the results of all that went in
 // one call are more than fits into an answer.
@@ -68,37 +58,13 @@ func TestLargeResults(t *testing.T) {
 	})
 }
 
-// TestBoard: a call takes what has as much time as the first, in order, and no more than fits.
-func TestBoard(t *testing.T) {
-	now := time.Now()
-	var c convoy
-	join := func(waits time.Duration, size int) *passenger {
-		r := &passenger{came: now, late: now.Add(waits), body: make([]byte, size)}
-		c.waiting = append(c.waiting, r)
-		return r
-	}
-	a, b, hasty := join(10*time.Second, 1), join(9*time.Second, 2), join(400*time.Millisecond, 4)
-	gone, forever, large := join(10*time.Second, 8), join(0, 16), join(10*time.Second, maxConvoyBytes)
-	gone.gone, forever.late = true, time.Time{}
-	for i, want := range [][]*passenger{{a, b, forever}, {hasty}, {large}, nil} {
-		got, size := c.board()
-		sum := 0
-		for _, r := range got {
-			sum += len(r.body)
-		}
-		if !slices.Equal(got, want) || size != sum {
-			t.Errorf("call %d takes %d commands of %d bytes, want %d of %d", i+1, len(got), size, len(want), sum)
-		}
-	}
-}
-
 // TestLeftBehind: a command that waited for its turn to be sent until its time was over is not
 // sent later, over what others changed since; and whoever sent it is told that nothing was done.
 func TestLeftBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
-		h := s.create(callsPerLane + 1)
+		h := s.create(rpc.CallsPerQueue + 1)
 		time.Sleep(20 * time.Second)
 		lead := s.leads(rpc.GroupOf(0))
 		from, other := s.nodes[(lead+1)%3], s.nodes[(lead+2)%3]
@@ -110,7 +76,7 @@ func TestLeftBehind(t *testing.T) {
 		}
 		s.net.hold(s.nodes[lead].name, from.name, true)
 		var all sync.WaitGroup
-		for i := range callsPerLane {
+		for i := range rpc.CallsPerQueue {
 			all.Go(func() {
 				if _, err := s.submit((lead+1)%3, h, team(i+1), "a", "yes", "k"); err != nil {
 					t.Error(err)
@@ -148,7 +114,7 @@ func TestOneWaitsForTheController(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answered, took := s.nodes[lead].node.replicas.get(0).judge(t,
+		answered, took := forwardBatch(t, s.nodes[lead].node,
 			fsmgame.Encode(&fsmgame.CreateTeam{
 				Envelope: partition.Envelope{Hunt: "new", Incarnation: made.Incarnation, Team: team(0), Key: "k"},
 				Name:     "T",
@@ -157,11 +123,11 @@ func TestOneWaitsForTheController(t *testing.T) {
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
 				Clue:     "a", Answer: "yes",
 			}))
-		if took > rpc.AttemptTimeout/2 || answered[1].res.Body == nil {
-			t.Errorf("after %v: the answer that needed nothing: %v", took, answered[1].err)
+		if took > rpc.AttemptTimeout/2 || answered[1].Body == nil {
+			t.Errorf("after %v: the answer that needed nothing: %v", took, errOf(answered[1]))
 		}
-		if k := fsm.KindOf(answered[0].err); k != fsm.Unavailable {
-			t.Errorf("the team of the new hunt: %v", answered[0].err)
+		if k := fsm.KindOf(errOf(answered[0])); k != fsm.Unavailable {
+			t.Errorf("the team of the new hunt: %v", errOf(answered[0]))
 		}
 	})
 }
@@ -193,12 +159,12 @@ func TestNewVersionWaitsForTheController(t *testing.T) {
 		if _, err := s.nodes[control].node.SetHuntState(t.Context(), "changed", "paused", ""); err != nil {
 			t.Fatal(err)
 		}
-		r := next.node.replicas.get(0)
-		if err := s.nodes[lead].node.replicas.get(0).group.TransferTo(r.group.Replica()); err != nil {
+		r := next.node.replicas.Get(0)
+		if err := s.nodes[lead].node.replicas.Get(0).Raft().TransferTo(r.Raft().Replica()); err != nil {
 			t.Fatal(err)
 		}
-		s.until("it leads", r.group.Leads)
-		answered, took := r.judge(t,
+		s.until("it leads", r.Raft().Leads)
+		answered, took := forwardBatch(t, next.node,
 			fsmgame.Encode(&fsmgame.Submit{
 				Envelope: partition.Envelope{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Key: "k"},
 				Clue:     "a", Answer: "yes",
@@ -207,58 +173,13 @@ func TestNewVersionWaitsForTheController(t *testing.T) {
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
 				Clue:     "a", Answer: "yes",
 			}))
-		if took > rpc.AttemptTimeout/2 || answered[1].res.Body == nil {
-			t.Errorf("after %v: the answer that needed nothing: %v", took, answered[1].err)
+		if took > rpc.AttemptTimeout/2 || answered[1].Body == nil {
+			t.Errorf("after %v: the answer that needed nothing: %v", took, errOf(answered[1]))
 		}
-		if k := fsm.KindOf(answered[0].err); k != fsm.Unavailable && k != fsm.OutcomeUnknown {
-			t.Errorf("the answer to the hunt that has changed: %v", answered[0].err)
+		if k := fsm.KindOf(errOf(answered[0])); k != fsm.Unavailable && k != fsm.OutcomeUnknown {
+			t.Errorf("the answer to the hunt that has changed: %v", errOf(answered[0]))
 		}
 	})
-}
-
-// judge has a leader judge commands that come in one call, and returns how long it took.
-func (r *replica) judge(t *testing.T, commands ...*partition.Command) (answered []*passenger, took time.Duration) {
-	t.Helper()
-	var w wire.Writer
-	w.Uvarint(uint64(len(commands)))
-	for _, c := range commands {
-		w.Bytes(partition.EncodeCommand(c))
-		answered = append(answered, &passenger{})
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), rpc.AttemptTimeout)
-	defer cancel()
-	start := time.Now()
-	body, err := r.serveCommands(ctx, w.B, false)
-	if err == nil {
-		err = readResults(body, answered)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return answered, time.Since(start)
-}
-
-// TestAwaited: a call lasts as long as one of those whose commands are in it waits.
-func TestAwaited(t *testing.T) {
-	soon, late := time.Now().Add(time.Hour), time.Now().Add(2*time.Hour)
-	for _, tt := range []struct {
-		late []time.Time
-		want time.Time
-	}{
-		{[]time.Time{soon}, soon.Add(grace)},
-		{[]time.Time{late, soon}, late.Add(grace)},
-		{[]time.Time{soon, {}}, time.Time{}}, // for ever
-	} {
-		var riders []*passenger
-		for _, at := range tt.late {
-			riders = append(riders, &passenger{late: at})
-		}
-		ctx, cancel := awaited(t.Context(), riders)
-		if got, _ := ctx.Deadline(); !got.Equal(tt.want) {
-			t.Errorf("of %v: until %v, want %v", tt.late, got, tt.want)
-		}
-		cancel()
-	}
 }
 
 // apart returns who leads the only partition, and the controller: not the same node.
@@ -309,4 +230,39 @@ func TestForwardsShareWrites(t *testing.T) {
 			t.Error("want four in a write at least")
 		}
 	})
+}
+
+// forwardBatch has a leader execute commands as one forwarded batch, and returns their results and
+// the duration.
+func forwardBatch(t *testing.T, leader *Node, commands ...*partition.Command) (results []partition.Result, took time.Duration) {
+	t.Helper()
+	var w wire.Writer
+	w.Uvarint(uint64(len(commands)))
+	for _, c := range commands {
+		w.Bytes(partition.EncodeCommand(c))
+	}
+	w.Bytes(nil) // no trace contexts
+	ctx, cancel := context.WithTimeout(t.Context(), rpc.AttemptTimeout)
+	defer cancel()
+	start := time.Now()
+	body, err := leader.router.Serve(ctx, leader.ID(), uint8(rpc.IDCommands), rpc.GroupOf(0), w.B)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := wire.NewReader(body)
+	for range commands {
+		results = append(results, partition.ReadResult(r))
+	}
+	if err := r.Done(); err != nil {
+		t.Fatal(err)
+	}
+	return results, time.Since(start)
+}
+
+// errOf returns a result's rejection as an error.
+func errOf(r partition.Result) error {
+	if r.Err == nil {
+		return nil
+	}
+	return r.Err
 }

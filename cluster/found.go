@@ -250,18 +250,18 @@ func (n *Node) foundPartitions(ctx context.Context) error {
 		if row.Bootstrapped {
 			continue
 		}
-		r, err := n.replicas.create(row.ID, row.Target[0].Replica)
+		r, err := n.replicas.Create(row.ID, row.Target[0].Replica)
 		if err != nil {
 			return err
 		}
-		if err := r.group.Bootstrap(); err != nil {
+		if err := r.Raft().Bootstrap(); err != nil {
 			return err
 		}
 		founded = append(founded, row.ID)
 	}
 	for _, id := range founded {
 		row, _ := n.meta.State().Partition(id)
-		if err := n.replicas.get(id).initialize(ctx, row); err != nil {
+		if err := n.replicas.Get(id).Initialize(ctx, row); err != nil {
 			return err
 		}
 	}

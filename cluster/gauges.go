@@ -63,10 +63,10 @@ func (n *Node) Gauges() Gauges {
 			g.Nodes[m.State.String()]++
 		}
 	}
-	for _, r := range n.replicas.all() {
+	for _, r := range n.replicas.All() {
 		g.Replicas = append(g.Replicas, ReplicaGauges{
-			Partition: strconv.Itoa(int(r.id)), Group: r.group.Name(), Leads: r.group.Leads(),
-			Applied: r.group.Applied(), Depth: r.queue.Depth(), Contact: r.group.SinceLeaderContact(),
+			Partition: strconv.Itoa(int(r.ID())), Group: r.Raft().Name(), Leads: r.Raft().Leads(),
+			Applied: r.Raft().Applied(), Depth: r.Queue().Depth(), Contact: r.Raft().SinceLeaderContact(),
 		})
 	}
 	return g

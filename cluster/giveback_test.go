@@ -75,11 +75,11 @@ func (s *sim) votersOf(p fsm.PartitionID) int {
 		if sn.node == nil {
 			continue
 		}
-		r := sn.node.replicas.get(p)
-		if r == nil || !r.group.Leads() {
+		r := sn.node.replicas.Get(p)
+		if r == nil || !r.Raft().Leads() {
 			continue
 		}
-		conf, err := r.group.Configuration()
+		conf, err := r.Raft().Configuration()
 		if err != nil {
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -58,9 +59,9 @@ func TestDamageHeals(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				for _, r := range s.nodes[2].node.replicas.all() {
+				for _, r := range s.nodes[2].node.replicas.All() {
 					// A follower snapshots once it has applied its configuration.
-					s.until("a snapshot is taken", func() bool { return r.group.Snapshot() == nil })
+					s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil })
 				}
 				before, member := names(s.nodes[2].node), s.nodes[2].node.id.Incarnation
 				s.crash(2)
@@ -77,7 +78,7 @@ func TestDamageHeals(t *testing.T) {
 					}
 					return part != "controller" || s.nodes[2].node.id.Incarnation != member
 				})
-				time.Sleep(aliveFor + heartbeat.DefaultInterval) // until reports tell of what is gone
+				time.Sleep(heartbeat.MaxAge + heartbeat.DefaultInterval) // until reports tell of what is gone
 				s.settle()
 				// The healed node must be worth a vote: the other follower goes.
 				s.crash(1)
@@ -94,8 +95,8 @@ func TestDamageHeals(t *testing.T) {
 
 func names(n *Node) map[fsm.PartitionID]fsm.Replica {
 	out := map[fsm.PartitionID]fsm.Replica{}
-	for _, r := range n.replicas.all() {
-		out[r.id] = r.group.Replica()
+	for _, r := range n.replicas.All() {
+		out[r.ID()] = r.Raft().Replica()
 	}
 	return out
 }
@@ -107,23 +108,23 @@ func TestDamageIsKept(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
 		h := s.create(8)
-		r := s.nodes[0].node.replicas.get(0)
+		r := s.nodes[0].node.replicas.Get(0)
 		for i := range 2 {
 			s.played(h, 8)
-			s.until("a snapshot is taken", func() bool { return r.group.Snapshot() == nil && r.group.LastSnapshot() != nil })
-			if _, _, err := r.group.Propose(nil); err != nil {
+			s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil && r.Raft().LastSnapshot() != nil })
+			if _, _, err := r.Raft().Propose(nil); err != nil {
 				t.Fatal(i, err)
 			}
 		}
 		s.crash(0)
-		path := filepath.Join(s.nodes[0].data, "snapshots", snapshotName(0), "*")
+		path := filepath.Join(s.nodes[0].data, "snapshots", replica.Name(0), "*")
 		before, _ := filepath.Glob(path)
 		if len(before) != 2 || smash(t, s.nodes[0].data, filepath.Base(before[1])) != 1 {
 			t.Fatalf("there are snapshots %v", before)
 		}
 		kept := append(before, filepath.Join(filepath.Dir(before[0]), "entries"))
 		s.start(0)
-		if s.nodes[0].node.replicas.damage()[0].IsZero() {
+		if s.nodes[0].node.replicas.Damaged()[0].IsZero() {
 			t.Error("the damage was not found")
 		}
 		for range 2 {
@@ -148,8 +149,8 @@ func TestHalfDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
-		for _, r := range s.nodes[0].node.replicas.all() {
-			s.until("a snapshot is taken", func() bool { return r.group.Snapshot() == nil && r.group.LastSnapshot() != nil })
+		for _, r := range s.nodes[0].node.replicas.All() {
+			s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil && r.Raft().LastSnapshot() != nil })
 		}
 		s.crash(0)
 		const dropped = 2
@@ -166,7 +167,7 @@ func TestHalfDropped(t *testing.T) {
 		}
 		s.start(0)
 		for p := range fsm.PartitionID(simPartitions) {
-			files, err := filepath.Glob(filepath.Join(s.nodes[0].data, "snapshots", snapshotName(p), "*"))
+			files, err := filepath.Glob(filepath.Join(s.nodes[0].data, "snapshots", replica.Name(p), "*"))
 			if err != nil || (len(files) == 0) != (p == dropped) {
 				t.Errorf("partition %d has snapshots %v, %v", p, files, err)
 			}
@@ -203,7 +204,7 @@ func TestLostBook(t *testing.T) {
 			t.Fatal("there is no book of addresses")
 		}
 		s.start(1)
-		time.Sleep(aliveFor + heartbeat.DefaultInterval)
+		time.Sleep(heartbeat.MaxAge + heartbeat.DefaultInterval)
 		s.settle()
 		s.crash(2)
 		for i := range 2 {

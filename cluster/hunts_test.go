@@ -166,7 +166,7 @@ func TestTooManyClueIDs(t *testing.T) {
 				rules.Clues = append(rules.Clues, game.ClueRule{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
 			}
 			c := partition.InstallHunt(h.ID, h.Incarnation, version+1, rules.Encode())
-			if res, err := n.replicas.get(0).queue.Do(t.Context(), c); err != nil || res.Err != nil {
+			if res, err := n.replicas.Get(0).Queue().Do(t.Context(), c); err != nil || res.Err != nil {
 				t.Fatal(err, res.Err)
 			}
 			if _, err := n.SetHuntState(t.Context(), h.ID, []string{"open", "draft"}[version%2], ""); err != nil {

@@ -15,7 +15,7 @@ import (
 func TestOldLeaderExcludesNobody(t *testing.T) {
 	tell(t, 4, func(t *testing.T, s *story) {
 		lead, others := s.leader()
-		free := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.localGroup(rpc.GroupOf(0)) == nil })
+		free := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.Group(rpc.GroupOf(0)) == nil })
 		for _, i := range others {
 			s.net.hold(s.nodes[i].name, s.nodes[lead].name, true) // they hear it and are not heard
 		}
@@ -25,7 +25,7 @@ func TestOldLeaderExcludesNobody(t *testing.T) {
 		}
 		time.Sleep(50 * time.Millisecond)
 		name := fsm.Replica{Node: s.nodeAt(free).ID(), Incarnation: 1000}
-		if _, err := s.nodeAt(free).replicas.create(0, name); err != nil {
+		if _, err := s.nodeAt(free).replicas.Create(0, name); err != nil {
 			t.Fatal(err)
 		}
 		for _, change := range []func(fsm.Replica, uint64) error{next.AddNonvoter, next.AddVoter} {
@@ -53,10 +53,10 @@ func TestMemberAgainIsKept(t *testing.T) {
 		defer s.close()
 		h := s.create(4)
 		lead := s.leads(rpc.GroupOf(0))
-		g, late := s.nodes[lead].node.replicas.get(0).group, s.nodes[(lead+1)%3].node
-		name := late.replicas.get(0).group.Replica()
+		g, late := s.nodes[lead].node.replicas.Get(0).Raft(), s.nodes[(lead+1)%3].node
+		name := late.replicas.Get(0).Raft().Replica()
 		row, _ := late.meta.State().Partition(0)
-		told := late.excluded(row, name)
+		told := late.manager.Excluded(t.Context(), row, name)
 		for told == nil { // the leader soon adds it again
 			conf, err := g.Configuration()
 			if err != nil {
@@ -67,7 +67,7 @@ func TestMemberAgainIsKept(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			told = late.excluded(row, name)
+			told = late.manager.Excluded(t.Context(), row, name)
 		}
 		s.until("it votes again", func() bool {
 			conf, err := g.Configuration()
@@ -76,9 +76,9 @@ func TestMemberAgainIsKept(t *testing.T) {
 		})
 		s.played(h, 4)
 		time.Sleep(time.Second) // until it has that, too
-		before := late.replicas.get(0).group.Last()
-		late.dropExcluded(late.replicas.get(0), *told)
-		if r := late.replicas.get(0); r == nil || r.group.Last() < before {
+		before := late.replicas.Get(0).Raft().Last()
+		late.manager.DropExcluded(t.Context(), late.replicas.Get(0), *told)
+		if r := late.replicas.Get(0); r == nil || r.Raft().Last() < before {
 			t.Errorf("the replica had %d entries, and is now %+v", before, r)
 		}
 		s.remembered(h, 4)

@@ -125,9 +125,9 @@ func TestReassignment(t *testing.T) {
 		s.remembered(h, 8)
 		s.until("it runs only what is wished of it", func() bool {
 			n, st := s.nodes[4].node, s.nodes[4].node.meta.State()
-			for _, r := range n.replicas.all() {
-				row, _ := st.Partition(r.id)
-				if !wishes(row, r.group.Replica()) {
+			for _, r := range n.replicas.All() {
+				row, _ := st.Partition(r.ID())
+				if !wishes(row, r.Raft().Replica()) {
 					return false
 				}
 			}

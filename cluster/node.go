@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/identity"
 	"cairn/cluster/meta"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -42,26 +43,22 @@ type Node struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
-	link      *transport.Link
-	book      *identity.AddressBook
-	router    *rpc.Router
-	forward   *forwarder
-	scheduler *admission.Scheduler
-	meta      *meta.Group
-	replicas  *replicas
-	hooks     engine.Hooks
-	reports   *reports
-	watcher   *watcher
-	failover  *failover
-	keys      atomic.Pointer[identity.Secrets]
-	stopping  atomic.Bool
+	link       *transport.Link
+	book       *identity.AddressBook
+	router     *rpc.Router
+	scheduler  *admission.Scheduler
+	meta       *meta.Group
+	replicas   *replica.Set
+	client     *replica.Client
+	manager    *replica.Manager
+	leadership *replica.Leadership
+	hooks      engine.Hooks
+	reports    *reports
+	watcher    *watcher
+	keys       atomic.Pointer[identity.Secrets]
 
 	disk      diskProbe
 	discovery discovery
-
-	handMu    sync.Mutex
-	handedAny time.Time         // when this node last handed a group over, see awaitTransfer
-	handed    map[uint32]handed // and each of them
 }
 
 // Founded is what founding a cluster yields: the only time the tokens are told.
@@ -81,7 +78,7 @@ func Open(ctx context.Context, conf Config, tell func(Founded) error) (*Node, er
 	if err := conf.Validate(); err != nil {
 		return nil, err
 	}
-	n := &Node{conf: conf, log: conf.Logger, began: time.Now(), clock: clock.New(conf.Now, conf.Phase), handed: map[uint32]handed{}}
+	n := &Node{conf: conf, log: conf.Logger, began: time.Now(), clock: clock.New(conf.Now, conf.Phase)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	if err := n.start(ctx, tell); err != nil {
 		n.stop()
@@ -103,13 +100,9 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 		n.clock.Settle()
 	}
 	n.log = n.log.With("node", n.conf.Name)
-	n.forward = newForwarder(n)
 	n.hooks = n.conf.Attach(nodeEngine{n})
 	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Refused})
-	n.reports, n.watcher, n.failover = newReports(n), &watcher{node: n}, newFailover(n)
-	if n.replicas, err = newReplicas(n); err != nil {
-		return err
-	}
+	n.reports, n.watcher = newReports(n), &watcher{node: n}
 	if err := n.connect(); err != nil {
 		return err
 	}
@@ -127,19 +120,19 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 			n.conf.Fatal(fmt.Errorf("the node port failed: %w", err))
 		}
 	})
-	if err := n.replicas.openLocal(); err != nil {
+	if err := n.replicas.Open(n.hooks); err != nil {
 		return err
 	}
-	n.failover.begin()
+	n.leadership.Start()
 	n.goes(func() { n.meta.Run(n.ctx) })
 	n.goes(n.keep)
 	n.goes(n.discover)
-	n.goes(n.reconcile)
+	n.goes(func() { replica.NewReconciler(n.replicas, n.leadership, n.watcher.unfit).Run(n.ctx) })
 	n.goes(n.place)
 	n.goes(n.maintain)
 	n.goes(n.reports.send)
 	n.goes(n.watcher.run)
-	n.goes(n.failover.monitorController)
+	n.goes(n.monitorController)
 	n.goes(func() { n.reports.stall.run(n.ctx) })
 	n.goes(n.depart)
 	if n.id.Bootstrapping {
@@ -155,16 +148,30 @@ func (n *Node) connect() (err error) {
 		Handle: func(ctx context.Context, from fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error) {
 			return n.router.Serve(ctx, from, method, group, body)
 		},
-		HandleStream: n.handleStream, Join: n.handleJoin, Member: n.book.Allows, Reject: n.rejectPeer, Events: n.linkEvents(),
+		HandleStream: func(from fsm.NodeID, kind uint8, group uint32, c net.Conn) {
+			n.replicas.ServeStream(from, kind, group, c)
+		},
+		Join: n.handleJoin, Member: n.book.Allows, Reject: n.rejectPeer, Events: n.linkEvents(),
 	})
 	if err != nil {
 		return fmt.Errorf("open the node port: %w", err)
 	}
+	locator := &replica.Locator{Members: n.book}
 	n.router = rpc.NewRouter(n.ctx, rpc.Config{
-		Self: n.id.Node, Link: n.link, Locator: locator{n}, Member: n.book.Allows, Logger: n.log,
+		Self: n.id.Node, Link: n.link, Locator: locator, Member: n.book.Allows, Logger: n.log,
 		Forwarded: n.conf.Events.Forwarded, Unresponsive: n.conf.Events.Unresponsive,
 	})
 	n.meta = meta.New(n.ctx, meta.Config{Dir: n.conf.Dir, Identity: n.id, Router: n.router, Raft: n.raftConfig(meta.Name), Restart: n.conf.Again})
+	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
+		Dir: n.conf.Dir, Identity: n.id, Clock: n.clock, Router: n.router, Meta: n.meta, Raft: n.raftConfig,
+		Tracer: n.conf.Tracer, Logger: n.log, Fatal: n.conf.Fatal, Committed: n.conf.Events.Committed, Rejected: n.conf.Events.Refused,
+	})
+	if err != nil {
+		return err
+	}
+	locator.Set = n.replicas
+	n.client, n.leadership = replica.NewClient(n.replicas), replica.NewLeadership(n.replicas)
+	n.manager = replica.NewManager(n.replicas, func() []fsm.PartitionID { return n.reports.lastReply().Lost })
 	n.register()
 	return nil
 }
@@ -193,32 +200,16 @@ func (n *Node) leaderChanged(group string, leads bool, term uint64) {
 	n.conf.Events.LeaderChanged(group, leads)
 }
 
-// groups are all that have a replica here, the controller's first.
-func (n *Node) groups() []*raftgroup.Group {
-	groups := []*raftgroup.Group{n.meta.Raft()}
-	for _, r := range n.replicas.all() {
-		groups = append(groups, r.group)
-	}
-	return groups
-}
-
-// localGroup returns this node's replica of a group, nil if it has none.
-func (n *Node) localGroup(g uint32) *raftgroup.Group {
-	if g == rpc.ControllerGroup {
-		return n.meta.Raft()
-	}
-	if r := n.replicas.get(fsm.PartitionID(g - 1)); r != nil {
-		return r.group
-	}
-	return nil
-}
-
 // ID is this node's identity, Cluster the cluster's.
 func (n *Node) ID() fsm.NodeID  { return n.id.Node }
 func (n *Node) Cluster() string { return n.id.Cluster }
 
 // Name is what people call the node.
 func (n *Node) Name() string { return n.conf.Name }
+
+// Retire transfers all leadership away and declines more. The node still routes requests. It may
+// be called more than once.
+func (n *Node) Retire() { n.leadership.Drain() }
 
 // Close retires the node and stops. Requests under way end with what they got; the
 // node's data is on disk.
@@ -232,7 +223,7 @@ func (n *Node) Close() error {
 func (n *Node) stop() {
 	n.cancel()
 	if n.replicas != nil {
-		n.replicas.close()
+		n.replicas.Close()
 	}
 	if n.meta != nil {
 		n.meta.Close()
@@ -242,6 +233,9 @@ func (n *Node) stop() {
 		n.router.Wait()
 	}
 	n.running.Wait()
+	if n.leadership != nil {
+		n.leadership.Wait()
+	}
 }
 
 // refusalEvery is how often the log is told of refused connections, at most: anybody can
@@ -256,9 +250,9 @@ func (n *Node) linkEvents() transport.EventListener {
 		},
 		Disconnected: func(node fsm.NodeID, err error) {
 			n.log.Info("the connection to a member ended", "member", node, "err", err)
-			n.failover.hungUp(node)
+			n.leadership.Disconnected(node)
 		},
-		InboundClosed: n.failover.hungUp,
+		InboundClosed: func(node fsm.NodeID) { n.leadership.Disconnected(node) },
 		Rejected: func(remote string, err error) {
 			level := slog.LevelWarn
 			if errors.Is(err, io.EOF) { // it said nothing: somebody looked whether there is a port
@@ -275,16 +269,5 @@ func (n *Node) linkEvents() transport.EventListener {
 			n.log.Log(n.ctx, level, "a connection was refused", "remote", remote, "err", err, "others", skipped.Swap(0))
 		},
 		AcceptFailed: func(err error) { n.log.Error("the node port cannot accept", "err", err) },
-	}
-}
-
-// handleStream takes a snapshot that a leader sends.
-func (n *Node) handleStream(from fsm.NodeID, kind uint8, g uint32, c net.Conn) {
-	local := n.localGroup(g)
-	if local == nil || raftgroup.Kind(kind) != raftgroup.KindSnapshot {
-		return
-	}
-	if err := local.ServeSnapshot(from, c); err != nil {
-		n.log.Warn("receiving a snapshot failed", "group", local.Name(), "from", from, "err", err)
 	}
 }

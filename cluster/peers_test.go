@@ -59,7 +59,7 @@ func TestStaleReads(t *testing.T) {
 		s.until("one partition has three replicas", func() bool {
 			have = nil
 			for i, n := range s.nodes {
-				if n.node.serving(0) != nil {
+				if n.node.replicas.Serving(0) != nil {
 					have = append(have, i)
 				} else {
 					from = i
@@ -116,7 +116,7 @@ func TestStaleReadsLetNobodyIn(t *testing.T) {
 		s := newSimOf(t, 4, 1)
 		defer s.close()
 		h := s.create(1)
-		from := s.nodes[slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node.serving(0) == nil })]
+		from := s.nodes[slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node.replicas.Serving(0) == nil })]
 		s.net.slow(from.name, time.Millisecond)
 		before := from.node.Gauges().Admission.Limit
 		var all sync.WaitGroup
@@ -150,7 +150,7 @@ func TestStoppedNodeOfMany(t *testing.T) {
 		var all sync.WaitGroup
 		led := func(i int) bool {
 			p, err := from.partitionOf(t.Context(), h.ID, team(i))
-			return err == nil && from.localGroup(rpc.GroupOf(p)).Leader().Node == s.nodes[stopped].id
+			return err == nil && from.replicas.Group(rpc.GroupOf(p)).Leader().Node == s.nodes[stopped].id
 		}
 		asked := 0
 		for !led(asked) {

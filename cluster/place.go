@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/placement"
+	"cairn/cluster/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -18,10 +19,10 @@ func (n *Node) place() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-n.clock.Tick(reconcileEvery):
+		case <-n.clock.Tick(replica.ReconcileInterval):
 		}
 		st := n.meta.State()
-		if !n.meta.Raft().Leads() || !st.Bootstrapped() || n.stopping.Load() {
+		if !n.meta.Raft().Leads() || !st.Bootstrapped() || n.leadership.Draining() {
 			continue
 		}
 		n.raiseLevel(st)
@@ -109,7 +110,7 @@ func rates(reports heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
 	out := map[fsm.PartitionID]heartbeat.Rate{}
 	for _, h := range reports {
 		for _, r := range h.Message.Replicas {
-			if h.Age < aliveFor {
+			if h.Age < heartbeat.MaxAge {
 				was := out[r.Partition]
 				out[r.Partition] = heartbeat.Rate{Recent: max(was.Recent, r.Rate+r.Reads), Steady: max(was.Steady, cmp.Or(r.Steady, r.Rate))}
 			}
@@ -123,7 +124,7 @@ func rates(reports heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
 func renewals(table []controller.Partition, reports heartbeat.Table) []placement.Change {
 	damaged := map[fsm.Replica]bool{}
 	for _, h := range reports {
-		if h.Age > aliveFor {
+		if h.Age > heartbeat.MaxAge {
 			continue
 		}
 		for _, r := range h.Message.Damaged {
@@ -153,7 +154,7 @@ func renewals(table []controller.Partition, reports heartbeat.Table) []placement
 // them.
 func kept(led heartbeat.Replica, reports heartbeat.Table) (out []placement.Member) {
 	for _, m := range led.Members {
-		if h := reports[m.Replica.Node]; h.Age < aliveFor && h.Runs(m.Replica) {
+		if h := reports[m.Replica.Node]; h.Age < heartbeat.MaxAge && h.Runs(m.Replica) {
 			out = append(out, placement.Member{Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp})
 		}
 	}

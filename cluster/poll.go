@@ -3,8 +3,10 @@ package cluster
 import (
 	"context"
 	"sync"
+	"time"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 )
@@ -25,8 +27,8 @@ func (n *Node) peerStatus() heartbeat.PeerStatus {
 		out.Message = *last
 	}
 	out.Message.Node, out.Message.Replicas = n.id.Node, nil
-	for _, r := range n.replicas.all() {
-		out.Message.Replicas = append(out.Message.Replicas, r.report())
+	for _, r := range n.replicas.All() {
+		out.Message.Replicas = append(out.Message.Replicas, r.Status())
 	}
 	return out
 }
@@ -50,4 +52,56 @@ func (n *Node) pollPeers(ctx context.Context) map[fsm.NodeID]heartbeat.PeerStatu
 	}
 	all.Wait()
 	return out
+}
+
+// monitorController detects a silent controller leader, which the watcher cannot do because it
+// runs on that node. Raft's own timers would take up to three heartbeat timeouts.
+func (n *Node) monitorController() {
+	g := n.meta.Raft()
+	for {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-n.clock.Tick(heartbeat.DefaultInterval / watchesPerBeat):
+		}
+		if leader := g.Leader(); !leader.IsZero() && g.SinceLeaderContact() >= n.probeAfter() && !n.leadership.Draining() {
+			n.replaceController(leader.Node)
+		}
+	}
+}
+
+// probeAfter is the silence, two heartbeat intervals, after which the controller's leader is
+// probed. With the probe's rpc.PingTimeout it equals the silence that makes any other node suspect.
+func (n *Node) probeAfter() time.Duration { return n.conf.Timing.Heartbeat / 2 }
+
+// replaceController nominates successors in all groups led by the controller's leader, if that node
+// does not respond and a majority of the controller's voters have lost contact with it. Nomination
+// bypasses Raft's pre-vote, so without the majority one broken link would depose a healthy leader.
+func (n *Node) replaceController(silent fsm.NodeID) {
+	g := n.meta.Raft()
+	conf, err := g.Configuration()
+	if self, _ := conf.Has(g.Replica()); err != nil || !self.Voter {
+		return
+	}
+	ctx, cancel := context.WithTimeout(n.ctx, rpc.PingTimeout)
+	defer cancel()
+	peers := n.pollPeers(ctx)
+	if _, responded := peers[silent]; responded {
+		return
+	}
+	// Wait even if the call failed at once. Several voters poll at about the same time, and they
+	// choose the same candidates only if none of them has started an election yet.
+	<-ctx.Done()
+	agree, voters := heartbeat.CountVoters(conf, peers, func(p heartbeat.PeerStatus) bool { return p.Silence >= n.probeAfter() })
+	if 2*agree <= voters || g.SinceLeaderContact() < n.probeAfter() {
+		return
+	}
+	best := replica.Candidates{}
+	for _, p := range peers {
+		best.Consider(rpc.ControllerGroup, p.Controller, silent)
+		for _, r := range p.Message.Replicas {
+			best.Consider(rpc.GroupOf(r.Partition), r, silent)
+		}
+	}
+	n.leadership.Nominate(n.ctx, silent, best)
 }

@@ -117,8 +117,8 @@ func TestStaleAfterRestart(t *testing.T) {
 		defer w.close()
 		for i := range answers {
 			for n := 0; i == 5 && n < 3; n++ { // what the next processes begin with
-				for _, r := range w.nodeAt(n).replicas.all() {
-					if err := r.group.Snapshot(); err != nil {
+				for _, r := range w.nodeAt(n).replicas.All() {
+					if err := r.Raft().Snapshot(); err != nil {
 						t.Fatal(err)
 					}
 				}

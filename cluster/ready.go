@@ -9,7 +9,6 @@ import (
 
 	"cairn/cluster/clock"
 	"cairn/cluster/heartbeat"
-	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
 )
@@ -45,7 +44,7 @@ func (n *Node) Ready() []Check {
 		check("calls", !ruled || n.reports.unanswered() < heartbeat.PartitionTimeout(n.meta.State()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
 		n.checkClock(),
 		n.checkDuty(),
-		check("stopping", !n.stopping.Load(), "the node is stopping"),
+		check("stopping", !n.leadership.Draining(), "the node is stopping"),
 	}
 }
 
@@ -75,9 +74,9 @@ func (n *Node) leaderless() bool {
 // inTouch reports whether a partition is led here, with a majority, or from another node: this one
 // is not cut off, and answers for some teams.
 func (n *Node) inTouch() bool {
-	for _, r := range n.replicas.all() {
-		conf, err := r.group.Configuration()
-		if err == nil && len(conf.Servers) > 1 && time.Since(r.group.LastContact()) < heartbeat.LeaderlessTimeout {
+	for _, r := range n.replicas.All() {
+		conf, err := r.Raft().Configuration()
+		if err == nil && len(conf.Servers) > 1 && time.Since(r.Raft().LastContact()) < heartbeat.LeaderlessTimeout {
 			return true
 		}
 	}
@@ -103,20 +102,8 @@ func (n *Node) checkDuty() Check {
 	return check("duty", m.AdminState == controller.Serving, "the node is "+m.AdminState.String())
 }
 
-// givenUp are the damaged replicas that wait to be set aside, maybe for room on the disk, or for an
-// operator to say that their partition goes on from them.
-func (n *Node) givenUp() map[fsm.PartitionID]bool {
-	st, out := n.meta.State(), map[fsm.PartitionID]bool{}
-	for p, name := range n.replicas.damage() {
-		if row, _ := st.Partition(p); row.Fenced(name) || n.lastResort(p) {
-			out[p] = true
-		}
-	}
-	return out
-}
-
 func (n *Node) checkDamage() Check {
-	d := len(n.replicas.damage()) - len(n.givenUp())
+	d, _ := n.manager.Repairing()
 	return check("replicas", d <= 0, fmt.Sprintf("%d replicas are damaged and being filled again", d))
 }
 
@@ -124,48 +111,18 @@ func (n *Node) checkReplicas() Check {
 	if damage := n.checkDamage(); !damage.OK {
 		return damage
 	}
-	st, givenUp := n.meta.State(), n.givenUp()
+	st := n.meta.State()
+	_, givenUp := n.manager.Repairing()
 	up, lost := heartbeat.Up(st), n.reports.lastReply().Lost // the log knows of nodes that are gone, and nothing of damage
 	missing := 0
 	for _, row := range st.Partitions() {
 		for _, t := range row.Target {
-			if t.Replica.Node == n.id.Node && !givenUp[row.ID] && !slices.Contains(lost, row.ID) && heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up) && !n.serves(row.ID, t) {
+			if t.Replica.Node == n.id.Node && !givenUp[row.ID] && !slices.Contains(lost, row.ID) && heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up) && !n.replicas.Ready(row.ID, t, heartbeat.PartitionTimeout(st)) {
 				missing++
 			}
 		}
 	}
 	return check("replicas", missing == 0, fmt.Sprintf("%d replicas have not caught up, or do not hear from a leader", missing))
-}
-
-// serves reports whether a replica that is wished here hears from leaders and has what they
-// committed. One that is being made does not count, unless there was one at this node's
-// start, damaged or not whole yet.
-func (n *Node) serves(p fsm.PartitionID, wish controller.TargetReplica) bool {
-	if !n.established(p, wish) {
-		return !n.replicas.refilling(p)
-	}
-	n.replicas.refilled(p)
-	r := n.replicas.get(p)
-	if r == nil || time.Since(r.group.LastContact()) > heartbeat.PartitionTimeout(n.meta.State()) {
-		return false
-	}
-	behind, ok := r.group.ApplyLag()
-	return ok && behind <= closeBehind
-}
-
-// established reports whether a replica runs here under its name and has its role in the
-// group.
-func (n *Node) established(p fsm.PartitionID, wish controller.TargetReplica) bool {
-	r := n.replicas.get(p)
-	if r == nil || r.group.Replica() != wish.Replica {
-		return false
-	}
-	conf, err := r.group.Configuration()
-	if err != nil {
-		return false
-	}
-	s, ok := conf.Has(wish.Replica)
-	return ok && s.Voter == wish.Voter
 }
 
 // checkDisk writes a small file, with sync, at most once a second. That a disk is full is none of
@@ -202,7 +159,7 @@ func (n *Node) Live() []Check {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		n.replicas.all()
+		n.replicas.All()
 		n.meta.State()
 	}()
 	select {

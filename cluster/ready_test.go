@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/replica"
 )
 
 // unready returns what a node says is missing.
@@ -66,7 +67,7 @@ func TestReadyWhenCaughtUp(t *testing.T) {
 		defer s.close()
 		h := s.create(1)
 		s.crash(2)
-		for i := range 12 * closeBehind {
+		for i := range 12 * replica.MaxLag {
 			if _, err := s.submit(0, h, team(0), "free", "no", string(rune('a'+i))); err != nil {
 				t.Fatal(err)
 			}
@@ -75,9 +76,9 @@ func TestReadyWhenCaughtUp(t *testing.T) {
 		s.start(2)
 		lagged := false
 		s.until("the node is ready", func() bool {
-			r := s.nodes[2].node.replicas.get(0)
+			r := s.nodes[2].node.replicas.Get(0)
 			done := len(unready(s.nodes[2].node)) == 0
-			lags := r == nil || r.group.Applied()+closeBehind < s.live(0).replicas.get(0).group.Last()
+			lags := r == nil || r.Raft().Applied()+replica.MaxLag < s.live(0).replicas.Get(0).Raft().Last()
 			lagged = lagged || lags
 			if done && lags {
 				t.Fatal("it says that it is ready, and is behind")
@@ -107,8 +108,8 @@ func TestKeepsPace(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(2 * time.Millisecond)
-			g := s.nodes[lead].node.replicas.get(0).group
-			view, err := observe(g, nil, "", time.Now())
+			g := s.nodes[lead].node.replicas.Get(0).Raft()
+			view, err := replica.Observe(g)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -116,7 +117,7 @@ func TestKeepsPace(t *testing.T) {
 				if m.Replica.Node != late.node.id.Node {
 					continue
 				}
-				behind = behind || m.Match+closeBehind < g.Last()
+				behind = behind || m.Match+replica.MaxLag < g.Last()
 				if !m.CaughtUp && !m.KeepsPace {
 					t.Fatalf("after %d submissions it may get no vote: %+v", i, view.Members)
 				}

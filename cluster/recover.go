@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/rpc"
@@ -139,7 +138,7 @@ func longest(row controller.Partition, heard heartbeat.Table) heartbeat.Replica 
 	var best heartbeat.Replica
 	for _, h := range heard {
 		for _, r := range h.Message.Replicas {
-			if r.Partition != row.ID || h.Age >= aliveFor || r.Last == 0 || row.Fenced(r.Replica) {
+			if r.Partition != row.ID || h.Age >= heartbeat.MaxAge || r.Last == 0 || row.Fenced(r.Replica) {
 				continue
 			}
 			longer := r.LastTerm > best.LastTerm || r.LastTerm == best.LastTerm && r.Last > best.Last
@@ -193,46 +192,23 @@ func (n *Node) Recover(ctx context.Context, plan []Recovery) error {
 	}
 }
 
-// dropGivenUp ends the replicas here of histories that were given up, but for
-// those whose data is to be adopted.
-func (n *Node) dropGivenUp(st *controller.State) {
-	gone := n.replicas.damage()
-	for _, r := range n.replicas.all() {
-		gone[r.id] = r.group.Replica()
-	}
-	for p, r := range n.replicas.left.rotten { // it was to be adopted once
-		gone[p] = r.group.Replica()
-	}
-	for p, name := range gone {
-		if row, _ := st.Partition(p); !row.Fenced(name) || name == row.Adopt {
-			continue
+// mostLeft is the damaged replica of a partition of which most can be read, of those that have all that
+// the best whole one has, and more; zero if there is none.
+func mostLeft(row controller.Partition, heard heartbeat.Table, whole heartbeat.Replica) heartbeat.Replica {
+	var best heartbeat.Replica
+	for _, h := range heard {
+		for _, r := range h.Message.Salvageable {
+			if r.Partition != row.ID || h.Age >= heartbeat.MaxAge || row.Fenced(r.Replica) {
+				continue
+			}
+			if !whole.Replica.IsZero() && (r.Applied <= whole.Last || r.LastTerm < whole.LastTerm) {
+				continue
+			}
+			order := cmp.Or(cmp.Compare(r.Covered, best.Covered), cmp.Compare(r.LastTerm, best.LastTerm))
+			if order > 0 || order == 0 && r.Replica.Incarnation < best.Replica.Incarnation {
+				best = r
+			}
 		}
-		// It may have more than the survivor, which may be lost before others have copies of that.
-		if !n.replicas.keepState(p, name) {
-			continue
-		}
-		n.dropReplica(p, "its partition was recovered without this replica; its last state is kept in the data directory's quarantine/")
 	}
-}
-
-// adopt makes the replica here whose data is adopted the beginning of its
-// partition's new history.
-func (n *Node) adopt(row controller.Partition) {
-	began := time.Now()
-	if err := n.replicas.adopt(row); err != nil {
-		n.log.Error("recovering a partition failed, trying again", "partition", row.ID, "from", row.Adopt, "as", row.Adopter(), "err", err)
-		return
-	}
-	n.log.Warn("a partition goes on from this node's replica", "partition", row.ID, "from", row.Adopt, "as", row.Adopter(), "took", time.Since(began))
-}
-
-// serving returns this node's replica of a partition, nil if it has none that
-// may answer: before the table here was current once, it could be of a history
-// that was given up while this node was away; and before the log says that the
-// partition is founded, it could have to be founded again.
-func (n *Node) serving(p fsm.PartitionID) *replica {
-	if row, ok := n.meta.State().Partition(p); !ok || !row.Bootstrapped || !n.meta.Synced() {
-		return nil
-	}
-	return n.replicas.get(p)
+	return best
 }

@@ -15,6 +15,7 @@ import (
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -167,19 +168,21 @@ func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine 
 		t.Fatal(err)
 	}
 	defer dir.Close()
-	kept := os.DirFS(filepath.Join(data, "quarantine", snapshotName(p)))
-	if err := os.CopyFS(filepath.Join(path, "snapshots", snapshotName(p)), kept); err != nil {
+	kept := os.DirFS(filepath.Join(data, "quarantine", replica.Name(p)))
+	if err := os.CopyFS(filepath.Join(path, "snapshots", replica.Name(p)), kept); err != nil {
 		t.Fatal(err)
 	}
-	snaps, err := dir.Snapshots(snapshotName(p))
+	snaps, err := dir.Snapshots(replica.Name(p))
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &partitionMachine{m: partition.New(fsmgame.NewHunt)}
-	if _, err := raftgroup.Replay(raftgroup.Config{Name: snapshotName(p), Machine: m, Snapshots: snaps}); err != nil {
+	m := replica.NewMachine(fsmgame.NewHunt)
+	if _, err := raftgroup.Replay(raftgroup.Config{Name: replica.Name(p), Machine: m, Snapshots: snaps}); err != nil {
 		t.Fatal(err)
 	}
-	return m.m
+	var state *partition.Machine
+	m.View(func(m *partition.Machine) { state = m }) // nothing applies entries any more
+	return state
 }
 
 // TestRecoverWhatCanBe: a partition of which nothing is left does not keep the
@@ -192,7 +195,7 @@ func TestRecoverWhatCanBe(t *testing.T) {
 		// Nobody knows of one that is silent whether it has something.
 		lead, silent := s.controllerLeader(), s.bystander(gone)
 		s.net.isolate(s.nodes[silent].name, true)
-		time.Sleep(aliveFor + heartbeat.DefaultInterval)
+		time.Sleep(heartbeat.MaxAge + heartbeat.DefaultInterval)
 		if m, _ := s.nodes[lead].node.meta.State().Member(s.nodes[silent].id); m.State == controller.Down {
 			t.Fatal("the silent node counts as down already: this test shows nothing")
 		}
@@ -253,39 +256,36 @@ func adopterNeverEmpty(t *testing.T, damaged bool) {
 	n := s.nodes[0].node
 	st := n.meta.State()
 	row := st.Partitions()[0]
-	old := n.replicas.get(row.ID)
-	last := old.group.Last()
+	old := n.replicas.Get(row.ID)
+	last := old.Raft().Last()
 	// The keeper is stopped, so that nobody else carries the recovery out.
-	n.stopping.Store(true)
+	n.leadership.SetDraining(true)
 	s.do("decide", func(ctx context.Context) error {
 		_, err := n.meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
-			Partition: row.ID, Epoch: row.Epoch, Survivor: old.group.Replica(),
+			Partition: row.ID, Epoch: row.Epoch, Survivor: old.Raft().Replica(),
 		}}})
 		return err
 	})
 	if damaged {
-		if err := n.replicas.drop(row.ID); err != nil { // as the quarantine would
+		if err := n.replicas.Drop(row.ID); err != nil { // as the quarantine would
 			t.Fatal(err)
 		}
 	} else {
-		n.replicas.mu.Lock()
-		delete(n.replicas.open, row.ID)
-		n.replicas.mu.Unlock()
-		old.close()
+		n.replicas.Stop(old)
 	}
-	n.keepReplicas(n.meta.State())
+	n.manager.Sync(t.Context(), n.meta.State())
 	row, _ = n.meta.State().Partition(row.ID)
-	r := n.replicas.get(row.ID)
+	r := n.replicas.Get(row.ID)
 	switch {
 	case damaged && r != nil:
-		t.Errorf("%s runs, with %d entries, and there is nothing that it could have", r.group.Replica(), r.group.Last())
-	case damaged && n.replicas.damage()[row.ID] != row.Adopter():
-		t.Errorf("it is not told that %s cannot be had: %v", row.Adopter(), n.replicas.damage())
-	case !damaged && (r == nil || r.group.Replica() != row.Adopter() || r.group.Last() < last):
+		t.Errorf("%s runs, with %d entries, and there is nothing that it could have", r.Raft().Replica(), r.Raft().Last())
+	case damaged && n.replicas.Damaged()[row.ID] != row.Adopter():
+		t.Errorf("it is not told that %s cannot be had: %v", row.Adopter(), n.replicas.Damaged())
+	case !damaged && (r == nil || r.Raft().Replica() != row.Adopter() || r.Raft().Last() < last):
 		t.Errorf("the new history does not begin with the %d entries of the old one: %v", last, r)
 	}
 	if !damaged {
-		n.stopping.Store(false)
+		n.leadership.SetDraining(false)
 		s.remembered(h, 12)
 	}
 }
@@ -335,20 +335,20 @@ func recoverOntoFullDisk(t *testing.T, rotten bool) {
 		row := n.meta.State().Partitions()[0]
 		if rotten {
 			s.until("a snapshot is taken", func() bool {
-				g := n.replicas.get(row.ID).group
+				g := n.replicas.Get(row.ID).Raft()
 				return g.Snapshot() == nil && g.LastSnapshot() != nil
 			})
 			if _, err := s.submit(0, h, team(0), "b", "yes", "behind it"); err != nil {
 				t.Fatal(err)
 			}
-			if smash(t, s.nodes[0].data, snapshotName(row.ID)) == 0 {
+			if smash(t, s.nodes[0].data, replica.Name(row.ID)) == 0 {
 				t.Fatal("there is no snapshot to damage")
 			}
 		}
 		full.Store(true)
 		s.do("decide", func(ctx context.Context) error {
 			_, err := n.meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
-				Partition: row.ID, Epoch: row.Epoch, Survivor: n.replicas.get(row.ID).group.Replica(),
+				Partition: row.ID, Epoch: row.Epoch, Survivor: n.replicas.Get(row.ID).Raft().Replica(),
 			}}})
 			return err
 		})
@@ -383,19 +383,19 @@ func TestGivenUpOntoFullDisk(t *testing.T) {
 			full := s.onFillingDisk(i)
 			full.Store(true)
 			defer full.Store(false)
-			time.AfterFunc(3*keepAgain, func() { full.Store(false) })
+			time.AfterFunc(3*replica.QuarantineRetry, func() { full.Store(false) })
 		}
 		s.net.divide([]string{s.nodes[gone[0]].name, s.nodes[gone[1]].name}, false)
-		time.Sleep(2 * keepAgain)
+		time.Sleep(2 * replica.QuarantineRetry)
 		for _, i := range gone {
-			if len(s.nodes[i].node.replicas.damage()) == 0 {
+			if len(s.nodes[i].node.replicas.Damaged()) == 0 {
 				t.Errorf("node %d has nothing more of what was given up", i)
 			}
 			if ready := s.nodes[i].node.checkReplicas(); strings.Contains(ready.Detail, "damaged") {
 				t.Errorf("node %d is not ready for it: %s", i, ready.Detail)
 			}
 		}
-		time.Sleep(keepAgain)
+		time.Sleep(replica.QuarantineRetry)
 		s.whole(3)
 		s.remembered(h, 12)
 		s.keptAside(h, 12, gone, lost)

@@ -180,8 +180,8 @@ func (s *sim) halfFounded(i int, p fsm.PartitionID) bool {
 	for range 1000 {
 		n := s.nodes[i].node
 		known, _ := n.meta.State().Partition(p)
-		if n.replicas.get(p) != nil && n.meta.Synced() && !known.Bootstrapped {
-			if n.serving(p) != nil {
+		if n.replicas.Get(p) != nil && n.meta.Synced() && !known.Bootstrapped {
+			if n.replicas.Serving(p) != nil {
 				s.t.Error("it answers before the log says that it is founded")
 			}
 			return true

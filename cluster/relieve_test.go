@@ -47,7 +47,7 @@ func TestLeaderWithoutController(t *testing.T) {
 				t.Errorf("a minute after the hunt was paused an answer of %s is judged: %v", team(i), err)
 			}
 		}
-		if conf, err := s.nodes[last].node.replicas.get(p).group.Configuration(); err != nil || len(conf.Servers) != 3 || slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool { return m.Replica.Node == s.nodes[leader].id }) {
+		if conf, err := s.nodes[last].node.replicas.Get(p).Raft().Configuration(); err != nil || len(conf.Servers) != 3 || slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool { return m.Replica.Node == s.nodes[leader].id }) {
 			t.Errorf("four minutes after the crash the partition is not repaired: %+v, %v", conf, err)
 		}
 	})
@@ -69,7 +69,7 @@ func (s *sim) cutOff(links, before time.Duration) (p fsm.PartitionID, crashed, o
 	time.Sleep(15 * time.Second)
 	s.crash(crashed)
 	time.Sleep(before)
-	if g := s.nodes[first].node.replicas.get(p).group; !g.Leads() {
+	if g := s.nodes[first].node.replicas.Get(p).Raft(); !g.Leads() {
 		g.Campaign(g.Term(), g.Leader()) // as any voter may be elected
 	}
 	return p, crashed, other
@@ -83,14 +83,14 @@ func (s *sim) without(node int) (p fsm.PartitionID, leader, first, last int) {
 		leader = s.leads(rpc.GroupOf(row.ID))
 		var followers []int
 		for i, sn := range s.nodes {
-			if sn.node.replicas.get(row.ID) != nil && i != leader {
+			if sn.node.replicas.Get(row.ID) != nil && i != leader {
 				followers = append(followers, i)
 			}
 		}
-		if s.nodes[node].node.replicas.get(row.ID) != nil || len(followers) != 2 {
+		if s.nodes[node].node.replicas.Get(row.ID) != nil || len(followers) != 2 {
 			continue
 		}
-		name := func(i int) string { return s.nodes[i].node.replicas.get(row.ID).group.Replica().String() }
+		name := func(i int) string { return s.nodes[i].node.replicas.Get(row.ID).Raft().Replica().String() }
 		slices.SortFunc(followers, func(a, b int) int { return strings.Compare(name(a), name(b)) })
 		return row.ID, leader, followers[0], followers[1]
 	}

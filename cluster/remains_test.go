@@ -8,41 +8,7 @@ import (
 	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	fsmgame "cairn/fsm/game"
-	"cairn/fsm/partition"
 )
-
-// TestMissingRules: the entry that brought a hunt's rules has rotted. What teams did behind it counts all
-// the same, by the present rules.
-func TestMissingRules(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSimOf(t, 1, 1)
-		defer s.close()
-		h := s.create(0)
-		for name, test := range map[string]struct {
-			rules   func(fsm.HuntRef) []byte
-			refused int
-		}{
-			"the hunt is there": {s.live(0).hooks.Rules, 0},
-			"it is gone":        {func(fsm.HuntRef) []byte { return nil }, 2},
-		} {
-			m := &mender{partitionMachine: &partitionMachine{m: partition.New(fsmgame.NewHunt)}, rules: test.rules}
-			var b partition.Batch
-			b.Add(0, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
-			b.Add(1, fsmgame.Encode(&fsmgame.CreateTeam{
-				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: "t", Key: "create"},
-				Name:     "T",
-			}))
-			b.Add(2, fsmgame.Encode(&fsmgame.Submit{
-				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Version: 3, Team: "t", Key: "k"},
-				Clue:     "a", Answer: "no",
-			}))
-			if _, err := m.Apply(1, b.Bytes()); err != nil || m.refused != test.refused {
-				t.Errorf("%s: %d commands were refused, %v; want %d", name, m.refused, err, test.refused)
-			}
-		}
-	})
-}
 
 // TestSurvivor: which copy a partition goes on from when some are damaged.
 func TestSurvivor(t *testing.T) {

@@ -72,7 +72,7 @@ func TestStuckPageHoldsUpNobody(t *testing.T) {
 		var all sync.WaitGroup
 		for i := range fsmgame.MaxSubmissions / 4 * 3 {
 			all.Go(func() {
-				if _, err := n.replicas.get(0).lead(t.Context(), answer(team(0), "no", fmt.Sprint(i))); err != nil {
+				if _, err := n.client.Propose(t.Context(), 0, answer(team(0), "no", fmt.Sprint(i))); err != nil {
 					t.Error(err)
 				}
 			})
@@ -85,16 +85,16 @@ func TestStuckPageHoldsUpNobody(t *testing.T) {
 		for i := range 100 {
 			call = append(call, answer(team(0), "no", fmt.Sprint("again ", i)))
 		}
-		_, alone := n.replicas.get(0).judge(t, answer(team(1), "no", "k"))
+		_, alone := forwardBatch(t, n, answer(team(1), "no", "k"))
 		best := time.Hour // the entry may leave before the page's answers are looked up
 		for i := range 5 {
-			answered, took := n.replicas.get(0).judge(t, append(call, answer(team(1), "yes", fmt.Sprint("k", i)))...)
+			answered, took := forwardBatch(t, n, append(call, answer(team(1), "yes", fmt.Sprint("k", i)))...)
 			best = min(best, took)
-			if last := answered[len(call)]; last.res.Body == nil || took > 3*alone {
-				t.Errorf("after %v, alone %v: another team's answer: %v", took, alone, last.err)
+			if last := answered[len(call)]; last.Body == nil || took > 3*alone {
+				t.Errorf("after %v, alone %v: another team's answer: %v", took, alone, errOf(last))
 			}
-			if k := fsm.KindOf(answered[0].err); k != fsm.AttemptsExhausted {
-				t.Errorf("the page's: %v", answered[0].err)
+			if k := fsm.KindOf(errOf(answered[0])); k != fsm.AttemptsExhausted {
+				t.Errorf("the page's: %v", errOf(answered[0]))
 			}
 		}
 		if best > alone*3/2 {

@@ -28,20 +28,16 @@ type reports struct {
 	cpu  clock.CPUMeter
 	load loadMeter
 
-	mu     sync.Mutex
-	heard  heartbeat.Table
-	at     map[fsm.NodeID]time.Time
-	stall  stallMeter
-	clock  clockFilter
-	offset time.Duration      // see clockOffset
-	reply  heartbeat.Response // the last one
-	back   time.Time          // when that came
-	// unfitUntil is until when this node takes no leaderships because a leader of the
-	// controller found it unfit: the next one has yet to find out.
-	unfitUntil time.Time
-	handedOver time.Time         // when it began to, last: what it leads later goes too
-	toldLost   time.Time         // when the last reply came that named any lost partitions
-	lostNow    []fsm.PartitionID // those, as the controller's leader
+	mu       sync.Mutex
+	heard    heartbeat.Table
+	at       map[fsm.NodeID]time.Time
+	stall    stallMeter
+	clock    clockFilter
+	offset   time.Duration      // see clockOffset
+	reply    heartbeat.Response // the last one
+	back     time.Time          // when that came
+	toldLost time.Time          // when the last reply came that named any lost partitions
+	lostNow  []fsm.PartitionID  // those, as the controller's leader
 
 	answered, lost atomic.Uint64                     // heartbeats
 	last           atomic.Pointer[heartbeat.Message] // the latest one made here; nil before the first
@@ -129,7 +125,7 @@ func (rp *reports) take(got heartbeat.Response, clock, asked, back time.Time) {
 		rp.node.log.Error("other nodes cannot reach this one, so it counts as silent: is the address right, and open to them?", "advertise", rp.node.conf.Advertise)
 	}
 	if got.Slow {
-		rp.shunned(back, "the controller finds this node slow, or its clock off")
+		rp.node.leadership.Bar("the controller finds this node slow, or its clock off")
 	}
 	switch {
 	case got.Compared:
@@ -166,36 +162,6 @@ func (rp *reports) unanswered() time.Duration {
 	return time.Since(rp.back)
 }
 
-// unfitFor is for how long the word of a controller's leader counts that this node is not
-// fit to lead.
-const unfitFor = 15 * time.Second
-
-// unfit reports whether this node should lead nothing.
-func (rp *reports) unfit() bool {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	return time.Now().Before(rp.unfitUntil)
-}
-
-// shun has this node lead nothing for a while.
-func (rp *reports) shun(now time.Time, why string) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	rp.shunned(now, why)
-}
-
-// shunned is shun for a caller that holds mu.
-func (rp *reports) shunned(now time.Time, why string) {
-	if now.After(rp.unfitUntil) {
-		rp.node.log.Warn("this node hands over what it leads", "why", why)
-	}
-	if now.Sub(rp.handedOver) >= unfitFor {
-		rp.handedOver = now
-		rp.node.goes(func() { rp.node.handOver(handoverTimeout) })
-	}
-	rp.unfitUntil = now.Add(unfitFor)
-}
-
 // clockOffset is how far this node's clock is ahead of the controller leader's,
 // within half the shortest round trip of the last minute.
 func (rp *reports) clockOffset() time.Duration {
@@ -213,7 +179,7 @@ func (rp *reports) clockAgainst() (time.Duration, fsm.NodeID) {
 
 func (rp *reports) own() heartbeat.Message {
 	n := rp.node
-	out := heartbeat.Message{Node: n.id.Node, Clock: n.clock.Time(), CPU: rp.cpu.Read(), Damaged: n.replicas.damage(), Salvageable: n.replicas.remaining(), Full: n.conf.Dir.LowOnSpace()}
+	out := heartbeat.Message{Node: n.id.Node, Clock: n.clock.Time(), CPU: rp.cpu.Read(), Full: n.conf.Dir.LowOnSpace()}
 	out.Offset, out.Against = rp.clockAgainst()
 	out.Load = rp.load.add(out.CPU, time.Now())
 	commits, committing := n.conf.Dir.Commits()
@@ -222,48 +188,7 @@ func (rp *reports) own() heartbeat.Message {
 	}
 	out.Sync = max(out.Sync, n.conf.Dir.Committing())
 	rp.commits, rp.committing = commits, committing
-	for _, r := range n.replicas.all() {
-		out.Queue += r.queue.Depth()
-		out.Wait = max(out.Wait, r.queue.TakeWait())
-		out.Replicas = append(out.Replicas, r.report())
-	}
-	return out
-}
-
-func (r *replica) report() heartbeat.Replica {
-	out := heartbeat.Replica{
-		Partition: r.id, Replica: r.group.Replica(), Leads: r.group.Leads(),
-		Term: r.group.Term(), Applied: r.group.Applied(), Last: r.group.Last(), Leader: r.group.Leader(),
-	}
-	rate := r.machine.rate.Read(time.Now())
-	out.Rate, out.Steady, out.Reads = rate.Recent, rate.Steady, r.reads.Read(time.Now()).Recent
-	if out.Leader.IsZero() {
-		out.LastTerm = r.group.LastTerm()
-	}
-	if conf, err := r.group.Configuration(); err == nil {
-		self, _ := conf.Has(r.group.Replica())
-		out.Voter, out.Config = self.Voter, conf.Index
-		for _, s := range conf.Servers {
-			if s.Voter && out.Leader.IsZero() {
-				out.Voters = append(out.Voters, s.Replica)
-			}
-		}
-	}
-	if s := r.group.LastSnapshot(); s != nil {
-		out.Snapshot = &controller.Snapshot{
-			Partition: r.id, Replica: r.group.Replica(), Index: s.Index, Term: s.Term, Size: s.Size,
-		}
-	}
-	if !out.Leads {
-		return out
-	}
-	v, err := observe(r.group, nil, "", time.Now())
-	if err != nil {
-		return out
-	}
-	for _, m := range v.Members {
-		out.Members = append(out.Members, heartbeat.Member{Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp || m.KeepsPace})
-	}
+	n.replicas.Heartbeat(&out)
 	return out
 }
 

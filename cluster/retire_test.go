@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 )
 
@@ -23,9 +24,9 @@ func TestRetire(t *testing.T) {
 		s.until("it leads something", func() bool { return s.member(1).Leading > 0 })
 		n := s.nodes[1].node
 		n.Retire()
-		for _, r := range n.replicas.all() {
-			if r.group.Leads() {
-				t.Errorf("it leads %s", r.group.Name())
+		for _, r := range n.replicas.All() {
+			if r.Raft().Leads() {
+				t.Errorf("it leads %s", r.Raft().Name())
 			}
 		}
 		if !slices.ContainsFunc(n.Ready(), func(c Check) bool { return c.Name == "stopping" && !c.OK }) {
@@ -86,7 +87,7 @@ func TestRetiredStaysSo(t *testing.T) {
 		n.Retire()
 		for range 60 {
 			time.Sleep(time.Second)
-			for _, g := range n.groups() {
+			for _, g := range n.replicas.Groups() {
 				if g.Leads() {
 					t.Fatalf("it leads %s again", g.Name())
 				}
@@ -104,12 +105,12 @@ func TestSlowHandsOver(t *testing.T) {
 		s.until("it leads something", func() bool { return s.member(1).Leading > 0 })
 		n := s.nodes[1].node
 		leads := func() bool {
-			return slices.ContainsFunc(n.groups(), func(g *raftgroup.Group) bool { return g.Leads() })
+			return slices.ContainsFunc(n.replicas.Groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
 		now := time.Now()
 		n.reports.take(heartbeat.Response{Node: s.nodes[0].id, Clock: n.clock.Time(), Slow: true}, now, now, now)
 		time.Sleep(time.Second)
-		for time.Since(now) < unfitFor {
+		for time.Since(now) < replica.BarDuration {
 			if leads() {
 				t.Fatalf("it leads something after %v", time.Since(now))
 			}
@@ -130,7 +131,7 @@ func TestLeaveToTheSlow(t *testing.T) {
 		defer stop()
 		go func() {
 			for rpc.Backoff(ctx, 0) {
-				slow.reports.shun(time.Now(), "the test says so")
+				slow.leadership.Bar("the test says so")
 			}
 		}()
 		s.do("leave", func(ctx context.Context) error { return slow.Leave(ctx, s.nodes[0].id) })
@@ -147,14 +148,14 @@ func TestShunnedAgain(t *testing.T) {
 		time.Sleep(time.Minute)
 		n := s.nodes[1].node
 		leads := func() bool {
-			return slices.ContainsFunc(n.groups(), func(g *raftgroup.Group) bool { return g.Leads() })
+			return slices.ContainsFunc(n.replicas.Groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
-		for since := time.Now(); time.Since(since) < 2*unfitFor; time.Sleep(200 * time.Millisecond) {
-			n.reports.shun(time.Now(), "the test says so")
+		for since := time.Now(); time.Since(since) < 2*replica.BarDuration; time.Sleep(200 * time.Millisecond) {
+			n.leadership.Bar("the test says so")
 			if time.Since(since) > 5*time.Second && time.Since(since) < 6*time.Second && !leads() {
-				for _, r := range n.replicas.all() {
-					if l := s.nodes[s.number(r.group.Leader().Node)].node.replicas.get(r.id); l != nil {
-						_ = l.group.TransferTo(r.group.Replica()) // as it goes
+				for _, r := range n.replicas.All() {
+					if l := s.nodes[s.number(r.Raft().Leader().Node)].node.replicas.Get(r.ID()); l != nil {
+						_ = l.Raft().TransferTo(r.Raft().Replica()) // as it goes
 					}
 				}
 				if !leads() {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -25,7 +26,7 @@ func (s *sim) rot(p fsm.PartitionID, copies int, wholly bool) {
 			logs, err := sn.dir.Logs()
 			err = errors.Join(err, logs.Quarantine(rpc.GroupOf(p)))
 			if wholly {
-				err = errors.Join(err, sn.dir.DropSnapshots(snapshotName(p)))
+				err = errors.Join(err, sn.dir.DropSnapshots(replica.Name(p)))
 			}
 			return err
 		})
@@ -87,7 +88,7 @@ func salvage(t *testing.T, nodes int) {
 	h := s.create(teams)
 	s.played(h, teams)
 	rotten := s.of(h, 0)
-	term := s.nodes[0].node.replicas.get(rotten).group.Term()
+	term := s.nodes[0].node.replicas.Get(rotten).Raft().Term()
 	s.rot(rotten, nodes, false)
 	for range 3 { // whoever starts again throws nothing away
 		time.Sleep(20 * time.Second)
@@ -101,7 +102,7 @@ func salvage(t *testing.T, nodes int) {
 	})
 	s.do("recover", func(ctx context.Context) error { return s.live(0).Recover(ctx, plan) })
 	s.settle()
-	if now := s.nodes[0].node.replicas.get(rotten).group.Term(); now <= term {
+	if now := s.nodes[0].node.replicas.Get(rotten).Raft().Term(); now <= term {
 		t.Errorf("the partition goes on in term %d, and was in %d: later entries would count as older", now, term)
 	}
 	s.remembered(h, teams)
@@ -125,11 +126,11 @@ func TestSalvageThroughCrashes(t *testing.T) {
 		s.until("its node wishes for a successor", func() bool {
 			var known bool // not until the node has read its log
 			row, known = s.live(0).meta.State().Partition(rotten)
-			return known && len(s.live(0).replicas.remaining()) == 1 && row.Target[0].Replica.Incarnation > s.live(0).replicas.damage()[rotten].Incarnation
+			return known && len(s.live(0).replicas.Salvageable()) == 1 && row.Target[0].Replica.Incarnation > s.live(0).replicas.Damaged()[rotten].Incarnation
 		})
 		s.do("decide", func(ctx context.Context) error {
 			_, err := s.live(0).meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
-				Partition: rotten, Epoch: row.Epoch, Survivor: s.live(0).replicas.damage()[rotten],
+				Partition: rotten, Epoch: row.Epoch, Survivor: s.live(0).replicas.Damaged()[rotten],
 			}}})
 			return err
 		})

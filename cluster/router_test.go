@@ -23,7 +23,7 @@ func TestLastLeaderFirst(t *testing.T) {
 		s := newSimOf(t, 4, 1)
 		defer s.close()
 		row, _ := s.nodes[0].node.meta.State().Partition(0)
-		n := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.get(0) == nil })].node
+		n := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.Get(0) == nil })].node
 		other := row.Target[0].Replica.Node
 		if other == row.Preferred {
 			other = row.Target[1].Replica.Node

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/replica"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -143,7 +144,7 @@ func (s *sim) openDir(sn *simNode) (*store.Dir, error) {
 	return store.Open(sn.data, store.Options{
 		OnFatal: func(err error) { s.t.Errorf("%s: disk: %v", sn.name, err) },
 		NoSync:  true, // here no power is cut
-		Segment: 1 << 20, SnapshotsOf: SnapshotsOf,
+		Segment: 1 << 20, SnapshotsOf: replica.SnapshotsOf,
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"cairn/cluster/clock"
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -184,7 +185,7 @@ func (n *Node) AuthenticateStale(ctx context.Context, presented string) (*Princi
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	p, err := n.Authenticate(ctx, presented)
-	if err != nil && fsm.KindOf(err) == fsm.Unavailable && n.meta.Raft().SinceLeaderContact() >= reachesFor {
+	if err != nil && fsm.KindOf(err) == fsm.Unavailable && n.meta.Raft().SinceLeaderContact() >= replica.RecentContact {
 		return nil, fsm.Errorf(fsm.Unavailable, "this node cannot verify the token: %s", n.noController())
 	}
 	return p, err

@@ -152,7 +152,7 @@ func viewNode(m controller.Member, h heartbeat.Received) NodeView {
 	v := NodeView{Member: m, Heard: h.Message.Node != "", Age: h.Age, Slow: h.Unfit}
 	v.CPU, v.Queue, v.Wait, v.Replicas = h.Message.CPU, h.Message.Queue, h.Message.Wait, len(h.Message.Replicas)
 	for _, r := range h.Message.Replicas {
-		if r.Leads && h.Age < aliveFor { // else others lead by now
+		if r.Leads && h.Age < heartbeat.MaxAge { // else others lead by now
 			v.Leading++
 		}
 	}
@@ -186,7 +186,7 @@ func viewPartition(row controller.Partition, heard heartbeat.Table, up map[fsm.N
 				continue
 			}
 			applied[r.Replica] = r.Applied
-			if r.Leads && h.Age < aliveFor && r.Term >= leader.Term {
+			if r.Leads && h.Age < heartbeat.MaxAge && r.Term >= leader.Term {
 				leader, v.Leader = r, id
 			}
 		}
@@ -242,8 +242,8 @@ func (n *Node) Routes() (version uint64, routes []Route) {
 	st := n.meta.State()
 	for _, row := range st.Partitions() {
 		leader := n.router.Hint(rpc.GroupOf(row.ID))
-		if r := n.replicas.get(row.ID); r != nil {
-			leader = r.group.Leader().Node
+		if r := n.replicas.Get(row.ID); r != nil {
+			leader = r.Raft().Leader().Node
 		}
 		m, _ := st.Member(cmp.Or(leader, row.Preferred))
 		routes = append(routes, Route{row, m.HTTP})

@@ -65,7 +65,7 @@ func TestFoundedIsWhole(t *testing.T) {
 // silent, and the nodes' leaderships are together no more than there are partitions.
 func TestSilentLeadsNothing(t *testing.T) {
 	h := heartbeat.Received{Message: heartbeat.Message{Node: "a", Replicas: []heartbeat.Replica{{Leads: true}, {}}}}
-	for age, want := range map[time.Duration]int{heartbeat.DefaultInterval: 1, 2 * aliveFor: 0} {
+	for age, want := range map[time.Duration]int{heartbeat.DefaultInterval: 1, 2 * heartbeat.MaxAge: 0} {
 		h.Age = age
 		if v := viewNode(controller.Member{ID: "a"}, h); v.Leading != want || v.Replicas != 2 {
 			t.Errorf("heard %v ago: it leads %d of %d replicas, want %d of 2", age, v.Leading, v.Replicas, want)

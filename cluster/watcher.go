@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/clock"
 	"cairn/cluster/health"
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -52,18 +53,18 @@ func (w *watcher) run() {
 		case <-w.node.clock.Tick(heartbeat.Interval(w.node.meta.State()) / watchesPerBeat):
 		}
 		st := w.node.meta.State()
-		if was := alone; st.Bootstrapped() && !w.node.stopping.Load() {
+		if was := alone; st.Bootstrapped() && !w.node.leadership.Draining() {
 			alone = w.node.meta.Raft().SinceLeaderContact() >= heartbeat.LeaderlessTimeout
 			w.tellAlone(was, alone)
 		}
-		if !w.node.meta.Raft().Leads() || !st.Bootstrapped() || w.node.stopping.Load() {
+		if !w.node.meta.Raft().Leads() || !st.Bootstrapped() || w.node.leadership.Draining() {
 			w.rest()
 			continue
 		}
 		now := time.Now()
 		verdict, news, deaf := w.look(st, now)
 		if deaf {
-			w.node.reports.shun(now, "other nodes answer this one and cannot reach it: is the address right, and open to them?")
+			w.node.leadership.Bar("other nodes answer this one and cannot reach it: is the address right, and open to them?")
 		}
 		for _, id := range news {
 			w.nominate(id)
@@ -205,7 +206,7 @@ func (w *watcher) deaf(st *controller.State, v health.Verdict, now time.Time) bo
 // address or a firewall leaves it useless, whatever it says. The caller holds mu.
 func (w *watcher) answers(id fsm.NodeID, now time.Time) bool {
 	at, known := w.answered[id]
-	return !known || now.Sub(at) < aliveFor
+	return !known || now.Sub(at) < heartbeat.MaxAge
 }
 
 // forget drops what nodes said of themselves that are down or have left: the others
@@ -227,7 +228,7 @@ func (w *watcher) heard(r *heartbeat.Message, now time.Time) heartbeat.Response 
 	if w.detector == nil {
 		return heartbeat.Response{Node: w.node.id.Node, Clock: fsm.TimeOf(w.node.clock.Wall())}
 	}
-	if now.Sub(w.reported[r.Node]) > aliveFor-answeredLately { // it was away, or this process was, and has had no time to answer
+	if now.Sub(w.reported[r.Node]) > heartbeat.MaxAge-answeredLately { // it was away, or this process was, and has had no time to answer
 		w.answered[r.Node] = now
 	}
 	w.reported[r.Node] = now
@@ -350,14 +351,14 @@ func (w *watcher) commit(what string, nodes []fsm.NodeID, cmd controller.Command
 // nominate has other nodes stand for election in the groups that a silent node
 // led: of each group the live voter whose log is longest.
 func (w *watcher) nominate(silent fsm.NodeID) {
-	best := candidates{}
+	best := replica.Candidates{}
 	for id, h := range w.node.reports.list() {
 		if s, _ := w.state(id); id == silent || s != health.Alive {
 			continue
 		}
 		for _, r := range h.Message.Replicas {
-			best.consider(rpc.GroupOf(r.Partition), r, silent)
+			best.Consider(rpc.GroupOf(r.Partition), r, silent)
 		}
 	}
-	w.node.nominate(silent, best)
+	w.node.leadership.Nominate(w.node.ctx, silent, best)
 }

@@ -96,7 +96,7 @@ func TestDeadIsNotDeaf(t *testing.T) {
 					}
 				}
 				for range 100 {
-					if n := s.nodes[lead].node; n.reports.unfit() {
+					if n := s.nodes[lead].node; n.leadership.Barred() {
 						t.Fatal("it hands over")
 					}
 					time.Sleep(100 * time.Millisecond)

@@ -28,7 +28,6 @@ const (
 	IDNominate                                   // ask a replica to campaign
 	IDCheckpoint                                 // commit a consistency checkpoint
 	IDStateHash                                  // read a replica's state hash at a checkpoint
-	IDFollowed                                   // IDCommands with trace contexts
 	IDMembers                                    // exchange addresses and member lists
 	IDStatus                                     // read a node's status directly
 )

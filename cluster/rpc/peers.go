@@ -46,9 +46,9 @@ func (r *Router) newBreakers(ctx context.Context) *breaker.Set {
 // Breakers returns the circuit breakers of all nodes that have been called.
 func (r *Router) Breakers() *breaker.Set { return r.breakers }
 
-// CallRemote sends a call's Method and Body to another node, through the circuit breaker and
+// callRemote sends a call's Method and Body to another node, through the circuit breaker and
 // within AttemptTimeout.
-func (r *Router) CallRemote(ctx context.Context, group uint32, to fsm.NodeID, c Call) error {
+func (r *Router) callRemote(ctx context.Context, group uint32, to fsm.NodeID, c Call) error {
 	err := r.breakers.Do(ctx, to, AttemptTimeout, func(ctx context.Context) error {
 		body, err := r.conf.Link.Call(ctx, to, uint8(c.Method), group, c.Body)
 		if err != nil {

@@ -173,7 +173,7 @@ func (r *Router) Try(ctx context.Context, group uint32, to fsm.NodeID, c Call) (
 	case c.Remote != nil:
 		err = c.Remote(ctx, to)
 	default:
-		err = r.CallRemote(ctx, group, to, c)
+		err = r.callRemote(ctx, group, to, c)
 	}
 	if group != ControllerGroup { // heartbeats would dominate the count
 		r.conf.Forwarded(forwardResult(ctx, err))

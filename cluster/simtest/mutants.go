@@ -83,8 +83,8 @@ var Mutants = []Mutant{
 	{
 		"stale-as-strong", "a default read is served from any replica's local state",
 		[]Change{
-			{"cluster/engine.go", "	if c == engine.Stale {\n		if local", "	if c == engine.Stale || mutant.On(\"stale-as-strong\") {\n		if local"},
-			{"cluster/leader.go", "	if stale {\n", "	if stale || mutant.On(\"stale-as-strong\") {\n"},
+			{"cluster/replica/client.go", "	if consistency == engine.Stale {\n", "	if consistency == engine.Stale || mutant.On(\"stale-as-strong\") {\n"},
+			{"cluster/replica/serve.go", "	if req.stale {\n", "	if req.stale || mutant.On(\"stale-as-strong\") {\n"},
 		},
 	},
 	{
@@ -111,7 +111,7 @@ var Mutants = []Mutant{
 `,
 			},
 			{"cluster/raftgroup/mutantguess.go", "", mutantGuess},
-			{"cluster/mutantguess.go", "", mutantGuessMachine},
+			{"cluster/replica/mutantguess.go", "", mutantGuessMachine},
 		},
 	},
 	{"answers-deposed", "a deposed leader acknowledges its pending commands", nil}, // implemented by the changes of early-ack
@@ -172,8 +172,8 @@ var Mutants = []Mutant{
 	{
 		"name-again", "an empty replica reuses an incarnation",
 		[]Change{{
-			"cluster/replicas.go", "errors.Is(err, errUsed) && rs.node.id.Bootstrapping:",
-			`errors.Is(err, errUsed) && (rs.node.id.Bootstrapping || mutant.On("name-again")):`,
+			"cluster/replica/storage.go", "errors.Is(err, errUsed) && s.conf.Identity.Bootstrapping:",
+			`errors.Is(err, errUsed) && (s.conf.Identity.Bootstrapping || mutant.On("name-again")):`,
 		}},
 	},
 	{
@@ -212,7 +212,7 @@ var Mutants = []Mutant{
 	{
 		"new-key", "a forwarded submission is retried under a new key",
 		[]Change{{
-			"cluster/engine.go", "			if body == nil {\n",
+			"cluster/replica/client.go", "			if body == nil {\n",
 			`			if cmd.Kind == partition.FirstGameKind+3 /* Submit */ && body != nil && mutant.On("new-key") {
 				again := *cmd
 				again.Key += "+"
@@ -283,7 +283,7 @@ func guessResult(g *Group, entry []byte, on ...string) any {
 }
 `
 
-const mutantGuessMachine = `package cluster
+const mutantGuessMachine = `package replica
 
 import (
 	"bytes"
@@ -292,7 +292,7 @@ import (
 )
 
 // Guess returns the result that an entry would have now.
-func (p *partitionMachine) Guess(entry []byte) any {
+func (p *Machine) Guess(entry []byte) any {
 	p.mu.Lock()
 	frozen := p.m.Freeze()
 	p.mu.Unlock()

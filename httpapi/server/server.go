@@ -26,6 +26,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
+	"cairn/cluster/replica"
 	"cairn/httpapi"
 	"cairn/httpapi/debug"
 	"cairn/httpapi/traces"
@@ -77,7 +78,7 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 	registry := prometheus.NewRegistry()
 	metrics := httpapi.NewNodeMetrics(registry, conf.Version)
 
-	dir, err := store.Open(conf.Data, store.Options{Logger: log, OnFatal: fatal, Metrics: metrics.Store, SnapshotsOf: cluster.SnapshotsOf})
+	dir, err := store.Open(conf.Data, store.Options{Logger: log, OnFatal: fatal, Metrics: metrics.Store, SnapshotsOf: replica.SnapshotsOf})
 	if err != nil {
 		return err
 	}

@@ -379,14 +379,6 @@ func (s *Set) Open(id fsm.NodeID) bool {
 	return n != nil && n.state == open
 }
 
-// Doubted reports whether a node may be gone: a call failed, or it has answered nothing for a while.
-// Soon it has, or its breaker is open.
-func (s *Set) Doubted(id fsm.NodeID) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	n := s.nodes[id]
-	return n != nil && n.state != shut
-}
 
 // Count is how many breakers are open.
 func (s *Set) Count() int {

@@ -1,7 +1,8 @@
-package cluster
+package replica
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -10,17 +11,17 @@ import (
 	"cairn/store"
 )
 
-// TestNamesAreUsedOnce: a replica's name is claimed once, over restarts too, and
-// after the loss of the file whatever the table wishes counts as used.
+// TestNamesAreUsedOnce checks that claims survive a restart, and that nothing can be claimed between
+// the corruption of the file and its rebuild.
 func TestNamesAreUsedOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "data")
 	name := func(inc uint64) fsm.Replica { return fsm.Replica{Node: "n", Incarnation: inc} }
-	reopen := func() (*used, func()) {
+	reopen := func() (*incarnations, func()) {
 		dir, err := store.Open(path, store.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		u, err := openUsed(dir)
+		u, err := openIncarnations(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,16 +44,22 @@ func TestNamesAreUsedOnce(t *testing.T) {
 		}
 	}
 	done()
-	if smash(t, path, usedFile) != 1 {
-		t.Fatal("the file is not there")
+	file := filepath.Join(path, "files", incarnationsFile)
+	raw, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	raw[len(raw)/2] ^= 0xff
+	if err := os.WriteFile(file, raw, 0o600); err != nil {
+		t.Fatal(err)
 	}
 	u, done = reopen()
 	defer done()
 	if err := u.claim(1, name(9)); !errors.Is(err, errUsed) {
-		t.Errorf("with the file damaged: %v", err)
+		t.Errorf("with a corrupt file: %v", err)
 	}
-	u.recover(controller.New().State())
+	u.rebuild(controller.New().State())
 	if err := u.claim(1, name(9)); err != nil {
-		t.Errorf("once the table, which wishes nothing, is known: %v", err)
+		t.Errorf("after a rebuild from an empty table: %v", err)
 	}
 }

@@ -1,0 +1,107 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/identity"
+	"cairn/cluster/rpc"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Client routes commands and queries to partitions, on this node or another. It does not apply
+// admission control. It is safe for concurrent use.
+type Client struct {
+	set       *Set
+	router    *rpc.Router
+	forwarder *rpc.Forwarder[partition.Result]
+}
+
+// NewClient returns a client that uses the set's replicas and router.
+func NewClient(s *Set) *Client {
+	return &Client{s, s.conf.Router, rpc.NewForwarder(s.ctx, s.conf.Router, partition.ReadResult, s.conf.Rejected)}
+}
+
+// Propose commits a command through a partition's leader. The error is the state machine's
+// rejection, or one of [rpc.Router.Route].
+func (c *Client) Propose(ctx context.Context, p fsm.PartitionID, cmd *partition.Command) (res partition.Result, err error) {
+	group := rpc.GroupOf(p)
+	var body []byte // encoded only if the command is forwarded
+	err = c.router.Route(ctx, group, rpc.Call{
+		Once: cmd.ForTeam() && cmd.Key == "",
+		Local: func(ctx context.Context) error {
+			r, err := c.set.ServingGroup(group)
+			if err != nil {
+				return err
+			}
+			res, err = r.execute(ctx, cmd)
+			return cmp.Or(err, rpc.Inconclusive(res.Err))
+		},
+		Remote: func(ctx context.Context, to fsm.NodeID) (err error) {
+			if body == nil {
+				body = partition.EncodeCommand(cmd)
+			}
+			if res, err = c.forwarder.Send(ctx, to, group, body); err == nil && res.Err != nil {
+				return res.Err // includes the leader's failure to propose
+			}
+			return err
+		},
+	})
+	if err == nil && res.Err != nil {
+		err = res.Err
+	}
+	return res, err
+}
+
+// Read evaluates a query on a partition's leader. A stale read first tries the local replica, then
+// one other replica. The error is never OutcomeUnknown.
+func (c *Client) Read(ctx context.Context, p fsm.PartitionID, consistency engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
+	group, req := rpc.GroupOf(p), queryRequest{consistency == engine.Stale, query}
+	if consistency == engine.Stale {
+		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {
+			return resp.body, resp.age, nil
+		}
+		if to := c.router.PickReplica(group); to != "" {
+			if resp, err := queryMethod.CallNode(ctx, c.router, to, group, req); err == nil {
+				return resp.body, resp.age, nil
+			}
+		}
+	}
+	resp, err := queryMethod.CallLeader(ctx, c.router, group, req)
+	return resp.body, resp.age, rpc.ReadError(err)
+}
+
+// Locator implements rpc.Locator. The router is created before the Set, so Set is assigned later.
+type Locator struct {
+	Members *identity.AddressBook
+	Set     *Set
+}
+
+// Leader returns the leader known to the local replica of a group, or "".
+func (l *Locator) Leader(group uint32) fsm.NodeID {
+	if local := l.Set.Group(group); local != nil {
+		return local.Leader().Node
+	}
+	return ""
+}
+
+// Candidates returns all members for the controller, and the target replicas for a partition, with
+// the preferred leader first.
+func (l *Locator) Candidates(group uint32) []fsm.NodeID {
+	if group == rpc.ControllerGroup {
+		return append([]fsm.NodeID{l.Set.self}, l.Members.Peers(l.Set.self)...)
+	}
+	row, ok := l.Set.conf.Meta.State().Partition(rpc.PartitionOf(group))
+	if !ok {
+		return nil
+	}
+	out := []fsm.NodeID{row.Preferred}
+	for _, t := range row.Target {
+		if t.Replica.Node != row.Preferred {
+			out = append(out, t.Replica.Node)
+		}
+	}
+	return out
+}

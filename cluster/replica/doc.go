@@ -1,0 +1,22 @@
+// Package replica runs the partition replicas of one node.
+//
+//	Client      routes a command or query to a partition's leader
+//	Replica     one Raft group: proposes commands and evaluates queries
+//	Set         the node's replicas and their storage: open, create, drop, adopt, salvage
+//	Manager     makes the Set match the partition table
+//	Reconciler  moves the configuration of each group led here toward its target
+//	Leadership  transfers leadership away, and speeds up elections after a failure
+//
+// Commands and queries are opaque; the application takes part through [engine.Hooks].
+//
+// Invariants:
+//  1. A replica name (node and incarnation) is never opened again once its data is gone. An empty
+//     replica could vote twice in a term, and would forget entries that it has acknowledged.
+//  2. Data is deleted only after a confirmed leader reports a committed configuration without the
+//     replica, or after the controller has replaced or fenced it. The partition table alone never
+//     suffices. A copy that may be the last one is moved to quarantine/ instead.
+//  3. No replica serves until the node has seen a current partition table, because its history may
+//     have been fenced while the node was down.
+//  4. Manager and Reconciler keep no record of their progress. Each round starts from the table, the
+//     disk and the committed configuration, so a crash at any step is safe.
+package replica

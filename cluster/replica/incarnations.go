@@ -1,0 +1,93 @@
+package replica
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/store"
+)
+
+const incarnationsFile = "incarnations"
+
+// incarnations enforces invariant 1 by persisting the highest incarnation that has run on this node,
+// per partition. The table may still name a replica whose data is gone: this node's copy may be
+// stale, or the controller may not have heard of the damage yet.
+type incarnations struct {
+	dir *store.Dir
+
+	mu      sync.Mutex
+	highest map[fsm.PartitionID]uint64
+	lost    bool // the file was corrupt, so any name may have been used
+}
+
+func openIncarnations(d *store.Dir) (*incarnations, error) {
+	u := &incarnations{dir: d, highest: map[fsm.PartitionID]uint64{}}
+	raw, err := d.ReadFile(incarnationsFile)
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		return u, nil
+	case errors.Is(err, store.ErrCorrupt):
+		u.lost = true
+		return u, nil
+	case err != nil:
+		return nil, err
+	}
+	if err := json.Unmarshal(raw, &u.highest); err != nil {
+		return nil, fmt.Errorf("file %s: %w", incarnationsFile, err)
+	}
+	return u, nil
+}
+
+var errUsed = errors.New("this replica ran here before and its data is gone; it needs a new incarnation")
+
+// claim records the name of a new, empty replica. It returns errUsed unless the incarnation is
+// higher than all before.
+func (u *incarnations) claim(p fsm.PartitionID, name fsm.Replica) error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.lost || name.Incarnation <= u.highest[p] {
+		return errUsed
+	}
+	return u.save(p, name.Incarnation)
+}
+
+// record is claim without the check, for a name that is safe to use again.
+func (u *incarnations) record(p fsm.PartitionID, name fsm.Replica) error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.save(p, max(u.highest[p], name.Incarnation))
+}
+
+func (u *incarnations) save(p fsm.PartitionID, highest uint64) error {
+	before := u.highest[p]
+	u.highest[p] = highest
+	raw, err := json.Marshal(u.highest)
+	if err == nil {
+		err = u.dir.WriteFile(incarnationsFile, raw)
+	}
+	if err != nil { // the caller will not use the name
+		u.highest[p] = before
+	}
+	return err
+}
+
+// rebuild replaces a corrupt file from a current state. Every name in the table counts as used, so
+// target replicas that are not running here get new incarnations.
+func (u *incarnations) rebuild(st *controller.State) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if !u.lost {
+		return
+	}
+	for _, row := range st.Partitions() {
+		for _, t := range row.Target {
+			u.highest[row.ID] = max(u.highest[row.ID], t.Replica.Incarnation)
+		}
+	}
+	u.lost = false
+}

@@ -1,0 +1,73 @@
+package replica
+
+import (
+	"io"
+	"slices"
+	"sync"
+
+	"cairn/cluster/heartbeat"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// Machine adapts a partition's state machine to a Raft group, and lets readers run between entries.
+type Machine struct {
+	game partition.Game
+
+	mu     sync.RWMutex
+	m      *partition.Machine
+	opened fsm.Time            // earlier entries are replays and do not count as load
+	rate   heartbeat.RateMeter // applied commands
+	hashes *hasher             // nil for a machine that is not part of a running replica
+}
+
+// NewMachine returns an empty machine.
+func NewMachine(game partition.Game) *Machine { return &Machine{game: game, m: partition.New(game)} }
+
+// Apply applies a batch of commands and returns their []partition.Result.
+func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	results, err := p.m.Apply(entry)
+	if p.m.LogTime() >= p.opened {
+		p.rate.Add(len(results))
+	}
+	if err == nil && p.hashes != nil && slices.ContainsFunc(results, func(r partition.Result) bool { return r.Checkpoint }) {
+		p.hashes.add(index, p.m.Freeze())
+	}
+	return results, err
+}
+
+// Freeze returns an immutable copy of the state for a snapshot.
+func (p *Machine) Freeze() io.WriterTo {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.m.Freeze()
+}
+
+// Restore replaces the state with a snapshot.
+func (p *Machine) Restore(r io.Reader) error {
+	m, err := partition.Restore(p.game, r)
+	if err != nil {
+		return err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.m = m
+	return nil
+}
+
+// View calls f while no entry is being applied. f must not retain the machine.
+func (p *Machine) View(f func(m *partition.Machine)) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	f(p.m)
+}
+
+// initEntry returns the first log entry of a partition.
+func initEntry(row controller.Partition) []byte {
+	var b partition.Batch
+	b.Add(0, partition.Init(row.ID, row.Range, row.Epoch))
+	return b.Bytes()
+}

@@ -1,0 +1,64 @@
+package rpc
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+// TestMalformedResults checks that commands are not reported as failed when their results cannot be decoded.
+func TestMalformedResults(t *testing.T) {
+	f := Forwarder[uint64]{read: (*wire.Reader).Uvarint}
+	if err := f.decodeResults([]byte{0x80}, []*request[uint64]{{}}); fsm.KindOf(err) != fsm.OutcomeUnknown {
+		t.Errorf("got %s (%v), want OutcomeUnknown", fsm.KindOf(err), err)
+	}
+}
+
+// TestNextBatch checks that batches preserve order, share a timeout class and respect the size limit.
+func TestNextBatch(t *testing.T) {
+	now := time.Now()
+	var q queue[int]
+	add := func(timeout time.Duration, size int) *request[int] {
+		req := &request[int]{arrived: now, deadline: now.Add(timeout), body: make([]byte, size)}
+		q.waiting = append(q.waiting, req)
+		return req
+	}
+	a, b, short := add(10*time.Second, 1), add(9*time.Second, 2), add(400*time.Millisecond, 4)
+	abandoned, unlimited, large := add(10*time.Second, 8), add(0, 16), add(10*time.Second, maxBatchBytes)
+	abandoned.abandoned, unlimited.deadline = true, time.Time{}
+	for i, want := range [][]*request[int]{{a, b, unlimited}, {short}, {large}, nil} {
+		got, size := q.nextBatch()
+		sum := 0
+		for _, req := range got {
+			sum += len(req.body)
+		}
+		if !slices.Equal(got, want) || size != sum {
+			t.Errorf("batch %d has %d commands of %d bytes, want %d of %d", i+1, len(got), size, len(want), sum)
+		}
+	}
+}
+
+func TestBatchDeadline(t *testing.T) {
+	soon, late := time.Now().Add(time.Hour), time.Now().Add(2*time.Hour)
+	for _, tt := range []struct {
+		deadlines []time.Time
+		want      time.Time
+	}{
+		{[]time.Time{soon}, soon.Add(deadlineGrace)},
+		{[]time.Time{late, soon}, late.Add(deadlineGrace)},
+		{[]time.Time{soon, {}}, time.Time{}},
+	} {
+		var batch []*request[int]
+		for _, d := range tt.deadlines {
+			batch = append(batch, &request[int]{deadline: d})
+		}
+		ctx, cancel := batchContext(t.Context(), batch)
+		if got, _ := ctx.Deadline(); !got.Equal(tt.want) {
+			t.Errorf("deadlines %v: got %v, want %v", tt.deadlines, got, tt.want)
+		}
+		cancel()
+	}
+}
