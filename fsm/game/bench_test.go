@@ -49,8 +49,8 @@ func entriesOf(size, teams, rounds int) [][]byte {
 	return append(out, entry.Bytes())
 }
 
-// BenchmarkFullHistory answers the last key of a team that has made all the
-// submissions it may: the longest scan.
+// BenchmarkFullHistory retries the last key of a team at the submission limit, which is the
+// longest scan.
 func BenchmarkFullHistory(b *testing.B) {
 	m := populated(b, 1, MaxSubmissions)
 	var entry batch
@@ -63,7 +63,7 @@ func BenchmarkFullHistory(b *testing.B) {
 	}
 }
 
-// BenchmarkReplay answers a known key.
+// BenchmarkReplay retries a known key.
 func BenchmarkReplay(b *testing.B) {
 	m := populated(b, 2_000, 100)
 	var entry batch

@@ -9,7 +9,7 @@ import (
 	"cairn/fsm"
 )
 
-// The scripts' answers, one line a thing. Times are spans since epoch.
+// These functions format the scripts' output. Times are relative to epoch.
 
 func describe(r *outcome) string {
 	switch {
@@ -170,7 +170,7 @@ func (s *script) query(w words, inc fsm.Incarnation, team fsm.TeamID) string {
 		describeStats(b, s.m.Stats(s.hunt, inc))
 	case "hash":
 		hash := s.m.Hash()
-		fmt.Fprintf(b, "as at the last look: %v\n", hash == s.hash)
+		fmt.Fprintf(b, "unchanged: %v\n", hash == s.hash)
 		s.hash = hash
 	case "installed":
 		is, ok := s.m.Installed(s.hunt)

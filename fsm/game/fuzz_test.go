@@ -8,9 +8,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Every decoder: it never panics, and what it accepts it would write again,
-// byte for byte. (That it allocates little for little input is its readers'
-// design: lists grow as elements come.)
+// The fuzzers check that no decoder panics, and that whatever one accepts is encoded to the same
+// bytes again.
 
 func FuzzDecode(f *testing.F) {
 	var b batch
@@ -35,7 +34,7 @@ func FuzzDecode(f *testing.F) {
 			}
 		}
 		if !bytes.Equal(again.Bytes(), entry) {
-			t.Fatalf("%x is written again as %x", entry, again.Bytes())
+			t.Fatalf("%x is encoded again as %x", entry, again.Bytes())
 		}
 		m := newMachine()
 		if _, err := m.Apply(seed); err != nil {
@@ -49,8 +48,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzDecodeRules compares what is inside the packing: deflate has many forms
-// of the same bytes.
+// FuzzDecodeRules compares the uncompressed bytes, because deflate is not canonical.
 func FuzzDecodeRules(f *testing.F) {
 	f.Add(goldenRules().Encode())
 	f.Add(tenClues().Encode())
@@ -65,7 +63,7 @@ func FuzzDecodeRules(f *testing.F) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(marshal(rules), marshal(again)) {
-			t.Fatal("rules change when they are packed again")
+			t.Fatal("the rules change when they are encoded again")
 		}
 	})
 }
@@ -119,7 +117,7 @@ func FuzzRestore(f *testing.F) {
 			return
 		}
 		if again := snapshot(t, m.Freeze()); !bytes.Equal(again, image) {
-			t.Fatalf("%x is written again as %x", image, again)
+			t.Fatalf("%x is encoded again as %x", image, again)
 		}
 		m.Board("h", 300, "", nil, 10)
 		m.Stats("h", 300)

@@ -10,19 +10,18 @@ import (
 	"cairn/fsm/partition"
 )
 
-// generator makes random but plausible commands: mostly fitting the state,
-// often a repetition, sometimes wrong in one field. pick(n) chooses 0..n-1;
-// everything follows from its choices.
+// generator produces random commands. Most fit the state, some are retries, and some have one
+// wrong field. pick(n) returns 0..n-1 and is its only source of randomness.
 type generator struct {
-	pick  func(n int) int
-	hunts []fsm.HuntID
-	teams int
-	keys  int // of a team; few keys make many repetitions
-	calm  int // a hunt's life ends every calm·500 commands
-	now   fsm.Time
-	lives map[fsm.HuntID]*generatedHunt
-	init  bool
-	last  []*Submit // some submissions to repeat
+	pick     func(n int) int
+	hunts    []fsm.HuntID
+	teams    int
+	keys     int // per team; fewer keys cause more retries
+	lifetime int // a hunt is deleted every lifetime*500 commands
+	now      fsm.Time
+	states   map[fsm.HuntID]*generatedHunt
+	init     bool
+	last     []*Submit // some submissions to repeat
 }
 
 type generatedHunt struct {
@@ -30,12 +29,12 @@ type generatedHunt struct {
 	version uint64
 }
 
-func newGenerator(pick func(int) int, hunts, teams, keys, calm int) *generator {
-	g := &generator{pick: pick, teams: teams, keys: keys, calm: calm, now: epoch, lives: map[fsm.HuntID]*generatedHunt{}}
+func newGenerator(pick func(int) int, hunts, teams, keys, lifetime int) *generator {
+	g := &generator{pick: pick, teams: teams, keys: keys, lifetime: lifetime, now: epoch, states: map[fsm.HuntID]*generatedHunt{}}
 	for i := range hunts {
 		id := fsm.HuntID("hunt-" + strconv.Itoa(i))
 		g.hunts = append(g.hunts, id)
-		g.lives[id] = &generatedHunt{}
+		g.states[id] = &generatedHunt{}
 	}
 	return g
 }
@@ -44,7 +43,7 @@ func (g *generator) one(in int) bool { return g.pick(in) == 0 }
 
 var generatedRange = fsm.Range{First: 0, Last: fsm.Slots/8*7 - 1} // a few teams belong elsewhere
 
-// next returns a command and its time, which may be before the one of the last.
+// next returns a command and its timestamp, which may be earlier than the previous one.
 func (g *generator) next() (fsm.Time, operation) {
 	if !g.init {
 		g.init = true
@@ -53,12 +52,12 @@ func (g *generator) next() (fsm.Time, operation) {
 	g.now += fsm.Time(g.pick(3)) * 1_000_000
 	now := g.now - fsm.Time(g.pick(2)*g.pick(5_000_000)) // another leader's clock may be behind
 	hunt := g.hunts[g.pick(len(g.hunts))]
-	life := g.lives[hunt]
-	if life.version == 0 && g.one(10) { // not installed: mostly soon, sometimes long after
-		life.inc, life.version = life.inc+1, 1
-		return now, partition.InstallHunt(hunt, life.inc, 1, g.rules().Encode())
+	state := g.states[hunt]
+	if state.version == 0 && g.one(10) { // leave the hunt uninstalled for a while
+		state.inc, state.version = state.inc+1, 1
+		return now, partition.InstallHunt(hunt, state.inc, 1, g.rules().Encode())
 	}
-	inc := life.inc
+	inc := state.inc
 	if g.one(40) {
 		inc += fsm.Incarnation(g.pick(3)) - 1
 	}
@@ -66,7 +65,7 @@ func (g *generator) next() (fsm.Time, operation) {
 	case n < 200:
 		return now, g.hintOrAdjustment(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 780:
-		return now, g.submit(hunt, inc, life.version, now)
+		return now, g.submit(hunt, inc, state.version, now)
 	case n < 900:
 		return now, g.create(hunt, inc)
 	case n < 950:
@@ -77,21 +76,21 @@ func (g *generator) next() (fsm.Time, operation) {
 		return now, partition.Checkpoint()
 	case n < 997:
 		if g.one(4) { // the same, or an older one
-			return now, partition.InstallHunt(hunt, life.inc, life.version-uint64(g.pick(2)), g.rules().Encode())
+			return now, partition.InstallHunt(hunt, state.inc, state.version-uint64(g.pick(2)), g.rules().Encode())
 		}
-		life.version++
-		return now, partition.InstallHunt(hunt, life.inc, life.version, g.rules().Encode())
-	case n == 997 || !g.one(g.calm):
+		state.version++
+		return now, partition.InstallHunt(hunt, state.inc, state.version, g.rules().Encode())
+	case n == 997 || !g.one(g.lifetime):
 		return now, partition.Init(0, generatedRange, 0)
 	default:
-		if g.one(4) { // an older life
-			return now, partition.DeleteHunt(hunt, life.inc-1)
+		if g.one(4) { // an earlier incarnation
+			return now, partition.DeleteHunt(hunt, state.inc-1)
 		}
-		life.version = 0
-		if g.one(4) { // the next life comes before the last one's end
-			return now, partition.InstallHunt(hunt, life.inc+1, 1, g.rules().Encode())
+		state.version = 0
+		if g.one(4) { // the next incarnation arrives before the deletion
+			return now, partition.InstallHunt(hunt, state.inc+1, 1, g.rules().Encode())
 		}
-		return now, partition.DeleteHunt(hunt, life.inc)
+		return now, partition.DeleteHunt(hunt, state.inc)
 	}
 }
 
@@ -195,8 +194,7 @@ func (g *generator) patch(hunt fsm.HuntID, inc fsm.Incarnation) *PatchTeam {
 	return c
 }
 
-// rules are of a random selection of clues in a random order, with conditions
-// over any of them, cycles included.
+// rules returns a random selection of clues in random order. Their conditions may form cycles.
 func (g *generator) rules() *Rules {
 	r := &Rules{Unranked: g.one(2), Registration: g.one(2)}
 	if g.one(8) {

@@ -15,13 +15,12 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestRealHunt plays a whole real hunt through one machine, as an import after
-// the fact, and expects the published result: every verdict, and the rank of
-// every team that solved something in time.
+// TestRealHunt imports a real hunt into one machine, and compares the verdicts and ranks with the
+// published results.
 func TestRealHunt(t *testing.T) {
 	const dir = "../../../shared/data/gph2022"
 	if _, err := os.Stat(dir); err != nil {
-		t.Skipf("SKIPPED: the data of the real hunt is not there: %v", err)
+		t.Skipf("SKIPPED: the data of the real hunt is missing: %v", err)
 	}
 	var doc struct {
 		ID     fsm.HuntID `json:"id"`
@@ -122,7 +121,7 @@ func readJSON(t *testing.T, path string, v any) {
 	}
 }
 
-// readTSV returns the lines behind the header.
+// readTSV returns the rows after the header.
 func readTSV(t *testing.T, path string) [][]string {
 	t.Helper()
 	f, err := os.Open(path)

@@ -13,8 +13,8 @@ import (
 	"cairn/fsm/wire"
 )
 
-// TestFieldLimits changes one field of a good command at a time; the refused
-// key must stay free.
+// TestFieldLimits changes one field of a valid command at a time. A rejected command must not
+// consume its key.
 func TestFieldLimits(t *testing.T) {
 	m := populated(t, 1, 0)
 	long := func(n int) string { return strings.Repeat("x", n) }
@@ -71,8 +71,7 @@ func TestFieldLimits(t *testing.T) {
 	}
 }
 
-// TestFullHistory: a team with all the records it may have, or all the bytes,
-// is refused by that name, and its keys still answer.
+// TestFullHistory checks that a team at either storage limit cannot submit, but can still retry.
 func TestFullHistory(t *testing.T) {
 	m := populated(t, 1, MaxSubmissions)
 	r := applyOne(t, m, benchSubmit(0, MaxSubmissions))
@@ -99,8 +98,8 @@ func TestFullHistory(t *testing.T) {
 	restored(t, m)
 }
 
-// TestDictionaryLimit: versions that together name too many clues are refused,
-// and the version before goes on.
+// TestDictionaryLimit checks that a version that would overflow the dictionary is rejected, and
+// that the previous one stays installed.
 func TestDictionaryLimit(t *testing.T) {
 	m := populated(t, 1, 0)
 	for version := uint64(2); ; version++ {
@@ -167,8 +166,8 @@ func TestValidateRules(t *testing.T) {
 	}
 }
 
-// TestRulesBomb: a small packing of more than maxInflatedRules bytes is refused, as are
-// bytes behind the packing.
+// TestRulesBomb checks that rules are rejected if they inflate beyond the limit or have trailing
+// bytes.
 func TestRulesBomb(t *testing.T) {
 	bomb := bytes.NewBuffer([]byte{rulesVersion})
 	z, err := flate.NewWriter(bomb, flate.BestCompression)
@@ -181,10 +180,10 @@ func TestRulesBomb(t *testing.T) {
 	if err := z.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for name, packed := range map[string][]byte{
+	for name, encoded := range map[string][]byte{
 		"bomb": bomb.Bytes(), "tail": append(tenClues().Encode(), 0), "too long": append([]byte{rulesVersion}, make([]byte, partition.MaxRules)...),
 	} {
-		if _, err := DecodeRules(packed); !errors.Is(err, wire.ErrMalformed) {
+		if _, err := DecodeRules(encoded); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

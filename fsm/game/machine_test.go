@@ -23,8 +23,8 @@ var (
 	replay = flag.Uint64("seed", 0, "run TestSameBytes with the seed that it printed")
 )
 
-// TestModel plays random histories against the naive model: every result, and
-// afterwards every query, must agree, and the invariants hold.
+// TestModel runs random histories against the model. Every result, and finally every query, must
+// agree.
 func TestModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		gen := newGenerator(func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "pick") }, 2, 5, 12, 1)
@@ -48,7 +48,7 @@ func TestModel(t *testing.T) {
 				}
 			}
 			if rapid.IntRange(0, 3).Draw(t, "freeze") == 0 {
-				m.Freeze() // so that the next writes go to clones
+				m.Freeze() // exercises copy-on-write
 			}
 		}
 		if err := m.Check(); err != nil {
@@ -89,7 +89,7 @@ func TestModelLongHistories(t *testing.T) {
 	}
 }
 
-// same compares results, of refusals only the kind.
+// same compares two results; for rejections, only their kinds.
 func same(got, want outcome) bool {
 	if got.Err != nil && want.Err != nil {
 		return got.Err.Kind == want.Err.Kind
@@ -152,13 +152,13 @@ func compareBoard(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, division 
 		for at := 0; ; {
 			got := m.Board(id, h.inc, division, after, limit)
 			rows := want.Rows[at:min(at+limit, len(want.Rows))]
-			beats := 0
+			better := 0
 			for _, r := range want.Rows {
 				if after != nil && r.Key.Less(after.Key) {
-					beats++
+					better++
 				}
 			}
-			if got.Total != want.Total || got.AsOf != want.AsOf || got.Before != at || got.Better != beats || !slices.Equal(got.Rows, rows) {
+			if got.Total != want.Total || got.AsOf != want.AsOf || got.Before != at || got.Better != better || !slices.Equal(got.Rows, rows) {
 				t.Fatalf("division %q after %v: %+v, want %+v", division, after, got, rows)
 			}
 			if len(rows) == 0 {
@@ -172,22 +172,21 @@ func compareBoard(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, division 
 		return
 	}
 	for i, row := range want.Rows {
-		then := Place{want.Rows[(i+1)%len(want.Rows)].Key, row.Team} // where it may have stood before
-		beats := 0
+		then := Place{want.Rows[(i+1)%len(want.Rows)].Key, row.Team} // an earlier position of the team
+		better := 0
 		for _, r := range want.Rows {
 			if r.Key.Less(then.Key) && r.Team != row.Team {
-				beats++
+				better++
 			}
 		}
-		if got := m.Better(id, h.inc, then); got != beats {
-			t.Fatalf("better than %v: %d, want %d", then, got, beats)
+		if got := m.Better(id, h.inc, then); got != better {
+			t.Fatalf("better than %v: %d, want %d", then, got, better)
 		}
 	}
 }
 
-// TestSameBytes applies the same random commands to two machines, one of which
-// is thrown away half way and restored from its snapshot: results, hashes at
-// checkpoints and final snapshots must be equal, byte for byte.
+// TestSameBytes applies the same random commands to two machines, and restores one of them from
+// its snapshot halfway. Their results, hashes and final snapshots must be identical.
 func TestSameBytes(t *testing.T) {
 	commands := 100_000
 	if *long {
@@ -202,7 +201,7 @@ func TestSameBytes(t *testing.T) {
 	gen := newGenerator(rng.IntN, 3, 60, 2_000, 30)
 	a, b := newMachine(), newMachine()
 	outcomes := map[string]int{}
-	hashed := 0 // a hash is of everything, so not every checkpoint has one
+	hashed := 0 // hashing is slow, so it is done only 20 times
 	for n := 0; n < commands; {
 		var entry batch
 		for size := rng.IntN(200); entry.Len() < size && entry.Add(gen.next()); {
@@ -221,7 +220,7 @@ func TestSameBytes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !reflect.DeepEqual(ra, rb) {
-			t.Fatalf("seed %d: the machines answer differently after %d commands", seed, n)
+			t.Fatalf("seed %d: the results differ after %d commands", seed, n)
 		}
 		countOutcomes(outcomes, ra)
 		if outcomes["checkpoint"] > 0 && n >= hashed*commands/20 {
@@ -233,7 +232,7 @@ func TestSameBytes(t *testing.T) {
 	t.Logf("%d commands: %v", commands, outcomes)
 	for v := range verdictEnd {
 		if outcomes[v.String()] < commands/400 {
-			t.Errorf("the history is too poor: only %d times %v", outcomes[v.String()], v)
+			t.Errorf("the history has only %d verdicts %v", outcomes[v.String()], v)
 		}
 	}
 	if !bytes.Equal(snapshot(t, a.Freeze()), snapshot(t, b.Freeze())) {
@@ -265,9 +264,8 @@ func countOutcomes(outcomes map[string]int, results []outcome) {
 	}
 }
 
-// TestFreezeWhileApplying writes frozen states from other goroutines while the
-// machine goes on: under the race detector this convicts a shared write, and
-// the bytes convict one that was not shared in time.
+// TestFreezeWhileApplying hashes frozen states concurrently with Apply. A write to shared memory
+// changes the hash or triggers the race detector.
 func TestFreezeWhileApplying(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	gen := newGenerator(rng.IntN, 2, 50, 500, 5)
@@ -283,7 +281,7 @@ func TestFreezeWhileApplying(t *testing.T) {
 			t.Fatal(err)
 		}
 		frozen, want := m.Freeze(), m.Hash()
-		for range 2 { // two readers of one Frozen, and of shared teams
+		for range 2 { // concurrent readers of one Frozen
 			wg.Go(func() {
 				if frozen.Hash() != want {
 					errs <- fmt.Errorf("a frozen state changed")

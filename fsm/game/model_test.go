@@ -248,7 +248,8 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	return h.verdict(t, c, at, &h.rules.Clues[clue])
 }
 
-// rejection is the kind of the first rule that a new submission breaks; Internal: none.
+// rejection returns the kind of the first rule that a new submission breaks, or Internal if it
+// breaks none.
 func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue int) fsm.Kind {
 	r := h.rules
 	for _, rule := range []struct {

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestPure keeps the contract of package fsm: what Apply may depend on is
-// limited by what the package may import and call.
+// TestPure enforces the contract of package fsm by restricting what this package and package
+// partition may import and call.
 func TestPure(t *testing.T) {
 	allowed := map[string]bool{
 		"bufio": true, "bytes": true, "compress/flate": true, "crypto/sha256": true, "encoding/binary": true,
@@ -60,6 +60,6 @@ func TestPure(t *testing.T) {
 		})
 	}
 	if files < 10 {
-		t.Errorf("only %d files looked at", files)
+		t.Errorf("only %d files were checked", files)
 	}
 }

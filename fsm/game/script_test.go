@@ -22,12 +22,10 @@ var update = flag.Bool("update", false, "rewrite the expected output in testdata
 // epoch is the time at which scripts and random histories begin.
 const epoch = fsm.Time(1_767_225_600_000_000) // 2026-01-01
 
-// TestScripts replays every script in testdata/fsm/game. A block is
-// commands, a line of dashes and what they answer; indented lines belong to the
-// command above. After each block the invariants are checked, and a machine
-// restored from the snapshot takes over: nothing may depend on what a snapshot
-// does not hold. After a change run with -update, read the diff, and commit it
-// only if you can explain every line.
+// TestScripts runs the scripts in testdata/fsm/game. A block consists of commands, a line of
+// dashes and the expected output; indented lines belong to the preceding command. After each
+// block, the invariants are checked and the machine is replaced by one restored from its snapshot.
+// Run with -update to rewrite the output, and review the diff.
 func TestScripts(t *testing.T) {
 	paths, err := filepath.Glob("../../testdata/fsm/game/*.txt")
 	if err != nil || len(paths) == 0 {
@@ -68,8 +66,8 @@ func runScript(t *testing.T, path string) {
 	}
 }
 
-// script is a running script: the machine, the clock, and what commands mean
-// when they name no hunt.
+// script holds the machine, the clock, and the defaults for commands that name no hunt,
+// incarnation or version.
 type script struct {
 	t       testing.TB
 	m       *machine
@@ -77,7 +75,7 @@ type script struct {
 	hunt    fsm.HuntID
 	inc     fsm.Incarnation
 	version uint64
-	hash    [sha256.Size]byte // when a script last looked at it
+	hash    [sha256.Size]byte // at the last hash command
 }
 
 func (s *script) block(input string) string {
@@ -96,7 +94,7 @@ func (s *script) block(input string) string {
 	return out.String()
 }
 
-// words are a line's positional words and its k=v words; a bare option is "true".
+// words holds a line's positional arguments and its key=value options.
 type words struct {
 	at  []string
 	opt map[string]string
@@ -222,7 +220,7 @@ func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 	return &Adjust{Envelope: e, Kind: kind, Clue: fsm.ClueID(w.opt["clue"]), Value: value, Reason: reason}
 }
 
-// digest stands for the matcher's: of the answer without case and spaces.
+// digest imitates the matcher's digest, ignoring case and spaces.
 func digest(answer string) uint64 {
 	sum := sha256.Sum256([]byte(strings.ToLower(strings.ReplaceAll(answer, " ", ""))))
 	return binary.LittleEndian.Uint64(sum[:])
