@@ -243,3 +243,13 @@ func TestOpenQuota(t *testing.T) {
 		})
 	}
 }
+
+// TestSubmissionSize guards the compact storage: a submission with a key of 28
+// bytes and an answer of 12 takes at most 100 bytes, including its indexes.
+func TestSubmissionSize(t *testing.T) {
+	const submissions, indexes = 40, 12
+	growth := len(snapshot(t, populated(t, 1, submissions).Freeze())) - len(snapshot(t, populated(t, 1, 0).Freeze()))
+	if size := growth/submissions + indexes; size > 100 {
+		t.Errorf("a submission takes %d bytes", size)
+	}
+}
