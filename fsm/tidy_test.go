@@ -119,7 +119,8 @@ func direction(s *source) (problems []string) {
 	for _, i := range s.file.Imports {
 		p := importPath(i)
 		if within(p, "github.com/hashicorp/raft") || strings.HasPrefix(p, "github.com/hashicorp/raft-") {
-			if from != "cluster" && from != "store" {
+			// The benchmark binary's baseline is a plain Raft group; it is not part of the product.
+			if from != "cluster" && from != "store" && !within(s.name, "httpapi/bench") {
 				problems = append(problems, s.at(i.Pos(), "imports %s, which stays inside cluster and store", p))
 			}
 			continue
@@ -351,6 +352,7 @@ func TestTidyRules(t *testing.T) {
 		{"testdata imports no other layer", "testdata/a.go", `package a; import "cairn/fsm"`, direction, 1},
 		{"raft at home", "cluster/a.go", `package a; import "github.com/hashicorp/raft"`, direction, 0},
 		{"raft abroad", "httpapi/a.go", `package a; import ("github.com/hashicorp/raft"; "github.com/hashicorp/raft-boltdb/v2")`, direction, 2},
+		{"raft in the benchmark binary", "httpapi/bench/a.go", `package main; import "github.com/hashicorp/raft"`, direction, 0},
 		{"another module", "httpapi/a.go", `package a; import "cairnery/raft"`, direction, 0},
 
 		{"pure", "fsm/a.go", `package a; import ("time"; "unicode/utf8"; "fmt"); var _ = time.Second`, purity, 0},

@@ -70,11 +70,7 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 	defer logs.Close()
 	ctx, fail := context.WithCancelCause(parent)
 	defer fail(nil)
-	fatal := func(err error) {
-		log.Error("fatal error, exiting", "err", err)
-		logs.Close()
-		os.Exit(exitFatal)
-	}
+	fatal := exitOnFatal(log, logs)
 	registry := prometheus.NewRegistry()
 	metrics := httpapi.NewNodeMetrics(registry, conf.Version)
 
@@ -135,6 +131,15 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 		return err
 	}
 	return nil
+}
+
+// exitOnFatal returns the handler of unrecoverable errors. It flushes the log and exits.
+func exitOnFatal(log *slog.Logger, sink *cluster.LogSink) func(error) {
+	return func(err error) {
+		log.Error("fatal error, exiting", "err", err)
+		sink.Close()
+		os.Exit(exitFatal)
+	}
 }
 
 // nodeConfig returns the node's configuration, with the ports that were actually bound.
