@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// LogSink is a writer that never blocks: raft's main loop waits for its logger,
-// and a leader that waits for a full pipe looks dead. Lines queue, and beyond
-// the queue they are dropped and counted.
+// LogSink is a writer that never blocks. Raft's main loop logs synchronously, so a leader blocked on
+// a full pipe would appear to have failed. Lines that do not fit into the queue are dropped and counted.
 type LogSink struct {
 	lines chan []byte
 	done  chan struct{}
@@ -19,10 +18,12 @@ type LogSink struct {
 	closed  bool
 }
 
-// sinkLines is how many lines may wait.
-const sinkLines = 4096
+const (
+	sinkLines        = 4096 // capacity of the queue
+	sinkFlushTimeout = time.Second
+)
 
-// NewLogSink returns a sink that writes to w, one Write a line. Close it.
+// NewLogSink returns a sink that passes each line to w in one Write. The caller must close it.
 func NewLogSink(w io.Writer) *LogSink {
 	s := &LogSink{lines: make(chan []byte, sinkLines), done: make(chan struct{})}
 	go s.run(w)
@@ -38,7 +39,7 @@ func (s *LogSink) run(w io.Writer) {
 		s.dropped = 0
 		s.mu.Unlock()
 		if dropped > 0 {
-			fmt.Fprintf(w, "(%d log lines were dropped: whoever reads the log is too slow)\n", dropped)
+			fmt.Fprintf(w, "(%d log lines were dropped because the log's reader is too slow)\n", dropped)
 		}
 	}
 }
@@ -58,11 +59,8 @@ func (s *LogSink) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// closeWithin is how long Close waits for whoever reads the log.
-const closeWithin = time.Second
-
-// Close writes what is queued and ends the sink. It may be called again. It gives up on a
-// reader that takes nothing: a process that must end may not wait for one.
+// Close flushes the queue, waiting at most one second so that a blocked reader cannot keep the
+// process from exiting. It is idempotent.
 func (s *LogSink) Close() {
 	s.mu.Lock()
 	if !s.closed {
@@ -72,6 +70,6 @@ func (s *LogSink) Close() {
 	s.mu.Unlock()
 	select {
 	case <-s.done:
-	case <-time.After(closeWithin):
+	case <-time.After(sinkFlushTimeout):
 	}
 }

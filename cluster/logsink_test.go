@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 )
 
-// TestLogSink: what was written is there when Close returns. If nobody takes it, Close returns
-// all the same: a process whose disk has failed must end, and its log may be on that disk.
+// TestLogSink checks that Close flushes the queue, and that it returns even if the writer blocks.
+// A process whose disk has failed must exit, and its log may be on that disk.
 func TestLogSink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b strings.Builder
@@ -25,7 +25,7 @@ func TestLogSink(t *testing.T) {
 		s = NewLogSink(stuck)
 		io.WriteString(s, "line\n")
 		s.Close()
-		read.Close() // the sink's goroutine ends with it
+		read.Close() // unblocks the sink's goroutine
 		synctest.Wait()
 	})
 }

@@ -167,7 +167,7 @@ func TestStoppedNodeOfMany(t *testing.T) {
 			})
 		}
 		s.until("its breaker opens", func() bool { return from.Gauges().CutOff == 1 })
-		if took := time.Since(start); took > breaker.Silence+breaker.ProbeTimeout+200*time.Millisecond {
+		if took := time.Since(start); took > breaker.SuspectAfter+breaker.ProbeTimeout+200*time.Millisecond {
 			t.Errorf("calls to a stopped node went on for %v", took)
 		}
 		all.Wait()

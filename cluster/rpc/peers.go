@@ -35,11 +35,11 @@ func (r *Router) newBreakers(ctx context.Context) *breaker.Set {
 			}
 			return nil // a rejection is a response too
 		},
-		Failed: Unresponsive,
-		Kept:   throttled,
-		Member: r.conf.Member,
-		Opened: func(id fsm.NodeID) { log.Warn("member is unresponsive; circuit breaker opened", "member", id) },
-		Closed: func(id fsm.NodeID) { log.Info("member responds again; circuit breaker closed", "member", id) },
+		Failed:    Unresponsive,
+		Throttled: throttled,
+		Member:    r.conf.Member,
+		Opened:    func(id fsm.NodeID) { log.Warn("member is unresponsive; circuit breaker opened", "member", id) },
+		Closed:    func(id fsm.NodeID) { log.Info("member responds again; circuit breaker closed", "member", id) },
 	})
 }
 

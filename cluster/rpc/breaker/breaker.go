@@ -1,17 +1,16 @@
-// Package breaker keeps calls away from nodes that do not answer, and brings them
-// back. A call that fails, or answers that stay away, make a node doubted: it is
-// asked whether its process answers at all, beside the calls that go on. Only if
-// that fails too the breaker opens: calls under way end, whose callers then ask
-// somebody else, and new ones are refused before they are sent. An open breaker
-// asks again and again, and closes with the first answer: no caller's request is
-// the trial.
+// Package breaker is a circuit breaker for calls between nodes.
 //
-//	closed --a call fails, or silence--> doubted --no answer--> open
-//	   ^                                    |                     |
-//	   +------------- answer ---------------+------ answer -------+
+// A failed call, or a period without responses, makes a node suspect. It is then probed while calls
+// continue. Only if the probe fails too does the breaker open: calls in flight are canceled, so that
+// their callers can try another node, and new calls fail without being sent. An open breaker keeps
+// probing and closes on the first response. There is no half-open state, so no request serves as a trial.
 //
-// A node whose process answers is thereby never cut off, however slow one of its
-// partitions is: for that there are deadlines.
+//	healthy --failure or silence--> suspect --probe fails--> open
+//	   ^                               |                       |
+//	   +----------- response ----------+------- response ------+
+//
+// A node that responds to probes is never cut off, however slow one of its partitions is. Deadlines
+// handle that case.
 package breaker
 
 import (
@@ -24,41 +23,36 @@ import (
 )
 
 const (
-	// Silence is how long calls may be under way without any being answered
-	// until the node is doubted.
-	Silence = 500 * time.Millisecond
-	// ProbeTimeout is how long a doubted node has to answer, or twice what its last answer to
-	// such a question took.
-	ProbeTimeout = 500 * time.Millisecond
-	// lateAnswer is how late an answer still counts for a node whose breaker is open.
-	lateAnswer = 3 * time.Second
-	// Pauses between the questions of an open breaker, doubling.
-	pauseMin = 100 * time.Millisecond
-	pauseMax = 2 * time.Second
-	// weight of the newest answer in what a node's answers take on average.
-	weight = 0.1
-	// fade is how long it takes until that counts for half of a node that answered nothing
-	// meanwhile: one that was slow is to be asked again some time.
-	fade = 5 * time.Second
+	// SuspectAfter is how long calls may be in flight without any response.
+	SuspectAfter = 500 * time.Millisecond
+	// ProbeTimeout is how long a suspect node has to respond. It grows to twice the latency of the
+	// last probe, up to maxProbeTimeout.
+	ProbeTimeout    = 500 * time.Millisecond
+	maxProbeTimeout = 3 * time.Second
+	// The interval between the probes of an open breaker doubles within these bounds.
+	minProbeInterval = 100 * time.Millisecond
+	maxProbeInterval = 2 * time.Second
+	// latencyWeight is the weight of a new sample in the moving average of latency.
+	latencyWeight = 0.1
+	// latencyHalfLife decays the average of an idle node, so that a once slow node is tried again.
+	latencyHalfLife = 5 * time.Second
 )
 
-// ErrOpen is the error of a call that was not sent.
-var ErrOpen = fsm.Errorf(fsm.Unavailable, "that node does not answer at the moment; nothing was sent")
+// ErrOpen means that a call was not sent because the breaker is open.
+var ErrOpen = fsm.Errorf(fsm.Unavailable, "the node is not responding; the request was not sent")
 
-// Config of a Set. Probe is required.
+// Config configures a Set. Only Probe is required.
 type Config struct {
-	// Probe asks whether a node's process answers, until ctx ends.
+	// Probe checks that a node's process responds.
 	Probe func(ctx context.Context, node fsm.NodeID) error
-	// Failed reports whether a call's error says that the node may be gone,
-	// rather than that it refused. Default: every error does.
+	// Failed reports whether an error suggests that the node is down. By default all do.
 	Failed func(error) bool
-	// Kept reports whether a call's error says that it was not sent for want of room
-	// here, which tells nothing of the node. Default: none does.
-	Kept func(error) bool
-	// Member reports whether a node is still one: of others nothing is kept.
-	// Default: all are.
+	// Throttled reports whether an error comes from a local limit, and so says nothing about the
+	// node. By default none does.
+	Throttled func(error) bool
+	// Member reports whether a node is still a member. Other nodes are forgotten. By default all are.
 	Member func(node fsm.NodeID) bool
-	// Opened and Closed are told; they must not block. Default: nobody is.
+	// Opened and Closed report transitions. They must not block.
 	Opened, Closed func(node fsm.NodeID)
 }
 
@@ -66,8 +60,8 @@ func (c Config) withDefaults() Config {
 	if c.Failed == nil {
 		c.Failed = func(error) bool { return true }
 	}
-	if c.Kept == nil {
-		c.Kept = func(error) bool { return false }
+	if c.Throttled == nil {
+		c.Throttled = func(error) bool { return false }
 	}
 	if c.Member == nil {
 		c.Member = func(fsm.NodeID) bool { return true }
@@ -81,12 +75,11 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Set has a breaker for each node that was called. All methods may be called at
-// the same time.
+// Set holds a breaker for each node that has been called. It is safe for concurrent use.
 type Set struct {
 	conf  Config
 	ctx   context.Context
-	tasks sync.WaitGroup // probes
+	tasks sync.WaitGroup
 
 	mu     sync.Mutex
 	nodes  map[fsm.NodeID]*node
@@ -96,28 +89,26 @@ type Set struct {
 type state uint8
 
 const (
-	shut    state = iota // calls go through
-	doubted              // and the node is being asked
-	open                 // no calls; the node is asked every now and then
+	healthy state = iota
+	suspect
+	open
 )
 
-// node is what is known of one. Guarded by the Set's mutex.
+// node is guarded by the Set's mutex.
 type node struct {
-	id       fsm.NodeID
-	state    state
-	flights  map[*flight]struct{}
-	answered time.Time     // last; zero: never
-	quiet    time.Time     // since when nothing is answered while calls are under way
-	took     time.Duration // an answer, on average
-	far      time.Duration // its last answer to a probe took that long
-	watch    *time.Timer   // for silence; nil: nothing is under way
+	id           fsm.NodeID
+	state        state
+	calls        map[*activeCall]struct{}
+	lastResponse time.Time
+	silentSince  time.Time     // last response, or when calls became pending
+	latency      time.Duration // moving average
+	probeLatency time.Duration
+	timer        *time.Timer // runs checkSilence; nil when idle
 }
 
-// flight is a call under way.
-type flight struct{ cut context.CancelFunc }
+type activeCall struct{ cancel context.CancelFunc }
 
-// New returns a Set whose breakers are closed. It ends with ctx; Wait waits for
-// what it left.
+// New returns a Set whose probes end with ctx.
 func New(ctx context.Context, conf Config) *Set {
 	s := &Set{conf: conf.withDefaults(), ctx: ctx, nodes: map[fsm.NodeID]*node{}}
 	context.AfterFunc(ctx, s.stop)
@@ -129,189 +120,186 @@ func (s *Set) stop() {
 	defer s.mu.Unlock()
 	s.closed = true
 	for _, n := range s.nodes {
-		n.rest()
+		n.stopTimer()
 	}
 }
 
-// Wait returns when ctx has ended and no probe is under way.
+// Wait blocks until the context of New has ended and all probes have returned.
 func (s *Set) Wait() {
 	<-s.ctx.Done()
-	s.stop() // no probe begins after this
+	s.stop() // no probe starts after this
 	s.tasks.Wait()
 }
 
-// Do makes a call to a node that may take until limit. Its context ends early if
-// the breaker opens; what became of it is then as unknown as after a timeout.
-// The error is ErrOpen, with nothing sent, or call's.
+// Do runs a call to a node with a timeout of limit, and returns its error or ErrOpen. If the breaker
+// opens meanwhile, the call's context is canceled and its outcome is unknown.
 func (s *Set) Do(ctx context.Context, to fsm.NodeID, limit time.Duration, call func(context.Context) error) error {
-	within, cancel := context.WithTimeout(ctx, limit)
+	callCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	f := &flight{cut: cancel}
-	n, begun, err := s.begin(to, f)
+	f := &activeCall{cancel: cancel}
+	n, started, err := s.begin(to, f)
 	if err != nil {
 		return err
 	}
-	err = call(within)
-	s.end(n, f, begun, s.outcome(ctx, err))
+	err = call(callCtx)
+	s.end(n, f, started, s.outcome(ctx, err))
 	return err
 }
 
-func (s *Set) begin(to fsm.NodeID, f *flight) (*node, time.Time, error) {
+func (s *Set) begin(to fsm.NodeID, f *activeCall) (*node, time.Time, error) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := s.nodes[to]
 	if n == nil {
-		n = &node{id: to, flights: map[*flight]struct{}{}}
+		n = &node{id: to, calls: map[*activeCall]struct{}{}}
 		s.nodes[to] = n
 	}
 	if n.state == open {
 		return nil, now, ErrOpen
 	}
-	if len(n.flights) == 0 {
-		n.quiet = now
+	if len(n.calls) == 0 {
+		n.silentSince = now
 	}
-	n.flights[f] = struct{}{}
-	if n.watch == nil && !s.closed {
-		n.watch = time.AfterFunc(Silence, func() { s.listen(n) })
+	n.calls[f] = struct{}{}
+	if n.timer == nil && !s.closed {
+		n.timer = time.AfterFunc(SuspectAfter, func() { s.checkSilence(n) })
 	}
 	return n, now, nil
 }
 
-func (s *Set) end(n *node, f *flight, begun time.Time, out outcome) {
+func (s *Set) end(n *node, f *activeCall, started time.Time, out outcome) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(n.flights, f)
+	delete(n.calls, f)
 	switch out {
 	case failed:
-		s.doubt(n)
-	case answered:
-		n.took = n.lately(now)
-		n.answered, n.quiet = now, now
-		n.took += time.Duration(weight * float64(now.Sub(begun)-n.took))
+		s.markSuspect(n)
+	case responded:
+		n.latency = n.decayedLatency(now)
+		n.lastResponse, n.silentSince = now, now
+		n.latency += time.Duration(latencyWeight * float64(now.Sub(started)-n.latency))
 	}
 }
 
-// outcome is what a call says about the node.
+// outcome is what a call shows about its target.
 type outcome uint8
 
 const (
-	nothing  outcome = iota // the caller gave up, or it was not sent
-	answered                // done, or refused
+	inconclusive outcome = iota // the caller gave up, or the call was not sent
+	responded                   // with a result or a rejection
 	failed
 )
 
 func (s *Set) outcome(ctx context.Context, err error) outcome {
 	switch {
-	case err != nil && s.conf.Kept(err):
-		return nothing
+	case err != nil && s.conf.Throttled(err):
+		return inconclusive
 	case err == nil || !s.conf.Failed(err):
-		return answered
+		return responded
 	case ctx.Err() != nil:
-		return nothing
+		return inconclusive
 	}
 	return failed
 }
 
-// listen doubts a node that has answered nothing for Silence while calls are under
-// way.
-func (s *Set) listen(n *node) {
+// checkSilence marks a node as suspect if it has calls in flight and has been silent for SuspectAfter.
+func (s *Set) checkSilence(n *node) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n.rest()
-	if s.closed || len(n.flights) == 0 {
+	n.stopTimer()
+	if s.closed || len(n.calls) == 0 {
 		return
 	}
-	wait := Silence - time.Since(n.quiet)
+	wait := SuspectAfter - time.Since(n.silentSince)
 	if wait <= 0 {
-		s.doubt(n)
-		wait = Silence
+		s.markSuspect(n)
+		wait = SuspectAfter
 	}
-	n.watch = time.AfterFunc(wait, func() { s.listen(n) })
+	n.timer = time.AfterFunc(wait, func() { s.checkSilence(n) })
 }
 
-// rest ends the watch. The caller holds mu.
-func (n *node) rest() {
-	if n.watch != nil {
-		n.watch.Stop()
-		n.watch = nil
+// stopTimer requires the Set's mutex.
+func (n *node) stopTimer() {
+	if n.timer != nil {
+		n.timer.Stop()
+		n.timer = nil
 	}
 }
 
-// doubt has a node asked, unless that is being done. The caller holds mu.
-func (s *Set) doubt(n *node) {
-	if n.state != shut || s.closed {
+// markSuspect starts probing a healthy node. The caller holds mu.
+func (s *Set) markSuspect(n *node) {
+	if n.state != healthy || s.closed {
 		return
 	}
-	n.state = doubted
+	n.state = suspect
 	s.tasks.Go(func() { s.probe(n) })
 }
 
-// probe asks until the node answers, or is no member any more. An open breaker does not wait for
-// one answer before it asks again, but takes a late one as well: the node may be far.
+// probe runs until the node responds or is no longer a member. Probes overlap and late responses
+// count, because the node may be distant.
 func (s *Set) probe(n *node) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
-	answers := make(chan time.Duration, 1)
-	for pause := pauseMin; ; pause = min(2*pause, pauseMax) {
-		asked, refused := time.Now(), make(chan struct{})
+	responses := make(chan time.Duration, 1)
+	for interval := minProbeInterval; ; interval = min(2*interval, maxProbeInterval) {
+		sent, probeFailed := time.Now(), make(chan struct{})
 		s.tasks.Go(func() {
-			if !s.question(ctx, n, answers) {
-				close(refused)
+			if !s.probeOnce(ctx, n, responses) {
+				close(probeFailed)
 			}
 		})
-		if s.await(n, answers, refused, s.patience(n)) {
+		if s.await(n, responses, probeFailed, s.probeTimeout(n)) {
 			return
 		}
-		if !s.open(n, asked) {
+		if !s.open(n, sent) {
 			return
 		}
 		if !s.conf.Member(n.id) {
 			s.forget(n)
 			return
 		}
-		if s.await(n, answers, nil, pause/2+rand.N(pause/2)) {
+		if s.await(n, responses, nil, interval/2+rand.N(interval/2)) {
 			return
 		}
 	}
 }
 
-// question asks a node once, and tells how long an answer took; false if there is none.
-func (s *Set) question(ctx context.Context, n *node, answers chan<- time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, lateAnswer)
+// probeOnce reports whether the node responded, and sends the latency to responses.
+func (s *Set) probeOnce(ctx context.Context, n *node, responses chan<- time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, maxProbeTimeout)
 	defer cancel()
-	asked := time.Now()
+	sent := time.Now()
 	if s.conf.Probe(ctx, n.id) != nil {
 		return false
 	}
 	select {
-	case answers <- time.Since(asked):
+	case responses <- time.Since(sent):
 	default:
 	}
 	return true
 }
 
-// await closes the breaker if an answer comes within a time, or before refused is closed; true if
-// one did, or the Set ends.
-func (s *Set) await(n *node, answers <-chan time.Duration, refused <-chan struct{}, within time.Duration) bool {
+// await closes the breaker if a response arrives before the timeout and before probeFailed is closed.
+// It reports whether probing is finished.
+func (s *Set) await(n *node, responses <-chan time.Duration, probeFailed <-chan struct{}, timeout time.Duration) bool {
 	select {
-	case <-refused:
+	case <-probeFailed:
 		return false
-	case took := <-answers:
-		s.measure(n, took)
+	case took := <-responses:
+		s.recordProbeLatency(n, took)
 		s.close(n)
 		return true
 	case <-s.ctx.Done():
 		return true
-	case <-time.After(within):
+	case <-time.After(timeout):
 		return false
 	}
 }
 
-// measure notes how far a node is that took so long to answer. An answer that came late may only
-// have waited for the node to be back: it is asked once more.
-func (s *Set) measure(n *node, took time.Duration) {
+// recordProbeLatency repeats a slow probe, which may only have waited for the node to come back.
+func (s *Set) recordProbeLatency(n *node, took time.Duration) {
 	if took > ProbeTimeout {
 		again := time.Now()
 		ctx, cancel := context.WithTimeout(s.ctx, took)
@@ -322,29 +310,28 @@ func (s *Set) measure(n *node, took time.Duration) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n.far = took
+	n.probeLatency = took
 }
 
-// patience is how long a node has to answer before its breaker opens, or it is asked again.
-func (s *Set) patience(n *node) time.Duration {
+func (s *Set) probeTimeout(n *node) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return min(max(ProbeTimeout, 2*n.far), lateAnswer)
+	return min(max(ProbeTimeout, 2*n.probeLatency), maxProbeTimeout)
 }
 
-// open opens a breaker, unless a call was answered since the node was asked: then
-// only the question was lost, and it closes. It reports whether it is open.
-func (s *Set) open(n *node, asked time.Time) bool {
+// open opens the breaker and returns true, unless a call got a response after the probe was sent.
+// Then only the probe was lost, and the breaker closes.
+func (s *Set) open(n *node, sent time.Time) bool {
 	s.mu.Lock()
-	if n.answered.After(asked) {
+	if n.lastResponse.After(sent) {
 		s.mu.Unlock()
 		s.close(n)
 		return false
 	}
 	was := n.state
 	n.state = open
-	for f := range n.flights {
-		f.cut()
+	for f := range n.calls {
+		f.cancel()
 	}
 	s.mu.Unlock()
 	if was != open {
@@ -356,7 +343,7 @@ func (s *Set) open(n *node, asked time.Time) bool {
 func (s *Set) close(n *node) {
 	s.mu.Lock()
 	was := n.state
-	n.state = shut
+	n.state = healthy
 	s.mu.Unlock()
 	if was == open {
 		s.conf.Closed(n.id)
@@ -365,13 +352,13 @@ func (s *Set) close(n *node) {
 
 func (s *Set) forget(n *node) {
 	s.mu.Lock()
-	n.rest()
+	n.stopTimer()
 	delete(s.nodes, n.id)
 	s.mu.Unlock()
 	s.conf.Closed(n.id)
 }
 
-// Open reports whether calls to a node are refused.
+// Open reports whether a node's breaker is open.
 func (s *Set) Open(id fsm.NodeID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -379,8 +366,7 @@ func (s *Set) Open(id fsm.NodeID) bool {
 	return n != nil && n.state == open
 }
 
-
-// Count is how many breakers are open.
+// Count returns the number of open breakers.
 func (s *Set) Count() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -393,9 +379,8 @@ func (s *Set) Count() int {
 	return count
 }
 
-// Less reports whether a call to a would likely be answered sooner than one to b:
-// by how many are under way, times what an answer takes; and if that does not
-// tell, by how many. A node whose breaker is not closed comes last.
+// Less reports whether a is likely to respond sooner than b. It compares breaker state, then calls in
+// flight times average latency, then calls in flight.
 func (s *Set) Less(a, b fsm.NodeID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -406,18 +391,17 @@ func (s *Set) Less(a, b fsm.NodeID) bool {
 	if x.cost != y.cost {
 		return x.cost < y.cost
 	}
-	return x.under < y.under
+	return x.inFlight < y.inFlight
 }
 
-// lately is what an answer takes on average, less the longer ago the last one was.
-func (n *node) lately(now time.Time) time.Duration {
-	return n.took >> min(max(now.Sub(n.answered)/fade, 0), 62)
+func (n *node) decayedLatency(now time.Time) time.Duration {
+	return n.latency >> min(max(now.Sub(n.lastResponse)/latencyHalfLife, 0), 62)
 }
 
 type load struct {
-	state state
-	cost  time.Duration
-	under int
+	state    state
+	cost     time.Duration
+	inFlight int
 }
 
 func (s *Set) load(id fsm.NodeID) load {
@@ -425,5 +409,5 @@ func (s *Set) load(id fsm.NodeID) load {
 	if n == nil {
 		return load{}
 	}
-	return load{n.state, time.Duration(len(n.flights)+1) * n.lately(time.Now()), len(n.flights)}
+	return load{n.state, time.Duration(len(n.calls)+1) * n.decayedLatency(time.Now()), len(n.calls)}
 }

@@ -13,20 +13,20 @@ import (
 	"cairn/fsm"
 )
 
-// peer is a node that can be stopped, and a log of what its breaker does.
+// peer simulates a node and records its breaker's transitions.
 type peer struct {
 	mu      sync.Mutex
-	hung    bool // answers neither calls nor probes
-	stuck   bool // answers probes, but no calls
-	refuses bool // answers calls with an error
+	hung    bool // responds to neither calls nor probes
+	stuck   bool // responds to probes only
+	rejects bool // responds to calls with an error
 	probes  int
 	log     []string
 	start   time.Time
 }
 
 var (
-	errGone    = errors.New("connection refused")
-	errRefused = errors.New("not the leader")
+	errGone     = errors.New("connection refused")
+	errRejected = errors.New("not the leader")
 )
 
 func (p *peer) set(change func(p *peer)) {
@@ -35,7 +35,7 @@ func (p *peer) set(change func(p *peer)) {
 	change(p)
 }
 
-// seen returns the number of probes and the log so far.
+// seen returns the number of probes and the transitions so far.
 func (p *peer) seen() (int, []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,27 +61,27 @@ func (p *peer) probe(ctx context.Context, _ fsm.NodeID) error {
 
 func (p *peer) call(ctx context.Context) error {
 	p.mu.Lock()
-	hung, refuses := p.hung || p.stuck, p.refuses
+	hung, rejects := p.hung || p.stuck, p.rejects
 	p.mu.Unlock()
 	switch {
 	case hung:
 		<-ctx.Done()
 		return ctx.Err()
-	case refuses:
-		return errRefused
+	case rejects:
+		return errRejected
 	}
 	time.Sleep(time.Millisecond)
 	return nil
 }
 
-// with runs test in virtual time with a Set whose one node is p.
+// with runs test in virtual time, with a Set whose only node is p.
 func with(t *testing.T, test func(t *testing.T, s *Set, p *peer)) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &peer{start: time.Now()}
 		ctx, cancel := context.WithCancel(t.Context())
 		s := New(ctx, Config{
 			Probe:  p.probe,
-			Failed: func(err error) bool { return !errors.Is(err, errRefused) },
+			Failed: func(err error) bool { return !errors.Is(err, errRejected) },
 			Opened: func(fsm.NodeID) { p.note("open") },
 			Closed: func(fsm.NodeID) { p.note("closed") },
 		})
@@ -93,8 +93,8 @@ func with(t *testing.T, test func(t *testing.T, s *Set, p *peer)) {
 
 const limit = 3 * time.Second
 
-// TestHang: calls to a node that has stopped end within a second, not at their
-// limit; the next are not sent; and they come back when the node does.
+// TestHang checks that calls to a hung node are canceled within a second, that later calls are not
+// sent, and that the breaker closes when the node recovers.
 func TestHang(t *testing.T) {
 	with(t, func(t *testing.T, s *Set, p *peer) {
 		p.set(func(p *peer) { p.hung = true })
@@ -104,7 +104,7 @@ func TestHang(t *testing.T) {
 				time.Sleep(time.Duration(i) * time.Millisecond)
 				begun := time.Now()
 				err := s.Do(t.Context(), "n", limit, p.call)
-				if took := time.Since(begun); !errors.Is(err, context.Canceled) || took > Silence+ProbeTimeout {
+				if took := time.Since(begun); !errors.Is(err, context.Canceled) || took > SuspectAfter+ProbeTimeout {
 					t.Errorf("call %d: %v after %v", i, err, took)
 				}
 			})
@@ -112,16 +112,16 @@ func TestHang(t *testing.T) {
 		all.Wait()
 		begun := time.Now()
 		if err := s.Do(t.Context(), "n", limit, p.call); !errors.Is(err, ErrOpen) || time.Since(begun) != 0 {
-			t.Errorf("a call to a cut node: %v after %v", err, time.Since(begun))
+			t.Errorf("call through an open breaker: %v after %v", err, time.Since(begun))
 		}
 		time.Sleep(10 * time.Second)
 		if n, _ := p.seen(); n < 4 || n > 10 {
 			t.Errorf("%d probes in ten seconds", n)
 		}
 		p.set(func(p *peer) { p.hung = false })
-		time.Sleep(pauseMax + ProbeTimeout)
+		time.Sleep(maxProbeInterval + ProbeTimeout)
 		if err := s.Do(t.Context(), "n", limit, p.call); err != nil {
-			t.Errorf("a call to a node that is back: %v", err)
+			t.Errorf("call after recovery: %v", err)
 		}
 		if _, log := p.seen(); len(log) != 2 || log[0] != "open at 1s" || s.Count() != 0 {
 			t.Errorf("%v, %d open; want open at 1s and closed", log, s.Count())
@@ -129,9 +129,9 @@ func TestHang(t *testing.T) {
 	})
 }
 
-// TestAnswersProbes: a node whose process answers is not cut off, however many
-// calls to one of its partitions time out, and its other calls go on.
-func TestAnswersProbes(t *testing.T) {
+// TestRespondsToProbes checks that the breaker stays closed while probes succeed, however many
+// calls time out.
+func TestRespondsToProbes(t *testing.T) {
 	with(t, func(t *testing.T, s *Set, p *peer) {
 		p.set(func(p *peer) { p.stuck = true })
 		var all sync.WaitGroup
@@ -139,7 +139,7 @@ func TestAnswersProbes(t *testing.T) {
 			all.Go(func() {
 				time.Sleep(time.Duration(i) * 100 * time.Millisecond)
 				if err := s.Do(t.Context(), "n", limit, p.call); !errors.Is(err, context.DeadlineExceeded) {
-					t.Errorf("call %d: %v, want its own limit", i, err)
+					t.Errorf("call %d: %v, want a timeout", i, err)
 				}
 			})
 		}
@@ -150,8 +150,7 @@ func TestAnswersProbes(t *testing.T) {
 	})
 }
 
-// TestLostProbe: a node that answers calls is not cut off because it was slow to
-// answer the question; it is once it answers nothing.
+// TestLostProbe checks that a failed probe does not open the breaker while calls get responses.
 func TestLostProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opened := 0
@@ -168,30 +167,29 @@ func TestLostProbe(t *testing.T) {
 			}
 		}
 		if opened > 0 {
-			t.Errorf("cut off %d times", opened)
+			t.Errorf("opened %d times", opened)
 		}
-		time.Sleep(time.Second) // the last question is answered for
+		time.Sleep(time.Second) // the last probe is covered by a response
 		_ = s.Do(t.Context(), "n", limit, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
 		cancel()
 		s.Wait()
 		if opened != 1 {
-			t.Errorf("cut off %d times when it answered nothing any more, want once", opened)
+			t.Errorf("opened %d times after responses stopped, want once", opened)
 		}
 	})
 }
 
-// TestRefusals: neither an answer that is a refusal nor a caller that gives up is
-// a reason to ask.
-func TestRefusals(t *testing.T) {
+// TestRejections checks that neither a rejection nor a canceled caller triggers a probe.
+func TestRejections(t *testing.T) {
 	with(t, func(t *testing.T, s *Set, p *peer) {
-		p.set(func(p *peer) { p.refuses = true })
+		p.set(func(p *peer) { p.rejects = true })
 		for range 10 {
-			if err := s.Do(t.Context(), "n", limit, p.call); !errors.Is(err, errRefused) {
+			if err := s.Do(t.Context(), "n", limit, p.call); !errors.Is(err, errRejected) {
 				t.Error(err)
 			}
 		}
-		p.set(func(p *peer) { p.refuses, p.stuck = false, true })
-		ctx, cancel := context.WithTimeout(t.Context(), Silence/2)
+		p.set(func(p *peer) { p.rejects, p.stuck = false, true })
+		ctx, cancel := context.WithTimeout(t.Context(), SuspectAfter/2)
 		defer cancel()
 		if err := s.Do(ctx, "n", limit, p.call); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
@@ -203,14 +201,14 @@ func TestRefusals(t *testing.T) {
 	})
 }
 
-// TestFailure: one failed call is enough to ask, and the calls beside it go on.
+// TestFailure checks that one failed call triggers a probe and does not block other calls.
 func TestFailure(t *testing.T) {
 	with(t, func(t *testing.T, s *Set, p *peer) {
 		if err := s.Do(t.Context(), "n", limit, func(context.Context) error { return errGone }); !errors.Is(err, errGone) {
 			t.Error(err)
 		}
 		if err := s.Do(t.Context(), "n", limit, p.call); err != nil {
-			t.Errorf("a call to a doubted node: %v", err)
+			t.Errorf("call to a suspect node: %v", err)
 		}
 		time.Sleep(time.Second)
 		if n, log := p.seen(); n != 1 || len(log) > 0 {
@@ -219,8 +217,8 @@ func TestFailure(t *testing.T) {
 	})
 }
 
-// TestQuiet: a node that is not called is not asked, also after calls.
-func TestQuiet(t *testing.T) {
+// TestIdle checks that a node without calls in flight is not probed.
+func TestIdle(t *testing.T) {
 	with(t, func(t *testing.T, s *Set, p *peer) {
 		for range 1000 {
 			if err := s.Do(t.Context(), "n", limit, p.call); err != nil {
@@ -235,19 +233,18 @@ func TestQuiet(t *testing.T) {
 	})
 }
 
-// TestBusy: a node to which calls are always under way is not asked while it
-// answers them.
+// TestBusy checks that a node that always has calls in flight is not probed while it responds.
 func TestBusy(t *testing.T) {
 	with(t, func(t *testing.T, s *Set, p *peer) {
 		var calls sync.WaitGroup
 		for range 100 {
 			calls.Go(func() {
-				err := s.Do(t.Context(), "n", limit, func(context.Context) error { time.Sleep(Silence / 2); return nil })
+				err := s.Do(t.Context(), "n", limit, func(context.Context) error { time.Sleep(SuspectAfter / 2); return nil })
 				if err != nil {
 					t.Error(err)
 				}
 			})
-			time.Sleep(Silence / 10)
+			time.Sleep(SuspectAfter / 10)
 		}
 		calls.Wait()
 		if n, log := p.seen(); n != 0 || len(log) > 0 {
@@ -256,12 +253,12 @@ func TestBusy(t *testing.T) {
 	})
 }
 
-// TestFar: a node whose answers take longer than one that is doubted has comes back, and its calls
-// are not cut again.
-func TestFar(t *testing.T) {
+// TestHighLatency checks that the breaker of a node slower than ProbeTimeout closes and stays
+// closed.
+func TestHighLatency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		answer := func(ctx context.Context) error {
+		respond := func(ctx context.Context) error {
 			select {
 			case <-time.After(ProbeTimeout + 100*time.Millisecond):
 				return nil
@@ -269,11 +266,11 @@ func TestFar(t *testing.T) {
 				return ctx.Err()
 			}
 		}
-		s := New(ctx, Config{Probe: func(ctx context.Context, _ fsm.NodeID) error { return answer(ctx) }})
+		s := New(ctx, Config{Probe: func(ctx context.Context, _ fsm.NodeID) error { return respond(ctx) }})
 		_ = s.Do(t.Context(), "n", limit, func(context.Context) error { return errGone })
 		time.Sleep(3 * time.Second)
 		for range 5 {
-			if err := s.Do(t.Context(), "n", limit, answer); err != nil {
+			if err := s.Do(t.Context(), "n", limit, respond); err != nil {
 				t.Error(err)
 			}
 		}
@@ -282,8 +279,8 @@ func TestFar(t *testing.T) {
 	})
 }
 
-// TestForgotten: of a node that is no member any more nothing is kept.
-func TestForgotten(t *testing.T) {
+// TestFormerMember checks that a former member's breaker is deleted.
+func TestFormerMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		s := New(ctx, Config{
@@ -300,38 +297,36 @@ func TestForgotten(t *testing.T) {
 	})
 }
 
-// TestForgiven: a node that was slow long ago is quick with its first quick answer.
-func TestForgiven(t *testing.T) {
+// TestLatencyDecays checks that old latency samples do not outweigh a new one.
+func TestLatencyDecays(t *testing.T) {
 	s := New(t.Context(), Config{Probe: func(context.Context, fsm.NodeID) error { return nil }})
 	now := time.Now()
-	n := &node{took: time.Second, answered: now.Add(-time.Minute), flights: map[*flight]struct{}{}}
-	s.end(n, &flight{}, now, answered)
-	if n.took > 10*time.Millisecond {
-		t.Errorf("answers take %v on average, after one that came at once", n.took)
+	n := &node{latency: time.Second, lastResponse: now.Add(-time.Minute), calls: map[*activeCall]struct{}{}}
+	s.end(n, &activeCall{}, now, responded)
+	if n.latency > 10*time.Millisecond {
+		t.Errorf("average latency is %v after an immediate response", n.latency)
 	}
 }
 
-// TestLess: the quicker node, the one with less under way, and one that is not
-// cut off come first. How long answers took counts less the longer ago that was.
 func TestLess(t *testing.T) {
 	now := time.Now()
 	s := New(t.Context(), Config{Probe: func(context.Context, fsm.NodeID) error { return nil }})
-	under := func(n int) map[*flight]struct{} {
-		out := map[*flight]struct{}{}
+	inFlight := func(n int) map[*activeCall]struct{} {
+		out := map[*activeCall]struct{}{}
 		for range n {
-			out[&flight{}] = struct{}{}
+			out[&activeCall{}] = struct{}{}
 		}
 		return out
 	}
 	s.nodes = map[fsm.NodeID]*node{
-		"once":    {took: time.Second, answered: now.Add(-time.Minute)},
-		"idle":    {took: 10 * time.Millisecond, answered: now},
-		"busy":    {took: 10 * time.Millisecond, answered: now, flights: under(5)},
-		"slow":    {took: 40 * time.Millisecond, answered: now},
-		"doubted": {state: doubted},
+		"once":    {latency: time.Second, lastResponse: now.Add(-time.Minute)},
+		"idle":    {latency: 10 * time.Millisecond, lastResponse: now},
+		"busy":    {latency: 10 * time.Millisecond, lastResponse: now, calls: inFlight(5)},
+		"slow":    {latency: 40 * time.Millisecond, lastResponse: now},
+		"suspect": {state: suspect},
 		"open":    {state: open},
 	}
-	order := []fsm.NodeID{"unknown", "once", "idle", "slow", "busy", "doubted", "open"}
+	order := []fsm.NodeID{"unknown", "once", "idle", "slow", "busy", "suspect", "open"}
 	for i, a := range order {
 		for j, b := range order {
 			if s.Less(a, b) != (i < j) {
@@ -339,7 +334,7 @@ func TestLess(t *testing.T) {
 			}
 		}
 	}
-	if !s.Open("open") || s.Open("doubted") || s.Open("unknown") || s.Count() != 1 {
+	if !s.Open("open") || s.Open("suspect") || s.Open("unknown") || s.Count() != 1 {
 		t.Error("the wrong breakers are open")
 	}
 }
