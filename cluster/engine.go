@@ -90,6 +90,8 @@ func (e nodeEngine) Replicas() (out []engine.Replica) {
 
 func (e nodeEngine) Metadata() engine.Metadata { return nodeMetadata(e) }
 
+func (e nodeEngine) Keyring() engine.Keyring { return keyring{e.node.secrets} }
+
 // nodeMetadata implements engine.Metadata.
 type nodeMetadata struct{ node *Node }
 

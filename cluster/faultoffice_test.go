@@ -48,7 +48,7 @@ func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call fun
 	err = w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		t, err := call(ctx, n, h)
 		if err == nil {
-			token, err = n.TeamToken(h, t.ID, t.Generation)
+			token, err = n.game().TeamToken(ctx, h, t.ID, t.Generation)
 		}
 		return err
 	})
@@ -88,7 +88,7 @@ func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bo
 // Say does not ask for the hunt: the token names its life.
 func (w *faultWorld) SubmitAs(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out simtest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		who, err := n.Authenticate(ctx, token)
+		who, err := n.game().AuthenticateTeam(ctx, token)
 		if err != nil {
 			return err
 		}

@@ -448,7 +448,7 @@ func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out [
 
 // documentOf is the number of a hunt's document.
 func documentOf(t *testing.T, info *HuntInfo) int {
-	doc, err := hunt.Parse(info.Document)
+	doc, err := hunt.Parse(info.JSON)
 	if err != nil {
 		t.Error(err)
 		return -1

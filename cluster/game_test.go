@@ -5,9 +5,9 @@ import (
 	"compress/flate"
 	"context"
 	"crypto/sha256"
-	"log/slog"
 	"testing"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
 	"cairn/fsm"
@@ -19,13 +19,14 @@ import (
 // each node with a game service and lets tests call it through the node.
 
 type (
-	Consistency = engine.Consistency
-	Staleness   = engine.Staleness
-	HuntRef     = fsm.HuntRef
-	HuntInfo    = game.HuntInfo
-	Submission  = game.Submission
-	BoardQuery  = game.BoardQuery
-	BoardPage   = game.BoardPage
+	Consistency   = engine.Consistency
+	Staleness     = engine.Staleness
+	HuntRef       = fsm.HuntRef
+	HuntInfo      = game.Hunt
+	TeamPrincipal = game.Principal
+	Submission    = game.Submission
+	BoardQuery    = game.BoardQuery
+	BoardPage     = game.BoardPage
 )
 
 const (
@@ -43,7 +44,7 @@ type gameHooks struct {
 
 // attachGame is a Config.Attach.
 func attachGame(e engine.Engine) engine.Hooks {
-	s := game.New(e, slog.New(slog.DiscardHandler))
+	s := game.New(e, game.Config{})
 	return gameHooks{s.Hooks(), s}
 }
 
@@ -64,70 +65,70 @@ func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
 	return hash
 }
 
-func (n *Node) CheckTeam(ctx context.Context, p *Principal, c Consistency) error {
-	return n.game().CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
+func (n *Node) CheckTeam(ctx context.Context, p *TeamPrincipal, c Consistency) error {
+	return n.game().Store.CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
 }
 
 func (n *Node) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
-	return n.game().Submit(ctx, in)
+	return n.game().Store.Submit(ctx, in)
 }
 
 func (n *Node) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error) {
-	return n.game().CreateTeam(ctx, cmd)
+	return n.game().Store.CreateTeam(ctx, admission.Player, cmd)
 }
 
 func (n *Node) PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error) {
-	return n.game().PatchTeam(ctx, cmd)
+	return n.game().Store.PatchTeam(ctx, cmd)
 }
 
 func (n *Node) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error) {
-	return n.game().RotateToken(ctx, cmd)
+	return n.game().Store.RotateToken(ctx, cmd)
 }
 
 func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*fsmgame.Team, Staleness, error) {
-	return n.game().Team(ctx, h, team, c)
+	return n.game().Store.Team(ctx, h, team, c)
 }
 
 func (n *Node) Submissions(ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency) ([]fsmgame.Submission, Staleness, error) {
-	return n.game().Submissions(ctx, h, team, below, limit, c)
+	return n.game().Store.Submissions(ctx, h, team, below, limit, c)
 }
 
 func (n *Node) Rank(ctx context.Context, h HuntRef, place fsmgame.Place, c Consistency) (int, Staleness, error) {
-	return n.game().Rank(ctx, h, place, c)
+	return n.game().Store.Rank(ctx, h, place, c)
 }
 
 func (n *Node) Teams(ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency) ([]fsmgame.Team, Staleness, error) {
-	return n.game().Teams(ctx, h, after, limit, c)
+	return n.game().Store.Teams(ctx, h, after, limit, c)
 }
 
 func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, Staleness, error) {
-	return n.game().Board(ctx, h, q)
+	return n.game().Store.Board(ctx, h, q)
 }
 
 func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*fsmgame.Stats, Staleness, error) {
-	return n.game().Stats(ctx, ref, c)
+	return n.game().Store.Stats(ctx, ref, c)
 }
 
 func (n *Node) Hunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
-	return n.game().Hunt(ctx, id)
+	return n.game().Store.Hunt(ctx, id)
 }
 
 func (n *Node) FreshHunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
-	return n.game().FreshHunt(ctx, id)
+	return n.game().Store.FreshHunt(ctx, id)
 }
 
 func (n *Node) CreateHunt(ctx context.Context, document []byte) (info *HuntInfo, created bool, err error) {
-	return n.game().CreateHunt(ctx, document)
+	return n.game().Store.CreateHunt(ctx, document)
 }
 
 func (n *Node) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*HuntInfo, error) {
-	return n.game().PutHunt(ctx, id, ifVersion, document)
+	return n.game().Store.PutHunt(ctx, id, ifVersion, document)
 }
 
 func (n *Node) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*HuntInfo, error) {
-	return n.game().SetHuntState(ctx, id, state, reason)
+	return n.game().Store.SetHuntState(ctx, id, state, reason)
 }
 
 func (n *Node) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
-	return n.game().DeleteHunt(ctx, id)
+	return n.game().Store.DeleteHunt(ctx, id)
 }

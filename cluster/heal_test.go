@@ -333,11 +333,11 @@ func TestTokens(t *testing.T) {
 		if err != nil || p.Role != "organizer" || p.Hunt != h {
 			t.Fatalf("%+v, %v", p, err)
 		}
-		mine, err := s.live(0).TeamToken(h, team(0), 1)
+		mine, err := s.live(0).game().TeamToken(ctx, h, team(0), 1)
 		if err != nil {
 			t.Fatal(err)
 		}
-		who, err := s.live(1).Authenticate(ctx, mine)
+		who, err := s.live(1).game().AuthenticateTeam(ctx, mine)
 		if err != nil || who.Team != team(0) || who.Hunt != h {
 			t.Fatalf("%+v, %v", who, err)
 		}
@@ -347,7 +347,7 @@ func TestTokens(t *testing.T) {
 		for i := range mine[8:] {
 			forged := []byte(mine)
 			forged[8+i] ^= 1
-			if _, err := s.live(0).Authenticate(ctx, string(forged)); fsm.KindOf(err) != fsm.Unauthenticated {
+			if _, err := s.live(0).game().AuthenticateTeam(ctx, string(forged)); fsm.KindOf(err) != fsm.Unauthenticated {
 				t.Fatalf("a token with another character %d: %v", i, err)
 			}
 		}

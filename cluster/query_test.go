@@ -185,7 +185,7 @@ func TestCheckForGlances(t *testing.T) {
 		check := func(c Consistency) error {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			return s.nodes[0].node.CheckTeam(ctx, &Principal{Hunt: h, Team: team(0), Generation: 1}, c)
+			return s.nodes[0].node.CheckTeam(ctx, &TeamPrincipal{Hunt: h, Team: team(0), Generation: 1}, c)
 		}
 		if err := check(Stale); err != nil {
 			t.Errorf("at once, for a stale read: %v", err)

@@ -6,7 +6,6 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"crypto/subtle"
 	"encoding/base64"
 	"strings"
 	"sync"
@@ -15,21 +14,16 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"cairn/cluster/clock"
+	"cairn/cluster/identity"
 	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/wire"
 )
 
-// Tokens by prefix. Admin, organizer and join tokens are random and known to the
-// controller by their SHA-256; a team's token is signed, so any node verifies it
-// without asking, and only its generation is the partition's to check.
-const (
-	teamPrefix = "cairn_t_"
-	tokenBytes = 32
-)
+// Admin, organizer and join tokens are random. The controller stores their SHA-256.
+const tokenBytes = 32
 
 var rolePrefix = map[string]string{"admin": "cairn_a_", "organizer": "cairn_o_"}
 
@@ -196,9 +190,6 @@ const verifyTimeout = 2 * time.Second
 
 // Authenticate resolves a bearer token.
 func (n *Node) Authenticate(ctx context.Context, presented string) (*Principal, error) {
-	if strings.HasPrefix(presented, teamPrefix) {
-		return n.authenticateTeam(ctx, presented)
-	}
 	if strings.HasPrefix(presented, keyPrefix) {
 		return n.authenticateKey(presented)
 	}
@@ -230,35 +221,41 @@ func (n *Node) Authenticate(ctx context.Context, presented string) (*Principal, 
 	return p, nil
 }
 
-// A team's token is teamPrefix and base64url of
+// keyring implements engine.Keyring. A signed message is
 //
-//	u8       key id
-//	uvarint  hunt incarnation
-//	uvarint  generation
-//	string   team
-//	16 bytes HMAC-SHA-256 of all before, with the cluster's team key, cut
-const macBytes = 16
-
-// TeamToken makes the token of a team's generation: always the same one.
-func (n *Node) TeamToken(h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
-	keys, err := n.secrets(context.Background()) // opened before a hunt was known here
-	if err != nil {
-		return "", err
-	}
-	kid := len(keys.TeamKeys) - 1
-	var w wire.Writer
-	w.U8(uint8(kid))
-	w.Uvarint(uint64(h.Incarnation))
-	w.Uvarint(uint64(generation))
-	w.String(string(team))
-	w.Raw(mac(keys.TeamKeys[kid], w.B))
-	return teamPrefix + base64.RawURLEncoding.EncodeToString(w.B), nil
+//	u8        key id
+//	...       payload
+//	16 bytes  truncated HMAC-SHA-256 of the above
+type keyring struct {
+	secrets func(context.Context) (*identity.Secrets, error)
 }
 
-// KeyedHash returns 16 bytes of the HMAC-SHA-256 of message. All members return
-// the same value, and clients cannot compute it.
-func (n *Node) KeyedHash(ctx context.Context, message []byte) ([]byte, error) {
-	keys, err := n.secrets(ctx)
+const macBytes = 16
+
+func (k keyring) Sign(ctx context.Context, payload []byte) ([]byte, error) {
+	keys, err := k.secrets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	id := len(keys.TeamKeys) - 1
+	signed := append([]byte{byte(id)}, payload...)
+	return append(signed, mac(keys.TeamKeys[id], signed)...), nil
+}
+
+func (k keyring) Verify(ctx context.Context, signed []byte) ([]byte, error) {
+	keys, err := k.secrets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	end := len(signed) - macBytes
+	if end < 1 || int(signed[0]) >= len(keys.TeamKeys) || !hmac.Equal(signed[end:], mac(keys.TeamKeys[signed[0]], signed[:end])) {
+		return nil, fsm.Errorf(fsm.Unauthenticated, "invalid signature")
+	}
+	return signed[1:end], nil
+}
+
+func (k keyring) KeyedHash(ctx context.Context, message []byte) ([]byte, error) {
+	keys, err := k.secrets(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -271,48 +268,14 @@ func mac(key [32]byte, message []byte) []byte {
 	return m.Sum(nil)[:macBytes]
 }
 
-var errForged = fsm.Errorf(fsm.Unauthenticated, "the team token is not valid; ask the organizer for a new one")
-
-func (n *Node) authenticateTeam(ctx context.Context, presented string) (*Principal, error) {
-	keys, err := n.secrets(ctx)
-	if err != nil {
-		return nil, err
-	}
-	raw, err := base64.RawURLEncoding.Strict().DecodeString(strings.TrimPrefix(presented, teamPrefix))
-	if err != nil || len(raw) < macBytes {
-		return nil, errForged
-	}
-	signed, sum := raw[:len(raw)-macBytes], raw[len(raw)-macBytes:]
-	r := wire.NewReader(signed)
-	kid, inc, generation, team := int(r.U8()), fsm.Incarnation(r.Uvarint()), r.Int(1<<31), r.String(fsm.MaxID)
-	if r.Done() != nil || kid >= len(keys.TeamKeys) || subtle.ConstantTimeCompare(sum, mac(keys.TeamKeys[kid], signed)) != 1 {
-		return nil, errForged
-	}
-	for synced := false; ; synced = true {
-		if h, ok := n.meta.State().HuntByIncarnation(inc); ok {
-			return &Principal{
-				Role: "team", Hunt: fsm.HuntRef{ID: h.ID, Incarnation: inc}, Team: fsm.TeamID(team), Generation: uint32(generation),
-			}, nil
-		}
-		if synced {
-			return nil, fsm.Errorf(fsm.Unauthenticated, "the token's hunt does not exist any more")
-		}
-		if err := n.meta.ReadIndex(ctx); err != nil {
-			return nil, err
-		}
-	}
-}
-
 // newID makes the id of a token: a ULID in lower case, as the API writes ids.
 func newID() string { return strings.ToLower(ulid.Make().String()) }
 
 // Principal is the identity that a token authenticates.
 type Principal struct {
-	Role       string // admin, organizer or team
-	Hunt       fsm.HuntRef
-	Team       fsm.TeamID
-	Generation uint32
-	Expires    fsm.Time
+	Role    string // admin or organizer
+	Hunt    fsm.HuntRef
+	Expires fsm.Time
 }
 
 // huntEntry returns a hunt's catalog entry. It consults the controller's leader before it returns NotFound.

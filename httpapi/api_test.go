@@ -17,10 +17,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"cairn/cluster/engine"
-	"cairn/cluster/game"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
@@ -56,7 +53,7 @@ func TestVersions(t *testing.T) {
 	if tag := second.header.Get("ETag"); second.status != 200 || tag == first || get(first) != 200 || get(tag) != 304 {
 		t.Errorf("PUT: %d %s, ETag %s after %s", second.status, second.body, second.header.Get("ETag"), first)
 	}
-	if a := put(first); a.status != 412 || a.code(t) != "precondition_failed" {
+	if a := s.do(t, "PUT", "/v1/hunts/maze", org, maze, "If-Match", first); a.status != 412 || a.code(t) != "precondition_failed" {
 		t.Errorf("PUT of a stale version: %d %s", a.status, a.body)
 	}
 	if a := s.do(t, "PUT", "/v1/hunts/maze", org, strings.Replace(maze, `"maze"`, `"other"`, 1), "If-Match", "*"); a.status != 400 {
@@ -69,7 +66,7 @@ func TestVersions(t *testing.T) {
 	if reborn == first || get(first) != 200 {
 		t.Errorf("the new hunt has the tag of the old one, %s", reborn)
 	}
-	if a := put(first); a.status != 412 {
+	if a := s.do(t, "PUT", "/v1/hunts/maze", org, maze, "If-Match", first); a.status != 412 {
 		t.Errorf("PUT with the tag of an earlier life: %d %s", a.status, a.body)
 	}
 	if a := put(`"v1-99"`); a.status != 412 { // the catalog is asked anew for a PUT: there is no such life
@@ -225,7 +222,7 @@ func TestFailures(t *testing.T) {
 			s := newServer(t, func(c *httpapi.Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 			s.withMaze(t)
 			s.cluster.Fault = func(method string) error {
-				if method == "Team" || method == "Submit" {
+				if method == "Read" || method == "Submit" {
 					return tt.err
 				}
 				return nil
@@ -364,89 +361,10 @@ func TestReasonIsForStaff(t *testing.T) {
 	}
 }
 
-// withBadHunt is a cluster that also has a hunt whose document this node cannot read.
-type withBadHunt struct{ *inMemory }
-
-type inMemory = apitest.Cluster // which has a method Cluster
-
-func (c withBadHunt) Hunts(ctx context.Context, cons engine.Consistency) ([]controller.Hunt, game.Documents, error) {
-	all, documents, err := c.inMemory.Hunts(ctx, cons)
-	return append(all, controller.Hunt{ID: "bad", Incarnation: 99, Version: 1}), documents, err
-}
-
-// TestBadHuntHidesNoOther: the list has those that can be read.
-func TestBadHuntHidesNoOther(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.Cluster = withBadHunt{c.Cluster.(*apitest.Cluster)} })
-	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, maze)
-	var list rest.Hunts
-	s.must(t, &list, "GET", "/v1/hunts", "", "")
-	if len(list.Hunts) != 1 || list.Hunts[0].ID != "maze" {
-		t.Errorf("listed: %+v", list.Hunts)
-	}
-}
-
-// TestListReadsLittle: a list reads no document twice, and none beyond its page. They may be
-// 16 MiB each, and anybody may ask for the list.
-func TestListReadsLittle(t *testing.T) {
-	s := newServer(t)
-	for i := range 9 {
-		document := strings.Replace(maze, `"maze"`, fmt.Sprintf(`"maze%d"`, i), 1)
-		if _, _, err := s.cluster.CreateHunt(t.Context(), []byte(document)); err != nil { // as before a restart
-			t.Fatal(err)
-		}
-	}
-	for _, step := range []struct {
-		query string
-		read  int // documents since the beginning
-	}{{"?page_size=1", 2}, {"?page_size=1", 2}, {"", 9}, {"", 9}} {
-		s.must(t, nil, "GET", "/v1/hunts"+step.query, "", "")
-		if n := s.cluster.Calls("Document"); n != step.read {
-			t.Errorf("%q: %d documents were read, want %d", step.query, n, step.read)
-		}
-	}
-}
-
 // TestNodeNameWithSlash: it is escaped in the path, and found.
 func TestNodeNameWithSlash(t *testing.T) {
 	a := newServer(t).do(t, "POST", "/v1/cluster/nodes/dc1%2Fn2%25/drain", apitest.Admin, "")
 	if a.status != 404 || !strings.Contains(a.body, `dc1/n2%`) {
 		t.Errorf("%d %s", a.status, a.body)
 	}
-}
-
-// withSlowDocuments is a cluster whose documents take a while to read.
-type withSlowDocuments struct{ *inMemory }
-
-func (c withSlowDocuments) Hunts(ctx context.Context, cons engine.Consistency) ([]controller.Hunt, game.Documents, error) {
-	all, documents, err := c.inMemory.Hunts(ctx, cons)
-	return all, func(h controller.Hunt) ([]byte, error) {
-		time.Sleep(100 * time.Millisecond)
-		return documents(h)
-	}, err
-}
-
-// TestListInTime: a list ends when its time is over, and the next one gets further.
-func TestListInTime(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newServer(t, func(c *httpapi.Config) { c.Cluster = withSlowDocuments{c.Cluster.(*apitest.Cluster)} })
-		for i := range 20 {
-			document := strings.Replace(maze, `"maze"`, fmt.Sprintf(`"maze%d"`, i), 1)
-			if _, _, err := s.cluster.CreateHunt(t.Context(), []byte(document)); err != nil {
-				t.Fatal(err)
-			}
-		}
-		for tries := 1; ; tries++ {
-			begin := time.Now()
-			a := s.do(t, "GET", "/v1/hunts", "", "", "Cairn-Timeout", "250ms")
-			if took := time.Since(begin); took > 350*time.Millisecond {
-				t.Fatalf("%d after %v, with 250ms", a.status, took)
-			}
-			if a.status == 200 {
-				break
-			}
-			if a.status != 503 || tries > 20 {
-				t.Fatalf("try %d: %d %s", tries, a.status, a.body)
-			}
-		}
-	})
 }

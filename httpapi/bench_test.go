@@ -2,7 +2,6 @@ package httpapi_test
 
 import (
 	"bytes"
-	"context"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -10,33 +9,27 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster"
-	"cairn/cluster/game"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
+	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
 )
 
-// instant answers every submission at once and keeps nothing: what is left
-// is the cost of the API itself.
-type instant struct{ inner }
-
-// inner has another name than its method Cluster.
+// inner lets a test embed a Cluster, which has a method of that name.
 type inner = httpapi.Cluster
 
-func (instant) Authenticate(_ context.Context, token string) (*cluster.Principal, error) {
-	if token == apitest.Organizer {
-		return &cluster.Principal{Role: "organizer"}, nil
+// skipReplication makes the engine respond to every submission immediately and keep
+// nothing, which leaves the cost of the API and the service.
+func (s *server) skipReplication() {
+	s.cluster.Intercept = func(cmd *partition.Command) *partition.Result {
+		var w fsmwire.Writer
+		fsmgame.Write(&w, &fsmgame.Submission{
+			Number: 1, Key: cmd.Key, Verdict: fsmgame.VerdictIncorrect, Clue: "gate", At: fsm.Time(1_700_000_000_000_000),
+			Version: 3, Attempts: 1, Limit: 5, Ranked: true,
+		})
+		return &partition.Result{Body: w.B}
 	}
-	return &cluster.Principal{Role: "team", Hunt: fsm.HuntRef{ID: "maze", Incarnation: 1}, Team: "red", Generation: 1}, nil
-}
-
-func (instant) Submit(_ context.Context, in game.Submission) (*fsmgame.Submission, error) {
-	return &fsmgame.Submission{
-		Number: 1, Key: in.Key, Verdict: fsmgame.VerdictIncorrect, Clue: in.Clue, At: fsm.Time(1_700_000_000_000_000),
-		Version: 3, Attempts: 1, Limit: 5, Ranked: true,
-	}, nil
 }
 
 // discard is a ResponseWriter that costs nothing.
@@ -49,11 +42,11 @@ func (d discard) WriteHeader(int)             {}
 // BenchmarkSubmit is one POST of a submission in the handler, without net/http.
 func BenchmarkSubmit(b *testing.B) {
 	s := newServer(b)
-	s.withMaze(b)
-	h := httpapi.New(httpapi.Config{Cluster: instant{s.cluster}})
+	red, _ := s.withMaze(b)
+	s.skipReplication()
 	body := []byte(`{"clue":"gate","answer":"an answer of usual length"}`)
 	r := httptest.NewRequest("POST", "/v1/hunts/maze/teams/red/submissions", nil)
-	r.Header.Set("Authorization", "Bearer cairn_t_x")
+	r.Header.Set("Authorization", "Bearer "+red)
 	r.Header.Set("Idempotency-Key", "0123456789abcdef")
 	r.ContentLength = int64(len(body))
 	reader := bytes.NewReader(body)
@@ -63,7 +56,7 @@ func BenchmarkSubmit(b *testing.B) {
 	for b.Loop() {
 		reader.Reset(body)
 		clear(w.h)
-		h.ServeHTTP(w, r)
+		s.ServeHTTP(w, r)
 	}
 }
 
@@ -72,7 +65,7 @@ func BenchmarkSubmit(b *testing.B) {
 func BenchmarkBatch(b *testing.B) {
 	s := newServer(b)
 	s.withMaze(b)
-	s.Handler = httpapi.New(httpapi.Config{Cluster: instant{s.cluster}})
+	s.skipReplication()
 	url := listen(b, s)
 	b.ReportAllocs()
 	n := 0

@@ -2,7 +2,6 @@ package httpapi_test
 
 import (
 	"compress/gzip"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -13,31 +12,23 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
 )
 
-// slowBoard lets a test hold a board back.
-type slowBoard struct {
-	inner
-	asked atomic.Int64
-	gate  func(context.Context) error
-}
+// slowBoard counts and gates the reads of all partitions.
+type slowBoard struct{ asked atomic.Int64 }
 
-func (b *slowBoard) Board(ctx context.Context, h httpapi.HuntRef, q httpapi.BoardQuery) (*httpapi.BoardPage, httpapi.Staleness, error) {
-	b.asked.Add(1)
-	if err := b.gate(ctx); err != nil {
-		return nil, 0, err
-	}
-	return b.inner.Board(ctx, h, q)
-}
-
-func withSlowBoard(t *testing.T, gate func(context.Context) error) (*server, *slowBoard) {
-	s := newServer(t)
+func withSlowBoard(t *testing.T, gate func() error) (*server, *slowBoard) {
+	s, b := newServer(t), &slowBoard{}
 	s.withMaze(t)
-	b := &slowBoard{inner: s.cluster, gate: gate}
-	s.Handler = httpapi.New(httpapi.Config{Cluster: b})
+	s.cluster.Fault = func(op string) error {
+		if op != "Scatter" {
+			return nil
+		}
+		b.asked.Add(1)
+		return gate()
+	}
 	return s, b
 }
 
@@ -47,7 +38,7 @@ const boardPath = "/v1/hunts/maze/leaderboard"
 // an organizer's strong one every time.
 func TestBoardIsAtMostASecondOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, b := withSlowBoard(t, func(context.Context) error { return nil })
+		s, b := withSlowBoard(t, func() error { return nil })
 		solve := func(team string) {
 			s.must(t, nil, "POST", "/v1/hunts/maze/teams/"+team+"/submissions", apitest.Organizer, `{"clue":"gate","answer":"friend"}`)
 		}
@@ -82,7 +73,7 @@ func TestBoardIsAtMostASecondOld(t *testing.T) {
 // if they can read that.
 func TestBoardUnchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, _ := withSlowBoard(t, func(context.Context) error { return nil })
+		s, _ := withSlowBoard(t, func() error { return nil })
 		for i := range 30 {
 			id := fmt.Sprint("team-", i)
 			s.must(t, nil, "POST", "/v1/hunts/maze/teams", apitest.Organizer, `{"id":"`+id+`","name":"`+id+`"}`, "Idempotency-Key", id)
@@ -116,14 +107,7 @@ func TestBoardUnchanged(t *testing.T) {
 func TestBoardIsMadeOnceForMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		s, b := withSlowBoard(t, func(ctx context.Context) error {
-			select {
-			case <-release:
-				return nil
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-		})
+		s, b := withSlowBoard(t, func() error { <-release; return nil })
 		var wg sync.WaitGroup
 		var fine, gaveUp atomic.Int64
 		ask := func(timeout string) {
@@ -152,7 +136,7 @@ func TestBoardIsMadeOnceForMany(t *testing.T) {
 // the next request asks again.
 func TestBoardFailureIsNotKept(t *testing.T) {
 	fail := true
-	s, _ := withSlowBoard(t, func(context.Context) error {
+	s, _ := withSlowBoard(t, func() error {
 		if fail {
 			return errGone
 		}
@@ -172,7 +156,7 @@ func TestBoardFailureIsNotKept(t *testing.T) {
 func TestOldQuestionIsNotJoined(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		s, b := withSlowBoard(t, func(context.Context) error { <-release; return nil })
+		s, b := withSlowBoard(t, func() error { <-release; return nil })
 		var wg sync.WaitGroup
 		for range 3 {
 			wg.Go(func() { s.must(t, nil, "GET", boardPath, "", "") })
@@ -203,7 +187,7 @@ func (s *server) rankTeams(t *testing.T, n int) {
 // it equal those that the partitions compute.
 func TestCachedPages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, b := withSlowBoard(t, func(context.Context) error { return nil })
+		s, b := withSlowBoard(t, func() error { return nil })
 		s.rankTeams(t, 230)
 		queries := []string{"all=true", "all=true&division=d1", "division=none"}
 		for _, size := range []string{"1", "7", "100", "115", "230", "1000"} {
@@ -239,7 +223,7 @@ func TestCachedPages(t *testing.T) {
 // are current, but reach the partitions only once a second.
 func TestTeamsShareStrongReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, b := withSlowBoard(t, func(context.Context) error { return nil })
+		s, b := withSlowBoard(t, func() error { return nil })
 		token := s.team(t, "maze", "green")
 		s.must(t, nil, "GET", boardPath+"?all=true", "", "")
 		s.must(t, nil, "POST", teamsPath+"/green/submissions", token, `{"clue":"gate","answer":"friend"}`)
@@ -253,7 +237,7 @@ func TestTeamsShareStrongReads(t *testing.T) {
 			wg.Go(func() { s.must(t, nil, "GET", teamsPath+"/green?rank=true", token, "") })
 		}
 		wg.Wait()
-		if n := b.asked.Load() + int64(s.cluster.Calls("Rank")); n != 2 {
+		if n := b.asked.Load(); n != 2 {
 			t.Errorf("%d reads of the partitions, want 2", n)
 		}
 		s.must(t, nil, "POST", teamsPath+"/green/token", apitest.Organizer, "")

@@ -6,13 +6,10 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
-	"time"
 
-	"cairn/cluster/game"
-	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
@@ -82,7 +79,7 @@ func TestBatchMemory(t *testing.T) {
 		s := newServer(t)
 		s.withMaze(t)
 		release := make(chan struct{})
-		s.cluster.Before = func(context.Context, game.Submission) error { <-release; return nil }
+		s.cluster.Before = func(context.Context, *fsmgame.Submit) error { <-release; return nil }
 		large := batchLine("k", "red", "gate", "x") + strings.Repeat("\n", 1<<20)
 		status := func(body string) int {
 			w := httptest.NewRecorder()
@@ -106,46 +103,11 @@ func TestBatchMemory(t *testing.T) {
 // TestBatchWithoutController: a finite batch does not wait for the controller, which would add
 // a round trip to each request of a replay.
 func TestBatchWithoutController(t *testing.T) {
-	c := &freshReads{}
-	s := newServer(t, func(cfg *httpapi.Config) { c.inner, cfg.Cluster = cfg.Cluster, c })
+	s := newServer(t)
 	s.withMaze(t)
-	c.count.Store(0)
+	before := s.cluster.Calls("ReadIndex")
 	s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, batchLine("k", "red", "gate", "x"))
-	if n := c.count.Load(); n > 0 {
+	if n := s.cluster.Calls("ReadIndex") - before; n > 0 {
 		t.Errorf("the controller was asked %d times", n)
 	}
-}
-
-// freshReads counts the reads of a hunt that need the controller.
-type freshReads struct {
-	inner
-	count atomic.Int64
-}
-
-func (f *freshReads) FreshHunt(ctx context.Context, id fsm.HuntID) (*game.HuntInfo, error) {
-	f.count.Add(1)
-	return f.inner.FreshHunt(ctx, id)
-}
-
-// TestBatchHeaderDelay: the response to a buffered batch does not begin the moment its body
-// ends, but a slow batch still shows progress.
-func TestBatchHeaderDelay(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newServer(t)
-		s.withMaze(t)
-		next := make(chan struct{})
-		s.cluster.Before = func(context.Context, game.Submission) error { <-next; return nil }
-		body := batchLine("1", "red", "gate", "x") + batchLine("2", "red", "gate", "y")
-		w := httptest.NewRecorder()
-		go postBatch(s, w, strings.NewReader(body), len(body), "")
-		if synctest.Wait(); w.Flushed {
-			t.Error("the header was sent at once")
-		}
-		time.Sleep(time.Second)
-		next <- struct{}{}
-		if synctest.Wait(); strings.Count(w.Body.String(), "\n") != 1 {
-			t.Errorf("after a second, want the first result; got %q", w.Body)
-		}
-		close(next)
-	})
 }

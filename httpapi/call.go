@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/game"
 	"cairn/fsm"
 )
 
@@ -31,12 +32,10 @@ type call struct {
 	reservedBytes int64 // its share of slots.responseBytes
 	counted       bool  // the submission metrics must not count this request (again)
 
-	token string     // the bearer token, without the scheme
-	who   *Principal // nil: no token was sent
-	hunt  HuntRef    // set by authorize where the path names a hunt
-	info  *HuntInfo  // of hunt; nil for a team, which needs no catalog: see loadHunt
-	team  fsm.TeamID // set by authorize where the path names a team
-	age   Staleness  // of the oldest stale read so far
+	token   string          // the bearer token, without the scheme
+	who     *game.Principal // nil: no token was sent
+	session *game.Session   // nil on open routes
+	team    fsm.TeamID      // from the path
 }
 
 // response records the status and size of a response.

@@ -31,11 +31,21 @@ func pageOf(q url.Values) (page, error) {
 	return p, nil
 }
 
+// pagedReadOf reads page_size, page_token and consistency.
+func pagedReadOf(q url.Values) (page, Consistency, error) {
+	p, err := pageOf(q)
+	if err != nil {
+		return p, 0, err
+	}
+	cons, err := consistencyOf(q)
+	return p, cons, err
+}
+
 // listing is what a page token is bound to: continuing another list with it is a
 // mistake, and shows as one.
 type listing struct {
 	route  string
-	hunt   HuntRef
+	hunt   fsm.HuntRef
 	filter string // parameters that choose rows, and whose rows they are
 }
 

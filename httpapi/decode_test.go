@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -154,8 +155,8 @@ func TestBadBodyIsCheap(t *testing.T) {
 func TestRefusedLineIsShort(t *testing.T) {
 	long := strings.Repeat("k", 60<<10)
 	var task submissionTask
-	task.parse(HuntRef{}, []byte(`{"key":"`+long+`","team":"t","clue":"c","answer":"`+long+`"}`))
-	if task.err == nil || task.in != (Submission{Key: long[:maxToldKey]}) {
+	task.parse([]byte(`{"key":"` + long + `","team":"t","clue":"c","answer":"` + long + `"}`))
+	if task.err == nil || task.in != (game.ImportedSubmission{Key: long[:maxEchoedKey]}) {
 		t.Errorf("%v; kept %d bytes of the key, %d of the answer", task.err, len(task.in.Key), len(task.in.Answer))
 	}
 }

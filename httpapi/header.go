@@ -1,16 +1,13 @@
 package httpapi
 
 import (
-	"context"
 	"crypto/rand"
-	"encoding/base32"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 const keyHeader = "Idempotency-Key"
@@ -72,8 +69,8 @@ func unquote(s string) (string, bool) {
 
 // eTag names one version of one life of a hunt: a hunt that is deleted and made
 // again matches no tag of its past.
-func eTag(info *HuntInfo) string {
-	return `"v` + strconv.FormatUint(info.Version, 10) + "-" + strconv.FormatUint(uint64(info.Incarnation), 10) + `"`
+func eTag(version uint64, incarnation fsm.Incarnation) string {
+	return `"v` + strconv.FormatUint(version, 10) + "-" + strconv.FormatUint(uint64(incarnation), 10) + `"`
 }
 
 // codingSuffix is what a compressing proxy such as Caddy or Apache appends to an ETag.
@@ -128,13 +125,13 @@ var entityTag = regexp.MustCompile(`^(W/)?"[^"]*"$`)
 
 // ifMatch returns the version that If-Match names. The controller compares it: the
 // hunt may change before it gets there.
-func (c *call) ifMatch() (version uint64, err error) {
+func (c *call) ifMatch(current uint64, incarnation fsm.Incarnation) (version uint64, err error) {
 	header := strings.TrimSpace(c.r.Header.Get("If-Match"))
 	if header == "" {
 		return 0, fsm.Errorf(fsm.PreconditionRequired, "send If-Match with the ETag of the version you changed; GET the hunt for it")
 	}
 	if header == "*" {
-		return c.info.Version, nil
+		return current, nil
 	}
 	version, life, ok := parseETag(originalTag(header))
 	switch {
@@ -142,25 +139,8 @@ func (c *call) ifMatch() (version uint64, err error) {
 		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match is no version of this hunt; GET it for its ETag")
 	case !ok:
 		return 0, invalid("If-Match", "must be one ETag as GET of the hunt returns it, or *")
-	case life != c.info.Incarnation:
+	case life != incarnation:
 		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match is of another hunt, or of this one before it was deleted and made again; GET it for its ETag")
 	}
 	return version, nil
-}
-
-// idText writes hashes as part of ids: lower case letters and digits.
-var idText = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
-
-// digest returns n characters (5 bits each, at most 25) of a hash of parts that
-// is keyed with a secret of the cluster.
-func (a *api) digest(ctx context.Context, n int, parts ...string) (string, error) {
-	var w wire.Writer
-	for _, p := range parts {
-		w.String(p)
-	}
-	sum, err := a.Cluster.KeyedHash(ctx, w.B)
-	if err != nil {
-		return "", err
-	}
-	return idText.EncodeToString(sum)[:n], nil
 }

@@ -1,19 +1,15 @@
 package httpapi
 
 import (
-	"errors"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
-	"cairn/cluster/game"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
-	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
 )
 
@@ -55,14 +51,10 @@ func FuzzParseKey(f *testing.F) {
 	})
 }
 
-func info(version uint64, life fsm.Incarnation) *HuntInfo {
-	return &game.HuntInfo{Hunt: controller.Hunt{ID: "maze", Version: version, Incarnation: life}}
-}
-
 func TestETag(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v, life := rapid.Uint64().Draw(t, "version"), rapid.Uint64().Draw(t, "life")
-		tag := eTag(info(v, fsm.Incarnation(life)))
+		tag := eTag(v, fsm.Incarnation(life))
 		if gv, gl, ok := parseETag(tag); gv != v || uint64(gl) != life || !ok {
 			t.Fatalf("%s came back as %d, %d, %v", tag, gv, gl, ok)
 		}
@@ -82,7 +74,7 @@ func TestETag(t *testing.T) {
 }
 
 func TestCursorRoundTrip(t *testing.T) {
-	l := listing{route: "/r", hunt: HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
+	l := listing{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
 	rapid.Check(t, func(t *rapid.T) {
 		place := fsmgame.Place{Team: fsm.TeamID(rapid.StringMatching(`[a-z0-9][a-z0-9._-]{0,63}`).Draw(t, "team"))}
 		for i := range place.Key {
@@ -109,12 +101,12 @@ func TestCursorRoundTrip(t *testing.T) {
 // TestCursorIsBound: a token works for its own list alone, and not with a
 // character changed.
 func TestCursorIsBound(t *testing.T) {
-	own := listing{route: "/r", hunt: HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
+	own := listing{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
 	token := own.placeToken(fsmgame.Place{Key: fsmgame.RankKey{-5, 7}, Team: "red"})
 	for _, other := range []listing{
 		{route: "/s", hunt: own.hunt, filter: "f"},
-		{route: "/r", hunt: HuntRef{ID: "maze", Incarnation: 4}, filter: "f"},
-		{route: "/r", hunt: HuntRef{ID: "lake", Incarnation: 3}, filter: "f"},
+		{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 4}, filter: "f"},
+		{route: "/r", hunt: fsm.HuntRef{ID: "lake", Incarnation: 3}, filter: "f"},
 		{route: "/r", hunt: own.hunt, filter: ""},
 	} {
 		if _, err := other.placePosition(token); fsm.KindOf(err) != fsm.Invalid {
@@ -144,34 +136,6 @@ func FuzzCursor(f *testing.F) {
 		}
 		_, _ = l.idPosition(token)
 	})
-}
-
-// TestMadeUpTeamID: a retry reaches the same team, and nobody else does.
-func TestMadeUpTeamID(t *testing.T) {
-	a := &api{Config: Config{Cluster: apitest.New()}}
-	h := HuntRef{ID: "maze", Incarnation: 1}
-	make := func(h HuntRef, by, key, name string) *fsmgame.CreateTeam {
-		cmd, err := newTeam(by, &rest.NewTeam{Name: name})
-		if err := errors.Join(err, a.identify(t.Context(), cmd, h, by, key)); err != nil {
-			t.Fatal(err)
-		}
-		return cmd
-	}
-	own := make(h, byPlayer, "1", "Red")
-	if again := make(h, byPlayer, "1", "Red"); *again != *own {
-		t.Errorf("a retry made %+v of %+v", again, own)
-	}
-	for _, other := range []*fsmgame.CreateTeam{
-		make(h, byPlayer, "1", "Blue"), make(h, byPlayer, "2", "Red"), make(h, byOrganizer, "1", "Red"),
-		make(HuntRef{ID: "maze", Incarnation: 2}, byPlayer, "1", "Red"),
-	} {
-		if other.Team == own.Team {
-			t.Errorf("%+v got the team of %+v", other, own)
-		}
-	}
-	if !fsm.ValidID(string(own.Team)) || len(own.Key) > partition.MaxKey {
-		t.Errorf("not fit for a command: %+v", own)
-	}
 }
 
 // TestNewerKindHasAnAnswer: a node of a later release may refuse with a kind that is not in

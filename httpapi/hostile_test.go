@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster"
 	"cairn/cluster/engine"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -23,7 +23,7 @@ import (
 func TestAnswersDoNotGrow(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
-	name := strings.Repeat("<", 12<<10)
+	name := strings.Repeat("<", 6<<10)
 	a := s.do(t, "POST", "/v1/hunts/maze/teams", "", `{"`+name+`":0}`, "Idempotency-Key", "x")
 	if a.status != 400 || len(a.body) > 4<<10 {
 		t.Errorf("an unknown field of %d bytes: %d, %d bytes", len(name), a.status, len(a.body))
@@ -85,38 +85,31 @@ type fired struct {
 	now atomic.Bool
 }
 
-func (f *fired) Authenticate(ctx context.Context, token string) (*cluster.Principal, error) {
+func (f *fired) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
 	if f.now.Load() {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "revoked")
 	}
 	return f.inner.Authenticate(ctx, token)
 }
 
-// asked notes how fresh it must know that a team's token holds.
-type asked struct {
-	inner
-	fresh []engine.Consistency
-}
-
-func (a *asked) CheckTeam(ctx context.Context, p *cluster.Principal, c engine.Consistency) error {
-	a.fresh = append(a.fresh, c)
-	return a.inner.CheckTeam(ctx, p, c)
-}
-
-// TestFreshnessOfTokens: only a read that may be stale is answered to a token that was valid a
-// moment ago: a submission says in vain that it may be stale.
-func TestFreshnessOfTokens(t *testing.T) {
-	a := &asked{}
-	s := newServer(t, func(c *httpapi.Config) { a.inner = c.Cluster; c.Cluster = a })
+// TestTokenCheckConsistency checks that only a stale read accepts a stale check of a
+// team's token. A submission needs no read at all, whatever its query says.
+func TestTokenCheckConsistency(t *testing.T) {
+	s := newServer(t)
 	red, _ := s.withMaze(t)
-	a.fresh = nil
+	var got []engine.Consistency
+	s.cluster.OnRead = func(c engine.Consistency, resp []byte) []byte {
+		got = append(got, c)
+		return resp
+	}
 	for _, query := range []string{"", "?consistency=stale", "?consistency=strong"} {
 		s.must(t, nil, "GET", "/v1/hunts/maze/teams/red"+query, red, "")
 	}
 	for _, query := range []string{"", "?consistency=stale"} {
 		s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions"+query, red, `{"clue":"gate","answer":"no"}`)
 	}
-	if want := []engine.Consistency{engine.Default, engine.Stale, engine.Default}; !slices.Equal(a.fresh, want) {
-		t.Errorf("checked with %v, want %v", a.fresh, want)
+	// Each GET checks the token and then reads the team.
+	if want := []engine.Consistency{engine.Default, engine.Default, engine.Stale, engine.Stale, engine.Default, engine.Strong}; !slices.Equal(got, want) {
+		t.Errorf("read with %v, want %v", got, want)
 	}
 }

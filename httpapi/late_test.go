@@ -1,13 +1,13 @@
 package httpapi_test
 
 import (
-	"context"
 	"strings"
 	"testing"
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	fsmgame "cairn/fsm/game"
+	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
@@ -36,39 +36,37 @@ func TestRegisteredInTime(t *testing.T) {
 	}
 }
 
-// slowly is a cluster whose partitions have a hunt's new version only after some reads.
-type slowly struct {
-	inner
-	reads, fail int
-}
-
-func (s *slowly) Team(ctx context.Context, h fsm.HuntRef, id fsm.TeamID, c engine.Consistency) (*game.Team, engine.Staleness, error) {
-	s.reads--
-	if s.reads == s.fail {
-		return nil, 0, fsm.Errorf(fsm.Unavailable, "an election")
-	}
-	t, age, err := s.inner.Team(ctx, h, id, c)
-	if err == nil && s.reads > 0 {
-		old := *t
-		old.Version, old.Score = 0, 77
-		t = &old
-	}
-	return t, age, err
-}
-
 // TestReadsByTheNewVersion: who reads while a new version spreads is shown the state by that one;
 // and a later read that fails takes nothing away from what an earlier one told.
 func TestReadsByTheNewVersion(t *testing.T) {
-	lag := &slowly{}
-	s := newServer(t, func(c *httpapi.Config) { lag.inner = c.Cluster; c.Cluster = lag })
-	red, _ := s.withMaze(t)
+	s := newServer(t)
+	s.withMaze(t)
+	var reads, fail int // the partition lags until reads reaches 0, and read number fail fails
+	s.cluster.Fault = func(op string) error {
+		if op == "Read" {
+			if reads--; reads == fail {
+				return fsm.Errorf(fsm.Unavailable, "an election")
+			}
+		}
+		return nil
+	}
+	s.cluster.OnRead = func(_ engine.Consistency, resp []byte) []byte {
+		if reads <= 0 {
+			return resp
+		}
+		team := fsmgame.Read[fsmgame.Team](fsmwire.NewReader(resp))
+		team.Version, team.Score = 0, 77
+		var w fsmwire.Writer
+		fsmgame.Write(&w, &team)
+		return w.B
+	}
 	for _, tt := range []struct {
 		reads, fail int
 		score       int64
 	}{{3, -1, 0}, {3, 1, 0}, {100, 98, 77}} {
-		lag.reads, lag.fail = tt.reads, tt.fail
+		reads, fail = tt.reads, tt.fail
 		var team rest.Team
-		s.must(t, &team, "GET", "/v1/hunts/maze/teams/red", red, "")
+		s.must(t, &team, "GET", "/v1/hunts/maze/teams/red", apitest.Organizer, "")
 		if team.Score != tt.score {
 			t.Errorf("%+v: score %d", tt, team.Score)
 		}

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"testing"
 
-	"cairn/cluster"
 	"cairn/cluster/engine"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -19,7 +19,7 @@ type missedRevocation struct {
 	local *rest.LocalView
 }
 
-func (m *missedRevocation) Authenticate(context.Context, string) (*cluster.Principal, error) {
+func (m *missedRevocation) Authenticate(context.Context, string) (*game.Principal, error) {
 	return nil, fsm.Errorf(fsm.Unauthenticated, "revoked")
 }
 

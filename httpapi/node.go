@@ -13,19 +13,32 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// Node is a cluster.Node as the handlers' Cluster: the game, the catalog and
-// the tokens are the node's own methods, the operator's view is put into the
-// API's words here.
+// Node adapts a cluster.Node and its game service to Cluster.
 type Node struct {
 	*cluster.Node
-	*game.Service
+	Service *game.Service
 }
 
 var _ Cluster = Node{}
 
-// CheckTeam implements Tokens.
-func (n Node) CheckTeam(ctx context.Context, p *Principal, c Consistency) error {
-	return n.CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
+// Game implements Cluster.
+func (n Node) Game() *game.Service { return n.Service }
+
+// Authenticate implements Tokens.
+func (n Node) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
+	return gamePrincipal(n.Node.Authenticate(ctx, token))
+}
+
+// AuthenticateStale implements Tokens.
+func (n Node) AuthenticateStale(ctx context.Context, token string) (*game.Principal, error) {
+	return gamePrincipal(n.Node.AuthenticateStale(ctx, token))
+}
+
+func gamePrincipal(p *cluster.Principal, err error) (*game.Principal, error) {
+	if err != nil {
+		return nil, err
+	}
+	return &game.Principal{Role: p.Role, Hunt: p.Hunt, Expires: p.Expires}, nil
 }
 
 // Routing tells where the leaders are.

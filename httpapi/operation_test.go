@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/game"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
@@ -43,7 +43,7 @@ func TestPanicIsAnAnswer(t *testing.T) {
 	var log bytes.Buffer
 	s := newServer(t, func(c *httpapi.Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 	s.cluster.Fault = func(string) error { panic("the sky fell") }
-	a := s.do(t, "GET", "/v1/hunts", "", "", "X-Request-Id", "my-id")
+	a := s.do(t, "GET", "/v1/hunts", apitest.Admin, "", "X-Request-Id", "my-id")
 	if a.status != 500 || a.code(t) != "internal" || strings.Contains(a.body, "sky") {
 		t.Errorf("%d %s", a.status, a.body)
 	}
@@ -64,7 +64,7 @@ func TestTooManyRequests(t *testing.T) {
 	})
 	s.withMaze(t)
 	inside, release := make(chan struct{}), make(chan struct{})
-	s.cluster.Before = func(context.Context, game.Submission) error {
+	s.cluster.Before = func(context.Context, *fsmgame.Submit) error {
 		inside <- struct{}{}
 		<-release
 		return nil
@@ -189,7 +189,7 @@ func TestLongRequest(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	const limit = 50 * time.Millisecond
-	s.cluster.Before = func(ctx context.Context, _ game.Submission) error {
+	s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

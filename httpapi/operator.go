@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
@@ -18,17 +19,20 @@ import (
 
 const (
 	roleJoin = "join"
-	// maxTTL bounds what a token may ask for; none at all means no end.
+	// maxTTL is the longest lifetime of a token that expires.
 	maxTTL = 10 * 365 * 24 * time.Hour
 )
 
-func (a *api) getWhoAmI(c *call) error {
+// clusterAPI has the handlers for tokens and for operating the cluster.
+type clusterAPI struct{ Cluster Cluster }
+
+func (a clusterAPI) getWhoAmI(c *call) error {
 	return c.write(http.StatusOK, rest.WhoAmI{
 		Role: c.who.Role, Hunt: c.who.Hunt.ID, Team: c.who.Team, ExpiresAt: optionalTime(c.who.Expires),
 	})
 }
 
-// view answers with what one of Operator's methods returns.
+// view responds with the result of a method of Operator.
 func view[T any](c *call, get func(context.Context) (*T, error)) error {
 	v, err := get(c.ctx)
 	if err != nil {
@@ -37,10 +41,10 @@ func view[T any](c *call, get func(context.Context) (*T, error)) error {
 	return c.write(http.StatusOK, v)
 }
 
-func (a *api) getRouting(c *call) error   { return view(c, a.Cluster.Routing) }
-func (a *api) getSnapshots(c *call) error { return view(c, a.Cluster.Snapshots) }
+func (a clusterAPI) getRouting(c *call) error   { return view(c, a.Cluster.Routing) }
+func (a clusterAPI) getSnapshots(c *call) error { return view(c, a.Cluster.Snapshots) }
 
-func (a *api) getCluster(c *call) error {
+func (a clusterAPI) getCluster(c *call) error {
 	cl, err := a.Cluster.Cluster(c.ctx, c.consistency())
 	if err != nil {
 		return err
@@ -48,7 +52,7 @@ func (a *api) getCluster(c *call) error {
 	return a.writeView(c, cl, cl.Local)
 }
 
-func (a *api) getNodes(c *call) error {
+func (a clusterAPI) getNodes(c *call) error {
 	cl, err := a.Cluster.Cluster(c.ctx, c.consistency())
 	if err != nil {
 		return err
@@ -56,7 +60,7 @@ func (a *api) getNodes(c *call) error {
 	return a.writeView(c, rest.Nodes{Nodes: cl.Nodes, Local: cl.Local}, cl.Local)
 }
 
-func (a *api) getPartitions(c *call) error {
+func (a clusterAPI) getPartitions(c *call) error {
 	parts, err := a.Cluster.Partitions(c.ctx, c.consistency())
 	if err != nil {
 		return err
@@ -66,7 +70,7 @@ func (a *api) getPartitions(c *call) error {
 
 // writeView responds on a route with localView set. If the controller's leader was reached after
 // all, the token can be verified, and so it must be.
-func (a *api) writeView(c *call, body any, local *rest.LocalView) error {
+func (a clusterAPI) writeView(c *call, body any, local *rest.LocalView) error {
 	if _, err := consistencyOf(c.r.URL.Query()); err != nil {
 		return err
 	}
@@ -78,10 +82,10 @@ func (a *api) writeView(c *call, body any, local *rest.LocalView) error {
 	return c.write(http.StatusOK, body)
 }
 
-// change answers with what one of Operator's changes of a node returns.
+// change applies a method of Operator to the path's node and responds with the result.
 func change(c *call, do func(context.Context, string) (*rest.Node, error)) error {
 	node := chi.URLParam(c.r, "node")
-	if c.r.URL.RawPath != "" { // then it is as it came: a name may have a slash
+	if c.r.URL.RawPath != "" { // the parameter is still escaped; a name may contain a slash
 		if name, err := url.PathUnescape(node); err == nil {
 			node = name
 		}
@@ -93,18 +97,18 @@ func change(c *call, do func(context.Context, string) (*rest.Node, error)) error
 	return c.write(http.StatusOK, out)
 }
 
-func (a *api) postDrain(c *call) error   { return change(c, a.Cluster.Drain) }
-func (a *api) postUndrain(c *call) error { return change(c, a.Cluster.Undrain) }
-func (a *api) postLeave(c *call) error   { return change(c, a.Cluster.Leave) }
+func (a clusterAPI) postDrain(c *call) error   { return change(c, a.Cluster.Drain) }
+func (a clusterAPI) postUndrain(c *call) error { return change(c, a.Cluster.Undrain) }
+func (a clusterAPI) postLeave(c *call) error   { return change(c, a.Cluster.Leave) }
 
-func (a *api) deleteNode(c *call) error {
+func (a clusterAPI) deleteNode(c *call) error {
 	if c.r.URL.Query().Get("force") != "true" {
 		return fsm.Errorf(fsm.Invalid, "removing a dead node needs ?force=true; a live one leaves: POST …/leave")
 	}
 	return change(c, a.Cluster.Remove)
 }
 
-func (a *api) postTransfer(c *call) error {
+func (a clusterAPI) postTransfer(c *call) error {
 	id, err := strconv.ParseUint(chi.URLParam(c.r, "partition"), 10, 16)
 	if err != nil {
 		return fsm.Errorf(fsm.NotFound, "there is no partition %.20q", chi.URLParam(c.r, "partition"))
@@ -123,7 +127,7 @@ func (a *api) postTransfer(c *call) error {
 	return c.write(http.StatusOK, out)
 }
 
-func (a *api) postRecover(c *call) error {
+func (a clusterAPI) postRecover(c *call) error {
 	var in rest.Recover
 	if err := c.decodeBody(&in); err != nil {
 		return err
@@ -135,7 +139,7 @@ func (a *api) postRecover(c *call) error {
 	return c.write(http.StatusOK, out)
 }
 
-func (a *api) postCheckpoint(c *call) error {
+func (a clusterAPI) postCheckpoint(c *call) error {
 	var in rest.NewCheckpoint
 	if err := c.decodeBody(&in); err != nil {
 		return err
@@ -147,7 +151,7 @@ func (a *api) postCheckpoint(c *call) error {
 	return c.write(http.StatusOK, out)
 }
 
-func (a *api) postToken(c *call) error {
+func (a clusterAPI) postToken(c *call) error {
 	var in rest.NewToken
 	if err := c.decodeBody(&in); err != nil {
 		return err
@@ -165,9 +169,9 @@ func (a *api) postToken(c *call) error {
 
 func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 	switch {
-	case in.Role != roleAdmin && in.Role != roleOrganizer && in.Role != roleJoin:
+	case in.Role != game.RoleAdmin && in.Role != game.RoleOrganizer && in.Role != roleJoin:
 		return 0, invalid("role", "must be admin, organizer or join")
-	case in.Hunt != "" && in.Role != roleOrganizer:
+	case in.Hunt != "" && in.Role != game.RoleOrganizer:
 		return 0, invalid("hunt", "is for organizers only")
 	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
 		return 0, invalid("hunt", "must be the id of a hunt")
@@ -193,7 +197,7 @@ func restToken(t *controller.Token) rest.Token {
 	return out
 }
 
-func (a *api) getTokens(c *call) error {
+func (a clusterAPI) getTokens(c *call) error {
 	p, err := pageOf(c.r.URL.Query())
 	if err != nil {
 		return err
@@ -220,7 +224,7 @@ func (a *api) getTokens(c *call) error {
 	return c.write(http.StatusOK, out)
 }
 
-func (a *api) deleteToken(c *call) error {
+func (a clusterAPI) deleteToken(c *call) error {
 	if err := a.Cluster.RevokeToken(c.ctx, chi.URLParam(c.r, "id")); err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/game"
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/apitest"
 )
 
@@ -35,7 +35,7 @@ func TestEarlyFailuresAreCounted(t *testing.T) {
 		t.Errorf("without a controller: %d", got)
 	}
 	s.cluster.Fault = nil
-	s.cluster.Before = func(context.Context, game.Submission) error { panic("a mistake") }
+	s.cluster.Before = func(context.Context, *fsmgame.Submit) error { panic("a mistake") }
 	if got := submission(apitest.Organizer); got != 500 {
 		t.Errorf("a panic: %d", got)
 	}
@@ -52,7 +52,7 @@ func TestClientDisconnect(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	ctx, leave := context.WithCancel(t.Context())
-	s.cluster.Before = func(ctx context.Context, _ game.Submission) error {
+	s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
 		leave()
 		<-ctx.Done()
 		return fsm.Errorf(fsm.Unavailable, "no leader could be reached in time; nothing was done")
@@ -152,8 +152,8 @@ func TestBatchLinesAreBulk(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	var bulk, not atomic.Int64
-	s.cluster.Before = func(_ context.Context, in game.Submission) error {
-		if in.Class == admission.Bulk {
+	s.cluster.Before = func(_ context.Context, in *fsmgame.Submit) error {
+		if admission.Class(in.Class) == admission.Bulk {
 			bulk.Add(1)
 		} else {
 			not.Add(1)

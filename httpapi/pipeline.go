@@ -129,14 +129,14 @@ func (p *pipeline) recovered(c *call, v any) {
 	panic(http.ErrAbortHandler)
 }
 
-func noRoute(*api, *call) error {
+func noRoute(*call) error {
 	return fsm.Errorf(fsm.NotFound, "no route matches this path; see /docs")
 }
 
 // noMethod returns the handler for a known path with the wrong method. It sets the status
 // itself, because 405 has no error kind.
-func noMethod(router chi.Routes) func(*api, *call) error {
-	return func(_ *api, c *call) error {
+func noMethod(router chi.Routes) func(*call) error {
+	return func(c *call) error {
 		p := problem(fsm.Errorf(fsm.Invalid, "this path does not allow %s; see /docs", c.r.Method))
 		p.Status = http.StatusMethodNotAllowed
 		for _, m := range []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {

@@ -2,42 +2,44 @@ package httpapi
 
 import (
 	"encoding/json"
+	"net/http"
 	"net/url"
 	"strconv"
 	"time"
 
+	"cairn/cluster/game"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
-// This file turns what the machines return into what the API shows.
+// This file converts between the service's types and those of package rest.
 
 var (
-	kindWords   = [...]string{game.Normal: "normal", game.Test: "test"}
-	statusWords = [...]string{game.Active: "active", game.Hidden: "hidden", game.Disqualified: "disqualified"}
+	kindWords   = [...]string{fsmgame.Normal: "normal", fsmgame.Test: "test"}
+	statusWords = [...]string{fsmgame.Active: "active", fsmgame.Hidden: "hidden", fsmgame.Disqualified: "disqualified"}
 )
 
-func teamKind(word string) (game.TeamKind, error) {
+func teamKind(word string) (fsmgame.TeamKind, error) {
 	for k, w := range kindWords {
 		if w == word {
-			return game.TeamKind(k), nil
+			return fsmgame.TeamKind(k), nil
 		}
 	}
 	return 0, invalid("kind", "must be normal or test")
 }
 
-func teamStatus(word string) (game.TeamStatus, error) {
+func teamStatus(word string) (fsmgame.TeamStatus, error) {
 	for s, w := range statusWords {
 		if w == word {
-			return game.TeamStatus(s), nil
+			return fsmgame.TeamStatus(s), nil
 		}
 	}
 	return 0, invalid("status", "must be active, hidden or disqualified")
 }
 
-// optionalTime leaves the zero Time out of an answer.
+// optionalTime returns nil for the zero Time.
 func optionalTime(t fsm.Time) *fsm.Time {
 	if t == 0 {
 		return nil
@@ -45,7 +47,7 @@ func optionalTime(t fsm.Time) *fsm.Time {
 	return &t
 }
 
-// attemptsLeft is absent where there is no limit.
+// attemptsLeft returns nil if there is no limit.
 func attemptsLeft(limit, spent uint32) *uint32 {
 	if limit == 0 {
 		return nil
@@ -54,8 +56,8 @@ func attemptsLeft(limit, spent uint32) *uint32 {
 	return &left
 }
 
-// restTeam leaves Rank and Clues to its caller.
-func restTeam(t *game.Team) rest.Team {
+// restTeam does not set Rank and Clues.
+func restTeam(t *fsmgame.Team) rest.Team {
 	out := rest.Team{
 		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
 		Created: t.Created, Score: t.Score, Solves: t.Solves,
@@ -67,7 +69,7 @@ func restTeam(t *game.Team) rest.Team {
 	return out
 }
 
-func restTeamClue(c *game.Clue) rest.TeamClue {
+func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
 	out := rest.TeamClue{
 		ID: c.ID, State: "unlocked", Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
 		HintsTaken: []string{},
@@ -78,34 +80,59 @@ func restTeamClue(c *game.Clue) rest.TeamClue {
 	return out
 }
 
-// restClue shows a clue that is unlocked for a team. The solution comes with it
-// once the hunt is closed.
-func restClue(doc *hunt.Clue, c *game.Clue, closed bool) rest.Clue {
-	out := rest.Clue{
-		ID: c.ID, Round: doc.Round, Title: doc.DisplayTitle(), Prompt: doc.Prompt, Points: doc.Points,
+func restClue(c *game.ClueView) rest.Clue {
+	return rest.Clue{
+		ID: c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
 		Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts), SolvedAt: optionalTime(c.SolvedAt),
-		Hints: make([]rest.Hint, len(doc.Hints)),
+		Hints: convert(c.Hints, restHint),
 	}
-	if closed {
-		out.Solution = doc.Solution
+}
+
+func restHint(h *game.HintView) rest.Hint { return rest.Hint{ID: h.ID, Cost: h.Cost} }
+
+func restRound(r *game.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
+
+func restProblem(p *hunt.Problem) rest.FieldError {
+	return rest.FieldError{Path: p.Path, Detail: p.Detail}
+}
+
+func restHunt(v *game.HuntView) rest.Hunt {
+	out := rest.Hunt{
+		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
+		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
+		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
 	}
-	for i, h := range doc.Hints {
-		out.Hints[i] = rest.Hint{ID: h.ID, Cost: h.Cost}
+	if v.Warnings != nil {
+		out.Warnings = convert(v.Warnings, restProblem)
 	}
 	return out
 }
 
-func restRounds(rounds []hunt.Round) []rest.Round {
-	out := make([]rest.Round, len(rounds))
-	for i := range rounds {
-		out[i] = rest.Round{ID: rounds[i].ID, Title: rounds[i].DisplayTitle()}
+func restStats(s *fsmgame.Stats) rest.Stats {
+	out := rest.Stats{Teams: s.Teams, Submissions: map[string]int{}, Clues: make([]rest.ClueStats, len(s.Clues))}
+	for v, n := range s.Submissions {
+		out.Submissions[fsmgame.Verdict(v).String()] = n
+	}
+	for i, clue := range s.Clues {
+		out.Clues[i] = rest.ClueStats{ID: clue.ID, Solved: clue.Solved, Attempts: clue.Attempts}
+		if clue.FirstSolve != 0 {
+			out.Clues[i].FirstSolve = &rest.FirstSolve{Team: clue.FirstTeam, At: clue.FirstSolve}
+		}
 	}
 	return out
 }
 
-// restSubmission leaves Answer and Player, which only the history shows, to its
-// caller.
-func restSubmission(s *game.Submission) rest.Submission {
+// convert maps a slice. The result is never nil, so it encodes as a JSON array.
+func convert[From, To any](list []From, f func(*From) To) []To {
+	out := make([]To, len(list))
+	for i := range list {
+		out[i] = f(&list[i])
+	}
+	return out
+}
+
+// restSubmission does not set Answer and Player, which only the history shows.
+func restSubmission(s *fsmgame.Submission) rest.Submission {
 	unlocked := s.Unlocked
 	if unlocked == nil {
 		unlocked = []fsm.ClueID{}
@@ -118,7 +145,7 @@ func restSubmission(s *game.Submission) rest.Submission {
 	}
 }
 
-func restRow(r *game.Row, rank int) rest.Row {
+func restRow(r *fsmgame.Row, rank int) rest.Row {
 	return rest.Row{
 		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),
@@ -146,38 +173,15 @@ func boolParam(q url.Values, name string) (bool, error) {
 	return q.Get(name) == "true", nil
 }
 
-// setStaleness says how old a stale read is at most: the oldest, if there were several.
-func (c *call) setStaleness(cons Consistency, age Staleness) {
+// setStaleness reports the maximum age of a stale read.
+func (c *call) setStaleness(cons Consistency) {
 	if cons == Stale {
-		c.age = max(c.age, age)
-		c.w.Header().Set("Cairn-Staleness", time.Duration(c.age).String())
+		c.w.Header().Set("Cairn-Staleness", time.Duration(c.session.Staleness()).String())
 	}
 }
 
-// checkText applies the rule of names to another short text.
-func checkText(path, s string) error {
-	if err := hunt.CheckName(s); err != nil {
-		return invalid(path, err.Error())
-	}
-	return nil
-}
-
-// cleanName replaces a name with the form that is stored (see hunt.CleanName).
-func cleanName(path string, name *string) (err error) {
-	if *name, err = hunt.CleanName(*name); err != nil {
-		return invalid(path, err.Error())
-	}
-	return nil
-}
-
-// cleanDivision is cleanName for a division, whose name is kept as short as an
-// id: every board of it carries the name.
-func cleanDivision(name *string) error {
-	if err := cleanName("division", name); err != nil {
-		return err
-	}
-	if len(*name) > fsm.MaxID {
-		return invalid("division", "has more than "+strconv.Itoa(fsm.MaxID)+" bytes")
-	}
-	return nil
+// writeRead responds with the result of a read.
+func (c *call) writeRead(cons Consistency, v any) error {
+	c.setStaleness(cons)
+	return c.write(http.StatusOK, v)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/game"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -107,15 +108,14 @@ func fieldErrors(err error) []rest.FieldError {
 	if e, ok := errors.AsType[*invalidError](err); ok {
 		return e.fields
 	}
+	if e, ok := errors.AsType[*game.FieldError](err); ok {
+		return []rest.FieldError{{Path: e.Path, Detail: e.Detail}}
+	}
 	e, ok := errors.AsType[*hunt.Error](err)
 	if !ok {
 		return nil
 	}
-	out := make([]rest.FieldError, len(e.Problems))
-	for i, p := range e.Problems {
-		out[i] = rest.FieldError{Path: p.Path, Detail: p.Detail}
-	}
-	return out
+	return convert(e.Problems, restProblem)
 }
 
 // problem returns the body for the error of a request or of a stream's line. It logs an internal

@@ -74,7 +74,7 @@ func (a *api) getDocsFile(c *call) error {
 	case ".js":
 		return c.writeDocs(name, "text/javascript; charset=utf-8")
 	}
-	return noRoute(a, c)
+	return noRoute(c)
 }
 
 func (c *call) writeDocs(name, media string) error {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/game"
 	"cairn/fsm"
 )
 
@@ -75,7 +76,7 @@ func (l *rateLimits) count(c *call, authErr error) error {
 		return nil // the principal is unknown
 	case authErr != nil || c.who == nil:
 		return l.take(c, l.address, l.network(c))
-	case c.who.Role != roleTeam:
+	case c.who.Role != game.RoleTeam:
 		return l.take(c, l.staff, c.token)
 	case l.address != nil && c.route.access == register:
 		// Otherwise each new team would bring a new quota for registering more teams.

@@ -51,7 +51,7 @@ func TestRegistrationKey(t *testing.T) {
 func TestGeneratedIDIsKeyed(t *testing.T) {
 	id := func(secret string) fsm.TeamID {
 		s := newServer(t)
-		s.cluster.HashKey = secret
+		s.cluster.Secret = secret
 		s.withMaze(t)
 		var out rest.TeamCreated
 		s.must(t, &out, "POST", teamsPath, "", `{"name":"T"}`, "Idempotency-Key", longKey("k"))

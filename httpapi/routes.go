@@ -3,56 +3,44 @@ package httpapi
 import (
 	"net/http"
 
+	"cairn/cluster/game"
 	"cairn/httpapi/rest"
 )
 
-// access says who may use a route. An admin may use all of them.
-type access uint8
+// access says who may use a route; see game.Access.
+type access = game.Access
 
 const (
-	// open routes look at no token.
-	open access = iota
-	// anyToken wants a valid token of any role.
-	anyToken
-	// listHunts takes anybody; the handler shows what the token may see.
-	listHunts
-	// readHunt is for everybody if the hunt is public, else for its teams and
-	// organizers.
-	readHunt
-	// register is for the hunt's organizers, and for everybody if its
-	// registration is open.
-	register
-	// ownTeam is for the team itself and for the hunt's organizers.
-	ownTeam
-	// submit is ownTeam, but the team's generation is left to Cluster.Submit,
-	// which checks it in the same log entry.
-	submit
-	// organize is for the hunt's organizers.
-	organize
-	// createHunt is for organizers; the handler checks the id in the body.
-	createHunt
-	// admin is for admins alone.
-	admin
+	open       = game.AccessOpen // the token is not even read
+	anyToken   = game.AccessToken
+	listHunts  = game.AccessList
+	readHunt   = game.AccessRead
+	register   = game.AccessRegister
+	ownTeam    = game.AccessTeam
+	submit     = game.AccessPlay
+	organize   = game.AccessOrganize
+	createHunt = game.AccessCreate
+	admin      = game.AccessAdmin
 )
 
-// route is one row of the API.
+// route is one operation of the API.
 type route struct {
 	method  string
 	path    string
 	access  access
 	summary string
 	query   []string // parameters, described in queryParams
-	headers []string // of the request, described in headerParams
-	in      any      // the body's type; nil: none
-	maxBody int64    // bytes of the body; 0: MaxShortBody
-	out     any      // the answer's type; nil: none, or not JSON
-	status  []int    // of success, the usual one first
-	stream  bool     // NDJSON both ways; in and out are of a line
-	plain   string   // media type of an answer that is not JSON
-	hidden  bool     // not part of the API: left out of the OpenAPI document
-	fresh   bool     // the catalog's entry must be the present one, not this node's copy
-	exempt  bool     // served beyond MaxRequests too: who asks must know
-	handle  func(*api, *call) error
+	headers []string // request headers, described in headerParams
+	in      any      // the request body's type, or nil
+	maxBody int64    // bytes; 0 means MaxShortBody
+	out     any      // the response body's type, or nil if there is none or it is not JSON
+	status  []int    // success statuses, the usual one first
+	stream  bool     // NDJSON in both directions; in and out describe a line
+	plain   string   // media type of a response that is not JSON
+	hidden  bool     // omitted from the OpenAPI document
+	fresh   bool     // see game.Request.Fresh
+	exempt  bool     // not subject to MaxRequests or rate limits
+	handle  func(*call) error
 
 	localView bool // with ?consistency=stale it is served without a quorum; the handler must use writeView
 }
@@ -67,193 +55,193 @@ var (
 	keyed     = []string{"Idempotency-Key"}
 )
 
-// routes is the whole API.
-func routes(cfg Config) []route {
-	table := append(huntRoutes(), teamRoutes()...)
-	table = append(table, clusterRoutes()...)
-	table = append(table, publicRoutes()...)
-	if !cfg.HideMetrics {
+// routes returns the route table.
+func routes(a *api) []route {
+	table := append(huntRoutes(a), teamRoutes(a)...)
+	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
+	table = append(table, publicRoutes(a)...)
+	if !a.HideMetrics {
 		table = append(table, route{
-			method: "GET", path: "/metrics", access: open, summary: "Metrics of this node",
-			status: ok200, plain: "text/plain", exempt: true, handle: (*api).getMetrics,
+			method: "GET", path: "/metrics", access: open, summary: "Get this node's metrics",
+			status: ok200, plain: "text/plain", exempt: true, handle: a.getMetrics,
 		})
 	}
 	return table
 }
 
-func huntRoutes() []route {
+func huntRoutes(a *api) []route {
 	return []route{
 		{
-			method: "POST", path: "/v1/hunts", access: createHunt, summary: "Create a hunt; the same document again changes nothing",
-			in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok201, handle: (*api).postHunt,
+			method: "POST", path: "/v1/hunts", access: createHunt, summary: "Create a hunt; repeating it with the same document has no effect",
+			in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok201, handle: a.postHunt,
 		},
 		{
-			method: "GET", path: "/v1/hunts", access: listHunts, summary: "The hunts that the token may see",
-			query: paged, out: rest.Hunts{}, status: ok200, handle: (*api).getHunts,
+			method: "GET", path: "/v1/hunts", access: listHunts, summary: "List the hunts visible to the token",
+			query: paged, out: rest.Hunts{}, status: ok200, handle: a.getHunts,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}", access: readHunt, summary: "A hunt's public view; with its document for organizers",
+			method: "GET", path: "/v1/hunts/{hunt}", access: readHunt, summary: "Get a hunt; organizers also get its document",
 			headers: []string{"If-None-Match"}, out: rest.Hunt{}, status: []int{http.StatusOK, http.StatusNotModified}, fresh: true,
-			handle: (*api).getHunt,
+			handle: a.getHunt,
 		},
 		{
 			method: "PUT", path: "/v1/hunts/{hunt}", access: organize, summary: "Replace a hunt's document",
-			headers: []string{"If-Match"}, in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok200, fresh: true, handle: (*api).putHunt,
+			headers: []string{"If-Match"}, in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok200, fresh: true, handle: a.putHunt,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/state", access: organize, summary: "Open, pause, close a hunt, or take it back to a draft",
-			in: rest.HuntState{}, out: rest.Hunt{}, status: ok200, fresh: true, handle: (*api).postHuntState,
+			method: "POST", path: "/v1/hunts/{hunt}/state", access: organize, summary: "Set a hunt's state to draft, open, paused or closed",
+			in: rest.HuntState{}, out: rest.Hunt{}, status: ok200, fresh: true, handle: a.postHuntState,
 		},
 		{
-			method: "DELETE", path: "/v1/hunts/{hunt}", access: organize, summary: "Delete a hunt with all state of its teams",
-			status: deleted, fresh: true, handle: (*api).deleteHunt,
+			method: "DELETE", path: "/v1/hunts/{hunt}", access: organize, summary: "Delete a hunt and its teams",
+			status: deleted, fresh: true, handle: a.deleteHunt,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "The board",
+			method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "Get the leaderboard",
 			headers: []string{"If-None-Match"}, status: []int{http.StatusOK, http.StatusNotModified},
-			query: append([]string{"division", "all"}, pagedRead...), out: rest.Leaderboard{}, handle: (*api).getLeaderboard,
+			query: append([]string{"division", "all"}, pagedRead...), out: rest.Leaderboard{}, handle: a.getLeaderboard,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Counts of teams, verdicts and solves",
-			query: read, out: rest.Stats{}, status: ok200, handle: (*api).getStats,
+			method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Get counts of teams, verdicts and solves",
+			query: read, out: rest.Stats{}, status: ok200, handle: a.getStats,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/submissions:batch", access: organize, summary: "Import many submissions",
-			in: rest.BatchLine{}, out: rest.BatchResult{}, status: ok200, stream: true, handle: (*api).batchSubmissions,
+			method: "POST", path: "/v1/hunts/{hunt}/submissions:batch", access: organize, summary: "Import submissions",
+			in: rest.BatchLine{}, out: rest.BatchResult{}, status: ok200, stream: true, handle: a.batchSubmissions,
 		},
 	}
 }
 
-func teamRoutes() []route {
+func teamRoutes(a *api) []route {
 	return []route{
 		{
 			method: "POST", path: "/v1/hunts/{hunt}/teams", access: register, summary: "Register a team",
-			headers: keyed, in: rest.NewTeam{}, out: rest.TeamCreated{}, status: ok201, handle: (*api).postTeam,
+			headers: keyed, in: rest.NewTeam{}, out: rest.TeamCreated{}, status: ok201, handle: a.postTeam,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams:batch", access: organize, summary: "Import many teams",
-			headers: keyed, in: rest.NewTeam{}, out: rest.TeamLine{}, status: ok200, stream: true, fresh: true, handle: (*api).batchTeams,
+			method: "POST", path: "/v1/hunts/{hunt}/teams:batch", access: organize, summary: "Import teams",
+			headers: keyed, in: rest.NewTeam{}, out: rest.TeamLine{}, status: ok200, stream: true, fresh: true, handle: a.batchTeams,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/teams", access: organize, summary: "The teams, by id",
-			query: pagedRead, out: rest.Teams{}, status: ok200, handle: (*api).getTeams,
+			method: "GET", path: "/v1/hunts/{hunt}/teams", access: organize, summary: "List teams by id",
+			query: pagedRead, out: rest.Teams{}, status: ok200, handle: a.getTeams,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}", access: ownTeam, summary: "A team and its state of every unlocked clue",
-			query: []string{"rank", "consistency"}, out: rest.Team{}, status: ok200, handle: (*api).getTeam,
+			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}", access: ownTeam, summary: "Get a team and its progress",
+			query: []string{"rank", "consistency"}, out: rest.Team{}, status: ok200, handle: a.getTeam,
 		},
 		{
 			method: "PATCH", path: "/v1/hunts/{hunt}/teams/{team}", access: organize, summary: "Change a team",
-			in: rest.TeamPatch{}, maxBody: MaxBody, out: rest.Team{}, status: ok200, handle: (*api).patchTeam,
+			in: rest.TeamPatch{}, maxBody: MaxBody, out: rest.Team{}, status: ok200, handle: a.patchTeam,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/token", access: organize, summary: "Give a team a new token and void the old ones",
-			headers: keyed, out: rest.TeamCreated{}, status: ok200, handle: (*api).postTeamToken,
+			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/token", access: organize, summary: "Rotate a team's token, revoking the old ones",
+			headers: keyed, out: rest.TeamCreated{}, status: ok200, handle: a.postTeamToken,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/clues", access: ownTeam, summary: "The clues that the team has unlocked",
-			query: read, out: rest.Clues{}, status: ok200, handle: (*api).getClues,
+			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/clues", access: ownTeam, summary: "List a team's unlocked clues",
+			query: read, out: rest.Clues{}, status: ok200, handle: a.getClues,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: submit, summary: "Answer a clue",
-			headers: keyed, in: rest.NewSubmission{}, maxBody: MaxBody, out: rest.Submission{}, status: ok200, handle: (*api).postSubmission,
+			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: submit, summary: "Submit an answer",
+			headers: keyed, in: rest.NewSubmission{}, maxBody: MaxBody, out: rest.Submission{}, status: ok200, handle: a.postSubmission,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: ownTeam, summary: "The team's submissions, newest first",
-			query: pagedRead, out: rest.Submissions{}, status: ok200, handle: (*api).getSubmissions,
+			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: ownTeam, summary: "List a team's submissions, newest first",
+			query: pagedRead, out: rest.Submissions{}, status: ok200, handle: a.getSubmissions,
 		},
 	}
 }
 
-func clusterRoutes() []route {
+func clusterRoutes(a clusterAPI) []route {
 	return []route{
 		{
-			method: "GET", path: "/v1/whoami", access: anyToken, summary: "Whom the token speaks for",
-			out: rest.WhoAmI{}, status: ok200, handle: (*api).getWhoAmI,
+			method: "GET", path: "/v1/whoami", access: anyToken, summary: "Get the principal of the token",
+			out: rest.WhoAmI{}, status: ok200, handle: a.getWhoAmI,
 		},
 		{
-			method: "GET", path: "/v1/routing", access: anyToken, summary: "Which node leads which partition",
-			out: rest.Routing{}, status: ok200, handle: (*api).getRouting,
+			method: "GET", path: "/v1/routing", access: anyToken, summary: "Get the leader of each partition",
+			out: rest.Routing{}, status: ok200, handle: a.getRouting,
 		},
 		{
-			method: "GET", path: "/v1/cluster", access: admin, summary: "The cluster at a glance",
-			query: read, out: rest.Cluster{}, status: ok200, localView: true, handle: (*api).getCluster,
+			method: "GET", path: "/v1/cluster", access: admin, summary: "Get the cluster's status",
+			query: read, out: rest.Cluster{}, status: ok200, localView: true, handle: a.getCluster,
 		},
 		{
-			method: "GET", path: "/v1/cluster/nodes", access: admin, summary: "The nodes",
-			query: read, out: rest.Nodes{}, status: ok200, localView: true, handle: (*api).getNodes,
+			method: "GET", path: "/v1/cluster/nodes", access: admin, summary: "List nodes",
+			query: read, out: rest.Nodes{}, status: ok200, localView: true, handle: a.getNodes,
 		},
 		{
-			method: "POST", path: "/v1/cluster/nodes/{node}/drain", access: admin, summary: "Move leaderships away from a node and keep them away",
-			out: rest.Node{}, status: ok200, handle: (*api).postDrain,
+			method: "POST", path: "/v1/cluster/nodes/{node}/drain", access: admin, summary: "Drain a node of its leaderships",
+			out: rest.Node{}, status: ok200, handle: a.postDrain,
 		},
 		{
-			method: "POST", path: "/v1/cluster/nodes/{node}/undrain", access: admin, summary: "End a drain, or keep a node that is leaving",
-			out: rest.Node{}, status: ok200, handle: (*api).postUndrain,
+			method: "POST", path: "/v1/cluster/nodes/{node}/undrain", access: admin, summary: "Cancel a drain or a decommission",
+			out: rest.Node{}, status: ok200, handle: a.postUndrain,
 		},
 		{
-			method: "POST", path: "/v1/cluster/nodes/{node}/leave", access: admin, summary: "Move everything away from a node; it then leaves",
-			out: rest.Node{}, status: ok200, handle: (*api).postLeave,
+			method: "POST", path: "/v1/cluster/nodes/{node}/leave", access: admin, summary: "Decommission a node",
+			out: rest.Node{}, status: ok200, handle: a.postLeave,
 		},
 		{
 			method: "DELETE", path: "/v1/cluster/nodes/{node}", access: admin, summary: "Remove a dead node",
-			query: []string{"force"}, out: rest.Node{}, status: ok200, handle: (*api).deleteNode,
+			query: []string{"force"}, out: rest.Node{}, status: ok200, handle: a.deleteNode,
 		},
 		{
-			method: "POST", path: "/v1/cluster/partitions/{partition}/transfer", access: admin, summary: "Hand a partition to another leader",
-			in: rest.NewLeader{}, out: rest.Partition{}, status: ok200, handle: (*api).postTransfer,
+			method: "POST", path: "/v1/cluster/partitions/{partition}/transfer", access: admin, summary: "Transfer a partition's leadership",
+			in: rest.NewLeader{}, out: rest.Partition{}, status: ok200, handle: a.postTransfer,
 		},
 		{
-			method: "POST", path: "/v1/cluster/recover", access: admin, summary: "Give up what partitions without a majority lost",
-			in: rest.Recover{}, out: rest.Recoveries{}, status: ok200, handle: (*api).postRecover,
+			method: "POST", path: "/v1/cluster/recover", access: admin, summary: "Recover partitions that lost their quorum, accepting data loss",
+			in: rest.Recover{}, out: rest.Recoveries{}, status: ok200, handle: a.postRecover,
 		},
 		{
-			method: "POST", path: "/v1/cluster/checkpoint", access: admin, summary: "Compare the states of partitions' replicas",
-			in: rest.NewCheckpoint{}, out: rest.Checkpoints{}, status: ok200, handle: (*api).postCheckpoint,
+			method: "POST", path: "/v1/cluster/checkpoint", access: admin, summary: "Check the consistency of partitions' replicas",
+			in: rest.NewCheckpoint{}, out: rest.Checkpoints{}, status: ok200, handle: a.postCheckpoint,
 		},
 		{
-			method: "GET", path: "/v1/cluster/partitions", access: admin, summary: "The partitions: what is and what is wished",
-			query: read, out: rest.Partitions{}, status: ok200, localView: true, handle: (*api).getPartitions,
+			method: "GET", path: "/v1/cluster/partitions", access: admin, summary: "List partitions with their actual and desired replicas",
+			query: read, out: rest.Partitions{}, status: ok200, localView: true, handle: a.getPartitions,
 		},
 		{
-			method: "GET", path: "/v1/cluster/snapshots", access: admin, summary: "The register of snapshots",
-			out: rest.Snapshots{}, status: ok200, handle: (*api).getSnapshots,
+			method: "GET", path: "/v1/cluster/snapshots", access: admin, summary: "List snapshots",
+			out: rest.Snapshots{}, status: ok200, handle: a.getSnapshots,
 		},
 		{
-			method: "POST", path: "/v1/tokens", access: admin, summary: "Make an admin, organizer or join token",
-			in: rest.NewToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, handle: (*api).postToken,
+			method: "POST", path: "/v1/tokens", access: admin, summary: "Create an admin, organizer or join token",
+			in: rest.NewToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, handle: a.postToken,
 		},
 		{
-			method: "GET", path: "/v1/tokens", access: admin, summary: "The tokens, without their secrets",
-			query: paged, out: rest.Tokens{}, status: ok200, handle: (*api).getTokens,
+			method: "GET", path: "/v1/tokens", access: admin, summary: "List tokens, without their secrets",
+			query: paged, out: rest.Tokens{}, status: ok200, handle: a.getTokens,
 		},
 		{
 			method: "DELETE", path: "/v1/tokens/{id}", access: admin, summary: "Revoke a token",
-			status: deleted, handle: (*api).deleteToken,
+			status: deleted, handle: a.deleteToken,
 		},
 	}
 }
 
-func publicRoutes() []route {
+func publicRoutes(a *api) []route {
 	checked := []int{http.StatusOK, http.StatusServiceUnavailable}
 	return []route{
 		{
-			method: "GET", path: "/livez", access: open, summary: "Whether the process works",
-			query: []string{"verbose"}, status: checked, plain: "text/plain", exempt: true, handle: (*api).getLive,
+			method: "GET", path: "/livez", access: open, summary: "Check liveness",
+			query: []string{"verbose"}, status: checked, plain: "text/plain", exempt: true, handle: a.getLive,
 		},
 		{
-			method: "GET", path: "/readyz", access: open, summary: "Whether the node can serve",
-			query: []string{"verbose"}, status: checked, plain: "text/plain", exempt: true, handle: (*api).getReady,
+			method: "GET", path: "/readyz", access: open, summary: "Check readiness",
+			query: []string{"verbose"}, status: checked, plain: "text/plain", exempt: true, handle: a.getReady,
 		},
 		{
-			method: "GET", path: "/openapi.json", access: open, summary: "This document",
-			status: ok200, plain: "application/json", handle: (*api).getOpenAPI,
+			method: "GET", path: "/openapi.json", access: open, summary: "Get this document",
+			status: ok200, plain: "application/json", handle: a.getOpenAPI,
 		},
 		{
-			method: "GET", path: "/docs", access: open, summary: "This document, to be read",
-			status: ok200, plain: "text/html", handle: (*api).getDocs,
+			method: "GET", path: "/docs", access: open, summary: "Browse this document",
+			status: ok200, plain: "text/html", handle: a.getDocs,
 		},
-		{method: "GET", path: "/docs/{file}", access: open, status: ok200, hidden: true, handle: (*api).getDocsFile},
-		{method: "GET", path: "/", access: open, status: []int{http.StatusFound}, hidden: true, handle: (*api).getRoot},
+		{method: "GET", path: "/docs/{file}", access: open, status: ok200, hidden: true, handle: a.getDocsFile},
+		{method: "GET", path: "/", access: open, status: []int{http.StatusFound}, hidden: true, handle: a.getRoot},
 	}
 }

@@ -33,7 +33,7 @@ func TestSampledRequests(t *testing.T) {
 	s.do(t, "GET", "/livez", "", "", "Traceparent", sampledParent)
 	s.do(t, "GHOST", "/v1/hunts", "", "", "Traceparent", sampledParent)
 	s.cluster.Fault = func(string) error { panic("the sky fell") }
-	s.do(t, "GET", "/v1/hunts", "", "", "Traceparent", sampledParent)
+	s.do(t, "GET", "/v1/hunts", apitest.Admin, "", "Traceparent", sampledParent)
 	s.cluster.Fault = nil
 	var names []string
 	for _, span := range followed.Ended() {

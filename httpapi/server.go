@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -16,7 +15,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/cluster/admission"
-	"cairn/fsm"
+	"cairn/cluster/game"
 )
 
 // Limits of the API, each with the error for exceeding it.
@@ -128,19 +127,18 @@ func (c Config) Validate() error {
 // api holds the state that the route handlers share.
 type api struct {
 	Config
-	metrics    *metrics
-	hunts      *hunts
-	boards     *recent[boardKey, *board]
-	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
-	limits     *rateLimits
-	openAPI    func() []byte // generates the document on first use
-	scrape     http.Handler  // serves /metrics
+	metrics  *metrics
+	game     *game.Service
+	encoding chan struct{} // semaphore; see encodeHunt
+	limits   *rateLimits
+	openAPI  func() []byte // generates the document on first use
+	scrape   http.Handler  // serves /metrics
 }
 
 func (a *api) handle(c *call) error {
-	err := c.route.handle(a, c)
-	if c.info != nil && !c.route.fresh {
-		err = a.lookAgain(c.ctx, c.hunt, err)
+	err := c.route.handle(c)
+	if c.session != nil {
+		err = c.session.Recheck(c.ctx, err)
 	}
 	return err
 }
@@ -151,17 +149,16 @@ func New(cfg Config) http.Handler {
 	if err := cfg.Validate(); err != nil {
 		panic(err)
 	}
-	table := routes(cfg)
 	a := &api{
-		Config:     cfg,
-		metrics:    newMetrics(cfg.Registry, table),
-		hunts:      newHunts(),
-		boards:     newRecent[boardKey, *board](cfg.Rejected),
-		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](cfg.Rejected),
-		limits:     newRateLimits(cfg.Limits, cfg.Rejected),
-		openAPI:    sync.OnceValue(func() []byte { return openAPI(table, cfg.Version) }),
-		scrape:     Metrics(cfg.Registry),
+		Config:   cfg,
+		game:     cfg.Cluster.Game(),
+		encoding: make(chan struct{}, 1),
+		limits:   newRateLimits(cfg.Limits, cfg.Rejected),
+		scrape:   Metrics(cfg.Registry),
 	}
+	table := routes(a)
+	a.metrics = newMetrics(cfg.Registry, table)
+	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version) })
 	p := newPipeline(cfg, a.metrics)
 	r := chi.NewRouter()
 	r.Use(middleware.GetHead)

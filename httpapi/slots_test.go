@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/game"
 	"cairn/fsm"
-	"cairn/httpapi/rest"
 )
 
 // TestLargeDocumentsOneByOne checks that reads of large hunt documents are encoded one at a time.
@@ -23,10 +23,10 @@ func TestLargeDocumentsOneByOne(t *testing.T) {
 		size   int
 		waits  bool
 	}{{"GET", smallBody, true}, {"GET", 9, false}, {"PUT", smallBody, false}} {
-		h := newHunts()
-		h.reading <- struct{}{} // another document is being encoded
+		a := &api{encoding: make(chan struct{}, 1)}
+		a.encoding <- struct{}{} // another document is being encoded
 		document := json.RawMessage(`"` + strings.Repeat("x", c.size) + `"`)
-		body, err := h.encode(&call{r: httptest.NewRequest(c.method, "/", nil), ctx: ended}, &rest.Hunt{Document: document})
+		body, err := a.encodeHunt(&call{r: httptest.NewRequest(c.method, "/", nil), ctx: ended}, &game.HuntView{Document: document})
 		if waits := err != nil; waits != c.waits || !waits && len(body) <= c.size {
 			t.Errorf("%s of %d bytes: %d bytes, %v", c.method, c.size, len(body), err)
 		}

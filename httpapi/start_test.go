@@ -1,50 +1,24 @@
 package httpapi_test
 
 import (
-	"context"
 	"io"
 	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
-	"cairn/cluster/game"
-	"cairn/fsm"
-	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
-
-// lagging is a node whose copy of the catalog is behind, as Hunt may be and FreshHunt is not.
-type lagging struct {
-	*inMemory
-	old *game.HuntInfo
-}
-
-func (l *lagging) Hunt(ctx context.Context, id fsm.HuntID) (*game.HuntInfo, error) {
-	if l.old != nil {
-		return l.old, nil
-	}
-	return l.inMemory.Hunt(ctx, id)
-}
 
 // TestPostponedStart: once a PUT that postpones the start was answered 200, no node shows
 // a team the clues.
 func TestPostponedStart(t *testing.T) {
-	l := &lagging{}
-	s := newServer(t, func(c *httpapi.Config) {
-		l.inMemory = c.Cluster.(*apitest.Cluster)
-		c.Cluster = l
-	})
+	s := newServer(t)
 	red, _ := s.withMaze(t)
-	old, err := l.inMemory.Hunt(t.Context(), "maze")
-	if err != nil {
-		t.Fatal(err)
-	}
+	old := s.cluster.Metadata().State()
 	later := strings.Replace(maze, "2020-01-01", "2090-01-01", 1)
-	if _, err := l.PutHunt(t.Context(), "maze", old.Version, []byte(later)); err != nil { // through another node
-		t.Fatal(err)
-	}
-	l.old = old
+	s.must(t, nil, "PUT", "/v1/hunts/maze", apitest.Organizer, later, "If-Match", "*")
+	s.cluster.Lag(old)
 	if a := s.do(t, "GET", "/v1/hunts/maze/teams/red/clues", red, ""); strings.Contains(a.body, "Who goes there?") {
 		t.Errorf("the start was postponed to 2090, and the team reads %d %s", a.status, a.body)
 	}
@@ -71,19 +45,11 @@ func TestStartByTheClustersClock(t *testing.T) {
 // TestMadeAgain: a node that has not heard yet that a hunt was deleted and made again does
 // not say that the new one, or a team of it, does not exist.
 func TestMadeAgain(t *testing.T) {
-	l := &lagging{}
-	s := newServer(t, func(c *httpapi.Config) {
-		l.inMemory = c.Cluster.(*apitest.Cluster)
-		c.Cluster = l
-	})
+	s := newServer(t)
 	s.withMaze(t)
-	old, err := l.inMemory.Hunt(t.Context(), "maze")
-	if err != nil {
-		t.Fatal(err)
-	}
+	old := s.cluster.Metadata().State()
 	s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "")
 	s.withMaze(t)
-	l.old = old
 	for _, tt := range []struct{ method, path, token, body string }{
 		{"GET", "/teams/red", apitest.Organizer, ""},
 		{"POST", "/teams", apitest.Organizer, `{"name":"Green"}`},
@@ -92,19 +58,22 @@ func TestMadeAgain(t *testing.T) {
 		{"POST", "/teams:batch", apitest.Organizer, `{"id":"black","name":"Black"}`},
 		{"POST", "/submissions:batch", apitest.Organizer, batchLine("k", "red", "gate", "x")},
 	} {
+		s.cluster.Lag(old)
 		a := s.do(t, tt.method, "/v1/hunts/maze"+tt.path, tt.token, tt.body)
 		if a.status >= 300 && a.code(t) != "unavailable" || strings.Contains(a.body, "not_found") {
 			t.Errorf("%s %s: %d %s", tt.method, tt.path, a.status, a.body)
 		}
 	}
+	s.cluster.Lag(old)
 	w := httptest.NewRecorder()
 	if postBatch(s, w, strings.NewReader(batchLine("k", "red", "gate", "x")), -1, ""); w.Code != 503 {
 		t.Errorf("a streamed batch: %d %s", w.Code, w.Body)
 	}
+	s.cluster.Lag(old)
 	if a := s.do(t, "GET", "/v1/hunts/maze/teams/nobody", apitest.Organizer, ""); a.code(t) != "unavailable" {
 		t.Errorf("of a team that nobody has heard of: %s", a.body)
 	}
-	l.old = nil
+	s.cluster.Lag(nil)
 	if a := s.do(t, "GET", "/v1/hunts/maze/teams/nobody", apitest.Organizer, ""); a.code(t) != "not_found" {
 		t.Errorf("of a team that does not exist: %s", a.body)
 	}

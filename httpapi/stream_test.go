@@ -19,8 +19,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/game"
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
@@ -143,7 +143,7 @@ func TestBatchOrder(t *testing.T) {
 	var mu sync.Mutex
 	busy := map[fsm.TeamID]bool{}
 	most := 0
-	s.cluster.Before = func(_ context.Context, in game.Submission) error {
+	s.cluster.Before = func(_ context.Context, in *fsmgame.Submit) error {
 		mu.Lock()
 		if busy[in.Team] {
 			t.Errorf("two lines of team %s at once", in.Team)
@@ -200,7 +200,7 @@ func TestBatchWindow(t *testing.T) {
 		}
 		var taken atomic.Int64
 		release := make(chan struct{})
-		s.cluster.Before = func(context.Context, game.Submission) error {
+		s.cluster.Before = func(context.Context, *fsmgame.Submit) error {
 			taken.Add(1)
 			<-release
 			return nil
@@ -228,7 +228,7 @@ func TestBatchWindow(t *testing.T) {
 func TestBatchDeadline(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	s.cluster.Before = func(ctx context.Context, in game.Submission) error {
+	s.cluster.Before = func(ctx context.Context, in *fsmgame.Submit) error {
 		if in.Answer == "slow" {
 			<-ctx.Done()
 			return fsm.Errorf(fsm.OutcomeUnknown, "not confirmed in time")
@@ -256,7 +256,7 @@ func TestBatchTime(t *testing.T) {
 		s.withMaze(t)
 		const limit, lines = 16 * time.Second, 100
 		ends := map[time.Time]bool{}
-		s.cluster.Before = func(ctx context.Context, _ game.Submission) error {
+		s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
 			end, _ := ctx.Deadline()
 			ends[end] = true
 			if left := time.Until(end); left > limit || left < limit-limit/16 {
@@ -328,7 +328,7 @@ func TestBatchClientGone(t *testing.T) {
 	s.withMaze(t)
 	var judged atomic.Int64
 	started, ended := make(chan struct{}), make(chan struct{})
-	s.cluster.Before = func(ctx context.Context, _ game.Submission) error {
+	s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
 		if judged.Add(1) == 1 {
 			close(started)
 		}
@@ -454,7 +454,7 @@ func TestBatchMany(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	var peak uint64
-	s.Handler = httpapi.New(httpapi.Config{Cluster: instant{s.cluster}})
+	s.skipReplication()
 	i := 0
 	post(t, listen(t, s), "/v1/hunts/maze/submissions:batch", &endless{n: n, bad: n / 2}, func(b []byte) {
 		bad := strings.Contains(string(b), `"error"`)
@@ -481,7 +481,7 @@ var errGone = errors.New("disk /dev/sda1 is on fire")
 func TestBatchInternalErrorStaysInside(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	s.cluster.Before = func(context.Context, game.Submission) error { return errGone }
+	s.cluster.Before = func(context.Context, *fsmgame.Submit) error { return errGone }
 	got := results(t, listen(t, s), strings.NewReader(batchLine("1", "red", "gate", "x")))
 	if len(got) != 1 || got[0].Error == nil || got[0].Error.Code != "internal" || strings.Contains(got[0].Error.Detail, "sda1") {
 		t.Errorf("got %+v", got[0].Error)

@@ -92,7 +92,7 @@ func TestStrangersHaveTheirPlaces(t *testing.T) {
 	inside, release := make(chan struct{}), make(chan struct{})
 	var first atomic.Bool
 	s.cluster.Fault = func(method string) error {
-		if method == "Board" && first.CompareAndSwap(false, true) {
+		if method == "Scatter" && first.CompareAndSwap(false, true) {
 			inside <- struct{}{}
 			<-release
 		}

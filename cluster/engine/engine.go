@@ -66,6 +66,18 @@ type Engine interface {
 	Replicas() []Replica
 	// Metadata returns this node's access to the controller group.
 	Metadata() Metadata
+	// Keyring returns access to the cluster's secret keys.
+	Keyring() Keyring
+}
+
+// Keyring signs and hashes with secrets that all members share and no client knows.
+type Keyring interface {
+	// Sign returns the payload with a signature. It is deterministic.
+	Sign(ctx context.Context, payload []byte) ([]byte, error)
+	// Verify returns the payload of a result of Sign, or else Unauthenticated.
+	Verify(ctx context.Context, signed []byte) ([]byte, error)
+	// KeyedHash returns 16 bytes of a keyed hash of the message.
+	KeyedHash(ctx context.Context, message []byte) ([]byte, error)
 }
 
 // Metadata reads and changes the controller's state.

@@ -53,7 +53,7 @@ func fetchAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engi
 
 // Rank returns the rank of a leaderboard position: one plus the number of teams
 // that are strictly better.
-func (s *Service) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c engine.Consistency) (int, engine.Staleness, error) {
+func (s *Store) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c engine.Consistency) (int, engine.Staleness, error) {
 	counts, age, err := fetchAll(ctx, s.engine, h, c, betterQuery(h, place), func(r *wire.Reader) int { return r.Int(1 << 31) })
 	rank := 1
 	for _, n := range counts {
@@ -63,7 +63,7 @@ func (s *Service) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, 
 }
 
 // Teams returns up to limit teams with ids greater than after, in order of id.
-func (s *Service) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
+func (s *Store) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
 	return paginate(limit, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
 		if last != nil {
 			after = last.ID
@@ -78,7 +78,7 @@ func (s *Service) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, li
 // Board merges the partitions' pages into one page with exact ranks; see
 // fsmgame.Page. Rank keys of different hunt versions are not comparable, so it
 // retries while an edit is being installed. A stale read does not wait.
-func (s *Service) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*BoardPage, engine.Staleness, error) {
+func (s *Store) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*BoardPage, engine.Staleness, error) {
 	read, limit := s.readPages, q.Limit
 	if limit == 0 {
 		read, limit = s.scanPages, math.MaxInt
@@ -113,13 +113,13 @@ func oneVersion(pages []fsmgame.Page, oldest uint64) bool {
 }
 
 // readPages reads each partition's page, with one extra row to detect a next page.
-func (s *Service) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
+func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
 	return fetchAll(ctx, s.engine, h, q.Consistency, boardQuery(h, q.Division, q.After, q.Limit+1), fsmgame.Read[fsmgame.Page])
 }
 
 // scanPages reads every listed team. It scans by team id, because a team that
 // scores between two reads could move past a cursor by rank and be missed.
-func (s *Service) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
+func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
 	pages, age, err := gather(ctx, s.engine, h, q.Consistency, func(read engine.ReadFunc) ([]fsmgame.Page, engine.Staleness, error) {
 		teams, age, err := paginate(math.MaxInt, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
 			var after fsm.TeamID
@@ -172,7 +172,7 @@ func comparePlaces(a, b fsmgame.Place) int {
 
 // Stats sums a hunt's counters over all partitions. Clues are in document order,
 // followed by removed clues in order of id.
-func (s *Service) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consistency) (*fsmgame.Stats, engine.Staleness, error) {
+func (s *Store) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consistency) (*fsmgame.Stats, engine.Staleness, error) {
 	parts, age, err := fetchAll(ctx, s.engine, ref, c, statsQuery(ref), fsmgame.Read[fsmgame.Stats])
 	if err != nil {
 		return nil, 0, err

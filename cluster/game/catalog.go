@@ -24,25 +24,15 @@ type Catalog struct {
 	cache  *huntCache
 }
 
-// HuntInfo is a catalog entry with its JSON document.
-type HuntInfo struct {
-	controller.Hunt
-	Document []byte
-}
-
 // Hunt returns a hunt from this node's copy of the catalog, which may lag.
 // It consults the controller's leader before it returns NotFound.
-func (c *Catalog) Hunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
+func (c *Catalog) Hunt(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
 	c.meta.AwaitStartup(ctx) // the hunt may have been hidden while this node was down
-	h, err := c.load(ctx, fsm.HuntRef{ID: id})
-	if err != nil {
-		return nil, err
-	}
-	return &HuntInfo{Hunt: h.Hunt, Document: h.JSON}, nil
+	return c.load(ctx, fsm.HuntRef{ID: id})
 }
 
 // FreshHunt is like Hunt, but includes every change acknowledged before the call.
-func (c *Catalog) FreshHunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
+func (c *Catalog) FreshHunt(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
 	if err := c.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
@@ -66,24 +56,9 @@ func (c *Catalog) load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 	}
 }
 
-// Documents returns the JSON document of a hunt in the list that it came with.
-type Documents func(controller.Hunt) ([]byte, error)
-
-// Hunts returns the catalog in order of id. The documents can total gigabytes,
-// so they are loaded one at a time.
-func (c *Catalog) Hunts(ctx context.Context, consistency engine.Consistency) ([]controller.Hunt, Documents, error) {
-	if consistency == engine.Stale {
-		c.meta.AwaitStartup(ctx)
-	} else if err := c.meta.ReadIndex(ctx); err != nil {
-		return nil, nil, err
-	}
-	st := c.meta.State()
-	return st.Hunts(), func(h controller.Hunt) ([]byte, error) { return c.cache.document(st, h) }, nil
-}
-
 // CreateHunt adds a hunt to the catalog. Each partition installs it on first
 // use. Repeating the call with the same document returns created false.
-func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (info *HuntInfo, created bool, err error) {
+func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (h *Hunt, created bool, err error) {
 	doc, stored, err := hunt.Prepare(document, nil)
 	if err != nil {
 		return nil, false, err
@@ -94,11 +69,12 @@ func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (info *HuntIn
 	if err != nil {
 		return nil, false, err
 	}
-	return &HuntInfo{Hunt: *res.Hunt, Document: stored}, res.Created, nil
+	h, err = c.cache.compile(*res.Hunt, func() ([]byte, error) { return stored, nil })
+	return h, res.Created, err
 }
 
 // PutHunt replaces a hunt's document if the hunt has version ifVersion.
-func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*HuntInfo, error) {
+func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*Hunt, error) {
 	var previous *hunt.Document
 	if h, err := c.load(ctx, fsm.HuntRef{ID: id}); err == nil { // the controller reports a missing hunt
 		previous = h.Document
@@ -119,7 +95,11 @@ func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, 
 	if err != nil {
 		return nil, err
 	}
-	return c.publish(ctx, &HuntInfo{Hunt: *res.Hunt, Document: stored})
+	h, err := c.cache.compile(*res.Hunt, func() ([]byte, error) { return stored, nil })
+	if err != nil {
+		return nil, err
+	}
+	return c.publish(ctx, h)
 }
 
 // checkInstallable rejects a document that the partitions could not install,
@@ -141,7 +121,7 @@ func (c *Catalog) checkInstallable(doc *hunt.Document) error {
 }
 
 // SetHuntState sets a hunt's state to draft, open, paused or closed.
-func (c *Catalog) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*HuntInfo, error) {
+func (c *Catalog) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*Hunt, error) {
 	if _, ok := hunt.ParseState(state); !ok {
 		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
 	}
@@ -152,21 +132,19 @@ func (c *Catalog) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason
 	if err != nil {
 		return nil, err
 	}
-	doc, err := c.cache.document(c.meta.State(), *res.Hunt)
+	h, err := c.cache.get(c.meta.State(), *res.Hunt)
 	if err != nil { // the document has been replaced in the meantime
-		h, err := c.load(ctx, fsm.HuntRef{ID: id, Incarnation: res.Hunt.Incarnation})
-		if err != nil {
+		if h, err = c.load(ctx, fsm.HuntRef{ID: id, Incarnation: res.Hunt.Incarnation}); err != nil {
 			return nil, err
 		}
-		return c.publish(ctx, &HuntInfo{Hunt: h.Hunt, Document: h.JSON})
 	}
-	return c.publish(ctx, &HuntInfo{Hunt: *res.Hunt, Document: doc})
+	return c.publish(ctx, h)
 }
 
 // publish waits until every partition has installed at least h's version; each
 // leader supplies the rules, in hooks.Prepare. It returns h even if a later
 // version exists, so that the caller cannot overwrite a version it has not read.
-func (c *Catalog) publish(ctx context.Context, h *HuntInfo) (*HuntInfo, error) {
+func (c *Catalog) publish(ctx context.Context, h *Hunt) (*Hunt, error) {
 	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, nil))
 	if unconfirmed(err) {
 		err = fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
@@ -197,7 +175,7 @@ func (c *Catalog) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
 	return err
 }
 
-// unconfirmed reports whether a Broadcast failed for lack of a response.
+// unconfirmed reports whether a request failed without a definite result, so that it should be retried.
 func unconfirmed(err error) bool {
 	k := fsm.KindOf(err)
 	return err != nil && (k == fsm.Unavailable || k == fsm.OutcomeUnknown || k == fsm.Overloaded)

@@ -3,6 +3,7 @@ package game
 import (
 	"bytes"
 	"compress/flate"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +23,7 @@ type Hunt struct {
 	JSON     []byte // the stored document, including its answers
 	Document *hunt.Document
 
+	summary *summary
 	matcher *hunt.Matcher
 	rules   []byte // encoded fsmgame.Rules
 }
@@ -45,15 +47,29 @@ const (
 type huntCache struct {
 	lru       *sizedLRU[fsm.Incarnation, *Hunt]
 	compiling singleflight.Group // after an edit, all players need the new version at once
+
+	// Listing the catalog needs only summaries. They are cached separately, so that
+	// a list does not evict the hunts that are being played.
+	summaries *sizedLRU[[32]byte, *summary] // by document hash
+	parsing   chan struct{}                 // semaphore: documents are large, so lists parse one at a time
 }
 
 func newHuntCache() *huntCache {
 	size := func(h *Hunt) int { return len(h.JSON) }
-	return &huntCache{lru: newSizedLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size)}
+	return &huntCache{
+		lru:       newSizedLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size),
+		summaries: newSizedLRU[[32]byte](maxSummaries, maxSummaryBytes, (*summary).size),
+		parsing:   make(chan struct{}, 1),
+	}
 }
 
 // get returns the compiled hunt for an entry of st.
 func (c *huntCache) get(st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	return c.compile(entry, func() ([]byte, error) { return c.document(st, entry) })
+}
+
+// compile returns the compiled hunt for an entry, and calls document only on a cache miss.
+func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, error)) (*Hunt, error) {
 	if h := c.cached(entry); h != nil {
 		return h, nil
 	}
@@ -61,7 +77,7 @@ func (c *huntCache) get(st *controller.State, entry controller.Hunt) (*Hunt, err
 		if h := c.cached(entry); h != nil {
 			return h, nil
 		}
-		raw, err := c.document(st, entry)
+		raw, err := document()
 		if err != nil {
 			return nil, err
 		}
@@ -89,6 +105,33 @@ func (c *huntCache) put(h *Hunt) {
 	c.lru.put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version })
 }
 
+// summary returns a hunt's summary without compiling it.
+func (c *huntCache) summary(ctx context.Context, st *controller.State, entry controller.Hunt) (*summary, error) {
+	if s, ok := c.summaries.get(entry.Hash); ok {
+		return s, nil
+	}
+	select {
+	case c.parsing <- struct{}{}:
+		defer func() { <-c.parsing }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if s, ok := c.summaries.get(entry.Hash); ok {
+		return s, nil
+	}
+	raw, err := c.document(st, entry)
+	if err != nil {
+		return nil, err
+	}
+	doc, err := hunt.ParseStored(raw)
+	if err != nil {
+		return nil, err
+	}
+	s := summarize(doc)
+	c.summaries.put(entry.Hash, s, func(*summary) bool { return true })
+	return s, nil
+}
+
 // document returns a hunt's JSON without compiling it.
 func (c *huntCache) document(st *controller.State, entry controller.Hunt) ([]byte, error) {
 	if h, ok := c.lru.get(entry.Incarnation); ok && h.Hash == entry.Hash {
@@ -114,7 +157,7 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Hunt{Hunt: entry, JSON: raw, Document: doc, matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
+	return &Hunt{Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
 }
 
 // maxInflated is the size limit, in bytes, of a document that is read from the catalog.

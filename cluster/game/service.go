@@ -6,7 +6,11 @@
 // evaluated by the replicated state machine. Work that need not be deterministic,
 // such as matching an answer, runs on the partition's leader, in the service's
 // [engine.Hooks]. Everything else runs on the node that received the request:
-// validation, and merging the responses of all partitions.
+// authorization, validation, visibility, and merging the responses of all partitions.
+//
+// An adapter calls [Service.Authorize] and then the methods of the resulting
+// [Session]. A session returns only what its caller may see, so an adapter decodes
+// and encodes, but holds no rules. Sessions reach the engine through [Store].
 //
 // Invariants:
 //  1. A partition's leader installs the catalog's version of a hunt before it
@@ -14,7 +18,10 @@
 //     version that it was matched with.
 //  2. A change of a hunt returns successfully only after every partition has
 //     applied it. An interrupted change is finished by Hooks.Maintain.
-//  3. Every cache is bounded in entries and in bytes.
+//  3. A caller that may not see a hunt cannot tell whether it exists.
+//  4. Only organizers can cause a read of all partitions at will. Everyone else
+//     shares a bounded number of such reads per hunt and second.
+//  5. Every cache is bounded.
 //
 // All errors are, or wrap, an *fsm.Error.
 package game
@@ -23,31 +30,54 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
 )
 
-// Service is the game service of one node. It is safe for concurrent use.
-type Service struct {
-	*Catalog
-	engine engine.Engine
-	hooks  *hooks
+// Config configures a Service. The zero value is valid.
+type Config struct {
+	// Logger receives failures of background work. Nil discards them.
+	Logger *slog.Logger
+	// Rejected is called for each request that a cache sheds under overload. It may be nil.
+	Rejected func(reason string)
 }
 
-// New returns a service on an engine. It does not call the engine, except for
-// Engine.Metadata, so it may run while the node is starting.
-func New(e engine.Engine, log *slog.Logger) *Service {
+// Service is the game service of one node. It is safe for concurrent use.
+type Service struct {
+	// Store gives unauthorized access to the game's state, for trusted callers such as tests.
+	Store *Store
+
+	meta       engine.Metadata
+	keys       engine.Keyring
+	log        *slog.Logger
+	hooks      *hooks
+	boards     *recent[boardKey, *Leaderboard]
+	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
+}
+
+// New returns a service on an engine. It sends no requests, so it may run while
+// the node is starting.
+func New(e engine.Engine, conf Config) *Service {
+	if conf.Logger == nil {
+		conf.Logger = slog.New(slog.DiscardHandler)
+	}
+	if conf.Rejected == nil {
+		conf.Rejected = func(string) {}
+	}
 	catalog := &Catalog{engine: e, meta: e.Metadata(), cache: newHuntCache()}
-	return &Service{Catalog: catalog, engine: e, hooks: &hooks{catalog: catalog, log: log}}
+	return &Service{
+		Store: &Store{catalog}, meta: catalog.meta, keys: e.Keyring(), log: conf.Logger,
+		hooks:      &hooks{catalog: catalog, log: conf.Logger},
+		boards:     newRecent[boardKey, *Leaderboard](conf.Rejected),
+		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](conf.Rejected),
+	}
 }
 
 // Hooks returns the hooks that the engine must be given.
 func (s *Service) Hooks() engine.Hooks { return s.hooks }
-
-// Now returns the cluster's time.
-func (s *Service) Now() fsm.Time { return s.meta.Now() }
 
 // backoff sleeps for a jittered, exponentially growing time of at most about
 // 250 ms. It returns false if ctx ends first.

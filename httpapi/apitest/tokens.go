@@ -2,101 +2,56 @@ package apitest
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
-	"cairn/cluster"
 	"cairn/cluster/engine"
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
 )
-
-const teamPrefix = "cairn_t_"
 
 var errToken = fsm.Errorf(fsm.Unauthenticated, "the token is not valid")
 
 // Authenticate implements httpapi.Tokens.
-func (c *Cluster) Authenticate(ctx context.Context, token string) (*cluster.Principal, error) {
-	if err := c.enter(ctx, "Authenticate"); err != nil {
+func (c *Cluster) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
+	if err := c.Begin(ctx, "Authenticate"); err != nil {
 		return nil, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if rest, ok := strings.CutPrefix(token, teamPrefix); ok {
-		return c.team(rest)
-	}
 	t, ok := c.tokens[token]
-	if !ok || t.Expires != 0 && t.Expires <= c.now {
+	if !ok || t.Expires != 0 && t.Expires <= c.Now() {
 		return nil, errToken
 	}
-	return &cluster.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires}, nil
+	return &game.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires}, nil
 }
 
 // AuthenticateStale implements httpapi.Tokens.
-func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*cluster.Principal, error) {
+func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*game.Principal, error) {
 	return c.Authenticate(ctx, token)
-}
-
-func (c *Cluster) team(token string) (*cluster.Principal, error) {
-	parts := strings.Split(token, "!")
-	if len(parts) != 4 {
-		return nil, errToken
-	}
-	life, _ := strconv.ParseUint(parts[1], 10, 64)
-	generation, _ := strconv.ParseUint(parts[3], 10, 32)
-	h := fsm.HuntRef{ID: fsm.HuntID(parts[0]), Incarnation: fsm.Incarnation(life)}
-	if e := c.hunts[h.ID]; e == nil || e.info.Incarnation != h.Incarnation || generation == 0 {
-		return nil, errToken
-	}
-	return &cluster.Principal{Role: "team", Hunt: h, Team: fsm.TeamID(parts[2]), Generation: uint32(generation)}, nil
-}
-
-// CheckTeam implements httpapi.Tokens.
-func (c *Cluster) CheckTeam(ctx context.Context, p *cluster.Principal, _ engine.Consistency) error {
-	if err := c.enter(ctx, "CheckTeam"); err != nil {
-		return err
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return fsmgame.Query(c.machine).CheckGeneration(p.Hunt.ID, p.Hunt.Incarnation, p.Team, p.Generation)
-}
-
-// TeamToken implements httpapi.Tokens. The fake does not sign.
-func (c *Cluster) TeamToken(h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
-	return fmt.Sprintf("%s%s!%d!%s!%d", teamPrefix, h.ID, h.Incarnation, team, generation), nil
-}
-
-// KeyedHash implements httpapi.Tokens.
-func (c *Cluster) KeyedHash(_ context.Context, message []byte) ([]byte, error) {
-	h := hmac.New(sha256.New, []byte(c.HashKey))
-	h.Write(message)
-	return h.Sum(nil)[:16], nil
 }
 
 // CreateToken implements httpapi.Tokens.
 func (c *Cluster) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
-	if err := c.enter(ctx, "CreateToken"); err != nil {
+	if err := c.Begin(ctx, "CreateToken"); err != nil {
 		return controller.Token{}, "", err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := len(c.tokens)
 	t := controller.Token{
-		ID: fmt.Sprintf("tk-%04d", n), Role: role, Hunt: hunt, Created: c.now, Uses: uses, Limited: uses > 0,
+		ID: fmt.Sprintf("tk-%04d", n), Role: role, Hunt: hunt, Created: c.Now(), Uses: uses, Limited: uses > 0,
 	}
 	if role == "join" && ttl == 0 {
 		ttl = 24 * time.Hour
 	}
 	if ttl > 0 {
-		t.Expires = c.now + fsm.Time(ttl.Microseconds())
+		t.Expires = c.Now() + fsm.Time(ttl.Microseconds())
 	}
 	secret := fmt.Sprintf("cairn_%c_%04d", role[0], n)
 	c.tokens[secret] = t
@@ -105,7 +60,7 @@ func (c *Cluster) CreateToken(ctx context.Context, role string, hunt fsm.HuntID,
 
 // RevokeToken implements httpapi.Tokens.
 func (c *Cluster) RevokeToken(ctx context.Context, id string) error {
-	if err := c.enter(ctx, "RevokeToken"); err != nil {
+	if err := c.Begin(ctx, "RevokeToken"); err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -121,7 +76,7 @@ func (c *Cluster) RevokeToken(ctx context.Context, id string) error {
 
 // ListTokens implements httpapi.Tokens.
 func (c *Cluster) ListTokens(ctx context.Context) ([]controller.Token, error) {
-	if err := c.enter(ctx, "ListTokens"); err != nil {
+	if err := c.Begin(ctx, "ListTokens"); err != nil {
 		return nil, err
 	}
 	c.mu.Lock()
@@ -139,28 +94,25 @@ const nodeID = "01J0000000000000000000000A"
 func (c *Cluster) Routing(ctx context.Context) (*rest.Routing, error) {
 	return &rest.Routing{Version: 1, SlotFunction: fsm.SlotVersion, Partitions: []rest.RoutePartition{
 		{ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: "127.0.0.1:8080"},
-	}}, c.enter(ctx, "Routing")
+	}}, c.Begin(ctx, "Routing")
 }
 
 // Cluster implements httpapi.Operator.
 func (c *Cluster) Cluster(ctx context.Context, _ engine.Consistency) (*rest.Cluster, error) {
-	c.mu.Lock()
-	hunts := len(c.hunts)
-	c.mu.Unlock()
 	return &rest.Cluster{
 		ID: "01J0000000000000000000000C", Version: "test", FeatureLevel: 1, ControllerLeader: nodeID,
 		Nodes: []rest.Node{{
 			ID: nodeID, Name: "n1", Address: "127.0.0.1:7400", HTTP: "127.0.0.1:8080", State: "alive",
 			Controller: "leader", Version: "test", Load: &rest.Load{Replicas: 1, Leading: 1, CPU: 0.5},
 		}},
-		Partitions: 1, TableVersion: 1, Hunts: hunts,
-	}, c.enter(ctx, "Cluster")
+		Partitions: 1, TableVersion: 1, Hunts: len(c.Metadata().State().Hunts()),
+	}, c.Begin(ctx, "Cluster")
 }
 
-// node returns the only node, after a change of which method tells.
+// node returns the only node, as it would be after the named method.
 func (c *Cluster) node(ctx context.Context, method, node string) (*rest.Node, error) {
 	cl, err := c.Cluster(ctx, engine.Default)
-	if err := errors.Join(err, c.enter(ctx, method)); err != nil {
+	if err := errors.Join(err, c.Begin(ctx, method)); err != nil {
 		return nil, err
 	}
 	if n := cl.Nodes[0]; node == n.Name || node == string(n.ID) {
@@ -171,7 +123,7 @@ func (c *Cluster) node(ctx context.Context, method, node string) (*rest.Node, er
 }
 
 // Drain, Undrain, Leave, Remove and Transfer implement httpapi.Operator: they
-// change nothing and answer as if they had.
+// change nothing, but respond as if they had.
 func (c *Cluster) Drain(ctx context.Context, node string) (*rest.Node, error) {
 	return c.node(ctx, "Drain", node)
 }
@@ -207,7 +159,7 @@ func (c *Cluster) Recover(ctx context.Context, partitions []fsm.PartitionID, acc
 	if len(partitions) > 0 {
 		return nil, fsm.Errorf(fsm.Conflict, "partition %d has a leader; nothing needs to be given up", partitions[0])
 	}
-	return &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}, c.enter(ctx, "Recover")
+	return &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}, c.Begin(ctx, "Recover")
 }
 
 // Checkpoint implements httpapi.Operator: the only replica agrees with itself.
@@ -217,12 +169,11 @@ func (c *Cluster) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) 
 			return nil, fsm.Errorf(fsm.NotFound, "there is no partition %d", p)
 		}
 	}
-	c.mu.Lock()
-	hash := c.machine.Hash()
-	c.mu.Unlock()
+	var hash [32]byte
+	c.Replicas()[0].View(func(m *partition.Machine) { hash = m.Hash() })
 	return &rest.Checkpoints{Partitions: []rest.Checkpoint{{
 		ID: 0, Index: 7, Agree: true, Replicas: []rest.ReplicaHash{{Node: nodeID, Hash: hex.EncodeToString(hash[:])}},
-	}}}, c.enter(ctx, "Checkpoint")
+	}}}, c.Begin(ctx, "Checkpoint")
 }
 
 // Partitions implements httpapi.Operator.
@@ -231,14 +182,14 @@ func (c *Cluster) Partitions(ctx context.Context, _ engine.Consistency) (*rest.P
 		ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: nodeID, Preferred: nodeID, State: "ok",
 		Replicas: []rest.ReplicaInfo{{Node: nodeID, Role: "voter", Applied: 7, CaughtUp: true}},
 		Target:   []fsm.NodeID{nodeID},
-	}}}, c.enter(ctx, "Partitions")
+	}}}, c.Begin(ctx, "Partitions")
 }
 
 // Snapshots implements httpapi.Operator.
 func (c *Cluster) Snapshots(ctx context.Context) (*rest.Snapshots, error) {
 	return &rest.Snapshots{Snapshots: []rest.Snapshot{
 		{Partition: 0, Node: nodeID, Index: 7, Term: 1, Size: 100, Taken: Start},
-	}}, c.enter(ctx, "Snapshots")
+	}}, c.Begin(ctx, "Snapshots")
 }
 
 // Live implements httpapi.Operator.

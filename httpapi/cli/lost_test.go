@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	service "cairn/cluster/game"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 )
@@ -24,7 +24,7 @@ func TestReplayStop(t *testing.T) {
 	stopping, stop := context.WithCancel(t.Context())
 	defer stop()
 	var judged atomic.Int64
-	c.Before = func(ctx context.Context, _ service.Submission) error {
+	c.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
 		if judged.Add(1) == 20 {
 			stop() // SIGTERM: http.Server.Shutdown ends Config.Stopping
 		}
@@ -104,22 +104,17 @@ func TestTeamAddUnknown(t *testing.T) {
 	}
 }
 
-// withoutPartition is a cluster that has lost the partition of one team.
-type withoutPartition struct{ *inMemory }
-
-type inMemory = apitest.Cluster // which has a method Cluster
-
-func (c withoutPartition) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (*fsmgame.Team, bool, error) {
-	if cmd.Team == "lost" {
-		return nil, false, fsm.Errorf(fsm.Unavailable, "no leader")
-	}
-	return c.inMemory.CreateTeam(ctx, cmd)
-}
-
 // TestImportLostPartition checks that retries for an unavailable team do not use up the attempts
 // of the other teams.
 func TestImportLostPartition(t *testing.T) {
-	h := httpapi.New(httpapi.Config{Cluster: withoutPartition{apitest.New()}})
+	c := apitest.New()
+	c.Intercept = func(cmd *partition.Command) *partition.Result {
+		if cmd.Team == "lost" {
+			return &partition.Result{Err: fsm.Errorf(fsm.Unavailable, "no leader")}
+		}
+		return nil
+	}
+	h := httpapi.New(httpapi.Config{Cluster: c})
 	var streams atomic.Int64
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "teams:batch") && streams.Add(1) == importTries+1 {

@@ -16,8 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/game"
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/client"
@@ -97,7 +97,7 @@ func TestBatchRequests(t *testing.T) {
 func TestBatchOrderAcrossRequests(t *testing.T) {
 	fake, c := withRed(t)
 	var judged atomic.Int64
-	fake.Before = func(_ context.Context, in game.Submission) error {
+	fake.Before = func(_ context.Context, in *fsmgame.Submit) error {
 		if in.Key == "0" {
 			return fsm.Errorf(fsm.Unavailable, "an election")
 		}
@@ -151,7 +151,7 @@ func TestBatchNodeDies(t *testing.T) {
 	ts := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: fake}))
 	defer ts.Close()
 	dying := dial(t, ts.URL)
-	fake.Before = func(_ context.Context, in game.Submission) error {
+	fake.Before = func(_ context.Context, in *fsmgame.Submit) error {
 		if in.Key == "10" {
 			ts.CloseClientConnections()
 		}
@@ -175,7 +175,7 @@ func TestBatchUnreachable(t *testing.T) {
 func TestBatchLineRejected(t *testing.T) {
 	ctx := context.Background()
 	fake, c := withRed(t)
-	fake.Before = func(context.Context, game.Submission) error {
+	fake.Before = func(context.Context, *fsmgame.Submit) error {
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: "full", After: 20 * time.Millisecond}
 	}
 	defer func() { fake.Before = nil }()

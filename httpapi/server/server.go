@@ -96,7 +96,7 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 	nodeConf.Again = func() { fail(errRestart) }
 	var service *game.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
-		service = game.New(e, log)
+		service = game.New(e, game.Config{Logger: log, Rejected: nodeConf.Events.Refused})
 		return service.Hooks()
 	}
 	node, err := cluster.Open(ctx, nodeConf, func(f cluster.Founded) error {

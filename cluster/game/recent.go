@@ -1,10 +1,11 @@
-package httpapi
+package game
 
 import (
 	"context"
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
@@ -12,6 +13,8 @@ const (
 	// recentAge is the maximum age of a cached value, counted from when its
 	// fetch began.
 	recentAge = time.Second
+	// fetchTimeout bounds a fetch, which is independent of any one request.
+	fetchTimeout = 10 * time.Second
 	// maxFetches bounds the fetches in progress; more are Overloaded.
 	maxFetches = 256
 	// maxWaiters bounds the requests that wait for a fetch; more are Unavailable.
@@ -53,7 +56,7 @@ func (r *recent[K, V]) get(ctx context.Context, key K, fetch func(context.Contex
 	if hit = f != nil && time.Since(f.began) < recentAge; !hit {
 		if r.fetching >= maxFetches {
 			r.mu.Unlock()
-			r.rejected("queue_full")
+			r.rejected(admission.ReasonQueueFull)
 			return nil, false, fsm.Errorf(fsm.Overloaded, "this node is reading %d leaderboards or team counts already; try again", maxFetches)
 		}
 		r.fetching++
@@ -96,7 +99,7 @@ func (r *recent[K, V]) wait(ctx context.Context, event <-chan struct{}) error {
 		r.waiting--
 	}()
 	if full {
-		r.rejected("queue_full")
+		r.rejected(admission.ReasonQueueFull)
 		return &fsm.Error{Kind: fsm.Unavailable, After: 2 * time.Second, Msg: "the hunt's partitions are slow to respond; try again"}
 	}
 	select {
@@ -117,7 +120,7 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *fetched[V], fetch func
 		close(f.expired)
 	})
 	time.AfterFunc(recentAge-time.Since(f.began), expire)
-	ctx, cancel := context.WithTimeout(ctx, DefaultTimeout)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	if f.value, f.err = fetch(ctx); f.err != nil {
 		expire()

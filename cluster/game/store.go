@@ -6,12 +6,16 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+// Store is a typed client of the engine: it encodes commands and queries, and merges
+// the partitions' responses. It neither authorizes nor hides anything, so adapters
+// use a Session instead.
+type Store struct{ *Catalog }
 
 // Submission is an answer to be judged.
 type Submission struct {
@@ -28,10 +32,7 @@ type Submission struct {
 
 // Submit judges and records an answer. It is recorded once per key, however
 // often and through whichever node it is retried.
-func (s *Service) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
-	if err := hunt.CheckAnswer(in.Answer); err != nil {
-		return nil, err
-	}
+func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
 	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
 		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key},
 		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Class == admission.Bulk,
@@ -40,28 +41,20 @@ func (s *Service) Submit(ctx context.Context, in Submission) (*fsmgame.Submissio
 }
 
 // CreateTeam creates a team. A retry with the same key returns that team, with created false.
-func (s *Service) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error) {
-	if err := hunt.CheckName(cmd.Name); err != nil {
-		return nil, false, err
-	}
-	team, replayed, err := propose[fsmgame.Team](ctx, s.engine, admission.Player, cmd)
+func (s *Store) CreateTeam(ctx context.Context, class admission.Class, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error) {
+	team, replayed, err := propose[fsmgame.Team](ctx, s.engine, class, cmd)
 	return team, err == nil && !replayed, err
 }
 
 // PatchTeam changes a team.
-func (s *Service) PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error) {
-	if cmd.Name != nil {
-		if err := hunt.CheckName(*cmd.Name); err != nil {
-			return nil, err
-		}
-	}
+func (s *Store) PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error) {
 	team, _, err := propose[fsmgame.Team](ctx, s.engine, admission.Operator, cmd)
 	return team, err
 }
 
 // RotateToken revokes a team's tokens by advancing its generation. The command
 // needs a key, so that a retry after a lost response does not rotate again.
-func (s *Service) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error) {
+func (s *Store) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error) {
 	team, _, err := propose[fsmgame.Team](ctx, s.engine, admission.Operator, cmd)
 	return team, err
 }
@@ -81,7 +74,7 @@ func propose[T any, P fsmgame.Pointer[T]](ctx context.Context, e engine.Engine, 
 }
 
 // Team returns a team with its clues.
-func (s *Service) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*fsmgame.Team, engine.Staleness, error) {
+func (s *Store) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*fsmgame.Team, engine.Staleness, error) {
 	t, age, err := fetch(s.teamReader(ctx, h, team, c), teamQuery(h, team), fsmgame.Read[fsmgame.Team])
 	return &t, age, err
 }
@@ -92,7 +85,7 @@ const maxTokenStaleness = 5 * time.Second
 
 // CheckGeneration returns Unauthenticated if a team's token of the given
 // generation has been revoked.
-func (s *Service) CheckGeneration(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency) error {
+func (s *Store) CheckGeneration(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency) error {
 	query := generationQuery(h, team, generation)
 	if c == engine.Stale {
 		_, age, err := s.teamReader(ctx, h, team, c)(query)
@@ -106,7 +99,7 @@ func (s *Service) CheckGeneration(ctx context.Context, h fsm.HuntRef, team fsm.T
 
 // Submissions returns up to limit of a team's submissions, newest first, with
 // numbers less than below. A below of 0 starts at the newest.
-func (s *Service) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, engine.Staleness, error) {
+func (s *Store) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, engine.Staleness, error) {
 	return paginate(limit, func(last *fsmgame.Submission, limit int) ([]fsmgame.Submission, engine.Staleness, error) {
 		if last != nil {
 			below = last.Number
@@ -116,7 +109,7 @@ func (s *Service) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamI
 }
 
 // teamReader returns a function that queries a team's partition.
-func (s *Service) teamReader(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) engine.ReadFunc {
+func (s *Store) teamReader(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) engine.ReadFunc {
 	return func(query []byte) ([]byte, engine.Staleness, error) {
 		resp, age, err := s.engine.Read(ctx, engine.Key{Hunt: h.ID, Team: team}, c, query)
 		if fsm.KindOf(err) == fsm.NotFound {

@@ -1,0 +1,207 @@
+package game
+
+import (
+	"context"
+	"sort"
+	"strings"
+	"sync"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+)
+
+// topRows is the length of the cached head of a leaderboard. A page that lies
+// within it does not need a scan of all teams.
+const topRows = 100
+
+// boardKey identifies a cached leaderboard. A hunt has at most four, from which
+// pages of every size, division and position are cut.
+type boardKey struct {
+	incarnation fsm.Incarnation
+	ranking     string
+	whole       bool // all rows, rather than topRows
+	stale       bool
+}
+
+// Leaderboard is an immutable snapshot of a hunt's ranking.
+type Leaderboard struct {
+	AsOf fsm.Time
+	rows map[string][]RankedRow // by division; "" has all
+	more bool                   // the partitions have further rows
+	age  engine.Staleness
+
+	render    sync.Once
+	rendering any
+}
+
+// RankedRow is a row with its rank in a division, or overall.
+type RankedRow struct {
+	*fsmgame.Row
+	Rank  int
+	Index int // in Leaderboard.Rows
+}
+
+// Rows returns the rows of all divisions.
+func (b *Leaderboard) Rows() []RankedRow { return b.rows[""] }
+
+// Rendering returns the result of the first build that it was given. An adapter
+// keeps its encoded form of the leaderboard here, so that both expire together.
+func (b *Leaderboard) Rendering(build func() any) any {
+	b.render.Do(func() { b.rendering = build() })
+	return b.rendering
+}
+
+// CacheResult says how a page relates to the leaderboard cache.
+type CacheResult uint8
+
+const (
+	CacheBypassed CacheResult = iota
+	CacheHit                  // cached, or being fetched for another request
+	CacheMiss
+)
+
+// LeaderboardPage is a range of a Leaderboard's rows.
+type LeaderboardPage struct {
+	Board *Leaderboard
+	Rows  []RankedRow
+	Start int  // the position of Rows in their division, within Board
+	Whole bool // Rows are all that Board has of the division
+	More  bool // more rows follow
+	Cache CacheResult
+}
+
+// Ranking identifies the meaning of the hunt's rank keys; a cursor is valid only
+// under the ranking that issued it. With fresh set, it includes every acknowledged
+// edit. It needs AccessRead.
+func (s *Session) Ranking(ctx context.Context, fresh bool) (string, error) {
+	if fresh {
+		if err := s.refresh(ctx); err != nil {
+			return "", err
+		}
+		if err := s.authorizeReader(ctx); err != nil {
+			return "", err
+		}
+	}
+	return rankingOf(s.hunt.Document), nil
+}
+
+func rankingOf(doc *hunt.Document) string {
+	return strings.Join(doc.Ranking, ",") + " " + string(doc.FinishClue)
+}
+
+// Leaderboard returns a page of the leaderboard; the session sets q.Version. Only
+// an organizer's strong read bypasses the cache, and only an authenticated caller
+// may read strongly. It needs AccessRead.
+func (s *Session) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardPage, error) {
+	q.Version = s.hunt.Version
+	if q.Consistency == engine.Strong {
+		if s.req.Who == nil {
+			return nil, fsm.Errorf(fsm.Unauthenticated, "consistency=strong needs a token; without it the leaderboard is at most 1 s old")
+		}
+		if err := s.checkToken(ctx, engine.Default); err != nil {
+			return nil, err
+		}
+		if s.organizes() {
+			b, err := s.store.leaderboard(ctx, s.ref, q)
+			if err != nil {
+				return nil, err
+			}
+			return &LeaderboardPage{Board: b, Rows: b.Rows(), Whole: true, More: b.more}, nil
+		}
+	}
+	top := q.Division == "" && q.After == nil && 0 < q.Limit && q.Limit <= topRows
+	b, result, err := s.cachedBoard(ctx, !top, q.Consistency)
+	if err != nil {
+		return nil, err
+	}
+	rows := b.rows[q.Division]
+	start, end := 0, len(rows)
+	if q.After != nil {
+		start = sort.Search(len(rows), func(i int) bool { return q.After.Less(rows[i].Place) })
+	}
+	if q.Limit > 0 {
+		end = min(end, start+q.Limit)
+	}
+	return &LeaderboardPage{
+		Board: b, Rows: rows[start:end], Start: start, Whole: end-start == len(rows), More: b.more || end < len(rows), Cache: result,
+	}, nil
+}
+
+// cachedBoard returns the hunt's cached leaderboard. A strong read waits for the
+// next fetch: anyone may be able to register a team, so a team's token must not be
+// enough to trigger a read of all partitions.
+func (s *Session) cachedBoard(ctx context.Context, whole bool, c engine.Consistency) (*Leaderboard, CacheResult, error) {
+	boards := s.service.boards
+	key := boardKey{incarnation: s.ref.Incarnation, ranking: rankingOf(s.hunt.Document), whole: whole, stale: c == engine.Stale}
+	if c == engine.Strong {
+		if err := boards.awaitExpiry(ctx, key); err != nil {
+			return nil, 0, err
+		}
+	}
+	q, ref := BoardQuery{Version: s.hunt.Version, Consistency: c}, s.ref // the fetch may outlive the session
+	if !whole {
+		q.Limit = topRows
+	}
+	f, hit, err := boards.get(ctx, key, func(ctx context.Context) (*Leaderboard, error) { return s.store.leaderboard(ctx, ref, q) })
+	if err != nil {
+		return nil, 0, err
+	}
+	s.observe(f.value.age + engine.Staleness(time.Since(f.began).Truncate(time.Millisecond)))
+	if hit {
+		return f.value, CacheHit, nil
+	}
+	return f.value, CacheMiss, nil
+}
+
+// leaderboard reads a page from the partitions and ranks its rows within each division.
+func (s *Store) leaderboard(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*Leaderboard, error) {
+	page, age, err := s.Board(ctx, h, q)
+	if err != nil {
+		return nil, err
+	}
+	b := &Leaderboard{AsOf: page.AsOf, age: age, more: page.More, rows: map[string][]RankedRow{}}
+	for i := range page.Rows {
+		row := RankedRow{Row: &page.Rows[i], Rank: page.Ranks[i], Index: i}
+		b.rows[""] = append(b.rows[""], row)
+		if row.Division == "" {
+			continue
+		}
+		rows := b.rows[row.Division]
+		if row.Rank = len(rows) + 1; len(rows) > 0 && rows[len(rows)-1].Key == row.Key {
+			row.Rank = rows[len(rows)-1].Rank
+		}
+		b.rows[row.Division] = append(rows, row)
+	}
+	return b, nil
+}
+
+// Rank returns the rank of a team that Session.Team returned, or 0 if it is not
+// listed. It is exact for organizers. For others it is the team's rank among the
+// other teams of the cached leaderboard.
+func (s *Session) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consistency) (int, error) {
+	if !t.Listed {
+		return 0, nil
+	}
+	if s.organizes() {
+		rank, age, err := s.store.Rank(ctx, s.ref, fsmgame.Place{Key: t.Rank, Team: t.ID}, c)
+		s.observe(age)
+		return rank, err
+	}
+	b, _, err := s.cachedBoard(ctx, true, c)
+	if err != nil {
+		return 0, err
+	}
+	rank := 1
+	for _, row := range b.Rows() {
+		if !row.Key.Less(t.Rank) {
+			break
+		}
+		if row.Team != t.ID { // the team may have scored since it was read
+			rank++
+		}
+	}
+	return rank, nil
+}

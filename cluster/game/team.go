@@ -1,0 +1,210 @@
+package game
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+// A partition installs a new version a few milliseconds after the catalog has it.
+// In between, a clue that the new version locks would be shown with its new text,
+// so a read of a team retries with exponential backoff before it accepts the old state.
+const (
+	installBackoff = 20 * time.Millisecond
+	installRetries = 6
+)
+
+// Team returns the request's team as the caller may see it: without clues if the
+// hunt has not begun for it or it is disqualified, and with Meta for organizers
+// only. It needs AccessTeam.
+func (s *Session) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, error) {
+	if err := s.requireTeam(AccessTeam); err != nil {
+		return nil, err
+	}
+	if err := s.load(ctx); err != nil {
+		return nil, err
+	}
+	t, err := s.readInstalled(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if t.Version > s.hunt.Version && c != engine.Stale { // this node's catalog lags behind the partition
+		h, err := s.store.FreshHunt(ctx, s.ref.ID)
+		if err != nil {
+			return nil, err
+		}
+		if s.hunt = h; h.Ref() != s.ref {
+			return nil, s.noTeam()
+		}
+	}
+	if !begun(s.hunt, t, s.service.meta.Now()) || s.barred(t) {
+		t.Clues = nil
+	}
+	if !s.organizes() {
+		t.Meta = ""
+	}
+	return t, nil
+}
+
+// readInstalled reads the team, preferably under the session's version of the hunt or a later one.
+func (s *Session) readInstalled(ctx context.Context, c engine.Consistency) (*fsmgame.Team, error) {
+	t, age, err := s.store.Team(ctx, s.ref, s.req.Team, c)
+	s.observe(age)
+	for n := 0; err == nil && n < installRetries && c != engine.Stale && t.Version < s.hunt.Version; n++ {
+		select {
+		case <-time.After(installBackoff << n):
+		case <-ctx.Done():
+			return t, nil
+		}
+		if newer, _, err := s.store.Team(ctx, s.ref, s.req.Team, c); err == nil {
+			t = newer
+		}
+	}
+	return t, err
+}
+
+// barred reports whether the caller is the team itself, and it is disqualified.
+func (s *Session) barred(t *fsmgame.Team) bool {
+	return t.Status == fsmgame.Disqualified && !s.organizes()
+}
+
+// begun reports whether clues may be shown to a team. Test teams play before the
+// start, but not in a draft.
+func begun(h *Hunt, t *fsmgame.Team, now fsm.Time) bool {
+	if state, _ := hunt.ParseState(h.State); t.Kind == fsmgame.Test {
+		return state != fsmgame.Draft
+	}
+	played := slices.ContainsFunc(t.Clues, func(c fsmgame.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
+	return started(&h.Hunt, h.Document.StartsAt, now, played)
+}
+
+// ClueView is an unlocked clue: the team's progress and the text that it may see.
+type ClueView struct {
+	fsmgame.Clue
+	Round    string
+	Title    string
+	Prompt   string
+	Points   int64
+	Solution string // set once the hunt is closed
+	Hints    []HintView
+}
+
+// HintView is a hint as a team may see it.
+type HintView struct {
+	ID   string
+	Cost int64
+}
+
+// Clues returns the team's unlocked clues and the rounds that contain them. It
+// needs AccessTeam, and is Forbidden to a disqualified team.
+func (s *Session) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, []Round, error) {
+	t, err := s.Team(ctx, c)
+	if err != nil {
+		return nil, nil, err
+	}
+	if s.barred(t) {
+		return nil, nil, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
+	}
+	// The team's partition must have applied the closing too, or an answer could still count.
+	state, _ := hunt.ParseState(s.hunt.State)
+	closed := state == fsmgame.Closed && t.Version >= s.hunt.Version
+	var clues []ClueView
+	unlocked := map[string]bool{}
+	for _, progress := range t.Clues {
+		d := s.hunt.Document.Clue(progress.ID)
+		if d == nil { // it belongs to another version
+			continue
+		}
+		v := ClueView{Clue: progress, Round: d.Round, Title: d.DisplayTitle(), Prompt: d.Prompt, Points: d.Points}
+		for _, h := range d.Hints {
+			v.Hints = append(v.Hints, HintView{ID: h.ID, Cost: h.Cost})
+		}
+		if closed {
+			v.Solution = d.Solution
+		}
+		clues, unlocked[d.Round] = append(clues, v), true
+	}
+	return clues, slices.DeleteFunc(slices.Clone(s.hunt.summary.Rounds), func(r Round) bool { return !unlocked[r.ID] }), nil
+}
+
+// Teams returns up to limit teams with ids greater than after. It needs AccessOrganize.
+func (s *Session) Teams(ctx context.Context, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return nil, err
+	}
+	teams, age, err := s.store.Teams(ctx, s.ref, after, limit, c)
+	s.observe(age)
+	return teams, err
+}
+
+// PatchTeam changes the fields of the request's team that are set in patch. The
+// session supplies the hunt and team. It needs AccessOrganize.
+func (s *Session) PatchTeam(ctx context.Context, patch fsmgame.PatchTeam) (*fsmgame.Team, error) {
+	if err := cmp.Or(cleanPatch(&patch), s.requireTeam(AccessOrganize)); err != nil {
+		return nil, err
+	}
+	patch.Hunt, patch.Incarnation, patch.Team = s.ref.ID, s.ref.Incarnation, s.req.Team
+	return s.store.PatchTeam(ctx, &patch)
+}
+
+func cleanPatch(p *fsmgame.PatchTeam) (err error) {
+	if p.Name != nil {
+		err = cleanName("name", p.Name)
+	}
+	if err == nil && p.Division != nil {
+		err = CleanDivision(p.Division)
+	}
+	if err == nil && p.Meta != nil {
+		err = compactMeta(p.Meta)
+	}
+	return cmp.Or(err, checkReason(p.Reason))
+}
+
+// RotateToken revokes the team's tokens and returns a new one. A retry with the
+// same idempotency key returns the same token. It needs AccessOrganize.
+func (s *Session) RotateToken(ctx context.Context, key string) (*TeamWithToken, error) {
+	if err := s.requireTeam(AccessOrganize); err != nil {
+		return nil, err
+	}
+	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{Envelope: partition.Envelope{Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Key: key}})
+	if err != nil {
+		return nil, err
+	}
+	return s.service.withToken(ctx, s.ref, t, false)
+}
+
+// generation returns the token generation that the caller's commands must match; 0 matches any.
+func (s *Session) generation() uint32 {
+	if s.req.Who.isTeam() {
+		return s.req.Who.Generation
+	}
+	return 0
+}
+
+// Submit judges and records the team's answer to a clue, once per idempotency
+// key. The player's name is optional. It needs AccessPlay.
+func (s *Session) Submit(ctx context.Context, key string, clue fsm.ClueID, answer, player string) (*fsmgame.Submission, error) {
+	if err := cmp.Or(checkAnswer(clue, answer), cleanPlayer(&player), s.requireTeam(AccessPlay)); err != nil {
+		return nil, err
+	}
+	return s.store.Submit(ctx, Submission{
+		Hunt: s.ref, Team: s.req.Team, Generation: s.generation(), Clue: clue, Answer: answer, Key: key, Player: player,
+	})
+}
+
+// Submissions returns a page of the team's history; see Store.Submissions. It needs AccessTeam.
+func (s *Session) Submissions(ctx context.Context, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, error) {
+	if err := s.requireTeam(AccessTeam); err != nil {
+		return nil, err
+	}
+	list, age, err := s.store.Submissions(ctx, s.ref, s.req.Team, below, limit, c)
+	s.observe(age)
+	return list, err
+}

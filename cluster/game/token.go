@@ -1,0 +1,70 @@
+package game
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+// A team's token is teamTokenPrefix followed by the base64url encoding of this
+// payload, signed with the cluster's keyring:
+//
+//	uvarint  hunt incarnation
+//	uvarint  generation
+//	string   team
+//
+// Any node verifies it locally. Only the generation is checked by the team's partition.
+const teamTokenPrefix = "cairn_t_"
+
+var errInvalidTeamToken = fsm.Errorf(fsm.Unauthenticated, "the team token is not valid; ask the organizer for a new one")
+
+// IsTeamToken reports whether a token is one for AuthenticateTeam.
+func IsTeamToken(token string) bool { return strings.HasPrefix(token, teamTokenPrefix) }
+
+// TeamToken returns the token of a team's generation. It is deterministic.
+func (s *Service) TeamToken(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
+	var w wire.Writer
+	w.Uvarint(uint64(h.Incarnation))
+	w.Uvarint(uint64(generation))
+	w.String(string(team))
+	signed, err := s.keys.Sign(ctx, w.B)
+	if err != nil {
+		return "", fmt.Errorf("sign the token of team %s: %w", team, err)
+	}
+	return teamTokenPrefix + base64.RawURLEncoding.EncodeToString(signed), nil
+}
+
+// AuthenticateTeam verifies a team's token. It returns Unauthenticated if the token
+// is forged or its hunt has been deleted. It does not check the generation.
+func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principal, error) {
+	signed, err := base64.RawURLEncoding.Strict().DecodeString(strings.TrimPrefix(token, teamTokenPrefix))
+	if err != nil {
+		return nil, errInvalidTeamToken
+	}
+	payload, err := s.keys.Verify(ctx, signed)
+	if fsm.KindOf(err) == fsm.Unauthenticated {
+		return nil, errInvalidTeamToken
+	} else if err != nil {
+		return nil, err
+	}
+	r := wire.NewReader(payload)
+	incarnation, generation, team := fsm.Incarnation(r.Uvarint()), uint32(r.Int(1<<31)), readTeamID(r)
+	if r.Done() != nil {
+		return nil, errInvalidTeamToken
+	}
+	for synced := false; ; synced = true {
+		if h, ok := s.meta.State().HuntByIncarnation(incarnation); ok {
+			return &Principal{Role: RoleTeam, Hunt: fsm.HuntRef{ID: h.ID, Incarnation: incarnation}, Team: team, Generation: generation}, nil
+		}
+		if synced {
+			return nil, fsm.Errorf(fsm.Unauthenticated, "the token's hunt does not exist any more")
+		}
+		if err := s.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+}

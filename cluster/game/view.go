@@ -1,0 +1,247 @@
+package game
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
+)
+
+// Limits of the cache of summaries, and of a page of hunts. A page ends early
+// once its text exceeds maxListBytes.
+const (
+	maxSummaries    = 10_000
+	maxSummaryBytes = 16 << 20
+	maxListBytes    = 4 << 20
+)
+
+// Summary is the part of a hunt's document that readers of the hunt may see.
+type Summary struct {
+	Title       string
+	Description string
+	Public      bool
+	StartsAt    fsm.Time // 0 if unset
+	EndsAt      fsm.Time // 0 if unset
+	Ranking     []string
+	Rounds      []Round
+}
+
+// Round is the visible part of a round.
+type Round struct{ ID, Title string }
+
+// HuntView is a hunt as one caller may see it. Its slices must not be modified.
+type HuntView struct {
+	fsm.HuntRef
+	Version uint64
+	State   string
+	Summary
+	// Stable is false if the view can change without a new version, which happens
+	// when the hunt starts.
+	Stable bool
+
+	// The remaining fields are set for organizers only.
+	Reason   string        // of the last state change
+	Document []byte        // JSON; not set in lists
+	Warnings hunt.Problems // about a document that was just stored
+}
+
+// summary is a Summary with all rounds, plus the rounds that are unlocked at the start.
+type summary struct {
+	Summary
+	initial []Round
+}
+
+func summarize(d *hunt.Document) *summary {
+	return &summary{initial: roundsOf(d.InitialRounds()), Summary: Summary{
+		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
+		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
+	}}
+}
+
+func roundsOf(rounds []hunt.Round) []Round {
+	out := make([]Round, len(rounds))
+	for i := range rounds {
+		out[i] = Round{ID: rounds[i].ID, Title: rounds[i].DisplayTitle()}
+	}
+	return out
+}
+
+// size estimates the bytes that a summary takes, in memory and in a response.
+func (s *summary) size() int {
+	n := 256 + len(s.Title) + len(s.Description)
+	for _, r := range s.Rounds {
+		n += 64 + len(r.ID) + len(r.Title)
+	}
+	return n
+}
+
+// view hides what the caller may not see: the reason, and rounds that are locked at the start.
+func (s *Session) view(entry *controller.Hunt, sum *summary) HuntView {
+	v := HuntView{
+		HuntRef: fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
+		Version: entry.Version, State: entry.State, Summary: sum.Summary, Stable: true,
+	}
+	switch {
+	case s.req.Who.can(AccessOrganize, entry.ID, ""):
+		v.Reason = entry.Reason
+	case started(entry, sum.StartsAt, s.service.meta.Now(), false):
+		v.Rounds = sum.initial
+	default:
+		v.Rounds, v.Stable = nil, false
+	}
+	return v
+}
+
+// fullView is view plus the document, for organizers.
+func (s *Session) fullView(h *Hunt) *HuntView {
+	v := s.view(&h.Hunt, h.summary)
+	if s.organizes() {
+		v.Document = h.JSON
+	}
+	return &v
+}
+
+// started reports whether play has begun. A hunt that was paused or closed before
+// its start time begins when it is opened, unless the team in question has played.
+func started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
+	state, _ := hunt.ParseState(h.State)
+	return state != fsmgame.Draft && startsAt <= now && (state == fsmgame.Open || played || h.Transitioned > max(startsAt, h.Created))
+}
+
+// Hunt returns the session's hunt. It needs AccessRead.
+func (s *Session) Hunt() *HuntView { return s.fullView(s.hunt) }
+
+// ListHunts returns up to limit hunts that the caller may see, with ids greater
+// than after, and whether more follow. It needs AccessList. Anonymous callers are
+// served from this node's copy of the catalog. If the deadline passes, the error is
+// Unavailable, and a retry continues from the summaries that were cached.
+func (s *Session) ListHunts(ctx context.Context, after fsm.HuntID, limit int) (page []HuntView, more bool, err error) {
+	if err := s.checkToken(ctx, s.req.Consistency); err != nil {
+		return nil, false, err
+	}
+	meta := s.service.meta
+	if s.req.Who == nil {
+		meta.AwaitStartup(ctx)
+	} else if err := meta.ReadIndex(ctx); err != nil {
+		return nil, false, err
+	}
+	st, size := meta.State(), 0
+	for _, entry := range st.Hunts() {
+		if entry.ID <= after {
+			continue
+		}
+		sum, err := s.store.cache.summary(ctx, st, entry)
+		if ctx.Err() != nil {
+			return nil, false, fsm.Errorf(fsm.Unavailable, "the hunts could not all be read in time; try again")
+		}
+		if err != nil { // one unreadable hunt must not hide the others
+			s.service.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
+			continue
+		}
+		if !sum.Public && !s.req.Who.can(AccessRead, entry.ID, "") {
+			continue
+		}
+		if len(page) == limit || size > maxListBytes {
+			return page, true, nil
+		}
+		page, size = append(page, s.view(&entry, sum)), size+sum.size()
+	}
+	return page, false, nil
+}
+
+// CreateHunt creates a hunt from a JSON document, which it does not retain.
+// Repeating it returns created false. It needs AccessCreate.
+func (s *Session) CreateHunt(ctx context.Context, document []byte) (view *HuntView, created bool, err error) {
+	if err := s.require(AccessCreate); err != nil {
+		return nil, false, err
+	}
+	doc, err := hunt.Parse(document)
+	if err != nil {
+		return nil, false, err
+	}
+	if s.ref.ID = doc.ID; !s.organizes() {
+		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", s.req.Who.Hunt.ID)
+	}
+	h, created, err := s.store.CreateHunt(ctx, slices.Clone(document))
+	if err != nil {
+		return nil, false, err
+	}
+	view = s.fullView(h)
+	view.Warnings = warningsOf(doc)
+	return view, created, nil
+}
+
+// PutHunt replaces the hunt's document if the hunt has version ifVersion. It
+// does not retain the document, and needs AccessOrganize.
+func (s *Session) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (*HuntView, error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return nil, err
+	}
+	doc, err := hunt.Parse(document)
+	if err != nil {
+		return nil, err
+	}
+	if doc.ID != s.ref.ID {
+		return nil, invalid("id", fmt.Sprintf("is %s, but the path names %s; a hunt cannot be renamed", doc.ID, s.ref.ID))
+	}
+	// The upload may have been slow, and ifVersion refers to the session's incarnation.
+	if current, err := s.store.FreshHunt(ctx, s.ref.ID); err != nil {
+		return nil, err
+	} else if current.Ref() != s.ref {
+		return nil, fsm.Errorf(fsm.PreconditionFailed, "hunt %s was deleted and recreated during the request", s.ref.ID)
+	}
+	h, err := s.store.PutHunt(ctx, s.ref.ID, ifVersion, slices.Clone(document))
+	if err != nil {
+		return nil, err
+	}
+	view := s.fullView(h)
+	view.Warnings = warningsOf(doc)
+	return view, nil
+}
+
+// warningsOf never returns nil, which distinguishes "none" from "not checked".
+func warningsOf(doc *hunt.Document) hunt.Problems {
+	return append(hunt.Problems{}, doc.Warnings()...)
+}
+
+// SetHuntState sets the hunt's state to draft, open, paused or closed. The reason
+// is optional. It needs AccessOrganize.
+func (s *Session) SetHuntState(ctx context.Context, state, reason string) (*HuntView, error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return nil, err
+	}
+	if _, ok := hunt.ParseState(state); !ok {
+		return nil, invalid("state", "must be draft, open, paused or closed")
+	}
+	if err := checkReason(reason); err != nil {
+		return nil, err
+	}
+	h, err := s.store.SetHuntState(ctx, s.ref.ID, state, reason)
+	if err != nil {
+		return nil, err
+	}
+	return s.fullView(h), nil
+}
+
+// DeleteHunt deletes the hunt and its teams. It needs AccessOrganize.
+func (s *Session) DeleteHunt(ctx context.Context) error {
+	if err := s.require(AccessOrganize); err != nil {
+		return err
+	}
+	return s.store.DeleteHunt(ctx, s.ref.ID)
+}
+
+// Stats returns the hunt's counters. It needs AccessOrganize.
+func (s *Session) Stats(ctx context.Context, c engine.Consistency) (*fsmgame.Stats, error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return nil, err
+	}
+	stats, age, err := s.store.Stats(ctx, s.ref, c)
+	s.observe(age)
+	return stats, err
+}
