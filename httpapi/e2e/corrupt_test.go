@@ -49,7 +49,7 @@ func TestCorruptSingleNode(t *testing.T) {
 		_, err := c.at(0, "").Ready(t.Context())
 		return err
 	})
-	t.Logf("unexpected recovery output:\n%s", c.cli("partitions", "recover").stdout)
+	t.Logf("recovery output:\n%s", c.cli("partitions", "recover").stdout)
 	c.mustCLI("partitions", "recover", "--accept-loss")
 	gone := 0
 	for i := range each {

@@ -67,7 +67,7 @@ type workload struct {
 func (p *workload) lap(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.c.t.Logf("%s: until an answer: %s", what, spread(p.took))
+	p.c.t.Logf("%s: latency: %s", what, spread(p.took))
 	p.took = nil
 }
 
