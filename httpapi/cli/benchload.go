@@ -99,11 +99,11 @@ func (f *loadFlags) schedule() ([]load.Phase, error) {
 	return phases, load.CheckPhases(phases)
 }
 
-func (a *app) benchCommand() *cobra.Command {
-	return group("bench", "Generate load and measure a cluster", groupTools, a.benchLoad())
+func benchCommand(a *app) *cobra.Command {
+	return group("bench", "Generate load and measure a cluster", groupTools, benchLoad(a))
 }
 
-func (a *app) benchLoad() *cobra.Command {
+func benchLoad(a *app) *cobra.Command {
 	var f loadFlags
 	cmd := &cobra.Command{
 		Use:   "load",
@@ -139,9 +139,11 @@ Kinds of requests for --mix:
 				return err
 			}
 			if f.nodes > 0 {
-				return a.loadLocal(cmd.Context(), &f, plan)
+				return loadLocal(cmd.Context(), a, &f, plan)
 			}
-			return a.call(func(ctx context.Context, c *client.Client, _ []string) error { return a.load(ctx, c, &f, plan, nil) })(cmd, args)
+			return a.call(func(ctx context.Context, c *client.Client, _ []string) error {
+				return runLoad(ctx, a, c, &f, plan, nil)
+			})(cmd, args)
 		},
 	}
 	flags := cmd.Flags()
@@ -163,7 +165,7 @@ Kinds of requests for --mix:
 }
 
 // loadLocal runs the load against a new cluster of child processes.
-func (a *app) loadLocal(ctx context.Context, f *loadFlags, plan load.Plan) error {
+func loadLocal(ctx context.Context, a *app, f *loadFlags, plan load.Plan) error {
 	fmt.Fprintf(a.Stderr, "Starting %d nodes ...\n", f.nodes)
 	cl, remove, err := local.StartTemp(ctx, "cairn-load-", local.Config{Nodes: f.nodes, Flags: local.NoRateLimits()})
 	if err != nil {
@@ -178,14 +180,14 @@ func (a *app) loadLocal(ctx context.Context, f *loadFlags, plan load.Plan) error
 		return err
 	}
 	defer c.HTTP.CloseIdleConnections()
-	return a.load(ctx, c, f, plan, cl.PIDs())
+	return runLoad(ctx, a, c, f, plan, cl.PIDs())
 }
 
-// load creates the hunts, runs the load and prints the report, including the CPU usage of pids.
-func (a *app) load(ctx context.Context, c *client.Client, f *loadFlags, plan load.Plan, pids []int) error {
+// runLoad creates the hunts, runs the load and prints the report, including the CPU usage of pids.
+func runLoad(ctx context.Context, a *app, c *client.Client, f *loadFlags, plan load.Plan, pids []int) error {
 	name := "bench-" + strconv.FormatUint(rand.Uint64(), 36)
 	if f.nodes == 0 {
-		defer func() { a.deleteHunts(context.WithoutCancel(ctx), c, plan.Hunts) }()
+		defer func() { deleteHunts(context.WithoutCancel(ctx), a, c, plan.Hunts) }()
 	}
 	fmt.Fprintf(a.Stderr, "Registering %s in %s ...\n", count(f.teams, "team"), count(f.hunts, "hunt"))
 	for i := range f.hunts {
@@ -224,11 +226,11 @@ func (a *app) load(ctx context.Context, c *client.Client, f *loadFlags, plan loa
 		return err
 	}
 	out := reportOf(plan, r, used)
-	return a.reportLoad(out)
+	return reportLoad(a, out)
 }
 
 // deleteHunts removes the load's hunts from an existing cluster.
-func (a *app) deleteHunts(ctx context.Context, c *client.Client, hunts []load.Hunt) {
+func deleteHunts(ctx context.Context, a *app, c *client.Client, hunts []load.Hunt) {
 	for _, h := range hunts {
 		ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 		if err := c.DeleteHunt(ctx, h.ID); err != nil && fsm.KindOf(err) != fsm.NotFound {

@@ -67,11 +67,11 @@ type bundleSources struct {
 	log   string   // a node's log file
 }
 
-func (a *app) debugCommand() *cobra.Command {
-	return group("debug", "Diagnose problems", groupTools, a.online(a.debugBundle()), a.debugLog())
+func debugCommand(a *app) *cobra.Command {
+	return group("debug", "Diagnose problems", groupTools, a.online(debugBundle(a)), debugLog(a))
 }
 
-func (a *app) debugBundle() *cobra.Command {
+func debugBundle(a *app) *cobra.Command {
 	var to string
 	var from bundleSources
 	cmd := &cobra.Command{
@@ -96,12 +96,12 @@ be collected are listed in manifest.json and are not an error.`,
 			if err != nil {
 				return fmt.Errorf("create the bundle: %w", err)
 			}
-			b, err := a.bundle(ctx, c, out, now, from)
+			b, err := writeBundle(ctx, a, c, out, now, from)
 			if err := errors.Join(err, out.Close()); err != nil {
 				return errors.Join(err, os.Remove(to))
 			}
 			body := map[string]any{"file": to, "pieces": b.Pieces, "missing": b.Missing}
-			return a.emit(answer{body, func(p *page) {
+			return a.emit(view{body, func(p *page) {
 				p.printf("Wrote %s: %d entries\n", to, len(b.Pieces))
 				for _, m := range b.Missing {
 					p.printf("Missing: %s: %s\n", m.Piece, m.Error)
@@ -116,8 +116,8 @@ be collected are listed in manifest.json and are not an error.`,
 	return cmd
 }
 
-// bundle writes the archive. Entries that cannot be collected are listed in the manifest.
-func (a *app) bundle(ctx context.Context, c *client.Client, out io.Writer, now time.Time, from bundleSources) (*bundle, error) {
+// writeBundle writes the archive. Entries that cannot be collected are listed in the manifest.
+func writeBundle(ctx context.Context, a *app, c *client.Client, out io.Writer, now time.Time, from bundleSources) (*bundle, error) {
 	compressed := gzip.NewWriter(out)
 	b := &bundle{
 		tar: tar.NewWriter(compressed), now: now, Version: a.Version, Made: now,

@@ -21,7 +21,7 @@ import (
 const checkTimeout = 30 * time.Second
 
 // checkpointCommand runs a consistency check of the replicas.
-func (a *app) checkpointCommand() *cobra.Command {
+func checkpointCommand(a *app) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "checkpoint [PARTITION...]",
@@ -49,7 +49,7 @@ partition could not be checked.`,
 				return err
 			}
 			name := names(nodes.Nodes)
-			if err := a.emit(answer{out, func(p *page) { p.table(checkpointTable(out.Partitions, name)) }}); err != nil {
+			if err := a.emit(view{out, func(p *page) { p.table(checkpointTable(out.Partitions, name)) }}); err != nil {
 				return err
 			}
 			if err := checkpointVerdict(out.Partitions, name); err != nil {

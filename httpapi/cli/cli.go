@@ -82,7 +82,8 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 	return exitCode(err)
 }
 
-// app holds the state of one invocation: the configuration and the shared flags.
+// app is the environment that every command receives: the configuration, the shared flags, the
+// connection to the cluster, and the output. Commands are functions of it.
 type app struct {
 	Config
 	addrs  []string
@@ -133,19 +134,19 @@ even if a node fails.
 	f := root.PersistentFlags()
 	f.StringVar(&a.config, "config", "", "YAML `FILE` that maps flag names to values (addr: http://…)")
 	f.StringVarP(&a.output, "output", "o", "table", "output `FORMAT`: table or json")
-	for _, cmd := range a.commands() {
+	for _, cmd := range commands(a) {
 		root.AddCommand(cmd)
 	}
 	return root
 }
 
-func (a *app) commands() []*cobra.Command {
+func commands(a *app) []*cobra.Command {
 	return []*cobra.Command{
-		a.serveCommand(), a.joinCommand(), a.demoCommand(),
-		a.statusCommand(), a.nodesCommand(), a.partitionsCommand(),
-		a.drainCommand(), a.undrainCommand(), a.leaveCommand(), a.removeCommand(), a.operatorCommand(), a.tokenCommand(),
-		a.huntCommand(), a.teamCommand(), a.submitCommand(), a.replayCommand(), a.leaderboardCommand(),
-		a.benchCommand(), a.dashboardsCommand(), a.debugCommand(), a.versionCommand(),
+		serveCommand(a), joinCommand(a), demoCommand(a),
+		statusCommand(a), nodesCommand(a), partitionsCommand(a),
+		drainCommand(a), undrainCommand(a), leaveCommand(a), removeCommand(a), operatorCommand(a), tokenCommand(a),
+		huntCommand(a), teamCommand(a), submitCommand(a), replayCommand(a), leaderboardCommand(a),
+		benchCommand(a), dashboardsCommand(a), debugCommand(a), versionCommand(a),
 	}
 }
 

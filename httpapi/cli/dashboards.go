@@ -6,11 +6,11 @@ import (
 	"cairn/httpapi/dashboards"
 )
 
-func (a *app) dashboardsCommand() *cobra.Command {
-	return group("dashboards", "Export the Grafana dashboard and the Prometheus alerts", groupTools, a.dashboardsExport())
+func dashboardsCommand(a *app) *cobra.Command {
+	return group("dashboards", "Export the Grafana dashboard and the Prometheus alerts", groupTools, dashboardsExport(a))
 }
 
-func (a *app) dashboardsExport() *cobra.Command {
+func dashboardsExport(a *app) *cobra.Command {
 	var dir string
 	var force bool
 	cmd := &cobra.Command{
@@ -32,7 +32,7 @@ the top of the rules file explains how to load it and which nodes to scrape.`,
 			body := struct {
 				Files []dashboards.Exported `json:"files"`
 			}{done}
-			return a.emit(answer{body, func(p *page) {
+			return a.emit(view{body, func(p *page) {
 				t := newTable("FILE", "STATE", "USE")
 				for _, f := range done {
 					state := "unchanged"

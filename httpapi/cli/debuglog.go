@@ -18,7 +18,7 @@ import (
 // debugPort is the debug address used in all examples.
 const debugPort = "http://127.0.0.1:6060"
 
-func (a *app) debugLog() *cobra.Command {
+func debugLog(a *app) *cobra.Command {
 	var port, level string
 	var lines int
 	var follow bool
@@ -37,7 +37,7 @@ Run this on the node's machine, because it uses the node's --debug port.`,
 			if follow {
 				q.Set("follow", "true")
 			}
-			return a.readLog(cmd.Context(), strings.TrimSuffix(port, "/")+"/debug/log?"+q.Encode())
+			return readLog(cmd.Context(), a, strings.TrimSuffix(port, "/")+"/debug/log?"+q.Encode())
 		},
 	}
 	cmd.Flags().StringVar(&port, "debug", debugPort, "`URL` of the node's debug port")
@@ -48,7 +48,7 @@ Run this on the node's machine, because it uses the node's --debug port.`,
 }
 
 // readLog copies the response of a debug port to stdout.
-func (a *app) readLog(ctx context.Context, page string) error {
+func readLog(ctx context.Context, a *app, page string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, page, nil)
 	if err != nil {
 		return usagef("--debug must be a URL, such as %s", debugPort)

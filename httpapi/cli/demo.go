@@ -41,7 +41,7 @@ type demoFlags struct {
 	kill         bool
 }
 
-func (a *app) demoCommand() *cobra.Command {
+func demoCommand(a *app) *cobra.Command {
 	var flags demoFlags
 	cmd := &cobra.Command{
 		Use:     "demo",
@@ -66,7 +66,7 @@ processes and files are removed either way.`,
 			case flags.kill && flags.nodes < 3:
 				return usagef("--kill needs at least 3 nodes, to keep a quorum")
 			}
-			err := a.demo(cmd.Context(), flags)
+			err := runDemo(cmd.Context(), a, flags)
 			if cmd.Context().Err() != nil && err != nil {
 				fmt.Fprintln(a.Stderr, "Interrupted before the demo started.")
 				return nil
@@ -83,8 +83,8 @@ processes and files are removed either way.`,
 	return cmd
 }
 
-// demo starts a cluster, plays a hunt on it, and removes it.
-func (a *app) demo(ctx context.Context, flags demoFlags) error {
+// runDemo starts a cluster, plays a hunt on it, and removes it.
+func runDemo(ctx context.Context, a *app, flags demoFlags) error {
 	doc, err := hunt.ParseYAML(a.Sample)
 	if err != nil {
 		return fmt.Errorf("the sample hunt: %w", err)
@@ -100,7 +100,7 @@ func (a *app) demo(ctx context.Context, flags demoFlags) error {
 		return err
 	}
 	defer c.HTTP.CloseIdleConnections()
-	a.printAccess(cl, doc)
+	printAccess(a, cl, doc)
 	if err := settle(ctx, cl); err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (a *app) demo(ctx context.Context, flags demoFlags) error {
 	defer stop()
 	var background sync.WaitGroup
 	background.Go(func() { g.observe(playCtx) })
-	background.Go(func() { a.showProgress(playCtx, g, flags.duration) })
+	background.Go(func() { showProgress(playCtx, a, g, flags.duration) })
 	if flags.kill {
 		background.Go(func() { g.killNodes(playCtx, rand.New(rand.NewPCG(flags.seed, 0))) })
 	}
@@ -125,7 +125,7 @@ func (a *app) demo(ctx context.Context, flags demoFlags) error {
 	})
 	stop()
 	background.Wait()
-	return a.finishDemo(context.WithoutCancel(ctx), g, tried)
+	return finishDemo(context.WithoutCancel(ctx), a, g, tried)
 }
 
 func settle(ctx context.Context, cl *local.Cluster) error {
@@ -135,7 +135,7 @@ func settle(ctx context.Context, cl *local.Cluster) error {
 }
 
 // printAccess prints the addresses and the token of the demo cluster.
-func (a *app) printAccess(cl *local.Cluster, doc *hunt.Document) {
+func printAccess(a *app, cl *local.Cluster, doc *hunt.Document) {
 	fmt.Fprintln(a.Stderr)
 	for i, url := range cl.URLs() {
 		fmt.Fprintf(a.Stderr, "  %-4s %s\n", cl.Name(i), url)
@@ -170,7 +170,7 @@ func createDemoHunt(ctx context.Context, c *client.Client, doc *hunt.Document, f
 }
 
 // showProgress updates the status line until ctx is done.
-func (a *app) showProgress(ctx context.Context, g *demoMonitor, duration time.Duration) {
+func showProgress(ctx context.Context, a *app, g *demoMonitor, duration time.Duration) {
 	l := newLive(newScreen(a.Stderr, a.Getenv))
 	ticker := time.NewTicker(redrawEvery)
 	defer ticker.Stop()
@@ -190,7 +190,7 @@ func (a *app) showProgress(ctx context.Context, g *demoMonitor, duration time.Du
 }
 
 // finishDemo prints the final leaderboard and checks the cluster's counts against the players'.
-func (a *app) finishDemo(ctx context.Context, g *demoMonitor, tried int) error {
+func finishDemo(ctx context.Context, a *app, g *demoMonitor, tried int) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	board, _, err := readBoard(ctx, g.client, g.hunt, "", boardRows, client.Strong)
@@ -202,7 +202,7 @@ func (a *app) finishDemo(ctx context.Context, g *demoMonitor, tried int) error {
 		return fmt.Errorf("the final counts: %w", err)
 	}
 	mine := g.counts()
-	if err := a.emit(answer{board, func(p *page) {
+	if err := a.emit(view{board, func(p *page) {
 		p.printf("\n")
 		p.table(boardTable(board.Leaderboard))
 		p.printf("\n%s\n", mine.sentence())

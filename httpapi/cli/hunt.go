@@ -23,17 +23,17 @@ import (
 // maxDocument is the size limit of a hunt file in bytes, the same as in the API.
 const maxDocument = 16 << 20
 
-func (a *app) huntCommand() *cobra.Command {
+func huntCommand(a *app) *cobra.Command {
 	return a.online(group("hunt", "Create, change and list hunts", groupHunt,
-		a.huntCreate(), a.huntList(), a.huntShow(), a.huntUpdate(),
-		a.huntState("open", "open", "Open a hunt, so that teams can play according to its schedule"),
-		a.huntState("pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
-		a.huntState("close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
-		a.huntDelete(), a.huntValidate(),
+		huntCreate(a), huntList(a), huntShow(a), huntUpdate(a),
+		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
+		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
+		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
+		huntDelete(a), huntValidate(a),
 	))
 }
 
-func (a *app) huntCreate() *cobra.Command {
+func huntCreate(a *app) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "create -f FILE",
@@ -43,7 +43,7 @@ no effect. A different document with the same ID is rejected; see "hunt update".
 		Example: "  cairn hunt create -f hunt.yaml\n  cairn hunt create -f - < hunt.json",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			doc, err := a.readHunt(file)
+			doc, err := readHunt(a, file)
 			if err != nil {
 				return err
 			}
@@ -51,7 +51,7 @@ no effect. A different document with the same ID is rejected; see "hunt update".
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{h, func(p *page) {
+			return a.emit(view{h, func(p *page) {
 				if created {
 					p.printf("Created hunt %s, version %d, %s.\n", h.ID, h.Version, describeState(h))
 				} else {
@@ -64,7 +64,7 @@ no effect. A different document with the same ID is rejected; see "hunt update".
 	return cmd
 }
 
-func (a *app) huntUpdate() *cobra.Command {
+func huntUpdate(a *app) *cobra.Command {
 	var file, ifMatch string
 	cmd := &cobra.Command{
 		Use:   "update -f FILE",
@@ -89,7 +89,7 @@ Past submissions are not judged again:
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			doc, err := a.readHunt(file)
+			doc, err := readHunt(a, file)
 			if err != nil {
 				return err
 			}
@@ -118,8 +118,8 @@ Past submissions are not judged again:
 					fmt.Fprintf(a.Stderr, "Changed from version %d: %s.\n", before.Version, strings.Join(changed, ", "))
 				}
 			}
-			a.warnRemovedClues(ctx, c, doc)
-			return a.emit(answer{h, func(p *page) {
+			warnRemovedClues(ctx, a, c, doc)
+			return a.emit(view{h, func(p *page) {
 				p.printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
 			}})
 		}),
@@ -131,7 +131,7 @@ Past submissions are not judged again:
 
 // warnRemovedClues warns about solved clues that are no longer in the hunt, so that an accidental
 // change of an ID can be reverted in time.
-func (a *app) warnRemovedClues(ctx context.Context, c *client.Client, doc *hunt.Document) {
+func warnRemovedClues(ctx context.Context, a *app, c *client.Client, doc *hunt.Document) {
 	stats, err := c.Stats(ctx, doc.ID, client.Default)
 	if err != nil {
 		return // the update succeeded; the warning is best effort
@@ -145,7 +145,7 @@ func (a *app) warnRemovedClues(ctx context.Context, c *client.Client, doc *hunt.
 	}
 }
 
-func (a *app) huntList() *cobra.Command {
+func huntList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the hunts that the token can access",
@@ -155,7 +155,7 @@ func (a *app) huntList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{hunts, func(p *page) {
+			return a.emit(view{hunts, func(p *page) {
 				t := newTable("=ID", "TITLE", "STATE", ">VERSION", "PUBLIC", "=STARTS", "=ENDS")
 				for _, h := range hunts.Hunts {
 					t.add(string(h.ID), h.Title, h.State, strconv.FormatUint(h.Version, 10), yesNo(h.Public), when(h.StartsAt), when(h.EndsAt))
@@ -179,7 +179,7 @@ func allHunts(ctx context.Context, c *client.Client) (*rest.Hunts, error) {
 	})
 }
 
-func (a *app) huntShow() *cobra.Command {
+func huntShow(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:               "show HUNT",
 		Short:             "Show a hunt and, for organizers, its statistics",
@@ -197,7 +197,7 @@ func (a *app) huntShow() *cobra.Command {
 			if k := fsm.KindOf(err); err != nil && k != fsm.Unauthenticated && k != fsm.Forbidden {
 				return err
 			}
-			return a.emit(answer{h, func(p *page) { huntText(p, h, etag, stats) }})
+			return a.emit(view{h, func(p *page) { huntText(p, h, etag, stats) }})
 		}),
 	}
 }
@@ -243,7 +243,7 @@ func huntText(p *page, h *rest.Hunt, etag string, stats *rest.Stats) {
 	p.table(t)
 }
 
-func (a *app) huntState(verb, state, short string) *cobra.Command {
+func huntState(a *app, verb, state, short string) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:               verb + " HUNT",
@@ -255,7 +255,7 @@ func (a *app) huntState(verb, state, short string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{h, func(p *page) { p.printf("Hunt %s is %s.\n", h.ID, describeState(h)) }})
+			return a.emit(view{h, func(p *page) { p.printf("Hunt %s is %s.\n", h.ID, describeState(h)) }})
 		}),
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` to store with the change")
@@ -277,7 +277,7 @@ func describeState(h *rest.Hunt) string {
 	return text
 }
 
-func (a *app) huntDelete() *cobra.Command {
+func huntDelete(a *app) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "delete HUNT --yes",
@@ -301,7 +301,7 @@ restricted to it. Such a token therefore cannot recreate the hunt.`,
 	return cmd
 }
 
-func (a *app) huntValidate() *cobra.Command {
+func huntValidate(a *app) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "validate -f FILE",
@@ -312,7 +312,7 @@ its location. Warnings go to stderr and do not make the file invalid.`,
 		Example: "  cairn hunt validate -f hunt.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			read, err := a.readHunt(file)
+			read, err := readHunt(a, file)
 			if err != nil {
 				return err
 			}
@@ -329,7 +329,7 @@ its location. Warnings go to stderr and do not make the file invalid.`,
 			for _, w := range doc.Warnings() {
 				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 			}
-			return a.emit(answer{body, func(p *page) {
+			return a.emit(view{body, func(p *page) {
 				p.printf("%s is valid: id %s, %s, %s.\n", file, doc.ID, count(len(doc.Rounds), "round"), count(len(doc.Clues), "clue"))
 			}})
 		},
@@ -345,7 +345,7 @@ func fileFlag(cmd *cobra.Command, file *string) {
 
 // readHunt reads and validates a hunt file, and prints its problems on stderr. JSON is recognized
 // by the file extension or, without one, by a leading "{".
-func (a *app) readHunt(path string) (*hunt.Document, error) {
+func readHunt(a *app, path string) (*hunt.Document, error) {
 	data, err := a.readFile(path, maxDocument)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func (a *app) leaderboardCommand() *cobra.Command {
+func leaderboardCommand(a *app) *cobra.Command {
 	var limit int
 	var watch, strong bool
 	var division string
@@ -28,16 +28,16 @@ func (a *app) leaderboardCommand() *cobra.Command {
 			if limit < 0 {
 				return usagef("--limit must not be negative")
 			}
-			return a.show(ctx, watch, func(ctx context.Context) (answer, error) {
+			return a.show(ctx, watch, func(ctx context.Context) (view, error) {
 				cons := client.Default
 				if strong {
 					cons = client.Strong
 				}
 				board, more, err := readBoard(ctx, c, fsm.HuntID(args[0]), division, limit, cons)
 				if err != nil {
-					return answer{}, err
+					return view{}, err
 				}
-				return answer{board, func(p *page) { boardText(p, board, more) }}, nil
+				return view{board, func(p *page) { boardText(p, board, more) }}, nil
 			})
 		}),
 	}

@@ -130,9 +130,9 @@ func reportOf(plan load.Plan, r *load.Report, used *meter) *loadReport {
 
 // reportLoad prints the report. It returns an error if any request failed, because the figures are
 // then misleading.
-func (a *app) reportLoad(r *loadReport) error {
+func reportLoad(a *app, r *loadReport) error {
 	failed := int64(0)
-	err := a.emit(answer{r, func(p *page) {
+	err := a.emit(view{r, func(p *page) {
 		p.table(loadTable(r))
 		if r.GeneratorCores != nil {
 			p.printf("The generator used %.2f cores", *r.GeneratorCores)

@@ -27,7 +27,7 @@ const (
 	exitTimeout = 10 * time.Second
 )
 
-func (a *app) leaveCommand() *cobra.Command {
+func leaveCommand(a *app) *cobra.Command {
 	var node string
 	var timeout time.Duration
 	cmd := &cobra.Command{
@@ -54,7 +54,7 @@ directory of a node that has left cannot be reused: rejoin with an empty one.`,
 			if err != nil {
 				return err
 			}
-			return a.awaitGone(ctx, c, n, timeout, serves)
+			return awaitGone(ctx, a, c, n, timeout, serves)
 		}),
 	}
 	cmd.Flags().StringVar(&node, "node", "", "`NODE` to decommission: a name, an ID, or an ID prefix")
@@ -62,7 +62,7 @@ directory of a node that has left cannot be reused: rejoin with an empty one.`,
 	return a.online(cmd)
 }
 
-func (a *app) removeCommand() *cobra.Command {
+func removeCommand(a *app) *cobra.Command {
 	var node string
 	var force bool
 	var timeout time.Duration
@@ -85,7 +85,7 @@ it. Its data directory cannot be reused.`,
 			if err != nil {
 				return err
 			}
-			return a.awaitGone(ctx, c, n, timeout, func(string) bool { return false })
+			return awaitGone(ctx, a, c, n, timeout, func(string) bool { return false })
 		}),
 	}
 	needNode(cmd, &node)
@@ -100,7 +100,7 @@ func needNode(cmd *cobra.Command, node *string) {
 	cmd.MarkFlagRequired("node") // cannot fail: the flag was just declared
 }
 
-func (a *app) drainCommand() *cobra.Command {
+func drainCommand(a *app) *cobra.Command {
 	var node string
 	var timeout time.Duration
 	cmd := &cobra.Command{
@@ -116,7 +116,7 @@ undrain". The node keeps its replicas as followers.`,
 			if err != nil {
 				return err
 			}
-			return a.await(ctx, c, n, timeout, nil, func(h nodeProgress) (string, bool, error) {
+			return await(ctx, a, c, n, timeout, nil, func(h nodeProgress) (string, bool, error) {
 				return fmt.Sprintf("%s leads %s", n.Name, counted(h.leads, "partition")), h.leads == 0, h.still(n.Name, "draining")
 			}, "drained")
 		}),
@@ -126,7 +126,7 @@ undrain". The node keeps its replicas as followers.`,
 	return a.online(cmd)
 }
 
-func (a *app) undrainCommand() *cobra.Command {
+func undrainCommand(a *app) *cobra.Command {
 	var node string
 	cmd := &cobra.Command{
 		Use:     "undrain",
@@ -139,7 +139,7 @@ func (a *app) undrainCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{n, func(p *page) { p.table(nodeTable([]rest.Node{*n})) }})
+			return a.emit(view{n, func(p *page) { p.table(nodeTable([]rest.Node{*n})) }})
 		}),
 	}
 	needNode(cmd, &node)
@@ -169,7 +169,7 @@ func serves(addr string) bool {
 }
 
 // awaitGone waits until a node has left, and then up to exitTimeout until it stops serving.
-func (a *app) awaitGone(ctx context.Context, c *client.Client, n *rest.Node, timeout time.Duration, serves func(addr string) bool) error {
+func awaitGone(ctx context.Context, a *app, c *client.Client, n *rest.Node, timeout time.Duration, serves func(addr string) bool) error {
 	var left time.Time
 	empty := false
 	ended := func() error { // called while no node is reachable
@@ -178,7 +178,7 @@ func (a *app) awaitGone(ctx context.Context, c *client.Client, n *rest.Node, tim
 		}
 		return fsm.Errorf(fsm.OutcomeUnknown, "%s had no replicas and its process has exited, so it has probably left, but no other node is reachable to confirm it: check with another --addr", n.Name)
 	}
-	return a.await(ctx, c, n, timeout, ended, func(h nodeProgress) (string, bool, error) {
+	return await(ctx, a, c, n, timeout, ended, func(h nodeProgress) (string, bool, error) {
 		empty = h.adminState == "leaving" && h.replicas+h.leads == 0
 		if h.state == "left" {
 			if left.IsZero() {
@@ -192,7 +192,7 @@ func (a *app) awaitGone(ctx context.Context, c *client.Client, n *rest.Node, tim
 
 // await polls and shows progress until done reports true. While no node is reachable it calls
 // onUnreachable, if that is set, and stops on its error.
-func (a *app) await(ctx context.Context, c *client.Client, n *rest.Node, timeout time.Duration, onUnreachable func() error, done func(nodeProgress) (string, bool, error), end string) error {
+func await(ctx context.Context, a *app, c *client.Client, n *rest.Node, timeout time.Duration, onUnreachable func() error, done func(nodeProgress) (string, bool, error), end string) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	status := newLive(newScreen(a.Stderr, a.Getenv))
@@ -207,7 +207,7 @@ func (a *app) await(ctx context.Context, c *client.Client, n *rest.Node, timeout
 			}
 			if ok {
 				status.finish(func(int) string { return fmt.Sprintf("Node %s %s.", n.Name, end) })
-				return a.emit(answer{node, func(p *page) { p.table(nodeTable([]rest.Node{*node})) }})
+				return a.emit(view{node, func(p *page) { p.table(nodeTable([]rest.Node{*node})) }})
 			}
 			last = line
 			status.status(func(int) string { return line })

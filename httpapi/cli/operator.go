@@ -14,9 +14,9 @@ import (
 )
 
 // operatorCommand groups the rarely needed administrative commands.
-func (a *app) operatorCommand() *cobra.Command {
-	raft := group("raft", "Inspect and manage the Raft groups", "", a.listPeersCommand(), a.transferCommand(), a.raftRecoverCommand())
-	return a.online(group("operator", "Inspect Raft groups, check replicas and transfer leadership", groupCluster, raft, a.transferCommand(), a.checkpointCommand()))
+func operatorCommand(a *app) *cobra.Command {
+	raft := group("raft", "Inspect and manage the Raft groups", "", listPeersCommand(a), transferCommand(a), raftRecoverCommand(a))
+	return a.online(group("operator", "Inspect Raft groups, check replicas and transfer leadership", groupCluster, raft, transferCommand(a), checkpointCommand(a)))
 }
 
 // peer is a member of a group, as list-peers shows it.
@@ -29,7 +29,7 @@ type peer struct {
 	CaughtUp *bool      `json:"caught_up,omitempty"`
 }
 
-func (a *app) listPeersCommand() *cobra.Command {
+func listPeersCommand(a *app) *cobra.Command {
 	var only string
 	cmd := &cobra.Command{
 		Use:   "list-peers",
@@ -52,7 +52,7 @@ configurations, as reported by the groups' leaders.`,
 			if len(shown) == 0 {
 				return fsm.Errorf(fsm.NotFound, "group %q not found: use controller or a partition number", only)
 			}
-			return cmp.Or(a.emit(answer{map[string]any{"peers": shown}, func(p *page) { p.table(peerTable(shown)) }}), localViewError(s))
+			return cmp.Or(a.emit(view{map[string]any{"peers": shown}, func(p *page) { p.table(peerTable(shown)) }}), localViewError(s))
 		}),
 	}
 	cmd.Flags().StringVar(&only, "group", "", "show only this `GROUP`: controller or a partition number")
@@ -104,7 +104,7 @@ func partitionIDs(args []string) (ids []fsm.PartitionID, err error) {
 	return ids, nil
 }
 
-func (a *app) transferCommand() *cobra.Command {
+func transferCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "transfer PARTITION NODE",
 		Short: "Transfer a partition's leadership to another voter",
@@ -127,7 +127,7 @@ later.`,
 				return err
 			}
 			fmt.Fprintf(a.Stderr, "Partition %d is led by %s.\n", p.ID, nameOf(names(nodes.Nodes), p.Leader))
-			return a.emit(answer{p, func(out *page) { out.table(partitionTable([]rest.Partition{*p}, names(nodes.Nodes))) }})
+			return a.emit(view{p, func(out *page) { out.table(partitionTable([]rest.Partition{*p}, names(nodes.Nodes))) }})
 		}),
 	}
 }

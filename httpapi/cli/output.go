@@ -15,8 +15,8 @@ import (
 // watchEvery is the refresh interval of --watch. Leaderboards are cached for one second.
 const watchEvery = time.Second
 
-// answer is a command's output: the REST body for -o json, and a function that renders it as text.
-type answer struct {
+// view is a command's output: the REST body for -o json, and a function that renders it as text.
+type view struct {
 	body any
 	text func(p *page)
 }
@@ -52,12 +52,12 @@ func writeLine(w io.Writer, v any) error {
 }
 
 // emit prints the output in the format selected by -o.
-func (a *app) emit(ans answer) error {
+func (a *app) emit(v view) error {
 	if a.output == "json" {
-		return a.json(ans.body)
+		return a.json(v.body)
 	}
 	p := &page{screen: newScreen(a.Stdout, a.Getenv)}
-	ans.text(p)
+	v.text(p)
 	_, err := p.WriteTo(a.Stdout)
 	return err
 }
@@ -65,18 +65,18 @@ func (a *app) emit(ans answer) error {
 // show prints the result of get once or, with watch, repeatedly until ctx is done. A terminal is
 // redrawn in place, and -o json prints one line per refresh. While watching, transient errors are
 // reported and do not end the command.
-func (a *app) show(ctx context.Context, watch bool, get func(context.Context) (answer, error)) error {
-	ans, err := get(ctx)
+func (a *app) show(ctx context.Context, watch bool, get func(context.Context) (view, error)) error {
+	v, err := get(ctx)
 	if err != nil {
 		return err
 	}
 	if !watch {
-		return a.emit(ans)
+		return a.emit(v)
 	}
-	return a.watch(ctx, newScreen(a.Stdout, a.Getenv), ans, get)
+	return a.watch(ctx, newScreen(a.Stdout, a.Getenv), v, get)
 }
 
-func (a *app) watch(ctx context.Context, out *screen, ans answer, get func(context.Context) (answer, error)) error {
+func (a *app) watch(ctx context.Context, out *screen, v view, get func(context.Context) (view, error)) error {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
 	a.redraws = out.tty && a.output != "json"
@@ -87,12 +87,12 @@ func (a *app) watch(ctx context.Context, out *screen, ans answer, get func(conte
 		case err != nil && !a.redraws:
 			fmt.Fprintf(a.Stderr, "cairn: %v\n", printable(err.Error()))
 		case a.output == "json":
-			if err := writeLine(a.Stdout, ans.body); err != nil {
+			if err := writeLine(a.Stdout, v.body); err != nil {
 				return err
 			}
 		default:
 			var failed error
-			if lines, failed = a.redraw(out, ans.after(err), lines); failed != nil {
+			if lines, failed = a.redraw(out, v.after(err), lines); failed != nil {
 				return failed
 			}
 		}
@@ -101,7 +101,7 @@ func (a *app) watch(ctx context.Context, out *screen, ans answer, get func(conte
 			return nil
 		case <-ticker.C:
 		}
-		var next answer
+		var next view
 		next, err = get(ctx)
 		if ctx.Err() != nil {
 			return nil
@@ -110,26 +110,26 @@ func (a *app) watch(ctx context.Context, out *screen, ans answer, get func(conte
 			return err
 		}
 		if err == nil {
-			ans = next
+			v = next
 		}
 	}
 }
 
 // after prefixes the output with the error that prevented a refresh, if there is one.
-func (ans answer) after(err error) answer {
+func (v view) after(err error) view {
 	if err == nil {
-		return ans
+		return v
 	}
-	return answer{ans.body, func(p *page) {
+	return view{v.body, func(p *page) {
 		p.printf("Refresh failed: %s\n", strings.ReplaceAll(err.Error(), "\n", " "))
-		ans.text(p)
+		v.text(p)
 	}}
 }
 
 // redraw overwrites the given number of lines with the new output, and returns its line count.
-func (a *app) redraw(out *screen, ans answer, lines int) (int, error) {
+func (a *app) redraw(out *screen, v view, lines int) (int, error) {
 	p := &page{screen: out}
-	ans.text(p)
+	v.text(p)
 	text := p.String()
 	if !out.tty {
 		_, err := fmt.Fprintln(out.w, text)

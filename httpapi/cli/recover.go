@@ -14,7 +14,7 @@ import (
 )
 
 // recoverCommand performs an unsafe recovery of partitions that have lost their quorum.
-func (a *app) recoverCommand() *cobra.Command {
+func recoverCommand(a *app) *cobra.Command {
 	var accept bool
 	cmd := &cobra.Command{
 		Use:   "recover [PARTITION...]",
@@ -54,7 +54,7 @@ Without --accept-loss, the command only shows what it would do.`,
 				return err
 			}
 			fmt.Fprintln(a.Stderr, recovered(out))
-			return a.emit(answer{out, func(p *page) {
+			return a.emit(view{out, func(p *page) {
 				if len(out.Recoveries) > 0 {
 					p.table(recoveryTable(out.Recoveries, names(nodes.Nodes)))
 				}

@@ -10,7 +10,7 @@ import (
 )
 
 // raftRecoverCommand performs an unsafe recovery of a controller that has lost its quorum.
-func (a *app) raftRecoverCommand() *cobra.Command {
+func raftRecoverCommand(a *app) *cobra.Command {
 	var data string
 	var accept bool
 	cmd := &cobra.Command{
@@ -50,7 +50,7 @@ new one, so if this node is lost before then, run the command on one of them.`,
 				return err
 			}
 			fmt.Fprintln(a.Stderr, describeControllerCopy(c))
-			return a.emit(answer{c, func(p *page) { p.table(voterTable(c.Voters)) }})
+			return a.emit(view{c, func(p *page) { p.table(voterTable(c.Voters)) }})
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "", "the stopped node's `DIR`")

@@ -26,7 +26,7 @@ type replayFlags struct {
 	giveUp  time.Duration
 }
 
-func (a *app) replayCommand() *cobra.Command {
+func replayCommand(a *app) *cobra.Command {
 	var flags replayFlags
 	cmd := &cobra.Command{
 		Use:     "replay HUNT FILE.ndjson[.gz]",
@@ -54,7 +54,7 @@ with their line numbers, and a summary is printed on stdout.`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.replay(cmd.Context(), fsm.HuntID(args[0]), args[1], flags)
+			return runReplay(cmd.Context(), a, fsm.HuntID(args[0]), args[1], flags)
 		},
 	}
 	f := cmd.Flags()
@@ -65,18 +65,18 @@ with their line numbers, and a summary is printed on stdout.`,
 	return a.online(cmd)
 }
 
-func (a *app) replay(ctx context.Context, hunt fsm.HuntID, path string, flags replayFlags) error {
+func runReplay(ctx context.Context, a *app, hunt fsm.HuntID, path string, flags replayFlags) error {
 	pace, err := flags.pace()
 	if err != nil {
 		return err
 	}
-	if pace.Total, err = a.checkLines(ctx, path); err != nil {
+	if pace.Total, err = checkLines(ctx, a, path); err != nil {
 		return err
 	}
 	if pace.AtLeast > 0 && pace.Total == 0 {
 		return usagef("--min-duration needs a non-empty regular file, because the lines are counted first")
 	}
-	in, closeIn, err := a.openLines(path)
+	in, closeIn, err := openLines(a, path)
 	if err != nil {
 		return err
 	}
@@ -128,12 +128,12 @@ func replayOutcome(sum *replay.Summary, err error) error {
 	return nil
 }
 
-func summary(sum *replay.Summary) answer {
+func summary(sum *replay.Summary) view {
 	body := struct {
 		*replay.Summary
 		Seconds float64 `json:"seconds"`
 	}{sum, sum.Elapsed.Seconds()}
-	return answer{body, func(p *page) {
+	return view{body, func(p *page) {
 		t := newTable("RESULT", ">LINES")
 		for _, v := range verdicts {
 			t.add(v, thousands(sum.Verdicts[v]))
@@ -168,7 +168,7 @@ func (f *replayFlags) pace() (replay.Pace, error) {
 }
 
 // openLines opens a file of submissions, or standard input for "-".
-func (a *app) openLines(path string) (*replay.Reader, func() error, error) {
+func openLines(a *app, path string) (*replay.Reader, func() error, error) {
 	var in io.Reader = a.Stdin
 	closeIn := func() error { return nil }
 	if path != "-" {
@@ -191,14 +191,14 @@ const maxReported = 100
 // checkLines validates and counts a file's lines in advance, because an invalid line cannot be
 // submitted in order once its team's later lines have been. It returns 0 for standard input and
 // pipes, which can be read only once; their replay stops at the first invalid line.
-func (a *app) checkLines(ctx context.Context, path string) (int, error) {
+func checkLines(ctx context.Context, a *app, path string) (int, error) {
 	if path == "-" {
 		return 0, nil
 	}
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return 0, nil
 	}
-	r, closeIn, err := a.openLines(path)
+	r, closeIn, err := openLines(a, path)
 	if err != nil {
 		return 0, err
 	}

@@ -127,7 +127,7 @@ func (c ServeConfig) Ready(httpAddr, clusterAddr, debugAddr string) error {
 	return local.WriteReady(c.ReadyFile, r)
 }
 
-func (a *app) serveCommand() *cobra.Command {
+func serveCommand(a *app) *cobra.Command {
 	var cfg ServeConfig
 	cmd := &cobra.Command{
 		Annotations: map[string]string{ownSettings: ""},
@@ -145,14 +145,14 @@ process, which does not lose data either.`,
   cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400 --partitions 32
   CAIRN_JOIN_TOKEN=cairn_j_... cairn serve --data ./n2 --join cairn-1.example.com:7400`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.serve(cmd, cfg) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runServe(a, cmd, cfg) },
 	}
 	nodeFlags(cmd.Flags(), &cfg)
 	cmd.Flags().StringSliceVar(&cfg.Join, "join", nil, "cluster `ADDR[,ADDR...]` of members to join through")
 	return cmd
 }
 
-func (a *app) joinCommand() *cobra.Command {
+func joinCommand(a *app) *cobra.Command {
 	var cfg ServeConfig
 	cmd := &cobra.Command{
 		Annotations: map[string]string{ownSettings: ""},
@@ -167,7 +167,7 @@ simply starts. A directory of another cluster is rejected.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg.Join = strings.Split(args[0], ",")
-			return a.serve(cmd, cfg)
+			return runServe(a, cmd, cfg)
 		},
 	}
 	nodeFlags(cmd.Flags(), &cfg)
@@ -233,9 +233,9 @@ func (p *prefixes) Set(list string) error {
 	return nil
 }
 
-// serve validates the flags and runs the node. Cluster settings that were not set explicitly are
+// runServe validates the flags and runs the node. Cluster settings that were not set explicitly are
 // passed as zero, so that a restart with default flags logs no warning.
-func (a *app) serve(cmd *cobra.Command, cfg ServeConfig) error {
+func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 	cfg.JoinToken = strings.TrimSpace(cfg.JoinToken) // a token from a file ends with a newline
 	if err := cfg.Validate(); err != nil {
 		return &usageError{err}

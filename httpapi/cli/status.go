@@ -17,7 +17,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func (a *app) statusCommand() *cobra.Command {
+func statusCommand(a *app) *cobra.Command {
 	var watch bool
 	cmd := &cobra.Command{
 		Use:     "status",
@@ -33,8 +33,8 @@ suggests what to do, and exits 5. So do "cairn nodes" and "cairn partitions".`,
   cairn status -o json`,
 		Args: cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			return a.showStatus(ctx, c, watch, func(s *client.Status) answer {
-				return answer{s.Cluster, func(p *page) { statusText(p, s.Cluster, s.Partitions.Partitions) }}
+			return showStatus(ctx, a, c, watch, func(s *client.Status) view {
+				return view{s.Cluster, func(p *page) { statusText(p, s.Cluster, s.Partitions.Partitions) }}
 			})
 		}),
 	}
@@ -42,7 +42,7 @@ suggests what to do, and exits 5. So do "cairn nodes" and "cairn partitions".`,
 	return a.online(cmd)
 }
 
-func (a *app) nodesCommand() *cobra.Command {
+func nodesCommand(a *app) *cobra.Command {
 	var watch bool
 	cmd := &cobra.Command{
 		Use:     "nodes",
@@ -53,8 +53,8 @@ leading partitions. The log of the controller's leader gives the reason.`,
 		Example: "  cairn nodes\n  cairn nodes --watch",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			return a.showStatus(ctx, c, watch, func(s *client.Status) answer {
-				return answer{rest.Nodes{Nodes: s.Cluster.Nodes, Local: s.Cluster.Local}, func(p *page) { nodesText(p, s.Cluster.Nodes) }}
+			return showStatus(ctx, a, c, watch, func(s *client.Status) view {
+				return view{rest.Nodes{Nodes: s.Cluster.Nodes, Local: s.Cluster.Local}, func(p *page) { nodesText(p, s.Cluster.Nodes) }}
 			})
 		}),
 	}
@@ -62,7 +62,7 @@ leading partitions. The log of the controller's leader gives the reason.`,
 	return a.online(cmd)
 }
 
-func (a *app) partitionsCommand() *cobra.Command {
+func partitionsCommand(a *app) *cobra.Command {
 	var watch bool
 	cmd := &cobra.Command{
 		Use:     "partitions",
@@ -78,33 +78,33 @@ a replica's node is down and no other node has been assigned in its place;
 		Example: "  cairn partitions\n  cairn partitions --watch",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			return a.showStatus(ctx, c, watch, func(s *client.Status) answer {
-				return answer{s.Partitions, func(p *page) { p.table(partitionTable(s.Partitions.Partitions, names(s.Cluster.Nodes))) }}
+			return showStatus(ctx, a, c, watch, func(s *client.Status) view {
+				return view{s.Partitions, func(p *page) { p.table(partitionTable(s.Partitions.Partitions, names(s.Cluster.Nodes))) }}
 			})
 		}),
 	}
 	watchFlag(cmd, &watch)
-	cmd.AddCommand(a.recoverCommand())
+	cmd.AddCommand(recoverCommand(a))
 	return a.online(cmd)
 }
 
 // showStatus shows the cluster's state as render formats it. A local view is shown too, but
 // followed by an error, or under --watch preceded by the error's text.
-func (a *app) showStatus(ctx context.Context, c *client.Client, watch bool, render func(*client.Status) answer) error {
+func showStatus(ctx context.Context, a *app, c *client.Client, watch bool, render func(*client.Status) view) error {
 	var problem error
-	err := a.show(ctx, watch, func(ctx context.Context) (answer, error) {
+	err := a.show(ctx, watch, func(ctx context.Context) (view, error) {
 		s, err := c.Status(ctx)
 		if err != nil {
-			return answer{}, err
+			return view{}, err
 		}
-		ans, local := render(s), localViewError(s)
+		v, local := render(s), localViewError(s)
 		if !watch || local == nil {
 			problem = local
-			return ans, nil
+			return v, nil
 		}
-		return answer{ans.body, func(p *page) {
+		return view{v.body, func(p *page) {
 			p.printf("%v\n\n", local)
-			ans.text(p)
+			v.text(p)
 		}}, nil
 	})
 	return cmp.Or(err, problem)

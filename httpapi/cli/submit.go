@@ -11,7 +11,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func (a *app) submitCommand() *cobra.Command {
+func submitCommand(a *app) *cobra.Command {
 	var team, key, player string
 	cmd := &cobra.Command{
 		Use:     "submit HUNT CLUE ANSWER",
@@ -45,7 +45,7 @@ after "--".`,
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{s, func(p *page) { submissionText(p, s) }})
+			return a.emit(view{s, func(p *page) { submissionText(p, s) }})
 		}),
 	}
 	f := cmd.Flags()

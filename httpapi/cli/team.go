@@ -16,12 +16,12 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func (a *app) teamCommand() *cobra.Command {
-	return a.online(group("team", "Register, show and change teams", groupHunt, a.teamAdd(), a.teamImport(),
-		a.teamList(), a.teamShow(), a.teamHistory(), a.teamUpdate(), a.teamToken()))
+func teamCommand(a *app) *cobra.Command {
+	return a.online(group("team", "Register, show and change teams", groupHunt, teamAdd(a), teamImport(a),
+		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a)))
 }
 
-func (a *app) teamAdd() *cobra.Command {
+func teamAdd(a *app) *cobra.Command {
 	var in rest.NewTeam
 	var key string
 	cmd := &cobra.Command{
@@ -39,7 +39,7 @@ func (a *app) teamAdd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{made, func(p *page) {
+			return a.emit(view{made, func(p *page) {
 				t := newTable("=TEAM", "NAME", "=TOKEN", "STATUS")
 				t.add(string(made.Team.ID), made.Team.Name, made.Token, status(created))
 				p.table(t)
@@ -69,7 +69,7 @@ const (
 	importRetryBudget = 5 * importTries
 )
 
-func (a *app) teamImport() *cobra.Command {
+func teamImport(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "import HUNT FILE",
 		Short: "Register teams from a file and print their tokens",
@@ -103,14 +103,14 @@ status "exists". A team that was created in another way has the status "conflict
 			if len(file.problems) > 0 {
 				return fsm.Errorf(fsm.Invalid, "%s has %s; no team was registered", args[1], count(len(file.problems), "bad line"))
 			}
-			return a.importTeams(ctx, c, fsm.HuntID(args[0]), file.teams)
+			return importTeams(ctx, a, c, fsm.HuntID(args[0]), file.teams)
 		}),
 	}
 }
 
 // importTeams registers teams. After a failed request it continues with the first
 // team that has no result.
-func (a *app) importTeams(ctx context.Context, c *client.Client, hunt fsm.HuntID, teams []rest.NewTeam) error {
+func importTeams(ctx context.Context, a *app, c *client.Client, hunt fsm.HuntID, teams []rest.NewTeam) error {
 	out := bufio.NewWriter(a.Stdout)
 	defer out.Flush()
 	columns := []string{"team", "name", "token", "status"}
@@ -206,7 +206,7 @@ func teamRow(sent rest.NewTeam, line rest.TeamLine) []string {
 	return []string{string(sent.ID), name, line.Token, status, division}
 }
 
-func (a *app) teamShow() *cobra.Command {
+func teamShow(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:               "show HUNT TEAM",
 		Short:             "Show a team, its rank and its clues",
@@ -217,7 +217,7 @@ func (a *app) teamShow() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{t, func(p *page) { teamText(p, t) }})
+			return a.emit(view{t, func(p *page) { teamText(p, t) }})
 		}),
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func (a *app) teamList() *cobra.Command {
+func teamList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:               "list HUNT",
 		Short:             "List a hunt's teams by id",
@@ -31,7 +31,7 @@ func (a *app) teamList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{all, func(p *page) { teamsText(p, all.Teams) }})
+			return a.emit(view{all, func(p *page) { teamsText(p, all.Teams) }})
 		}),
 	}
 }
@@ -46,7 +46,7 @@ func teamsText(p *page, teams []rest.Team) {
 	p.table(t)
 }
 
-func (a *app) teamUpdate() *cobra.Command {
+func teamUpdate(a *app) *cobra.Command {
 	var name, kind, status, division, reason string
 	cmd := &cobra.Command{
 		Use:   "update HUNT TEAM",
@@ -84,12 +84,12 @@ solves of a test team never count, and cannot be repeated if it becomes a normal
 		if err != nil {
 			return err
 		}
-		return a.emit(answer{team, func(p *page) { teamsText(p, []rest.Team{*team}) }})
+		return a.emit(view{team, func(p *page) { teamsText(p, []rest.Team{*team}) }})
 	})
 	return cmd
 }
 
-func (a *app) teamToken() *cobra.Command {
+func teamToken(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:               "token HUNT TEAM",
 		Short:             "Issue a new team token and revoke the old ones",
@@ -100,7 +100,7 @@ func (a *app) teamToken() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{made, func(p *page) {
+			return a.emit(view{made, func(p *page) {
 				t := newTable("=TEAM", "NAME", "=TOKEN")
 				t.add(string(made.Team.ID), made.Team.Name, made.Token)
 				p.table(t)
@@ -109,7 +109,7 @@ func (a *app) teamToken() *cobra.Command {
 	}
 }
 
-func (a *app) teamHistory() *cobra.Command {
+func teamHistory(a *app) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "history HUNT TEAM",
@@ -143,7 +143,7 @@ attempts left, or while the hunt was paused or over.`,
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{all, func(p *page) {
+			return a.emit(view{all, func(p *page) {
 				p.table(historyTable(all.Submissions))
 				if all.NextPageToken != "" {
 					p.printf("\nOlder submissions exist: --limit 0 shows all.\n")

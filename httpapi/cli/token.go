@@ -13,11 +13,11 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func (a *app) tokenCommand() *cobra.Command {
-	return a.online(group("token", "Create, list and revoke tokens", groupCluster, a.tokenCreate(), a.tokenRevoke(), a.tokenList()))
+func tokenCommand(a *app) *cobra.Command {
+	return a.online(group("token", "Create, list and revoke tokens", groupCluster, tokenCreate(a), tokenRevoke(a), tokenList(a)))
 }
 
-func (a *app) tokenCreate() *cobra.Command {
+func tokenCreate(a *app) *cobra.Command {
 	var in rest.NewToken
 	var hunt string
 	var ttl time.Duration
@@ -47,7 +47,7 @@ func (a *app) tokenCreate() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{made, func(p *page) {
+			return a.emit(view{made, func(p *page) {
 				t := newTable("=ID", "ROLE", "HUNT", "=EXPIRES", "USES LEFT", "=TOKEN")
 				t.add(append(tokenCells(made.Token), made.Secret)...)
 				p.table(t)
@@ -64,7 +64,7 @@ func (a *app) tokenCreate() *cobra.Command {
 	return cmd
 }
 
-func (a *app) tokenRevoke() *cobra.Command {
+func tokenRevoke(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke ID",
 		Short: "Revoke a token by its id",
@@ -79,7 +79,7 @@ func (a *app) tokenRevoke() *cobra.Command {
 	}
 }
 
-func (a *app) tokenList() *cobra.Command {
+func tokenList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the admin, organizer and join tokens",
@@ -97,7 +97,7 @@ func (a *app) tokenList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(answer{all, func(p *page) {
+			return a.emit(view{all, func(p *page) {
 				t := newTable("=ID", "ROLE", "HUNT", "=EXPIRES", "USES LEFT", "CREATED")
 				for _, k := range all.Tokens {
 					t.add(append(tokenCells(k), when(&k.Created))...)

@@ -15,18 +15,18 @@ func TestWatchOutlives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out, told bytes.Buffer
 		a := &app{Config: Config{Stderr: &told}, output: "table"}
-		board := func(s string) answer { return answer{nil, func(p *page) { p.printf("%s\n", s) }} }
+		board := func(s string) view { return view{nil, func(p *page) { p.printf("%s\n", s) }} }
 		ctx, cancel := context.WithCancel(t.Context())
 		looks := 0
-		err := a.watch(ctx, &screen{w: &out, tty: true}, board("red 1"), func(context.Context) (answer, error) {
+		err := a.watch(ctx, &screen{w: &out, tty: true}, board("red 1"), func(context.Context) (view, error) {
 			switch looks++; looks {
 			case 1, 2:
-				return answer{}, fsm.Errorf(fsm.Unavailable, "no network\nAdvice")
+				return view{}, fsm.Errorf(fsm.Unavailable, "no network\nAdvice")
 			case 3:
 				return board("red 2"), nil
 			}
 			cancel()
-			return answer{}, ctx.Err()
+			return view{}, ctx.Err()
 		})
 		const away = "Refresh failed: no network Advice\nred 1\n"
 		want := "\r\x1b[Jred 1\n" + "\x1b[1A\r\x1b[J" + away + "\x1b[2A\r\x1b[J" + away + "\x1b[2A\r\x1b[Jred 2\n"
