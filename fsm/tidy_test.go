@@ -24,15 +24,14 @@ const (
 	module       = "cairn"
 )
 
-// topLevel is all there may be at the top, besides dotfiles and what
-// .gitignore names.
+// topLevel lists the entries of the repository's root, besides dotfiles and ignored files.
 var topLevel = []string{
-	"go.mod", "go.sum", "main.go", "fsm", "cluster", "httpapi", "store", "testdata", "findings", "Makefile", "README.md", "LICENSE",
+	"go.mod", "go.sum", "main.go", "fsm", "cluster", "httpapi", "store", "testdata", "docs", "findings", "Makefile", "README.md", "LICENSE",
 }
 
-// layers are the top folders from the top down; "" is the main package. A layer
-// imports itself and those below it. Besides, everyone but store may import
-// fsm, and everyone testdata, which embeds files and imports nothing.
+// layers lists the top-level directories from the highest to the lowest; "" is the main package. A
+// layer may import itself and lower ones, and all but store may import fsm. This also applies to
+// tests; allowedImports is the stricter table for product code.
 var layers = []string{"", "httpapi", "cluster", "store"}
 
 // impure lists the imports that would make a state machine nondeterministic. The tables of unicode
@@ -98,7 +97,7 @@ func sizes(s *source) (problems []string) {
 		return nil
 	}
 	if s.lines > maxFileLines {
-		problems = append(problems, fmt.Sprintf("%s:%d: the file has %d lines, at most %d: split it by what it does", s.name, maxFileLines+1, s.lines, maxFileLines))
+		problems = append(problems, fmt.Sprintf("%s:%d: the file has %d lines, at most %d: split it", s.name, maxFileLines+1, s.lines, maxFileLines))
 	}
 	for _, d := range s.file.Decls {
 		f, ok := d.(*ast.FuncDecl)
@@ -107,7 +106,7 @@ func sizes(s *source) (problems []string) {
 		}
 		first, last := s.fset.Position(f.Pos()).Line, s.fset.Position(f.End()).Line
 		if n := last - first + 1; n > maxFuncLines {
-			problems = append(problems, s.at(f.Pos(), "%s has %d lines, at most %d: give its steps names", f.Name.Name, n, maxFuncLines))
+			problems = append(problems, s.at(f.Pos(), "%s has %d lines, at most %d: split it", f.Name.Name, n, maxFuncLines))
 		}
 	}
 	return problems
@@ -160,7 +159,7 @@ func purity(s *source) (problems []string) {
 		}
 	}
 	for _, pos := range timeCalls(s, clock) {
-		problems = append(problems, s.at(pos, "uses the clock: time enters a state machine as a field of the command"))
+		problems = append(problems, s.at(pos, "uses the clock: pass the time as a field of the command"))
 	}
 	return problems
 }
@@ -220,7 +219,7 @@ func timeCalls(s *source, names []string) (found []token.Pos) {
 // names reports generic package names and comments that defer work.
 func names(s *source) (problems []string) {
 	if slices.Contains(dumps, s.file.Name.Name) || slices.Contains(dumps, path.Base(path.Dir(s.name))) {
-		problems = append(problems, s.at(s.file.Package, "package %s says nothing of what is inside: name it by what it provides", s.file.Name.Name))
+		problems = append(problems, s.at(s.file.Package, "package %s has a generic name: name it after what it provides", s.file.Name.Name))
 	}
 	for _, group := range s.file.Comments {
 		for _, c := range group.List {
@@ -307,8 +306,7 @@ func TestTidy(t *testing.T) {
 	}
 }
 
-// TestTopLevel keeps the top of the repository as DESIGN says: each thing has
-// one obvious room, and a new room is a decision.
+// TestTopLevel checks the entries of the repository's root.
 func TestTopLevel(t *testing.T) {
 	entries, err := os.ReadDir(repository)
 	if err != nil {
@@ -350,8 +348,8 @@ func TestTidyRules(t *testing.T) {
 		{"store does not import fsm", "store/a.go", `package a; import "cairn/fsm"`, direction, 1},
 		{"fsm imports no other layer", "fsm/a/a.go", `package a; import ("cairn/store"; "cairn/cluster"; "cairn/httpapi"; "cairn/fsm/wire")`, direction, 3},
 		{"testdata imports no other layer", "testdata/a.go", `package a; import "cairn/fsm"`, direction, 1},
-		{"raft at home", "cluster/a.go", `package a; import "github.com/hashicorp/raft"`, direction, 0},
-		{"raft abroad", "httpapi/a.go", `package a; import ("github.com/hashicorp/raft"; "github.com/hashicorp/raft-boltdb/v2")`, direction, 2},
+		{"raft in cluster", "cluster/a.go", `package a; import "github.com/hashicorp/raft"`, direction, 0},
+		{"raft in httpapi", "httpapi/a.go", `package a; import ("github.com/hashicorp/raft"; "github.com/hashicorp/raft-boltdb/v2")`, direction, 2},
 		{"raft in the benchmark binary", "httpapi/bench/a.go", `package main; import "github.com/hashicorp/raft"`, direction, 0},
 		{"another module", "httpapi/a.go", `package a; import "cairnery/raft"`, direction, 0},
 
