@@ -13,8 +13,8 @@ import (
 // outage.
 func TestWatchOutlives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var out, told bytes.Buffer
-		a := &app{Config: Config{Stderr: &told}, output: "table"}
+		var out, stderr bytes.Buffer
+		a := &app{Config: Config{Stderr: &stderr}, output: "table"}
 		board := func(s string) view { return view{nil, func(p *page) { p.printf("%s\n", s) }} }
 		ctx, cancel := context.WithCancel(t.Context())
 		looks := 0
@@ -30,8 +30,8 @@ func TestWatchOutlives(t *testing.T) {
 		})
 		const away = "Refresh failed: no network Advice\nred 1\n"
 		want := "\r\x1b[Jred 1\n" + "\x1b[1A\r\x1b[J" + away + "\x1b[2A\r\x1b[J" + away + "\x1b[2A\r\x1b[Jred 2\n"
-		if err != nil || out.String() != want || told.Len() > 0 {
-			t.Errorf("%v, stderr %q, and on the screen\n%q, want\n%q", err, told.String(), out.String(), want)
+		if err != nil || out.String() != want || stderr.Len() > 0 {
+			t.Errorf("%v, stderr %q, and on the screen\n%q, want\n%q", err, stderr.String(), out.String(), want)
 		}
 	})
 }

@@ -125,7 +125,7 @@ function done(summary)
     n = n + thread:get("good")
     print("the first bad answer: " .. thread:get("bad"))
   end
-  print(string.format('told {"Requests":%d,"Good":%d,"Status":%d,"Connect":%d,"Read":%d,"Write":%d,"Timeout":%d}',
+  print(string.format('summary {"Requests":%d,"Good":%d,"Status":%d,"Connect":%d,"Read":%d,"Write":%d,"Timeout":%d}',
     summary.requests, n, e.status, e.connect, e.read, e.write, e.timeout))
 end
 `), 0o600)
@@ -138,7 +138,7 @@ end
 	if err != nil {
 		t.Fatalf("wrk: %v\n%s", err, out)
 	}
-	_, text, _ := strings.Cut(string(out), "told ")
+	_, text, _ := strings.Cut(string(out), "summary ")
 	result := wrkResult{out: string(out)}
 	if err := json.Unmarshal([]byte(text), &result); err != nil {
 		t.Fatalf("wrk printed no summary: %v\n%s", err, out)

@@ -196,7 +196,7 @@ func TestPolite(t *testing.T) {
 	}
 	due := int64(cfg.Rate * cfg.For.Seconds())
 	if r.Rejected == 0 || r.Rejected > 10 || r.Deferred == 0 || r.Ops+r.Rejected+r.Deferred != due {
-		t.Errorf("%d done, %d refused, %d held back of %d by 10 clients", r.Ops, r.Rejected, r.Deferred, due)
+		t.Errorf("%d done, %d rejected, %d deferred of %d by 10 clients", r.Ops, r.Rejected, r.Deferred, due)
 	}
 	if r.Lag.TotalCount() == 0 || r.Lag.Max() > r.Elapsed.Microseconds() {
 		t.Errorf("%d lags up to %d us", r.Lag.TotalCount(), r.Lag.Max())
@@ -226,7 +226,7 @@ func TestRejected(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	if r.Rejected < r.Ops-1 || r.Rejected > r.Ops+1 || r.Latency.TotalCount() != r.Ops {
-		t.Errorf("%d done, %d refused, %d latencies; every second one was refused", r.Ops, r.Rejected, r.Latency.TotalCount())
+		t.Errorf("%d done, %d rejected, %d latencies; every second one was rejected", r.Ops, r.Rejected, r.Latency.TotalCount())
 	}
 }
 
@@ -280,7 +280,7 @@ func TestFailing(t *testing.T) {
 	}
 	cfg.Streams = 1
 	if _, err := Batch(t.Context(), cfg); err == nil {
-		t.Error("a batch to nobody succeeds")
+		t.Error("a batch to a closed port succeeded")
 	}
 	cfg.Concurrency = 51
 	if _, err := Single(t.Context(), cfg); err == nil {

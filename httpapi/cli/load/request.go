@@ -62,7 +62,7 @@ func parseRejection(response []byte) error {
 
 // asRejection returns the Retry-After delay and true if err is a rejection.
 func asRejection(err error) (time.Duration, bool) {
-	after, ok := err.(rejection) //nolint:errorlint // nobody wraps it
+	after, ok := err.(rejection) //nolint:errorlint // it is never wrapped
 	return time.Duration(after), ok
 }
 

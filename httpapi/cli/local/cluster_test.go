@@ -121,7 +121,7 @@ func TestCluster(t *testing.T) {
 	}
 	initial, _ := os.ReadFile(c.Log(0))
 	if n := strings.Count(string(initial), "--admin-token-file"); n != 1 {
-		t.Errorf("the founder was told %d times to write its token", n)
+		t.Errorf("the initial node was asked %d times to write its token", n)
 	}
 
 	pids = c.PIDs()

@@ -154,7 +154,7 @@ func TestPlay(t *testing.T) {
 func TestDetectsDoubleCounting(t *testing.T) {
 	_, _, wrong := game(t, &judge{forgets: true})
 	if len(wrong) == 0 {
-		t.Fatal("nobody noticed")
+		t.Fatal("no violation was reported")
 	}
 	if !strings.Contains(wrong[0], "counted as submission") {
 		t.Errorf("got %q", wrong[0])

@@ -23,7 +23,7 @@ func TestReader(t *testing.T) {
 		{"no newline at the end", good, "1"},
 		{"a byte order mark", "\ufeff" + good + "\n" + good, "1 2"},
 		{"blank lines count", "\n\n" + good + "\r\n\n" + good + "\n", "3 5"},
-		{"bad lines are told", good + "\nx\n" + good, "1 bad:2 3"},
+		{"bad lines are reported", good + "\nx\n" + good, "1 bad:2 3"},
 		{"unknown field", `{"key":"k","team":"t","clue":"c","answer":"a","colour":1}`, "bad:1"},
 		{"not valid UTF-8", good + "\n" + `{"key":"k","team":"t","clue":"c","answer":"caf` + "\xe9" + `"}`, "1 bad:2"},
 		{"two objects", good + good, "bad:1"},

@@ -32,7 +32,7 @@ type cluster struct {
 	onWire   map[fsm.TeamID]int
 	tooMany  []fsm.TeamID // teams that had two lines on the wire
 	streams  int
-	down     map[int]bool // addresses that refuse connections
+	down     map[int]bool // addresses that reject connections
 	silent   bool         // accepts lines and never answers
 }
 
@@ -179,9 +179,9 @@ func TestExactlyOnceInOrder(t *testing.T) {
 // runOnce replays a file and describes the first violation, if any.
 func runOnce(t *testing.T, c *cluster, text []byte, want map[fsm.TeamID][]string, workers int) string {
 	n := bytes.Count(text, []byte("\n"))
-	told := map[string]int{}
+	reported := map[string]int{}
 	cfg := quiet(Config{Send: c.stream, Workers: workers})
-	cfg.Result = func(line Line, res rest.BatchResult) { told[line.Key]++ }
+	cfg.Result = func(line Line, res rest.BatchResult) { reported[line.Key]++ }
 	sum, err := Run(t.Context(), reader(t, text), cfg)
 	if err != nil || !sum.Complete() || sum.Lines != n || sum.Verdicts["incorrect"] != n {
 		return fmt.Sprintf("run: %+v, %v; want %d lines, all with a result", sum, err, n)
@@ -194,13 +194,13 @@ func runOnce(t *testing.T, c *cluster, text []byte, want map[fsm.TeamID][]string
 	if len(c.tooMany) > 0 {
 		return fmt.Sprintf("teams with two lines on the wire: %v", c.tooMany)
 	}
-	for key, n := range told {
+	for key, n := range reported {
 		if n != 1 {
-			return fmt.Sprintf("line %s was told %d results", key, n)
+			return fmt.Sprintf("line %s got %d results", key, n)
 		}
 	}
-	if len(told) != n {
-		return fmt.Sprintf("%d of %d lines were told a result", len(told), n)
+	if len(reported) != n {
+		return fmt.Sprintf("%d of %d lines got a result", len(reported), n)
 	}
 	return ""
 }
@@ -325,7 +325,7 @@ func TestTruncated(t *testing.T) {
 
 // TestEnds covers the errors that end a run immediately.
 func TestEnds(t *testing.T) {
-	refuse := func(kind fsm.Kind) Send {
+	reject := func(kind fsm.Kind) Send {
 		return func(context.Context, int, []rest.BatchLine, func(rest.BatchResult) error) error {
 			return fsm.Errorf(kind, "no")
 		}
@@ -338,8 +338,8 @@ func TestEnds(t *testing.T) {
 		stream Send
 		kind   fsm.Kind
 	}{
-		{"forbidden", refuse(fsm.Forbidden), fsm.Forbidden},
-		{"no such hunt", refuse(fsm.NotFound), fsm.NotFound},
+		{"forbidden", reject(fsm.Forbidden), fsm.Forbidden},
+		{"no such hunt", reject(fsm.NotFound), fsm.NotFound},
 		{"out of order", nonsense, fsm.Internal},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -406,13 +406,13 @@ func TestRejectedLines(t *testing.T) {
 // team's later lines.
 func TestPaused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		refusals := []string{"hunt_paused", "internal"}
+		rejections := []string{"hunt_paused", "internal"}
 		var judged []string
 		stream := func(_ context.Context, _ int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
 			for _, line := range lines {
-				if len(refusals) > 0 {
-					result(rest.BatchResult{LineKey: line.Key, Error: &rest.Problem{Code: refusals[0]}})
-					refusals = refusals[1:]
+				if len(rejections) > 0 {
+					result(rest.BatchResult{LineKey: line.Key, Error: &rest.Problem{Code: rejections[0]}})
+					rejections = rejections[1:]
 					continue
 				}
 				judged = append(judged, line.Key)

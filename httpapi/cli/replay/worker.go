@@ -205,8 +205,8 @@ func fatal(err error) bool {
 	if err == nil || retryable(fsm.KindOf(err)) {
 		return false
 	}
-	_, told := errors.AsType[*fsm.Error](err)
-	return told && fsm.KindOf(err) != fsm.Internal || errors.Is(err, errMismatch)
+	_, typed := errors.AsType[*fsm.Error](err)
+	return typed && fsm.KindOf(err) != fsm.Internal || errors.Is(err, errMismatch)
 }
 
 // pause returns an exponential backoff with jitter.
