@@ -10,12 +10,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/identity"
+	"cairn/cluster/admin"
+	"cairn/cluster/membership"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/store"
 )
 
 // another starts one more node, which joins through node via.
@@ -33,8 +33,8 @@ func (s *sim) refusedNow(i int) error {
 	n := s.nodes[i].node
 	ctx, cancel := context.WithTimeout(s.t.Context(), rpc.AttemptTimeout)
 	defer cancel()
-	_, _, err := n.meta.Commit(ctx, &controller.AddMember{Now: n.clock.Time(), Member: n.self()})
-	if err != nil && n.discovery.failedWith(transport.ErrUnlisted) {
+	_, _, err := n.meta.Commit(ctx, &controller.AddMember{Now: n.clock.Time(), Member: n.membership.Self()})
+	if err != nil && n.membership.RefreshFailedWith(transport.ErrUnlisted) {
 		return fsm.Errorf(fsm.NotFound, "%v", transport.ErrUnlisted)
 	}
 	return err
@@ -64,7 +64,7 @@ func TestAnnounceToThePast(t *testing.T) {
 			return s.nodes[0].node.meta.Raft().Leads() || s.nodes[1].node.meta.Raft().Leads()
 		})
 		s.start(late)
-		time.Sleep(strangerFor - 10*time.Second)
+		time.Sleep(membership.RejectionTimeout - 10*time.Second)
 		if err := s.refusedNow(late); fsm.KindOf(err) != fsm.NotFound {
 			t.Fatalf("the old majority answers %v: this test shows nothing", err)
 		}
@@ -72,7 +72,7 @@ func TestAnnounceToThePast(t *testing.T) {
 		// around.
 		s.net.cutFrom("n2", true)
 		s.start(2)
-		time.Sleep(2 * strangerFor)
+		time.Sleep(2 * membership.RejectionTimeout)
 		if !s.nodes[0].node.meta.Raft().Leads() && !s.nodes[1].node.meta.Raft().Leads() {
 			t.Fatal("the old majority has no leader: this test shows nothing")
 		}
@@ -80,7 +80,7 @@ func TestAnnounceToThePast(t *testing.T) {
 		s.until("everybody follows the heir", func() bool {
 			s.again()
 			for _, sn := range s.nodes {
-				if sn.node.id.Incarnation <= skip || !sn.node.meta.Synced() {
+				if sn.node.id.Incarnation <= admin.MinSkip || !sn.node.meta.Synced() {
 					return false
 				}
 			}
@@ -102,7 +102,7 @@ func TestAnnounceRefused(t *testing.T) {
 		s.start(2)
 		began := time.Now()
 		s.until("it ends", func() bool { return ended.Load() != nil })
-		if err := *ended.Load(); time.Since(began) < strangerFor || !strings.Contains(err.Error(), "the name \"n1\" is taken") {
+		if err := *ended.Load(); time.Since(began) < membership.RejectionTimeout || !strings.Contains(err.Error(), "the name \"n1\" is taken") {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})
@@ -152,7 +152,7 @@ func testLostJoin(t *testing.T, token bool) {
 		s.again()
 		n := s.nodes[late].node
 		_, known := s.nodes[2].node.meta.State().Member(id)
-		return known && n.ID() == id && n.id.Incarnation > max(old, skip) && n.meta.Synced()
+		return known && n.ID() == id && n.id.Incarnation > max(old, admin.MinSkip) && n.meta.Synced()
 	})
 	if err := ended.Load(); err != nil {
 		t.Errorf("it ended: %v", *err)
@@ -162,39 +162,8 @@ func testLostJoin(t *testing.T, token bool) {
 	}
 	s.until("all follow the heir", func() bool {
 		s.again()
-		return s.nodes[0].node.meta.Synced() && s.nodes[1].node.meta.Synced() && s.nodes[0].node.id.Incarnation > skip && s.nodes[1].node.id.Incarnation > skip
+		return s.nodes[0].node.meta.Synced() && s.nodes[1].node.meta.Synced() && s.nodes[0].node.id.Incarnation > admin.MinSkip && s.nodes[1].node.id.Incarnation > admin.MinSkip
 	})
 	s.whole(3)
 	s.remembered(h, 12)
-}
-
-// TestKeepName: a node that is started without a name or a zone has those it had.
-func TestKeepName(t *testing.T) {
-	dir, err := store.Open(t.TempDir(), store.Options{OnFatal: func(err error) { t.Error(err) }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer dir.Close()
-	for _, tt := range []struct{ had, asked, want [2]string }{
-		{[2]string{"n2", "x"}, [2]string{"", ""}, [2]string{"n2", "x"}},
-		{[2]string{"n2", "x"}, [2]string{"n3", ""}, [2]string{"n3", "x"}},
-		{[2]string{"n2", "x"}, [2]string{"", "y"}, [2]string{"n2", "y"}},
-		{[2]string{"", ""}, [2]string{"", ""}, [2]string{hostName(), ""}}, // it ran before names were kept
-	} {
-		id := &identity.Identity{Cluster: "c", Node: "n", Name: tt.had[0], Zone: tt.had[1]}
-		if err := id.Save(dir); err != nil {
-			t.Fatal(err)
-		}
-		n := &Node{conf: Config{Dir: dir, Name: tt.asked[0], Zone: tt.asked[1]}}
-		if err := n.keepName(id); err != nil {
-			t.Fatal(err)
-		}
-		kept, err := identity.Load(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := [2]string{n.conf.Name, n.conf.Zone}; got != tt.want || [2]string{kept.Name, kept.Zone} != tt.want {
-			t.Errorf("had %q, asked for %q: is %q and keeps %q, %q; want %q", tt.had, tt.asked, got, kept.Name, kept.Zone, tt.want)
-		}
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/identity"
 	"cairn/cluster/meta"
 	"cairn/fsm"
@@ -30,19 +31,19 @@ func TestHeirIsLost(t *testing.T) {
 		heir := 4
 		s.enthrone(heir)
 		highest := s.halfFollowed(heir)
-		if c, err := s.inherit(1); fsm.KindOf(err) != fsm.Conflict || !c.Aside || !strings.Contains(err.Error(), "n4, which answers") {
+		if c, err := s.inherit(1); fsm.KindOf(err) != fsm.Conflict || !c.Saved || !strings.Contains(err.Error(), "n4, which is reachable") {
 			t.Errorf("recovered from %+v while the heir answers: %v", c, err)
 		}
 		s.crash(heir)
 		if err := os.RemoveAll(s.nodes[heir].data); err != nil {
 			t.Fatal(err)
 		}
-		var c ControllerCopy
+		var c admin.ControllerCopy
 		err := s.offline(1, func(sn *simNode) (err error) {
-			c, err = RecoverController(t.Context(), sn.dir, s.net.dialer(sn.name), time.Unix(1, 0))
+			c, err = admin.RecoverController(t.Context(), sn.dir, s.net.dialer(sn.name), time.Unix(1, 0))
 			return err
 		})
-		if err != nil || !c.Aside || c.Hunts != 1 || c.Members != 5 {
+		if err != nil || !c.Saved || c.Hunts != 1 || c.Members != 5 {
 			t.Fatalf("recovered %+v, %v", c, err)
 		}
 		for i := range heir {
@@ -60,7 +61,7 @@ func TestHeirIsLost(t *testing.T) {
 		s.remembered(h, 12)
 		s.until("the first heir counts as down", func() bool { return s.member(heir).Status == "down" })
 		id := s.member(heir).ID
-		s.do("remove", func(ctx context.Context) error { return s.live(0).Remove(ctx, id) })
+		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
 		s.whole(3, heir)
 		s.remembered(h, 12)
 		for i := range heir {
@@ -119,8 +120,11 @@ func (s *sim) hasController(i int) bool {
 	s.t.Helper()
 	has := false
 	err := s.offline(i, func(sn *simNode) error {
-		c, err := openSuccession(sn.dir)
-		has = err == nil && !c.aside && c.state().Bootstrapped()
+		c, err := admin.OpenOffline(sn.dir)
+		if err == nil {
+			st, saved := c.State()
+			has = !saved && st.Bootstrapped()
+		}
 		return err
 	})
 	if err != nil {
@@ -146,46 +150,46 @@ func TestAsideThroughCrashes(t *testing.T) {
 				s.crash(1)
 				s.crash(0)
 				err := s.offline(0, func(sn *simNode) error {
-					own, err := openSuccession(sn.dir)
+					own, err := identity.Load(sn.dir)
 					if err != nil {
 						return err
 					}
-					if err := meta.SaveCopy(sn.dir, own.conf.Replica); err != nil {
+					if err := meta.SaveCopy(sn.dir, own.Replica()); err != nil {
 						return err
 					}
-					stop(own.id)
-					if own.id.Renewing {
+					stop(own)
+					if own.Renewing {
 						err = sn.dir.DropSnapshots("controller")
 					}
-					return errors.Join(err, own.id.Save(sn.dir))
+					return errors.Join(err, own.Save(sn.dir))
 				})
 				if err != nil {
 					t.Fatal(err)
 				}
 				// The recovery is cut off once it has noted the new name.
 				err = s.offline(0, func(sn *simNode) error {
-					cut, err := openSuccession(sn.dir)
+					cut, err := identity.Load(sn.dir)
 					if err != nil {
 						return err
 					}
-					cut.id.Resuming, cut.id.Incarnation, cut.id.Renew = cut.id.Incarnation, cut.id.Incarnation+1<<22, 0
-					if cut.id.Renewing {
+					cut.Resuming, cut.Incarnation, cut.Renew = cut.Incarnation, cut.Incarnation+1<<22, 0
+					if cut.Renewing {
 						err = sn.dir.DropController()
-						cut.id.Renewing = false
+						cut.Renewing = false
 					}
-					return errors.Join(err, cut.id.Save(sn.dir))
+					return errors.Join(err, cut.Save(sn.dir))
 				})
 				if err != nil {
 					t.Fatal(err)
 				}
-				if c, err := s.inherit(0); err != nil || !c.Begun || c.Hunts != 1 {
+				if c, err := s.inherit(0); err != nil || !c.Incomplete || c.Hunts != 1 {
 					t.Fatalf("recovered %+v, %v", c, err)
 				}
 				s.start(0)
 				s.start(1)
 				s.until("both follow the new history", func() bool {
 					s.again()
-					return s.nodes[0].node.meta.Synced() && s.nodes[1].node.id.Incarnation > skip && s.nodes[1].node.meta.Synced()
+					return s.nodes[0].node.meta.Synced() && s.nodes[1].node.id.Incarnation > admin.MinSkip && s.nodes[1].node.meta.Synced()
 				})
 				s.remembered(h, 4)
 			})

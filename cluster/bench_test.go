@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/membership"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
@@ -52,7 +53,7 @@ const benchHunt = `{"id":"h","title":"H","attempts":{"cooldown":"none"},"clues":
 func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 	b.Helper()
 	var nodes []*Node
-	var told Founded
+	var told membership.InitialTokens
 	for i := range 3 {
 		dir, err := store.Open(b.TempDir()+"/data", store.Options{})
 		if err != nil {
@@ -69,7 +70,7 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 		if i > 0 {
 			conf.Join, conf.JoinToken = []string{nodes[0].conf.Advertise}, told.JoinToken
 		}
-		n, err := Open(b.Context(), conf, func(f Founded) error { told = f; return nil })
+		n, err := Open(b.Context(), conf, func(f membership.InitialTokens) error { told = f; return nil })
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -5,13 +5,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/replica"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
@@ -19,12 +19,12 @@ import (
 )
 
 // compared compares all partitions through node i.
-func (s *sim) compared(i int) []Comparison {
+func (s *sim) compared(i int) []admin.Comparison {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 	defer cancel()
 	began := time.Now()
-	out, err := s.live(i).Checkpoint(ctx, nil)
+	out, err := s.live(i).admin.CheckConsistency(ctx, nil)
 	if err != nil || len(out) != s.partitions {
 		s.t.Fatalf("a checkpoint of %d partitions: %+v, %v", s.partitions, out, err)
 	}
@@ -236,44 +236,11 @@ func TestLostPartitionIsNotCompared(t *testing.T) {
 	})
 }
 
-// TestJudge: whoever has what most of those have that answered is right.
-func TestJudge(t *testing.T) {
-	for _, tt := range []struct{ hashes, differ string }{
-		{"", ""},
-		{"a", "."},
-		{"-", "."},
-		{"aaa", "..."},
-		{"aab", "..x"},
-		{"baa", "x.."},
-		{"abc", "xxx"},
-		{"ab", "xx"},
-		{"a-a", "..."},
-		{"a-b", "x.x"},
-		{"aabb", "xxxx"},
-		{"aaabb", "...xx"},
-		{"---", "..."},
-	} {
-		var all []ReplicaHash
-		for _, h := range tt.hashes {
-			all = append(all, ReplicaHash{Hash: strings.Trim(string(h), "-")})
-		}
-		judge(all)
-		got := ""
-		for _, r := range all {
-			got += map[bool]string{true: "x", false: "."}[r.Differs]
-		}
-		c := Comparison{Replicas: all}
-		if got != tt.differ || c.Agree() != (!strings.Contains(got, "x") && strings.Trim(tt.hashes, "-") != "") {
-			t.Errorf("%s: got %s, want %s; agree: %v", tt.hashes, got, tt.differ, c.Agree())
-		}
-	}
-}
-
 func TestCheckpointOfUnknownPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
-		if _, err := s.live(0).Checkpoint(t.Context(), []fsm.PartitionID{7}); fsm.KindOf(err) != fsm.NotFound {
+		if _, err := s.live(0).admin.CheckConsistency(t.Context(), []fsm.PartitionID{7}); fsm.KindOf(err) != fsm.NotFound {
 			t.Errorf("got %v, want NotFound", err)
 		}
 	})

@@ -184,7 +184,7 @@ func (c *churn) isWhole() bool {
 			continue
 		}
 		if m.AdminState == controller.Draining {
-			_ = c.live(0).Drain(c.t.Context(), m.ID, false)
+			_ = c.live(0).admin.Drain(c.t.Context(), m.ID, false)
 		}
 		if members++; m.Status != "alive" {
 			return false

@@ -107,11 +107,11 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 	cut, other := (lead+1)%3, (lead+2)%3
 	w.nodes[cut].skew.Store(int64(own))
 	time.Sleep(30 * time.Second)
-	tok, text, err := w.nodeAt(other).CreateToken(t.Context(), "admin", "", 0, 0)
+	tok, text, err := w.nodeAt(other).auth.CreateToken(t.Context(), "admin", "", 0, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.nodeAt(cut).Authenticate(t.Context(), text); err != nil {
+	if _, err := w.nodeAt(cut).auth.Authenticate(t.Context(), text); err != nil {
 		t.Fatal(err)
 	}
 	for i := range w.nodes {
@@ -119,12 +119,12 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 			w.net.refuse(w.nodes[cut].name, w.nodes[i].name, true)
 		}
 	}
-	if err := w.nodeAt(other).RevokeToken(t.Context(), tok.ID); err != nil {
+	if err := w.nodeAt(other).auth.RevokeToken(t.Context(), tok.ID); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	if p, err := w.nodeAt(cut).Authenticate(ctx, text); err == nil {
+	if p, err := w.nodeAt(cut).auth.Authenticate(ctx, text); err == nil {
 		t.Errorf("the token still opens as %s", p.Role)
 	}
 	w.net.repair()
@@ -166,7 +166,7 @@ func wrongClockLeads(t *testing.T, nodes int) {
 			}
 		}
 	}
-	if leads(); led > 0 || !w.nodes[wrong].node.reports.lastReply().ClockOff() {
+	if leads(); led > 0 || !w.nodes[wrong].node.heartbeats.LastResponse().ClockOff() {
 		t.Fatalf("its clock is an hour ahead, and it leads %d partitions", led)
 	}
 	w.die(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)

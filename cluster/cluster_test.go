@@ -221,7 +221,7 @@ func TestCopiedDirectory(t *testing.T) {
 		}
 		s.start(2)
 		s.nodes = append(s.nodes, twin)
-		if err := s.tryStart(3); err == nil || !strings.Contains(err.Error(), "runs already") {
+		if err := s.tryStart(3); err == nil || !strings.Contains(err.Error(), "is already running") {
 			t.Errorf("the copy of a node that runs: %v", err)
 		}
 		if twin.node == nil {

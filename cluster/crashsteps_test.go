@@ -75,7 +75,7 @@ func crashAt(t *testing.T, at int, party string) string {
 		}
 		return s.leads(rpc.ControllerGroup)
 	})
-	s.do("leave", func(ctx context.Context) error { return s.live(0).Leave(ctx, s.nodes[leaver].id) })
+	s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, s.nodes[leaver].id) })
 	s.until("the node has left", func() bool {
 		select {
 		case i := <-trip.gone:
@@ -138,7 +138,7 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 				s.crash(lead)
 				time.Sleep(10 * time.Second)
 				s.start(lead) // before its time: nothing of it is replaced
-				s.until("everything is elsewhere", func() bool { return !wished(s.live(0).meta.State(), s.nodes[dead].id) })
+				s.until("everything is elsewhere", func() bool { return !hasTarget(s.live(0).meta.State(), s.nodes[dead].id) })
 				s.whole(3, dead)
 				s.remembered(h, 8)
 				lost := 0

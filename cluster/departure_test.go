@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/health"
+	"cairn/cluster/membership"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -22,10 +22,10 @@ func TestRemovedComesBack(t *testing.T) {
 		id := s.nodes[3].node.ID()
 		s.crash(3)
 		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
-		s.do("remove", func(ctx context.Context) error { return s.live(0).Remove(ctx, id) })
+		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
 		s.until("it is removed", func() bool { return s.member(3).State == controller.Left })
 		s.until("what it told is forgotten", func() bool {
-			_, told := s.nodes[s.controllerLeader()].node.reports.list()[id]
+			_, told := s.nodes[s.controllerLeader()].node.coordinator.Heartbeats()[id]
 			return !told
 		})
 		s.net.isolate(s.nodes[2].name, true)
@@ -35,7 +35,7 @@ func TestRemovedComesBack(t *testing.T) {
 			t.Error("a node that reaches nobody thinks that it was removed")
 		}
 		s.net.isolate(s.nodes[2].name, false)
-		time.Sleep(2 * strangerFor)
+		time.Sleep(2 * membership.RejectionTimeout)
 		for i := range 3 {
 			if s.nodes[i].left.Load() {
 				t.Errorf("member %d thinks that it was removed", i)
@@ -66,9 +66,9 @@ func TestLeaveBeforeCopied(t *testing.T) {
 		s.start(1)
 		fresh := s.nodes[1].node
 		time.Sleep(2 * time.Second)
-		s.do("leave", func(ctx context.Context) error { return old.node.Leave(ctx, old.id) })
+		s.do("leave", func(ctx context.Context) error { return old.node.admin.Leave(ctx, old.id) })
 		s.until("the new one leads the controller, and nothing is wished on the old one", func() bool {
-			return fresh.meta.Raft().Leads() && !wished(fresh.meta.State(), old.id)
+			return fresh.meta.Raft().Leads() && !hasTarget(fresh.meta.State(), old.id)
 		})
 		time.Sleep(5 * time.Second)
 		s.net.silence("n0", true)
@@ -99,7 +99,7 @@ func TestLeaveAndStopAll(t *testing.T) {
 		defer s.close()
 		time.Sleep(10 * time.Second)
 		leaves := s.nodes[2]
-		s.do("leave", func(ctx context.Context) error { return s.live(0).Leave(ctx, leaves.id) })
+		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, leaves.id) })
 		for len(leaves.node.replicas.All()) > 0 {
 			time.Sleep(time.Millisecond)
 		}
@@ -137,7 +137,7 @@ func TestLeaveDuringHandovers(t *testing.T) {
 			for i := range 200 {
 				s.handOver(fsm.PartitionID(i%s.partitions), id)
 				for range 17 {
-					if s.view().mayGo(id) != nil {
+					if s.view().CheckQuorumsWithout(id) != nil {
 						return true
 					}
 					time.Sleep(10 * time.Millisecond)
@@ -149,8 +149,8 @@ func TestLeaveDuringHandovers(t *testing.T) {
 			if !moment() {
 				t.Fatal("no hand-over was ever seen half done: this test shows nothing")
 			}
-			s.do("leave", func(ctx context.Context) error { return s.live(0).Leave(ctx, id) })
-			s.do("stay", func(ctx context.Context) error { return s.live(0).Drain(ctx, id, false) })
+			s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, id) })
+			s.do("stay", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, id, false) })
 		}
 	})
 }
@@ -168,7 +168,7 @@ func TestLeaveWithAVote(t *testing.T) {
 		s.until("it is down", func() bool { return s.member(dead).State == controller.Down })
 		s.whole(3, dead)
 		leaves := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn != s.nodes[lead] && sn != s.nodes[dead] })]
-		s.do("leave", func(ctx context.Context) error { return s.live(lead).Leave(ctx, leaves.id) })
+		s.do("leave", func(ctx context.Context) error { return s.live(lead).admin.Leave(ctx, leaves.id) })
 		with := 0 // looks at which it had left, with its vote
 		for gone := false; !gone; time.Sleep(5 * time.Millisecond) {
 			m, _ := s.nodes[lead].node.meta.State().Member(leaves.id)
@@ -184,7 +184,7 @@ func TestLeaveWithAVote(t *testing.T) {
 		if with == 0 {
 			t.Error("it left without a vote: this test shows nothing")
 		}
-		s.do("drain", func(ctx context.Context) error { return s.live(lead).Drain(ctx, s.nodes[lead].id, true) })
+		s.do("drain", func(ctx context.Context) error { return s.live(lead).admin.Drain(ctx, s.nodes[lead].id, true) })
 	})
 }
 
@@ -220,18 +220,5 @@ func (s *sim) handOver(p fsm.PartitionID, not fsm.NodeID) {
 				return
 			}
 		}
-	}
-}
-
-// TestForget: who is down or has left is no measure for the others.
-func TestForget(t *testing.T) {
-	w := &watcher{
-		samples: map[fsm.NodeID]health.Sample{"here": {}, "down": {}, "left": {}},
-		offsets: map[fsm.NodeID]time.Duration{"here": 0, "down": 0, "left": 0},
-		fresh:   []fsm.NodeID{"down", "here", "left"},
-	}
-	w.forget([]health.Member{{ID: "here"}, {ID: "down", Down: true}})
-	if len(w.samples) != 1 || len(w.offsets) != 1 || !slices.Equal(w.fresh, []fsm.NodeID{"here"}) {
-		t.Errorf("%v, %v, %v are left", w.samples, w.offsets, w.fresh)
 	}
 }

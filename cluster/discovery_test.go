@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
+	"cairn/cluster/membership"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -36,7 +38,7 @@ func (s *sim) remove(i, via int) {
 	s.until("the node is removed", func() bool {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 		defer cancel()
-		_ = n.Remove(ctx, id) // rejected until the node counts as down
+		_ = n.admin.Remove(ctx, id) // rejected until the node counts as down
 		return n.book.List().Left[id]
 	})
 }
@@ -49,7 +51,7 @@ func TestAllowList(t *testing.T) {
 		defer s.close()
 		n := s.nodes[0].node
 		member, removed := s.nodes[1].node.id.Credentials(), s.nodes[3].node.id.Credentials()
-		keys, err := n.secrets(t.Context())
+		keys, err := n.auth.Secrets(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +59,7 @@ func TestAllowList(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		id, key, pub, _ := newNode()
+		id, key, pub, _ := membership.NewNodeKey()
 		outsider := transport.Credentials{Cluster: n.id.Cluster, Node: id, CA: n.id.CA, Key: key}
 		if outsider.Cert, err = ca.Issue(pub, n.id.Cluster, id); err != nil {
 			t.Fatal(err)
@@ -120,7 +122,7 @@ func TestStaleMemberList(t *testing.T) {
 				})
 				if len(replaced) == 2 {
 					s.start(0)
-					time.Sleep(2 * strangerFor)
+					time.Sleep(2 * membership.RejectionTimeout)
 					if s.nodes[0].node.book.Allows(heir.ID()) || s.nodes[0].left.Load() {
 						t.Fatal("without a source for its member list, the node must reject new members and keep running")
 					}
@@ -229,7 +231,7 @@ func TestLostJoins(t *testing.T) {
 		s.until("both are members again", func() bool {
 			s.again()
 			return !slices.ContainsFunc(late, func(i int) bool {
-				return s.nodes[i].node.id.Incarnation <= skip || !s.nodes[i].node.meta.Synced()
+				return s.nodes[i].node.id.Incarnation <= admin.MinSkip || !s.nodes[i].node.meta.Synced()
 			})
 		})
 	})

@@ -90,7 +90,7 @@ func (e nodeEngine) Replicas() (out []engine.Replica) {
 
 func (e nodeEngine) Metadata() engine.Metadata { return nodeMetadata(e) }
 
-func (e nodeEngine) Keyring() engine.Keyring { return keyring{e.node.secrets} }
+func (e nodeEngine) Keyring() engine.Keyring { return e.node.auth }
 
 // nodeMetadata implements engine.Metadata.
 type nodeMetadata struct{ node *Node }

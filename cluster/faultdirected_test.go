@@ -351,7 +351,7 @@ func TestNewcomerCatchesUpFirst(t *testing.T) {
 		s.nodes[spare].disk.Slow(5 * time.Second)
 		s.die(s.rng, []int{others[0]}, false)
 		s.until("the table wishes a replica on the spare node", func() bool {
-			return wished(s.nodeAt(lead).meta.State(), newcomer)
+			return hasTarget(s.nodeAt(lead).meta.State(), newcomer)
 		})
 		for range 200 {
 			time.Sleep(100 * time.Millisecond)

@@ -260,7 +260,7 @@ func (w *faultWorld) leave(rng *rand.Rand) string {
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, 10*time.Second)
 	defer cancel()
-	if err := l.node.Leave(ctx, l.node.ID()); err != nil {
+	if err := l.node.admin.Leave(ctx, l.node.ID()); err != nil {
 		return ""
 	}
 	return fmt.Sprint("node ", i)
@@ -289,7 +289,7 @@ func (w *faultWorld) drain(rng *rand.Rand) string {
 	set := func(on bool) {
 		ctx, cancel := context.WithTimeout(l.ctx, 10*time.Second)
 		defer cancel()
-		_ = l.node.Drain(ctx, l.node.ID(), on) // heal sees to those that stay
+		_ = l.node.admin.Drain(ctx, l.node.ID(), on) // heal sees to those that stay
 	}
 	set(true)
 	w.linger(rng, 0, 15*time.Second)

@@ -114,7 +114,7 @@ func (w *faultWorld) CountTeams(ctx context.Context, i int, id fsm.HuntID) (team
 
 func (w *faultWorld) CreateToken(ctx context.Context, i int, hunt fsm.HuntID) (id, token string, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		t, text, err := n.CreateToken(ctx, "organizer", hunt, 0, 0)
+		t, text, err := n.auth.CreateToken(ctx, "organizer", hunt, 0, 0)
 		id, token = t.ID, text
 		return err
 	})
@@ -122,12 +122,12 @@ func (w *faultWorld) CreateToken(ctx context.Context, i int, hunt fsm.HuntID) (i
 }
 
 func (w *faultWorld) RevokeToken(ctx context.Context, i int, id string) error {
-	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.RevokeToken(ctx, id) })
+	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.auth.RevokeToken(ctx, id) })
 }
 
 func (w *faultWorld) ListTeams(ctx context.Context, i int, _ fsm.HuntID, token string) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		who, err := n.Authenticate(ctx, token)
+		who, err := n.auth.Authenticate(ctx, token)
 		if err == nil {
 			_, _, err = n.Teams(ctx, who.Hunt, "", 10, Default)
 		}

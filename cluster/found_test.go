@@ -80,7 +80,7 @@ func TestJoinAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		via = []string{}
-		if err := s.tryStart(1); err == nil || !strings.Contains(err.Error(), "had no answer") {
+		if err := s.tryStart(1); err == nil || !strings.Contains(err.Error(), "unfinished join") {
 			t.Errorf("a node that was to join founds a cluster: %v", err)
 		}
 		via = []string{"other"}

@@ -43,18 +43,19 @@ func (n *Node) Gauges() Gauges {
 	g := Gauges{
 		ControllerContact: n.meta.Raft().SinceLeaderContact(),
 		Partitions:        len(st.Partitions()), TableVersion: st.TableVersion(),
-		Nodes: map[string]int{}, ClockOffset: n.reports.clockOffset(),
+		Nodes: map[string]int{},
 	}
+	g.ClockOffset, _ = n.heartbeats.ClockOffset()
 	g.Messages, g.Bytes = n.link.Sent()
 	g.Writes = n.link.Writes()
-	g.Heartbeats, g.Lost = n.reports.answered.Load(), n.reports.lost.Load()
+	g.Heartbeats, g.Lost = n.heartbeats.Counts()
 	g.Admission, g.CutOff = n.scheduler.Stats(), n.router.Breakers().Count()
 	g.Free, _ = n.conf.Dir.Free()
 	for _, s := range NodeStates {
 		g.Nodes[s] = 0
 	}
 	for _, m := range st.Members() {
-		switch s, known := n.watcher.state(m.ID); {
+		switch s, known := n.coordinator.NodeState(m.ID); {
 		case known && m.State == controller.Alive && s != health.Alive:
 			g.Nodes["suspect"]++
 		case m.State == controller.Alive && m.AdminState != controller.Serving:

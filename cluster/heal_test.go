@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
@@ -135,9 +136,9 @@ func TestDamageIsKept(t *testing.T) {
 			s.crash(0)
 			s.start(0)
 		}
-		var plan []Recovery
+		var plan []admin.Recovery
 		s.until("it can go on", func() bool { plan, _ = s.plan(); return len(plan) == 1 && plan[0].Damaged })
-		s.do("recover", func(ctx context.Context) error { return s.live(0).Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 		s.settle()
 		s.remembered(h, 8)
 	})
@@ -234,7 +235,7 @@ func TestGrows(t *testing.T) {
 		s.until("leaderships are even", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
-			v, err := s.live(0).View(ctx)
+			v, err := s.live(0).admin.View(ctx)
 			if err != nil {
 				return false
 			}
@@ -322,14 +323,14 @@ func TestTokens(t *testing.T) {
 		h := s.create(1)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if p, err := s.live(1).Authenticate(ctx, s.told.AdminToken); err != nil || p.Role != "admin" {
+		if p, err := s.live(1).auth.Authenticate(ctx, s.told.AdminToken); err != nil || p.Role != "admin" {
 			t.Fatalf("%+v, %v", p, err)
 		}
-		_, organizer, err := s.live(2).CreateToken(ctx, "organizer", "h", 0, 0)
+		_, organizer, err := s.live(2).auth.CreateToken(ctx, "organizer", "h", 0, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := s.live(0).Authenticate(ctx, organizer)
+		p, err := s.live(0).auth.Authenticate(ctx, organizer)
 		if err != nil || p.Role != "organizer" || p.Hunt != h {
 			t.Fatalf("%+v, %v", p, err)
 		}
@@ -363,7 +364,7 @@ func TestTokens(t *testing.T) {
 
 func revoke(t *testing.T, s *sim, ctx context.Context, text string) {
 	t.Helper()
-	list, err := s.live(0).ListTokens(ctx)
+	list, err := s.live(0).auth.ListTokens(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -373,15 +374,15 @@ func revoke(t *testing.T, s *sim, ctx context.Context, text string) {
 			id = token.ID
 		}
 	}
-	if err := s.live(1).RevokeToken(ctx, id); err != nil {
+	if err := s.live(1).auth.RevokeToken(ctx, id); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 3 {
-		if _, err := s.live(i).Authenticate(ctx, text); fsm.KindOf(err) != fsm.Unauthenticated {
+		if _, err := s.live(i).auth.Authenticate(ctx, text); fsm.KindOf(err) != fsm.Unauthenticated {
 			t.Errorf("node %d honors a revoked token: %v", i, err)
 		}
 	}
-	if err := s.live(1).RevokeToken(ctx, id); fsm.KindOf(err) != fsm.NotFound {
+	if err := s.live(1).auth.RevokeToken(ctx, id); fsm.KindOf(err) != fsm.NotFound {
 		t.Errorf("revoked again: %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/meta"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
@@ -30,7 +31,7 @@ func TestTwoHistories(t *testing.T) {
 		s.start(heir)
 		s.until("one follows the heir", func() bool {
 			s.again()
-			return s.nodes[between].node.id.Incarnation > skip && s.nodes[between].node.meta.Synced()
+			return s.nodes[between].node.id.Incarnation > admin.MinSkip && s.nodes[between].node.meta.Synced()
 		})
 		s.net.isolate(s.nodes[heir].name, true)
 		old := s.oldMajority()
@@ -61,7 +62,7 @@ func TestTwoHistories(t *testing.T) {
 		if took := time.Since(began); err != nil || took > 5*time.Second {
 			t.Errorf("its own leader came back after a second; it was current after %v, %v", took, err)
 		}
-		if st := n.meta.State(); st.Version() <= skip {
+		if st := n.meta.State(); st.Version() <= admin.MinSkip {
 			t.Errorf("it is current at version %d", st.Version())
 		}
 	})
@@ -106,7 +107,7 @@ func TestRevokedElsewhere(t *testing.T) {
 		if err := n.meta.WaitApplied(ctx, n.meta.Here(1)); err != nil {
 			t.Errorf("a place in its own log: %v", err)
 		}
-		there := meta.Position{Index: 1, Issuer: fsm.Replica{Node: n.ID(), Incarnation: n.id.Incarnation + skip}}
+		there := meta.Position{Index: 1, Issuer: fsm.Replica{Node: n.ID(), Incarnation: n.id.Incarnation + admin.MinSkip}}
 		if err := n.meta.WaitApplied(ctx, there); err == nil {
 			t.Error("a place in another log is reached")
 		}

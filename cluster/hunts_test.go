@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/hunt"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
@@ -75,7 +76,10 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 		defer s.close()
 		n := s.nodes[0].node
 		hash := upload(t, n, []byte(`{"id":"newer","of":"tomorrow"}`), flate.BestSpeed)
-		token, text := newToken("organizer", "newer", n.conf.Now(), 0)
+		token, text, err := n.auth.Generate(auth.RoleOrganizer, "newer", 0, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, c := range []controller.Command{
 			&controller.CreateHunt{Now: n.clock.Time(), Hunt: "newer", State: "draft", Hash: hash},
 			&controller.CreateToken{Now: n.clock.Time(), Token: token},
@@ -84,7 +88,7 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := n.Authenticate(t.Context(), text); err != nil {
+		if _, err := n.auth.Authenticate(t.Context(), text); err != nil {
 			t.Errorf("Authenticate: %v", err)
 		}
 		if _, err := n.Hunt(t.Context(), "newer"); fsm.KindOf(err) != fsm.Internal {

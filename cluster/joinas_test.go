@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/membership"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -33,7 +34,7 @@ func TestJoinAuthorization(t *testing.T) {
 		defer s.net.listen("target").Close()
 		n, victim := s.nodes[0].node, s.nodes[1].node.id
 		token := func(ttl time.Duration, uses uint32) string {
-			_, text, err := n.CreateToken(t.Context(), "join", "", ttl, uses)
+			_, text, err := n.auth.CreateToken(t.Context(), "join", "", ttl, uses)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -43,7 +44,7 @@ func TestJoinAuthorization(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		_, fingerprint, _ := transport.ParseJoinToken(valid)
 		join := func(token string, id fsm.NodeID, key []byte, address string) error {
-			req, _ := json.Marshal(joinRequest{
+			req, _ := json.Marshal(membership.JoinRequest{
 				Token: token, Clock: fsm.TimeOf(time.Now()),
 				Member: controller.Member{ID: id, Name: string(id), Address: address, Level: controller.FeatureLevel},
 			})
@@ -51,13 +52,13 @@ func TestJoinAuthorization(t *testing.T) {
 			return err
 		}
 		defer s.net.listen("first").Close()
-		first, firstKey, _, _ := newNode()
+		first, firstKey, _, _ := membership.NewNodeKey()
 		for range 2 { // the second time as after a lost response
 			if err := join(once, first, firstKey, "first"); err != nil {
 				t.Fatal(err)
 			}
 		}
-		id, key, _, _ := newNode()
+		id, key, _, _ := membership.NewNodeKey()
 		for _, tt := range []struct {
 			name, token string
 			id          fsm.NodeID
@@ -92,7 +93,7 @@ func TestAnnounceAnother(t *testing.T) {
 		s := newSimOf(t, 2, 1)
 		defer s.close()
 		lead := s.controllerLeader()
-		m := s.nodes[lead].node.self()
+		m := s.nodes[lead].node.membership.Self()
 		m.Address = "elsewhere"
 		n := s.nodes[1-lead].node
 		entry := controller.Encode(&controller.AddMember{Now: n.clock.Time(), Member: m})

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/fsm"
 )
 
@@ -15,33 +16,33 @@ func TestKeyToken(t *testing.T) {
 		s, other := newSimOf(t, 2, 1), newSimOf(t, 1, 1)
 		defer s.close()
 		defer other.close()
-		token, err := KeyToken(s.nodes[0].data, time.Now())
+		token, err := auth.KeyToken(s.nodes[0].data, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, sn := range s.nodes {
-			if p, err := sn.node.Authenticate(t.Context(), token); err != nil || p.Role != "admin" {
+			if p, err := sn.node.auth.Authenticate(t.Context(), token); err != nil || p.Role != "admin" {
 				t.Errorf("%s: %+v, %v", sn.name, p, err)
 			}
 		}
 		refused := func(n *Node, token, why string) {
-			if _, err := n.Authenticate(t.Context(), token); fsm.KindOf(err) != fsm.Unauthenticated {
+			if _, err := n.auth.Authenticate(t.Context(), token); fsm.KindOf(err) != fsm.Unauthenticated {
 				t.Errorf("%s: %v", why, err)
 			}
 		}
 		refused(other.nodes[0].node, token, "in another cluster")
-		refused(s.nodes[0].node, keyPrefix, "without a proof")
+		refused(s.nodes[0].node, "cairn_k_", "without a proof")
 		forged := []byte(token)
-		forged[len(keyPrefix)+2] ^= 1
+		forged[len("cairn_k_")+2] ^= 1
 		refused(s.nodes[0].node, string(forged), "with another end")
-		later, err := KeyToken(s.nodes[0].data, time.Now().Add(time.Hour))
+		later, err := auth.KeyToken(s.nodes[0].data, time.Now().Add(time.Hour))
 		if err != nil {
 			t.Fatal(err)
 		}
 		refused(s.nodes[0].node, later, "for longer than minutes")
-		time.Sleep(keyTTL)
+		time.Sleep(auth.KeyTokenTTL)
 		refused(s.nodes[0].node, token, "after its time")
-		if _, err := KeyToken(t.TempDir(), time.Now()); err == nil {
+		if _, err := auth.KeyToken(t.TempDir(), time.Now()); err == nil {
 			t.Error("a token was made from an empty directory")
 		}
 	})

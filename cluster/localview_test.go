@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
+	"cairn/cluster/auth"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 )
@@ -32,7 +34,7 @@ func TestStaleViewWithoutQuorum(t *testing.T) {
 				s.spread()
 				last := (s.controllerLeader() + tt.survivor) % 3
 				n := s.nodes[last].node
-				if v, err := n.StaleView(t.Context()); err != nil || v.Local != nil || v.FailureTolerance() != 1 {
+				if v, err := n.admin.StaleView(t.Context()); err != nil || v.Local != nil || v.FailureTolerance() != 1 {
 					t.Fatalf("with a quorum: %+v, %v", v, err)
 				}
 				tt.lose(s, (last+1)%3)
@@ -54,14 +56,14 @@ func TestStaleViewWithoutQuorum(t *testing.T) {
 func checkQuorumLost(t *testing.T, n *Node, token string) {
 	t.Helper()
 	start := time.Now()
-	if _, err := n.AuthenticateStale(t.Context(), token); err != nil {
+	if _, err := n.auth.AuthenticateStale(t.Context(), token); err != nil {
 		t.Fatal(err)
 	}
-	v, err := n.StaleView(t.Context())
+	v, err := n.admin.StaleView(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(start); took > viewTimeout+rpc.PingTimeout {
+	if took := time.Since(start); took > admin.ViewTimeout+rpc.PingTimeout {
 		t.Errorf("the view took %v", took)
 	}
 	if l := v.Local; l == nil || !l.QuorumLost() || l.Reachable != 1 || l.Voters != 3 || v.Leader != "" || v.FailureTolerance() != 0 {
@@ -73,7 +75,7 @@ func checkQuorumLost(t *testing.T, n *Node, token string) {
 		}
 	}
 	for _, p := range v.Partitions {
-		if p.State != quorumLost || p.Leader != "" {
+		if p.State != admin.PartitionQuorumLost || p.Leader != "" {
 			t.Errorf("partition %d is %s, led by %q", p.ID, p.State, p.Leader)
 		}
 	}
@@ -87,7 +89,7 @@ func TestStaleViewWaitsForElection(t *testing.T) {
 		s.spread()
 		lead := s.controllerLeader()
 		s.net.silence(s.nodes[lead].name, true)
-		v, err := s.live(lead + 1).StaleView(t.Context())
+		v, err := s.live(lead + 1).admin.StaleView(t.Context())
 		if err != nil || v.Local != nil || v.Leader == s.nodes[lead].id {
 			t.Errorf("view %+v, %v; want that of a new leader", v, err)
 		}
@@ -100,7 +102,7 @@ func TestAuthenticateStale(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		create := func(role string, ttl time.Duration) (id, text string) {
-			token, text, err := s.live(0).CreateToken(t.Context(), role, "", ttl, 0)
+			token, text, err := s.live(0).auth.CreateToken(t.Context(), role, "", ttl, 0)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -112,20 +114,20 @@ func TestAuthenticateStale(t *testing.T) {
 		if err := s.live(0).meta.Raft().Snapshot(); err != nil { // a restart restores the token from it
 			t.Fatal(err)
 		}
-		if err := s.live(0).RevokeToken(t.Context(), id); err != nil {
+		if err := s.live(0).auth.RevokeToken(t.Context(), id); err != nil {
 			t.Fatal(err)
 		}
 		s.crash(1)
 		s.crash(2)
 		time.Sleep(time.Minute)
-		if p, err := s.live(0).AuthenticateStale(t.Context(), s.told.AdminToken); err != nil || p.Role != "admin" {
+		if p, err := s.live(0).auth.AuthenticateStale(t.Context(), s.told.AdminToken); err != nil || p.Role != "admin" {
 			t.Errorf("a valid admin token: %+v, %v", p, err)
 		}
 		rejected := func(name, token string) {
 			t.Helper()
 			start := time.Now()
-			_, err := s.live(0).AuthenticateStale(t.Context(), token)
-			if took := time.Since(start); err == nil || fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "quorum") || took > verifyTimeout {
+			_, err := s.live(0).auth.AuthenticateStale(t.Context(), token)
+			if took := time.Since(start); err == nil || fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "quorum") || took > auth.StaleTimeout {
 				t.Errorf("%s token: %v after %v", name, err, took)
 			}
 		}
@@ -151,7 +153,7 @@ func TestDegraded(t *testing.T) {
 		for _, wait := range []time.Duration{10 * time.Second, 2 * DefaultReassignAfter} {
 			time.Sleep(wait)
 			v := s.view()
-			if slices.ContainsFunc(v.Partitions, func(p PartitionView) bool { return p.State != "degraded" }) || v.FailureTolerance() != 0 {
+			if slices.ContainsFunc(v.Partitions, func(p admin.PartitionView) bool { return p.State != "degraded" }) || v.FailureTolerance() != 0 {
 				t.Fatalf("failure tolerance %d, partitions %+v", v.FailureTolerance(), v.Partitions)
 			}
 		}
@@ -159,7 +161,7 @@ func TestDegraded(t *testing.T) {
 		s.start(3)
 		s.until("a new node restores redundancy", func() bool {
 			v := s.view()
-			return v.FailureTolerance() == 1 && !slices.ContainsFunc(v.Partitions, func(p PartitionView) bool { return p.State != "ok" })
+			return v.FailureTolerance() == 1 && !slices.ContainsFunc(v.Partitions, func(p admin.PartitionView) bool { return p.State != "ok" })
 		})
 	})
 }

@@ -9,16 +9,18 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/membership"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
 
 // view is the cluster as some live node's view has it; nil if there is none now.
-func (s *sim) view() *View {
+func (s *sim) view() *admin.View {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 5*time.Second)
 	defer cancel()
-	v, err := s.live(0).View(ctx)
+	v, err := s.live(0).admin.View(ctx)
 	if err != nil {
 		return nil
 	}
@@ -26,7 +28,7 @@ func (s *sim) view() *View {
 }
 
 // member returns a node as the view has it.
-func (s *sim) member(i int) NodeView {
+func (s *sim) member(i int) admin.NodeView {
 	if v := s.view(); v != nil {
 		for _, m := range v.Nodes {
 			if m.Name == s.nodes[i].name {
@@ -34,7 +36,7 @@ func (s *sim) member(i int) NodeView {
 			}
 		}
 	}
-	return NodeView{}
+	return admin.NodeView{}
 }
 
 // whole waits until every partition has n caught-up members, none of them on one
@@ -137,7 +139,7 @@ func TestReassignment(t *testing.T) {
 }
 
 // targets reports whether the table wishes a replica on a node.
-func targets(v *View, id fsm.NodeID) bool { return wished(v.State, id) }
+func targets(v *admin.View, id fsm.NodeID) bool { return hasTarget(v.State, id) }
 
 // TestLeave: nodes leave one after the other, the controller's leader among them,
 // down to one; each ends by itself, and nothing is forgotten.
@@ -155,7 +157,7 @@ func TestLeave(t *testing.T) {
 					return n.meta.Raft().Leads()
 				})
 			}
-			s.do("leave", func(ctx context.Context) error { return s.live(left+1).Leave(ctx, s.nodes[left].node.ID()) })
+			s.do("leave", func(ctx context.Context) error { return s.live(left+1).admin.Leave(ctx, s.nodes[left].node.ID()) })
 			s.until(s.nodes[left].name+" is told that it has left", s.nodes[left].left.Load)
 			if err := s.nodes[left].node.Close(); err != nil {
 				t.Error(err)
@@ -167,7 +169,7 @@ func TestLeave(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		if err := s.live(0).Leave(ctx, s.live(0).ID()); fsm.KindOf(err) != fsm.Conflict {
+		if err := s.live(0).admin.Leave(ctx, s.live(0).ID()); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("the last node may leave: %v", err)
 		}
 	})
@@ -181,10 +183,10 @@ func TestDrain(t *testing.T) {
 		defer s.close()
 		id := s.nodes[1].node.ID()
 		s.until("it leads something", func() bool { return s.member(1).Leading > 0 })
-		s.do("drain", func(ctx context.Context) error { return s.live(0).Drain(ctx, id, true) })
+		s.do("drain", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, id, true) })
 		s.until("it leads nothing", func() bool {
 			m := s.member(1)
-			return m.Heard && m.Leading == 0 && m.Replicas == simPartitions && m.Status == "draining"
+			return m.HasHeartbeat && m.Leading == 0 && m.Replicas == simPartitions && m.Status == "draining"
 		})
 		time.Sleep(time.Minute)
 		if m := s.member(1); m.Leading > 0 {
@@ -195,7 +197,7 @@ func TestDrain(t *testing.T) {
 				t.Errorf("check %s: %v", c.Name, c)
 			}
 		}
-		s.do("undrain", func(ctx context.Context) error { return s.live(0).Drain(ctx, id, false) })
+		s.do("undrain", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, id, false) })
 		s.until("it leads again", func() bool { return s.member(1).Leading > 0 })
 	})
 }
@@ -209,7 +211,7 @@ func TestDrainController(t *testing.T) {
 			return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node.meta.Raft().Leads() })
 		}
 		old := leads()
-		s.do("drain", func(ctx context.Context) error { return s.live(0).Drain(ctx, s.nodes[old].node.ID(), true) })
+		s.do("drain", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, s.nodes[old].node.ID(), true) })
 		s.until("another one leads the controller", func() bool { i := leads(); return i >= 0 && i != old })
 		time.Sleep(time.Minute)
 		if leads() == old {
@@ -225,20 +227,20 @@ func TestRefusals(t *testing.T) {
 		defer s.close()
 		id := func(i int) fsm.NodeID { return s.nodes[i].node.ID() }
 		ctx := t.Context()
-		if err := s.live(0).Remove(ctx, id(1)); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "leave") {
+		if err := s.live(0).admin.Remove(ctx, id(1)); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "leave") {
 			t.Errorf("removing a live node: %v", err)
 		}
 		dead := id(2)
 		s.crash(2)
 		s.until("it is down", func() bool { return s.member(2).State == controller.Down })
-		if err := s.live(0).Leave(ctx, dead); fsm.KindOf(err) != fsm.Conflict {
+		if err := s.live(0).admin.Leave(ctx, dead); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("a dead node leaves: %v", err)
 		}
-		err := s.live(0).Leave(ctx, id(1))
+		err := s.live(0).admin.Leave(ctx, id(1))
 		if fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "partitions 0, 1, 2 and 3") {
 			t.Errorf("leaving while another node is down: %v", err)
 		}
-		if err := s.live(0).Remove(ctx, dead); err != nil {
+		if err := s.live(0).admin.Remove(ctx, dead); err != nil {
 			t.Errorf("removing the dead node: %v", err)
 		}
 		s.until("it is gone", func() bool { return s.member(2).State == controller.Left })
@@ -255,7 +257,7 @@ func TestRemoveHurries(t *testing.T) {
 		s.crash(3)
 		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
 		start := time.Now()
-		s.do("remove", func(ctx context.Context) error { return s.live(0).Remove(ctx, dead) })
+		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, dead) })
 		s.whole(3, 3)
 		s.until("it is gone", func() bool { return s.member(3).State == controller.Left })
 		if took := time.Since(start); took > DefaultReassignAfter {
@@ -379,7 +381,7 @@ func TestUnwelcome(t *testing.T) {
 			{s.nodes[1].node.conf.Advertise, 0, "the address of member"},
 			{left, 0, ""},
 		} {
-			err := n.welcome(t.Context(), "pipe", &joinRequest{
+			err := n.membership.CheckJoiner(t.Context(), "pipe", &membership.JoinRequest{
 				Member: controller.Member{Address: tt.address}, Clock: fsm.TimeOf(time.Now().Add(tt.clock)),
 			})
 			if tt.says == "" && err != nil || tt.says != "" && (fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), tt.says)) {
@@ -416,4 +418,9 @@ func (s *sim) held(id fsm.NodeID) map[fsm.PartitionID]bool {
 		}
 	}
 	return out
+}
+
+// hasTarget reports whether the partition table assigns any replica to a node.
+func hasTarget(st *controller.State, id fsm.NodeID) bool {
+	return slices.ContainsFunc(st.Partitions(), func(p controller.Partition) bool { return p.HasTarget(id) })
 }

@@ -64,7 +64,7 @@ func TestOneNameForAll(t *testing.T) {
 			}
 		})
 		defer s.close()
-		s.nodes[1].node.lookAround()
+		s.nodes[1].node.membership.ProbeAddresses(t.Context())
 		if addr, _ := s.nodes[1].node.book.Resolve(s.nodes[0].id); addr != "n0" {
 			t.Errorf("n0 is called at %q", addr)
 		}
@@ -90,7 +90,7 @@ func TestMoveOnFullDisk(t *testing.T) {
 		if err := n.book.Learn(map[fsm.NodeID]string{s.nodes[0].id: "nowhere"}); err == nil {
 			t.Error("the disk is not full: this test shows nothing")
 		}
-		n.lookAround()
+		n.membership.ProbeAddresses(t.Context())
 		if addr, _ := n.book.Resolve(s.nodes[0].id); addr != "m0" {
 			t.Errorf("the other node is called at %q", addr)
 		}

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"crypto/ecdsa"
 	"errors"
 	"fmt"
 	"io"
@@ -11,16 +13,22 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/admission"
+	"cairn/cluster/auth"
 	"cairn/cluster/clock"
+	"cairn/cluster/coordinator"
 	"cairn/cluster/engine"
+	"cairn/cluster/heartbeat"
 	"cairn/cluster/identity"
+	"cairn/cluster/membership"
 	"cairn/cluster/meta"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 )
 
 // Node is one running member of a cluster.
@@ -34,7 +42,6 @@ import (
 type Node struct {
 	conf   Config
 	clock  *clock.Clock
-	began  time.Time // when Open did
 	opened time.Time // when it was through; read only afterwards
 	id     *identity.Identity
 	log    *slog.Logger
@@ -43,29 +50,23 @@ type Node struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
-	link       *transport.Link
-	book       *identity.AddressBook
-	router     *rpc.Router
-	scheduler  *admission.Scheduler
-	meta       *meta.Group
-	replicas   *replica.Set
-	client     *replica.Client
-	manager    *replica.Manager
-	leadership *replica.Leadership
-	hooks      engine.Hooks
-	reports    *reports
-	watcher    *watcher
-	keys       atomic.Pointer[identity.Secrets]
+	link        *transport.Link
+	book        *identity.AddressBook
+	router      *rpc.Router
+	scheduler   *admission.Scheduler
+	meta        *meta.Group
+	replicas    *replica.Set
+	client      *replica.Client
+	manager     *replica.Manager
+	leadership  *replica.Leadership
+	hooks       engine.Hooks
+	auth        *auth.Service
+	membership  *membership.Service
+	heartbeats  *heartbeat.Sender
+	coordinator *coordinator.Coordinator
+	admin       *admin.Service
 
-	disk      diskProbe
-	discovery discovery
-}
-
-// Founded is what founding a cluster yields: the only time the tokens are told.
-type Founded struct {
-	Cluster    string
-	AdminToken string
-	JoinToken  string
+	disk diskProbe
 }
 
 // Open starts a node. On an empty directory it founds a cluster, or joins one
@@ -73,12 +74,12 @@ type Founded struct {
 // member it was. tell is called with the tokens of a new cluster: if it fails or
 // the process ends before it returns, the next start makes new tokens and tells
 // them.
-func Open(ctx context.Context, conf Config, tell func(Founded) error) (*Node, error) {
+func Open(ctx context.Context, conf Config, tell func(membership.InitialTokens) error) (*Node, error) {
 	conf = conf.WithDefaults()
 	if err := conf.Validate(); err != nil {
 		return nil, err
 	}
-	n := &Node{conf: conf, log: conf.Logger, began: time.Now(), clock: clock.New(conf.Now, conf.Phase)}
+	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	if err := n.start(ctx, tell); err != nil {
 		n.stop()
@@ -89,30 +90,31 @@ func Open(ctx context.Context, conf Config, tell func(Founded) error) (*Node, er
 	return n, nil
 }
 
-func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) {
+func (n *Node) start(ctx context.Context, tell func(membership.InitialTokens) error) (err error) {
 	if n.book, err = identity.OpenAddressBook(n.conf.Dir); err != nil {
 		return fmt.Errorf("read the members' addresses: %w", err)
 	}
-	if n.id, err = n.establish(ctx); err != nil {
+	if n.id, err = membership.Establish(ctx, n.membershipConfig()); err != nil {
 		return err
 	}
 	if n.id.Bootstrapping { // nobody could say more of its clock
 		n.clock.Settle()
 	}
+	n.conf.Name, n.conf.Zone = n.id.Name, n.id.Zone
 	n.log = n.log.With("node", n.conf.Name)
-	n.hooks = n.conf.Attach(nodeEngine{n})
 	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Refused})
-	n.reports, n.watcher = newReports(n), &watcher{node: n}
 	if err := n.connect(); err != nil {
 		return err
 	}
-	if err := n.alone(); err != nil {
+	n.buildControlPlane()
+	n.hooks = n.conf.Attach(nodeEngine{n})
+	if err := n.membership.CheckNotRunning(n.ctx); err != nil {
 		return err
 	}
-	if err := n.meta.Open(ctx, n.renewController); err != nil {
+	if err := n.meta.Open(ctx, n.membership.Renew); err != nil {
 		return err
 	}
-	if err := n.allowConfigured(); err != nil {
+	if err := n.membership.AllowConfigured(); err != nil {
 		return err
 	}
 	n.goes(func() { // from here on others are answered
@@ -126,17 +128,14 @@ func (n *Node) start(ctx context.Context, tell func(Founded) error) (err error) 
 	n.leadership.Start()
 	n.goes(func() { n.meta.Run(n.ctx) })
 	n.goes(n.keep)
-	n.goes(n.discover)
-	n.goes(func() { replica.NewReconciler(n.replicas, n.leadership, n.watcher.unfit).Run(n.ctx) })
-	n.goes(n.place)
+	n.goes(func() { n.membership.Discover(n.ctx) })
+	n.goes(func() { replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit).Run(n.ctx) })
+	n.goes(func() { n.coordinator.Run(n.ctx) })
 	n.goes(n.maintain)
-	n.goes(n.reports.send)
-	n.goes(n.watcher.run)
-	n.goes(n.monitorController)
-	n.goes(func() { n.reports.stall.run(n.ctx) })
-	n.goes(n.depart)
+	n.goes(func() { n.heartbeats.Run(n.ctx) })
+	n.goes(n.awaitRemoval)
 	if n.id.Bootstrapping {
-		return n.found(ctx, tell)
+		return n.bootstrap(ctx, tell)
 	}
 	return nil
 }
@@ -151,7 +150,11 @@ func (n *Node) connect() (err error) {
 		HandleStream: func(from fsm.NodeID, kind uint8, group uint32, c net.Conn) {
 			n.replicas.ServeStream(from, kind, group, c)
 		},
-		Join: n.handleJoin, Member: n.book.Allows, Reject: n.rejectPeer, Events: n.linkEvents(),
+		Join: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
+			return n.membership.HandleJoin(ctx, remote, pub, req)
+		},
+		Reject: func(id fsm.NodeID) error { return n.membership.RejectPeer(id) },
+		Member: n.book.Allows, Events: n.linkEvents(),
 	})
 	if err != nil {
 		return fmt.Errorf("open the node port: %w", err)
@@ -171,10 +174,66 @@ func (n *Node) connect() (err error) {
 	}
 	locator.Set = n.replicas
 	n.client, n.leadership = replica.NewClient(n.replicas), replica.NewLeadership(n.replicas)
-	n.manager = replica.NewManager(n.replicas, func() []fsm.PartitionID { return n.reports.lastReply().Lost })
-	n.register()
+	n.manager = replica.NewManager(n.replicas, func() []fsm.PartitionID { return n.heartbeats.LastResponse().Lost })
 	return nil
 }
+
+// buildControlPlane creates the components that run on top of the controller group and the replicas.
+func (n *Node) buildControlPlane() {
+	n.auth = auth.New(n.id, n.meta, n.clock, n.log)
+	n.membership = membership.New(n.membershipConfig(), membership.Components{Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth})
+	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
+		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar, Advertise: n.conf.Advertise, Log: n.log,
+	})
+	poller := heartbeat.NewPoller(n.heartbeats, n.book)
+	n.coordinator = coordinator.New(coordinator.Config{
+		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Leadership: n.leadership,
+		RaftHeartbeat: n.conf.Timing.Heartbeat, Reassigned: n.conf.Events.Reassigned, Log: n.log,
+	})
+	n.admin = admin.New(admin.Config{
+		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas, Diverged: n.conf.Events.Diverged, Log: n.log,
+	})
+}
+
+func (n *Node) membershipConfig() membership.Config {
+	c := n.conf
+	return membership.Config{
+		Dir: c.Dir, Book: n.book, Clock: n.clock, Dial: c.Dial, Log: n.log,
+		Name: c.Name, Zone: c.Zone, Advertise: c.Advertise, HTTP: c.HTTP, Version: c.Version,
+		Join: c.Join, JoinToken: c.JoinToken, ExpectCluster: c.ExpectCluster,
+	}
+}
+
+// bootstrap creates a new cluster on this node and passes its tokens to deliver.
+func (n *Node) bootstrap(ctx context.Context, deliver func(membership.InitialTokens) error) error {
+	return n.membership.Bootstrap(ctx, membership.Bootstrap{
+		Partitions: cmp.Or(n.conf.Partitions, DefaultPartitions),
+		Settings: controller.Settings{
+			NodeTimeout:   cmp.Or(n.conf.NodeTimeout, DefaultNodeTimeout).Microseconds(),
+			ReassignAfter: cmp.Or(n.conf.ReassignAfter, DefaultReassignAfter).Microseconds(),
+		},
+		Start: n.replicas.Bootstrap,
+		Deliver: func(tokens membership.InitialTokens) error {
+			n.heartbeats.Send(n.ctx) // the previous one may lack some partitions, which would appear lost
+			return deliver(tokens)
+		},
+	})
+}
+
+// awaitRemoval calls Config.Left once this node is no longer a member.
+func (n *Node) awaitRemoval() {
+	if n.membership.AwaitRemoval(n.ctx, func() bool { return len(n.replicas.All()) == 0 }) {
+		n.log.Info("this node has left the cluster or was removed; the machine can join again with an empty data directory")
+		n.leadership.SetDraining(true)
+		n.conf.Left()
+	}
+}
+
+// Auth returns the node's token service.
+func (n *Node) Auth() *auth.Service { return n.auth }
+
+// Admin returns the service for the operator's commands.
+func (n *Node) Admin() *admin.Service { return n.admin }
 
 // raftConfig returns the settings and callbacks that all Raft groups of the node share.
 func (n *Node) raftConfig(name string) raftgroup.Config {

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
@@ -193,9 +194,9 @@ func TestCheckForGlances(t *testing.T) {
 		if err := check(Default); fsm.KindOf(err) != fsm.Unavailable {
 			t.Errorf("for another read: %v", err)
 		}
-		time.Sleep(tokenLease)
+		time.Sleep(auth.Lease)
 		if err := check(Stale); fsm.KindOf(err) != fsm.Unavailable {
-			t.Errorf("%v later, for a stale read: %v", tokenLease, err)
+			t.Errorf("%v later, for a stale read: %v", auth.Lease, err)
 		}
 	})
 }

@@ -36,28 +36,16 @@ func (n *Node) Ready() []Check {
 		replicas = n.checkDamage()
 	}
 	return []Check{
-		check("controller", ruled || goesOn, n.noController()),
+		check("controller", ruled || goesOn, n.meta.DescribeOutage()),
 		check("table", n.meta.Synced(), "the present partition table has not arrived"),
 		replicas,
 		n.checkDisk(),
-		check("address", !n.reports.lastReply().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
-		check("calls", !ruled || n.reports.unanswered() < heartbeat.PartitionTimeout(n.meta.State()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
+		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
+		check("calls", !ruled || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
 		n.checkClock(),
 		n.checkDuty(),
 		check("stopping", !n.leadership.Draining(), "the node is stopping"),
 	}
-}
-
-// noController describes the lack of a controller leader. It calls no other node, so it is safe
-// to use for anonymous requests.
-func (n *Node) noController() string {
-	conf, _ := n.meta.Raft().Configuration() // empty on error
-	_, voters := heartbeat.CountVoters(conf, nil, nil)
-	text := fmt.Sprintf("no contact with a controller leader for %v", n.meta.Raft().SinceLeaderContact().Round(time.Second))
-	if voters == 0 { // this node has just joined
-		return text
-	}
-	return fmt.Sprintf("%s: the quorum (%d of %d voters) is lost, or unreachable from this node", text, voters/2+1, voters)
 }
 
 // namedFor is how long it counts that another node named a leader of the controller. Each names a
@@ -87,7 +75,7 @@ func (n *Node) checkClock() Check {
 	if !n.clock.Settled() {
 		return check("clock", false, "the other nodes have yet to say whether this node's clock is right")
 	}
-	return check("clock", !n.reports.lastReply().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v: it leads nothing", clock.MaxSkew))
+	return check("clock", !n.heartbeats.LastResponse().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v: it leads nothing", clock.MaxSkew))
 }
 
 func check(name string, ok bool, detail string) Check {
@@ -113,7 +101,7 @@ func (n *Node) checkReplicas() Check {
 	}
 	st := n.meta.State()
 	_, givenUp := n.manager.Repairing()
-	up, lost := heartbeat.Up(st), n.reports.lastReply().Lost // the log knows of nodes that are gone, and nothing of damage
+	up, lost := heartbeat.Up(st), n.heartbeats.LastResponse().Lost // the log knows of nodes that are gone, and nothing of damage
 	missing := 0
 	for _, row := range st.Partitions() {
 		for _, t := range row.Target {

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/replica"
@@ -52,7 +53,7 @@ func (s *sim) lose() (gone []int, lost []fsm.PartitionID) {
 }
 
 // losePlanned is lose, and the plan of the recovery once the log says that they are down.
-func (s *sim) losePlanned() (gone []int, lost []fsm.PartitionID, plan []Recovery) {
+func (s *sim) losePlanned() (gone []int, lost []fsm.PartitionID, plan []admin.Recovery) {
 	s.t.Helper()
 	gone, lost = s.lose()
 	s.until("the log says that they are down", func() bool {
@@ -65,13 +66,13 @@ func (s *sim) losePlanned() (gone []int, lost []fsm.PartitionID, plan []Recovery
 	return gone, lost, plan
 }
 
-func (s *sim) plan(ids ...fsm.PartitionID) ([]Recovery, error) { return s.planBy(0, ids...) }
+func (s *sim) plan(ids ...fsm.PartitionID) ([]admin.Recovery, error) { return s.planBy(0, ids...) }
 
 // planBy is plan by a node, or the next that is live.
-func (s *sim) planBy(i int, ids ...fsm.PartitionID) ([]Recovery, error) {
+func (s *sim) planBy(i int, ids ...fsm.PartitionID) ([]admin.Recovery, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 	defer cancel()
-	return s.live(i).PlanRecovery(ctx, ids)
+	return s.live(i).admin.PlanRecovery(ctx, ids)
 }
 
 // TestRecover: partitions that lost two of three replicas go on from the third
@@ -99,11 +100,11 @@ func TestRecover(t *testing.T) {
 			t.Fatalf("partitions %v are lost, the plan is %+v, %v", lost, plan, err)
 		}
 		for _, r := range plan {
-			if !slices.Contains(lost, r.Partition) || len(r.GivenUp) != 2 || r.Last == 0 {
+			if !slices.Contains(lost, r.Partition) || len(r.Fenced) != 2 || r.Last == 0 {
 				t.Errorf("the plan has %+v", r)
 			}
 		}
-		s.do("recover", func(ctx context.Context) error { return s.live(0).Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 		s.remembered(h, 12)
 		s.whole(3, gone...)
 		if _, err := s.plan(lost...); fsm.KindOf(err) != fsm.Conflict {
@@ -203,11 +204,11 @@ func TestRecoverWhatCanBe(t *testing.T) {
 			t.Errorf("nothing of partition %d is known to be left, and its recovery is planned: %v", gone.ID, err)
 		}
 		plan, err := s.planBy(lead)
-		if err != nil || len(plan) == 0 || slices.ContainsFunc(plan, func(r Recovery) bool { return r.Partition == gone.ID }) {
+		if err != nil || len(plan) == 0 || slices.ContainsFunc(plan, func(r admin.Recovery) bool { return r.Partition == gone.ID }) {
 			t.Fatalf("without partition %d the plan is %+v, %v", gone.ID, plan, err)
 		}
 		s.net.isolate(s.nodes[silent].name, false)
-		s.do("recover", func(ctx context.Context) error { return s.nodes[lead].node.Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.nodes[lead].node.admin.Recover(ctx, plan) })
 	})
 }
 
@@ -375,7 +376,7 @@ func TestGivenUpOntoFullDisk(t *testing.T) {
 		s.played(h, 12)
 		time.Sleep(5 * time.Second)
 		gone, lost, plan := s.losePlanned()
-		s.do("recover", func(ctx context.Context) error { return s.live(0).Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 		s.whole(3, gone...)
 		s.net.divide([]string{s.nodes[gone[0]].name, s.nodes[gone[1]].name}, true)
 		for _, i := range gone {

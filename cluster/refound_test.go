@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -98,22 +99,22 @@ func TestRefound(t *testing.T) {
 		s.played(h, teams)
 		time.Sleep(5 * time.Second)
 		gone := s.loseWhole(func() {
-			if plan, err := s.plan(); slices.ContainsFunc(plan, func(r Recovery) bool { return r.Founder != "" }) {
+			if plan, err := s.plan(); slices.ContainsFunc(plan, func(r admin.Recovery) bool { return r.RecreateOn != "" }) {
 				t.Errorf("it may be founded anew while nodes that had it are not down: %+v, %v", plan, err)
 			}
 		})
 		plan, err := s.plan()
-		at := slices.IndexFunc(plan, func(r Recovery) bool { return r.Partition == gone.ID })
-		if err != nil || at < 0 || plan[at].Founder == "" || len(plan[at].GivenUp) != 3 || gone.HasTarget(plan[at].Founder) {
+		at := slices.IndexFunc(plan, func(r admin.Recovery) bool { return r.Partition == gone.ID })
+		if err != nil || at < 0 || plan[at].RecreateOn == "" || len(plan[at].Fenced) != 3 || gone.HasTarget(plan[at].RecreateOn) {
 			t.Fatalf("nothing of partition %d is left, and the plan is %+v, %v", gone.ID, plan, err)
 		}
 		empty := emptied(s.live(0).meta.State().Partitions(), gone)
 		for _, r := range plan {
-			if empty[r.Partition] != (r.Founder != "") || empty[r.Partition] != r.Survivor.IsZero() {
+			if empty[r.Partition] != (r.RecreateOn != "") || empty[r.Partition] != r.Survivor.IsZero() {
 				t.Errorf("the plan has %+v", r)
 			}
 		}
-		s.do("recover", func(ctx context.Context) error { return s.live(0).Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 		lost := 0
 		check := func() {
 			t.Helper()
@@ -216,10 +217,10 @@ func TestRefoundThroughCrashes(t *testing.T) {
 		decide(founder) // it is not known yet that it is gone
 		s.until("the founder is down", func() bool { return s.member(founder).State == controller.Down })
 		plan, err := s.plan(gone.ID)
-		if err != nil || len(plan) != 1 || plan[0].Founder == "" || plan[0].Founder == s.nodes[founder].id {
+		if err != nil || len(plan) != 1 || plan[0].RecreateOn == "" || plan[0].RecreateOn == s.nodes[founder].id {
 			t.Fatalf("the founder is gone; the plan is %+v, %v", plan, err)
 		}
-		second := s.number(plan[0].Founder)
+		second := s.number(plan[0].RecreateOn)
 		s.net.slow(s.nodes[second].name, 60*time.Millisecond)
 		decide(second)
 		if !s.halfFounded(second, gone.ID) {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/replica"
@@ -62,7 +63,7 @@ func TestRetireTogether(t *testing.T) {
 				t.Errorf("%d nodes took %v to retire", len(stop), took)
 			}
 			if len(stop) < 3 {
-				if led := s.view().Nodes; !slices.ContainsFunc(led, func(m NodeView) bool { return m.ID == s.nodes[2].id && m.Leading == s.partitions }) {
+				if led := s.view().Nodes; !slices.ContainsFunc(led, func(m admin.NodeView) bool { return m.ID == s.nodes[2].id && m.Leading == s.partitions }) {
 					time.Sleep(time.Second) // until it has reported
 				}
 				if m := s.member(2); m.Leading != s.partitions {
@@ -108,7 +109,7 @@ func TestSlowHandsOver(t *testing.T) {
 			return slices.ContainsFunc(n.replicas.Groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
 		now := time.Now()
-		n.reports.take(heartbeat.Response{Node: s.nodes[0].id, Clock: n.clock.Time(), Slow: true}, now, now, now)
+		n.heartbeats.HandleResponse(heartbeat.Response{Node: s.nodes[0].id, Clock: n.clock.Time(), Slow: true}, now, now)
 		time.Sleep(time.Second)
 		for time.Since(now) < replica.BarDuration {
 			if leads() {
@@ -134,7 +135,7 @@ func TestLeaveToTheSlow(t *testing.T) {
 				slow.leadership.Bar("the test says so")
 			}
 		}()
-		s.do("leave", func(ctx context.Context) error { return slow.Leave(ctx, s.nodes[0].id) })
+		s.do("leave", func(ctx context.Context) error { return slow.admin.Leave(ctx, s.nodes[0].id) })
 		s.until("it has left", s.nodes[0].left.Load)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
@@ -68,7 +69,7 @@ func readyWhileRotten(t *testing.T, copies int, wholly bool) {
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	if v := s.view(); v == nil || v.Partitions[1].State != quorumLost {
+	if v := s.view(); v == nil || v.Partitions[1].State != admin.PartitionQuorumLost {
 		t.Errorf("the partition is not lost: this test shows nothing")
 	}
 }
@@ -95,12 +96,12 @@ func salvage(t *testing.T, nodes int) {
 		s.crash(0)
 		s.start(0)
 	}
-	var plan []Recovery
+	var plan []admin.Recovery
 	s.until("it can go on from a damaged copy", func() bool {
 		plan, _ = s.plan()
-		return len(plan) == 1 && plan[0].Partition == rotten && plan[0].Damaged && plan[0].Founder == ""
+		return len(plan) == 1 && plan[0].Partition == rotten && plan[0].Damaged && plan[0].RecreateOn == ""
 	})
-	s.do("recover", func(ctx context.Context) error { return s.live(0).Recover(ctx, plan) })
+	s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 	s.settle()
 	if now := s.nodes[0].node.replicas.Get(rotten).Raft().Term(); now <= term {
 		t.Errorf("the partition goes on in term %d, and was in %d: later entries would count as older", now, term)
@@ -163,14 +164,14 @@ func refoundRotten(t *testing.T, nodes int) {
 	s.rot(rotten, nodes, true)
 	s.until("the partition is told as lost", func() bool {
 		v := s.view()
-		return v != nil && v.Partitions[rotten].State == quorumLost
+		return v != nil && v.Partitions[rotten].State == admin.PartitionQuorumLost
 	})
-	var plan []Recovery
+	var plan []admin.Recovery
 	s.until("it can be founded anew", func() bool {
 		plan, _ = s.plan()
-		return len(plan) == 1 && plan[0].Partition == rotten && plan[0].Founder != ""
+		return len(plan) == 1 && plan[0].Partition == rotten && plan[0].RecreateOn != ""
 	})
-	s.do("recover", func(ctx context.Context) error { return s.live(0).Recover(ctx, plan) })
+	s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 	s.settle()
 	for i := range teams {
 		sub, err := s.submit(i, h, team(i), "a", "yes", "k")

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/membership"
 	"cairn/cluster/replica"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -33,7 +34,7 @@ type sim struct {
 	t     *testing.T
 	net   *memNet
 	nodes []*simNode
-	told  Founded
+	told  membership.InitialTokens
 
 	partitions int
 	stored     func(*simNode) store.Options // nil: on the operating system's files
@@ -130,7 +131,7 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 	}
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
-	node, err := Open(ctx, conf, func(f Founded) error { s.told = f; return nil })
+	node, err := Open(ctx, conf, func(f membership.InitialTokens) error { s.told = f; return nil })
 	if err != nil {
 		return nil, nil, errors.Join(err, dir.Close())
 	}
@@ -178,7 +179,7 @@ func (s *sim) settle() {
 				continue
 			}
 			ctx, cancel := context.WithTimeout(s.t.Context(), 5*time.Second)
-			v, err := sn.node.View(ctx)
+			v, err := sn.node.admin.View(ctx)
 			cancel()
 			if err != nil || len(v.Nodes) != len(s.nodes) {
 				return false

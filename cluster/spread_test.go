@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/placement"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
@@ -159,7 +160,7 @@ func TestPastIsNoLoad(t *testing.T) {
 		version := lead.meta.State().TableVersion()
 		for range 60 {
 			time.Sleep(time.Second)
-			if busy := slices.Max(lead.placementView(lead.meta.State(), lead.reports.list(), time.Now()).Rate); busy > 1 {
+			if busy := slices.Max(lead.coordinator.PlacementView(lead.meta.State(), lead.coordinator.Heartbeats(), time.Now()).Rate); busy > 1 {
 				t.Fatalf("nobody plays, and a partition passes for one with %.0f events a second", busy)
 			}
 		}
@@ -193,7 +194,7 @@ func TestLostPartition(t *testing.T) {
 		holds := map[fsm.NodeID]bool{}
 		for _, old := range lost {
 			now := v.Partitions[old.ID]
-			if now.State != quorumLost || len(now.Members) != 3 {
+			if now.State != admin.PartitionQuorumLost || len(now.Members) != 3 {
 				t.Errorf("partition %d is %s, with the members %+v", old.ID, now.State, now.Members)
 			}
 			if now.Epoch != old.Epoch {
@@ -207,7 +208,7 @@ func TestLostPartition(t *testing.T) {
 			if sn.node == nil {
 				continue
 			}
-			err := sn.node.Leave(t.Context(), sn.id)
+			err := sn.node.admin.Leave(t.Context(), sn.id)
 			if holds[s.nodes[i].id] && (fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "partitions recover")) {
 				t.Errorf("a node that has the last of a partition leaves: %v", err)
 			}
@@ -229,8 +230,8 @@ func TestNobodyElse(t *testing.T) {
 		if s.member(1).Leading > 0 {
 			lead = 1
 		}
-		drain := func(i int) error { return s.live(0).Drain(t.Context(), s.nodes[i].id, true) }
-		if err := drain(lead); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "only vote") {
+		drain := func(i int) error { return s.live(0).admin.Drain(t.Context(), s.nodes[i].id, true) }
+		if err := drain(lead); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "only voter") {
 			t.Errorf("draining the only voter: %v", err)
 		}
 		s.nodes = append(s.nodes, &simNode{name: "n2", data: t.TempDir() + "/data"})
@@ -242,7 +243,7 @@ func TestNobodyElse(t *testing.T) {
 		if err := drain(2); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no other node") {
 			t.Errorf("draining the last one that serves: %v", err)
 		}
-		if err := s.live(2).Transfer(t.Context(), 0, s.nodes[0].id); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "draining") {
+		if err := s.live(2).admin.Transfer(t.Context(), 0, s.nodes[0].id); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "draining") {
 			t.Errorf("a drained node takes over: %v", err)
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -27,9 +28,9 @@ func (s *sim) offline(i int, f func(sn *simNode) error) error {
 }
 
 // inherit makes a stopped node's copy of the controller the only one.
-func (s *sim) inherit(i int) (c ControllerCopy, err error) {
+func (s *sim) inherit(i int) (c admin.ControllerCopy, err error) {
 	err = s.offline(i, func(sn *simNode) (err error) {
-		c, err = RecoverController(s.t.Context(), sn.dir, s.net.dialer(sn.name), time.Now())
+		c, err = admin.RecoverController(s.t.Context(), sn.dir, s.net.dialer(sn.name), time.Now())
 		return err
 	})
 	return c, err
@@ -78,11 +79,11 @@ func TestControllerSurvivor(t *testing.T) {
 		if err != nil || len(plan) != simPartitions {
 			t.Fatalf("every partition is lost; the plan is %+v, %v", plan, err)
 		}
-		s.do("recover", func(ctx context.Context) error { return s.live(0).Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 		s.remembered(h, 12)
 		for _, i := range []int{1, 2} {
 			id := s.member(i).ID
-			s.do("remove", func(ctx context.Context) error { return s.live(0).Remove(ctx, id) })
+			s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
 		}
 		for i := 3; i < 5; i++ {
 			s.nodes = append(s.nodes, &simNode{name: fmt.Sprintf("n%d", i), data: filepath.Join(t.TempDir(), "data")})
@@ -142,7 +143,7 @@ func TestControllerOfThePast(t *testing.T) {
 		s.until("everybody follows the new history", func() bool {
 			s.again()
 			for i := range s.nodes {
-				if s.nodes[i].node.id.Incarnation <= skip || !s.nodes[i].node.meta.Synced() {
+				if s.nodes[i].node.id.Incarnation <= admin.MinSkip || !s.nodes[i].node.meta.Synced() {
 					return false
 				}
 			}
@@ -190,11 +191,12 @@ func TestTwoHeirs(t *testing.T) {
 				t.Fatal(err)
 			}
 			err := s.offline(i, func(sn *simNode) error {
-				heir, err := openSuccession(sn.dir)
+				heir, err := admin.OpenOffline(sn.dir)
 				if err != nil {
 					return err
 				}
-				for _, m := range heir.state().Members() {
+				st, _ := heir.State()
+				for _, m := range st.Members() {
 					given[fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}]++
 				}
 				return nil
@@ -220,7 +222,7 @@ func TestFourthHeir(t *testing.T) {
 			s.crash(i)
 		}
 		when := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
-		called := 3 * (skip + skipSecond*uint64(when.Unix()))
+		called := 3 * (admin.MinSkip + admin.SkipPerSecond*uint64(when.Unix()))
 		var took uint64
 		err := s.offline(0, func(sn *simNode) error {
 			id, err := identity.Load(sn.dir)
@@ -231,7 +233,7 @@ func TestFourthHeir(t *testing.T) {
 			if err := id.Save(sn.dir); err != nil {
 				return err
 			}
-			if _, err := RecoverController(t.Context(), sn.dir, s.net.dialer(sn.name), when); err != nil {
+			if _, err := admin.RecoverController(t.Context(), sn.dir, s.net.dialer(sn.name), when); err != nil {
 				return err
 			}
 			id, err = identity.Load(sn.dir)

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -32,7 +33,7 @@ func TestNewLeaderLooksFirst(t *testing.T) {
 					t.Errorf("change %d: a new leader says after %v that %s is %s", i, time.Since(begin), n.Name, n.Status)
 				}
 			}
-			if err := s.live(old).mayTakeOver(t.Context(), next.ID()); err != nil {
+			if err := s.live(old).admin.CheckCanLead(t.Context(), next.ID()); err != nil {
 				t.Errorf("change %d: %v", i, err)
 			}
 			time.Sleep(5*time.Second + time.Duration(i)*70*time.Millisecond)
@@ -61,18 +62,6 @@ func TestFoundedIsWhole(t *testing.T) {
 	})
 }
 
-// TestSilentLeadsNothing: what a node led when it was heard last is led by others once it is
-// silent, and the nodes' leaderships are together no more than there are partitions.
-func TestSilentLeadsNothing(t *testing.T) {
-	h := heartbeat.Received{Message: heartbeat.Message{Node: "a", Replicas: []heartbeat.Replica{{Leads: true}, {}}}}
-	for age, want := range map[time.Duration]int{heartbeat.DefaultInterval: 1, 2 * heartbeat.MaxAge: 0} {
-		h.Age = age
-		if v := viewNode(controller.Member{ID: "a"}, h); v.Leading != want || v.Replicas != 2 {
-			t.Errorf("heard %v ago: it leads %d of %d replicas, want %d of 2", age, v.Leading, v.Replicas, want)
-		}
-	}
-}
-
 // TestDamagedMajorityIsLost: two of three nodes run and have refused what their disks had.
 // Nobody can elect a leader ever again, so the partitions are lost and not being repaired, and
 // a node that has nothing of them may leave.
@@ -94,14 +83,14 @@ func TestDamagedMajorityIsLost(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		for _, p := range s.view().Partitions {
-			if p.Leader != "" || p.State != quorumLost {
+			if p.Leader != "" || p.State != admin.PartitionQuorumLost {
 				t.Errorf("partition %d is %s, led by %q, and two of three replicas are gone", p.ID, p.State, p.Leader)
 			}
 		}
 		s.nodes = append(s.nodes, &simNode{name: "n3", data: scratch(t) + "/data"})
 		s.start(3)
 		time.Sleep(time.Minute)
-		s.do("leave", func(ctx context.Context) error { return s.live(0).Leave(ctx, s.nodes[3].id) })
+		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, s.nodes[3].id) })
 		s.until("a node without replicas leaves", func() bool { return s.nodes[3].left.Load() })
 	})
 }
@@ -113,24 +102,27 @@ func TestViewOfTheMost(t *testing.T) {
 		s := newSim(t, 2)
 		defer s.close()
 		lead := s.controllerLeader()
-		rp := s.nodes[lead].node.reports
+		messages := map[fsm.NodeID]heartbeat.Message{}
 		const nodes = 1000
-		rp.mu.Lock()
 		for p := range controller.MaxPartitions {
 			for i := range 3 {
 				id := fsm.NodeID(fmt.Sprintf("01KCX3ABCDEFGHJKMNPQRS%04d", (p+i)%nodes))
 				name := fsm.Replica{Node: id, Incarnation: uint64(3*p + i)}
-				h := heartbeat.Received{Message: rp.heard[id].Message}
-				h.Message.Node = id
-				h.Message.Replicas = append(h.Message.Replicas, heartbeat.Replica{
+				m := messages[id]
+				m.Node = id
+				m.Replicas = append(m.Replicas, heartbeat.Replica{
 					Partition: fsm.PartitionID(p), Replica: name, Leader: name, Term: 3, Last: 1 << 20, Applied: 1 << 20, Rate: 100.0 / 7, Steady: 100.0 / 3,
 					Snapshot: &controller.Snapshot{Partition: fsm.PartitionID(p), Replica: name, Index: 1 << 20, Size: 1 << 20},
 				})
-				rp.heard[id], rp.at[id] = h, time.Now()
+				messages[id] = m
 			}
 		}
-		rp.mu.Unlock()
-		all, err := s.nodes[1-lead].node.reports.view(t.Context())
+		for _, m := range messages {
+			if _, err := s.nodes[lead].node.coordinator.Record(&m); err != nil {
+				t.Fatal(err)
+			}
+		}
+		all, err := s.nodes[1-lead].node.admin.Heartbeats(t.Context())
 		if err != nil || len(all) != nodes+2 {
 			t.Errorf("a node hears of %d others, %v", len(all), err)
 		}

@@ -30,7 +30,7 @@ func TestUnreachable(t *testing.T) {
 		if !slices.Contains(unready(s.nodes[3].node), "address") {
 			t.Errorf("it says that only this is wrong: %v", unready(s.nodes[3].node))
 		}
-		s.until("its replicas are elsewhere", func() bool { return !wished(s.live(0).meta.State(), s.nodes[3].id) })
+		s.until("its replicas are elsewhere", func() bool { return !hasTarget(s.live(0).meta.State(), s.nodes[3].id) })
 		for i := range 4 {
 			if _, err := s.submit(i%3, h, team(i), "a", "no", "k"); err != nil {
 				t.Error(err)
@@ -39,7 +39,7 @@ func TestUnreachable(t *testing.T) {
 		s.net.shut(s.nodes[3].name, false)
 		s.until("it is up again", func() bool { return s.member(3).State == controller.Alive })
 		s.until("it has replicas again, and is ready", func() bool {
-			return wished(s.live(0).meta.State(), s.nodes[3].id) && len(unready(s.nodes[3].node)) == 0
+			return hasTarget(s.live(0).meta.State(), s.nodes[3].id) && len(unready(s.nodes[3].node)) == 0
 		})
 	})
 }
@@ -116,7 +116,7 @@ func TestRestartIsHeard(t *testing.T) {
 			time.Sleep(time.Duration(away) * time.Second)
 			s.start(2)
 			for range 40 {
-				if s.nodes[2].node.reports.lastReply().Unreachable {
+				if s.nodes[2].node.heartbeats.LastResponse().Unreachable {
 					t.Fatalf("it is, after %d s", away)
 				}
 				time.Sleep(50 * time.Millisecond)
@@ -166,15 +166,15 @@ func TestAloneIsTold(t *testing.T) {
 				t.Errorf("%q was told %d times, want %d", what, n, want)
 			}
 		}
-		told("no leader of the controller", 0)
+		told("no controller leader", 0)
 		s.crash(1)
 		s.crash(2)
 		time.Sleep(time.Minute)
-		told("no leader of the controller", 1)
+		told("no controller leader", 1)
 		s.start(1)
 		s.start(2)
 		time.Sleep(time.Minute)
-		told("no leader of the controller", 1)
+		told("no controller leader", 1)
 		told("the controller has a leader again", 1)
 	})
 }

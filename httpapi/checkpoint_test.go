@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster"
+	clusteradmin "cairn/cluster/admin"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -56,18 +56,18 @@ func TestCheckpoint(t *testing.T) {
 // TestRestCheckpoint: what was compared, in the API's words.
 func TestRestCheckpoint(t *testing.T) {
 	for _, tt := range []struct {
-		in   cluster.Comparison
+		in   clusteradmin.Comparison
 		want string
 	}{
 		{
-			cluster.Comparison{Partition: 3, Index: 8, Replicas: []cluster.ReplicaHash{{Node: "a", Hash: "1"}, {Node: "b", Missing: "away"}}},
+			clusteradmin.Comparison{Partition: 3, Index: 8, Replicas: []clusteradmin.ReplicaHash{{Node: "a", Hash: "1"}, {Node: "b", Missing: "away"}}},
 			`{"id":3,"index":8,"agree":true,"replicas":[{"node":"a","hash":"1"},{"node":"b","missing":"away"}]}`,
 		},
 		{
-			cluster.Comparison{Partition: 3, Index: 8, Replicas: []cluster.ReplicaHash{{Node: "a", Hash: "1", Differs: true}, {Node: "b", Hash: "2", Differs: true}}},
+			clusteradmin.Comparison{Partition: 3, Index: 8, Replicas: []clusteradmin.ReplicaHash{{Node: "a", Hash: "1", Differs: true}, {Node: "b", Hash: "2", Differs: true}}},
 			`{"id":3,"index":8,"agree":false,"replicas":[{"node":"a","hash":"1","differs":true},{"node":"b","hash":"2","differs":true}]}`,
 		},
-		{cluster.Comparison{Partition: 3, Err: errors.New("no leader")}, `{"id":3,"agree":false,"detail":"no leader","replicas":[]}`},
+		{clusteradmin.Comparison{Partition: 3, Err: errors.New("no leader")}, `{"id":3,"agree":false,"detail":"no leader","replicas":[]}`},
 	} {
 		got, err := json.Marshal(httpapi.RestCheckpoint(&tt.in))
 		if err != nil || string(got) != tt.want {

@@ -5,8 +5,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"cairn/cluster"
+	clusteradmin "cairn/cluster/admin"
+	"cairn/cluster/auth"
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -26,15 +29,28 @@ func (n Node) Game() *game.Service { return n.Service }
 
 // Authenticate implements Tokens.
 func (n Node) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
-	return gamePrincipal(n.Node.Authenticate(ctx, token))
+	return gamePrincipal(n.Auth().Authenticate(ctx, token))
 }
 
 // AuthenticateStale implements Tokens.
 func (n Node) AuthenticateStale(ctx context.Context, token string) (*game.Principal, error) {
-	return gamePrincipal(n.Node.AuthenticateStale(ctx, token))
+	return gamePrincipal(n.Auth().AuthenticateStale(ctx, token))
 }
 
-func gamePrincipal(p *cluster.Principal, err error) (*game.Principal, error) {
+// CreateToken implements Tokens.
+func (n Node) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+	return n.Auth().CreateToken(ctx, role, hunt, ttl, uses)
+}
+
+// RevokeToken implements Tokens.
+func (n Node) RevokeToken(ctx context.Context, id string) error { return n.Auth().RevokeToken(ctx, id) }
+
+// ListTokens implements Tokens.
+func (n Node) ListTokens(ctx context.Context) ([]controller.Token, error) {
+	return n.Auth().ListTokens(ctx)
+}
+
+func gamePrincipal(p *auth.Principal, err error) (*game.Principal, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +59,7 @@ func gamePrincipal(p *cluster.Principal, err error) (*game.Principal, error) {
 
 // Routing tells where the leaders are.
 func (n Node) Routing(context.Context) (*rest.Routing, error) {
-	version, routes := n.Routes()
+	version, routes := n.Admin().Routes()
 	out := &rest.Routing{Version: version, SlotFunction: fsm.SlotVersion, Partitions: []rest.RoutePartition{}}
 	for _, r := range routes {
 		out.Partitions = append(out.Partitions, rest.RoutePartition{
@@ -53,14 +69,14 @@ func (n Node) Routing(context.Context) (*rest.Routing, error) {
 	return out, nil
 }
 
-func (n Node) view(ctx context.Context, c Consistency) (*cluster.View, error) {
+func (n Node) view(ctx context.Context, c Consistency) (*clusteradmin.View, error) {
 	if c == Stale {
-		return n.StaleView(ctx)
+		return n.Admin().StaleView(ctx)
 	}
-	return n.View(ctx)
+	return n.Admin().View(ctx)
 }
 
-func restLocal(l *cluster.LocalView) *rest.LocalView {
+func restLocal(l *clusteradmin.LocalView) *rest.LocalView {
 	if l == nil {
 		return nil
 	}
@@ -87,7 +103,7 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 	return out, nil
 }
 
-func restNode(m cluster.NodeView) rest.Node {
+func restNode(m clusteradmin.NodeView) rest.Node {
 	out := rest.Node{
 		ID: m.ID, Name: m.Name, Address: m.Address, HTTP: m.HTTP, Zone: m.Zone,
 		State: m.Status, Controller: m.Controller, Version: m.Version,
@@ -96,7 +112,7 @@ func restNode(m cluster.NodeView) rest.Node {
 		out.Duty = m.AdminState.String()
 	}
 	out.Slow = m.Slow
-	if m.Heard {
+	if m.HasHeartbeat {
 		out.Load = &rest.Load{
 			Replicas: m.Replicas, Leading: m.Leading, CPU: m.CPU, QueueDepth: m.Queue, QueueWait: float64(m.Wait.Microseconds()) / 1e3, AgeMS: m.Age.Milliseconds(),
 		}
@@ -106,30 +122,30 @@ func restNode(m cluster.NodeView) rest.Node {
 
 // Drain, Undrain, Leave and Remove change what is wanted of a node.
 func (n Node) Drain(ctx context.Context, node string) (*rest.Node, error) {
-	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Node.Drain(ctx, id, true) })
+	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Drain(ctx, id, true) })
 }
 
 func (n Node) Undrain(ctx context.Context, node string) (*rest.Node, error) {
-	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Node.Drain(ctx, id, false) })
+	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Drain(ctx, id, false) })
 }
 
 func (n Node) Leave(ctx context.Context, node string) (*rest.Node, error) {
-	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Node.Leave(ctx, id) })
+	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Leave(ctx, id) })
 }
 
 func (n Node) Remove(ctx context.Context, node string) (*rest.Node, error) {
-	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Node.Remove(ctx, id) })
+	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Remove(ctx, id) })
 }
 
 func (n Node) change(ctx context.Context, node string, do func(fsm.NodeID) error) (*rest.Node, error) {
-	m, err := n.Find(ctx, node)
+	m, err := n.Admin().Find(ctx, node)
 	if err != nil {
 		return nil, err
 	}
 	if err := do(m.ID); err != nil {
 		return nil, err
 	}
-	v, err := n.View(ctx)
+	v, err := n.Admin().View(ctx)
 	if err != nil {
 		return nil, untold(err)
 	}
@@ -150,14 +166,14 @@ func untold(err error) error {
 
 // Transfer hands a partition to a node.
 func (n Node) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest.Partition, error) {
-	m, err := n.Find(ctx, to)
+	m, err := n.Admin().Find(ctx, to)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.Node.Transfer(ctx, p, m.ID); err != nil {
+	if err := n.Admin().Transfer(ctx, p, m.ID); err != nil {
 		return nil, err
 	}
-	v, err := n.View(ctx)
+	v, err := n.Admin().View(ctx)
 	if err != nil {
 		return nil, untold(err)
 	}
@@ -167,7 +183,7 @@ func (n Node) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest
 
 // Recover recovers partitions with loss, or says what that would give up.
 func (n Node) Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
-	plan, err := n.PlanRecovery(ctx, partitions)
+	plan, err := n.Admin().PlanRecovery(ctx, partitions)
 	if err == nil && accept && len(partitions) == 0 {
 		plan, err = withoutEmpty(plan)
 	}
@@ -176,8 +192,8 @@ func (n Node) Recover(ctx context.Context, partitions []fsm.PartitionID, accept 
 	}
 	out := &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}
 	for _, r := range plan {
-		rec := rest.Recovery{Partition: r.Partition, Survivor: r.Survivor.Node, Founder: r.Founder, Last: r.Last, Damaged: r.Damaged, GivenUp: []fsm.NodeID{}}
-		for _, g := range r.GivenUp {
+		rec := rest.Recovery{Partition: r.Partition, Survivor: r.Survivor.Node, Founder: r.RecreateOn, Last: r.Last, Damaged: r.Damaged, GivenUp: []fsm.NodeID{}}
+		for _, g := range r.Fenced {
 			rec.GivenUp = append(rec.GivenUp, g.Node)
 		}
 		slices.Sort(rec.GivenUp)
@@ -186,16 +202,16 @@ func (n Node) Recover(ctx context.Context, partitions []fsm.PartitionID, accept 
 	if !accept {
 		return out, nil
 	}
-	return out, n.Node.Recover(ctx, plan)
+	return out, n.Admin().Recover(ctx, plan)
 }
 
 // withoutEmpty leaves out what would begin empty: who has others go on must not give up, by the
 // way, all that a partition has on machines that may yet come back. Conflict if that is all.
-func withoutEmpty(plan []cluster.Recovery) ([]cluster.Recovery, error) {
-	var rest []cluster.Recovery
+func withoutEmpty(plan []clusteradmin.Recovery) ([]clusteradmin.Recovery, error) {
+	var rest []clusteradmin.Recovery
 	var empty []string
 	for _, r := range plan {
-		if r.Founder == "" {
+		if r.RecreateOn == "" {
 			rest = append(rest, r)
 		} else {
 			empty = append(empty, strconv.Itoa(int(r.Partition)))
@@ -209,7 +225,7 @@ func withoutEmpty(plan []cluster.Recovery) ([]cluster.Recovery, error) {
 
 // Checkpoint compares the states of partitions' replicas.
 func (n Node) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*rest.Checkpoints, error) {
-	all, err := n.Node.Checkpoint(ctx, partitions)
+	all, err := n.Admin().CheckConsistency(ctx, partitions)
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +236,7 @@ func (n Node) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*re
 	return out, nil
 }
 
-func restCheckpoint(c *cluster.Comparison) rest.Checkpoint {
+func restCheckpoint(c *clusteradmin.Comparison) rest.Checkpoint {
 	out := rest.Checkpoint{ID: c.Partition, Index: c.Index, Agree: c.Agree(), Replicas: []rest.ReplicaHash{}}
 	if c.Err != nil {
 		out.Detail = c.Err.Error()
@@ -244,7 +260,7 @@ func (n Node) Partitions(ctx context.Context, c Consistency) (*rest.Partitions, 
 	return out, nil
 }
 
-func restPartition(p cluster.PartitionView) rest.Partition {
+func restPartition(p clusteradmin.PartitionView) rest.Partition {
 	row := rest.Partition{
 		ID: p.ID, Slots: [2]fsm.Slot{p.Range.First, p.Range.Last}, Epoch: p.Epoch, Leader: p.Leader,
 		Preferred: p.Preferred, State: p.State, Replicas: []rest.ReplicaInfo{}, Target: []fsm.NodeID{},
@@ -264,7 +280,7 @@ func restPartition(p cluster.PartitionView) rest.Partition {
 
 // Snapshots lists the register.
 func (n Node) Snapshots(ctx context.Context) (*rest.Snapshots, error) {
-	list, err := n.Register(ctx)
+	list, err := n.Admin().Snapshots(ctx)
 	if err != nil {
 		return nil, err
 	}

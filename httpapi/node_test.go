@@ -3,18 +3,18 @@ package httpapi
 import (
 	"testing"
 
-	"cairn/cluster"
+	clusteradmin "cairn/cluster/admin"
 	"cairn/fsm"
 )
 
 // TestOnlyNamedBeginEmpty: who accepts the loss of all partitions without a majority does not
 // accept, by the way, that others begin empty.
 func TestOnlyNamedBeginEmpty(t *testing.T) {
-	lasting, empty := cluster.Recovery{Partition: 3}, cluster.Recovery{Partition: 7, Founder: "n"}
-	if plan, err := withoutEmpty([]cluster.Recovery{lasting, empty}); err != nil || len(plan) != 1 || plan[0].Partition != 3 {
+	lasting, empty := clusteradmin.Recovery{Partition: 3}, clusteradmin.Recovery{Partition: 7, RecreateOn: "n"}
+	if plan, err := withoutEmpty([]clusteradmin.Recovery{lasting, empty}); err != nil || len(plan) != 1 || plan[0].Partition != 3 {
 		t.Errorf("%+v, %v", plan, err)
 	}
-	if _, err := withoutEmpty([]cluster.Recovery{empty}); fsm.KindOf(err) != fsm.Conflict {
+	if _, err := withoutEmpty([]clusteradmin.Recovery{empty}); fsm.KindOf(err) != fsm.Conflict {
 		t.Errorf("nothing else is lost: %v", err)
 	}
 	if plan, err := withoutEmpty(nil); err != nil || len(plan) != 0 {

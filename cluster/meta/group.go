@@ -14,6 +14,7 @@ package meta
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -202,6 +203,23 @@ func (g *Group) MarkSynced() { g.synced.Store(true) }
 
 // NotLeader returns a NotLeader error with the leader known to this node.
 func (g *Group) NotLeader() error { return g.raft.NotLeader() }
+
+// DescribeOutage explains the lack of a leader. It calls no other node, so it is safe to use for
+// anonymous requests.
+func (g *Group) DescribeOutage() string {
+	conf, _ := g.raft.Configuration() // empty on error
+	voters := 0
+	for _, s := range conf.Servers {
+		if s.Voter {
+			voters++
+		}
+	}
+	text := fmt.Sprintf("no contact with a controller leader for %v", g.raft.SinceLeaderContact().Round(time.Second))
+	if voters == 0 { // this node has just joined
+		return text
+	}
+	return fmt.Sprintf("%s: the quorum (%d of %d voters) is lost, or unreachable from this node", text, voters/2+1, voters)
+}
 
 // Supersede restarts the node because member by knows its controller replica under the later name
 // as. Either the controller was recovered from another copy, or this node's data was rolled back.

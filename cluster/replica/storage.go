@@ -2,6 +2,7 @@ package replica
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/store"
 )
 
@@ -217,4 +219,24 @@ func (s *Set) deleteData(p fsm.PartitionID) error {
 		return err
 	}
 	return s.conf.Dir.DropSnapshots(Name(p))
+}
+
+// Bootstrap creates the first replica of each partition of a new cluster, and commits its slot
+// range. It may be repeated after a crash.
+func (s *Set) Bootstrap(ctx context.Context, rows []controller.Partition) error {
+	for _, row := range rows {
+		r, err := s.Create(row.ID, row.Target[0].Replica)
+		if err != nil {
+			return err
+		}
+		if err := r.group.Bootstrap(); err != nil {
+			return err
+		}
+	}
+	for _, row := range rows { // a second pass, so that the elections overlap
+		if err := s.Get(row.ID).Initialize(ctx, row); err != nil {
+			return err
+		}
+	}
+	return nil
 }

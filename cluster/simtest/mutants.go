@@ -205,7 +205,7 @@ var Mutants = []Mutant{
 	{
 		"hasty-revocation", "a revocation returns before every node has applied it",
 		[]Change{{
-			"cluster/tokens.go", "	committed := time.Now()\n",
+			"cluster/auth/stored.go", "	committed := time.Now()\n",
 			"	committed := time.Now()\n	if mutant.On(\"hasty-revocation\") {\n		return nil\n	}\n",
 		}},
 	},
@@ -229,10 +229,13 @@ const mutantFast = `package raftgroup
 import (
 	"context"
 	"sync"
+	"bytes"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
 	"cairn/fsm/mutant"
+	"cairn/fsm/partition"
 )
 
 var fast sync.Map // func(raft.RPC) by *Transport

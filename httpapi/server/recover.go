@@ -4,7 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster"
+	"cairn/cluster/admin"
+	"cairn/cluster/auth"
 	"cairn/cluster/transport"
 	"cairn/store"
 )
@@ -40,25 +41,25 @@ func RecoverController(ctx context.Context, data string, accept bool) (*Controll
 		return nil, err
 	}
 	defer dir.Close()
-	var c cluster.ControllerCopy
+	var c admin.ControllerCopy
 	if accept {
-		c, err = cluster.RecoverController(ctx, dir, transport.DialTCP, time.Now())
+		c, err = admin.RecoverController(ctx, dir, transport.DialTCP, time.Now())
 	} else {
-		c, err = cluster.ReadController(ctx, dir, transport.DialTCP)
+		c, err = admin.ReadController(ctx, dir, transport.DialTCP)
 	}
 	if err != nil {
 		return nil, err
 	}
 	out := &ControllerCopy{
 		Cluster: c.Cluster, Node: string(c.Node), Index: c.Index, Term: c.Term,
-		Members: c.Members, Partitions: c.Partitions, Hunts: c.Hunts, Interrupted: c.Begun && !accept, Saved: c.Aside, Done: accept,
+		Members: c.Members, Partitions: c.Partitions, Hunts: c.Hunts, Interrupted: c.Incomplete && !accept, Saved: c.Saved, Done: accept,
 	}
 	for _, v := range c.Voters {
 		state := "unreachable"
 		switch {
 		case v.Self:
 			state = "self"
-		case v.Answers:
+		case v.Reachable:
 			state = "reachable"
 		}
 		out.Voters = append(out.Voters, ControllerVoter{Node: string(v.Node), Name: v.Name, Address: v.Address, State: state})
@@ -67,4 +68,4 @@ func RecoverController(ctx context.Context, data string, accept bool) (*Controll
 }
 
 // KeyToken returns a short-lived admin token derived from the key in a node's data directory.
-func KeyToken(data string) (string, error) { return cluster.KeyToken(data, time.Now()) }
+func KeyToken(data string) (string, error) { return auth.KeyToken(data, time.Now()) }

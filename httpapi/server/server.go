@@ -26,6 +26,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
+	"cairn/cluster/membership"
 	"cairn/cluster/replica"
 	"cairn/httpapi"
 	"cairn/httpapi/debug"
@@ -99,7 +100,7 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 		service = game.New(e, game.Config{Logger: log, Rejected: nodeConf.Events.Refused})
 		return service.Hooks()
 	}
-	node, err := cluster.Open(ctx, nodeConf, func(f cluster.Founded) error {
+	node, err := cluster.Open(ctx, nodeConf, func(f membership.InitialTokens) error {
 		return observer.Bootstrapped(f.Cluster, f.AdminToken, f.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
 	})
 	if err != nil {

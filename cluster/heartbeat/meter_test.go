@@ -1,4 +1,4 @@
-package cluster
+package heartbeat
 
 import (
 	"testing"
@@ -7,8 +7,8 @@ import (
 	"cairn/fsm"
 )
 
-// TestClockFilter: of samples that may all be true the quickest counts, for a minute; a
-// clock that was set is believed at once, and so is one that was set back.
+// TestClockFilter checks that the consistent sample with the shortest round trip is used for a
+// minute, and that a step in either direction takes effect at once.
 func TestClockFilter(t *testing.T) {
 	const ms = time.Millisecond
 	var f clockFilter
@@ -20,13 +20,13 @@ func TestClockFilter(t *testing.T) {
 		want         time.Duration
 	}{
 		{"a", 0, 10 * ms, 3 * ms, 3 * ms},
-		{"a", time.Second, 400 * ms, 190 * ms, 3 * ms}, // waited on one way
+		{"a", time.Second, 400 * ms, 190 * ms, 3 * ms}, // delayed in one direction
 		{"a", 2 * time.Second, 2 * ms, 1 * ms, 1 * ms},
-		{"a", 50 * time.Second, 4 * ms, 25 * ms, 1 * ms}, // corrected by and by
+		{"a", 50 * time.Second, 4 * ms, 25 * ms, 1 * ms}, // slewed
 		{"a", 63 * time.Second, 5 * ms, 31 * ms, 25 * ms},
-		{"a", 64 * time.Second, 500 * ms, 2 * time.Second, 2 * time.Second}, // set
+		{"a", 64 * time.Second, 500 * ms, 2 * time.Second, 2 * time.Second}, // stepped
 		{"a", 65 * time.Second, 3 * ms, 1800 * ms, 1800 * ms},
-		{"a", 66 * time.Second, 90 * ms, 0, 0}, // and back
+		{"a", 66 * time.Second, 90 * ms, 0, 0}, // stepped back
 		{"b", 67 * time.Second, 500 * ms, 20 * ms, 20 * ms},
 	} {
 		f.add(fsm.NodeID(c.from), clockSample{at: start.Add(c.at), trip: c.trip, offset: c.offset})

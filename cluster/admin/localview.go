@@ -1,4 +1,4 @@
-package cluster
+package admin
 
 import (
 	"context"
@@ -19,56 +19,56 @@ type LocalView struct {
 	Silence   time.Duration // since this node's last contact with a controller leader
 }
 
-// QuorumLost reports whether too few of the controller's voters responded to elect a leader.
+// QuorumLost table whether too few of the controller's voters responded to elect a leader.
 func (l *LocalView) QuorumLost() bool { return 2*l.Reachable <= l.Voters }
 
 const (
-	// viewTimeout is how long StaleView waits for the controller before it checks for a quorum.
-	viewTimeout = time.Second
+	// ViewTimeout is how long StaleView waits for the controller before it checks for a quorum.
+	ViewTimeout = time.Second
 	// electionTimeout is how much longer it waits if there is one.
 	electionTimeout = 6 * time.Second
 )
 
 // StaleView returns View if the controller's leader responds, and a local view otherwise: after
 // at most 1.5 s if the controller's quorum is unreachable from this node, and 8 s if not. It
-// returns Unavailable if ctx ends first, or if the node has not caught up since it started.
-func (n *Node) StaleView(ctx context.Context) (v *View, err error) {
-	for _, timeout := range []time.Duration{viewTimeout, electionTimeout} {
+// returns Unavailable if ctx ends first, or if the node has not synced since it started.
+func (s *Service) StaleView(ctx context.Context) (v *View, err error) {
+	for _, timeout := range []time.Duration{ViewTimeout, electionTimeout} {
 		attempt, cancel := context.WithTimeout(ctx, timeout)
-		v, err = n.View(attempt)
+		v, err = s.View(attempt)
 		cancel()
 		if err == nil {
 			return v, nil
 		}
-		if v, err = n.localView(ctx); err != nil || v.Local.QuorumLost() {
+		if v, err = s.localView(ctx); err != nil || v.Local.QuorumLost() {
 			break
 		}
 	}
-	if err == nil && !n.meta.Synced() {
-		return nil, fsm.Errorf(fsm.Unavailable, "this node has not loaded the cluster's state since it started: %s", n.noController())
+	if err == nil && !s.meta.Synced() {
+		return nil, fsm.Errorf(fsm.Unavailable, "this node has not loaded the cluster's state since it started: %s", s.meta.DescribeOutage())
 	}
 	return v, err
 }
 
-func (n *Node) localView(ctx context.Context) (*View, error) {
+func (s *Service) localView(ctx context.Context) (*View, error) {
 	poll, cancel := context.WithTimeout(ctx, rpc.PingTimeout)
 	defer cancel()
-	peers := n.pollPeers(poll)
+	peers := s.poller.Poll(poll)
 	if ctx.Err() != nil { // a poll that was cut short says nothing about the peers
 		return nil, fsm.Errorf(fsm.Unavailable, "the controller did not respond in time")
 	}
-	conf, err := n.meta.Raft().Configuration()
+	conf, err := s.meta.Raft().Configuration()
 	if err != nil {
 		return nil, err
 	}
-	v := &View{State: n.meta.State(), Local: &LocalView{Node: n.id.Node, Silence: n.meta.Raft().SinceLeaderContact()}}
+	v := &View{State: s.meta.State(), Local: &LocalView{Node: s.router.Self(), Silence: s.meta.Raft().SinceLeaderContact()}}
 	v.Local.Reachable, v.Local.Voters = heartbeat.CountVoters(conf, peers, func(heartbeat.PeerStatus) bool { return true })
-	reports, up := heartbeat.Table{}, map[fsm.NodeID]bool{}
+	table, up := heartbeat.Table{}, map[fsm.NodeID]bool{}
 	for id, p := range peers {
-		reports[id], up[id] = heartbeat.Received{Message: p.Message}, true
+		table[id], up[id] = heartbeat.Received{Message: p.Message}, true
 	}
 	// A leader that lost its quorum steps down only when its lease ends.
-	own := reports[n.id.Node].Message.Replicas
+	own := table[s.router.Self()].Message.Replicas
 	for i, r := range own {
 		var voters []fsm.Replica
 		for _, m := range r.Members {
@@ -76,9 +76,9 @@ func (n *Node) localView(ctx context.Context) (*View, error) {
 				voters = append(voters, m.Replica)
 			}
 		}
-		own[i].Leads = r.Leads && reports.HasQuorum(voters, up)
+		own[i].Leads = r.Leads && table.HasQuorum(voters, up)
 	}
-	v.fill(conf, reports, up)
+	v.fill(conf, table, up)
 	return v, nil
 }
 
@@ -86,9 +86,9 @@ func (n *Node) localView(ctx context.Context) (*View, error) {
 func localStatus(m controller.Member, responded bool) string {
 	switch {
 	case !responded:
-		return "unreachable"
+		return StatusUnreachable
 	case m.AdminState != controller.Serving:
-		return "draining"
+		return StatusDraining
 	}
-	return "alive"
+	return StatusAlive
 }

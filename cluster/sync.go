@@ -1,12 +1,8 @@
 package cluster
 
 import (
-	"cmp"
-	"maps"
-	"slices"
 	"time"
 
-	"cairn/cluster/identity"
 	"cairn/cluster/rpc"
 	"cairn/fsm/controller"
 )
@@ -18,10 +14,14 @@ const keepEvery = time.Second
 // replicas that are to run here, replicas that are to go. It looks after every
 // change of the state and every keepEvery.
 func (n *Node) keep() {
-	if !n.announce() || !n.current() {
+	ok, err := n.membership.Announce(n.ctx)
+	if err != nil {
+		n.conf.Fatal(err)
+	}
+	if !ok || !n.current() {
 		return
 	}
-	n.setMembers(identity.MemberListOf(n.meta.State()), true)
+	n.membership.ResetMembers(n.meta.State())
 	n.meta.DropSavedCopy()
 	n.manager.DropFenced(n.meta.State())
 	n.clock.StartSettling()
@@ -43,7 +43,7 @@ func (n *Node) keep() {
 			n.compareSettings(st)
 			compared = true
 		}
-		n.keepMembers(st)
+		n.membership.UpdateMembers(st)
 		n.manager.Sync(n.ctx, st)
 	}
 }
@@ -79,13 +79,4 @@ func (n *Node) compareSettings(st *controller.State) {
 			warn(flag, pair[0], pair[1])
 		}
 	}
-}
-
-// sortedValues returns a map's values in order of its keys.
-func sortedValues[K cmp.Ordered, V any](m map[K]V) []V {
-	out := make([]V, 0, len(m))
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		out = append(out, m[k])
-	}
-	return out
 }

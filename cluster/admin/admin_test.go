@@ -1,0 +1,99 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"cairn/cluster/heartbeat"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// TestSilentNodeLeadsNothing checks that an old heartbeat adds no leaderships to a view.
+func TestSilentNodeLeadsNothing(t *testing.T) {
+	h := heartbeat.Received{Message: heartbeat.Message{Node: "a", Replicas: []heartbeat.Replica{{Leads: true}, {}}}}
+	for age, want := range map[time.Duration]int{heartbeat.DefaultInterval: 1, 2 * heartbeat.MaxAge: 0} {
+		h.Age = age
+		if v := viewNode(controller.Member{ID: "a"}, h); v.Leading != want || v.Replicas != 2 {
+			t.Errorf("age %v: leads %d of %d replicas, want %d of 2", age, v.Leading, v.Replicas, want)
+		}
+	}
+}
+
+// TestMarkMinority has one character per replica: its hash or "-", and "x" if it differs.
+func TestMarkMinority(t *testing.T) {
+	for hashes, want := range map[string]string{
+		"a": ".", "aaa": "...", "aab": "..x", "baa": "x..", "abc": "xxx", "ab": "xx",
+		"a-a": "...", "a-b": "x.x", "aabb": "xxxx", "aaabb": "...xx", "---": "...",
+	} {
+		var c Comparison
+		for _, h := range hashes {
+			c.Replicas = append(c.Replicas, ReplicaHash{Hash: strings.Trim(string(h), "-")})
+		}
+		markMinority(c.Replicas)
+		got := ""
+		for _, r := range c.Replicas {
+			got += map[bool]string{true: "x", false: "."}[r.Differs]
+		}
+		if got != want || c.Agree() != (!strings.Contains(got, "x") && strings.Trim(hashes, "-") != "") {
+			t.Errorf("%s: got %s, want %s; agree: %v", hashes, got, want, c.Agree())
+		}
+	}
+}
+
+func TestChooseSurvivor(t *testing.T) {
+	type replicas = []heartbeat.Replica
+	intact := func(last, term uint64) heartbeat.Replica {
+		return heartbeat.Replica{Last: last, LastTerm: term, Term: term}
+	}
+	damaged := func(gapless, covered, last, term uint64) heartbeat.Replica {
+		return heartbeat.Replica{Applied: gapless, Covered: covered, Last: last, LastTerm: term}
+	}
+	for name, tt := range map[string]struct {
+		intact, damaged replicas
+		want            fsm.NodeID // i or d, and the position in that list
+	}{
+		"only intact":                    {replicas{intact(10, 1), intact(12, 1)}, nil, "i1"},
+		"gap within the intact log":      {replicas{intact(98, 1)}, replicas{damaged(49, 99, 100, 1)}, "i0"},
+		"gap after the intact log":       {replicas{intact(40, 1)}, replicas{damaged(49, 99, 100, 1)}, "d0"},
+		"damaged log of an earlier term": {replicas{intact(40, 2)}, replicas{damaged(49, 99, 100, 1)}, "i0"},
+		"longest damaged log has a gap":  {replicas{intact(100, 1)}, replicas{damaged(49, 199, 200, 1), damaged(198, 198, 198, 1)}, "d1"},
+		"only damaged":                   {nil, replicas{damaged(0, 60, 100, 1), damaged(20, 99, 100, 1)}, "d1"},
+		"first entry missing":            {nil, replicas{damaged(0, 60, 100, 1)}, "d0"},
+	} {
+		table := heartbeat.Table{}
+		for i, r := range tt.intact {
+			r.Replica = fsm.Replica{Node: fsm.NodeID(fmt.Sprint("i", i)), Incarnation: uint64(len(table) + 1)}
+			table[r.Replica.Node] = heartbeat.Received{Message: heartbeat.Message{Node: r.Replica.Node, Replicas: replicas{r}}}
+		}
+		for i, r := range tt.damaged {
+			r.Replica = fsm.Replica{Node: fsm.NodeID(fmt.Sprint("d", i)), Incarnation: uint64(len(table) + 1)}
+			table[r.Replica.Node] = heartbeat.Received{Message: heartbeat.Message{Node: r.Replica.Node, Salvageable: replicas{r}}}
+		}
+		got, found := chooseSurvivor(controller.Partition{}, table)
+		if !found || got.Survivor.Node != tt.want || got.Damaged != (tt.want[0] == 'd') {
+			t.Errorf("%s: got %+v, %v; want %s", name, got, found, tt.want)
+		}
+	}
+}
+
+// TestCheckAllReported checks that a recovery waits for every node that may have an intact replica.
+func TestCheckAllReported(t *testing.T) {
+	members := []controller.Member{{ID: "a", State: controller.Alive}, {ID: "b", State: controller.Alive}, {ID: "c", State: controller.Alive}}
+	table, row := heartbeat.Table{}, controller.Partition{}
+	for i, m := range members {
+		if err := checkAllReported(row, members, table); fsm.KindOf(err) != fsm.Conflict {
+			t.Errorf("with %d heartbeats: got %v, want Conflict", i, err)
+		}
+		table[m.ID] = heartbeat.Received{Message: heartbeat.Message{Node: m.ID}}
+	}
+	if err := checkAllReported(row, members, table); err != nil {
+		t.Error(err)
+	}
+	table["a"] = heartbeat.Received{Message: heartbeat.Message{Node: "a"}, Age: time.Minute}
+	if err := checkAllReported(row, members, table); err == nil {
+		t.Error("a minute-old heartbeat was accepted")
+	}
+}

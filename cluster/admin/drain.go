@@ -1,0 +1,205 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/cluster/heartbeat"
+	"cairn/cluster/placement"
+	"cairn/cluster/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// quorumGrace is how long a decommission is retried before it is rejected for endangering a
+// quorum. A leadership transfer in progress looks the same for a moment.
+const quorumGrace = 2 * time.Second
+
+// Drain moves all leaderships off a node and keeps them off. With on false it returns the node
+// to service, which also cancels a decommission. It returns Conflict if no other node can lead.
+func (s *Service) Drain(ctx context.Context, id fsm.NodeID, on bool) error {
+	if !on {
+		return s.setAdminState(ctx, id, controller.Serving)
+	}
+	switch m, _ := s.meta.State().Member(id); m.AdminState {
+	case controller.Leaving:
+		return fsm.Errorf(fsm.Conflict, "node %s is leaving; undrain it to cancel that", m.Name)
+	case controller.Draining:
+		return nil
+	}
+	v, err := s.View(ctx)
+	if err != nil {
+		return err
+	}
+	if err := v.checkDrain(id); err != nil {
+		return err
+	}
+	return s.setAdminState(ctx, id, controller.Draining)
+}
+
+// setAdminState commits a member's admin state, and reverts it with Conflict if no other live
+// member does more work. Concurrent requests for all nodes each pass validation, but the last
+// one in the log sees the others.
+func (s *Service) setAdminState(ctx context.Context, id fsm.NodeID, state controller.AdminState) error {
+	before, _ := s.meta.State().Member(id)
+	_, err := s.meta.Propose(ctx, &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state})
+	if err != nil || state == controller.Serving || slices.ContainsFunc(s.meta.State().Members(), func(m controller.Member) bool {
+		return m.ID != id && m.State == controller.Alive && m.AdminState < state
+	}) {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.AttemptTimeout) // the caller's deadline may be near
+	defer cancel()
+	if _, err := s.meta.Propose(ctx, &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: before.AdminState}); err != nil {
+		return err
+	}
+	return fsm.Errorf(fsm.Conflict, "all nodes were set to %s concurrently, so node %s stays %s: retry one node at a time", state, before.Name, before.AdminState)
+}
+
+// checkDrain returns Conflict if no other node can take over a node's leaderships.
+func (v *View) checkDrain(id fsm.NodeID) error {
+	if !slices.ContainsFunc(v.Nodes, func(m NodeView) bool {
+		return m.ID != id && m.State == controller.Alive && m.AdminState == controller.Serving
+	}) {
+		return fsm.Errorf(fsm.Conflict, "no other node is serving: all nodes would fail their readiness checks")
+	}
+	for _, p := range v.Partitions {
+		target := heartbeat.TargetVoters(p.Partition)
+		otherVoter := slices.ContainsFunc(p.Members, func(m MemberView) bool { return m.Voter && m.Node != id })
+		if len(target) == 1 && target[0].Node == id || len(p.Members) > 0 && !otherVoter {
+			return fsm.Errorf(fsm.Conflict, "this node is the only voter of partition %d and cannot transfer its leadership: add a third node and wait until it has replicas, or let this node leave", p.ID)
+		}
+	}
+	return nil
+}
+
+// Leave starts to decommission a live node. Once its replicas have moved, it is removed from
+// the cluster and its process exits. Leave returns Conflict if the node is down, or if a
+// partition would lose its quorum.
+func (s *Service) Leave(ctx context.Context, id fsm.NodeID) error {
+	return s.decommission(ctx, id, func(v *View, m NodeView) error {
+		if m.Status == StatusDown {
+			return fsm.Errorf(fsm.Conflict, "node %s is down: start it, or remove it with force", m.Name)
+		}
+		return v.checkCapacityWithout(id)
+	})
+}
+
+// Remove starts to decommission a dead node. Once its replicas are replaced, it is removed from
+// the cluster. Remove returns Conflict if the node is not down, or if a partition would have no
+// quorum; such a partition needs an unsafe recovery.
+func (s *Service) Remove(ctx context.Context, id fsm.NodeID) error {
+	return s.decommission(ctx, id, func(_ *View, m NodeView) error {
+		if m.Status != StatusDown {
+			return fsm.Errorf(fsm.Conflict, "node %s is %s: let it leave, or stop it first and wait until it is down", m.Name, m.Status)
+		}
+		return nil
+	})
+}
+
+// decommission sets a member to Leaving if check and the quorums allow it. It does nothing for
+// a member that has left.
+func (s *Service) decommission(ctx context.Context, id fsm.NodeID, check func(*View, NodeView) error) error {
+	for deadline := time.Now().Add(quorumGrace); ; {
+		v, err := s.View(ctx)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(v.Nodes, func(m NodeView) bool { return m.ID == id })
+		if i < 0 {
+			return fsm.Errorf(fsm.NotFound, "there is no node %s", id)
+		}
+		if v.Nodes[i].State == controller.Left {
+			return nil
+		}
+		if err := check(v, v.Nodes[i]); err != nil {
+			return err
+		}
+		if err = v.CheckQuorumsWithout(id); err == nil {
+			return s.setAdminState(ctx, id, controller.Leaving)
+		}
+		if time.Now().After(deadline) || !rpc.Backoff(ctx, 10) {
+			return err
+		}
+	}
+}
+
+// checkCapacityWithout returns Conflict if too few live nodes would remain to take a node's
+// replicas, while placement still counts on members that are down.
+func (v *View) checkCapacityWithout(id fsm.NodeID) error {
+	live, down := 0, []string(nil)
+	for _, m := range v.Nodes {
+		switch {
+		case m.ID == id || m.State == controller.Left || m.AdminState == controller.Leaving:
+		case m.State == controller.Down:
+			down = append(down, m.Name)
+		default:
+			live++
+		}
+	}
+	if live >= placement.Voters || live+len(down) < placement.Voters {
+		return nil
+	}
+	return fsm.Errorf(fsm.Conflict, "%d other nodes are alive, and a partition needs %d: start %s, or join another node first", live, placement.Voters, joinWords(down))
+}
+
+// CheckQuorumsWithout returns Conflict if the cluster cannot currently do without a node: it is
+// the last one, or a partition has no quorum among its other voters.
+func (v *View) CheckQuorumsWithout(id fsm.NodeID) error {
+	status := map[fsm.NodeID]string{}
+	others := false
+	for _, m := range v.Nodes {
+		status[m.ID] = m.Status
+		others = others || m.ID != id && m.running() && m.AdminState != controller.Leaving
+	}
+	if !others {
+		return fsm.Errorf(fsm.Conflict, "no other node is alive: the cluster would cease to exist")
+	}
+	var lost, endangered []string
+	for _, p := range v.Partitions {
+		switch {
+		case p.hasQuorumWithout(id, status):
+		case p.State == PartitionQuorumLost:
+			lost = append(lost, fmt.Sprint(p.ID))
+		default:
+			endangered = append(endangered, fmt.Sprint(p.ID))
+		}
+	}
+	if len(lost) > 0 {
+		return fsm.Errorf(fsm.Conflict, "its replicas of %s cannot be moved without a quorum: start the nodes that are down, or run \"cairn partitions recover\" to see what a recovery would lose",
+			partitionList(lost))
+	}
+	if len(endangered) > 0 {
+		return fsm.Errorf(fsm.Conflict, "would leave %s without a quorum: other replicas are down or not caught up; repair those nodes, or wait until their replicas are replaced",
+			partitionList(endangered))
+	}
+	return nil
+}
+
+func partitionList(ids []string) string {
+	if len(ids) == 1 {
+		return "partition " + ids[0]
+	}
+	return "partitions " + joinWords(ids)
+}
+
+// hasQuorumWithout reports whether a partition can do without a node: it has a leader, and a
+// majority of the other voters is live and caught up. If the node is the only voter, the
+// partition is copied before the node leaves.
+func (p *PartitionView) hasQuorumWithout(id fsm.NodeID, status map[fsm.NodeID]string) bool {
+	involved := p.HasTarget(id)
+	voters, live := 0, 0
+	for _, m := range p.Members {
+		involved = involved || m.Node == id
+		if m.Node == id || !m.Voter || !m.CaughtUp && !p.HasTarget(m.Node) { // a dead voter is removed once its replacement has caught up
+			continue
+		}
+		voters++
+		if m.CaughtUp && status[m.Node] != StatusDown && status[m.Node] != StatusSuspect {
+			live++
+		}
+	}
+	return !involved || p.Leader != "" && (voters == 0 && p.Leader == id || live > voters/2)
+}

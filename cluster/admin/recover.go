@@ -1,0 +1,249 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/heartbeat"
+	"cairn/cluster/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Recovery is the plan for one partition that has lost its quorum. The partition continues from
+// the survivor's log: later entries are lost, and all other replicas are fenced. Without a
+// survivor it is recreated empty, and all of its data is lost.
+type Recovery struct {
+	Partition  fsm.PartitionID
+	Survivor   fsm.Replica
+	Last       uint64        // index of the survivor's last entry
+	Damaged    bool          // the survivor is corrupt, and may lack entries before Last
+	RecreateOn fsm.NodeID    // set if there is no survivor
+	Empty      fsm.Replica   // an empty replica on RecreateOn to start from, if there is one
+	Fenced     []fsm.Replica // the other voters
+	Epoch      uint64        // of the row that the plan is based on
+}
+
+// PlanRecovery returns the plan for the given partitions, or for all that have lost their quorum
+// if ids is empty. It changes nothing. It returns Conflict for a partition that has a leader or
+// could elect one, and for one whose best copy may be on a node that has not sent a heartbeat.
+// With empty ids it skips the former, and the latter unless that leaves the plan empty.
+func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Recovery, error) {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	table, err := s.Heartbeats(ctx)
+	if err != nil {
+		return nil, err
+	}
+	st := s.meta.State()
+	rows, err := selectPartitions(st, ids)
+	if err != nil {
+		return nil, err
+	}
+	up, explicit := heartbeat.Up(st), len(ids) > 0
+	var plan []Recovery
+	var skipped error
+	for _, row := range rows {
+		if reason := whyNotLost(row, table, up); reason != "" {
+			if explicit {
+				return nil, fsm.Errorf(fsm.Conflict, "partition %d %s; it needs no recovery", row.ID, reason)
+			}
+			continue
+		}
+		switch r, err := planPartition(row, st.Members(), table); {
+		case err == nil:
+			plan = append(plan, r)
+		case explicit:
+			return nil, err
+		default:
+			skipped = err
+		}
+	}
+	if len(plan) == 0 {
+		return nil, skipped
+	}
+	return plan, nil
+}
+
+// whyNotLost returns why a partition may continue without a recovery, or "" if it cannot.
+func whyNotLost(row controller.Partition, table heartbeat.Table, up map[fsm.NodeID]bool) string {
+	if leader, ok := table.Leaders()[row.ID]; ok && !row.Fenced(leader.Replica) {
+		return "has a leader"
+	}
+	if adopting(row, table[row.Adopt.Node]) && up[row.Adopt.Node] {
+		return "is being recovered"
+	}
+	if !row.Bootstrapped && up[cmp.Or(row.Bootstrapper().Node, row.Preferred)] {
+		return "is being bootstrapped"
+	}
+	if table.HasQuorum(table.Voters(row), up) {
+		return "has a quorum of its voters, or is waiting for nodes that are not marked down yet"
+	}
+	return ""
+}
+
+// adopting reports whether a survivor's node has yet to start the partition's new history. Until
+// then it reports no replica, or only the damaged survivor. That can take seconds for a large
+// replica, and lasts as long as the disk is full.
+func adopting(row controller.Partition, h heartbeat.Received) bool {
+	damaged := h.Message.Damaged[row.ID]
+	inTarget := slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return t.Replica == row.Adopter() })
+	return row.Base > 0 && inTarget && !h.Runs(row.Adopter()) && (damaged.IsZero() || damaged == row.Adopt)
+}
+
+// planPartition prefers an intact survivor. It settles for a damaged one, or for none, only
+// when every live member has reported its replicas.
+func planPartition(row controller.Partition, members []controller.Member, table heartbeat.Table) (Recovery, error) {
+	r, found := chooseSurvivor(row, table)
+	if !found || r.Damaged {
+		if err := checkAllReported(row, members, table); err != nil {
+			return Recovery{}, err
+		}
+	}
+	if !found {
+		return planRecreation(row, members, table)
+	}
+	return r, nil
+}
+
+// chooseSurvivor picks the replica that an election would prefer (Raft, section 5.4.1), unless a
+// damaged replica has all of its entries and more.
+func chooseSurvivor(row controller.Partition, table heartbeat.Table) (_ Recovery, found bool) {
+	best := bestIntact(row, table)
+	salvage := bestDamaged(row, table, best)
+	damaged := !salvage.Replica.IsZero()
+	if damaged {
+		best = salvage
+	}
+	if best.Replica.IsZero() {
+		return Recovery{}, false
+	}
+	out := Recovery{Partition: row.ID, Survivor: best.Replica, Last: best.Last, Damaged: damaged, Epoch: row.Epoch}
+	for _, v := range table.Voters(row) {
+		if v.Node != best.Replica.Node { // the target may list a damaged survivor under its next incarnation
+			out.Fenced = append(out.Fenced, v)
+		}
+	}
+	return out, true
+}
+
+// bestIntact returns the running replica with the most up-to-date log, or zero if all are empty.
+func bestIntact(row controller.Partition, table heartbeat.Table) (best heartbeat.Replica) {
+	for _, h := range table {
+		for _, r := range h.Message.Replicas {
+			if r.Partition != row.ID || !h.Fresh() || r.Last == 0 || row.Fenced(r.Replica) {
+				continue
+			}
+			if cmp.Or(cmp.Compare(r.LastTerm, best.LastTerm), cmp.Compare(r.Last, best.Last), cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation)) > 0 {
+				best = r
+			}
+		}
+	}
+	return best
+}
+
+// bestDamaged returns the damaged replica with the most readable entries, among those whose
+// gapless prefix extends beyond intact's log. It returns zero if there is none.
+func bestDamaged(row controller.Partition, table heartbeat.Table, intact heartbeat.Replica) (best heartbeat.Replica) {
+	for _, h := range table {
+		for _, r := range h.Message.Salvageable {
+			if r.Partition != row.ID || !h.Fresh() || row.Fenced(r.Replica) {
+				continue
+			}
+			if !intact.Replica.IsZero() && (r.Applied <= intact.Last || r.LastTerm < intact.LastTerm) {
+				continue
+			}
+			if cmp.Or(cmp.Compare(r.Covered, best.Covered), cmp.Compare(r.LastTerm, best.LastTerm), cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation)) > 0 {
+				best = r
+			}
+		}
+	}
+	return best
+}
+
+// checkAllReported returns Conflict if a live member has no fresh heartbeat.
+func checkAllReported(row controller.Partition, members []controller.Member, table heartbeat.Table) error {
+	for _, m := range members {
+		if m.State == controller.Alive && !table[m.ID].Fresh() {
+			return fsm.Errorf(fsm.Conflict, "node %s sends no heartbeats and is not marked down yet: it may have a replica of partition %d", m.Name, row.ID)
+		}
+	}
+	return nil
+}
+
+// planRecreation chooses the node on which a partition without any data is recreated: the
+// serving node with the fewest replicas. An existing empty replica, which replaced a damaged one
+// and can never be filled, takes precedence, because its node may be the only one.
+func planRecreation(row controller.Partition, members []controller.Member, table heartbeat.Table) (Recovery, error) {
+	out := Recovery{Partition: row.ID, Epoch: row.Epoch}
+	fewest, lacking := 0, ""
+	for _, m := range members {
+		if m.State != controller.Alive {
+			continue
+		}
+		replicas := table[m.ID].Message.Replicas
+		switch i := slices.IndexFunc(replicas, func(r heartbeat.Replica) bool { return r.Partition == row.ID && !row.Fenced(r.Replica) }); {
+		case i >= 0:
+			out.Empty = cmp.Or(out.Empty, replicas[i].Replica)
+		case row.HasTarget(m.ID):
+			lacking = m.Name
+		case m.AdminState == controller.Serving && (out.RecreateOn == "" || len(replicas) < fewest):
+			out.RecreateOn, fewest = m.ID, len(replicas)
+		}
+	}
+	switch {
+	case !out.Empty.IsZero():
+		out.RecreateOn = out.Empty.Node
+	case lacking != "":
+		return Recovery{}, fsm.Errorf(fsm.Conflict, "node %s is up but lacks its assigned replica of partition %d: stop it until it is marked down", lacking, row.ID)
+	case out.RecreateOn == "":
+		return Recovery{}, fsm.Errorf(fsm.Conflict, "no node is up and serving, so partition %d cannot be recreated", row.ID)
+	}
+	for _, t := range row.Target {
+		out.Fenced = append(out.Fenced, t.Replica)
+	}
+	return out, nil
+}
+
+// Recover executes a plan and waits until its partitions have leaders. It returns Conflict if a
+// partition has changed since the plan was made, and OutcomeUnknown if ctx ends while it waits.
+func (s *Service) Recover(ctx context.Context, plan []Recovery) error {
+	if len(plan) == 0 {
+		return nil
+	}
+	adopt, recreate := &controller.Recover{}, &controller.Recreate{}
+	for _, r := range plan {
+		if r.RecreateOn != "" {
+			s.log.Warn("recreating a partition that has no surviving data", "partition", r.Partition, "on", r.RecreateOn, "fenced", fmt.Sprint(r.Fenced))
+		} else {
+			s.log.Warn("recovering a partition with data loss", "partition", r.Partition, "survivor", r.Survivor, "last", r.Last, "fenced", fmt.Sprint(r.Fenced))
+		}
+		if from := cmp.Or(r.Empty, r.Survivor); !from.IsZero() {
+			adopt.Partitions = append(adopt.Partitions, controller.Recovery{Partition: r.Partition, Epoch: r.Epoch, Survivor: from})
+		} else {
+			recreate.Partitions = append(recreate.Partitions, controller.Recreation{Partition: r.Partition, Epoch: r.Epoch, Node: r.RecreateOn})
+		}
+	}
+	if len(adopt.Partitions) > 0 {
+		if _, err := s.meta.Propose(ctx, adopt); err != nil {
+			return err
+		}
+	}
+	if len(recreate.Partitions) > 0 {
+		if _, err := s.meta.Propose(ctx, recreate); err != nil {
+			return err
+		}
+	}
+	for attempt := 0; ; attempt++ {
+		v, err := s.View(ctx)
+		if err == nil && !slices.ContainsFunc(plan, func(r Recovery) bool { return v.Partitions[r.Partition].Leader == "" }) {
+			return nil
+		}
+		if !rpc.Backoff(ctx, 4+attempt) {
+			return fsm.Errorf(fsm.OutcomeUnknown, "the recovery is committed, but not every partition has a leader yet: check the partitions' state")
+		}
+	}
+}

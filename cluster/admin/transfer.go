@@ -1,0 +1,113 @@
+package admin
+
+import (
+	"context"
+	"math"
+
+	"cairn/cluster/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Transfer makes a voter the preferred leader of a partition and waits until it leads. Later
+// rebalancing or a failure may move the leadership again. It returns Conflict if the node is not
+// a voter or not fit to lead, and OutcomeUnknown if it does not lead when ctx ends.
+func (s *Service) Transfer(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) error {
+	if err := s.CheckCanLead(ctx, to); err != nil {
+		return err
+	}
+	for attempt := 0; ; attempt++ {
+		if err := s.setPreferred(ctx, p, to); err != nil {
+			return err
+		}
+		// Rebalancing in progress, for example after an undrain, may override the choice at once.
+		if overridden, err := s.awaitLeader(ctx, p, to); !overridden || !rpc.Backoff(ctx, attempt) {
+			return err
+		}
+	}
+}
+
+// CheckCanLead returns Conflict if a node is not alive, is draining, or is barred from leading.
+func (s *Service) CheckCanLead(ctx context.Context, id fsm.NodeID) error {
+	v, err := s.View(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range v.Nodes {
+		switch {
+		case m.ID != id:
+		case m.Status != StatusAlive:
+			return fsm.Errorf(fsm.Conflict, "node %s is %s and cannot lead", m.Name, m.Status)
+		case m.Slow:
+			return fsm.Errorf(fsm.Conflict, "node %s is barred from leading: its disk or CPU is slow, or its clock is wrong", m.Name)
+		}
+	}
+	return nil
+}
+
+func (s *Service) setPreferred(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) error {
+	for attempt := 0; ; attempt++ {
+		row, ok := s.meta.State().Partition(p)
+		if !ok {
+			return errNoPartition(p)
+		}
+		if row.Preferred == to {
+			return nil
+		}
+		change, voter := withPreferred(row, to)
+		if !voter {
+			return fsm.Errorf(fsm.Conflict, "node %s is not a voter of partition %d", to, p)
+		}
+		changes := []controller.TargetChange{change}
+		if swap, ok := chooseSwap(s.meta.State(), row, to); ok && s.CheckCanLead(ctx, row.Preferred) == nil {
+			changes = append(changes, swap)
+		}
+		_, err := s.meta.Propose(ctx, &controller.SetTargets{Changes: changes})
+		if err == nil || fsm.KindOf(err) != fsm.Conflict || !rpc.Backoff(ctx, attempt) { // Conflict: the row has changed
+			return err
+		}
+	}
+}
+
+// withPreferred returns the change of a row's preferred leader, and whether that node is a voter.
+func withPreferred(row controller.Partition, to fsm.NodeID) (change controller.TargetChange, voter bool) {
+	change = controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: to}
+	for _, t := range row.Target {
+		change.Target = append(change.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
+		voter = voter || t.Replica.Node == to && t.Voter
+	}
+	return change, voter
+}
+
+// chooseSwap returns a leadership to move in the opposite direction if the receiving node would
+// exceed its share, since rebalancing would then undo the transfer. It picks the lowest epoch,
+// which spares the partitions that the operator has just transferred.
+func chooseSwap(st *controller.State, moved controller.Partition, to fsm.NodeID) (swap controller.TargetChange, found bool) {
+	leads, epoch := map[fsm.NodeID]int{}, uint64(math.MaxUint64)
+	for _, row := range st.Partitions() {
+		leads[row.Preferred]++
+		if row.Preferred != to || row.Epoch >= epoch {
+			continue
+		}
+		if change, voter := withPreferred(row, moved.Preferred); voter {
+			swap, found, epoch = change, true, row.Epoch
+		}
+	}
+	return swap, found && leads[to] >= leads[moved.Preferred]
+}
+
+// awaitLeader waits until a node leads a partition, or is no longer its preferred leader.
+func (s *Service) awaitLeader(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) (overridden bool, err error) {
+	for attempt := 0; ; attempt++ {
+		v, err := s.View(ctx)
+		if err == nil && int(p) < len(v.Partitions) && v.Partitions[p].Leader == to {
+			return false, nil
+		}
+		if row, _ := s.meta.State().Partition(p); row.Preferred != to {
+			return true, fsm.Errorf(fsm.Conflict, "rebalancing changed the preferred leader of partition %d from node %s to %s", p, to, row.Preferred)
+		}
+		if !rpc.Backoff(ctx, 4+attempt) {
+			return false, fsm.Errorf(fsm.OutcomeUnknown, "node %s is now the preferred leader of partition %d, but does not lead yet: it takes over once it has caught up and is stable", to, p)
+		}
+	}
+}

@@ -1,0 +1,221 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"cairn/cluster/health"
+	"cairn/cluster/heartbeat"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Values of NodeView.Status.
+const (
+	StatusAlive       = "alive"
+	StatusSuspect     = "suspect"
+	StatusDown        = "down"
+	StatusDraining    = "draining" // includes leaving
+	StatusLeft        = "left"
+	StatusUnreachable = "unreachable" // only in a local view
+)
+
+// Values of PartitionView.State.
+const (
+	PartitionOK         = "ok"
+	PartitionRepairing  = "repairing"   // electing a leader or moving replicas
+	PartitionDegraded   = "degraded"    // a target replica is on a node that is not running
+	PartitionQuorumLost = "quorum_lost" // no leader can be elected
+)
+
+// View is the controller's state combined with the nodes' heartbeats.
+type View struct {
+	State      *controller.State
+	Leader     fsm.NodeID // of the controller
+	Nodes      []NodeView
+	Partitions []PartitionView
+	Local      *LocalView // nil unless the view was built without the controller's leader, see StaleView
+}
+
+// NodeView is a member with the figures of its latest heartbeat.
+type NodeView struct {
+	controller.Member
+	Status       string
+	Slow         bool   // barred from leading because of its disk, CPU or clock
+	Controller   string // its role in the controller group: leader, voter or non_voter
+	HasHeartbeat bool   // whether the following fields are set
+	Age          time.Duration
+	CPU          float64 // cores
+	Queue        int
+	Wait         time.Duration // longest recent queueing delay
+	Replicas     int
+	Leading      int
+}
+
+// PartitionView is a row of the partition table with the state that its leader reports.
+type PartitionView struct {
+	controller.Partition
+	Leader  fsm.NodeID
+	State   string
+	Members []MemberView // sorted by node; the known voters if there is no leader
+}
+
+// MemberView is one member of a partition's Raft configuration.
+type MemberView struct {
+	Node     fsm.NodeID
+	Voter    bool
+	Applied  uint64
+	CaughtUp bool
+}
+
+// View returns the cluster's status. It needs the controller's leader.
+func (s *Service) View(ctx context.Context) (*View, error) {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	table, err := s.Heartbeats(ctx)
+	if err != nil {
+		return nil, err
+	}
+	conf, err := s.meta.Raft().Configuration()
+	if err != nil {
+		return nil, err
+	}
+	v := &View{State: s.meta.State(), Leader: s.router.Hint(rpc.ControllerGroup)}
+	if s.meta.Raft().Leads() {
+		v.Leader = s.router.Self()
+	}
+	v.fill(conf, table, heartbeat.Up(v.State))
+	return v, nil
+}
+
+// fill adds the nodes and partitions, given the controller's configuration, the nodes'
+// heartbeats, and which nodes count as up.
+func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[fsm.NodeID]bool) {
+	running := map[fsm.NodeID]bool{}
+	for _, m := range v.State.Members() {
+		node := viewNode(m, table[m.ID])
+		if v.Local != nil && m.State != controller.Left {
+			node.Status = localStatus(m, up[m.ID])
+		}
+		running[m.ID] = node.running()
+		server, _ := conf.Has(fsm.Replica{Node: m.ID, Incarnation: m.Incarnation})
+		switch {
+		case m.ID == v.Leader:
+			node.Controller = "leader"
+		case server.Voter:
+			node.Controller = "voter"
+		default:
+			node.Controller = "non_voter"
+		}
+		v.Nodes = append(v.Nodes, node)
+	}
+	for _, row := range v.State.Partitions() {
+		p := viewPartition(row, table, up)
+		// Nothing is copied while the table still assigns a replica to a node that is down.
+		if p.State == PartitionRepairing && slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !running[t.Replica.Node] }) {
+			p.State = PartitionDegraded
+		}
+		v.Partitions = append(v.Partitions, p)
+	}
+}
+
+func (v NodeView) running() bool { return v.Status == StatusAlive || v.Status == StatusDraining }
+
+// FailureTolerance returns how many more nodes, whichever they are, can fail before the
+// controller or a partition loses its quorum. It is 0 if one has lost it already.
+func (v *View) FailureTolerance() int {
+	running := map[fsm.NodeID]bool{}
+	voters, live := 0, 0
+	for _, m := range v.Nodes {
+		running[m.ID] = m.running()
+		if m.Controller != "non_voter" {
+			voters++
+			if m.running() {
+				live++
+			}
+		}
+	}
+	tolerance := live - (voters/2 + 1)
+	for _, p := range v.Partitions {
+		if p.State == PartitionQuorumLost {
+			return 0
+		}
+		voters, live = 0, 0
+		for _, m := range p.Members {
+			if m.Voter {
+				voters++
+				if running[m.Node] {
+					live++
+				}
+			}
+		}
+		tolerance = min(tolerance, live-(voters/2+1))
+	}
+	return max(tolerance, 0)
+}
+
+func viewNode(m controller.Member, h heartbeat.Received) NodeView {
+	v := NodeView{
+		Member: m, Status: status(m, h), Slow: h.Unfit, HasHeartbeat: h.Message.Node != "", Age: h.Age,
+		CPU: h.Message.CPU, Queue: h.Message.Queue, Wait: h.Message.Wait, Replicas: len(h.Message.Replicas),
+	}
+	for _, r := range h.Message.Replicas {
+		if r.Leads && h.Fresh() { // a silent node has been replaced as the leader
+			v.Leading++
+		}
+	}
+	return v
+}
+
+// status refines the committed state of a live member with the failure detector's.
+func status(m controller.Member, h heartbeat.Received) string {
+	switch {
+	case m.State != controller.Alive:
+		return m.State.String()
+	case h.Message.Node == "" || h.State != health.Alive:
+		return max(h.State, health.Suspect).String()
+	case m.AdminState != controller.Serving:
+		return StatusDraining
+	}
+	return StatusAlive
+}
+
+func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.NodeID]bool) PartitionView {
+	v := PartitionView{Partition: row, State: PartitionRepairing}
+	var leader heartbeat.Replica
+	applied := map[fsm.Replica]uint64{}
+	for id, h := range table {
+		for _, r := range h.Message.Replicas {
+			if r.Partition != row.ID || row.Fenced(r.Replica) {
+				continue
+			}
+			applied[r.Replica] = r.Applied
+			if r.Leads && h.Fresh() && r.Term >= leader.Term {
+				leader, v.Leader = r, id
+			}
+		}
+	}
+	caughtUp := true
+	for _, m := range leader.Members {
+		v.Members = append(v.Members, MemberView{m.Replica.Node, m.Voter, applied[m.Replica], m.CaughtUp})
+		caughtUp = caughtUp && m.CaughtUp
+	}
+	if v.Leader == "" {
+		voters := table.Voters(row)
+		for _, r := range voters {
+			v.Members = append(v.Members, MemberView{Node: r.Node, Voter: true, Applied: applied[r]})
+		}
+		if !table.HasQuorum(voters, up) {
+			v.State = PartitionQuorumLost
+		}
+	} else if caughtUp && leader.Converged(row.Target) {
+		v.State = PartitionOK
+	}
+	slices.SortFunc(v.Members, func(a, b MemberView) int { return cmp.Compare(a.Node, b.Node) })
+	return v
+}

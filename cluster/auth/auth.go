@@ -1,0 +1,165 @@
+// Package auth issues, revokes and verifies bearer tokens. The prefix of a token identifies
+// its type:
+//
+//   - Admin, organizer and join tokens are random. The controller stores their SHA-256.
+//   - Key tokens are signed with the cluster key, and prove access to a node's data directory.
+//
+// The application builds its own tokens on [Service.Sign], which any node verifies locally.
+//
+// A node accepts a stored token from its copy of the controller's state only while that copy
+// is younger than [Lease], and confirms the copy with the leader before it rejects one.
+// Revocation waits for every member or for the lease, so it holds everywhere when it returns.
+package auth
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/clock"
+	"cairn/cluster/identity"
+	"cairn/cluster/meta"
+	"cairn/cluster/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Roles of principals and tokens.
+const (
+	RoleAdmin     = "admin"
+	RoleOrganizer = "organizer"
+	RoleJoin      = "join"
+)
+
+const (
+	// Lease is the maximum age of a copy of the controller's state that authenticates a token.
+	Lease = 5 * time.Second
+	// StaleTimeout bounds how long AuthenticateStale waits for the controller.
+	StaleTimeout = 2 * time.Second
+	// outageAfter is the time without leader contact after which errors mention the quorum.
+	outageAfter = time.Second
+)
+
+// Principal is the holder of a valid token.
+type Principal struct {
+	Role    string      // RoleAdmin or RoleOrganizer
+	Hunt    fsm.HuntRef // zero if the token is not restricted to one hunt
+	Expires fsm.Time    // 0 means never
+}
+
+// Service is one node's token service. It is safe for concurrent use.
+type Service struct {
+	id      *identity.Identity
+	meta    *meta.Group
+	clock   *clock.Clock
+	log     *slog.Logger
+	secrets atomic.Pointer[identity.Secrets]
+}
+
+// New returns a Service.
+func New(id *identity.Identity, m *meta.Group, c *clock.Clock, log *slog.Logger) *Service {
+	return &Service{id: id, meta: m, clock: c, log: log}
+}
+
+// Authenticate resolves a bearer token. It returns Unauthenticated if the token is invalid,
+// and Unavailable if the decision needs the controller and that does not respond.
+func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, error) {
+	switch {
+	case strings.HasPrefix(token, keyPrefix):
+		return s.authenticateKey(token)
+	case !strings.HasPrefix(token, rolePrefix[RoleAdmin]) && !strings.HasPrefix(token, rolePrefix[RoleOrganizer]):
+		return nil, fsm.Errorf(fsm.Unauthenticated, "malformed token: Cairn's tokens begin with cairn_")
+	}
+	t, err := s.Lookup(ctx, token)
+	if err != nil {
+		return nil, err
+	}
+	if s.expired(t) {
+		return nil, fsm.Errorf(fsm.Unauthenticated, "the token expired at %s", t.Expires)
+	}
+	p := &Principal{Role: t.Role, Expires: t.Expires}
+	if t.Hunt == "" {
+		return p, nil
+	}
+	switch p.Hunt, err = s.findHunt(ctx, t.Hunt); {
+	case err != nil && fsm.KindOf(err) == fsm.NotFound:
+		return nil, fsm.Errorf(fsm.Unauthenticated, "the token is for hunt %s, which no longer exists", t.Hunt)
+	case err != nil:
+		return nil, err
+	}
+	return p, nil
+}
+
+// AuthenticateStale is Authenticate for requests that are served without a quorum, and for no
+// others. It accepts an unexpired admin token from the local state regardless of its age, so a
+// token revoked after this node lost contact passes. Callers must also call Authenticate
+// unless their response turns out to be built from local state.
+//
+// A node that has not synced since it started accepts no stored token this way: its state is a
+// snapshot, which may hold tokens that were revoked long ago.
+func (s *Service) AuthenticateStale(ctx context.Context, token string) (*Principal, error) {
+	t, ok := s.meta.State().TokenByHash(transport.HashToken(token))
+	if ok && t.Role == RoleAdmin && !s.expired(t) && s.meta.Synced() {
+		return &Principal{Role: t.Role, Expires: t.Expires}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, StaleTimeout)
+	defer cancel()
+	p, err := s.Authenticate(ctx, token)
+	if err != nil && fsm.KindOf(err) == fsm.Unavailable && s.meta.Raft().SinceLeaderContact() >= outageAfter {
+		return nil, fsm.Errorf(fsm.Unavailable, "this node cannot verify the token: %s", s.meta.DescribeOutage())
+	}
+	return p, err
+}
+
+func (s *Service) expired(t controller.Token) bool {
+	return t.Expires != 0 && t.Expires <= s.clock.Time()
+}
+
+// Lookup returns the stored record of a token. It does not check the role or the expiry.
+func (s *Service) Lookup(ctx context.Context, token string) (controller.Token, error) {
+	hash := transport.HashToken(token)
+	age, bounded := s.meta.Raft().Staleness(clock.MaxSkew)
+	if t, ok := s.meta.State().TokenByHash(hash); ok && bounded && age < Lease {
+		return t, nil
+	}
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return controller.Token{}, err
+	}
+	if t, ok := s.meta.State().TokenByHash(hash); ok {
+		return t, nil
+	}
+	return controller.Token{}, fsm.Errorf(fsm.Unauthenticated, "the token is not valid: it was revoked, or belongs to another cluster")
+}
+
+// findHunt looks a hunt up in the catalog. It syncs with the controller before it returns NotFound.
+func (s *Service) findHunt(ctx context.Context, id fsm.HuntID) (fsm.HuntRef, error) {
+	h, ok := s.meta.State().Hunt(id)
+	if !ok {
+		if err := s.meta.ReadIndex(ctx); err != nil {
+			return fsm.HuntRef{}, err
+		}
+		if h, ok = s.meta.State().Hunt(id); !ok {
+			return fsm.HuntRef{}, fsm.Errorf(fsm.NotFound, "no hunt %s", id)
+		}
+	}
+	return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, nil
+}
+
+// Secrets returns the cluster's secrets, which it decrypts on first use.
+func (s *Service) Secrets(ctx context.Context) (*identity.Secrets, error) {
+	if keys := s.secrets.Load(); keys != nil {
+		return keys, nil
+	}
+	st, err := s.meta.Table(ctx)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := identity.OpenSecrets(s.id.ClusterKey, s.id.Cluster, st.Secrets())
+	if err != nil {
+		return nil, err
+	}
+	s.secrets.Store(keys)
+	return keys, nil
+}

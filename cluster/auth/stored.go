@@ -1,0 +1,136 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"cairn/cluster/meta"
+	"cairn/cluster/rpc"
+	"cairn/cluster/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+const (
+	secretBytes = 32
+	// defaultJoinTTL is the lifetime of a join token that is created without one.
+	defaultJoinTTL = 24 * time.Hour
+)
+
+var rolePrefix = map[string]string{RoleAdmin: "cairn_a_", RoleOrganizer: "cairn_o_"}
+
+// Generate returns the record and the text of a new token, without storing it. Only an
+// organizer token may name a hunt, and only a join token may limit its uses; other
+// combinations are Invalid. A zero ttl means one day for a join token, and no expiry otherwise.
+func (s *Service) Generate(role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (t controller.Token, text string, err error) {
+	id := strings.ToLower(ulid.Make().String())
+	switch {
+	case role != RoleJoin && rolePrefix[role] == "":
+		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, join", role)
+	case hunt != "" && role != RoleOrganizer:
+		err = fsm.Errorf(fsm.Invalid, "only an organizer token can be restricted to a hunt")
+	case role == RoleJoin:
+		ttl = cmp.Or(ttl, defaultJoinTTL)
+		text, err = s.joinTokenText(id)
+	case uses != 0:
+		err = fsm.Errorf(fsm.Invalid, "only a join token can have a limited number of uses")
+	default:
+		secret := make([]byte, secretBytes)
+		rand.Read(secret)
+		text = rolePrefix[role] + base64.RawURLEncoding.EncodeToString(secret)
+	}
+	if err != nil {
+		return t, "", err
+	}
+	now := s.clock.Now()
+	t = controller.Token{ID: id, Role: role, Hunt: hunt, Hash: transport.HashToken(text), Created: fsm.TimeOf(now), Uses: uses, Limited: uses > 0}
+	if ttl > 0 {
+		t.Expires = fsm.TimeOf(now.Add(ttl))
+	}
+	return t, text, nil
+}
+
+// joinTokenText embeds the CA's fingerprint, with which a joining node authenticates the cluster.
+func (s *Service) joinTokenText(id string) (string, error) {
+	fingerprint, err := transport.Fingerprint(s.id.CA)
+	if err != nil {
+		return "", err
+	}
+	return transport.NewJoinToken(id, fingerprint)
+}
+
+// CreateToken generates and stores a token. Its text cannot be retrieved later. It returns
+// NotFound if the hunt does not exist.
+func (s *Service) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+	t, text, err := s.Generate(role, hunt, ttl, uses)
+	if err != nil {
+		return t, "", err
+	}
+	if hunt != "" {
+		if _, err := s.findHunt(ctx, hunt); err != nil {
+			return t, "", err
+		}
+	}
+	if _, err := s.meta.Propose(ctx, &controller.CreateToken{Now: s.clock.Time(), Token: t}); err != nil {
+		// An attempt whose response was lost may have stored it.
+		if stored, ok := s.meta.State().Token(t.ID); !ok || stored.Hash != t.Hash {
+			return t, "", err
+		}
+	}
+	return t, text, nil
+}
+
+// ListTokens returns the stored tokens. The read is linearizable.
+func (s *Service) ListTokens(ctx context.Context) ([]controller.Token, error) {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	return s.meta.State().Tokens(), nil
+}
+
+// RevokeToken deletes a stored token. Once it returns nil, no node accepts the token, with the
+// exception described at [Service.AuthenticateStale]. It returns OutcomeUnknown if ctx ends
+// before every member has confirmed the revocation or the lease has passed.
+func (s *Service) RevokeToken(ctx context.Context, id string) error {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return err
+	}
+	_, existed := s.meta.State().Token(id)
+	// If the token existed, NotFound comes from a retry after a lost response.
+	if _, err := s.meta.Propose(ctx, &controller.RevokeToken{Now: s.clock.Time(), ID: id}); err != nil && !(existed && fsm.KindOf(err) == fsm.NotFound) {
+		return err
+	}
+	committed := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, Lease)
+	defer cancel()
+	s.awaitMembers(ctx, s.meta.Here(s.meta.Raft().Applied()))
+	if ctx.Err() != nil && time.Since(committed) < Lease {
+		return fsm.Errorf(fsm.OutcomeUnknown, "the token is revoked, but not every member confirmed that in time; it stops working everywhere within %v", Lease)
+	}
+	return nil
+}
+
+// awaitMembers returns when every other member has applied the controller's log up to at, or ctx ends.
+func (s *Service) awaitMembers(ctx context.Context, at meta.Position) {
+	var wg sync.WaitGroup
+	for _, m := range s.meta.State().Members() {
+		if m.State == controller.Left || m.ID == s.id.Node {
+			continue
+		}
+		wg.Go(func() {
+			for attempt := 0; ; attempt++ {
+				if s.meta.WaitAppliedOn(ctx, m.ID, at) == nil || !rpc.Backoff(ctx, attempt) {
+					return
+				}
+			}
+		})
+	}
+	wg.Wait()
+}

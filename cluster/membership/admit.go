@@ -1,0 +1,130 @@
+package membership
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"encoding/json"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"cairn/cluster/clock"
+	"cairn/cluster/identity"
+	"cairn/cluster/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+const (
+	// maxJoinSkew is how far a joining node's clock may be off. More indicates an unset clock.
+	maxJoinSkew = time.Minute
+	// dialBackTimeout is how long a joining node has to accept a connection at its address.
+	dialBackTimeout = 3 * time.Second
+)
+
+// HandleJoin admits a node to the cluster. It is the transport's join handler: remote is the
+// peer's address, and pub the key that it presented.
+func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.PublicKey, raw []byte) ([]byte, error) {
+	if !s.meta.State().Bootstrapped() {
+		return nil, fsm.Errorf(fsm.Unavailable, "this node is starting; try again")
+	}
+	var req JoinRequest
+	if err := json.Unmarshal(raw, &req); err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "malformed join request")
+	}
+	token, err := s.authorizeJoin(ctx, pub, &req)
+	if err == nil {
+		err = s.CheckJoiner(ctx, remote, &req)
+	}
+	if err != nil {
+		s.conf.Log.Warn("rejected a join", "remote", remote, "err", err)
+		return nil, err
+	}
+	res, err := s.meta.Propose(ctx, &controller.AddMember{Now: s.conf.Clock.Time(), Member: req.Member, Token: token.ID})
+	if err != nil {
+		return nil, err
+	}
+	keys, err := s.auth.Secrets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	id := s.id
+	ca, err := transport.LoadAuthority(id.CA, keys.CAKey)
+	if err != nil {
+		return nil, err
+	}
+	resp := joinResponse{Cluster: id.Cluster, Incarnation: res.Incarnation, CA: id.CA, ClusterKey: id.ClusterKey, Members: identity.MemberListOf(s.meta.State())}
+	if resp.Cert, err = ca.Issue(pub, id.Cluster, req.Member.ID); err != nil {
+		return nil, err
+	}
+	s.UpdateMembers(s.meta.State()) // the new node connects next
+	s.conf.Log.Info("a node joined", "member", req.Member.ID, "name", req.Member.Name, "address", req.Member.Address)
+	return json.Marshal(resp)
+}
+
+// authorizeJoin checks that the joiner owns the id it claims and that its token admits
+// it now. It must precede every action on the request, including dialing the joiner.
+// AddMember checks the token again, because joins may race for its last use.
+func (s *Service) authorizeJoin(ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest) (controller.Token, error) {
+	if !ownsID(pub, req.Member.ID) {
+		return controller.Token{}, fsm.Errorf(fsm.Forbidden, "node id %.80q does not belong to the key of the joining node", req.Member.ID)
+	}
+	if err := s.meta.ReadIndex(ctx); err != nil { // the last use may have been spent on another node
+		return controller.Token{}, err
+	}
+	t, err := s.auth.Lookup(ctx, req.Token)
+	if err != nil {
+		return t, err
+	}
+	if err := s.meta.State().CheckJoinToken(t.ID, req.Member.ID, s.conf.Clock.Time()); err != nil {
+		return t, err
+	}
+	return t, nil
+}
+
+// CheckJoiner returns Invalid if a joining node's clock is wrong, or if the members could not
+// reach it at its advertised address. It dials that address, so the request must be authorized.
+func (s *Service) CheckJoiner(ctx context.Context, remote string, req *JoinRequest) error {
+	if now := s.conf.Clock.Wall(); now.Sub(req.Clock.Std()).Abs() > maxJoinSkew {
+		return fsm.Errorf(fsm.Invalid, "the joining node's clock reads %s and this member's %s: synchronize them with NTP; they may differ by %v to join, and by %v in operation",
+			req.Clock, fsm.TimeOf(now), maxJoinSkew, clock.MaxSkew)
+	}
+	// A successful dial proves nothing if another member listens there. The address of a member
+	// that no longer responds may be reused.
+	for _, m := range s.meta.State().Members() {
+		taken := m.State != controller.Left && m.ID != req.Member.ID && m.Address == req.Member.Address
+		if taken && (m.ID == s.id.Node || s.router.Ping(ctx, m.ID) == nil) {
+			return fsm.Errorf(fsm.Invalid, "%q is the address of member %s (%s), which is running: use --advertise to give the joining node its own address, reachable by all members",
+				m.Address, m.Name, m.ID)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialBackTimeout)
+	defer cancel()
+	conn, err := s.conf.Dial(ctx, req.Member.Address)
+	if err != nil {
+		return fsm.Errorf(fsm.Invalid, "the joining node cannot be reached at %q (%v): use --advertise to give it an address that all members can reach", req.Member.Address, err)
+	}
+	defer conn.Close()
+	if isLoopback(conn.RemoteAddr().String()) && isOtherHost(remote) {
+		return fsm.Errorf(fsm.Invalid, "%q is a loopback address: use --advertise to give the joining node an address that all members can reach", req.Member.Address)
+	}
+	return nil
+}
+
+func isLoopback(addr string) bool {
+	ip, err := netip.ParseAddrPort(addr)
+	return err == nil && ip.Addr().Unmap().IsLoopback()
+}
+
+func isOtherHost(addr string) bool {
+	ip, err := netip.ParseAddrPort(addr)
+	if err != nil || isLoopback(addr) {
+		return false
+	}
+	own, err := net.InterfaceAddrs()
+	return err == nil && !slices.ContainsFunc(own, func(a net.Addr) bool {
+		n, ok := a.(*net.IPNet)
+		return ok && n.IP.Equal(ip.Addr().Unmap().AsSlice())
+	})
+}

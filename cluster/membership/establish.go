@@ -1,0 +1,119 @@
+package membership
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"cairn/cluster/identity"
+	"cairn/cluster/transport"
+	"cairn/fsm"
+)
+
+// identifyTimeout bounds a TLS handshake that only determines which node is at an address.
+const identifyTimeout = time.Second
+
+// Establish returns the node's identity: the one in the data directory, or a new one that it
+// obtains by joining a cluster, or creates for a cluster that is yet to be bootstrapped. A join
+// is retried until ctx ends.
+func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
+	id, err := identity.Load(c.Dir)
+	if errors.Is(err, identity.ErrNotFound) {
+		c.Name = cmp.Or(c.Name, hostName())
+		switch {
+		case c.ExpectCluster != "":
+			return nil, fmt.Errorf("%w, but cluster %s is expected: check the directory's path", err, c.ExpectCluster)
+		case len(c.Join) > 0:
+			return c.join(ctx, id)
+		case id != nil:
+			return nil, errors.New("this data directory has an unfinished join: start the node with a member's address and a join token, or use an empty directory")
+		case c.JoinToken != "":
+			return nil, fmt.Errorf("%w, and a join token is set: name a member with --join, or unset the token to start a new cluster", err)
+		}
+		return c.newCluster()
+	}
+	if err != nil {
+		return nil, err
+	}
+	if c.ExpectCluster != "" && id.Cluster != c.ExpectCluster {
+		return nil, fmt.Errorf("this data directory belongs to cluster %s, but %s is expected", id.Cluster, c.ExpectCluster)
+	}
+	if err := c.checkCluster(ctx, id); err != nil {
+		return nil, err
+	}
+	return id, c.updateName(id)
+}
+
+// updateName persists a changed name or zone.
+func (c *Config) updateName(id *identity.Identity) error {
+	name, zone := cmp.Or(c.Name, id.Name), cmp.Or(c.Zone, id.Zone)
+	if id.Name == name && id.Zone == zone {
+		return nil
+	}
+	id.Name, id.Zone = name, zone
+	return id.Save(c.Dir)
+}
+
+func hostName() string {
+	name, _ := os.Hostname()
+	return cmp.Or(name, "node")
+}
+
+// checkCluster fails if the join token, or the nodes at the join addresses, belong to another
+// cluster than the data directory. No node has to respond: this one may be the first to restart.
+func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error {
+	own, err := transport.Fingerprint(id.CA)
+	if err != nil {
+		return err
+	}
+	if c.JoinToken != "" && len(c.Join) > 0 {
+		_, fingerprint, err := transport.ParseJoinToken(c.JoinToken)
+		if err != nil {
+			return err
+		}
+		if own != fingerprint {
+			return fmt.Errorf("this data directory belongs to cluster %s, and the token to another: use an empty directory to join that one", id.Cluster)
+		}
+		return nil
+	}
+	if foreign := c.foreignAddresses(ctx, own); len(foreign) > 0 {
+		return fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: use an empty directory and a join token to join that one",
+			id.Cluster, strings.Join(foreign, ", "))
+	}
+	return nil
+}
+
+// foreignAddresses probes the join addresses concurrently, and returns those that belong to
+// another cluster. It returns nil if any belongs to this one.
+func (c *Config) foreignAddresses(ctx context.Context, fingerprint string) (addrs []string) {
+	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
+	defer cancel()
+	errs := make([]error, len(c.Join))
+	var wg sync.WaitGroup
+	for i, addr := range c.Join {
+		if addr == c.Advertise { // this node does not accept connections yet
+			errs[i] = transport.ErrUnsent
+			continue
+		}
+		wg.Go(func() {
+			if _, errs[i] = transport.Identify(ctx, c.Dial, addr, fingerprint); errs[i] == nil {
+				cancel()
+			}
+		})
+	}
+	wg.Wait()
+	for i, err := range errs {
+		if err == nil {
+			return nil
+		}
+		if fsm.KindOf(err) == fsm.Forbidden {
+			addrs = append(addrs, c.Join[i])
+		}
+	}
+	return addrs
+}

@@ -1,0 +1,166 @@
+package membership
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"cairn/cluster/identity"
+	"cairn/cluster/rpc"
+	"cairn/cluster/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// JoinRequest is sent by a joining node. Its public key is not part of it: that comes from the
+// TLS handshake, which proves possession of the private key.
+type JoinRequest struct {
+	Token  string            `json:"token"`
+	Member controller.Member `json:"member"`
+	Clock  fsm.Time          `json:"clock"` // the sender's wall clock
+}
+
+type joinResponse struct {
+	Cluster     string              `json:"cluster"`
+	Incarnation uint64              `json:"incarnation"`
+	CA          []byte              `json:"ca"`
+	Cert        []byte              `json:"cert"`
+	ClusterKey  [32]byte            `json:"cluster_key"`
+	Members     identity.MemberList `json:"members"`
+}
+
+// joinLogInterval limits the warnings per address. A node retries a wrong one several times a second.
+const joinLogInterval = 10 * time.Second
+
+// join tries the join addresses in turn until one admits this node, the rejection is final, or
+// ctx ends. pending is the identity that an earlier start tried to join with, or nil.
+func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identity.Identity, error) {
+	if c.JoinToken == "" {
+		return nil, fsm.Errorf(fsm.Unauthenticated, "joining a cluster requires a join token")
+	}
+	_, fingerprint, err := transport.ParseJoinToken(c.JoinToken)
+	if err != nil {
+		return nil, err
+	}
+	id, err := c.savePending(pending)
+	if err != nil {
+		return nil, err
+	}
+	foreign := map[string]error{}    // addresses of other clusters
+	logged := map[string]time.Time{} // by address
+	for attempt := 0; ; attempt++ {
+		addr := c.Join[attempt%len(c.Join)]
+		if foreign[addr] != nil {
+			continue
+		}
+		raw, err := c.requestJoin(ctx, id, addr, fingerprint)
+		if err == nil {
+			return id, c.completeJoin(id, raw)
+		}
+		err = fmt.Errorf("join at %s: %w", addr, err)
+		switch fsm.KindOf(err) {
+		case fsm.Forbidden:
+			if !errors.Is(err, transport.ErrUnsent) {
+				return nil, err
+			}
+			foreign[addr] = err
+			if !slices.ContainsFunc(c.Join, func(addr string) bool { return foreign[addr] == nil }) {
+				return nil, errors.Join(slices.Collect(maps.Values(foreign))...)
+			}
+		case fsm.Conflict:
+			if pending != nil { // it was admitted and then removed without ever running
+				return c.join(ctx, nil)
+			}
+			return nil, err
+		case fsm.Unauthenticated, fsm.Invalid: // every member would return the same
+			return nil, err
+		}
+		if time.Since(logged[addr]) >= joinLogInterval {
+			logged[addr] = time.Now()
+			c.Log.Warn("failed to join; retrying", "err", err)
+		}
+		if !rpc.Backoff(ctx, 4+attempt) {
+			return nil, errors.Join(append(slices.Collect(maps.Values(foreign)), err)...)
+		}
+	}
+}
+
+// savePending persists the node's id and key before the first request, so a retry after a lost
+// response is for the same member.
+func (c *Config) savePending(id *identity.Identity) (*identity.Identity, error) {
+	if id == nil {
+		node, key, _, err := NewNodeKey()
+		if err != nil {
+			return nil, err
+		}
+		id = &identity.Identity{Node: node, Key: key}
+	}
+	id.Name, id.Zone = c.Name, c.Zone
+	return id, id.Save(c.Dir)
+}
+
+func (c *Config) requestJoin(ctx context.Context, id *identity.Identity, addr, fingerprint string) ([]byte, error) {
+	req, err := json.Marshal(JoinRequest{Token: c.JoinToken, Member: c.member(id), Clock: fsm.TimeOf(c.Clock.Wall())})
+	if err != nil {
+		return nil, err
+	}
+	return transport.Join(ctx, c.Dial, addr, fingerprint, id.Key, req)
+}
+
+func decodeJoinResponse(raw []byte) (resp joinResponse, err error) {
+	if err = json.Unmarshal(raw, &resp); err != nil {
+		err = fmt.Errorf("malformed join response: %w", err)
+	}
+	return resp, err
+}
+
+func (c *Config) completeJoin(id *identity.Identity, raw []byte) error {
+	resp, err := decodeJoinResponse(raw)
+	if err != nil {
+		return err
+	}
+	id.Cluster, id.Incarnation = resp.Cluster, resp.Incarnation
+	id.CA, id.Cert, id.ClusterKey = resp.CA, resp.Cert, resp.ClusterKey
+	if _, err := c.Book.Update(resp.Members, true); err != nil {
+		return err
+	}
+	return id.Save(c.Dir)
+}
+
+// NewNodeKey generates a key pair and the node id derived from it. key is in PKCS #8 form.
+func NewNodeKey() (id fsm.NodeID, key []byte, pub *ecdsa.PublicKey, err error) {
+	if key, pub, err = transport.NewKey(); err != nil {
+		return "", nil, nil, err
+	}
+	der, err := x509.MarshalPKIXPublicKey(pub)
+	return nodeIDOf(der, ulid.Now()), key, pub, err
+}
+
+// nodeIDOf returns a ULID whose random part is a digest of a PKIX public key. Only the holder
+// of the key can therefore repeat a join under that id.
+func nodeIDOf(public []byte, ms uint64) fsm.NodeID {
+	var id ulid.ULID
+	_ = id.SetTime(ms) // fails in the year 10889
+	sum := sha256.Sum256(public)
+	copy(id[6:], sum[:])
+	return fsm.NodeID(id.String())
+}
+
+// ownsID reports whether a node id was derived from the public key.
+func ownsID(pub *ecdsa.PublicKey, id fsm.NodeID) bool {
+	der, err := x509.MarshalPKIXPublicKey(pub)
+	if err != nil {
+		return false
+	}
+	u, err := ulid.ParseStrict(string(id))
+	return err == nil && nodeIDOf(der, u.Time()) == id
+}
