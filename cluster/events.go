@@ -3,43 +3,41 @@ package cluster
 import (
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/placement"
 	"cairn/cluster/rpc"
 )
 
-// Events is told what happens in a node; logs and metrics subscribe. A nil func
-// is not called. They are called from many goroutines and must not block.
+// Events are a node's callbacks for logs and metrics. Each may be nil. They are called
+// concurrently and must not block.
 type Events struct {
-	// Committed: an entry of n commands of a partition was committed here as
-	// leader; its oldest command had waited that long.
+	// Committed reports a partition entry with n commands that this node committed as leader, and
+	// how long its oldest request was queued.
 	Committed func(n int, waited time.Duration)
-	// Admitted: a request that is no line of an import got a place, and had waited that long for it.
+	// Admitted reports how long a request waited for its permit. Bulk requests are omitted.
 	Admitted func(waited time.Duration)
-	// Refused: a request was not admitted; reason is queue_full, deadline or rate.
-	Refused func(reason string)
-	// Forwarded: a request was sent to the node believed to lead its partition; result is ok,
-	// not_leader, unreachable, lost, refused, or cut_off: it was not sent, because
-	// the node does not answer.
+	// Rejected reports a request that was shed, with one of RejectReasons.
+	Rejected func(reason string)
+	// Forwarded reports a request sent to the presumed leader of its partition, with one of
+	// ForwardResults.
 	Forwarded func(result string)
-	// LeaderChanged: this node gained or lost leadership of a group.
+	// LeaderChanged reports that this node gained or lost the leadership of a group.
 	LeaderChanged func(group string, leads bool)
-	// SnapshotTook: a snapshot of a group was written.
+	// SnapshotTook reports how long it took to write a snapshot of a group.
 	SnapshotTook func(group string, took time.Duration)
-	// Unresponsive: a member did not answer a call in time, or cannot be reached.
+	// Unresponsive reports a call to a member that failed to connect or timed out.
 	Unresponsive func()
-	// Reassigned: a partition's wished replicas or leader changed; reason is one
-	// of ReassignReasons.
+	// Reassigned reports a change to a partition's desired replicas or leader, with one of
+	// ReassignReasons.
 	Reassigned func(reason string)
-	// Diverged: this node compared the replicas of a partition, and not all that
-	// answered had the same state.
+	// Diverged reports a consistency check that found replicas with different states.
 	Diverged func()
 }
 
-// ForwardResults, RefuseReasons and ReassignReasons are the closed sets of
-// label values that Events uses.
+// All values that Events passes as a result or reason.
 var (
 	ForwardResults  = rpc.ForwardResults
-	RefuseReasons   = []string{"queue_full", "deadline", "rate"}
+	RejectReasons   = []string{admission.ReasonQueueFull, admission.ReasonDeadline, admission.ReasonRate}
 	ReassignReasons = []string{
 		placement.ReasonRepair, placement.ReasonLeave, placement.ReasonJoin, placement.ReasonZone, placement.ReasonBalance, placement.ReasonLeader, placement.ReasonLoad,
 	}
@@ -52,8 +50,8 @@ func (e Events) withDefaults() Events {
 	if e.Admitted == nil {
 		e.Admitted = func(time.Duration) {}
 	}
-	if e.Refused == nil {
-		e.Refused = func(string) {}
+	if e.Rejected == nil {
+		e.Rejected = func(string) {}
 	}
 	if e.Forwarded == nil {
 		e.Forwarded = func(string) {}

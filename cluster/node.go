@@ -102,7 +102,7 @@ func (n *Node) start(ctx context.Context, tell func(membership.InitialTokens) er
 	}
 	n.conf.Name, n.conf.Zone = n.id.Name, n.id.Zone
 	n.log = n.log.With("node", n.conf.Name)
-	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Refused})
+	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Rejected})
 	if err := n.connect(); err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (n *Node) connect() (err error) {
 	n.meta = meta.New(n.ctx, meta.Config{Dir: n.conf.Dir, Identity: n.id, Router: n.router, Raft: n.raftConfig(meta.Name), Restart: n.conf.Again})
 	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
 		Dir: n.conf.Dir, Identity: n.id, Clock: n.clock, Router: n.router, Meta: n.meta, Raft: n.raftConfig,
-		Tracer: n.conf.Tracer, Logger: n.log, Fatal: n.conf.Fatal, Committed: n.conf.Events.Committed, Rejected: n.conf.Events.Refused,
+		Tracer: n.conf.Tracer, Logger: n.log, Fatal: n.conf.Fatal, Committed: n.conf.Events.Committed, Rejected: n.conf.Events.Rejected,
 	})
 	if err != nil {
 		return err

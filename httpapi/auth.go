@@ -21,13 +21,13 @@ func (a *api) authorize(c *call) (err error) {
 		}
 		return a.limits.count(c, nil)
 	}
-	c.who, err = a.authenticate(c)
+	c.principal, err = a.authenticate(c)
 	if err := cmp.Or(a.limits.count(c, err), err); err != nil {
 		return err
 	}
 	c.team = fsm.TeamID(chi.URLParam(c.r, "team"))
 	c.session, err = a.game.Authorize(c.ctx, game.Request{
-		Who: c.who, Access: c.route.access, Hunt: fsm.HuntID(chi.URLParam(c.r, "hunt")), Team: c.team,
+		Who: c.principal, Access: c.route.access, Hunt: fsm.HuntID(chi.URLParam(c.r, "hunt")), Team: c.team,
 		Fresh: c.route.fresh, Consistency: c.consistency(),
 	})
 	return err

@@ -32,10 +32,10 @@ type call struct {
 	reservedBytes int64 // its share of slots.responseBytes
 	counted       bool  // the submission metrics must not count this request (again)
 
-	token   string          // the bearer token, without the scheme
-	who     *game.Principal // nil: no token was sent
-	session *game.Session   // nil on open routes
-	team    fsm.TeamID      // from the path
+	token     string          // the bearer token, without the scheme
+	principal *game.Principal // nil: no token was sent
+	session   *game.Session   // nil on open routes
+	team      fsm.TeamID      // from the path
 }
 
 // response records the status and size of a response.

@@ -24,8 +24,8 @@ func (c *call) logAccess(took time.Duration) {
 		return
 	}
 	role := ""
-	if c.who != nil {
-		role = c.who.Role
+	if c.principal != nil {
+		role = c.principal.Role
 	}
 	c.log().Debug("request", "path", c.r.URL.Path,
 		"status", c.w.status, "bytes", c.w.bytes, "took", took, "role", role, "remote", c.r.RemoteAddr)

@@ -51,7 +51,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 	snapshots := histogram("cairn_snapshot_duration_seconds", "Time to write a snapshot.", durations).WithLabelValues()
 	fsync := histogram("cairn_log_fsync_duration_seconds", "Duration of one write and fsync of the shared partition log.", fsyncs).WithLabelValues()
 	for values, vec := range map[*[]string]*prometheus.CounterVec{
-		&cluster.ForwardResults: forwards, &cluster.RefuseReasons: rejected, &cluster.ReassignReasons: reassigned,
+		&cluster.ForwardResults: forwards, &cluster.RejectReasons: rejected, &cluster.ReassignReasons: reassigned,
 	} {
 		for _, v := range *values {
 			vec.WithLabelValues(v)
@@ -65,7 +65,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 			waits.Observe(waited.Seconds())
 		},
 		Admitted:      func(waited time.Duration) { admitted.Observe(waited.Seconds()) },
-		Refused:       func(reason string) { rejected.WithLabelValues(reason).Inc() },
+		Rejected:      func(reason string) { rejected.WithLabelValues(reason).Inc() },
 		Forwarded:     func(result string) { forwards.WithLabelValues(result).Inc() },
 		LeaderChanged: func(group string, _ bool) { m.changes.WithLabelValues(group).Inc() },
 		SnapshotTook:  func(_ string, took time.Duration) { snapshots.Observe(took.Seconds()) },

@@ -28,7 +28,7 @@ type clusterAPI struct{ Cluster Cluster }
 
 func (a clusterAPI) getWhoAmI(c *call) error {
 	return c.write(http.StatusOK, rest.WhoAmI{
-		Role: c.who.Role, Hunt: c.who.Hunt.ID, Team: c.who.Team, ExpiresAt: optionalTime(c.who.Expires),
+		Role: c.principal.Role, Hunt: c.principal.Hunt.ID, Team: c.principal.Team, ExpiresAt: optionalTime(c.principal.Expires),
 	})
 }
 

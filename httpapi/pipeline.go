@@ -106,7 +106,7 @@ func (p *pipeline) run(c *call, h handlers) (err error) {
 	switch {
 	case reserved:
 		err = c.acquireSlot(ctx, pool)
-	case c.who == nil && c.pool != nil:
+	case c.principal == nil && c.pool != nil:
 		err = c.acquireSlot(ctx, p.slots.anonymous)
 	}
 	if err != nil {

@@ -74,9 +74,9 @@ func (l *rateLimits) count(c *call, authErr error) error {
 	switch {
 	case authErr != nil && fsm.KindOf(authErr) != fsm.Unauthenticated:
 		return nil // the principal is unknown
-	case authErr != nil || c.who == nil:
+	case authErr != nil || c.principal == nil:
 		return l.take(c, l.address, l.network(c))
-	case c.who.Role != game.RoleTeam:
+	case c.principal.Role != game.RoleTeam:
 		return l.take(c, l.staff, c.token)
 	case l.address != nil && c.route.access == register:
 		// Otherwise each new team would bring a new quota for registering more teams.

@@ -34,7 +34,7 @@ func TestRateUnknownSender(t *testing.T) {
 	if _, err := count(fsm.Errorf(fsm.Unauthenticated, "no such token")); fsm.KindOf(err) != fsm.RateLimited {
 		t.Errorf("one guess more than the quota: %v", err)
 	}
-	team := &call{r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()}, who: &game.Principal{Role: game.RoleTeam}, route: &route{access: register}}
+	team := &call{r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()}, principal: &game.Principal{Role: game.RoleTeam}, route: &route{access: register}}
 	if err := l.count(team, nil); fsm.KindOf(err) != fsm.RateLimited {
 		t.Errorf("a team registers another: %v", err)
 	}

@@ -97,7 +97,7 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 	nodeConf.Again = func() { fail(errRestart) }
 	var service *game.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
-		service = game.New(e, game.Config{Logger: log, Rejected: nodeConf.Events.Refused})
+		service = game.New(e, game.Config{Logger: log, Rejected: nodeConf.Events.Rejected})
 		return service.Hooks()
 	}
 	node, err := cluster.Open(ctx, nodeConf, func(f membership.InitialTokens) error {
@@ -110,7 +110,7 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 	metrics.Watch(node)
 
 	api, conns := apiServer(conf, httpapi.Config{
-		Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry, Rejected: metrics.Events.Refused, Tracer: tracer,
+		Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry, Rejected: metrics.Events.Rejected, Tracer: tracer,
 	})
 	go serveClients(api, web, fail)
 	debugAddr, stopAux, err := serveAuxiliary(conf, recent, registry)
