@@ -21,8 +21,8 @@ var parties = []string{"the partition's leader", "the node that leaves", "the no
 
 // steps are what nodes log when they have done one.
 var steps = map[string]bool{
-	"the table changed": true, "starting a replica": true, "reconciled": true, "deleting a replica": true,
-	"a node has left the cluster": true,
+	"changed the partition table": true, "starting a replica": true, "reconciled": true, "deleting a replica": true,
+	"node left the cluster": true,
 }
 
 // TestCrashAtEveryStep moves the only replica of a node that leaves, and crashes one of
@@ -116,7 +116,7 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 	for k := range kills {
 		t.Run(fmt.Sprint(k), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				trip := &tripwire{at: 1 + k/2%2, only: "the table changed", gone: make(chan int, 1)}
+				trip := &tripwire{at: 1 + k/2%2, only: "changed the partition table", gone: make(chan int, 1)}
 				s := newSimTuned(t, 6, 12, func(_ *simNode, c *Config) {
 					c.Logger, c.Fatal = slog.New(stepHandler{trip}), func(error) {}
 				})

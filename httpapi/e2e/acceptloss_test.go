@@ -78,7 +78,7 @@ func TestControllerLoss(t *testing.T) {
 		t.Errorf("read while the node runs: exit %d %s", out.code, out.stderr)
 	}
 	c.Kill(0)
-	if out := c.cli("operator", "raft", "recover", "--data", data, "--accept-loss"); out.code != 4 || !strings.Contains(out.stderr, "could go on together") {
+	if out := c.cli("operator", "raft", "recover", "--data", data, "--accept-loss"); out.code != 4 || !strings.Contains(out.stderr, "can form a quorum") {
 		t.Errorf("recovery succeeded while four voters were reachable: exit %d %s", out.code, out.stderr)
 	}
 	c.lose(2)
@@ -108,7 +108,7 @@ func TestControllerLoss(t *testing.T) {
 	c.spread("three nodes are left", 2, 3)
 	t.Logf("fully replicated after %v", time.Since(began).Round(100*time.Millisecond))
 	for _, i := range []int{1, 4} {
-		if log, err := os.ReadFile(c.Log(i)); err != nil || !strings.Contains(string(log), "starting again with an empty one") {
+		if log, err := os.ReadFile(c.Log(i)); err != nil || !strings.Contains(string(log), "restarting with an empty one") {
 			t.Errorf("%s kept its copy of the controller: %v", c.Name(i), err)
 		}
 	}
