@@ -15,32 +15,31 @@ import (
 	"cairn/store"
 )
 
-// Config is what a node is started with.
+// Config configures a node. Dir, Listener, Advertise, HTTP, Attach and Fatal are required.
 type Config struct {
 	// Dir is the open data directory. The node does not close it.
 	Dir *store.Dir
-	// Listener accepts other nodes; the node closes it. Dial opens connections to
-	// them; nil is TCP.
+	// Listener accepts connections from other nodes. The node closes it.
 	Listener net.Listener
-	Dial     transport.Dialer
-	// Advertise is the host:port under which other nodes reach Listener, HTTP
-	// that under which clients reach the API.
+	// Dial connects to other nodes. Nil means TCP.
+	Dial transport.Dialer
+	// Advertise is the host:port at which other nodes reach Listener, and HTTP the one at which
+	// clients reach the API.
 	Advertise, HTTP string
-	// Name is shown to people; unique in the cluster. Zone is where the node stands.
-	// Empty: what they were at the last start, and the host's name at the first.
+	// Name is the display name, unique in the cluster, and Zone the failure domain. Both default to
+	// their values at the last start; at the first, Name defaults to the host name.
 	Name, Zone string
-	// Version is that of the build.
+	// Version identifies the build.
 	Version string
 
-	// Join are members' node addresses; empty on an empty directory means that
-	// the node founds a cluster. JoinToken admits it.
+	// Join lists node addresses of existing members, and JoinToken authorizes the join. Without
+	// them, a node with an empty data directory bootstraps a new cluster.
 	Join      []string
 	JoinToken string
-	// ExpectCluster refuses an empty directory and any cluster but this one.
+	// ExpectCluster, if set, makes Open fail unless the data directory belongs to this cluster.
 	ExpectCluster string
-	// Partitions, NodeTimeout and ReassignAfter are settings of a cluster that
-	// is founded. On an existing one, values that differ are warned about; zero
-	// means no opinion.
+	// Partitions, NodeTimeout and ReassignAfter apply when a cluster is bootstrapped; zero selects
+	// the default. In an existing cluster, a nonzero value that differs only causes a warning.
 	Partitions                 int
 	NodeTimeout, ReassignAfter time.Duration
 
@@ -48,42 +47,38 @@ type Config struct {
 	// application's hooks. The engine must not be used before Attach returns.
 	Attach func(engine.Engine) engine.Hooks
 
-	// Timing of elections; zero means raftgroup.DefaultTiming.
+	// Timing holds Raft's timeouts. Zero means raftgroup.DefaultTiming.
 	Timing raftgroup.Timing
-	// Trailing is raftgroup.Config's; few entries, for tests, make many snapshots.
+	// Trailing is the number of log entries kept after a snapshot, see raftgroup.Config.
 	Trailing int
-	// Now is the wall clock, for times that are stored, shown or compared between
-	// nodes; nil is time.Now. What is measured here goes by time.Now.
+	// Now is the wall clock, for times that are stored, shown or compared between nodes. Nil means
+	// time.Now, which is always used for durations.
 	Now func() time.Time
-	// Phase shifts when this node does what is periodic, see clock.Next. Tests with several
-	// nodes in a process give each its own.
+	// Phase shifts periodic work, see clock.Next. It is for tests with several nodes in one process.
 	Phase time.Duration
-	// Logger must not block.
+	// Logger must not block, see LogSink. Nil disables logging.
 	Logger *slog.Logger
-	// Fatal ends the process: what it is given cannot be survived.
+	// Fatal is called with an unrecoverable error and must end the process.
 	Fatal func(error)
-	// Left is told once that this node is no member any more: nothing is left to
-	// do here. Default: nothing happens.
+	// Left, if set, is called once when this node is no longer a member.
 	Left func()
-	// Again is told once that this node must be closed and opened again, because
-	// its copy of the controller does not count any more. Default: Fatal.
-	Again func()
-	// Events are told what happens; see Events.
+	// Restart is called at most once, when the node must be closed and opened again because its
+	// controller replica is superseded or stuck. The default calls Fatal.
+	Restart func()
+	// Events holds the callbacks for metrics.
 	Events Events
-	// Tracer takes the parts that this node has in requests of other nodes which are
-	// followed. Default: nobody does.
+	// Tracer records spans for sampled requests forwarded by peers. Nil disables tracing.
 	Tracer trace.TracerProvider
 }
 
-// Defaults.
+// Default settings of a new cluster.
 const (
 	DefaultPartitions    = 16
 	DefaultNodeTimeout   = 5 * time.Second
 	DefaultReassignAfter = 30 * time.Second
 )
 
-// WithDefaults returns c with the zero values filled in that have defaults and
-// are no settings of the cluster.
+// WithDefaults fills in the defaults, except for the cluster's settings.
 func (c Config) WithDefaults() Config {
 	if c.Timing == (raftgroup.Timing{}) {
 		c.Timing = raftgroup.DefaultTiming
@@ -100,8 +95,8 @@ func (c Config) WithDefaults() Config {
 	if c.Left == nil {
 		c.Left = func() {}
 	}
-	if c.Again == nil {
-		c.Again = func() { c.Fatal(errors.New("this node must be started again")) }
+	if c.Restart == nil {
+		c.Restart = func() { c.Fatal(errors.New("this node must be restarted")) }
 	}
 	if c.Tracer == nil {
 		c.Tracer = noop.NewTracerProvider()
@@ -110,7 +105,7 @@ func (c Config) WithDefaults() Config {
 	return c
 }
 
-// Validate reports what is missing or contradicts itself.
+// Validate reports missing or inconsistent fields.
 func (c Config) Validate() error {
 	switch {
 	case c.Dir == nil || c.Listener == nil || c.Fatal == nil || c.Attach == nil:

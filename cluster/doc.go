@@ -1,4 +1,20 @@
-// Package cluster makes a node: a member of the controller group with replicas
-// of partition groups, and everything between a request and a log. DESIGN.md
-// beside it has the rooms, the invariants, the crash story and the decisions.
+// Package cluster assembles a node from the packages below it. [Node] only wires them together,
+// starts and stops them, and reports readiness; no component refers back to it.
+//
+//	application <-- engine.Hooks ------------------+
+//	    | engine.Engine                            |
+//	    v                                          |
+//	admission --> replica.Client --> rpc --> replica.Set --> raftgroup --> store
+//	                                  |
+//	                                  +--> transport --> other nodes
+//
+//	membership, auth, admin, coordinator --> meta (the controller group)
+//	meta --> replica.Manager, replica.Reconciler
+//	replica.Set --> heartbeat --> coordinator (on the controller's leader)
+//
+// A node serves Raft traffic as soon as its groups are open, because it may be needed for a quorum.
+// It serves partition requests only after it has announced its address and seen a current
+// controller state.
+//
+// The tests of this package run whole clusters in virtual time.
 package cluster

@@ -146,7 +146,7 @@ func (w *faultWorld) tune(sn *simNode, c *Config) {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(sn.skew.Load())) }
-	c.Again = func() { w.t.Errorf("%s is to be opened again", sn.name) }
+	c.Restart = func() { w.t.Errorf("%s is to be opened again", sn.name) }
 	c.Events.LeaderChanged = func(_ string, leads bool) {
 		if leads {
 			w.elect.Add(1)

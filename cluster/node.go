@@ -3,14 +3,9 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"crypto/ecdsa"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admin"
@@ -23,7 +18,6 @@ import (
 	"cairn/cluster/identity"
 	"cairn/cluster/membership"
 	"cairn/cluster/meta"
-	"cairn/cluster/raftgroup"
 	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
@@ -31,20 +25,12 @@ import (
 	"cairn/fsm/controller"
 )
 
-// Node is one running member of a cluster.
-//
-//	requests --> router --+--> replicas (partition groups led here) --> store
-//	                      +--> link --> the leader's node
-//	control (controller group) --> members, table, catalog, tokens
-//	keeper: what the state wishes of this node --> replicas started and dropped
-//	reconciler: what the table wishes of groups led here --> one step at a time
-//	reports: what this node knows --> the controller's leader
+// Node is a running member of a cluster. It is safe for concurrent use.
 type Node struct {
-	conf   Config
-	clock  *clock.Clock
-	opened time.Time // when it was through; read only afterwards
-	id     *identity.Identity
-	log    *slog.Logger
+	conf  Config
+	clock *clock.Clock
+	id    *identity.Identity
+	log   *slog.Logger
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -59,6 +45,7 @@ type Node struct {
 	client      *replica.Client
 	manager     *replica.Manager
 	leadership  *replica.Leadership
+	engine      *nodeEngine
 	hooks       engine.Hooks
 	auth        *auth.Service
 	membership  *membership.Service
@@ -69,45 +56,46 @@ type Node struct {
 	disk diskProbe
 }
 
-// Open starts a node. On an empty directory it founds a cluster, or joins one
-// if Config.Join says so, retrying until ctx ends; otherwise it goes on as the
-// member it was. tell is called with the tokens of a new cluster: if it fails or
-// the process ends before it returns, the next start makes new tokens and tells
-// them.
-func Open(ctx context.Context, conf Config, tell func(membership.InitialTokens) error) (*Node, error) {
+// Open starts a node. On an empty data directory it joins the cluster at Config.Join, retrying until
+// ctx ends, or bootstraps a new one. Otherwise it resumes as the member that it was.
+//
+// A new cluster's tokens are passed to deliver. If that fails, or the process exits before it returns,
+// the next start creates and delivers new tokens.
+func Open(ctx context.Context, conf Config, deliver func(membership.InitialTokens) error) (*Node, error) {
 	conf = conf.WithDefaults()
 	if err := conf.Validate(); err != nil {
 		return nil, err
 	}
 	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
-	if err := n.start(ctx, tell); err != nil {
+	err := n.start(ctx)
+	if err == nil && n.id.Bootstrapping {
+		err = n.bootstrap(ctx, deliver)
+	}
+	if err != nil {
 		n.stop()
-		conf.Listener.Close() // the link's, once there is one
+		conf.Listener.Close() // in case the transport was never created
 		return nil, err
 	}
-	n.opened = time.Now()
+	n.engine.metadata.opened = time.Now()
 	return n, nil
 }
 
-func (n *Node) start(ctx context.Context, tell func(membership.InitialTokens) error) (err error) {
+func (n *Node) start(ctx context.Context) (err error) {
 	if n.book, err = identity.OpenAddressBook(n.conf.Dir); err != nil {
-		return fmt.Errorf("read the members' addresses: %w", err)
+		return fmt.Errorf("read the member list: %w", err)
 	}
 	if n.id, err = membership.Establish(ctx, n.membershipConfig()); err != nil {
 		return err
 	}
-	if n.id.Bootstrapping { // nobody could say more of its clock
+	if n.id.Bootstrapping { // there is no other clock to compare with
 		n.clock.Settle()
 	}
 	n.conf.Name, n.conf.Zone = n.id.Name, n.id.Zone
 	n.log = n.log.With("node", n.conf.Name)
-	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Rejected})
-	if err := n.connect(); err != nil {
+	if err := n.build(); err != nil {
 		return err
 	}
-	n.buildControlPlane()
-	n.hooks = n.conf.Attach(nodeEngine{n})
 	if err := n.membership.CheckNotRunning(n.ctx); err != nil {
 		return err
 	}
@@ -117,7 +105,7 @@ func (n *Node) start(ctx context.Context, tell func(membership.InitialTokens) er
 	if err := n.membership.AllowConfigured(); err != nil {
 		return err
 	}
-	n.goes(func() { // from here on others are answered
+	n.running.Go(func() {
 		if err := n.link.Serve(); err != nil {
 			n.conf.Fatal(fmt.Errorf("the node port failed: %w", err))
 		}
@@ -126,82 +114,14 @@ func (n *Node) start(ctx context.Context, tell func(membership.InitialTokens) er
 		return err
 	}
 	n.leadership.Start()
-	n.goes(func() { n.meta.Run(n.ctx) })
-	n.goes(n.keep)
-	n.goes(func() { n.membership.Discover(n.ctx) })
-	n.goes(func() { replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit).Run(n.ctx) })
-	n.goes(func() { n.coordinator.Run(n.ctx) })
-	n.goes(n.maintain)
-	n.goes(func() { n.heartbeats.Run(n.ctx) })
-	n.goes(n.awaitRemoval)
-	if n.id.Bootstrapping {
-		return n.bootstrap(ctx, tell)
+	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit)
+	for _, loop := range []func(context.Context){
+		n.meta.Run, n.followController, n.membership.Discover, reconciler.Run,
+		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval,
+	} {
+		n.running.Go(func() { loop(n.ctx) })
 	}
 	return nil
-}
-
-// connect creates the transport, the router and the controller group. Nothing is served yet.
-func (n *Node) connect() (err error) {
-	n.link, err = transport.New(transport.Config{
-		Credentials: n.id.Credentials(), Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.Resolve,
-		Handle: func(ctx context.Context, from fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error) {
-			return n.router.Serve(ctx, from, method, group, body)
-		},
-		HandleStream: func(from fsm.NodeID, kind uint8, group uint32, c net.Conn) {
-			n.replicas.ServeStream(from, kind, group, c)
-		},
-		Join: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
-			return n.membership.HandleJoin(ctx, remote, pub, req)
-		},
-		Reject: func(id fsm.NodeID) error { return n.membership.RejectPeer(id) },
-		Member: n.book.Allows, Events: n.linkEvents(),
-	})
-	if err != nil {
-		return fmt.Errorf("open the node port: %w", err)
-	}
-	locator := &replica.Locator{Members: n.book}
-	n.router = rpc.NewRouter(n.ctx, rpc.Config{
-		Self: n.id.Node, Link: n.link, Locator: locator, Member: n.book.Allows, Logger: n.log,
-		Forwarded: n.conf.Events.Forwarded, Unresponsive: n.conf.Events.Unresponsive,
-	})
-	n.meta = meta.New(n.ctx, meta.Config{Dir: n.conf.Dir, Identity: n.id, Router: n.router, Raft: n.raftConfig(meta.Name), Restart: n.conf.Again})
-	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
-		Dir: n.conf.Dir, Identity: n.id, Clock: n.clock, Router: n.router, Meta: n.meta, Raft: n.raftConfig,
-		Tracer: n.conf.Tracer, Logger: n.log, Fatal: n.conf.Fatal, Committed: n.conf.Events.Committed, Rejected: n.conf.Events.Rejected,
-	})
-	if err != nil {
-		return err
-	}
-	locator.Set = n.replicas
-	n.client, n.leadership = replica.NewClient(n.replicas), replica.NewLeadership(n.replicas)
-	n.manager = replica.NewManager(n.replicas, func() []fsm.PartitionID { return n.heartbeats.LastResponse().Lost })
-	return nil
-}
-
-// buildControlPlane creates the components that run on top of the controller group and the replicas.
-func (n *Node) buildControlPlane() {
-	n.auth = auth.New(n.id, n.meta, n.clock, n.log)
-	n.membership = membership.New(n.membershipConfig(), membership.Components{Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth})
-	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar, Advertise: n.conf.Advertise, Log: n.log,
-	})
-	poller := heartbeat.NewPoller(n.heartbeats, n.book)
-	n.coordinator = coordinator.New(coordinator.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Leadership: n.leadership,
-		RaftHeartbeat: n.conf.Timing.Heartbeat, Reassigned: n.conf.Events.Reassigned, Log: n.log,
-	})
-	n.admin = admin.New(admin.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas, Diverged: n.conf.Events.Diverged, Log: n.log,
-	})
-}
-
-func (n *Node) membershipConfig() membership.Config {
-	c := n.conf
-	return membership.Config{
-		Dir: c.Dir, Book: n.book, Clock: n.clock, Dial: c.Dial, Log: n.log,
-		Name: c.Name, Zone: c.Zone, Advertise: c.Advertise, HTTP: c.HTTP, Version: c.Version,
-		Join: c.Join, JoinToken: c.JoinToken, ExpectCluster: c.ExpectCluster,
-	}
 }
 
 // bootstrap creates a new cluster on this node and passes its tokens to deliver.
@@ -221,13 +141,22 @@ func (n *Node) bootstrap(ctx context.Context, deliver func(membership.InitialTok
 }
 
 // awaitRemoval calls Config.Left once this node is no longer a member.
-func (n *Node) awaitRemoval() {
-	if n.membership.AwaitRemoval(n.ctx, func() bool { return len(n.replicas.All()) == 0 }) {
+func (n *Node) awaitRemoval(ctx context.Context) {
+	if n.membership.AwaitRemoval(ctx, func() bool { return len(n.replicas.All()) == 0 }) {
 		n.log.Info("this node has left the cluster or was removed; the machine can join again with an empty data directory")
 		n.leadership.SetDraining(true)
 		n.conf.Left()
 	}
 }
+
+// ID returns the node's ID.
+func (n *Node) ID() fsm.NodeID { return n.id.Node }
+
+// Cluster returns the cluster's ID.
+func (n *Node) Cluster() string { return n.id.Cluster }
+
+// Name returns the node's display name.
+func (n *Node) Name() string { return n.conf.Name }
 
 // Auth returns the node's token service.
 func (n *Node) Auth() *auth.Service { return n.auth }
@@ -235,50 +164,18 @@ func (n *Node) Auth() *auth.Service { return n.auth }
 // Admin returns the service for the operator's commands.
 func (n *Node) Admin() *admin.Service { return n.admin }
 
-// raftConfig returns the settings and callbacks that all Raft groups of the node share.
-func (n *Node) raftConfig(name string) raftgroup.Config {
-	return raftgroup.Config{
-		Link: n.link, Unsent: transport.ErrUnsent, Timing: n.conf.Timing, Trailing: n.conf.Trailing,
-		Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
-		OnLeader:   func(leads bool, term uint64) { n.leaderChanged(name, leads, term) },
-		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(name, d) },
-	}
-}
+// BeginShutdown fails the readiness check, transfers all leadership away and declines more. The node
+// still routes requests. It may be called more than once.
+func (n *Node) BeginShutdown() { n.leadership.Drain() }
 
-// goes runs f as a goroutine that stop waits for.
-func (n *Node) goes(f func()) {
-	n.running.Add(1)
-	go func() {
-		defer n.running.Done()
-		f()
-	}()
-}
-
-func (n *Node) leaderChanged(group string, leads bool, term uint64) {
-	n.log.Info("leadership changed", "group", group, "leads", leads, "term", term)
-	n.conf.Events.LeaderChanged(group, leads)
-}
-
-// ID is this node's identity, Cluster the cluster's.
-func (n *Node) ID() fsm.NodeID  { return n.id.Node }
-func (n *Node) Cluster() string { return n.id.Cluster }
-
-// Name is what people call the node.
-func (n *Node) Name() string { return n.conf.Name }
-
-// Retire transfers all leadership away and declines more. The node still routes requests. It may
-// be called more than once.
-func (n *Node) Retire() { n.leadership.Drain() }
-
-// Close retires the node and stops. Requests under way end with what they got; the
-// node's data is on disk.
+// Close calls BeginShutdown and stops the node. Requests in flight may fail.
 func (n *Node) Close() error {
-	n.Retire()
+	n.BeginShutdown()
 	n.stop()
 	return nil
 }
 
-// stop ends everything in reverse order of start.
+// stop stops whatever start has started, in reverse order.
 func (n *Node) stop() {
 	n.cancel()
 	if n.replicas != nil {
@@ -294,39 +191,5 @@ func (n *Node) stop() {
 	n.running.Wait()
 	if n.leadership != nil {
 		n.leadership.Wait()
-	}
-}
-
-// refusalEvery is how often the log is told of refused connections, at most: anybody can
-// knock. How many were left out goes with the next.
-const refusalEvery = time.Second
-
-func (n *Node) linkEvents() transport.EventListener {
-	var told, skipped atomic.Int64 // when, in nanoseconds since 1970
-	return transport.EventListener{
-		DialFailed: func(node fsm.NodeID, err error) {
-			n.log.Debug("a member cannot be reached", "member", node, "err", err)
-		},
-		Disconnected: func(node fsm.NodeID, err error) {
-			n.log.Info("the connection to a member ended", "member", node, "err", err)
-			n.leadership.Disconnected(node)
-		},
-		InboundClosed: func(node fsm.NodeID) { n.leadership.Disconnected(node) },
-		Rejected: func(remote string, err error) {
-			level := slog.LevelWarn
-			if errors.Is(err, io.EOF) { // it said nothing: somebody looked whether there is a port
-				level = slog.LevelDebug
-			}
-			if !n.log.Enabled(n.ctx, level) {
-				return
-			}
-			last, now := told.Load(), time.Now().UnixNano()
-			if now-last < int64(refusalEvery) || !told.CompareAndSwap(last, now) {
-				skipped.Add(1)
-				return
-			}
-			n.log.Log(n.ctx, level, "a connection was refused", "remote", remote, "err", err, "others", skipped.Swap(0))
-		},
-		AcceptFailed: func(err error) { n.log.Error("the node port cannot accept", "err", err) },
 	}
 }

@@ -9,73 +9,17 @@ import (
 
 	"cairn/cluster/clock"
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/replica"
+	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
 )
 
-// Check is one named check of a node's health.
+// Check is the result of one health check. Detail is empty if it passed.
 type Check struct {
 	Name   string
 	OK     bool
 	Detail string
-}
-
-// Ready tells whether this node can serve: it knows the controller's leader and the
-// present table, the replicas that it had have what their leaders have, its disk writes,
-// others reach it, its clock is right, and it is not draining, leaving or stopping. Whoever
-// restarts nodes in turn waits for it: the next one may go when this one counts again.
-//
-// What fails elsewhere is no reason to send clients away from here: neither an election,
-// nor a partition that lost its majority, nor a replica that is made here because another
-// node is gone, nor the end of the controller's majority, as long as teams are served here.
-func (n *Node) Ready() []Check {
-	ruled := time.Since(n.meta.Raft().LastContact()) < heartbeat.LeaderlessTimeout
-	goesOn := !ruled && n.leaderless() && n.inTouch()
-	replicas := n.checkReplicas()
-	if goesOn { // nobody can say what is to be expected of them
-		replicas = n.checkDamage()
-	}
-	return []Check{
-		check("controller", ruled || goesOn, n.meta.DescribeOutage()),
-		check("table", n.meta.Synced(), "the present partition table has not arrived"),
-		replicas,
-		n.checkDisk(),
-		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
-		check("calls", !ruled || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State()), "this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
-		n.checkClock(),
-		n.checkDuty(),
-		check("stopping", !n.leadership.Draining(), "the node is stopping"),
-	}
-}
-
-// namedFor is how long it counts that another node named a leader of the controller. Each names a
-// dead one for up to six seconds, and all must have forgotten it before leaderlessFor is over; who
-// asks one that has a leader hears of it every second or two.
-const namedFor = 3 * time.Second
-
-// leaderless reports whether no other node named a leader of the controller of late: this one is
-// not the only one that hears of none.
-func (n *Node) leaderless() bool {
-	return time.Since(n.router.ControllerLeaderSeen()) > namedFor
-}
-
-// inTouch reports whether a partition is led here, with a majority, or from another node: this one
-// is not cut off, and answers for some teams.
-func (n *Node) inTouch() bool {
-	for _, r := range n.replicas.All() {
-		conf, err := r.Raft().Configuration()
-		if err == nil && len(conf.Servers) > 1 && time.Since(r.Raft().LastContact()) < heartbeat.LeaderlessTimeout {
-			return true
-		}
-	}
-	return false
-}
-
-func (n *Node) checkClock() Check {
-	if !n.clock.Settled() {
-		return check("clock", false, "the other nodes have yet to say whether this node's clock is right")
-	}
-	return check("clock", !n.heartbeats.LastResponse().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v: it leads nothing", clock.MaxSkew))
 }
 
 func check(name string, ok bool, detail string) Check {
@@ -85,62 +29,106 @@ func check(name string, ok bool, detail string) Check {
 	return Check{name, ok, detail}
 }
 
-func (n *Node) checkDuty() Check {
-	m, _ := n.meta.State().Member(n.id.Node)
-	return check("duty", m.AdminState == controller.Serving, "the node is "+m.AdminState.String())
-}
-
-func (n *Node) checkDamage() Check {
-	d, _ := n.manager.Repairing()
-	return check("replicas", d <= 0, fmt.Sprintf("%d replicas are damaged and being filled again", d))
-}
-
-func (n *Node) checkReplicas() Check {
-	if damage := n.checkDamage(); !damage.OK {
-		return damage
+// Ready reports whether this node should receive traffic. In a rolling restart, the next node may
+// be stopped once all checks pass.
+//
+// Failures elsewhere do not make a node unready, because they would take all nodes out of a load
+// balancer at once. That covers elections, partitions without a quorum, replicas that are being added
+// to replace a failed node's, and the loss of the controller's quorum while partitions still work.
+func (n *Node) Ready() []Check {
+	hasLeader := time.Since(n.meta.Raft().LastContact()) < heartbeat.LeaderlessTimeout
+	controllerDown := !hasLeader && n.controllerDownForAll()
+	self, _ := n.meta.State().Member(n.id.Node)
+	return []Check{
+		check("controller", hasLeader || controllerDown, n.meta.DescribeOutage()),
+		check("table", n.meta.Synced(), "the current partition table has not been received"),
+		n.checkReplicas(controllerDown),
+		n.disk.check(n.conf.Dir),
+		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
+		check("calls", !hasLeader || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State()),
+			"this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
+		n.checkClock(),
+		check("duty", self.AdminState == controller.Serving, "the node is "+self.AdminState.String()),
+		check("stopping", !n.leadership.Draining(), "the node is stopping"),
 	}
+}
+
+// leaderHintTTL is how long another node's hint proves that the controller has a leader. Hints to a
+// failed leader continue for up to six seconds and must expire within heartbeat.LeaderlessTimeout.
+// Hints to a live one arrive every second or two.
+const leaderHintTTL = 3 * time.Second
+
+// controllerDownForAll distinguishes a controller without a leader from the isolation of this node.
+// No peer knows a leader either, and some partition here is in contact with other nodes.
+func (n *Node) controllerDownForAll() bool {
+	if time.Since(n.router.ControllerLeaderSeen()) <= leaderHintTTL {
+		return false
+	}
+	return slices.ContainsFunc(n.replicas.All(), func(r *replica.Replica) bool {
+		conf, err := r.Raft().Configuration()
+		return err == nil && len(conf.Servers) > 1 && time.Since(r.Raft().LastContact()) < heartbeat.LeaderlessTimeout
+	})
+}
+
+// checkReplicas ignores lag while the controller is down, because the targets may be out of date.
+func (n *Node) checkReplicas(controllerDown bool) Check {
+	repairing, retained := n.manager.Repairing()
+	if repairing > 0 {
+		return check("replicas", false, fmt.Sprintf("%d damaged replicas are being replaced", repairing))
+	}
+	lagging := n.laggingReplicas(retained)
+	return check("replicas", lagging == 0 || controllerDown, fmt.Sprintf("%d replicas have not caught up or have no contact with a leader", lagging))
+}
+
+// laggingReplicas counts this node's target replicas that are not ready, ignoring the retained
+// partitions and those without a quorum.
+func (n *Node) laggingReplicas(retained map[fsm.PartitionID]bool) (count int) {
 	st := n.meta.State()
-	_, givenUp := n.manager.Repairing()
-	up, lost := heartbeat.Up(st), n.heartbeats.LastResponse().Lost // the log knows of nodes that are gone, and nothing of damage
-	missing := 0
+	// The state shows failed nodes. Quorums lost to corruption are known only from heartbeats.
+	up, lost := heartbeat.Up(st), n.heartbeats.LastResponse().Lost
 	for _, row := range st.Partitions() {
 		for _, t := range row.Target {
-			if t.Replica.Node == n.id.Node && !givenUp[row.ID] && !slices.Contains(lost, row.ID) && heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up) && !n.replicas.Ready(row.ID, t, heartbeat.PartitionTimeout(st)) {
-				missing++
+			if t.Replica.Node != n.id.Node || retained[row.ID] || slices.Contains(lost, row.ID) {
+				continue
+			}
+			if heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up) && !n.replicas.Ready(row.ID, t, heartbeat.PartitionTimeout(st)) {
+				count++
 			}
 		}
 	}
-	return check("replicas", missing == 0, fmt.Sprintf("%d replicas have not caught up, or do not hear from a leader", missing))
+	return count
 }
 
-// checkDisk writes a small file, with sync, at most once a second. That a disk is full is none of
-// its business: the log has room of its own, and nodes that are alike would all be taken out of a
-// load balancer at once.
-func (n *Node) checkDisk() Check {
-	n.disk.mu.Lock()
-	defer n.disk.mu.Unlock()
-	if time.Since(n.disk.at) > time.Second {
-		n.disk.err = n.conf.Dir.WriteFile("probe", []byte(time.Now().UTC().Format(time.RFC3339Nano)))
-		n.disk.at = time.Now()
-		if store.IsDiskFull(n.disk.err) {
-			n.disk.err = nil
-		}
+func (n *Node) checkClock() Check {
+	if !n.clock.Settled() {
+		return check("clock", false, "this node's clock has not been compared with the other nodes' yet")
 	}
-	detail := ""
-	if n.disk.err != nil {
-		detail = n.disk.err.Error()
-	}
-	return check("disk", n.disk.err == nil, detail)
+	return check("clock", !n.heartbeats.LastResponse().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v, so it is barred from leading", clock.MaxSkew))
 }
 
-// diskProbe remembers the last probe of the disk.
+// diskProbe caches the result of a test write.
 type diskProbe struct {
 	mu  sync.Mutex
 	at  time.Time
 	err error
 }
 
-// Live tells whether the process works at all: its locks can be taken.
+// check writes and syncs a small file, at most once per second. A full disk passes: the log has
+// reserved space, and identical nodes would all become unready at the same time.
+func (p *diskProbe) check(dir *store.Dir) Check {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.at) > time.Second {
+		p.err = dir.WriteFile("probe", []byte(time.Now().UTC().Format(time.RFC3339Nano)))
+		p.at = time.Now()
+		if store.IsDiskFull(p.err) {
+			p.err = nil
+		}
+	}
+	return check("disk", p.err == nil, fmt.Sprint(p.err))
+}
+
+// Live reports whether the process is free of deadlock, by taking the replica set's lock within a second.
 func (n *Node) Live() []Check {
 	ctx, cancel := context.WithTimeout(n.ctx, time.Second)
 	defer cancel()
@@ -148,7 +136,6 @@ func (n *Node) Live() []Check {
 	go func() {
 		defer close(done)
 		n.replicas.All()
-		n.meta.State()
 	}()
 	select {
 	case <-done:

@@ -392,7 +392,7 @@ func TestGivenUpOntoFullDisk(t *testing.T) {
 			if len(s.nodes[i].node.replicas.Damaged()) == 0 {
 				t.Errorf("node %d has nothing more of what was given up", i)
 			}
-			if ready := s.nodes[i].node.checkReplicas(); strings.Contains(ready.Detail, "damaged") {
+			if ready := s.nodes[i].node.checkReplicas(false); strings.Contains(ready.Detail, "damaged") {
 				t.Errorf("node %d is not ready for it: %s", i, ready.Detail)
 			}
 		}

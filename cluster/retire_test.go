@@ -24,7 +24,7 @@ func TestRetire(t *testing.T) {
 		h := s.create(4)
 		s.until("it leads something", func() bool { return s.member(1).Leading > 0 })
 		n := s.nodes[1].node
-		n.Retire()
+		n.BeginShutdown()
 		for _, r := range n.replicas.All() {
 			if r.Raft().Leads() {
 				t.Errorf("it leads %s", r.Raft().Name())
@@ -56,7 +56,7 @@ func TestRetireTogether(t *testing.T) {
 			start := time.Now()
 			var all sync.WaitGroup
 			for _, i := range stop {
-				all.Go(s.nodes[i].node.Retire)
+				all.Go(s.nodes[i].node.BeginShutdown)
 			}
 			all.Wait()
 			if took := time.Since(start); took > time.Second {
@@ -85,7 +85,7 @@ func TestRetiredStaysSo(t *testing.T) {
 		defer s.close()
 		s.until("it leads something", func() bool { return s.member(1).Leading > 0 })
 		n := s.nodes[1].node
-		n.Retire()
+		n.BeginShutdown()
 		for range 60 {
 			time.Sleep(time.Second)
 			for _, g := range n.replicas.Groups() {

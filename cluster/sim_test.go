@@ -49,7 +49,7 @@ type simNode struct {
 	node *Node
 	id   fsm.NodeID  // once it was started
 	left atomic.Bool // Config.Left was called
-	anew atomic.Bool // Config.Again was
+	anew atomic.Bool // Config.Restart was
 
 	*machine // of a faultWorld
 
@@ -113,9 +113,9 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 		Dir: dir, Listener: s.net.listen(sn.name), Dial: s.net.dialer(sn.name), Advertise: sn.name, HTTP: sn.name + ":80",
 		Name: cmp.Or(sn.called, sn.name), Version: "test", Partitions: s.partitions, Logger: slog.New(slog.DiscardHandler),
 		Attach: attachGame, Phase: rand.N(time.Second),
-		Fatal: sn.fatal,
-		Left:  func() { sn.left.Store(true) },
-		Again: func() { sn.anew.Store(true) },
+		Fatal:   sn.fatal,
+		Left:    func() { sn.left.Store(true) },
+		Restart: func() { sn.anew.Store(true) },
 	}
 	if conf.Fatal == nil {
 		conf.Fatal = func(err error) { s.t.Errorf("%s: fatal: %v", sn.name, err) }

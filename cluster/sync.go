@@ -1,72 +1,74 @@
 package cluster
 
 import (
+	"context"
 	"time"
 
 	"cairn/cluster/rpc"
 	"cairn/fsm/controller"
 )
 
-// keepEvery is how often the keeper looks without being told.
-const keepEvery = time.Second
+const (
+	syncInterval     = time.Second
+	maintainInterval = 2 * time.Second
+)
 
-// keep brings this node to what the controller's state wishes of it: addresses,
-// replicas that are to run here, replicas that are to go. It looks after every
-// change of the state and every keepEvery.
-func (n *Node) keep() {
-	ok, err := n.membership.Announce(n.ctx)
-	if err != nil {
-		n.conf.Fatal(err)
-	}
-	if !ok || !n.current() {
+// followController completes the startup, and then applies the controller's state to the member list
+// and the replicas, after every change and every syncInterval.
+func (n *Node) followController(ctx context.Context) {
+	if !n.catchUp(ctx) {
 		return
 	}
-	n.membership.ResetMembers(n.meta.State())
-	n.meta.DropSavedCopy()
-	n.manager.DropFenced(n.meta.State())
-	n.clock.StartSettling()
-	n.meta.MarkSynced()
-	compared := false
+	checked := false
 	for {
 		select {
-		case <-n.ctx.Done():
+		case <-ctx.Done():
 			return
 		case <-n.meta.Changed():
-		case <-n.clock.Tick(keepEvery):
+		case <-n.clock.Tick(syncInterval):
 		}
 		n.meta.RestartIfStuck()
 		st := n.meta.State()
 		if !st.Bootstrapped() || n.leadership.Draining() {
 			continue
 		}
-		if !compared {
-			n.compareSettings(st)
-			compared = true
+		if !checked {
+			n.warnIgnoredSettings(st)
+			checked = true
 		}
 		n.membership.UpdateMembers(st)
-		n.manager.Sync(n.ctx, st)
+		n.manager.Sync(ctx, st)
 	}
 }
 
-// current waits until this node's copy of the state has everything that was
-// committed when it started. A node that comes back replays its log from the
-// beginning: it must not act on what was wished long ago. False: the node stops.
-func (n *Node) current() bool {
-	for attempt := 0; ; attempt++ {
-		if n.meta.ReadIndex(n.ctx) == nil {
-			return true
-		}
-		if !rpc.Backoff(n.ctx, attempt) {
+// catchUp announces the node, waits for a current controller state and then lets the replicas serve.
+// A restarted node replays its log, and must not act on the old states that it passes through.
+// It returns false if the node is stopping.
+func (n *Node) catchUp(ctx context.Context) bool {
+	ok, err := n.membership.Announce(ctx)
+	if err != nil {
+		n.conf.Fatal(err)
+	}
+	if !ok {
+		return false
+	}
+	for attempt := 0; n.meta.ReadIndex(ctx) != nil; attempt++ {
+		if !rpc.Backoff(ctx, attempt) {
 			return false
 		}
 	}
+	n.membership.ResetMembers(n.meta.State())
+	n.meta.DropSavedCopy()
+	n.manager.DropFenced(n.meta.State())
+	n.clock.StartSettling()
+	n.meta.MarkSynced()
+	return true
 }
 
-// compareSettings warns of flags that ask for something else than the cluster
-// was founded with: they change nothing.
-func (n *Node) compareSettings(st *controller.State) {
-	warn := func(flag string, asked, is any) {
-		n.log.Warn("a setting of the cluster was fixed at its founding; the flag is ignored", "flag", flag, "asked", asked, "is", is)
+// warnIgnoredSettings logs the flags that differ from the cluster's settings.
+func (n *Node) warnIgnoredSettings(st *controller.State) {
+	warn := func(flag string, requested, actual any) {
+		n.log.Warn("flag ignored: the setting was fixed when the cluster was bootstrapped", "flag", flag, "requested", requested, "actual", actual)
 	}
 	if p := n.conf.Partitions; p != 0 && p != len(st.Partitions()) {
 		warn("--partitions", p, len(st.Partitions()))
@@ -77,6 +79,18 @@ func (n *Node) compareSettings(st *controller.State) {
 	} {
 		if pair[0] != 0 && pair[0] != pair[1] {
 			warn(flag, pair[0], pair[1])
+		}
+	}
+}
+
+// maintain calls Hooks.Maintain periodically until ctx ends.
+func (n *Node) maintain(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.clock.Tick(maintainInterval):
+			n.hooks.Maintain(ctx)
 		}
 	}
 }

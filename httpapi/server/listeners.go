@@ -66,7 +66,7 @@ func serveClients(api *http.Server, l net.Listener, fail context.CancelCauseFunc
 // fail, and then closes the client port.
 func shutdown(api *http.Server, conns *httpapi.Conns, node *cluster.Node, delay time.Duration) {
 	conns.Leave()
-	node.Retire()
+	node.BeginShutdown()
 	time.Sleep(delay)
 	stop, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()

@@ -94,7 +94,7 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 	defer stopTraces()
 	nodeConf.Tracer = tracer
 	nodeConf.Left = func() { fail(context.Canceled) } // a clean shutdown
-	nodeConf.Again = func() { fail(errRestart) }
+	nodeConf.Restart = func() { fail(errRestart) }
 	var service *game.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
 		service = game.New(e, game.Config{Logger: log, Rejected: nodeConf.Events.Rejected})

@@ -7,11 +7,10 @@ import (
 	"testing"
 )
 
-// TestRefusedAreCounted: whoever knocks at the node port all the time does not fill the log.
-func TestRefusedAreCounted(t *testing.T) {
+// TestRejectionLogIsLimited checks that rejected connections cannot flood the log.
+func TestRejectionLogIsLimited(t *testing.T) {
 	var out bytes.Buffer
-	n := &Node{log: slog.New(slog.NewTextHandler(&out, nil)), ctx: t.Context()}
-	events := n.linkEvents()
+	events := transportEvents(slog.New(slog.NewTextHandler(&out, nil)), nil)
 	for range 10_000 {
 		events.Rejected("192.0.2.1:4711", errors.New("handshake: no TLS"))
 	}

@@ -1,0 +1,151 @@
+package cluster
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/admin"
+	"cairn/cluster/admission"
+	"cairn/cluster/auth"
+	"cairn/cluster/coordinator"
+	"cairn/cluster/heartbeat"
+	"cairn/cluster/membership"
+	"cairn/cluster/meta"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/replica"
+	"cairn/cluster/rpc"
+	"cairn/cluster/transport"
+	"cairn/fsm"
+)
+
+// build creates all components and registers their RPC handlers.
+func (n *Node) build() error {
+	if err := n.buildDataPlane(); err != nil {
+		return err
+	}
+	n.buildControlPlane()
+	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Rejected})
+	n.engine = &nodeEngine{
+		scheduler: n.scheduler, client: n.client, replicas: n.replicas,
+		metadata: &metadata{Group: n.meta, clock: n.clock}, keyring: n.auth,
+	}
+	n.hooks = n.conf.Attach(n.engine)
+	return nil
+}
+
+// buildDataPlane creates the transport, the router, the controller group and the replica set, none of
+// them started. The transport is created first, so its callbacks look up their targets when called.
+func (n *Node) buildDataPlane() (err error) {
+	n.link, err = transport.New(transport.Config{
+		Credentials: n.id.Credentials(), Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.Resolve,
+		Handle: func(ctx context.Context, from fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error) {
+			return n.router.Serve(ctx, from, method, group, body)
+		},
+		HandleStream: func(from fsm.NodeID, kind uint8, group uint32, c net.Conn) {
+			n.replicas.ServeStream(from, kind, group, c)
+		},
+		Join: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
+			return n.membership.HandleJoin(ctx, remote, pub, req)
+		},
+		Reject: func(id fsm.NodeID) error { return n.membership.RejectPeer(id) },
+		Member: n.book.Allows, Events: transportEvents(n.log, func(node fsm.NodeID) { n.leadership.Disconnected(node) }),
+	})
+	if err != nil {
+		return fmt.Errorf("open the node port: %w", err)
+	}
+	locator := &replica.Locator{Members: n.book}
+	n.router = rpc.NewRouter(n.ctx, rpc.Config{
+		Self: n.id.Node, Link: n.link, Locator: locator, Member: n.book.Allows, Logger: n.log,
+		Forwarded: n.conf.Events.Forwarded, Unresponsive: n.conf.Events.Unresponsive,
+	})
+	n.meta = meta.New(n.ctx, meta.Config{Dir: n.conf.Dir, Identity: n.id, Router: n.router, Raft: n.raftConfig(meta.Name), Restart: n.conf.Restart})
+	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
+		Dir: n.conf.Dir, Identity: n.id, Clock: n.clock, Router: n.router, Meta: n.meta, Raft: n.raftConfig,
+		Tracer: n.conf.Tracer, Logger: n.log, Fatal: n.conf.Fatal, Committed: n.conf.Events.Committed, Rejected: n.conf.Events.Rejected,
+	})
+	if err != nil {
+		return err
+	}
+	locator.Set = n.replicas
+	n.client, n.leadership = replica.NewClient(n.replicas), replica.NewLeadership(n.replicas)
+	n.manager = replica.NewManager(n.replicas, func() []fsm.PartitionID { return n.heartbeats.LastResponse().Lost })
+	return nil
+}
+
+// buildControlPlane creates the components that run on top of the controller group and the replicas.
+func (n *Node) buildControlPlane() {
+	n.auth = auth.New(n.id, n.meta, n.clock, n.log)
+	n.membership = membership.New(n.membershipConfig(), membership.Components{Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth})
+	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
+		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar, Advertise: n.conf.Advertise, Log: n.log,
+	})
+	poller := heartbeat.NewPoller(n.heartbeats, n.book)
+	n.coordinator = coordinator.New(coordinator.Config{
+		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Leadership: n.leadership,
+		RaftHeartbeat: n.conf.Timing.Heartbeat, Reassigned: n.conf.Events.Reassigned, Log: n.log,
+	})
+	n.admin = admin.New(admin.Config{
+		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas, Diverged: n.conf.Events.Diverged, Log: n.log,
+	})
+}
+
+func (n *Node) membershipConfig() membership.Config {
+	c := n.conf
+	return membership.Config{
+		Dir: c.Dir, Book: n.book, Clock: n.clock, Dial: c.Dial, Log: n.log,
+		Name: c.Name, Zone: c.Zone, Advertise: c.Advertise, HTTP: c.HTTP, Version: c.Version,
+		Join: c.Join, JoinToken: c.JoinToken, ExpectCluster: c.ExpectCluster,
+	}
+}
+
+// raftConfig returns the settings and callbacks that all Raft groups of the node share.
+func (n *Node) raftConfig(name string) raftgroup.Config {
+	return raftgroup.Config{
+		Link: n.link, Unsent: transport.ErrUnsent, Timing: n.conf.Timing, Trailing: n.conf.Trailing,
+		Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
+		OnLeader: func(leads bool, term uint64) {
+			n.log.Info("leadership changed", "group", name, "leads", leads, "term", term)
+			n.conf.Events.LeaderChanged(name, leads)
+		},
+		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(name, d) },
+	}
+}
+
+// rejectionLogInterval limits the logging of rejected connections, which any host can cause.
+const rejectionLogInterval = time.Second
+
+// transportEvents logs the transport's events and reports closed connections to disconnected.
+func transportEvents(log *slog.Logger, disconnected func(fsm.NodeID)) transport.EventListener {
+	var loggedAt, suppressed atomic.Int64 // loggedAt is in Unix nanoseconds
+	return transport.EventListener{
+		DialFailed: func(node fsm.NodeID, err error) { log.Debug("member is unreachable", "member", node, "err", err) },
+		Disconnected: func(node fsm.NodeID, err error) {
+			log.Info("connection to a member closed", "member", node, "err", err)
+			disconnected(node)
+		},
+		InboundClosed: disconnected,
+		Rejected: func(remote string, err error) {
+			level := slog.LevelWarn
+			if errors.Is(err, io.EOF) { // a port scan or a TCP health check
+				level = slog.LevelDebug
+			}
+			if !log.Enabled(context.Background(), level) {
+				return
+			}
+			last, now := loggedAt.Load(), time.Now().UnixNano()
+			if now-last < int64(rejectionLogInterval) || !loggedAt.CompareAndSwap(last, now) {
+				suppressed.Add(1)
+				return
+			}
+			log.Log(context.Background(), level, "connection rejected", "remote", remote, "err", err, "suppressed", suppressed.Swap(0))
+		},
+		AcceptFailed: func(err error) { log.Error("cannot accept connections on the node port", "err", err) },
+	}
+}
