@@ -109,7 +109,7 @@ func (l listing) idPosition(token string) (string, error) {
 	return string(r.B), nil
 }
 
-// numberToken and numberPosition are for lists ordered by number, downwards.
+// numberToken and numberPosition are for lists ordered by number.
 func (l listing) numberToken(n uint32) string {
 	var w wire.Writer
 	w.U32(n)

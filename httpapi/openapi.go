@@ -25,6 +25,7 @@ var (
 		"all":         {Description: "Return the whole leaderboard in one response, with every ranked team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean"}},
 		"rank":        {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},
 		"force":       {Description: "Must be true: what the node had that nobody else has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
+		"reason":      {Description: "The reason, which the team sees in its timeline.", Schema: text()},
 		"verbose":     {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{
@@ -39,7 +40,8 @@ var (
 		"id":   "Id of a token.",
 		"node": "A node's id, its name, or the beginning of its id.",
 
-		"partition": "Number of a partition.",
+		"adjustment": "Id of an adjustment.",
+		"partition":  "Number of a partition.",
 	}
 	pathParam = regexp.MustCompile(`\{(\w+)\}`)
 )

@@ -47,6 +47,14 @@ func optionalTime(t fsm.Time) *fsm.Time {
 	return &t
 }
 
+// optionalDuration returns "" for zero.
+func optionalDuration(d time.Duration) string {
+	if d == 0 {
+		return ""
+	}
+	return d.String()
+}
+
 // attemptsLeft returns nil if there is no limit.
 func attemptsLeft(limit, spent uint32) *uint32 {
 	if limit == 0 {
@@ -60,7 +68,7 @@ func attemptsLeft(limit, spent uint32) *uint32 {
 func restTeam(t *fsmgame.Team) rest.Team {
 	out := rest.Team{
 		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
-		Created: t.Created, Score: t.Score, Solves: t.Solves,
+		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
 		FinishedAt: optionalTime(t.FinishedAt), LastSolve: optionalTime(t.LastSolve),
 	}
 	if t.Meta != "" {
@@ -72,7 +80,12 @@ func restTeam(t *fsmgame.Team) rest.Team {
 func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
 	out := rest.TeamClue{
 		ID: c.ID, State: "unlocked", Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
-		HintsTaken: []string{},
+		HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
+	}
+	for _, h := range c.Hints {
+		if h.Taken {
+			out.HintsTaken = append(out.HintsTaken, h.ID)
+		}
 	}
 	if c.SolvedAt != 0 {
 		out.State, out.SolvedAt = "solved", optionalTime(c.SolvedAt)
@@ -84,11 +97,15 @@ func restClue(c *game.ClueView) rest.Clue {
 	return rest.Clue{
 		ID: c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
 		Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts), SolvedAt: optionalTime(c.SolvedAt),
-		Hints: convert(c.Hints, restHint),
+		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint),
 	}
 }
 
-func restHint(h *game.HintView) rest.Hint { return rest.Hint{ID: h.ID, Cost: h.Cost} }
+func restHint(h *game.HintView) rest.Hint {
+	return rest.Hint{
+		ID: h.ID, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), AvailableAt: optionalTime(h.AvailableAt), Taken: h.Taken, Text: h.Text,
+	}
+}
 
 func restRound(r *game.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
 
@@ -140,7 +157,7 @@ func restSubmission(s *fsmgame.Submission) rest.Submission {
 	return rest.Submission{
 		Submission: strconv.FormatUint(uint64(s.Number), 10), Key: s.Key, Verdict: s.Verdict.String(), Clue: s.Clue,
 		At: s.At, HuntVersion: s.Version, Points: s.Points, Score: s.Score, Solves: s.Solves,
-		Attempts: s.Attempts, AttemptsLeft: attemptsLeft(s.Limit, s.Attempts),
+		Attempts: s.Attempts, AttemptsLeft: attemptsLeft(s.Limit, s.Attempts), NextAttemptAt: optionalTime(s.NextAttemptAt),
 		Reply: s.Reply, Unlocked: unlocked, Ranked: s.Ranked, Replayed: s.Replayed,
 	}
 }

@@ -78,14 +78,14 @@ func invalid(path, detail string) error {
 // because other errors are not written for users.
 func problem(err error) *rest.Problem {
 	kind := fsm.KindOf(err)
-	detail, after := "", time.Duration(0)
+	detail, after, at := "", time.Duration(0), fsm.Time(0)
 	switch e, ok := errors.AsType[*fsm.Error](err); {
 	case kind == fsm.Internal:
 		detail = "internal error; the node's log has details under this request's id"
 	case kind == fsm.Stale || kind == fsm.NotLeader:
 		kind, detail = fsm.Unavailable, "the partition is changing its leader or configuration; retry"
 	case ok:
-		detail, after = e.Msg, e.After
+		detail, after, at = e.Msg, e.After, e.At
 	default: // a context error
 		detail = "the request timed out and may have been applied; retry with the same Idempotency-Key"
 	}
@@ -93,7 +93,7 @@ func problem(err error) *rest.Problem {
 	if k.retry && after <= 0 {
 		after = defaultRetry
 	}
-	return &rest.Problem{
+	p := &rest.Problem{
 		Type:         "urn:cairn:problem:" + kind.String(),
 		Title:        k.title,
 		Status:       k.status,
@@ -102,6 +102,13 @@ func problem(err error) *rest.Problem {
 		Errors:       fieldErrors(err),
 		RetryAfterMS: int64((after + time.Millisecond - 1) / time.Millisecond),
 	}
+	switch kind {
+	case fsm.HintNotAvailable:
+		p.AvailableAt = optionalTime(at)
+	case fsm.Cooldown:
+		p.NextAttemptAt = optionalTime(at)
+	}
+	return p
 }
 
 func fieldErrors(err error) []rest.FieldError {

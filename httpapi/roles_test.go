@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -21,7 +22,7 @@ const lake = `{"id": "lake", "clues": [{"id": "one", "points": 1, "answers": ["x
 //	f  403: has a token, and not for this
 //	n  404: it is not there, or is a private hunt
 //
-// Rows are tried on a world of their own, so that they may delete things.
+// The fixture is rebuilt after every successful write, so rows may delete things.
 const matrix = `
                                                         none other own  peer otherorg org  orgall admin
 POST   /v1/hunts                                        a    f     f    f    f        y    y      y
@@ -49,6 +50,10 @@ POST   /v1/hunts/maze/teams/red/token                   a    f     f    f    f  
 GET    /v1/hunts/maze/teams/red/clues                   a    f     y    f    f        y    y      y
 POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
 GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
+POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y
+POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y
+DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f        y    y      y
+GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y
 GET    /v1/whoami                                       a    y     y    y    y        y    y      y
 GET    /v1/routing                                      a    y     y    y    y        y    y      y
 GET    /v1/cluster                                      a    f     f    f    f        f    f      y
@@ -88,6 +93,8 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/lake/teams":                 `{"name":"New"}`,
 	"PATCH /v1/hunts/maze/teams/red":            `{"name":"New"}`,
 	"POST /v1/hunts/maze/teams/red/submissions": `{"clue":"gate","answer":"friend"}`,
+	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
+	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
 	"POST /v1/tokens":                           `{"role":"admin"}`,
 	"POST /v1/hunts/maze/submissions:batch":     batchLine("k", "red", "gate", "friend"),
 	"POST /v1/hunts/maze/teams:batch":           `{"id":"new","name":"New"}` + "\n",
@@ -103,6 +110,7 @@ func newWorld(t *testing.T) *world {
 	red, blue := s.withMaze(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, secret)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, lake)
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/adjustments", apitest.Organizer, `{"kind":"points","value":1,"reason":"to undo"}`)
 	fish := s.team(t, "lake", "fish")
 	var ofLake struct {
 		Token string `json:"token"`
@@ -118,19 +126,21 @@ func newWorld(t *testing.T) *world {
 func TestRoles(t *testing.T) {
 	rows := strings.Split(strings.TrimSpace(matrix), "\n")
 	columns := strings.Fields(rows[0])
-	tried := map[string]bool{}
+	tried, w := map[string]bool{}, newWorld(t)
 	for _, row := range rows[1:] {
 		f := strings.Fields(row)
 		method, path := f[0], f[1]
 		tried[method+" "+generic(path)] = true
 		for i, want := range f[2:] {
-			w := newWorld(t)
 			a := w.do(t, method, path, w.tokens[columns[i]], matrixBodies[method+" "+path], "If-Match", `"v1-1"`)
 			if got := letter(a.status); got != want {
 				t.Errorf("%s %s as %s: %d, want %s: %s", method, path, columns[i], a.status, want, a.body)
 			}
 			if a.status == http.StatusUnauthorized && a.header.Get("WWW-Authenticate") == "" {
 				t.Errorf("%s %s: a 401 without WWW-Authenticate", method, path)
+			}
+			if method != "GET" && a.status < 300 {
+				w = newWorld(t)
 			}
 		}
 	}
@@ -142,7 +152,7 @@ func TestRoles(t *testing.T) {
 	for path, item := range doc.Paths {
 		for method := range item {
 			if row := strings.ToUpper(method) + " " + path; !tried[row] {
-				t.Errorf("nobody says who may %s", row)
+				t.Errorf("the matrix has no row for %s", row)
 			}
 		}
 	}
@@ -152,22 +162,11 @@ func TestRoles(t *testing.T) {
 func generic(path string) string {
 	path, _, _ = strings.Cut(path, "?")
 	p := strings.Split(path, "/")
-	for i := range p {
-		if i > 0 && p[i-1] == "hunts" {
-			p[i] = "{hunt}"
-		}
-		if i > 0 && p[i-1] == "teams" && i > 3 {
-			p[i] = "{team}"
-		}
-		if i > 0 && p[i-1] == "tokens" {
-			p[i] = "{id}"
-		}
-		if i > 0 && p[i-1] == "nodes" {
-			p[i] = "{node}"
-		}
-		if i > 0 && p[i-1] == "partitions" {
-			p[i] = "{partition}"
-		}
+	params := map[string]string{
+		"hunts": "{hunt}", "teams": "{team}", "adjustments": "{adjustment}", "tokens": "{id}", "nodes": "{node}", "partitions": "{partition}",
+	}
+	for i := 1; i < len(p); i++ {
+		p[i] = cmp.Or(params[p[i-1]], p[i])
 	}
 	return strings.Join(p, "/")
 }

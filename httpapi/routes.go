@@ -58,6 +58,7 @@ var (
 // routes returns the route table.
 func routes(a *api) []route {
 	table := append(huntRoutes(a), teamRoutes(a)...)
+	table = append(table, hintRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
 	if !a.HideMetrics {

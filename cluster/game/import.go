@@ -63,7 +63,7 @@ func (l *ImportedSubmission) Validate() error {
 // Submit records a validated line. A team's time never runs backwards, so a line
 // with a timestamp fails with Unavailable while an earlier line of its team awaits a retry.
 func (im *Import) Submit(ctx context.Context, l *ImportedSubmission) (*fsmgame.Submission, error) {
-	in := Submission{Hunt: im.ref, Team: l.Team, Clue: l.Clue, Answer: l.Answer, Key: l.Key, Class: admission.Bulk}
+	in := Submission{Hunt: im.ref, Team: l.Team, Clue: l.Clue, Answer: l.Answer, Key: l.Key, Import: true, Class: admission.Bulk}
 	if l.At != nil {
 		in.At = *l.At
 		im.mu.Lock()

@@ -28,6 +28,7 @@ const (
 	queryBoard
 	queryBetter
 	queryStats
+	queryTimeline
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -42,6 +43,7 @@ var evaluators = map[queryKind]evaluator{
 	queryBoard:       evalBoard,
 	queryBetter:      evalBetter,
 	queryStats:       evalStats,
+	queryTimeline:    evalTimeline,
 }
 
 func newQuery(kind queryKind, h fsm.HuntRef) *wire.Writer {
@@ -165,4 +167,18 @@ func evalStats(m fsmgame.Reader, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) 
 	stats := m.Stats(h.ID, h.Incarnation)
 	fsmgame.Write(w, &stats)
 	return nil
+}
+
+func timelineQuery(h fsm.HuntRef, team fsm.TeamID, after uint32, limit int) []byte {
+	w := newQuery(queryTimeline, h)
+	w.String(string(team))
+	w.U32(after)
+	w.Uvarint(uint64(limit))
+	return w.B
+}
+
+func evalTimeline(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	entries, err := m.Timeline(h.ID, h.Incarnation, readTeamID(r), r.U32(), r.Int(MaxPage))
+	fsmgame.WriteList(w, entries)
+	return err
 }

@@ -27,6 +27,7 @@ type Submission struct {
 	Key        string // idempotency key
 	Player     string
 	At         fsm.Time // set by imports; 0 means now
+	Import     bool     // exempt from cooldowns
 	Class      admission.Class
 }
 
@@ -35,7 +36,7 @@ type Submission struct {
 func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
 	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
 		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key},
-		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Class == admission.Bulk,
+		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,
 	})
 	return result, err
 }

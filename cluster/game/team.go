@@ -23,7 +23,7 @@ const (
 
 // Team returns the request's team as the caller may see it: without clues if the
 // hunt has not begun for it or it is disqualified, and with Meta for organizers
-// only. It needs AccessTeam.
+// only. A cooldown that has ended is omitted. It needs AccessTeam.
 func (s *Session) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
@@ -44,8 +44,14 @@ func (s *Session) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team
 			return nil, s.noTeam()
 		}
 	}
-	if !begun(s.hunt, t, s.service.meta.Now()) || s.barred(t) {
+	now := s.service.meta.Now()
+	if !begun(s.hunt, t, now) || s.barred(t) {
 		t.Clues = nil
+	}
+	for i := range t.Clues {
+		if t.Clues[i].NextAttemptAt <= now {
+			t.Clues[i].NextAttemptAt = 0
+		}
 	}
 	if !s.organizes() {
 		t.Meta = ""
@@ -96,12 +102,6 @@ type ClueView struct {
 	Hints    []HintView
 }
 
-// HintView is a hint as a team may see it.
-type HintView struct {
-	ID   string
-	Cost int64
-}
-
 // Clues returns the team's unlocked clues and the rounds that contain them. It
 // needs AccessTeam, and is Forbidden to a disqualified team.
 func (s *Session) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, []Round, error) {
@@ -123,9 +123,7 @@ func (s *Session) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, 
 			continue
 		}
 		v := ClueView{Clue: progress, Round: d.Round, Title: d.DisplayTitle(), Prompt: d.Prompt, Points: d.Points}
-		for _, h := range d.Hints {
-			v.Hints = append(v.Hints, HintView{ID: h.ID, Cost: h.Cost})
-		}
+		v.Hints = hintViews(d, progress.Hints)
 		if closed {
 			v.Solution = d.Solution
 		}
@@ -150,7 +148,7 @@ func (s *Session) PatchTeam(ctx context.Context, patch fsmgame.PatchTeam) (*fsmg
 	if err := cmp.Or(cleanPatch(&patch), s.requireTeam(AccessOrganize)); err != nil {
 		return nil, err
 	}
-	patch.Hunt, patch.Incarnation, patch.Team = s.ref.ID, s.ref.Incarnation, s.req.Team
+	patch.Envelope = s.envelope("")
 	return s.store.PatchTeam(ctx, &patch)
 }
 
@@ -173,7 +171,7 @@ func (s *Session) RotateToken(ctx context.Context, key string) (*TeamWithToken, 
 	if err := s.requireTeam(AccessOrganize); err != nil {
 		return nil, err
 	}
-	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{Envelope: partition.Envelope{Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Key: key}})
+	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{Envelope: s.envelope(key)})
 	if err != nil {
 		return nil, err
 	}
@@ -186,6 +184,11 @@ func (s *Session) generation() uint32 {
 		return s.req.Who.Generation
 	}
 	return 0
+}
+
+// envelope returns the envelope of a command for the request's team.
+func (s *Session) envelope(key string) partition.Envelope {
+	return partition.Envelope{Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Generation: s.generation(), Key: key}
 }
 
 // Submit judges and records the team's answer to a clue, once per idempotency

@@ -12,7 +12,7 @@ import (
 )
 
 func submitCommand(a *app) *cobra.Command {
-	var team, key, player string
+	var teamFlag, key, player string
 	cmd := &cobra.Command{
 		Use:     "submit HUNT CLUE ANSWER",
 		Short:   "Submit one answer",
@@ -30,18 +30,12 @@ after "--".`,
 		Args:              cobra.ExactArgs(3),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			if team == "" {
-				who, err := c.WhoAmI(ctx)
-				if err != nil {
-					return err
-				}
-				if who.Team == "" {
-					return usagef("this is not a team token: select a team with --team")
-				}
-				team = string(who.Team)
+			team, err := playingTeam(ctx, c, teamFlag)
+			if err != nil {
+				return err
 			}
 			in := rest.NewSubmission{Clue: fsm.ClueID(args[1]), Answer: args[2], Player: player}
-			s, err := c.Submit(ctx, fsm.HuntID(args[0]), fsm.TeamID(team), in, key)
+			s, err := c.Submit(ctx, fsm.HuntID(args[0]), team, in, key)
 			if err != nil {
 				return err
 			}
@@ -49,7 +43,7 @@ after "--".`,
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVar(&team, "team", "", "the `TEAM` that submits (organizers)")
+	f.StringVar(&teamFlag, "team", "", "the `TEAM` that submits (organizers)")
 	f.StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
 	f.StringVar(&player, "player", "", "`NAME` of the player, kept in the history")
 	return a.online(cmd)
@@ -73,6 +67,9 @@ func submissionText(p *page, s *rest.Submission) {
 	p.printf("score %s, %s\n", thousands(int(s.Score)), count(int(s.Solves), "solve"))
 	if s.AttemptsLeft != nil && s.Verdict == "incorrect" {
 		p.printf("%s left\n", count(int(*s.AttemptsLeft), "attempt"))
+	}
+	if s.NextAttemptAt != nil {
+		p.printf("next attempt at %s\n", when(s.NextAttemptAt))
 	}
 	if len(s.Unlocked) > 0 {
 		ids := make([]string, 0, len(s.Unlocked))

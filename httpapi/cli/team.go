@@ -18,7 +18,7 @@ import (
 
 func teamCommand(a *app) *cobra.Command {
 	return a.online(group("team", "Register, show and change teams", groupHunt, teamAdd(a), teamImport(a),
-		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a)))
+		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamAdjust(a), teamUndo(a), teamTimeline(a)))
 }
 
 func teamAdd(a *app) *cobra.Command {
@@ -230,6 +230,9 @@ func teamText(p *page, t *rest.Team) {
 	}
 	p.printf("score   %s with %s, %s\n", thousands(int(t.Score)), count(int(t.Solves), "solve"), rank)
 	p.printf("team    %s, %s, since %s\n", t.Kind, t.Status, when(&t.Created))
+	if t.Penalty != "" {
+		p.printf("time    penalty %s\n", t.Penalty)
+	}
 	if t.Division != "" {
 		p.printf("plays   in division %s\n", t.Division)
 	}

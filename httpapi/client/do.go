@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	secret "crypto/rand"
 	"encoding/json"
@@ -317,6 +318,9 @@ func ProblemError(p *rest.Problem) *fsm.Error {
 	e := &fsm.Error{Kind: fsm.KindByCode(p.Code), Msg: p.Detail, After: time.Duration(p.RetryAfterMS) * time.Millisecond}
 	if e.Msg == "" {
 		e.Msg = p.Title
+	}
+	if at := cmp.Or(p.AvailableAt, p.NextAttemptAt); at != nil {
+		e.At = *at
 	}
 	return e
 }

@@ -19,6 +19,9 @@ type Problem struct {
 	Errors []FieldError `json:"errors,omitempty"`
 	// RetryAfterMS says, in milliseconds, when to try again.
 	RetryAfterMS int64 `json:"retry_after_ms,omitempty"`
+	// AvailableAt is set for hint_not_available, and NextAttemptAt for cooldown.
+	AvailableAt   *fsm.Time `json:"available_at,omitempty"`
+	NextAttemptAt *fsm.Time `json:"next_attempt_at,omitempty"`
 }
 
 // FieldError points at one part of a request, in an error or a warning.
@@ -104,6 +107,7 @@ type Team struct {
 	Solves     uint32          `json:"solves"`
 	FinishedAt *fsm.Time       `json:"finished_at,omitempty"`
 	LastSolve  *fsm.Time       `json:"last_solve_at,omitempty"`
+	Penalty    string          `json:"penalty,omitempty"` // total time penalty, as a Go duration
 	Rank       int             `json:"rank,omitempty"`
 	Clues      []TeamClue      `json:"clues,omitzero"`
 }
@@ -137,23 +141,27 @@ type TeamPatch struct {
 
 // Clue is an unlocked clue as a team sees it.
 type Clue struct {
-	ID           fsm.ClueID `json:"id"`
-	Round        string     `json:"round,omitempty"`
-	Title        string     `json:"title"`
-	Prompt       string     `json:"prompt,omitempty"`
-	Solution     string     `json:"solution,omitempty"`
-	Points       int64      `json:"points"`
-	Attempts     uint32     `json:"attempts"`
-	AttemptsLeft *uint32    `json:"attempts_left,omitempty"`
-	SolvedAt     *fsm.Time  `json:"solved_at,omitempty"`
-	Hints        []Hint     `json:"hints"`
+	ID            fsm.ClueID `json:"id"`
+	Round         string     `json:"round,omitempty"`
+	Title         string     `json:"title"`
+	Prompt        string     `json:"prompt,omitempty"`
+	Solution      string     `json:"solution,omitempty"`
+	Points        int64      `json:"points"`
+	Attempts      uint32     `json:"attempts"`
+	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`
+	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`
+	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"` // the end of a running cooldown
+	Hints         []Hint     `json:"hints"`
 }
 
-// Hint is a hint without its text until it is taken.
+// Hint is a hint of an unlocked clue. Cost and Penalty, a Go duration, are its current
+// price. Text is present once it is taken.
 type Hint struct {
 	ID          string    `json:"id"`
 	Cost        int64     `json:"cost"`
+	Penalty     string    `json:"penalty,omitempty"`
 	AvailableAt *fsm.Time `json:"available_at,omitempty"`
+	Taken       bool      `json:"taken"`
 	Text        string    `json:"text,omitempty"`
 }
 

@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+func teamAdjust(a *app) *cobra.Command {
+	var clue, value, reason, key string
+	cmd := &cobra.Command{
+		Use:   "adjust HUNT TEAM KIND",
+		Short: "Correct a team's score, time, attempts or clues",
+		Long: `Record a correction. The team sees it and its reason in its timeline, and "cairn team
+undo" reverses it. KIND is one of:
+
+  points          add --value points, which may be negative
+  time            add --value, a duration that may be negative, to the time penalty
+  attempts        grant --value more attempts at --clue
+  cooldown_reset  reset the cooldown of --clue, or of all clues
+  unlock          unlock --clue
+  solve           mark --clue as solved and award its points
+  unsolve         revoke the solve of --clue and its points`,
+		Example: `  cairn team adjust sample red points --value -10 --reason "used a phone"
+  cairn team adjust sample red time --value 5m --reason "started early"
+  cairn team adjust sample red solve --clue lighthouse --reason "the sign was missing"`,
+		Args:              cobra.ExactArgs(3),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) (err error) {
+			if reason == "" {
+				return usagef("--reason is required: the team sees it in its timeline")
+			}
+			in := rest.NewAdjustment{Kind: args[2], Clue: fsm.ClueID(clue), Reason: reason}
+			if in.Value, err = adjustmentValue(in.Kind, value); err != nil {
+				return err
+			}
+			adj, err := c.Adjust(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), in, key)
+			if err != nil {
+				return err
+			}
+			return a.emit(view{adj, func(p *page) { adjustmentText(p, adj) }})
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&clue, "clue", "", "the `CLUE` to adjust")
+	f.StringVar(&value, "value", "", "`VALUE`: an integer, or for time a duration like 5m")
+	f.StringVar(&reason, "reason", "", "`TEXT` that the team sees (required)")
+	f.StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key counts once")
+	return cmd
+}
+
+func adjustmentValue(kind, value string) (json.RawMessage, error) {
+	if value == "" {
+		return nil, nil
+	}
+	if kind == "time" {
+		d, err := time.ParseDuration(value)
+		if err != nil {
+			return nil, usagef("--value must be a duration like 10m or -90s")
+		}
+		return rest.DurationValue(d), nil
+	}
+	n, err := strconv.ParseInt(value, 10, 64)
+	if err != nil {
+		return nil, usagef("--value must be an integer")
+	}
+	return rest.IntValue(n), nil
+}
+
+func adjustmentText(p *page, adj *rest.Adjustment) {
+	state := "applied"
+	if adj.Undone {
+		state = "undone"
+	}
+	t := newTable("=ID", "=KIND", "=CLUE", ">VALUE", ">POINTS", ">SCORE", "=STATE")
+	t.add(adj.ID, adj.Kind, orDash(string(adj.Clue)), orDash(valueText(adj.Value)), thousands(int(adj.Points)), thousands(int(adj.Score)), state)
+	p.table(t)
+}
+
+func valueText(value json.RawMessage) string { return strings.Trim(string(value), `"`) }
+
+func teamUndo(a *app) *cobra.Command {
+	var reason string
+	cmd := &cobra.Command{
+		Use:   "undo HUNT TEAM ID",
+		Short: "Undo an adjustment",
+		Long: `Reverse the adjustment with this ID, which "cairn team timeline" shows. Both the
+adjustment and its reversal stay in the timeline. Repeating the command has no effect.`,
+		Example:           `  cairn team undo sample red 1 --reason "wrong team"`,
+		Args:              cobra.ExactArgs(3),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			adj, err := c.UndoAdjustment(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), args[2], reason, "")
+			if err != nil {
+				return err
+			}
+			return a.emit(view{adj, func(p *page) { adjustmentText(p, adj) }})
+		}),
+	}
+	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` that the team sees")
+	return cmd
+}
+
+func teamTimeline(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:               "timeline HUNT TEAM",
+		Short:             "Show a team's events and their effect on its score and time",
+		Args:              cobra.ExactArgs(2),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			all := &rest.Timeline{Events: []rest.Event{}}
+			err := pages(func(token string) (string, error) {
+				page, err := c.Timeline(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), client.Page{Size: maxPage, Token: token})
+				if err != nil {
+					return "", err
+				}
+				all.Events = append(all.Events, page.Events...)
+				return page.NextPageToken, nil
+			})
+			if err != nil {
+				return err
+			}
+			return a.emit(view{all, func(p *page) { p.table(timelineTable(all.Events)) }})
+		}),
+	}
+}
+
+func timelineTable(events []rest.Event) *table {
+	t := newTable("@AT", "=EVENT", "=CLUE", "DETAIL", ">POINTS", ">PENALTY", ">SCORE")
+	for i := range events {
+		e := &events[i]
+		event, detail := strings.ReplaceAll(e.Type, "_", " "), e.Hint
+		switch {
+		case e.Verdict != "":
+			detail = strings.ReplaceAll(e.Verdict, "_", " ") + ": " + e.Answer
+		case e.Adjustment != "":
+			event, detail = event+" "+e.Adjustment, strings.TrimSpace(e.Kind+" "+valueText(e.Value))
+			if e.Reason != "" {
+				detail += ": " + e.Reason
+			}
+		}
+		t.add(when(&e.At), event, orDash(string(e.Clue)), orDash(detail), thousands(int(e.Points)), orDash(e.Penalty), thousands(int(e.Score)))
+	}
+	return t
+}

@@ -1,0 +1,155 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// playingTeam returns the team selected with --team, or else the token's team.
+func playingTeam(ctx context.Context, c *client.Client, flag string) (fsm.TeamID, error) {
+	if flag != "" {
+		return fsm.TeamID(flag), nil
+	}
+	who, err := c.WhoAmI(ctx)
+	if err != nil {
+		return "", err
+	}
+	if who.Team == "" {
+		return "", usagef("this is not a team token: select a team with --team")
+	}
+	return who.Team, nil
+}
+
+func cluesCommand(a *app) *cobra.Command {
+	var teamFlag string
+	cmd := &cobra.Command{
+		Use:     "clues HUNT [CLUE]",
+		Short:   "List a team's unlocked clues, or show one with its hints",
+		GroupID: groupHunt,
+		Long: `List the clues that a team has unlocked. With CLUE, show its prompt and its hints: the
+text of those that the team has taken, and the price of the others. A team token
+identifies the team; organizers select one with --team.`,
+		Example: `  CAIRN_TOKEN=cairn_t_... cairn clues sample
+  cairn clues sample lighthouse --team red`,
+		Args:              cobra.RangeArgs(1, 2),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			team, err := playingTeam(ctx, c, teamFlag)
+			if err != nil {
+				return err
+			}
+			list, err := c.Clues(ctx, fsm.HuntID(args[0]), team, client.Default)
+			if err != nil {
+				return err
+			}
+			if len(args) == 1 {
+				return a.emit(view{list, func(p *page) { cluesText(p, list.Clues) }})
+			}
+			for i := range list.Clues {
+				if clue := &list.Clues[i]; string(clue.ID) == args[1] {
+					return a.emit(view{clue, func(p *page) { clueText(p, clue) }})
+				}
+			}
+			return fsm.Errorf(fsm.NotFound, "team %s has no unlocked clue %q", team, args[1])
+		}),
+	}
+	cmd.Flags().StringVar(&teamFlag, "team", "", "the `TEAM` whose clues to show (organizers)")
+	return a.online(cmd)
+}
+
+func cluesText(p *page, clues []rest.Clue) {
+	t := newTable("=CLUE", "TITLE", ">POINTS", ">ATTEMPTS", ">LEFT", ">HINTS", "=STATE")
+	for i := range clues {
+		c := &clues[i]
+		left, hints, taken := "-", "-", 0
+		if c.AttemptsLeft != nil {
+			left = thousands(int(*c.AttemptsLeft))
+		}
+		for _, h := range c.Hints {
+			if h.Taken {
+				taken++
+			}
+			hints = fmt.Sprintf("%d/%d", taken, len(c.Hints))
+		}
+		t.add(string(c.ID), c.Title, thousands(int(c.Points)), thousands(int(c.Attempts)), left, hints, clueState(c))
+	}
+	p.table(t)
+}
+
+func clueState(c *rest.Clue) string {
+	switch {
+	case c.SolvedAt != nil:
+		return "solved"
+	case c.NextAttemptAt != nil:
+		return "cooldown until " + when(c.NextAttemptAt)
+	}
+	return "unsolved"
+}
+
+func clueText(p *page, c *rest.Clue) {
+	p.printf("%s  %s\n%s, %s, %s\n", c.ID, c.Title, count(int(c.Points), "point"), count(int(c.Attempts), "wrong answer"), clueState(c))
+	if c.Prompt != "" {
+		p.printf("\n%s\n", strings.TrimSpace(c.Prompt))
+	}
+	if c.Solution != "" {
+		p.printf("\nsolution: %s\n", strings.TrimSpace(c.Solution))
+	}
+	if len(c.Hints) == 0 {
+		return
+	}
+	t := newTable("=HINT", ">COST", ">PENALTY", "@AVAILABLE", "TAKEN")
+	for _, h := range c.Hints {
+		t.add(h.ID, thousands(int(h.Cost)), orDash(h.Penalty), when(h.AvailableAt), yesNo(h.Taken))
+	}
+	p.printf("\n")
+	p.table(t)
+	for _, h := range c.Hints {
+		if h.Taken {
+			p.printf("\n%s: %s\n", h.ID, strings.TrimSpace(h.Text))
+		}
+	}
+}
+
+func hintCommand(a *app) *cobra.Command {
+	var teamFlag, key, player string
+	cmd := &cobra.Command{
+		Use:     "hint HUNT CLUE HINT",
+		Short:   "Take a hint",
+		GroupID: groupHunt,
+		Long: `Take a hint and print its text. The team pays for a hint once, and its score may become
+negative. Hints are free once the clue is solved or the hunt is over. "cairn clues HUNT
+CLUE" lists a clue's hints with their prices and the times when they become available.`,
+		Example:           "  CAIRN_TOKEN=cairn_t_... cairn hint sample tide-table midnight",
+		Args:              cobra.ExactArgs(3),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			team, err := playingTeam(ctx, c, teamFlag)
+			if err != nil {
+				return err
+			}
+			h, err := c.TakeHint(ctx, fsm.HuntID(args[0]), team, rest.NewHint{Clue: fsm.ClueID(args[1]), Hint: args[2], Player: player}, key)
+			if err != nil {
+				return err
+			}
+			return a.emit(view{h, func(p *page) {
+				p.printf("%s\ncost %s", strings.TrimSpace(h.Text), count(int(h.Cost), "point"))
+				if h.Penalty != "" {
+					p.printf(" and %s", h.Penalty)
+				}
+				p.printf(", score %s\n", thousands(int(h.Score)))
+			}})
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&teamFlag, "team", "", "the `TEAM` that takes the hint (organizers)")
+	f.StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
+	f.StringVar(&player, "player", "", "`NAME` of the player, kept in the timeline")
+	return a.online(cmd)
+}

@@ -1,0 +1,177 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/go-chi/chi/v5"
+
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/httpapi/rest"
+)
+
+func hintRoutes() []route {
+	const team = "/v1/hunts/{hunt}/teams/{team}"
+	return []route{
+		{
+			method: "POST", path: team + "/hints", access: ownTeam, summary: "Take a hint; the team is charged once",
+			headers: keyed, in: rest.NewHint{}, out: rest.TakenHint{}, status: ok200, handle: postHint,
+		},
+		{
+			method: "POST", path: team + "/adjustments", access: organize, summary: "Adjust a team's score, time, attempts or clues",
+			headers: keyed, in: rest.NewAdjustment{}, out: rest.Adjustment{}, status: ok201, handle: postAdjustment,
+		},
+		{
+			method: "DELETE", path: team + "/adjustments/{adjustment}", access: organize, summary: "Undo an adjustment",
+			query: []string{"reason"}, headers: keyed, out: rest.Adjustment{}, status: ok200, handle: deleteAdjustment,
+		},
+		{
+			method: "GET", path: team + "/timeline", access: ownTeam, summary: "List a team's events and their effects, oldest first",
+			query: pagedRead, out: rest.Timeline{}, status: ok200, handle: getTimeline,
+		},
+	}
+}
+
+func postHint(c *call) error {
+	key, err := c.idempotencyKey()
+	if err != nil {
+		return err
+	}
+	var in rest.NewHint
+	if err := c.decodeBody(&in); err != nil {
+		return err
+	}
+	h, err := c.session.TakeHint(c.ctx, key, in.Clue, in.Hint, in.Player)
+	if err != nil {
+		return err
+	}
+	return c.write(http.StatusOK, rest.TakenHint{
+		Clue: h.Clue, Hint: h.Hint, Text: h.Text, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), Score: h.Score, Replayed: h.Replayed,
+	})
+}
+
+func postAdjustment(c *call) error {
+	key, err := c.idempotencyKey()
+	if err != nil {
+		return err
+	}
+	var in rest.NewAdjustment
+	if err := c.decodeBody(&in); err != nil {
+		return err
+	}
+	kind, ok := fsmgame.ParseAdjustmentKind(in.Kind)
+	if !ok {
+		return invalid("kind", "must be points, time, attempts, cooldown_reset, unlock, solve or unsolve")
+	}
+	value, err := parseValue(kind, in.Value)
+	if err != nil {
+		return err
+	}
+	a, err := c.session.Adjust(c.ctx, key, fsmgame.Adjust{Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason})
+	if err != nil {
+		return err
+	}
+	out := restAdjustment(a)
+	if a.Replayed {
+		return c.write(http.StatusOK, out)
+	}
+	c.w.Header().Set("Location", c.r.URL.Path+"/"+out.ID)
+	return c.write(http.StatusCreated, out)
+}
+
+// parseValue decodes an adjustment's value. A time is returned in nanoseconds.
+func parseValue(kind fsmgame.AdjustmentKind, raw json.RawMessage) (value int64, err error) {
+	if raw == nil {
+		return 0, nil
+	}
+	if kind != fsmgame.AdjustTime {
+		if json.Unmarshal(raw, &value) != nil {
+			return 0, invalid("value", "must be an integer")
+		}
+		return value, nil
+	}
+	var text string
+	if json.Unmarshal(raw, &text) == nil {
+		if d, err := time.ParseDuration(text); err == nil {
+			return int64(d), nil
+		}
+	}
+	return 0, invalid("value", `must be a duration like "10m" or "-90s"`)
+}
+
+// restValue is the inverse of parseValue.
+func restValue(kind string, value int64) json.RawMessage {
+	switch {
+	case value == 0:
+		return nil
+	case kind == fsmgame.AdjustTime.String():
+		return rest.DurationValue(time.Duration(value))
+	}
+	return rest.IntValue(value)
+}
+
+func restAdjustment(a *fsmgame.Adjustment) rest.Adjustment {
+	kind := a.Kind.String()
+	return rest.Adjustment{
+		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: restValue(kind, a.Value), Reason: a.Reason,
+		At: a.At, Points: a.Points, Score: a.Score, Undone: a.Undone, Replayed: a.Replayed,
+	}
+}
+
+func deleteAdjustment(c *call) error {
+	key, err := c.idempotencyKey()
+	if err != nil {
+		return err
+	}
+	param := chi.URLParam(c.r, "adjustment")
+	id, err := strconv.ParseUint(param, 10, 32)
+	if err != nil {
+		return fsm.Errorf(fsm.NotFound, "there is no adjustment %.20q", param)
+	}
+	a, err := c.session.Undo(c.ctx, key, uint32(id), c.r.URL.Query().Get("reason"))
+	if err != nil {
+		return err
+	}
+	return c.write(http.StatusOK, restAdjustment(a))
+}
+
+func getTimeline(c *call) error {
+	p, cons, err := pagedReadOf(c.r.URL.Query())
+	if err != nil {
+		return err
+	}
+	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: string(c.team)}
+	after, err := l.numberPosition(p.token)
+	if err != nil {
+		return err
+	}
+	entries, err := c.session.Timeline(c.ctx, after, p.size+1, cons)
+	if err != nil {
+		return err
+	}
+	out := rest.Timeline{Events: convert(entries[:min(len(entries), p.size)], restEvent)}
+	if len(entries) > p.size {
+		out.NextPageToken = l.numberToken(entries[p.size-1].Seq)
+	}
+	return c.writeRead(cons, &out)
+}
+
+func restEvent(e *fsmgame.Entry) rest.Event {
+	out := rest.Event{
+		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
+		Points: e.Points, Penalty: optionalDuration(e.Penalty), Score: e.Score,
+	}
+	switch e.Type {
+	case "submission":
+		out.Verdict, out.Answer = e.Detail, e.Text
+	case "hint":
+		out.Hint = e.Detail
+	case "adjustment", "undo":
+		out.Adjustment = strconv.FormatUint(uint64(e.Adjustment), 10)
+		out.Kind, out.Value, out.Reason = e.Detail, restValue(e.Detail, e.Value), e.Text
+	}
+	return out
+}
