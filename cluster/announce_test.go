@@ -27,8 +27,8 @@ func (s *sim) another(via int) int {
 	return i
 }
 
-// refusedNow reports how the controller's leader, as a node knows it, takes the
-// node. Rejecting its certificate as unlisted counts as NotFound.
+// refusedNow returns the result of announcing node i to the controller leader that it knows. A
+// certificate rejected as unlisted counts as NotFound.
 func (s *sim) refusedNow(i int) error {
 	n := s.nodes[i].node
 	ctx, cancel := context.WithTimeout(s.t.Context(), rpc.AttemptTimeout)
@@ -40,10 +40,10 @@ func (s *sim) refusedNow(i int) error {
 	return err
 }
 
-// TestAnnounceToThePast: a node that joined after the controller's recovery starts
-// while an old majority is back that knows neither, and hears of nobody else. Being
-// refused by that one does not end it, and it is taken in once the heir is there.
-func TestAnnounceToThePast(t *testing.T) {
+// TestAnnounceToSupersededQuorum restarts a node that joined after an unsafe recovery while only
+// the superseded quorum is reachable. That quorum's rejection must not stop the node, which is
+// accepted once the survivor is back.
+func TestAnnounceToSupersededQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -60,16 +60,16 @@ func TestAnnounceToThePast(t *testing.T) {
 		s.crash(2)
 		s.start(0)
 		s.start(1)
-		s.until("the old majority decides", func() bool {
+		s.until("the old quorum commits", func() bool {
 			return s.nodes[0].node.meta.Raft().Leads() || s.nodes[1].node.meta.Raft().Leads()
 		})
 		s.start(late)
 		time.Sleep(membership.RejectionTimeout - 10*time.Second)
 		if err := s.refusedNow(late); fsm.KindOf(err) != fsm.NotFound {
-			t.Fatalf("the old majority answers %v: this test shows nothing", err)
+			t.Fatalf("the old quorum responds %v: this test shows nothing", err)
 		}
-		// The heir is there and calls nobody: who knows only the old leader must ask
-		// around.
+		// The survivor runs but makes no calls, so a node that knows only the old leader must try
+		// every member.
 		s.net.cutFrom("n2", true)
 		s.start(2)
 		time.Sleep(2 * membership.RejectionTimeout)
@@ -77,7 +77,7 @@ func TestAnnounceToThePast(t *testing.T) {
 			t.Fatal("the old majority has no leader: this test shows nothing")
 		}
 		s.net.cutFrom("n2", false)
-		s.until("everybody follows the heir", func() bool {
+		s.until("all nodes follow the survivor", func() bool {
 			s.again()
 			for _, sn := range s.nodes {
 				if sn.node.id.Incarnation <= admin.MinSkip || !sn.node.meta.Synced() {
@@ -89,9 +89,9 @@ func TestAnnounceToThePast(t *testing.T) {
 	})
 }
 
-// TestAnnounceRefused: what every member refuses ends a node, with the reason, and
-// not before they had time to think better of it.
-func TestAnnounceRefused(t *testing.T) {
+// TestAnnounceRejected checks that a node rejected by every member stops with the reason, and not
+// before the timeout.
+func TestAnnounceRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -108,9 +108,8 @@ func TestAnnounceRefused(t *testing.T) {
 	})
 }
 
-// TestLostJoin: a node joined in entries that were lost with the controller's
-// majority. Started with a token it joins again as the node that it was; without
-// one it ends, and says what happened and what to do.
+// TestLostJoin covers a node whose join entry was lost in an unsafe recovery. With a token it
+// rejoins under the same id; without one it stops with instructions.
 func TestLostJoin(t *testing.T) {
 	for name, token := range map[string]bool{"with a token": true, "without": false} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testLostJoin(t, token) }) })
@@ -123,7 +122,7 @@ func testLostJoin(t *testing.T, token bool) {
 	h := s.create(12)
 	s.played(h, 12)
 	time.Sleep(5 * time.Second)
-	s.crash(2) // its copy lacks what follows
+	s.crash(2) // its replica misses the following entries
 	late := s.another(0)
 	s.until("it is a member", func() bool { return s.nodes[late].node.meta.Synced() })
 	id, old := s.nodes[late].node.ID(), s.nodes[late].node.id.Incarnation
@@ -135,7 +134,7 @@ func testLostJoin(t *testing.T, token bool) {
 	}
 	s.start(2)
 	if _, ok := s.nodes[2].node.meta.State().Member(id); ok {
-		t.Fatal("the heir knows the node: this test shows nothing")
+		t.Fatal("the survivor knows the node: this test shows nothing")
 	}
 	var ended atomic.Pointer[error]
 	s.nodes[late].bare = !token
@@ -160,7 +159,7 @@ func testLostJoin(t *testing.T, token bool) {
 	for i := range 2 {
 		s.start(i)
 	}
-	s.until("all follow the heir", func() bool {
+	s.until("all nodes follow the survivor", func() bool {
 		s.again()
 		return s.nodes[0].node.meta.Synced() && s.nodes[1].node.meta.Synced() && s.nodes[0].node.id.Incarnation > admin.MinSkip && s.nodes[1].node.id.Incarnation > admin.MinSkip
 	})

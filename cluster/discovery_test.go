@@ -43,7 +43,7 @@ func (s *sim) remove(i, via int) {
 	})
 }
 
-// TestAllowList: a certificate of the cluster's CA is rejected unless its node is a
+// TestAllowList checks that a certificate of the cluster's CA is rejected unless its node is a
 // member, also after a restart without a quorum.
 func TestAllowList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -89,8 +89,8 @@ func TestAllowList(t *testing.T) {
 	})
 }
 
-// TestStaleMemberList: a node catches up although the controller's leader joined while it
-// was down.
+// TestStaleMemberList checks that a node catches up although the controller's leader joined while
+// it was down.
 func TestStaleMemberList(t *testing.T) {
 	for name, replaced := range map[string][]int{"from a known member": {1}, "from a --join address": {1, 2}} {
 		t.Run(name, func(t *testing.T) {
@@ -112,18 +112,18 @@ func TestStaleMemberList(t *testing.T) {
 					s.remove(i, 3)
 					s.whole(3, 0, i)
 				}
-				heir := s.nodes[3].node
+				survivor := s.nodes[3].node
 				s.until("a new member leads the controller", func() bool {
 					lead := s.controllerLeader()
 					if lead < 3 {
-						_ = s.nodes[lead].node.meta.Raft().TransferTo(heir.id.Replica())
+						_ = s.nodes[lead].node.meta.Raft().TransferTo(survivor.id.Replica())
 					}
 					return lead >= 3
 				})
 				if len(replaced) == 2 {
 					s.start(0)
 					time.Sleep(2 * membership.RejectionTimeout)
-					if s.nodes[0].node.book.Allows(heir.ID()) || s.nodes[0].left.Load() {
+					if s.nodes[0].node.book.Allows(survivor.ID()) || s.nodes[0].left.Load() {
 						t.Fatal("without a source for its member list, the node must reject new members and keep running")
 					}
 					s.crash(0)
@@ -189,7 +189,8 @@ func TestMoveWithoutQuorum(t *testing.T) {
 	}
 }
 
-// TestAddressHints: without a quorum, two members that moved find each other through a third.
+// TestAddressHints checks that, without a quorum, two members that moved find each other through a
+// third.
 func TestAddressHints(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)

@@ -4,40 +4,41 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/admission"
 	"cairn/cluster/health"
 	"cairn/fsm/controller"
 )
 
-// NodeStates are the words for a member's state: a closed set of label values.
-var NodeStates = []string{"alive", "suspect", "down", "draining", "left"}
+// NodeStates lists the label values of Gauges.Nodes.
+var NodeStates = []string{admin.StatusAlive, admin.StatusSuspect, admin.StatusDown, admin.StatusDraining, admin.StatusLeft}
 
-// Gauges are a node's present figures, for metrics.
+// Gauges is a snapshot of a node's state, for metrics.
 type Gauges struct {
 	Replicas          []ReplicaGauges
-	ControllerContact time.Duration // since the controller's leader was heard
+	ControllerContact time.Duration // since the last contact with the controller's leader
 	Partitions        int           // of the cluster
 	TableVersion      uint64
-	Nodes             map[string]int // members by state, every state present
-	ClockOffset       time.Duration  // this node's clock against the controller leader's
-	Messages, Bytes   uint64         // sent to other nodes so far
-	Writes            uint64         // that carried them
-	Heartbeats, Lost  uint64         // sent to the controller's leader so far: answered, and not
+	Nodes             map[string]int // members by state, with a key for each of NodeStates
+	ClockOffset       time.Duration  // how far this node's clock is ahead of the controller leader's
+	Messages, Bytes   uint64         // sent to other nodes since startup
+	Writes            uint64         // socket writes since startup
+	Heartbeats, Lost  uint64         // heartbeats with and without a response since startup
 	Admission         admission.Stats
-	CutOff            int    // members to which no calls are made, because they do not answer
-	Free              uint64 // bytes that the data directory's disk has left; 0 if that is not known
+	CutOff            int    // members whose circuit breaker is open
+	Free              uint64 // bytes available on the data directory's disk; 0 if unknown
 }
 
-// ReplicaGauges are those of one replica here.
+// ReplicaGauges describes one local replica.
 type ReplicaGauges struct {
 	Partition, Group string
 	Leads            bool
 	Applied          uint64
 	Depth            int
-	Contact          time.Duration // since its leader was heard, or it was opened
+	Contact          time.Duration // since the last contact with its leader, or since it was opened
 }
 
-// Gauges reads the node's present figures.
+// Gauges returns the current values.
 func (n *Node) Gauges() Gauges {
 	st := n.meta.State()
 	g := Gauges{
@@ -57,9 +58,9 @@ func (n *Node) Gauges() Gauges {
 	for _, m := range st.Members() {
 		switch s, known := n.coordinator.NodeState(m.ID); {
 		case known && m.State == controller.Alive && s != health.Alive:
-			g.Nodes["suspect"]++
+			g.Nodes[admin.StatusSuspect]++
 		case m.State == controller.Alive && m.AdminState != controller.Serving:
-			g.Nodes["draining"]++
+			g.Nodes[admin.StatusDraining]++
 		default:
 			g.Nodes[m.State.String()]++
 		}

@@ -9,8 +9,8 @@ import (
 	"cairn/fsm"
 )
 
-// TestKeyToken: who can read a running node's directory is an admin for a few minutes, on every
-// node of that cluster and on no other's.
+// TestKeyToken checks that a key token grants admin access for a few minutes, on every node of its
+// cluster and on no other.
 func TestKeyToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, other := newSimOf(t, 2, 1), newSimOf(t, 1, 1)
@@ -34,14 +34,14 @@ func TestKeyToken(t *testing.T) {
 		refused(s.nodes[0].node, "cairn_k_", "without a proof")
 		forged := []byte(token)
 		forged[len("cairn_k_")+2] ^= 1
-		refused(s.nodes[0].node, string(forged), "with another end")
+		refused(s.nodes[0].node, string(forged), "with a forged expiry")
 		later, err := auth.KeyToken(s.nodes[0].data, time.Now().Add(time.Hour))
 		if err != nil {
 			t.Fatal(err)
 		}
-		refused(s.nodes[0].node, later, "for longer than minutes")
+		refused(s.nodes[0].node, later, "postdated")
 		time.Sleep(auth.KeyTokenTTL)
-		refused(s.nodes[0].node, token, "after its time")
+		refused(s.nodes[0].node, token, "expired")
 		if _, err := auth.KeyToken(t.TempDir(), time.Now()); err == nil {
 			t.Error("a token was made from an empty directory")
 		}

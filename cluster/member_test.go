@@ -16,7 +16,7 @@ import (
 	"cairn/fsm/controller"
 )
 
-// view is the cluster as some live node's view has it; nil if there is none now.
+// view returns a live node's view of the cluster, or nil if none is available.
 func (s *sim) view() *admin.View {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 5*time.Second)
 	defer cancel()
@@ -27,7 +27,7 @@ func (s *sim) view() *admin.View {
 	return v
 }
 
-// member returns a node as the view has it.
+// member returns the view of node i.
 func (s *sim) member(i int) admin.NodeView {
 	if v := s.view(); v != nil {
 		for _, m := range v.Nodes {
@@ -39,8 +39,8 @@ func (s *sim) member(i int) admin.NodeView {
 	return admin.NodeView{}
 }
 
-// whole waits until every partition has n caught-up members, none of them on one
-// of the nodes named, and a leader.
+// whole waits until every partition has a leader and n caught-up members, none of them on the
+// given nodes.
 func (s *sim) whole(n int, without ...int) {
 	s.t.Helper()
 	s.until(fmt.Sprintf("every partition has %d members without %v", n, without), func() bool {
@@ -77,7 +77,7 @@ func (s *sim) do(what string, f func(ctx context.Context) error) {
 	}
 }
 
-// played has every team solve clue a once, and remembered has it solved still.
+// played solves clue a for every team. remembered checks that it is still solved.
 func (s *sim) played(h HuntRef, teams int) {
 	s.t.Helper()
 	for i := range teams {
@@ -97,9 +97,9 @@ func (s *sim) remembered(h HuntRef, teams int) {
 	}
 }
 
-// TestReassignment: a node that stays away is marked as down by a log entry, and
-// after the cluster's patience its replicas are made elsewhere; when it comes
-// back it deletes what is no longer its own and gets its share again.
+// TestReassignment checks that a silent node is marked down, and that its replicas are replaced
+// after the reassignment delay. When it returns, it deletes its obsolete replicas and gets its
+// share again.
 func TestReassignment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 5)
@@ -108,13 +108,13 @@ func TestReassignment(t *testing.T) {
 		s.played(h, 8)
 		s.crash(4)
 		down := time.Now()
-		s.until("the log says that it is down", func() bool { return s.member(4).State == controller.Down })
+		s.until("it is marked down", func() bool { return s.member(4).State == controller.Down })
 		if silent := time.Since(down); silent < DefaultNodeTimeout-heartbeat.DefaultInterval || silent > 3*DefaultNodeTimeout {
-			t.Errorf("it took %v to find out", silent)
+			t.Errorf("detection took %v", silent)
 		}
 		time.Sleep(DefaultReassignAfter - 10*time.Second)
 		if v := s.view(); v == nil || !targets(v, s.member(4).ID) {
-			t.Error("it was given up before its time")
+			t.Error("it was replaced before the reassignment delay")
 		}
 		s.whole(3, 4)
 		s.remembered(h, 8)
@@ -125,7 +125,7 @@ func TestReassignment(t *testing.T) {
 		})
 		s.whole(3)
 		s.remembered(h, 8)
-		s.until("it runs only what is wished of it", func() bool {
+		s.until("it runs only its target replicas", func() bool {
 			n, st := s.nodes[4].node, s.nodes[4].node.meta.State()
 			for _, r := range n.replicas.All() {
 				row, _ := st.Partition(r.ID())
@@ -138,11 +138,11 @@ func TestReassignment(t *testing.T) {
 	})
 }
 
-// targets reports whether the table wishes a replica on a node.
+// targets is hasTarget for a view.
 func targets(v *admin.View, id fsm.NodeID) bool { return hasTarget(v.State, id) }
 
-// TestLeave: nodes leave one after the other, the controller's leader among them,
-// down to one; each ends by itself, and nothing is forgotten.
+// TestLeave decommissions all nodes but one in turn, including the controller's leader. Each stops
+// by itself, and no data is lost.
 func TestLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 5)
@@ -151,14 +151,14 @@ func TestLeave(t *testing.T) {
 		s.played(h, 8)
 		for left := 0; left < 4; left++ {
 			if n := s.nodes[left].node; left == 0 && !n.meta.Raft().Leads() {
-				s.until("the founder leads the controller", func() bool {
+				s.until("the initial node leads the controller", func() bool {
 					_ = s.live(left + 1).meta.Raft().TransferTo(n.id.Replica())
 					time.Sleep(time.Second)
 					return n.meta.Raft().Leads()
 				})
 			}
 			s.do("leave", func(ctx context.Context) error { return s.live(left+1).admin.Leave(ctx, s.nodes[left].node.ID()) })
-			s.until(s.nodes[left].name+" is told that it has left", s.nodes[left].left.Load)
+			s.until(s.nodes[left].name+" detects that it has left", s.nodes[left].left.Load)
 			if err := s.nodes[left].node.Close(); err != nil {
 				t.Error(err)
 			}
@@ -175,8 +175,7 @@ func TestLeave(t *testing.T) {
 	})
 }
 
-// TestDrain: a drained node leads nothing, keeps its replicas, and leads again
-// when it is told to.
+// TestDrain checks that a drained node keeps its replicas but leads nothing until it is undrained.
 func TestDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -202,7 +201,7 @@ func TestDrain(t *testing.T) {
 	})
 }
 
-// TestDrainController: a drained node leads the controller no more either.
+// TestDrainController checks that a drained node also gives up the controller's leadership.
 func TestDrainController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -220,8 +219,9 @@ func TestDrainController(t *testing.T) {
 	})
 }
 
-// TestRefusals: what would cost a quorum is refused, with the partitions named.
-func TestRefusals(t *testing.T) {
+// TestQuorumChecks checks that a request that would cost a quorum is rejected, and that the error
+// names the partitions.
+func TestQuorumChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -248,8 +248,8 @@ func TestRefusals(t *testing.T) {
 	})
 }
 
-// TestRemoveHurries: removing a dead node by force waits for no patience.
-func TestRemoveHurries(t *testing.T) {
+// TestRemoveSkipsDelay checks that removing a dead node does not wait for the reassignment delay.
+func TestRemoveSkipsDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 4)
 		defer s.close()
@@ -266,8 +266,8 @@ func TestRemoveHurries(t *testing.T) {
 	})
 }
 
-// TestControllerVoters: the controller has five voters among seven nodes, and one
-// that dies is replaced.
+// TestControllerVoters checks that the controller has five voters among seven nodes, and replaces
+// one that dies.
 func TestControllerVoters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 7)
@@ -297,9 +297,8 @@ func TestControllerVoters(t *testing.T) {
 	})
 }
 
-// TestNominate: the groups of a node that falls silent have a leader long before
-// an election timeout; those of one whose process ended before anybody could have
-// found it silent.
+// TestNominate checks that a silent node's groups get new leaders well before an election timeout,
+// and those of a crashed process even before the node is suspect.
 func TestNominate(t *testing.T) {
 	t.Run("silent", func(t *testing.T) {
 		testTakeover(t, 3*time.Second, func(s *sim, i int) { s.net.isolate(s.nodes[i].name, true) })
@@ -309,8 +308,8 @@ func TestNominate(t *testing.T) {
 	})
 }
 
-// spread waits until each of three nodes leads partitions and all is calm, and
-// returns a node that does not lead the controller.
+// spread waits until each of three nodes leads partitions and the cluster is stable. It returns a
+// node that does not lead the controller.
 func (s *sim) spread() int {
 	s.t.Helper()
 	s.until("leaderships are spread", func() bool {
@@ -323,7 +322,7 @@ func (s *sim) spread() int {
 	return 1
 }
 
-// testTakeover loses a node and bounds the time until every group accepts.
+// testTakeover fails a node and bounds the virtual time until every group accepts writes.
 func testTakeover(t *testing.T, within time.Duration, lose func(s *sim, i int)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -344,7 +343,7 @@ func testTakeover(t *testing.T, within time.Duration, lose func(s *sim, i int)) 
 	})
 }
 
-// wishes reports whether a row wishes a replica.
+// wishes reports whether a replica is in a row's target.
 func wishes(row controller.Partition, name fsm.Replica) bool {
 	for _, t := range row.Target {
 		if t.Replica == name {
@@ -354,16 +353,16 @@ func wishes(row controller.Partition, name fsm.Replica) bool {
 	return false
 }
 
-// TestUnwelcome: a node that nobody can reach, or whose clock is far off, is told
-// so when it joins, and leaves no member behind.
-func TestUnwelcome(t *testing.T) {
+// TestCheckJoiner checks that a joining node with an unusable address or a wrong clock is rejected
+// with the reason, and is not added as a member.
+func TestCheckJoiner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		left := s.nodes[2].node.conf.Advertise
 		s.crash(2)
-		heir := s.net.listen(left) // somebody else's by now
-		defer heir.Close()
+		squatter := s.net.listen(left) // the address has been reused
+		defer squatter.Close()
 		n := s.nodes[0].node
 		l := s.net.listen("here")
 		defer l.Close()
@@ -385,7 +384,7 @@ func TestUnwelcome(t *testing.T) {
 				Member: controller.Member{Address: tt.address}, Clock: fsm.TimeOf(time.Now().Add(tt.clock)),
 			})
 			if tt.says == "" && err != nil || tt.says != "" && (fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), tt.says)) {
-				t.Errorf("%s, %v: %v, want something of %q", tt.address, tt.clock, err, tt.says)
+				t.Errorf("%s, %v: got %v, want an error with %q", tt.address, tt.clock, err, tt.says)
 			}
 		}
 		if members := n.meta.State().Members(); len(members) != 3 {
@@ -394,7 +393,7 @@ func TestUnwelcome(t *testing.T) {
 	})
 }
 
-// controllerLeader is the number of the node that leads the controller.
+// controllerLeader waits for a controller leader and returns its index.
 func (s *sim) controllerLeader() (lead int) {
 	s.t.Helper()
 	s.until("the controller has a leader", func() bool {
@@ -409,7 +408,7 @@ func (s *sim) controllerLeader() (lead int) {
 	return lead
 }
 
-// held are the partitions that a node has replicas of, by the table.
+// held returns the partitions that the table assigns to a node.
 func (s *sim) held(id fsm.NodeID) map[fsm.PartitionID]bool {
 	out := map[fsm.PartitionID]bool{}
 	for _, row := range s.live(0).meta.State().Partitions() {

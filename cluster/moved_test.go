@@ -9,13 +9,12 @@ import (
 	"cairn/fsm"
 )
 
-// TestAllMove: all nodes come back at other addresses at once, as from machines that got new
-// ones, or copies of their directories. Nobody's book is right, and they find each other at
-// the addresses that they are given to join through.
+// TestAllMove restarts all nodes at new addresses. Every address book is wrong, so the nodes must
+// find each other through their join addresses.
 func TestAllMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) {
-			if c.Join != nil { // the founder is given none
+			if c.Join != nil { // the initial node has no join addresses
 				c.Join = []string{"m0", "m1", "m2", "n0"}
 			}
 		})
@@ -46,8 +45,8 @@ func TestAllMove(t *testing.T) {
 	})
 }
 
-// TestOneNameForAll: the address to join through may be a balancer's. Whoever answers there is
-// still called where it is.
+// TestOneNameForAll checks that a load balancer's join address does not replace the address of the
+// member behind it.
 func TestOneNameForAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimTuned(t, 2, 1, func(_ *simNode, c *Config) {
@@ -71,8 +70,8 @@ func TestOneNameForAll(t *testing.T) {
 	})
 }
 
-// TestMoveOnFullDisk: that the new addresses cannot be kept for the next start, because the disk is
-// full, does not end a node that finds the others by them.
+// TestMoveOnFullDisk checks that a node uses new addresses and keeps running although it cannot
+// persist them.
 func TestMoveOnFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimTuned(t, 2, 1, func(_ *simNode, c *Config) {

@@ -25,8 +25,8 @@ import (
 	"cairn/store/journal"
 )
 
-// lose crashes two nodes that hold replicas of one partition, never the first
-// node, and returns them and the partitions that have lost their majority.
+// lose crashes two nodes, never the first, that hold replicas of one partition. It returns them
+// and the partitions that lost their quorum.
 func (s *sim) lose() (gone []int, lost []fsm.PartitionID) {
 	s.t.Helper()
 	table := s.live(0).meta.State().Partitions()
@@ -52,11 +52,11 @@ func (s *sim) lose() (gone []int, lost []fsm.PartitionID) {
 	return gone, lost
 }
 
-// losePlanned is lose, and the plan of the recovery once the log says that they are down.
+// losePlanned calls lose, and also returns the recovery plan once the nodes are marked down.
 func (s *sim) losePlanned() (gone []int, lost []fsm.PartitionID, plan []admin.Recovery) {
 	s.t.Helper()
 	gone, lost = s.lose()
-	s.until("the log says that they are down", func() bool {
+	s.until("they are marked down", func() bool {
 		return s.member(gone[0]).State == controller.Down && s.member(gone[1]).State == controller.Down
 	})
 	plan, err := s.plan()
@@ -68,16 +68,16 @@ func (s *sim) losePlanned() (gone []int, lost []fsm.PartitionID, plan []admin.Re
 
 func (s *sim) plan(ids ...fsm.PartitionID) ([]admin.Recovery, error) { return s.planBy(0, ids...) }
 
-// planBy is plan by a node, or the next that is live.
+// planBy plans a recovery on node i, or on the next live node.
 func (s *sim) planBy(i int, ids ...fsm.PartitionID) ([]admin.Recovery, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 	defer cancel()
 	return s.live(i).admin.PlanRecovery(ctx, ids)
 }
 
-// TestRecover: partitions that lost two of three replicas go on from the third
-// once an operator says so, with everything that one has; those who come back
-// with the old history delete it and never answer from it.
+// TestRecover checks that partitions that lost two of three replicas continue with all of the
+// third's data after a recovery. Nodes that return with the old history delete it and never serve
+// it.
 func TestRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 5)
@@ -85,14 +85,14 @@ func TestRecover(t *testing.T) {
 		h := s.create(12)
 		s.played(h, 12)
 		if plan, err := s.plan(); err != nil || len(plan) > 0 {
-			t.Errorf("a healthy cluster is to be recovered: %+v, %v", plan, err)
+			t.Errorf("got a plan for a healthy cluster: %+v, %v", plan, err)
 		}
-		time.Sleep(5 * time.Second) // the followers have it too
+		time.Sleep(5 * time.Second) // let the followers catch up
 		gone, lost := s.lose()
 		if _, err := s.plan(lost...); fsm.KindOf(err) != fsm.Conflict {
-			t.Errorf("it may be recovered before the nodes count as down: %v", err)
+			t.Errorf("got a plan before the nodes were marked down: %v", err)
 		}
-		s.until("the log says that they are down", func() bool {
+		s.until("they are marked down", func() bool {
 			return s.member(gone[0]).State == controller.Down && s.member(gone[1]).State == controller.Down
 		})
 		plan, err := s.plan()
@@ -108,15 +108,15 @@ func TestRecover(t *testing.T) {
 		s.remembered(h, 12)
 		s.whole(3, gone...)
 		if _, err := s.plan(lost...); fsm.KindOf(err) != fsm.Conflict {
-			t.Errorf("it may be recovered twice: %v", err)
+			t.Errorf("a second recovery was accepted: %v", err)
 		}
 		for i := range 12 {
 			if _, err := s.submit(i, h, team(i), "b", "yes", "after"); err != nil {
 				t.Fatal(err)
 			}
 		}
-		// They come back, and hear of nobody but each other: they hold the old
-		// history, and have a majority of it, and must not answer from it.
+		// The two nodes return and reach only each other. They have a quorum of the old history,
+		// and must not serve it.
 		away := []string{s.nodes[gone[0]].name, s.nodes[gone[1]].name}
 		s.net.divide(away, true)
 		for _, i := range gone {
@@ -129,7 +129,7 @@ func TestRecover(t *testing.T) {
 			}
 		}
 		s.net.divide(away, false)
-		s.until("they hear of the recovery", func() bool {
+		s.until("they learn of the recovery", func() bool {
 			return s.nodes[gone[0]].node.meta.Synced() && s.nodes[gone[1]].node.meta.Synced()
 		})
 		for range 50 {
@@ -142,12 +142,12 @@ func TestRecover(t *testing.T) {
 		}
 		s.whole(3)
 		s.remembered(h, 12)
-		s.keptAside(h, 12, gone, lost)
+		s.checkQuarantined(h, 12, gone, lost)
 	})
 }
 
-// keptAside: what nodes had of partitions that went on without them is kept for people to look at.
-func (s *sim) keptAside(h HuntRef, teams int, gone []int, lost []fsm.PartitionID) {
+// checkQuarantined checks that the state of fenced replicas is preserved for inspection.
+func (s *sim) checkQuarantined(h HuntRef, teams int, gone []int, lost []fsm.PartitionID) {
 	s.t.Helper()
 	for i := range teams {
 		p := s.live(0).meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i)))
@@ -155,12 +155,12 @@ func (s *sim) keptAside(h HuntRef, teams int, gone []int, lost []fsm.PartitionID
 			continue
 		}
 		if had, err := fsmgame.Query(keptState(s.t, s.nodes[gone[i%2]].data, p)).Team(h.ID, h.Incarnation, team(i)); err != nil || had.Submitted == 0 {
-			s.t.Errorf("what was given up of team %d is %+v, %v", i, had, err)
+			s.t.Errorf("the quarantined state of team %d is %+v, %v", i, had, err)
 		}
 	}
 }
 
-// keptState reads what a node has set aside of a partition.
+// keptState reads the quarantined state of a partition.
 func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "data")
@@ -182,26 +182,26 @@ func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine 
 		t.Fatal(err)
 	}
 	var state *partition.Machine
-	m.View(func(m *partition.Machine) { state = m }) // nothing applies entries any more
+	m.View(func(m *partition.Machine) { state = m }) // no more entries are applied
 	return state
 }
 
-// TestRecoverWhatCanBe: a partition of which nothing is left does not keep the
-// others from being recovered.
-func TestRecoverWhatCanBe(t *testing.T) {
+// TestRecoverPartially checks that a partition that cannot be planned yet does not block the
+// recovery of the others.
+func TestRecoverPartially(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 7, 16)
 		defer s.close()
 		gone := s.loseWhole(func() {})
-		// Nobody knows of one that is silent whether it has something.
+		// A silent node may have a replica.
 		lead, silent := s.controllerLeader(), s.bystander(gone)
 		s.net.isolate(s.nodes[silent].name, true)
 		time.Sleep(heartbeat.MaxAge + heartbeat.DefaultInterval)
 		if m, _ := s.nodes[lead].node.meta.State().Member(s.nodes[silent].id); m.State == controller.Down {
-			t.Fatal("the silent node counts as down already: this test shows nothing")
+			t.Fatal("the silent node is already marked down: this test shows nothing")
 		}
 		if _, err := s.planBy(lead, gone.ID); fsm.KindOf(err) != fsm.Conflict {
-			t.Errorf("nothing of partition %d is known to be left, and its recovery is planned: %v", gone.ID, err)
+			t.Errorf("partition %d was planned although a node is silent: %v", gone.ID, err)
 		}
 		plan, err := s.planBy(lead)
 		if err != nil || len(plan) == 0 || slices.ContainsFunc(plan, func(r admin.Recovery) bool { return r.Partition == gone.ID }) {
@@ -212,8 +212,7 @@ func TestRecoverWhatCanBe(t *testing.T) {
 	})
 }
 
-// TestRecoverThroughCrashes: the survivor's node crashes over and over while it
-// takes its data over; the partition goes on all the same.
+// TestRecoverThroughCrashes crashes the survivor's node repeatedly while it adopts its data.
 func TestRecoverThroughCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 5)
@@ -238,11 +237,10 @@ func TestRecoverThroughCrashes(t *testing.T) {
 	})
 }
 
-// TestAdopterNeverEmpty: the survivor's node closes its replica for the new history
-// and fails before it has taken anything over; and another time its data is found
-// to be damaged. The replica that begins the new history begins with what the
-// survivor had or not at all: an empty one under its name would pass for a partition
-// that goes on, and making it would delete what is to be adopted.
+// TestAdopterNeverEmpty interrupts an adoption after the survivor is closed, and in a second case
+// finds the survivor's data corrupt. The new history must start with the survivor's data or not at
+// all: an empty replica would appear to be the recovered partition, and creating it would delete
+// that data.
 func TestAdopterNeverEmpty(t *testing.T) {
 	for name, damaged := range map[string]bool{"the replica is not open": false, "its data is damaged": true} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { adopterNeverEmpty(t, damaged) }) })
@@ -259,7 +257,7 @@ func adopterNeverEmpty(t *testing.T, damaged bool) {
 	row := st.Partitions()[0]
 	old := n.replicas.Get(row.ID)
 	last := old.Raft().Last()
-	// The keeper is stopped, so that nobody else carries the recovery out.
+	// Suspend the replica manager, so that only this test carries out the recovery.
 	n.leadership.SetDraining(true)
 	s.do("decide", func(ctx context.Context) error {
 		_, err := n.meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
@@ -268,7 +266,7 @@ func adopterNeverEmpty(t *testing.T, damaged bool) {
 		return err
 	})
 	if damaged {
-		if err := n.replicas.Drop(row.ID); err != nil { // as the quarantine would
+		if err := n.replicas.Drop(row.ID); err != nil { // as a quarantine would
 			t.Fatal(err)
 		}
 	} else {
@@ -279,9 +277,9 @@ func adopterNeverEmpty(t *testing.T, damaged bool) {
 	r := n.replicas.Get(row.ID)
 	switch {
 	case damaged && r != nil:
-		t.Errorf("%s runs, with %d entries, and there is nothing that it could have", r.Raft().Replica(), r.Raft().Last())
+		t.Errorf("%s runs with %d entries, although it has no data to adopt", r.Raft().Replica(), r.Raft().Last())
 	case damaged && n.replicas.Damaged()[row.ID] != row.Adopter():
-		t.Errorf("it is not told that %s cannot be had: %v", row.Adopter(), n.replicas.Damaged())
+		t.Errorf("%s is not reported as damaged: %v", row.Adopter(), n.replicas.Damaged())
 	case !damaged && (r == nil || r.Raft().Replica() != row.Adopter() || r.Raft().Last() < last):
 		t.Errorf("the new history does not begin with the %d entries of the old one: %v", last, r)
 	}
@@ -291,7 +289,7 @@ func adopterNeverEmpty(t *testing.T, damaged bool) {
 	}
 }
 
-// fullFor is a disk that has room for no snapshots of partitions and no small files while full is set.
+// fullFor is a disk that has no space for partition snapshots or small files while full is set.
 type fullFor struct {
 	store.OS
 	full *atomic.Bool
@@ -304,7 +302,7 @@ func (f fullFor) OpenFile(name string, flag int, perm fs.FileMode) (journal.File
 	return f.OS.OpenFile(name, flag, perm)
 }
 
-// onFillingDisk starts node i again, on a disk that is full (see fullFor) while what it returns is set.
+// onFillingDisk restarts node i on a fullFor disk, and returns that disk's switch.
 func (s *sim) onFillingDisk(i int) *atomic.Bool {
 	full := &atomic.Bool{}
 	s.crash(i)
@@ -315,9 +313,10 @@ func (s *sim) onFillingDisk(i int) *atomic.Bool {
 	return full
 }
 
-// TestRecoverOntoFullDisk: the survivor's disk has no room for the new history yet. Nobody is
-// told meanwhile to stop its node, as if nothing were left: that would give everything up. Nor
-// is anything lost if the newest snapshot has rotted, and memory alone has what was in it.
+// TestRecoverOntoFullDisk recovers onto a disk without space for the new history. The partition
+// must not be reported as having no replica in the meantime, since the operator would then discard
+// it. No data may be lost either if the newest snapshot is corrupt and its state exists only in
+// memory.
 func TestRecoverOntoFullDisk(t *testing.T) {
 	for name, rotten := range map[string]bool{"whole": false, "rotten": true} {
 		t.Run(name, func(t *testing.T) { recoverOntoFullDisk(t, rotten) })
@@ -355,20 +354,20 @@ func recoverOntoFullDisk(t *testing.T, rotten bool) {
 		})
 		time.Sleep(10 * time.Second)
 		if _, err := s.plan(row.ID); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "is being recovered") {
-			t.Errorf("who asks again is told: %v", err)
+			t.Errorf("planning again returned %v", err)
 		}
 		full.Store(false)
 		s.settle()
 		s.remembered(h, 1)
 		if sub, err := s.submit(0, h, team(0), "b", "yes", "behind it"); err != nil || sub.Replayed != rotten {
-			t.Errorf("the newest answer is now %+v, %v", sub, err)
+			t.Errorf("the latest submission is now %+v, %v", sub, err)
 		}
 	})
 }
 
-// TestGivenUpOntoFullDisk: a node comes back with a history that was given up, and has no room to
-// set it aside. It deletes nothing until it has, and does not count as damaged meanwhile.
-func TestGivenUpOntoFullDisk(t *testing.T) {
+// TestFencedOnFullDisk restarts a node with fenced replicas and no space to quarantine them. It
+// must not delete them before it has, nor report them as damaged.
+func TestFencedOnFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 5, 4)
 		defer s.close()
@@ -390,7 +389,7 @@ func TestGivenUpOntoFullDisk(t *testing.T) {
 		time.Sleep(2 * replica.QuarantineRetry)
 		for _, i := range gone {
 			if len(s.nodes[i].node.replicas.Damaged()) == 0 {
-				t.Errorf("node %d has nothing more of what was given up", i)
+				t.Errorf("node %d deleted its fenced replica", i)
 			}
 			if ready := s.nodes[i].node.checkReplicas(false); strings.Contains(ready.Detail, "damaged") {
 				t.Errorf("node %d is not ready for it: %s", i, ready.Detail)
@@ -399,6 +398,6 @@ func TestGivenUpOntoFullDisk(t *testing.T) {
 		time.Sleep(replica.QuarantineRetry)
 		s.whole(3)
 		s.remembered(h, 12)
-		s.keptAside(h, 12, gone, lost)
+		s.checkQuarantined(h, 12, gone, lost)
 	})
 }

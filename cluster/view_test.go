@@ -15,9 +15,9 @@ import (
 	"cairn/store/crashfs"
 )
 
-// TestNewLeaderLooksFirst: who asks the controller right after it changed its leader sees
-// no healthy node in trouble, and can hand a partition to it.
-func TestNewLeaderLooksFirst(t *testing.T) {
+// TestViewAfterLeaderChange checks that a new controller leader reports no healthy node as
+// suspect, and accepts transfers to it.
+func TestViewAfterLeaderChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -30,7 +30,7 @@ func TestNewLeaderLooksFirst(t *testing.T) {
 			begin := time.Now()
 			for _, n := range s.view().Nodes {
 				if n.Status != "alive" {
-					t.Errorf("change %d: a new leader says after %v that %s is %s", i, time.Since(begin), n.Name, n.Status)
+					t.Errorf("change %d: after %v the new leader reports %s as %s", i, time.Since(begin), n.Name, n.Status)
 				}
 			}
 			if err := s.live(old).admin.CheckCanLead(t.Context(), next.ID()); err != nil {
@@ -41,16 +41,15 @@ func TestNewLeaderLooksFirst(t *testing.T) {
 	})
 }
 
-// TestFoundedIsWhole: the first thing that the operator of a new cluster asks is how it is.
-// Reports that were made while only some of its partitions were there say that the others
-// are lost.
-func TestFoundedIsWhole(t *testing.T) {
+// TestViewAfterBootstrap checks that a new cluster reports no lost partition, although heartbeats
+// were sent while only some partitions existed.
+func TestViewAfterBootstrap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sim{t: t, partitions: simPartitions, net: newMemNet(), nodes: []*simNode{{name: "n0", data: scratch(t) + "/data"}}}
 		defer s.close()
 		s.stored = func(*simNode) store.Options {
 			disk := crashfs.New(scratch(t))
-			disk.Slow(heartbeat.DefaultInterval / 5) // so that the founding takes longer than a report
+			disk.Slow(heartbeat.DefaultInterval / 5) // makes the bootstrap take longer than a heartbeat interval
 			return store.Options{FS: disk, OnFatal: func(err error) { t.Error(err) }}
 		}
 		s.start(0)
@@ -62,9 +61,8 @@ func TestFoundedIsWhole(t *testing.T) {
 	})
 }
 
-// TestDamagedMajorityIsLost: two of three nodes run and have refused what their disks had.
-// Nobody can elect a leader ever again, so the partitions are lost and not being repaired, and
-// a node that has nothing of them may leave.
+// TestDamagedMajorityIsLost corrupts the logs of two of three nodes. The partitions must be
+// reported as lost rather than repairing, and a node without replicas may still leave.
 func TestDamagedMajorityIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -95,9 +93,9 @@ func TestDamagedMajorityIsLost(t *testing.T) {
 	})
 }
 
-// TestViewOfTheMost: any node can tell of a cluster with as many partitions as there may be,
-// and not only the controller's leader, who need not send it.
-func TestViewOfTheMost(t *testing.T) {
+// TestViewOfLargestCluster checks that a follower can fetch the heartbeats of a cluster with the
+// maximum number of partitions.
+func TestViewOfLargestCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 2)
 		defer s.close()
@@ -124,7 +122,7 @@ func TestViewOfTheMost(t *testing.T) {
 		}
 		all, err := s.nodes[1-lead].node.admin.Heartbeats(t.Context())
 		if err != nil || len(all) != nodes+2 {
-			t.Errorf("a node hears of %d others, %v", len(all), err)
+			t.Errorf("got %d heartbeats, %v", len(all), err)
 		}
 	})
 }

@@ -14,14 +14,14 @@ import (
 	"cairn/fsm/partition"
 )
 
-// number finds a node by its id.
+// number returns the index of a node.
 func (s *sim) number(id fsm.NodeID) int {
 	return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.id == id })
 }
 
-// loseWhole crashes all nodes of a row of seven nodes' table, one after the other
-// with a call in between, so that the controller keeps its majority; and returns
-// the row once the log says that they are down.
+// loseWhole crashes the nodes of one partition of a seven-node cluster in turn, so that the
+// controller keeps its quorum, and calls between in between. It returns the row once they are
+// marked down.
 func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 	s.t.Helper()
 	for _, sn := range s.nodes {
@@ -37,7 +37,7 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 		}
 		return len(votes) == 5
 	})
-	time.Sleep(time.Minute) // until nothing moves: a replica that is to go may still be there
+	time.Sleep(time.Minute) // wait for all moves: a replica that is being removed may still exist
 	rows := s.live(0).meta.State().Partitions()
 	i := slices.IndexFunc(rows, func(row controller.Partition) bool {
 		voters := 0
@@ -56,7 +56,7 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 		s.crash(s.number(r.Replica.Node))
 		between()
 	}
-	s.until("the log says that they are down, and all others vote in the controller", func() bool {
+	s.until("they are marked down, and all others vote in the controller", func() bool {
 		for i, n := range s.nodes {
 			if m := s.member(i); n.node == nil && m.State != controller.Down || n.node != nil && m.Controller == "non_voter" {
 				return false
@@ -67,13 +67,14 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 	return gone
 }
 
-// bystander is a live node that has nothing of a row and does not lead the controller.
+// bystander returns a live node that has no replica of a partition and does not lead the
+// controller.
 func (s *sim) bystander(gone controller.Partition) int {
 	lead := s.controllerLeader()
 	return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node != nil && n != s.nodes[lead] && !gone.HasTarget(n.id) })
 }
 
-// emptied tells which rows of a table are wished on nodes of gone only.
+// emptied returns the partitions whose target lies entirely on the nodes of gone.
 func emptied(table []controller.Partition, gone controller.Partition) map[fsm.PartitionID]bool {
 	out := map[fsm.PartitionID]bool{}
 	for _, row := range table {
@@ -82,15 +83,15 @@ func emptied(table []controller.Partition, gone controller.Partition) map[fsm.Pa
 	return out
 }
 
-// of is the partition of a team.
+// of returns a team's partition.
 func (s *sim) of(h HuntRef, i int) fsm.PartitionID {
 	return s.live(0).meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i)))
 }
 
-// TestRefound: nothing is left of a partition. It is founded anew when an operator
-// accepts that, and not before all of its nodes are down; its teams are gone, all
-// others are not; and nothing of the old one comes back with the old nodes.
-func TestRefound(t *testing.T) {
+// TestRecreate loses every replica of a partition. It is recreated only on request, and only once
+// all its nodes are down. Only its teams are lost, and its old state does not return with the old
+// nodes.
+func TestRecreate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 7, 16)
 		defer s.close()
@@ -100,7 +101,7 @@ func TestRefound(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		gone := s.loseWhole(func() {
 			if plan, err := s.plan(); slices.ContainsFunc(plan, func(r admin.Recovery) bool { return r.RecreateOn != "" }) {
-				t.Errorf("it may be founded anew while nodes that had it are not down: %+v, %v", plan, err)
+				t.Errorf("got a plan before all of its nodes were down: %+v, %v", plan, err)
 			}
 		})
 		plan, err := s.plan()
@@ -154,7 +155,7 @@ func TestRefound(t *testing.T) {
 	})
 }
 
-// playAgain creates the teams of partitions again, and has them play.
+// playAgain registers the teams of the given partitions again and submits for them.
 func (s *sim) playAgain(in map[fsm.PartitionID]bool, h HuntRef, teams int) {
 	s.t.Helper()
 	for i := range teams {
@@ -174,16 +175,16 @@ func (s *sim) playAgain(in map[fsm.PartitionID]bool, h HuntRef, teams int) {
 	}
 }
 
-// halfFounded waits until a node has a partition that the log, as far as it knows,
-// does not call founded, and sees that it does not answer from it.
-func (s *sim) halfFounded(i int, p fsm.PartitionID) bool {
+// halfRecreated waits until a node runs a partition that its controller state does not list as
+// bootstrapped, and checks that it does not serve it.
+func (s *sim) halfRecreated(i int, p fsm.PartitionID) bool {
 	s.t.Helper()
 	for range 1000 {
 		n := s.nodes[i].node
 		known, _ := n.meta.State().Partition(p)
 		if n.replicas.Get(p) != nil && n.meta.Synced() && !known.Bootstrapped {
 			if n.replicas.Serving(p) != nil {
-				s.t.Error("it answers before the log says that it is founded")
+				s.t.Error("it serves before it is marked as bootstrapped")
 			}
 			return true
 		}
@@ -192,42 +193,42 @@ func (s *sim) halfFounded(i int, p fsm.PartitionID) bool {
 	return false
 }
 
-// TestRefoundThroughCrashes: the founder crashes over and over, and then is gone
-// before it has founded anything: another one does, and it alone counts. Nobody is
-// answered before the log says that the partition is founded.
-func TestRefoundThroughCrashes(t *testing.T) {
+// TestRecreateThroughCrashes crashes the recreating node repeatedly and then for good. Another
+// node takes over, and only its replica counts. No request is served before the partition is
+// marked as bootstrapped.
+func TestRecreateThroughCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 7, 16)
 		defer s.close()
 		gone := s.loseWhole(func() {})
-		founder := s.bystander(gone)
+		creator := s.bystander(gone)
 		row := func() controller.Partition {
-			p, _ := s.live(founder + 1).meta.State().Partition(gone.ID)
+			p, _ := s.live(creator + 1).meta.State().Partition(gone.ID)
 			return p
 		}
 		decide := func(i int) {
 			s.do("decide", func(ctx context.Context) error {
-				_, err := s.live(founder+1).meta.Propose(ctx, &controller.Recreate{
+				_, err := s.live(creator+1).meta.Propose(ctx, &controller.Recreate{
 					Partitions: []controller.Recreation{{Partition: gone.ID, Epoch: row().Epoch, Node: s.nodes[i].id}},
 				})
 				return err
 			})
 		}
-		s.crash(founder)
-		decide(founder) // it is not known yet that it is gone
-		s.until("the founder is down", func() bool { return s.member(founder).State == controller.Down })
+		s.crash(creator)
+		decide(creator) // its failure is not detected yet
+		s.until("the recreating node is down", func() bool { return s.member(creator).State == controller.Down })
 		plan, err := s.plan(gone.ID)
-		if err != nil || len(plan) != 1 || plan[0].RecreateOn == "" || plan[0].RecreateOn == s.nodes[founder].id {
-			t.Fatalf("the founder is gone; the plan is %+v, %v", plan, err)
+		if err != nil || len(plan) != 1 || plan[0].RecreateOn == "" || plan[0].RecreateOn == s.nodes[creator].id {
+			t.Fatalf("the recreating node is gone; the plan is %+v, %v", plan, err)
 		}
 		second := s.number(plan[0].RecreateOn)
 		s.net.slow(s.nodes[second].name, 60*time.Millisecond)
 		decide(second)
-		if !s.halfFounded(second, gone.ID) {
-			t.Fatal("it was never seen half founded: this test shows nothing")
+		if !s.halfRecreated(second, gone.ID) {
+			t.Fatal("no recreation was observed in progress: this test shows nothing")
 		}
 		if _, err := s.plan(gone.ID); fsm.KindOf(err) != fsm.Conflict {
-			t.Errorf("it may be founded by a third while the second is at it: %v", err)
+			t.Errorf("got a plan while the second node is recreating it: %v", err)
 		}
 		for i := range 8 {
 			time.Sleep(time.Duration(i) * 150 * time.Millisecond)
@@ -239,9 +240,9 @@ func TestRefoundThroughCrashes(t *testing.T) {
 			r := row()
 			return r.Bootstrapped && r.Bootstrapper().Node == s.nodes[second].id
 		}
-		s.until("it is founded by the second", founded)
-		s.start(founder)
-		s.until("the first founder is back", func() bool { return s.nodes[founder].node.meta.Synced() })
+		s.until("the second node has recreated it", founded)
+		s.start(creator)
+		s.until("the first node is back", func() bool { return s.nodes[creator].node.meta.Synced() })
 		s.until("it has a leader and three replicas", func() bool {
 			v := s.view()
 			return v != nil && v.Partitions[gone.ID].State == "ok" && len(v.Partitions[gone.ID].Members) == 3

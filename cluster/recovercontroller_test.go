@@ -17,7 +17,7 @@ import (
 	"cairn/fsm/game"
 )
 
-// offline calls f on the data of a node that does not run.
+// offline calls f with the data directory of a stopped node.
 func (s *sim) offline(i int, f func(sn *simNode) error) error {
 	dir, err := s.openDir(s.nodes[i])
 	if err != nil {
@@ -27,7 +27,7 @@ func (s *sim) offline(i int, f func(sn *simNode) error) error {
 	return errors.Join(f(s.nodes[i]), dir.Close())
 }
 
-// inherit makes a stopped node's copy of the controller the only one.
+// inherit recovers the controller from a stopped node's replica.
 func (s *sim) inherit(i int) (c admin.ControllerCopy, err error) {
 	err = s.offline(i, func(sn *simNode) (err error) {
 		c, err = admin.RecoverController(s.t.Context(), sn.dir, s.net.dialer(sn.name), time.Now())
@@ -36,7 +36,7 @@ func (s *sim) inherit(i int) (c admin.ControllerCopy, err error) {
 	return c, err
 }
 
-// again closes and opens the nodes that asked for it.
+// again restarts the nodes that requested it.
 func (s *sim) again() {
 	for i, sn := range s.nodes {
 		if sn.node != nil && sn.anew.Swap(false) {
@@ -46,19 +46,19 @@ func (s *sim) again() {
 	}
 }
 
-// TestControllerSurvivor: two of three nodes are gone for good, and with them the
-// majority of everything. The third goes on with what it has, and grows again.
+// TestControllerSurvivor loses two of three nodes, and with them every quorum. The third recovers
+// from its own replicas, and the cluster grows again.
 func TestControllerSurvivor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		h := s.create(12)
 		s.played(h, 12)
-		time.Sleep(5 * time.Second) // the followers have it too
+		time.Sleep(5 * time.Second) // let the followers catch up
 
 		s.crash(0)
 		if c, err := s.inherit(0); fsm.KindOf(err) != fsm.Conflict || len(c.Voters) != 3 {
-			t.Fatalf("recovered while two of %+v answer: %v", c, err)
+			t.Fatalf("recovered while two of %+v are reachable: %v", c, err)
 		}
 		s.start(0)
 		for i := range s.nodes {
@@ -72,7 +72,7 @@ func TestControllerSurvivor(t *testing.T) {
 			t.Fatalf("recovered %+v, %v", c, err)
 		}
 		s.start(0)
-		s.until("the others count as down", func() bool {
+		s.until("the others are marked down", func() bool {
 			return s.member(1).State == controller.Down && s.member(2).State == controller.Down
 		})
 		plan, err := s.plan()
@@ -105,24 +105,24 @@ func TestControllerSurvivor(t *testing.T) {
 	})
 }
 
-// TestControllerOfThePast recovers the controller from a copy that lacks a change
-// of the hunt, and where replicas went; then everybody else comes back with the
-// old history, and a majority of it. The change is lost, and nothing else.
-func TestControllerOfThePast(t *testing.T) {
+// TestRecoverStaleController recovers the controller from a replica that lacks a change of the
+// hunt and some replica moves. The other nodes then return with a quorum of the old history. Only
+// that change is lost.
+func TestRecoverStaleController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 5)
 		defer s.close()
 		h := s.create(12)
 		s.played(h, 12)
 		time.Sleep(5 * time.Second)
-		heir := 4
-		held := s.held(s.nodes[heir].node.ID())
-		s.net.isolate(s.nodes[heir].name, true)
+		survivor := 4
+		held := s.held(s.nodes[survivor].node.ID())
+		s.net.isolate(s.nodes[survivor].name, true)
 		s.until("its replicas went elsewhere", func() bool {
 			v := s.view()
 			for _, p := range v.Partitions {
 				for _, m := range p.Members {
-					if m.Node == s.nodes[heir].node.ID() {
+					if m.Node == s.nodes[survivor].node.ID() {
 						return false
 					}
 				}
@@ -133,14 +133,14 @@ func TestControllerOfThePast(t *testing.T) {
 		for i := range s.nodes {
 			s.crash(i)
 		}
-		s.net.isolate(s.nodes[heir].name, false)
-		if _, err := s.inherit(heir); err != nil {
+		s.net.isolate(s.nodes[survivor].name, false)
+		if _, err := s.inherit(survivor); err != nil {
 			t.Fatal(err)
 		}
-		for _, i := range []int{0, 1, 2, 3, heir} {
+		for _, i := range []int{0, 1, 2, 3, survivor} {
 			s.start(i)
 		}
-		s.until("everybody follows the new history", func() bool {
+		s.until("all nodes follow the new history", func() bool {
 			s.again()
 			for i := range s.nodes {
 				if s.nodes[i].node.id.Incarnation <= admin.MinSkip || !s.nodes[i].node.meta.Synced() {
@@ -149,19 +149,19 @@ func TestControllerOfThePast(t *testing.T) {
 			}
 			return true
 		})
-		// The recovery itself named everybody, the heir first. Who was called by such
-		// a name must not run under it: it may have before.
-		first := s.nodes[heir].node.id.Incarnation
-		for i := range heir {
-			if got := s.nodes[i].node.id.Incarnation; got <= first+uint64(heir) {
-				t.Errorf("n%d took the name %d that it was called by; the recovery began with %d", i, got, first)
+		// The recovery assigned incarnations to all members, the survivor first. The others must
+		// not use theirs, because they may have run under them before.
+		first := s.nodes[survivor].node.id.Incarnation
+		for i := range survivor {
+			if got := s.nodes[i].node.id.Incarnation; got <= first+uint64(survivor) {
+				t.Errorf("n%d reused incarnation %d; the recovery started at %d", i, got, first)
 			}
 		}
 		s.whole(3)
 		s.remembered(h, 12)
 		for i := range 12 {
 			if sub, err := s.submit(i, h, team(i), "b", "yes", "after"); err != nil || sub.Verdict != game.VerdictCorrect {
-				t.Fatalf("under the hunt of the past: %+v, %v", sub, err)
+				t.Fatalf("under the recovered version of the hunt: %+v, %v", sub, err)
 			}
 		}
 		s.put(1, strings.ReplaceAll(simHunt, `"yes"`, `"no"`))
@@ -173,14 +173,14 @@ func TestControllerOfThePast(t *testing.T) {
 	})
 }
 
-// TestTwoHeirs: two copies are recovered by mistake, one after the other. Nobody
-// is called by the same name in both histories.
-func TestTwoHeirs(t *testing.T) {
+// TestTwoSurvivors recovers the controller from two replicas in turn, by mistake. No incarnation
+// may occur in both histories.
+func TestTwoSurvivors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		s.played(s.create(2), 2)
-		time.Sleep(5 * time.Second) // everybody has everything
+		time.Sleep(5 * time.Second) // let all replicas catch up
 		for i := range s.nodes {
 			s.crash(i)
 		}
@@ -191,11 +191,11 @@ func TestTwoHeirs(t *testing.T) {
 				t.Fatal(err)
 			}
 			err := s.offline(i, func(sn *simNode) error {
-				heir, err := admin.OpenOffline(sn.dir)
+				survivor, err := admin.OpenOffline(sn.dir)
 				if err != nil {
 					return err
 				}
-				st, _ := heir.State()
+				st, _ := survivor.State()
 				for _, m := range st.Members() {
 					given[fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}]++
 				}
@@ -206,15 +206,15 @@ func TestTwoHeirs(t *testing.T) {
 			}
 		}
 		if len(given) != 6 {
-			t.Fatalf("two heirs gave out %v", given)
+			t.Fatalf("two survivors assigned %v", given)
 		}
 	})
 }
 
-// TestFourthHeir: a node slept through three recoveries of the controller and was called by a
-// name of the last history, whose heir was lost before it had filled this one. What it has of
-// the first history is enough to go on from, behind all names.
-func TestFourthHeir(t *testing.T) {
+// TestRecoverAfterMissedRecoveries covers a node that missed three recoveries, and saw an
+// incarnation from the last one before its survivor was lost. A recovery from this node's old
+// replica must assign higher incarnations still.
+func TestRecoverAfterMissedRecoveries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -241,13 +241,13 @@ func TestFourthHeir(t *testing.T) {
 			return err
 		})
 		if err != nil || took <= called {
-			t.Errorf("called %d, it goes on as %d: %v", called, took, err)
+			t.Errorf("it saw incarnation %d and recovered as %d: %v", called, took, err)
 		}
 	})
 }
 
-// halfReplaced tries to inherit from a node that stopped while its copy was being
-// replaced, and leaves it as it was.
+// halfReplaced tries to recover from a node that stopped while its replica was being replaced, and
+// then restores the node's identity.
 func (s *sim) halfReplaced(i int) error {
 	mark := func(renewing bool) {
 		err := s.offline(i, func(sn *simNode) error {

@@ -11,9 +11,8 @@ import (
 	"cairn/fsm"
 )
 
-// TestForeignDirectory: a node that was to join one cluster does not run as what it is in
-// another, whether it has a token or only an address. Addresses that do not answer keep
-// nobody from running.
+// TestForeignDirectory checks that a node does not start on another cluster's directory, whether
+// it is given a token or only an address. Unresponsive addresses do not prevent a start.
 func TestForeignDirectory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var via []string
@@ -50,8 +49,8 @@ func TestForeignDirectory(t *testing.T) {
 	})
 }
 
-// TestJoinAgain: a node that asked to join and had no answer is the same member when it is
-// started again, and one address that belongs to others does not keep it from the rest.
+// TestJoinAgain checks that a node keeps its id across an unfinished join, and that one foreign
+// address does not keep it from trying the others.
 func TestJoinAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		via := []string{"nowhere"}
@@ -74,14 +73,14 @@ func TestJoinAgain(t *testing.T) {
 		}
 		asked, err := identity.Load(dir)
 		if !errors.Is(err, identity.ErrNotFound) || asked == nil {
-			t.Errorf("it has not kept who it is to be: %v, %v", asked, err)
+			t.Errorf("the pending identity was not saved: %v, %v", asked, err)
 		}
 		if err := dir.Close(); err != nil {
 			t.Fatal(err)
 		}
 		via = []string{}
 		if err := s.tryStart(1); err == nil || !strings.Contains(err.Error(), "unfinished join") {
-			t.Errorf("a node that was to join founds a cluster: %v", err)
+			t.Errorf("a node with an unfinished join bootstrapped a cluster: %v", err)
 		}
 		via = []string{"other"}
 		if err := s.tryStart(1); fsm.KindOf(err) != fsm.Forbidden {
@@ -90,13 +89,13 @@ func TestJoinAgain(t *testing.T) {
 		via = []string{"other", "nowhere", s.nodes[0].name}
 		s.start(1)
 		if s.nodes[1].id != asked.Node {
-			t.Errorf("it is %s now, and was to be %s", s.nodes[1].id, asked.Node)
+			t.Errorf("its id is %s, want %s", s.nodes[1].id, asked.Node)
 		}
 	})
 }
 
-// TestTokenWithoutJoin: a member ignores a join token that comes without an address, and
-// an empty directory does not start a new cluster with one.
+// TestTokenWithoutJoin checks that a member ignores a join token without an address, and that an
+// empty directory does not bootstrap a cluster with one.
 func TestTokenWithoutJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)

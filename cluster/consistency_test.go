@@ -18,7 +18,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// compared compares all partitions through node i.
+// compared checks the consistency of all partitions through node i.
 func (s *sim) compared(i int) []admin.Comparison {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
@@ -29,13 +29,13 @@ func (s *sim) compared(i int) []admin.Comparison {
 		s.t.Fatalf("a checkpoint of %d partitions: %+v, %v", s.partitions, out, err)
 	}
 	if ctx.Err() != nil {
-		s.t.Errorf("it took %v, and nobody waits any more", time.Since(began))
+		s.t.Errorf("the check took %v, beyond the caller's deadline", time.Since(began))
 	}
 	return out
 }
 
-// agreed is compared, and expects that all replicas agree but for those of the
-// nodes named, which are missing. It returns the hashes by partition.
+// agreed calls compared, and expects all replicas to agree, except that those on the given nodes
+// are missing. It returns the hashes by partition.
 func (s *sim) agreed(i int, missing ...int) []string {
 	s.t.Helper()
 	var hashes []string
@@ -56,9 +56,8 @@ func (s *sim) agreed(i int, missing ...int) []string {
 	return hashes
 }
 
-// TestReplicasAgree: through load, crashes, restarts from snapshots and from the
-// log, the replicas have equal hashes at every checkpoint, and a replica that
-// cannot tell is missing, not different.
+// TestReplicasAgree checks that replicas have equal hashes under load, after crashes, and after
+// restarts from a snapshot or from the log. A replica without a hash is missing, not different.
 func TestReplicasAgree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -89,7 +88,7 @@ func TestReplicasAgree(t *testing.T) {
 		s.settle()
 		s.agreed(1)
 
-		// One restarts from a snapshot and the log behind it, one from its log.
+		// One node restarts from a snapshot and the rest of its log, the other from its log alone.
 		s.crash(2)
 		for _, r := range s.nodes[1].node.replicas.All() {
 			s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil })
@@ -112,23 +111,22 @@ func TestReplicasAgree(t *testing.T) {
 	})
 }
 
-// atRest has every replica's state hash to what was told, in a cluster in which
-// nothing happens.
+// atRest checks that the state of every replica in an idle cluster has the reported hash.
 func (s *sim) atRest(told []string) {
 	s.t.Helper()
 	for _, sn := range s.nodes {
 		for _, r := range sn.node.replicas.All() {
 			r.View(func(m *partition.Machine) {
 				if hash := m.Hash(); hex.EncodeToString(hash[:]) != told[r.ID()] {
-					s.t.Errorf("%s has %x in partition %d, told was %s", sn.name, hash, r.ID(), told[r.ID()])
+					s.t.Errorf("%s has %x in partition %d, the check reported %s", sn.name, hash, r.ID(), told[r.ID()])
 				}
 			})
 		}
 	}
 }
 
-// TestTamperedReplicaIsFound changes the state of one replica behind the log's
-// back: that one is told, whether it follows or leads, and no other.
+// TestTamperedReplicaIsFound changes one replica's state without a log entry. The check must
+// report that replica and no other, whether it leads or follows.
 func TestTamperedReplicaIsFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var diverged atomic.Int64
@@ -139,13 +137,13 @@ func TestTamperedReplicaIsFound(t *testing.T) {
 		p := s.live(0).meta.State().PartitionOf(fsm.SlotOf(h.ID, team(0)))
 		lead, _ := s.leading(p)
 		for round, i := range []int{(lead + 1) % 3, lead} {
-			if round > 0 { // the copy that was changed by the last round goes on from its log
+			if round > 0 { // rebuild the replica changed in the previous round from its log
 				s.crash((lead + 1) % 3)
 				s.start((lead + 1) % 3)
 				s.settle()
 				i, _ = s.leading(p)
 			}
-			s.agreed(0) // so all have applied what was played
+			s.agreed(0) // ensures that all replicas have applied the submissions
 			s.tamper(i, p, h, team(0))
 			for _, c := range s.compared(round) {
 				want := c.Partition == p
@@ -159,13 +157,13 @@ func TestTamperedReplicaIsFound(t *testing.T) {
 				}
 			}
 			if n := diverged.Load(); n != int64(round+1) {
-				t.Errorf("%d divergences were told after %d", n, round+1)
+				t.Errorf("%d divergences were reported after %d", n, round+1)
 			}
 		}
 	})
 }
 
-// leading is the number of the node that leads a partition.
+// leading returns the index of the node that leads a partition.
 func (s *sim) leading(p fsm.PartitionID) (int, bool) {
 	i := slices.IndexFunc(s.nodes, func(sn *simNode) bool {
 		r := sn.node.replicas.Get(p)
@@ -174,7 +172,7 @@ func (s *sim) leading(p fsm.PartitionID) (int, bool) {
 	return max(i, 0), i >= 0
 }
 
-// tamper renames a team on one node alone.
+// tamper renames a team on one node only.
 func (s *sim) tamper(i int, p fsm.PartitionID, h HuntRef, id fsm.TeamID) {
 	s.t.Helper()
 	m := s.nodes[i].node.replicas.Get(p).Machine()
@@ -185,9 +183,9 @@ func (s *sim) tamper(i int, p fsm.PartitionID, h HuntRef, id fsm.TeamID) {
 	}
 }
 
-// TestNobodyKnowsWhoIsRight: of two replicas, one of them without a vote, that
-// have different states, both are told.
-func TestNobodyKnowsWhoIsRight(t *testing.T) {
+// TestNoMajorityHash checks that if the only two replicas differ, both are reported, although one
+// is a non-voter.
+func TestNoMajorityHash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 2, 1)
 		defer s.close()
@@ -201,9 +199,8 @@ func TestNobodyKnowsWhoIsRight(t *testing.T) {
 	})
 }
 
-// TestSlowHashIsMissing: a replica that has no time to hash is missing, and who
-// asked is answered before they stop waiting. When it has time, it hashes what is
-// newest.
+// TestSlowHashIsMissing checks that a replica that cannot hash in time is reported as missing
+// before the caller's deadline, and that it later hashes the newest checkpoint.
 func TestSlowHashIsMissing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
@@ -219,8 +216,8 @@ func TestSlowHashIsMissing(t *testing.T) {
 	})
 }
 
-// TestLostPartitionIsNotCompared: a partition without a quorum is told as such,
-// and the others are compared.
+// TestLostPartitionIsNotCompared checks that a partition without a quorum reports an error while
+// the others are compared.
 func TestLostPartitionIsNotCompared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 5)

@@ -13,8 +13,8 @@ import (
 	"cairn/fsm/controller"
 )
 
-// TestUnreachable: a node that sends its heartbeats and that nobody can reach is as good
-// as dead, and is replaced like one. It says so itself, and comes back.
+// TestUnreachable checks that a node that sends heartbeats but accepts no connections is replaced
+// like a dead one, reports the cause, and recovers.
 func TestUnreachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 4)
@@ -23,12 +23,12 @@ func TestUnreachable(t *testing.T) {
 		s.until("it leads something", func() bool { return s.member(3).Leading > 0 })
 		s.net.shut(s.nodes[3].name, true)
 		start := time.Now()
-		s.until("it counts as down", func() bool { return s.member(3).State == controller.Down })
+		s.until("it is marked down", func() bool { return s.member(3).State == controller.Down })
 		if took := time.Since(start); took > 10*time.Second {
 			t.Errorf("that took %v", took)
 		}
 		if !slices.Contains(unready(s.nodes[3].node), "address") {
-			t.Errorf("it says that only this is wrong: %v", unready(s.nodes[3].node))
+			t.Errorf("its failing checks are %v, want address among them", unready(s.nodes[3].node))
 		}
 		s.until("its replicas are elsewhere", func() bool { return !hasTarget(s.live(0).meta.State(), s.nodes[3].id) })
 		for i := range 4 {
@@ -44,8 +44,8 @@ func TestUnreachable(t *testing.T) {
 	})
 }
 
-// TestUnreachableController: a controller's leader that nobody can reach does not take all
-// others for dead. It goes, and is judged by them.
+// TestUnreachableController checks that a controller leader that accepts no connections does not
+// mark the others down, but steps down and is marked down itself.
 func TestUnreachableController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 4)
@@ -63,10 +63,10 @@ func TestUnreachableController(t *testing.T) {
 		lead := s.controllerLeader()
 		s.net.shut(s.nodes[lead].name, true)
 		look := s.nodes[(lead+1)%4].node
-		s.until("it counts as down", func() bool {
+		s.until("it is marked down", func() bool {
 			for _, m := range look.meta.State().Members() {
 				if m.State == controller.Down && m.ID != s.nodes[lead].id {
-					t.Fatalf("%s counts as down", m.Name)
+					t.Fatalf("%s is marked down", m.Name)
 				}
 				if m.State == controller.Down {
 					return true
@@ -79,9 +79,9 @@ func TestUnreachableController(t *testing.T) {
 	})
 }
 
-// TestDeadIsNotDeaf: who loses half of the others, or the only one, at one moment does not
-// take itself for the one that is cut off.
-func TestDeadIsNotDeaf(t *testing.T) {
+// TestDeadPeersAreNotUnreachability checks that a leader does not consider itself unreachable when
+// half of its peers, or its only one, die at once.
+func TestDeadPeersAreNotUnreachability(t *testing.T) {
 	for _, tt := range []struct{ nodes, die int }{{2, 1}, {4, 2}, {7, 3}} {
 		t.Run(fmt.Sprintf("%d of %d", tt.die, tt.nodes), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -91,13 +91,13 @@ func TestDeadIsNotDeaf(t *testing.T) {
 				lead := s.controllerLeader()
 				for i, left := 0, tt.die; left > 0; i++ {
 					if c := s.member(i).Controller; i != lead && (c == "non_voter" || tt.nodes != 4 || left > 1) {
-						s.net.silence(s.nodes[i].name, true) // without a word, as when the power goes
+						s.net.silence(s.nodes[i].name, true) // as in a power failure, without closing connections
 						left--
 					}
 				}
 				for range 100 {
 					if n := s.nodes[lead].node; n.leadership.Barred() {
-						t.Fatal("it hands over")
+						t.Fatal("the leader barred itself")
 					}
 					time.Sleep(100 * time.Millisecond)
 				}
@@ -106,8 +106,8 @@ func TestDeadIsNotDeaf(t *testing.T) {
 	}
 }
 
-// TestRestartIsHeard: a node that comes back is not told that nobody reaches it.
-func TestRestartIsHeard(t *testing.T) {
+// TestRestartIsReachable checks that a restarted node is not reported as unreachable.
+func TestRestartIsReachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -117,7 +117,7 @@ func TestRestartIsHeard(t *testing.T) {
 			s.start(2)
 			for range 40 {
 				if s.nodes[2].node.heartbeats.LastResponse().Unreachable {
-					t.Fatalf("it is, after %d s", away)
+					t.Fatalf("reported as unreachable after %d s offline", away)
 				}
 				time.Sleep(50 * time.Millisecond)
 			}
@@ -125,13 +125,12 @@ func TestRestartIsHeard(t *testing.T) {
 	})
 }
 
-// TestShortNodeTimeout: heartbeats come often enough for whatever node timeout a cluster
-// was founded with.
+// TestShortNodeTimeout checks that the heartbeat interval adapts to a short node timeout.
 func TestShortNodeTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimTuned(t, 3, 2, func(_ *simNode, c *Config) { c.NodeTimeout = 500 * time.Millisecond })
 		defer s.close()
-		time.Sleep(5 * time.Second) // the first leader's grace
+		time.Sleep(5 * time.Second) // the first leader's grace period
 		for range 100 {
 			for _, m := range s.view().Nodes {
 				if m.Status != "alive" {
@@ -149,8 +148,9 @@ func TestShortNodeTimeout(t *testing.T) {
 	})
 }
 
-// TestAloneIsTold: a node that has lost the controller says so once, and once when it is back.
-func TestAloneIsTold(t *testing.T) {
+// TestLeaderlessIsLogged checks that the loss and the return of the controller's leader are each
+// logged once.
+func TestLeaderlessIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log syncBuffer
 		s := newSimTuned(t, 3, 1, func(sn *simNode, c *Config) {
@@ -163,7 +163,7 @@ func TestAloneIsTold(t *testing.T) {
 		told := func(what string, want int) {
 			t.Helper()
 			if n := strings.Count(log.String(), what); n != want {
-				t.Errorf("%q was told %d times, want %d", what, n, want)
+				t.Errorf("%q was logged %d times, want %d", what, n, want)
 			}
 		}
 		told("no controller leader", 0)
@@ -179,7 +179,7 @@ func TestAloneIsTold(t *testing.T) {
 	})
 }
 
-// syncBuffer is a buffer that may be read while it is written.
+// syncBuffer is a buffer that is safe for concurrent use.
 type syncBuffer struct {
 	mu sync.Mutex
 	b  strings.Builder

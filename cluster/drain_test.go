@@ -12,8 +12,8 @@ import (
 	"cairn/fsm/controller"
 )
 
-// TestTransferHolds: a node that has its share already leads what an operator hands to it,
-// and goes on to.
+// TestTransferHolds checks that rebalancing does not undo a transfer to a node that already leads
+// its share.
 func TestTransferHolds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 16)
@@ -26,14 +26,14 @@ func TestTransferHolds(t *testing.T) {
 			last := s.nodes[len(s.nodes)-1].id
 			time.Sleep(10 * time.Second)
 			if leader := s.view().Partitions[p].Leader; leader != last {
-				t.Errorf("partition %d was handed to %s, and %s leads it", p, last, leader)
+				t.Errorf("partition %d was transferred to %s, but %s leads it", p, last, leader)
 			}
 		}
 	})
 }
 
-// TestTransferWhileBalancing: a node has just been undrained, and balance gives it leaderships. What
-// an operator hands over meanwhile goes where it was to.
+// TestTransferWhileBalancing checks that a transfer succeeds while leaderships are moving back to
+// an undrained node.
 func TestTransferWhileBalancing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 16)
@@ -44,7 +44,7 @@ func TestTransferWhileBalancing(t *testing.T) {
 			s.do("drain", func(ctx context.Context) error { return n.admin.Drain(ctx, s.nodes[2].id, true) })
 			time.Sleep(10 * time.Second)
 			s.do("undrain", func(ctx context.Context) error { return n.admin.Drain(ctx, s.nodes[2].id, false) })
-			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second) // clients ask again where the outcome is unknown
+			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second) // clients retry when the outcome is unknown
 			if err := n.admin.Transfer(ctx, p, s.nodes[int(p)%2].id); err != nil {
 				t.Error(err)
 			}
@@ -53,19 +53,19 @@ func TestTransferWhileBalancing(t *testing.T) {
 	})
 }
 
-// refusedFor waits for a definite refusal with a word in it.
+// refusedFor expects do to return a Conflict that contains word.
 func (s *sim) refusedFor(word string, do func(context.Context) error) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 	defer cancel()
 	if err := do(ctx); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), word) {
-		s.t.Errorf("got %v, want a refusal with %q", err, word)
+		s.t.Errorf("got %v, want a Conflict with %q", err, word)
 	}
 }
 
-// TestLeaveWantsRoom: while a dead node is counted on, another one can only leave if those
-// that live can hold all copies. Once the dead one is removed it may.
-func TestLeaveWantsRoom(t *testing.T) {
+// TestLeaveNeedsCapacity checks that, while a member is down, another can leave only if the live
+// nodes can hold all replicas. It can once the dead member is removed.
+func TestLeaveNeedsCapacity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 4)
 		defer s.close()
@@ -82,8 +82,8 @@ func TestLeaveWantsRoom(t *testing.T) {
 	})
 }
 
-// TestDrainSoleVoter: a third node dies while it gets its first copies. Whoever has the only
-// ones cannot hand them over.
+// TestDrainSoleVoter kills the third node while it receives its first replicas. The node with the
+// only votes cannot be drained.
 func TestDrainSoleVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 2)
@@ -102,8 +102,8 @@ func TestDrainSoleVoter(t *testing.T) {
 	})
 }
 
-// TestNotAllAtOnce: all nodes are told to drain, or to leave, at one moment, as by a script
-// that goes through them in parallel. Some node goes on serving, and is said to.
+// TestNotAllAtOnce drains or decommissions all nodes concurrently. At least one must keep serving,
+// and its request must fail.
 func TestNotAllAtOnce(t *testing.T) {
 	for name, tell := range map[string]func(context.Context, *Node) error{
 		"drain": func(ctx context.Context, n *Node) error { return n.admin.Drain(ctx, n.ID(), true) },
@@ -124,7 +124,7 @@ func TestNotAllAtOnce(t *testing.T) {
 				for i, err := range errs {
 					m, _ := s.live(0).meta.State().Member(s.nodes[i].id)
 					if serves := m.AdminState == controller.Serving; serves != (err != nil) {
-						t.Errorf("node %d is %s, and was told %v", i, m.AdminState, err)
+						t.Errorf("node %d is %s, and its request returned %v", i, m.AdminState, err)
 					} else if serves {
 						serving++
 					}

@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"context"
+	"log/slog"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,8 +15,8 @@ import (
 	"cairn/fsm/controller"
 )
 
-// TestRemovedComesBack: a node that was removed while it was away finds out by
-// itself; one that merely reaches nobody stays.
+// TestRemovedComesBack checks that a node removed while offline detects its removal, and that a
+// node that is merely isolated keeps running.
 func TestRemovedComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 4)
@@ -24,7 +26,7 @@ func TestRemovedComesBack(t *testing.T) {
 		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
 		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
 		s.until("it is removed", func() bool { return s.member(3).State == controller.Left })
-		s.until("what it told is forgotten", func() bool {
+		s.until("its heartbeat is dropped", func() bool {
 			_, told := s.nodes[s.controllerLeader()].node.coordinator.Heartbeats()[id]
 			return !told
 		})
@@ -32,21 +34,20 @@ func TestRemovedComesBack(t *testing.T) {
 		s.start(3)
 		s.until("it ends", s.nodes[3].left.Load)
 		if s.nodes[2].left.Load() {
-			t.Error("a node that reaches nobody thinks that it was removed")
+			t.Error("an isolated node stopped as removed")
 		}
 		s.net.isolate(s.nodes[2].name, false)
 		time.Sleep(2 * membership.RejectionTimeout)
 		for i := range 3 {
 			if s.nodes[i].left.Load() {
-				t.Errorf("member %d thinks that it was removed", i)
+				t.Errorf("member %d stopped as removed", i)
 			}
 		}
 	})
 }
 
-// TestLeaveBeforeCopied: a cluster moves from one machine to another, and the old one is silent
-// for a moment while the only copies are still there. It must not be taken for one that has
-// nothing left.
+// TestLeaveBeforeCopied moves a cluster to another machine. The old node is briefly silent while
+// it has the only replicas, and must not be removed as empty.
 func TestLeaveBeforeCopied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimTuned(t, 1, 2, func(_ *simNode, c *Config) { c.Trailing = 1 })
@@ -59,7 +60,7 @@ func TestLeaveBeforeCopied(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		for range cap(old.node.replicas.Limits.SnapshotSends) { // the copies take long
+		for range cap(old.node.replicas.Limits.SnapshotSends) { // delay the snapshot transfers
 			old.node.replicas.Limits.SnapshotSends <- struct{}{}
 		}
 		s.nodes = append(s.nodes, &simNode{name: "n1", data: filepath.Join(t.TempDir(), "data")})
@@ -67,7 +68,7 @@ func TestLeaveBeforeCopied(t *testing.T) {
 		fresh := s.nodes[1].node
 		time.Sleep(2 * time.Second)
 		s.do("leave", func(ctx context.Context) error { return old.node.admin.Leave(ctx, old.id) })
-		s.until("the new one leads the controller, and nothing is wished on the old one", func() bool {
+		s.until("the new node leads the controller, and the old one has no target", func() bool {
 			return fresh.meta.Raft().Leads() && !hasTarget(fresh.meta.State(), old.id)
 		})
 		time.Sleep(5 * time.Second)
@@ -76,7 +77,7 @@ func TestLeaveBeforeCopied(t *testing.T) {
 		s.net.silence("n0", false)
 		time.Sleep(5 * time.Second)
 		if m, _ := fresh.meta.State().Member(old.id); m.State == controller.Left || old.left.Load() {
-			t.Error("the node with the only copies was made to leave")
+			t.Error("the node with the only replicas was removed")
 		}
 		for range cap(old.node.replicas.Limits.SnapshotSends) {
 			<-old.node.replicas.Limits.SnapshotSends
@@ -91,8 +92,8 @@ func TestLeaveBeforeCopied(t *testing.T) {
 	})
 }
 
-// TestLeaveAndStopAll: a node ends that has left and was not told, though all others are
-// stopped a second later.
+// TestLeaveAndStopAll checks that a node that missed its removal entry still stops, although all
+// other nodes are stopped a second later.
 func TestLeaveAndStopAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -117,14 +118,14 @@ func TestLeaveAndStopAll(t *testing.T) {
 	})
 }
 
-// TestLeaveDuringHandovers: while leaderships are handed over there are moments at
-// which a partition seems not to do without a node. They are no reason to refuse.
-func TestLeaveDuringHandovers(t *testing.T) {
+// TestLeaveDuringTransfers checks that a decommission is not rejected because a partition briefly
+// appears leaderless during a leadership transfer.
+func TestLeaveDuringTransfers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 4)
 		defer s.close()
-		// Nodes that began at different times report at different times: between the
-		// old leader's report and the new one's nobody is known to lead.
+		// Stagger the heartbeats, so that no leader is known between the old leader's heartbeat
+		// and the new one's.
 		for i := 1; i < 4; i++ {
 			s.crash(i)
 			time.Sleep(time.Duration(i) * 130 * time.Millisecond)
@@ -147,7 +148,7 @@ func TestLeaveDuringHandovers(t *testing.T) {
 		}
 		for range 3 {
 			if !moment() {
-				t.Fatal("no hand-over was ever seen half done: this test shows nothing")
+				t.Fatal("no transfer was observed in progress: this test shows nothing")
 			}
 			s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, id) })
 			s.do("stay", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, id, false) })
@@ -155,12 +156,13 @@ func TestLeaveDuringHandovers(t *testing.T) {
 	})
 }
 
-// TestLeaveWithAVote: a node leaves with its vote in the controller's group when nobody else
-// lives who could take it. That vote goes first: nobody answers for it, so another change of the
-// group before that could be its last.
+// TestLeaveWithAVote decommissions a controller voter when no live node can replace it. Its vote
+// must be removed before any other configuration change, which could otherwise leave the group
+// without a quorum.
 func TestLeaveWithAVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSimOf(t, 6, 2)
+		var log syncBuffer
+		s := newSimTuned(t, 6, 2, func(_ *simNode, c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 		defer s.close()
 		s.until("five vote", func() bool { return len(s.controllers()) == 5 })
 		lead, dead := s.controllerLeader(), slices.IndexFunc(s.nodes, func(sn *simNode) bool { return !slices.Contains(s.controllers(), sn.id) })
@@ -168,27 +170,25 @@ func TestLeaveWithAVote(t *testing.T) {
 		s.until("it is down", func() bool { return s.member(dead).State == controller.Down })
 		s.whole(3, dead)
 		leaves := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn != s.nodes[lead] && sn != s.nodes[dead] })]
-		s.do("leave", func(ctx context.Context) error { return s.live(lead).admin.Leave(ctx, leaves.id) })
-		with := 0 // looks at which it had left, with its vote
-		for gone := false; !gone; time.Sleep(5 * time.Millisecond) {
-			m, _ := s.nodes[lead].node.meta.State().Member(leaves.id)
-			voters := s.controllers()
-			votes := slices.Contains(voters, leaves.id)
-			if gone = m.State == controller.Left && !votes; gone || m.State != controller.Left {
-				continue
-			}
-			if with++; len(voters) != 5 {
-				t.Fatalf("another vote went first: %v", voters)
-			}
+		if voters := s.controllers(); len(voters) != 5 || !slices.Contains(voters, leaves.id) {
+			t.Fatalf("the voters are %v: this test shows nothing", voters)
 		}
-		if with == 0 {
-			t.Error("it left without a vote: this test shows nothing")
+		before := len(log.String())
+		s.do("leave", func(ctx context.Context) error { return s.live(lead).admin.Leave(ctx, leaves.id) })
+		s.until("it has left and has no vote", func() bool {
+			return s.member(s.number(leaves.id)).State == controller.Left && !slices.Contains(s.controllers(), leaves.id)
+		})
+		synctest.Wait()
+		// The steps may all happen at one virtual instant, so polling cannot observe their order.
+		_, steps, _ := strings.Cut(log.String()[before:], "group=controller step=")
+		if first, _, _ := strings.Cut(steps, "\n"); !strings.HasPrefix(first, "remove replica="+string(leaves.id)) {
+			t.Errorf("the first configuration change is %q, want the removal of %s", first, leaves.id)
 		}
 		s.do("drain", func(ctx context.Context) error { return s.live(lead).admin.Drain(ctx, s.nodes[lead].id, true) })
 	})
 }
 
-// controllers are who votes in the controller's group, as its leader has it.
+// controllers returns the voters in the controller leader's configuration.
 func (s *sim) controllers() (voters []fsm.NodeID) {
 	conf, err := s.nodes[s.controllerLeader()].node.meta.Raft().Configuration()
 	if err != nil {
@@ -202,8 +202,7 @@ func (s *sim) controllers() (voters []fsm.NodeID) {
 	return voters
 }
 
-// handOver has a partition's leader hand over to another node at this moment, not
-// to the one named.
+// handOver starts a transfer of a partition's leadership to any node except not.
 func (s *sim) handOver(p fsm.PartitionID, not fsm.NodeID) {
 	for i := range s.nodes {
 		r := s.live(i).replicas.Get(p)
@@ -216,7 +215,7 @@ func (s *sim) handOver(p fsm.PartitionID, not fsm.NodeID) {
 		}
 		for _, m := range conf.Servers {
 			if m.Replica != r.Raft().Replica() && m.Replica.Node != not {
-				_ = r.Raft().TransferTo(m.Replica) // as it goes
+				_ = r.Raft().TransferTo(m.Replica) // best effort
 				return
 			}
 		}
