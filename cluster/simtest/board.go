@@ -3,8 +3,11 @@ package simtest
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
+
+	"cairn/fsm"
 )
 
 // checkPoints verifies that a strong board includes all points acknowledged before the read
@@ -22,22 +25,22 @@ func checkPoints(e *history) (findings []string) {
 		}
 		least, most := int64(0), int64(0)
 		for _, a := range awards {
-			if a.acked < op.Call {
-				least += a.points
-			}
-			if a.called <= op.Return {
-				most += a.points
+			switch {
+			case a.acked < op.Call:
+				least, most = least+a.points, most+a.points
+			case a.called <= op.Return:
+				least, most = least+min(a.points, 0), most+max(a.points, 0)
 			}
 		}
 		if total < least || total > most {
-			findings = append(findings, fmt.Sprintf("the board from node %d at %v totals %d points, but %d were acknowledged earlier and %d were submitted",
+			findings = append(findings, fmt.Sprintf("the board from node %d at %v totals %d points, but the writes before and during the read allow only %d to %d",
 				op.Node, op.Return, total, least, most))
 		}
 	}
 	return findings
 }
 
-// award is a submission that earned points.
+// award is a write that changed a score.
 type award struct {
 	points int64
 	called time.Duration // start of the first attempt
@@ -49,6 +52,7 @@ func (e *history) awards() (out []award) {
 	for _, team := range e.teams {
 		final, _ := e.recorded(team)
 		kept := byKey(final)
+		out = append(out, e.changeAwards(team)...)
 		for key, attempts := range e.attempts[team] {
 			a := award{called: attempts[0].Call, acked: e.end, points: kept[key].Points}
 			for _, op := range attempts {
@@ -87,26 +91,17 @@ func checkBoard(e *history) (findings []string) {
 	return findings
 }
 
-// board computes the leaderboard from the histories: by score, then by the time it was reached.
-// Tied teams share a rank and are ordered by id. Every clue has points, so that time is the time
-// of the last solve.
+// board computes the leaderboard from the timelines: by score, then by the time of the last own
+// solve, since every clue has points. Tied teams share a rank and are ordered by id.
 func (e *history) board() (rows []Row) {
+	lastScore := map[fsm.TeamID]fsm.Time{}
 	for _, team := range e.teams {
-		final, _ := e.recorded(team)
-		row := Row{Team: team}
-		for _, r := range final {
-			if r.Verdict == "correct" {
-				row.Score += r.Points
-				row.Solves++
-				row.LastSolve = max(row.LastSolve, r.At)
-			}
-		}
-		if row.Solves > 0 {
-			rows = append(rows, row)
+		if row, at := standing(team, e.timeline(team)); row.Solves > 0 || row.Score != 0 {
+			rows, lastScore[team] = append(rows, row), cmp.Or(at, math.MaxInt64)
 		}
 	}
 	before := func(a, b Row) int {
-		return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.LastSolve, b.LastSolve))
+		return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(lastScore[a.Team], lastScore[b.Team]))
 	}
 	slices.SortFunc(rows, func(a, b Row) int { return cmp.Or(before(a, b), cmp.Compare(a.Team, b.Team)) })
 	for i := range rows {

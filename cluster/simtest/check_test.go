@@ -16,10 +16,14 @@ func audited(ops []Op, results ...Result) []Op {
 	for i := range ops {
 		ops[i].Call, ops[i].Return = ops[i].Call*time.Second, ops[i].Return*time.Second
 	}
-	e := &history{histories: map[fsm.TeamID][]*Op{"a": {{Outcome: OK, Results: results}}}, teams: []fsm.TeamID{"a"}}
+	var timeline []Entry
+	for _, r := range results {
+		timeline = append(timeline, r.entry())
+	}
+	e := &history{histories: map[fsm.TeamID][]*Op{"a": {{Outcome: OK, Timeline: timeline}}}, teams: []fsm.TeamID{"a"}}
 	for n := range 3 {
 		ops = append(
-			ops, Op{Node: n, Kind: History, Team: "a", Outcome: OK, Results: results, Call: 100 * time.Second, Return: 101 * time.Second},
+			ops, Op{Node: n, Kind: History, Team: "a", Outcome: OK, Results: results, Timeline: timeline, Call: 100 * time.Second, Return: 101 * time.Second},
 			Op{Node: n, Kind: FinalBoard, Outcome: OK, Board: e.board(), Call: 100 * time.Second, Return: 101 * time.Second},
 		)
 	}

@@ -23,12 +23,13 @@ func checkDurable(e *history) (findings []string) {
 			switch {
 			case read.Outcome != OK:
 				report("%s: node %d did not return its final history: %s", team, read.Node, read.Text)
-			case !slices.Equal(read.Results, first):
+			case !slices.Equal(read.Results, first) || !slices.Equal(read.Timeline, e.timeline(team)):
 				report("%s: the history on node %d differs from that on node %d", team, read.Node, e.histories[team][0].Node)
 			}
 		}
 		findings = append(findings, checkSequence(team, first)...)
 		findings = append(findings, e.compare(team, first)...)
+		findings = append(findings, e.checkTimeline(team, first)...)
 	}
 	return findings
 }

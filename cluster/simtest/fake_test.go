@@ -28,11 +28,12 @@ type fakeCluster struct {
 }
 
 type fakeTeam struct {
-	state   teamState
-	old     teamState // before the last submission
-	since   time.Time // time of the last submission
-	results []Result
-	keys    map[string]int
+	state    teamState
+	old      teamState // before the last write
+	since    time.Time // time of the last write
+	results  []Result
+	timeline []Entry
+	keys     map[string]int
 }
 
 func newFakeCluster(bug string) *fakeCluster {
@@ -114,7 +115,52 @@ func (t *fakeCluster) record(team *fakeTeam, clue fsm.ClueID, answer, key string
 	}
 	team.keys[key] = len(team.results)
 	team.results = append(team.results, r)
+	team.timeline = append(team.timeline, r.entry())
 	return r
+}
+
+func (t *fakeCluster) Change(_ context.Context, _ int, id fsm.TeamID, r Request) (Effect, error) {
+	defer t.enter()()
+	team := t.team(id)
+	before := team.state
+	if r.Type == TakeHint && t.bug == "charges hints twice" {
+		before.clues[clueIndex(r.Clue)].hintKey = ""
+	}
+	if r.Type == Adjust && t.bug == "counts adjustments twice" {
+		before.adjustments = slices.Clone(before.adjustments)
+		for i := range before.adjustments {
+			before.adjustments[i].Key = ""
+		}
+	}
+	next, effect, code := before.change(&r)
+	switch {
+	case code != "":
+		return Effect{}, &fsm.Error{Kind: fsm.KindByCode(code)}
+	case next.equal(before), r.Type == Undo && t.has("loses undos", 2):
+		return effect, nil
+	}
+	t.clock++
+	entry := Entry{Type: r.Type, Detail: r.Detail, Clue: r.Clue, ID: effect.ID, At: t.clock, Points: next.score - before.score, Score: next.score}
+	switch r.Type {
+	case Adjust:
+		entry.Reason = r.Key
+	case Undo:
+		a := next.adjustments[r.ID-1]
+		entry.ID, entry.Detail, entry.Clue = r.ID, a.Detail, a.Clue
+	}
+	team.old, team.since, team.state, team.timeline = team.state, time.Now(), next, append(team.timeline, entry)
+	switch {
+	case t.has("applies failed changes", 3):
+		return Effect{}, fsm.Errorf(fsm.Unavailable, "not applied")
+	case t.calls%5 == 0:
+		return Effect{}, fsm.Errorf(fsm.OutcomeUnknown, "response lost")
+	}
+	return effect, nil
+}
+
+func (t *fakeCluster) Timeline(_ context.Context, _ int, id fsm.TeamID) ([]Entry, error) {
+	defer t.enter()()
+	return slices.Clone(t.team(id).timeline), nil
 }
 
 func (t *fakeCluster) Team(_ context.Context, _ int, id fsm.TeamID) (State, error) {
@@ -150,7 +196,7 @@ func (t *fakeCluster) Board(context.Context, int) ([]Row, error) {
 	defer t.enter()()
 	e := &history{histories: map[fsm.TeamID][]*Op{}, teams: slices.Sorted(maps.Keys(t.teams))}
 	for id, team := range t.teams {
-		e.histories[id] = []*Op{{Outcome: OK, Results: slices.Clone(team.results)}}
+		e.histories[id] = []*Op{{Outcome: OK, Timeline: team.timeline}}
 	}
 	rows := e.board()
 	if t.has("forgets a team on the board", 2) && len(rows) > 0 {
@@ -256,6 +302,10 @@ func TestCheckersDetectBugs(t *testing.T) {
 	for bug, by := range map[string][]string{
 		"counts keys twice":           {"durable", "once"},
 		"replays a different result":  {"durable", "once"},
+		"charges hints twice":         {"durable", "linear"},
+		"counts adjustments twice":    {"durable", "linear"},
+		"loses undos":                 {"durable", "linear"},
+		"applies failed changes":      {"durable", "linear"},
 		"loses submissions":           {"durable"},
 		"rejects valid submissions":   {"linear"},
 		"applies failed submissions":  {"durable"},

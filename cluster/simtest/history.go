@@ -15,6 +15,7 @@ type history struct {
 	teams []fsm.TeamID  // sorted
 
 	attempts  map[fsm.TeamID]map[string][]*Op // by key, in call order
+	changes   map[fsm.TeamID]map[string][]*Op // by identity, in call order
 	histories map[fsm.TeamID][]*Op            // from the audit, one per node
 	edits     []*Op                           // acknowledged
 	numbers   map[uint64]int                  // document number by version, where known
@@ -25,7 +26,7 @@ type history struct {
 // the first; checkVersions reports the conflict.
 func newHistory(ops []Op) *history {
 	e := &history{
-		ops: ops, attempts: map[fsm.TeamID]map[string][]*Op{},
+		ops: ops, changes: map[fsm.TeamID]map[string][]*Op{}, attempts: map[fsm.TeamID]map[string][]*Op{},
 		histories: map[fsm.TeamID][]*Op{}, numbers: map[uint64]int{}, uncertain: map[string]bool{datedAnswer(0): true},
 	}
 	slices.SortStableFunc(e.ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) })
@@ -38,6 +39,11 @@ func newHistory(ops []Op) *history {
 				e.attempts[op.Team] = map[string][]*Op{}
 			}
 			e.attempts[op.Team][op.Key] = append(e.attempts[op.Team][op.Key], op)
+		case ChangeTeam:
+			if e.changes[op.Team] == nil {
+				e.changes[op.Team] = map[string][]*Op{}
+			}
+			e.changes[op.Team][op.Request.identity()] = append(e.changes[op.Team][op.Request.identity()], op)
 		case History:
 			e.histories[op.Team] = append(e.histories[op.Team], op)
 		case Edit, ReadHunt:

@@ -18,6 +18,7 @@ const linearTimeout = time.Minute
 var teamModel = porcupine.Model{
 	Init:              func() any { return teamState{} },
 	Step:              func(state, input, _ any) (bool, any) { return state.(teamState).step(input.(modelOp)) },
+	Equal:             func(a, b any) bool { return a.(teamState).equal(b.(teamState)) },
 	DescribeOperation: func(input, _ any) string { return fmt.Sprintf("%s -> %s", input, input.(modelOp).response()) },
 	DescribeState:     func(state any) string { return fmt.Sprint(state) },
 }
@@ -60,6 +61,7 @@ func checkLinear(e *history, diagramDir string) (findings []string) {
 func (e *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
 	final, _ := e.recorded(team)
 	kept := byKey(final)
+	out = e.changeOperations(team)
 	for key, attempts := range e.attempts[team] {
 		if op, ok := e.submission(attempts, kept, key); ok {
 			out = append(out, op)

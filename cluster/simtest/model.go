@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"cairn/fsm"
@@ -9,6 +10,16 @@ import (
 
 // teamState is a simple reference model of the rules for one team of the quiz.
 type teamState struct {
+	totals
+	adjustments []adjustment // shared between states, so never modified in place
+}
+
+func (s teamState) equal(o teamState) bool {
+	return s.totals == o.totals && slices.Equal(s.adjustments, o.adjustments)
+}
+
+// totals is the comparable part of a teamState.
+type totals struct {
 	recorded int
 	score    int64
 	solves   int
@@ -21,19 +32,27 @@ type clueModel struct {
 	attempts int
 	solved   bool
 	wrong    string
+
+	granted  int    // attempts added by adjustments
+	unlocks  int    // unlock adjustments in effect
+	solvedBy int    // the adjustment that solved it, or 0
+	hintKey  string // of the request that took the hint
+	hint     Effect // the response to that request
 }
 
 func (c clueModel) had(answer string) bool { return strings.Contains("\n"+c.wrong, "\n"+answer+"\n") }
 
 // unlocked reports whether the team can see clue i.
-func (s teamState) unlocked(i int) bool { return i != later || s.clues[free].solved }
+func (s teamState) unlocked(i int) bool {
+	return i != later || s.clues[free].solved || s.clues[i].solved || s.clues[i].unlocks > 0
+}
 
 // exhausted reports whether clue i has no attempts left.
 func (s teamState) exhausted(i int) bool {
-	return i == limited && !s.clues[i].solved && s.clues[i].attempts >= attemptLimit
+	return i == limited && !s.clues[i].solved && s.clues[i].attempts >= attemptLimit+s.clues[i].granted
 }
 
-// modelOp is an input to the model: a submission, a rejection or a read.
+// modelOp is an input to the model: a submission, a change, a rejection or a read.
 type modelOp struct {
 	op    *Op
 	clue  int
@@ -77,6 +96,8 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 // step reports whether an operation's result is valid in state s, and returns the next state.
 func (s teamState) step(m modelOp) (bool, teamState) {
 	switch {
+	case m.op.Kind == ChangeTeam:
+		return s.stepChange(m.op)
 	case m.reads():
 		return s.shows(m.op.State), s
 	case m.op.Kind == ReadBoard:
@@ -140,6 +161,8 @@ func (m modelOp) String() string {
 		return "read"
 	case m.op.Kind == ReadBoard:
 		return "board"
+	case m.op.Kind == ChangeTeam:
+		return fmt.Sprintf("%+v", *m.op.Request)
 	case m.op.Outcome == Rejected:
 		return fmt.Sprintf("%s %q rejected: %s", m.op.Clue, m.op.Answer, m.op.Code)
 	}
@@ -151,6 +174,8 @@ func (m modelOp) response() string {
 	switch {
 	case m.reads():
 		return fmt.Sprintf("%+v", *m.op.State)
+	case m.op.Effect != nil:
+		return fmt.Sprintf("%+v", *m.op.Effect)
 	case m.op.Result == nil:
 		return m.op.Code
 	}

@@ -17,6 +17,7 @@ type Kind string
 // The kinds of Op, with the fields that each uses.
 const (
 	Submit     Kind = "submit"     // Team, Clue, Answer, Key -> Result
+	ChangeTeam Kind = "change"     // a hint, an adjustment or an undo: Team, Request -> Effect
 	ReadTeam   Kind = "team"       // default read: Team -> State
 	StaleRead  Kind = "stale"      // Team -> State, Age
 	ReadBoard  Kind = "board"      // strong read: -> Board
@@ -24,7 +25,7 @@ const (
 	ReadHunt   Kind = "hunt"       // -> Version, Number
 	AdminTask  Kind = "admin"      // Text -> Code; the outcome is Unexpected if Code is not the required result
 	ReadTable  Kind = "table"      // one node's partition table: -> Table
-	History    Kind = "history"    // audit of a team's submissions: Team -> Results
+	History    Kind = "history"    // audit of a team: Team -> Results, Timeline
 	FinalBoard Kind = "finalboard" // audit of the board: -> Board
 	Hashes     Kind = "hashes"     // audit of the replicas' states: -> Hashes
 	Fault      Kind = "fault"      // an injected fault: Text; Return is its end
@@ -59,15 +60,18 @@ type Op struct {
 	Key         string     `json:"key,omitempty"`
 	Number      int        `json:"number,omitempty"`       // see Document
 	BaseVersion uint64     `json:"base_version,omitempty"` // the version that an Edit replaces
+	Request     *Request   `json:"request,omitempty"`
 
-	Result  *Result       `json:"result,omitempty"`
-	State   *State        `json:"state,omitempty"`
-	Age     time.Duration `json:"age,omitempty"` // staleness bound reported by the node
-	Board   []Row         `json:"board,omitempty"`
-	Version uint64        `json:"version,omitempty"`
-	Table   *Table        `json:"table,omitempty"`
-	Results []Result      `json:"results,omitempty"` // oldest first
-	Hashes  []Hash        `json:"hashes,omitempty"`
+	Effect   *Effect       `json:"effect,omitempty"`
+	Timeline []Entry       `json:"timeline,omitempty"` // oldest first
+	Result   *Result       `json:"result,omitempty"`
+	State    *State        `json:"state,omitempty"`
+	Age      time.Duration `json:"age,omitempty"` // staleness bound reported by the node
+	Board    []Row         `json:"board,omitempty"`
+	Version  uint64        `json:"version,omitempty"`
+	Table    *Table        `json:"table,omitempty"`
+	Results  []Result      `json:"results,omitempty"` // oldest first
+	Hashes   []Hash        `json:"hashes,omitempty"`
 }
 
 // Result is a recorded submission, as returned to its team.

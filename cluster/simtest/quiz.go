@@ -40,6 +40,8 @@ func init() {
 
 const (
 	attemptLimit = 3
+	hintID       = "tip" // every clue has this hint
+	hintCost     = 2
 	right        = "the right one"
 )
 
@@ -50,6 +52,7 @@ func Document(number int) []byte {
 	var list []clue
 	for i, id := range clueIDs {
 		c := clue{"id": id, "title": "A clue", "points": points[i], "answers": []any{right}}
+		c["hints"] = []clue{{"id": hintID, "text": "Think.", "cost": hintCost}}
 		switch {
 		case i == limited:
 			c["attempts"] = clue{"limit": attemptLimit}

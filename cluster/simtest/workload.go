@@ -21,6 +21,8 @@ type Cluster interface {
 	Nodes() int
 	// Submit sends one answer.
 	Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error)
+	// Change takes a hint as the team, or makes or undoes an adjustment as an organizer.
+	Change(ctx context.Context, node int, team fsm.TeamID, r Request) (Effect, error)
 	// Team reads a team with default consistency.
 	Team(ctx context.Context, node int, team fsm.TeamID) (State, error)
 	// StaleTeam is a stale read of a team. It also returns the staleness bound.
@@ -35,6 +37,8 @@ type Cluster interface {
 	Table(ctx context.Context, node int) (Table, error)
 	// History returns all of a team's submissions, oldest first, with default consistency.
 	History(ctx context.Context, node int, team fsm.TeamID) ([]Result, error)
+	// Timeline returns a team's submissions and changes, oldest first, with default consistency.
+	Timeline(ctx context.Context, node int, team fsm.TeamID) ([]Entry, error)
 	// Hashes returns the state hashes of all replicas, taken at one log index per partition. It is
 	// empty if they are unavailable.
 	Hashes(ctx context.Context, node int) ([]Hash, error)
@@ -88,6 +92,7 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 	p := &shared{}
 	for i := w.First; i < min(w.First+n, w.Clients); i++ {
 		all.Go(func() { newClient(w, p, c, log, i).play(ctx) })
+		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors+2+i).change(ctx, i) })
 	}
 	if w.First == 0 {
 		for i := range w.Editors {
@@ -107,7 +112,7 @@ type client struct {
 	id      int
 	rng     *rand.Rand
 	begin   time.Duration
-	sent    []Op // acknowledged submissions, some of which are retried much later
+	sent    []Op // acknowledged writes, some of which are retried much later
 }
 
 func newClient(w Workload, p *shared, c Cluster, log *Log, id int) *client {
@@ -126,8 +131,7 @@ func (c *client) wait(ctx context.Context, d time.Duration) bool {
 
 func (c *client) play(ctx context.Context) {
 	for n := 0; c.wait(ctx, c.Pause); n++ {
-		round := min(int((c.log.Now()-c.begin)/c.Round), c.Rounds-1)
-		team := TeamID(round*c.activeTeams() + c.id/c.PerTeam)
+		team := c.currentTeam(c.id)
 		switch r := c.rng.IntN(100); {
 		case r < 3:
 			c.call(Op{Kind: ReadBoard, Node: c.node()}, c.board)
@@ -141,6 +145,11 @@ func (c *client) play(ctx context.Context) {
 			c.submit(team, n)
 		}
 	}
+}
+
+func (c *client) currentTeam(player int) fsm.TeamID {
+	round := min(int((c.log.Now()-c.begin)/c.Round), c.Rounds-1)
+	return TeamID(round*c.activeTeams() + player/c.PerTeam)
 }
 
 func (c *client) node() int { return c.rng.IntN(c.cluster.Nodes()) }
@@ -217,6 +226,9 @@ func (c *client) call(op Op, do func(context.Context, *Op) error) Outcome {
 	if op.Outcome, op.Code = OutcomeOf(err); err != nil {
 		op.Text, op.State = err.Error(), nil
 	}
+	if op.Kind == ChangeTeam && op.Code == fsm.Conflict.String() {
+		op.Outcome = Rejected
+	}
 	c.log.Add(op)
 	return op.Outcome
 }
@@ -286,7 +298,9 @@ func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []
 		all.Go(func() {
 			for team := range w.Teams() {
 				c.callUntilOK(ctx, Op{Kind: History, Node: node, Team: TeamID(team)}, func(ctx context.Context, op *Op) (err error) {
-					op.Results, err = cluster.History(ctx, op.Node, op.Team)
+					if op.Results, err = cluster.History(ctx, op.Node, op.Team); err == nil {
+						op.Timeline, err = cluster.Timeline(ctx, op.Node, op.Team)
+					}
 					return err
 				})
 			}
