@@ -15,32 +15,35 @@ import (
 )
 
 func teamAdjust(a *app) *cobra.Command {
-	var clue, value, reason, key string
+	var clue, reason, key string
 	cmd := &cobra.Command{
-		Use:   "adjust HUNT TEAM KIND",
+		Use:   "adjust HUNT TEAM KIND [VALUE]",
 		Short: "Correct a team's score, time, attempts or clues",
 		Long: `Record a correction. The team sees it and its reason in its timeline, and "cairn team
 undo" reverses it. KIND is one of:
 
-  points          add --value points, which may be negative
-  time            add --value, a duration that may be negative, to the time penalty
-  attempts        grant --value more attempts at --clue
+  points          add VALUE points, which may be negative
+  time            add VALUE, a duration that may be negative, to the time penalty
+  attempts        grant VALUE more attempts at --clue
   cooldown_reset  reset the cooldown of --clue, or of all clues
   unlock          unlock --clue
   solve           mark --clue as solved and award its points
   unsolve         revoke the solve of --clue and its points`,
-		Example: `  cairn team adjust sample red points --value -10 --reason "used a phone"
-  cairn team adjust sample red time --value 5m --reason "started early"
+		Example: `  cairn team adjust sample red points -10 --reason "used a phone"
+  cairn team adjust sample red time 5m --reason "started early"
   cairn team adjust sample red solve --clue lighthouse --reason "the sign was missing"`,
-		Args:              cobra.ExactArgs(3),
+		Annotations:       map[string]string{freeLastArgument: ""},
+		Args:              cobra.RangeArgs(3, 4),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) (err error) {
 			if reason == "" {
 				return usagef("--reason is required: the team sees it in its timeline")
 			}
 			in := rest.NewAdjustment{Kind: args[2], Clue: fsm.ClueID(clue), Reason: reason}
-			if in.Value, err = adjustmentValue(in.Kind, value); err != nil {
-				return err
+			if len(args) > 3 {
+				if in.Value, err = adjustmentValue(in.Kind, args[3]); err != nil {
+					return err
+				}
 			}
 			adj, err := c.Adjust(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), in, key)
 			if err != nil {
@@ -51,26 +54,22 @@ undo" reverses it. KIND is one of:
 	}
 	f := cmd.Flags()
 	f.StringVar(&clue, "clue", "", "the `CLUE` to adjust")
-	f.StringVar(&value, "value", "", "`VALUE`: an integer, or for time a duration like 5m")
 	f.StringVar(&reason, "reason", "", "`TEXT` that the team sees (required)")
 	f.StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key counts once")
 	return cmd
 }
 
 func adjustmentValue(kind, value string) (json.RawMessage, error) {
-	if value == "" {
-		return nil, nil
-	}
 	if kind == "time" {
 		d, err := time.ParseDuration(value)
 		if err != nil {
-			return nil, usagef("--value must be a duration like 10m or -90s")
+			return nil, usagef("VALUE must be a duration like 10m or -90s")
 		}
 		return rest.DurationValue(d), nil
 	}
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
-		return nil, usagef("--value must be an integer")
+		return nil, usagef("VALUE must be an integer")
 	}
 	return rest.IntValue(n), nil
 }
