@@ -78,7 +78,7 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 
 // busiest returns the node that leads the most partitions.
 func (b *testbed) busiest(ctx context.Context) (int, error) {
-	list, err := b.client.Nodes(ctx)
+	list, err := b.client.Admin().Nodes(ctx)
 	if err != nil {
 		return 0, err
 	}

@@ -74,7 +74,7 @@ func (b *testbed) settle(ctx context.Context) error {
 	}
 	const stablePolls = 10
 	for stable := 0; stable < stablePolls; stable++ {
-		list, err := b.client.Partitions(ctx)
+		list, err := b.client.Admin().Partitions(ctx)
 		if err != nil {
 			return err
 		}

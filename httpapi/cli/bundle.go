@@ -160,7 +160,7 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 		{"cluster.json", func(context.Context) (any, error) { return status.Cluster, statusErr }},
 		{"nodes.json", func(context.Context) (any, error) { return nodes, statusErr }},
 		{"partitions.json", func(context.Context) (any, error) { return status.Partitions, statusErr }},
-		{"snapshots.json", func(ctx context.Context) (any, error) { return c.Snapshots(ctx) }},
+		{"snapshots.json", func(ctx context.Context) (any, error) { return c.Admin().Snapshots(ctx) }},
 	} {
 		if err := b.add(ctx, entry.name, func(ctx context.Context) ([]byte, error) {
 			v, err := entry.get(ctx)

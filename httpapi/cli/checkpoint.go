@@ -40,11 +40,11 @@ partition could not be checked.`,
 				return err
 			}
 			c.Timeout = timeout
-			out, err := c.Checkpoint(ctx, ids)
+			out, err := c.Admin().Checkpoint(ctx, ids)
 			if err != nil {
 				return err
 			}
-			nodes, err := c.Nodes(ctx)
+			nodes, err := c.Admin().Nodes(ctx)
 			if err != nil {
 				return err
 			}

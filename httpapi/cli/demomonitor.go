@@ -144,11 +144,11 @@ func (g *demoMonitor) observe(ctx context.Context) {
 }
 
 func (g *demoMonitor) countLeaders(ctx context.Context) string {
-	nodes, err := g.client.Nodes(ctx)
+	nodes, err := g.client.Admin().Nodes(ctx)
 	if err != nil {
 		return ""
 	}
-	parts, err := g.client.Partitions(ctx)
+	parts, err := g.client.Admin().Partitions(ctx)
 	if err != nil {
 		return ""
 	}

@@ -50,7 +50,7 @@ directory of a node that has left cannot be reused: rejoin with an empty one.`,
 			if name == "" {
 				name = "self"
 			}
-			n, err := c.Leave(ctx, name)
+			n, err := c.Admin().Leave(ctx, name)
 			if err != nil {
 				return err
 			}
@@ -81,7 +81,7 @@ it. Its data directory cannot be reused.`,
 			if !force {
 				return usagef("removal is permanent and only for dead nodes; confirm with --force. For a live node use \"cairn leave\"")
 			}
-			n, err := c.Remove(ctx, node)
+			n, err := c.Admin().Remove(ctx, node)
 			if err != nil {
 				return err
 			}
@@ -112,7 +112,7 @@ undrain". The node keeps its replicas as followers.`,
 		Example: "  cairn drain --node n2",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			n, err := c.Drain(ctx, node)
+			n, err := c.Admin().Drain(ctx, node)
 			if err != nil {
 				return err
 			}
@@ -135,7 +135,7 @@ func undrainCommand(a *app) *cobra.Command {
 		Example: "  cairn undrain --node n2",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			n, err := c.Undrain(ctx, node)
+			n, err := c.Admin().Undrain(ctx, node)
 			if err != nil {
 				return err
 			}
@@ -229,11 +229,11 @@ func await(ctx context.Context, a *app, c *client.Client, n *rest.Node, timeout 
 // pollNode fetches a node's progress. It also adds the other nodes' addresses to c, because the
 // responding node may be the one that is leaving.
 func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress, *rest.Node, error) {
-	nodes, err := c.Nodes(ctx)
+	nodes, err := c.Admin().Nodes(ctx)
 	if err != nil {
 		return nodeProgress{}, nil, err
 	}
-	parts, err := c.Partitions(ctx)
+	parts, err := c.Admin().Partitions(ctx)
 	if err != nil {
 		return nodeProgress{}, nil, err
 	}

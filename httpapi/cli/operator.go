@@ -118,11 +118,11 @@ later.`,
 			if err != nil {
 				return err
 			}
-			p, err := c.Transfer(ctx, ids[0], args[1])
+			p, err := c.Admin().Transfer(ctx, ids[0], args[1])
 			if err != nil {
 				return err
 			}
-			nodes, err := c.Nodes(ctx)
+			nodes, err := c.Admin().Nodes(ctx)
 			if err != nil {
 				return err
 			}

@@ -45,11 +45,11 @@ Without --accept-loss, the command only shows what it would do.`,
 			if err != nil {
 				return err
 			}
-			out, err := c.Recover(ctx, ids, accept)
+			out, err := c.Admin().Recover(ctx, ids, accept)
 			if err != nil {
 				return err
 			}
-			nodes, err := c.Nodes(ctx)
+			nodes, err := c.Admin().Nodes(ctx)
 			if err != nil {
 				return err
 			}

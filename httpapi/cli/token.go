@@ -43,7 +43,7 @@ func tokenCreate(a *app) *cobra.Command {
 				in.TTL = ttl.String()
 			}
 			in.Hunt = fsm.HuntID(hunt)
-			made, err := c.CreateToken(ctx, in)
+			made, err := c.Admin().CreateToken(ctx, in)
 			if err != nil {
 				return err
 			}
@@ -70,7 +70,7 @@ func tokenRevoke(a *app) *cobra.Command {
 		Short: "Revoke a token by its id",
 		Args:  cobra.ExactArgs(1),
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			if err := c.RevokeToken(ctx, args[0]); err != nil {
+			if err := c.Admin().RevokeToken(ctx, args[0]); err != nil {
 				return err
 			}
 			fmt.Fprintf(a.Stderr, "Revoked token %s.\n", args[0])
@@ -87,7 +87,7 @@ func tokenList(a *app) *cobra.Command {
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			all := &rest.Tokens{Tokens: []rest.Token{}}
 			err := pages(func(token string) (string, error) {
-				page, err := c.Tokens(ctx, client.Page{Size: maxPage, Token: token})
+				page, err := c.Admin().Tokens(ctx, client.Page{Size: maxPage, Token: token})
 				if err != nil {
 					return "", err
 				}

@@ -155,20 +155,20 @@ func playOperator(t *testing.T, c *client.Client) {
 	check(t, "WhoAmI", err == nil && who.Role == "admin", err)
 	routing, err := c.Routing(ctx)
 	check(t, "Routing", err == nil && len(routing.Partitions) == 1, err)
-	cl, err := c.Cluster(ctx)
+	cl, err := c.Admin().Cluster(ctx)
 	check(t, "Cluster", err == nil && cl.Hunts == 1, err)
-	nodes, err := c.Nodes(ctx)
+	nodes, err := c.Admin().Nodes(ctx)
 	check(t, "Nodes", err == nil && len(nodes.Nodes) == 1, err)
-	parts, err := c.Partitions(ctx)
+	parts, err := c.Admin().Partitions(ctx)
 	check(t, "Partitions", err == nil && len(parts.Partitions) == 1, err)
-	snaps, err := c.Snapshots(ctx)
+	snaps, err := c.Admin().Snapshots(ctx)
 	check(t, "Snapshots", err == nil && len(snaps.Snapshots) == 1, err)
-	tok, err := c.CreateToken(ctx, rest.NewToken{Role: "join"})
+	tok, err := c.Admin().CreateToken(ctx, rest.NewToken{Role: "join"})
 	check(t, "CreateToken", err == nil && tok.Secret != "" && tok.ExpiresAt != nil, err)
-	toks, err := c.Tokens(ctx, client.Page{})
+	toks, err := c.Admin().Tokens(ctx, client.Page{})
 	check(t, "Tokens", err == nil && len(toks.Tokens) == 4, err)
-	check(t, "RevokeToken", true, c.RevokeToken(ctx, tok.ID))
-	check(t, "RevokeToken again", fsm.KindOf(c.RevokeToken(ctx, tok.ID)) == fsm.NotFound, nil)
+	check(t, "RevokeToken", true, c.Admin().RevokeToken(ctx, tok.ID))
+	check(t, "RevokeToken again", fsm.KindOf(c.Admin().RevokeToken(ctx, tok.ID)) == fsm.NotFound, nil)
 	text, err := c.Ready(ctx)
 	check(t, "Ready", strings.Contains(text, "[+]disk ok"), err)
 	_, err = c.Live(ctx)
@@ -212,7 +212,7 @@ func TestRetries(t *testing.T) {
 		return err
 	}
 	bare := func(c *client.Client) error {
-		_, err := c.CreateToken(context.Background(), rest.NewToken{})
+		_, err := c.Admin().CreateToken(context.Background(), rest.NewToken{})
 		return err
 	}
 	for _, tt := range []struct {
@@ -269,7 +269,7 @@ func TestNextNode(t *testing.T) {
 	}
 	alone := dial(t, deadAddress(t))
 	alone.Attempts = 1
-	if _, err := alone.CreateToken(context.Background(), rest.NewToken{}); !errors.Is(err, client.ErrUnreachable) || fsm.KindOf(err) != fsm.Unavailable {
+	if _, err := alone.Admin().CreateToken(context.Background(), rest.NewToken{}); !errors.Is(err, client.ErrUnreachable) || fsm.KindOf(err) != fsm.Unavailable {
 		t.Errorf("got %v", err)
 	}
 }
@@ -340,7 +340,7 @@ func TestFinalError(t *testing.T) {
 	cl := dial(t, addr, deadAddress(t))
 	cl.Attempts = 4
 	c.Fault = func(string) error { return fsm.Errorf(fsm.Unavailable, "no quorum") }
-	if _, err := cl.Nodes(t.Context()); fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "no quorum") {
+	if _, err := cl.Admin().Nodes(t.Context()); fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "no quorum") {
 		t.Errorf("got %v", err)
 	}
 	tries := 0

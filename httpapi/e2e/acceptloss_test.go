@@ -137,7 +137,7 @@ func (c *lossy) all(clue fsm.ClueID, key string) {
 
 // even returns an error unless all replicas have applied the same entries.
 func (c *lossy) even() error {
-	parts, err := c.admin().Partitions(c.t.Context())
+	parts, err := c.admin().Admin().Partitions(c.t.Context())
 	if err != nil {
 		return err
 	}

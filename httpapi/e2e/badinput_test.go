@@ -103,7 +103,7 @@ func checkNoEffect(t *testing.T, c *cluster, doc document) {
 	if err != nil || s.Teams != 2 || s.Submissions["correct"]+s.Submissions["incorrect"] != 0 {
 		t.Errorf("the hunt has %s (%v), want 2 teams and no submissions", show(s), err)
 	}
-	tokens, err := c.admin().Tokens(t.Context(), client.Page{})
+	tokens, err := c.admin().Admin().Tokens(t.Context(), client.Page{})
 	if err != nil || len(tokens.Tokens) != 3 { // two from bootstrap, and the expired one
 		t.Errorf("the cluster has the tokens %s (%v), want 3", show(tokens), err)
 	}
@@ -121,7 +121,7 @@ func forged(token string) string {
 // expiredToken creates a short-lived token and uses it until it expires.
 func expiredToken(t *testing.T, c *cluster) {
 	const ttl = 2 * time.Second
-	made, err := c.admin().CreateToken(t.Context(), rest.NewToken{Role: "organizer", TTL: ttl.String()})
+	made, err := c.admin().Admin().CreateToken(t.Context(), rest.NewToken{Role: "organizer", TTL: ttl.String()})
 	if err != nil {
 		t.Fatal(err)
 	}

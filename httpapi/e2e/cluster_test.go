@@ -116,7 +116,7 @@ func (c *cluster) settled() error {
 	}
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
 	defer cancel()
-	nodes, err := c.admin().Nodes(ctx)
+	nodes, err := c.admin().Admin().Nodes(ctx)
 	if err != nil {
 		return err
 	}

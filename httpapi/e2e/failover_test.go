@@ -91,11 +91,11 @@ func (f *failover) choose(teams []fsm.TeamID) {
 func (f *failover) led() (by [][]int, controller int) {
 	f.c.t.Helper()
 	cl, ctx := f.c.admin(), f.c.t.Context()
-	nodes, err := cl.Nodes(ctx)
+	nodes, err := cl.Admin().Nodes(ctx)
 	if err != nil {
 		f.c.t.Fatal(err)
 	}
-	parts, err := cl.Partitions(ctx)
+	parts, err := cl.Admin().Partitions(ctx)
 	if err != nil {
 		f.c.t.Fatal(err)
 	}

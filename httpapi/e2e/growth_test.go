@@ -57,7 +57,7 @@ func TestThirtyAtOnce(t *testing.T) {
 	c.addNodes(30)
 	t.Logf("thirty nodes joined within %v", time.Since(began).Round(100*time.Millisecond))
 	c.spread("thirty at once")
-	nodes, err := c.admin().Nodes(t.Context())
+	nodes, err := c.admin().Admin().Nodes(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

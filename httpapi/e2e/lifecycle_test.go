@@ -159,7 +159,7 @@ func rotateTokens(t *testing.T, c *cluster) {
 func revokeTokens(t *testing.T, c *cluster) {
 	for n := range rounds {
 		by := n % c.Nodes()
-		made, err := c.at(by, c.AdminToken()).CreateToken(t.Context(), rest.NewToken{Role: "organizer"})
+		made, err := c.at(by, c.AdminToken()).Admin().CreateToken(t.Context(), rest.NewToken{Role: "organizer"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -168,7 +168,7 @@ func revokeTokens(t *testing.T, c *cluster) {
 				t.Errorf("round %d: a new token is %s (%v) to %s", n, show(who), err, node)
 			}
 		})
-		if err := c.at(by, c.AdminToken()).RevokeToken(t.Context(), made.ID); err != nil {
+		if err := c.at(by, c.AdminToken()).Admin().RevokeToken(t.Context(), made.ID); err != nil {
 			t.Fatal(err)
 		}
 		c.everywhere(made.Secret, by, func(cl *client.Client, node string) {
@@ -304,7 +304,7 @@ func TestAddressChange(t *testing.T) {
 		})
 	}
 	eventually(t, settleWithin, "the others know the node's new address", func() error {
-		nodes, err := c.at(0, c.AdminToken()).Nodes(t.Context())
+		nodes, err := c.at(0, c.AdminToken()).Admin().Nodes(t.Context())
 		if err == nil && !slices.ContainsFunc(nodes.Nodes, func(n rest.Node) bool { return "http://"+n.HTTP == moved && n.State == "alive" }) {
 			err = fmt.Errorf("they know %s, and it is at %s", show(nodes), moved)
 		}

@@ -96,11 +96,11 @@ func (w *lostGroups) choose() {
 func (w *lostGroups) voters() func(fsm.TeamID) []int {
 	t, cl := w.c.t, w.c.admin()
 	t.Helper()
-	nodes, err := cl.Nodes(t.Context())
+	nodes, err := cl.Admin().Nodes(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	parts, err := cl.Partitions(t.Context())
+	parts, err := cl.Admin().Partitions(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

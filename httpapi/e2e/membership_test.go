@@ -175,11 +175,11 @@ func (c *cluster) spread(after string, gone ...int) {
 func (c *cluster) spreadOut(gone []int) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 	defer cancel()
-	nodes, err := c.admin().Nodes(ctx)
+	nodes, err := c.admin().Admin().Nodes(ctx)
 	if err != nil {
 		return err
 	}
-	parts, err := c.admin().Partitions(ctx)
+	parts, err := c.admin().Admin().Partitions(ctx)
 	if err != nil {
 		return err
 	}

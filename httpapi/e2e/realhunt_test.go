@@ -178,7 +178,7 @@ func between(rng *rand.Rand, least, most time.Duration) time.Duration {
 
 // controllerLeader is the node that leads the controller's group.
 func (c *cluster) controllerLeader(ctx context.Context) (int, error) {
-	cl, err := c.admin().Cluster(ctx)
+	cl, err := c.admin().Admin().Cluster(ctx)
 	if err != nil {
 		return 0, err
 	}

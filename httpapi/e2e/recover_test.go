@@ -168,7 +168,7 @@ func (c *cluster) guess(hunt fsm.HuntID, file string, n int, known bool) {
 func (c *cluster) awaitSnapshots(partitions int) {
 	c.t.Helper()
 	eventually(c.t, recoverWithin, "snapshots of all partitions", func() error {
-		list, err := c.admin().Snapshots(c.t.Context())
+		list, err := c.admin().Admin().Snapshots(c.t.Context())
 		if err == nil && len(list.Snapshots) != partitions {
 			err = fmt.Errorf("the register has %s", show(list.Snapshots))
 		}

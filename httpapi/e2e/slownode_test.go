@@ -41,7 +41,7 @@ func TestSlowNode(t *testing.T) {
 // controller returns the controller's leader or, if leads is false, another node.
 func (c *cluster) controller(leads bool) int {
 	c.t.Helper()
-	nodes, err := c.admin().Nodes(c.t.Context())
+	nodes, err := c.admin().Admin().Nodes(c.t.Context())
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -60,11 +60,11 @@ func (c *cluster) controller(leads bool) int {
 func (c *cluster) slowAndLeads(i int, slow, leads bool) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 	defer cancel()
-	nodes, err := c.admin().Nodes(ctx)
+	nodes, err := c.admin().Admin().Nodes(ctx)
 	if err != nil {
 		return err
 	}
-	parts, err := c.admin().Partitions(ctx)
+	parts, err := c.admin().Admin().Partitions(ctx)
 	if err != nil {
 		return err
 	}

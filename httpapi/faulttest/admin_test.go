@@ -72,7 +72,7 @@ func (r *remote) CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int
 }
 
 func (r *remote) CreateToken(ctx context.Context, node int, hunt fsm.HuntID) (id, token string, err error) {
-	t, err := r.organizer(node).CreateToken(ctx, rest.NewToken{Role: "organizer", Hunt: hunt})
+	t, err := r.organizer(node).Admin().CreateToken(ctx, rest.NewToken{Role: "organizer", Hunt: hunt})
 	if err != nil {
 		return "", "", err
 	}
@@ -80,7 +80,7 @@ func (r *remote) CreateToken(ctx context.Context, node int, hunt fsm.HuntID) (id
 }
 
 func (r *remote) RevokeToken(ctx context.Context, node int, id string) error {
-	return r.organizer(node).RevokeToken(ctx, id)
+	return r.organizer(node).Admin().RevokeToken(ctx, id)
 }
 
 func (r *remote) ListTeams(ctx context.Context, node int, hunt fsm.HuntID, token string) error {

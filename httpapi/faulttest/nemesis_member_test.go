@@ -29,11 +29,11 @@ const (
 func drain(r *rig, rng *rand.Rand) (string, func(), error) {
 	victim := leading(r, rng)[0]
 	name := r.Name(victim)
-	if _, err := r.admin(20, r.wanted()...).Drain(r.ctx, name); err == nil {
+	if _, err := r.admin(20, r.wanted()...).Admin().Drain(r.ctx, name); err == nil {
 		r.count.add("drained", 1)
 	}
 	return "drain " + name, func() {
-		if _, err := r.admin(50, r.wanted()...).Undrain(r.ctx, name); err != nil {
+		if _, err := r.admin(50, r.wanted()...).Admin().Undrain(r.ctx, name); err != nil {
 			r.logf("undrain %s: %v", name, err)
 		}
 	}, nil
@@ -89,7 +89,7 @@ func (r *rig) leave(rng *rand.Rand, target int) {
 	m, name, begin := r.nodes[target], r.Name(target), time.Now()
 	m.expect(false)
 	err := r.poll(leaveWithin, func() error {
-		_, err := r.admin(1, r.randomNode(rng)).Leave(r.ctx, name)
+		_, err := r.admin(1, r.randomNode(rng)).Admin().Leave(r.ctx, name)
 		return err
 	})
 	if err != nil {

@@ -154,7 +154,7 @@ func (r *rig) leader(rng *rand.Rand) int {
 func (r *rig) controller(rng *rand.Rand) int {
 	found := -1
 	r.queryAny(rng, func(ctx context.Context, cl *client.Client) error {
-		cluster, err := cl.Cluster(ctx)
+		cluster, err := cl.Admin().Cluster(ctx)
 		if err != nil {
 			return err
 		}

@@ -254,7 +254,7 @@ func differ(hashes []simtest.Hash) bool {
 
 // checkpoint runs one consistency check and reports whether all replicas agree.
 func (r *remote) checkpoint(ctx context.Context, node int) (out []simtest.Hash, same bool, err error) {
-	list, err := r.at(node, r.Admin).Checkpoint(ctx, nil)
+	list, err := r.at(node, r.Admin).Admin().Checkpoint(ctx, nil)
 	if err != nil {
 		return nil, false, err
 	}

@@ -351,7 +351,7 @@ func (r *rig) healthy() error {
 			return fmt.Errorf("%s: %w: %s", r.Name(i), err, checks)
 		}
 	}
-	parts, err := r.admin(1, want...).Partitions(ctx)
+	parts, err := r.admin(1, want...).Admin().Partitions(ctx)
 	if err != nil {
 		return err
 	}

@@ -256,7 +256,7 @@ func (c *Cluster) Settled(ctx context.Context) error {
 
 // unsettled returns the reason why the cluster has not settled, or "".
 func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
-	nodes, err := cl.Nodes(ctx)
+	nodes, err := cl.Admin().Nodes(ctx)
 	if err != nil {
 		return err.Error()
 	}
@@ -269,7 +269,7 @@ func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 	if alive != c.Nodes() {
 		return fmt.Sprintf("%d of %d nodes are alive", alive, c.Nodes())
 	}
-	parts, err := cl.Partitions(ctx)
+	parts, err := cl.Admin().Partitions(ctx)
 	if err != nil {
 		return err.Error()
 	}
