@@ -16,8 +16,8 @@ import (
 	"cairn/store"
 )
 
-// BenchmarkSubmit measures submissions through three nodes in one process, over
-// real sockets and with real syncs: everything but HTTP.
+// BenchmarkSubmit measures submissions through three nodes in one process, with real sockets and
+// fsync but without HTTP.
 func BenchmarkSubmit(b *testing.B) {
 	nodes, h := benchCluster(b, 1024)
 	var n atomic.Int64
@@ -53,7 +53,7 @@ const benchHunt = `{"id":"h","title":"H","attempts":{"cooldown":"none"},"clues":
 func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 	b.Helper()
 	var nodes []*Node
-	var told membership.InitialTokens
+	var reported membership.InitialTokens
 	for i := range 3 {
 		dir, err := store.Open(b.TempDir()+"/data", store.Options{})
 		if err != nil {
@@ -68,9 +68,9 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 			Attach: attachGame, Version: "bench", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { b.Error(err) },
 		}
 		if i > 0 {
-			conf.Join, conf.JoinToken = []string{nodes[0].conf.Advertise}, told.JoinToken
+			conf.Join, conf.JoinToken = []string{nodes[0].conf.Advertise}, reported.JoinToken
 		}
-		n, err := Open(b.Context(), conf, func(f membership.InitialTokens) error { told = f; return nil })
+		n, err := Open(b.Context(), conf, func(f membership.InitialTokens) error { reported = f; return nil })
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -101,7 +101,7 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 	return nodes, h
 }
 
-// waitEven waits until the leaderships are where the table prefers them.
+// waitEven waits until every partition is led by its preferred leader.
 func waitEven(b *testing.B, nodes []*Node) {
 	b.Helper()
 	for start := time.Now(); ; time.Sleep(100 * time.Millisecond) {

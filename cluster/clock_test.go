@@ -19,12 +19,12 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestClockEndsNoHunt: a hunt that has half an hour to go is not over because the clock of a
-// partition's leader, or of the controller's, is an hour ahead, for a second or for good.
-func TestClockEndsNoHunt(t *testing.T) {
+// TestClockJumpEndsNoHunt checks that a hunt does not end early when the clock of a partition's or
+// the controller's leader jumps an hour ahead, briefly or permanently.
+func TestClockJumpEndsNoHunt(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
-		of    uint32 // group whose leader's clock it is
+		of    uint32 // the group whose leader has the wrong clock
 		lasts time.Duration
 	}{
 		{"partition, for a second", rpc.GroupOf(0), time.Second},
@@ -74,18 +74,18 @@ func wrongClock(t *testing.T, of uint32, lasts time.Duration) {
 			t.Fatalf("after %v: %v", time.Since(begin), err)
 		}
 		if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*clock.MaxSkew {
-			t.Errorf("after %v a submission is dated %v off", time.Since(begin), off)
+			t.Errorf("after %v a submission's timestamp is off by %v", time.Since(begin), off)
 		}
 		time.Sleep(time.Second)
 	}
 }
 
-// TestClockKeepsNoToken: a node that is cut off stops honoring a revoked token, though the
-// controller's leader had its clock an hour ahead for a moment, or its own is an hour late.
-func TestClockKeepsNoToken(t *testing.T) {
+// TestClockJumpDelaysNoRevocation checks that an isolated node stops accepting a revoked token,
+// even if the leader's clock was briefly an hour ahead or its own is an hour behind.
+func TestClockJumpDelaysNoRevocation(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
-		leader, own time.Duration // how far their clocks are ahead for half a minute
+		leader, own time.Duration // clock offsets, for half a minute
 	}{{"right clocks", 0, 0}, {"leader ahead", time.Hour, 0}, {"own clock late", 0, -time.Hour}} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { revokeBehind(t, tt.leader, tt.own) })
@@ -125,13 +125,13 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	if p, err := w.nodeAt(cut).auth.Authenticate(ctx, text); err == nil {
-		t.Errorf("the token still opens as %s", p.Role)
+		t.Errorf("the token still authenticates as %s", p.Role)
 	}
 	w.net.repair()
 }
 
-// TestWrongClockLeads: a node whose clock is known to be an hour ahead leads nothing, until
-// another one dies. What it then dates ends no hunt that has half an hour to go.
+// TestWrongClockLeads checks that a node with a known clock offset leads only after another node
+// fails, and then uses the corrected time.
 func TestWrongClockLeads(t *testing.T) {
 	for _, nodes := range []int{3, 4} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
@@ -140,8 +140,8 @@ func TestWrongClockLeads(t *testing.T) {
 	}
 }
 
-// hourAhead sets the clock of a node an hour ahead and gives the others time to find out. It
-// returns who leads the controller, that node and one that may die.
+// hourAhead sets a node's clock an hour ahead and waits until that is detected. It returns the
+// controller's leader, that node, and a third one.
 func (w *faultWorld) hourAhead() (lead, wrong, dies int) {
 	n := len(w.nodes)
 	lead = w.sim.leads(rpc.ControllerGroup)
@@ -177,19 +177,19 @@ func wrongClockLeads(t *testing.T, nodes int) {
 				t.Fatalf("team %d: %v", i, err)
 			}
 			if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*clock.MaxSkew {
-				t.Fatalf("team %d: a submission is dated %v off", i, off)
+				t.Fatalf("team %d: a submission's timestamp is off by %v", i, off)
 			}
 		}
 		leads()
 		time.Sleep(time.Second)
 	}
 	if led == 0 {
-		t.Error("it never had to lead: this shows nothing")
+		t.Error("vacuous test: the node never led")
 	}
 }
 
-// TestWrongClockAfterRestart: all nodes start again at once, one with its clock an hour off. What
-// it dates before the others have told it so would end hunts for all teams of its partitions.
+// TestWrongClockAfterRestart restarts all nodes, one with its clock an hour off. That node must
+// not timestamp commands before its clock has been compared with the others'.
 func TestWrongClockAfterRestart(t *testing.T) {
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		for wrong := range 3 {
@@ -229,7 +229,7 @@ func wrongClockAfterRestart(t *testing.T, wrong int, off time.Duration) {
 				first = time.Since(begin)
 			}
 			if off := time.Until(sub.At.Std()); off.Abs() > 2*clock.MaxSkew {
-				t.Fatalf("after %v, team %d: a submission is dated %v off", time.Since(begin), i, off)
+				t.Fatalf("after %v, team %d: a submission's timestamp is off by %v", time.Since(begin), i, off)
 			}
 		}
 		time.Sleep(50 * time.Millisecond)
@@ -239,9 +239,9 @@ func wrongClockAfterRestart(t *testing.T, wrong int, off time.Duration) {
 	}
 }
 
-// TestClockSetRight: of three nodes one has a clock an hour ahead and another dies. Then the
-// operator sets the clock right: the node must not be an hour late from then on.
-func TestClockSetRight(t *testing.T) {
+// TestClockCorrected sets a wrong clock right when too few nodes are left for a comparison. The
+// node must stop subtracting the old offset.
+func TestClockCorrected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const teams = 16
 		w := newFaultWorld(t, 3, 8, teams, DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
@@ -251,10 +251,10 @@ func TestClockSetRight(t *testing.T) {
 		lead, wrong, dies := w.hourAhead()
 		w.die(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)
 		time.Sleep(30 * time.Second)
-		w.nodes[wrong].skew.Store(0) // the operator sets it right
+		w.nodes[wrong].skew.Store(0)
 		time.Sleep(time.Minute)
 		if off := time.Until(w.nodes[wrong].node.clock.Now()); off.Abs() > clock.MaxSkew {
-			t.Errorf("a minute after its clock was set right the node gives a time that is %v off", off)
+			t.Errorf("a minute after its clock was corrected the node's time is off by %v", off)
 		}
 		for n := range 30 {
 			for i := range teams {
@@ -263,7 +263,7 @@ func TestClockSetRight(t *testing.T) {
 					t.Fatalf("team %d: %v", i, err)
 				}
 				if off := time.Until(sub.At.Std()); err == nil && off.Abs() > 2*clock.MaxSkew {
-					t.Fatalf("team %d: a submission is dated %v off", i, off)
+					t.Fatalf("team %d: a submission's timestamp is off by %v", i, off)
 				}
 			}
 			time.Sleep(time.Second)
@@ -271,8 +271,8 @@ func TestClockSetRight(t *testing.T) {
 	})
 }
 
-// TestClocksSetBack: all machines came up with their clocks hours ahead, one died, and then
-// the clocks are set right. Its replicas are made elsewhere all the same, not hours later.
+// TestClocksSetBack sets all clocks back by hours after a node has failed. Its replicas must still
+// be replaced on time.
 func TestClocksSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var ahead atomic.Int64
@@ -282,15 +282,15 @@ func TestClocksSetBack(t *testing.T) {
 		})
 		defer s.close()
 		s.crash(3)
-		s.until("the log says that it is down", func() bool { return s.member(3).State == controller.Down })
+		s.until("the node is marked down", func() bool { return s.member(3).State == controller.Down })
 		ahead.Store(0)
 		s.whole(3, 3)
 	})
 }
 
-// TestPatienceByOneClock: a node is down for a moment. Its replicas stay where they are, though
-// the machine's clock says that hours have passed: that was set, or is not what the log goes by.
-func TestPatienceByOneClock(t *testing.T) {
+// TestReassignmentUsesOneClock checks that a brief outage moves no replicas when the wall clock
+// differs from the log's time by hours.
+func TestReassignmentUsesOneClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimTuned(t, 4, simPartitions, func(_ *simNode, c *Config) {
 			c.Now = func() time.Time { return time.Now().Add(-2 * time.Hour) }
@@ -307,10 +307,10 @@ func TestPatienceByOneClock(t *testing.T) {
 		}
 		before := wishes()
 		s.crash(3)
-		s.until("the log says that it is down", func() bool { return s.member(3).State == controller.Down })
+		s.until("the node is marked down", func() bool { return s.member(3).State == controller.Down })
 		time.Sleep(DefaultReassignAfter / 2)
 		if now := wishes(); now != before || now == 0 {
-			t.Errorf("after half of the patience %d of its %d replicas are wished there", now, before)
+			t.Errorf("after half of the reassignment delay, %d of its %d replicas are still assigned to it", now, before)
 		}
 		s.whole(3, 3)
 	})

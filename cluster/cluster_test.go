@@ -14,7 +14,7 @@ import (
 	"cairn/fsm/game"
 )
 
-// TestClusterPlays founds a cluster of three and plays through every node.
+// TestClusterPlays bootstraps three nodes and submits through each of them.
 func TestClusterPlays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -48,8 +48,8 @@ func TestClusterPlays(t *testing.T) {
 	})
 }
 
-// TestClusterSurvivesEveryNode crashes each node in turn while answers go on:
-// every one that was acknowledged is there in the end, once.
+// TestClusterSurvivesEveryNode crashes each node in turn under load. Every acknowledged submission
+// must be recorded exactly once.
 func TestClusterSurvivesEveryNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -68,7 +68,7 @@ func TestClusterSurvivesEveryNode(t *testing.T) {
 					}
 					acked[team(i)][key] = true
 				} else if k := fsm.KindOf(err); k != fsm.AttemptsExhausted {
-					t.Errorf("with two of three nodes an answer fails: %v", err)
+					t.Errorf("a submission fails with two of three nodes: %v", err)
 				}
 			}
 			s.start(round)
@@ -92,8 +92,8 @@ func TestClusterSurvivesEveryNode(t *testing.T) {
 	})
 }
 
-// TestAllAtOnce stops all three nodes and starts them: nobody can learn the
-// others' addresses from the log before a majority is back.
+// TestAllAtOnce restarts all nodes together, so that none can learn addresses from the log until a
+// quorum is back.
 func TestAllAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -115,8 +115,8 @@ func TestAllAtOnce(t *testing.T) {
 	})
 }
 
-// TestNoQuorum: with one of three nodes left, writes and default reads end
-// within their deadline without an answer, and never with a wrong one.
+// TestNoQuorum checks that with one of three nodes left, writes and default reads fail within
+// their deadline.
 func TestNoQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -155,8 +155,7 @@ func TestNoQuorum(t *testing.T) {
 	})
 }
 
-// TestCutOffLeader isolates each node in turn: whoever leads there must answer
-// nothing while the others go on.
+// TestCutOffLeader isolates each node in turn. It must serve nothing while the others continue.
 func TestCutOffLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -167,7 +166,7 @@ func TestCutOffLeader(t *testing.T) {
 			for i := range 8 {
 				key := fmt.Sprintf("r%d", round)
 				if _, err := s.submit(round+1, h, team(i), "a", "guess "+key, key); err != nil {
-					t.Errorf("the majority does not go on: %v", err)
+					t.Errorf("the majority is unavailable: %v", err)
 				}
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 				if got, _, err := s.nodes[round].node.Team(ctx, h, team(i), Default); err == nil {
@@ -181,8 +180,8 @@ func TestCutOffLeader(t *testing.T) {
 	})
 }
 
-// TestAddressChange: a node comes back under another name and address. Until the
-// others know it they dial the old one, so it must tell them first.
+// TestAddressChange restarts a node with a new name and address, which it must announce before the
+// others can reach it.
 func TestAddressChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -208,8 +207,8 @@ func TestAddressChange(t *testing.T) {
 	})
 }
 
-// TestCopiedDirectory: somebody moves a node by copying its directory, and the old one runs
-// again. The copy must not start: the two would vote twice under one name.
+// TestCopiedDirectory starts a copy of a running node's data directory. The copy must fail to
+// start, or the two would vote twice under one name.
 func TestCopiedDirectory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -231,7 +230,7 @@ func TestCopiedDirectory(t *testing.T) {
 		s.nodes[2] = twin
 		s.nodes = s.nodes[:3]
 		if twin.node == nil {
-			s.start(2) // now it may
+			s.start(2) // allowed now
 		}
 		s.settle()
 	})

@@ -17,8 +17,8 @@ import (
 	"cairn/fsm/wire"
 )
 
-// TestLargeResults: what was done is never refused, though the results of all that went in
-// one call are more than fits into an answer.
+// TestLargeResults checks that applied commands are not reported as rejected when the results of a
+// batch exceed the response limit.
 func TestLargeResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
@@ -58,9 +58,9 @@ func TestLargeResults(t *testing.T) {
 	})
 }
 
-// TestLeftBehind: a command that waited for its turn to be sent until its time was over is not
-// sent later, over what others changed since; and whoever sent it is told that nothing was done.
-func TestLeftBehind(t *testing.T) {
+// TestExpiredCommandIsNotForwarded checks that a command that times out in the forwarder's queue
+// is reported as not applied, and is never sent later.
+func TestExpiredCommandIsNotForwarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
@@ -68,8 +68,8 @@ func TestLeftBehind(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		lead := s.leads(rpc.GroupOf(0))
 		from, other := s.nodes[(lead+1)%3], s.nodes[(lead+2)%3]
-		set := func(n *Node, status fsmgame.TeamStatus, patience time.Duration) error {
-			ctx, cancel := context.WithTimeout(t.Context(), patience)
+		set := func(n *Node, status fsmgame.TeamStatus, timeout time.Duration) error {
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			_, err := n.PatchTeam(ctx, &fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &status})
 			return err
@@ -85,7 +85,7 @@ func TestLeftBehind(t *testing.T) {
 			synctest.Wait()
 		}
 		if err := set(from.node, fsmgame.Disqualified, 100*time.Millisecond); fsm.KindOf(err) != fsm.Unavailable {
-			t.Errorf("it was never sent, and it is said: %v", err)
+			t.Errorf("a command that was never sent returned %v", err)
 		}
 		if err := set(other.node, fsmgame.Hidden, time.Second); err != nil {
 			t.Error(err)
@@ -99,9 +99,9 @@ func TestLeftBehind(t *testing.T) {
 	})
 }
 
-// TestOneWaitsForTheController: what a leader has to ask the controller about, because its own
-// copy is behind, does not keep back the answers to all that came with it.
-func TestOneWaitsForTheController(t *testing.T) {
+// TestLookupDoesNotDelayBatch checks that a command for a hunt unknown to the leader does not
+// delay the rest of its batch.
+func TestLookupDoesNotDelayBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
@@ -114,7 +114,7 @@ func TestOneWaitsForTheController(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answered, took := forwardBatch(t, s.nodes[lead].node,
+		results, took := forwardBatch(t, s.nodes[lead].node,
 			fsmgame.Encode(&fsmgame.CreateTeam{
 				Envelope: partition.Envelope{Hunt: "new", Incarnation: made.Incarnation, Team: team(0), Key: "k"},
 				Name:     "T",
@@ -123,18 +123,18 @@ func TestOneWaitsForTheController(t *testing.T) {
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
 				Clue:     "a", Answer: "yes",
 			}))
-		if took > rpc.AttemptTimeout/2 || answered[1].Body == nil {
-			t.Errorf("after %v: the answer that needed nothing: %v", took, errOf(answered[1]))
+		if took > rpc.AttemptTimeout/2 || results[1].Body == nil {
+			t.Errorf("after %v: the unaffected submission returned %v", took, errOf(results[1]))
 		}
-		if k := fsm.KindOf(errOf(answered[0])); k != fsm.Unavailable {
-			t.Errorf("the team of the new hunt: %v", errOf(answered[0]))
+		if k := fsm.KindOf(errOf(results[0])); k != fsm.Unavailable {
+			t.Errorf("the team of the new hunt: %v", errOf(results[0]))
 		}
 	})
 }
 
-// TestNewVersionWaitsForTheController: the same, where the partition knows a hunt's new version
-// and its new leader's node does not.
-func TestNewVersionWaitsForTheController(t *testing.T) {
+// TestStaleRetryDoesNotDelayBatch checks the same when the partition has a newer version of the
+// hunt than its leader's catalog.
+func TestStaleRetryDoesNotDelayBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
@@ -164,7 +164,7 @@ func TestNewVersionWaitsForTheController(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.until("it leads", r.Raft().Leads)
-		answered, took := forwardBatch(t, next.node,
+		results, took := forwardBatch(t, next.node,
 			fsmgame.Encode(&fsmgame.Submit{
 				Envelope: partition.Envelope{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Key: "k"},
 				Clue:     "a", Answer: "yes",
@@ -173,16 +173,16 @@ func TestNewVersionWaitsForTheController(t *testing.T) {
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
 				Clue:     "a", Answer: "yes",
 			}))
-		if took > rpc.AttemptTimeout/2 || answered[1].Body == nil {
-			t.Errorf("after %v: the answer that needed nothing: %v", took, errOf(answered[1]))
+		if took > rpc.AttemptTimeout/2 || results[1].Body == nil {
+			t.Errorf("after %v: the unaffected submission returned %v", took, errOf(results[1]))
 		}
-		if k := fsm.KindOf(errOf(answered[0])); k != fsm.Unavailable && k != fsm.OutcomeUnknown {
-			t.Errorf("the answer to the hunt that has changed: %v", errOf(answered[0]))
+		if k := fsm.KindOf(errOf(results[0])); k != fsm.Unavailable && k != fsm.OutcomeUnknown {
+			t.Errorf("the submission to the changed hunt returned %v", errOf(results[0]))
 		}
 	})
 }
 
-// apart returns who leads the only partition, and the controller: not the same node.
+// apart returns the leaders of the only partition and of the controller, after making them differ.
 func (s *sim) apart() (lead, control int) {
 	s.t.Helper()
 	control = s.leads(rpc.ControllerGroup)
@@ -195,12 +195,12 @@ func (s *sim) apart() (lead, control int) {
 	return lead, control
 }
 
-// TestForwardsShareWrites: what is forwarded to one node at a moment leaves together, though each
-// command is for another partition.
+// TestForwardsShareWrites checks that concurrent commands for different partitions on one node
+// share network writes.
 func TestForwardsShareWrites(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // as on a node whose cores are taken
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // as on a node with busy cores
 	synctest.Test(t, func(t *testing.T) {
-		s := newSimOf(t, 2, 16) // the founder leads them all
+		s := newSimOf(t, 2, 16) // the first node leads all partitions
 		defer s.close()
 		h := s.create(64)
 		far, of := s.nodes[1].node, map[fsm.PartitionID]fsm.TeamID{}
@@ -209,7 +209,7 @@ func TestForwardsShareWrites(t *testing.T) {
 		}
 		const rounds = 20
 		writes := uint64(0)
-		s.net.slow(s.nodes[1].name, time.Millisecond) // nothing is answered before the writes are counted
+		s.net.slow(s.nodes[1].name, time.Millisecond) // no response arrives before the writes are counted
 		for round := range rounds {
 			synctest.Wait()
 			before := far.Gauges().Writes
@@ -227,7 +227,7 @@ func TestForwardsShareWrites(t *testing.T) {
 		}
 		t.Logf("%d forwards to %d partitions in %d writes", rounds*len(of), len(of), writes)
 		if writes < rounds || int(writes) > rounds*len(of)/4 {
-			t.Error("want four in a write at least")
+			t.Error("want at least four per write")
 		}
 	})
 }

@@ -12,10 +12,9 @@ import (
 	"cairn/fsm"
 )
 
-// TestTwoHistories: a node follows the new history of the controller, and the old
-// one's majority is there too and answers its questions. What that one says is
-// never taken for the state of things, and does not keep the node waiting once its
-// own leader speaks.
+// TestTwoHistories has a node follow the controller's new history while a quorum of the old one
+// still responds. A read index from the old history must be rejected, and must not block the node
+// once its own leader is back.
 func TestTwoHistories(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 5)
@@ -23,32 +22,32 @@ func TestTwoHistories(t *testing.T) {
 		for i := range s.nodes {
 			s.crash(i)
 		}
-		const between, heir = 3, 4 // the node that hears of both, and the heir
-		if _, err := s.inherit(heir); err != nil {
+		const between, survivor = 3, 4 // the node in contact with both histories, and the survivor
+		if _, err := s.inherit(survivor); err != nil {
 			t.Fatal(err)
 		}
 		s.start(between)
-		s.start(heir)
-		s.until("one follows the heir", func() bool {
+		s.start(survivor)
+		s.until("one node follows the survivor", func() bool {
 			s.again()
 			return s.nodes[between].node.id.Incarnation > admin.MinSkip && s.nodes[between].node.meta.Synced()
 		})
-		s.net.isolate(s.nodes[heir].name, true)
+		s.net.isolate(s.nodes[survivor].name, true)
 		old := s.oldMajority()
 		n := s.nodes[between].node
-		s.until("it has lost the heir", func() bool { return n.meta.Raft().Leader().IsZero() })
+		s.until("the node has lost contact with the survivor", func() bool { return n.meta.Raft().Leader().IsZero() })
 
 		ask := func(within time.Duration) error {
 			ctx, cancel := context.WithTimeout(t.Context(), within)
 			defer cancel()
-			n.router.SetHint(rpc.ControllerGroup, old.ID()) // as if it had answered last
+			n.router.SetHint(rpc.ControllerGroup, old.ID()) // as if it had responded last
 			return n.meta.ReadIndex(ctx)
 		}
-		propose(t, s.nodes[heir].node, 300) // the heir alone votes
+		propose(t, s.nodes[survivor].node, 300) // the survivor is the only voter
 		for range 3 {
-			// Where the new history is ahead, what the old one says is there already.
+			// The new history is longer, so the old one's index is already applied.
 			if err := ask(5 * time.Second); err == nil {
-				t.Fatal("the node is current by the word of a history that was given up")
+				t.Fatal("ReadIndex accepted a position from the superseded history")
 			}
 			time.Sleep(meta.ReadIndexTimeout)
 		}
@@ -56,11 +55,11 @@ func TestTwoHistories(t *testing.T) {
 		began := time.Now()
 		go func() {
 			time.Sleep(time.Second)
-			s.net.isolate(s.nodes[heir].name, false)
+			s.net.isolate(s.nodes[survivor].name, false)
 		}()
 		err := ask(meta.ReadIndexTimeout)
 		if took := time.Since(began); err != nil || took > 5*time.Second {
-			t.Errorf("its own leader came back after a second; it was current after %v, %v", took, err)
+			t.Errorf("its leader returned after a second; ReadIndex returned after %v: %v", took, err)
 		}
 		if st := n.meta.State(); st.Version() <= admin.MinSkip {
 			t.Errorf("it is current at version %d", st.Version())
@@ -74,7 +73,7 @@ func (s *sim) oldMajority() (leader *Node) {
 	for i := range 3 {
 		s.start(i)
 	}
-	s.until("the old majority decides", func() bool {
+	s.until("the old quorum has a leader", func() bool {
 		for i := range 3 {
 			if n := s.nodes[i].node; n.meta.Raft().Leads() && n.meta.Synced() {
 				leader = n
@@ -85,7 +84,7 @@ func (s *sim) oldMajority() (leader *Node) {
 	return leader
 }
 
-// propose appends entries to the controller's log that change nothing.
+// propose appends empty entries to the controller's log.
 func propose(t *testing.T, n *Node, entries int) {
 	t.Helper()
 	for range entries {
@@ -95,9 +94,9 @@ func propose(t *testing.T, n *Node, entries int) {
 	}
 }
 
-// TestRevokedElsewhere: a member of another history confirms nothing that is asked
-// by a place in this one's log, however far its own is.
-func TestRevokedElsewhere(t *testing.T) {
+// TestPositionFromAnotherHistory checks that a node never confirms a position from another
+// history, however long its own log is.
+func TestPositionFromAnotherHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
@@ -105,16 +104,16 @@ func TestRevokedElsewhere(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := n.meta.WaitApplied(ctx, n.meta.Here(1)); err != nil {
-			t.Errorf("a place in its own log: %v", err)
+			t.Errorf("a position in its own log: %v", err)
 		}
 		there := meta.Position{Index: 1, Issuer: fsm.Replica{Node: n.ID(), Incarnation: n.id.Incarnation + admin.MinSkip}}
 		if err := n.meta.WaitApplied(ctx, there); err == nil {
-			t.Error("a place in another log is reached")
+			t.Error("WaitApplied accepted a position from another history")
 		}
 		if err := n.meta.WaitAppliedOn(ctx, n.ID(), there); fsm.KindOf(err) != fsm.Unavailable {
-			t.Errorf("a place in another log is confirmed: %v", err)
+			t.Errorf("a position from another history was confirmed: %v", err)
 		}
-		// Whoever waits for what this copy will never have need not wait longer.
+		// Superseding the replica must release its waiters.
 		go func() {
 			time.Sleep(time.Second)
 			n.meta.Supersede(there.Issuer, "x")
@@ -124,7 +123,7 @@ func TestRevokedElsewhere(t *testing.T) {
 		defer stop()
 		err := n.meta.WaitApplied(long, n.meta.Here(1<<40))
 		if took := time.Since(began); err == nil || took > 2*time.Second {
-			t.Errorf("the copy counted no more after a second; a wait ended after %v, %v", took, err)
+			t.Errorf("the replica was superseded after a second; the wait ended after %v: %v", took, err)
 		}
 	})
 }

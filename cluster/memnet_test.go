@@ -13,22 +13,21 @@ import (
 	"time"
 )
 
-// memNet is a network of net.Pipe connections with directed cuts, and nodes whose
-// messages are late or do not arrive at all: all its blocking is on channels, so
-// it works inside a bubble.
+// memNet is a network of net.Pipe connections with directed cuts, delays and silent drops. It
+// blocks only on channels, so it works in a synctest bubble.
 type memNet struct {
 	mu        sync.Mutex
 	listeners map[string]*memListener
 	cut       map[[2]string]bool
 	ends      map[*memEnd]bool
-	late      map[string]time.Duration    // of every message from and to a node
-	lag       map[[2]string]time.Duration // of every message from one node to another
-	breeze    map[[2]string]time.Duration // the same, until calm
+	late      map[string]time.Duration    // delay of all messages from and to a node
+	lag       map[[2]string]time.Duration // delay by direction
+	breeze    map[[2]string]time.Duration // the same, until calm is called
 	calm      time.Time
-	mute      map[string]bool    // nothing reaches or leaves it, and nobody is told
-	held      map[[2]string]bool // nothing gets from one node to another, and nobody is told
-	dark      map[string]bool    // without power
-	moved     chan struct{}      // closed when something is let through again
+	mute      map[string]bool    // nodes whose traffic is silently held
+	held      map[[2]string]bool // directions whose traffic is silently held
+	dark      map[string]bool    // nodes without power
+	moved     chan struct{}      // closed when held traffic may be able to pass
 	gone      chan struct{}      // closed by close
 }
 
@@ -40,7 +39,7 @@ func newMemNet() *memNet {
 	}
 }
 
-// close ends what connections leave behind: in a bubble nothing may.
+// close ends all goroutines of connections, as a bubble requires.
 func (m *memNet) close() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -50,7 +49,7 @@ func (m *memNet) close() {
 	}
 }
 
-// wake has everything that is held back look again. The caller holds mu.
+// wake makes held traffic check again. The caller holds mu.
 func (m *memNet) wake() {
 	close(m.moved)
 	m.moved = make(chan struct{})
@@ -68,8 +67,8 @@ type memAddr string
 func (a memAddr) Network() string { return "mem" }
 func (a memAddr) String() string  { return string(a) }
 
-// listen is a process that starts: where one died, what was connected to it learns
-// of that now at the latest.
+// listen simulates the start of a process. Connections to its crashed predecessor are reset now at
+// the latest.
 func (m *memNet) listen(name string) net.Listener {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -100,14 +99,14 @@ func (m *memNet) dialer(from string) func(context.Context, string) (net.Conn, er
 		if l == nil {
 			return nil, syscall.ECONNREFUSED
 		}
-		if !dark && l.ended() { // before there is room in its backlog
+		if !dark && l.ended() { // the backlog is full and the listener has closed
 			return nil, syscall.ECONNREFUSED
 		}
 		if !m.pass(from, to, time.Now(), ctx.Done(), nil) || !m.pass(to, from, time.Now(), ctx.Done(), nil) {
 			return nil, ctx.Err()
 		}
 		m.mu.Lock()
-		l = m.listeners[to] // it may have started again
+		l = m.listeners[to] // the process may have restarted
 		m.mu.Unlock()
 		near, far := m.pipe(from, to)
 		select {
@@ -115,7 +114,7 @@ func (m *memNet) dialer(from string) func(context.Context, string) (net.Conn, er
 		case <-l.done:
 			near.Close()
 			far.Close()
-			return nil, syscall.ECONNREFUSED // its process ended
+			return nil, syscall.ECONNREFUSED // the process has exited
 		case <-ctx.Done():
 			near.Close()
 			far.Close()
@@ -125,7 +124,7 @@ func (m *memNet) dialer(from string) func(context.Context, string) (net.Conn, er
 	}
 }
 
-// divide keeps new connections from being made between some nodes and all others.
+// divide blocks or allows new connections between some nodes and all others.
 func (m *memNet) divide(side []string, cut bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -138,7 +137,7 @@ func (m *memNet) divide(side []string, cut bool) {
 	}
 }
 
-// cutFrom keeps a node from making connections; others may.
+// cutFrom blocks or allows a node's outgoing connections.
 func (m *memNet) cutFrom(name string, cut bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -147,7 +146,7 @@ func (m *memNet) cutFrom(name string, cut bool) {
 	}
 }
 
-// isolate cuts a node off, connections included, or lets it back.
+// isolate disconnects a node and blocks new connections, or undoes that.
 func (m *memNet) isolate(name string, cut bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -181,15 +180,14 @@ func (l *memListener) ended() bool {
 func (l *memListener) Close() error   { l.once.Do(func() { close(l.done) }); return nil }
 func (l *memListener) Addr() net.Addr { return memAddr(l.name) }
 
-// slow makes every message from and to a node that much late; 0: no more.
+// slow delays all messages from and to a node. Zero removes the delay.
 func (m *memNet) slow(name string, by time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.late[name] = by
 }
 
-// silence keeps everything from and to a node, without ending its connections, or
-// lets what waits go on.
+// silence holds or releases all traffic from and to a node, without closing its connections.
 func (m *memNet) silence(name string, mute bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -197,8 +195,8 @@ func (m *memNet) silence(name string, mute bool) {
 	m.wake()
 }
 
-// pass waits for as long as a message between two nodes takes to be let through that
-// was sent then; false: it never is, for stop or dead was closed.
+// pass blocks until a message sent at the given time may be delivered. It returns false if stop or
+// dead is closed first.
 func (m *memNet) pass(from, to string, sent time.Time, stop, dead <-chan struct{}) bool {
 	for {
 		m.mu.Lock()
@@ -250,7 +248,7 @@ func (m *memNet) end(c net.Conn, from, to string) *memEnd {
 	}
 }
 
-// forget ends the account of an end that nothing goes through any more.
+// forget unregisters a finished connection end.
 func (m *memNet) forget(e *memEnd) {
 	e.Conn.Close()
 	m.mu.Lock()
@@ -258,25 +256,25 @@ func (m *memNet) forget(e *memEnd) {
 	delete(m.ends, e)
 }
 
-// memBuffer is how many writes are on their way before another one has to wait.
+// memBuffer is how many writes may be in flight before Write blocks.
 const memBuffer = 256
 
-// memEnd is one end of a connection. As with TCP, a write is done when it is
-// buffered, and what was written before Close still arrives.
+// memEnd is one end of a connection. As with TCP, a write returns once it is buffered, and data
+// written before Close is still delivered.
 type memEnd struct {
 	net.Conn
 	net           *memNet
 	from, to      string
-	dialed        bool // the other end was accepted
+	dialed        bool // this end initiated the connection
 	out           chan sent
-	closed, other chan struct{} // closed with this end, and with the other one
+	closed, other chan struct{} // closed by the Close of this end and of the other
 	once          sync.Once
-	dead          chan struct{} // closed when the process at one of the ends dies
+	dead          chan struct{} // closed when the process at either end crashes
 	died          sync.Once
-	deadline      atomic.Int64 // of writes: Unix time in nanoseconds, or 0
+	deadline      atomic.Int64 // for writes, in Unix nanoseconds; 0 means none
 }
 
-// sent is one write on its way.
+// sent is a write in flight.
 type sent struct {
 	b  []byte
 	at time.Time
@@ -302,7 +300,7 @@ func (e *memEnd) Write(b []byte) (int, error) {
 	case <-e.closed:
 		return 0, net.ErrClosed
 	case <-e.dead:
-		return len(b), nil // to nowhere
+		return len(b), nil // discarded
 	default:
 	}
 	select {
@@ -324,8 +322,8 @@ func (e *memEnd) Write(b []byte) (int, error) {
 	}
 }
 
-// pump brings over what was written, until the end is closed. An end of a process
-// that died is left to whoever starts it again: see memNet.kill.
+// pump delivers writes until the end is closed. The ends of a crashed process are closed when it
+// restarts, see memNet.kill.
 func (e *memEnd) pump() {
 	for e.carry() {
 	}
@@ -339,7 +337,7 @@ func (e *memEnd) pump() {
 	}
 }
 
-// carry brings over one write; false: nothing more can be.
+// carry delivers one write. It returns false if no more can be delivered.
 func (e *memEnd) carry() bool {
 	select {
 	case <-e.dead:
@@ -349,7 +347,7 @@ func (e *memEnd) carry() bool {
 	select {
 	case b := <-e.out:
 		return e.bring(b)
-	case <-e.other: // nobody reads; what it sent may still be read here
+	case <-e.other: // the peer has stopped reading, but its data can still be read here
 		return false
 	case <-e.dead:
 		return false
@@ -380,12 +378,11 @@ func (e *memEnd) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// Close ends reading at once, and writing when all has arrived or the other end
-// is closed too.
+// Close stops reads at once. Writes stop when all are delivered or the other end closes.
 func (e *memEnd) Close() error {
 	e.once.Do(func() {
 		e.Conn.SetReadDeadline(time.Unix(1, 0))
-		e.Conn.SetWriteDeadline(time.Now().Add(time.Second)) // the other end may read no more
+		e.Conn.SetWriteDeadline(time.Now().Add(time.Second)) // the other end may have stopped reading
 		close(e.closed)
 	})
 	return nil

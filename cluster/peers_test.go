@@ -13,9 +13,9 @@ import (
 	"cairn/cluster/rpc/breaker"
 )
 
-// TestStoppedNode stops a node's process, which leaves its connections open: those
-// whose requests are on their way to it are answered as soon as there is another
-// leader, not when their attempt runs out, and once it goes on it is called again.
+// TestStoppedNode freezes a node with its connections open. Requests in flight must complete as
+// soon as there is a new leader, before their attempt times out, and the node must be called again
+// once it resumes.
 func TestStoppedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -35,7 +35,7 @@ func TestStoppedNode(t *testing.T) {
 			})
 		}
 		all.Wait()
-		// Silence, the question whether it answers, and a takeover that went on meanwhile.
+		// The breaker's silence and probe timeouts run concurrently with the failover.
 		if took := time.Since(start); took >= rpc.AttemptTimeout-500*time.Millisecond {
 			t.Errorf("it took %v, hardly less than an attempt's %v", took, rpc.AttemptTimeout)
 		}
@@ -47,8 +47,8 @@ func TestStoppedNode(t *testing.T) {
 	})
 }
 
-// TestStaleReads: whoever has no replica asks any of those that do, the slow one
-// less than the others, and goes on when one is gone.
+// TestStaleReads checks that a node without a replica spreads stale reads over all replicas,
+// prefers the faster ones, and tolerates the loss of one.
 func TestStaleReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 5, 1)
@@ -100,7 +100,7 @@ func TestStaleReads(t *testing.T) {
 		sent := read(4000)
 		for _, i := range have[1:] {
 			if sent[i] < 1200 || sent[slow] > sent[i]/2 {
-				t.Errorf("answers of each replica: %v; %d is slow", sent, slow)
+				t.Errorf("responses by replica: %v; %d is slow", sent, slow)
 			}
 		}
 		s.net.slow(s.nodes[slow].name, 0)
@@ -109,9 +109,9 @@ func TestStaleReads(t *testing.T) {
 	})
 }
 
-// TestStaleReadsLetNobodyIn: how soon stale reads are answered, which wait for no log, does not
-// decide how many requests may wait for it at once.
-func TestStaleReadsLetNobodyIn(t *testing.T) {
+// TestStaleReadsDoNotRaiseLimit checks that the low latency of stale reads does not affect the
+// concurrency limit.
+func TestStaleReadsDoNotRaiseLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 4, 1)
 		defer s.close()
@@ -131,14 +131,14 @@ func TestStaleReadsLetNobodyIn(t *testing.T) {
 		}
 		all.Wait()
 		if after := from.node.Gauges().Admission.Limit; after > before {
-			t.Errorf("%d requests may be under way, %d before the stale reads", after, before)
+			t.Errorf("the concurrency limit is %d, and was %d before the stale reads", after, before)
 		}
 	})
 }
 
-// TestStoppedNodeOfMany: a node that is stopped is noticed as soon when more wait for it than
-// may. Those that this node itself refuses for that are no sign of life.
-func TestStoppedNodeOfMany(t *testing.T) {
+// TestStoppedNodeWithManyCalls checks that calls rejected by a local limit do not count as
+// responses, which would delay the opening of the breaker.
+func TestStoppedNodeWithManyCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, simPartitions)
 		defer s.close()
@@ -174,8 +174,8 @@ func TestStoppedNodeOfMany(t *testing.T) {
 	})
 }
 
-// TestSilentLeader: submissions to a node that falls silent under load wait until another one
-// leads. None is refused because the queue to it stands.
+// TestSilentLeader checks that submissions to a leader that falls silent under load wait for its
+// successor instead of being rejected.
 func TestSilentLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)

@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/replica"
 )
 
-// unready returns what a node says is missing.
+// unready returns the names of a node's failing checks.
 func unready(n *Node) (names []string) {
 	for _, c := range n.Ready() {
 		if !c.OK {
@@ -21,8 +21,8 @@ func unready(n *Node) (names []string) {
 	return names
 }
 
-// TestReadyThroughElections: an election does not take every node out of a load
-// balancer, and a node that hears of no leader for longer is taken out.
+// TestReadyThroughElections checks that nodes stay ready during an election, and that a node
+// without a leader for longer does not.
 func TestReadyThroughElections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -32,7 +32,7 @@ func TestReadyThroughElections(t *testing.T) {
 		})
 		lead := s.controllerLeader()
 		for i := range 3 {
-			s.net.slow(s.nodes[i].name, 50*time.Millisecond) // so that an election takes a while
+			s.net.slow(s.nodes[i].name, 50*time.Millisecond) // prolongs the election
 		}
 		s.net.isolate(s.nodes[lead].name, true)
 		leaderless := false
@@ -43,24 +43,23 @@ func TestReadyThroughElections(t *testing.T) {
 				}
 				leaderless = leaderless || s.nodes[i].node.meta.Raft().Leader().IsZero()
 				if missing := unready(s.nodes[i].node); len(missing) > 0 {
-					t.Fatalf("%s says that it is not ready: %v", s.nodes[i].name, missing)
+					t.Fatalf("%s is not ready: %v", s.nodes[i].name, missing)
 				}
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
 		if !leaderless {
-			t.Error("there was a leader all the time: this test shows nothing")
+			t.Error("vacuous test: there always was a leader")
 		}
 		time.Sleep(2 * heartbeat.LeaderlessTimeout)
 		if len(unready(s.nodes[lead].node)) == 0 {
-			t.Error("a node that is cut off says that it is ready")
+			t.Error("an isolated node is ready")
 		}
 	})
 }
 
-// TestReadyWhenCaughtUp: a node that comes back counts as ready only when its replicas
-// have what was committed without it; whoever restarts nodes in turn would else stop the
-// next one too early.
+// TestReadyWhenCaughtUp checks that a restarted node is ready only after its replicas have caught
+// up. Otherwise a rolling restart would stop the next node too early.
 func TestReadyWhenCaughtUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
@@ -72,7 +71,7 @@ func TestReadyWhenCaughtUp(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s.net.slow(s.nodes[2].name, 100*time.Millisecond) // catching up takes a while
+		s.net.slow(s.nodes[2].name, 100*time.Millisecond) // prolongs catching up
 		s.start(2)
 		lagged := false
 		s.until("the node is ready", func() bool {
@@ -81,18 +80,18 @@ func TestReadyWhenCaughtUp(t *testing.T) {
 			lags := r == nil || r.Raft().Applied()+replica.MaxLag < s.live(0).replicas.Get(0).Raft().Last()
 			lagged = lagged || lags
 			if done && lags {
-				t.Fatal("it says that it is ready, and is behind")
+				t.Fatal("the node is ready while it lags")
 			}
 			return done
 		})
 		if !lagged {
-			t.Error("it was never behind: this test shows nothing")
+			t.Error("vacuous test: the node never lagged")
 		}
 	})
 }
 
-// TestKeepsPace: a replica that is slow and keeps pace may get a vote, though it is always many
-// entries behind; else a busy partition could never move there.
+// TestKeepsPace checks that a slow replica with a constant lag can be promoted. Otherwise a busy
+// partition could never move to it.
 func TestKeepsPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
@@ -119,29 +118,28 @@ func TestKeepsPace(t *testing.T) {
 				}
 				behind = behind || m.Match+replica.MaxLag < g.Last()
 				if !m.CaughtUp && !m.KeepsPace {
-					t.Fatalf("after %d submissions it may get no vote: %+v", i, view.Members)
+					t.Fatalf("after %d submissions it cannot be promoted: %+v", i, view.Members)
 				}
 			}
 		}
 		if state := s.view().Partitions[0].State; state != "ok" {
-			t.Errorf("operators are told that it is %s", state)
+			t.Errorf("the reported state is %s", state)
 		}
 		if !behind {
-			t.Error("it was never behind: this test shows nothing")
+			t.Error("vacuous test: the node never lagged")
 		}
 	})
 }
 
-// TestReadyWhileOthersFail: what is lost elsewhere, for a while or for good, takes no other
-// node out of a load balancer.
+// TestReadyWhileOthersFail checks that failures of other nodes do not make a node unready.
 func TestReadyWhileOthersFail(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		dead []int
 	}{
 		{"the controller's leader and another one", []int{0, 5}},
-		{"one, whose replicas are made elsewhere", []int{4}},
-		{"two, with which partitions lose their majority", []int{3, 4}},
+		{"one node, whose replicas are replaced", []int{4}},
+		{"two nodes, so that partitions lose their quorum", []int{3, 4}},
 		{"the controller's majority", []int{0, 1, 2}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -151,7 +149,7 @@ func TestReadyWhileOthersFail(t *testing.T) {
 				s.whole(3)
 				time.Sleep(30 * time.Second)
 				for _, i := range tt.dead {
-					s.net.silence(s.nodes[i].name, true) // as when the power goes
+					s.net.silence(s.nodes[i].name, true) // as in a power failure
 				}
 				for range 600 {
 					for i := range 6 {
@@ -159,7 +157,7 @@ func TestReadyWhileOthersFail(t *testing.T) {
 							continue
 						}
 						if missing := unready(s.nodes[i].node); len(missing) > 0 {
-							t.Fatalf("%s says that it is not ready: %v", s.nodes[i].name, missing)
+							t.Fatalf("%s is not ready: %v", s.nodes[i].name, missing)
 						}
 					}
 					time.Sleep(100 * time.Millisecond)
@@ -169,8 +167,8 @@ func TestReadyWhileOthersFail(t *testing.T) {
 	}
 }
 
-// TestUnreadyAwayFromTheController: a node that alone cannot reach the controller's leader is taken
-// out of a load balancer, though it plays on with the third.
+// TestUnreadyAwayFromTheController checks that the only node that cannot reach the controller's
+// leader becomes unready, although its partitions still work.
 func TestUnreadyAwayFromTheController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 8)
@@ -184,7 +182,7 @@ func TestUnreadyAwayFromTheController(t *testing.T) {
 		time.Sleep(heartbeat.LeaderlessTimeout + 5*time.Second)
 		for range 300 {
 			if missing := unready(s.nodes[away].node); !slices.Contains(missing, "controller") {
-				t.Fatalf("it misses only %v", missing)
+				t.Fatalf("the only failing checks are %v", missing)
 			}
 			if missing := unready(s.nodes[third].node); len(missing) > 0 {
 				t.Fatalf("the third is not ready either: %v", missing)
@@ -194,8 +192,8 @@ func TestUnreadyAwayFromTheController(t *testing.T) {
 	})
 }
 
-// TestReadyOnFullDisk: nodes that are alike have full disks at once, and go on. A load balancer is
-// to keep them.
+// TestReadyOnFullDisk checks that nodes stay ready when their disks fill up, which happens to
+// identical nodes at the same time.
 func TestReadyOnFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)

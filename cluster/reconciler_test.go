@@ -8,10 +8,9 @@ import (
 	"time"
 )
 
-// TestDeadNewcomer: a cluster of one node gets two more, and the first of them dies as the second
-// is about to catch up. It gets no vote any more, though it answered a moment ago: each entry
-// would need it.
-func TestDeadNewcomer(t *testing.T) {
+// TestFailedNonvoterIsNotPromoted grows a cluster from one node to three and crashes a new node
+// just before its promotion. As the second voter it would block every commit.
+func TestFailedNonvoterIsNotPromoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 4)
 		defer s.close()
@@ -29,7 +28,7 @@ func TestDeadNewcomer(t *testing.T) {
 			return row.HasTarget(s.nodes[2].id)
 		})
 		if s.votersOf(0) != 1 {
-			t.Fatal("they vote already: this shows nothing")
+			t.Fatal("vacuous test: the new nodes are voters already")
 		}
 		s.crash(1)
 		time.Sleep(10 * time.Second)

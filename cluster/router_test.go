@@ -46,9 +46,9 @@ func TestLastLeaderFirst(t *testing.T) {
 	})
 }
 
-// TestNothingIsUndone: a change whose answer was lost is not made again over one that was
-// answered since.
-func TestNothingIsUndone(t *testing.T) {
+// TestRetryDoesNotOverwrite checks that a change whose response was lost is not applied again over
+// a later change.
+func TestRetryDoesNotOverwrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
@@ -77,9 +77,9 @@ func TestNothingIsUndone(t *testing.T) {
 	})
 }
 
-// TestChangedSinceALostTry: an organizer whose new document was taken, and changed by another
-// one since, is not told that it was refused because the answer was lost.
-func TestChangedSinceALostTry(t *testing.T) {
+// TestRetryAfterConcurrentUpdate loses the response to an update of a hunt, which another
+// organizer then updates again. The first update must not be reported as rejected.
+func TestRetryAfterConcurrentUpdate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
@@ -98,7 +98,7 @@ func TestChangedSinceALostTry(t *testing.T) {
 			}
 		}
 		mine, theirs := put(1, "mine"), put(2, "theirs")
-		time.Sleep(time.Second) // every node has heard of both documents, or it would upload them first
+		time.Sleep(time.Second) // until every node has both documents, so that no upload is needed
 		s.lostThen(rpc.ControllerGroup, mine, theirs)
 		if got, err := s.nodes[0].node.FreshHunt(t.Context(), h.ID); err != nil || got.Version != 3 {
 			t.Errorf("%+v, %v; want both changes", got, err)
@@ -106,11 +106,11 @@ func TestChangedSinceALostTry(t *testing.T) {
 	})
 }
 
-// lostThen does one thing through a node that does not get the answer of the group's leader
-// for two seconds, and another one through the third node meanwhile.
+// lostThen runs lost on a node whose responses from the group's leader are delayed for two
+// seconds, and meanwhile runs then on the third node.
 func (s *sim) lostThen(group uint32, lost, then func(context.Context, *Node) error) {
 	s.t.Helper()
-	time.Sleep(20 * time.Second) // what was held back before may have moved the leadership
+	time.Sleep(20 * time.Second) // an earlier delay may have moved the leadership
 	lead := s.leads(group)
 	from, other := (lead+1)%3, (lead+2)%3
 	s.net.hold(s.nodes[lead].name, s.nodes[from].name, true)
@@ -119,7 +119,7 @@ func (s *sim) lostThen(group uint32, lost, then func(context.Context, *Node) err
 		ctx, cancel := context.WithTimeout(s.t.Context(), 20*time.Second)
 		defer cancel()
 		if err := lost(ctx, s.nodes[from].node); err != nil && fsm.KindOf(err) != fsm.OutcomeUnknown {
-			s.t.Errorf("the answer was lost, and it is said: %v", err)
+			s.t.Errorf("a request whose response was lost returned %v", err)
 		}
 	})
 	time.Sleep(100 * time.Millisecond)

@@ -22,14 +22,15 @@ import (
 	"cairn/store"
 )
 
-// TestMain has garbage collected less often: a simulation makes much of it, and keeps little.
+// TestMain reduces the frequency of garbage collection, because simulations allocate much and
+// retain little.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
 	m.Run()
 }
 
-// sim is a cluster of whole nodes, with real data directories, on a network in
-// memory. It runs in a synctest bubble: elections take no time.
+// sim is a cluster of complete nodes with real data directories and an in-memory network. It runs
+// in a synctest bubble, so timeouts take no real time.
 type sim struct {
 	t     *testing.T
 	net   *memNet
@@ -37,31 +38,31 @@ type sim struct {
 	told  membership.InitialTokens
 
 	partitions int
-	stored     func(*simNode) store.Options // nil: on the operating system's files
-	tune       func(*simNode, *Config)      // changes a node's configuration; or nil
+	stored     func(*simNode) store.Options // nil uses the real file system
+	tune       func(*simNode, *Config)      // optional; adjusts a node's configuration
 }
 
-// simNode is one node and what survives its crash.
+// simNode is a node and the state that survives its crash.
 type simNode struct {
 	name string
 	data string
 	dir  *store.Dir
 	node *Node
-	id   fsm.NodeID  // once it was started
+	id   fsm.NodeID  // set at the first start
 	left atomic.Bool // Config.Left was called
-	anew atomic.Bool // Config.Restart was
+	anew atomic.Bool // Config.Restart was called
 
-	*machine // of a faultWorld
+	*machine // set in a faultWorld
 
-	called string      // its name as a member; empty: name
-	via    string      // whom it joins through; empty: the first node
-	bare   bool        // it is started without a token
-	fatal  func(error) // Config.Fatal; nil: the test fails
+	called string      // member name; defaults to name
+	via    string      // node to join through; defaults to the first
+	bare   bool        // start without a join token
+	fatal  func(error) // Config.Fatal; nil fails the test
 }
 
 const simPartitions = 4
 
-// newSim founds a cluster of n nodes and waits until it is at rest.
+// newSim bootstraps a cluster of n nodes and waits until its placement is stable.
 func newSim(t *testing.T, n int) *sim {
 	t.Helper()
 	return newSimOf(t, n, simPartitions)
@@ -73,8 +74,7 @@ func newSimOf(t *testing.T, n, partitions int) *sim {
 	return newSimTuned(t, n, partitions, nil)
 }
 
-// newSimTuned is newSimOf with nodes whose configuration tune may change, whenever
-// they start.
+// newSimTuned is newSimOf with a function that adjusts each node's configuration at every start.
 func newSimTuned(t *testing.T, n, partitions int, tune func(*simNode, *Config)) *sim {
 	t.Helper()
 	s := &sim{t: t, partitions: partitions, net: newMemNet(), tune: tune}
@@ -86,7 +86,7 @@ func newSimTuned(t *testing.T, n, partitions int, tune func(*simNode, *Config)) 
 	return s
 }
 
-// start starts node i: the first founds, the others join through it.
+// start starts node i. The first node bootstraps the cluster, and the others join through it.
 func (s *sim) start(i int) {
 	s.t.Helper()
 	if err := s.tryStart(i); err != nil {
@@ -120,7 +120,7 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 	if conf.Fatal == nil {
 		conf.Fatal = func(err error) { s.t.Errorf("%s: fatal: %v", sn.name, err) }
 	}
-	if testing.Verbose() && os.Getenv("CAIRN_LONG") != "1" { // those would write gigabytes
+	if testing.Verbose() && os.Getenv("CAIRN_LONG") != "1" { // long runs would log gigabytes
 		conf.Logger = slog.New(slog.NewTextHandler(s.t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
 	if i > 0 && !sn.bare {
@@ -144,13 +144,13 @@ func (s *sim) openDir(sn *simNode) (*store.Dir, error) {
 	}
 	return store.Open(sn.data, store.Options{
 		OnFatal: func(err error) { s.t.Errorf("%s: disk: %v", sn.name, err) },
-		NoSync:  true, // here no power is cut
+		NoSync:  true, // these tests do not cut the power
 		Segment: 1 << 20, SnapshotsOf: replica.SnapshotsOf,
 	})
 }
 
-// crash ends node i without handing anything over. (Its files see everything
-// that was written: what a power cut takes is the store's tests' matter.)
+// crash stops node i without transferring leadership. All its writes reach the disk; faultWorld
+// simulates power failures.
 func (s *sim) crash(i int) {
 	s.t.Helper()
 	sn := s.nodes[i]
@@ -170,10 +170,10 @@ func (s *sim) close() {
 	s.net.close()
 }
 
-// settle waits until every partition is as the table wishes.
+// settle waits until every partition matches its target.
 func (s *sim) settle() {
 	s.t.Helper()
-	s.until("every partition is as wished", func() bool {
+	s.until("every partition matches its target", func() bool {
 		for _, sn := range s.nodes {
 			if sn.node == nil {
 				continue
@@ -203,10 +203,10 @@ func (s *sim) until(what string, cond func() bool) {
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	s.t.Fatalf("within two minutes it did not come true that %s", what)
+	s.t.Fatalf("timed out after two minutes waiting until %s", what)
 }
 
-// live returns a running node, a different one at each call.
+// live returns a running node, chosen by i.
 func (s *sim) live(i int) *Node {
 	for {
 		if n := s.nodes[i%len(s.nodes)].node; n != nil {
@@ -221,7 +221,7 @@ const simHunt = `{"id":"h","title":"H","attempts":{"cooldown":"none"},"clues":[
  {"id":"b","title":"B","points":7,"answers":["yes"],"unlock":{"solved":"a"}},
  {"id":"free","title":"F","points":9,"answers":["yes"]}]}`
 
-// create makes the hunt and returns it with its teams t0..
+// create creates the hunt and its teams t0, t1, and so on.
 func (s *sim) create(teams int) HuntRef {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)

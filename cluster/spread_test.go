@@ -19,8 +19,8 @@ import (
 	"cairn/fsm/controller"
 )
 
-// TestZones: each partition has a replica in each of three zones, and no zone has a
-// majority of the controller's votes.
+// TestZones checks that each partition has a replica in each of three zones, and that no zone has
+// a majority of the controller's voters.
 func TestZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		zones := map[string]string{"n0": "x", "n1": "x", "n2": "x", "n3": "y", "n4": "y", "n5": "z"}
@@ -56,8 +56,8 @@ func TestZones(t *testing.T) {
 	})
 }
 
-// TestHotPartitions: two partitions that one node leads become busy while all others have
-// something to do too. They are soon led by two, whether answers come or players only look.
+// TestHotPartitions puts write or read load on two partitions with the same leader. They must soon
+// have different leaders.
 func TestHotPartitions(t *testing.T) {
 	t.Run("submissions", func(t *testing.T) {
 		hotPartitions(t, func(_ context.Context, s *sim, h HuntRef, team fsm.TeamID, n int) error {
@@ -73,7 +73,7 @@ func TestHotPartitions(t *testing.T) {
 	})
 }
 
-// ledByOne returns two partitions that have teams and are led by the same node now.
+// ledByOne returns two partitions that have teams and the same leader.
 func (s *sim) ledByOne(of map[fsm.PartitionID]fsm.TeamID) []fsm.PartitionID {
 	s.t.Helper()
 	led := map[int][]fsm.PartitionID{}
@@ -98,7 +98,7 @@ func hotPartitions(t *testing.T, ask func(ctx context.Context, s *sim, h HuntRef
 			}
 		})
 		defer s.close()
-		time.Sleep(time.Minute) // until nothing moves
+		time.Sleep(time.Minute) // until placement is stable
 		h := s.create(64)
 		of := map[fsm.PartitionID]fsm.TeamID{}
 		for i := range 64 {
@@ -137,23 +137,22 @@ func hotPartitions(t *testing.T, ask func(ctx context.Context, s *sim, h HuntRef
 	})
 }
 
-// TestPastIsNoLoad: what a new replica is told of the past does not make its partition
-// busy. Else each move by load would be the reason for the next one, and replicas would
-// wander for ever in a cluster in which nobody plays.
-func TestPastIsNoLoad(t *testing.T) {
+// TestReplayIsNotLoad checks that entries replayed by a new replica do not count as load.
+// Otherwise each move would trigger the next, even in an idle cluster.
+func TestReplayIsNotLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 5, 10)
 		defer s.close()
-		time.Sleep(time.Minute) // until nothing moves
+		time.Sleep(time.Minute) // until placement is stable
 		h := s.create(64)
-		for k := range 100 { // a team after the other, and thus all partitions
+		for k := range 100 { // round robin over the teams, and so over all partitions
 			for i := range 64 {
 				if _, err := s.submit(0, h, team(i), "free", "no", fmt.Sprint(i, "-", k)); err != nil {
 					t.Fatal(err)
 				}
 			}
 		}
-		time.Sleep(10 * time.Minute) // until that is forgotten
+		time.Sleep(10 * time.Minute) // until the rates have decayed
 		s.nodes = append(s.nodes, &simNode{name: "new", data: filepath.Join(t.TempDir(), "data")})
 		s.start(len(s.nodes) - 1)
 		lead := s.nodes[s.controllerLeader()].node
@@ -161,7 +160,7 @@ func TestPastIsNoLoad(t *testing.T) {
 		for range 60 {
 			time.Sleep(time.Second)
 			if busy := slices.Max(lead.coordinator.PlacementView(lead.meta.State(), lead.coordinator.Heartbeats(), time.Now()).Rate); busy > 1 {
-				t.Fatalf("nobody plays, and a partition passes for one with %.0f events a second", busy)
+				t.Fatalf("an idle partition reports %.0f events per second", busy)
 			}
 		}
 		if now := lead.meta.State().TableVersion(); now == version {
@@ -170,9 +169,9 @@ func TestPastIsNoLoad(t *testing.T) {
 	})
 }
 
-// TestLostPartition: a partition whose majority is down is shown as such, with the voters
-// that are known, and left alone however long that lasts. Nobody who has something of it
-// can leave, and is told why.
+// TestLostPartition checks that a partition without a quorum is reported with its known voters and
+// is never changed automatically. A node with one of its replicas cannot leave, and the error says
+// why.
 func TestLostPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 6, 20)
@@ -210,7 +209,7 @@ func TestLostPartition(t *testing.T) {
 			}
 			err := sn.node.admin.Leave(t.Context(), sn.id)
 			if holds[s.nodes[i].id] && (fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "partitions recover")) {
-				t.Errorf("a node that has the last of a partition leaves: %v", err)
+				t.Errorf("leaving with the last copy of a partition: %v", err)
 			}
 			if !holds[s.nodes[i].id] && err == nil {
 				s.until("it has left", s.nodes[i].left.Load)
@@ -220,9 +219,9 @@ func TestLostPartition(t *testing.T) {
 	})
 }
 
-// TestNobodyElse: a node is not drained where no other can lead, and nothing is handed to a
-// node that is to lead nothing.
-func TestNobodyElse(t *testing.T) {
+// TestNoOtherLeader checks that a node cannot be drained if no other can lead, and that nothing is
+// transferred to a drained node.
+func TestNoOtherLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 2)
 		defer s.close()

@@ -13,36 +13,36 @@ import (
 	"cairn/cluster/rpc"
 )
 
-// TestImpatientCaller: a node is not counted as unresponsive because of a client that
-// allowed it no time, but it is if it had some.
-func TestImpatientCaller(t *testing.T) {
+// TestShortDeadlineIsNotUnresponsive checks that a timeout counts against a node only if it had
+// time to respond.
+func TestShortDeadlineIsNotUnresponsive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var silent atomic.Int64
 		s := newSimTuned(t, 3, simPartitions, func(_ *simNode, c *Config) { c.Events.Unresponsive = func() { silent.Add(1) } })
 		defer s.close()
 		h := s.create(8)
-		for _, other := range s.nodes[1:] { // it says nothing, and nobody hangs up
+		for _, other := range s.nodes[1:] { // silent, with its connections open
 			s.net.hold(s.nodes[0].name, other.name, true)
 			s.net.hold(other.name, s.nodes[0].name, true)
 		}
-		ask := func(patience time.Duration) {
+		ask := func(timeout time.Duration) {
 			for i := range 8 {
-				ctx, cancel := context.WithTimeout(t.Context(), patience)
-				_, _, _ = s.nodes[2].node.Team(ctx, h, team(i), Default) // whatever it is
+				ctx, cancel := context.WithTimeout(t.Context(), timeout)
+				_, _, _ = s.nodes[2].node.Team(ctx, h, team(i), Default) // the result does not matter
 				cancel()
 			}
 		}
 		silent.Store(0)
 		if ask(10 * time.Millisecond); silent.Load() > 0 {
-			t.Errorf("%d times without time to answer", silent.Load())
+			t.Errorf("counted %d times although the caller allowed no time", silent.Load())
 		}
 		if ask(10 * time.Second); silent.Load() == 0 {
-			t.Error("a node that does not answer was not counted")
+			t.Error("an unresponsive node was not counted")
 		}
 	})
 }
 
-// TestLostCallCountsOnce: a call that gets no answer counts as one, however many commands were in it.
+// TestLostCallCountsOnce checks that a lost batch counts once, however many commands it has.
 func TestLostCallCountsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var silent atomic.Int64
@@ -52,7 +52,7 @@ func TestLostCallCountsOnce(t *testing.T) {
 		defer s.close()
 		h := s.create(1)
 		lead := s.leads(rpc.GroupOf(0))
-		s.net.slow(s.nodes[lead].name, 100*time.Millisecond) // so that all but a few wait for the next call
+		s.net.slow(s.nodes[lead].name, 100*time.Millisecond) // so that most commands queue for the next batch
 		const many = 500
 		silent.Store(0)
 		var all sync.WaitGroup
@@ -68,7 +68,7 @@ func TestLostCallCountsOnce(t *testing.T) {
 		s.net.silence(s.nodes[lead].name, true)
 		all.Wait()
 		if n := silent.Load(); n == 0 || n > many/10 {
-			t.Errorf("%d calls without an answer, for %d submissions in a few", n, many)
+			t.Errorf("counted %d lost calls for %d batched submissions", n, many)
 		}
 	})
 }

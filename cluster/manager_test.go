@@ -10,18 +10,18 @@ import (
 	"cairn/fsm"
 )
 
-// TestOldLeaderExcludesNobody: a node deletes a replica's data when the leader has a committed
-// configuration without it. One that leads no more and does not know it yet says nothing.
-func TestOldLeaderExcludesNobody(t *testing.T) {
+// TestDeposedLeaderReportsNoConfiguration checks that a leader that is unaware of its successor
+// does not return its configuration, since the caller could delete data based on it.
+func TestDeposedLeaderReportsNoConfiguration(t *testing.T) {
 	tell(t, 4, func(t *testing.T, s *story) {
 		lead, others := s.leader()
 		free := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.Group(rpc.GroupOf(0)) == nil })
 		for _, i := range others {
-			s.net.hold(s.nodes[i].name, s.nodes[lead].name, true) // they hear it and are not heard
+			s.net.hold(s.nodes[i].name, s.nodes[lead].name, true) // drops only the followers' messages to the leader
 		}
 		next := s.group(others[0])
 		if !next.Campaign(next.Term(), s.group(lead).Replica()) {
-			t.Fatal("this shows nothing: the successor does not stand")
+			t.Fatal("vacuous test: the successor does not campaign")
 		}
 		time.Sleep(50 * time.Millisecond)
 		name := fsm.Replica{Node: s.nodeAt(free).ID(), Incarnation: 1000}
@@ -37,17 +37,17 @@ func TestOldLeaderExcludesNobody(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s.net.hold(s.nodes[others[0]].name, s.nodes[free].name, true) // so it asks the old leader
+		s.net.hold(s.nodes[others[0]].name, s.nodes[free].name, true) // so that it asks the old leader
 		if body, err := s.nodeAt(free).link.Call(t.Context(), s.nodeAt(lead).ID(), uint8(rpc.IDConfig), rpc.GroupOf(0), nil); err == nil {
-			t.Errorf("%s has a vote, and the leader before the present one answers %s", name, body)
+			t.Errorf("%s is a voter, and the deposed leader returned %s", name, body)
 		}
 		s.net.repair()
 	})
 }
 
-// TestMemberAgainIsKept: a node learns late that its replica was let go. By then that is a member
-// again and has acknowledged what teams did: its data stays.
-func TestMemberAgainIsKept(t *testing.T) {
+// TestReaddedReplicaIsKept delivers a replica's exclusion after it was added again and has
+// acknowledged entries. Its data must be kept.
+func TestReaddedReplicaIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
@@ -56,8 +56,8 @@ func TestMemberAgainIsKept(t *testing.T) {
 		g, late := s.nodes[lead].node.replicas.Get(0).Raft(), s.nodes[(lead+1)%3].node
 		name := late.replicas.Get(0).Raft().Replica()
 		row, _ := late.meta.State().Partition(0)
-		told := late.manager.Excluded(t.Context(), row, name)
-		for told == nil { // the leader soon adds it again
+		excluded := late.manager.Excluded(t.Context(), row, name)
+		for excluded == nil { // the leader soon adds the replica again
 			conf, err := g.Configuration()
 			if err != nil {
 				t.Fatal(err)
@@ -67,7 +67,7 @@ func TestMemberAgainIsKept(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			told = late.manager.Excluded(t.Context(), row, name)
+			excluded = late.manager.Excluded(t.Context(), row, name)
 		}
 		s.until("it votes again", func() bool {
 			conf, err := g.Configuration()
@@ -75,9 +75,9 @@ func TestMemberAgainIsKept(t *testing.T) {
 			return err == nil && conf.Committed && m.Voter
 		})
 		s.played(h, 4)
-		time.Sleep(time.Second) // until it has that, too
+		time.Sleep(time.Second) // until the replica has those entries
 		before := late.replicas.Get(0).Raft().Last()
-		late.manager.DropExcluded(t.Context(), late.replicas.Get(0), *told)
+		late.manager.DropExcluded(t.Context(), late.replicas.Get(0), *excluded)
 		if r := late.replicas.Get(0); r == nil || r.Raft().Last() < before {
 			t.Errorf("the replica had %d entries, and is now %+v", before, r)
 		}

@@ -15,9 +15,9 @@ import (
 	"cairn/fsm/controller"
 )
 
-// rot takes the power from all nodes, and damages so many copies of a partition. If it is wholly,
-// nothing of these can be read.
-func (s *sim) rot(p fsm.PartitionID, copies int, wholly bool) {
+// corrupt cuts the power of all nodes and corrupts some copies of a partition. If wholly is set,
+// nothing of them is readable.
+func (s *sim) corrupt(p fsm.PartitionID, copies int, wholly bool) {
 	s.t.Helper()
 	for i := range s.nodes {
 		s.crash(i)
@@ -40,9 +40,9 @@ func (s *sim) rot(p fsm.PartitionID, copies int, wholly bool) {
 	}
 }
 
-// TestReadyWhileRotten: that a partition is lost because its copies are damaged takes no node
-// out of a load balancer for good: they serve the others.
-func TestReadyWhileRotten(t *testing.T) {
+// TestReadyWithCorruptPartition checks that nodes become ready although one partition is lost to
+// corruption.
+func TestReadyWithCorruptPartition(t *testing.T) {
 	for _, copies := range []int{2, 3} {
 		for _, wholly := range []bool{false, true} {
 			t.Run(fmt.Sprint(copies, wholly), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { readyWhileRotten(t, copies, wholly) }) })
@@ -53,7 +53,7 @@ func TestReadyWhileRotten(t *testing.T) {
 func readyWhileRotten(t *testing.T, copies int, wholly bool) {
 	s := newSim(t, 3)
 	defer s.close()
-	s.rot(1, copies, wholly)
+	s.corrupt(1, copies, wholly)
 	s.until("all are ready", func() bool {
 		return len(unready(s.live(0)))+len(unready(s.live(1)))+len(unready(s.live(2))) == 0
 	})
@@ -70,12 +70,12 @@ func readyWhileRotten(t *testing.T, copies int, wholly bool) {
 		time.Sleep(100 * time.Millisecond)
 	}
 	if v := s.view(); v == nil || v.Partitions[1].State != admin.PartitionQuorumLost {
-		t.Errorf("the partition is not lost: this test shows nothing")
+		t.Errorf("vacuous test: the partition is not lost")
 	}
 }
 
-// TestSalvage: the power goes, and every copy of a partition is damaged when it is back. What can be
-// read of them stays, and the partition goes on from the longest when an operator says so.
+// TestSalvage corrupts every copy of a partition. The readable data must be kept, and the operator
+// can recover the partition from the longest copy.
 func TestSalvage(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { salvage(t, nodes) }) })
@@ -88,23 +88,23 @@ func salvage(t *testing.T, nodes int) {
 	const teams = 16
 	h := s.create(teams)
 	s.played(h, teams)
-	rotten := s.of(h, 0)
-	term := s.nodes[0].node.replicas.Get(rotten).Raft().Term()
-	s.rot(rotten, nodes, false)
-	for range 3 { // whoever starts again throws nothing away
+	corrupted := s.of(h, 0)
+	term := s.nodes[0].node.replicas.Get(corrupted).Raft().Term()
+	s.corrupt(corrupted, nodes, false)
+	for range 3 { // restarts must not discard anything
 		time.Sleep(20 * time.Second)
 		s.crash(0)
 		s.start(0)
 	}
 	var plan []admin.Recovery
-	s.until("it can go on from a damaged copy", func() bool {
+	s.until("the partition can be recovered from a damaged copy", func() bool {
 		plan, _ = s.plan()
-		return len(plan) == 1 && plan[0].Partition == rotten && plan[0].Damaged && plan[0].RecreateOn == ""
+		return len(plan) == 1 && plan[0].Partition == corrupted && plan[0].Damaged && plan[0].RecreateOn == ""
 	})
 	s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 	s.settle()
-	if now := s.nodes[0].node.replicas.Get(rotten).Raft().Term(); now <= term {
-		t.Errorf("the partition goes on in term %d, and was in %d: later entries would count as older", now, term)
+	if now := s.nodes[0].node.replicas.Get(corrupted).Raft().Term(); now <= term {
+		t.Errorf("the partition continues in term %d after term %d, so new entries would appear older", now, term)
 	}
 	s.remembered(h, teams)
 	s.crash(0)
@@ -113,7 +113,7 @@ func salvage(t *testing.T, nodes int) {
 	s.remembered(h, teams)
 }
 
-// TestSalvageThroughCrashes: the node crashes over and over while it does that.
+// TestSalvageThroughCrashes crashes the node repeatedly during a salvage.
 func TestSalvageThroughCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
@@ -121,17 +121,17 @@ func TestSalvageThroughCrashes(t *testing.T) {
 		const teams = 8
 		h := s.create(teams)
 		s.played(h, teams)
-		rotten := s.of(h, 0)
-		s.rot(rotten, 1, false)
+		corrupted := s.of(h, 0)
+		s.corrupt(corrupted, 1, false)
 		var row controller.Partition
-		s.until("its node wishes for a successor", func() bool {
-			var known bool // not until the node has read its log
-			row, known = s.live(0).meta.State().Partition(rotten)
-			return known && len(s.live(0).replicas.Salvageable()) == 1 && row.Target[0].Replica.Incarnation > s.live(0).replicas.Damaged()[rotten].Incarnation
+		s.until("a new incarnation is assigned", func() bool {
+			var known bool // false until the node has read its log
+			row, known = s.live(0).meta.State().Partition(corrupted)
+			return known && len(s.live(0).replicas.Salvageable()) == 1 && row.Target[0].Replica.Incarnation > s.live(0).replicas.Damaged()[corrupted].Incarnation
 		})
 		s.do("decide", func(ctx context.Context) error {
 			_, err := s.live(0).meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
-				Partition: rotten, Epoch: row.Epoch, Survivor: s.live(0).replicas.Damaged()[rotten],
+				Partition: corrupted, Epoch: row.Epoch, Survivor: s.live(0).replicas.Damaged()[corrupted],
 			}}})
 			return err
 		})
@@ -145,10 +145,9 @@ func TestSalvageThroughCrashes(t *testing.T) {
 	})
 }
 
-// TestRefoundRotten: the power goes, and nothing can be read of any copy of a partition when it is
-// back. The nodes that had them are up, and may be all that there are. The partition is told
-// as lost, and founded anew when an operator accepts that.
-func TestRefoundRotten(t *testing.T) {
+// TestRecreateCorruptPartition makes every copy of a partition unreadable while its nodes stay up.
+// The partition must be reported as lost, and recreated when the operator accepts that.
+func TestRecreateCorruptPartition(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { refoundRotten(t, nodes) }) })
 	}
@@ -160,26 +159,26 @@ func refoundRotten(t *testing.T, nodes int) {
 	const teams = 16
 	h := s.create(teams)
 	s.played(h, teams)
-	rotten := s.of(h, 0)
-	s.rot(rotten, nodes, true)
-	s.until("the partition is told as lost", func() bool {
+	corrupted := s.of(h, 0)
+	s.corrupt(corrupted, nodes, true)
+	s.until("the partition is reported as lost", func() bool {
 		v := s.view()
-		return v != nil && v.Partitions[rotten].State == admin.PartitionQuorumLost
+		return v != nil && v.Partitions[corrupted].State == admin.PartitionQuorumLost
 	})
 	var plan []admin.Recovery
-	s.until("it can be founded anew", func() bool {
+	s.until("the partition can be recreated", func() bool {
 		plan, _ = s.plan()
-		return len(plan) == 1 && plan[0].Partition == rotten && plan[0].RecreateOn != ""
+		return len(plan) == 1 && plan[0].Partition == corrupted && plan[0].RecreateOn != ""
 	})
 	s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 	s.settle()
 	for i := range teams {
 		sub, err := s.submit(i, h, team(i), "a", "yes", "k")
-		if lost := s.of(h, i) == rotten; lost && fsm.KindOf(err) != fsm.NotFound || !lost && (err != nil || !sub.Replayed) {
+		if lost := s.of(h, i) == corrupted; lost && fsm.KindOf(err) != fsm.NotFound || !lost && (err != nil || !sub.Replayed) {
 			t.Errorf("team %d, of partition %d: %+v, %v", i, s.of(h, i), sub, err)
 		}
 	}
-	s.playAgain(map[fsm.PartitionID]bool{rotten: true}, h, teams)
+	s.playAgain(map[fsm.PartitionID]bool{corrupted: true}, h, teams)
 	s.crash(0)
 	s.start(0)
 	s.settle()

@@ -10,10 +10,10 @@ import (
 	"cairn/fsm/controller"
 )
 
-// TestGivenBack: a partition is on its way from one node to another when the other
-// dies, and the row wishes the first node again. It gets the replica back that it
-// still has, and three vote all the time.
-func TestGivenBack(t *testing.T) {
+// TestReplicaIsReused crashes the destination of a moving replica, so that the source becomes a
+// target again. The source must reuse its existing replica, and the group must have three voters
+// throughout.
+func TestReplicaIsReused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 4)
 		defer s.close()
@@ -42,34 +42,34 @@ func TestGivenBack(t *testing.T) {
 			}
 			c.Target = append(c.Target, controller.DesiredReplica{Node: node, Voter: true})
 		}
-		s.crash(to) // nobody knows yet
+		s.crash(to) // not detected yet
 		s.do("move it", func(ctx context.Context) error {
 			_, err := s.nodes[lead].node.meta.Propose(ctx, &controller.SetTargets{Changes: []controller.TargetChange{c}})
 			return err
 		})
 		fewest, gone := 3, false
-		s.until("the row is wished on the first node again", func() bool {
+		s.until("the first node is a target again", func() bool {
 			fewest = min(fewest, s.votersOf(row.ID))
 			gone = gone || !table()[at].HasTarget(old.Node)
 			return table()[at].HasTarget(old.Node) && !table()[at].HasTarget(s.nodes[to].id)
 		})
-		s.until("the group is as wished", func() bool {
+		s.until("the group matches its target", func() bool {
 			fewest = min(fewest, s.votersOf(row.ID))
 			v := s.view()
 			return v != nil && v.Partitions[row.ID].State == "ok"
 		})
 		if !gone {
-			t.Error("the row never wished anything else: this test shows nothing")
+			t.Error("vacuous test: the target never changed")
 		}
 		if !wishes(table()[at], old) || fewest < 3 {
-			t.Errorf("%s had %s and got it back in %+v; at times %d voted", s.nodes[s.number(old.Node)].name, old, table()[at].Target, fewest)
+			t.Errorf("%s had %s, and its new target is %+v; the minimum number of voters was %d", s.nodes[s.number(old.Node)].name, old, table()[at].Target, fewest)
 		}
 		s.remembered(h, 8)
 	})
 }
 
-// votersOf is how many vote in a partition by the configuration of its leader; 3 if
-// it has none.
+// votersOf returns the number of voters in the configuration of a partition's leader, or 3 if it
+// has no leader.
 func (s *sim) votersOf(p fsm.PartitionID) int {
 	for _, sn := range s.nodes {
 		if sn.node == nil {

@@ -15,9 +15,8 @@ import (
 	"cairn/cluster/rpc"
 )
 
-// TestRetire: a node that is about to stop leads nothing, and still brings what
-// clients ask of it to those who lead.
-func TestRetire(t *testing.T) {
+// TestBeginShutdown checks that a stopping node leads nothing and still routes requests.
+func TestBeginShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -31,7 +30,7 @@ func TestRetire(t *testing.T) {
 			}
 		}
 		if !slices.ContainsFunc(n.Ready(), func(c Check) bool { return c.Name == "stopping" && !c.OK }) {
-			t.Error("it says that it is ready")
+			t.Error("the stopping node is ready")
 		}
 		start := time.Now()
 		for i := range 4 {
@@ -45,9 +44,8 @@ func TestRetire(t *testing.T) {
 	})
 }
 
-// TestRetireTogether: nodes that stop at the same moment do not wait for each other,
-// whether somebody stays or not.
-func TestRetireTogether(t *testing.T) {
+// TestConcurrentShutdown checks that nodes that stop at the same time do not wait for each other.
+func TestConcurrentShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -60,14 +58,14 @@ func TestRetireTogether(t *testing.T) {
 			}
 			all.Wait()
 			if took := time.Since(start); took > time.Second {
-				t.Errorf("%d nodes took %v to retire", len(stop), took)
+				t.Errorf("%d nodes took %v to transfer leadership", len(stop), took)
 			}
 			if len(stop) < 3 {
 				if led := s.view().Nodes; !slices.ContainsFunc(led, func(m admin.NodeView) bool { return m.ID == s.nodes[2].id && m.Leading == s.partitions }) {
-					time.Sleep(time.Second) // until it has reported
+					time.Sleep(time.Second) // until it has sent a heartbeat
 				}
 				if m := s.member(2); m.Leading != s.partitions {
-					t.Errorf("who stays leads %d of %d partitions", m.Leading, s.partitions)
+					t.Errorf("the remaining node leads %d of %d partitions", m.Leading, s.partitions)
 				}
 			}
 			if _, err := s.submit(0, h, team(0), "a", "no", "k"); err != nil {
@@ -77,9 +75,9 @@ func TestRetireTogether(t *testing.T) {
 	})
 }
 
-// TestRetiredStaysSo: what a node handed over does not come back while it is still
-// there, although the table prefers it.
-func TestRetiredStaysSo(t *testing.T) {
+// TestStoppingNodeDeclinesLeadership checks that leadership does not return to a stopping node,
+// although the table prefers it.
+func TestStoppingNodeDeclinesLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -97,9 +95,9 @@ func TestRetiredStaysSo(t *testing.T) {
 	})
 }
 
-// TestSlowHandsOver: a node that is told that it is slow waits for nobody's plan, and
-// leads again when that was long ago.
-func TestSlowHandsOver(t *testing.T) {
+// TestSlowNodeTransfers checks that a node reported as slow transfers its groups at once, and
+// leads again after the bar expires.
+func TestSlowNodeTransfers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -121,9 +119,9 @@ func TestSlowHandsOver(t *testing.T) {
 	})
 }
 
-// TestLeaveToTheSlow: a node that leaves gives what it leads to one that is slow, if there is
+// TestLeaveToSlowNode checks that a leaving node transfers leadership to a slow node if there is
 // no other.
-func TestLeaveToTheSlow(t *testing.T) {
+func TestLeaveToSlowNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 2)
 		defer s.close()
@@ -132,7 +130,7 @@ func TestLeaveToTheSlow(t *testing.T) {
 		defer stop()
 		go func() {
 			for rpc.Backoff(ctx, 0) {
-				slow.leadership.Bar("the test says so")
+				slow.leadership.Bar("test")
 			}
 		}()
 		s.do("leave", func(ctx context.Context) error { return slow.admin.Leave(ctx, s.nodes[0].id) })
@@ -140,8 +138,8 @@ func TestLeaveToTheSlow(t *testing.T) {
 	})
 }
 
-// TestShunnedAgain: a node that goes on being unfit gives away what it comes to lead later.
-func TestShunnedAgain(t *testing.T) {
+// TestBarredAgain checks that a node that stays barred also transfers groups that it gains later.
+func TestBarredAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
@@ -152,20 +150,20 @@ func TestShunnedAgain(t *testing.T) {
 			return slices.ContainsFunc(n.replicas.Groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
 		for since := time.Now(); time.Since(since) < 2*replica.BarDuration; time.Sleep(200 * time.Millisecond) {
-			n.leadership.Bar("the test says so")
+			n.leadership.Bar("test")
 			if time.Since(since) > 5*time.Second && time.Since(since) < 6*time.Second && !leads() {
 				for _, r := range n.replicas.All() {
 					if l := s.nodes[s.number(r.Raft().Leader().Node)].node.replicas.Get(r.ID()); l != nil {
-						_ = l.Raft().TransferTo(r.Raft().Replica()) // as it goes
+						_ = l.Raft().TransferTo(r.Raft().Replica()) // best effort
 					}
 				}
 				if !leads() {
-					t.Error("nothing was given to it: this test shows nothing")
+					t.Error("vacuous test: nothing was transferred to the node")
 				}
 			}
 		}
 		if leads() {
-			t.Error("it leads what it was given")
+			t.Error("the barred node still leads a transferred group")
 		}
 	})
 }

@@ -16,26 +16,25 @@ import (
 	"cairn/fsm"
 )
 
-// TestHeirIsLost: everybody has given the own copy of the controller up for the
-// heir's, and has not got that one yet, when the heir's disk dies. The controller
-// goes on from what one of the others had put aside, under names that the lost
-// history cannot have given out, even if a clock ran backwards; and nobody keeps
-// anything aside once it is filled.
-func TestHeirIsLost(t *testing.T) {
+// TestSurvivorIsLost loses the survivor's disk after the other nodes have discarded their
+// controller replicas and before they have its history. The controller must be recoverable from a
+// saved copy, with incarnations that the lost history cannot have used even if a clock ran
+// backward. Saved copies are deleted afterward.
+func TestSurvivorIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 5)
 		defer s.close()
 		h := s.create(12)
 		s.played(h, 12)
-		time.Sleep(5 * time.Second) // the followers have it too
-		heir := 4
-		s.enthrone(heir)
-		highest := s.halfFollowed(heir)
+		time.Sleep(5 * time.Second) // until the followers have the entries
+		survivor := 4
+		s.recoverFrom(survivor)
+		highest := s.discardAndCrash(survivor)
 		if c, err := s.inherit(1); fsm.KindOf(err) != fsm.Conflict || !c.Saved || !strings.Contains(err.Error(), "n4, which is reachable") {
-			t.Errorf("recovered from %+v while the heir answers: %v", c, err)
+			t.Errorf("recovered from %+v while the survivor is reachable: %v", c, err)
 		}
-		s.crash(heir)
-		if err := os.RemoveAll(s.nodes[heir].data); err != nil {
+		s.crash(survivor)
+		if err := os.RemoveAll(s.nodes[survivor].data); err != nil {
 			t.Fatal(err)
 		}
 		var c admin.ControllerCopy
@@ -46,12 +45,12 @@ func TestHeirIsLost(t *testing.T) {
 		if err != nil || !c.Saved || c.Hunts != 1 || c.Members != 5 {
 			t.Fatalf("recovered %+v, %v", c, err)
 		}
-		for i := range heir {
+		for i := range survivor {
 			s.start(i)
 		}
-		s.until("everybody follows the second heir", func() bool {
+		s.until("all nodes follow the second survivor", func() bool {
 			s.again()
-			for i := range heir {
+			for i := range survivor {
 				if n := s.nodes[i].node; n.id.Incarnation <= highest || !n.meta.Synced() {
 					return false
 				}
@@ -59,35 +58,35 @@ func TestHeirIsLost(t *testing.T) {
 			return true
 		})
 		s.remembered(h, 12)
-		s.until("the first heir counts as down", func() bool { return s.member(heir).Status == "down" })
-		id := s.member(heir).ID
+		s.until("the first survivor is marked down", func() bool { return s.member(survivor).Status == "down" })
+		id := s.member(survivor).ID
 		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
-		s.whole(3, heir)
+		s.whole(3, survivor)
 		s.remembered(h, 12)
-		for i := range heir {
+		for i := range survivor {
 			if _, err := os.Stat(asidePath(s.nodes[i])); !os.IsNotExist(err) {
-				t.Errorf("n%d is filled and keeps an old copy aside: %v", i, err)
+				t.Errorf("n%d has the new history and still keeps its saved copy: %v", i, err)
 			}
 		}
 	})
 }
 
-// enthrone has a node's copy of the controller inherit, and waits until everybody else
-// was called by it.
-func (s *sim) enthrone(heir int) {
+// recoverFrom recovers the controller from a node's copy, and waits until that node has contacted
+// all others.
+func (s *sim) recoverFrom(survivor int) {
 	s.t.Helper()
 	for i := range s.nodes {
 		s.crash(i)
 	}
-	if _, err := s.inherit(heir); err != nil {
+	if _, err := s.inherit(survivor); err != nil {
 		s.t.Fatal(err)
 	}
 	for i := range s.nodes {
 		s.start(i)
 	}
-	s.until("the heir has called everybody", func() bool {
+	s.until("the survivor has contacted all nodes", func() bool {
 		for i := range s.nodes {
-			if i != heir && !s.nodes[i].anew.Load() {
+			if i != survivor && !s.nodes[i].anew.Load() {
 				return false
 			}
 		}
@@ -95,19 +94,19 @@ func (s *sim) enthrone(heir int) {
 	})
 }
 
-// halfFollowed has all others give their copies up for the heir's, and stops them
-// before they are filled. It returns the highest name that the heir's history gave.
-func (s *sim) halfFollowed(heir int) (highest uint64) {
+// discardAndCrash makes all other nodes discard their replicas for the survivor's, and crashes
+// them before they receive it. It returns the highest incarnation of the survivor's history.
+func (s *sim) discardAndCrash(survivor int) (highest uint64) {
 	s.t.Helper()
-	highest = s.nodes[heir].node.id.Incarnation
-	for i := range heir {
+	highest = s.nodes[survivor].node.id.Incarnation
+	for i := range survivor {
 		s.nodes[i].anew.Store(false)
 		s.crash(i)
 		s.start(i)
 		highest = max(highest, s.nodes[i].node.id.Incarnation)
-		s.crash(i) // before the heir's snapshot arrives
+		s.crash(i) // before the survivor's snapshot arrives
 		if s.hasController(i) {
-			s.t.Fatalf("n%d has the heir's history already: this test shows nothing", i)
+			s.t.Fatalf("vacuous test: n%d already has the survivor's history", i)
 		}
 	}
 	return highest
@@ -115,7 +114,7 @@ func (s *sim) halfFollowed(heir int) (highest uint64) {
 
 func asidePath(sn *simNode) string { return filepath.Join(sn.data, "snapshots", meta.SavedName) }
 
-// hasController reports whether a stopped node has a controller's state of its own.
+// hasController reports whether a stopped node's own controller replica has state.
 func (s *sim) hasController(i int) bool {
 	s.t.Helper()
 	has := false
@@ -133,12 +132,12 @@ func (s *sim) hasController(i int) bool {
 	return has
 }
 
-// TestAsideThroughCrashes: a node stops at each step of giving its copy up for the
-// heir's: a recovery from it finds one that is whole, and can itself be cut off.
-func TestAsideThroughCrashes(t *testing.T) {
+// TestSavedCopyThroughCrashes stops a node at each step of discarding its replica. A recovery from
+// that node must find a complete copy, and survive an interruption itself.
+func TestSavedCopyThroughCrashes(t *testing.T) {
 	for name, stop := range map[string]func(id *identity.Identity){
-		"before it has a new name": func(id *identity.Identity) { id.Renew = id.Incarnation + 1<<21 },
-		"while the copy goes":      func(id *identity.Identity) { id.Renewing, id.Incarnation = true, id.Incarnation+1<<21 },
+		"before it has a new name":     func(id *identity.Identity) { id.Renew = id.Incarnation + 1<<21 },
+		"while the replica is deleted": func(id *identity.Identity) { id.Renewing, id.Incarnation = true, id.Incarnation+1<<21 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -166,7 +165,7 @@ func TestAsideThroughCrashes(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				// The recovery is cut off once it has noted the new name.
+				// Interrupt the recovery after it has saved the new incarnation.
 				err = s.offline(0, func(sn *simNode) error {
 					cut, err := identity.Load(sn.dir)
 					if err != nil {

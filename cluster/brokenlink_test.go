@@ -16,10 +16,9 @@ import (
 	"cairn/fsm"
 )
 
-// TestLeaderWithoutController: one broken link, between a node and the controller's
-// leader, and one crash leave a partition with a leader that learns nothing of the catalog
-// and of the table. It must not stay so: a pause never reaches those who play there, and nobody
-// replaces the replica that died.
+// TestLeaderWithoutController elects a partition leader whose link to the controller's leader is
+// broken. The cluster must resolve this: otherwise a pause of the hunt never reaches the
+// partition, and its failed replica is never replaced.
 func TestLeaderWithoutController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 5, 8)
@@ -28,14 +27,14 @@ func TestLeaderWithoutController(t *testing.T) {
 		h := s.create(teams)
 		time.Sleep(30 * time.Second)
 		p, leader, last := s.cutOff(0, 20*time.Second)
-		time.Sleep(3 * time.Minute) // all repairs are long done
+		time.Sleep(3 * time.Minute) // ample time for all repairs
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		_, err := s.nodes[last].node.SetHuntState(ctx, h.ID, "paused", "")
 		cancel()
 		if k := fsm.KindOf(err); err != nil && k != fsm.OutcomeUnknown {
 			t.Error(err)
 		}
-		time.Sleep(time.Minute) // it completes by itself
+		time.Sleep(time.Minute) // the change completes in the background
 		for i := range teams {
 			if s.nodes[last].node.meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i))) != p {
 				continue
@@ -44,7 +43,7 @@ func TestLeaderWithoutController(t *testing.T) {
 			_, err := s.nodes[last].node.Submit(ctx, Submission{Hunt: h, Team: team(i), Clue: "a", Answer: "yes", Key: fmt.Sprint(i)})
 			cancel()
 			if fsm.KindOf(err) != fsm.HuntPaused || err == nil {
-				t.Errorf("a minute after the hunt was paused an answer of %s is judged: %v", team(i), err)
+				t.Errorf("a minute after the hunt was paused, a submission of %s returned %v", team(i), err)
 			}
 		}
 		if conf, err := s.nodes[last].node.replicas.Get(p).Raft().Configuration(); err != nil || len(conf.Servers) != 3 || slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool { return m.Replica.Node == s.nodes[leader].id }) {
@@ -53,14 +52,14 @@ func TestLeaderWithoutController(t *testing.T) {
 	})
 }
 
-// cutOff cuts a node off from the controller's leader only and has it lead a partition, whose
-// leader crashed some time before. It returns the partition, who crashed and the other follower.
-// Links take so long from then on.
+// cutOff breaks the link between a node and the controller's leader, and makes that node lead a
+// partition whose leader crashed the given time before. All links then have the given latency. It
+// returns the partition, the crashed node and the other follower.
 func (s *sim) cutOff(links, before time.Duration) (p fsm.PartitionID, crashed, other int) {
 	control := s.leads(rpc.ControllerGroup)
 	p, crashed, first, other := s.without(control)
 	if crashed < 0 {
-		s.t.Fatal("the controller's leader has a replica of every partition: this shows nothing")
+		s.t.Fatal("vacuous test: the controller's leader has a replica of every partition")
 	}
 	for _, sn := range s.nodes {
 		s.net.slow(sn.name, links)
@@ -70,14 +69,13 @@ func (s *sim) cutOff(links, before time.Duration) (p fsm.PartitionID, crashed, o
 	s.crash(crashed)
 	time.Sleep(before)
 	if g := s.nodes[first].node.replicas.Get(p).Raft(); !g.Leads() {
-		g.Campaign(g.Term(), g.Leader()) // as any voter may be elected
+		g.Campaign(g.Term(), g.Leader()) // any voter could win
 	}
 	return p, crashed, other
 }
 
-// without chooses a partition of which a node has no replica, and returns its leader, the
-// follower that stands first when that one is gone, and the other. The leader is -1 if there
-// is none.
+// without finds a partition that has no replica on a node. It returns its leader, or -1, and its
+// followers in the order in which they campaign.
 func (s *sim) without(node int) (p fsm.PartitionID, leader, first, last int) {
 	for _, row := range s.nodes[node].node.meta.State().Partitions() {
 		leader = s.leads(rpc.GroupOf(row.ID))
@@ -97,9 +95,9 @@ func (s *sim) without(node int) (p fsm.PartitionID, leader, first, last int) {
 	return 0, -1, -1, -1
 }
 
-// TestRelieveUnderLoad: one broken link and one crash, as in TestLeaderWithoutController, while
-// people play. The only other live voter always lacks what is just on its way.
-func TestRelieveUnderLoad(t *testing.T) {
+// TestLeaderWithoutControllerUnderLoad repeats TestLeaderWithoutController under load, where the
+// only other live voter always lags the leader.
+func TestLeaderWithoutControllerUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 5, 8)
 		defer s.close()
@@ -108,15 +106,15 @@ func TestRelieveUnderLoad(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		p, _, last := s.cutOff(time.Millisecond, 6*time.Second)
 		time.Sleep(100 * time.Millisecond)
-		if dark := s.darkness(h, p, last, teams); dark > 5 {
-			t.Errorf("a partition with a majority was dark for %d of 40 seconds", dark)
+		if dark := s.outage(h, p, last, teams); dark > 5 {
+			t.Errorf("a partition with a quorum was unavailable for %d of 40 seconds", dark)
 		}
 	})
 }
 
-// darkness has six clients play for the teams of a partition through a node for 40 seconds,
-// and returns in how many of them there was hardly an answer.
-func (s *sim) darkness(h HuntRef, p fsm.PartitionID, through, teams int) (dark int) {
+// outage runs six clients against a partition through a node for 40 seconds, and returns the
+// number of seconds with almost no responses.
+func (s *sim) outage(h HuntRef, p fsm.PartitionID, through, teams int) (dark int) {
 	var mine []fsm.TeamID
 	for i := range teams {
 		if s.nodes[through].node.meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i))) == p {

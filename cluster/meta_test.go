@@ -9,9 +9,9 @@ import (
 	"cairn/fsm/controller"
 )
 
-// TestNoPoison: what no replica could apply does not get into the controller's log, whoever
-// sends it: it would stop every node, and stop it again at every start.
-func TestNoPoison(t *testing.T) {
+// TestMalformedProposal checks that an undecodable entry never enters the controller's log, where
+// it would stop every node at every start.
+func TestMalformedProposal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()

@@ -22,8 +22,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// smash overwrites half of every file below a node's directory whose path
-// contains part; it returns how many there were.
+// smash overwrites half of every file under dir whose path contains part, and returns their
+// number.
 func smash(t *testing.T, dir, part string) (files int) {
 	t.Helper()
 	err := filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
@@ -34,7 +34,7 @@ func smash(t *testing.T, dir, part string) (files int) {
 		if err != nil {
 			return err
 		}
-		// A large file is mostly room for growth: begin where its data does.
+		// Large files are mostly preallocated space, so start within the data.
 		middle := raw[min(len(raw)/4, 8<<10):][:max(1, len(raw)/2)]
 		copy(middle, bytes.Repeat([]byte{0xa5}, len(middle)))
 		files++
@@ -46,9 +46,9 @@ func smash(t *testing.T, dir, part string) (files int) {
 	return files
 }
 
-// TestDamageHeals ruins one node's files, kind by kind: the node refuses what is
-// damaged and is filled again by the others, under new names.
-func TestDamageHeals(t *testing.T) {
+// TestCorruptionIsRepaired corrupts each kind of file on one node. The affected replicas must be
+// replaced by new incarnations.
+func TestCorruptionIsRepaired(t *testing.T) {
 	for _, part := range []string{"logs", "controller", "snapshots"} {
 		t.Run(part, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -61,13 +61,13 @@ func TestDamageHeals(t *testing.T) {
 					}
 				}
 				for _, r := range s.nodes[2].node.replicas.All() {
-					// A follower snapshots once it has applied its configuration.
+					// A follower can take a snapshot only after it has applied its configuration.
 					s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil })
 				}
 				before, member := names(s.nodes[2].node), s.nodes[2].node.id.Incarnation
 				s.crash(2)
 				if smash(t, s.nodes[2].data, part) == 0 {
-					t.Fatalf("no file of the node is called %s", part)
+					t.Fatalf("the node has no file named %s", part)
 				}
 				s.start(2)
 				s.until("every damaged replica has a successor", func() bool {
@@ -79,9 +79,9 @@ func TestDamageHeals(t *testing.T) {
 					}
 					return part != "controller" || s.nodes[2].node.id.Incarnation != member
 				})
-				time.Sleep(heartbeat.MaxAge + heartbeat.DefaultInterval) // until reports tell of what is gone
+				time.Sleep(heartbeat.MaxAge + heartbeat.DefaultInterval) // until heartbeats reflect the damage
 				s.settle()
-				// The healed node must be worth a vote: the other follower goes.
+				// Crash the other follower, so that the quorum needs the repaired node.
 				s.crash(1)
 				for i := range 8 {
 					sub, err := s.submit(2, h, team(i), "a", "yes", "k")
@@ -102,9 +102,9 @@ func names(n *Node) map[fsm.PartitionID]fsm.Replica {
 	return out
 }
 
-// TestDamageIsKept: nobody else has what a cluster of one node has. Of a damaged replica the
-// snapshots stay, the older one whole, and the entries, until the operator has the partition go on.
-func TestDamageIsKept(t *testing.T) {
+// TestLastCopyIsKept corrupts a replica in a single-node cluster. Its snapshots and log must be
+// kept until the operator recovers the partition.
+func TestLastCopyIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
@@ -129,7 +129,7 @@ func TestDamageIsKept(t *testing.T) {
 			t.Error("the damage was not found")
 		}
 		for range 2 {
-			time.Sleep(20 * time.Second) // meanwhile a successor is wished, which nobody could fill
+			time.Sleep(20 * time.Second) // the controller assigns a new incarnation, which has no source to copy from
 			if after, _ := filepath.Glob(filepath.Join(filepath.Dir(kept[0]), "*")); !slices.Equal(after, kept) {
 				t.Errorf("of the snapshots %v are left %v", kept, after)
 			}
@@ -137,16 +137,16 @@ func TestDamageIsKept(t *testing.T) {
 			s.start(0)
 		}
 		var plan []admin.Recovery
-		s.until("it can go on", func() bool { plan, _ = s.plan(); return len(plan) == 1 && plan[0].Damaged })
+		s.until("the partition can be recovered", func() bool { plan, _ = s.plan(); return len(plan) == 1 && plan[0].Damaged })
 		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
 		s.settle()
 		s.remembered(h, 8)
 	})
 }
 
-// TestHalfDropped: a crash came between the two steps of dropping a replica. The next start
-// deletes the snapshots that nobody has a log to any more, and no others.
-func TestHalfDropped(t *testing.T) {
+// TestInterruptedDrop crashes between deleting a replica's log and its snapshots. The next start
+// must delete exactly the orphaned snapshots.
+func TestInterruptedDrop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
@@ -176,9 +176,8 @@ func TestHalfDropped(t *testing.T) {
 	})
 }
 
-// TestDamagedIdentity: a node that cannot prove who it is refuses to start and
-// says what to do.
-func TestDamagedIdentity(t *testing.T) {
+// TestCorruptIdentity checks that such a node fails to start with an actionable error.
+func TestCorruptIdentity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
@@ -193,16 +192,15 @@ func TestDamagedIdentity(t *testing.T) {
 	})
 }
 
-// TestLostBook: a node that lost the others' addresses learns them from what they
-// send.
-func TestLostBook(t *testing.T) {
+// TestLostAddressBook checks that a node relearns its peers' addresses.
+func TestLostAddressBook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		h := s.create(2)
 		s.crash(1)
 		if smash(t, s.nodes[1].data, "peers") != 1 {
-			t.Fatal("there is no book of addresses")
+			t.Fatal("there is no address book")
 		}
 		s.start(1)
 		time.Sleep(heartbeat.MaxAge + heartbeat.DefaultInterval)
@@ -216,7 +214,7 @@ func TestLostBook(t *testing.T) {
 	})
 }
 
-// TestGrows adds nodes to a running cluster up to five, while it plays.
+// TestGrows adds nodes up to five while submissions continue.
 func TestGrows(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
@@ -253,8 +251,8 @@ func TestGrows(t *testing.T) {
 	})
 }
 
-// TestChangesAreInForce: once a change of the hunt has been answered, no node
-// judges under the old state.
+// TestChangesAreInForce checks that no node uses a hunt's old state after a change is
+// acknowledged.
 func TestChangesAreInForce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
@@ -308,14 +306,14 @@ func TestChangesAreInForce(t *testing.T) {
 			t.Error("a hunt that was created again has its old incarnation")
 		}
 		if got, _, err := s.live(0).Team(ctx, again, team(0), Default); err != nil || got.Submitted != 0 {
-			t.Errorf("it shares something with its past: %+v, %v", got, err)
+			t.Errorf("it has state of its previous incarnation: %+v, %v", got, err)
 		}
 		s.until("the deleted hunt is forgotten", func() bool { return len(s.live(0).meta.State().Deleted()) == 0 })
 	})
 }
 
-// TestTokens: every node verifies every kind, a rotation and a revocation hold
-// everywhere once answered.
+// TestTokens checks that every node verifies every kind of token, and that an acknowledged
+// rotation or revocation holds on all nodes.
 func TestTokens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)
