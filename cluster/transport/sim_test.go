@@ -232,7 +232,7 @@ func TestStalledNode(t *testing.T) {
 			t.Errorf("being written: %v after %v, want ErrLost", got.err, got.took)
 		}
 		if got := <-behind; !errors.Is(got.err, ErrUnsent) {
-			t.Errorf("behind it: %v, want ErrUnsent", got.err)
+			t.Errorf("queued: %v, want ErrUnsent", got.err)
 		}
 		if got := <-waiting; !errors.Is(got.err, ErrUnsent) || got.took > (callerIdleTicks+1)*keepaliveTick {
 			t.Errorf("waiting for room: %v after %v, want ErrUnsent", got.err, got.took)
