@@ -18,22 +18,21 @@ import (
 	"cairn/fsm"
 )
 
-// Schedules that a random search would need luck for. Each is one story, told move by
-// move.
+// Directed scenarios: handwritten schedules that random seeds rarely reach.
 
-// story is a small cluster with one partition.
-type story struct {
+// scenario is a small cluster with one partition and one team.
+type scenario struct {
 	*faultWorld
-	group func(i int) *raftgroup.Group // the partition's replica on node i, nil if it has none
+	group func(i int) *raftgroup.Group // the partition's replica on node i, or nil
 }
 
-// tell sets the stage: some nodes, one partition and one team.
-func tell(t *testing.T, nodes int, plot func(t *testing.T, s *story)) {
+// runScenario runs script against a new cluster in virtual time.
+func runScenario(t *testing.T, nodes int, script func(t *testing.T, s *scenario)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFaultWorld(t, nodes, 1, 1, DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
 		defer w.close()
-		time.Sleep(20 * time.Second) // until nothing is moved to be in balance
-		plot(t, &story{faultWorld: w, group: func(i int) *raftgroup.Group {
+		time.Sleep(20 * time.Second) // let placement converge
+		script(t, &scenario{faultWorld: w, group: func(i int) *raftgroup.Group {
 			if n := w.nodeAt(i); n != nil {
 				return n.replicas.Group(rpc.GroupOf(0))
 			}
@@ -42,11 +41,10 @@ func tell(t *testing.T, nodes int, plot func(t *testing.T, s *story)) {
 	})
 }
 
-// leader waits for the partition to have one, and returns it with the others that have
-// a replica.
-func (s *story) leader() (lead int, others []int) {
+// leader waits until all replicas follow one leader, and returns it and the followers.
+func (s *scenario) leader() (lead int, others []int) {
 	s.t.Helper()
-	s.until("the partition has a leader that all follow", func() bool {
+	s.until("all replicas follow one leader", func() bool {
 		lead, others = -1, nil
 		for i := range s.nodes {
 			if g := s.group(i); g != nil && g.Leads() {
@@ -68,10 +66,10 @@ func (s *story) leader() (lead int, others []int) {
 	return lead, others
 }
 
-// move has the partition's leadership go to a node.
-func (s *story) move(to int) {
+// move transfers the partition's leadership to a node.
+func (s *scenario) move(to int) {
 	s.t.Helper()
-	s.until("the leadership is where the story wants it", func() bool {
+	s.until("the leadership is transferred", func() bool {
 		for i := range s.nodes {
 			if g := s.group(i); g != nil && g.Leads() && i != to {
 				_ = g.TransferTo(s.group(to).Replica())
@@ -81,8 +79,8 @@ func (s *story) move(to int) {
 	})
 }
 
-// say submits through a node, which must accept.
-func (s *story) say(i int, answer, key string) simtest.Result {
+// mustSubmit submits through a node and fails the test on an error.
+func (s *scenario) mustSubmit(i int, answer, key string) simtest.Result {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
@@ -93,26 +91,27 @@ func (s *story) say(i int, answer, key string) simtest.Result {
 	return r
 }
 
-// told is what a client is told some time.
-type told struct {
+// submitResult is the outcome of submitAsync.
+type submitResult struct {
 	result simtest.Result
 	err    error
 }
 
-// ask submits beside the story.
-func (s *story) ask(i int, answer, key string) chan told {
-	out := make(chan told, 1)
+// submitAsync submits in the background.
+func (s *scenario) submitAsync(i int, answer, key string) chan submitResult {
+	out := make(chan submitResult, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 20*time.Second)
 		defer cancel()
 		r, err := s.Submit(ctx, i, simtest.TeamID(0), "free", answer, key)
-		out <- told{r, err}
+		out <- submitResult{r, err}
 	}()
 	return out
 }
 
-// record reads the team's history, which must have each key once, and returns it.
-func (s *story) record(i int) (keys map[string]int) {
+// record reads the team's history, checks that keys are unique and times never decrease, and
+// returns the count of each key.
+func (s *scenario) record(i int) (keys map[string]int) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
@@ -126,15 +125,15 @@ func (s *story) record(i int) (keys map[string]int) {
 			s.t.Errorf("%s is recorded %d times", r.Key, keys[r.Key])
 		}
 		if r.At < last {
-			s.t.Errorf("time runs back from %v to %v at %s", last, r.At, r.Key)
+			s.t.Errorf("time moved back from %v to %v at %s", last, r.At, r.Key)
 		}
 		last = r.At
 	}
 	return keys
 }
 
-// alike waits until the replicas have one state.
-func (s *story) alike() {
+// requireSameState waits until all replicas have the same state.
+func (s *scenario) requireSameState() {
 	s.t.Helper()
 	hashes, err := s.Hashes(s.t.Context(), 0)
 	if err != nil || !same(hashes) {
@@ -142,27 +141,27 @@ func (s *story) alike() {
 	}
 }
 
-// TestReadBehindEntryUnderWay: a leader has an entry under way when a default read
-// arrives; by then it has a successor, which has acknowledged another write. The
-// acknowledgements of the entry come in after the read: they say nothing of now.
+// TestReadBehindEntryUnderWay sends a default read to a deposed leader that has an entry in
+// flight, after its successor has acknowledged another write. The late acknowledgements of that
+// entry must not serve as the read's barrier.
 func TestReadBehindEntryUnderWay(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		lead, others := s.leader()
 		next, voter := others[0], others[1]
 		old := s.nodes[lead].name
-		for _, i := range others { // they hear and are not heard
+		for _, i := range others { // block only the followers' responses
 			s.net.hold(s.nodes[i].name, old, true)
 		}
-		first := s.ask(lead, "wrong one", "first")
+		first := s.submitAsync(lead, "wrong one", "first")
 		time.Sleep(10 * time.Millisecond)
 		g := s.group(next)
 		if !g.Campaign(g.Term(), s.group(lead).Replica()) {
-			t.Fatal("this shows nothing: the successor does not stand")
+			t.Fatal("precondition failed: the successor did not campaign")
 		}
 		time.Sleep(100 * time.Millisecond)
-		s.say(voter, "wrong two", "second")
+		s.mustSubmit(voter, "wrong two", "second")
 		if !s.group(lead).Leads() || !g.Leads() {
-			t.Fatalf("this shows nothing: two leaders were wanted, and the old one leads %t, its successor %t", s.group(lead).Leads(), g.Leads())
+			t.Fatalf("precondition failed: want two leaders; the old one leads %t, its successor %t", s.group(lead).Leads(), g.Leads())
 		}
 		type seen struct {
 			simtest.State
@@ -180,37 +179,37 @@ func TestReadBehindEntryUnderWay(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		s.net.repair()
 		if got := <-read; got.err != nil || len(got.Clues) == 0 || got.Clues[0].Attempts != 2 {
-			t.Errorf("a read that began after two attempts were acknowledged, or are about to be: %+v", got)
+			t.Errorf("the read returned %+v, want two attempts", got)
 		}
 		if got := <-first; got.err != nil {
 			t.Error(got.err)
 		}
 		s.record(lead)
-		s.alike()
+		s.requireSameState()
 	})
 }
 
-// TestIsolatedLeaderTellsNothing: what a leader has in hand when it is cut off is not
-// told to be done while its successor does not have it.
-func TestIsolatedLeaderTellsNothing(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
+// TestIsolatedLeaderDoesNotAcknowledge checks that an isolated leader acknowledges no write that
+// its successor lacks.
+func TestIsolatedLeaderDoesNotAcknowledge(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		lead, others := s.leader()
 		for _, i := range others {
 			s.net.hold(s.nodes[i].name, s.nodes[lead].name, true)
 			s.net.hold(s.nodes[lead].name, s.nodes[i].name, true)
 		}
-		first := s.ask(lead, "wrong one", "first")
+		first := s.submitAsync(lead, "wrong one", "first")
 		g := s.group(others[0])
 		time.Sleep(10 * time.Millisecond)
 		if !g.Campaign(g.Term(), s.group(lead).Replica()) {
-			t.Fatal("this shows nothing: the successor does not stand")
+			t.Fatal("precondition failed: the successor did not campaign")
 		}
 		time.Sleep(100 * time.Millisecond)
-		s.say(others[1], "wrong two", "second")
+		s.mustSubmit(others[1], "wrong two", "second")
 		select {
 		case got := <-first:
 			if got.err == nil {
-				t.Errorf("a leader that is cut off acknowledged %+v", got.result)
+				t.Errorf("an isolated leader acknowledged %+v", got.result)
 			}
 			first <- got
 		default:
@@ -221,23 +220,23 @@ func TestIsolatedLeaderTellsNothing(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		keys := s.record(others[1])
 		if got.err == nil && keys["first"] != 1 {
-			t.Errorf("the leader that was cut off acknowledged what is nowhere: %+v of %v", got.result, keys)
+			t.Errorf("the isolated leader acknowledged %+v, which is not in %v", got.result, keys)
 		}
 		if keys["second"] != 1 {
-			t.Errorf("an acknowledged answer is lost: %v", keys)
+			t.Errorf("an acknowledged submission is lost: %v", keys)
 		}
-		s.alike()
+		s.requireSameState()
 	})
 }
 
-// TestPowerCutOfAll: what was acknowledged is there after all machines lost their power
-// at once.
+// TestPowerCutOfAll checks that acknowledged writes survive a simultaneous power loss of all
+// nodes.
 func TestPowerCutOfAll(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		rng := rand.New(rand.NewPCG(2, 2))
 		for round := range 3 {
 			for n := range 4 {
-				s.say(n%3, fmt.Sprintf("wrong %d %d", round, n), fmt.Sprintf("k%d-%d", round, n))
+				s.mustSubmit(n%3, fmt.Sprintf("wrong %d %d", round, n), fmt.Sprintf("k%d-%d", round, n))
 				time.Sleep(4 * time.Second)
 			}
 			s.die(rng, s.running(), true)
@@ -246,25 +245,24 @@ func TestPowerCutOfAll(t *testing.T) {
 			}
 			s.leader()
 			if keys := s.record(round); len(keys) != 4*(round+1) {
-				t.Fatalf("after power cut %d there is %v", round+1, keys)
+				t.Fatalf("after power cut %d the history has %v", round+1, keys)
 			}
 		}
-		s.alike()
+		s.requireSameState()
 	})
 }
 
-// TestKeyOutlives: a key is known after its record has gone through a snapshot, and on a
-// node that got it by a reassignment.
+// TestKeyOutlives checks that an idempotency key survives a snapshot restore and a reassignment.
 func TestKeyOutlives(t *testing.T) {
-	tell(t, 4, func(t *testing.T, s *story) {
-		first := s.say(0, "wrong one", "k")
+	runScenario(t, 4, func(t *testing.T, s *scenario) {
+		first := s.mustSubmit(0, "wrong one", "k")
 		again := func(what string) {
 			t.Helper()
 			for i := range s.nodes {
 				if s.alive(i) == nil {
 					continue
 				}
-				if r := s.say(i, "wrong one", "k"); !r.Replayed || r.Number != first.Number || r.At != first.At {
+				if r := s.mustSubmit(i, "wrong one", "k"); !r.Replayed || r.Number != first.Number || r.At != first.At {
 					t.Errorf("%s, through node %d: %+v, want %+v again", what, i, r, first)
 				}
 			}
@@ -281,7 +279,7 @@ func TestKeyOutlives(t *testing.T) {
 		lead, _ := s.leader()
 		again("after a snapshot was restored")
 		s.die(s.rng, []int{lead}, false)
-		s.until("the replica is made elsewhere", func() bool {
+		s.until("the replica is reassigned", func() bool {
 			for i := range s.nodes {
 				if s.alive(i) != nil && s.group(i) == nil {
 					return false
@@ -296,21 +294,21 @@ func TestKeyOutlives(t *testing.T) {
 				again(fmt.Sprintf("led by node %d", i))
 			}
 		}
-		s.alike()
+		s.requireSameState()
 	})
 }
 
-// TestSkewedLeaders: event times of a team do not run back when the leadership goes to a
+// TestSkewedLeaders checks that a team's event times never decrease when leadership moves to a
 // node with a slower clock.
 func TestSkewedLeaders(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		for n := range 6 {
 			lead, others := s.leader()
 			s.nodes[lead].skew.Store(int64(200 * time.Millisecond))
-			s.say(lead, fmt.Sprintf("wrong %d", n), fmt.Sprintf("fast%d", n))
+			s.mustSubmit(lead, fmt.Sprintf("wrong %d", n), fmt.Sprintf("fast%d", n))
 			s.nodes[others[0]].skew.Store(-int64(200 * time.Millisecond))
 			s.move(others[0])
-			s.say(others[1], fmt.Sprintf("wrong again %d", n), fmt.Sprintf("slow%d", n))
+			s.mustSubmit(others[1], fmt.Sprintf("wrong again %d", n), fmt.Sprintf("slow%d", n))
 			s.nodes[lead].skew.Store(0)
 			s.nodes[others[0]].skew.Store(0)
 			time.Sleep(time.Second)
@@ -321,18 +319,18 @@ func TestSkewedLeaders(t *testing.T) {
 	})
 }
 
-// TestLostAnswer: the answer to a forwarded command is lost; the node that forwarded it
-// asks again, and the command is recorded once, under its key.
-func TestLostAnswer(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
+// TestLostResponse drops the response to a forwarded command. The retry must record the command
+// once, under its original key.
+func TestLostResponse(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		lead, others := s.leader()
 		from := others[0]
 		s.net.hold(s.nodes[lead].name, s.nodes[from].name, true)
-		answer := s.ask(from, "wrong one", "k")
+		answer := s.submitAsync(from, "wrong one", "k")
 		time.Sleep(rpc.AttemptTimeout + time.Second)
 		s.net.repair()
 		if got := <-answer; got.err != nil || got.result.Key != "k" {
-			t.Errorf("it was told %+v", got)
+			t.Errorf("got %+v", got)
 		}
 		if keys := s.record(from); len(keys) != 1 || keys["k"] != 1 {
 			t.Errorf("found %v", keys)
@@ -340,17 +338,17 @@ func TestLostAnswer(t *testing.T) {
 	})
 }
 
-// TestNewcomerCatchesUpFirst: a replica whose disk takes its time gets no vote before it
-// has anything of the log.
+// TestNewcomerCatchesUpFirst checks that a new replica on a slow disk is not promoted while its
+// log is empty.
 func TestNewcomerCatchesUpFirst(t *testing.T) {
-	tell(t, 4, func(t *testing.T, s *story) {
-		s.say(0, "wrong one", "k")
+	runScenario(t, 4, func(t *testing.T, s *scenario) {
+		s.mustSubmit(0, "wrong one", "k")
 		spare := slices.IndexFunc([]int{0, 1, 2, 3}, func(i int) bool { return s.group(i) == nil })
 		lead, others := s.leader()
 		newcomer := s.nodeAt(spare).ID()
 		s.nodes[spare].disk.Slow(5 * time.Second)
 		s.die(s.rng, []int{others[0]}, false)
-		s.until("the table wishes a replica on the spare node", func() bool {
+		s.until("the table assigns a replica to the spare node", func() bool {
 			return hasTarget(s.nodeAt(lead).meta.State(), newcomer)
 		})
 		for range 200 {
@@ -358,28 +356,28 @@ func TestNewcomerCatchesUpFirst(t *testing.T) {
 			for i := range s.nodes {
 				g, mine := s.group(i), s.group(spare)
 				if g != nil && g.Leads() && votes(g, newcomer) && (mine == nil || mine.Last() == 0) {
-					t.Fatalf("node %d gave a vote to a replica that has nothing yet", i)
+					t.Fatalf("node %d promoted an empty replica", i)
 				}
 			}
 		}
 		s.nodes[spare].disk.Slow(0)
-		s.until("it votes when it has caught up", func() bool {
+		s.until("the replica is promoted after catching up", func() bool {
 			lead, _ := s.leader()
 			return votes(s.group(lead), newcomer)
 		})
 	})
 }
 
-// votes reports whether a node's replica is a voter by a leader's configuration.
+// votes reports whether a node is a voter in g's configuration.
 func votes(g *raftgroup.Group, id fsm.NodeID) bool {
 	conf, err := g.Configuration()
 	return err == nil && slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool { return m.Voter && m.Replica.Node == id })
 }
 
-// TestLaggingCatalog: a leader whose copy of the catalog is behind the version that
-// its partition has installed judges nothing by the old one.
+// TestLaggingCatalog checks that a leader whose catalog is older than its partition's installed
+// version does not judge by the old version.
 func TestLaggingCatalog(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		control := s.controllerLeader()
 		lead, late := (control+1)%3, (control+2)%3
 		s.move(lead)
@@ -391,7 +389,7 @@ func TestLaggingCatalog(t *testing.T) {
 			t.Fatal(err)
 		}
 		if st := s.nodeAt(late).meta.State(); func() bool { h, _ := st.Hunt(simtest.HuntID); return h.Version >= version }() {
-			t.Fatal("this shows nothing: the catalog is not behind")
+			t.Fatal("precondition failed: the catalog is not behind")
 		}
 		s.move(late)
 		var both sync.WaitGroup
@@ -402,16 +400,16 @@ func TestLaggingCatalog(t *testing.T) {
 		r, err := s.Submit(ctx, lead, simtest.TeamID(0), "dated-1", "edition b", "k")
 		both.Wait()
 		if err != nil || r.Version != version || r.Verdict != "correct" {
-			t.Errorf("judged as %+v (%v), want it right, under version %d", r, err, version)
+			t.Errorf("got %+v (%v), want a correct verdict under version %d", r, err, version)
 		}
 	})
 }
 
-// TestWipedReplica: a node that lost what it had of the partitions, but not who it is, runs
-// no empty replica under a name that has voted.
+// TestWipedReplica checks that a node that lost its partition data but kept its identity does not
+// restart an empty replica under an incarnation that has voted.
 func TestWipedReplica(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
-		s.say(0, "wrong one", "k")
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		s.mustSubmit(0, "wrong one", "k")
 		_, others := s.leader()
 		i := others[0]
 		was := s.group(i).Replica()
@@ -426,14 +424,14 @@ func TestWipedReplica(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.adopt(i, n, dir)
-		s.until("the node has a replica again, under another name", func() bool {
+		s.until("the node has a replica with a new incarnation", func() bool {
 			g := s.group(i)
 			if g != nil && g.Replica() == was {
-				t.Fatalf("%s runs, and has lost what it acknowledged", was)
+				t.Fatalf("%s is running without the entries that it acknowledged", was)
 			}
 			return g != nil && g.Replica().Incarnation > was.Incarnation
 		})
-		s.until("it has what the others have", func() bool { return s.group(i).Applied() == s.group(others[1]).Applied() })
-		s.alike()
+		s.until("the new replica has caught up", func() bool { return s.group(i).Applied() == s.group(others[1]).Applied() })
+		s.requireSameState()
 	})
 }

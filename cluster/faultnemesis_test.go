@@ -10,33 +10,32 @@ import (
 	"cairn/cluster/raftgroup"
 )
 
-// nemesis is one kind of harm. do does it, at once or for some time, and undoes it.
-// What it draws comes from rng, which is its own. It returns what it did; empty: there
-// was nothing to be done.
+// nemesis is one kind of fault. do injects and heals it, using its own rng, and returns a
+// description, or "" if the fault was not applicable.
 type nemesis struct {
 	name string
 	do   func(w *faultWorld, rng *rand.Rand) string
 }
 
-// nemeses by what they go for. A run has one, two or all of the kinds.
+// nemeses groups the faults by kind. A run uses one, two or all kinds.
 var nemeses = map[string][]nemesis{
 	"crash": {
-		{"crash", func(w *faultWorld, rng *rand.Rand) string { return w.strike(rng, false) }},
+		{"crash", func(w *faultWorld, rng *rand.Rand) string { return w.crash(rng, false) }},
 	},
 	"power": {
-		{"power cut", func(w *faultWorld, rng *rand.Rand) string { return w.strike(rng, true) }},
+		{"power cut", func(w *faultWorld, rng *rand.Rand) string { return w.crash(rng, true) }},
 	},
 	"partition": {
 		{"partition", func(w *faultWorld, rng *rand.Rand) string { return w.split(rng, shapes) }},
 		{"flapping", (*faultWorld).flap},
 	},
 	"silence": {
-		{"silence", (*faultWorld).gag},
+		{"silence", (*faultWorld).blackhole},
 		{"silence", func(w *faultWorld, rng *rand.Rand) string { return w.split(rng, shapes) }},
 	},
-	"delay": {{"delay", (*faultWorld).lagging}},
-	"disk":  {{"slow disk", (*faultWorld).sluggish}},
-	"clock": {{"clock", (*faultWorld).skewed}},
+	"delay": {{"delay", (*faultWorld).delayLinks}},
+	"disk":  {{"slow disk", (*faultWorld).slowDisks}},
+	"clock": {{"clock", (*faultWorld).skewClocks}},
 	"members": {
 		{"join", (*faultWorld).join}, {"leave", (*faultWorld).leave}, {"drain", (*faultWorld).drain},
 	},
@@ -49,21 +48,21 @@ var nemeses = map[string][]nemesis{
 	},
 }
 
-// span draws a time between two, the short ones more often.
+// span returns a random duration between from and to, biased toward from.
 func span(rng *rand.Rand, from, to time.Duration) time.Duration {
 	f := rng.Float64()
 	return from + time.Duration(f*f*float64(to-from))
 }
 
-// linger lets a fault last for a time between two.
+// linger sleeps for the random duration of a fault.
 func (w *faultWorld) linger(rng *rand.Rand, from, to time.Duration) {
 	time.Sleep(span(rng, from, to) * w.stretch)
 }
 
-// ambush has messages and disks take a moment, as real ones do, and waits for the next
-// submission to be somewhere on its way. Virtual time stands still while anybody works: what
-// struck at any other moment would find a cluster at rest.
-func (w *faultWorld) ambush(ctx context.Context, rng *rand.Rand) {
+// awaitInFlight adds network and disk latency and waits until a submission is in flight. Virtual
+// time advances only when all goroutines are blocked, so a fault at a random time would find the
+// cluster idle.
+func (w *faultWorld) awaitInFlight(ctx context.Context, rng *rand.Rand) {
 	most := span(rng, time.Millisecond, 50*time.Millisecond)
 	until := time.Now().Add(span(rng, 10*time.Second, time.Minute))
 	w.net.rough(rng, most, until)
@@ -81,8 +80,8 @@ func (w *faultWorld) ambush(ctx context.Context, rng *rand.Rand) {
 	time.Sleep(time.Duration(rng.Int64N(int64(4 * most))))
 }
 
-// some draws some of the nodes that run, in a random order: one, a minority, a majority
-// or all of them, the smaller numbers more often.
+// some returns one, a minority, a majority or all of the running nodes, in random order. A single
+// node is most likely.
 func (w *faultWorld) some(rng *rand.Rand) []int {
 	up := w.running()
 	rng.Shuffle(len(up), func(i, j int) { up[i], up[j] = up[j], up[i] })
@@ -101,8 +100,8 @@ func (w *faultWorld) some(rng *rand.Rand) []int {
 	}
 }
 
-// strike ends processes, and starts them again after a while.
-func (w *faultWorld) strike(rng *rand.Rand, power bool) string {
+// crash kills nodes and restarts them after a while.
+func (w *faultWorld) crash(rng *rand.Rand, power bool) string {
 	victims := w.some(rng)
 	if len(victims) == 0 {
 		return ""
@@ -117,14 +116,14 @@ func (w *faultWorld) strike(rng *rand.Rand, power bool) string {
 	return fmt.Sprint("nodes ", victims)
 }
 
-// revive starts a node that does not run, if it is still a member.
+// revive starts a stopped node if it is still a member.
 func (w *faultWorld) revive(i int) {
 	if sn := w.nodes[i]; w.alive(i) == nil && sn.used.Load() && !sn.left.Load() {
 		w.start(i)
 	}
 }
 
-// names of all machines that were ever used, in a random order.
+// names returns all machines that were ever used, in random order.
 func (w *faultWorld) names(rng *rand.Rand) (names []string) {
 	for _, sn := range w.nodes {
 		if sn.used.Load() {
@@ -135,8 +134,7 @@ func (w *faultWorld) names(rng *rand.Rand) (names []string) {
 	return names
 }
 
-// split takes links away, for a while: what they should carry waits, or connections
-// are refused.
+// split partitions the network for a while, by holding messages or refusing connections.
 func (w *faultWorld) split(rng *rand.Rand, shapes []shape) string {
 	names := w.names(rng)
 	s := shapes[rng.IntN(len(shapes))]
@@ -160,7 +158,7 @@ func (w *faultWorld) split(rng *rand.Rand, shapes []shape) string {
 	return fmt.Sprintf("%s of %v, refused %t", s.name, names, refused)
 }
 
-// flap cuts a node off and lets it back, again and again.
+// flap repeatedly isolates and reconnects a node.
 func (w *faultWorld) flap(rng *rand.Rand) string {
 	name := w.names(rng)[0]
 	times := 2 + rng.IntN(8)
@@ -173,8 +171,8 @@ func (w *faultWorld) flap(rng *rand.Rand) string {
 	return fmt.Sprintf("%s, %d times", name, times)
 }
 
-// gag keeps whatever a node sends or is sent.
-func (w *faultWorld) gag(rng *rand.Rand) string {
+// blackhole holds all traffic to and from a node.
+func (w *faultWorld) blackhole(rng *rand.Rand) string {
 	name := w.names(rng)[0]
 	w.net.silence(name, true)
 	w.linger(rng, 500*time.Millisecond, 20*time.Second)
@@ -182,8 +180,8 @@ func (w *faultWorld) gag(rng *rand.Rand) string {
 	return name
 }
 
-// lagging makes some links late, each by its own time.
-func (w *faultWorld) lagging(rng *rand.Rand) string {
+// delayLinks adds a different latency to each of some links.
+func (w *faultWorld) delayLinks(rng *rand.Rand) string {
 	names := w.names(rng)
 	links := between(names[:1], names[1:])
 	if rng.IntN(2) == 0 {
@@ -200,8 +198,8 @@ func (w *faultWorld) lagging(rng *rand.Rand) string {
 	return fmt.Sprintf("%d links by up to %v", len(links), most)
 }
 
-// sluggish makes some nodes' disks slow.
-func (w *faultWorld) sluggish(rng *rand.Rand) string {
+// slowDisks slows the disks of some nodes.
+func (w *faultWorld) slowDisks(rng *rand.Rand) string {
 	victims := w.some(rng)
 	by := span(rng, 5*time.Millisecond, 3*time.Second)
 	set := func(by time.Duration) {
@@ -215,9 +213,8 @@ func (w *faultWorld) sluggish(rng *rand.Rand) string {
 	return fmt.Sprintf("nodes %v by %v", victims, by)
 }
 
-// skewed sets the wall clocks of some nodes, forwards or back, by a little or by up to
-// an hour, and they stay so for a while.
-func (w *faultWorld) skewed(rng *rand.Rand) string {
+// skewClocks offsets the wall clocks of some nodes by up to an hour in either direction.
+func (w *faultWorld) skewClocks(rng *rand.Rand) string {
 	victims := w.some(rng)
 	most := span(rng, 10*time.Millisecond, time.Hour)
 	w.mu.Lock()
@@ -228,7 +225,7 @@ func (w *faultWorld) skewed(rng *rand.Rand) string {
 	w.mu.Unlock()
 	w.linger(rng, 0, 20*time.Second)
 	for _, i := range victims {
-		if rng.IntN(3) > 0 { // the others stay off until the end
+		if rng.IntN(3) > 0 { // the others stay skewed until heal
 			w.nodes[i].skew.Store(0)
 		}
 	}
@@ -247,7 +244,7 @@ func (w *faultWorld) join(rng *rand.Rand) string {
 	return fmt.Sprint("node ", i)
 }
 
-// leave asks a node that is not the founder, through which others join, to leave.
+// leave decommissions a node other than the first, through which new nodes join.
 func (w *faultWorld) leave(rng *rand.Rand) string {
 	up := w.running()
 	if len(up) < 4 {
@@ -266,8 +263,8 @@ func (w *faultWorld) leave(rng *rand.Rand) string {
 	return fmt.Sprint("node ", i)
 }
 
-// farewells ends the processes of nodes that have left.
-func (w *faultWorld) farewells() {
+// stopDeparted stops the processes of nodes that have left.
+func (w *faultWorld) stopDeparted() {
 	for _, i := range w.running() {
 		if w.nodes[i].left.Load() {
 			w.retire(i)
@@ -275,7 +272,7 @@ func (w *faultWorld) farewells() {
 	}
 }
 
-// drain has a node lead nothing, for a while.
+// drain drains a node for a while.
 func (w *faultWorld) drain(rng *rand.Rand) string {
 	up := w.running()
 	if len(up) == 0 {
@@ -289,7 +286,7 @@ func (w *faultWorld) drain(rng *rand.Rand) string {
 	set := func(on bool) {
 		ctx, cancel := context.WithTimeout(l.ctx, 10*time.Second)
 		defer cancel()
-		_ = l.node.admin.Drain(ctx, l.node.ID(), on) // heal sees to those that stay
+		_ = l.node.admin.Drain(ctx, l.node.ID(), on) // heal undrains any node that this misses
 	}
 	set(true)
 	w.linger(rng, 0, 15*time.Second)
@@ -297,8 +294,7 @@ func (w *faultWorld) drain(rng *rand.Rand) string {
 	return fmt.Sprint("node ", i)
 }
 
-// groups returns the replicas of a random group, the controller's among them, on nodes
-// that run.
+// groups returns the running replicas of a random group, which may be the controller's.
 func (w *faultWorld) groups(rng *rand.Rand) (out []*raftgroup.Group) {
 	which := uint32(rng.IntN(w.partitions + 1))
 	for _, i := range w.running() {
@@ -312,7 +308,7 @@ func (w *faultWorld) groups(rng *rand.Rand) (out []*raftgroup.Group) {
 	return out
 }
 
-// transfer hands a leadership to another voter that runs.
+// transfer transfers a leadership to another running voter.
 func (w *faultWorld) transfer(rng *rand.Rand) string {
 	all := w.groups(rng)
 	for _, g := range all {
@@ -333,7 +329,7 @@ func (w *faultWorld) transfer(rng *rand.Rand) string {
 	return ""
 }
 
-// election has a follower stand though its leader is well.
+// election makes a follower campaign against a healthy leader.
 func (w *faultWorld) election(rng *rand.Rand) string {
 	for _, g := range w.groups(rng) {
 		if !g.Leads() && g.Campaign(g.Term(), g.Leader()) {
@@ -343,7 +339,7 @@ func (w *faultWorld) election(rng *rand.Rand) string {
 	return ""
 }
 
-// holder is the number of the node that runs a replica.
+// holder returns the index of the node that runs a replica.
 func (w *faultWorld) holder(g *raftgroup.Group) int {
 	return slices.IndexFunc(w.nodes, func(sn *simNode) bool {
 		w.mu.Lock()
@@ -352,8 +348,8 @@ func (w *faultWorld) holder(g *raftgroup.Group) int {
 	})
 }
 
-// twoLeaders deafens a leader, has a follower take its place, and lets the leader hear
-// old news of the others before it hears of its successor.
+// twoLeaders holds a leader's inbound messages while a follower replaces it. It then delivers the
+// outdated responses before any message from the successor.
 func (w *faultWorld) twoLeaders(rng *rand.Rand) string {
 	all := w.groups(rng)
 	lead := slices.IndexFunc(all, (*raftgroup.Group).Leads)
@@ -362,30 +358,30 @@ func (w *faultWorld) twoLeaders(rng *rand.Rand) string {
 	}
 	old := all[lead]
 	others := slices.Delete(slices.Clone(all), lead, lead+1)
-	deaf := w.holder(old)
-	if deaf < 0 {
+	leader := w.holder(old)
+	if leader < 0 {
 		return ""
 	}
 	hold := func(i int, on bool) {
 		if from := w.holder(others[i]); from >= 0 {
-			w.net.hold(w.nodes[from].name, w.nodes[deaf].name, on)
+			w.net.hold(w.nodes[from].name, w.nodes[leader].name, on)
 		}
 	}
 	for i := range others {
 		hold(i, true)
 	}
 	time.Sleep(span(rng, 0, 300*time.Millisecond))
-	stands := others[0].Campaign(others[0].Term(), old.Replica())
+	campaigned := others[0].Campaign(others[0].Term(), old.Replica())
 	time.Sleep(span(rng, 20*time.Millisecond, time.Second))
 	for i := len(others) - 1; i >= 0; i-- { // the successor last
 		hold(i, false)
 		time.Sleep(span(rng, 0, 300*time.Millisecond))
 	}
-	return fmt.Sprintf("%s, %s beside %s: %t", old.Name(), others[0].Replica(), old.Replica(), stands)
+	return fmt.Sprintf("%s, %s against %s: %t", old.Name(), others[0].Replica(), old.Replica(), campaigned)
 }
 
-// lagCatalog keeps what the controller's leader sends from a node, and has that node
-// lead partitions meanwhile.
+// lagCatalog holds the messages from the controller's leader to a node, and makes that node
+// campaign for its partitions.
 func (w *faultWorld) lagCatalog(rng *rand.Rand) string {
 	lead, late := -1, -1
 	for _, i := range w.some(rng) {
@@ -413,10 +409,10 @@ func (w *faultWorld) lagCatalog(rng *rand.Rand) string {
 	}
 	time.Sleep(span(rng, 0, 2*time.Second))
 	w.net.hold(from, to, false)
-	return fmt.Sprintf("%s hears nothing of %s and stands for %d partitions", to, from, moved)
+	return fmt.Sprintf("%s receives nothing from %s and campaigns for %d partitions", to, from, moved)
 }
 
-// snapshot has a replica begin its next life with a snapshot.
+// snapshot makes a replica take a snapshot, which its next restart restores.
 func (w *faultWorld) snapshot(rng *rand.Rand) string {
 	for _, g := range w.groups(rng) {
 		if g.Snapshot() == nil {

@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// kill is the end of a process, at this very moment: nothing that it writes from
-// now on arrives anywhere. Its kernel tells everybody who is connected; without
-// power nobody does, and whoever calls waits, until it listens again.
+// kill ends a process immediately: nothing that it writes later is delivered. After a crash its
+// connections are reset. After a power loss they hang, and so do new dials until it listens again.
 func (m *memNet) kill(name string, power bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -29,8 +28,7 @@ func (m *memNet) kill(name string, power bool) {
 	}
 }
 
-// hold keeps what one node sends to another, or lets it go on: a link that loses
-// everything, for TCP.
+// hold blocks or releases the traffic from one node to another, as total packet loss does for TCP.
 func (m *memNet) hold(from, to string, on bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -38,15 +36,14 @@ func (m *memNet) hold(from, to string, on bool) {
 	m.wake()
 }
 
-// delay makes every message from one node to another that much late; 0: no more.
+// delay sets the latency from one node to another.
 func (m *memNet) delay(from, to string, by time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.lag[[2]string{from, to}] = by
 }
 
-// rough makes every message take a moment until a time, as in a real network: each link its own,
-// up to most.
+// rough gives each link a random latency of up to most, until the given time.
 func (m *memNet) rough(rng *rand.Rand, most time.Duration, until time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -57,8 +54,7 @@ func (m *memNet) rough(rng *rand.Rand, most time.Duration, until time.Time) {
 	}
 }
 
-// refuse cuts what is open between two nodes and refuses new connections, or no
-// more.
+// refuse closes the connections between two nodes and refuses new ones, or stops doing so.
 func (m *memNet) refuse(a, b string, on bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -70,8 +66,8 @@ func (m *memNet) refuse(a, b string, on bool) {
 	}
 }
 
-// shut ends what others opened to a node, and refuses more, or no more: a firewall, or a
-// wrong address. The node reaches them.
+// shut closes and refuses a node's inbound connections, like a firewall, or stops doing so. Its
+// outbound connections still work.
 func (m *memNet) shut(name string, on bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -85,7 +81,7 @@ func (m *memNet) shut(name string, on bool) {
 	}
 }
 
-// repair ends all that is wrong with the network, but for the want of power.
+// repair ends all network faults. Nodes without power stay unreachable.
 func (m *memNet) repair() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,29 +94,30 @@ func (m *memNet) repair() {
 	m.wake()
 }
 
-// shape is a way to take links away: who still reaches whom.
+// shape is a topology of a network partition.
 type shape struct {
 	name  string
-	least int // nodes
+	least int // minimum number of nodes
 	links func(nodes []string, rng *rand.Rand) [][2]string
 }
 
-// shapes of a partition. The nodes are in a random order.
+// shapes lists the partition topologies. Each returns the links to cut, given the nodes in random
+// order.
 var shapes = []shape{
 	{"isolate one", 2, func(nodes []string, _ *rand.Rand) [][2]string { return between(nodes[:1], nodes[1:]) }},
 	{"halves", 3, func(nodes []string, _ *rand.Rand) [][2]string {
 		return between(nodes[:len(nodes)/2], nodes[len(nodes)/2:])
 	}},
 	{"majority and minority", 5, func(nodes []string, _ *rand.Rand) [][2]string { return between(nodes[:2], nodes[2:]) }},
-	{"one hears nobody", 2, func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[1:], nodes[:1]) }},
-	{"one reaches nobody", 2, func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[:1], nodes[1:]) }},
+	{"block inbound of one", 2, func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[1:], nodes[:1]) }},
+	{"block outbound of one", 2, func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[:1], nodes[1:]) }},
 	{"one link, one way", 2, func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[:1], nodes[1:2]) }},
 	{"bridge", 3, func(nodes []string, _ *rand.Rand) [][2]string {
 		half := (len(nodes) - 1) / 2
 		return between(nodes[1:1+half], nodes[1+half:]) // nodes[0] reaches both
 	}},
 	{"majority ring", 5, func(nodes []string, _ *rand.Rand) (links [][2]string) {
-		for i, a := range nodes { // each reaches its two neighbours
+		for i, a := range nodes { // each reaches its two neighbors
 			for j, b := range nodes {
 				if d := (j - i + len(nodes)) % len(nodes); d > 1 && d < len(nodes)-1 {
 					links = append(links, [2]string{a, b})
@@ -139,7 +136,7 @@ var shapes = []shape{
 	}},
 }
 
-// oneWay are the links from some nodes to others, between those in both directions.
+// oneWay returns the links from some nodes to others. between returns both directions.
 func oneWay(from, to []string) (links [][2]string) {
 	for _, a := range from {
 		for _, b := range to {

@@ -24,43 +24,43 @@ import (
 	"cairn/store/crashfs"
 )
 
-// faultWorld is a cluster on machines that can lose their power, under the workload of
-// package faulttest. Everything of it is in one bubble.
+// faultWorld is a cluster on simulated machines that can lose power. It implements simtest.Cluster
+// and runs in one synctest bubble.
 type faultWorld struct {
 	*churn
 	log      *simtest.Log
-	root     string // of all directories
+	root     string // parent of all data directories
 	elect    atomic.Int64
-	snaps    atomic.Int64  // that were taken
+	snaps    atomic.Int64  // snapshots taken
 	trailing int           // see Config.Trailing
-	stretch  time.Duration // how many times longer than usual faults last
+	stretch  time.Duration // multiplier of fault durations
 	reassign time.Duration // see Config.ReassignAfter
 
-	lives  []*life       // by node; nil: it does not run. Guarded by mu, as nodes is
-	born   int           // lives so far
-	begins chan struct{} // closed when the next submission begins; see ambush
-	busy   int           // submissions under way
-	caught int           // those that were when a process died
-	dates  bool          // wrong clocks were outvoted at all times: what is recorded is dated right
+	lives  []*life       // by node; nil if stopped. Guarded by mu, like nodes
+	born   int           // processes started so far
+	begins chan struct{} // closed when the next submission starts; see awaitInFlight
+	busy   int           // submissions in flight
+	caught int           // submissions that were in flight at a crash
+	dates  bool          // correct clocks have always been a majority, so timestamps are checked
 }
 
-// life is one process of a node: from its start to its death.
+// life is one run of a node's process.
 type life struct {
 	number int
 	node   *Node
-	ctx    context.Context // ends with it
+	ctx    context.Context // canceled when the process ends
 	end    func()
 }
 
-// machine is what a node's process runs on.
+// machine is a node's disk and clock, which outlive its processes.
 type machine struct {
 	disk *crashfs.FS
-	skew atomic.Int64 // of its wall clock, in nanoseconds
+	skew atomic.Int64 // wall clock offset in nanoseconds
 	used atomic.Bool  // a process was started on it
-	dead *atomic.Bool // the newest process; what it says afterwards counts no more
+	dead *atomic.Bool // the latest process was killed, so its errors are ignored
 }
 
-// newFaultWorld founds a cluster with the hunt and the teams of a workload, at rest.
+// newFaultWorld bootstraps a cluster, waits for it to converge, and creates the hunt and teams.
 func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Duration, rng *rand.Rand) *faultWorld {
 	t.Helper()
 	w := &faultWorld{churn: newChurn(&sim{t: t, partitions: partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1, reassign: reassign, trailing: 8 * rng.IntN(2), begins: make(chan struct{})}
@@ -90,8 +90,8 @@ func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Dur
 	return w
 }
 
-// scratch is a directory in memory, if there is one: the controller's log is synced
-// in earnest.
+// scratch returns a temporary directory, in memory if possible, because the controller's log uses
+// real fsyncs.
 func scratch(t *testing.T) string {
 	t.Helper()
 	path, err := os.MkdirTemp("/dev/shm", "cairn-fault")
@@ -102,14 +102,14 @@ func scratch(t *testing.T) string {
 	return path
 }
 
-// reserve makes machines for nodes that may join, so that there are most of them.
+// reserve adds machines for nodes that may join, up to most in total.
 func (w *faultWorld) reserve(most int) {
 	for i := len(w.nodes); i < most; i++ {
 		w.add(i)
 	}
 }
 
-// add makes the machine of another node.
+// add adds a machine.
 func (w *faultWorld) add(i int) {
 	name := fmt.Sprintf("n%d", i)
 	trash := filepath.Join(w.root, name+".trash")
@@ -122,14 +122,14 @@ func (w *faultWorld) add(i int) {
 	w.lives = append(w.lives, nil)
 }
 
-// stored is the first that a new process asks for.
+// stored returns the store options. It is called first when a process starts.
 func (w *faultWorld) stored(sn *simNode) store.Options {
 	sn.dead = &atomic.Bool{}
-	return store.Options{FS: sn.disk, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: w.wails(sn, "disk")}
+	return store.Options{FS: sn.disk, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: w.onFatal(sn, "disk")}
 }
 
-// wails is told of what a process of a node cannot survive.
-func (w *faultWorld) wails(sn *simNode, what string) func(error) {
+// onFatal returns a handler that fails the test on a fatal error of a live process.
+func (w *faultWorld) onFatal(sn *simNode, what string) func(error) {
 	dead := sn.dead
 	return func(err error) {
 		if !dead.Load() {
@@ -141,12 +141,12 @@ func (w *faultWorld) wails(sn *simNode, what string) func(error) {
 func (w *faultWorld) tune(sn *simNode, c *Config) {
 	c.ReassignAfter, c.Trailing = w.reassign, w.trailing
 	c.Events.SnapshotTook = func(string, time.Duration) { w.snaps.Add(1) }
-	c.Fatal = w.wails(sn, "fatal")
-	if os.Getenv("CAIRN_SEED") == "" { // thousands of runs say too much
+	c.Fatal = w.onFatal(sn, "fatal")
+	if os.Getenv("CAIRN_SEED") == "" { // log only when a single seed runs
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(sn.skew.Load())) }
-	c.Restart = func() { w.t.Errorf("%s is to be opened again", sn.name) }
+	c.Restart = func() { w.t.Errorf("%s requested a restart", sn.name) }
 	c.Events.LeaderChanged = func(_ string, leads bool) {
 		if leads {
 			w.elect.Add(1)
@@ -154,8 +154,8 @@ func (w *faultWorld) tune(sn *simNode, c *Config) {
 	}
 }
 
-// start starts a node. It may not find the cluster in time: then it stays down, and
-// false is returned.
+// start starts a node. It returns false, leaving the node down, if it cannot reach the cluster in
+// time.
 func (w *faultWorld) start(i int) bool {
 	sn := w.nodes[i]
 	sn.used.Store(true)
@@ -170,7 +170,7 @@ func (w *faultWorld) start(i int) bool {
 	return true
 }
 
-// adopt takes a process that was started into the world.
+// adopt registers a started process.
 func (w *faultWorld) adopt(i int, n *Node, dir *store.Dir) {
 	ctx, end := context.WithCancel(context.Background())
 	w.mu.Lock()
@@ -181,22 +181,23 @@ func (w *faultWorld) adopt(i int, n *Node, dir *store.Dir) {
 	w.countClocks()
 }
 
-// die ends the processes of some nodes at one moment, by a crash or by a power cut.
+// die kills the processes of some nodes simultaneously, by a crash or a power cut.
 func (w *faultWorld) die(rng *rand.Rand, which []int, power bool) {
-	type body struct {
+	type victim struct {
 		sn *simNode
 		n  *Node
 		d  *store.Dir
 	}
-	var bodies []body
+	var victims []victim
 	w.mu.Lock()
 	w.caught += w.busy
 	for _, i := range which {
 		if l := w.lives[i]; l != nil {
 			sn := w.nodes[i]
-			bodies = append(bodies, body{sn, sn.node, sn.dir})
+			victims = append(victims, victim{sn, sn.node, sn.dir})
 			sn.node, sn.dir, w.lives[i] = nil, nil, nil
-			// In this order: what was told to anybody was on the disk.
+			// Cut the clients and the network before the disk, so that nothing is acknowledged
+			// after the last durable write.
 			l.end()
 			sn.dead.Store(true)
 			w.net.kill(sn.name, power)
@@ -209,7 +210,7 @@ func (w *faultWorld) die(rng *rand.Rand, which []int, power bool) {
 	w.mu.Unlock()
 	tear, seed := rng.IntN(2) == 0, rng.Uint64()
 	var all sync.WaitGroup
-	for _, b := range bodies {
+	for _, b := range victims {
 		all.Go(func() {
 			b.n.stop()
 			if err := b.d.Close(); err != nil {
@@ -225,12 +226,12 @@ func (w *faultWorld) die(rng *rand.Rand, which []int, power bool) {
 	all.Wait()
 }
 
-// retire ends the process of a node that has left.
+// retire stops the process of a node that has left.
 func (w *faultWorld) retire(i int) {
 	w.mu.Lock()
 	sn, l := w.nodes[i], w.lives[i]
 	n, dir := sn.node, sn.dir
-	if l == nil { // it died meanwhile
+	if l == nil { // already killed
 		w.mu.Unlock()
 		return
 	}
@@ -243,31 +244,30 @@ func (w *faultWorld) retire(i int) {
 	}
 }
 
-// close ends everything.
+// close stops all nodes and the network.
 func (w *faultWorld) close() {
 	w.net.repair()
 	w.die(w.rng, w.running(), false)
 	w.net.close()
 }
 
-// alive returns a node's life; nil if it does not run.
+// alive returns a node's running process, or nil.
 func (w *faultWorld) alive(i int) *life {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.lives[i]
 }
 
-// Nodes is how many there may be.
+// Nodes returns the number of machines.
 func (w *faultWorld) Nodes() int { return len(w.nodes) }
 
-// ask runs a call on a node, as a client of its process. An answer that comes when the
-// process is dead was never sent.
+// ask runs a client's call on a node. If the process dies meanwhile, the outcome is unknown.
 func (w *faultWorld) ask(ctx context.Context, i int, call func(context.Context, *Node) error) error {
 	w.mu.Lock()
 	l := w.lives[i]
 	w.mu.Unlock()
 	if l == nil {
-		return fsm.Errorf(fsm.Unavailable, "no process listens there")
+		return fsm.Errorf(fsm.Unavailable, "the node is not running")
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -304,20 +304,20 @@ func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fs
 	return out, err
 }
 
-// checkDate: what is recorded has the time at which it was, whatever single clocks say. A hunt
-// would else end early for all teams of a partition.
+// checkDate verifies a submission's timestamp despite skewed clocks. A wrong one would end a hunt
+// early for all teams of a partition.
 func (w *faultWorld) checkDate(r simtest.Result, began time.Time) {
 	w.mu.Lock()
 	judged := w.dates
 	w.mu.Unlock()
 	early, late := began.Add(-2*clock.MaxSkew), time.Now().Add(2*clock.MaxSkew)
 	if at := r.At.Std(); judged && (at.After(late) || !r.Replayed && at.Before(early)) {
-		w.t.Errorf("times: %s, sent at %v and answered at %v, is dated %v", r.Key, began.UTC(), time.Now().UTC(), at)
+		w.t.Errorf("times: %s, sent at %v and acknowledged at %v, has the timestamp %v", r.Key, began.UTC(), time.Now().UTC(), at)
 	}
 }
 
-// countClocks notes whether the nodes that run and whose clocks are right outvote the others: nobody
-// could tell else which are. The caller holds mu.
+// countClocks disables checkDate unless the running nodes with correct clocks outnumber the
+// others, because the cluster cannot otherwise identify the wrong ones. The caller holds mu.
 func (w *faultWorld) countClocks() {
 	right, wrong := 0, 0
 	for i, l := range w.lives {
@@ -332,7 +332,7 @@ func (w *faultWorld) countClocks() {
 	w.dates = w.dates && (wrong == 0 || right > max(wrong, 1))
 }
 
-// result is a submission as its team is told of it.
+// result converts a submission for the history.
 func result(s *game.Submission) simtest.Result {
 	return simtest.Result{
 		Number: int(s.Number), Key: s.Key, Clue: s.Clue, Verdict: s.Verdict.String(), At: s.At, Version: s.Version,
@@ -413,7 +413,7 @@ func (w *faultWorld) Table(ctx context.Context, i int) (out simtest.Table, err e
 	return out, err
 }
 
-// lifeOf is the number of a process that runs.
+// lifeOf returns the number of a running process.
 func (w *faultWorld) lifeOf(n *Node) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -446,7 +446,7 @@ func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out [
 	return out, err
 }
 
-// documentOf is the number of a hunt's document.
+// documentOf returns the number of a hunt's document.
 func documentOf(t *testing.T, info *HuntInfo) int {
 	doc, err := hunt.Parse(info.JSON)
 	if err != nil {
@@ -456,14 +456,14 @@ func documentOf(t *testing.T, info *HuntInfo) int {
 	return simtest.NumberOf(doc.Title)
 }
 
-// controllerHash stands for the controller's state among those of partitions.
+// controllerHash is the partition number under which the controller's hashes are reported.
 const controllerHash = -1
 
-// hashTries is how often replicas are compared before they are told to differ: one may
-// be behind for a moment.
+// hashTries is how often replicas are compared before a difference is reported, since one may lag
+// briefly.
 const hashTries = 100
 
-// Hashes compares what the replicas' machines are, once they have applied the same.
+// Hashes returns the replicas' state hashes, retrying while they differ.
 func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []simtest.Hash, err error) {
 	for try := range hashTries {
 		out = w.hashes()

@@ -13,7 +13,7 @@ import (
 // TestDeposedLeaderReportsNoConfiguration checks that a leader that is unaware of its successor
 // does not return its configuration, since the caller could delete data based on it.
 func TestDeposedLeaderReportsNoConfiguration(t *testing.T) {
-	tell(t, 4, func(t *testing.T, s *story) {
+	runScenario(t, 4, func(t *testing.T, s *scenario) {
 		lead, others := s.leader()
 		free := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.Group(rpc.GroupOf(0)) == nil })
 		for _, i := range others {

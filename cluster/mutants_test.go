@@ -15,15 +15,15 @@ import (
 	"cairn/cluster/simtest"
 )
 
-// trial is a test that is to convict a mutant.
+// trial is a test that should kill a mutant.
 type trial struct {
-	where string // package, below cluster
-	run   string // pattern of tests
-	kinds string // for TestFaultSeeds: what harm; see NEMESIS
+	where string // package, relative to cluster
+	run   string // pattern for -test.run
+	kinds string // NEMESIS for TestFaultSeeds
 }
 
-// directed are the stories that convict each mutant, and hunted is what harm the seeds
-// are to have that do.
+// directed maps each mutant to the test that kills it. seeded maps some to the kinds of fault
+// under which random seeds can kill them.
 var (
 	directed = map[string]trial{
 		"no-fsync":         {"", "TestPowerCutOfAll", ""},
@@ -33,8 +33,8 @@ var (
 		"dedup-off":        {"", "TestKeyOutlives", ""},
 		"stale-as-strong":  {"", "TestReadBehindEntryUnderWay", ""},
 		"no-catch-up":      {"", "TestNewcomerCatchesUpFirst", ""},
-		"early-ack":        {"", "TestIsolatedLeaderTellsNothing", ""},
-		"answers-deposed":  {"", "TestIsolatedLeaderTellsNothing", ""},
+		"early-ack":        {"", "TestIsolatedLeaderDoesNotAcknowledge", ""},
+		"answers-deposed":  {"", "TestIsolatedLeaderDoesNotAcknowledge", ""},
 		"apply-order":      {"", "TestPowerCutOfAll", ""},
 		"snapshot-forgets": {"", "TestKeyOutlives", ""},
 		"verify-leader":    {"", "TestReadBehindEntryUnderWay", ""},
@@ -43,11 +43,11 @@ var (
 		"nominate-anyone":  {"raftgroup", "TestNonVoterDoesNotCampaign", ""},
 		"time-back":        {"", "TestSkewedLeaders", ""},
 		"any-version":      {"", "TestLaggingCatalog", ""},
-		"new-key":          {"", "TestLostAnswer", ""},
+		"new-key":          {"", "TestLostResponse", ""},
 		"hasty-change":     {"", "TestPausedEverywhere", ""},
 		"hasty-revocation": {"", "TestRevokedEverywhere", ""},
 	}
-	hunted = map[string]string{
+	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition", "early-ack": "partition,crash",
 		"answers-deposed": "leaders,partition", "apply-order": "leaders", "snapshot-forgets": "leaders,power",
 		"verify-leader": "leaders", "read-under-way": "leaders", "time-back": "clock,leaders",
@@ -55,63 +55,61 @@ var (
 	}
 )
 
-// TestMutants requires that every mutant is convicted by its story. The long form
-// (CAIRN_LONG=1 or TIME, which is how long each is hunted) lets random seeds look for
-// those as well that they can find, and says which they did. Most of them must be found: else
-// the checkers of histories do not bite.
+// TestMutants requires that every mutant is killed by its directed test. With CAIRN_LONG=1 or TIME
+// (per mutant), it also runs random seeds against those in seeded. They must kill more than half,
+// which shows that the history checkers are effective.
 func TestMutants(t *testing.T) {
 	if os.Getenv(simtest.MutantVariable) != "" {
 		t.Skip("this is a mutant")
 	}
 	b := buildMutants(t)
-	stories := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostAnswer|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv"
-	if by, out := b.try(t, "", trial{run: stories}, 0); by != "" {
-		t.Fatalf("without a mutation the stories fail: %s\n%s", by, out)
+	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv"
+	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
+		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}
-	hunt := time.Duration(0)
+	seedTime := time.Duration(0)
 	if os.Getenv("CAIRN_LONG") == "1" {
-		hunt = 2 * time.Minute
+		seedTime = 2 * time.Minute
 	}
 	if s := os.Getenv("TIME"); s != "" {
-		hunt = duration(t, s)
+		seedTime = duration(t, s)
 	}
 	fmt.Printf("%-18s %-8s %-50s %s\n", "mutant", "after", "caught by", "how")
 	found := 0
 	for _, m := range simtest.Mutants {
 		tr, known := directed[m.Name]
 		if !known {
-			t.Errorf("no story is to convict the mutant %s", m.Name)
+			t.Errorf("the mutant %s has no directed test", m.Name)
 			continue
 		}
-		b.convict(t, m, tr, 0)
-		if kinds := hunted[m.Name]; kinds != "" && hunt > 0 {
-			if b.convict(t, m, trial{run: "TestFaultSeeds", kinds: kinds}, hunt) {
+		b.kill(t, m, tr, 0)
+		if kinds := seeded[m.Name]; kinds != "" && seedTime > 0 {
+			if b.kill(t, m, trial{run: "TestFaultSeeds", kinds: kinds}, seedTime) {
 				found++
 			}
 		}
 	}
-	if hunt > 0 && found <= len(hunted)/2 {
-		t.Errorf("random seeds found only %d of %d mutants", found, len(hunted))
+	if seedTime > 0 && found <= len(seeded)/2 {
+		t.Errorf("random seeds found only %d of %d mutants", found, len(seeded))
 	}
 }
 
-// mostTries is how often a story is told to a mutant. Goroutines interleave as they
-// like, and raft draws its timeouts: a story may end well for a mutant by luck. (For the
-// product it must end well each time.)
-const mostTries = 6
+// maxTries is how often a directed test is run against a mutant. Scheduling and Raft's random
+// timeouts can let a mutant pass by chance.
+const maxTries = 6
 
-// convict has a mutant tried, and prints a line of the table.
-func (b builtMutants) convict(t *testing.T, m simtest.Mutant, tr trial, limit time.Duration) (caught bool) {
+// kill runs a trial against a mutant and prints a row of the table.
+func (b builtMutants) kill(t *testing.T, m simtest.Mutant, tr trial, limit time.Duration) (caught bool) {
 	t.Helper()
 	begin := time.Now()
 	by, out, tries := "", "", 0
-	for by == "" && tries < mostTries && (tries == 0 || limit == 0) {
+	for by == "" && tries < maxTries && (tries == 0 || limit == 0) {
 		by, out = b.try(t, m.Name, tr, limit)
 		tries++
 	}
 	name := tr.run
 	if tries > 1 {
-		name += fmt.Sprintf(", told %d times", tries)
+		name += fmt.Sprintf(", %d tries", tries)
 	}
 	if tr.kinds != "" {
 		name += " (" + tr.kinds + ")"
@@ -119,14 +117,14 @@ func (b builtMutants) convict(t *testing.T, m simtest.Mutant, tr trial, limit ti
 	if caught = by != ""; !caught {
 		by = "SURVIVED"
 		if limit == 0 {
-			t.Errorf("%s (%s) survived %s, told %d times:\n%s", m.Name, m.Description, tr.run, tries, out)
+			t.Errorf("%s (%s) survived %s in %d tries:\n%s", m.Name, m.Description, tr.run, tries, out)
 		}
 	}
 	fmt.Printf("%-18s %-8s %-50s %.200s\n", m.Name, time.Since(begin).Round(100*time.Millisecond), name, by)
 	return caught
 }
 
-// builtMutants are the test programs of packages, with all mutants in them.
+// builtMutants holds the test binaries that contain all mutants.
 type builtMutants struct{ dir string }
 
 func buildMutants(t *testing.T) builtMutants {
@@ -152,16 +150,16 @@ func buildMutants(t *testing.T) builtMutants {
 
 func (b builtMutants) program(pkg string) string { return filepath.Join(b.dir, "test-"+pkg) }
 
-// findingLine is what a test says when it fails; the seed stands before it.
+// findingLine matches a test failure, and seedLine the seed printed before it.
 var (
 	findingLine = regexp.MustCompile(`^\s*(\w+_test\.go:\d+: .*|panic: .*)`)
 	seedLine    = regexp.MustCompile(`^CAIRN_SEED=\d+`)
 )
 
-// try runs a test of a mutant, and returns the first thing that it found.
+// try runs a trial once and returns its first failure, or "" if it passed.
 func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Duration) (by, out string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit+10*time.Minute) // "make test" lets it wait for a core
+	ctx, cancel := context.WithTimeout(t.Context(), limit+10*time.Minute) // allows for a loaded machine
 	defer cancel()
 	cmd := exec.CommandContext(ctx, b.program(tr.where), "-test.run", "^("+tr.run+")", "-test.failfast")
 	cmd.Dir = filepath.Join(".", tr.where)
@@ -175,13 +173,13 @@ func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Dura
 		if s := seedLine.FindString(line); s != "" {
 			seed = s + " "
 		}
-		if strings.Contains(line, "this shows nothing") { // the stage could not be set
+		if strings.Contains(line, "precondition failed") { // the scenario was not reached, which does not kill the mutant
 			return "", string(raw)
 		}
 		if m := findingLine.FindStringSubmatch(line); m != nil {
 			return seed + m[1], string(raw)
 		}
 	}
-	t.Errorf("the mutant %q ended, and not by a finding: %v\n%s", mutant, err, raw)
+	t.Errorf("the mutant %q exited without a test failure: %v\n%s", mutant, err, raw)
 	return "", string(raw)
 }

@@ -153,3 +153,12 @@ func (a *asyncLog) DeleteRange(from, to uint64) error {
 	}
 	return a.LogStore.DeleteRange(from, to)
 }
+
+// termOf returns the term of a log entry, or 0 if the log does not contain it.
+func (a *asyncLog) termOf(index uint64) uint64 {
+	var l raft.Log
+	if index == 0 || a.GetLog(index, &l) != nil {
+		return 0
+	}
+	return l.Term
+}

@@ -71,7 +71,7 @@ func Open(c Config) (*Group, error) {
 	g.trans = NewTransport(c.ID, c.Replica, c.Link, c.Unsent, c.Timing.Heartbeat/beatsPerTimeout)
 	g.trans.snapshotSlots, g.trans.onSuperseded, g.trans.wall, g.trans.phase = c.SnapshotSlots, c.OnSuperseded, c.Now, c.Phase
 	g.log = newAsyncLog(c.Logs, g.canWriteAsync, g.writeFailed)
-	g.fsm.logs, g.trans.waitDurable, g.trans.committedPrefix, g.trans.termOf = g.log, g.log.waitDurable, g.committedPrefix, g.termOf
+	g.fsm.logs, g.trans.waitDurable, g.trans.committedPrefix, g.trans.termOf = g.log, g.log.waitDurable, g.committedPrefix, g.log.termOf
 	r, err := raft.NewRaft(c.raft(), g.fsm, watchedLog{g.log, &g.fsm.configs}, &voteStore{StableStore: c.Stable}, g.snaps, g.trans)
 	if err != nil {
 		g.trans.Close()
@@ -104,15 +104,6 @@ func (g *Group) committedPrefix() (index, term uint64) {
 		return r.AppliedIndex(), r.CurrentTerm()
 	}
 	return 0, 0
-}
-
-// termOf returns the term of a log entry, or 0 if the log does not contain it.
-func (g *Group) termOf(index uint64) uint64 {
-	var l raft.Log
-	if index == 0 || g.log.GetLog(index, &l) != nil {
-		return 0
-	}
-	return l.Term
 }
 
 // Bootstrap makes this replica the only voter of a new group. Only the group's initial replica

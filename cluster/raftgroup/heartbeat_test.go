@@ -41,7 +41,7 @@ func TestHeartbeatsDoNotLoseEntries(t *testing.T) {
 			}
 			switch {
 			case ran == 0:
-				t.Fatalf("the schedule was not reached in any of %d runs", runs)
+				t.Fatalf("precondition failed: the schedule was not reached in any of %d runs", runs)
 			case fast && diverged == 0:
 				t.Errorf("none of %d runs with the fast path diverged: the bug is fixed, or this test misses it", ran)
 			case !fast && diverged > 0:

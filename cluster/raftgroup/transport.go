@@ -64,7 +64,7 @@ type Transport struct {
 	peers           *Progress
 	waitDurable     func(index uint64) error    // see asyncLog
 	committedPrefix func() (index, term uint64) // see Group.committedPrefix
-	termOf          func(index uint64) uint64   // see Group.termOf
+	termOf          func(index uint64) uint64   // see asyncLog.termOf
 	ownCommit       atomic.Pointer[committed]   // a committed entry from the newest term in which this leader committed one
 	rpcs            chan raft.RPC
 	ctx             context.Context

@@ -15,7 +15,7 @@ import (
 	"cairn/cluster/simtest"
 )
 
-// seedRow is what came of one seed: a line of the results file.
+// seedRow is the result of one seed, and one line of the results file.
 type seedRow struct {
 	Seed      uint64          `json:"seed"`
 	Nemesis   string          `json:"nemesis"`
@@ -24,27 +24,26 @@ type seedRow struct {
 	Virtual   time.Duration   `json:"virtual"`
 	Elections int64           `json:"elections"`
 	Snapshots int64           `json:"snapshots"`
-	Caught    int             `json:"caught"` // submissions under way when a process died
+	Caught    int             `json:"caught"` // submissions in flight at a crash
 	Summary   simtest.Summary `json:"summary"`
 }
 
-// seedBook has the rows of this run and, if CAIRN_FAULTS_DIR names a directory, of all
-// runs before it there: hours of virtual time take several sittings.
-type seedBook struct {
-	path string // of the results file; empty: none
+// seedResults holds the rows of this run and of all earlier runs with the same CAIRN_FAULTS_DIR.
+type seedResults struct {
+	path string // the results file; empty if there is none
 	rows []seedRow
 }
 
-func openSeedBook(t *testing.T) *seedBook {
+func openSeedResults(t *testing.T) *seedResults {
 	t.Helper()
 	dir := os.Getenv("CAIRN_FAULTS_DIR")
 	if dir == "" {
-		return &seedBook{}
+		return &seedResults{}
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	b := &seedBook{path: filepath.Join(dir, "seeds.ndjson")}
+	b := &seedResults{path: filepath.Join(dir, "seeds.ndjson")}
 	file, err := os.Open(b.path)
 	if os.IsNotExist(err) {
 		return b
@@ -56,7 +55,7 @@ func openSeedBook(t *testing.T) *seedBook {
 	s := bufio.NewScanner(file)
 	for s.Scan() {
 		var r seedRow
-		if json.Unmarshal(s.Bytes(), &r) == nil { // else the run ended while it wrote
+		if json.Unmarshal(s.Bytes(), &r) == nil { // skip a truncated row
 			b.rows = append(b.rows, r)
 		}
 	}
@@ -66,8 +65,8 @@ func openSeedBook(t *testing.T) *seedBook {
 	return b
 }
 
-// add keeps a row at once: a long run may be ended at any time.
-func (b *seedBook) add(t *testing.T, r seedRow) {
+// add records a row immediately, because a long run may be interrupted.
+func (b *seedResults) add(t *testing.T, r seedRow) {
 	t.Helper()
 	b.rows = append(b.rows, r)
 	if b.path == "" {
@@ -82,12 +81,12 @@ func (b *seedBook) add(t *testing.T, r seedRow) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	if _, err := file.Write(append(line, '\n')); err != nil { // one write: several runs may share the file
+	if _, err := file.Write(append(line, '\n')); err != nil { // a single write, since concurrent runs may share the file
 		t.Fatal(err)
 	}
 }
 
-// seedSum is a row of the table: all seeds with one nemesis.
+// seedSum is the total over the seeds of one nemesis.
 type seedSum struct {
 	seeds, failed int
 	seedRow
@@ -112,8 +111,8 @@ func (s *seedSum) add(r *seedRow) {
 	s.Summary.AdminTasks += r.Summary.AdminTasks
 }
 
-// table shows the sums by nemesis, those of quiet hours by themselves, and of everything.
-func (b *seedBook) table() string {
+// table formats the totals by nemesis, with quiet runs listed separately, and the overall total.
+func (b *seedResults) table() string {
 	sums := map[string]*seedSum{}
 	for i := range b.rows {
 		r := &b.rows[i]
@@ -130,7 +129,7 @@ func (b *seedBook) table() string {
 	}
 	var out strings.Builder
 	fmt.Fprintf(&out, "%-28s %6s %9s %9s %9s %9s %8s %9s %8s %9s %9s %8s %7s %6s\n", "nemesis", "seeds", "virtual h", "ops",
-		"acked", "under", "unknown", "none", "errands", "elections", "snapshots", "faults", "caught", "failed")
+		"acked", "under", "unknown", "unapplied", "tasks", "elections", "snapshots", "faults", "caught", "failed")
 	for _, name := range sortedKeys(sums) {
 		s := sums[name]
 		fmt.Fprintf(&out, "%-28s %6d %9.2f %9d %9d %9d %8d %9d %8d %9d %9d %8d %7d %6d\n", name, s.seeds, s.Virtual.Hours(), s.Summary.Ops,
@@ -139,22 +138,22 @@ func (b *seedBook) table() string {
 	return out.String()
 }
 
-// endlessCPU is how much CPU time no seed takes: they need seconds of it.
+// endlessCPU is the CPU time after which a seed counts as livelocked. A normal one takes seconds.
 const endlessCPU = 5 * time.Minute
 
-// mustEnd ends the process with the stacks of all goroutines if a seed goes on for ever at
-// one moment of virtual time, which no deadline within ends. The disks of its nodes stay.
+// mustEnd panics with all goroutine stacks if a seed livelocks at one instant of virtual time,
+// where no deadline can fire. The nodes' data is kept.
 func mustEnd(seed uint64) (ended func()) {
-	done, look := make(chan struct{}), time.NewTicker(5*time.Second)
+	done, tick := make(chan struct{}), time.NewTicker(5*time.Second)
 	go func() {
-		defer look.Stop()
+		defer tick.Stop()
 		var used time.Duration
 		var meter clock.CPUMeter
 		for last := time.Now(); used < endlessCPU; {
 			select {
 			case <-done:
 				return
-			case <-look.C: // whose time may be of long ago: the process may have been stopped
+			case <-tick.C: // the tick's own time is outdated if the process was paused
 				now := time.Now()
 				used += time.Duration(meter.Read() * float64(now.Sub(last)))
 				last = now

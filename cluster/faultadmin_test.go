@@ -11,7 +11,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// The organizer's side of the fault suite: what httpapi makes of each request, without HTTP.
+// faultWorld implements the organizer's operations by calling the node directly, without HTTP.
 var _ simtest.Admin = (*faultWorld)(nil)
 
 func (w *faultWorld) CreateHunt(ctx context.Context, i int, document []byte) error {
@@ -21,8 +21,8 @@ func (w *faultWorld) CreateHunt(ctx context.Context, i int, document []byte) err
 	})
 }
 
-// office runs a call about a hunt of the catalog as it is now.
-func (w *faultWorld) office(ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) error) error {
+// withHunt runs call with the hunt's current incarnation.
+func (w *faultWorld) withHunt(ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) error) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		info, err := n.FreshHunt(ctx, id)
 		if err != nil {
@@ -33,19 +33,19 @@ func (w *faultWorld) office(ctx context.Context, i int, id fsm.HuntID, call func
 }
 
 func (w *faultWorld) DeleteHunt(ctx context.Context, i int, id fsm.HuntID) error {
-	return w.office(ctx, i, id, func(ctx context.Context, n *Node, _ HuntRef) error { return n.DeleteHunt(ctx, id) })
+	return w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, _ HuntRef) error { return n.DeleteHunt(ctx, id) })
 }
 
 func (w *faultWorld) SwitchHunt(ctx context.Context, i int, id fsm.HuntID, state string) error {
-	return w.office(ctx, i, id, func(ctx context.Context, n *Node, _ HuntRef) error {
+	return w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, _ HuntRef) error {
 		_, err := n.SetHuntState(ctx, id, state, "the weather")
 		return err
 	})
 }
 
-// tokenOf makes a call that answers with the team, and the token of that.
+// tokenOf runs a call that returns a team, and returns that team's token.
 func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) (*game.Team, error)) (token string, err error) {
-	err = w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
+	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		t, err := call(ctx, n, h)
 		if err == nil {
 			token, err = n.game().TeamToken(ctx, h, t.ID, t.Generation)
@@ -76,7 +76,7 @@ func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bo
 	if on {
 		status = game.Disqualified
 	}
-	return w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
+	return w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		_, err := n.PatchTeam(ctx, &game.PatchTeam{
 			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam},
 			Status:   &status,
@@ -85,14 +85,14 @@ func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bo
 	})
 }
 
-// Say does not ask for the hunt: the token names its life.
+// SubmitAs takes the hunt's incarnation from the token.
 func (w *faultWorld) SubmitAs(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out simtest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		who, err := n.game().AuthenticateTeam(ctx, token)
+		principal, err := n.game().AuthenticateTeam(ctx, token)
 		if err != nil {
 			return err
 		}
-		s, err := n.Submit(ctx, Submission{Hunt: who.Hunt, Team: who.Team, Generation: who.Generation, Clue: simtest.AdminClue, Answer: answer, Key: key})
+		s, err := n.Submit(ctx, Submission{Hunt: principal.Hunt, Team: principal.Team, Generation: principal.Generation, Clue: simtest.AdminClue, Answer: answer, Key: key})
 		if err == nil {
 			out = result(s)
 		}
@@ -102,7 +102,7 @@ func (w *faultWorld) SubmitAs(ctx context.Context, i int, _ fsm.HuntID, token, a
 }
 
 func (w *faultWorld) CountTeams(ctx context.Context, i int, id fsm.HuntID) (teams int, err error) {
-	err = w.office(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
+	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		page, _, err := n.Board(ctx, h, BoardQuery{Limit: maxPage - 1, Consistency: Strong})
 		if err == nil {
 			teams = len(page.Rows)
@@ -127,34 +127,34 @@ func (w *faultWorld) RevokeToken(ctx context.Context, i int, id string) error {
 
 func (w *faultWorld) ListTeams(ctx context.Context, i int, _ fsm.HuntID, token string) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		who, err := n.auth.Authenticate(ctx, token)
+		principal, err := n.auth.Authenticate(ctx, token)
 		if err == nil {
-			_, _, err = n.Teams(ctx, who.Hunt, "", 10, Default)
+			_, _, err = n.Teams(ctx, principal.Hunt, "", 10, Default)
 		}
 		return err
 	})
 }
 
-// TestPausedEverywhere: a pause that was answered is one for a partition's leader too whose
-// copy of the catalog is behind.
+// TestPausedEverywhere checks that an acknowledged pause also applies on a partition leader with
+// an outdated catalog.
 func TestPausedEverywhere(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
-		lead, late := s.deafen()
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		lead, late := s.lagLeader()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		if err := s.SwitchHunt(ctx, lead, simtest.HuntID, "paused"); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := s.Submit(ctx, late, simtest.TeamID(0), "free", "wrong one", "k"); fsm.KindOf(err) != fsm.HuntPaused {
-			t.Errorf("an answer in the pause came to %v", err)
+			t.Errorf("a submission during the pause returned %v", err)
 		}
 	})
 }
 
-// TestRevokedEverywhere: a token that was revoked opens nothing, not even on a node that has
-// yet to hear of it.
+// TestRevokedEverywhere checks that a revoked token is rejected even by a node that has not
+// received the revocation.
 func TestRevokedEverywhere(t *testing.T) {
-	tell(t, 3, func(t *testing.T, s *story) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		id, token, err := s.CreateToken(ctx, 0, simtest.HuntID)
@@ -166,19 +166,19 @@ func TestRevokedEverywhere(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		lead, late := s.deafen()
+		lead, late := s.lagLeader()
 		if err := s.RevokeToken(ctx, lead, id); err != nil {
 			t.Fatal(err)
 		}
 		if err := s.ListTeams(ctx, late, simtest.HuntID, token); err == nil {
-			t.Error("a revoked token was honored")
+			t.Error("a revoked token was accepted")
 		}
 	})
 }
 
-// deafen has a node lead the partition that hears nothing of the controller's leader for ten
-// seconds.
-func (s *story) deafen() (controller, late int) {
+// lagLeader moves the partition's leadership to a node and holds the messages from the
+// controller's leader to it for ten seconds.
+func (s *scenario) lagLeader() (controller, late int) {
 	controller = s.controllerLeader()
 	late = (controller + 1) % 3
 	s.move(late)
