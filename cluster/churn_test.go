@@ -16,14 +16,13 @@ import (
 	"cairn/fsm"
 )
 
-// Churn: a cluster in which nodes crash and come back, are cut off, join, leave
-// and are drained, at random, while teams play. Safety throughout; and once
-// everybody is left alone, everything is whole again and nothing is forgotten.
+// The churn test crashes, restarts, isolates, adds, decommissions and drains nodes at random while
+// teams play. It checks safety throughout, and recovery and durability after the faults end.
 
-// churnSize is how large and how long a churn is. The long form is CAIRN_LONG=1.
+// churnSize is the size and duration of a run. CAIRN_LONG=1 selects a larger one.
 type churnSize struct {
 	nodes, most, partitions, teams int
-	span                           time.Duration // of virtual time
+	span                           time.Duration // virtual time
 }
 
 func TestChurn(t *testing.T) {
@@ -52,24 +51,24 @@ type churn struct {
 	size churnSize
 	rng  *rand.Rand
 	hunt HuntRef
-	look time.Duration // between two looks of observe
+	look time.Duration // interval of observe
 
-	mu      sync.Mutex // of nodes' fields, which players and observers read
-	notes   sync.Mutex // of did
+	mu      sync.Mutex // guards the nodes' fields, which players and the observer read
+	notes   sync.Mutex // guards did
 	acked   map[fsm.TeamID][]string
-	doubt   map[fsm.TeamID]map[string]bool
-	leaders map[string]fsm.NodeID // "group/term"
+	unknown map[fsm.TeamID]map[string]bool
+	leaders map[string]fsm.NodeID // by "group/term"
 	epochs  map[*Node][]uint64
 	tables  map[*Node]uint64
-	confs   map[string]raftgroup.Configuration // the newest that was seen, by group
-	seen    map[fsm.NodeID]time.Time           // when a node ran last
+	confs   map[string]raftgroup.Configuration // newest observed, by group
+	seen    map[fsm.NodeID]time.Time           // when each node was last seen running
 	did     map[string]int
 }
 
 func newChurn(s *sim, rng *rand.Rand) *churn {
 	return &churn{
 		sim: s, rng: rng, look: 200 * time.Millisecond, did: map[string]int{},
-		acked: map[fsm.TeamID][]string{}, doubt: map[fsm.TeamID]map[string]bool{},
+		acked: map[fsm.TeamID][]string{}, unknown: map[fsm.TeamID]map[string]bool{},
 		leaders: map[string]fsm.NodeID{}, epochs: map[*Node][]uint64{}, tables: map[*Node]uint64{},
 		confs: map[string]raftgroup.Configuration{}, seen: map[fsm.NodeID]time.Time{},
 	}
@@ -90,7 +89,7 @@ func (c *churn) run() {
 	}
 	all.Go(func() { c.observe(ctx) })
 	for end := time.Now().Add(c.size.span); time.Now().Before(end) && !c.t.Failed(); {
-		c.hurt()
+		c.injectFault()
 		time.Sleep(time.Duration(1+c.rng.IntN(20)) * time.Second)
 	}
 	c.heal()
@@ -102,11 +101,11 @@ func (c *churn) run() {
 	}
 	c.t.Logf("%v of virtual time, %v, %d submissions acknowledged, %d nodes at the end", c.size.span, c.did, total, len(c.running()))
 	if total < int(c.size.span/time.Second) {
-		c.t.Errorf("only %d submissions were acknowledged: the test tests little", total)
+		c.t.Errorf("only %d submissions were acknowledged, too few for a meaningful run", total)
 	}
 }
 
-// running are the numbers of the nodes that run.
+// running returns the indexes of the running nodes.
 func (c *churn) running() (up []int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -124,8 +123,8 @@ func (c *churn) nodeAt(i int) *Node {
 	return c.nodes[i].node
 }
 
-// hurt does one thing to one node.
-func (c *churn) hurt() {
+// injectFault applies one random fault or operation to one node.
+func (c *churn) injectFault() {
 	up := c.running()
 	down := []int{}
 	for i, sn := range c.nodes {
@@ -141,7 +140,7 @@ func (c *churn) hurt() {
 		c.note("restart")
 		c.begin(down[c.rng.IntN(len(down))])
 	case kind == 6:
-		c.note("cut off")
+		c.note("isolate")
 		name := c.nodes[up[c.rng.IntN(len(up))]].name
 		c.net.isolate(name, true)
 		time.Sleep(time.Duration(1+c.rng.IntN(40)) * time.Second)
@@ -171,12 +170,12 @@ func (c *churn) hurt() {
 		c.note("drain")
 		n := c.nodeAt(up[c.rng.IntN(len(up))])
 		ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
-		_ = n.admin.Drain(ctx, n.ID(), true) // the controller may be without a leader
+		_ = n.admin.Drain(ctx, n.ID(), true) // the controller may have no leader
 		time.Sleep(time.Duration(c.rng.IntN(20)) * time.Second)
 		_ = n.admin.Drain(ctx, n.ID(), false)
 		cancel()
 	}
-	c.farewell()
+	c.stopLeftNodes()
 }
 
 func (c *churn) note(what string) {
@@ -185,7 +184,7 @@ func (c *churn) note(what string) {
 	c.did[what]++
 }
 
-// depart asks a node that is not the founder (others join through it) to leave.
+// depart decommissions a node other than the first, through which new nodes join.
 func (c *churn) depart(up []int) {
 	i := up[1+c.rng.IntN(len(up)-1)]
 	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
@@ -195,8 +194,8 @@ func (c *churn) depart(up []int) {
 	}
 }
 
-// farewell ends the processes of nodes that have left.
-func (c *churn) farewell() {
+// stopLeftNodes stops the processes of nodes that have left.
+func (c *churn) stopLeftNodes() {
 	for _, i := range c.running() {
 		if c.nodes[i].left.Load() {
 			c.note("left")
@@ -222,7 +221,7 @@ func (c *churn) end(i int, cleanly bool) {
 	sn.dir = nil
 }
 
-// begin starts a node. It may not find the cluster in time: then it stays down.
+// begin starts a node. It stays down if it cannot reach the cluster in time.
 func (c *churn) begin(i int) {
 	n, dir, err := c.open(i, c.nodes[i])
 	if err != nil {
@@ -233,7 +232,7 @@ func (c *churn) begin(i int) {
 	c.nodes[i].node, c.nodes[i].dir = n, dir
 }
 
-// player submits wrong answers, one after the other, through any node.
+// player submits a sequence of wrong answers through random nodes.
 func (c *churn) player(ctx context.Context, team fsm.TeamID, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for n := 0; ctx.Err() == nil; n++ {
@@ -255,10 +254,10 @@ func (c *churn) player(ctx context.Context, team fsm.TeamID, seed uint64) {
 		case err == nil:
 			c.acked[team] = append(c.acked[team], key)
 		case fsm.KindOf(err) != fsm.Unavailable && fsm.KindOf(err) != fsm.Overloaded:
-			if c.doubt[team] == nil {
-				c.doubt[team] = map[string]bool{}
+			if c.unknown[team] == nil {
+				c.unknown[team] = map[string]bool{}
 			}
-			c.doubt[team][key] = true
+			c.unknown[team][key] = true
 		}
 		c.mu.Unlock()
 		time.Sleep(time.Duration(500+rng.IntN(3000)) * time.Millisecond)

@@ -12,7 +12,7 @@ import (
 	"cairn/fsm/controller"
 )
 
-// observe checks at every moment what must never be otherwise.
+// observe checks the invariants periodically.
 func (c *churn) observe(ctx context.Context) {
 	for ctx.Err() == nil {
 		for _, i := range c.running() {
@@ -28,7 +28,7 @@ func (c *churn) observe(ctx context.Context) {
 func (c *churn) inspect(n *Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	// One leader in a term. The state is read between two looks at the term.
+	// At most one leader per term. Read the term before and after the state.
 	term := n.meta.Raft().Term()
 	if n.meta.Raft().Leads() && n.meta.Raft().Term() == term {
 		c.leads("controller", term, n.ID())
@@ -39,8 +39,8 @@ func (c *churn) inspect(n *Node) {
 			c.leads(r.Raft().Name(), term, n.ID())
 		}
 	}
-	// The table only moves on. A node that restarts begins with what its log and
-	// snapshot have, so what is compared is of one life.
+	// The table never regresses. A restarted node begins again from its log, so compare only
+	// within one process.
 	st := n.meta.State()
 	if v := st.TableVersion(); v < c.tables[n] {
 		c.t.Errorf("%s: the table went from version %d back to %d", n.conf.Name, c.tables[n], v)
@@ -58,8 +58,8 @@ func (c *churn) inspect(n *Node) {
 	c.epochs[n] = now
 }
 
-// inspectVoters: whoever a group counts on has its replica. The configuration that
-// counts is the one of the leader in the newest term.
+// inspectVoters checks that every running voter has its replica, according to the leader of the
+// newest term.
 func (c *churn) inspectVoters() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -94,14 +94,14 @@ func (c *churn) inspectVoters() {
 				continue
 			}
 			if have := n.replicas.Get(id); have == nil || have.Raft().Replica() != s.Replica {
-				c.t.Errorf("partition %d counts on %s, which %s does not have", id, s.Replica, n.conf.Name)
+				c.t.Errorf("partition %d has the voter %s, which %s does not have", id, s.Replica, n.conf.Name)
 			}
 		}
 	}
 }
 
-// keepsQuorum: no change of a group takes the majority away from its live voters. Who
-// died counts as live for a while: the change may have been decided before.
+// keepsQuorum checks that no configuration change removes the live majority. A node counts as live
+// for a while after it fails, because the change may have been planned earlier.
 func (c *churn) keepsQuorum(name string, conf raftgroup.Configuration) {
 	was, ok := c.confs[name]
 	if ok && conf.Index <= was.Index {
@@ -119,7 +119,7 @@ func (c *churn) majority(conf raftgroup.Configuration) bool {
 	for _, s := range conf.Servers {
 		if s.Voter {
 			voters++
-			if time.Since(c.seen[s.Replica.Node]) < 2*heartbeat.MaxAge+c.look { // it may have lived until just before this look
+			if time.Since(c.seen[s.Replica.Node]) < 2*heartbeat.MaxAge+c.look { // it may have run until just before this check
 				live++
 			}
 		}
@@ -135,12 +135,12 @@ func (c *churn) leads(group string, term uint64, id fsm.NodeID) {
 	c.leaders[key] = id
 }
 
-// wellFormed: no row wishes two replicas on a node, or an even number of voters.
+// wellFormed checks that a row has distinct nodes and an odd number of voters.
 func (c *churn) wellFormed(row controller.Partition) {
 	seen, voters := map[fsm.NodeID]bool{}, 0
 	for _, t := range row.Target {
 		if seen[t.Replica.Node] {
-			c.t.Errorf("partition %d wishes two replicas on %s", row.ID, t.Replica.Node)
+			c.t.Errorf("partition %d has two desired replicas on %s", row.ID, t.Replica.Node)
 		}
 		seen[t.Replica.Node] = true
 		if t.Voter {
@@ -148,11 +148,11 @@ func (c *churn) wellFormed(row controller.Partition) {
 		}
 	}
 	if voters%2 == 0 {
-		c.t.Errorf("partition %d wishes %d voters", row.ID, voters)
+		c.t.Errorf("partition %d has %d desired voters", row.ID, voters)
 	}
 }
 
-// heal lets everybody back and waits until all is whole.
+// heal ends all faults and waits until the cluster is healthy.
 func (c *churn) heal() {
 	for i, sn := range c.nodes {
 		c.net.isolate(sn.name, false)
@@ -165,15 +165,15 @@ func (c *churn) heal() {
 			c.t.Logf("at the end: %+v", *v)
 		}
 	}()
-	c.until("everything is whole", func() bool {
-		c.farewell()
-		return c.isWhole()
+	c.until("the cluster is healthy", func() bool {
+		c.stopLeftNodes()
+		return c.isHealthy()
 	})
 }
 
-// isWhole reports whether every member lives and every partition is as it should be.
-// A drain whose end was lost it ends.
-func (c *churn) isWhole() bool {
+// isHealthy reports whether every member is alive and every partition is fully replicated. It also
+// undrains nodes whose undrain request was lost.
+func (c *churn) isHealthy() bool {
 	v := c.view()
 	if v == nil {
 		return false
@@ -198,8 +198,8 @@ func (c *churn) isWhole() bool {
 	return members == len(c.running())
 }
 
-// audit reads every team's history: what was acknowledged, once each, and beside
-// it only what is in doubt.
+// audit checks that each team's history has every acknowledged key exactly once, and otherwise
+// only keys with an unknown outcome.
 func (c *churn) audit() {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Minute)
 	defer cancel()
@@ -220,13 +220,13 @@ func (c *churn) audit() {
 		}
 		for _, key := range c.acked[team(i)] {
 			if count[key] != 1 {
-				c.t.Errorf("%s: %s was acknowledged and is there %d times", team(i), key, count[key])
+				c.t.Errorf("%s: %s was acknowledged and is recorded %d times", team(i), key, count[key])
 			}
 			delete(count, key)
 		}
 		for key, n := range count {
-			if n != 1 || !c.doubt[team(i)][key] {
-				c.t.Errorf("%s: %s is there %d times, and nobody was told so", team(i), key, n)
+			if n != 1 || !c.unknown[team(i)][key] {
+				c.t.Errorf("%s: %s is recorded %d times but was not acknowledged", team(i), key, n)
 			}
 		}
 	}

@@ -16,19 +16,18 @@ import (
 	"cairn/fsm/controller"
 )
 
-// parties are who takes part in moving a replica, and may crash.
-var parties = []string{"the partition's leader", "the node that leaves", "the node that comes", "the controller's leader"}
+// parties are the nodes involved in moving a replica.
+var parties = []string{"the partition's leader", "the source node", "the destination node", "the controller's leader"}
 
-// steps are what nodes log when they have done one.
+// steps are the log messages that mark the steps of a move.
 var steps = map[string]bool{
 	"changed the partition table": true, "starting a replica": true, "reconciled": true, "deleting a replica": true,
 	"node left the cluster": true,
 }
 
-// TestCrashAtEveryStep moves the only replica of a node that leaves, and crashes one of
-// those who take part right after one of the steps: for all steps, and all parties (in the
-// short form one of them a step). Who crashed comes back, and everything is as if it had
-// not.
+// TestCrashAtEveryStep moves the only replica of a leaving node, and crashes one party right after
+// one step. The long form covers every pair; the short form one party per step. After the party
+// restarts, the move must complete as without the crash.
 func TestCrashAtEveryStep(t *testing.T) {
 	for at := 1; ; at++ {
 		some := parties
@@ -42,7 +41,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 			})
 			if done == "" {
 				if at < 8 {
-					t.Errorf("there were only %d steps: this test shows little", at-1)
+					t.Errorf("precondition failed: only %d steps were logged", at-1)
 				}
 				t.Logf("%d steps", at-1)
 				return
@@ -52,30 +51,30 @@ func TestCrashAtEveryStep(t *testing.T) {
 	}
 }
 
-// crashAt returns the step after which the party crashed; empty if there were fewer.
+// crashAt returns the step after which the party crashed, or "" if there were fewer steps.
 func crashAt(t *testing.T, at int, party string) string {
 	trip := &tripwire{at: at, gone: make(chan int, 1)}
 	s := newSimTuned(t, 4, 1, func(_ *simNode, c *Config) {
-		c.Logger, c.Fatal = slog.New(stepHandler{trip}), func(error) {} // its port fails when it is cut off
+		c.Logger, c.Fatal = slog.New(stepHandler{trip}), func(error) {} // killing a node closes its listener, which is fatal
 	})
 	defer s.close()
 	h := s.create(4)
 	s.whole(3)
 	s.played(h, 4)
 	row := s.live(0).meta.State().Partitions()[0]
-	leaver, comer := s.number(row.Preferred), s.missing(row)
+	source, destination := s.number(row.Preferred), s.missing(row)
 	trip.arm(s, func() int {
 		switch party {
 		case parties[0]:
 			return s.leads(rpc.GroupOf(0))
 		case parties[1]:
-			return leaver
+			return source
 		case parties[2]:
-			return comer
+			return destination
 		}
 		return s.leads(rpc.ControllerGroup)
 	})
-	s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, s.nodes[leaver].id) })
+	s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, s.nodes[source].id) })
 	s.until("the node has left", func() bool {
 		select {
 		case i := <-trip.gone:
@@ -84,30 +83,30 @@ func crashAt(t *testing.T, at int, party string) string {
 			s.start(i)
 		default:
 		}
-		return s.nodes[leaver].left.Load()
+		return s.nodes[source].left.Load()
 	})
-	s.crash(leaver) // its process ends by itself
-	s.whole(3, leaver)
+	s.crash(source) // a real process exits after leaving
+	s.whole(3, source)
 	s.remembered(h, 4)
 	now := s.live(0).meta.State().Partitions()[0]
 	kept, made := 0, 0
 	for _, r := range now.Target {
 		if wishes(row, r.Replica) {
 			kept++
-		} else if made++; s.number(r.Replica.Node) != comer {
+		} else if made++; s.number(r.Replica.Node) != destination {
 			t.Errorf("a replica went to %s", r.Replica.Node)
 		}
 	}
 	if kept != 2 || made != 1 {
-		t.Errorf("of %v became %v", row.Target, now.Target)
+		t.Errorf("the target changed from %v to %v", row.Target, now.Target)
 	}
 	return trip.step()
 }
 
-// TestReassignmentOutlivesTheController kills the controller's leader while a dead node's
-// replicas are replaced: right after the entry that says so, or at any moment between the
-// node's death and the end of the repair. The next leader completes it, and no row gets
-// two replicas for the one that it lost.
+// TestReassignmentOutlivesTheController kills the controller's leader while a dead node's replicas
+// are being replaced: right after the table change, or at another point between the failure and
+// the end of the repair. The next leader must complete the repair without replacing any replica
+// twice.
 func TestReassignmentOutlivesTheController(t *testing.T) {
 	kills := 4
 	if os.Getenv("CAIRN_LONG") == "1" {
@@ -123,7 +122,7 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 				defer s.close()
 				h := s.create(8)
 				s.whole(3)
-				time.Sleep(time.Minute) // until nothing moves
+				time.Sleep(time.Minute) // let placement converge
 				s.played(h, 8)
 				dead := (s.controllerLeader() + 1) % 6
 				before := s.live(0).meta.State().Partitions()
@@ -137,8 +136,8 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 				lead := <-trip.gone
 				s.crash(lead)
 				time.Sleep(10 * time.Second)
-				s.start(lead) // before its time: nothing of it is replaced
-				s.until("everything is elsewhere", func() bool { return !hasTarget(s.live(0).meta.State(), s.nodes[dead].id) })
+				s.start(lead) // restarted before its own replicas are reassigned
+				s.until("the dead node has no replicas", func() bool { return !hasTarget(s.live(0).meta.State(), s.nodes[dead].id) })
 				s.whole(3, dead)
 				s.remembered(h, 8)
 				lost := 0
@@ -155,7 +154,7 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 	}
 }
 
-// missing is the node that a row has no replica on.
+// missing returns a node without a replica of the row.
 func (s *sim) missing(row controller.Partition) int {
 	for i, sn := range s.nodes {
 		here := false
@@ -170,7 +169,7 @@ func (s *sim) missing(row controller.Partition) int {
 	return -1
 }
 
-// leads is the node that leads a group now; the first one if none does.
+// leads returns the node that leads a group, or 0 if there is none.
 func (s *sim) leads(g uint32) int {
 	for i, sn := range s.nodes {
 		if sn.node == nil {
@@ -183,31 +182,31 @@ func (s *sim) leads(g uint32) int {
 	return 0
 }
 
-// tripwire cuts a node off for good when a number of steps were taken.
+// tripwire disconnects a node after a given number of steps.
 type tripwire struct {
 	at   int
-	only string   // the only step that counts; empty: all do
-	gone chan int // the node, once
+	only string   // the only step that counts; empty for all
+	gone chan int // receives the node, once
 
-	mu    sync.Mutex
-	s     *sim
-	who   func() int
-	seen  int
-	after string
-	rows  map[string]int // that the table changed, by reason
+	mu     sync.Mutex
+	s      *sim
+	victim func() int
+	seen   int
+	after  string
+	rows   map[string]int // changed rows, by reason
 }
 
-// reasons is how many rows were changed for a reason.
+// reasons returns the number of rows changed for a reason.
 func (w *tripwire) reasons(reason string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.rows[reason]
 }
 
-func (w *tripwire) arm(s *sim, who func() int) {
+func (w *tripwire) arm(s *sim, victim func() int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.s, w.who = s, who
+	w.s, w.victim = s, victim
 }
 
 func (w *tripwire) step() string {
@@ -234,14 +233,14 @@ func (w *tripwire) took(step string) {
 		return
 	}
 	if w.seen++; w.seen == w.at {
-		i := w.who()
+		i := w.victim()
 		w.after = step
-		w.s.net.kill(w.s.nodes[i].name, false) // it says nothing more to anybody
+		w.s.net.kill(w.s.nodes[i].name, false) // nothing more leaves the node
 		w.gone <- i
 	}
 }
 
-// stepHandler is a node's log, of which only the steps count.
+// stepHandler is a log handler that reports steps to a tripwire.
 type stepHandler struct{ wire *tripwire }
 
 func (h stepHandler) Enabled(context.Context, slog.Level) bool { return true }

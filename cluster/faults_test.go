@@ -230,7 +230,7 @@ func (w *faultWorld) heal() {
 		for i := range w.nodes {
 			w.revive(i)
 		}
-		if len(w.running()) > 0 && w.isWhole() {
+		if len(w.running()) > 0 && w.isHealthy() {
 			return
 		}
 	}
