@@ -229,13 +229,10 @@ const mutantFast = `package raftgroup
 import (
 	"context"
 	"sync"
-	"bytes"
-	"slices"
 
 	"github.com/hashicorp/raft"
 
 	"cairn/fsm/mutant"
-	"cairn/fsm/partition"
 )
 
 var fast sync.Map // func(raft.RPC) by *Transport
