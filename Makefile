@@ -41,7 +41,7 @@ lint: ## check formatting, vet, staticcheck and the repository layout
 	  if [ -n "$$out" ]; then echo "gofumpt would change:"; echo "$$out"; exit 1; fi
 	$(GO) vet ./...
 	$(TOOL) staticcheck ./...
-	$(GO) test -count 1 -run "Tidy|TopLevel" ./fsm
+	$(GO) test -count 1 -run "Tidy|TopLevel|Import" ./fsm
 
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh

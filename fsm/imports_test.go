@@ -1,0 +1,122 @@
+package fsm
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// allowedImports lists, for each package, the packages of this module that its non-test files
+// import. Every package outside store may also import fsm and fsm/wire.
+var allowedImports = map[string]string{
+	// The engine.
+	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
+	"cluster/admin":       "cluster/clock cluster/health cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
+	"cluster/admission":   "",
+	"cluster/auth":        "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller store",
+	"cluster/clock":       "",
+	"cluster/coordinator": "cluster/clock cluster/health cluster/heartbeat cluster/meta cluster/placement cluster/replica cluster/rpc fsm/controller",
+	"cluster/engine":      "fsm/controller fsm/partition",
+	"cluster/health":      "",
+	"cluster/heartbeat":   "cluster/clock cluster/health cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/rpc cluster/transport fsm/controller store",
+	"cluster/identity":    "cluster/transport fsm/controller store",
+	"cluster/membership":  "cluster/auth cluster/clock cluster/heartbeat cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller store",
+	"cluster/meta":        "cluster/identity cluster/raftgroup cluster/rpc fsm/controller store",
+	"cluster/placement":   "fsm/controller",
+	"cluster/raftgroup":   "cluster/clock cluster/tracing fsm/partition",
+	"cluster/replica":     "cluster/clock cluster/engine cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/rpc cluster/tracing cluster/transport fsm/controller fsm/partition store",
+	"cluster/rpc":         "cluster/admission cluster/raftgroup cluster/rpc/breaker cluster/tracing cluster/transport",
+	"cluster/rpc/breaker": "",
+	"cluster/simtest":     "",
+	"cluster/tracing":     "",
+	"cluster/transport":   "cluster/clock",
+	"fsm":                 "",
+	"fsm/controller":      "",
+	"fsm/partition":       "",
+	"fsm/wire":            "",
+	"store":               "store/boltcheck store/journal",
+	"store/boltcheck":     "",
+	"store/crashfs":       "store store/journal",
+	"store/journal":       "",
+	"store/lazyfs":        "",
+	"store/storetest":     "",
+
+	// The game.
+	"cluster/game":          "cluster/admission cluster/engine cluster/hunt fsm/controller fsm/game fsm/partition",
+	"cluster/game/gametest": "cluster/engine fsm/controller fsm/game fsm/partition",
+	"cluster/hunt":          "cluster/yamldoc fsm/game",
+	"cluster/yamldoc":       "",
+	"fsm/game":              "fsm/partition",
+
+	// Adapters, the command line and test support.
+	".":                       "httpapi/cli",
+	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/rest store",
+	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
+	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/client httpapi/rest",
+	"httpapi/cli":             "cluster/hunt cluster/yamldoc httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server",
+	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
+	"httpapi/cli/local":       "httpapi/client httpapi/rest",
+	"httpapi/cli/play":        "cluster/hunt httpapi/client httpapi/rest",
+	"httpapi/cli/replay":      "cluster/hunt fsm/partition httpapi/rest",
+	"httpapi/client":          "httpapi/rest",
+	"httpapi/dashboards":      "",
+	"httpapi/debug":           "",
+	"httpapi/e2e":             "",
+	"httpapi/faulttest":       "",
+	"httpapi/faulttest/netns": "",
+	"httpapi/faulttest/relay": "httpapi/faulttest/netns",
+	"httpapi/rest":            "",
+	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/engine cluster/game cluster/membership cluster/replica cluster/transport httpapi httpapi/debug httpapi/traces store",
+	"httpapi/traces":          "",
+}
+
+// gamePackages hold the rules of hunts. The engine is everything else outside httpapi.
+var gamePackages = []string{"fsm/game", "cluster/game", "cluster/hunt"}
+
+func isGame(pkg string) bool {
+	return slices.ContainsFunc(gamePackages, func(root string) bool { return within(pkg, root) })
+}
+
+// TestImports checks that allowedImports matches the code exactly.
+func TestImports(t *testing.T) {
+	used := map[[2]string]bool{}
+	for _, s := range sources(t) {
+		if s.isTest() {
+			continue
+		}
+		from := path.Dir(s.name)
+		for _, i := range s.file.Imports {
+			to, internal := strings.CutPrefix(importPath(i), module+"/")
+			if !internal || to == "fsm" || to == "fsm/wire" {
+				continue
+			}
+			used[[2]string{from, to}] = true
+			if !slices.Contains(strings.Fields(allowedImports[from]), to) {
+				t.Error(s.at(i.Pos(), "%s may not import %s; see allowedImports", from, to))
+			}
+		}
+	}
+	for from, list := range allowedImports {
+		for to := range strings.FieldsSeq(list) {
+			if !used[[2]string{from, to}] {
+				t.Errorf("%s no longer imports %s; remove it from allowedImports", from, to)
+			}
+		}
+	}
+}
+
+// TestImportRules checks the rules that allowedImports itself must follow.
+func TestImportRules(t *testing.T) {
+	for from, list := range allowedImports {
+		adapter := from == "." || within(from, "httpapi")
+		for to := range strings.FieldsSeq(list) {
+			switch {
+			case !adapter && !isGame(from) && isGame(to):
+				t.Errorf("the engine package %s imports the game package %s", from, to)
+			case !adapter && to == "cluster":
+				t.Errorf("the component %s imports the node", from)
+			}
+		}
+	}
+}
