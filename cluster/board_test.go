@@ -15,7 +15,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestBoardsAreAdmitted: what asks every partition waits for its turn with the rest.
+// TestBoardsAreAdmitted checks that reads of all partitions pass admission control.
 func TestBoardsAreAdmitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 4)
@@ -45,9 +45,9 @@ func TestBoardsAreAdmitted(t *testing.T) {
 	})
 }
 
-// TestNobodyIsBetterThanItself: a team that solves a clue between the two questions behind
-// its rank does not count among those who are better than it.
-func TestNobodyIsBetterThanItself(t *testing.T) {
+// TestRankExcludesOwnTeam checks that a team that scores between reading its position and counting
+// the better teams is not counted among them.
+func TestRankExcludesOwnTeam(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()

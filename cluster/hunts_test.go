@@ -18,8 +18,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestPutKnowsItsVersion: whoever puts the document that a hunt has already, and has not
-// seen that the hunt was closed since, is told so.
+// TestPutKnowsItsVersion checks that putting an unchanged document against a version from before a
+// state change fails.
 func TestPutKnowsItsVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
@@ -34,8 +34,8 @@ func TestPutKnowsItsVersion(t *testing.T) {
 	})
 }
 
-// TestSameDocumentDeflatedOtherwise: a hunt was posted, and then put, through a node whose
-// release of Go deflates otherwise, and the answers were lost. Another node knows them again.
+// TestSameDocumentDeflatedOtherwise checks that a create and a put stay idempotent when they are
+// retried through a node whose Go release deflates differently.
 func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
@@ -68,8 +68,8 @@ func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 	})
 }
 
-// TestTokenOfUnreadableHunt: the token of a hunt that this node cannot read, as of a newer
-// build's, is not called invalid: its holder would throw it away.
+// TestTokenOfUnreadableHunt checks that a token stays valid if this node cannot parse its hunt,
+// which a newer release may have stored.
 func TestTokenOfUnreadableHunt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
@@ -97,8 +97,8 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 	})
 }
 
-// TestDeletedAndForgotten: who is slow to hear that a hunt was deleted hears it, however
-// long ago the controller has forgotten it.
+// TestDeletedAndForgotten checks that a delete succeeds through a lagging node, even after the
+// controller has removed the tombstone.
 func TestDeletedAndForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
@@ -128,8 +128,8 @@ func TestDeletedAndForgotten(t *testing.T) {
 	})
 }
 
-// TestNothingOfADeletedHunt: who asks about a hunt's past life, as a node does whose copy of
-// the catalog is behind, is told that it is gone, and not that nobody plays.
+// TestNothingOfADeletedHunt checks that queries for a deleted incarnation return NotFound, not
+// empty results.
 func TestNothingOfADeletedHunt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
@@ -155,14 +155,14 @@ func TestNothingOfADeletedHunt(t *testing.T) {
 	})
 }
 
-// TestTooManyClueIDs: a document whose ids do not fit beside those of the versions before is
-// refused, and the hunt is played on by the last one that did.
+// TestTooManyClueIDs checks that a document is rejected if its clue ids, with those of earlier
+// versions, exceed the limit, and that the previous version stays playable.
 func TestTooManyClueIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
 		h, n := s.create(1), s.nodes[0].node
-		// The versions before, by a shorter way: the partition has each before the catalog.
+		// Install the earlier versions directly, which is faster than through the catalog.
 		version := uint64(1)
 		for ; version*game.MaxClues < game.MaxClueIDs; version++ {
 			rules := &game.Rules{Clues: []game.ClueRule{{ID: "a"}}}

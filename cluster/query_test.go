@@ -19,8 +19,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestStaleWithoutQuorum: the last node of three answers every read that may be stale, and
-// says how old its answers may be.
+// TestStaleWithoutQuorum checks that the last of three nodes serves every stale read and reports
+// its age.
 func TestStaleWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const teams, alone = 12, 20 * time.Second
@@ -48,8 +48,8 @@ func TestStaleWithoutQuorum(t *testing.T) {
 	})
 }
 
-// TestLargePages: a page of as many teams as there may be is told, though its texts are longer than
-// what goes into one answer between nodes, and no submission with a long text is left out.
+// TestLargePages checks that full pages of teams and submissions are returned even if they exceed
+// the message size limit between nodes.
 func TestLargePages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rows = maxPage + 9
@@ -84,7 +84,7 @@ func TestLargePages(t *testing.T) {
 			})
 		}
 		all.Wait()
-		for next := uint32(rows); next > 0; { // they come in short pages
+		for next := uint32(rows); next > 0; { // the pages are short
 			page, _, err := far.Submissions(t.Context(), h, team(0), next+1, maxPage, Default)
 			if err != nil || len(page) == 0 || len(page) > 20 {
 				t.Fatalf("%d submissions below %d, %v", len(page), next+1, err)
@@ -108,16 +108,16 @@ func TestLargePages(t *testing.T) {
 	})
 }
 
-// TestStaleAfterRestart: all nodes start again, and one hears of the others late. Its stale reads
-// are as old as they say, also before it hears that the new leaders have committed anything: what
-// those know to be committed until then is the state of long ago.
+// TestStaleAfterRestart restarts all nodes and delays messages to one of them. Its stale reads
+// must be no older than they report, even before the new leaders have committed an entry, when
+// their commit index is still far behind.
 func TestStaleAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const teams, answers = 16, 20
 		w := newFaultWorld(t, 3, 8, teams, DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
 		defer w.close()
 		for i := range answers {
-			for n := 0; i == 5 && n < 3; n++ { // what the next processes begin with
+			for n := 0; i == 5 && n < 3; n++ { // the restarted nodes begin from this snapshot
 				for _, r := range w.nodeAt(n).replicas.All() {
 					if err := r.Raft().Snapshot(); err != nil {
 						t.Fatal(err)
@@ -158,7 +158,7 @@ func TestStaleAfterRestart(t *testing.T) {
 						}
 						told.Add(1)
 						if team.Submitted < answers && asked > time.Duration(age) {
-							t.Errorf("%d of %d submissions, asked for %v after the last, are told to be at most %v old", team.Submitted, answers, asked, time.Duration(age))
+							t.Errorf("%d of %d submissions, read %v after the last, are reported as at most %v old", team.Submitted, answers, asked, time.Duration(age))
 						}
 					})
 				}
@@ -168,14 +168,14 @@ func TestStaleAfterRestart(t *testing.T) {
 			w.net.repair()
 		}
 		if told.Load() == 0 {
-			t.Error("the node told nothing")
+			t.Error("the node served no read")
 		}
 	})
 }
 
-// TestCheckForGlances: who reads what may be stale needs no leader to be known for who he is, for
-// as long as a copy of the tokens would do.
-func TestCheckForGlances(t *testing.T) {
+// TestStaleTokenCheck checks that a stale read validates a team's token without a leader, but only
+// within the token lease.
+func TestStaleTokenCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()

@@ -13,8 +13,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestStuckKey: a team whose page sends one wrong answer over and over, each time as a new
-// submission, can still solve clues afterwards.
+// TestStuckKey checks that a team whose client resends one wrong answer under new keys can still
+// solve clues.
 func TestStuckKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
@@ -53,9 +53,9 @@ func TestStuckKey(t *testing.T) {
 	})
 }
 
-// TestStuckPageHoldsUpNobody: the answers of such a page are looked up together, so what came in
-// the same call from another node does not wait for each of them.
-func TestStuckPageHoldsUpNobody(t *testing.T) {
+// TestRepeatsDelayNoOtherTeam checks that repeated answers in a forwarded batch share one read
+// barrier, so that other commands do not wait for each.
+func TestRepeatsDelayNoOtherTeam(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
 		defer s.close()
@@ -86,7 +86,7 @@ func TestStuckPageHoldsUpNobody(t *testing.T) {
 			call = append(call, answer(team(0), "no", fmt.Sprint("again ", i)))
 		}
 		_, alone := forwardBatch(t, n, answer(team(1), "no", "k"))
-		best := time.Hour // the entry may leave before the page's answers are looked up
+		best := time.Hour // the entry may be proposed before the repeats are checked
 		for i := range 5 {
 			answered, took := forwardBatch(t, n, append(call, answer(team(1), "yes", fmt.Sprint("k", i)))...)
 			best = min(best, took)

@@ -23,8 +23,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestVersions: ETag, If-None-Match and If-Match of a hunt, through a change, and
-// through its death and rebirth.
+// TestVersions checks a hunt's ETag, If-None-Match and If-Match across an edit, a deletion and a
+// recreation.
 func TestVersions(t *testing.T) {
 	s := newServer(t)
 	org := apitest.Organizer
@@ -32,7 +32,7 @@ func TestVersions(t *testing.T) {
 	get := func(tag string) int {
 		return s.do(t, "GET", "/v1/hunts/maze", "", "", "If-None-Match", tag).status
 	}
-	put := func(tag string) answer {
+	put := func(tag string) response {
 		return s.do(t, "PUT", "/v1/hunts/maze", org, strings.Replace(maze, "the way out", tag[2:3], 1), "If-Match", tag)
 	}
 	if get(first) != 304 || get(`"x"`) != 200 {
@@ -67,14 +67,14 @@ func TestVersions(t *testing.T) {
 		t.Errorf("the new hunt has the tag of the old one, %s", reborn)
 	}
 	if a := s.do(t, "PUT", "/v1/hunts/maze", org, maze, "If-Match", first); a.status != 412 {
-		t.Errorf("PUT with the tag of an earlier life: %d %s", a.status, a.body)
+		t.Errorf("PUT with the tag of a deleted incarnation: %d %s", a.status, a.body)
 	}
-	if a := put(`"v1-99"`); a.status != 412 { // the catalog is asked anew for a PUT: there is no such life
+	if a := put(`"v1-99"`); a.status != 412 { // no such incarnation
 		t.Errorf("PUT with the tag of another hunt: %d %s", a.status, a.body)
 	}
 }
 
-// TestAllow: whoever uses the wrong method is told the right ones.
+// TestAllow checks that a 405 response lists the allowed methods.
 func TestAllow(t *testing.T) {
 	a := newServer(t).do(t, "PUT", "/v1/hunts", "", "")
 	if got := a.header.Values("Allow"); a.status != 405 || !slices.Equal(got, []string{"GET", "POST"}) {
@@ -82,7 +82,7 @@ func TestAllow(t *testing.T) {
 	}
 }
 
-// TestKeys: the header in every form, made up when absent, always returned.
+// TestKeys checks every form of Idempotency-Key, and that a missing key is generated and returned.
 func TestKeys(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
@@ -95,7 +95,7 @@ func TestKeys(t *testing.T) {
 	var made rest.Submission
 	a := s.must(t, &made, "POST", path, red, body)
 	if made.Key == "" || made.Key != a.header.Get("Idempotency-Key") || made.Replayed {
-		t.Errorf("a made up key: %s, header %q", a.body, a.header.Get("Idempotency-Key"))
+		t.Errorf("a generated key: %s, header %q", a.body, a.header.Get("Idempotency-Key"))
 	}
 	if a := s.do(t, "POST", path, red, body, "Idempotency-Key", strings.Repeat("k", 65)); a.status != 400 {
 		t.Errorf("a long key: %d", a.status)
@@ -115,7 +115,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// TestBadRequests: what can be wrong with a request before anything is done.
+// TestBadRequests checks that invalid requests are rejected before they reach the engine.
 func TestBadRequests(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -169,7 +169,7 @@ func TestBadRequests(t *testing.T) {
 	}
 }
 
-// TestCutBody: half a body is a clear problem, and nothing is done.
+// TestCutBody checks that a truncated body is rejected and not applied.
 func TestCutBody(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
@@ -200,8 +200,8 @@ func TestCutBody(t *testing.T) {
 	}
 }
 
-// TestFailures: what the cluster says becomes the right answer, and what it did
-// not mean for users stays inside.
+// TestFailures checks the mapping of the engine's errors to responses, and that internal details
+// do not leak.
 func TestFailures(t *testing.T) {
 	for _, tt := range []struct {
 		name               string
@@ -236,7 +236,7 @@ func TestFailures(t *testing.T) {
 				t.Errorf("Retry-After: %q, want %q", got, tt.retry)
 			}
 			if tt.neverSaid != "" && strings.Contains(read.body+write.body, tt.neverSaid) {
-				t.Errorf("said too much: %s %s", read.body, write.body)
+				t.Errorf("leaked an internal detail: %s %s", read.body, write.body)
 			}
 			if !strings.Contains(log.String(), tt.logWord) {
 				t.Errorf("the log does not say why: %s", &log)
@@ -245,8 +245,7 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// TestPages: the pages of any size put together are the whole list, ranks
-// included.
+// TestPages checks that pages of any size concatenate to the whole list, including ranks.
 func TestPages(t *testing.T) {
 	s := newServer(t)
 	org := apitest.Organizer
@@ -303,7 +302,7 @@ func pages(t *testing.T, s *server, path string, size int) (rows string, n int) 
 	}
 }
 
-// TestStaleness: stale reads say how old, others do not.
+// TestStaleness checks that stale reads, and no others, report their age.
 func TestStaleness(t *testing.T) { synctest.Test(t, testStaleness) } // a cached leaderboard ages
 
 func testStaleness(t *testing.T) {
@@ -319,8 +318,8 @@ func testStaleness(t *testing.T) {
 	}
 }
 
-// TestCluesBeforeTheStart: nobody sees a clue of a hunt that has not begun, but
-// for test teams; and of a draft, nobody at all.
+// TestCluesBeforeTheStart checks that only test teams see clues before the start, and that no team
+// sees those of a draft.
 func TestCluesBeforeTheStart(t *testing.T) {
 	s := newServer(t)
 	org := apitest.Organizer
@@ -344,7 +343,7 @@ func TestCluesBeforeTheStart(t *testing.T) {
 	}
 }
 
-// TestReasonIsForStaff: why a hunt is paused was written for the organizers.
+// TestReasonIsForStaff checks that only organizers see why a hunt is paused.
 func TestReasonIsForStaff(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -354,14 +353,14 @@ func TestReasonIsForStaff(t *testing.T) {
 	for _, path := range []string{"/v1/hunts/maze", "/v1/hunts"} {
 		for _, token := range []string{"", apitest.Organizer} {
 			a := s.do(t, "GET", path, token, "")
-			if told := strings.Contains(string(a.body), "the key was posted"); a.status != 200 || told != (token != "") {
+			if got := strings.Contains(string(a.body), "the key was posted"); a.status != 200 || got != (token != "") {
 				t.Errorf("GET %s with token %q: %d %s", path, token, a.status, a.body)
 			}
 		}
 	}
 }
 
-// TestNodeNameWithSlash: it is escaped in the path, and found.
+// TestNodeNameWithSlash checks that a node's name is unescaped from the path.
 func TestNodeNameWithSlash(t *testing.T) {
 	a := newServer(t).do(t, "POST", "/v1/cluster/nodes/dc1%2Fn2%25/drain", apitest.Admin, "")
 	if a.status != 404 || !strings.Contains(a.body, `dc1/n2%`) {

@@ -12,8 +12,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestBatchKeepsOrder: an import sends a line again that got no definite result. Its team's
-// next line has waited for it: judged first, it would have made the other one too late for good.
+// TestBatchKeepsOrder checks that a team's next line waits for the retry of a line without a
+// definite result. Otherwise the retry would be rejected as out of order.
 func TestBatchKeepsOrder(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -40,8 +40,8 @@ func TestBatchKeepsOrder(t *testing.T) {
 	send(`"incorrect"`)
 }
 
-// TestImportedAgain: who imports a team again, to add others or to send the tokens out once
-// more, is told a token that works, though the team was given a new one since.
+// TestImportedAgain checks that importing a team again returns its current token, even after a
+// rotation.
 func TestImportedAgain(t *testing.T) {
 	s := newServer(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, maze)

@@ -60,8 +60,8 @@ func BenchmarkSubmit(b *testing.B) {
 	}
 }
 
-// BenchmarkBatch is one line of submissions:batch over a loopback connection,
-// client included.
+// BenchmarkBatch measures one line of submissions:batch over a loopback connection, including the
+// client.
 func BenchmarkBatch(b *testing.B) {
 	s := newServer(b)
 	s.withMaze(b)
@@ -77,7 +77,7 @@ func BenchmarkBatch(b *testing.B) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "lines/s")
 }
 
-// BenchmarkDecodeLine compares the two readers of a line.
+// BenchmarkDecodeLine compares the fast and the strict decoder.
 func BenchmarkDecodeLine(b *testing.B) {
 	plain := []byte(`{"key":"r000001","team":"t0177","clue":"extreme-anagrams","answer":"guess 1","at":"2022-08-26T22:03:28.028089Z"}`)
 	for name, line := range map[string][]byte{

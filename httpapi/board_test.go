@@ -34,8 +34,8 @@ func withSlowBoard(t *testing.T, gate func() error) (*server, *slowBoard) {
 
 const boardPath = "/v1/hunts/maze/leaderboard"
 
-// TestBoardIsAtMostASecondOld: a default board is made once a second at most, and
-// an organizer's strong one every time.
+// TestBoardIsAtMostASecondOld checks that a default leaderboard is fetched at most once a second,
+// and an organizer's strong one every time.
 func TestBoardIsAtMostASecondOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, b := withSlowBoard(t, func() error { return nil })
@@ -51,26 +51,25 @@ func TestBoardIsAtMostASecondOld(t *testing.T) {
 		}
 		solve("blue")
 		if has(boardPath, "blue") || b.asked.Load() != 1 {
-			t.Error("the board was not kept")
+			t.Error("the leaderboard was not cached")
 		}
 		if !strings.Contains(s.must(t, nil, "GET", boardPath+"?consistency=strong", apitest.Organizer, "").body, "blue") || b.asked.Load() != 2 {
-			t.Error("a strong board came from what was kept")
+			t.Error("a strong read was served from the cache")
 		}
-		<-time.After(time.Second) // of the bubble's clock: it is the subject
+		<-time.After(time.Second) // virtual time
 		if !has(boardPath, "blue") || b.asked.Load() != 3 {
 			t.Error("the board is more than a second old")
 		}
-		// The hunt of the same name that comes after it shares nothing with it.
+		// A recreated hunt does not share the cache entry.
 		s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "")
 		s.withMaze(t)
 		if has(boardPath, "red") {
-			t.Error("the board of an earlier life was served")
+			t.Error("the leaderboard of a deleted incarnation was served")
 		}
 	})
 }
 
-// TestBoardUnchanged: who has a page is told that it is still the same, and others get it packed
-// if they can read that.
+// TestBoardUnchanged checks conditional requests and compression.
 func TestBoardUnchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := withSlowBoard(t, func() error { return nil })
@@ -79,20 +78,20 @@ func TestBoardUnchanged(t *testing.T) {
 			s.must(t, nil, "POST", "/v1/hunts/maze/teams", apitest.Organizer, `{"id":"`+id+`","name":"`+id+`"}`, "Idempotency-Key", id)
 			s.must(t, nil, "POST", "/v1/hunts/maze/teams/"+id+"/submissions", apitest.Organizer, `{"clue":"gate","answer":"friend"}`)
 		}
-		path := boardPath + "?page_size=20" // and there is more
+		path := boardPath + "?page_size=20" // not the last page
 		first := s.must(t, nil, "GET", path, "", "")
 		tag := first.header.Get("ETag")
-		<-time.After(2 * time.Second) // it is made anew
+		<-time.After(2 * time.Second) // the cache entry expires
 		if a := s.do(t, "GET", path, "", "", "If-None-Match", tag); a.status != 304 || a.body != "" || a.header.Get("ETag") != tag {
 			t.Errorf("with the tag of an unchanged page: %d %q, ETag %s", a.status, a.body, a.header.Get("ETag"))
 		}
-		packed := s.must(t, nil, "GET", path, "", "", "Accept-Encoding", "br, gzip")
-		r, err := gzip.NewReader(strings.NewReader(packed.body))
+		compressed := s.must(t, nil, "GET", path, "", "", "Accept-Encoding", "br, gzip")
+		r, err := gzip.NewReader(strings.NewReader(compressed.body))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if plain, err := io.ReadAll(r); err != nil || string(plain) != first.body || len(packed.body) > len(plain)/2 || packed.header.Get("Content-Encoding") != "gzip" {
-			t.Errorf("packed: %d bytes of %d, %v, %v", len(packed.body), len(first.body), packed.header, err)
+		if plain, err := io.ReadAll(r); err != nil || string(plain) != first.body || len(compressed.body) > len(plain)/2 || compressed.header.Get("Content-Encoding") != "gzip" {
+			t.Errorf("compressed: %d bytes of %d, %v, %v", len(compressed.body), len(first.body), compressed.header, err)
 		}
 		s.must(t, nil, "PATCH", "/v1/hunts/maze/teams/team-0", apitest.Organizer, `{"name":"Ravens"}`)
 		<-time.After(2 * time.Second)
@@ -102,8 +101,8 @@ func TestBoardUnchanged(t *testing.T) {
 	})
 }
 
-// TestBoardIsMadeOnceForMany: requests that come together share one question;
-// whoever gives up does not take the answer from the others.
+// TestBoardIsMadeOnceForMany checks that concurrent requests share one fetch, which survives the
+// timeout of any of them.
 func TestBoardIsMadeOnceForMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
@@ -119,11 +118,11 @@ func TestBoardIsMadeOnceForMany(t *testing.T) {
 			}
 		}
 		wg.Go(func() { ask("100ms") })
-		synctest.Wait() // the one that the others wait for gives up first
+		synctest.Wait() // the request that started the fetch times out first
 		for i := range 49 {
 			wg.Go(func() { ask([]string{"10s", "100ms"}[i%2]) })
 		}
-		<-time.After(500 * time.Millisecond) // of the bubble's clock: half of them have given up
+		<-time.After(500 * time.Millisecond) // half of them time out
 		close(release)
 		wg.Wait()
 		if b.asked.Load() != 1 || fine.Load() != 25 || gaveUp.Load() != 25 {
@@ -132,8 +131,7 @@ func TestBoardIsMadeOnceForMany(t *testing.T) {
 	})
 }
 
-// TestBoardFailureIsNotKept: an error is told to those who waited for it, and
-// the next request asks again.
+// TestBoardFailureIsNotKept checks that an error is not cached.
 func TestBoardFailureIsNotKept(t *testing.T) {
 	fail := true
 	s, _ := withSlowBoard(t, func() error {
@@ -151,16 +149,16 @@ func TestBoardFailureIsNotKept(t *testing.T) {
 	}
 }
 
-// TestOldQuestionIsNotJoined: a question that was put more than a second ago may
-// be answered with a board that is too old for who asks now.
-func TestOldQuestionIsNotJoined(t *testing.T) {
+// TestOldFetchIsNotJoined checks that a request does not join a fetch that began more than a
+// second ago.
+func TestOldFetchIsNotJoined(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		s, b := withSlowBoard(t, func() error { <-release; return nil })
 		var wg sync.WaitGroup
 		for range 3 {
 			wg.Go(func() { s.must(t, nil, "GET", boardPath, "", "") })
-			<-time.After(700 * time.Millisecond) // of the bubble's clock: it is the subject
+			<-time.After(700 * time.Millisecond) // virtual time
 		}
 		close(release)
 		wg.Wait()

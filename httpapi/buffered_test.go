@@ -25,7 +25,8 @@ func postBatch(s *server, w *httptest.ResponseRecorder, body io.Reader, length i
 	s.ServeHTTP(w, r)
 }
 
-// TestBatchBuffered: if a proxy may be in front, nothing is applied or answered before the body ends.
+// TestBatchBuffered checks that behind a possible proxy, nothing is applied or sent before the
+// body ends.
 func TestBatchBuffered(t *testing.T) {
 	line := batchLine("k", "red", "gate", "x")
 	for header, length := range map[string]int{"": 2 * len(line), "X-Forwarded-For": -1, "Forwarded": -1, "Via": -1} {

@@ -14,8 +14,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestCheckpoint: an admin is told what the replicas have, and that changes with
-// what happens in the game.
+// TestCheckpoint checks that the response has the replicas' hashes, and that they change with the
+// state.
 func TestCheckpoint(t *testing.T) {
 	s := newServer(t)
 	ask := func(body string) rest.Checkpoint {
@@ -27,7 +27,7 @@ func TestCheckpoint(t *testing.T) {
 		}
 		return out.Partitions[0]
 	}
-	// Golden before there is a hunt: the next release of Go may pack its rules otherwise.
+	// Compare before a hunt exists, because compressed rules differ between Go releases.
 	golden(t, "checkpoint", s.must(t, nil, "POST", "/v1/cluster/checkpoint", apitest.Admin, `{}`).body)
 	before := ask(`{}`)
 	if again := ask(`{"partitions":[0]}`); again.Replicas[0] != before.Replicas[0] || len(before.Replicas[0].Hash) != 64 {
@@ -53,7 +53,7 @@ func TestCheckpoint(t *testing.T) {
 	}
 }
 
-// TestRestCheckpoint: what was compared, in the API's words.
+// TestRestCheckpoint checks the conversion of a consistency check to its REST form.
 func TestRestCheckpoint(t *testing.T) {
 	for _, tt := range []struct {
 		in   clusteradmin.Comparison

@@ -44,7 +44,7 @@ type Tokens interface {
 	ListTokens(ctx context.Context) ([]controller.Token, error)
 }
 
-// Operator is the view of the cluster.
+// Operator inspects and operates the cluster.
 type Operator interface {
 	Routing(ctx context.Context) (*rest.Routing, error)
 	// Cluster and Partitions need the controller's leader, unless c is Stale: then they fall
@@ -52,22 +52,20 @@ type Operator interface {
 	Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 	Partitions(ctx context.Context, c Consistency) (*rest.Partitions, error)
 	Snapshots(ctx context.Context) (*rest.Snapshots, error)
-	// Drain, Undrain, Leave and Remove change what is wanted of a node, named by
-	// its id, its name or the beginning of its id, and return it as it is then.
-	// What they begin goes on by itself.
+	// Drain, Undrain, Leave and Remove set the admin state of a node, named by its id, a prefix of
+	// its id or its name. They return the node immediately; the change proceeds in the background.
 	Drain(ctx context.Context, node string) (*rest.Node, error)
 	Undrain(ctx context.Context, node string) (*rest.Node, error)
 	Leave(ctx context.Context, node string) (*rest.Node, error)
 	Remove(ctx context.Context, node string) (*rest.Node, error)
-	// Transfer hands a partition to a voter and returns it once that one leads.
+	// Transfer transfers a partition's leadership to a voter and waits until it leads.
 	Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest.Partition, error)
-	// Recover has partitions without a majority, those named or all, go on from
-	// what a survivor has, or with nothing where none is left; unless accept is set
-	// it only says what that means.
+	// Recover performs unsafe recovery of the named partitions without a quorum, or of all of
+	// them: each continues from a surviving replica, or is recreated empty. Unless accept is set,
+	// it only returns the plan.
 	Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error)
-	// Checkpoint compares the states of the replicas of partitions, those named or
-	// all, at one entry of each partition's log. Conflict: a node is of a release
-	// that cannot.
+	// Checkpoint compares the replicas of the named partitions, or of all, at one index of each
+	// partition's log.
 	Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*rest.Checkpoints, error)
 	// Live and Ready return all checks.
 	Live() []rest.Check

@@ -12,7 +12,7 @@ import (
 	"cairn/fsm/wire"
 )
 
-// page is what a list is asked for.
+// page holds the pagination parameters of a request.
 type page struct {
 	size  int
 	token string
@@ -41,21 +41,21 @@ func pagedReadOf(q url.Values) (page, Consistency, error) {
 	return p, cons, err
 }
 
-// listing is what a page token is bound to: continuing another list with it is a
-// mistake, and shows as one.
+// listing identifies the list that a page token is bound to. Using the token on another list is an
+// error.
 type listing struct {
 	route  string
 	hunt   fsm.HuntRef
-	filter string // parameters that choose rows, and whose rows they are
+	filter string // the parameters that select rows
 }
 
-// A page token is base64url of
+// A page token is the base64url encoding of
 //
 //	u8     version (1)
-//	raw    position, laid out by the list
-//	u32    CRC-32 (IEEE) of the list and of all before it
+//	raw    position, in the list's own format
+//	u32    CRC-32 (IEEE) of the listing and of the above
 //
-// The checksum finds mistakes, not forgeries: a position gives no access.
+// The checksum detects mistakes, not forgeries: a position grants no access.
 const cursorVersion = 1
 
 // maxCursor bounds a token, in characters.
@@ -70,14 +70,14 @@ func (l listing) sum(b []byte) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE(w.B), crc32.IEEETable, b)
 }
 
-// token seals a position.
+// token encodes a position.
 func (l listing) token(position []byte) string {
 	b := append([]byte{cursorVersion}, position...)
 	return base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(b, l.sum(b)))
 }
 
-// position opens a token of this list; nil for the empty token, which is the
-// top.
+// position decodes a token of this list. It returns nil for the empty token, which means the first
+// page.
 func (l listing) position(token string) (*wire.Reader, error) {
 	if token == "" {
 		return nil, nil
@@ -128,7 +128,7 @@ func (l listing) numberPosition(token string) (uint32, error) {
 	return n, nil
 }
 
-// placeToken and placePosition are for boards.
+// placeToken and placePosition are for leaderboards.
 func (l listing) placeToken(p game.Place) string {
 	var w wire.Writer
 	for _, k := range p.Key {
@@ -154,7 +154,7 @@ func (l listing) placePosition(token string) (*game.Place, error) {
 	return &p, nil
 }
 
-// after cuts rows, sorted by id, to the page behind an id.
+// after returns the page of rows, which are sorted by id, that follows an id.
 func after[T any](rows []T, id func(*T) string, from string, size int) (cut []T, more bool) {
 	start := 0
 	for start < len(rows) && from != "" && id(&rows[start]) <= from {

@@ -18,11 +18,11 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// maxNesting bounds how deep a body may nest: the walk over it recurses.
+// maxNesting bounds the depth of a body, which is walked recursively.
 const maxNesting = 64
 
-// maxMistakes is how many mistakes of one body are told: a body may hold nothing else.
-const maxMistakes = 32
+// maxFieldErrors is how many errors are reported for one body.
+const maxFieldErrors = 32
 
 // bodies holds buffers for request bodies; large ones are not kept.
 var bodies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
@@ -46,21 +46,21 @@ func (c *call) withBody(use func([]byte) error) error {
 	if c.r.ContentLength > limit {
 		return tooLarge(limit)
 	}
-	if c.budget > DefaultTimeout && limit <= MaxBody { // who keeps a body back has no more time than others
+	if c.budget > DefaultTimeout && limit <= MaxBody { // a longer Cairn-Timeout does not extend the time to send a small body
 		rc := http.NewResponseController(c.w)
-		_ = rc.SetReadDeadline(c.began.Add(readTimeout)) // an error leaves the server's own
+		_ = rc.SetReadDeadline(c.began.Add(readTimeout)) // on error, the server's timeout applies
 		defer func() { _ = rc.SetReadDeadline(c.began.Add(c.budget + readTimeout)) }()
 	}
 	err := c.withoutSlot(func() error {
 		if _, err := buf.ReadFrom(http.MaxBytesReader(c.w, c.r.Body, limit)); err != nil {
-			c.counted = true // it is no failure of the cluster
+			c.counted = true // not a failure of the cluster
 			return bodyError(err, limit)
 		}
 		c.w.unread = false
 		return nil
 	})
 	if err != nil {
-		if c.w.unread { // net/http would use the connection again whose reading has failed
+		if c.w.unread { // net/http would otherwise reuse a connection whose read failed
 			c.w.Header().Set("Connection", "close")
 		}
 		return err
@@ -72,18 +72,18 @@ func tooLarge(limit int64) error {
 	return fsm.Errorf(fsm.TooLarge, "the body is larger than %d bytes", limit)
 }
 
-// bodyError classifies why a body could not be read. Nothing was done.
+// bodyError classifies a failure to read the body. The request was not applied.
 func bodyError(err error, limit int64) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return tooLarge(limit)
 	}
-	if errors.Is(err, os.ErrDeadlineExceeded) && limit <= MaxBody { // a phone in a lift: what it sends is worth another try
-		return &fsm.Error{Kind: fsm.Unavailable, Msg: "the body did not arrive in time; nothing was done, send it again", After: defaultRetry}
+	if errors.Is(err, os.ErrDeadlineExceeded) && limit <= MaxBody { // likely a poor mobile connection, so a retry may succeed
+		return &fsm.Error{Kind: fsm.Unavailable, Msg: "the body did not arrive in time; the request was not applied, retry it", After: defaultRetry}
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return invalid("", "the body did not arrive in time; nothing was done")
+		return invalid("", "the body did not arrive in time; the request was not applied")
 	}
-	return invalid("", "the body was cut off; nothing was done")
+	return invalid("", "the body was truncated; the request was not applied")
 }
 
 // decodeBody reads the body into v, a pointer to a struct of package rest.
@@ -91,11 +91,10 @@ func (c *call) decodeBody(v any) error {
 	return c.withBody(func(b []byte) error { return decodeStrict(b, v) })
 }
 
-// decodeStrict decodes one JSON object into v, a pointer to a struct, and
-// refuses what encoding/json lets pass: unknown fields and fields in another
-// case, fields given twice at any depth, null, bytes that are not UTF-8, and
-// anything after the object. Fields without omitempty are required. All mistakes
-// of one body are reported together, each with its path.
+// decodeStrict decodes one JSON object into v, a pointer to a struct. Unlike encoding/json it
+// rejects unknown fields, fields in another case, duplicate fields at any depth, null, invalid
+// UTF-8 and trailing data. Fields without omitempty are required. All errors of a body are
+// reported together, each with its path.
 func decodeStrict(data []byte, v any) error {
 	if !utf8.Valid(data) {
 		return invalid("", "the body is not valid UTF-8")
@@ -105,44 +104,44 @@ func decodeStrict(data []byte, v any) error {
 	}
 	d := strictDecoder{dec: json.NewDecoder(bytes.NewReader(data))}
 	d.dec.UseNumber()
-	if err := d.object(reflect.ValueOf(v).Elem()); errors.Is(err, errTooManyMistakes) {
-		return &invalidError{d.mistakes}
+	if err := d.object(reflect.ValueOf(v).Elem()); errors.Is(err, errTooManyFieldErrors) {
+		return &invalidError{d.fieldErrs}
 	} else if err != nil {
 		return invalid("", syntaxDetail(err, d.dec.InputOffset()))
 	}
 	if _, err := d.dec.Token(); err != io.EOF {
 		return invalid("", "there is something after the JSON object")
 	}
-	if len(d.mistakes) > 0 {
-		return &invalidError{d.mistakes}
+	if len(d.fieldErrs) > 0 {
+		return &invalidError{d.fieldErrs}
 	}
 	return nil
 }
 
 type strictDecoder struct {
-	dec      *json.Decoder
-	mistakes []rest.FieldError
+	dec       *json.Decoder
+	fieldErrs []rest.FieldError
 }
 
-// maxPath is how much of a field's name is told: it is the sender's, and an answer must not grow
-// with what was sent.
+// maxPath is how many bytes of a field's name are echoed, so that a response does not grow with
+// the request.
 const maxPath = 256
 
-func (d *strictDecoder) mistake(path, format string, args ...any) {
+func (d *strictDecoder) addError(path, format string, args ...any) {
 	if len(path) > maxPath {
 		path = strings.ToValidUTF8(path[:maxPath], "") + "…"
 	}
-	if len(d.mistakes) < maxMistakes {
-		d.mistakes = append(d.mistakes, rest.FieldError{Path: path, Detail: fmt.Sprintf(format, args...)})
+	if len(d.fieldErrs) < maxFieldErrors {
+		d.fieldErrs = append(d.fieldErrs, rest.FieldError{Path: path, Detail: fmt.Sprintf(format, args...)})
 	}
 }
 
 var (
-	errNotObject       = errors.New("the body must be a JSON object")
-	errTooManyMistakes = errors.New("too many mistakes")
+	errNotObject          = errors.New("the body must be a JSON object")
+	errTooManyFieldErrors = errors.New("too many errors")
 )
 
-// object reads the object into the fields of v. The error is of syntax.
+// object reads the object into the fields of v. It returns only syntax errors.
 func (d *strictDecoder) object(v reflect.Value) error {
 	if t, err := d.dec.Token(); err != nil {
 		return err
@@ -151,8 +150,8 @@ func (d *strictDecoder) object(v reflect.Value) error {
 	}
 	seen := map[string]bool{}
 	for d.dec.More() {
-		if len(d.mistakes) == maxMistakes {
-			return errTooManyMistakes
+		if len(d.fieldErrs) == maxFieldErrors {
+			return errTooManyFieldErrors
 		}
 		t, err := d.dec.Token()
 		if err != nil {
@@ -166,9 +165,9 @@ func (d *strictDecoder) object(v reflect.Value) error {
 		field, known := fieldByName(v, name)
 		switch {
 		case seen[name]:
-			d.mistake(name, "is given twice")
+			d.addError(name, "is given twice")
 		case !known:
-			d.mistake(name, "is not a field of this request")
+			d.addError(name, "is not a field of this request")
 		default:
 			d.value(name, field, raw)
 		}
@@ -179,7 +178,7 @@ func (d *strictDecoder) object(v reflect.Value) error {
 	}
 	for f := range v.Type().Fields() {
 		if name, required := jsonName(f); required && !seen[name] {
-			d.mistake(name, "is missing")
+			d.addError(name, "is missing")
 		}
 	}
 	return nil
@@ -187,16 +186,16 @@ func (d *strictDecoder) object(v reflect.Value) error {
 
 func (d *strictDecoder) value(name string, field reflect.Value, raw json.RawMessage) {
 	if string(raw) == "null" {
-		d.mistake(name, "must not be null: leave it out instead")
+		d.addError(name, "must not be null: leave it out instead")
 		return
 	}
 	err := json.Unmarshal(raw, field.Addr().Interface())
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		d.mistake(name, "must be %s, not %s", wanted(field.Type()), e.Value)
+		d.addError(name, "must be %s, not %s", wanted(field.Type()), e.Value)
 	} else if err != nil {
-		d.mistake(name, "must be %s", wanted(field.Type()))
+		d.addError(name, "must be %s", wanted(field.Type()))
 	} else if path := duplicateIn(raw, name); path != "" { // last, because it is slow on long lists
-		d.mistake(path, "is given twice, or nests too deep")
+		d.addError(path, "is given twice, or nests too deep")
 	}
 }
 
@@ -215,7 +214,7 @@ func fieldByName(v reflect.Value, name string) (reflect.Value, bool) {
 	return reflect.Value{}, false
 }
 
-// wanted names a type as its user would.
+// wanted describes a type in an error message.
 func wanted(t reflect.Type) string {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -233,8 +232,8 @@ func wanted(t reflect.Type) string {
 	return "a JSON value"
 }
 
-// duplicateIn returns the path of the first field that is given twice within
-// raw, a valid value, or that nests too deep; empty if there is none.
+// duplicateIn returns the path of the first field within raw, a valid value, that is duplicated or
+// nested too deeply, or "" if there is none.
 func duplicateIn(raw []byte, path string) string {
 	if len(raw) == 0 || raw[0] != '{' && raw[0] != '[' {
 		return ""
@@ -245,8 +244,8 @@ func duplicateIn(raw []byte, path string) string {
 	return ""
 }
 
-// duplicate reads a value and returns the path below it of what is wrong in it. The path
-// is made on the way out: made for each element, long names would cost their length each time.
+// duplicate reads a value and returns the relative path of its first error. The path is built
+// while unwinding, because building it per element would copy long names repeatedly.
 func duplicate(dec *json.Decoder, depth int) (path string, bad bool) {
 	t, err := dec.Token()
 	if err != nil || depth > maxNesting {

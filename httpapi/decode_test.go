@@ -59,8 +59,9 @@ func TestDecodeStrict(t *testing.T) {
 	}
 }
 
-// TestMistakesComeTogether: all mistakes of a body are told at once, with paths.
-func TestMistakesComeTogether(t *testing.T) {
+// TestAllFieldErrorsAreReported checks that the errors of a body are reported together, with
+// paths.
+func TestAllFieldErrorsAreReported(t *testing.T) {
 	err := decodeStrict([]byte(`{"id":1,"colour":2}`), new(rest.NewTeam))
 	e, ok := errors.AsType[*invalidError](err)
 	if !ok {
@@ -76,7 +77,7 @@ func TestMistakesComeTogether(t *testing.T) {
 	}
 }
 
-// The fast readers agree with the strict one, or pass.
+// The fast decoders agree with the strict one, or decline.
 func FuzzFastDecode(f *testing.F) {
 	for _, s := range []string{
 		`{"key":"k","team":"t","clue":"c","answer":"a"}`,
@@ -102,7 +103,7 @@ func FuzzFastDecode(f *testing.F) {
 	})
 }
 
-// What the strict reader takes, encoding/json reads the same way.
+// What the strict decoder accepts, encoding/json decodes identically.
 func FuzzDecodeStrict(f *testing.F) {
 	for _, s := range []string{
 		`{"name":"x","meta":{"a":1},"status":"hidden"}`, `{"meta":[1,{"b":{}}]}`, `{"name":null}`, `{"name":"\ud800"}`,
@@ -128,8 +129,8 @@ func FuzzDecodeStrict(f *testing.F) {
 	})
 }
 
-// TestBadBodyIsCheap: a body of nothing but mistakes tells some of them, and a long name with
-// much in it is not copied for each thing in it. Anybody with a team's token can send them.
+// TestBadBodyIsCheap checks that a body full of errors, or with long names, costs bounded memory
+// and gets a bounded response. Any team can send one.
 func TestBadBodyIsCheap(t *testing.T) {
 	var b strings.Builder
 	for i := range 50_000 {
@@ -144,15 +145,15 @@ func TestBadBodyIsCheap(t *testing.T) {
 		_, err := decodeSubmission([]byte(body))
 		bad := problem(err)
 		runtime.ReadMemStats(&after)
-		if took := int(after.TotalAlloc - before.TotalAlloc); bad.Code != "invalid" || len(bad.Errors) > maxMistakes || took > 200*len(body) {
+		if took := int(after.TotalAlloc - before.TotalAlloc); bad.Code != "invalid" || len(bad.Errors) > maxFieldErrors || took > 200*len(body) {
 			t.Errorf("%s: %s with %d errors; %d bytes were allocated for %d", name, bad.Code, len(bad.Errors), took, len(body))
 		}
 	}
 }
 
-// TestRefusedLineIsShort: what waits to be answered keeps nothing of a line that is refused but
-// enough of its key to say which it was.
-func TestRefusedLineIsShort(t *testing.T) {
+// TestRejectedLineIsShort checks that a rejected line retains only a prefix of its key while its
+// result is queued.
+func TestRejectedLineIsShort(t *testing.T) {
 	long := strings.Repeat("k", 60<<10)
 	var task submissionTask
 	task.parse([]byte(`{"key":"` + long + `","team":"t","clue":"c","answer":"` + long + `"}`))

@@ -6,7 +6,7 @@ func DecodeBatchLine(line []byte) error {
 	return err
 }
 
-// RestCheckpoint lets tests see what a comparison becomes.
+// RestCheckpoint exposes restCheckpoint to external tests.
 var RestCheckpoint = restCheckpoint
 
 // Idle is how many connections are idle.

@@ -7,15 +7,14 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// The two bodies that come in great numbers are flat objects of strings. flat
-// reads what is usual of them without reflection; whatever is unusual (escapes,
-// other types, unknown or repeated fields, mistakes) it leaves to decodeStrict,
-// which has the only say on what is wrong. So flat never refuses: it reads a
-// body exactly as decodeStrict would, or not at all.
+// The two high-volume bodies are flat objects of strings. flat decodes their common form without
+// reflection, and leaves everything else (escapes, other types, unknown or repeated fields,
+// errors) to decodeStrict. It never rejects a body: it decodes it exactly as decodeStrict would,
+// or not at all.
 
-// flat reads a JSON object whose values are strings without escapes into the
-// pointers beside their names. It reports false, with some of them perhaps set,
-// for anything else, and when one of the first required names is missing.
+// flat decodes a JSON object whose values are strings without escapes, storing the value of
+// names[i] in into[i]. For any other input, or if one of the first required names is missing, it
+// returns false and may have stored some values.
 func flat(b []byte, required int, names []string, into []*string) bool {
 	i := skipSpace(b, 0)
 	if i >= len(b) || b[i] != '{' {
@@ -71,9 +70,8 @@ func skipSpace(b []byte, i int) int {
 	return i
 }
 
-// plainString returns what stands between the quotes at b[i:] and the index
-// behind them; -1 if it is not a string, or one with escapes, control
-// characters or invalid UTF-8.
+// plainString returns the contents of the string at b[i:] and the index after it. The index is -1
+// if there is no string, or it has escapes, control characters or invalid UTF-8.
 func plainString(b []byte, i int) (value []byte, next int) {
 	if i >= len(b) || b[i] != '"' {
 		return nil, -1
@@ -114,7 +112,7 @@ func decodeSubmission(b []byte) (in rest.NewSubmission, err error) {
 
 // decodeBatchLine reads a line of submissions:batch.
 func decodeBatchLine(b []byte) (in rest.BatchLine, err error) {
-	const absent = "\x00" // what no string can be that flat reads
+	const absent = "\x00" // flat never returns this string
 	at := absent
 	into := [...]*string{&in.Key, (*string)(&in.Team), (*string)(&in.Clue), &in.Answer, &at}
 	if flat(b, 4, batchFields, into[:]) {

@@ -7,7 +7,7 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// absent: what has no value is not there, rather than null.
+// absent checks that missing values are omitted rather than null.
 func absent(t *testing.T, name, body string) {
 	t.Helper()
 	if strings.Contains(body, "null") && name != "openapi" {
@@ -15,8 +15,7 @@ func absent(t *testing.T, name, body string) {
 	}
 }
 
-// TestBodies plays through the whole API once and compares every body with its
-// golden file: no field may change its name, its form, or appear as null.
+// TestBodies exercises the whole API and compares every body with its golden file.
 func TestBodies(t *testing.T) {
 	s := newServer(t)
 	org, admin := apitest.Organizer, apitest.Admin
@@ -25,7 +24,7 @@ func TestBodies(t *testing.T) {
 		status                            int
 		headers                           []string
 	}{
-		{"checkpoint", "POST", "/v1/cluster/checkpoint", admin, `{}`, 200, nil}, // of a state without packed rules
+		{"checkpoint", "POST", "/v1/cluster/checkpoint", admin, `{}`, 200, nil}, // before any compressed rules exist
 		{"hunt_created", "POST", "/v1/hunts", org, maze, 201, nil},
 		{"hunt_again", "POST", "/v1/hunts", org, maze, 200, nil},
 		{"hunt_conflict", "POST", "/v1/hunts", org, strings.Replace(maze, "The maze", "Another", 1), 409, nil},

@@ -42,15 +42,15 @@ func newServer(t testing.TB, edit ...func(*httpapi.Config)) *server {
 	return &server{httpapi.New(cfg), c}
 }
 
-// answer is a response, read.
-type answer struct {
+// response is a fully read HTTP response.
+type response struct {
 	status int
 	header http.Header
 	body   string
 }
 
 // do sends a request; headers are pairs. A token of "" sends none.
-func (s *server) do(t testing.TB, method, path, token, body string, headers ...string) answer {
+func (s *server) do(t testing.TB, method, path, token, body string, headers ...string) response {
 	t.Helper()
 	var in io.Reader
 	if body != "" {
@@ -65,11 +65,11 @@ func (s *server) do(t testing.TB, method, path, token, body string, headers ...s
 	}
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, r)
-	return answer{w.Code, w.Header(), w.Body.String()}
+	return response{w.Code, w.Header(), w.Body.String()}
 }
 
 // must is do for a request that has to succeed; out, if not nil, is decoded.
-func (s *server) must(t testing.TB, out any, method, path, token, body string, headers ...string) answer {
+func (s *server) must(t testing.TB, out any, method, path, token, body string, headers ...string) response {
 	t.Helper()
 	a := s.do(t, method, path, token, body, headers...)
 	if a.status >= 300 {
@@ -81,14 +81,14 @@ func (s *server) must(t testing.TB, out any, method, path, token, body string, h
 	return a
 }
 
-func (a answer) decode(t testing.TB, out any) {
+func (a response) decode(t testing.TB, out any) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(a.body), out); err != nil {
 		t.Fatalf("decode %q: %v", a.body, err)
 	}
 }
 
-func (a answer) code(t testing.TB) string {
+func (a response) code(t testing.TB) string {
 	t.Helper()
 	var p rest.Problem
 	a.decode(t, &p)

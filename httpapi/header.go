@@ -12,9 +12,9 @@ import (
 
 const keyHeader = "Idempotency-Key"
 
-// idempotencyKey returns the request's key and repeats it in the answer, where
-// one that was made up is learnt from. Who knows the key that a team was registered
-// with is told the team's token: nobody may guess one.
+// idempotencyKey returns the request's key, generating one if it is absent, and echoes it in the
+// response. A generated key is unguessable, because replaying a registration's key returns the
+// team's token.
 func (c *call) idempotencyKey() (string, error) {
 	key, err := parseKey(c.r.Header.Get(keyHeader))
 	if err != nil {
@@ -67,8 +67,7 @@ func unquote(s string) (string, bool) {
 	return "", false
 }
 
-// eTag names one version of one life of a hunt: a hunt that is deleted and made
-// again matches no tag of its past.
+// eTag identifies one version of one incarnation, so a recreated hunt matches no earlier tag.
 func eTag(version uint64, incarnation fsm.Incarnation) string {
 	return `"v` + strconv.FormatUint(version, 10) + "-" + strconv.FormatUint(uint64(incarnation), 10) + `"`
 }
@@ -84,7 +83,7 @@ func originalTag(tag string) string {
 }
 
 // parseETag is the inverse of eTag.
-func parseETag(tag string) (version uint64, life fsm.Incarnation, ok bool) {
+func parseETag(tag string) (version uint64, inc fsm.Incarnation, ok bool) {
 	inner, ok := strings.CutPrefix(tag, `"v`)
 	if !ok {
 		return 0, 0, false
@@ -120,11 +119,11 @@ func notModified(header, tag string) bool {
 	return false
 }
 
-// entityTag is any one ETag, whoever made it (RFC 9110, section 8.8.3).
+// entityTag matches any single ETag (RFC 9110, section 8.8.3).
 var entityTag = regexp.MustCompile(`^(W/)?"[^"]*"$`)
 
-// ifMatch returns the version that If-Match names. The controller compares it: the
-// hunt may change before it gets there.
+// ifMatch returns the version that If-Match names; "*" names the current one. The controller does
+// the comparison, because the hunt may change in the meantime.
 func (c *call) ifMatch(current uint64, incarnation fsm.Incarnation) (version uint64, err error) {
 	header := strings.TrimSpace(c.r.Header.Get("If-Match"))
 	if header == "" {
@@ -133,14 +132,14 @@ func (c *call) ifMatch(current uint64, incarnation fsm.Incarnation) (version uin
 	if header == "*" {
 		return current, nil
 	}
-	version, life, ok := parseETag(originalTag(header))
+	version, inc, ok := parseETag(originalTag(header))
 	switch {
 	case !ok && entityTag.MatchString(header):
-		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match is no version of this hunt; GET it for its ETag")
+		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match is not a version of this hunt; GET the hunt for its ETag")
 	case !ok:
 		return 0, invalid("If-Match", "must be one ETag as GET of the hunt returns it, or *")
-	case life != incarnation:
-		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match is of another hunt, or of this one before it was deleted and made again; GET it for its ETag")
+	case inc != incarnation:
+		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match belongs to another hunt, or to a deleted hunt with this id; GET the hunt for its ETag")
 	}
 	return version, nil
 }

@@ -53,9 +53,9 @@ func FuzzParseKey(f *testing.F) {
 
 func TestETag(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		v, life := rapid.Uint64().Draw(t, "version"), rapid.Uint64().Draw(t, "life")
-		tag := eTag(v, fsm.Incarnation(life))
-		if gv, gl, ok := parseETag(tag); gv != v || uint64(gl) != life || !ok {
+		v, inc := rapid.Uint64().Draw(t, "version"), rapid.Uint64().Draw(t, "incarnation")
+		tag := eTag(v, fsm.Incarnation(inc))
+		if gv, gl, ok := parseETag(tag); gv != v || uint64(gl) != inc || !ok {
 			t.Fatalf("%s came back as %d, %d, %v", tag, gv, gl, ok)
 		}
 	})
@@ -98,8 +98,8 @@ func TestCursorRoundTrip(t *testing.T) {
 	})
 }
 
-// TestCursorIsBound: a token works for its own list alone, and not with a
-// character changed.
+// TestCursorIsBound checks that a page token works only for its own list, and not if a character
+// changes.
 func TestCursorIsBound(t *testing.T) {
 	own := listing{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
 	token := own.placeToken(fsmgame.Place{Key: fsmgame.RankKey{-5, 7}, Team: "red"})
@@ -138,17 +138,16 @@ func FuzzCursor(f *testing.F) {
 	})
 }
 
-// TestNewerKindHasAnAnswer: a node of a later release may refuse with a kind that is not in
-// the table here.
-func TestNewerKindHasAnAnswer(t *testing.T) {
+// TestUnknownKindHasAResponse checks an error kind that only a later release knows.
+func TestUnknownKindHasAResponse(t *testing.T) {
 	if p := problem(fsm.Errorf(fsm.Kind(fsm.Kinds), "from a newer node")); p.Status != 500 || p.Code != "internal" {
 		t.Errorf("%+v", p)
 	}
 }
 
-// TestEveryKindHasAnAnswer: status and title for every kind; Retry-After where a
-// retry helps; and what went wrong inside stays inside.
-func TestEveryKindHasAnAnswer(t *testing.T) {
+// TestEveryKindHasAResponse checks the status, title and Retry-After of every error kind, and that
+// internal details do not leak.
+func TestEveryKindHasAResponse(t *testing.T) {
 	for k := range fsm.Kinds {
 		kind := fsm.Kind(k)
 		p := problem(fsm.Errorf(kind, "the detail"))
@@ -167,7 +166,7 @@ func TestEveryKindHasAnAnswer(t *testing.T) {
 			}
 		case fsm.Internal:
 			if strings.Contains(p.Detail, "the detail") {
-				t.Errorf("an internal detail is told: %s", p.Detail)
+				t.Errorf("leaked an internal detail: %s", p.Detail)
 			}
 		default:
 			if p.Code != kind.String() || p.Detail != "the detail" {
@@ -187,7 +186,8 @@ func TestTakesGzip(t *testing.T) {
 	}
 }
 
-// TestProblemInstead: what fails after an answer was begun has nothing of that answer's.
+// TestProblemInstead checks that an error response drops the headers of the response that it
+// replaces.
 func TestProblemInstead(t *testing.T) {
 	w := httptest.NewRecorder()
 	w.Header().Set("ETag", `"x"`)

@@ -129,7 +129,7 @@ func TestHintOfNewerVersion(t *testing.T) {
 
 func TestCooldown(t *testing.T) {
 	s, red, advance := newCave(t)
-	guess := func(text string) answer {
+	guess := func(text string) response {
 		return s.do(t, "POST", cavers+"/submissions", red, `{"clue":"pool","answer":"`+text+`"}`)
 	}
 	var second rest.Submission

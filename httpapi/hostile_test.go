@@ -18,9 +18,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestAnswersDoNotGrow: nobody has a node keep much more in memory than he sent: what he does not
-// read stays there.
-func TestAnswersDoNotGrow(t *testing.T) {
+// TestResponsesDoNotGrow checks that a client cannot make a node buffer much more than it sent.
+func TestResponsesDoNotGrow(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
 	name := strings.Repeat("<", 6<<10)
@@ -37,11 +36,11 @@ func TestAnswersDoNotGrow(t *testing.T) {
 		s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions", red,
 			fmt.Sprintf(`{"clue":"gate","answer":"%s%d"}`, strings.Repeat("<", 900), i), "Idempotency-Key", fmt.Sprint("k", i))
 	}
-	told := 0
+	got := 0
 	for path := "/v1/hunts/maze/teams/red/submissions?page_size=1000"; ; {
 		var page rest.Submissions
 		a := s.must(t, &page, "GET", path, apitest.Organizer, "")
-		told += len(page.Submissions)
+		got += len(page.Submissions)
 		if len(a.body) > 1<<20 {
 			t.Fatalf("a page of %d bytes", len(a.body))
 		}
@@ -50,15 +49,15 @@ func TestAnswersDoNotGrow(t *testing.T) {
 		}
 		path = "/v1/hunts/maze/teams/red/submissions?page_size=1000&page_token=" + page.NextPageToken
 	}
-	if told != many {
-		t.Errorf("%d of %d answers are on the pages", told, many)
+	if got != many {
+		t.Errorf("%d of %d answers are on the pages", got, many)
 	}
 }
 
-// TestDismissedStreamEnds: whoever's token was revoked does not keep the place of a stream by
-// sending nothing but ends of lines.
-func TestDismissedStreamEnds(t *testing.T) {
-	f := &fired{}
+// TestRevokedStreamEnds checks that a client with a revoked token cannot keep a stream's slot by
+// sending blank lines.
+func TestRevokedStreamEnds(t *testing.T) {
+	f := &revoking{}
 	s := newServer(t, func(c *httpapi.Config) { f.inner = c.Cluster; c.Cluster = f })
 	s.withMaze(t)
 	body, lines := io.Pipe()
@@ -73,19 +72,19 @@ func TestDismissedStreamEnds(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 	}()
-	told, err := io.ReadAll(resp.Body) // ends though the body does not
-	if err != nil || !strings.Contains(string(told), "unauthenticated") {
-		t.Errorf("%q, %v", told, err)
+	got, err := io.ReadAll(resp.Body) // the response ends although the request does not
+	if err != nil || !strings.Contains(string(got), "unauthenticated") {
+		t.Errorf("%q, %v", got, err)
 	}
 }
 
-// fired is a cluster that revokes every token at some moment.
-type fired struct {
+// revoking is a cluster that can be made to reject every token.
+type revoking struct {
 	inner
 	now atomic.Bool
 }
 
-func (f *fired) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
+func (f *revoking) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
 	if f.now.Load() {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "revoked")
 	}

@@ -13,8 +13,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestRegisteredInTime: a team whose answer was lost gets its token after registration has closed,
-// and nobody else learns anything.
+// TestRegisteredInTime checks that a retried registration returns its token after registration has
+// closed, and that other requests reveal nothing.
 func TestRegisteredInTime(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -36,8 +36,8 @@ func TestRegisteredInTime(t *testing.T) {
 	}
 }
 
-// TestReadsByTheNewVersion: who reads while a new version spreads is shown the state by that one;
-// and a later read that fails takes nothing away from what an earlier one told.
+// TestReadsByTheNewVersion checks that a read waits for the partition to install a new version,
+// and that a failed retry does not discard an earlier result.
 func TestReadsByTheNewVersion(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -73,8 +73,8 @@ func TestReadsByTheNewVersion(t *testing.T) {
 	}
 }
 
-// TestRegisteredBefore: beyond what may register from one address no new team is made, but whoever
-// sends a registration again gets its team, and organizers go on.
+// TestRegisteredBefore checks that the registration rate limit applies to new teams only, not to
+// retries or organizers.
 func TestRegisteredBefore(t *testing.T) {
 	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 1} })
 	s.withMaze(t)

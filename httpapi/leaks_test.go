@@ -40,7 +40,7 @@ func TestPrivateHuntLooksMissing(t *testing.T) {
 				headers := []string{"Idempotency-Key", r.key, "X-Request-Id", "1"}
 				private := with.do(t, r.method, "/v1/hunts/secret"+r.path, token, r.body, headers...)
 				missing := without.do(t, r.method, "/v1/hunts/secret"+r.path, token, r.body, headers...)
-				for _, a := range []answer{private, missing} {
+				for _, a := range []response{private, missing} {
 					if a.header.Get("Idempotency-Key") != "" {
 						a.header.Set("Idempotency-Key", "random")
 					}
@@ -102,7 +102,7 @@ func TestLockedRoundsAreHidden(t *testing.T) {
 		"clues":[{"id":"a","round":"first","answers":["x"]},{"id":"b","round":"locked","answers":["x"]},
 			{"id":"c","round":"indirect","answers":["x"],"unlock":"b"}]}`)
 	red := s.team(t, "h", "red")
-	check := func(path, token, want string, headers ...string) answer {
+	check := func(path, token, want string, headers ...string) response {
 		t.Helper()
 		var out struct {
 			Rounds []rest.Round

@@ -26,7 +26,7 @@ func TestRateLimits(t *testing.T) {
 			}
 		})
 		red, blue := s.withMaze(t)
-		clues := func(token, team string) answer {
+		clues := func(token, team string) response {
 			return s.do(t, "GET", "/v1/hunts/maze/teams/"+team+"/clues", token, "")
 		}
 		for i := range 10 {

@@ -57,7 +57,7 @@ func gamePrincipal(p *auth.Principal, err error) (*game.Principal, error) {
 	return &game.Principal{Role: p.Role, Hunt: p.Hunt, Expires: p.Expires}, nil
 }
 
-// Routing tells where the leaders are.
+// Routing implements Operator.
 func (n Node) Routing(context.Context) (*rest.Routing, error) {
 	version, routes := n.Admin().Routes()
 	out := &rest.Routing{Version: version, SlotFunction: fsm.SlotVersion, Partitions: []rest.RoutePartition{}}
@@ -83,7 +83,7 @@ func restLocal(l *clusteradmin.LocalView) *rest.LocalView {
 	return &rest.LocalView{Node: l.Node, QuorumLost: l.QuorumLost(), Voters: l.Voters, Reachable: l.Reachable, SilenceMS: l.Silence.Milliseconds()}
 }
 
-// Cluster is the cluster at a glance.
+// Cluster implements Operator.
 func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error) {
 	v, err := n.view(ctx, c)
 	if err != nil {
@@ -120,7 +120,7 @@ func restNode(m clusteradmin.NodeView) rest.Node {
 	return out
 }
 
-// Drain, Undrain, Leave and Remove change what is wanted of a node.
+// Drain, Undrain, Leave and Remove implement Operator.
 func (n Node) Drain(ctx context.Context, node string) (*rest.Node, error) {
 	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Drain(ctx, id, true) })
 }
@@ -147,7 +147,7 @@ func (n Node) change(ctx context.Context, node string, do func(fsm.NodeID) error
 	}
 	v, err := n.Admin().View(ctx)
 	if err != nil {
-		return nil, untold(err)
+		return nil, appliedButUnread(err)
 	}
 	for _, m2 := range v.Nodes {
 		if m2.ID == m.ID {
@@ -155,16 +155,16 @@ func (n Node) change(ctx context.Context, node string, do func(fsm.NodeID) error
 			return &out, nil
 		}
 	}
-	return nil, fsm.Errorf(fsm.NotFound, "there is no node %s any more", m.Name)
+	return nil, fsm.Errorf(fsm.NotFound, "node %s is no longer a member", m.Name)
 }
 
-// untold is the answer when something was done and how it looks now cannot be read: an error
-// that says that nothing was done would have it done again.
-func untold(err error) error {
-	return fsm.Errorf(fsm.OutcomeUnknown, "it is done, but how the cluster looks now could not be read (%v)", err)
+// appliedButUnread is the error for a change that was applied, but whose result cannot be read. An
+// error that implied otherwise would cause a retry.
+func appliedButUnread(err error) error {
+	return fsm.Errorf(fsm.OutcomeUnknown, "the change was applied, but the cluster's new state could not be read (%v)", err)
 }
 
-// Transfer hands a partition to a node.
+// Transfer implements Operator.
 func (n Node) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest.Partition, error) {
 	m, err := n.Admin().Find(ctx, to)
 	if err != nil {
@@ -175,13 +175,13 @@ func (n Node) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest
 	}
 	v, err := n.Admin().View(ctx)
 	if err != nil {
-		return nil, untold(err)
+		return nil, appliedButUnread(err)
 	}
 	row := restPartition(v.Partitions[p])
 	return &row, nil
 }
 
-// Recover recovers partitions with loss, or says what that would give up.
+// Recover implements Operator.
 func (n Node) Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
 	plan, err := n.Admin().PlanRecovery(ctx, partitions)
 	if err == nil && accept && len(partitions) == 0 {
@@ -205,8 +205,9 @@ func (n Node) Recover(ctx context.Context, partitions []fsm.PartitionID, accept 
 	return out, n.Admin().Recover(ctx, plan)
 }
 
-// withoutEmpty leaves out what would begin empty: who has others go on must not give up, by the
-// way, all that a partition has on machines that may yet come back. Conflict if that is all.
+// withoutEmpty removes the partitions that would be recreated empty. Their nodes may still return,
+// so they are recovered only when named explicitly. It returns Conflict if no other partition
+// remains.
 func withoutEmpty(plan []clusteradmin.Recovery) ([]clusteradmin.Recovery, error) {
 	var rest []clusteradmin.Recovery
 	var empty []string
@@ -218,12 +219,12 @@ func withoutEmpty(plan []clusteradmin.Recovery) ([]clusteradmin.Recovery, error)
 		}
 	}
 	if len(rest) == 0 && len(empty) > 0 {
-		return nil, fsm.Errorf(fsm.Conflict, "nothing is left of partition %s: only partitions that are named begin empty", strings.Join(empty, ", "))
+		return nil, fsm.Errorf(fsm.Conflict, "no replica of partition %s survives: a partition is recreated empty only if it is named explicitly", strings.Join(empty, ", "))
 	}
 	return rest, nil
 }
 
-// Checkpoint compares the states of partitions' replicas.
+// Checkpoint implements Operator.
 func (n Node) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*rest.Checkpoints, error) {
 	all, err := n.Admin().CheckConsistency(ctx, partitions)
 	if err != nil {
@@ -247,7 +248,7 @@ func restCheckpoint(c *clusteradmin.Comparison) rest.Checkpoint {
 	return out
 }
 
-// Partitions lists the partitions as they are and as they are wished.
+// Partitions implements Operator.
 func (n Node) Partitions(ctx context.Context, c Consistency) (*rest.Partitions, error) {
 	v, err := n.view(ctx, c)
 	if err != nil {
@@ -278,7 +279,7 @@ func restPartition(p clusteradmin.PartitionView) rest.Partition {
 	return row
 }
 
-// Snapshots lists the register.
+// Snapshots implements Operator.
 func (n Node) Snapshots(ctx context.Context) (*rest.Snapshots, error) {
 	list, err := n.Admin().Snapshots(ctx)
 	if err != nil {
@@ -297,7 +298,7 @@ func restSnapshot(s controller.Snapshot) rest.Snapshot {
 	}
 }
 
-// Live and Ready are the node's checks.
+// Live and Ready implement Operator.
 func (n Node) Live() []rest.Check  { return restChecks(n.Node.Live()) }
 func (n Node) Ready() []rest.Check { return restChecks(n.Node.Ready()) }
 

@@ -7,8 +7,8 @@ import (
 	"cairn/fsm"
 )
 
-// TestOnlyNamedBeginEmpty: who accepts the loss of all partitions without a majority does not
-// accept, by the way, that others begin empty.
+// TestOnlyNamedBeginEmpty checks that recovering all partitions does not recreate any of them
+// empty.
 func TestOnlyNamedBeginEmpty(t *testing.T) {
 	lasting, empty := clusteradmin.Recovery{Partition: 3}, clusteradmin.Recovery{Partition: 7, RecreateOn: "n"}
 	if plan, err := withoutEmpty([]clusteradmin.Recovery{lasting, empty}); err != nil || len(plan) != 1 || plan[0].Partition != 3 {

@@ -15,30 +15,30 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// queryParams and headerParams describe the parameters that rows name.
+// queryParams and headerParams describe the parameters that routes name.
 var (
 	queryParams = map[string]huma.Param{
-		"page_size":   {Description: "Rows of the page.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
-		"page_token":  {Description: "next_page_token of the page before; absent: the first page.", Schema: text()},
+		"page_size":   {Description: "Maximum number of rows.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
+		"page_token":  {Description: "The previous page's next_page_token. Omit it for the first page.", Schema: text()},
 		"consistency": {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own view, marked by local, if the controller does not respond.", Schema: text("strong", "stale")},
 		"division":    {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
 		"all":         {Description: "Return the whole leaderboard in one response, with every ranked team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean"}},
 		"rank":        {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},
-		"force":       {Description: "Must be true: what the node had that nobody else has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
+		"force":       {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
 		"reason":      {Description: "The reason, which the team sees in its timeline.", Schema: text()},
 		"verbose":     {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{
-		"Idempotency-Key": {Description: "Up to 64 printable ASCII characters, quoted or bare. A request with the key of an earlier one is that request, and is answered alike: the key with which a team registers itself needs at least 22 characters, and returns its token for 10 minutes. Of the rotations of a team's token only the newest is known by its key. Made up and returned when absent.", Schema: text()},
+		"Idempotency-Key": {Description: "Up to 64 printable ASCII characters, quoted or bare. A request with the key of an earlier one is a retry, and gets the same response. A self-registration needs a key of at least 22 characters, and its retry returns the token for 10 minutes. Only the latest token rotation can be retried. If the key is absent, one is generated and returned.", Schema: text()},
 		"If-Match":        {Description: "ETag of the version that was changed.", Required: true, Schema: text()},
-		"If-None-Match":   {Description: "ETag of a version at hand: 304 if it is the current one.", Schema: text()},
-		"Cairn-Timeout":   {Description: "Time for an answer, as 3s: 10s by default, at most 60s. In a batch, of each line.", Schema: text()},
+		"If-None-Match":   {Description: "ETag of a cached version. The response is 304 if it is current.", Schema: text()},
+		"Cairn-Timeout":   {Description: "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.", Schema: text()},
 	}
 	pathParams = map[string]string{
 		"hunt": "Id of a hunt.",
 		"team": "Id of a team.",
 		"id":   "Id of a token.",
-		"node": "A node's id, its name, or the beginning of its id.",
+		"node": "A node's id, a prefix of its id, or its name.",
 
 		"adjustment": "Id of an adjustment.",
 		"partition":  "Number of a partition.",
@@ -50,7 +50,7 @@ func number(n float64) *float64 { return &n }
 
 func text(enum ...any) *huma.Schema { return &huma.Schema{Type: "string", Enum: enum} }
 
-// openAPI makes the document of the table.
+// openAPI generates the OpenAPI document of a route table.
 func openAPI(table []route, version string) []byte {
 	reg := huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)
 	reg.RegisterTypeAlias(reflect.TypeFor[fsm.Time](), reflect.TypeFor[time.Time]())
@@ -134,15 +134,15 @@ func operation(reg huma.Registry, rt *route) *huma.Operation {
 	}
 	if rt.access != open {
 		op.Responses["default"] = &huma.Response{
-			Description: "An error; code says which.",
+			Description: "An error, identified by code.",
 			Content:     map[string]*huma.MediaType{"application/problem+json": {Schema: schemaOf(reg, rest.Problem{})}},
 		}
 	}
 	return op
 }
 
-// schemaOf returns the schema of a body. A line of submissions:batch's answer is
-// one of two things, and a hunt's document has a grammar of its own.
+// schemaOf returns the schema of a body. Two are written by hand: a result line of
+// submissions:batch is a union, and a hunt's document has its own parser.
 func schemaOf(reg huma.Registry, v any) *huma.Schema {
 	switch v.(type) {
 	case rest.BatchResult:
@@ -153,8 +153,8 @@ func schemaOf(reg huma.Registry, v any) *huma.Schema {
 	return reg.Schema(reflect.TypeOf(v), true, "")
 }
 
-// tidySchema makes a generated schema say what the API does: nothing is ever
-// null, bodies of requests are closed, and answers may grow.
+// tidySchema adjusts a generated schema: nothing is nullable, request bodies allow no further
+// fields, and responses may gain fields.
 func tidySchema(s *huma.Schema, closed bool) {
 	if s == nil {
 		return
@@ -172,13 +172,13 @@ func tidySchema(s *huma.Schema, closed bool) {
 	tidySchema(s.Items, closed)
 }
 
-// accessText says in words who may use a row.
+// accessText describes who may use a route.
 var accessText = [...]string{
 	open:       "Public.",
 	anyToken:   "Any token.",
 	listHunts:  "Public: public hunts, and those of the token.",
 	readHunt:   "Public if the hunt is public; else its teams and organizers.",
-	register:   "Organizers; anybody where the hunt's registration is open.",
+	register:   "Organizers; anyone if the hunt's registration is open.",
 	ownTeam:    "The team itself, and organizers.",
 	submit:     "The team itself, and organizers.",
 	organize:   "Organizers.",
@@ -186,7 +186,7 @@ var accessText = [...]string{
 	admin:      "Admins.",
 }
 
-// security of a row: none, a token, or either.
+// security returns a route's security requirement: none, a token, or either.
 func security(a access) []map[string][]string {
 	bearer := map[string][]string{"bearer": {}}
 	switch a {
@@ -207,7 +207,7 @@ func operationID(rt *route) string {
 	return strings.ToLower(rt.method) + "-" + strings.Join(words, "-")
 }
 
-// tag groups the rows on the page.
+// tag returns the section of the documentation that a route appears in.
 func tag(path string) string {
 	switch {
 	case strings.Contains(path, "submissions"):

@@ -39,7 +39,7 @@ func TestLogHidesSecrets(t *testing.T) {
 	}
 }
 
-func TestPanicIsAnAnswer(t *testing.T) {
+func TestPanicBecomesAResponse(t *testing.T) {
 	var log bytes.Buffer
 	s := newServer(t, func(c *httpapi.Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 	s.cluster.Fault = func(string) error { panic("the sky fell") }
@@ -55,8 +55,8 @@ func TestPanicIsAnAnswer(t *testing.T) {
 	}
 }
 
-// TestTooManyRequests: beyond the cap requests are refused at once, but for those
-// that ask how the node is.
+// TestTooManyRequests checks that requests beyond the cap are rejected immediately, except for
+// health checks.
 func TestTooManyRequests(t *testing.T) {
 	var refused []string
 	s := newServer(t, func(c *httpapi.Config) {
@@ -70,7 +70,7 @@ func TestTooManyRequests(t *testing.T) {
 		return nil
 	}
 	const path = "/v1/hunts/maze/teams/red/submissions"
-	done := make(chan answer)
+	done := make(chan response)
 	go func() {
 		done <- s.do(t, "POST", path, apitest.Organizer, `{"clue":"gate","answer":"x"}`)
 	}()
@@ -79,7 +79,7 @@ func TestTooManyRequests(t *testing.T) {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 	if !slices.Equal(refused, []string{"queue_full"}) {
-		t.Errorf("the metrics were told of %q", refused)
+		t.Errorf("the metrics recorded %q", refused)
 	}
 	for path, token := range map[string]string{"/livez": "", "/readyz": "", "/metrics": "", "/v1/cluster": apitest.Admin} {
 		if a := s.do(t, "GET", path, token, ""); a.status != 200 {
@@ -95,8 +95,7 @@ func TestTooManyRequests(t *testing.T) {
 	}
 }
 
-// TestSlowSender: a request whose body is on its way takes nobody's place, and is
-// done when it is there.
+// TestSlowSender checks that a request holds no slot while its body is arriving.
 func TestSlowSender(t *testing.T) {
 	s := newServer(t, func(c *httpapi.Config) { c.MaxRequests = 1 })
 	red, _ := s.withMaze(t)
@@ -110,7 +109,7 @@ func TestSlowSender(t *testing.T) {
 		fmt.Fprintf(conn, "POST /v1/hunts/maze/teams/red/submissions HTTP/1.1\r\nHost: x\r\nConnection: close\r\nExpect: 100-continue\r\nAuthorization: Bearer %s\r\n%s", red, framing)
 		r := bufio.NewReader(conn)
 		if line, err := r.ReadString('\n'); err != nil || !strings.Contains(line, "100") {
-			t.Fatalf("%q %v", line, err) // it is being read
+			t.Fatalf("%q %v", line, err) // the server is reading the body
 		}
 		if a := s.do(t, "GET", "/v1/hunts", "", ""); a.status != 200 {
 			t.Errorf("beside half a body: %d %s", a.status, a.body)
@@ -143,8 +142,8 @@ func TestChecks(t *testing.T) {
 	}
 }
 
-// TestMetricsFromTheStart: every family and every closed label value is there at
-// 0 before the first request, and counts afterwards.
+// TestMetricsFromTheStart checks that every metric and fixed label value exists before the first
+// request, and counts afterward.
 func TestMetricsFromTheStart(t *testing.T) {
 	s := newServer(t)
 	before := s.do(t, "GET", "/metrics", "", "").body
@@ -182,9 +181,8 @@ func TestMetricsFromTheStart(t *testing.T) {
 	}
 }
 
-// TestLongRequest: a request that asks for more time than the server's own
-// timeouts gets it; without moving the connection's deadlines it would be
-// cancelled at the first of them.
+// TestLongRequest checks that a Cairn-Timeout beyond the server's timeouts extends the
+// connection's deadlines.
 func TestLongRequest(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -193,7 +191,7 @@ func TestLongRequest(t *testing.T) {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(4 * limit): // the time a slow cluster takes is the subject
+		case <-time.After(4 * limit): // a slow cluster
 			return nil
 		}
 	}
@@ -219,8 +217,8 @@ func TestLongRequest(t *testing.T) {
 	}
 }
 
-// TestDocsAreSelfContained: the page asks for nothing from elsewhere, and its
-// policy would not let it.
+// TestDocsAreSelfContained checks that the page loads nothing from other origins, and that its
+// policy forbids it.
 func TestDocsAreSelfContained(t *testing.T) {
 	s := newServer(t)
 	for path, media := range map[string]string{"/docs": "text/html", "/docs/docs.css": "text/css", "/docs/docs.js": "text/javascript"} {

@@ -95,7 +95,7 @@ func (s *server) slowly(t *testing.T, token, team string, n int, body string) (t
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			s.answer(token, team, in)
+			s.submitStatus(token, team, in)
 			in.Close()
 		}()
 		t.Cleanup(func() { out.Close(); <-ended })
@@ -106,8 +106,8 @@ func (s *server) slowly(t *testing.T, token, team string, n int, body string) (t
 	return taken
 }
 
-// answer submits a body of unknown length and returns the status.
-func (s *server) answer(token, team string, body io.Reader) int {
+// submitStatus submits a body of unknown length and returns the status.
+func (s *server) submitStatus(token, team string, body io.Reader) int {
 	r := httptest.NewRequest("POST", "/v1/hunts/maze/teams/"+team+"/submissions", io.MultiReader(body))
 	r.Header.Set("Authorization", "Bearer "+token)
 	w := httptest.NewRecorder()
@@ -121,7 +121,7 @@ func TestChunkedAnswers(t *testing.T) {
 	s := newServer(t)
 	red, blue := s.withMaze(t)
 	s.slowly(t, red, "red", 600, "{")
-	if status := s.answer(blue, "blue", strings.NewReader(`{"clue":"gate","answer":"friend"}`)); status != 200 {
+	if status := s.submitStatus(blue, "blue", strings.NewReader(`{"clue":"gate","answer":"friend"}`)); status != 200 {
 		t.Errorf("an answer of another team: %d", status)
 	}
 }

@@ -18,15 +18,15 @@ import (
 //go:embed docs
 var docs embed.FS
 
-// docsPolicy lets the page use its own script, style and document alone.
+// docsPolicy restricts the page to its own script, style and document.
 const docsPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 func (a *api) getLive(c *call) error  { return writeChecks(c, a.Cluster.Live()) }
 func (a *api) getReady(c *call) error { return writeChecks(c, a.Cluster.Ready()) }
 
-// writeChecks answers 200 if all checks hold, else 503. Checks that fail are
-// always listed, the others with ?verbose.
+// writeChecks responds with 200 if all checks pass, and otherwise with 503. Failed checks are
+// always listed, the others only with ?verbose.
 func writeChecks(c *call, checks []rest.Check) error {
 	_, verbose := c.r.URL.Query()["verbose"]
 	var b strings.Builder

@@ -79,7 +79,7 @@ GET    /openapi.json                                    y    y     y    y    y  
 GET    /docs                                            y    y     y    y    y        y    y      y
 `
 
-// matrixBodies are of the rows that need one.
+// matrixBodies are the request bodies of the rows that need one.
 var matrixBodies = map[string]string{
 	"POST /v1/hunts":                            maze,
 	"PUT /v1/hunts/maze":                        strings.Replace(maze, "The maze", "The new maze", 1),
@@ -185,9 +185,9 @@ func letter(status int) string {
 	return fmt.Sprint(status)
 }
 
-// TestVoidTokens: a token that was rotated away, forged, or of an earlier life of
-// its hunt opens nothing, and says so even where no token is needed.
-func TestVoidTokens(t *testing.T) {
+// TestRevokedTokens checks that a rotated or forged token, or one of a deleted incarnation, is
+// rejected even where no token is needed.
+func TestRevokedTokens(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		void func(t *testing.T, s *server)

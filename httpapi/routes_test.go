@@ -26,7 +26,7 @@ func TestTableIsTheAPI(t *testing.T) {
 		case rt.summary == "" && !rt.hidden:
 			t.Errorf("%s %s has no summary", rt.method, rt.path)
 		case int(rt.access) >= len(accessText) || accessText[rt.access] == "":
-			t.Errorf("%s %s: nobody said who may use it", rt.method, rt.path)
+			t.Errorf("%s %s: its access is not described", rt.method, rt.path)
 		}
 		for _, q := range rt.query {
 			if queryParams[q].Schema == nil {

@@ -8,10 +8,10 @@ import (
 	"cairn/fsm"
 )
 
-// TestSilentStreamCanGoOn: a client that sent nothing for too long is told to go on in another
-// request, not that it did something wrong: a replay of a real hunt has such nights.
-func TestSilentStreamCanGoOn(t *testing.T) {
+// TestIdleStreamIsRetryable checks that an idle stream ends with a retryable error. A real-time
+// replay has long gaps.
+func TestIdleStreamIsRetryable(t *testing.T) {
 	if k := fsm.KindOf(streamError(fmt.Errorf("read: %w", os.ErrDeadlineExceeded), 3)); k != fsm.Unavailable {
-		t.Errorf("it is told %v", k)
+		t.Errorf("got %v", k)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"cairn/httpapi/apitest"
 )
 
-// TestPostponedStart: once a PUT that postpones the start was answered 200, no node shows
-// a team the clues.
+// TestPostponedStart checks that once a postponement is acknowledged, a node with a lagging
+// catalog shows no clues.
 func TestPostponedStart(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
@@ -42,9 +42,9 @@ func TestStartByTheClustersClock(t *testing.T) {
 	}
 }
 
-// TestMadeAgain: a node that has not heard yet that a hunt was deleted and made again does
-// not say that the new one, or a team of it, does not exist.
-func TestMadeAgain(t *testing.T) {
+// TestRecreated checks that a node that has not yet seen a hunt's recreation does not report the
+// new hunt or its teams as missing.
+func TestRecreated(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	old := s.cluster.Metadata().State()
@@ -71,7 +71,7 @@ func TestMadeAgain(t *testing.T) {
 	}
 	s.cluster.Lag(old)
 	if a := s.do(t, "GET", "/v1/hunts/maze/teams/nobody", apitest.Organizer, ""); a.code(t) != "unavailable" {
-		t.Errorf("of a team that nobody has heard of: %s", a.body)
+		t.Errorf("an unknown team, with a lagging catalog: %s", a.body)
 	}
 	s.cluster.Lag(nil)
 	if a := s.do(t, "GET", "/v1/hunts/maze/teams/nobody", apitest.Organizer, ""); a.code(t) != "not_found" {
@@ -79,9 +79,9 @@ func TestMadeAgain(t *testing.T) {
 	}
 }
 
-// TestMadeAgainMeanwhile: an import that goes on while its hunt is deleted and made again is
-// told so for good. What may be sent again would be, for ever: a stream is bound to one life.
-func TestMadeAgainMeanwhile(t *testing.T) {
+// TestRecreatedDuringImport checks that the error is permanent if the hunt is recreated during a
+// stream. The stream is bound to one incarnation, so retries on it could never succeed.
+func TestRecreatedDuringImport(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	url := listen(t, s)

@@ -17,70 +17,64 @@ import (
 )
 
 const (
-	// streamIdle is how long a stream may be silent, and how long a client may
-	// take to read an answer: beyond it the stream is cut off.
+	// streamIdle is how long a client may take to send the next bytes of a stream, or to read a
+	// result, before it is disconnected.
 	streamIdle = 60 * time.Second
-	// flushBytes is how much of the answer gathers before it is sent even though
-	// more is at hand.
+	// flushBytes is how many bytes of results are buffered while more are ready.
 	flushBytes = 32 << 10
 	// headerDelay is how long the response to a buffered batch is not flushed, unless it
 	// is complete or has flushBytes. A proxy built on Go's net/http reads the request body
 	// once more after it has forwarded the last byte, and aborts the response if that has
 	// begun in the meantime.
 	headerDelay = 500 * time.Millisecond
-	// bufferedShare is how many bytes of its body any batch may buffer. A larger
-	// one needs a permit of gates.batches, or is Overloaded.
+	// bufferedShare is how many bytes of its body any batch may buffer. A larger one needs a
+	// permit of slots.batches, or is Overloaded.
 	bufferedShare = 1 << 20
 )
 
 // task is one line of a stream.
 type task interface {
-	// chain names the team whose earlier lines must be done before this one is
-	// run; run is false for a line that failed already.
+	// chain returns the team whose earlier lines must finish first. run is false for a line that
+	// has already failed.
 	chain() (team fsm.TeamID, run bool)
-	// run does it; its deadline is ctx's.
+	// run executes the line.
 	run(ctx context.Context)
-	// fail has it end with err, instead of run.
+	// fail is called instead of run, and sets the line's error.
 	fail(err error)
-	// append writes the line's answer, without a newline.
+	// append appends the line's result, without a newline.
 	append(b []byte) []byte
 }
 
-// parser makes the task of a line, which it must not keep. If err is set there
-// is no line to parse, and the task has failed with it.
+// parser returns the task for a line, which it must not retain. If err is set there is no line,
+// and the task fails with err.
 type parser func(number int, line []byte, err error) task
 
-// stream answers a body of lines, which receive may have buffered first:
+// stream processes a body of lines, which receive may have buffered first:
 //
 //	read ──queue (Window, in order)──────────────> write
-//	  └──> one worker per team at work ──done──────┘
+//	  └──> one worker per active team ──done───────┘
 //
-// read makes a task of each line, puts it into the queue, and gives it to a
-// worker, or behind the last line of its team if a worker is at that. write
-// takes the tasks from the queue and answers each when it is done. So answers
-// come in the order of the lines, one team's lines run in their order, and at
-// most Window lines are held: when the oldest is not done, reading stops.
+// read parses each line, queues its task, and either hands it to a worker or links it behind its
+// team's running line. write sends the results in queue order. So results are in the order of the
+// lines, a team's lines run sequentially, and at most Window lines are held: reading stops while
+// the oldest is unfinished.
 //
-// A line that is too long, or that parse makes a failed task of, is answered
-// with its error; the rest goes on. A body that breaks off is answered, if there
-// is still somebody to be told, with a last line that says so; the part of a
-// line before the break is not run.
+// A line that is invalid or too long gets an error as its result, and the stream continues. A
+// truncated body ends the response with an error line, and its partial last line is not run.
 func (a *api) stream(c *call, parse parser) error {
 	rc := http.NewResponseController(c.w)
-	// net/http ends a request's context when its body breaks off. The lines that
-	// came whole are judged all the same: each has its deadline, and write stops
-	// the work when the client does not take the answers. Lines wait for their turn:
-	// while they do no more are read, and so the client waits.
+	// net/http cancels the request's context when the body is truncated, but the complete lines
+	// must still run. Each has its own deadline, and write cancels them if the client stops
+	// reading.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(c.r.Context()))
 	s := &stream{
 		ctx: ctx, stop: cancel, stopping: a.Stopping, rc: rc, timeout: c.budget, parse: parse, allowed: a.stillValid(c.token),
 		queue: make(chan *slot, a.Window), ready: make(chan *slot), last: map[fsm.TeamID]*slot{},
-		answered: make(chan struct{}, 1),
+		finished: make(chan struct{}, 1),
 	}
-	// Wake a read that waits for a client, once nobody waits for its result. On
-	// the way out this is called off first: a deadline that comes after the
-	// handler has returned would hit the connection's next request.
-	// One that waits while the server stops is woken too.
+	// Interrupt a blocked read when the stream is canceled or the server stops. The callbacks are
+	// unregistered first on return, because a deadline that is set after the handler has returned
+	// would affect the connection's next request.
 	wake := func() { s.setReadDeadline(time.Now()) }
 	stop, stopToo := context.AfterFunc(ctx, wake), context.AfterFunc(a.Stopping, wake)
 	defer s.workers.Wait()
@@ -94,8 +88,7 @@ func (a *api) stream(c *call, parse parser) error {
 	}
 	c.w.Header()["Content-Type"] = []string{"application/x-ndjson"}
 	if !s.received.Load() {
-		// A deadline that passed, of the stream or behind its end, would have ended the context of
-		// every later request on the connection.
+		// An expired read deadline would cancel every later request on the connection.
 		c.w.Header()["Connection"] = []string{"close"}
 	}
 	c.w.WriteHeader(http.StatusOK)
@@ -131,15 +124,15 @@ func (s *stream) receive(c *call) (body io.Reader, release func(), err error) {
 			return nil, release, errBatchTooLarge
 		}
 	}
-	s.received.Store(err == io.EOF && !s.dismissed.Load())
+	s.received.Store(err == io.EOF && !s.revoked.Load())
 	return io.MultiReader(&buf, failedReader{err}), release, nil
 }
 
 var errBatchTooLarge = fsm.Errorf(fsm.TooLarge,
 	"a batch through a proxy can have at most %d bytes; no line was applied: split it, or use \"cairn replay\" or \"cairn team import\"", MaxBatch)
 
-// streamed reports whether a batch is answered while its body is read. The headers need not be
-// trusted: a client that forges one only has its own request buffered.
+// streamed reports whether results are sent while the body is still being read. The headers need
+// not be trusted: a client that forges one only has its own request buffered.
 func streamed(r *http.Request) bool {
 	forwarded := r.Header["X-Forwarded-For"] != nil || r.Header["Forwarded"] != nil || r.Header["Via"] != nil
 	return !forwarded && (r.ContentLength < 0 || r.ContentLength > MaxBatch)
@@ -153,30 +146,30 @@ func (r failedReader) Read([]byte) (int, error) { return 0, r.err }
 type stream struct {
 	ctx      context.Context
 	stop     context.CancelFunc
-	stopping context.Context // the server's
+	stopping context.Context // ends when the server stops
 	rc       *http.ResponseController
 	timeout  time.Duration // of a line
 	parse    parser
-	allowed  func(context.Context) error // says of each line whether the stream's token is still good
-	// dismissed is set once it is not: then no more is read.
-	dismissed atomic.Bool
+	allowed  func(context.Context) error // checks the stream's token before each line
+	// revoked is set once the token is invalid, and stops the reading.
+	revoked atomic.Bool
 	// received is set once the whole body is in memory.
 	received atomic.Bool
 
 	queue   chan *slot // in the order of the lines; closed at the end of the body
-	ready   chan *slot // to a worker that is idle; closed likewise
+	ready   chan *slot // hands a slot to an idle worker; closed likewise
 	workers sync.WaitGroup
 
-	answered chan struct{} // see await
+	finished chan struct{} // wakes await
 
 	mu      sync.Mutex
-	last    map[fsm.TeamID]*slot // of teams at work: the last line read
-	awaited *slot                // by write; nil: it does not wait
-	times   context.Context      // see within
-	renew   time.Time            // when times is too old for lines that begin
+	last    map[fsm.TeamID]*slot // the last line read of each active team
+	awaited *slot                // the slot that write is waiting for, or nil
+	shared  context.Context      // see lineContext
+	renew   time.Time            // when shared becomes too old for new lines
 }
 
-// slot is a line on its way. Guarded by the stream's mu: done and next.
+// slot is a line in progress. The stream's mu guards done and next.
 type slot struct {
 	task task
 	team fsm.TeamID
@@ -188,8 +181,8 @@ type slot struct {
 func (s *stream) read(body io.Reader) {
 	defer close(s.queue)
 	defer close(s.ready)
-	r := bufio.NewReaderSize(&deadlineReader{s, body, time.Now()}, MaxLine+2) // with its line end
-	for n := 1; !s.dismissed.Load(); n++ {
+	r := bufio.NewReaderSize(&deadlineReader{s, body, time.Now()}, MaxLine+2) // including CRLF
+	for n := 1; !s.revoked.Load(); n++ {
 		line, err := r.ReadSlice('\n')
 		tooLong := errors.Is(err, bufio.ErrBufferFull)
 		for errors.Is(err, bufio.ErrBufferFull) {
@@ -218,18 +211,18 @@ var errStopping = errors.New("this node is stopping")
 func streamError(err error, line int) error {
 	switch {
 	case errors.Is(err, errStopping):
-		return fsm.Errorf(fsm.Unavailable, "%v: line %d was not done; send it and what follows to another node", err, line)
+		return fsm.Errorf(fsm.Unavailable, "%v: line %d was not applied; send it and the following lines to another node", err, line)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fsm.Errorf(fsm.Unavailable, "nothing came for %v: line %d was not done; send it and what follows in another request", streamIdle, line)
+		return fsm.Errorf(fsm.Unavailable, "no data arrived for %v: line %d was not applied; send it and the following lines in another request", streamIdle, line)
 	}
-	return invalid("", fmt.Sprintf("the stream broke off in line %d; this line was not done: %v", line, bodyError(err, 0)))
+	return invalid("", fmt.Sprintf("the stream was truncated in line %d, which was not applied: %v", line, bodyError(err, 0)))
 }
 
-// put queues a task and sees to it that it is run.
+// put queues a task and schedules it.
 func (s *stream) put(t task) {
 	team, run := t.chain()
 	sl := &slot{task: t, team: team, done: !run}
-	s.queue <- sl // waits while the window is full
+	s.queue <- sl // blocks while the window is full
 	if !run {
 		return
 	}
@@ -250,15 +243,15 @@ func (s *stream) put(t task) {
 	}
 }
 
-// work runs a slot and those behind it, then what read has ready. There are
-// never more workers than slots in the window.
+// work runs a slot and its successors, then further slots from read. There are never more workers
+// than slots in the window.
 func (s *stream) work(sl *slot) {
 	for ok := true; ok; sl, ok = <-s.ready {
 		for sl != nil {
-			ctx := s.within()
+			ctx := s.lineContext()
 			if err := s.allowed(ctx); err != nil {
 				if fsm.KindOf(err) == fsm.Unauthenticated {
-					s.dismissed.Store(true) // no more is read, and its place is free
+					s.revoked.Store(true)
 				}
 				sl.task.fail(err)
 			} else {
@@ -269,33 +262,32 @@ func (s *stream) work(sl *slot) {
 	}
 }
 
-// sharing is the part of a line's time that lines share a context for: one of its own
-// would cost each more than its judging does.
+// Lines that start within 1/sharing of the timeout share one context, because a context per line
+// would cost more than processing the line.
 const sharing = 16
 
-// within returns a context that ends when a line's time is over that begins now, or up to
-// a sixteenth of it sooner.
-func (s *stream) within() context.Context {
+// lineContext returns the context for a line that starts now. It ends up to 1/sharing of the
+// timeout early.
+func (s *stream) lineContext() context.Context {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.times == nil || now.After(s.renew) {
+	if s.shared == nil || now.After(s.renew) {
 		ctx, cancel := context.WithTimeout(s.ctx, s.timeout)
-		context.AfterFunc(ctx, cancel) // others may still use it
-		s.times, s.renew = ctx, now.Add(s.timeout/sharing)
+		context.AfterFunc(ctx, cancel) // other lines may still be using it
+		s.shared, s.renew = ctx, now.Add(s.timeout/sharing)
 	}
-	return s.times
+	return s.shared
 }
 
-// advance notes that a line is done, and returns the next one of its team, if one is
-// waiting.
+// advance marks a line as done and returns its team's next line, if any.
 func (s *stream) advance(sl *slot) *slot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sl.done = true
 	if s.awaited == sl {
 		s.awaited = nil
-		s.answered <- struct{}{}
+		s.finished <- struct{}{}
 	}
 	if sl.next == nil {
 		delete(s.last, sl.team)
@@ -303,7 +295,7 @@ func (s *stream) advance(sl *slot) *slot {
 	return sl.next
 }
 
-// await waits until a line is done. It calls idle first, if it has to wait.
+// await blocks until a line is done. It calls idle before blocking.
 func (s *stream) await(sl *slot, idle func()) {
 	s.mu.Lock()
 	done := sl.done
@@ -313,12 +305,12 @@ func (s *stream) await(sl *slot, idle func()) {
 	s.mu.Unlock()
 	if !done {
 		idle()
-		<-s.answered
+		<-s.finished
 	}
 }
 
-// write answers the slots in their order. What is ready is sent before it waits
-// for more. When the client is gone it stops the work and empties the queue.
+// write sends the results in order, and flushes before it blocks. If the client is gone, it
+// cancels the work and drains the queue.
 func (s *stream) write(w io.Writer) (err error) {
 	var buf []byte
 	send := func() {
@@ -335,7 +327,7 @@ func (s *stream) write(w io.Writer) (err error) {
 			send()
 		}
 	}
-	idle() // the header
+	idle() // sends the header
 	for {
 		var sl *slot
 		var ok bool
@@ -363,30 +355,29 @@ func (s *stream) send(w io.Writer, b []byte) error {
 	if _, err := w.Write(b); err != nil {
 		return err
 	}
-	s.renewRead() // the client may have waited for this
+	s.renewRead() // the client may have been waiting for this result
 	return s.rc.Flush()
 }
 
-// renewRead gives the client another streamIdle to send something, unless nobody waits for
-// it any more.
+// renewRead extends the read deadline by streamIdle, unless the stream is ending.
 func (s *stream) renewRead() {
 	s.setReadDeadline(time.Now().Add(streamIdle))
-	if s.ctx.Err() != nil || s.stopping.Err() != nil { // the deadline that wakes the reader was moved on
+	if s.ctx.Err() != nil || s.stopping.Err() != nil { // the line above may have overwritten the deadline that interrupts the reader
 		s.setReadDeadline(time.Now())
 	}
 }
 
-// deadlineReader gives the client streamIdle for each read, and from each answer on.
+// deadlineReader allows streamIdle for each read.
 type deadlineReader struct {
 	s       *stream
 	body    io.Reader
-	checked time.Time // the token: not every line is run, and lines need not end
+	checked time.Time // when the token was last checked; a client may send bytes but no valid line
 }
 
 func (r *deadlineReader) Read(b []byte) (int, error) {
 	if now := time.Now(); now.Sub(r.checked) > streamIdle/2 {
-		if r.checked = now; fsm.KindOf(r.s.allowed(r.s.within())) == fsm.Unauthenticated {
-			r.s.dismissed.Store(true)
+		if r.checked = now; fsm.KindOf(r.s.allowed(r.s.lineContext())) == fsm.Unauthenticated {
+			r.s.revoked.Store(true)
 			return 0, io.EOF
 		}
 	}

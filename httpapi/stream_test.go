@@ -36,7 +36,7 @@ func listen(t testing.TB, s *server) (url string) {
 	return ts.URL
 }
 
-// post streams body to a batch route and hands every line of the answer to line.
+// post streams body to a batch route and calls line with each result line.
 func post(t testing.TB, url, path string, body io.Reader, line func([]byte)) {
 	t.Helper()
 	resp, end := open(t, url+path, apitest.Organizer, body)
@@ -71,8 +71,8 @@ func batchLine(key, team, clue, answer string) string {
 	return fmt.Sprintf(`{"key":%q,"team":%q,"clue":%q,"answer":%q}`+"\n", key, team, clue, answer)
 }
 
-// TestBatchLines: every kind of bad line gets its error in its place, and the
-// lines around it are judged.
+// TestBatchLines checks that each kind of invalid line gets its error in order, and that the lines
+// around it are applied.
 func TestBatchLines(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -105,7 +105,7 @@ func TestBatchLines(t *testing.T) {
 				t.Fatalf("%d answers to 3 lines", len(got))
 			}
 			if got[0].Error != nil && got[0].Error.Code != "attempts_exhausted" || got[2].LineKey != "b"+tt.name[:3] {
-				t.Errorf("the lines around it suffered: %+v, %+v", got[0], got[2])
+				t.Errorf("the adjacent lines failed: %+v, %+v", got[0], got[2])
 			}
 			e := got[1].Error
 			if e == nil || e.Code != tt.code || got[1].LineKey != tt.key || !strings.Contains(e.Detail, tt.detail) {
@@ -115,8 +115,7 @@ func TestBatchLines(t *testing.T) {
 	}
 }
 
-// TestBatchEnds: an empty body, a blank line, and a last line without its end
-// are all right.
+// TestBatchEnds checks that an empty body, a blank line and a missing final newline are accepted.
 func TestBatchEnds(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -131,8 +130,8 @@ func TestBatchEnds(t *testing.T) {
 	}
 }
 
-// TestBatchOrder: answers come in the order of the lines, a team's lines are
-// judged in theirs, one at a time, and different teams' at once.
+// TestBatchOrder checks that results are in order, that a team's lines run sequentially, and that
+// different teams' lines run concurrently.
 func TestBatchOrder(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -185,8 +184,7 @@ func TestBatchOrder(t *testing.T) {
 	}
 }
 
-// TestBatchWindow: while the oldest line is not done, no more lines are taken
-// than the queue holds and the one that write waits for, however many are sent.
+// TestBatchWindow checks that reading stops at the window while the oldest line is unfinished.
 func TestBatchWindow(t *testing.T) {
 	const window, lines = 8, 30
 	synctest.Test(t, func(t *testing.T) {
@@ -205,7 +203,7 @@ func TestBatchWindow(t *testing.T) {
 			<-release
 			return nil
 		}
-		var got answer
+		var got response
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
@@ -223,8 +221,8 @@ func TestBatchWindow(t *testing.T) {
 	})
 }
 
-// TestBatchDeadline: each line has its own time, and what has no answer by then
-// is answered with the cluster's verdict.
+// TestBatchDeadline checks that each line has its own deadline, and reports the engine's error
+// when it passes.
 func TestBatchDeadline(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -249,7 +247,7 @@ func TestBatchDeadline(t *testing.T) {
 	}
 }
 
-// TestBatchTime: a line has its time from when it begins, whenever that is, or hardly less.
+// TestBatchTime checks that a line gets nearly the full timeout, whenever it starts.
 func TestBatchTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t)
@@ -283,8 +281,8 @@ func TestBatchTime(t *testing.T) {
 	})
 }
 
-// TestBatchCut: a body that breaks off in the middle of a line is judged up to
-// that line, and the answer says where it broke.
+// TestBatchCut checks that a truncated body is applied up to its last complete line, and that the
+// response says where it ended.
 func TestBatchCut(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
@@ -310,7 +308,7 @@ func TestBatchCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(string(body)), "\n")
-	if len(lines) != 2 || !strings.Contains(lines[0], `"correct"`) || !strings.Contains(lines[1], "broke off in line 2") {
+	if len(lines) != 2 || !strings.Contains(lines[0], `"correct"`) || !strings.Contains(lines[1], "truncated in line 2") {
 		t.Errorf("got %s", body)
 	}
 	var h rest.Submissions
@@ -320,8 +318,8 @@ func TestBatchCut(t *testing.T) {
 	}
 }
 
-// TestBatchClientGone: when nobody takes the answers, the work stops long before
-// the lines are done, and nothing stays behind (goleak looks in TestMain).
+// TestBatchClientGone checks that the work stops early if the client disconnects. TestMain checks
+// for leaked goroutines.
 func TestBatchClientGone(t *testing.T) {
 	const lines = 1000
 	s := newServer(t)
@@ -353,12 +351,12 @@ func TestBatchClientGone(t *testing.T) {
 	conn.Close() // all lines have been sent, and arrive
 	<-ended
 	if n := judged.Load(); n > lines/10 {
-		t.Errorf("%d of %d lines were judged for nobody", n, lines)
+		t.Errorf("%d of %d lines ran after the client disconnected", n, lines)
 	}
 }
 
-// TestBatchServerStops: a stream that waits for its client ends when the server stops,
-// and says which line was the first that was not done.
+// TestBatchServerStops checks that an idle stream ends when the server stops, and names the first
+// line that was not applied.
 func TestBatchServerStops(t *testing.T) {
 	stopping, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -380,13 +378,13 @@ func TestBatchServerStops(t *testing.T) {
 	if len(got) != 2 || got[0].Error != nil {
 		t.Fatalf("got %+v, want an answer and a last line", got)
 	}
-	if e := got[1].Error; e == nil || e.Code != "unavailable" || !strings.Contains(e.Detail, "line 2 was not done") {
+	if e := got[1].Error; e == nil || e.Code != "unavailable" || !strings.Contains(e.Detail, "line 2 was not applied") {
 		t.Errorf("the last line is %+v", e)
 	}
 }
 
-// TestBatchTeams: an import may be repeated, and neither an organizer's nor a
-// player's request gets at the token of an imported team by guessing its key.
+// TestBatchTeams checks that an import can be repeated, and that guessing its key does not reveal
+// an imported team's token.
 func TestBatchTeams(t *testing.T) {
 	s := newServer(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, maze)
@@ -444,8 +442,8 @@ func (e *endless) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// TestBatchMany: a bad line in the middle of very many good ones gets its error,
-// the rest goes on, and memory stays where it is. 1,000,000 lines with -long.
+// TestBatchMany checks that a long stream with one invalid line completes in bounded memory. It
+// sends 1,000,000 lines with -long.
 func TestBatchMany(t *testing.T) {
 	n := 50_000
 	if *long {

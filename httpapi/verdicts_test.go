@@ -14,7 +14,7 @@ const forge = `{"id":"forge","clues":[
 	{"id":"metal","points":100,"answers":["iron",{"value":"Fe","normalize":"exact"}],"attempts":{"limit":3}},
 	{"id":"survey","answers":["done"]}]}`
 
-func (s *server) guess(t *testing.T, team, clue, text string) answer {
+func (s *server) guess(t *testing.T, team, clue, text string) response {
 	t.Helper()
 	body, err := json.Marshal(map[string]string{"clue": clue, "answer": text})
 	if err != nil {
@@ -72,7 +72,7 @@ func TestWarningsOnCreateAndUpdate(t *testing.T) {
 	created := s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
 	repeated := s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
 	updated := s.must(t, nil, "PUT", "/v1/hunts/h", apitest.Organizer, strings.Replace(doc, "-", "", 1), "If-Match", created.header.Get("ETag"))
-	for _, a := range []answer{created, repeated, updated} {
+	for _, a := range []response{created, repeated, updated} {
 		var h rest.Hunt
 		a.decode(t, &h)
 		if w := h.Warnings; len(w) != 1 || w[0].Path != "clues[0].answers[0]" || !strings.Contains(w[0].Detail, `also accepts "35"`) {

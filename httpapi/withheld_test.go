@@ -17,9 +17,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestWithheldBody: whoever announces a body that nobody wants, and does not send it, is
-// answered soon all the same: each such request would else keep a place and a connection for
-// as long as a body may take.
+// TestWithheldBody checks that a rejected request gets its response promptly if its announced body
+// never arrives. Otherwise it would hold a slot until the read timeout.
 func TestWithheldBody(t *testing.T) {
 	url := listen(t, newServer(t))
 	for _, request := range []string{"GET /openapi.json", "POST /v1/hunts/none/state"} {
@@ -28,7 +27,7 @@ func TestWithheldBody(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		conn.SetDeadline(time.Now().Add(10 * time.Second)) // it is half a second, and was a minute
+		conn.SetDeadline(time.Now().Add(10 * time.Second)) // generous: the response takes half a second
 		fmt.Fprintf(conn, "%s HTTP/1.1\r\nHost: x\r\nCairn-Timeout: 60s\r\nContent-Length: 1\r\n\r\n", request)
 		resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		if err != nil {
@@ -41,9 +40,9 @@ func TestWithheldBody(t *testing.T) {
 	}
 }
 
-// TestRefusedUpload: who sends slowly what is refused gets the answer, and can use the connection
-// again.
-func TestRefusedUpload(t *testing.T) {
+// TestRejectedUpload checks that a slow upload that is rejected gets its response, and that the
+// connection can be reused.
+func TestRejectedUpload(t *testing.T) {
 	url := listen(t, newServer(t))
 	for range 10 {
 		conn, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
@@ -57,11 +56,11 @@ func TestRefusedUpload(t *testing.T) {
 			return
 		}
 	}
-	t.Error("this machine stands still all the time: nothing was tested")
+	t.Error("every run was inconclusive because the machine stalled")
 }
 
-// slowUpload sends what is refused, piece by piece. False: a piece came so late that the server may
-// have lost its patience, which shows nothing.
+// slowUpload sends a request that will be rejected, in pieces. It returns false if a piece was so
+// late that the server may have stopped waiting, which makes the run inconclusive.
 func slowUpload(t *testing.T, conn net.Conn, r *bufio.Reader) bool {
 	t.Helper()
 	fmt.Fprint(conn, "POST /v1/hunts HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer cairn_a_none\r\nContent-Length: 40000\r\n\r\n")
@@ -85,8 +84,8 @@ func slowUpload(t *testing.T, conn net.Conn, r *bufio.Reader) bool {
 	return true
 }
 
-// TestStrangersHaveTheirPlaces: who has no token cannot take the places of those who play.
-func TestStrangersHaveTheirPlaces(t *testing.T) {
+// TestAnonymousSlots checks that anonymous requests cannot take the slots of players.
+func TestAnonymousSlots(t *testing.T) {
 	s := newServer(t, func(c *httpapi.Config) { c.MaxRequests = 2 })
 	red, _ := s.withMaze(t)
 	inside, release := make(chan struct{}), make(chan struct{})
@@ -98,19 +97,19 @@ func TestStrangersHaveTheirPlaces(t *testing.T) {
 		}
 		return nil
 	}
-	done := make(chan answer)
+	done := make(chan response)
 	go func() { done <- s.do(t, "GET", "/v1/hunts/maze/leaderboard?consistency=stale", "", "") }()
 	select {
 	case <-inside:
 	case a := <-done:
-		t.Fatalf("the stranger was not served: %d %s", a.status, a.body)
+		t.Fatalf("the anonymous request was not served: %d %s", a.status, a.body)
 	}
 	if a := s.do(t, "GET", "/v1/hunts/maze/leaderboard?consistency=stale", "", ""); a.status != 503 || a.code(t) != "overloaded" {
 		t.Errorf("another stranger: %d %s", a.status, a.body)
 	}
 	for range 2 {
 		if a := s.do(t, "GET", "/v1/hunts/maze/teams/red", red, ""); a.status != 200 {
-			t.Errorf("a team beside a stranger: %d %s", a.status, a.body)
+			t.Errorf("a team, during an anonymous request: %d %s", a.status, a.body)
 		}
 	}
 	close(release)

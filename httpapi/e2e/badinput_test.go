@@ -228,7 +228,7 @@ func cutOffStream(t *testing.T, c *cluster) {
 	defer resp.Body.Close()
 	answers, err := io.ReadAll(resp.Body)
 	lines := strings.Split(strings.TrimSpace(string(answers)), "\n")
-	if err != nil || len(lines) != cutLines+1 || strings.Count(string(answers), `"verdict":"incorrect"`) != cutLines || !strings.Contains(lines[cutLines], "broke off") {
+	if err != nil || len(lines) != cutLines+1 || strings.Count(string(answers), `"verdict":"incorrect"`) != cutLines || !strings.Contains(lines[cutLines], "truncated") {
 		t.Errorf("response to a stream truncated in line %d (%v):\n%s", cutLines+1, err, answers)
 	}
 }

@@ -6,16 +6,15 @@ import (
 	"cairn/fsm"
 )
 
-// Routing tells clients that go to the leader directly where it is.
+// Routing lists the partitions' leaders, for clients that contact them directly.
 type Routing struct {
 	Version      uint64           `json:"version"`
 	SlotFunction int              `json:"slot_function"`
 	Partitions   []RoutePartition `json:"partitions"`
 }
 
-// Leader returns the HTTP address of the node that leads the team's partition:
-// empty if no leader is known, or slots are counted in a way that is not known
-// here. Any node serves any request; the leader's saves a hop.
+// Leader returns the HTTP address of the leader of the team's partition, or "" if the leader or
+// the slot function is unknown. Any node serves any request; using the leader saves a hop.
 func (r *Routing) Leader(hunt fsm.HuntID, team fsm.TeamID) string {
 	if r.SlotFunction != fsm.SlotVersion {
 		return ""
@@ -40,11 +39,11 @@ func (r *Routing) Leader(hunt fsm.HuntID, team fsm.TeamID) string {
 type RoutePartition struct {
 	ID     fsm.PartitionID `json:"id"`
 	Slots  [2]fsm.Slot     `json:"slots"`
-	Epoch  uint64          `json:"epoch"` // of the wished replicas
+	Epoch  uint64          `json:"epoch"` // of the desired replicas
 	Leader string          `json:"leader,omitempty"`
 }
 
-// Cluster is the cluster at a glance.
+// Cluster is a summary of the cluster's state.
 type Cluster struct {
 	ID               string     `json:"id"`
 	Version          string     `json:"version"`
@@ -78,21 +77,21 @@ type Node struct {
 	HTTP       string     `json:"http"`
 	Zone       string     `json:"zone,omitempty"`
 	State      string     `json:"state" enum:"alive,suspect,down,unreachable,draining,left"`
-	Duty       string     `json:"duty,omitempty" enum:"draining,leaving"` // what an operator asked for; absent: nothing
-	Slow       bool       `json:"slow,omitempty"`                         // leads nothing while its disk, CPU or clock is not fit
+	Duty       string     `json:"duty,omitempty" enum:"draining,leaving"` // the admin state; absent if it is serving
+	Slow       bool       `json:"slow,omitempty"` // barred from leading because of its disk, CPU or clock
 	Controller string     `json:"controller" enum:"leader,voter,non_voter"`
 	Version    string     `json:"version"`
 	Load       *Load      `json:"load,omitempty"`
 }
 
-// Load is what a node last told of itself.
+// Load is a node's load as of its last heartbeat.
 type Load struct {
 	Replicas   int     `json:"replicas"`
 	Leading    int     `json:"leading"`
 	CPU        float64 `json:"cpu"`           // cores in use
 	QueueDepth int     `json:"queue_depth"`   // submissions waiting
-	QueueWait  float64 `json:"queue_wait_ms"` // the longest that one did since the report before
-	AgeMS      int64   `json:"age_ms"`        // since it was told
+	QueueWait  float64 `json:"queue_wait_ms"` // the longest wait since the previous heartbeat
+	AgeMS      int64   `json:"age_ms"` // since the heartbeat
 }
 
 // NewLeader is the body of a transfer.
@@ -106,7 +105,7 @@ type Nodes struct {
 	Local *LocalView `json:"local,omitempty"`
 }
 
-// Partition is a partition as it is (replicas) and as it is wished (target).
+// Partition is a partition with its actual (Replicas) and desired (Target) replicas.
 type Partition struct {
 	ID        fsm.PartitionID `json:"id"`
 	Slots     [2]fsm.Slot     `json:"slots"`
@@ -132,40 +131,40 @@ type Partitions struct {
 	Local      *LocalView  `json:"local,omitempty"`
 }
 
-// Recover is the body of a recovery with loss.
+// Recover is a request for unsafe recovery.
 type Recover struct {
-	Partitions []fsm.PartitionID `json:"partitions,omitempty"`  // none: all that have lost their majority
-	AcceptLoss bool              `json:"accept_loss,omitempty"` // without it nothing is done, and the answer says what would be
+	Partitions []fsm.PartitionID `json:"partitions,omitempty"` // empty: all that have lost their quorum
+	AcceptLoss bool              `json:"accept_loss,omitempty"` // if false, the response is only the plan
 }
 
-// Recoveries is what a recovery gives up, or would.
+// Recoveries is the plan or the result of an unsafe recovery.
 type Recoveries struct {
 	Done       bool       `json:"done"`
 	Recoveries []Recovery `json:"recoveries"`
 }
 
-// Recovery is one partition's: it goes on from what a survivor has, or, when
-// nothing of it is left, is founded anew with nothing in it.
+// Recovery describes one partition's recovery. It continues from a surviving replica, or is
+// recreated empty if there is none.
 type Recovery struct {
 	Partition fsm.PartitionID `json:"partition"`
 	Survivor  fsm.NodeID      `json:"survivor,omitempty"`
-	Founder   fsm.NodeID      `json:"founder,omitempty"` // instead of a survivor: all its teams and submissions are gone
+	Founder   fsm.NodeID      `json:"founder,omitempty"` // set instead of Survivor: all teams and submissions are lost
 	Last      uint64          `json:"last"`              // index of the survivor's newest log entry
-	Damaged   bool            `json:"damaged,omitempty"` // the survivor's copy is: some entries before that may be missing
-	GivenUp   []fsm.NodeID    `json:"given_up"`          // whose replicas do not count any more
+	Damaged   bool            `json:"damaged,omitempty"` // the survivor's data is corrupt, so entries before Last may be missing
+	GivenUp   []fsm.NodeID    `json:"given_up"` // the nodes whose replicas are fenced
 }
 
-// NewCheckpoint is the body of a checkpoint.
+// NewCheckpoint is a request for a consistency check.
 type NewCheckpoint struct {
 	Partitions []fsm.PartitionID `json:"partitions,omitempty"` // none: all
 }
 
-// Checkpoints are the partitions that were compared, by id.
+// Checkpoints is the result of a consistency check, by partition id.
 type Checkpoints struct {
 	Partitions []Checkpoint `json:"partitions"`
 }
 
-// Checkpoint is the states of a partition's replicas behind one entry of its log.
+// Checkpoint compares the states of a partition's replicas at one log index.
 type Checkpoint struct {
 	ID       fsm.PartitionID `json:"id"`
 	Index    uint64          `json:"index,omitempty"`  // of the entry; absent: nothing was compared
@@ -178,11 +177,11 @@ type Checkpoint struct {
 type ReplicaHash struct {
 	Node    fsm.NodeID `json:"node"`
 	Hash    string     `json:"hash,omitempty"`    // SHA-256 in hex; absent: missing
-	Differs bool       `json:"differs,omitempty"` // from most others; from any if most agree on none
-	Missing string     `json:"missing,omitempty"` // why there is no hash: this tells nothing of the state
+	Differs bool       `json:"differs,omitempty"` // from the majority, or from any other if there is no majority
+	Missing string     `json:"missing,omitempty"` // why there is no hash; it does not imply a difference
 }
 
-// Snapshot is one entry of the register of hunt-state snapshots.
+// Snapshot describes a partition's latest snapshot.
 type Snapshot struct {
 	Partition fsm.PartitionID `json:"partition"`
 	Node      fsm.NodeID      `json:"node"`
@@ -192,7 +191,7 @@ type Snapshot struct {
 	Taken     fsm.Time        `json:"taken_at"`
 }
 
-// Snapshots lists the register.
+// Snapshots lists the latest snapshots.
 type Snapshots struct {
 	Snapshots []Snapshot `json:"snapshots"`
 }

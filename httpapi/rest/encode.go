@@ -8,8 +8,7 @@ import (
 	"cairn/fsm"
 )
 
-// BatchError is a line of submissions:batch's answer for a line that has no
-// result. Key is the line's key, empty if it could not be read.
+// BatchError is the result line of a submission that failed. Key is empty if it could not be read.
 type BatchError struct {
 	Key   string  `json:"key"`
 	Error Problem `json:"error"`
@@ -39,9 +38,8 @@ func (r *BatchResult) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// AppendSubmission appends s as JSON. The bytes are those of encoding/json
-// without HTML escaping; this path carries every submission, and reflection
-// would cost more than judging one.
+// AppendSubmission appends s as JSON, exactly as encoding/json would without HTML escaping. Every
+// submission takes this path, and reflection would cost more than processing it.
 func AppendSubmission(b []byte, s *Submission) []byte {
 	b = appendField(b, `{"submission":`, s.Submission)
 	b = appendField(b, `,"key":`, s.Key)
@@ -118,7 +116,7 @@ func appendTime(b []byte, t fsm.Time) []byte {
 // U+FFFD; U+2028 and U+2029 are escaped, as encoding/json does.
 func AppendString(b []byte, s string) []byte {
 	b = append(b, '"')
-	start := 0 // of what is not yet appended
+	start := 0 // of the bytes that are still to be appended
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c >= utf8.RuneSelf {

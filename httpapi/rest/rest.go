@@ -1,6 +1,6 @@
-// Package rest holds the bodies of the REST API as Go types. The server, the
-// Go client, the CLI and the OpenAPI document are all made from them, so they
-// cannot disagree. Absent values are absent, never null; an empty list is [].
+// Package rest defines the bodies of the REST API. The server, the Go client, the CLI and the
+// OpenAPI document all use these types, so they cannot disagree. An absent value is omitted, never
+// null; an empty list is [].
 package rest
 
 import (
@@ -17,14 +17,14 @@ type Problem struct {
 	Code   string       `json:"code"`
 	Detail string       `json:"detail,omitempty"`
 	Errors []FieldError `json:"errors,omitempty"`
-	// RetryAfterMS says, in milliseconds, when to try again.
+	// RetryAfterMS is how many milliseconds to wait before a retry.
 	RetryAfterMS int64 `json:"retry_after_ms,omitempty"`
 	// AvailableAt is set for hint_not_available, and NextAttemptAt for cooldown.
 	AvailableAt   *fsm.Time `json:"available_at,omitempty"`
 	NextAttemptAt *fsm.Time `json:"next_attempt_at,omitempty"`
 }
 
-// FieldError points at one part of a request, in an error or a warning.
+// FieldError is an error or a warning about one part of a request.
 type FieldError struct {
 	Path   string `json:"path,omitempty"`
 	Detail string `json:"detail"`
@@ -62,7 +62,7 @@ type Hunts struct {
 	NextPageToken string `json:"next_page_token,omitempty"`
 }
 
-// HuntState asks for a change of state.
+// HuntState is a request to change a hunt's state.
 type HuntState struct {
 	State  string `json:"state" enum:"draft,open,paused,closed"`
 	Reason string `json:"reason,omitempty"`
@@ -78,14 +78,14 @@ type NewTeam struct {
 	RegistrationCode string `json:"registration_code,omitempty"`
 }
 
-// TeamCreated answers NewTeam and a rotation of the token. Token is absent when a
+// TeamCreated is the response to NewTeam and to a token rotation. Token is absent when a
 // self-registration is replayed after more than 10 minutes.
 type TeamCreated struct {
 	Team  Team   `json:"team"`
 	Token string `json:"token,omitempty"`
 }
 
-// TeamLine is one line of teams:batch's answer, in the order of the request.
+// TeamLine is one result line of teams:batch. Results are in the order of the request.
 type TeamLine struct {
 	Team   *Team    `json:"team,omitempty"`
 	Token  string   `json:"token,omitempty"`
@@ -93,8 +93,8 @@ type TeamLine struct {
 	Error  *Problem `json:"error,omitempty"`
 }
 
-// Team is a team. Clues is filled only where one team is asked for, and Meta only
-// for organizers.
+// Team is a team. Clues is set only in the response for a single team, and Meta only for
+// organizers.
 type Team struct {
 	ID         fsm.TeamID      `json:"id"`
 	Name       string          `json:"name"`
@@ -216,8 +216,8 @@ type BatchLine struct {
 	At     *fsm.Time  `json:"at,omitempty"`
 }
 
-// BatchResult is one line of its answer: a Submission, or an error with the
-// line's key.
+// BatchResult is one result line of submissions:batch: a Submission, or an error with the line's
+// key.
 type BatchResult struct {
 	*Submission
 	LineKey string   `json:"-"`
@@ -246,7 +246,7 @@ type FirstSolve struct {
 	At   fsm.Time   `json:"at"`
 }
 
-// Leaderboard is a page of a hunt's board.
+// Leaderboard is a page of a hunt's leaderboard.
 type Leaderboard struct {
 	AsOf          *fsm.Time `json:"as_of,omitempty"`
 	Frozen        bool      `json:"frozen"`
@@ -254,7 +254,7 @@ type Leaderboard struct {
 	NextPageToken string    `json:"next_page_token,omitempty"`
 }
 
-// Row is one team on a board.
+// Row is one team on a leaderboard.
 type Row struct {
 	Rank       int        `json:"rank"`
 	Team       fsm.TeamID `json:"team"`
@@ -273,8 +273,8 @@ type WhoAmI struct {
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`
 }
 
-// NewToken asks for a token. TTL is a Go duration; absent means no expiry for
-// admin and organizer, 24h for join.
+// NewToken is a request to create a token. TTL is a Go duration; the default is no expiry for
+// admin and organizer tokens, and 24h for join tokens.
 type NewToken struct {
 	Role string     `json:"role" enum:"admin,organizer,join"`
 	Hunt fsm.HuntID `json:"hunt,omitempty"`
@@ -292,7 +292,7 @@ type Token struct {
 	UsesLeft  *uint32    `json:"uses_left,omitempty"`
 }
 
-// TokenCreated answers NewToken: the only time the secret is told.
+// TokenCreated is the response to NewToken. The secret cannot be retrieved later.
 type TokenCreated struct {
 	Token
 	Secret string `json:"token"`
