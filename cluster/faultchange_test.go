@@ -51,3 +51,11 @@ func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out 
 	})
 	return out, err
 }
+
+// result converts a submission for the history.
+func result(s *game.Submission) simtest.Result {
+	return simtest.Result{
+		Number: int(s.Number), Key: s.Key, Clue: s.Clue, Verdict: s.Verdict.String(), At: s.At, Version: s.Version,
+		Points: s.Points, Score: s.Score, Solves: int(s.Solves), Attempts: int(s.Attempts), Replayed: s.Replayed,
+	}
+}

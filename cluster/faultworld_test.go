@@ -332,14 +332,6 @@ func (w *faultWorld) countClocks() {
 	w.dates = w.dates && (wrong == 0 || right > max(wrong, 1))
 }
 
-// result converts a submission for the history.
-func result(s *game.Submission) simtest.Result {
-	return simtest.Result{
-		Number: int(s.Number), Key: s.Key, Clue: s.Clue, Verdict: s.Verdict.String(), At: s.At, Version: s.Version,
-		Points: s.Points, Score: s.Score, Solves: int(s.Solves), Attempts: int(s.Attempts), Replayed: s.Replayed,
-	}
-}
-
 func (w *faultWorld) Team(ctx context.Context, i int, team fsm.TeamID) (simtest.State, error) {
 	s, _, err := w.readTeam(ctx, i, team, Default)
 	return s, err
