@@ -191,7 +191,7 @@ func TestCutBody(t *testing.T) {
 		}
 		body, err := io.ReadAll(resp.Body)
 		resp.Body.Close()
-		if err != nil || resp.StatusCode != 400 || !strings.Contains(string(body), "cut off") {
+		if err != nil || resp.StatusCode != 400 || !strings.Contains(string(body), "truncated") {
 			t.Errorf("%d %s %v", resp.StatusCode, body, err)
 		}
 	}
