@@ -140,7 +140,7 @@ func (r *Replica) startJobs(ctx context.Context, jobs []job) {
 	}
 	for i := range jobs {
 		j := &jobs[i]
-		j.ctx, j.span = j.parent.Resume(ctx, r.tracer, "judge")
+		j.ctx, j.span = j.parent.Resume(ctx, r.tracer, "execute")
 		start(j, func() error { return errNeedsBarrier })
 	}
 	barrier := sync.OnceValue(func() error { return r.queue.Read(ctx) })

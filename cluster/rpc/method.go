@@ -93,11 +93,12 @@ func (m Method[Req, Resp]) CallLeader(ctx context.Context, r *Router, group uint
 	return resp, err
 }
 
-// CallNode calls the method once on one node, see Router.Try.
+// CallNode calls the method once on one node: directly if that is this node, otherwise through the
+// circuit breaker and within AttemptTimeout.
 func (m Method[Req, Resp]) CallNode(ctx context.Context, r *Router, to fsm.NodeID, group uint32, req Req) (resp Resp, err error) {
 	c, err := m.call(r, group, req, &resp)
 	if err == nil {
-		err = r.Try(ctx, group, to, c)
+		err = r.try(ctx, group, to, c)
 	}
 	return resp, err
 }

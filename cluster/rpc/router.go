@@ -116,7 +116,7 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) error {
 	var s search
 	for attempt := 0; ; attempt++ {
 		to := s.next(func(n int) fsm.NodeID { return r.guess(group, n) })
-		err := r.Try(ctx, group, to, c)
+		err := r.try(ctx, group, to, c)
 		switch kind := fsm.KindOf(err); {
 		case err == nil:
 			r.SetHint(group, to)
@@ -153,13 +153,13 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) error {
 	}
 }
 
-// Try runs a call once on one node: directly if that is this node, otherwise through the circuit
+// try runs a call once on one node: directly if that is this node, otherwise through the circuit
 // breaker and within AttemptTimeout.
-func (r *Router) Try(ctx context.Context, group uint32, to fsm.NodeID, c Call) (err error) {
+func (r *Router) try(ctx context.Context, group uint32, to fsm.NodeID, c Call) (err error) {
 	if to == "" {
 		return fsm.Errorf(fsm.Unavailable, "no replica of this group is known yet")
 	}
-	ctx, span := tracing.Start(ctx, "ask")
+	ctx, span := tracing.Start(ctx, "attempt")
 	defer func() { tracing.End(span, err) }()
 	if span.IsRecording() {
 		span.SetAttributes(attribute.String("cairn.node", string(to)))

@@ -102,8 +102,8 @@ func TestTraces(t *testing.T) {
 	parent, _ := hex.DecodeString(mine)
 	want := fmt.Sprintf(`%[1]s: POST /v1/hunts/{hunt}/teams/{team}/submissions
   %[1]s: admit
-  %[1]s: ask
-    %[2]s: judge, committed
+  %[1]s: attempt
+    %[2]s: execute, committed
 `, c.Name(asked), c.Name(leader))
 	eventually(t, settleWithin, "the collector has all", func() error {
 		if tree := got.tree(parent); tree != want {
