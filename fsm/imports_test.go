@@ -13,7 +13,7 @@ var allowedImports = map[string]string{
 	// The engine.
 	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
 	"cluster/admin":       "cluster/clock cluster/health cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
-	"cluster/admission":   "",
+	"cluster/admission":   "cluster/tracing",
 	"cluster/auth":        "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller store",
 	"cluster/clock":       "",
 	"cluster/coordinator": "cluster/clock cluster/health cluster/heartbeat cluster/meta cluster/placement cluster/replica cluster/rpc fsm/controller",

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/tracing"
 	"cairn/fsm"
 )
 
@@ -135,7 +136,9 @@ func (s *Scheduler) Stats() Stats {
 // Do runs f with a permit, and returns the error of Acquire or of f. It releases the
 // permit even if f panics.
 func (s *Scheduler) Do(ctx context.Context, r Request, f func() error) error {
+	_, span := tracing.Start(ctx, "admit")
 	permit, err := s.Acquire(ctx, r)
+	tracing.End(span, err)
 	if err != nil {
 		return err
 	}
