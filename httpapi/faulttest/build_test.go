@@ -117,15 +117,15 @@ func askedForOld() bool {
 }
 
 // untagged is the older commit to use until there is a release tag.
-const untagged = "f71356e598cff630f48b03373f6dcf62c2eb59fe"
+const untagged = "0ce746ff9fe14efbc0cc77beaec0ba3518344569"
 
-// oldCommit returns CAIRN_OLD_COMMIT, or else the newest tag before this commit, or else untagged.
+// oldCommit returns CAIRN_OLD_COMMIT, or else the newest release tag before this commit, or else untagged.
 // It returns "" if the repository has none of them.
 func oldCommit() string {
 	if named := os.Getenv("CAIRN_OLD_COMMIT"); named != "" {
 		return named
 	}
-	if tag, err := git("describe", "--tags", "--abbrev=0", "HEAD^"); err == nil {
+	if tag, err := git("describe", "--tags", "--match=v*", "--abbrev=0", "HEAD^"); err == nil {
 		return tag
 	}
 	if _, err := git("cat-file", "-e", untagged); err == nil {
