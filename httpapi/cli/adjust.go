@@ -29,9 +29,9 @@ undo" reverses it. KIND is one of:
   unlock          unlock --clue
   solve           mark --clue as solved and award its points
   unsolve         revoke the solve of --clue and its points`,
-		Example: `  cairn team adjust sample red points -10 --reason "used a phone"
-  cairn team adjust sample red time 5m --reason "started early"
-  cairn team adjust sample red solve --clue lighthouse --reason "the sign was missing"`,
+		Example: `  cairn team adjust lighthouse red points -10 --reason "used a phone"
+  cairn team adjust lighthouse red time 5m --reason "started early"
+  cairn team adjust lighthouse red solve --clue flags --reason "the sign was missing"`,
 		Annotations:       map[string]string{freeLastArgument: ""},
 		Args:              cobra.RangeArgs(3, 4),
 		ValidArgsFunction: a.completeHunt,
@@ -93,7 +93,7 @@ func teamUndo(a *app) *cobra.Command {
 		Short: "Undo an adjustment",
 		Long: `Reverse the adjustment with this ID, which "cairn team timeline" shows. Both the
 adjustment and its reversal stay in the timeline. Repeating the command has no effect.`,
-		Example:           `  cairn team undo sample red 1 --reason "wrong team"`,
+		Example:           `  cairn team undo lighthouse red 1 --reason "wrong team"`,
 		Args:              cobra.ExactArgs(3),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {

@@ -36,8 +36,8 @@ func cluesCommand(a *app) *cobra.Command {
 		Long: `List the clues that a team has unlocked. With CLUE, show its prompt and its hints: the
 text of those that the team has taken, and the price of the others. A team token
 identifies the team; organizers select one with --team.`,
-		Example: `  CAIRN_TOKEN=cairn_t_... cairn clues sample
-  cairn clues sample lighthouse --team red`,
+		Example: `  CAIRN_TOKEN=cairn_t_... cairn clues lighthouse
+  cairn clues lighthouse tide-table --team red`,
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -126,7 +126,7 @@ func hintCommand(a *app) *cobra.Command {
 		Long: `Take a hint and print its text. The team pays for a hint once, and its score may become
 negative. Hints are free once the clue is solved or the hunt is over. "cairn clues HUNT
 CLUE" lists a clue's hints with their prices and the times when they become available.`,
-		Example:           "  CAIRN_TOKEN=cairn_t_... cairn hint sample tide-table midnight",
+		Example:           "  CAIRN_TOKEN=cairn_t_... cairn hint lighthouse tide-table midnight",
 		Args:              cobra.ExactArgs(3),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {

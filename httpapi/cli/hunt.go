@@ -79,7 +79,7 @@ Past submissions are not judged again:
 
   - Solved clues keep the points that they awarded.
   - A team must resubmit an answer that was wrong only under the old document. If it
-    has no attempts left, raise the clue's limit.
+    has no attempts left, grant more with "cairn team adjust".
   - A removed clue no longer counts toward unlock conditions, so lower their
     thresholds or keep the clue.
   - A clue with a changed ID is a new clue, which every team can solve again for points.

@@ -20,8 +20,8 @@ func leaderboardCommand(a *app) *cobra.Command {
 		Aliases: []string{"board"},
 		Short:   "Show a hunt's leaderboard",
 		GroupID: groupHunt,
-		Example: `  cairn leaderboard sample --limit 10 --watch
-  cairn leaderboard sample --limit 0 -o json > final.json`,
+		Example: `  cairn leaderboard lighthouse --limit 10 --watch
+  cairn leaderboard lighthouse --limit 0 -o json > final.json`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {

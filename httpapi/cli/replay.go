@@ -46,10 +46,10 @@ rejected as a whole, and standard input is read only up to the first invalid lin
 
 The exit code is 0 only if every line has a result. Failed lines are reported on stderr
 with their line numbers, and a summary is printed on stdout.`,
-		Example: `  cairn replay sample submissions.ndjson.gz
-  cairn replay sample submissions.ndjson.gz --speed 60    # an hour a minute
-  cairn replay sample big.ndjson --min-duration 10m --workers 8
-  zcat *.gz | cairn replay sample -`,
+		Example: `  cairn replay lighthouse submissions.ndjson.gz
+  cairn replay lighthouse submissions.ndjson.gz --speed 60    # an hour a minute
+  cairn replay lighthouse big.ndjson --min-duration 10m --workers 8
+  zcat *.gz | cairn replay lighthouse -`,
 		Annotations:       map[string]string{freeLastArgument: ""},
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,

@@ -23,9 +23,9 @@ repeat the command with the same --key: the answer counts once.
 
 An answer may begin with a dash. If it looks like a flag (-h, -o, --word), put it last,
 after "--".`,
-		Example: `  CAIRN_TOKEN=cairn_t_... cairn submit sample lighthouse "keeper of the light"
-  cairn submit sample lighthouse 1899 --team red --key r-17
-  cairn submit sample thermometer -40 --team red`,
+		Example: `  CAIRN_TOKEN=cairn_t_... cairn submit lighthouse bottle "my shadow"
+  cairn submit lighthouse flags keel --team red --key r-17
+  cairn submit winter thermometer -40 --team red`,
 		Annotations:       map[string]string{freeLastArgument: ""},
 		Args:              cobra.ExactArgs(3),
 		ValidArgsFunction: a.completeHunt,

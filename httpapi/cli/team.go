@@ -27,7 +27,7 @@ func teamAdd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "add HUNT TEAM",
 		Short:             "Register a team and print its token",
-		Example:           "  cairn team add sample red --name \"The Red Team\"",
+		Example:           "  cairn team add lighthouse red --name \"The Red Team\"",
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -87,7 +87,7 @@ yields the same names; -o json prints them unescaped.
 
 The import is safe to repeat: a team from an earlier import keeps its token and has the
 status "exists". A team that was created in another way has the status "conflict".`,
-		Example:           "  cairn team import sample teams.csv > tokens.tsv",
+		Example:           "  cairn team import lighthouse teams.csv > tokens.tsv",
 		Annotations:       map[string]string{freeLastArgument: ""},
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,

@@ -54,8 +54,8 @@ func teamUpdate(a *app) *cobra.Command {
 		Long: `Update the given fields of a team. A hidden team can still play but appears on no
 leaderboard. A disqualified team is also unlisted, and its answers are rejected. The
 solves of a test team never count, and cannot be repeated if it becomes a normal team.`,
-		Example: `  cairn team update sample red --name "The Redder Team"
-  cairn team update sample red --status disqualified --reason "plays with blue"`,
+		Example: `  cairn team update lighthouse red --name "The Redder Team"
+  cairn team update lighthouse red --status disqualified --reason "plays with blue"`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 	}

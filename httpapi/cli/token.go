@@ -25,7 +25,7 @@ func tokenCreate(a *app) *cobra.Command {
 	cmd = &cobra.Command{
 		Use:   "create --role ROLE",
 		Short: "Create a token and print its secret, which is shown only once",
-		Example: `  cairn token create --role organizer --hunt sample --ttl 720h
+		Example: `  cairn token create --role organizer --hunt lighthouse --ttl 720h
   cairn token create --role join --uses 3
   TOKEN=$(cairn token create --role admin -o json | jq -r .token)
   sudo cairn token create --role admin --data /var/lib/cairn    # when all admin tokens are lost`,
