@@ -259,3 +259,25 @@ func TestPageTokenOfAnotherRanking(t *testing.T) {
 		t.Errorf("after an edit of the ranking: %d %s", a.status, a.body)
 	}
 }
+
+// TestAsOfFollowsScoreChanges checks that as_of covers hints, adjustments and their
+// reversal, on the first page and on a division's board.
+func TestAsOfFollowsScoreChanges(t *testing.T) {
+	s, _, advance := newCave(t)
+	s.must(t, nil, "PATCH", cavers, apitest.Organizer, `{"division":"x"}`)
+	for i, step := range []struct{ method, path, body string }{
+		{"POST", "/hints", `{"clue":"pool","hint":"now"}`},
+		{"POST", "/adjustments", `{"kind":"points","value":7,"reason":"costume"}`},
+		{"DELETE", "/adjustments/1", ""},
+	} {
+		advance(time.Minute)
+		s.must(t, nil, step.method, cavers+step.path, apitest.Organizer, step.body)
+		for _, division := range []string{"", "&division=x"} {
+			var b rest.Leaderboard
+			a := s.must(t, &b, "GET", "/v1/hunts/cave/leaderboard?consistency=strong"+division, apitest.Organizer, "")
+			if want := afterStart(time.Duration(i+1) * time.Minute); b.AsOf == nil || *b.AsOf != want {
+				t.Errorf("after %s %s: %s, want as_of %v", step.method, step.path, a.body, want)
+			}
+		}
+	}
+}

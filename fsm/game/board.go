@@ -59,7 +59,7 @@ type Page struct {
 	Before  int      // rows at or before the cursor
 	Better  int      // rows whose key is strictly better than the cursor's
 	Total   int      // all rows
-	AsOf    fsm.Time // of the partition's latest ranked solve; zero if there is none
+	AsOf    fsm.Time // of the partition's latest ranked solve or score change; zero if there is none
 	Version uint64   // of the rules that define the keys; zero if the hunt is not installed
 }
 
@@ -193,7 +193,7 @@ func Pages(teams []Team, division string) []Page {
 			pages = append(pages, Page{Version: t.Version})
 		}
 		p := &pages[len(pages)-1]
-		p.AsOf = max(p.AsOf, t.LastSolve)
+		p.AsOf = max(p.AsOf, t.LastSolve, t.ChangedAt)
 		if t.Listed && (division == "" || division == t.Division) {
 			p.Total++
 			p.Rows = append(p.Rows, Row{

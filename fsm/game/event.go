@@ -129,6 +129,9 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 	if t.score += rec.points(); t.score != rec.score {
 		return fmt.Errorf("the recorded score is %d, but the events add up to %d", rec.score, t.score)
 	}
+	if rec.points() != 0 {
+		t.changedAt, h.tally.newest = rec.at, max(h.tally.newest, rec.at)
+	}
 	if spec.player {
 		t.stored += len(stored.Key) + len(stored.Data) + bytesPerRecord
 	}

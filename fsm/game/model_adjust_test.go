@@ -103,6 +103,9 @@ func (t *modelTeam) record(e Entry) Entry {
 	for _, earlier := range t.timeline {
 		e.Points, e.Penalty = e.Points-earlier.Points, e.Penalty-earlier.Penalty
 	}
+	if e.Points != 0 {
+		t.ChangedAt = e.At
+	}
 	t.timeline = append(t.timeline, e)
 	return e
 }

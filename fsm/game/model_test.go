@@ -422,6 +422,9 @@ func (h *modelHunt) sorted() []*modelTeam {
 // board is the whole board of a division.
 func (h *modelHunt) board(division string) Page {
 	p := Page{Version: h.version, AsOf: h.newest}
+	for _, t := range h.teams {
+		p.AsOf = max(p.AsOf, t.ChangedAt)
+	}
 	for _, t := range h.sorted() {
 		v := h.view(t)
 		if v.Listed && (division == "" || division == v.Division) {

@@ -42,7 +42,7 @@ type tally struct {
 	teams    int
 	verdicts [Verdicts]int
 	clues    []clueTally // by clue number
-	newest   fsm.Time    // of the latest ranked solve by any team; never decreases
+	newest   fsm.Time    // of the latest ranked solve or score change of any team; never decreases
 }
 
 type clueTally struct {

@@ -47,6 +47,7 @@ type team struct {
 	solved    bitset   // ranked or not
 	lastSolve fsm.Time // of a ranked solve
 	lastScore fsm.Time // of the team's own events that raised its score
+	changedAt fsm.Time // of the latest change of the score
 	lastEvent fsm.Time
 	clues     []progress // ordered by clue number
 	verdicts  [Verdicts]int
@@ -131,6 +132,7 @@ type Team struct {
 	Solves     uint32        // ranked ones
 	FinishedAt fsm.Time      // zero if the team has not finished
 	LastSolve  fsm.Time      // zero if it has no ranked solve
+	ChangedAt  fsm.Time      // of the latest change of Score; zero if there was none
 	Submitted  uint32        // number of submissions
 	Listed     bool          // it is on the leaderboard
 	Rank       RankKey       // set if Listed; comparable across partitions
@@ -153,6 +155,7 @@ func (t *Team) code(c *codec) {
 	unsigned(c, &t.Solves)
 	signed(c, &t.FinishedAt)
 	signed(c, &t.LastSolve)
+	signed(c, &t.ChangedAt)
 	unsigned(c, &t.Submitted)
 	boolean(c, &t.Listed)
 	t.Rank.code(c)
@@ -167,7 +170,7 @@ func (h *hunt) view(t *team) *Team {
 		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta,
 		Created: t.created, Generation: t.generation, Score: t.score, Solves: t.solves, FinishedAt: finished,
 		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
-		Version: h.version, Penalty: t.penalty,
+		Version: h.version, Penalty: t.penalty, ChangedAt: t.changedAt,
 	}
 }
 
