@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -111,6 +112,34 @@ func TestNoHintsBeforeTheStart(t *testing.T) {
 		s.must(t, nil, "POST", "/v1/hunts/cave/state", apitest.Organizer, `{"state":"`+state+`"}`)
 		if a := s.do(t, "POST", cavers+"/hints", red, `{"clue":"pool","hint":"now"}`); a.code(t) != "hunt_not_open" {
 			t.Errorf("%s: %d %s", state, a.status, a.body)
+		}
+	}
+}
+
+// TestHintsAfterTheEnd checks that the clue list shows the terms that apply after
+// ends_at, although no write has followed it.
+func TestHintsAfterTheEnd(t *testing.T) {
+	for afterEnd, available := range map[string]fsm.Time{"reject": afterStart(0), "unranked": afterStart(time.Hour)} {
+		s, red, advance := newCave(t)
+		ending := fmt.Sprintf(`"ends_at":%q,"after_end":%q,"clues"`, afterStart(time.Minute), afterEnd)
+		s.must(t, nil, "PUT", "/v1/hunts/cave", apitest.Organizer, strings.Replace(cave, `"clues"`, ending, 1), "If-Match", "*")
+		advance(time.Minute)
+		s.cluster.Tick()
+		var list struct {
+			Clues []struct {
+				Hints []struct {
+					Cost        int64
+					Penalty     string
+					AvailableAt fsm.Time `json:"available_at"`
+				}
+			}
+		}
+		a := s.must(t, nil, "GET", cavers+"/clues", red, "")
+		if err := json.Unmarshal([]byte(a.body), &list); err != nil {
+			t.Fatal(err)
+		}
+		if h := list.Clues[0].Hints; h[0].Cost != 0 || h[0].Penalty != "" || h[1].Cost != 0 || h[1].AvailableAt != available {
+			t.Errorf("%s: %s", afterEnd, a.body)
 		}
 	}
 }

@@ -52,6 +52,7 @@ func (s *Session) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team
 		if t.Clues[i].NextAttemptAt <= now {
 			t.Clues[i].NextAttemptAt = 0
 		}
+		repriceHints(s.hunt.Document, &t.Clues[i], now)
 	}
 	if !s.organizes() {
 		t.Meta = ""

@@ -93,7 +93,14 @@ func (e *Engine) Begin(ctx context.Context, op string) error {
 	return ctx.Err()
 }
 
-// Now returns the time of the last partition command.
+// Tick advances Now to Clock without a command, so the partition's log time falls behind.
+func (e *Engine) Tick() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.now = max(e.now, e.Clock())
+}
+
+// Now returns the time of the last partition command or Tick.
 func (e *Engine) Now() fsm.Time {
 	e.mu.Lock()
 	defer e.mu.Unlock()
