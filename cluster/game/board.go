@@ -32,9 +32,9 @@ type BoardPage struct {
 	More  bool // more rows follow
 }
 
-// gather calls read for every partition and returns the results in no particular
+// readAll calls read for every partition and returns the results in no particular
 // order, with the staleness of the oldest.
-func gather[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, read func(engine.ReadFunc) (T, engine.Staleness, error)) (all []T, oldest engine.Staleness, err error) {
+func readAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, read func(engine.ReadFunc) (T, engine.Staleness, error)) (all []T, oldest engine.Staleness, err error) {
 	var mu sync.Mutex
 	err = e.Scatter(ctx, h.ID, c, func(partition engine.ReadFunc) error {
 		value, age, err := read(partition)
@@ -48,7 +48,7 @@ func gather[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine
 
 // fetchAll runs one query on every partition.
 func fetchAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, query []byte, decode func(*wire.Reader) T) ([]T, engine.Staleness, error) {
-	return gather(ctx, e, h, c, func(read engine.ReadFunc) (T, engine.Staleness, error) { return fetch(read, query, decode) })
+	return readAll(ctx, e, h, c, func(read engine.ReadFunc) (T, engine.Staleness, error) { return fetch(read, query, decode) })
 }
 
 // Rank returns the rank of a leaderboard position: one plus the number of teams
@@ -120,7 +120,7 @@ func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]f
 // scanPages reads every listed team. It scans by team id, because a team that
 // scores between two reads could move past a cursor by rank and be missed.
 func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
-	pages, age, err := gather(ctx, s.engine, h, q.Consistency, func(read engine.ReadFunc) ([]fsmgame.Page, engine.Staleness, error) {
+	pages, age, err := readAll(ctx, s.engine, h, q.Consistency, func(read engine.ReadFunc) ([]fsmgame.Page, engine.Staleness, error) {
 		teams, age, err := paginate(math.MaxInt, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
 			var after fsm.TeamID
 			if last != nil {

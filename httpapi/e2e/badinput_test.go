@@ -155,7 +155,7 @@ func bodyCutOff(t *testing.T, c *cluster) {
 			t.Error(err)
 		}
 		resp.Body.Close()
-		wantProblem(t, resp.StatusCode, resp.Header, answer, 400, "invalid", "cut off")
+		wantProblem(t, resp.StatusCode, resp.Header, answer, 400, "invalid", "truncated")
 	}
 }
 
