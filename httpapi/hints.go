@@ -78,7 +78,6 @@ func postAdjustment(c *call) error {
 	if a.Replayed {
 		return c.write(http.StatusOK, out)
 	}
-	c.w.Header().Set("Location", c.r.URL.Path+"/"+out.ID)
 	return c.write(http.StatusCreated, out)
 }
 

@@ -207,12 +207,13 @@ func createdNothing(out *TeamWithToken, err error) bool {
 // invite decides whether the request may create a team, and charges it to the
 // rate limit. The charge precedes the comparison of the code, which limits guessing.
 func (r *selfRegistration) invite() (refund func(), rejection error) {
+	const closed = "registration is closed: only an organizer can add teams"
 	doc := r.hunt.Document
 	switch {
 	case !doc.OpenRegistration && r.req.Who != nil:
-		return nil, errForbidden
+		return nil, fsm.Errorf(fsm.Forbidden, closed)
 	case !doc.OpenRegistration:
-		return nil, ErrNoToken
+		return nil, fsm.Errorf(fsm.Unauthenticated, closed)
 	}
 	refund, err := r.in.Charge()
 	if err == nil && !doc.AcceptsCode(r.in.Code) {
