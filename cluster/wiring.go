@@ -45,6 +45,7 @@ func (n *Node) build() error {
 func (n *Node) buildDataPlane() (err error) {
 	n.link, err = transport.New(transport.Config{
 		Credentials: n.id.Credentials(), Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.Resolve,
+		ProbeKinds: []uint8{uint8(rpc.IDPing)},
 		Handle: func(ctx context.Context, from fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error) {
 			return n.router.Serve(ctx, from, method, group, body)
 		},

@@ -134,7 +134,8 @@ var nominateMethod = rpc.Method[nomination, struct{}]{
 	ID: rpc.IDNominate, Response: rpc.Empty,
 	Request: rpc.Wire(
 		func(w *wire.Writer, n nomination) { w.Uvarint(n.term); w.String(n.leader.String()) },
-		func(r *wire.Reader) nomination { return nomination{r.Uvarint(), rpc.ReadReplica(r)} }),
+		func(r *wire.Reader) nomination { return nomination{r.Uvarint(), rpc.ReadReplica(r)} },
+	),
 }
 
 // Nominate asks each candidate to campaign. If a request is lost, that group falls back to its

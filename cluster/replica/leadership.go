@@ -10,7 +10,6 @@ import (
 	"cairn/cluster/placement"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/rpc"
-	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -106,7 +105,7 @@ var pingMethod = rpc.Method[struct{}, Fitness]{
 func (l *Leadership) Fitness(ctx context.Context, node fsm.NodeID, timeout time.Duration) Fitness {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	f, err := pingMethod.Send(transport.Urgent(ctx), l.router, node, rpc.ControllerGroup, struct{}{})
+	f, err := pingMethod.Send(ctx, l.router, node, rpc.ControllerGroup, struct{}{})
 	if err != nil {
 		return Absent
 	}

@@ -74,12 +74,14 @@ var queryMethod = rpc.Method[queryRequest, queryResponse]{
 	ID: rpc.IDQuery,
 	Request: rpc.Wire(
 		func(w *wire.Writer, q queryRequest) { w.Bool(q.stale); w.Bytes(q.body) },
-		func(r *wire.Reader) queryRequest { return queryRequest{r.Bool(), r.Bytes(transport.MaxBody)} }),
+		func(r *wire.Reader) queryRequest { return queryRequest{r.Bool(), r.Bytes(transport.MaxBody)} },
+	),
 	Response: rpc.Wire(
 		func(w *wire.Writer, q queryResponse) { w.Varint(time.Duration(q.age).Microseconds()); w.Bytes(q.body) },
 		func(r *wire.Reader) queryResponse {
 			return queryResponse{engine.Staleness(time.Duration(r.Varint()) * time.Microsecond), r.Bytes(transport.MaxBody)}
-		}),
+		},
+	),
 }
 
 // serveQuery evaluates a query: immediately if it may be stale, otherwise after a read barrier.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"cairn/cluster/rpc/breaker"
-	"cairn/cluster/transport"
 	"cairn/fsm"
 )
 
@@ -22,7 +21,7 @@ func (r *Router) Ping(ctx context.Context, to fsm.NodeID) error {
 }
 
 func (r *Router) ping(ctx context.Context, to fsm.NodeID) error {
-	_, err := r.conf.Link.Call(transport.Urgent(ctx), to, uint8(IDPing), ControllerGroup, nil)
+	_, err := r.conf.Link.Call(ctx, to, uint8(IDPing), ControllerGroup, nil)
 	return err
 }
 

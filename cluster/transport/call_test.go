@@ -252,7 +252,7 @@ func TestTooManyCalls(t *testing.T) {
 			return nil, nil
 		}
 	})
-	a := r.start("a", nil)
+	a := r.start("a", func(c *Config) { c.ProbeKinds = []uint8{2} })
 	ctx := within(t, time.Minute)
 	var wg sync.WaitGroup
 	for range maxCalls {
@@ -266,8 +266,8 @@ func TestTooManyCalls(t *testing.T) {
 	if _, err := a.Call(ctx, "b", 1, 1, nil); fsm.KindOf(err) != fsm.Overloaded || !errors.Is(err, ErrUnsent) {
 		t.Errorf("got %v, want Overloaded and ErrUnsent", err)
 	}
-	if _, err := a.Call(Urgent(ctx), "b", 1, 1, nil); err == nil || errors.Is(err, ErrUnsent) {
-		t.Errorf("an urgent call: got %v, want the remote error", err)
+	if _, err := a.Call(ctx, "b", 2, 1, nil); err == nil || errors.Is(err, ErrUnsent) {
+		t.Errorf("a probe: got %v, want the remote error", err)
 	}
 	close(release)
 	wg.Wait()

@@ -13,7 +13,7 @@ const (
 	// maxCalls limits the calls in flight on one connection. Both sides use the same limit, so the
 	// caller rejects excess calls before the server has to.
 	maxCalls = 4096
-	// spareCalls is the number of additional slots for Urgent calls.
+	// spareCalls is the number of additional slots for calls of Config.ProbeKinds.
 	spareCalls = 16
 	// readBuffer is the size of a connection's read buffer: two TLS records.
 	readBuffer = 32 << 10
@@ -71,7 +71,7 @@ func (c *callConn) start() {
 }
 
 // call sends a request and waits for its response.
-func (c *callConn) call(ctx context.Context, kind uint8, group uint32, body []byte) ([]byte, error) {
+func (c *callConn) call(ctx context.Context, kind uint8, group uint32, body []byte, limit int) ([]byte, error) {
 	h := header{typ: typeRequest, kind: kind, group: group}
 	if end, ok := ctx.Deadline(); ok {
 		h.deadline = deadlineIn(time.Until(end))
@@ -80,7 +80,7 @@ func (c *callConn) call(ctx context.Context, kind uint8, group uint32, body []by
 		return nil, unsent(err)
 	}
 	result := make(chan callResult, 1)
-	id, err := c.register(ctx, result)
+	id, err := c.register(result, limit)
 	if err != nil {
 		return nil, unsent(err)
 	}
@@ -118,21 +118,14 @@ func (c *callConn) outcome(a callResult, at uint64) ([]byte, error) {
 	}
 }
 
-// urgentKey is the context key that Urgent sets.
-type urgentKey struct{}
-
-// Urgent returns a context whose calls may exceed the limit on calls in flight. It is for liveness
-// probes, which must get through when a connection is saturated.
-func Urgent(ctx context.Context) context.Context { return context.WithValue(ctx, urgentKey{}, true) }
-
-// register adds a pending call and returns its id.
-func (c *callConn) register(ctx context.Context, result chan<- callResult) (id uint64, err error) {
+// register adds a pending call and returns its id, unless limit calls are pending.
+func (c *callConn) register(result chan<- callResult, limit int) (id uint64, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
 	case c.waiting == nil:
 		return 0, errClosed
-	case len(c.waiting) >= maxCalls && (ctx.Value(urgentKey{}) == nil || len(c.waiting) >= maxCalls+spareCalls):
+	case len(c.waiting) >= limit:
 		return 0, errBusy
 	}
 	c.lastID++

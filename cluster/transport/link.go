@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -62,6 +63,9 @@ type Config struct {
 	// Forbidden as ErrNotMember and NotFound as ErrUnlisted. It must not block or return nil. A
 	// nil Reject always returns Forbidden.
 	Reject func(fsm.NodeID) error
+	// ProbeKinds are the kinds of liveness probes. They may exceed the limit on calls in flight,
+	// so that they get through a saturated connection.
+	ProbeKinds []uint8
 	// Events receives connection events.
 	Events EventListener
 }
@@ -270,7 +274,11 @@ func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint
 	if err != nil {
 		return nil, unsent(err)
 	}
-	return c.call(ctx, kind, group, body)
+	limit := maxCalls
+	if slices.Contains(l.conf.ProbeKinds, kind) {
+		limit += spareCalls
+	}
+	return c.call(ctx, kind, group, body, limit)
 }
 
 // CallAt is like Call for group 0, but uses a new connection to addr and limits the response to
