@@ -297,7 +297,7 @@ func TestReassignmentUsesOneClock(t *testing.T) {
 		})
 		defer s.close()
 		time.Sleep(2 * DefaultReassignAfter)
-		wishes := func() (n int) {
+		targeted := func() (n int) {
 			for _, row := range s.live(0).meta.State().Partitions() {
 				if row.HasTarget(s.nodes[3].id) {
 					n++
@@ -305,11 +305,11 @@ func TestReassignmentUsesOneClock(t *testing.T) {
 			}
 			return n
 		}
-		before := wishes()
+		before := targeted()
 		s.crash(3)
 		s.until("the node is marked down", func() bool { return s.member(3).State == controller.Down })
 		time.Sleep(DefaultReassignAfter / 2)
-		if now := wishes(); now != before || now == 0 {
+		if now := targeted(); now != before || now == 0 {
 			t.Errorf("after half of the reassignment delay, %d of its %d replicas are still assigned to it", now, before)
 		}
 		s.whole(3, 3)

@@ -214,22 +214,22 @@ func TestCopiedDirectory(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		s.crash(2)
-		twin := &simNode{name: "elsewhere", called: "n2", data: filepath.Join(t.TempDir(), "data")}
-		if err := os.CopyFS(twin.data, os.DirFS(s.nodes[2].data)); err != nil {
+		copied := &simNode{name: "elsewhere", called: "n2", data: filepath.Join(t.TempDir(), "data")}
+		if err := os.CopyFS(copied.data, os.DirFS(s.nodes[2].data)); err != nil {
 			t.Fatal(err)
 		}
 		s.start(2)
-		s.nodes = append(s.nodes, twin)
+		s.nodes = append(s.nodes, copied)
 		if err := s.tryStart(3); err == nil || !strings.Contains(err.Error(), "is already running") {
 			t.Errorf("the copy of a node that runs: %v", err)
 		}
-		if twin.node == nil {
+		if copied.node == nil {
 			s.nodes = s.nodes[:3]
 		}
 		s.crash(2)
-		s.nodes[2] = twin
+		s.nodes[2] = copied
 		s.nodes = s.nodes[:3]
-		if twin.node == nil {
+		if copied.node == nil {
 			s.start(2) // allowed now
 		}
 		s.settle()

@@ -112,13 +112,13 @@ func TestReplicasAgree(t *testing.T) {
 }
 
 // atRest checks that the state of every replica in an idle cluster has the reported hash.
-func (s *sim) atRest(told []string) {
+func (s *sim) atRest(reported []string) {
 	s.t.Helper()
 	for _, sn := range s.nodes {
 		for _, r := range sn.node.replicas.All() {
 			r.View(func(m *partition.Machine) {
-				if hash := m.Hash(); hex.EncodeToString(hash[:]) != told[r.ID()] {
-					s.t.Errorf("%s has %x in partition %d, the check reported %s", sn.name, hash, r.ID(), told[r.ID()])
+				if hash := m.Hash(); hex.EncodeToString(hash[:]) != reported[r.ID()] {
+					s.t.Errorf("%s has %x in partition %d, the check reported %s", sn.name, hash, r.ID(), reported[r.ID()])
 				}
 			})
 		}

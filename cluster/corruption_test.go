@@ -321,7 +321,7 @@ func TestTokens(t *testing.T) {
 		h := s.create(1)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if p, err := s.live(1).auth.Authenticate(ctx, s.told.AdminToken); err != nil || p.Role != "admin" {
+		if p, err := s.live(1).auth.Authenticate(ctx, s.tokens.AdminToken); err != nil || p.Role != "admin" {
 			t.Fatalf("%+v, %v", p, err)
 		}
 		_, organizer, err := s.live(2).auth.CreateToken(ctx, "organizer", "h", 0, 0)

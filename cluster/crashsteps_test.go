@@ -91,7 +91,7 @@ func crashAt(t *testing.T, at int, party string) string {
 	now := s.live(0).meta.State().Partitions()[0]
 	kept, made := 0, 0
 	for _, r := range now.Target {
-		if wishes(row, r.Replica) {
+		if isTarget(row, r.Replica) {
 			kept++
 		} else if made++; s.number(r.Replica.Node) != destination {
 			t.Errorf("a replica went to %s", r.Replica.Node)

@@ -27,8 +27,8 @@ func TestRemovedComesBack(t *testing.T) {
 		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
 		s.until("it is removed", func() bool { return s.member(3).State == controller.Left })
 		s.until("its heartbeat is dropped", func() bool {
-			_, told := s.nodes[s.controllerLeader()].node.coordinator.Heartbeats()[id]
-			return !told
+			_, reported := s.nodes[s.controllerLeader()].node.coordinator.Heartbeats()[id]
+			return !reported
 		})
 		s.net.isolate(s.nodes[2].name, true)
 		s.start(3)

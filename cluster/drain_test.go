@@ -105,7 +105,7 @@ func TestDrainSoleVoter(t *testing.T) {
 // TestNotAllAtOnce drains or decommissions all nodes concurrently. At least one must keep serving,
 // and its request must fail.
 func TestNotAllAtOnce(t *testing.T) {
-	for name, tell := range map[string]func(context.Context, *Node) error{
+	for name, change := range map[string]func(context.Context, *Node) error{
 		"drain": func(ctx context.Context, n *Node) error { return n.admin.Drain(ctx, n.ID(), true) },
 		"leave": func(ctx context.Context, n *Node) error { return n.admin.Leave(ctx, n.ID()) },
 	} {
@@ -117,7 +117,7 @@ func TestNotAllAtOnce(t *testing.T) {
 				errs := make([]error, 3)
 				var all sync.WaitGroup
 				for i := range errs {
-					all.Go(func() { errs[i] = tell(t.Context(), s.nodes[i].node) })
+					all.Go(func() { errs[i] = change(t.Context(), s.nodes[i].node) })
 				}
 				all.Wait()
 				serving := 0

@@ -67,7 +67,7 @@ func TestJoinAuthorization(t *testing.T) {
 		}{
 			{"expired token", expired, id, key, fsm.Unauthenticated},
 			{"used-up token", once, id, key, fsm.Forbidden},
-			{"admin token", s.told.AdminToken, id, key, fsm.Forbidden},
+			{"admin token", s.tokens.AdminToken, id, key, fsm.Forbidden},
 			{"expired token, a member's id", expired, victim.Node, key, fsm.Forbidden},
 			{"used-up token, a member's id", once, victim.Node, key, fsm.Forbidden},
 			{"valid token, a member's id", valid, victim.Node, key, fsm.Forbidden},

@@ -40,7 +40,7 @@ func TestStaleViewWithoutQuorum(t *testing.T) {
 				tt.lose(s, (last+1)%3)
 				tt.lose(s, (last+2)%3)
 				for range 2 {
-					checkQuorumLost(t, n, s.told.AdminToken)
+					checkQuorumLost(t, n, s.tokens.AdminToken)
 					time.Sleep(time.Minute)
 				}
 				for _, c := range n.Ready() {
@@ -120,7 +120,7 @@ func TestAuthenticateStale(t *testing.T) {
 		s.crash(1)
 		s.crash(2)
 		time.Sleep(time.Minute)
-		if p, err := s.live(0).auth.AuthenticateStale(t.Context(), s.told.AdminToken); err != nil || p.Role != "admin" {
+		if p, err := s.live(0).auth.AuthenticateStale(t.Context(), s.tokens.AdminToken); err != nil || p.Role != "admin" {
 			t.Errorf("a valid admin token: %+v, %v", p, err)
 		}
 		rejected := func(name, token string) {

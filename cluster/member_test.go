@@ -129,7 +129,7 @@ func TestReassignment(t *testing.T) {
 			n, st := s.nodes[4].node, s.nodes[4].node.meta.State()
 			for _, r := range n.replicas.All() {
 				row, _ := st.Partition(r.ID())
-				if !wishes(row, r.Raft().Replica()) {
+				if !isTarget(row, r.Raft().Replica()) {
 					return false
 				}
 			}
@@ -343,8 +343,8 @@ func testTakeover(t *testing.T, within time.Duration, lose func(s *sim, i int)) 
 	})
 }
 
-// wishes reports whether a replica is in a row's target.
-func wishes(row controller.Partition, name fsm.Replica) bool {
+// isTarget reports whether a replica is in a row's target.
+func isTarget(row controller.Partition, name fsm.Replica) bool {
 	for _, t := range row.Target {
 		if t.Replica == name {
 			return true

@@ -160,22 +160,22 @@ func TestLeaderlessIsLogged(t *testing.T) {
 		})
 		defer s.close()
 		time.Sleep(time.Minute)
-		told := func(what string, want int) {
+		requireLogged := func(what string, want int) {
 			t.Helper()
 			if n := strings.Count(log.String(), what); n != want {
 				t.Errorf("%q was logged %d times, want %d", what, n, want)
 			}
 		}
-		told("no controller leader", 0)
+		requireLogged("no controller leader", 0)
 		s.crash(1)
 		s.crash(2)
 		time.Sleep(time.Minute)
-		told("no controller leader", 1)
+		requireLogged("no controller leader", 1)
 		s.start(1)
 		s.start(2)
 		time.Sleep(time.Minute)
-		told("no controller leader", 1)
-		told("the controller has a leader again", 1)
+		requireLogged("no controller leader", 1)
+		requireLogged("the controller has a leader again", 1)
 	})
 }
 

@@ -130,7 +130,7 @@ func TestStaleAfterRestart(t *testing.T) {
 				}
 			}
 		}
-		var told atomic.Int64
+		var responses atomic.Int64
 		for try := range 6 {
 			time.Sleep(time.Minute)
 			last := time.Now()
@@ -156,7 +156,7 @@ func TestStaleAfterRestart(t *testing.T) {
 						if err != nil {
 							return
 						}
-						told.Add(1)
+						responses.Add(1)
 						if team.Submitted < answers && asked > time.Duration(age) {
 							t.Errorf("%d of %d submissions, read %v after the last, are reported as at most %v old", team.Submitted, answers, asked, time.Duration(age))
 						}
@@ -167,7 +167,7 @@ func TestStaleAfterRestart(t *testing.T) {
 			reads.Wait()
 			w.net.repair()
 		}
-		if told.Load() == 0 {
+		if responses.Load() == 0 {
 			t.Error("the node served no read")
 		}
 	})

@@ -318,12 +318,12 @@ func (s *sim) onFillingDisk(i int) *atomic.Bool {
 // it. No data may be lost either if the newest snapshot is corrupt and its state exists only in
 // memory.
 func TestRecoverOntoFullDisk(t *testing.T) {
-	for name, rotten := range map[string]bool{"whole": false, "rotten": true} {
-		t.Run(name, func(t *testing.T) { recoverOntoFullDisk(t, rotten) })
+	for name, corrupt := range map[string]bool{"intact": false, "corrupt": true} {
+		t.Run(name, func(t *testing.T) { recoverOntoFullDisk(t, corrupt) })
 	}
 }
 
-func recoverOntoFullDisk(t *testing.T, rotten bool) {
+func recoverOntoFullDisk(t *testing.T, corrupt bool) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
@@ -333,7 +333,7 @@ func recoverOntoFullDisk(t *testing.T, rotten bool) {
 		s.settle()
 		n := s.nodes[0].node
 		row := n.meta.State().Partitions()[0]
-		if rotten {
+		if corrupt {
 			s.until("a snapshot is taken", func() bool {
 				g := n.replicas.Get(row.ID).Raft()
 				return g.Snapshot() == nil && g.LastSnapshot() != nil
@@ -359,7 +359,7 @@ func recoverOntoFullDisk(t *testing.T, rotten bool) {
 		full.Store(false)
 		s.settle()
 		s.remembered(h, 1)
-		if sub, err := s.submit(0, h, team(0), "b", "yes", "behind it"); err != nil || sub.Replayed != rotten {
+		if sub, err := s.submit(0, h, team(0), "b", "yes", "behind it"); err != nil || sub.Replayed != corrupt {
 			t.Errorf("the latest submission is now %+v, %v", sub, err)
 		}
 	})

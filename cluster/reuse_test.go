@@ -61,7 +61,7 @@ func TestReplicaIsReused(t *testing.T) {
 		if !gone {
 			t.Error("vacuous test: the target never changed")
 		}
-		if !wishes(table()[at], old) || fewest < 3 {
+		if !isTarget(table()[at], old) || fewest < 3 {
 			t.Errorf("%s had %s, and its new target is %+v; the minimum number of voters was %d", s.nodes[s.number(old.Node)].name, old, table()[at].Target, fewest)
 		}
 		s.remembered(h, 8)

@@ -32,10 +32,10 @@ func TestMain(m *testing.M) {
 // sim is a cluster of complete nodes with real data directories and an in-memory network. It runs
 // in a synctest bubble, so timeouts take no real time.
 type sim struct {
-	t     *testing.T
-	net   *memNet
-	nodes []*simNode
-	told  membership.InitialTokens
+	t      *testing.T
+	net    *memNet
+	nodes  []*simNode
+	tokens membership.InitialTokens
 
 	partitions int
 	stored     func(*simNode) store.Options // nil uses the real file system
@@ -124,14 +124,14 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 		conf.Logger = slog.New(slog.NewTextHandler(s.t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
 	if i > 0 && !sn.bare {
-		conf.Join, conf.JoinToken = []string{cmp.Or(sn.via, s.nodes[0].name)}, s.told.JoinToken
+		conf.Join, conf.JoinToken = []string{cmp.Or(sn.via, s.nodes[0].name)}, s.tokens.JoinToken
 	}
 	if s.tune != nil {
 		s.tune(sn, &conf)
 	}
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
-	node, err := Open(ctx, conf, func(f membership.InitialTokens) error { s.told = f; return nil })
+	node, err := Open(ctx, conf, func(f membership.InitialTokens) error { s.tokens = f; return nil })
 	if err != nil {
 		return nil, nil, errors.Join(err, dir.Close())
 	}

@@ -213,6 +213,6 @@ func TestConnsLeave(t *testing.T) {
 	}
 	conns.Leave()
 	if !last() {
-		t.Error("clients are not told to go elsewhere")
+		t.Error("responses do not close the connection")
 	}
 }

@@ -192,7 +192,7 @@ func (n Node) Recover(ctx context.Context, partitions []fsm.PartitionID, accept 
 	}
 	out := &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}
 	for _, r := range plan {
-		rec := rest.Recovery{Partition: r.Partition, Survivor: r.Survivor.Node, Founder: r.RecreateOn, Last: r.Last, Damaged: r.Damaged, GivenUp: []fsm.NodeID{}}
+		rec := rest.Recovery{Partition: r.Partition, Survivor: r.Survivor.Node, RecreateOn: r.RecreateOn, Last: r.Last, Damaged: r.Damaged, GivenUp: []fsm.NodeID{}}
 		for _, g := range r.Fenced {
 			rec.GivenUp = append(rec.GivenUp, g.Node)
 		}

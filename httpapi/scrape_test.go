@@ -39,7 +39,7 @@ func TestManyScrapes(t *testing.T) {
 						w := httptest.NewRecorder()
 						h.ServeHTTP(w, r)
 						if got := gauge(t, w); got < ms || got > ms+250 {
-							t.Errorf("who asked at %d ms was told what was true at %d", ms, got)
+							t.Errorf("a request at %d ms got the metrics of %d ms", ms, got)
 						}
 					}()
 					time.Sleep(time.Millisecond)

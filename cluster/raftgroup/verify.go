@@ -6,7 +6,8 @@ import "github.com/hashicorp/raft"
 // snapshot and the log.
 func VerifyStorage(log raft.LogStore, snaps interface {
 	Verify(first, last uint64) error
-}) error {
+},
+) error {
 	first, err := log.FirstIndex()
 	if err != nil {
 		return err

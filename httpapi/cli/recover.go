@@ -82,7 +82,7 @@ If they are permanently lost, run this command again with --accept-loss.` + empt
 func emptied(out *rest.Recoveries, one, many string) string {
 	n := 0
 	for _, r := range out.Recoveries {
-		if r.Founder != "" {
+		if r.RecreateOn != "" {
 			n++
 		}
 	}
@@ -106,8 +106,8 @@ func recoveryTable(all []rest.Recovery, name map[fsm.NodeID]string) *table {
 		if r.Damaged {
 			from += ", damaged"
 		}
-		if r.Founder != "" {
-			from = "none, recreated on " + nameOf(name, r.Founder)
+		if r.RecreateOn != "" {
+			from = "none, recreated on " + nameOf(name, r.RecreateOn)
 		}
 		t.add(strconv.Itoa(int(r.Partition)), from, strconv.FormatUint(r.Last, 10), strings.Join(gone, " "))
 	}

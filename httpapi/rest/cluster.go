@@ -78,7 +78,7 @@ type Node struct {
 	Zone       string     `json:"zone,omitempty"`
 	State      string     `json:"state" enum:"alive,suspect,down,unreachable,draining,left"`
 	Duty       string     `json:"duty,omitempty" enum:"draining,leaving"` // the admin state; absent if it is serving
-	Slow       bool       `json:"slow,omitempty"` // barred from leading because of its disk, CPU or clock
+	Slow       bool       `json:"slow,omitempty"`                         // barred from leading because of its disk, CPU or clock
 	Controller string     `json:"controller" enum:"leader,voter,non_voter"`
 	Version    string     `json:"version"`
 	Load       *Load      `json:"load,omitempty"`
@@ -91,7 +91,7 @@ type Load struct {
 	CPU        float64 `json:"cpu"`           // cores in use
 	QueueDepth int     `json:"queue_depth"`   // submissions waiting
 	QueueWait  float64 `json:"queue_wait_ms"` // the longest wait since the previous heartbeat
-	AgeMS      int64   `json:"age_ms"` // since the heartbeat
+	AgeMS      int64   `json:"age_ms"`        // since the heartbeat
 }
 
 // NewLeader is the body of a transfer.
@@ -133,7 +133,7 @@ type Partitions struct {
 
 // Recover is a request for unsafe recovery.
 type Recover struct {
-	Partitions []fsm.PartitionID `json:"partitions,omitempty"` // empty: all that have lost their quorum
+	Partitions []fsm.PartitionID `json:"partitions,omitempty"`  // empty: all that have lost their quorum
 	AcceptLoss bool              `json:"accept_loss,omitempty"` // if false, the response is only the plan
 }
 
@@ -146,12 +146,12 @@ type Recoveries struct {
 // Recovery describes one partition's recovery. It continues from a surviving replica, or is
 // recreated empty if there is none.
 type Recovery struct {
-	Partition fsm.PartitionID `json:"partition"`
-	Survivor  fsm.NodeID      `json:"survivor,omitempty"`
-	Founder   fsm.NodeID      `json:"founder,omitempty"` // set instead of Survivor: all teams and submissions are lost
-	Last      uint64          `json:"last"`              // index of the survivor's newest log entry
-	Damaged   bool            `json:"damaged,omitempty"` // the survivor's data is corrupt, so entries before Last may be missing
-	GivenUp   []fsm.NodeID    `json:"given_up"` // the nodes whose replicas are fenced
+	Partition  fsm.PartitionID `json:"partition"`
+	Survivor   fsm.NodeID      `json:"survivor,omitempty"`
+	RecreateOn fsm.NodeID      `json:"founder,omitempty"` // set instead of Survivor: all teams and submissions are lost
+	Last       uint64          `json:"last"`              // index of the survivor's newest log entry
+	Damaged    bool            `json:"damaged,omitempty"` // the survivor's data is corrupt, so entries before Last may be missing
+	GivenUp    []fsm.NodeID    `json:"given_up"`          // the nodes whose replicas are fenced
 }
 
 // NewCheckpoint is a request for a consistency check.
