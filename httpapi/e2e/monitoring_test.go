@@ -87,6 +87,13 @@ func TestPrometheus(t *testing.T) {
 	eventually(t, scrapedWithin, "all nodes are scraped", func() error { return p.is(`sum(up{job="cairn"})`, "3") })
 	eventually(t, scrapedWithin, "every verdict is known at 0", func() error { return p.is(`sum(cairn_submissions_total)`, "0") })
 
+	// The panel of leader changes needs one after the first scrape; the initial balancing may be over by then.
+	for _, node := range []string{c.Name(0), c.Name(1)} {
+		eventually(t, electWithin, "a leadership transfer", func() error {
+			_, err := c.admin().Admin().Transfer(t.Context(), 0, node)
+			return err
+		})
+	}
 	sent := c.playForPrometheus()
 	for verdict, n := range sent {
 		expr := fmt.Sprintf("sum(cairn_submissions_total{verdict=%q})", verdict)
