@@ -18,7 +18,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"runtime"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/prometheus/client_golang/prometheus"
@@ -56,7 +55,6 @@ type Observer interface {
 func Run(ctx context.Context, conf Config, observer Observer) error {
 	// Set GOMEMLIMIT to 90% of the cgroup's memory limit, unless the operator has set it.
 	memlimit.Set() //nolint:errcheck // without cgroups there is no limit to apply
-	defer runtime.KeepAlive(ballast())
 	for {
 		switch err := serve(ctx, conf, observer); {
 		case !errors.Is(err, errRestart):
