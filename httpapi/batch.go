@@ -16,7 +16,7 @@ import (
 
 // batchSubmissions imports a stream of submissions.
 func (a *api) batchSubmissions(c *call) error {
-	im, err := c.session.Import(c.ctx)
+	im, err := c.session.Play().Import(c.ctx)
 	// The client of a streamed batch retries lines on the same stream. A replay
 	// instead makes many short requests, and should not pay for this check on each.
 	if err == nil && streamed(c.r) {
@@ -83,7 +83,7 @@ func (a *api) batchTeams(c *call) error {
 	if err != nil {
 		return err
 	}
-	im, err := c.session.Import(c.ctx)
+	im, err := c.session.Play().Import(c.ctx)
 	if err != nil {
 		return err
 	}

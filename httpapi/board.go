@@ -45,7 +45,7 @@ func (a *api) getLeaderboard(c *call) error {
 		return err
 	}
 	// A token holds a rank key, which has no meaning under another ranking.
-	ranking, err := c.session.Ranking(c.ctx, token != "" && query.Consistency != Stale)
+	ranking, err := c.session.Standings().Ranking(c.ctx, token != "" && query.Consistency != Stale)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (a *api) getLeaderboard(c *call) error {
 	if query.After, err = list.placePosition(token); err != nil {
 		return err
 	}
-	page, err := c.session.Leaderboard(c.ctx, query)
+	page, err := c.session.Standings().Leaderboard(c.ctx, query)
 	if err != nil {
 		return err
 	}

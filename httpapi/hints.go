@@ -44,7 +44,7 @@ func postHint(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	h, err := c.session.TakeHint(c.ctx, key, in.Clue, in.Hint, in.Player)
+	h, err := c.session.Play().TakeHint(c.ctx, key, in.Clue, in.Hint, in.Player)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func postAdjustment(c *call) error {
 	if err != nil {
 		return err
 	}
-	a, err := c.session.Adjust(c.ctx, key, fsmgame.Adjust{Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason})
+	a, err := c.session.Teams().Adjust(c.ctx, key, fsmgame.Adjust{Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason})
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func deleteAdjustment(c *call) error {
 	if err != nil {
 		return fsm.Errorf(fsm.NotFound, "there is no adjustment %.20q", param)
 	}
-	a, err := c.session.Undo(c.ctx, key, uint32(id), c.r.URL.Query().Get("reason"))
+	a, err := c.session.Teams().Undo(c.ctx, key, uint32(id), c.r.URL.Query().Get("reason"))
 	if err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func getTimeline(c *call) error {
 	if err != nil {
 		return err
 	}
-	entries, err := c.session.Timeline(c.ctx, after, p.size+1, cons)
+	entries, err := c.session.Teams().Timeline(c.ctx, after, p.size+1, cons)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func (a *api) encodeHunt(c *call, v *game.HuntView) ([]byte, error) {
 
 func (a *api) postHunt(c *call) error {
 	return c.withBody(func(document []byte) error {
-		v, created, err := c.session.CreateHunt(c.ctx, document)
+		v, created, err := c.session.Hunts().CreateHunt(c.ctx, document)
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (a *api) putHunt(c *call) error {
 		return err
 	}
 	return c.withBody(func(document []byte) error {
-		v, err := c.session.PutHunt(c.ctx, version, document)
+		v, err := c.session.Hunts().PutHunt(c.ctx, version, document)
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ func (a *api) putHunt(c *call) error {
 }
 
 func (a *api) getHunt(c *call) error {
-	v := c.session.Hunt()
+	v := c.session.Hunts().Hunt()
 	if tag := eTag(v.Version, v.Incarnation); notModified(c.r.Header.Get("If-None-Match"), tag) {
 		c.w.Header().Set("ETag", tag)
 		c.w.Header().Set("Vary", "Authorization")
@@ -91,7 +91,7 @@ func (a *api) getHunts(c *call) error {
 	if err != nil {
 		return err
 	}
-	views, more, err := c.session.ListHunts(c.ctx, fsm.HuntID(from), p.size)
+	views, more, err := c.session.Hunts().ListHunts(c.ctx, fsm.HuntID(from), p.size)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (a *api) postHuntState(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	v, err := c.session.SetHuntState(c.ctx, in.State, in.Reason)
+	v, err := c.session.Hunts().SetHuntState(c.ctx, in.State, in.Reason)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (a *api) postHuntState(c *call) error {
 }
 
 func (a *api) deleteHunt(c *call) error {
-	if err := c.session.DeleteHunt(c.ctx); err != nil {
+	if err := c.session.Hunts().DeleteHunt(c.ctx); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)
@@ -127,7 +127,7 @@ func (a *api) getStats(c *call) error {
 	if err != nil {
 		return err
 	}
-	stats, err := c.session.Stats(c.ctx, cons)
+	stats, err := c.session.Standings().Stats(c.ctx, cons)
 	if err != nil {
 		return err
 	}

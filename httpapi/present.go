@@ -94,7 +94,12 @@ func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
 }
 
 func restClue(c *game.ClueView) rest.Clue {
+	state := "open"
+	if c.SolvedAt != 0 {
+		state = "solved"
+	}
 	return rest.Clue{
+		State: state, Kinds: []string{"text"},
 		ID: c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
 		Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts), SolvedAt: optionalTime(c.SolvedAt),
 		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint),
@@ -118,6 +123,7 @@ func restHunt(v *game.HuntView) rest.Hunt {
 		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
 		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
 		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
+		Registration: v.Registration,
 	}
 	if v.Warnings != nil {
 		out.Warnings = convert(v.Warnings, restProblem)

@@ -28,7 +28,7 @@ func (a *api) postSubmission(c *call) error {
 		return err
 	}
 	begin := time.Now() // excludes the upload of the body
-	s, err := c.session.Submit(c.ctx, key, in.Clue, in.Answer, in.Player)
+	s, err := c.session.Play().Submit(c.ctx, key, in.Clue, in.Answer, in.Player)
 	if _, malformed := errors.AsType[*game.FieldError](err); !malformed {
 		a.metrics.submitted(c, s, err, time.Since(begin))
 		c.counted = true
@@ -53,7 +53,7 @@ func (a *api) getSubmissions(c *call) error {
 	if err != nil {
 		return err
 	}
-	rows, err := c.session.Submissions(c.ctx, below, p.size, cons)
+	rows, err := c.session.Play().Submissions(c.ctx, below, p.size, cons)
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func (a *api) postTeam(c *call) error {
 		return err
 	}
 	header := c.w.Header().Clone()
-	out, err := c.session.Register(c.ctx, game.Registration{
+	out, err := c.session.Teams().Register(c.ctx, game.Registration{
 		NewTeam: team, Code: in.RegistrationCode, Key: key, Replayable: c.r.Header.Get(keyHeader) != "",
 		Charge: func() (func(), error) { return a.limits.register(c) },
 	})
@@ -61,7 +61,7 @@ func (a *api) getTeams(c *call) error {
 	if err != nil {
 		return err
 	}
-	teams, err := c.session.Teams(c.ctx, fsm.TeamID(from), p.size+1, cons)
+	teams, err := c.session.Teams().List(c.ctx, fsm.TeamID(from), p.size+1, cons)
 	if err != nil {
 		return err
 	}
@@ -82,14 +82,14 @@ func (a *api) getTeam(c *call) error {
 	if err != nil {
 		return err
 	}
-	t, err := c.session.Team(c.ctx, cons)
+	t, err := c.session.Teams().Team(c.ctx, cons)
 	if err != nil {
 		return err
 	}
 	out := restTeam(t)
 	out.Clues = convert(t.Clues, restTeamClue)
 	if withRank {
-		if out.Rank, err = c.session.Rank(c.ctx, t, cons); err != nil {
+		if out.Rank, err = c.session.Standings().Rank(c.ctx, t, cons); err != nil {
 			return err
 		}
 	}
@@ -101,7 +101,7 @@ func (a *api) getClues(c *call) error {
 	if err != nil {
 		return err
 	}
-	clues, rounds, err := c.session.Clues(c.ctx, cons)
+	clues, rounds, err := c.session.Play().Clues(c.ctx, cons)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (a *api) patchTeam(c *call) error {
 	if err != nil {
 		return err
 	}
-	t, err := c.session.PatchTeam(c.ctx, patch)
+	t, err := c.session.Teams().PatchTeam(c.ctx, patch)
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (a *api) postTeamToken(c *call) error {
 	if err != nil {
 		return err
 	}
-	out, err := c.session.RotateToken(c.ctx, key)
+	out, err := c.session.Teams().RotateToken(c.ctx, key)
 	if err != nil {
 		return err
 	}

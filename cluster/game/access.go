@@ -35,11 +35,11 @@ const (
 	AccessOpen Access = iota
 	// AccessToken needs a valid token of any role.
 	AccessToken
-	// AccessList admits everyone; Session.ListHunts filters by caller.
+	// AccessList admits everyone; Hunts.ListHunts filters by caller.
 	AccessList
 	// AccessRead admits everyone to a public hunt, and its teams and organizers to a private one.
 	AccessRead
-	// AccessRegister admits everyone; Session.Register applies the hunt's settings.
+	// AccessRegister admits everyone; Teams.Register applies the hunt's settings.
 	AccessRegister
 	// AccessTeam admits the team itself and the hunt's organizers.
 	AccessTeam
@@ -48,7 +48,7 @@ const (
 	AccessPlay
 	// AccessOrganize admits the hunt's organizers.
 	AccessOrganize
-	// AccessCreate admits any organizer; Session.CreateHunt checks the hunt's id.
+	// AccessCreate admits any organizer; Hunts.CreateHunt checks the hunt's id.
 	AccessCreate
 	// AccessAdmin admits admins only.
 	AccessAdmin
@@ -105,8 +105,8 @@ type Request struct {
 }
 
 // Session is an authorized Request, bound to one incarnation of its hunt. Its
-// methods are the operations of the game; each names the Access that the session
-// must have been opened with. A session is not safe for concurrent use.
+// operations are in Hunts, Teams, Play and Standings. A session is not safe for
+// concurrent use.
 type Session struct {
 	service *Service
 	store   *Store

@@ -12,7 +12,7 @@ import (
 
 // Adjust applies an organizer's correction to the request's team, once per
 // idempotency key. The session supplies the envelope. It needs AccessOrganize.
-func (s *Session) Adjust(ctx context.Context, key string, cmd fsmgame.Adjust) (*fsmgame.Adjustment, error) {
+func (s Teams) Adjust(ctx context.Context, key string, cmd fsmgame.Adjust) (*fsmgame.Adjustment, error) {
 	if err := s.requireTeam(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (s *Session) Adjust(ctx context.Context, key string, cmd fsmgame.Adjust) (*
 
 // Undo reverses an adjustment of the request's team. Repeating it has no effect.
 // The reason is optional. It needs AccessOrganize.
-func (s *Session) Undo(ctx context.Context, key string, id uint32, reason string) (*fsmgame.Adjustment, error) {
+func (s Teams) Undo(ctx context.Context, key string, id uint32, reason string) (*fsmgame.Adjustment, error) {
 	if err := cmp.Or(s.requireTeam(AccessOrganize), checkReason(reason)); err != nil {
 		return nil, err
 	}
@@ -40,7 +40,7 @@ func (s *Session) Undo(ctx context.Context, key string, id uint32, reason string
 }
 
 // Timeline returns a page of the team's events; see Store.Timeline. It needs AccessTeam.
-func (s *Session) Timeline(ctx context.Context, after uint32, limit int, c engine.Consistency) ([]fsmgame.Entry, error) {
+func (s Teams) Timeline(ctx context.Context, after uint32, limit int, c engine.Consistency) ([]fsmgame.Entry, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}

@@ -62,7 +62,7 @@ func (s *Store) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c 
 	return rank, age, err
 }
 
-// Teams returns up to limit teams with ids greater than after, in order of id.
+// List returns up to limit teams with ids greater than after, in order of id.
 func (s *Store) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
 	return paginate(limit, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
 		if last != nil {

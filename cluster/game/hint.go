@@ -63,7 +63,7 @@ type TakenHint struct {
 // TakeHint reveals a hint of an unlocked clue, and charges the team for it once.
 // Before the hint is available the error is HintNotAvailable. The player's name is
 // optional. It needs AccessTeam.
-func (s *Session) TakeHint(ctx context.Context, key string, clue fsm.ClueID, hint, player string) (*TakenHint, error) {
+func (s Play) TakeHint(ctx context.Context, key string, clue fsm.ClueID, hint, player string) (*TakenHint, error) {
 	if !fsm.ValidID(hint) {
 		return nil, invalid("hint", "must be the id of a hint")
 	}
@@ -100,7 +100,7 @@ func (s *Session) requireBegun(ctx context.Context) error {
 	if started(&s.hunt.Hunt, s.hunt.Document.StartsAt, s.service.meta.Now(), false) {
 		return nil
 	}
-	t, err := s.Team(ctx, engine.Default)
+	t, err := s.Teams().Team(ctx, engine.Default)
 	if err == nil && !begun(s.hunt, t, s.service.meta.Now()) {
 		return fsm.Errorf(fsm.HuntNotOpen, "the hunt has not started")
 	}

@@ -43,7 +43,7 @@ func listHunts(ctx context.Context, s *Service, limit int) ([]HuntView, error) {
 	if err != nil {
 		return nil, err
 	}
-	page, _, err := session.ListHunts(ctx, "", limit)
+	page, _, err := session.Hunts().ListHunts(ctx, "", limit)
 	return page, err
 }
 

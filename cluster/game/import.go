@@ -25,7 +25,7 @@ type Import struct {
 }
 
 // Import starts an import. It needs AccessOrganize.
-func (s *Session) Import(ctx context.Context) (*Import, error) {
+func (s Play) Import(ctx context.Context) (*Import, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}

@@ -76,7 +76,7 @@ type LeaderboardPage struct {
 // Ranking identifies the meaning of the hunt's rank keys; a cursor is valid only
 // under the ranking that issued it. With fresh set, it includes every acknowledged
 // edit. It needs AccessRead.
-func (s *Session) Ranking(ctx context.Context, fresh bool) (string, error) {
+func (s Standings) Ranking(ctx context.Context, fresh bool) (string, error) {
 	if fresh {
 		if err := s.refresh(ctx); err != nil {
 			return "", err
@@ -95,7 +95,7 @@ func rankingOf(doc *hunt.Document) string {
 // Leaderboard returns a page of the leaderboard; the session sets q.Version. Only
 // an organizer's strong read bypasses the cache, and only an authenticated caller
 // may read strongly. It needs AccessRead.
-func (s *Session) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardPage, error) {
+func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardPage, error) {
 	q.Version = s.hunt.Version
 	if q.Consistency == engine.Strong {
 		if s.req.Who == nil {
@@ -133,7 +133,7 @@ func (s *Session) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardPa
 // cachedBoard returns the hunt's cached leaderboard. A strong read waits for the
 // next fetch: anyone may be able to register a team, so a team's token must not be
 // enough to trigger a read of all partitions.
-func (s *Session) cachedBoard(ctx context.Context, whole bool, c engine.Consistency) (*Leaderboard, CacheResult, error) {
+func (s Standings) cachedBoard(ctx context.Context, whole bool, c engine.Consistency) (*Leaderboard, CacheResult, error) {
 	boards := s.service.boards
 	key := boardKey{incarnation: s.ref.Incarnation, ranking: rankingOf(s.hunt.Document), whole: whole, stale: c == engine.Stale}
 	if c == engine.Strong {
@@ -181,7 +181,7 @@ func (s *Store) leaderboard(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*
 // Rank returns the rank of a team that Session.Team returned, or 0 if it is not
 // listed. It is exact for organizers. For others it is the team's rank among the
 // other teams of the cached leaderboard.
-func (s *Session) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consistency) (int, error) {
+func (s Standings) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consistency) (int, error) {
 	if !t.Listed {
 		return 0, nil
 	}

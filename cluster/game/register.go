@@ -69,7 +69,7 @@ type TeamWithToken struct {
 // Register creates a team, or returns the one that an earlier call with the same
 // key created. Callers other than organizers are subject to the hunt's
 // registration settings. It needs AccessRegister.
-func (s *Session) Register(ctx context.Context, r Registration) (*TeamWithToken, error) {
+func (s Teams) Register(ctx context.Context, r Registration) (*TeamWithToken, error) {
 	// A player needs the current settings. The hunt is loaded after validation, so
 	// that a validation error does not reveal a private hunt.
 	by, load := byPlayer, s.refresh
@@ -95,7 +95,7 @@ func (s *Session) Register(ctx context.Context, r Registration) (*TeamWithToken,
 	if by == byOrganizer {
 		return s.service.createTeam(ctx, s.ref, admission.Player, cmd)
 	}
-	return (&selfRegistration{s, r, cmd}).run(ctx)
+	return (&selfRegistration{s.Session, r, cmd}).run(ctx)
 }
 
 func (t *NewTeam) clean() error {

@@ -51,21 +51,21 @@ func TestOperationsCheckRoles(t *testing.T) {
 	}
 	errOf := func(_ any, err error) error { return err }
 	for name, err := range map[string]error{
-		"Team":         errOf(session.Team(ctx, engine.Default)),
-		"Teams":        errOf(session.Teams(ctx, "", 1, engine.Default)),
-		"Submit":       errOf(session.Submit(ctx, "k", "a", "yes", "")),
-		"Submissions":  errOf(session.Submissions(ctx, 0, 1, engine.Default)),
-		"PatchTeam":    errOf(session.PatchTeam(ctx, fsmgame.PatchTeam{})),
-		"RotateToken":  errOf(session.RotateToken(ctx, "k")),
-		"TakeHint":     errOf(session.TakeHint(ctx, "k", "a", "h", "")),
-		"Adjust":       errOf(session.Adjust(ctx, "k", fsmgame.Adjust{})),
-		"Undo":         errOf(session.Undo(ctx, "k", 1, "")),
-		"Timeline":     errOf(session.Timeline(ctx, 0, 1, engine.Default)),
-		"Import":       errOf(session.Import(ctx)),
-		"Stats":        errOf(session.Stats(ctx, engine.Default)),
-		"PutHunt":      errOf(session.PutHunt(ctx, 1, []byte(testHunt))),
-		"SetHuntState": errOf(session.SetHuntState(ctx, "closed", "")),
-		"DeleteHunt":   session.DeleteHunt(ctx),
+		"Team":         errOf(session.Teams().Team(ctx, engine.Default)),
+		"Teams":        errOf(session.Teams().List(ctx, "", 1, engine.Default)),
+		"Submit":       errOf(session.Play().Submit(ctx, "k", "a", "yes", "")),
+		"Submissions":  errOf(session.Play().Submissions(ctx, 0, 1, engine.Default)),
+		"PatchTeam":    errOf(session.Teams().PatchTeam(ctx, fsmgame.PatchTeam{})),
+		"RotateToken":  errOf(session.Teams().RotateToken(ctx, "k")),
+		"TakeHint":     errOf(session.Play().TakeHint(ctx, "k", "a", "h", "")),
+		"Adjust":       errOf(session.Teams().Adjust(ctx, "k", fsmgame.Adjust{})),
+		"Undo":         errOf(session.Teams().Undo(ctx, "k", 1, "")),
+		"Timeline":     errOf(session.Teams().Timeline(ctx, 0, 1, engine.Default)),
+		"Import":       errOf(session.Play().Import(ctx)),
+		"Stats":        errOf(session.Standings().Stats(ctx, engine.Default)),
+		"PutHunt":      errOf(session.Hunts().PutHunt(ctx, 1, []byte(testHunt))),
+		"SetHuntState": errOf(session.Hunts().SetHuntState(ctx, "closed", "")),
+		"DeleteHunt":   session.Hunts().DeleteHunt(ctx),
 	} {
 		if fsm.KindOf(err) != fsm.Forbidden {
 			t.Errorf("%s returned %v, want Forbidden", name, err)

@@ -24,7 +24,7 @@ const (
 // Team returns the request's team as the caller may see it: without clues if the
 // hunt has not begun for it or it is disqualified, and with Meta for organizers
 // only. A cooldown that has ended is omitted. It needs AccessTeam.
-func (s *Session) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, error) {
+func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}
@@ -105,8 +105,8 @@ type ClueView struct {
 
 // Clues returns the team's unlocked clues and the rounds that contain them. It
 // needs AccessTeam, and is Forbidden to a disqualified team.
-func (s *Session) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, []Round, error) {
-	t, err := s.Team(ctx, c)
+func (s Play) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, []Round, error) {
+	t, err := s.Teams().Team(ctx, c)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -133,8 +133,8 @@ func (s *Session) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, 
 	return clues, slices.DeleteFunc(slices.Clone(s.hunt.summary.Rounds), func(r Round) bool { return !unlocked[r.ID] }), nil
 }
 
-// Teams returns up to limit teams with ids greater than after. It needs AccessOrganize.
-func (s *Session) Teams(ctx context.Context, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, error) {
+// List returns up to limit teams with ids greater than after. It needs AccessOrganize.
+func (s Teams) List(ctx context.Context, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (s *Session) Teams(ctx context.Context, after fsm.TeamID, limit int, c engi
 
 // PatchTeam changes the fields of the request's team that are set in patch. The
 // session supplies the hunt and team. It needs AccessOrganize.
-func (s *Session) PatchTeam(ctx context.Context, patch fsmgame.PatchTeam) (*fsmgame.Team, error) {
+func (s Teams) PatchTeam(ctx context.Context, patch fsmgame.PatchTeam) (*fsmgame.Team, error) {
 	if err := cmp.Or(cleanPatch(&patch), s.requireTeam(AccessOrganize)); err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func cleanPatch(p *fsmgame.PatchTeam) (err error) {
 
 // RotateToken revokes the team's tokens and returns a new one. A retry with the
 // same idempotency key returns the same token. It needs AccessOrganize.
-func (s *Session) RotateToken(ctx context.Context, key string) (*TeamWithToken, error) {
+func (s Teams) RotateToken(ctx context.Context, key string) (*TeamWithToken, error) {
 	if err := s.requireTeam(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -194,7 +194,7 @@ func (s *Session) envelope(key string) partition.Envelope {
 
 // Submit judges and records the team's answer to a clue, once per idempotency
 // key. The player's name is optional. It needs AccessPlay.
-func (s *Session) Submit(ctx context.Context, key string, clue fsm.ClueID, answer, player string) (*fsmgame.Submission, error) {
+func (s Play) Submit(ctx context.Context, key string, clue fsm.ClueID, answer, player string) (*fsmgame.Submission, error) {
 	if err := cmp.Or(checkAnswer(clue, answer), cleanPlayer(&player), s.requireTeam(AccessPlay)); err != nil {
 		return nil, err
 	}
@@ -204,7 +204,7 @@ func (s *Session) Submit(ctx context.Context, key string, clue fsm.ClueID, answe
 }
 
 // Submissions returns a page of the team's history; see Store.Submissions. It needs AccessTeam.
-func (s *Session) Submissions(ctx context.Context, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, error) {
+func (s Play) Submissions(ctx context.Context, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}

@@ -22,13 +22,14 @@ const (
 
 // Summary is the part of a hunt's document that readers of the hunt may see.
 type Summary struct {
-	Title       string
-	Description string
-	Public      bool
-	StartsAt    fsm.Time // 0 if unset
-	EndsAt      fsm.Time // 0 if unset
-	Ranking     []string
-	Rounds      []Round
+	Title        string
+	Description  string
+	Public       bool
+	StartsAt     fsm.Time // 0 if unset
+	EndsAt       fsm.Time // 0 if unset
+	Ranking      []string
+	Rounds       []Round
+	Registration string // closed, open, or code: open with a registration code
 }
 
 // Round is the visible part of a round.
@@ -60,7 +61,18 @@ func summarize(d *hunt.Document) *summary {
 	return &summary{initial: roundsOf(d.InitialRounds()), Summary: Summary{
 		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
+		Registration: registrationOf(d),
 	}}
+}
+
+func registrationOf(d *hunt.Document) string {
+	switch {
+	case !d.OpenRegistration:
+		return "closed"
+	case d.RegistrationCode != "":
+		return "code"
+	}
+	return "open"
 }
 
 func roundsOf(rounds []hunt.Round) []Round {
@@ -81,7 +93,7 @@ func (s *summary) size() int {
 }
 
 // view hides what the caller may not see: the reason, and rounds that are locked at the start.
-func (s *Session) view(entry *controller.Hunt, sum *summary) HuntView {
+func (s Hunts) view(entry *controller.Hunt, sum *summary) HuntView {
 	v := HuntView{
 		HuntRef: fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
 		Version: entry.Version, State: entry.State, Summary: sum.Summary, Stable: true,
@@ -98,7 +110,7 @@ func (s *Session) view(entry *controller.Hunt, sum *summary) HuntView {
 }
 
 // fullView is view plus the document, for organizers.
-func (s *Session) fullView(h *Hunt) *HuntView {
+func (s Hunts) fullView(h *Hunt) *HuntView {
 	v := s.view(&h.Hunt, h.summary)
 	if s.organizes() {
 		v.Document = h.JSON
@@ -114,13 +126,13 @@ func started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
 }
 
 // Hunt returns the session's hunt. It needs AccessRead.
-func (s *Session) Hunt() *HuntView { return s.fullView(s.hunt) }
+func (s Hunts) Hunt() *HuntView { return s.fullView(s.hunt) }
 
 // ListHunts returns up to limit hunts that the caller may see, with ids greater
 // than after, and whether more follow. It needs AccessList. Anonymous callers are
 // served from this node's copy of the catalog. If the deadline passes, the error is
 // Unavailable, and a retry continues from the summaries that were cached.
-func (s *Session) ListHunts(ctx context.Context, after fsm.HuntID, limit int) (page []HuntView, more bool, err error) {
+func (s Hunts) ListHunts(ctx context.Context, after fsm.HuntID, limit int) (page []HuntView, more bool, err error) {
 	if err := s.checkToken(ctx, s.req.Consistency); err != nil {
 		return nil, false, err
 	}
@@ -156,7 +168,7 @@ func (s *Session) ListHunts(ctx context.Context, after fsm.HuntID, limit int) (p
 
 // CreateHunt creates a hunt from a JSON document, which it does not retain.
 // Repeating it returns created false. It needs AccessCreate.
-func (s *Session) CreateHunt(ctx context.Context, document []byte) (view *HuntView, created bool, err error) {
+func (s Hunts) CreateHunt(ctx context.Context, document []byte) (view *HuntView, created bool, err error) {
 	if err := s.require(AccessCreate); err != nil {
 		return nil, false, err
 	}
@@ -178,7 +190,7 @@ func (s *Session) CreateHunt(ctx context.Context, document []byte) (view *HuntVi
 
 // PutHunt replaces the hunt's document if the hunt has version ifVersion. It
 // does not retain the document, and needs AccessOrganize.
-func (s *Session) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (*HuntView, error) {
+func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (*HuntView, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -211,7 +223,7 @@ func warningsOf(doc *hunt.Document) hunt.Problems {
 
 // SetHuntState sets the hunt's state to draft, open, paused or closed. The reason
 // is optional. It needs AccessOrganize.
-func (s *Session) SetHuntState(ctx context.Context, state, reason string) (*HuntView, error) {
+func (s Hunts) SetHuntState(ctx context.Context, state, reason string) (*HuntView, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -229,7 +241,7 @@ func (s *Session) SetHuntState(ctx context.Context, state, reason string) (*Hunt
 }
 
 // DeleteHunt deletes the hunt and its teams. It needs AccessOrganize.
-func (s *Session) DeleteHunt(ctx context.Context) error {
+func (s Hunts) DeleteHunt(ctx context.Context) error {
 	if err := s.require(AccessOrganize); err != nil {
 		return err
 	}
@@ -237,7 +249,7 @@ func (s *Session) DeleteHunt(ctx context.Context) error {
 }
 
 // Stats returns the hunt's counters. It needs AccessOrganize.
-func (s *Session) Stats(ctx context.Context, c engine.Consistency) (*fsmgame.Stats, error) {
+func (s Standings) Stats(ctx context.Context, c engine.Consistency) (*fsmgame.Stats, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}

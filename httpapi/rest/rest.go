@@ -48,12 +48,20 @@ type Hunt struct {
 	// Warnings lists what the document does that its author may not expect, at most 100.
 	// It is present only in the response to a create or an update.
 	Warnings []FieldError `json:"warnings,omitzero"`
+
+	URL          string     `json:"url,omitempty"`                        // of the player app; present if the node has a public URL
+	Registration string     `json:"registration" enum:"closed,open,code"` // code: open with a registration code
+	FinishClue   fsm.ClueID `json:"finish_clue,omitempty"`                // for organizers
+	Clock        *Clock     `json:"clock,omitempty"`
+	Map          *Map       `json:"map,omitempty"` // for teams and organizers
 }
 
 // Round is a round's public view.
 type Round struct {
 	ID    string `json:"id"`
 	Title string `json:"title"`
+
+	Description string `json:"description,omitempty"` // Markdown
 }
 
 // Hunts is a page of hunts.
@@ -76,6 +84,10 @@ type NewTeam struct {
 	Division string     `json:"division,omitempty"`
 	// RegistrationCode is required of a team that registers itself if the hunt has one.
 	RegistrationCode string `json:"registration_code,omitempty"`
+
+	// StartsAt and TimeLimit, a Go duration, override the hunt's clock. Only organizers may set them.
+	StartsAt  *fsm.Time `json:"starts_at,omitempty"`
+	TimeLimit string    `json:"time_limit,omitempty"`
 }
 
 // TeamCreated is the response to NewTeam and to a token rotation. Token is absent when a
@@ -110,6 +122,11 @@ type Team struct {
 	Penalty    string          `json:"penalty,omitempty"` // total time penalty, as a Go duration
 	Rank       int             `json:"rank,omitempty"`
 	Clues      []TeamClue      `json:"clues,omitzero"`
+
+	JoinCode  string     `json:"join_code,omitempty"`  // for the team itself and organizers
+	StartsAt  *fsm.Time  `json:"starts_at,omitempty"`  // the team's own start, assigned or taken
+	TimeLimit string     `json:"time_limit,omitempty"` // the team's own limit, as a Go duration
+	Clock     *TeamClock `json:"clock,omitempty"`      // present in the response for a single team
 }
 
 // TeamClue is a team's state of one unlocked clue.
@@ -152,6 +169,23 @@ type Clue struct {
 	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`
 	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"` // the end of a running cooldown
 	Hints         []Hint     `json:"hints"`
+
+	State string `json:"state" enum:"open,pending,solved,skipped,closed"` // pending: a photo awaits a judge
+	// Kinds lists the kinds of guess that the clue takes. A regex answer appears as text.
+	Kinds        []string        `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff"`
+	Choices      []Choice        `json:"choices,omitempty"`
+	Multiple     bool            `json:"multiple,omitempty"` // several choices may be selected
+	Location     *Location       `json:"location,omitempty"`
+	MaxAccuracyM float64         `json:"max_accuracy_m,omitempty"` // a less accurate position is poor_fix
+	Parts        *Parts          `json:"parts,omitempty"`
+	Files        []File          `json:"files,omitempty"`
+	Tags         []string        `json:"tags,omitempty"`
+	Meta         json.RawMessage `json:"meta,omitempty"`
+	Finish       bool            `json:"finish,omitempty"` // solving it ends the team's play
+	UnlockedAt   *fsm.Time       `json:"unlocked_at,omitempty"`
+	ClosesAt     *fsm.Time       `json:"closes_at,omitempty"`
+	Skip         *SkipOffer      `json:"skip,omitempty"`
+	Accepted     []Guess         `json:"accepted,omitempty"` // the team's guesses that solved the clue or a part of it
 }
 
 // Hint is a hint of an unlocked clue. Cost and Penalty, a Go duration, are its current
@@ -169,6 +203,9 @@ type Hint struct {
 type Clues struct {
 	Clues  []Clue  `json:"clues"`
 	Rounds []Round `json:"rounds"`
+
+	// NextChangeAt is the earliest time at which the list changes without an event, such as a timed unlock.
+	NextChangeAt *fsm.Time `json:"next_change_at,omitempty"`
 }
 
 // NewSubmission is an answer to a clue.
@@ -176,6 +213,10 @@ type NewSubmission struct {
 	Clue   fsm.ClueID `json:"clue"`
 	Answer string     `json:"answer"`
 	Player string     `json:"player,omitempty"`
+
+	Position  *Position `json:"position,omitempty"`
+	Media     string    `json:"media,omitempty"`      // the id of an upload
+	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when a guess that was queued offline was made
 }
 
 // Submission is the result of a submission. Answer and Player appear in the
@@ -263,6 +304,9 @@ type Row struct {
 	Solves     uint32     `json:"solves"`
 	FinishedAt *fsm.Time  `json:"finished_at,omitempty"`
 	LastSolve  *fsm.Time  `json:"last_solve_at,omitempty"`
+
+	Division string `json:"division,omitempty"`
+	Elapsed  string `json:"elapsed,omitempty"` // a Go duration; present once the team has finished
 }
 
 // WhoAmI describes the token of the request.
