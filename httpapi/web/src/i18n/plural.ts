@@ -1,0 +1,11 @@
+type Forms = Partial<Record<Intl.LDMLPluralRule, string>> & { other: string }
+
+/**
+ * Returns a function that selects the CLDR plural form of a count in a language, and replaces
+ * "#" in it with the formatted count.
+ */
+export function pluralizer(language: string): (count: number, forms: Forms) => string {
+  const rules = new Intl.PluralRules(language)
+  const numbers = new Intl.NumberFormat(language)
+  return (count, forms) => (forms[rules.select(count)] ?? forms.other).replace('#', numbers.format(count))
+}
