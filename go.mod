@@ -71,3 +71,6 @@ require (
 	go.opentelemetry.io/otel/metric v1.47.0 // indirect
 	golang.org/x/tools v0.51.0 // indirect
 )
+
+// Packages from npm may contain Go files.
+ignore ./httpapi/web/node_modules

@@ -15,7 +15,7 @@ slow=$(paste -sd '|' <<<"$slow_tests")
 in_process() { grep -vxF "$(printf '%s\n' "${processes[@]}")"; }
 
 # Prints the directories that declare a test whose name matches the pattern.
-declaring() { grep -rlE --include='*_test.go' "^func ($1)\(" . | sed 's|/[^/]*$||' | sort -u; }
+declaring() { grep -rlE --exclude-dir=node_modules --include='*_test.go' "^func ($1)\(" . | sed 's|/[^/]*$||' | sort -u; }
 
 # go test shows skipped tests only with -v, so the reasons are printed at the end of each tier.
 report_skipped() {

@@ -264,7 +264,7 @@ func sources(t *testing.T) (out []*source) {
 			return err
 		}
 		name = filepath.ToSlash(name)
-		if d.IsDir() && name != "." && (strings.HasPrefix(d.Name(), ".") || !strings.Contains(name, "/") && ignored(t, name)) {
+		if d.IsDir() && name != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules" || !strings.Contains(name, "/") && ignored(t, name)) {
 			return fs.SkipDir
 		}
 		if d.IsDir() || path.Ext(name) != ".go" {

@@ -1,0 +1,80 @@
+/** The typed client of the REST API. Pages authenticate with their cookie only. */
+
+import createClient from 'openapi-fetch';
+import type { Problem } from './model';
+import { prefix } from './page';
+import type { paths } from './schema';
+import { serverClock } from './time';
+
+/** Longer than the server's own timeout of 10 s, so that the server's error arrives first. */
+export const REQUEST_TIMEOUT = 15_000;
+
+/** A failed request. Its code is one of the API's, or "offline" if no response came from a Cairn node. */
+export class ApiError extends Error {
+  constructor(readonly problem: Problem) {
+    super(problem.detail ?? problem.title);
+  }
+
+  get code(): string {
+    return this.problem.code;
+  }
+
+  /** Whether the same request may succeed later without any change by the user. */
+  get transient(): boolean {
+    return this.code === 'offline' || this.problem.status === 429 || this.problem.status >= 500;
+  }
+}
+
+/** Returns any thrown value as an ApiError. */
+export function asApiError(error: unknown): ApiError {
+  if (error instanceof ApiError) return error;
+  return new ApiError({ type: 'about:blank', title: 'The server is unreachable', status: 0, code: 'offline' });
+}
+
+/**
+ * Sends a request and reads the whole response. Proxies and captive portals respond with their own pages, under any
+ * status, so a response that is not in the API's format counts as no response.
+ */
+async function send(request: Request, timeout: number): Promise<Response> {
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(), timeout);
+  try {
+    const sent = Date.now();
+    const response = await fetch(request, { signal: abort.signal, redirect: 'error', cache: 'no-store' });
+    const received = Date.now();
+    if (response.status === 204) return response;
+    const type = response.headers.get('Content-Type') ?? '';
+    if (!type.startsWith(response.ok ? 'application/json' : 'application/problem+json')) throw new Error(type);
+    const text = await response.text();
+    const body = JSON.parse(text) as Problem;
+    if (!response.ok && !body.type.startsWith('urn:cairn:')) throw new Error(body.type);
+    serverClock.observe(response.headers.get('Date'), sent, received);
+    if (!response.ok) throw new ApiError(body);
+    return new Response(text, { status: response.status });
+  } catch (error) {
+    throw asApiError(error);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Returns the option that gives one request another timeout, in milliseconds. */
+export function withTimeout(timeout: number) {
+  return { fetch: (request: Request) => send(request, timeout) };
+}
+
+/** Its methods reject with an ApiError unless the request succeeded. */
+export const api = createClient<paths>({
+  baseUrl: (globalThis.location?.origin ?? 'http://localhost') + prefix,
+  ...withTimeout(REQUEST_TIMEOUT),
+});
+
+/** Returns the body of a successful response. */
+export async function body<T>(response: Promise<{ data?: T }>): Promise<T> {
+  return (await response).data as T;
+}
+
+/** Returns a new idempotency key of 128 random bits. Unlike crypto.randomUUID, it needs no secure context. */
+export function newKey(): string {
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');
+}

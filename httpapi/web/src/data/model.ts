@@ -1,0 +1,130 @@
+/** The types that screens use: the API's bodies, and the state of the data layer. */
+
+import type { Observable } from './observable';
+import type { components } from './schema';
+
+export type Schemas = components['schemas'];
+export type Hunt = Schemas['Hunt'];
+export type Round = Schemas['Round'];
+export type Team = Schemas['Team'];
+export type Clue = Schemas['Clue'];
+export type Hint = Schemas['Hint'];
+export type TakenHint = Schemas['TakenHint'];
+export type Position = Schemas['Position'];
+export type Submission = Schemas['Submission'];
+export type TeamEvent = Schemas['Event'];
+export type Leaderboard = Schemas['Leaderboard'];
+export type Row = Schemas['Row'];
+export type Problem = Schemas['Problem'];
+export type Notice = { id: string; at: string; text: string; clue?: string };
+export type History = {
+  as_of?: string;
+  history: { team: string; name: string; points: { at: string; score: number }[] }[];
+};
+export type Skipped = {
+  clue: string;
+  cost: number;
+  penalty?: string;
+  score: number;
+  unlocked: string[];
+  replayed: boolean;
+};
+
+/** live: the event stream is open. polling: only plain requests succeed. offline: the server is unreachable. */
+export type Connection = 'connecting' | 'live' | 'polling' | 'offline';
+
+/** What this browser knows of a hunt and its team. It is available offline, and never returns to an older state. */
+export interface GameState {
+  /**
+   * loading: nothing is stored and the server has not responded yet; see Game.connection.
+   * anonymous: no team has joined. Then hunt is absent if the hunt is private or does not exist.
+   * expired: the session is no longer valid. The team's data and guesses are kept until it joins again.
+   */
+  session: 'loading' | 'anonymous' | 'joined' | 'expired';
+  hunt?: Hunt;
+  /** Present if the session is joined or expired. */
+  team?: Team;
+  /** The nickname that is sent with this browser's guesses, or "". */
+  player: string;
+  clues: Clue[];
+  rounds: Round[];
+  /** The whole team's events, oldest first. */
+  timeline: TeamEvent[];
+  /** Oldest first. */
+  notices: Notice[];
+}
+
+/** A guess as a screen provides it. Without a clue, the answer is a station code. */
+export interface Guess {
+  clue?: string;
+  answer?: string;
+  position?: Position;
+  /** Already shrunk. The outbox uploads it before it sends the guess. */
+  photo?: Blob;
+}
+
+/** A guess in the outbox. */
+export interface Entry {
+  /** The idempotency key. */
+  key: string;
+  guess: Guess;
+  /** When the guess was made, by the server's clock (RFC 3339). */
+  claimedAt: string;
+  /** accepted: the server recorded it, whatever the verdict. rejected: the server never will. */
+  status: 'queued' | 'accepted' | 'rejected';
+  /** Present if accepted. */
+  result?: Submission;
+  /** If rejected, the reason. If queued, why the last attempt failed: offline, cooldown, hunt_paused, and so on. */
+  problem?: Problem;
+  /** If queued behind a cooldown: when it will be sent, in milliseconds by the server's clock. */
+  notBefore?: number;
+}
+
+export interface OutboxState {
+  /** The current team's guesses from this browser, oldest first: all that are queued or rejected, and recent accepted ones. */
+  entries: Entry[];
+  /** False if the browser provides no storage, so that a reload would lose queued guesses. */
+  durable: boolean;
+}
+
+/** The player's view of one hunt. Operations that need the server reject with an ApiError. */
+export interface Game {
+  readonly state: Observable<GameState>;
+  readonly outbox: Observable<OutboxState>;
+  readonly connection: Observable<Connection>;
+
+  /** Returns the team that a join code belongs to, without joining. */
+  previewJoin(code: string): Promise<Pick<Team, 'id' | 'name'>>;
+  /** Joins a team, and resolves once its state is loaded. */
+  join(code: string, player: string): Promise<void>;
+  /** Creates a team in a hunt with open registration, and joins it. */
+  register(team: { name: string; division?: string; registration_code?: string }, player: string): Promise<void>;
+  /** Ends the session and forgets the team's data. Queued guesses are kept, and sent if the same team joins again. */
+  leave(): Promise<void>;
+  setPlayer(player: string): void;
+
+  /** Stores a guess and returns its key. The outcome appears in the outbox under that key. It works offline. */
+  submit(guess: Guess): Promise<string>;
+  /** Removes a guess from the outbox. A queued one may have reached the server already. */
+  discard(key: string): Promise<void>;
+
+  /** These resolve once the state includes their effect. They are not queued, because their price may change. */
+  start(): Promise<void>;
+  takeHint(clue: string, hint: string): Promise<TakenHint>;
+  skip(clue: string): Promise<Skipped>;
+
+  /** Reconnects, reloads the state and sends queued guesses now. It never rejects. */
+  refresh(): Promise<void>;
+
+  /**
+   * Call it before showing map tiles. It returns whether the page's Content-Security-Policy allows those of the hunt.
+   * If not, as after joining a private hunt, it reloads the page once at the same URL.
+   */
+  allowTiles(): boolean;
+}
+
+/** A value that is refetched while it is shown. After an error it keeps the last data. */
+export interface Live<T> {
+  data?: T;
+  error?: Problem;
+}

@@ -1,0 +1,29 @@
+/** What the server wrote into the page, and the URLs that follow from it. */
+
+function meta(name: string): string {
+  return globalThis.document?.querySelector<HTMLMetaElement>(`meta[name="cairn-${name}"]`)?.content ?? '';
+}
+
+/** The external path prefix of the node, without a trailing slash: "" or "/games". */
+export const prefix = meta('prefix');
+
+/** The id of the page's hunt, or "" on the home page. */
+export const huntId = meta('hunt');
+
+/** The origin of map tiles that the page's Content-Security-Policy allows, or "". */
+export const tileOrigin = meta('tiles');
+
+/** Returns the path of a hunt's player app. The server answers every path below it with the same page. */
+export function huntPath(hunt = huntId): string {
+  return `${prefix}/h/${hunt}`;
+}
+
+/** Returns the URL of an uploaded file. The service worker keeps the files of unlocked clues for offline use. */
+export function mediaUrl(id: string, hunt = huntId): string {
+  return `${prefix}/v1/hunts/${hunt}/media/${encodeURIComponent(id)}`;
+}
+
+/** Returns the absolute URL of the player app, for QR codes and links that are shared. */
+export function shareUrl(hunt: { id: string; url?: string }): string {
+  return hunt.url ?? location.origin + huntPath(hunt.id);
+}

@@ -1,0 +1,41 @@
+/** The server's time, estimated from Date headers, because a phone's clock may be wrong. */
+
+/** The resolution of the Date header, in milliseconds. */
+const RESOLUTION = 1000;
+
+/**
+ * Each response bounds the offset between the two clocks: its Date was stamped between the request and the response,
+ * and rounded down. The bounds of successive responses are intersected. A response outside them means that a clock
+ * was set, and replaces them.
+ */
+export class ServerClock {
+  private low = -Infinity;
+  private high = Infinity;
+  /** Milliseconds to add to the local clock. It can be restored from storage for a start without a connection. */
+  offset = 0;
+
+  /** Returns the server's time in milliseconds since the epoch. */
+  now(): number {
+    return Date.now() + this.offset;
+  }
+
+  /** Records the Date header of a response. The times are local. */
+  observe(header: string | null, sent: number, received: number): void {
+    const date = Date.parse(header ?? '');
+    if (Number.isNaN(date) || received < sent) return;
+    const low = date - received;
+    const high = date + RESOLUTION - sent;
+    const consistent = low <= this.high && high >= this.low;
+    this.low = consistent ? Math.max(low, this.low) : low;
+    this.high = consistent ? Math.min(high, this.high) : high;
+    // Most phones have a better clock than this estimate, so theirs is used unless it is proved wrong.
+    this.offset = this.low <= 0 && this.high >= 0 ? 0 : Math.round((this.low + this.high) / 2);
+  }
+
+  /** Uses a stored offset until a response is observed. */
+  restore(offset: number): void {
+    if (this.low === -Infinity) this.offset = offset;
+  }
+}
+
+export const serverClock = new ServerClock();
