@@ -157,6 +157,7 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
+	rules.Pauses = entry.Pauses
 	return &Hunt{Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
 }
 

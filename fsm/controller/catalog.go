@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"time"
 
 	"cairn/fsm"
@@ -31,6 +32,7 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 		ID: c.Hunt, Incarnation: t.nextHunt, Version: 1, Document: 1,
 		State: c.State, Hash: c.Hash, Created: c.Now, Transitioned: c.Now,
 	}
+	t.transition(h, c.State, c.Now)
 	t.nextHunt++
 	t.storeHunt(h)
 	res := huntResult(h, true)
@@ -82,7 +84,9 @@ func (t *tx) setHuntState(c *SetHuntState) Result {
 		return huntResult(old, false)
 	}
 	h := *old
-	t.transition(&h, c.State, c.Now)
+	if t.transition(&h, c.State, c.Now); !h.Pauses.Valid() {
+		return reject(fsm.Conflict, "a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
+	}
 	h.Reason = c.Reason
 	h.Version++
 	t.storeHunt(&h)
@@ -95,7 +99,12 @@ func (t *tx) transition(h *Hunt, state string, now fsm.Time) {
 	if (h.State == open) != (state == open) {
 		h.Transitioned = now
 	}
-	h.State = state
+	switch h.State = state; state {
+	case "paused":
+		h.Pauses = h.Pauses.Begin(now)
+	case open:
+		h.Pauses = h.Pauses.End(now)
+	}
 }
 
 func (t *tx) deleteHunt(c *DeleteHunt) Result {
@@ -151,6 +160,7 @@ func copyOf(h *Hunt) *Hunt {
 		return nil
 	}
 	out := *h
+	out.Pauses = slices.Clone(h.Pauses)
 	return &out
 }
 

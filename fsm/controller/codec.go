@@ -122,6 +122,7 @@ func (c *codec) targetReplica(v *TargetReplica)  { c.replica(&v.Replica); c.bool
 func (c *codec) desired(v *DesiredReplica)       { c.node(&v.Node); c.bool(&v.Voter) }
 func (c *codec) settings(v *Settings)            { c.int64(&v.NodeTimeout); c.int64(&v.ReassignAfter) }
 
+func (c *codec) pause(v *fsm.Pause) { c.time(&v.From); c.time(&v.Until) }
 func (c *codec) slots(v *fsm.Range) { c.uint16((*uint16)(&v.First)); c.uint16((*uint16)(&v.Last)) }
 
 // list encodes a count followed by the elements. Decoding grows the slice per element, so a forged
@@ -193,6 +194,7 @@ func (h *Hunt) fields(c *codec) {
 	c.hash(&h.Hash)
 	c.time(&h.Created)
 	c.time(&h.Transitioned)
+	list(c, (*[]fsm.Pause)(&h.Pauses), (*codec).pause)
 }
 
 func (k *Token) fields(c *codec) {

@@ -116,7 +116,7 @@ func goldenResults() []Result {
 		{},
 		{Incarnation: 7, Changed: true},
 		{Err: &fsm.Error{Kind: fsm.Unavailable, Msg: "later", After: time.Second}},
-		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, 4, 5}, Created: true, Changed: true},
+		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}}, Created: true, Changed: true},
 	}
 }
 

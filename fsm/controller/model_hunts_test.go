@@ -24,7 +24,7 @@ func (w *model) doHunt(c Command) fsm.Kind {
 			if h.State != c.State && (c.State == "open" || h.State == "open") {
 				h.Transitioned = c.Now
 			}
-			h.State, h.Reason = c.State, c.Reason
+			h.State, h.Reason, h.Pauses = c.State, c.Reason, modelPauses(h.Pauses, c.State, c.Now)
 			h.Version++
 		}
 		w.answer(h)
@@ -88,6 +88,7 @@ func (w *model) create(c *CreateHunt) fsm.Kind {
 	}
 	w.answer(Hunt{
 		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now, Transitioned: c.Now,
+		Pauses: modelPauses(nil, c.State, c.Now),
 	})
 	w.Life++
 	w.Created = true
@@ -166,4 +167,20 @@ func (w *model) chunk(c *PutChunk) fsm.Kind {
 	w.Documents[doc] = end
 	w.age()
 	return fine
+}
+
+// modelPauses returns a hunt's pauses after its state is set.
+func modelPauses(before fsm.Pauses, state string, now fsm.Time) fsm.Pauses {
+	var last fsm.Pause
+	if len(before) > 0 {
+		last = before[len(before)-1]
+	}
+	after := append(fsm.Pauses(nil), before...)
+	switch {
+	case state == "paused" && last.Until != fsm.Never:
+		after = append(after, fsm.Pause{From: max(now, last.Until), Until: fsm.Never})
+	case state == "open" && last.Until == fsm.Never:
+		after[len(after)-1].Until = max(now, last.From)
+	}
+	return after
 }

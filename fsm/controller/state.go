@@ -122,6 +122,8 @@ type Hunt struct {
 	// Transitioned is when the hunt last entered or left the open state, or its creation time if
 	// it never did.
 	Transitioned fsm.Time
+	// Pauses are the intervals from each change to paused until the hunt was next opened.
+	Pauses fsm.Pauses
 }
 
 // Token is an admin, organizer or join token. The secret is not stored.

@@ -213,7 +213,7 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 	switch e.kind {
 	case AdjustPoints, AdjustSolve:
 	case AdjustTime:
-		t.penalty += time.Duration(e.value)
+		t.penalty += micros(time.Duration(e.value))
 	case AdjustAttempts:
 		p.granted += e.value
 		h.setProgress(t, p)

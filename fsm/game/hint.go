@@ -172,7 +172,7 @@ func (e *hintTaken) fold(h *hunt, t *team, at fsm.Time) error {
 		t.hints = map[hintKey]struct{}{}
 	}
 	t.hints[hintKey{e.clue, strings.Clone(e.hint)}] = struct{}{}
-	t.penalty += e.penalty
+	t.penalty += micros(e.penalty)
 	return nil
 }
 
@@ -213,5 +213,5 @@ func (h *hunt) offerHint(p progress, rule *HintRule, unlockedAt, now fsm.Time) H
 	if p.solved || h.rules.over(now) {
 		return Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
-	return Hint{ID: rule.ID, Cost: rule.Cost, Penalty: rule.Penalty, AvailableAt: unlockedAt + micros(rule.After)}
+	return Hint{ID: rule.ID, Cost: rule.Cost, Penalty: rule.Penalty, AvailableAt: h.estimate(unlockedAt, rule.After, now)}
 }

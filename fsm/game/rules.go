@@ -27,6 +27,8 @@ type Rules struct {
 	Registration bool     // teams may register themselves
 	Ranking      []Criterion
 	Finish       fsm.ClueID // empty if the hunt has no finish clue
+	Clock        ClockRule
+	Pauses       fsm.Pauses // from the catalog, so they are the same in every partition
 	Clues        []ClueRule
 }
 
@@ -49,6 +51,8 @@ func (r *Rules) code(c *codec) {
 	boolean(c, &r.Registration)
 	list(c, &r.Ranking, MaxCriteria, unsigned)
 	text(c, &r.Finish)
+	r.Clock.code(c)
+	list(c, (*[]fsm.Pause)(&r.Pauses), fsm.MaxPauses, codePause)
 	conds := 0
 	list(c, &r.Clues, MaxClues, func(c *codec, clue *ClueRule) {
 		text(c, &clue.ID)
@@ -73,6 +77,8 @@ func (r *Rules) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "%d ranking criteria exceed the limit of %d", len(r.Ranking), MaxCriteria)
 	case r.Finish != "" && !fsm.ValidID(string(r.Finish)):
 		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
+	case !r.Clock.valid() || !r.Pauses.Valid():
+		return fsm.Errorf(fsm.Invalid, "the clock or the pauses are out of range")
 	}
 	for i, c := range r.Ranking {
 		if c >= criterionEnd || slices.Contains(r.Ranking[:i], c) {

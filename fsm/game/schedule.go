@@ -48,15 +48,6 @@ func (h *hunt) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
 	return nil
 }
 
-// start returns when t could first play.
-func (h *hunt) start(t *team) fsm.Time {
-	start := max(t.created, h.durable.opened)
-	if t.kind != Test {
-		start = max(start, h.rules.Starts)
-	}
-	return start
-}
-
 // micros converts a duration to a difference of times.
 func micros(d time.Duration) fsm.Time { return fsm.Time(d.Microseconds()) }
 

@@ -53,7 +53,10 @@ type team struct {
 	verdicts  [Verdicts]int
 	answers   []uint32 // by journal position: hashAnswer of a submission, else 0
 
-	penalty     time.Duration // does not affect ranks
+	startsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
+	timeLimit time.Duration // 0 if the hunt's limit applies
+
+	penalty     fsm.Time // microseconds added to the elapsed time
 	hints       map[hintKey]struct{}
 	adjustments []adjustment
 }
@@ -170,7 +173,7 @@ func (h *hunt) view(t *team) *Team {
 		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta,
 		Created: t.created, Generation: t.generation, Score: t.score, Solves: t.solves, FinishedAt: finished,
 		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
-		Version: h.version, Penalty: t.penalty, ChangedAt: t.changedAt,
+		Version: h.version, Penalty: duration(t.penalty), ChangedAt: t.changedAt,
 	}
 }
 

@@ -95,7 +95,7 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 	switch p := t.progress(a.clue); a.kind {
 	case AdjustPoints, AdjustSolve, AdjustUnsolve:
 	case AdjustTime:
-		t.penalty -= time.Duration(a.value)
+		t.penalty -= micros(time.Duration(a.value))
 	case AdjustAttempts:
 		p.granted -= a.value
 		h.setProgress(t, p)

@@ -2,7 +2,6 @@ package game
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"cairn/fsm"
@@ -104,7 +103,7 @@ func (h *hunt) unlocked(t *team, i int) bool {
 }
 
 // never is later than any event.
-const never = fsm.Time(math.MaxInt64)
+const never = fsm.Never
 
 // unlockedAt returns when t unlocked clue i, which must be unlocked. The time is
 // derived from the installed rules and is never before the team could play.
@@ -116,7 +115,7 @@ func (h *hunt) unlockedAt(t *team, i int) fsm.Time {
 	if p.solved {
 		at = min(at, p.solvedAt)
 	}
-	return max(at, h.start(t))
+	return max(at, h.firstPlay(t))
 }
 
 // holdsSince returns the time at which cond became true, or never.

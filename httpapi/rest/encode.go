@@ -85,6 +85,9 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	if s.Player != "" {
 		b = appendField(b, `,"player":`, s.Player)
 	}
+	if s.ClaimedAt != nil {
+		b = appendTime(append(b, `,"claimed_at":`...), *s.ClaimedAt)
+	}
 	return append(b, '}')
 }
 

@@ -65,7 +65,7 @@ type Adjustment struct {
 type Event struct {
 	Seq        uint32          `json:"seq"`
 	At         fsm.Time        `json:"at"`
-	Type       string          `json:"type" enum:"registered,updated,token_rotated,submission,hint,adjustment,undo"`
+	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,submission,hint,adjustment,undo"`
 	Clue       fsm.ClueID      `json:"clue,omitempty"`
 	Verdict    string          `json:"verdict,omitempty"`
 	Answer     string          `json:"answer,omitempty"`
@@ -78,6 +78,10 @@ type Event struct {
 	Points     int64           `json:"points"`
 	Penalty    string          `json:"penalty,omitempty"` // a Go duration
 	Score      int64           `json:"score"`
+
+	// LatePoints is the change of the late penalty, which Points includes. It is negative if the penalty shrank.
+	LatePoints int64     `json:"late_points,omitempty"`
+	ClaimedAt  *fsm.Time `json:"claimed_at,omitempty"` // present if the guess was on time only by its claim
 }
 
 // Timeline is a page of a team's events, oldest first.

@@ -154,6 +154,10 @@ type TeamPatch struct {
 	Division *string          `json:"division,omitempty"`
 	Meta     *json.RawMessage `json:"meta,omitempty"`
 	Reason   string           `json:"reason,omitempty"`
+
+	// StartsAt, in RFC 3339, and TimeLimit, a Go duration, override the hunt's clock. An empty string removes the override.
+	StartsAt  *string `json:"starts_at,omitempty"`
+	TimeLimit *string `json:"time_limit,omitempty"`
 }
 
 // Clue is an unlocked clue as a team sees it.
@@ -240,6 +244,7 @@ type Submission struct {
 	Replayed      bool         `json:"replayed"`
 	Answer        string       `json:"answer,omitempty"`
 	Player        string       `json:"player,omitempty"`
+	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"` // present if the guess was on time only by its claim
 }
 
 // Submissions is a page of a team's history, newest first.

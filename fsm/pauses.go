@@ -1,0 +1,88 @@
+package fsm
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+// Never is later than any event.
+const Never = Time(math.MaxInt64)
+
+// MaxPauses limits the pauses of one hunt.
+const MaxPauses = 500
+
+// Pause is the interval [From, Until) in which a hunt's clocks stand still. Until is Never
+// while the pause lasts.
+type Pause struct{ From, Until Time }
+
+// Pauses lists a hunt's pauses in order. It is immutable: methods return a modified copy.
+type Pauses []Pause
+
+// Valid reports whether there are at most MaxPauses, in order and without overlap.
+func (ps Pauses) Valid() bool {
+	var last Time
+	for _, p := range ps {
+		if p.From < last || p.Until < p.From || p.From == Never {
+			return false
+		}
+		last = p.Until
+	}
+	return len(ps) <= MaxPauses
+}
+
+// Paused reports whether the last pause has not ended.
+func (ps Pauses) Paused() bool { return len(ps) > 0 && ps[len(ps)-1].Until == Never }
+
+// Begin starts a pause unless one is in progress. Timestamps come from the clocks of
+// different nodes, so Begin and End move one forward if it would break the order.
+func (ps Pauses) Begin(at Time) Pauses {
+	if ps.Paused() {
+		return ps
+	}
+	if len(ps) > 0 {
+		at = max(at, ps[len(ps)-1].Until)
+	}
+	return append(slices.Clip(ps), Pause{From: at, Until: Never})
+}
+
+// End ends the pause that is in progress, if any.
+func (ps Pauses) End(at Time) Pauses {
+	if !ps.Paused() {
+		return ps
+	}
+	ps = slices.Clone(ps)
+	last := &ps[len(ps)-1]
+	last.Until = max(at, last.From)
+	return ps
+}
+
+// Add returns the earliest time at which d of unpaused time has passed since from. It returns
+// Never if from is Never, or if that time depends on the end of a pause in progress.
+func (ps Pauses) Add(from Time, d time.Duration) Time {
+	left := Time(d.Microseconds())
+	for _, p := range ps {
+		if p.Until <= from {
+			continue
+		}
+		before := max(p.From-from, 0)
+		if left <= before {
+			break
+		}
+		from, left = p.Until, left-before
+	}
+	if from > Never-left {
+		return Never
+	}
+	return from + left
+}
+
+// Between returns the microseconds of unpaused time from one instant to another, or 0 if the
+// second is not later.
+func (ps Pauses) Between(from, to Time) Time {
+	total := max(to-from, 0)
+	for _, p := range ps {
+		total -= max(min(p.Until, to)-max(p.From, from), 0)
+	}
+	return total
+}
