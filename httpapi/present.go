@@ -103,6 +103,7 @@ func restClue(c *game.ClueView) rest.Clue {
 		ID: c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
 		Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts), SolvedAt: optionalTime(c.SolvedAt),
 		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint),
+		Files: convert(c.Files, restFile),
 	}
 }
 
@@ -111,6 +112,8 @@ func restHint(h *game.HintView) rest.Hint {
 		ID: h.ID, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), AvailableAt: optionalTime(h.AvailableAt), Taken: h.Taken, Text: h.Text,
 	}
 }
+
+func restFile(f *hunt.File) rest.File { return rest.File(*f) }
 
 func restRound(r *game.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
 
@@ -124,6 +127,7 @@ func restHunt(v *game.HuntView) rest.Hunt {
 		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
 		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
 		Registration: v.Registration,
+		Map:          (*rest.Map)(v.Map),
 	}
 	if v.Warnings != nil {
 		out.Warnings = convert(v.Warnings, restProblem)

@@ -33,8 +33,15 @@ func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Co
 	if cmd.Kind == partition.KindInstallHunt {
 		return k.prepareInstall(p.Lookup, ref, cmd.Version)
 	}
-	if !cmd.ForTeam() {
+	if !cmd.NeedsHunt() {
 		return cmd, nil
+	}
+	if !cmd.ForTeam() {
+		h, err := k.catalog.load(p.Lookup, ref)
+		if err == nil {
+			err = k.install(ctx, r, h)
+		}
+		return cmd, err
 	}
 	decoded, err := fsmgame.Decode(cmd)
 	if err != nil {

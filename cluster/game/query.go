@@ -29,6 +29,7 @@ const (
 	queryBetter
 	queryStats
 	queryTimeline
+	queryBlob
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -44,6 +45,7 @@ var evaluators = map[queryKind]evaluator{
 	queryBetter:      evalBetter,
 	queryStats:       evalStats,
 	queryTimeline:    evalTimeline,
+	queryBlob:        evalBlob,
 }
 
 func newQuery(kind queryKind, h fsm.HuntRef) *wire.Writer {

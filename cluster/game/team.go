@@ -101,6 +101,7 @@ type ClueView struct {
 	Points   int64
 	Solution string // set once the hunt is closed
 	Hints    []HintView
+	Files    []hunt.File
 }
 
 // Clues returns the team's unlocked clues and the rounds that contain them. It
@@ -125,6 +126,7 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, []Ro
 		}
 		v := ClueView{Clue: progress, Round: d.Round, Title: d.DisplayTitle(), Prompt: d.Prompt, Points: d.Points}
 		v.Hints = hintViews(d, progress.Hints)
+		v.Files = d.Files
 		if closed {
 			v.Solution = d.Solution
 		}

@@ -45,6 +45,8 @@ type HuntView struct {
 	// when the hunt starts.
 	Stable bool
 
+	Map *hunt.Map // for the hunt's teams and organizers; not set in lists
+
 	// The remaining fields are set for organizers only.
 	Reason   string        // of the last state change
 	Document []byte        // JSON; not set in lists
@@ -112,6 +114,9 @@ func (s Hunts) view(entry *controller.Hunt, sum *summary) HuntView {
 // fullView is view plus the document, for organizers.
 func (s Hunts) fullView(h *Hunt) *HuntView {
 	v := s.view(&h.Hunt, h.summary)
+	if s.req.Who.can(AccessRead, h.ID, "") {
+		v.Map = h.Document.Map
+	}
 	if s.organizes() {
 		v.Document = h.JSON
 	}

@@ -48,6 +48,7 @@ type Document struct {
 	UnrankedAfterEnd bool     // record late submissions as unranked instead of rejecting them
 	Ranking          []string // any of points, solves, finish, last_solve, last_score; most significant first
 	FinishClue       fsm.ClueID
+	Map              *Map // nil: none
 	Rounds           []Round
 	Clues            []Clue
 
@@ -79,6 +80,7 @@ type Clue struct {
 	Nudges   []Answer // near misses, which return their reply and cost no attempt
 	Unlock   Condition
 	Hints    []Hint
+	Files    []File
 	Attempts Attempts
 }
 

@@ -24,6 +24,9 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := d.requireUploaded(); err != nil {
+		return nil, nil, err
+	}
 	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 })
 	startedWithoutPoints := before != nil && slices.Equal(before.Ranking, rankingWithoutPoints)
 	if !d.explicitRanking && (noPoints || startedWithoutPoints) {

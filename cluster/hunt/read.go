@@ -57,6 +57,7 @@ func (r *reader) document(n *node) *Document {
 		"finish_clue":       text(r, &d.FinishClue),
 		"normalize":         r.normalization(&d.Normalize),
 		"attempts":          r.attempts(&d.Attempts),
+		"map":               r.background(&d.Map),
 		"rounds":            list(r, &d.Rounds, r.round),
 		"clues":             list(r, &d.Clues, r.clue),
 	})
@@ -94,6 +95,7 @@ func (r *reader) clue(to *Clue, n *node, path string) {
 		"answers":  list(r, &to.Answers, r.answer),
 		"nudges":   list(r, &to.Nudges, r.answer),
 		"unlock":   r.unlock(&to.Unlock),
+		"files":    list(r, &to.Files, r.file),
 		"hints":    list(r, &to.Hints, r.hint),
 		"attempts": r.attempts(&to.Attempts),
 	})

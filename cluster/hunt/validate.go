@@ -73,6 +73,7 @@ func (v *validator) top() {
 	v.name("registration_code", d.RegistrationCode)
 	v.amount("max_teams", int64(d.MaxTeams), MaxTeams)
 	v.attempts("attempts", &d.Attempts)
+	v.background(d.Map)
 	if _, ok := ParseState(d.State); !ok {
 		v.problem("state", "must be one of %s", strings.Join(states[:], ", "))
 	}
@@ -110,6 +111,7 @@ func (v *validator) clue(path string, c *Clue, seen map[string]string) {
 	v.amount(under(path, "points"), c.Points, MaxPoints)
 	v.attempts(under(path, "attempts"), &c.Attempts)
 	v.answers(path, c)
+	v.files(under(path, "files"), c.Files)
 	v.condition(under(path, "unlock"), &c.Unlock, 1)
 	if v.counted(under(path, "hints"), len(c.Hints), MaxHints) {
 		hints := map[string]string{}

@@ -134,7 +134,7 @@ func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
 	}
 	for _, c := range commands {
 		res, err := m.applyOne(c.Now, &c.Command)
-		if isStale(res) && c.Command.ForTeam() {
+		if isStale(res) && c.Command.NeedsHunt() {
 			res, err = m.installAndRetry(c.Now, &c.Command, res)
 		}
 		if err != nil {

@@ -17,6 +17,9 @@ type Reader struct{ m *partition.Machine }
 // Query returns a Reader of m, which must have been created with NewHunt.
 func Query(m *partition.Machine) Reader { return Reader{m} }
 
+// Machine returns the partition, for queries of state that is not the game's.
+func (q Reader) Machine() *partition.Machine { return q.m }
+
 func (q Reader) hunt(id fsm.HuntID, inc fsm.Incarnation) *hunt {
 	h, _ := q.m.Hunt(id, inc).(*hunt)
 	return h

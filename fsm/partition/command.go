@@ -31,6 +31,8 @@ const (
 	KindInstallHunt
 	KindDeleteHunt
 	KindCheckpoint
+	KindAddBlob
+	KindRemoveBlob
 
 	// FirstGameKind and all greater values belong to the game.
 	FirstGameKind Kind = 16
@@ -61,6 +63,11 @@ type Command struct {
 // ForTeam reports whether c is a command of the game, which is addressed to a
 // team and requires its hunt to be installed.
 func (c *Command) ForTeam() bool { return c.Kind >= FirstGameKind }
+
+// NeedsHunt reports whether c is rejected as Stale unless its hunt is installed.
+func (c *Command) NeedsHunt() bool {
+	return c.ForTeam() || c.Kind == KindAddBlob || c.Kind == KindRemoveBlob
+}
 
 // Size estimates the bytes of memory that c occupies in a queue.
 func (c *Command) Size() int { return 256 + len(c.Body) }
@@ -131,7 +138,7 @@ func (r *reader) str() string {
 
 func (r *reader) command() Command {
 	c := Command{Kind: Kind(r.U8())}
-	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindCheckpoint) {
+	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindRemoveBlob) {
 		r.Fail("unknown command kind %d", c.Kind)
 	}
 	c.Hunt, c.Incarnation, c.Version = fsm.HuntID(r.str()), fsm.Incarnation(r.Uvarint()), r.Uvarint()

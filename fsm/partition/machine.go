@@ -18,7 +18,7 @@ import (
 //
 // Invariants, verified by Check:
 //
-//  1. Every team's slot is in the partition's range.
+//  1. The slot of every team, and of every blob's owner, is in the partition's range.
 //  2. A hunt's installed incarnation is later than its deleted one.
 //  3. A journal is not empty, and has at most one record per kind and key.
 //  4. The game's state equals the fold of the journals under the installed rules.
@@ -61,6 +61,7 @@ type hunt struct {
 	rules       []byte
 	teams       *btree.Map[fsm.TeamID, team]
 	state       Hunt
+	blobs       *blobs
 }
 
 // team is stored by value in a copy-on-write tree, so that a copy of the tree
@@ -165,7 +166,7 @@ func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return fsm.Errorf(fsm.Stale, "hunt %s: incarnation %d was deleted", c.Hunt, c.Incarnation), nil
 	case c.Incarnation > h.incarnation:
-		h = hunt{deleted: h.deleted, incarnation: c.Incarnation, teams: btree.NewMap[fsm.TeamID, team](0)}
+		h = hunt{deleted: h.deleted, incarnation: c.Incarnation, teams: btree.NewMap[fsm.TeamID, team](0), blobs: newBlobs()}
 		if h.state, fatal = m.game(nil); fatal != nil {
 			return nil, fatal
 		}
@@ -205,7 +206,7 @@ func validateHunt(c *Command) *fsm.Error {
 	return nil
 }
 
-// execute checks the envelope of a game command and passes it to its hunt. Stale
+// execute checks the envelope of a game or blob command and passes it to its hunt. Stale
 // asks the leader to install the current rules and to propose the command again.
 // A known key is replayed whatever the version.
 func (m *Machine) execute(c *Command) (Result, error) {
@@ -220,6 +221,8 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		return Result{Err: fsm.Errorf(fsm.Stale, "hunt %s is not installed yet", c.Hunt)}, nil
 	case len(c.Key) > MaxKey:
 		return Result{Err: fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", MaxKey)}, nil
+	case !c.ForTeam():
+		return h.blobs.apply(c), nil
 	}
 	t, exists := h.teams.Get(c.Team)
 	if !exists {

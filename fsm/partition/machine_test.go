@@ -166,7 +166,7 @@ func TestBatchLimits(t *testing.T) {
 // TestUndecodableEntry checks that such an entry is fatal and changes nothing.
 func TestUndecodableEntry(t *testing.T) {
 	var unknown, huge, more Batch
-	unknown.Add(1, &Command{Kind: KindCheckpoint + 1})
+	unknown.Add(1, &Command{Kind: KindRemoveBlob + 1})
 	huge.Add(1, InstallHunt("h", 1, 2, make([]byte, MaxEntry-20)))
 	more.Add(0, InstallHunt("h", 1, 2, []byte("more than twenty bytes")))
 	overflow := []byte{entryVersion, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}

@@ -108,7 +108,7 @@ func (s *snapshotReader) hunt() error {
 		return r.Done()
 	}
 	h.version, h.rules, h.teams = r.Uvarint(), bytes.Clone(r.Bytes(MaxRules)), btree.NewMap[fsm.TeamID, team](0)
-	state, teams := r.Bytes(MaxState), r.Int(MaxTeams)
+	state, teams, refs := r.Bytes(MaxState), r.Int(MaxTeams), r.Int(MaxBlobs)
 	if h.incarnation <= h.deleted {
 		r.Fail("incarnation %d is installed although %d was deleted", h.incarnation, h.deleted)
 	}
@@ -123,7 +123,26 @@ func (s *snapshotReader) hunt() error {
 			return fmt.Errorf("team %d of %d: %w", i+1, teams, err)
 		}
 	}
+	h.blobs = newBlobs()
+	for i := range refs {
+		if err := s.blob(id, h.blobs); err != nil {
+			return fmt.Errorf("blob %d of %d: %w", i+1, refs, err)
+		}
+	}
 	return nil
+}
+
+func (s *snapshotReader) blob(id fsm.HuntID, to *blobs) error {
+	r, err := s.frame(maxBlobFrame)
+	if err != nil {
+		return err
+	}
+	b := ReadBlob(r)
+	if last, found := to.refs.Max(); found && compareBlobs(b, last) <= 0 || !s.m.owns(id, b.Owner) {
+		r.Fail("blob %x of %q is out of order or belongs to another partition", b.Hash, b.Owner)
+	}
+	to.add(b)
+	return r.Done()
 }
 
 func (s *snapshotReader) install(h *hunt, state []byte) (err error) {

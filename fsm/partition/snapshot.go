@@ -18,17 +18,20 @@ import (
 //	header  initialized bool, partition, first slot, last slot, epoch uvarint,
 //	        log time varint, hunts uvarint
 //	hunt    id string, deleted, incarnation uvarint; unless incarnation is 0:
-//	        version uvarint, rules, state bytes, teams uvarint
+//	        version uvarint, rules, state bytes, teams, blobs uvarint
 //	team    id string, journal bytes
+//	blob    see Blob.Append
 //
 // Hunts are ordered by id, and each is followed by its teams in the order of
-// their ids, so equal states have equal snapshots. Checksums are the store's job.
+// their ids and by its blobs in the order of hash and owner, so equal states have
+// equal snapshots. Checksums are the store's job.
 const snapshotMagic = "cairn partition 1\n"
 
 // Size limits of frames.
 const (
 	maxHeaderFrame = 1 << 10
 	maxHuntFrame   = MaxRules + MaxState + 1<<10
+	maxBlobFrame   = MaxBlobLocation + 1<<10
 	maxTeamFrame   = MaxJournal + 1<<10
 )
 
@@ -46,6 +49,7 @@ type frozenHunt struct {
 	version              uint64
 	rules, state         []byte
 	teams                *btree.Map[fsm.TeamID, team] // nil if incarnation is 0
+	blobs                *btree.BTreeG[Blob]          // likewise
 }
 
 // Freeze returns the current state. It takes constant time per hunt.
@@ -53,7 +57,7 @@ func (m *Machine) Freeze() *Frozen {
 	f := m.view()
 	for i := range f.hunts {
 		if h := &f.hunts[i]; h.teams != nil {
-			h.teams = h.teams.Copy()
+			h.teams, h.blobs = h.teams.Copy(), h.blobs.Copy()
 		}
 	}
 	return f
@@ -65,7 +69,7 @@ func (m *Machine) view() *Frozen {
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules, teams: h.teams}
 		if h.state != nil {
-			fh.state = h.state.State()
+			fh.state, fh.blobs = h.state.State(), h.blobs.refs
 		}
 		f.hunts = append(f.hunts, fh)
 		return true
@@ -141,11 +145,17 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 	s.w.Bytes(h.rules)
 	s.w.Bytes(h.state)
 	s.w.Uvarint(uint64(h.teams.Len()))
+	s.w.Uvarint(uint64(h.blobs.Len()))
 	s.frame(nil)
 	h.teams.Scan(func(_ fsm.TeamID, t team) bool {
 		s.w.String(string(t.id))
 		s.w.Uvarint(uint64(len(t.log)))
 		s.frame(t.log)
+		return s.err == nil
+	})
+	h.blobs.Scan(func(b Blob) bool {
+		b.Append(&s.w)
+		s.frame(nil)
 		return s.err == nil
 	})
 }

@@ -1,0 +1,211 @@
+package partition
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"iter"
+	"math"
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+// Limits of blobs.
+const (
+	MaxBlobs        = 1 << 22 // references of one hunt in one partition
+	MaxBlobSize     = 1 << 40 // bytes
+	MaxBlobType     = 128     // bytes of Blob.Type
+	MaxBlobLocation = 1024    // bytes of Blob.Location
+)
+
+// Blob is a reference to a file whose content is stored outside the log. Like a journal, it
+// belongs to the slot of its hunt and owner, and is deleted with the hunt.
+type Blob struct {
+	Hash  [sha256.Size]byte // of the content
+	Owner fsm.TeamID        // empty if the hunt itself owns the file
+	Size  int64
+	Type  string // chosen by the application
+	// Location names the content in an object store. If it is empty, the partition's replicas hold it.
+	Location string
+}
+
+// BlobUsage is an amount of storage.
+type BlobUsage struct{ Files, Bytes int64 }
+
+// AddBlob returns the command that adds a reference, whose content must already be durable. It
+// is TooLarge if the owner's usage would exceed quota. If the owner has a reference with this
+// hash, the command succeeds and leaves it unchanged. The result's body is the stored Blob.
+func AddBlob(h fsm.HuntRef, b Blob, quota BlobUsage) *Command {
+	var w wire.Writer
+	b.Append(&w)
+	w.Varint(quota.Files)
+	w.Varint(quota.Bytes)
+	return &Command{Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: b.Owner}, Body: w.B}
+}
+
+// RemoveBlob returns the command that removes a reference, if it exists.
+func RemoveBlob(h fsm.HuntRef, owner fsm.TeamID, hash [sha256.Size]byte) *Command {
+	return &Command{Kind: KindRemoveBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner}, Body: hash[:]}
+}
+
+// Append encodes b as hash bytes, owner string, size uvarint, type, location string.
+func (b *Blob) Append(w *wire.Writer) {
+	w.Bytes(b.Hash[:])
+	w.String(string(b.Owner))
+	w.Uvarint(uint64(b.Size))
+	w.String(b.Type)
+	w.String(b.Location)
+}
+
+// ReadBlob decodes what Append wrote.
+func ReadBlob(r *wire.Reader) Blob {
+	b := Blob{Hash: ReadHash(r), Owner: fsm.TeamID(r.String(fsm.MaxID))}
+	size := r.Uvarint()
+	if size > MaxBlobSize {
+		r.Fail("a blob of %d bytes is too large", size)
+	}
+	b.Size, b.Type, b.Location = int64(size&math.MaxInt64), r.String(MaxBlobType), r.String(MaxBlobLocation)
+	return b
+}
+
+// ReadHash decodes a SHA-256 that was written with Writer.Bytes.
+func ReadHash(r *wire.Reader) (hash [sha256.Size]byte) {
+	if copy(hash[:], r.Bytes(sha256.Size)) != sha256.Size {
+		r.Fail("a hash is too short")
+	}
+	return hash
+}
+
+func compareBlobs(a, b Blob) int {
+	return cmp.Or(bytes.Compare(a.Hash[:], b.Hash[:]), cmp.Compare(a.Owner, b.Owner))
+}
+
+// blobs holds the references of one incarnation of a hunt. Only refs is durable.
+type blobs struct {
+	refs  *btree.BTreeG[Blob] // by hash, then owner
+	usage btree.Map[fsm.TeamID, BlobUsage]
+	owned BlobUsage // by all teams
+}
+
+func newBlobs() *blobs {
+	return &blobs{refs: btree.NewBTreeGOptions(func(a, b Blob) bool { return compareBlobs(a, b) < 0 }, btree.Options{NoLocks: true})}
+}
+
+func (s *blobs) add(b Blob) {
+	s.refs.Set(b)
+	s.count(b.Owner, 1, b.Size)
+}
+
+func (s *blobs) count(owner fsm.TeamID, files, size int64) {
+	u, _ := s.usage.Get(owner)
+	s.usage.Set(fsm.TeamID(strings.Clone(string(owner))), BlobUsage{u.Files + files, u.Bytes + size})
+	if owner != "" {
+		s.owned = BlobUsage{s.owned.Files + files, s.owned.Bytes + size}
+	}
+}
+
+// admit returns the existing reference that b repeats, or an error if b does not fit.
+func (s *blobs) admit(b Blob, quota BlobUsage) (existing Blob, found bool, err *fsm.Error) {
+	if existing, found = s.refs.Get(b); found {
+		return existing, true, nil
+	}
+	switch u, _ := s.usage.Get(b.Owner); {
+	case u.Files >= quota.Files:
+		err = fsm.Errorf(fsm.TooLarge, "the limit of %d uploaded files has been reached", quota.Files)
+	case u.Bytes+b.Size > quota.Bytes:
+		err = fsm.Errorf(fsm.TooLarge, "the file would exceed the limit of %d MiB for all uploads", quota.Bytes>>20)
+	case s.refs.Len() >= MaxBlobs:
+		err = fsm.Errorf(fsm.TooLarge, "the hunt has reached the maximum number of files")
+	}
+	return Blob{}, false, err
+}
+
+func (s *blobs) apply(c *Command) Result {
+	if c.Kind == KindRemoveBlob {
+		if len(c.Body) != sha256.Size {
+			return Result{Err: fsm.Errorf(fsm.Invalid, "malformed hash")}
+		}
+		if b, ok := s.refs.Delete(Blob{Hash: [sha256.Size]byte(c.Body), Owner: c.Team}); ok {
+			s.count(b.Owner, -1, -b.Size)
+		}
+		return Result{}
+	}
+	r := wire.NewReader(c.Body)
+	b, quota := ReadBlob(r), BlobUsage{r.Varint(), r.Varint()}
+	if r.Done() != nil || b.Owner != c.Team {
+		return Result{Err: fsm.Errorf(fsm.Invalid, "malformed blob reference")}
+	}
+	existing, found, err := s.admit(b, quota)
+	switch {
+	case err != nil:
+		return Result{Err: err}
+	case found:
+		b = existing
+	default:
+		s.add(b)
+	}
+	var w wire.Writer
+	b.Append(&w)
+	return Result{Body: w.B, Replayed: found}
+}
+
+// blobsOf returns the references of an incarnation, which are empty if it is not installed.
+func (m *Machine) blobsOf(ref fsm.HuntRef) *blobs {
+	if h, ok := m.hunts.Get(ref.ID); ok && h.incarnation == ref.Incarnation && h.blobs != nil {
+		return h.blobs
+	}
+	return newBlobs()
+}
+
+// CheckBlob returns the error with which AddBlob would exceed a limit now, or nil.
+func (m *Machine) CheckBlob(h fsm.HuntRef, b Blob, quota BlobUsage) error {
+	if _, _, err := m.blobsOf(h).admit(b, quota); err != nil {
+		return err
+	}
+	return nil
+}
+
+// Blob returns an owner's reference to the content with the given hash.
+func (m *Machine) Blob(h fsm.HuntRef, owner fsm.TeamID, hash [sha256.Size]byte) (Blob, bool) {
+	return m.blobsOf(h).refs.Get(Blob{Hash: hash, Owner: owner})
+}
+
+// BlobsWithHash returns up to limit references to the content with the given hash, ordered by owner.
+func (m *Machine) BlobsWithHash(h fsm.HuntRef, hash [sha256.Size]byte, limit int) (found []Blob) {
+	m.blobsOf(h).refs.Ascend(Blob{Hash: hash}, func(b Blob) bool {
+		if b.Hash != hash || len(found) == limit {
+			return false
+		}
+		found = append(found, b)
+		return true
+	})
+	return found
+}
+
+// TeamBlobUsage returns the storage used by all of a hunt's teams in this partition.
+func (m *Machine) TeamBlobUsage(h fsm.HuntRef) BlobUsage { return m.blobsOf(h).owned }
+
+// Blobs returns the references of all hunts. It takes constant time per hunt and, like Freeze,
+// needs exclusive access. The result is unaffected by later entries.
+func (m *Machine) Blobs() iter.Seq[Blob] {
+	var trees []*btree.BTreeG[Blob]
+	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
+		if h.blobs != nil && h.blobs.refs.Len() > 0 {
+			trees = append(trees, h.blobs.refs.Copy())
+		}
+		return true
+	})
+	return func(yield func(Blob) bool) {
+		more := true
+		for i := 0; more && i < len(trees); i++ {
+			trees[i].Scan(func(b Blob) bool {
+				more = yield(b)
+				return more
+			})
+		}
+	}
+}
