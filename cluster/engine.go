@@ -25,7 +25,7 @@ type nodeEngine struct {
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
-	p, err := e.partitionOf(ctx, cmd.Hunt, cmd.Team)
+	p, err := e.partitionOf(ctx, engine.Key{Hunt: cmd.Hunt, Team: cmd.Team})
 	if err != nil {
 		return res, err
 	}
@@ -44,7 +44,7 @@ func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) erro
 }
 
 func (e *nodeEngine) Read(ctx context.Context, key engine.Key, c engine.Consistency, query []byte) (resp []byte, age engine.Staleness, err error) {
-	p, err := e.partitionOf(ctx, key.Hunt, key.Team)
+	p, err := e.partitionOf(ctx, key)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -97,13 +97,16 @@ func (e *nodeEngine) Metadata() engine.Metadata { return e.metadata }
 
 func (e *nodeEngine) Keyring() engine.Keyring { return e.keyring }
 
-// partitionOf returns the partition that owns a team.
-func (e *nodeEngine) partitionOf(ctx context.Context, h fsm.HuntID, t fsm.TeamID) (fsm.PartitionID, error) {
+// partitionOf returns the partition that owns a key.
+func (e *nodeEngine) partitionOf(ctx context.Context, key engine.Key) (fsm.PartitionID, error) {
 	st, err := e.metadata.Table(ctx)
 	if err != nil {
 		return 0, err
 	}
-	return st.PartitionOf(fsm.SlotOf(h, t)), nil
+	if key.Slot != nil {
+		return st.PartitionOf(*key.Slot), nil
+	}
+	return st.PartitionOf(fsm.SlotOf(key.Hunt, key.Team)), nil
 }
 
 // metadata implements engine.Metadata.

@@ -173,7 +173,7 @@ func (c *call) writePage(p *boardPage) error {
 	h, body := c.w.Header(), p.plain
 	h.Set("ETag", "W/"+p.tag) // weak: one tag for both encodings
 	h.Set("Cache-Control", "no-cache")
-	h.Set("Vary", "Accept-Encoding, Authorization")
+	h.Add("Vary", "Accept-Encoding, Authorization, Cookie")
 	if notModified(c.r.Header.Get("If-None-Match"), p.tag) {
 		c.w.WriteHeader(http.StatusNotModified)
 		return nil

@@ -32,7 +32,8 @@ type call struct {
 	reservedBytes int64 // its share of slots.responseBytes
 	counted       bool  // the submission metrics must not count this request (again)
 
-	token     string          // the bearer token, without the scheme
+	token     string          // from the Authorization header or a cookie
+	cookie    bool            // the token came from a cookie
 	principal *game.Principal // nil: no token was sent
 	session   *game.Session   // nil on open routes
 	team      fsm.TeamID      // from the path
@@ -41,9 +42,10 @@ type call struct {
 // response records the status and size of a response.
 type response struct {
 	http.ResponseWriter
-	status int // 0 until the response begins
-	bytes  int64
-	unread bool // the request body may not have been read to its end
+	status  int // 0 until the response begins
+	bytes   int64
+	unread  bool // the request body may not have been read to its end
+	private bool // the response depends on a cookie
 }
 
 // begin records the status. Before it sends a response, net/http reads the rest of the
@@ -52,6 +54,9 @@ type response struct {
 func (w *response) begin(status int) {
 	if w.status != 0 {
 		return
+	}
+	if w.private {
+		makePrivate(w.Header())
 	}
 	if w.status = status; w.unread {
 		_ = http.NewResponseController(w.ResponseWriter).SetReadDeadline(time.Now().Add(lingerFor)) // on error, the server's timeout applies

@@ -34,7 +34,7 @@ func TestBodies(t *testing.T) {
 		{"team_created", "POST", "/v1/hunts/maze/teams", org, `{"id":"red","name":"Röd <b>"}`, 201, []string{"Idempotency-Key", "k1"}},
 		{"team_again", "POST", "/v1/hunts/maze/teams", org, `{"id":"red","name":"Röd <b>"}`, 200, []string{"Idempotency-Key", `"k1"`}},
 		{"team_conflict", "POST", "/v1/hunts/maze/teams", org, `{"id":"red","name":"Röd <b>"}`, 409, []string{"Idempotency-Key", "k2"}},
-		{"team_test", "POST", "/v1/hunts/maze/teams", org, `{"id":"aaa","name":"Testers","kind":"test","division":"staff"}`, 201, nil},
+		{"team_test", "POST", "/v1/hunts/maze/teams", org, `{"id":"aaa","name":"Testers","kind":"test","division":"staff"}`, 201, []string{"Idempotency-Key", "k3"}},
 		{"hunt_state", "POST", "/v1/hunts/maze/state", org, `{"state":"paused","reason":"lunch"}`, 200, nil},
 		{"paused", "POST", "/v1/hunts/maze/teams/red/submissions", org, `{"clue":"gate","answer":"x"}`, 409, nil},
 		{"hunt_open", "POST", "/v1/hunts/maze/state", org, `{"state":"open"}`, 200, nil},

@@ -19,7 +19,7 @@ func (a *api) writeHunt(c *call, status int, v *game.HuntView) error {
 	if v.Stable {
 		c.w.Header().Set("ETag", eTag(v.Version, v.Incarnation))
 	}
-	c.w.Header().Set("Vary", "Authorization")
+	c.w.Header().Add("Vary", "Authorization, Cookie")
 	body, err := a.encodeHunt(c, v)
 	if err != nil {
 		return err
@@ -38,7 +38,7 @@ func (a *api) encodeHunt(c *call, v *game.HuntView) ([]byte, error) {
 			return nil, c.ctx.Err()
 		}
 	}
-	return json.Marshal(restHunt(v))
+	return json.Marshal(a.restHunt(v))
 }
 
 func (a *api) postHunt(c *call) error {
@@ -50,7 +50,7 @@ func (a *api) postHunt(c *call) error {
 		status := http.StatusOK
 		if created {
 			status = http.StatusCreated
-			c.w.Header().Set("Location", "/v1/hunts/"+string(v.ID))
+			c.w.Header().Set("Location", a.site.prefix+"/v1/hunts/"+string(v.ID))
 		}
 		return a.writeHunt(c, status, v)
 	})
@@ -74,7 +74,7 @@ func (a *api) getHunt(c *call) error {
 	v := c.session.Hunts().Hunt()
 	if tag := eTag(v.Version, v.Incarnation); notModified(c.r.Header.Get("If-None-Match"), tag) {
 		c.w.Header().Set("ETag", tag)
-		c.w.Header().Set("Vary", "Authorization")
+		c.w.Header().Add("Vary", "Authorization, Cookie")
 		c.w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
@@ -95,7 +95,7 @@ func (a *api) getHunts(c *call) error {
 	if err != nil {
 		return err
 	}
-	out := rest.Hunts{Hunts: convert(views, restHunt)}
+	out := rest.Hunts{Hunts: convert(views, a.restHunt)}
 	if more {
 		out.NextPageToken = l.idToken(string(views[len(views)-1].ID))
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"reflect"
@@ -23,6 +24,7 @@ var (
 		"consistency": {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own view, marked by local, if the controller does not respond.", Schema: text("strong", "stale")},
 		"division":    {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
 		"all":         {Description: "Return the whole leaderboard in one response, with every ranked team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean"}},
+		"hunt":        {Description: "Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.", Schema: text()},
 		"rank":        {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},
 		"force":       {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
 		"reason":      {Description: "The reason, which the team sees in its timeline.", Schema: text()},
@@ -51,7 +53,7 @@ func number(n float64) *float64 { return &n }
 func text(enum ...any) *huma.Schema { return &huma.Schema{Type: "string", Enum: enum} }
 
 // openAPI generates the OpenAPI document of a route table.
-func openAPI(table []route, version string) []byte {
+func openAPI(table []route, version, prefix string) []byte {
 	reg := huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)
 	reg.RegisterTypeAlias(reflect.TypeFor[fsm.Time](), reflect.TypeFor[time.Time]())
 	doc := &huma.OpenAPI{
@@ -60,10 +62,13 @@ func openAPI(table []route, version string) []byte {
 			Title: "Cairn", Version: version,
 			Description: "A treasure-hunt engine that runs as a cluster. Errors are application/problem+json with a stable code.",
 		},
+		Servers: []*huma.Server{{URL: cmp.Or(prefix, "/")}},
 		Components: &huma.Components{
 			Schemas: reg,
 			SecuritySchemes: map[string]*huma.SecurityScheme{
 				"bearer": {Type: "http", Scheme: "bearer", Description: "An admin, organizer or team token."},
+				"cookie": {Type: "apiKey", In: "cookie", Name: staffCookie, Description: "A browser's session: cairn_staff, or cairn_team_HUNT for a team. " +
+					"With both, the team's is used where it suffices, unless the query has session=staff. Writes must come from the same origin."},
 			},
 		},
 	}
@@ -132,7 +137,7 @@ func operation(reg huma.Registry, rt *route) *huma.Operation {
 		}
 		op.Responses[strconv.Itoa(status)] = r
 	}
-	if rt.access != open {
+	if strings.HasPrefix(rt.path, "/v1/") {
 		op.Responses["default"] = &huma.Response{
 			Description: "An error, identified by code.",
 			Content:     map[string]*huma.MediaType{"application/problem+json": {Schema: schemaOf(reg, rest.Problem{})}},
@@ -188,14 +193,14 @@ var accessText = [...]string{
 
 // security returns a route's security requirement: none, a token, or either.
 func security(a access) []map[string][]string {
-	bearer := map[string][]string{"bearer": {}}
+	bearer, cookie := map[string][]string{"bearer": {}}, map[string][]string{"cookie": {}}
 	switch a {
 	case open:
 		return []map[string][]string{}
 	case listHunts, readHunt, register:
-		return []map[string][]string{{}, bearer}
+		return []map[string][]string{{}, bearer, cookie}
 	}
-	return []map[string][]string{bearer}
+	return []map[string][]string{bearer, cookie}
 }
 
 // operationID is the method and the path's words: get-hunts-hunt-teams.

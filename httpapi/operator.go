@@ -27,9 +27,7 @@ const (
 type clusterAPI struct{ Cluster Cluster }
 
 func (a clusterAPI) getWhoAmI(c *call) error {
-	return c.write(http.StatusOK, rest.WhoAmI{
-		Role: c.principal.Role, Hunt: c.principal.Hunt.ID, Team: c.principal.Team, ExpiresAt: optionalTime(c.principal.Expires),
-	})
+	return c.write(http.StatusOK, restWhoAmI(c.principal))
 }
 
 // view responds with the result of a method of Operator.

@@ -67,7 +67,7 @@ func attemptsLeft(limit, spent uint32) *uint32 {
 // restTeam does not set Rank and Clues.
 func restTeam(t *fsmgame.Team) rest.Team {
 	out := rest.Team{
-		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
+		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division, JoinCode: t.JoinCode.String(),
 		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
 		FinishedAt: optionalTime(t.FinishedAt), LastSolve: optionalTime(t.LastSolve),
 	}
@@ -121,12 +121,12 @@ func restProblem(p *hunt.Problem) rest.FieldError {
 	return rest.FieldError{Path: p.Path, Detail: p.Detail}
 }
 
-func restHunt(v *game.HuntView) rest.Hunt {
+func (a *api) restHunt(v *game.HuntView) rest.Hunt {
 	out := rest.Hunt{
 		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
 		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
 		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
-		Registration: v.Registration,
+		Registration: v.Registration, URL: a.site.huntURL(v.ID),
 		Map:          (*rest.Map)(v.Map),
 	}
 	if v.Warnings != nil {

@@ -61,7 +61,7 @@ func (a *api) getMetrics(c *call) error {
 func (a *api) getOpenAPI(c *call) error { return c.writeBody(http.StatusOK, a.openAPI()) }
 
 func (a *api) getRoot(c *call) error {
-	http.Redirect(c.w, c.r, "/docs", http.StatusFound)
+	http.Redirect(c.w, c.r, a.site.prefix+"/docs", http.StatusFound)
 	return nil
 }
 

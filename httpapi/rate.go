@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/binary"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -17,7 +18,7 @@ import (
 // its limit fails with RateLimited and has no effect. Zero disables a limit. A stream
 // counts as one request.
 type Limits struct {
-	// Team is the requests per second for each team token, averaged over RateWindow.
+	// Team is the requests per second for each team, averaged over RateWindow.
 	Team int
 	// Staff is the same for each organizer or admin token.
 	Staff int
@@ -28,6 +29,9 @@ type Limits struct {
 	// Register is the self-registrations per minute for each address, averaged over
 	// RegisterWindow. It is separate because a team occupies memory permanently.
 	Register int
+	// Join is the failed joins per minute for each address, averaged over RegisterWindow.
+	// Correct codes are normally accepted beyond it; see joinGroupQuota.
+	Join int
 	// Proxies are the peers whose X-Forwarded-For header is trusted.
 	Proxies []netip.Prefix
 }
@@ -48,7 +52,8 @@ const (
 
 // rateLimits maps each request to a principal and enforces that principal's limit.
 type rateLimits struct {
-	team, staff, address, registrations *ratePolicy // nil: unlimited
+	team, staff, address, registrations *ratePolicy            // nil: unlimited
+	joins, joinGroups                   *admission.RateLimiter // nil: unlimited
 
 	proxies  []netip.Prefix
 	rejected func(reason string)
@@ -60,12 +65,17 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 		return newRatePolicy(name, rate*seconds, RateWindow,
 			fmt.Sprintf("rate limit exceeded: more than %d requests per second over %d seconds; the request was not applied", rate, seconds))
 	}
-	return &rateLimits{
+	limits := &rateLimits{
 		team: perSecond("team", l.Team), staff: perSecond("staff", l.Staff), address: perSecond("address", l.Address),
 		registrations: newRatePolicy("register", l.Register*minutes, RegisterWindow,
 			fmt.Sprintf("this address registered more than %d teams per minute over %d minutes; retry later, or ask the organizers to create the team", l.Register, minutes)),
 		proxies: l.Proxies, rejected: rejected,
 	}
+	if l.Join > 0 {
+		limits.joins = admission.NewRateLimiter(l.Join*minutes, RegisterWindow)
+		limits.joinGroups = admission.NewRateLimiter(joinGroupQuota, joinGroupWindow)
+	}
+	return limits
 }
 
 // count charges a request whose authentication ended with authErr. It returns nil or
@@ -82,7 +92,10 @@ func (l *rateLimits) count(c *call, authErr error) error {
 		// Otherwise each new team would bring a new quota for registering more teams.
 		return l.take(c, l.address, l.network(c))
 	}
-	return l.take(c, l.team, c.token)
+	// The players of a team have different tokens, and share one quota.
+	p := c.principal
+	key := binary.AppendUvarint(binary.AppendUvarint(make([]byte, 0, 96), uint64(p.Hunt.Incarnation)), uint64(p.Generation))
+	return l.take(c, l.team, string(append(key, p.Team...)))
 }
 
 // register charges a self-registration. The error is nil or RateLimited. If it is nil and

@@ -54,6 +54,10 @@ POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f  
 POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y
 DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f        y    y      y
 GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y
+POST   /v1/hunts/maze/teams/red/join_code               a    f     f    f    f        y    y      y
+POST   /v1/hunts/maze/join                              n    n     n    n    n        n    n      n
+POST   /v1/session                                      y    y     y    y    y        y    y      y
+DELETE /v1/session                                      y    y     y    y    y        y    y      y
 GET    /v1/whoami                                       a    y     y    y    y        y    y      y
 GET    /v1/routing                                      a    y     y    y    y        y    y      y
 GET    /v1/cluster                                      a    f     f    f    f        f    f      y
@@ -95,6 +99,8 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/submissions": `{"clue":"gate","answer":"friend"}`,
 	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
+	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
+	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
 	"POST /v1/tokens":                           `{"role":"admin"}`,
 	"POST /v1/hunts/maze/submissions:batch":     batchLine("k", "red", "gate", "friend"),
 	"POST /v1/hunts/maze/teams:batch":           `{"id":"new","name":"New"}` + "\n",
@@ -239,7 +245,7 @@ func TestPublicViewHidesTheDocument(t *testing.T) {
 		if got := strings.Contains(a.body, "friend"); got != organizer {
 			t.Errorf("%s sees the answers: %v", column, got)
 		}
-		if a.header.Get("Vary") != "Authorization" {
+		if a.header.Get("Vary") != "Authorization, Cookie" {
 			t.Error("two views of one URL, and no Vary")
 		}
 	}

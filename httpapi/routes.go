@@ -59,6 +59,7 @@ var (
 func routes(a *api) []route {
 	table := append(huntRoutes(a), teamRoutes(a)...)
 	table = append(table, hintRoutes()...)
+	table = append(table, sessionRoutes(a)...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
 	if !a.HideMetrics {
@@ -136,7 +137,7 @@ func teamRoutes(a *api) []route {
 			in: rest.TeamPatch{}, maxBody: MaxBody, out: rest.Team{}, status: ok200, handle: a.patchTeam,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/token", access: organize, summary: "Rotate a team's token, revoking the old ones",
+			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/token", access: organize, summary: "Rotate a team's token and join code, revoking the old ones",
 			headers: keyed, out: rest.TeamCreated{}, status: ok200, handle: a.postTeamToken,
 		},
 		{
@@ -158,7 +159,7 @@ func clusterRoutes(a clusterAPI) []route {
 	return []route{
 		{
 			method: "GET", path: "/v1/whoami", access: anyToken, summary: "Get the principal of the token",
-			out: rest.WhoAmI{}, status: ok200, handle: a.getWhoAmI,
+			query: []string{"hunt"}, out: rest.WhoAmI{}, status: ok200, handle: a.getWhoAmI,
 		},
 		{
 			method: "GET", path: "/v1/routing", access: anyToken, summary: "Get the leader of each partition",

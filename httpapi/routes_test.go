@@ -53,7 +53,7 @@ func TestTableIsTheAPI(t *testing.T) {
 			Responses   map[string]json.RawMessage `json:"responses"`
 		} `json:"paths"`
 	}
-	if err := json.Unmarshal(openAPI(table, "test"), &doc); err != nil {
+	if err := json.Unmarshal(openAPI(table, "test", ""), &doc); err != nil {
 		t.Fatal(err)
 	}
 	ids := map[string]bool{}

@@ -16,6 +16,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/game"
+	"cairn/fsm"
 )
 
 // Limits of the API, each with the error for exceeding it.
@@ -67,6 +68,8 @@ type Config struct {
 	Window int
 	// Limits are the rate limits. Default: unlimited.
 	Limits Limits
+	// Site describes how browsers reach the node.
+	Site Site
 	// Rejected is called for each request that exceeds a rate limit or a bound, with
 	// admission.ReasonRate or admission.ReasonQueueFull. It may be nil.
 	Rejected func(reason string)
@@ -121,7 +124,7 @@ func (c Config) Validate() error {
 	case max(c.Limits.Team, c.Limits.Staff, c.Limits.Address) > MaxRate:
 		return fmt.Errorf("httpapi: a limit is at most %d requests a second", MaxRate)
 	}
-	return nil
+	return c.Site.Validate()
 }
 
 // api holds the state that the route handlers share.
@@ -131,12 +134,19 @@ type api struct {
 	game     *game.Service
 	encoding chan struct{} // semaphore; see encodeHunt
 	limits   *rateLimits
+	site     *site
 	openAPI  func() []byte // generates the document on first use
 	scrape   http.Handler  // serves /metrics
 }
 
 func (a *api) handle(c *call) error {
 	err := c.route.handle(c)
+	if err != nil && c.cookie && c.isRead() && c.w.status == 0 && fsm.KindOf(err) == fsm.Unauthenticated {
+		// The handler found the cookie's token revoked, which Authorize does not always check.
+		if err = a.dropCookie(c); err == nil {
+			err = c.route.handle(c)
+		}
+	}
 	if c.session != nil {
 		err = c.session.Recheck(c.ctx, err)
 	}
@@ -154,11 +164,12 @@ func New(cfg Config) http.Handler {
 		game:     cfg.Cluster.Game(),
 		encoding: make(chan struct{}, 1),
 		limits:   newRateLimits(cfg.Limits, cfg.Rejected),
+		site:     newSite(cfg.Site, cfg.Limits.Proxies),
 		scrape:   Metrics(cfg.Registry),
 	}
 	table := routes(a)
 	a.metrics = newMetrics(cfg.Registry, table)
-	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version) })
+	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version, a.site.prefix) })
 	p := newPipeline(cfg, a.metrics)
 	r := chi.NewRouter()
 	r.Use(middleware.GetHead)
@@ -167,7 +178,7 @@ func New(cfg Config) http.Handler {
 	}
 	r.NotFound(p.serve(&route{path: "other", access: open, handle: noRoute}, a))
 	r.MethodNotAllowed(p.serve(&route{path: "other", access: open, handle: noMethod(r)}, a))
-	return r
+	return a.site.wrap(r)
 }
 
 // Server returns a server for h at addr, with timeouts that disconnect slow clients.

@@ -38,7 +38,7 @@ func (a *api) postTeam(c *call) error {
 	status := http.StatusOK
 	if out.New {
 		status = http.StatusCreated
-		c.w.Header().Set("Location", "/v1/hunts/"+string(c.session.Ref().ID)+"/teams/"+string(out.ID))
+		c.w.Header().Set("Location", a.site.prefix+"/v1/hunts/"+string(c.session.Ref().ID)+"/teams/"+string(out.ID))
 	}
 	return c.write(status, rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token})
 }

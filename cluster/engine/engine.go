@@ -42,6 +42,8 @@ type Staleness time.Duration
 type Key struct {
 	Hunt fsm.HuntID
 	Team fsm.TeamID
+	// Slot, if set, selects the partition for a request whose team is not known.
+	Slot *fsm.Slot
 }
 
 // ReadFunc runs a query on one partition and returns the response of

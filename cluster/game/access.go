@@ -24,6 +24,7 @@ type Principal struct {
 	Hunt       fsm.HuntRef // zero for an admin, or an organizer of all hunts
 	Team       fsm.TeamID
 	Generation uint32   // of a team's token
+	Player     string   // the name that a team's player joined with, if any
 	Expires    fsm.Time // 0 means never
 }
 

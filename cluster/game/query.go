@@ -28,6 +28,7 @@ const (
 	queryBoard
 	queryBetter
 	queryStats
+	queryJoinCode
 	queryTimeline
 	queryBlob
 )
@@ -43,6 +44,7 @@ var evaluators = map[queryKind]evaluator{
 	querySubmissions: evalSubmissions,
 	queryBoard:       evalBoard,
 	queryBetter:      evalBetter,
+	queryJoinCode:    evalJoinCode,
 	queryStats:       evalStats,
 	queryTimeline:    evalTimeline,
 	queryBlob:        evalBlob,

@@ -23,7 +23,7 @@ const (
 	// token, so the key must not be guessable.
 	minRegistrationKey = 22
 	// tokenReplayWindow is how long after a self-registration its replay returns
-	// the token. Keys end up in the logs of proxies and clients.
+	// the token and the join code. Keys end up in the logs of proxies and clients.
 	tokenReplayWindow = 10 * time.Minute
 	// teamCountTimeout bounds the linearizable read of a hunt's team count.
 	teamCountTimeout = time.Second
@@ -130,10 +130,12 @@ func (s *Service) createCommand(ctx context.Context, h fsm.HuntRef, by, key stri
 		}
 		t.ID = fsm.TeamID("t-" + id)
 	}
-	return &fsmgame.CreateTeam{
+	cmd := &fsmgame.CreateTeam{
 		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: t.ID, Key: stored},
 		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division,
-	}, nil
+	}
+	cmd.JoinCode, err = s.newJoinCode(ctx, "create", cmd.Envelope)
+	return cmd, err
 }
 
 var digestEncoding = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
@@ -187,7 +189,7 @@ func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err err
 	case err == nil:
 		out.Meta = ""
 		if !out.New && r.service.meta.Now().Std().Sub(out.Created.Std()) > tokenReplayWindow {
-			out.Token = ""
+			out.Token, out.JoinCode = "", 0
 		}
 		return out, nil
 	case rejection != nil && needsSecret && !r.visible():

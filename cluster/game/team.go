@@ -168,13 +168,17 @@ func cleanPatch(p *fsmgame.PatchTeam) (err error) {
 	return cmp.Or(err, checkReason(p.Reason))
 }
 
-// RotateToken revokes the team's tokens and returns a new one. A retry with the
-// same idempotency key returns the same token. It needs AccessOrganize.
+// RotateToken revokes the team's tokens and join code, and returns new ones. A retry
+// with the same idempotency key returns the same token. It needs AccessOrganize.
 func (s Teams) RotateToken(ctx context.Context, key string) (*TeamWithToken, error) {
 	if err := s.requireTeam(AccessOrganize); err != nil {
 		return nil, err
 	}
-	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{Envelope: s.envelope(key)})
+	code, err := s.service.newJoinCode(ctx, "rotate", s.envelope(key))
+	if err != nil {
+		return nil, err
+	}
+	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{Envelope: s.envelope(key), JoinCode: code})
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/wire"
 )
 
@@ -16,6 +17,7 @@ import (
 //	uvarint  hunt incarnation
 //	uvarint  generation
 //	string   team
+//	string   player; absent unless a player joined with a name
 //
 // Any node verifies it locally. Only the generation is checked by the team's partition.
 const teamTokenPrefix = "cairn_t_"
@@ -27,13 +29,20 @@ func IsTeamToken(token string) bool { return strings.HasPrefix(token, teamTokenP
 
 // TeamToken returns the token of a team's generation. It is deterministic.
 func (s *Service) TeamToken(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
+	return s.signToken(ctx, &Principal{Hunt: h, Team: team, Generation: generation})
+}
+
+func (s *Service) signToken(ctx context.Context, p *Principal) (string, error) {
 	var w wire.Writer
-	w.Uvarint(uint64(h.Incarnation))
-	w.Uvarint(uint64(generation))
-	w.String(string(team))
+	w.Uvarint(uint64(p.Hunt.Incarnation))
+	w.Uvarint(uint64(p.Generation))
+	w.String(string(p.Team))
+	if p.Player != "" {
+		w.String(p.Player)
+	}
 	signed, err := s.keys.Sign(ctx, w.B)
 	if err != nil {
-		return "", fmt.Errorf("sign the token of team %s: %w", team, err)
+		return "", fmt.Errorf("sign the token of team %s: %w", p.Team, err)
 	}
 	return teamTokenPrefix + base64.RawURLEncoding.EncodeToString(signed), nil
 }
@@ -53,12 +62,16 @@ func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principa
 	}
 	r := wire.NewReader(payload)
 	incarnation, generation, team := fsm.Incarnation(r.Uvarint()), uint32(r.Int(1<<31)), readTeamID(r)
+	var player string
+	if len(r.B) > 0 {
+		player = r.String(fsmgame.MaxName)
+	}
 	if r.Done() != nil {
 		return nil, errInvalidTeamToken
 	}
 	for synced := false; ; synced = true {
 		if h, ok := s.meta.State().HuntByIncarnation(incarnation); ok {
-			return &Principal{Role: RoleTeam, Hunt: fsm.HuntRef{ID: h.ID, Incarnation: incarnation}, Team: team, Generation: generation}, nil
+			return &Principal{Role: RoleTeam, Hunt: fsm.HuntRef{ID: h.ID, Incarnation: incarnation}, Team: team, Generation: generation, Player: player}, nil
 		}
 		if synced {
 			return nil, fsm.Errorf(fsm.Unauthenticated, "the token's hunt does not exist any more")

@@ -19,6 +19,9 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 	if !reflect.DeepEqual(h.tally, other.tally) {
 		return fmt.Errorf("statistics are %+v, restored %+v", h.tally, other.tally)
 	}
+	if !slices.Equal(h.joinCodes.Items(), other.joinCodes.Items()) {
+		return fmt.Errorf("the index has %d join codes, and differs from the restored one", h.joinCodes.Len())
+	}
 	other.rebuildBoards()
 	other.tally = tally{clues: make([]clueTally, len(h.tally.clues)), newest: h.tally.newest}
 	divisions := []string{""}

@@ -44,6 +44,7 @@ var commands = []commandSpec{
 	{new: func() Command { return new(TakeHint) }, player: true},
 	{new: func() Command { return new(Adjust) }},
 	{new: func() Command { return new(Undo) }},
+	{new: func() Command { return new(ReplaceJoinCode) }},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })

@@ -33,6 +33,7 @@ var events = []func() event{
 	func() event { return new(hintTaken) },
 	func() event { return new(adjusted) },
 	func() event { return new(undone) },
+	func() event { return new(joinCodeReplaced) },
 }
 
 var eventIndex = indexTypes(events, func(create func() event) any { return create() })

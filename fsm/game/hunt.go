@@ -38,6 +38,8 @@ type hunt struct {
 	teams  *btree.Map[fsm.TeamID, *team]
 	boards boards
 	tally  tally
+
+	joinCodes *btree.BTreeG[joinEntry]
 }
 
 // huntState is the part of a hunt that depends on earlier versions of its rules.
@@ -58,6 +60,7 @@ func (s *huntState) code(c *codec) {
 // NewHunt is the partition.Game that implements these rules.
 func NewHunt(state []byte) (partition.Hunt, error) {
 	h := &hunt{number: map[fsm.ClueID]uint32{}, teams: btree.NewMap[fsm.TeamID, *team](0)}
+	h.joinCodes = btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
 	if state != nil {
 		if err := unmarshal(state, &h.durable); err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -22,6 +23,7 @@ type CreateTeam struct {
 	Name     string
 	Kind     TeamKind
 	Division string
+	JoinCode JoinCode
 }
 
 func (cmd *CreateTeam) code(c *codec) {
@@ -29,6 +31,7 @@ func (cmd *CreateTeam) code(c *codec) {
 	text(c, &cmd.Name)
 	unsigned(c, &cmd.Kind)
 	text(c, &cmd.Division)
+	unsigned(c, &cmd.JoinCode)
 }
 
 func (cmd *CreateTeam) validate() *fsm.Error {
@@ -38,7 +41,7 @@ func (cmd *CreateTeam) validate() *fsm.Error {
 	case cmd.Kind > Test:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", cmd.Kind)
 	}
-	return checkLengths(field{"name", cmd.Name, MaxName}, field{"division", cmd.Division, MaxName})
+	return cmp.Or(cmd.JoinCode.validate(&cmd.Envelope), checkLengths(field{"name", cmd.Name, MaxName}, field{"division", cmd.Division, MaxName}))
 }
 
 func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
@@ -50,15 +53,15 @@ func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 	case cmd.Public && h.rules.over(now):
 		return record{}, ErrRegistrationOver
 	}
-	return newRecord(now, &registered{public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division}), nil
+	return newRecord(now, &registered{public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode}), nil
 }
 
 func (*CreateTeam) matches(*hunt, *record) bool { return true }
 
 // result reports the first generation even to a retry after a rotation: the key
 // of the registration must not yield a valid token once that one is revoked.
-func (*CreateTeam) result(h *hunt, t *team, _ *record) Value {
-	view := h.view(t)
+func (*CreateTeam) result(h *hunt, t *team, rec *record) Value {
+	view := h.issued(t, find[*registered](rec).joinCode)
 	view.Generation = 1
 	return view
 }
@@ -68,6 +71,7 @@ type registered struct {
 	name     string
 	kind     TeamKind
 	division string
+	joinCode JoinCode
 }
 
 func (e *registered) code(c *codec) {
@@ -76,6 +80,7 @@ func (e *registered) code(c *codec) {
 	unsigned(c, &e.kind)
 	c.require(e.kind <= Test, "unknown team kind")
 	text(c, &e.division)
+	unsigned(c, &e.joinCode)
 }
 
 func (*registered) points() int64 { return 0 }
@@ -86,6 +91,7 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 	}
 	t.name, t.division = strings.Clone(e.name), strings.Clone(e.division)
 	t.kind, t.public, t.created, t.generation = e.kind, e.public, at, 1
+	h.setJoinCode(t, e.joinCode)
 	if t.competes() {
 		h.countTeam(t, 1)
 	}
@@ -94,38 +100,48 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 
 func (*registered) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "registered" }
 
-// RotateToken revokes a team's tokens by incrementing its generation; its result
-// is a Team. A retry reports the generation that the first attempt issued.
+// RotateToken revokes a team's tokens by incrementing its generation, and replaces
+// its join code; its result is a Team.
+// A retry reports the generation that the first attempt issued.
 type RotateToken struct {
 	partition.Envelope
+	JoinCode JoinCode
 }
 
-func (*RotateToken) code(*codec) {}
+func (cmd *RotateToken) code(c *codec) { unsigned(c, &cmd.JoinCode) }
 
-func (*RotateToken) validate() *fsm.Error { return nil }
+func (cmd *RotateToken) validate() *fsm.Error { return cmd.JoinCode.validate(&cmd.Envelope) }
 
-func (*RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	return newRecord(now, &tokenRotated{generation: t.generation + 1}), nil
+func (cmd *RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	return newRecord(now, &tokenRotated{generation: t.generation + 1, joinCode: cmd.JoinCode}), nil
 }
 
 func (*RotateToken) matches(*hunt, *record) bool { return true }
 
 func (*RotateToken) result(h *hunt, t *team, rec *record) Value {
-	view := h.view(t)
-	view.Generation = find[*tokenRotated](rec).generation
+	e := find[*tokenRotated](rec)
+	view := h.issued(t, e.joinCode)
+	view.Generation = e.generation
 	return view
 }
 
-type tokenRotated struct{ generation uint32 }
+type tokenRotated struct {
+	generation uint32
+	joinCode   JoinCode
+}
 
-func (e *tokenRotated) code(c *codec) { unsigned(c, &e.generation) }
+func (e *tokenRotated) code(c *codec) {
+	unsigned(c, &e.generation)
+	unsigned(c, &e.joinCode)
+}
 
 func (*tokenRotated) points() int64 { return 0 }
 
-func (e *tokenRotated) fold(_ *hunt, t *team, _ fsm.Time) error {
+func (e *tokenRotated) fold(h *hunt, t *team, _ fsm.Time) error {
 	if t.generation++; t.generation != e.generation {
 		return errors.New("token generations are not consecutive")
 	}
+	h.setJoinCode(t, e.joinCode)
 	return nil
 }
 

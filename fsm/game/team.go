@@ -37,6 +37,7 @@ type team struct {
 	status     TeamStatus
 	division   string
 	meta       string
+	joinCode   JoinCode
 	created    fsm.Time
 	generation uint32 // of the valid token, from 1
 	public     bool   // self-registered
@@ -127,7 +128,8 @@ type Team struct {
 	Kind       TeamKind
 	Status     TeamStatus
 	Division   string
-	Meta       string // a JSON object, or empty
+	Meta       string   // a JSON object, or empty
+	JoinCode   JoinCode // in a result, zero if the code that the command issued has been replaced
 	Created    fsm.Time
 	Generation uint32 // of the valid token; in a result, of the token that the command issued
 	Score      int64
@@ -151,6 +153,7 @@ func (t *Team) code(c *codec) {
 	c.require(t.Kind <= Test && t.Status <= Disqualified, "unknown team kind or status")
 	text(c, &t.Division)
 	text(c, &t.Meta)
+	unsigned(c, &t.JoinCode)
 	signed(c, &t.Created)
 	unsigned(c, &t.Generation)
 	signed(c, &t.Score)
@@ -170,7 +173,7 @@ func (h *hunt) view(t *team) *Team {
 	s := h.standing(t)
 	finished, _ := h.finishedAt(t)
 	return &Team{
-		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta,
+		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta, JoinCode: t.joinCode,
 		Created: t.created, Generation: t.generation, Score: t.score, Solves: t.solves, FinishedAt: finished,
 		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
 		Version: h.version, Penalty: duration(t.penalty), ChangedAt: t.changedAt,

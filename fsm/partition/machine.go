@@ -271,6 +271,14 @@ func (m *Machine) CheckOwner(hunt fsm.HuntID, team fsm.TeamID) error {
 	return nil
 }
 
+// CheckSlot returns Unavailable if the slot belongs to another partition.
+func (m *Machine) CheckSlot(s fsm.Slot) error {
+	if !m.info.Initialized || !m.info.Range.Contains(s) {
+		return wrongPartition()
+	}
+	return nil
+}
+
 // Game returns the game that the machine runs.
 func (m *Machine) Game() Game { return m.game }
 

@@ -45,7 +45,9 @@ const (
 	// DefaultRegisterRate is in self-registrations per minute and address. A whole venue may share
 	// one address.
 	DefaultRegisterRate = 600
-	maxRate             = 1_000_000
+	// DefaultJoinRate is in wrong join codes per minute and address.
+	DefaultJoinRate = 120
+	maxRate         = 1_000_000
 	// DefaultConnections limits the open client connections.
 	DefaultConnections = 16_384
 )
@@ -90,10 +92,14 @@ func (c ServeConfig) Validate() error {
 		{"--staff-rate", c.StaffRate},
 		{"--address-rate", c.AddressRate},
 		{"--register-rate", c.RegisterRate},
+		{"--join-code-rate", c.JoinRate},
 	} {
 		if r.rate < 0 || r.rate > maxRate {
 			return fmt.Errorf("%s must be 0 (no limit) to %d", r.flag, maxRate)
 		}
+	}
+	if err := c.Site.Validate(); err != nil {
+		return err
 	}
 	if err := c.Traces.Validate(); err != nil {
 		return fmt.Errorf("--traces: %w", err)
@@ -193,13 +199,16 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.IntVar(&cfg.Partitions, "partitions", DefaultPartitions, "`N` partitions; fixed at bootstrap")
 	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "time without heartbeats after which a node is down; fixed at bootstrap")
 	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter, "downtime after which a node's replicas are moved; fixed at bootstrap")
-	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "limit each team token to `N` requests per second; 0 disables")
+	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "limit each team to `N` requests per second; 0 disables")
 	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate, "limit each organizer or admin token to `N` requests per second; 0 disables")
 	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate, "limit each address to `N` anonymous requests per second; 0 disables")
 	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate, "limit each address to `N` self-registrations per minute; 0 disables")
+	f.IntVar(&cfg.JoinRate, "join-code-rate", DefaultJoinRate, "limit each address to `N` wrong join codes per minute; 0 disables")
+	f.StringVar(&cfg.Site.PublicURL, "public-url", "", "`URL` at which players reach the cluster; its path is the prefix behind a proxy")
+	f.StringSliceVar(&cfg.Site.CORS, "cors", nil, "let pages of `ORIGIN[,ORIGIN...]` call the API; * admits any origin, without cookies")
 	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "at most `N` client connections; also limited by the open file limit")
 	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "keep serving for this long after SIGTERM, with /readyz failing")
-	f.Var((*prefixes)(&cfg.Proxies), "proxy", "trust X-Forwarded-For from proxies in `CIDR[,CIDR...]`")
+	f.Var((*prefixes)(&cfg.Proxies), "proxy", "trust X-Forwarded-For and -Proto from proxies in `CIDR[,CIDR...]`")
 	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "at bootstrap, write the admin token to this new `FILE` and print no tokens")
 	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "at bootstrap, write the join token to this new `FILE` and print no tokens")
 	f.StringVar(&cfg.ReadyFile, "ready-file", "", "write the bound addresses to this `FILE` (JSON) once the node is serving")

@@ -96,7 +96,7 @@ function filter(words) {
 }
 
 document.getElementById("search").addEventListener("input", (e) => filter(e.target.value));
-fetch("/openapi.json")
+fetch("openapi.json")
   .then((r) => r.json())
   .then(render)
   .catch((e) => document.getElementById("routes").replaceChildren(`The document could not be read: ${e.message}`));

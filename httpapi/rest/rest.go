@@ -90,8 +90,8 @@ type NewTeam struct {
 	TimeLimit string    `json:"time_limit,omitempty"`
 }
 
-// TeamCreated is the response to NewTeam and to a token rotation. Token is absent when a
-// self-registration is replayed after more than 10 minutes.
+// TeamCreated is the response to NewTeam and to a token rotation. Token and the join code are
+// absent when a self-registration is replayed after more than 10 minutes.
 type TeamCreated struct {
 	Team  Team   `json:"team"`
 	Token string `json:"token,omitempty"`
@@ -319,6 +319,7 @@ type WhoAmI struct {
 	Role      string     `json:"role" enum:"admin,organizer,team"`
 	Hunt      fsm.HuntID `json:"hunt,omitempty"`
 	Team      fsm.TeamID `json:"team,omitempty"`
+	Player    string     `json:"player,omitempty"` // the name given when joining
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`
 }
 

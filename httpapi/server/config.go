@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"cairn/httpapi"
 	"cairn/httpapi/traces"
 )
 
@@ -47,7 +48,11 @@ type Config struct {
 	TeamRate, StaffRate, AddressRate int
 	// RegisterRate limits self-registrations per minute and address. Zero disables the limit.
 	RegisterRate int
-	// Proxies are the networks whose X-Forwarded-For header is trusted.
+	// JoinRate limits failed joins per minute and address. Zero disables the limit.
+	JoinRate int
+	// Site has the public URL and the origins that may call the API.
+	Site httpapi.Site
+	// Proxies are the networks whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.
 	Proxies []netip.Prefix
 
 	// ShutdownDelay is how long the node keeps serving, with /readyz failing, after it is asked

@@ -39,7 +39,8 @@ func apiServer(conf Config, api httpapi.Config) (*http.Server, *httpapi.Conns) {
 	stopping, stop := context.WithCancel(context.Background())
 	api.Stopping = stopping
 	api.Version, api.HideMetrics = conf.Version, conf.Metrics != ""
-	api.Limits = httpapi.Limits{Team: conf.TeamRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Proxies: conf.Proxies}
+	api.Limits = httpapi.Limits{Team: conf.TeamRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Join: conf.JoinRate, Proxies: conf.Proxies}
+	api.Site = conf.Site
 	s := httpapi.Server(conf.HTTP, httpapi.New(api))
 	s.RegisterOnShutdown(stop)
 	conns := httpapi.NewConns(api.Registry, connectionLimit(conf.Connections))

@@ -1,0 +1,109 @@
+package game
+
+import (
+	"context"
+	"encoding/binary"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// errJoinCode is the error for a wrong code and for a missing hunt alike.
+var errJoinCode = fsm.Errorf(fsm.NotFound, "no team of this hunt has this join code; check the code and the link, or ask the organizers")
+
+// newJoinCode returns the code that a command issues. The secret bits are a keyed
+// hash of the command's identity, so clients cannot predict them. The team's
+// journal stores the code, so it does not depend on the cluster's key afterwards.
+func (s *Service) newJoinCode(ctx context.Context, command string, e partition.Envelope) (fsmgame.JoinCode, error) {
+	var w wire.Writer
+	w.String("join code")
+	w.String(command)
+	w.Uvarint(uint64(e.Incarnation))
+	w.String(string(e.Team))
+	w.String(e.Key)
+	sum, err := s.keys.KeyedHash(ctx, w.B)
+	if err != nil {
+		return 0, err
+	}
+	return fsmgame.NewJoinCode(e.Hunt, e.Team, binary.BigEndian.Uint64(sum)), nil
+}
+
+// ParseJoinCode reads a code as a player typed it. The error is Invalid.
+func ParseJoinCode(text string) (fsmgame.JoinCode, error) {
+	code, ok := fsmgame.ParseJoinCode(text)
+	if !ok {
+		return 0, invalid("code", "must be a team's join code: 12 letters and digits, such as 7KQ2-M9XD-40TB")
+	}
+	return code, nil
+}
+
+// Join returns the team that has a join code, with a token that names the player,
+// and makes that team the session's caller. It needs AccessOpen; the adapter must
+// limit the rate of calls that fail with NotFound.
+//
+// A missing hunt causes the same reads and the same error as a wrong code, so
+// neither the response nor its latency reveals a private hunt.
+func (s Teams) Join(ctx context.Context, code fsmgame.JoinCode, player string) (*TeamWithToken, error) {
+	if err := cleanPlayer(&player); err != nil {
+		return nil, err
+	}
+	if !fsm.ValidID(string(s.ref.ID)) {
+		return nil, errJoinCode
+	}
+	if err := s.refresh(ctx); err != nil && fsm.KindOf(err) != fsm.NotFound {
+		return nil, err
+	}
+	s.req.Fresh = true // Recheck would read again only for a hunt that exists
+	id, err := s.store.TeamByJoinCode(ctx, s.ref, code)
+	if fsm.KindOf(err) == fsm.NotFound || err == nil && s.hunt == nil {
+		return nil, errJoinCode
+	} else if err != nil {
+		return nil, err
+	}
+	who := &Principal{Role: RoleTeam, Hunt: s.ref, Team: id, Player: player}
+	s.req.Who, s.req.Team = who, id
+	t, err := s.Team(ctx, engine.Default)
+	if err != nil {
+		return nil, err
+	}
+	if t.JoinCode != code { // it was replaced between the two reads
+		return nil, errJoinCode
+	}
+	who.Generation = t.Generation
+	token, err := s.service.signToken(ctx, who)
+	return &TeamWithToken{Team: t, Token: token}, err
+}
+
+// ReplaceJoinCode gives the team a new join code, once per idempotency key. Players
+// who have joined stay signed in. It needs AccessOrganize.
+func (s Teams) ReplaceJoinCode(ctx context.Context, key string) (t *fsmgame.Team, err error) {
+	if err := s.requireTeam(AccessOrganize); err != nil {
+		return nil, err
+	}
+	cmd := &fsmgame.ReplaceJoinCode{Envelope: s.envelope(key)}
+	if cmd.JoinCode, err = s.service.newJoinCode(ctx, "replace", cmd.Envelope); err != nil {
+		return nil, err
+	}
+	t, _, err = propose[fsmgame.Team](ctx, s.store.engine, admission.Operator, cmd)
+	return t, err
+}
+
+// TeamByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
+func (s *Store) TeamByJoinCode(ctx context.Context, h fsm.HuntRef, code fsmgame.JoinCode) (fsm.TeamID, error) {
+	w := newQuery(queryJoinCode, h)
+	w.U64(uint64(code))
+	id, _, err := fetch(func(query []byte) ([]byte, engine.Staleness, error) {
+		return s.engine.Read(ctx, engine.Key{Hunt: h.ID, Slot: new(code.Slot())}, engine.Default, query)
+	}, w.B, readTeamID)
+	return id, err
+}
+
+func evalJoinCode(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	id, err := m.TeamByJoinCode(h.ID, h.Incarnation, fsmgame.JoinCode(r.U64()))
+	w.String(string(id))
+	return err
+}

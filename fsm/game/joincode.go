@@ -1,0 +1,156 @@
+package game
+
+import (
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// JoinCode lets a player join a team. It has 60 bits: the team's slot, which
+// locates its partition, followed by 44 secret bits. Zero means no code.
+type JoinCode uint64
+
+const (
+	joinCodeLength = 12 // characters of 5 bits
+	joinSecretBits = 44
+
+	// joinAlphabet is Crockford's Base32 (https://www.crockford.com/base32.html).
+	joinAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+)
+
+// NewJoinCode returns a team's code with the low 44 bits of secret.
+func NewJoinCode(hunt fsm.HuntID, team fsm.TeamID, secret uint64) JoinCode {
+	return JoinCode(uint64(fsm.SlotOf(hunt, team))<<joinSecretBits | secret&(1<<joinSecretBits-1))
+}
+
+// ParseJoinCode is the inverse of String. It ignores case, spaces and hyphens, and
+// reads O as 0, and I and L as 1.
+func ParseJoinCode(s string) (code JoinCode, ok bool) {
+	n := 0
+	for _, r := range s {
+		if 'a' <= r && r <= 'z' {
+			r -= 'a' - 'A'
+		}
+		switch r {
+		case ' ', '\t', '\r', '\n', '\u00a0', '-', '\u2010', '\u2011', '\u2013', '\u2014': // phones replace hyphens with dashes
+			continue
+		case 'O':
+			r = '0'
+		case 'I', 'L':
+			r = '1'
+		}
+		digit := strings.IndexRune(joinAlphabet, r)
+		if n++; digit < 0 || n > joinCodeLength {
+			return 0, false
+		}
+		code = code<<5 | JoinCode(digit)
+	}
+	return code, n == joinCodeLength
+}
+
+// String returns the code as XXXX-XXXX-XXXX, or "" for zero.
+func (c JoinCode) String() string {
+	if c == 0 {
+		return ""
+	}
+	out := make([]byte, 0, joinCodeLength+2)
+	for i := range joinCodeLength {
+		if i > 0 && i%4 == 0 {
+			out = append(out, '-')
+		}
+		out = append(out, joinAlphabet[c>>(5*(joinCodeLength-1-i))&31])
+	}
+	return string(out)
+}
+
+// Slot returns the slot of the code's team.
+func (c JoinCode) Slot() fsm.Slot { return fsm.Slot(c >> joinSecretBits) }
+
+func (c JoinCode) validate(e *partition.Envelope) *fsm.Error {
+	if c != 0 && c != NewJoinCode(e.Hunt, e.Team, uint64(c)) {
+		return fsm.Errorf(fsm.Invalid, "the join code does not contain the slot of team %.64s", e.Team)
+	}
+	return nil
+}
+
+// joinEntry is a row of a hunt's index of join codes. The team is part of the
+// key, so that the index does not depend on the order of folding if codes collide.
+type joinEntry struct {
+	code JoinCode
+	team fsm.TeamID
+}
+
+func (a joinEntry) less(b joinEntry) bool {
+	return a.code < b.code || a.code == b.code && a.team < b.team
+}
+
+func (h *hunt) setJoinCode(t *team, code JoinCode) {
+	h.joinCodes.Delete(joinEntry{t.joinCode, t.id})
+	if t.joinCode = code; code != 0 {
+		h.joinCodes.Set(joinEntry{code, t.id})
+	}
+}
+
+// issued returns the view of t in the result of a command that issued code. A
+// retry of that command does not reveal a later code.
+func (h *hunt) issued(t *team, code JoinCode) *Team {
+	view := h.view(t)
+	if view.JoinCode != code {
+		view.JoinCode = 0
+	}
+	return view
+}
+
+// TeamByJoinCode returns the team whose current code is code, or NotFound.
+func (q Reader) TeamByJoinCode(hunt fsm.HuntID, inc fsm.Incarnation, code JoinCode) (id fsm.TeamID, err error) {
+	if err := q.m.CheckSlot(code.Slot()); err != nil {
+		return "", err
+	}
+	if h := q.hunt(hunt, inc); h != nil {
+		h.joinCodes.Ascend(joinEntry{code: code}, func(e joinEntry) bool {
+			if e.code == code {
+				id = e.team
+			}
+			return false
+		})
+	}
+	if id == "" {
+		return "", fsm.Errorf(fsm.NotFound, "no team has this join code")
+	}
+	return id, nil
+}
+
+// ReplaceJoinCode replaces a team's join code and leaves its tokens valid; its
+// result is a Team.
+type ReplaceJoinCode struct {
+	partition.Envelope
+	JoinCode JoinCode
+}
+
+func (cmd *ReplaceJoinCode) code(c *codec) { unsigned(c, &cmd.JoinCode) }
+
+func (cmd *ReplaceJoinCode) validate() *fsm.Error { return cmd.JoinCode.validate(&cmd.Envelope) }
+
+func (cmd *ReplaceJoinCode) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm.Error) {
+	return newRecord(now, &joinCodeReplaced{cmd.JoinCode}), nil
+}
+
+func (*ReplaceJoinCode) matches(*hunt, *record) bool { return true }
+
+func (*ReplaceJoinCode) result(h *hunt, t *team, rec *record) Value {
+	return h.issued(t, find[*joinCodeReplaced](rec).joinCode)
+}
+
+type joinCodeReplaced struct{ joinCode JoinCode }
+
+func (e *joinCodeReplaced) code(c *codec) { unsigned(c, &e.joinCode) }
+
+func (*joinCodeReplaced) points() int64 { return 0 }
+
+func (e *joinCodeReplaced) fold(h *hunt, t *team, _ fsm.Time) error {
+	h.setJoinCode(t, e.joinCode)
+	return nil
+}
+
+func (*joinCodeReplaced) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "join_code_replaced" }

@@ -1,0 +1,21 @@
+package rest
+
+// Join is a request to join a team.
+type Join struct {
+	Code string `json:"code"` // the team's join code; case, spaces and hyphens are ignored
+	// Player is recorded with this player's moves unless a move names another.
+	Player string `json:"player,omitempty"`
+	// DryRun looks up the team without signing in.
+	DryRun bool `json:"dry_run,omitempty"`
+}
+
+// Joined is the response to Join. Token is absent after a dry run.
+type Joined struct {
+	Team  Team   `json:"team"`
+	Token string `json:"token,omitempty"`
+}
+
+// NewSession is a request to store a token in a cookie.
+type NewSession struct {
+	Token string `json:"token"`
+}

@@ -1,0 +1,166 @@
+package httpapi
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rs/cors"
+
+	"cairn/fsm"
+)
+
+// Site describes how browsers reach the node. The zero value is a node at the root of
+// whatever host it is reached by.
+type Site struct {
+	// PublicURL is the address at which players reach the cluster, such as
+	// https://example.org/cairn. Its path is the prefix: requests are served with and
+	// without it, so a proxy may strip it or not.
+	PublicURL string
+	// CORS lists the origins, such as https://app.example.org, whose pages may call the
+	// API, with tokens or cookies. The single entry "*" admits any origin, with tokens only.
+	CORS []string
+}
+
+// reservedSegments begin the node's own paths. If a prefix began with one, a path could not
+// be told from the same path without the prefix.
+var reservedSegments = []string{"v1", "h", "admin", "assets", "docs", "livez", "readyz", "metrics", "openapi.json"}
+
+// validPrefix admits only characters that need no escaping in URLs, cookies and HTML.
+var validPrefix = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`)
+
+// Validate returns an error if s is not usable.
+func (s Site) Validate() error {
+	if s.PublicURL != "" {
+		_, prefix, err := splitURL(s.PublicURL)
+		if err != nil {
+			return fmt.Errorf("public URL %q: %w", s.PublicURL, err)
+		}
+		if first, _, _ := strings.Cut(strings.TrimPrefix(prefix, "/"), "/"); slices.Contains(reservedSegments, first) {
+			return fmt.Errorf("public URL %q: the node has paths that begin with /%s; choose another prefix", s.PublicURL, first)
+		}
+	}
+	if s.anyOrigin() {
+		return nil
+	}
+	for _, origin := range s.CORS {
+		if _, path, err := splitURL(origin); err != nil || path != "" {
+			return fmt.Errorf("CORS origin %q: must be a scheme and host such as https://app.example.org, or * alone", origin)
+		}
+	}
+	return nil
+}
+
+func (s Site) anyOrigin() bool { return slices.Equal(s.CORS, []string{"*"}) }
+
+// splitURL returns a URL's origin as browsers serialize it, and its path without a trailing slash.
+func splitURL(raw string) (origin, path string, err error) {
+	u, err := url.Parse(raw)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || strings.ContainsAny(raw, "?#*") {
+		return "", "", errors.New("must be http:// or https://, a host and an optional path, such as https://example.org/cairn")
+	}
+	if path = strings.TrimSuffix(u.EscapedPath(), "/"); !validPrefix.MatchString(path) {
+		return "", "", errors.New("the path may contain only letters, digits and - . _ ~")
+	}
+	defaultPort := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
+	return u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), defaultPort), path, nil
+}
+
+// site is a validated Site.
+type site struct {
+	url    string // the public URL without a trailing slash, or ""
+	prefix string // its path: "" or "/cairn"
+
+	corsOrigins []string
+	anyOrigin   bool
+	origins     *http.CrossOriginProtection
+	proxies     []netip.Prefix
+}
+
+func newSite(conf Site, proxies []netip.Prefix) *site {
+	s := &site{anyOrigin: conf.anyOrigin(), origins: http.NewCrossOriginProtection(), proxies: proxies}
+	if origin, prefix, err := splitURL(conf.PublicURL); err == nil {
+		s.url, s.prefix = origin+prefix, prefix
+		_ = s.origins.AddTrustedOrigin(origin) // a proxy may replace the Host header
+	}
+	for _, raw := range conf.CORS {
+		if origin, _, err := splitURL(raw); err == nil {
+			s.corsOrigins = append(s.corsOrigins, origin)
+			_ = s.origins.AddTrustedOrigin(origin) // splitURL returns only valid origins
+		}
+	}
+	return s
+}
+
+// huntURL returns the address of a hunt's player app, or "" without a public URL.
+func (s *site) huntURL(id fsm.HuntID) string {
+	if s.url == "" {
+		return ""
+	}
+	return s.url + "/h/" + string(id)
+}
+
+// wrap adds the removal of the prefix and CORS to h.
+func (s *site) wrap(h http.Handler) http.Handler {
+	if s.prefix != "" {
+		h = s.stripPrefix(h)
+	}
+	options := cors.Options{
+		AllowedOrigins: s.corsOrigins, AllowCredentials: true, MaxAge: 7200, // Chromium's limit, in seconds
+		AllowedMethods: []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"},
+		AllowedHeaders: []string{
+			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match", "If-None-Match",
+			"If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id",
+		},
+		ExposedHeaders: []string{
+			"Accept-Ranges", "Cairn-Staleness", "Content-Range", "Date", "ETag", "Idempotency-Key", "Location",
+			"RateLimit", "RateLimit-Policy", "Retry-After", "WWW-Authenticate", "X-Request-Id",
+		},
+	}
+	switch {
+	case s.anyOrigin:
+		options.AllowedOrigins, options.AllowCredentials = []string{"*"}, false
+	case len(s.corsOrigins) == 0:
+		return h
+	}
+	return cors.New(options).Handler(h)
+}
+
+func (s *site) stripPrefix(h http.Handler) http.Handler {
+	stripped := http.StripPrefix(s.prefix, h)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == s.prefix:
+			http.Redirect(w, r, s.prefix+"/", http.StatusFound)
+		case strings.HasPrefix(r.URL.Path, s.prefix+"/"):
+			stripped.ServeHTTP(w, r)
+		default:
+			h.ServeHTTP(w, r)
+		}
+	})
+}
+
+var errCrossOrigin = fsm.Errorf(fsm.Forbidden, "a page of another origin may not use or change this browser's session; "+
+	"send a bearer token, or add the origin to --cors. Behind a proxy, set --public-url")
+
+// checkOrigin returns Forbidden for a write that a browser sent for a page of an untrusted origin.
+func (s *site) checkOrigin(r *http.Request) error {
+	if s.origins.Check(r) != nil {
+		return errCrossOrigin
+	}
+	return nil
+}
+
+// secure reports whether the client uses HTTPS, to this node or to a proxy.
+func (s *site) secure(r *http.Request) bool {
+	if r.TLS != nil || strings.HasPrefix(s.url, "https:") || strings.HasPrefix(r.Header.Get("Origin"), "https:") {
+		return true
+	}
+	proto, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",")
+	return strings.EqualFold(strings.TrimSpace(proto), "https") && trusted(clientAddr(r.RemoteAddr, nil, nil), s.proxies)
+}
