@@ -71,7 +71,7 @@ func (g *generator) next() (fsm.Time, operation) {
 	case n < 950:
 		return now, g.patch(hunt, inc)
 	case n < 979:
-		return now, &RotateToken{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}}
+		return now, g.rotation(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n == 979:
 		return now, partition.Checkpoint()
 	case n < 997:
@@ -168,6 +168,7 @@ func (g *generator) create(hunt fsm.HuntID, inc fsm.Incarnation) *CreateTeam {
 		Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: team, Key: "make"},
 		Name:     fmt.Sprintf("Team %q", team), Division: [...]string{"", "", "north", "south"}[g.pick(4)], Public: g.one(10),
 	}
+	c.JoinCode = g.joinCode(c.Envelope)
 	if g.one(8) {
 		c.Kind = Test
 	}

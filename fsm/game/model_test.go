@@ -2,6 +2,7 @@ package game
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 
@@ -30,7 +31,8 @@ type modelHunt struct {
 type modelTeam struct {
 	Team
 	createKey   string
-	rotations   map[string]uint32 // the generation that each key issued
+	rotations   map[string]uint32   // the generation that each key issued
+	codes       map[string]JoinCode // by the command that issued them
 	subs        []Submission
 	digests     []uint64 // of subs
 	solved      map[fsm.ClueID]*modelSolve
@@ -68,6 +70,8 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.create(w.now, c) })
 	case *PatchTeam:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.patch(w.now, c) })
+	case *ReplaceJoinCode:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.replaceJoinCode(w.now, c) })
 	case *RotateToken:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.rotate(w.now, c) })
 	case *Submit:
@@ -156,7 +160,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		if t.createKey != c.Key {
 			return rejected(fsm.Conflict)
 		}
-		view := h.view(t)
+		view := h.issued(t, "create", c.JoinCode)
 		view.Generation = 1
 		return outcome{Team: &view}
 	}
@@ -168,11 +172,11 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 	}
 	h.teams[c.Team] = &modelTeam{
 		Team:      Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1},
-		createKey: c.Key, rotations: map[string]uint32{},
+		createKey: c.Key, rotations: map[string]uint32{}, codes: map[string]JoinCode{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{},
 	}
 	h.teams[c.Team].record(Entry{At: now, Type: "registered"})
-	view := h.view(h.teams[c.Team])
+	view := h.issued(h.teams[c.Team], "create", c.JoinCode)
 	return outcome{Team: &view, Created: true}
 }
 
@@ -211,7 +215,7 @@ func (h *modelHunt) rotate(now fsm.Time, c *RotateToken) outcome {
 		t.record(Entry{At: now, Type: "token_rotated"})
 		t.rotations[c.Key] = t.Generation
 	}
-	view := h.view(t)
+	view := h.issued(t, fmt.Sprint("rotate ", t.rotations[c.Key]), c.JoinCode)
 	view.Generation = t.rotations[c.Key]
 	return outcome{Team: &view}
 }
