@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/engine"
 	"cairn/cluster/rpc"
 	"cairn/cluster/rpc/breaker"
 )
@@ -149,7 +150,7 @@ func TestStoppedNodeWithManyCalls(t *testing.T) {
 		start := time.Now()
 		var all sync.WaitGroup
 		led := func(i int) bool {
-			p, err := from.engine.partitionOf(t.Context(), h.ID, team(i))
+			p, err := from.engine.partitionOf(t.Context(), engine.Key{Hunt: h.ID, Team: team(i)})
 			return err == nil && from.replicas.Group(rpc.GroupOf(p)).Leader().Node == s.nodes[stopped].id
 		}
 		asked := 0
@@ -158,7 +159,7 @@ func TestStoppedNodeWithManyCalls(t *testing.T) {
 		}
 		// The calls bypass admission, which would keep them below the transport's limit.
 		call := rpc.Call{Method: rpc.IDConfig, Local: func(context.Context) error { return nil }, Decode: func([]byte) error { return nil }}
-		p, _ := from.engine.partitionOf(t.Context(), h.ID, team(asked))
+		p, _ := from.engine.partitionOf(t.Context(), engine.Key{Hunt: h.ID, Team: team(asked)})
 		for range 5000 {
 			all.Go(func() {
 				if err := from.router.Route(t.Context(), rpc.GroupOf(p), call); err != nil {
