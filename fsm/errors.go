@@ -35,6 +35,8 @@ const (
 	Stale                            // matched under another hunt version; match again (internal to the cluster)
 	NotLeader                        // this replica is not the leader; try another (internal to the cluster)
 	HintNotAvailable                 // the hint cannot be taken before Error.At
+	PoorFix                          // the position is less accurate than the clue allows
+	NotThere                         // the clue takes guesses only near its location
 	kindEnd
 )
 
@@ -46,6 +48,7 @@ var codes = [kindEnd]string{
 	"hunt_not_open", "hunt_paused", "hunt_over", "attempts_exhausted", "precondition_failed",
 	"precondition_required", "too_large", "key_reused", "cooldown", "rate_limited", "overloaded",
 	"unavailable", "outcome_unknown", "stale", "not_leader", "hint_not_available",
+	"poor_fix", "not_there",
 }
 
 // String returns the stable error code used in the API.

@@ -49,7 +49,9 @@ const maxEchoedKey = 256
 
 func (t *submissionTask) parse(line []byte) {
 	in, err := decodeBatchLine(line)
-	t.in = game.ImportedSubmission{Key: in.Key, Team: in.Team, Clue: in.Clue, Answer: in.Answer, At: in.At}
+	t.in = game.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: game.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position), Media: in.Media,
+	}}
 	if t.err = cmp.Or(err, checkKey("key", in.Key), t.in.Validate()); t.err != nil {
 		// Release the line's text, which may be long, while its result waits in the queue.
 		t.in = game.ImportedSubmission{Key: strings.Clone(in.Key[:min(len(in.Key), maxEchoedKey)])}

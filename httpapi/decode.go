@@ -189,6 +189,10 @@ func (d *strictDecoder) value(name string, field reflect.Value, raw json.RawMess
 		d.addError(name, "must not be null: leave it out instead")
 		return
 	}
+	if field.Type() == reflect.TypeFor[*rest.Position]() && raw[0] == '{' {
+		d.nested(name, field, raw)
+		return
+	}
 	err := json.Unmarshal(raw, field.Addr().Interface())
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		d.addError(name, "must be %s, not %s", wanted(field.Type()), e.Value)
@@ -196,6 +200,17 @@ func (d *strictDecoder) value(name string, field reflect.Value, raw json.RawMess
 		d.addError(name, "must be %s", wanted(field.Type()))
 	} else if path := duplicateIn(raw, name); path != "" { // last, because it is slow on long lists
 		d.addError(path, "is given twice, or nests too deep")
+	}
+}
+
+// nested decodes an object into a pointer to a struct as strictly as the body itself. Otherwise
+// a missing or misspelled coordinate would be read as 0.
+func (d *strictDecoder) nested(name string, field reflect.Value, raw json.RawMessage) {
+	field.Set(reflect.New(field.Type().Elem()))
+	inner := strictDecoder{dec: json.NewDecoder(bytes.NewReader(raw))}
+	_ = inner.object(field.Elem()) // raw is valid JSON, and too many errors are still errors
+	for _, e := range inner.fieldErrs {
+		d.addError(name+"."+e.Path, "%s", e.Detail)
 	}
 }
 
@@ -226,6 +241,10 @@ func wanted(t reflect.Type) string {
 		return "a string"
 	case t.Kind() == reflect.Bool:
 		return "true or false"
+	case t.Kind() == reflect.Float64:
+		return "a number"
+	case t.Kind() == reflect.Struct:
+		return "an object"
 	case t.Kind() == reflect.Uint32:
 		return "a whole number, at least 0"
 	}

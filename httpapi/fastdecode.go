@@ -96,14 +96,27 @@ func plainString(b []byte, i int) (value []byte, next int) {
 }
 
 var (
-	submissionFields = []string{"clue", "answer", "player"}
+	submissionFields = []string{"clue", "answer", "player", "claimed_at"}
 	batchFields      = []string{"key", "team", "clue", "answer", "at"}
 )
 
+// absent is a string that flat never stores.
+const absent = "\x00"
+
+// flatTime parses an optional time that flat has read, and reports whether it is valid.
+func flatTime(text string, into **fsm.Time) bool {
+	if text == absent {
+		return true
+	}
+	*into = new(fsm.Time)
+	return (*into).UnmarshalText([]byte(text)) == nil
+}
+
 // decodeSubmission reads the body of a submission.
 func decodeSubmission(b []byte) (in rest.NewSubmission, err error) {
-	into := [...]*string{(*string)(&in.Clue), &in.Answer, &in.Player}
-	if flat(b, 2, submissionFields, into[:]) {
+	claimedAt := absent
+	into := [...]*string{(*string)(&in.Clue), &in.Answer, &in.Player, &claimedAt}
+	if flat(b, 0, submissionFields, into[:]) && flatTime(claimedAt, &in.ClaimedAt) {
 		return in, nil
 	}
 	in = rest.NewSubmission{}
@@ -112,18 +125,10 @@ func decodeSubmission(b []byte) (in rest.NewSubmission, err error) {
 
 // decodeBatchLine reads a line of submissions:batch.
 func decodeBatchLine(b []byte) (in rest.BatchLine, err error) {
-	const absent = "\x00" // flat never returns this string
 	at := absent
 	into := [...]*string{&in.Key, (*string)(&in.Team), (*string)(&in.Clue), &in.Answer, &at}
-	if flat(b, 4, batchFields, into[:]) {
-		if at == absent {
-			return in, nil
-		}
-		t := new(fsm.Time)
-		if t.UnmarshalText([]byte(at)) == nil {
-			in.At = t
-			return in, nil
-		}
+	if flat(b, 2, batchFields, into[:]) && flatTime(at, &in.At) {
+		return in, nil
 	}
 	in = rest.BatchLine{}
 	return in, decodeStrict(b, &in)

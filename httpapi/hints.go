@@ -165,7 +165,7 @@ func restEvent(e *fsmgame.Entry) rest.Event {
 	}
 	switch e.Type {
 	case "submission":
-		out.Verdict, out.Answer = e.Detail, e.Text
+		out.Verdict, out.Answer, out.Media = e.Detail, e.Text, e.Media
 	case "hint":
 		out.Hint = e.Detail
 	case "adjustment", "undo":

@@ -158,7 +158,7 @@ func convert[From, To any](list []From, f func(*From) To) []To {
 	return out
 }
 
-// restSubmission does not set Answer and Player, which only the history shows.
+// restSubmission does not set the guess and the player, which only the history shows.
 func restSubmission(s *fsmgame.Submission) rest.Submission {
 	unlocked := s.Unlocked
 	if unlocked == nil {
@@ -169,6 +169,7 @@ func restSubmission(s *fsmgame.Submission) rest.Submission {
 		At: s.At, HuntVersion: s.Version, Points: s.Points, Score: s.Score, Solves: s.Solves,
 		Attempts: s.Attempts, AttemptsLeft: attemptsLeft(s.Limit, s.Attempts), NextAttemptAt: optionalTime(s.NextAttemptAt),
 		Reply: s.Reply, Unlocked: unlocked, Ranked: s.Ranked, Replayed: s.Replayed,
+		DistanceM: float64(s.Distance) / 1000, Parts: restParts(s.Found, s.Needed),
 	}
 }
 

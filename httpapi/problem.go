@@ -40,6 +40,8 @@ var kinds = [fsm.Kinds]struct {
 	fsm.TooLarge:             {http.StatusRequestEntityTooLarge, "Too large", false},
 	fsm.KeyReused:            {http.StatusUnprocessableEntity, "The idempotency key belongs to another request", false},
 	fsm.HintNotAvailable:     {http.StatusConflict, "The hint is not available yet", false},
+	fsm.PoorFix:              {http.StatusConflict, "The position is not accurate enough", false},
+	fsm.NotThere:             {http.StatusConflict, "Too far from the clue's location", false},
 	fsm.Cooldown:             {http.StatusTooManyRequests, "Wait before the next attempt", true},
 	fsm.RateLimited:          {http.StatusTooManyRequests, "Too many requests", true},
 	fsm.Overloaded:           {http.StatusServiceUnavailable, "Overloaded; the request was not applied", true},

@@ -28,7 +28,9 @@ func (a *api) postSubmission(c *call) error {
 		return err
 	}
 	begin := time.Now() // excludes the upload of the body
-	s, err := c.session.Play().Submit(c.ctx, key, in.Clue, in.Answer, in.Player)
+	s, err := c.session.Play().Submit(c.ctx, key, game.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position), Media: in.Media, Player: in.Player, ClaimedAt: in.ClaimedAt,
+	})
 	if _, malformed := errors.AsType[*game.FieldError](err); !malformed {
 		a.metrics.submitted(c, s, err, time.Since(begin))
 		c.counted = true
@@ -59,7 +61,7 @@ func (a *api) getSubmissions(c *call) error {
 	}
 	out := rest.Submissions{Submissions: convert(rows, func(row *fsmgame.Submission) rest.Submission {
 		s := restSubmission(row)
-		s.Answer, s.Player = row.Answer, row.Player
+		s.Answer, s.Player, s.Position, s.Media = row.Answer, row.Player, restPosition(row.Position), row.Media
 		return s
 	})}
 	if n := len(rows); n > 0 && rows[n-1].Number > 1 { // numbers have no gaps

@@ -42,11 +42,10 @@ func (im *Import) CheckCurrent() error { return im.recreated() }
 
 // ImportedSubmission is one line of an import of submissions.
 type ImportedSubmission struct {
-	Key    string
-	Team   fsm.TeamID
-	Clue   fsm.ClueID
-	Answer string
-	At     *fsm.Time // nil means now
+	Key  string
+	Team fsm.TeamID
+	At   *fsm.Time // nil means now
+	Guess
 }
 
 // Validate checks everything but the key.
@@ -57,13 +56,14 @@ func (l *ImportedSubmission) Validate() error {
 	case !fsm.ValidID(string(l.Team)):
 		return invalid("team", "must be the id of a team")
 	}
-	return checkAnswer(l.Clue, l.Answer)
+	return l.check()
 }
 
 // Submit records a validated line. A team's time never runs backwards, so a line
 // with a timestamp fails with Unavailable while an earlier line of its team awaits a retry.
 func (im *Import) Submit(ctx context.Context, l *ImportedSubmission) (*fsmgame.Submission, error) {
-	in := Submission{Hunt: im.ref, Team: l.Team, Clue: l.Clue, Answer: l.Answer, Key: l.Key, Import: true, Class: admission.Bulk}
+	in := l.submission(im.ref, l.Team, l.Key)
+	in.Import, in.Class = true, admission.Bulk
 	if l.At != nil {
 		in.At = *l.At
 		im.mu.Lock()

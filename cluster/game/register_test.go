@@ -53,7 +53,7 @@ func TestOperationsCheckRoles(t *testing.T) {
 	for name, err := range map[string]error{
 		"Team":         errOf(session.Teams().Team(ctx, engine.Default)),
 		"Teams":        errOf(session.Teams().List(ctx, "", 1, engine.Default)),
-		"Submit":       errOf(session.Play().Submit(ctx, "k", "a", "yes", "")),
+		"Submit":       errOf(session.Play().Submit(ctx, "k", Guess{Clue: "a", Answer: "yes"})),
 		"Submissions":  errOf(session.Play().Submissions(ctx, 0, 1, engine.Default)),
 		"PatchTeam":    errOf(session.Teams().PatchTeam(ctx, fsmgame.PatchTeam{})),
 		"RotateToken":  errOf(session.Teams().RotateToken(ctx, "k")),

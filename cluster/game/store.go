@@ -29,6 +29,10 @@ type Submission struct {
 	At         fsm.Time // set by imports; 0 means now
 	Import     bool     // exempt from cooldowns
 	Class      admission.Class
+
+	Position  fsmgame.Position
+	Media     string
+	ClaimedAt fsm.Time
 }
 
 // Submit judges and records an answer. It is recorded once per key, however
@@ -37,6 +41,7 @@ func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission,
 	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
 		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key},
 		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,
+		Position: in.Position, Media: in.Media, ClaimedAt: in.ClaimedAt,
 	})
 	return result, err
 }

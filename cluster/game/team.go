@@ -198,17 +198,6 @@ func (s *Session) envelope(key string) partition.Envelope {
 	return partition.Envelope{Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Generation: s.generation(), Key: key}
 }
 
-// Submit judges and records the team's answer to a clue, once per idempotency
-// key. The player's name is optional. It needs AccessPlay.
-func (s Play) Submit(ctx context.Context, key string, clue fsm.ClueID, answer, player string) (*fsmgame.Submission, error) {
-	if err := cmp.Or(checkAnswer(clue, answer), cleanPlayer(&player), s.requireTeam(AccessPlay)); err != nil {
-		return nil, err
-	}
-	return s.store.Submit(ctx, Submission{
-		Hunt: s.ref, Team: s.req.Team, Generation: s.generation(), Clue: clue, Answer: answer, Key: key, Player: player,
-	})
-}
-
 // Submissions returns a page of the team's history; see Store.Submissions. It needs AccessTeam.
 func (s Play) Submissions(ctx context.Context, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {

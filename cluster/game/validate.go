@@ -61,16 +61,6 @@ func checkClue(clue fsm.ClueID) error {
 	return nil
 }
 
-func checkAnswer(clue fsm.ClueID, answer string) error {
-	if err := checkClue(clue); err != nil {
-		return err
-	}
-	if err := hunt.CheckAnswer(answer); err != nil {
-		return invalid("answer", err.Error())
-	}
-	return nil
-}
-
 // cleanPlayer is cleanName for the optional name of a player.
 func cleanPlayer(name *string) error {
 	if *name == "" {

@@ -27,7 +27,7 @@ const (
 	AdjustCooldownReset                       // clears the strikes of the clue, or of all clues
 	AdjustUnlock                              // unlocks the clue regardless of its condition
 	AdjustSolve                               // solves the clue for its current points; Conflict if it is solved
-	AdjustUnsolve                             // revokes the clue's solve and points; Conflict if it is unsolved
+	AdjustUnsolve                             // revokes the clue's solve, parts and pending photo; Conflict if it has none
 )
 
 // adjustmentKinds lists each kind's name in the API, whether it requires a clue,
@@ -129,9 +129,9 @@ func (cmd *Adjust) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		solve := h.solve(t, i, t.kind == Normal) // ranked even after the end: it corrects earlier play
 		solve.adjustment = e.id
 		return newRecord(now, e, solve), nil
-	case cmd.Kind == AdjustUnsolve && !p.solved:
+	case cmd.Kind == AdjustUnsolve && !p.solved && p.pending == 0 && len(p.accepted) == 0:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has not solved clue %s", cmd.Clue)
-	case cmd.Kind == AdjustUnsolve:
+	case cmd.Kind == AdjustUnsolve && p.solved:
 		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
 	}
 	return newRecord(now, e), nil
@@ -178,8 +178,8 @@ type adjustment struct {
 	before []progress // for AdjustCooldownReset and AdjustUnsolve: the affected clues as they were
 }
 
-// adjusted is the event of an adjustment. For AdjustSolve and AdjustUnsolve, the
-// effect is a separate event that follows it.
+// adjusted is the event of an adjustment. For AdjustSolve and AdjustUnsolve, a
+// change of the solve is a separate event that follows it.
 type adjusted struct {
 	id uint32 // position among the team's adjustments, from 1
 	change
@@ -218,7 +218,7 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 		p.granted += e.value
 		h.setProgress(t, p)
 	case AdjustCooldownReset:
-		for _, p := range slices.Clone(t.clues) {
+		for _, p := range append(slices.Clone(t.clues), t.progress(noClue)) {
 			if p.strikes > 0 && (!e.hasClue || p.clue == e.clue) {
 				a.before = append(a.before, p)
 				p.strikes = 0
@@ -232,6 +232,8 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 		}
 	case AdjustUnsolve:
 		a.before = []progress{p}
+		p.accepted, p.pending = nil, 0
+		h.setProgress(t, p)
 	}
 	t.adjustments = append(t.adjustments, a)
 	return t.advance(at)

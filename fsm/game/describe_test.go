@@ -38,6 +38,7 @@ func describeSubmission(s *Submission) string {
 	fmt.Fprintf(b, "#%d %s %s %s points=%d score=%d solves=%d attempts=%d", s.Number, since(s.At), s.Clue, s.Verdict,
 		s.Points, s.Score, s.Solves, s.Attempts)
 	option(b, s.Limit != 0, "/%d", s.Limit)
+	option(b, s.Needed != 0, " parts=%d/%d", s.Found, s.Needed)
 	option(b, s.Reply != "", " reply=%s", s.Reply)
 	option(b, len(s.Unlocked) > 0, " unlocked=%s", s.Unlocked)
 	option(b, s.NextAttemptAt != 0, " next=%s", since(s.NextAttemptAt))
@@ -63,6 +64,11 @@ func describeTeam(t *Team) string {
 	for _, c := range t.Clues {
 		fmt.Fprintf(b, "\n  %s attempts=%d", c.ID, c.Attempts)
 		option(b, c.Limit != 0, "/%d", c.Limit)
+		option(b, c.Needed != 0, " parts=%d/%d", c.Found, c.Needed)
+		option(b, c.Pending, " pending")
+		for _, g := range c.Accepted {
+			option(b, c.Needed != 0 || g.Media != "", " accepted=%s", g.Answer+g.Media)
+		}
 		option(b, c.SolvedAt != 0, " solved=%s", since(c.SolvedAt))
 		option(b, c.SolvedAt != 0 && !c.Ranked, " unranked")
 		option(b, c.NextAttemptAt != 0, " next=%s", since(c.NextAttemptAt))
@@ -210,7 +216,7 @@ func (s *script) board(b *strings.Builder, w words, inc fsm.Incarnation, limit i
 func describeStats(b *strings.Builder, st Stats) {
 	fmt.Fprintf(b, "teams=%d", st.Teams)
 	for v, n := range st.Submissions {
-		fmt.Fprintf(b, " %s=%d", Verdict(v), n)
+		option(b, n > 0 || Verdict(v) < VerdictPartial, " %s=%d", Verdict(v), n)
 	}
 	b.WriteByte('\n')
 	for _, c := range st.Clues {

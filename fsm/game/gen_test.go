@@ -123,6 +123,7 @@ func (g *generator) submit(hunt fsm.HuntID, inc fsm.Incarnation, version uint64,
 		c.At = now - fsm.Time(g.pick(20)-1)*1_000_000
 	}
 	c.Import = g.one(10)
+	g.vary(c)
 	if g.one(3) {
 		c.Reply, c.Player = "well", "ann"
 	}
@@ -213,9 +214,12 @@ func (g *generator) rules() *Rules {
 	if g.one(2) {
 		r.Finish = g.clue()
 	}
+	if g.one(2) {
+		r.CodeCooldown = Cooldown{After: 1, Base: g.seconds(100) + time.Second, Max: time.Hour, FactorPercent: 200}
+	}
 	clues := g.shuffled(generatedClues)[:generatedClues-g.pick(3)*g.pick(4)]
 	for _, n := range clues {
-		c := ClueRule{ID: fsm.ClueID("clue-" + strconv.Itoa(n)), Points: int64(g.pick(4) * 5)}
+		c := ClueRule{ID: fsm.ClueID("clue-" + strconv.Itoa(n)), Points: int64(g.pick(4) * 5), Parts: g.parts()}
 		if g.one(3) {
 			c.Limit = uint32(1 + g.pick(4))
 		}

@@ -134,8 +134,13 @@ func (h *hunt) indexRules() {
 	}
 }
 
-// clueID returns the id of a clue number that checkClues has accepted.
-func (h *hunt) clueID(n uint32) fsm.ClueID { return h.durable.dict[n] }
+// clueID returns the id of a clue number that checkClues has accepted, or "" for noClue.
+func (h *hunt) clueID(n uint32) fsm.ClueID {
+	if n == noClue {
+		return ""
+	}
+	return h.durable.dict[n]
+}
 
 func (h *hunt) checkClues(numbers ...uint32) error {
 	for _, n := range numbers {

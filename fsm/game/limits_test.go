@@ -24,7 +24,7 @@ func TestFieldLimits(t *testing.T) {
 	}{
 		{func(c *Submit) { c.Key = "" }, fsm.Invalid},
 		{func(c *Submit) { c.Key = long(partition.MaxKey + 1) }, fsm.Invalid},
-		{func(c *Submit) { c.Match = Nudged + 1 }, fsm.Invalid},
+		{func(c *Submit) { c.Match = matchEnd }, fsm.Invalid},
 		{func(c *Submit) { c.At = -1 }, fsm.Invalid},
 		{func(c *Submit) { c.Answer = long(MaxAnswer + 1) }, fsm.TooLarge},
 		{func(c *Submit) { c.Reply = long(MaxReply + 1) }, fsm.TooLarge},

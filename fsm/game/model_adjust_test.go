@@ -155,6 +155,7 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
 	if s := t.solve(rule.ID); s != nil {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked
 	}
+	t.viewGuesses(&c, rule)
 	for _, r := range rule.Hints {
 		hint := Hint{ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: c.UnlockedAt + fsm.Time(r.After/time.Microsecond)}
 		if c.SolvedAt != 0 || h.over(now) {
@@ -244,7 +245,7 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 	switch solve := t.solve(c.Clue); {
 	case c.Clue != "" && i < 0 && (c.Kind != AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
 		return rejected(fsm.NotFound)
-	case c.Kind == AdjustSolve && solve != nil, c.Kind == AdjustUnsolve && solve == nil:
+	case c.Kind == AdjustSolve && solve != nil, c.Kind == AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
 		return rejected(fsm.Conflict)
 	case c.Kind == AdjustSolve:
 		solve = &modelSolve{At: now, Ranked: t.Kind == Normal, by: a.ID}
@@ -254,6 +255,9 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 		t.solved[c.Clue] = solve
 	case c.Kind == AdjustUnsolve:
 		a.revoked = solve
+		for _, g := range t.guessesOf(c.Clue) {
+			g.revokedBy = a
+		}
 		delete(t.solved, c.Clue)
 	case c.Kind == AdjustCooldownReset:
 		for j, s := range t.strikes {
@@ -277,7 +281,7 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 		return rejected(fsm.Conflict)
 	case a.Kind == AdjustSolve:
 		delete(t.solved, a.Clue)
-	case a.Kind == AdjustUnsolve:
+	case a.Kind == AdjustUnsolve && a.revoked != nil:
 		t.solved[a.Clue] = a.revoked
 	}
 	first := !a.Undone

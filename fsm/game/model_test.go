@@ -34,7 +34,8 @@ type modelTeam struct {
 	rotations   map[string]uint32   // the generation that each key issued
 	codes       map[string]JoinCode // by the command that issued them
 	subs        []Submission
-	digests     []uint64 // of subs
+	sent        []*Submit // the commands of subs
+	guesses     []*modelGuess
 	solved      map[fsm.ClueID]*modelSolve
 	strikes     []modelStrike
 	hints       []HintResult
@@ -232,9 +233,9 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	if c.Generation != 0 && c.Generation != t.Generation {
 		return rejected(fsm.Unauthenticated)
 	}
-	for _, s := range t.subs {
+	for i, s := range t.subs {
 		if s.Key == c.Key {
-			if s.Clue != c.Clue || s.Answer != c.Answer {
+			if t.sent[i].Clue != c.Clue || s.Answer != c.Answer || s.Position != c.Position || s.Media != c.Media {
 				return rejected(fsm.KeyReused)
 			}
 			s.Replayed = true
@@ -245,9 +246,12 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	if at == 0 {
 		at = now
 	}
-	clue := slices.IndexFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == c.Clue })
+	clue := h.clueOf(t, c)
 	if kind := h.rejection(t, c, now, at, clue); kind != fsm.Internal {
 		return rejected(kind)
+	}
+	if clue < 0 {
+		return h.unknownCode(t, c, at)
 	}
 	return h.verdict(t, c, at, &h.rules.Clues[clue])
 }
@@ -255,7 +259,11 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 // rejection returns the kind of the first rule that a new submission breaks, or Internal if it
 // breaks none.
 func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue int) fsm.Kind {
-	r := h.rules
+	r, target := h.rules, &ClueRule{ID: "none"}
+	if clue >= 0 {
+		target = &r.Clues[clue]
+	}
+	unsolved := clue >= 0 && t.solve(target.ID) == nil
 	for _, rule := range []struct {
 		broken bool
 		kind   fsm.Kind
@@ -269,14 +277,15 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		{t.playedAfter(at), fsm.Invalid},
 		{r.Starts != 0 && at < r.Starts && t.Kind != Test, fsm.HuntNotOpen},
 		{r.Ends != 0 && at >= r.Ends && !r.Unranked, fsm.HuntOver},
-		{clue < 0 && c.Generation == 0, fsm.NotFound},
-		{clue < 0 || !h.open(t, clue), fsm.ClueLocked},
 		{len(t.subs) >= MaxSubmissions, fsm.AttemptsExhausted},
-		{
-			clue >= 0 && t.solve(c.Clue) == nil && r.Clues[max(0, clue)].Limit > 0 &&
-				t.attempts(c.Clue) >= t.limit(&r.Clues[max(0, clue)]), fsm.AttemptsExhausted,
-		},
-		{!exempt(c) && now < t.nextAttempt(&r.Clues[max(0, clue)]), fsm.Cooldown},
+		{c.Clue == "" && !exempt(c) && now < t.nextAttempt(h.codeRule()), fsm.Cooldown},
+		{c.Clue != "" && clue < 0 && c.Generation == 0, fsm.NotFound},
+		{c.Clue != "" && (clue < 0 || !h.open(t, clue)), fsm.ClueLocked},
+		{unsolved && target.Limit > 0 && t.attempts(target.ID) >= t.limit(target), fsm.AttemptsExhausted},
+		{!exempt(c) && now < t.nextAttempt(target), fsm.Cooldown},
+		{unsolved && c.Match == Malformed, fsm.Invalid},
+		{unsolved && c.Match == PoorFix, fsm.PoorFix},
+		{unsolved && c.Match == NotThere, fsm.NotThere},
 	} {
 		if rule.broken {
 			return rule.kind
@@ -292,38 +301,40 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 	for i := range h.rules.Clues {
 		before = append(before, h.open(t, i))
 	}
-	s := Submission{
-		Number: uint32(len(t.subs) + 1), Key: c.Key, Clue: c.Clue, At: at, Version: h.version, Limit: t.limit(rule),
-		Answer: c.Answer, Player: c.Player, Ranked: t.Kind == Normal && (h.rules.Ends == 0 || at < h.rules.Ends),
-	}
+	s := h.newSubmission(t, c, at)
+	s.Clue, s.Limit = rule.ID, t.limit(rule)
 	switch {
-	case t.solve(c.Clue) != nil:
+	case t.solve(s.Clue) != nil:
 		s.Verdict = VerdictAlreadySolved
 	case c.Match == Nudged:
 		s.Verdict, s.Reply = VerdictNudge, c.Reply
-	case c.Match == Correct:
-		s.Verdict, s.Reply = VerdictCorrect, c.Reply
+	case c.Match == Correct || c.Match == Pending:
+		if s.Verdict, s.Reply = t.accept(c, rule); s.Verdict != VerdictCorrect {
+			break
+		}
 		if s.Ranked {
 			s.Points, h.newest = rule.Points, max(h.newest, at)
 		}
-		t.solved[c.Clue] = &modelSolve{At: at, Ranked: s.Ranked, Points: s.Points}
+		t.solved[s.Clue] = &modelSolve{At: at, Ranked: s.Ranked, Points: s.Points}
 	default:
 		sent := false
+		s.Distance = c.Distance
 		for i, earlier := range t.subs {
-			if earlier.Verdict == VerdictIncorrect && earlier.Clue == c.Clue && t.digests[i] == c.Digest {
+			if earlier.Verdict == VerdictIncorrect && earlier.Clue == s.Clue && t.sent[i].Digest == c.Digest {
 				s.Verdict = VerdictDuplicate
 			}
-			sent = sent || earlier.Clue == c.Clue && earlier.Answer == c.Answer
+			sent = sent || earlier.Clue == s.Clue && earlier.Answer == c.Answer && t.sent[i].Digest == c.Digest
 		}
 		if rule.Cooldown.After > 0 && !exempt(c) && (s.Verdict == VerdictIncorrect || !sent) {
-			t.strikes = append(t.strikes, modelStrike{clue: c.Clue, at: at})
+			t.strikes = append(t.strikes, modelStrike{clue: s.Clue, at: at})
 			s.NextAttemptAt = t.nextAttempt(rule)
 		}
 	}
-	t.record(Entry{At: at, Type: "submission", Detail: s.Verdict.String(), Clue: c.Clue, Text: c.Answer, Player: c.Player})
-	t.subs, t.digests = append(t.subs, s), append(t.digests, c.Digest)
+	t.record(Entry{At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player, Media: c.Media})
+	s.Found, s.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
+	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
 	last := &t.subs[len(t.subs)-1]
-	last.Score, last.Solves, last.Attempts = t.score(), t.solves(), t.attempts(c.Clue)
+	last.Score, last.Solves, last.Attempts = t.score(), t.solves(), t.attempts(s.Clue)
 	for i := range h.rules.Clues {
 		if !before[i] && h.open(t, i) {
 			last.Unlocked = append(last.Unlocked, h.rules.Clues[i].ID)

@@ -18,7 +18,7 @@ const (
 // Memory used by indexes and derived state.
 const (
 	bytesPerRecord = 16
-	bytesPerClue   = 72
+	bytesPerClue   = 104
 )
 
 // size returns the bytes that count against the quota.

@@ -30,6 +30,7 @@ type Rules struct {
 	Clock        ClockRule
 	Pauses       fsm.Pauses // from the catalog, so they are the same in every partition
 	Clues        []ClueRule
+	CodeCooldown Cooldown // of codes that belong to no unlocked clue
 }
 
 // ClueRule holds the rules of one clue.
@@ -41,6 +42,7 @@ type ClueRule struct {
 	Unlock   Cond   // includes the round's condition
 	Cooldown Cooldown
 	Hints    []HintRule
+	Parts    PartsRule
 }
 
 func (r *Rules) code(c *codec) {
@@ -62,7 +64,9 @@ func (r *Rules) code(c *codec) {
 		clue.Unlock.code(c, MaxDepth, &conds)
 		clue.Cooldown.code(c)
 		values(c, &clue.Hints, MaxHints)
+		clue.Parts.code(c)
 	})
+	r.CodeCooldown.code(c)
 }
 
 // Validate returns an Invalid error if the rules exceed a limit or are
@@ -79,6 +83,8 @@ func (r *Rules) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
 	case !r.Clock.valid() || !r.Pauses.Valid():
 		return fsm.Errorf(fsm.Invalid, "the clock or the pauses are out of range")
+	case r.CodeCooldown.validate() != nil:
+		return fsm.Errorf(fsm.Invalid, "the cooldown of unknown codes is out of range")
 	}
 	for i, c := range r.Ranking {
 		if c >= criterionEnd || slices.Contains(r.Ranking[:i], c) {
@@ -109,5 +115,5 @@ func (c *ClueRule) validate(clues int, conds *int) error {
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
 	}
-	return cmp.Or(c.Unlock.validate(clues, MaxDepth, conds), c.Cooldown.validate(), validateHints(c.Hints))
+	return cmp.Or(c.Unlock.validate(clues, MaxDepth, conds), c.Cooldown.validate(), validateHints(c.Hints), c.Parts.validate())
 }

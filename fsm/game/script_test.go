@@ -171,13 +171,25 @@ func (s *script) run(w words, below []string) string {
 	}
 }
 
-// submit reads "submit TEAM CLUE MATCH:ANSWER KEY", with underscores for spaces.
+var scriptMatches = map[string]Match{
+	"wrong": Wrong, "right": Correct, "near": Nudged, "pending": Pending, "malformed": Malformed, "poor": PoorFix, "far": NotThere,
+}
+
+// submit reads "submit TEAM CLUE MATCH:ANSWER KEY", with underscores for spaces. CLUE is "-" for
+// a code without a clue, and an ANSWER that ends in .jpg is a photo.
 func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 	match, answer, _ := strings.Cut(w.get(3), ":")
 	answer = strings.ReplaceAll(answer, "_", " ")
 	c := &Submit{
 		Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Version: version, Team: fsm.TeamID(w.get(1)), Key: w.get(4)},
-		Clue:     fsm.ClueID(w.get(2)), Digest: digest(answer), Answer: answer, Player: w.opt["player"], Reply: w.opt["reply"], Match: map[string]Match{"wrong": Wrong, "right": Correct, "near": Nudged}[match],
+		Clue:     fsm.ClueID(w.get(2)), Digest: digest(answer), Answer: answer, Player: w.opt["player"], Reply: w.opt["reply"], Match: scriptMatches[match],
+	}
+	c.Part = uint32(s.number("0" + w.opt["part"]))
+	if c.Clue == "-" {
+		c.Clue, c.Target = "", fsm.ClueID(w.opt["target"])
+	}
+	if strings.HasSuffix(answer, ".jpg") {
+		c.Answer, c.Media = "", answer
 	}
 	c.Import = w.opt["import"] != ""
 	if g, ok := w.opt["gen"]; ok {
@@ -272,10 +284,11 @@ func (s *script) duration(v string) time.Duration {
 
 // rules reads the options of an install and one clue a line:
 //
-//	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER,…] [unlock=COND]
+//	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER,…] [unlock=COND] [parts=NEEDED/ID,…]
 //	COND = ID, all(COND,…), any(COND,…) or Nof(COND,…)
 func (s *script) rules(w words, below []string) *Rules {
 	r := &Rules{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
+	r.CodeCooldown = s.cooldown(w.opt["codes"])
 	r.Registration = w.opt["registration"] == "open"
 	r.State = map[string]State{"": Open, "draft": Draft, "paused": Paused, "closed": Closed}[w.opt["state"]]
 	for name, at := range map[string]*fsm.Time{"starts": &r.Starts, "ends": &r.Ends} {
@@ -302,8 +315,12 @@ func (s *script) rules(w words, below []string) *Rules {
 		if v, ok := w.opt["limit"]; ok {
 			c.Limit = uint32(s.number(v))
 		}
-		if f := strings.Split(w.opt["cooldown"], "/"); len(f) == 4 {
-			c.Cooldown = Cooldown{uint32(s.number(f[0])), s.duration(f[1]), s.duration(f[3]), uint32(s.number(f[2]))}
+		c.Cooldown = s.cooldown(w.opt["cooldown"])
+		if needed, ids, ok := strings.Cut(w.opt["parts"], "/"); ok {
+			c.Parts.Needed = uint32(s.number(needed))
+			for id := range strings.SplitSeq(ids, ",") {
+				c.Parts.IDs = append(c.Parts.IDs, uint32(s.number(id)))
+			}
 		}
 		for hint := range strings.SplitSeq(w.opt["hints"], ",") {
 			if f := strings.Split(hint, "/"); len(f) == 4 {
@@ -319,6 +336,13 @@ func (s *script) rules(w words, below []string) *Rules {
 		r.Clues = append(r.Clues, c)
 	}
 	return r
+}
+
+func (s *script) cooldown(text string) (d Cooldown) {
+	if f := strings.Split(text, "/"); len(f) == 4 {
+		d = Cooldown{uint32(s.number(f[0])), s.duration(f[1]), s.duration(f[3]), uint32(s.number(f[2]))}
+	}
+	return d
 }
 
 func (s *script) cond(text string, number map[string]uint16) (Cond, string) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -22,6 +23,13 @@ const (
 	Wrong Match = iota
 	Correct
 	Nudged
+	Pending // a photo that a judge must review
+
+	// The leader could not judge the guess, and Submit.Reply is the error's message.
+	Malformed // the clue takes no guess of this form
+	PoorFix   // the position is not accurate enough
+	NotThere  // the position is missing or too far from the clue's location
+	matchEnd
 )
 
 // Verdict classifies a recorded submission. Values are stored: append only.
@@ -31,8 +39,10 @@ const (
 	VerdictIncorrect Verdict = iota // the only verdict that spends an attempt
 	VerdictCorrect
 	VerdictNudge
-	VerdictDuplicate // equivalent to an earlier incorrect answer
+	VerdictDuplicate // equivalent to an earlier incorrect answer, found part or photo
 	VerdictAlreadySolved
+	VerdictPartial // found a part of a clue that needs more
+	VerdictPending // a photo awaits a judge
 	verdictEnd
 )
 
@@ -41,7 +51,7 @@ const Verdicts = int(verdictEnd)
 
 // String returns the verdict's name in the API.
 func (v Verdict) String() string {
-	return [...]string{"incorrect", "correct", "nudge", "duplicate", "already_solved"}[v]
+	return [...]string{"incorrect", "correct", "nudge", "duplicate", "already_solved", "partial", "pending"}[v]
 }
 
 func (v *Verdict) code(c *codec) {
@@ -49,14 +59,14 @@ func (v *Verdict) code(c *codec) {
 	c.require(*v < verdictEnd, "unknown verdict")
 }
 
-// Submit records an answer; its result is a Submission. The leader sets Match,
-// Digest, Reply and the envelope's Version. If another version is installed by
+// Submit records a guess; its result is a Submission. The leader sets Match, Digest,
+// Reply, Target, Part, Distance and the envelope's Version. If another version is installed by
 // the time it is applied, the command is Stale and the leader matches it again.
 //
 // A rejected submission is not recorded, and its key may be used again.
 type Submit struct {
 	partition.Envelope
-	Clue   fsm.ClueID
+	Clue   fsm.ClueID // empty for a code that identifies its clue
 	Match  Match
 	Digest uint64 // first 8 bytes of the SHA-256 of the normalized answer
 	Answer string // as sent
@@ -64,6 +74,14 @@ type Submit struct {
 	Player string
 	At     fsm.Time // event time of an import; 0 for the log time
 	Import bool     // exempts an organizer's submission from cooldowns
+
+	Position  Position
+	Media     string   // the id of a photo
+	ClaimedAt fsm.Time // when the client says that the guess was made; 0 if it does not
+
+	Target   fsm.ClueID // without Clue: the clue that has this code, locked or not
+	Part     uint32     // the part that the matching answer belongs to; see PartsRule
+	Distance uint64     // millimeters from a missed position to the clue's pin; 0 if undisclosed
 }
 
 func (cmd *Submit) code(c *codec) {
@@ -75,14 +93,20 @@ func (cmd *Submit) code(c *codec) {
 	text(c, &cmd.Player)
 	signed(c, &cmd.At)
 	boolean(c, &cmd.Import)
+	cmd.Position.code(c)
+	text(c, &cmd.Media)
+	signed(c, &cmd.ClaimedAt)
+	text(c, &cmd.Target)
+	unsigned(c, &cmd.Part)
+	unsigned(c, &cmd.Distance)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
-	if cmd.Match > Nudged {
+	if cmd.Match >= matchEnd {
 		return fsm.Errorf(fsm.Invalid, "unknown match %d", cmd.Match)
 	}
 	return checkLengths(field{"answer", cmd.Answer, MaxAnswer}, field{"reply", cmd.Reply, MaxReply},
-		field{"player", cmd.Player, MaxName})
+		field{"player", cmd.Player, MaxName}, field{"media", cmd.Media, MaxMediaID})
 }
 
 func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
@@ -91,61 +115,81 @@ func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import |
 
 func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	at := cmd.time(now)
-	i, err := cmd.admit(h, t, at, now)
+	if err := cmd.admit(h, t, at, now); err != nil {
+		return record{}, err
+	}
+	e := &submitted{
+		number: uint32(t.submissions() + 1), ranked: h.ranked(t, at), version: h.version, digest: cmd.Digest,
+		solves: t.solves, answer: cmd.Answer, player: cmd.Player,
+		details: details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == ""},
+	}
+	clue := cmd.resolve(h, t)
+	if clue == "" {
+		return newRecord(at, e), cmd.decideUnknownCode(h, t, e)
+	}
+	i, err := h.playable(t, clue, cmd.Generation)
 	if err != nil {
 		return record{}, err
 	}
 	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
-	counts := rule.Cooldown.enabled() && !cmd.imported()
-	e := &submitted{
-		number: uint32(t.submissions() + 1), ranked: h.ranked(t, at), clue: p.clue, version: h.version, digest: cmd.Digest,
-		solves: t.solves, attempts: p.attempts, limit: rule.limit(p), answer: cmd.Answer, player: cmd.Player,
+	if err := rule.checkAttempt(p, cmd.imported(), now); err != nil { // whatever the Match, or it would reveal it
+		return record{}, err
 	}
+	if err := cmd.rejection(); err != nil && !p.solved {
+		return record{}, err
+	}
+	if cmd.judge(t, rule, p, e); e.verdict == VerdictCorrect {
+		return newRecord(at, e, h.solve(t, i, e.ranked)), nil
+	}
+	return newRecord(at, e), nil
+}
+
+// judge sets the verdict of e and its effect on the clue.
+func (cmd *Submit) judge(t *team, rule *ClueRule, p progress, e *submitted) {
+	counts := rule.Cooldown.enabled() && !cmd.imported()
+	e.clue, e.attempts, e.limit = p.clue, p.attempts, rule.limit(p)
+	e.found, e.needed = rule.Parts.found(p), rule.Parts.Needed
 	switch {
 	case p.solved:
 		e.verdict = VerdictAlreadySolved
 	case cmd.Match == Nudged:
 		e.verdict, e.reply = VerdictNudge, cmd.Reply
-	case cmd.Match == Correct:
-		e.verdict, e.reply = VerdictCorrect, cmd.Reply
-		return newRecord(at, e, h.solve(t, i, e.ranked)), nil
+	case cmd.Match == Correct || cmd.Match == Pending:
+		e.verdict = cmd.accept(t, rule, p, e)
 	case t.wasIncorrect(p.clue, cmd.Digest):
 		e.verdict, e.strike = VerdictDuplicate, counts && !t.hasSent(p.clue, cmd.Digest, cmd.Answer)
+		e.distance = cmd.Distance
 	default:
-		e.verdict, e.strike = VerdictIncorrect, counts
+		e.verdict, e.strike, e.distance = VerdictIncorrect, counts, cmd.Distance
 		e.attempts++
 	}
 	if e.strike {
 		e.wait = rule.Cooldown.wait(p.strikes + 1)
 	}
-	return newRecord(at, e), nil
 }
 
-// admit returns the index of the clue if the team may answer it. No check depends
-// on Match, so a rejection reveals nothing about the answer.
-func (cmd *Submit) admit(h *hunt, t *team, at, now fsm.Time) (int, *fsm.Error) {
+// admit checks that the team may submit at all. No check depends on Match, so a
+// rejection reveals nothing about the answer.
+func (cmd *Submit) admit(h *hunt, t *team, at, now fsm.Time) *fsm.Error {
 	if cmd.Version == 0 {
-		return 0, fsm.Errorf(fsm.Stale, "the answer has not been matched")
+		return fsm.Errorf(fsm.Stale, "the answer has not been matched")
 	}
 	if err := h.checkPlay(t, at, now); err != nil {
-		return 0, err
-	}
-	i, err := h.playable(t, cmd.Clue, cmd.Generation)
-	if err != nil {
-		return 0, err
+		return err
 	}
 	if t.submissions() >= MaxSubmissions {
-		return 0, fsm.Errorf(fsm.AttemptsExhausted, "a team can make at most %d submissions", MaxSubmissions)
+		return fsm.Errorf(fsm.AttemptsExhausted, "a team can make at most %d submissions", MaxSubmissions)
 	}
 	if err := t.checkQuota(cmd.Generation); err != nil {
-		return 0, err
+		return err
 	}
-	return i, h.rules.Clues[i].checkAttempt(t.progress(h.numbers[i]), cmd.imported(), now)
+	return cmd.checkCodeCooldown(h, t, now)
 }
 
 func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	e := find[*submitted](rec)
-	return h.clueID(e.clue) == cmd.Clue && e.answer == cmd.Answer
+	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.clueID(e.clue) == cmd.Clue)
+	return sameClue && e.answer == cmd.Answer && e.position == cmd.Position && e.media == cmd.Media
 }
 
 func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value { return h.submission(cmd.Key, rec) }
@@ -156,7 +200,7 @@ type submitted struct {
 	number   uint32
 	verdict  Verdict
 	ranked   bool
-	clue     uint32
+	clue     uint32 // or noClue
 	version  uint64
 	digest   uint64
 	solves   uint32 // before this submission
@@ -167,6 +211,7 @@ type submitted struct {
 	reply    string
 	answer   string
 	player   string
+	details
 }
 
 func (e *submitted) code(c *codec) {
@@ -184,22 +229,35 @@ func (e *submitted) code(c *codec) {
 	text(c, &e.reply)
 	text(c, &e.answer)
 	text(c, &e.player)
+	e.details.code(c)
 }
 
 func (*submitted) points() int64 { return 0 }
 
 func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
-	if err := cmp.Or(h.checkClues(e.clue), t.advance(at)); err != nil {
+	if e.clue != noClue || e.verdict != VerdictIncorrect {
+		if err := h.checkClues(e.clue); err != nil {
+			return err
+		}
+	}
+	if err := t.advance(at); err != nil {
 		return err
 	}
-	p := t.progress(e.clue)
-	if e.verdict == VerdictIncorrect {
+	p, seq, changed := t.progress(e.clue), uint32(t.journal.Len()), true
+	switch {
+	case e.verdict == VerdictIncorrect && e.clue != noClue:
 		p.attempts++
+	case e.verdict == VerdictCorrect || e.verdict == VerdictPartial:
+		p.accepted = append(slices.Clip(p.accepted), acceptance{seq: seq, part: e.part})
+	case e.verdict == VerdictPending:
+		p.pending = seq
+	default:
+		changed = e.strike
 	}
 	if e.strike {
 		p.strikes, p.lastStrike = p.strikes+1, at
 	}
-	if e.verdict == VerdictIncorrect || e.strike {
+	if changed {
 		h.setProgress(t, p)
 	}
 	t.verdicts[e.verdict]++
@@ -219,7 +277,7 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 
 func (e *submitted) describe(h *hunt, _ *team, entry *Entry) {
 	entry.Type, entry.Detail, entry.Clue = "submission", e.verdict.String(), h.clueID(e.clue)
-	entry.Text, entry.Player = abbreviate(e.answer), abbreviate(e.player)
+	entry.Text, entry.Player, entry.Media = abbreviate(e.answer), abbreviate(e.player), e.media
 }
 
 func (t *team) submissions() (n int) {
@@ -272,7 +330,7 @@ type Submission struct {
 	Number   uint32 // position among the team's submissions, from 1
 	Key      string
 	Verdict  Verdict
-	Clue     fsm.ClueID
+	Clue     fsm.ClueID // empty for a code that belongs to no unlocked clue
 	At       fsm.Time
 	Version  uint64 // of the rules that it was judged by
 	Points   int64  // awarded by this submission
@@ -288,6 +346,11 @@ type Submission struct {
 	Player   string
 
 	NextAttemptAt fsm.Time // end of the cooldown that it started; zero if it started none
+
+	Position      Position
+	Media         string
+	Distance      uint64 // see Submit.Distance
+	Found, Needed uint32 // parts of the clue afterwards; zero if it has none
 }
 
 func (s *Submission) code(c *codec) {
@@ -309,6 +372,11 @@ func (s *Submission) code(c *codec) {
 	text(c, &s.Answer)
 	text(c, &s.Player)
 	signed(c, &s.NextAttemptAt)
+	s.Position.code(c)
+	text(c, &s.Media)
+	unsigned(c, &s.Distance)
+	unsigned(c, &s.Found)
+	unsigned(c, &s.Needed)
 }
 
 func (h *hunt) submission(key string, rec *record) *Submission {
@@ -317,6 +385,7 @@ func (h *hunt) submission(key string, rec *record) *Submission {
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.clueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
 		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
+		Position: e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
 	}
 	if e.wait > 0 {
 		s.NextAttemptAt = rec.at + e.wait

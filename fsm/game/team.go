@@ -54,6 +54,8 @@ type team struct {
 	verdicts  [Verdicts]int
 	answers   []uint32 // by journal position: hashAnswer of a submission, else 0
 
+	unknownCodes progress // the strikes of codes that belong to no unlocked clue
+
 	startsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
 	timeLimit time.Duration // 0 if the hunt's limit applies
 
@@ -79,9 +81,17 @@ type progress struct {
 	solvedBy uint32 // the adjustment that granted the solve, or 0
 	solvedAt fsm.Time
 	award    int64
+
+	accepted []acceptance // never modified in place, because adjustments keep copies
+	pending  uint32       // journal position, from 1, of the latest photo that was queued for review
 }
 
 func (t *team) progress(clue uint32) progress {
+	if clue == noClue {
+		p := t.unknownCodes
+		p.clue = noClue
+		return p
+	}
 	if i, ok := t.search(clue); ok {
 		return t.clues[i]
 	}
@@ -94,6 +104,10 @@ func (t *team) search(clue uint32) (int, bool) {
 
 // setProgress stores p and updates the statistics.
 func (h *hunt) setProgress(t *team, p progress) {
+	if p.clue == noClue {
+		t.unknownCodes = p
+		return
+	}
 	i, ok := t.search(p.clue)
 	if !ok {
 		t.clues = slices.Insert(t.clues, i, progress{clue: p.clue})
@@ -191,6 +205,10 @@ type Clue struct {
 	UnlockedAt    fsm.Time
 	NextAttemptAt fsm.Time // end of the last cooldown, which may have passed; zero if there is none
 	Hints         []Hint
+
+	Pending       bool   // a photo awaits a judge
+	Found, Needed uint32 // parts; zero if the clue has none
+	Accepted      []Guess
 }
 
 func (v *Clue) code(c *codec) {
@@ -202,6 +220,10 @@ func (v *Clue) code(c *codec) {
 	signed(c, &v.UnlockedAt)
 	signed(c, &v.NextAttemptAt)
 	values(c, &v.Hints, MaxHints)
+	boolean(c, &v.Pending)
+	unsigned(c, &v.Found)
+	unsigned(c, &v.Needed)
+	values(c, &v.Accepted, MaxSubmissions)
 }
 
 func (h *hunt) viewClue(t *team, i int, now fsm.Time) Clue {
@@ -210,6 +232,7 @@ func (h *hunt) viewClue(t *team, i int, now fsm.Time) Clue {
 		ID: rule.ID, Attempts: p.attempts, Limit: rule.limit(p), SolvedAt: p.solvedAt, Ranked: p.ranked,
 		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: rule.nextAttempt(p),
 	}
+	t.viewGuesses(&v, rule, p)
 	for j := range rule.Hints {
 		hint := h.offerHint(p, &rule.Hints[j], v.UnlockedAt, now)
 		hint.Taken = t.hasHint(p.clue, hint.ID)

@@ -15,6 +15,7 @@ type Entry struct {
 	Clue       fsm.ClueID
 	Text       string // the abbreviated answer, or the organizer's reason
 	Player     string // abbreviated
+	Media      string // the id of a submitted photo
 	Adjustment uint32 // id of the adjustment that was made or undone
 	Value      int64  // of that adjustment
 	Points     int64  // change of the score
@@ -31,6 +32,7 @@ func (e *Entry) code(c *codec) {
 	text(c, &e.Clue)
 	text(c, &e.Text)
 	text(c, &e.Player)
+	text(c, &e.Media)
 	unsigned(c, &e.Adjustment)
 	signed(c, &e.Value)
 	signed(c, &e.Points)
@@ -59,8 +61,10 @@ func (q Reader) Timeline(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, af
 
 // abbreviate shortens a player's text, so that players cannot make a page of the
 // timeline large. Submissions returns the full text.
-func abbreviate(s string) string {
-	const limit = 64 // bytes
+func abbreviate(s string) string { return abbreviateTo(s, 64) }
+
+// abbreviateTo keeps at most limit bytes of s.
+func abbreviateTo(s string, limit int) string {
 	if len(s) <= limit {
 		return s
 	}

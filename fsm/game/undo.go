@@ -43,7 +43,7 @@ func (cmd *Undo) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
 	case a.kind == AdjustUnsolve && p.solved:
 		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment", a.clueID(h))
-	case a.kind == AdjustUnsolve:
+	case a.kind == AdjustUnsolve && a.before[0].solved:
 		was := a.before[0]
 		return newRecord(now, e, &solved{
 			clue: was.clue, ranked: was.ranked, award: was.award, adjustment: was.solvedBy, age: now - was.solvedAt,
@@ -93,7 +93,10 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 	}
 	a.undone = true
 	switch p := t.progress(a.clue); a.kind {
-	case AdjustPoints, AdjustSolve, AdjustUnsolve:
+	case AdjustPoints, AdjustSolve:
+	case AdjustUnsolve:
+		p.restoreGuesses(a.before[0])
+		h.setProgress(t, p)
 	case AdjustTime:
 		t.penalty -= micros(time.Duration(a.value))
 	case AdjustAttempts:

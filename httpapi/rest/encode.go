@@ -44,7 +44,7 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	b = appendField(b, `{"submission":`, s.Submission)
 	b = appendField(b, `,"key":`, s.Key)
 	b = appendField(b, `,"verdict":`, s.Verdict)
-	b = appendField(b, `,"clue":`, string(s.Clue))
+	b = appendOptional(b, `,"clue":`, string(s.Clue))
 	b = append(b, `,"at":`...)
 	b = appendTime(b, s.At)
 	b = append(b, `,"hunt_version":`...)
@@ -65,9 +65,7 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 		b = append(b, `,"next_attempt_at":`...)
 		b = appendTime(b, *s.NextAttemptAt)
 	}
-	if s.Reply != "" {
-		b = appendField(b, `,"reply":`, s.Reply)
-	}
+	b = appendOptional(b, `,"reply":`, s.Reply)
 	b = append(b, `,"unlocked":[`...)
 	for i, id := range s.Unlocked {
 		if i > 0 {
@@ -79,15 +77,21 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	b = strconv.AppendBool(b, s.Ranked)
 	b = append(b, `,"replayed":`...)
 	b = strconv.AppendBool(b, s.Replayed)
-	if s.Answer != "" {
-		b = appendField(b, `,"answer":`, s.Answer)
-	}
-	if s.Player != "" {
-		b = appendField(b, `,"player":`, s.Player)
-	}
+	b = appendOptional(b, `,"answer":`, s.Answer)
+	b = appendOptional(b, `,"player":`, s.Player)
 	if s.ClaimedAt != nil {
 		b = appendTime(append(b, `,"claimed_at":`...), *s.ClaimedAt)
 	}
+	if s.DistanceM != 0 {
+		b = appendValue(b, `,"distance_m":`, s.DistanceM)
+	}
+	if s.Parts != nil {
+		b = appendValue(b, `,"parts":`, *s.Parts)
+	}
+	if s.Position != nil {
+		b = appendValue(b, `,"position":`, *s.Position)
+	}
+	b = appendOptional(b, `,"media":`, s.Media)
 	return append(b, '}')
 }
 
@@ -96,17 +100,38 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 func AppendBatchLine(b []byte, l *BatchLine) []byte {
 	b = appendField(b, `{"key":`, l.Key)
 	b = appendField(b, `,"team":`, string(l.Team))
-	b = appendField(b, `,"clue":`, string(l.Clue))
-	b = appendField(b, `,"answer":`, l.Answer)
+	b = appendOptional(b, `,"clue":`, string(l.Clue))
+	b = appendOptional(b, `,"answer":`, l.Answer)
 	if l.At != nil {
 		b = append(b, `,"at":`...)
 		b = appendTime(b, *l.At)
 	}
+	if l.Position != nil {
+		b = appendValue(b, `,"position":`, *l.Position)
+	}
+	b = appendOptional(b, `,"media":`, l.Media)
 	return append(b, '}')
 }
 
 func appendField(b []byte, name, value string) []byte {
 	return AppendString(append(b, name...), value)
+}
+
+func appendOptional(b []byte, name, value string) []byte {
+	if value == "" {
+		return b
+	}
+	return appendField(b, name, value)
+}
+
+// appendValue appends a field that few submissions have. A value that JSON cannot
+// express, such as NaN, becomes null, which the server rejects.
+func appendValue(b []byte, name string, value any) []byte {
+	encoded, err := json.Marshal(value)
+	if err != nil {
+		encoded = []byte("null")
+	}
+	return append(append(b, name...), encoded...)
 }
 
 func appendTime(b []byte, t fsm.Time) []byte {

@@ -39,6 +39,8 @@ func optional[T any](t *rapid.T, g *rapid.Generator[T], name string) *T {
 
 var times = rapid.Map(rapid.Int64Range(0, 253402300799_999999), func(n int64) fsm.Time { return fsm.Time(n) })
 
+var positions = rapid.Map(rapid.Float64Range(-90, 90), func(f float64) Position { return Position{Lat: f, Lon: 2 * f, AccuracyM: f + 90} })
+
 func TestAppendSubmission(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := Submission{
@@ -50,6 +52,8 @@ func TestAppendSubmission(t *testing.T) {
 			Reply: nasty.Draw(t, "reply"), Unlocked: []fsm.ClueID{},
 			Ranked: rapid.Bool().Draw(t, "ranked"), Replayed: rapid.Bool().Draw(t, "replayed"),
 			Answer: nasty.Draw(t, "answer"), Player: nasty.Draw(t, "player"),
+			DistanceM: rapid.Float64Range(0, 2e7).Draw(t, "distance"), Parts: optional(t, rapid.Make[Parts](), "parts"),
+			Position: optional(t, positions, "position"), Media: nasty.Draw(t, "media"),
 		}
 		for _, u := range rapid.SliceOfN(nasty, 0, 3).Draw(t, "unlocked") {
 			s.Unlocked = append(s.Unlocked, fsm.ClueID(u))
@@ -65,6 +69,7 @@ func TestAppendBatchLine(t *testing.T) {
 		l := BatchLine{
 			Key: nasty.Draw(t, "key"), Team: fsm.TeamID(nasty.Draw(t, "team")), Clue: fsm.ClueID(nasty.Draw(t, "clue")),
 			Answer: nasty.Draw(t, "answer"), At: optional(t, times, "at"),
+			Position: optional(t, positions, "position"), Media: nasty.Draw(t, "media"),
 		}
 		if got, want := AppendBatchLine(nil, &l), reflected(t, &l); !bytes.Equal(got, want) {
 			t.Fatalf("got\n%s\nwant\n%s", got, want)

@@ -69,6 +69,7 @@ type Event struct {
 	Clue       fsm.ClueID      `json:"clue,omitempty"`
 	Verdict    string          `json:"verdict,omitempty"`
 	Answer     string          `json:"answer,omitempty"`
+	Media      string          `json:"media,omitempty"` // the id of a submitted photo
 	Hint       string          `json:"hint,omitempty"`
 	Player     string          `json:"player,omitempty"`
 	Adjustment string          `json:"adjustment,omitempty"` // the id of the one that was made or undone

@@ -212,10 +212,11 @@ type Clues struct {
 	NextChangeAt *fsm.Time `json:"next_change_at,omitempty"`
 }
 
-// NewSubmission is an answer to a clue.
+// NewSubmission is a guess: an Answer, a Media id, or a Position alone, which is a check-in.
+// Beside an answer or a photo, Position only shows that the player is at the clue's location.
 type NewSubmission struct {
-	Clue   fsm.ClueID `json:"clue"`
-	Answer string     `json:"answer"`
+	Clue   fsm.ClueID `json:"clue,omitempty"` // may be absent if Answer is a code
+	Answer string     `json:"answer,omitempty"`
 	Player string     `json:"player,omitempty"`
 
 	Position  *Position `json:"position,omitempty"`
@@ -223,13 +224,13 @@ type NewSubmission struct {
 	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when a guess that was queued offline was made
 }
 
-// Submission is the result of a submission. Answer and Player appear in the
-// history only.
+// Submission is the result of a submission. Answer, Player, Position and Media
+// appear in the history only. Clue is absent for a code that belongs to no unlocked clue.
 type Submission struct {
 	Submission    string       `json:"submission"`
 	Key           string       `json:"key"`
-	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved"`
-	Clue          fsm.ClueID   `json:"clue"`
+	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending"`
+	Clue          fsm.ClueID   `json:"clue,omitempty"`
 	At            fsm.Time     `json:"at"`
 	HuntVersion   uint64       `json:"hunt_version"`
 	Points        int64        `json:"points"`
@@ -245,6 +246,11 @@ type Submission struct {
 	Answer        string       `json:"answer,omitempty"`
 	Player        string       `json:"player,omitempty"`
 	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"` // present if the guess was on time only by its claim
+
+	DistanceM float64   `json:"distance_m,omitempty"` // from a missed check-in to the clue's pin, if that is shown exactly
+	Parts     *Parts    `json:"parts,omitempty"`
+	Position  *Position `json:"position,omitempty"`
+	Media     string    `json:"media,omitempty"`
 }
 
 // Submissions is a page of a team's history, newest first.
@@ -257,9 +263,12 @@ type Submissions struct {
 type BatchLine struct {
 	Key    string     `json:"key"`
 	Team   fsm.TeamID `json:"team"`
-	Clue   fsm.ClueID `json:"clue"`
-	Answer string     `json:"answer"`
+	Clue   fsm.ClueID `json:"clue,omitempty"`
+	Answer string     `json:"answer,omitempty"`
 	At     *fsm.Time  `json:"at,omitempty"`
+
+	Position *Position `json:"position,omitempty"`
+	Media    string    `json:"media,omitempty"`
 }
 
 // BatchResult is one result line of submissions:batch: a Submission, or an error with the line's

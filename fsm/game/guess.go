@@ -1,0 +1,248 @@
+package game
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Limits of guesses and of clues that need several answers.
+const (
+	MaxMediaID = 64  // bytes
+	MaxParts   = 100 // of one clue
+
+	// Degree is the number of units of a Position in one degree.
+	Degree = 1_000_000_000
+)
+
+// Position is a point on WGS84 as a player's device reported it. The state
+// machine stores positions and never computes with them.
+type Position struct {
+	Valid    bool   // false: there is no position, and the other fields are zero
+	Lat, Lon int64  // in units of 1/Degree
+	Accuracy uint64 // millimeters
+}
+
+func (p *Position) code(c *codec) {
+	if boolean(c, &p.Valid); p.Valid {
+		signed(c, &p.Lat)
+		signed(c, &p.Lon)
+		unsigned(c, &p.Accuracy)
+		c.require(p.Lat >= -90*Degree && p.Lat <= 90*Degree && p.Lon >= -180*Degree && p.Lon <= 180*Degree, "position out of range")
+	}
+}
+
+// details holds the fields of a submitted event that a text answer to a clue
+// with one part does not use. They take one byte if all are zero.
+type details struct {
+	position Position
+	media    string
+	distance uint64 // see Submit.Distance
+	part     uint32 // the part that the guess matched, or 0
+	found    uint32 // parts found, including this submission
+	needed   uint32 // 0 unless the clue has parts
+	implicit bool   // the request named no clue
+}
+
+func (d *details) code(c *codec) {
+	present := *d != details{}
+	if boolean(c, &present); !present {
+		return
+	}
+	d.position.code(c)
+	text(c, &d.media)
+	unsigned(c, &d.distance)
+	unsigned(c, &d.part)
+	unsigned(c, &d.found)
+	unsigned(c, &d.needed)
+	boolean(c, &d.implicit)
+	c.require(*d != details{}, "empty details")
+}
+
+// PartsRule describes a clue that needs several answers. The zero value is a clue
+// that any answer solves.
+type PartsRule struct {
+	// IDs identify the parts. They are nonzero, and stay the same when an organizer
+	// edits or reorders the answers. A found part that is no longer listed does not count.
+	IDs    []uint32
+	Needed uint32 // 2 to len(IDs)
+}
+
+func (r *PartsRule) code(c *codec) {
+	list(c, &r.IDs, MaxParts, unsigned)
+	unsigned(c, &r.Needed)
+}
+
+func (r *PartsRule) validate() error {
+	if r.Needed == 0 && len(r.IDs) == 0 {
+		return nil
+	}
+	if r.Needed < 2 || int(r.Needed) > len(r.IDs) || len(r.IDs) > MaxParts {
+		return fmt.Errorf("%d of %d parts are needed", r.Needed, len(r.IDs))
+	}
+	for i, id := range r.IDs {
+		if id == 0 || slices.Contains(r.IDs[:i], id) {
+			return errors.New("a part's id is zero or repeated")
+		}
+	}
+	return nil
+}
+
+// found returns how many of the listed parts the team has found.
+func (r *PartsRule) found(p progress) (n uint32) {
+	for _, id := range r.IDs {
+		if p.hasPart(id) {
+			n++
+		}
+	}
+	return n
+}
+
+// acceptance refers to a submission that solved a clue or a part of it.
+type acceptance struct {
+	seq  uint32 // position in the team's journal, from 1
+	part uint32
+}
+
+func (p progress) hasPart(id uint32) bool {
+	return slices.ContainsFunc(p.accepted, func(a acceptance) bool { return a.part == id })
+}
+
+// noClue is the clue number of a code that belongs to no unlocked clue. Such codes
+// are counted in team.unknownCodes.
+const noClue = MaxClueIDs
+
+// resolve returns the clue that the submission is for, or "" for a code that
+// belongs to no unlocked clue.
+func (cmd *Submit) resolve(h *hunt, t *team) fsm.ClueID {
+	if i, ok := h.index[cmd.Target]; cmd.Clue == "" && ok && h.unlocked(t, i) {
+		return cmd.Target
+	}
+	return cmd.Clue
+}
+
+// rejection returns the error for a guess that the leader could not judge. It
+// describes the clue, so the caller must have checked that the team has unlocked it.
+func (cmd *Submit) rejection() *fsm.Error {
+	switch cmd.Match {
+	case Malformed:
+		return fsm.Errorf(fsm.Invalid, "%s", cmd.Reply)
+	case PoorFix:
+		return fsm.Errorf(fsm.PoorFix, "%s", cmd.Reply)
+	case NotThere:
+		return fsm.Errorf(fsm.NotThere, "%s", cmd.Reply)
+	default:
+		return nil
+	}
+}
+
+// decideUnknownCode completes e for a code that belongs to no unlocked clue. It
+// uses nothing that the leader derived from the Target, so the code of a locked
+// clue cannot be told from one that does not exist.
+func (cmd *Submit) decideUnknownCode(h *hunt, t *team, e *submitted) *fsm.Error {
+	if cmd.Target == "" && cmd.Match == Malformed {
+		return cmd.rejection()
+	}
+	cooldown := &h.rules.CodeCooldown
+	e.clue, e.verdict = noClue, VerdictIncorrect
+	if cooldown.enabled() && !cmd.imported() && !t.wasIncorrect(noClue, cmd.Digest) {
+		e.strike, e.wait = true, cooldown.wait(t.unknownCodes.strikes+1)
+	}
+	return nil
+}
+
+// checkCodeCooldown rejects every guess without a clue while the cooldown of
+// unknown codes runs. Accepting the valid ones would allow a search at full speed.
+func (cmd *Submit) checkCodeCooldown(h *hunt, t *team, now fsm.Time) *fsm.Error {
+	if cmd.Clue != "" || cmd.imported() {
+		return nil
+	}
+	rule := ClueRule{Cooldown: h.rules.CodeCooldown}
+	if next := rule.nextAttempt(t.unknownCodes); now < next {
+		return waitUntil(fsm.Cooldown, "too many unknown codes; no code is accepted", next, now)
+	}
+	return nil
+}
+
+// accept returns the verdict of a guess that matched an answer of an unsolved clue.
+// e.found counts the parts that were found before it.
+func (cmd *Submit) accept(t *team, rule *ClueRule, p progress, e *submitted) Verdict {
+	if cmd.Media != "" && t.sentPhoto(p.clue, cmd.Digest) { // or a revoked photo could be sent again
+		return VerdictDuplicate
+	}
+	if cmd.Match == Pending {
+		return VerdictPending
+	}
+	e.reply = cmd.Reply
+	isNew := slices.Contains(rule.Parts.IDs, cmd.Part) && !p.hasPart(cmd.Part)
+	if isNew {
+		e.part = cmd.Part
+		e.found++
+	}
+	switch {
+	case e.found >= e.needed: // even for a known part, if an edit has lowered the need
+		return VerdictCorrect
+	case isNew:
+		return VerdictPartial
+	}
+	return VerdictDuplicate
+}
+
+// sentPhoto reports whether the photo has been accepted or queued for review before.
+func (t *team) sentPhoto(clue uint32, digest uint64) bool {
+	for e := range t.sameAnswers(clue, digest) {
+		if e.verdict == VerdictCorrect || e.verdict == VerdictPartial || e.verdict == VerdictPending {
+			return true
+		}
+	}
+	return false
+}
+
+// Guess is a submission that solved a clue or a part of it. Its texts are abbreviated.
+type Guess struct {
+	Answer   string
+	Position Position
+	Media    string
+	Player   string
+}
+
+func (g *Guess) code(c *codec) {
+	text(c, &g.Answer)
+	g.Position.code(c)
+	text(c, &g.Media)
+	text(c, &g.Player)
+}
+
+// maxAcceptedText is the number of bytes of an accepted answer that a clue's view shows.
+const maxAcceptedText = 256
+
+// viewGuesses adds the team's parts, accepted guesses and pending photo to v.
+func (t *team) viewGuesses(v *Clue, rule *ClueRule, p progress) {
+	v.Pending = p.pending != 0 && !p.solved
+	v.Found, v.Needed = rule.Parts.found(p), rule.Parts.Needed
+	show := func(seq uint32) {
+		e := find[*submitted](mustDecode(t.journal.At(int(seq - 1))))
+		v.Accepted = append(v.Accepted, Guess{
+			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media, Player: abbreviate(e.player),
+		})
+	}
+	for i, a := range p.accepted {
+		repeated := progress{accepted: p.accepted[:i]}.hasPart(a.part) // found again between an unsolve and its undo
+		if !repeated && (p.solved || slices.Contains(rule.Parts.IDs, a.part)) {
+			show(a.seq)
+		}
+	}
+	if p.pending != 0 && p.solvedBy != 0 {
+		show(p.pending)
+	}
+}
+
+// restoreGuesses reverses the effect of an AdjustUnsolve on a clue's guesses. It keeps
+// what the team has sent since.
+func (p *progress) restoreGuesses(was progress) {
+	p.accepted, p.pending = slices.Concat(was.accepted, p.accepted), max(p.pending, was.pending)
+	slices.SortFunc(p.accepted, func(a, b acceptance) int { return cmp.Compare(a.seq, b.seq) })
+}

@@ -1,0 +1,148 @@
+package game
+
+import (
+	"slices"
+
+	"cairn/fsm"
+)
+
+// The model of parts, photos and codes without a clue.
+
+// modelGuess is a submission that was accepted or queued for review.
+type modelGuess struct {
+	Guess
+	clue      fsm.ClueID
+	part      uint32 // 0 unless it was a new part
+	pending   bool
+	revokedBy *modelAdjustment
+}
+
+// guessesOf returns the guesses that no adjustment in effect has revoked.
+func (t *modelTeam) guessesOf(clue fsm.ClueID) []*modelGuess {
+	return slices.DeleteFunc(slices.Clone(t.guesses), func(g *modelGuess) bool {
+		return g.clue != clue || g.revokedBy != nil && !g.revokedBy.Undone
+	})
+}
+
+func (t *modelTeam) foundParts(rule *ClueRule) (parts []uint32) {
+	for _, g := range t.guessesOf(rule.ID) {
+		if slices.Contains(rule.Parts.IDs, g.part) && !slices.Contains(parts, g.part) {
+			parts = append(parts, g.part)
+		}
+	}
+	return parts
+}
+
+// accept returns the verdict of a matching guess for an unsolved clue.
+func (t *modelTeam) accept(c *Submit, rule *ClueRule) (verdict Verdict, reply string) {
+	for i, s := range t.subs {
+		if c.Media != "" && s.Clue == rule.ID && t.sent[i].Digest == c.Digest &&
+			slices.Contains([]Verdict{VerdictCorrect, VerdictPartial, VerdictPending}, s.Verdict) {
+			return VerdictDuplicate, ""
+		}
+	}
+	g := &modelGuess{Guess: Guess{c.Answer, c.Position, c.Media, c.Player}, clue: rule.ID, pending: c.Match == Pending}
+	if g.pending {
+		t.guesses = append(t.guesses, g)
+		return VerdictPending, ""
+	}
+	found := t.foundParts(rule)
+	if slices.Contains(rule.Parts.IDs, c.Part) && !slices.Contains(found, c.Part) {
+		g.part, found = c.Part, append(found, c.Part)
+	}
+	if verdict = VerdictCorrect; len(found) < int(rule.Parts.Needed) {
+		if verdict = VerdictPartial; g.part == 0 {
+			return VerdictDuplicate, c.Reply
+		}
+	}
+	t.guesses = append(t.guesses, g)
+	return verdict, c.Reply
+}
+
+func (t *modelTeam) viewGuesses(c *Clue, rule *ClueRule) {
+	c.Found, c.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
+	solve := t.solve(rule.ID)
+	var photo *modelGuess
+	shown := map[uint32]bool{}
+	for _, g := range t.guessesOf(rule.ID) {
+		if g.pending {
+			photo = g
+		} else if (solve != nil || slices.Contains(rule.Parts.IDs, g.part)) && !shown[g.part] {
+			c.Accepted, shown[g.part] = append(c.Accepted, g.Guess), true
+		}
+	}
+	c.Pending = photo != nil && solve == nil
+	if photo != nil && solve != nil && solve.by != 0 {
+		c.Accepted = append(c.Accepted, photo.Guess)
+	}
+}
+
+// clueOf returns the index of the submission's clue, or -1.
+func (h *modelHunt) clueOf(t *modelTeam, c *Submit) int {
+	for i, rule := range h.rules.Clues {
+		if rule.ID == c.Clue || c.Clue == "" && rule.ID == c.Target && h.open(t, i) {
+			return i
+		}
+	}
+	return -1
+}
+
+// codeRule is a clue without an id, whose strikes are the team's unknown codes.
+func (h *modelHunt) codeRule() *ClueRule { return &ClueRule{Cooldown: h.rules.CodeCooldown} }
+
+func (h *modelHunt) newSubmission(t *modelTeam, c *Submit, at fsm.Time) Submission {
+	return Submission{
+		Number: uint32(len(t.subs) + 1), Key: c.Key, At: at, Version: h.version,
+		Answer: c.Answer, Position: c.Position, Media: c.Media, Player: c.Player,
+		Ranked: t.Kind == Normal && (h.rules.Ends == 0 || at < h.rules.Ends),
+	}
+}
+
+func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
+	if c.Target == "" && c.Match == Malformed {
+		return rejected(fsm.Invalid)
+	}
+	s := h.newSubmission(t, c, at)
+	isNew := true
+	for i, earlier := range t.subs {
+		isNew = isNew && (earlier.Clue != "" || t.sent[i].Digest != c.Digest)
+	}
+	if isNew && h.rules.CodeCooldown.After > 0 && !exempt(c) {
+		t.strikes = append(t.strikes, modelStrike{at: at})
+		s.NextAttemptAt = t.nextAttempt(h.codeRule())
+	}
+	t.record(Entry{At: at, Type: "submission", Detail: "incorrect", Text: c.Answer, Player: c.Player, Media: c.Media})
+	s.Score, s.Solves = t.score(), t.solves()
+	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
+	return outcome{Submission: &s}
+}
+
+// vary turns a text answer into another form of guess, now and then.
+func (g *generator) vary(c *Submit) {
+	c.Part = uint32(g.pick(4))
+	switch g.pick(12) {
+	case 0, 1:
+		if c.Target, c.Clue = c.Clue, ""; g.one(3) {
+			c.Target, c.Match = "", [...]Match{Wrong, Wrong, Malformed}[g.pick(3)]
+		}
+	case 2:
+		c.Media, c.Answer, c.Digest = "photo-"+c.Answer, "", uint64(100+c.Answer[0])
+		c.Match = [...]Match{Correct, Pending}[g.pick(2)]
+	case 3:
+		c.Position = Position{Valid: true, Lat: int64(g.pick(2)), Lon: -Degree, Accuracy: 5000}
+		c.Distance = uint64(g.pick(3))
+		if g.one(3) {
+			c.Match = Malformed + Match(g.pick(3))
+		}
+	}
+}
+
+func (g *generator) parts() (r PartsRule) {
+	if g.one(3) {
+		for _, id := range g.shuffled(4)[:2+g.pick(2)] {
+			r.IDs = append(r.IDs, uint32(id+1))
+		}
+		r.Needed = uint32(2 + g.pick(len(r.IDs)-1))
+	}
+	return r
+}
