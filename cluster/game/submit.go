@@ -78,7 +78,9 @@ func (g *Guess) check() error {
 		return invalid("media", "cannot be sent together with an answer; submit them separately")
 	case len(g.Media) > fsmgame.MaxMediaID:
 		return invalid("media", "must be the id of an upload")
-	case g.Answer != "" || g.Media == "" && g.Position == nil:
+	case g.Answer == "" && g.Media == "" && g.Position == nil:
+		return invalid("answer", "is missing or empty; send an answer, a position or the media id of a photo")
+	case g.Answer != "":
 		if err := hunt.CheckAnswer(g.Answer); err != nil {
 			return invalid("answer", err.Error())
 		}

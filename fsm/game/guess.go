@@ -177,9 +177,11 @@ func (cmd *Submit) accept(t *team, rule *ClueRule, p progress, e *submitted) Ver
 		return VerdictPending
 	}
 	e.reply = cmd.Reply
-	isNew := slices.Contains(rule.Parts.IDs, cmd.Part) && !p.hasPart(cmd.Part)
-	if isNew {
+	if slices.Contains(rule.Parts.IDs, cmd.Part) {
 		e.part = cmd.Part
+	}
+	isNew := e.part != 0 && !p.hasPart(e.part)
+	if isNew {
 		e.found++
 	}
 	switch {
@@ -230,7 +232,7 @@ func (t *team) viewGuesses(v *Clue, rule *ClueRule, p progress) {
 		})
 	}
 	for i, a := range p.accepted {
-		repeated := progress{accepted: p.accepted[:i]}.hasPart(a.part) // found again between an unsolve and its undo
+		repeated := progress{accepted: p.accepted[:i]}.hasPart(a.part)
 		if !repeated && (p.solved || slices.Contains(rule.Parts.IDs, a.part)) {
 			show(a.seq)
 		}

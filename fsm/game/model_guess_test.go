@@ -12,7 +12,7 @@ import (
 type modelGuess struct {
 	Guess
 	clue      fsm.ClueID
-	part      uint32 // 0 unless it was a new part
+	part      uint32
 	pending   bool
 	revokedBy *modelAdjustment
 }
@@ -47,11 +47,15 @@ func (t *modelTeam) accept(c *Submit, rule *ClueRule) (verdict Verdict, reply st
 		return VerdictPending, ""
 	}
 	found := t.foundParts(rule)
-	if slices.Contains(rule.Parts.IDs, c.Part) && !slices.Contains(found, c.Part) {
-		g.part, found = c.Part, append(found, c.Part)
+	if slices.Contains(rule.Parts.IDs, c.Part) {
+		g.part = c.Part
+	}
+	isNew := g.part != 0 && !slices.Contains(found, g.part)
+	if isNew {
+		found = append(found, g.part)
 	}
 	if verdict = VerdictCorrect; len(found) < int(rule.Parts.Needed) {
-		if verdict = VerdictPartial; g.part == 0 {
+		if verdict = VerdictPartial; !isNew {
 			return VerdictDuplicate, c.Reply
 		}
 	}
