@@ -162,6 +162,7 @@ func restEvent(e *fsmgame.Entry) rest.Event {
 	out := rest.Event{
 		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
 		Points: e.Points, Penalty: optionalDuration(e.Penalty), Score: e.Score,
+		LatePoints: e.LatePoints, ClaimedAt: optionalTime(e.ClaimedAt),
 	}
 	switch e.Type {
 	case "submission":

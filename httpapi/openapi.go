@@ -123,7 +123,7 @@ func operation(reg huma.Registry, rt *route) *huma.Operation {
 		media = "application/x-ndjson"
 	}
 	if rt.in != nil {
-		op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
+		op.RequestBody = &huma.RequestBody{Required: !rt.optionalBody, Content: map[string]*huma.MediaType{
 			media: {Schema: schemaOf(reg, rt.in)},
 		}}
 	}

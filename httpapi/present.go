@@ -70,6 +70,7 @@ func restTeam(t *fsmgame.Team) rest.Team {
 		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division, JoinCode: t.JoinCode.String(),
 		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
 		FinishedAt: optionalTime(t.FinishedAt), LastSolve: optionalTime(t.LastSolve),
+		StartsAt: optionalTime(t.StartsAt), TimeLimit: optionalDuration(t.TimeLimit), Clock: restTeamClock(t),
 	}
 	if t.Meta != "" {
 		out.Meta = json.RawMessage(t.Meta)
@@ -102,8 +103,8 @@ func restClue(c *game.ClueView) rest.Clue {
 		State: state, Kinds: []string{"text"},
 		ID: c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
 		Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts), SolvedAt: optionalTime(c.SolvedAt),
-		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint),
-		Files: convert(c.Files, restFile),
+		Files:         convert(c.Files, restFile),
+		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint), Finish: c.Finish,
 	}
 }
 
@@ -127,7 +128,8 @@ func (a *api) restHunt(v *game.HuntView) rest.Hunt {
 		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
 		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
 		Registration: v.Registration, URL: a.site.huntURL(v.ID),
-		Map:          (*rest.Map)(v.Map),
+		Map:        (*rest.Map)(v.Map),
+		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
 	}
 	if v.Warnings != nil {
 		out.Warnings = convert(v.Warnings, restProblem)
@@ -168,7 +170,7 @@ func restSubmission(s *fsmgame.Submission) rest.Submission {
 		Submission: strconv.FormatUint(uint64(s.Number), 10), Key: s.Key, Verdict: s.Verdict.String(), Clue: s.Clue,
 		At: s.At, HuntVersion: s.Version, Points: s.Points, Score: s.Score, Solves: s.Solves,
 		Attempts: s.Attempts, AttemptsLeft: attemptsLeft(s.Limit, s.Attempts), NextAttemptAt: optionalTime(s.NextAttemptAt),
-		Reply: s.Reply, Unlocked: unlocked, Ranked: s.Ranked, Replayed: s.Replayed,
+		Reply: s.Reply, Unlocked: unlocked, Ranked: s.Ranked, Replayed: s.Replayed, ClaimedAt: optionalTime(s.ClaimedAt),
 		DistanceM: float64(s.Distance) / 1000, Parts: restParts(s.Found, s.Needed),
 	}
 }
@@ -177,6 +179,7 @@ func restRow(r *fsmgame.Row, rank int) rest.Row {
 	return rest.Row{
 		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),
+		Division: r.Division, Elapsed: restElapsed(r.Elapsed, r.FinishedAt != 0),
 	}
 }
 

@@ -51,6 +51,7 @@ GET    /v1/hunts/maze/teams/red/clues                   a    f     y    f    f  
 POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
 GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
 POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y
+POST   /v1/hunts/maze/teams/red/start                   a    f     y    f    f        y    y      y
 POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y
 DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f        y    y      y
 GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y

@@ -42,7 +42,8 @@ type route struct {
 	exempt  bool     // not subject to MaxRequests or rate limits
 	handle  func(*call) error
 
-	localView bool // with ?consistency=stale it is served without a quorum; the handler must use writeView
+	optionalBody bool // the request may have no body
+	localView    bool // with ?consistency=stale it is served without a quorum; the handler must use writeView
 }
 
 var (
@@ -60,6 +61,7 @@ func routes(a *api) []route {
 	table := append(huntRoutes(a), teamRoutes(a)...)
 	table = append(table, hintRoutes()...)
 	table = append(table, sessionRoutes(a)...)
+	table = append(table, clockRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
 	if !a.HideMetrics {

@@ -45,7 +45,12 @@ func (a *api) postTeam(c *call) error {
 
 func newTeam(in *rest.NewTeam) (team game.NewTeam, err error) {
 	team = game.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division}
-	if in.Kind != "" {
+	if in.StartsAt != nil {
+		if team.StartsAt = *in.StartsAt; team.StartsAt <= 0 {
+			return team, errStartsAt
+		}
+	}
+	if team.TimeLimit, err = parseTimeLimit(in.TimeLimit); err == nil && in.Kind != "" {
 		team.Kind, err = teamKind(in.Kind)
 	}
 	return team, err
@@ -146,7 +151,8 @@ func teamPatch(in *rest.TeamPatch) (fsmgame.PatchTeam, error) {
 	if in.Meta != nil {
 		patch.Meta = new(string(*in.Meta))
 	}
-	return patch, nil
+	err := patchClock(&patch, in)
+	return patch, err
 }
 
 func (a *api) postTeamToken(c *call) error {

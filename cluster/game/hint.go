@@ -39,21 +39,6 @@ func hintViews(clue *hunt.Clue, hints []fsmgame.Hint) []HintView {
 	return views
 }
 
-// repriceHints applies the end of the hunt to a clue's hints. A partition prices
-// them at its log time, which does not advance while there are no writes.
-func repriceHints(d *hunt.Document, clue *fsmgame.Clue, now fsm.Time) {
-	if d.EndsAt == 0 || now < d.EndsAt {
-		return
-	}
-	for i := range clue.Hints {
-		h := &clue.Hints[i]
-		h.Cost, h.Penalty = 0, 0
-		if !d.UnrankedAfterEnd {
-			h.AvailableAt = min(clue.UnlockedAt, now)
-		}
-	}
-}
-
 // TakenHint is the result of taking a hint.
 type TakenHint struct {
 	*fsmgame.HintResult

@@ -81,14 +81,15 @@ func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
 
 func readTeamID(r *wire.Reader) fsm.TeamID { return fsm.TeamID(r.String(fsm.MaxID)) }
 
-func teamQuery(h fsm.HuntRef, team fsm.TeamID) []byte {
+func teamQuery(h fsm.HuntRef, team fsm.TeamID, now fsm.Time) []byte {
 	w := newQuery(queryTeam, h)
+	w.Varint(int64(now))
 	w.String(string(team))
 	return w.B
 }
 
 func evalTeam(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	t, err := m.Team(h.ID, h.Incarnation, readTeamID(r))
+	t, err := m.At(fsm.Time(r.Varint())).Team(h.ID, h.Incarnation, readTeamID(r))
 	if err == nil {
 		fsmgame.Write(w, t)
 	}

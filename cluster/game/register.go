@@ -45,6 +45,10 @@ type NewTeam struct {
 	Name     string
 	Kind     fsmgame.TeamKind
 	Division string // optional
+
+	// StartsAt and TimeLimit override the hunt's clock unless they are zero.
+	StartsAt  fsm.Time
+	TimeLimit time.Duration
 }
 
 // Registration is a request to create a team.
@@ -81,6 +85,8 @@ func (s Teams) Register(ctx context.Context, r Registration) (*TeamWithToken, er
 			"use a UUID, or leave it out")
 	case r.Kind != fsmgame.Normal:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can register a test team")
+	case r.StartsAt != 0 || r.TimeLimit != 0:
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's starts_at or time_limit")
 	}
 	if err := r.clean(); err != nil {
 		return nil, err
@@ -132,7 +138,7 @@ func (s *Service) createCommand(ctx context.Context, h fsm.HuntRef, by, key stri
 	}
 	cmd := &fsmgame.CreateTeam{
 		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: t.ID, Key: stored},
-		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division,
+		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division, StartsAt: t.StartsAt, TimeLimit: t.TimeLimit,
 	}
 	cmd.JoinCode, err = s.newJoinCode(ctx, "create", cmd.Envelope)
 	return cmd, err

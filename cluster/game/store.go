@@ -81,7 +81,7 @@ func propose[T any, P fsmgame.Pointer[T]](ctx context.Context, e engine.Engine, 
 
 // Team returns a team with its clues.
 func (s *Store) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*fsmgame.Team, engine.Staleness, error) {
-	t, age, err := fetch(s.teamReader(ctx, h, team, c), teamQuery(h, team), fsmgame.Read[fsmgame.Team])
+	t, age, err := fetch(s.teamReader(ctx, h, team, c), teamQuery(h, team, s.meta.Now()), fsmgame.Read[fsmgame.Team])
 	return &t, age, err
 }
 

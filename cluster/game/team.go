@@ -52,7 +52,6 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 		if t.Clues[i].NextAttemptAt <= now {
 			t.Clues[i].NextAttemptAt = 0
 		}
-		repriceHints(s.hunt.Document, &t.Clues[i], now)
 	}
 	if !s.organizes() {
 		t.Meta = ""
@@ -83,13 +82,16 @@ func (s *Session) barred(t *fsmgame.Team) bool {
 }
 
 // begun reports whether clues may be shown to a team. Test teams play before the
-// start, but not in a draft.
+// hunt's start, but not in a draft.
 func begun(h *Hunt, t *fsmgame.Team, now fsm.Time) bool {
+	if now < t.StartsAt || t.StartsAt == 0 && h.Document.Clock.TeamStart {
+		return false
+	}
 	if state, _ := hunt.ParseState(h.State); t.Kind == fsmgame.Test {
 		return state != fsmgame.Draft
 	}
 	played := slices.ContainsFunc(t.Clues, func(c fsmgame.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
-	return started(&h.Hunt, h.Document.StartsAt, now, played)
+	return started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)
 }
 
 // ClueView is an unlocked clue: the team's progress and the text that it may see.
@@ -99,6 +101,7 @@ type ClueView struct {
 	Title    string
 	Prompt   string
 	Points   int64
+	Finish   bool   // solving it ends the team's play
 	Solution string // set once the hunt is closed
 	Hints    []HintView
 	Files    []hunt.File
@@ -127,6 +130,7 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, []Ro
 		v := ClueView{Clue: progress, Round: d.Round, Title: d.DisplayTitle(), Prompt: d.Prompt, Points: d.Points}
 		v.Hints = hintViews(d, progress.Hints)
 		v.Files = d.Files
+		v.Finish = s.hunt.Document.Clock.Enabled && d.ID == s.hunt.Document.FinishClue
 		if closed {
 			v.Solution = d.Solution
 		}

@@ -30,6 +30,7 @@ type Summary struct {
 	Ranking      []string
 	Rounds       []Round
 	Registration string // closed, open, or code: open with a registration code
+	Clock        fsmgame.ClockRule
 }
 
 // Round is the visible part of a round.
@@ -48,22 +49,24 @@ type HuntView struct {
 	Map *hunt.Map // for the hunt's teams and organizers; not set in lists
 
 	// The remaining fields are set for organizers only.
-	Reason   string        // of the last state change
-	Document []byte        // JSON; not set in lists
-	Warnings hunt.Problems // about a document that was just stored
+	Reason     string // of the last state change
+	FinishClue fsm.ClueID
+	Document   []byte        // JSON; not set in lists
+	Warnings   hunt.Problems // about a document that was just stored
 }
 
 // summary is a Summary with all rounds, plus the rounds that are unlocked at the start.
 type summary struct {
 	Summary
-	initial []Round
+	initial    []Round
+	finishClue fsm.ClueID
 }
 
 func summarize(d *hunt.Document) *summary {
-	return &summary{initial: roundsOf(d.InitialRounds()), Summary: Summary{
+	return &summary{initial: roundsOf(d.InitialRounds()), finishClue: d.FinishClue, Summary: Summary{
 		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
-		Registration: registrationOf(d),
+		Registration: registrationOf(d), Clock: d.Clock,
 	}}
 }
 
@@ -102,7 +105,7 @@ func (s Hunts) view(entry *controller.Hunt, sum *summary) HuntView {
 	}
 	switch {
 	case s.req.Who.can(AccessOrganize, entry.ID, ""):
-		v.Reason = entry.Reason
+		v.Reason, v.FinishClue = entry.Reason, sum.finishClue
 	case started(entry, sum.StartsAt, s.service.meta.Now(), false):
 		v.Rounds = sum.initial
 	default:

@@ -46,9 +46,10 @@ type Document struct {
 	StartsAt         fsm.Time // zero: already started
 	EndsAt           fsm.Time // zero: never
 	UnrankedAfterEnd bool     // record late submissions as unranked instead of rejecting them
-	Ranking          []string // any of points, solves, finish, last_solve, last_score; most significant first
+	Ranking          []string // any of points, solves, finish, last_solve, last_score, elapsed; most significant first
 	FinishClue       fsm.ClueID
 	Map              *Map // nil: none
+	Clock            game.ClockRule
 	Rounds           []Round
 	Clues            []Clue
 
@@ -119,7 +120,7 @@ var states = [...]string{"open", "draft", "paused", "closed"}
 var defaultRanking = []string{"points", "last_score"}
 
 // criteria are the names of the ranking criteria, indexed by game.Criterion.
-var criteria = [...]string{"points", "solves", "finish", "last_solve", "last_score"}
+var criteria = [...]string{"points", "solves", "finish", "last_solve", "last_score", "elapsed"}
 
 // ParseState returns the state with the given API name, and whether there is one.
 func ParseState(word string) (s game.State, ok bool) {

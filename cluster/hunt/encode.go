@@ -37,6 +37,7 @@ func (d *Document) JSON() []byte {
 			elements(&w, "ranking", d.Ranking, func(s *string) { w.quote(*s) })
 		}
 		w.text("finish_clue", string(d.FinishClue), "")
+		w.clock(&d.Clock)
 		w.text("normalize", d.Normalize.String(), Loose.String())
 		w.attempts(&d.Attempts)
 		w.background(d.Map)

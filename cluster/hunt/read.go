@@ -55,6 +55,7 @@ func (r *reader) document(n *node) *Document {
 		"reveal":            nil,
 		"ranking":           r.ranking(&d.Ranking),
 		"finish_clue":       text(r, &d.FinishClue),
+		"clock":             r.clock(&d.Clock),
 		"normalize":         r.normalization(&d.Normalize),
 		"attempts":          r.attempts(&d.Attempts),
 		"map":               r.background(&d.Map),

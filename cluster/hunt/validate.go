@@ -74,6 +74,7 @@ func (v *validator) top() {
 	v.amount("max_teams", int64(d.MaxTeams), MaxTeams)
 	v.attempts("attempts", &d.Attempts)
 	v.background(d.Map)
+	v.clock(&d.Clock)
 	if _, ok := ParseState(d.State); !ok {
 		v.problem("state", "must be one of %s", strings.Join(states[:], ", "))
 	}
@@ -97,6 +98,8 @@ func (v *validator) top() {
 		v.problem("finish_clue", "there is no clue %s", quote(string(d.FinishClue)))
 	case d.FinishClue == "" && slices.Contains(d.Ranking, "finish"):
 		v.problem("finish_clue", "is missing: the ranking by finish needs it")
+	case d.FinishClue == "" && slices.Contains(d.Ranking, "elapsed"):
+		v.problem("finish_clue", "is missing: the ranking by elapsed needs it")
 	}
 }
 

@@ -32,6 +32,7 @@ var (
 func (d *Document) Warnings() Problems {
 	var w Problems
 	warnStrayField(&w, "description", d.Description)
+	d.warnClock(&w)
 	for i := 0; i < len(d.Clues) && len(w) < maxProblems; i++ {
 		c, path := &d.Clues[i], at("clues", i)
 		warnStrayField(&w, under(path, "prompt"), c.Prompt)

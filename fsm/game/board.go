@@ -2,6 +2,7 @@ package game
 
 import (
 	"sort"
+	"time"
 
 	"github.com/tidwall/btree"
 
@@ -36,6 +37,7 @@ type Row struct {
 	Solves     uint32
 	FinishedAt fsm.Time
 	LastSolve  fsm.Time
+	Elapsed    time.Duration // valid if FinishedAt is set
 }
 
 func (r *Row) code(c *codec) {
@@ -46,6 +48,7 @@ func (r *Row) code(c *codec) {
 	unsigned(c, &r.Solves)
 	signed(c, &r.FinishedAt)
 	signed(c, &r.LastSolve)
+	signed(c, &r.Elapsed)
 }
 
 // Page is one partition's share of a leaderboard page.
@@ -174,8 +177,8 @@ func (h *hunt) page(division string, after *Place, limit int) Page {
 		t, _ := h.teams.Get(row.Team)
 		finished, _ := h.finishedAt(t)
 		p.Rows = append(p.Rows, Row{
-			Place: row, Name: t.name, Division: t.division, Score: t.score, Solves: t.solves,
-			FinishedAt: finished, LastSolve: t.lastSolve,
+			Place: row, Name: t.name, Division: t.division, Score: h.score(t), Solves: t.solves,
+			FinishedAt: finished, LastSolve: t.lastSolve, Elapsed: duration(h.elapsed(t)),
 		})
 		return len(p.Rows) < limit
 	})
@@ -198,7 +201,7 @@ func Pages(teams []Team, division string) []Page {
 			p.Total++
 			p.Rows = append(p.Rows, Row{
 				Place: Place{t.Rank, t.ID}, Name: t.Name, Division: t.Division, Score: t.Score, Solves: t.Solves,
-				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve,
+				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve, Elapsed: t.Elapsed,
 			})
 		}
 	}

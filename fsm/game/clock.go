@@ -76,3 +76,139 @@ func duration(us fsm.Time) time.Duration {
 	const limit = math.MaxInt64 / fsm.Time(time.Microsecond)
 	return time.Duration(min(max(us, -limit), limit)) * time.Microsecond
 }
+
+// notBefore returns the time before which t may not play, or 0. Unlike start it does
+// not depend on when the team was registered, so that an import may predate that.
+func (h *hunt) notBefore(t *team) fsm.Time {
+	if t.startsAt != 0 || t.kind == Test {
+		return t.startsAt
+	}
+	return h.rules.Starts
+}
+
+// timeLimit returns the unpaused time that t may play, or 0 if it is unlimited. The
+// hunt's limit does not apply to a test team without a start of its own, whose time
+// would otherwise run out some hours after its registration.
+func (h *hunt) timeLimit(t *team) time.Duration {
+	if t.timeLimit != 0 || t.kind == Test && t.startsAt == 0 {
+		return t.timeLimit
+	}
+	return h.rules.Clock.Limit
+}
+
+// limitAt returns when t reaches its time limit, or never.
+func (h *hunt) limitAt(t *team) fsm.Time {
+	if limit := h.timeLimit(t); limit != 0 {
+		return h.after(h.start(t), limit)
+	}
+	return never
+}
+
+// finish returns t's progress on the finish clue, which is unsolved if there is none.
+func (h *hunt) finish(t *team) progress {
+	if i, exists := h.index[h.rules.Finish]; exists {
+		return t.progress(h.numbers[i])
+	}
+	return progress{}
+}
+
+// finishedPlay reports whether t has ended its play by finishing.
+func (h *hunt) finishedPlay(t *team) bool { return h.rules.Clock.Enabled && h.finish(t).solved }
+
+// elapsed returns the microseconds of unpaused time from t's start to its finish, plus
+// its time penalties. It is 0 if the team has not finished.
+func (h *hunt) elapsed(t *team) fsm.Time {
+	finish, start := h.finish(t), h.start(t)
+	if !finish.solved {
+		return 0
+	}
+	if start == never { // an organizer granted the finish, or cleared the start
+		start = t.created
+	}
+	return h.rules.Pauses.Between(start, finish.solvedAt) + t.penalty
+}
+
+// ClockState is the state of a team's play.
+type ClockState uint8
+
+const (
+	ClockWaiting ClockState = iota // before its start
+	ClockReady                     // it may start its clock
+	ClockRunning
+	ClockPaused
+	ClockLate // it plays on past its limit
+	ClockFinished
+	ClockOver
+)
+
+// String returns the state's name in the API.
+func (s ClockState) String() string {
+	return [...]string{"waiting", "ready", "running", "paused", "late", "finished", "over"}[s]
+}
+
+// Clock is a team's clock at one instant.
+type Clock struct {
+	State     ClockState
+	Start     fsm.Time      // zero if it is not known yet
+	Deadline  fsm.Time      // the earlier of the team's limit and the hunt's end; zero if there is none
+	Remaining time.Duration // until Deadline; set only while paused
+	Finished  bool          // the team has solved the finish clue, ranked or not
+}
+
+func (k *Clock) code(c *codec) {
+	unsigned(c, &k.State)
+	c.require(k.State <= ClockOver, "unknown clock state")
+	signed(c, &k.Start)
+	signed(c, &k.Deadline)
+	signed(c, &k.Remaining)
+	boolean(c, &k.Finished)
+}
+
+func (h *hunt) clock(t *team, now fsm.Time) *Clock {
+	r, k := h.rules, &Clock{State: h.clockState(t, now), Finished: h.finish(t).solved}
+	deadline := never
+	if r.Ends != 0 && !(r.Unranked && r.ended(now)) {
+		deadline = r.Ends
+	}
+	if start := h.start(t); start != never && (k.State != ClockWaiting || h.notBefore(t) != 0) {
+		k.Start = start
+		if limit := h.timeLimit(t); limit != 0 {
+			deadline = min(deadline, h.estimate(start, limit, now))
+		}
+	}
+	if deadline != never {
+		k.Deadline = deadline
+		if k.State == ClockPaused {
+			k.Remaining = duration(max(deadline-now, 0))
+		}
+	}
+	return k
+}
+
+func (h *hunt) clockState(t *team, now fsm.Time) ClockState {
+	started, expired := h.start(t) != never, now >= h.limitAt(t)
+	switch r := h.rules; {
+	case r.State == Draft:
+		return ClockWaiting
+	case h.finishedPlay(t):
+		return ClockFinished
+	case r.over(now) || expired && r.Clock.LatePer == 0:
+		return ClockOver
+	case now < h.notBefore(t) || !started && r.State == Paused:
+		return ClockWaiting
+	case !started:
+		return ClockReady
+	case r.State == Paused:
+		return ClockPaused
+	case expired:
+		return ClockLate
+	}
+	return ClockRunning
+}
+
+// viewAt is view plus the team's clock.
+func (h *hunt) viewAt(t *team, now fsm.Time) *Team {
+	view := h.view(t)
+	view.Clock = h.clock(t, now)
+	return view
+}

@@ -45,6 +45,7 @@ var commands = []commandSpec{
 	{new: func() Command { return new(Adjust) }},
 	{new: func() Command { return new(Undo) }},
 	{new: func() Command { return new(ReplaceJoinCode) }},
+	{new: func() Command { return new(Start) }, player: true},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })
@@ -110,7 +111,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, commit func([]byte) *
 			return nil, err
 		}
 		if t != nil {
-			rec.score = t.score + rec.points()
+			h.settle(t, &rec)
 		}
 		if len(rec.events) > 0 {
 			if err := commit(marshal(&rec)); err != nil {

@@ -43,6 +43,7 @@ func describeSubmission(s *Submission) string {
 	option(b, len(s.Unlocked) > 0, " unlocked=%s", s.Unlocked)
 	option(b, s.NextAttemptAt != 0, " next=%s", since(s.NextAttemptAt))
 	option(b, !s.Ranked, " unranked")
+	option(b, s.ClaimedAt != 0, " claimed=%s", since(s.ClaimedAt))
 	option(b, s.Replayed, " replayed")
 	option(b, s.Version != 1, " v%d", s.Version)
 	return b.String()
@@ -52,6 +53,7 @@ func describeTeam(t *Team) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s score=%d solves=%d submitted=%d generation=%d", t.ID, t.Score, t.Solves, t.Submitted, t.Generation)
 	option(b, t.Penalty != 0, " penalty=%v", t.Penalty)
+	option(b, t.LatePoints != 0, " late=%d", t.LatePoints)
 	option(b, t.Name != "", " name=%s", t.Name)
 	option(b, t.Division != "", " div=%s", t.Division)
 	option(b, t.Meta != "", " meta=%s", t.Meta)
@@ -110,6 +112,8 @@ func (s *script) timeline(inc fsm.Incarnation, team fsm.TeamID, limit int) strin
 		option(b, e.Text != "", " %q", e.Text)
 		option(b, e.Points != 0, " points=%+d score=%d", e.Points, e.Score)
 		option(b, e.Penalty != 0, " penalty=%v", e.Penalty)
+		option(b, e.LatePoints != 0, " late=%+d score=%d", e.LatePoints, e.Score)
+		option(b, e.ClaimedAt != 0, " claimed=%s", since(e.ClaimedAt))
 		b.WriteByte('\n')
 	}
 	return b.String()
@@ -123,8 +127,9 @@ func option(b *strings.Builder, when bool, format string, args ...any) {
 
 func describeKey(k RankKey) string {
 	var words []string
-	for _, v := range k {
+	for i, v := range k {
 		switch {
+		case i >= 4 && v == 0: // few rankings are longer
 		case v == math.MaxInt64:
 			words = append(words, "never")
 		case v >= int64(epoch):
@@ -151,6 +156,8 @@ func (s *script) query(w words, inc fsm.Incarnation, team fsm.TeamID) string {
 			return fail(err)
 		}
 		return describeTeam(view) + "\n"
+	case "clock":
+		return s.clock(inc, team)
 	case "timeline":
 		return s.timeline(inc, team, limit)
 	case "history":

@@ -34,6 +34,7 @@ var events = []func() event{
 	func() event { return new(adjusted) },
 	func() event { return new(undone) },
 	func() event { return new(joinCodeReplaced) },
+	func() event { return new(started) },
 }
 
 var eventIndex = indexTypes(events, func(create func() event) any { return create() })
@@ -43,6 +44,7 @@ var eventIndex = indexTypes(events, func(create func() event) any { return creat
 type record struct {
 	at     fsm.Time
 	score  int64 // after the events; set by Execute, so that a retry can report it
+	late   int64 // the late penalty at that time, which has been deducted from score
 	events []event
 
 	replayed bool // read from the journal for a retry; not stored
@@ -53,6 +55,7 @@ func newRecord(at fsm.Time, events ...event) record { return record{at: at, even
 func (rec *record) code(c *codec) {
 	signed(c, &rec.at)
 	signed(c, &rec.score)
+	signed(c, &rec.late)
 	list(c, &rec.events, anyLength, codeEvent)
 	c.require(len(rec.events) > 0, "record without events")
 }
@@ -127,8 +130,8 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 			return err
 		}
 	}
-	if t.score += rec.points(); t.score != rec.score {
-		return fmt.Errorf("the recorded score is %d, but the events add up to %d", rec.score, t.score)
+	if t.score += rec.points(); t.score != rec.score+rec.late {
+		return fmt.Errorf("the recorded score is %d, but the events add up to %d", rec.score+rec.late, t.score)
 	}
 	if rec.points() != 0 {
 		t.changedAt, h.tally.newest = rec.at, max(h.tally.newest, rec.at)

@@ -146,6 +146,7 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(c *TakeHint) { c.Clue, c.Hint = "clue-1", "h" }),
 	arbitrary(func(c *Adjust) { c.Clue, c.Kind = "clue-1", c.Kind%(AdjustUnsolve+1) }),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
+	arbitrary(func(*Start) {}),
 }
 
 // arbitrary generates commands with arbitrary fields. Half of them are addressed

@@ -22,6 +22,7 @@ type generator struct {
 	states   map[fsm.HuntID]*generatedHunt
 	init     bool
 	last     []*Submit // some submissions to repeat
+	pauses   fsm.Pauses
 }
 
 type generatedHunt struct {
@@ -64,6 +65,8 @@ func (g *generator) next() (fsm.Time, operation) {
 	switch n := g.pick(1000); {
 	case n < 200:
 		return now, g.hintOrAdjustment(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
+	case n < 250:
+		return now, g.clockCommand(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 780:
 		return now, g.submit(hunt, inc, state.version, now)
 	case n < 900:
@@ -124,6 +127,9 @@ func (g *generator) submit(hunt fsm.HuntID, inc fsm.Incarnation, version uint64,
 	}
 	c.Import = g.one(10)
 	g.vary(c)
+	if g.one(2) {
+		c.ClaimedAt = now - micros(g.seconds(100))
+	}
 	if g.one(3) {
 		c.Reply, c.Player = "well", "ann"
 	}
@@ -157,6 +163,9 @@ func (g *generator) hintOrAdjustment(e partition.Envelope) Command {
 	if kind.max > 0 {
 		c.Value = int64(1 + g.pick(5))
 	}
+	if c.Kind == AdjustTime {
+		c.Value *= int64(time.Second)
+	}
 	if kind.min < 0 && g.one(2) {
 		c.Value = -c.Value
 	}
@@ -172,6 +181,9 @@ func (g *generator) create(hunt fsm.HuntID, inc fsm.Incarnation) *CreateTeam {
 	c.JoinCode = g.joinCode(c.Envelope)
 	if g.one(8) {
 		c.Kind = Test
+	}
+	if g.one(4) {
+		c.StartsAt, c.TimeLimit = g.now+micros(g.seconds(10)), g.seconds(100)
 	}
 	if g.one(8) {
 		c.Key = g.key()
@@ -217,6 +229,7 @@ func (g *generator) rules() *Rules {
 	if g.one(2) {
 		r.CodeCooldown = Cooldown{After: 1, Base: g.seconds(100) + time.Second, Max: time.Hour, FactorPercent: 200}
 	}
+	g.addClock(r)
 	clues := g.shuffled(generatedClues)[:generatedClues-g.pick(3)*g.pick(4)]
 	for _, n := range clues {
 		c := ClueRule{ID: fsm.ClueID("clue-" + strconv.Itoa(n)), Points: int64(g.pick(4) * 5), Parts: g.parts()}

@@ -55,6 +55,8 @@ func goldenRules() *Rules {
 	return &Rules{
 		State: Open, Starts: epoch, Ends: epoch + 3_600_000_000, Unranked: true, Registration: true,
 		Ranking: []Criterion{ByFinish, BySolves, ByPoints, ByLastSolve}, Finish: "gate",
+		Clock:  ClockRule{Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second},
+		Pauses: fsm.Pauses{{From: epoch - 2, Until: epoch - 1}},
 		Clues: []ClueRule{
 			{ID: "start", Round: "one", Points: 10, Limit: 3, Hints: []HintRule{{"h1", 3, time.Minute, time.Microsecond}}},
 			{ID: "gate", Points: 1_000_000, Cooldown: Cooldown{1, time.Second, time.Minute, 150}, Unlock: Cond{Op: All, Of: []Cond{
@@ -78,7 +80,7 @@ func goldenCommands(rules []byte) []timedOperation {
 	}
 	nudge := Submit{
 		Envelope: red("k1"), Clue: "start", Match: Nudged, Digest: 0x0123456789abcdef, Answer: "almøst", Reply: "warm",
-		Player: "ann", At: epoch + 1,
+		Player: "ann", At: epoch + 1, ClaimedAt: epoch,
 	}
 	nudge.Version, nudge.Generation, nudge.Class = 2, 2, 1
 	right := nudge
@@ -89,7 +91,8 @@ func goldenCommands(rules []byte) []timedOperation {
 	return []timedOperation{
 		{epoch, partition.Init(7, fsm.Range{First: 0, Last: fsm.Slots - 1}, 5)},
 		{epoch, partition.InstallHunt("h", 300, 2, rules)},
-		{epoch, &CreateTeam{Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north"}},
+		{epoch, &CreateTeam{Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north", TimeLimit: time.Second}},
+		{epoch, &Start{Envelope: red("go"), Player: "ann"}},
 		{epoch + 1, &RotateToken{Envelope: red("turn"), JoinCode: NewJoinCode("h", "red", 1)}},
 		{epoch + 1, &ReplaceJoinCode{Envelope: red("code"), JoinCode: NewJoinCode("h", "red", 2)}},
 		{epoch + 1, &nudge},
@@ -101,7 +104,7 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &Undo{Envelope: red("k1"), ID: 1, Reason: "a mistake"}},
 		{later, &PatchTeam{
 			Envelope: red("patch"), Name: new("Red"), Kind: new(Test), Status: new(Hidden),
-			Division: new("south"), Meta: new(`{"a":1}`), Reason: "because",
+			Division: new("south"), Meta: new(`{"a":1}`), Reason: "because", StartsAt: new(epoch), TimeLimit: new(time.Second / 2),
 		}},
 		{later, &PatchTeam{Envelope: red(""), Kind: new(Normal), Status: new(Active)}},
 		{later + 1, partition.DeleteHunt("gone", 4)},

@@ -161,7 +161,7 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *team, now fsm.Time) *fsm.Error 
 		return nil
 	}
 	rule := ClueRule{Cooldown: h.rules.CodeCooldown}
-	if next := rule.nextAttempt(t.unknownCodes); now < next {
+	if next := rule.nextAttempt(t.unknownCodes, h.rules.Pauses); now < next {
 		return waitUntil(fsm.Cooldown, "too many unknown codes; no code is accepted", next, now)
 	}
 	return nil

@@ -59,7 +59,8 @@ func findHint(hints []HintRule, id string) *HintRule {
 // pays for a hint once, and its score may become negative. Before the hint is
 // available, the command fails with HintNotAvailable.
 //
-// Once the clue is solved or the hunt is over, every hint is available and free.
+// Once the clue is solved, or the hunt and its grace period are over, every hint is
+// available and free.
 // Hints also cost nothing while solves would earn nothing: for test teams, and in
 // unranked play after the end.
 type TakeHint struct {
@@ -78,8 +79,9 @@ func (cmd *TakeHint) code(c *codec) {
 func (cmd *TakeHint) validate() *fsm.Error { return checkLengths(field{"player", cmd.Player, MaxName}) }
 
 func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	if err := h.checkPlay(t, now, now); err != nil && err.Kind != fsm.HuntOver {
-		return record{}, err
+	over := h.checkPlay(t, now, now)
+	if over != nil && (over.Kind != fsm.HuntOver || h.start(t) == never || now < t.startsAt) {
+		return record{}, over
 	}
 	i, err := h.playable(t, cmd.Clue, cmd.Generation)
 	if err != nil {
@@ -91,6 +93,8 @@ func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
 	case t.hasHint(p.clue, rule.ID):
 		return newRecord(now), nil
+	case over != nil && !p.solved && !h.rules.over(now): // other teams are still playing
+		return record{}, over
 	case len(t.hints) >= MaxHintsTaken:
 		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can take at most %d hints", MaxHintsTaken)
 	}
@@ -210,8 +214,20 @@ func (v *Hint) code(c *codec) {
 
 // offerHint returns the terms of a hint at the given time.
 func (h *hunt) offerHint(p progress, rule *HintRule, unlockedAt, now fsm.Time) Hint {
-	if p.solved || h.rules.over(now) {
+	r := h.rules
+	if p.solved || r.State == Closed {
 		return Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
-	return Hint{ID: rule.ID, Cost: rule.Cost, Penalty: rule.Penalty, AvailableAt: h.estimate(unlockedAt, rule.After, now)}
+	offer := Hint{ID: rule.ID, AvailableAt: h.estimate(unlockedAt, rule.After, now)}
+	if !r.ended(now) {
+		offer.Cost, offer.Penalty = rule.Cost, rule.Penalty
+		return offer
+	}
+	if !r.Unranked {
+		offer.AvailableAt = min(unlockedAt, now)
+	}
+	if graceEnd := h.estimate(r.Ends, r.Clock.Grace, now); now < graceEnd { // an answer can still count
+		offer.AvailableAt = max(offer.AvailableAt, graceEnd)
+	}
+	return offer
 }

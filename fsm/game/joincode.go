@@ -94,8 +94,8 @@ func (h *hunt) setJoinCode(t *team, code JoinCode) {
 
 // issued returns the view of t in the result of a command that issued code. A
 // retry of that command does not reveal a later code.
-func (h *hunt) issued(t *team, code JoinCode) *Team {
-	view := h.view(t)
+func (h *hunt) issued(t *team, code JoinCode, at fsm.Time) *Team {
+	view := h.viewAt(t, at)
 	if view.JoinCode != code {
 		view.JoinCode = 0
 	}
@@ -139,7 +139,7 @@ func (cmd *ReplaceJoinCode) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm
 func (*ReplaceJoinCode) matches(*hunt, *record) bool { return true }
 
 func (*ReplaceJoinCode) result(h *hunt, t *team, rec *record) Value {
-	return h.issued(t, find[*joinCodeReplaced](rec).joinCode)
+	return h.issued(t, find[*joinCodeReplaced](rec).joinCode, rec.at)
 }
 
 type joinCodeReplaced struct{ joinCode JoinCode }

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -50,11 +51,12 @@ func (g *generator) joinCode(e partition.Envelope) JoinCode {
 }
 
 // issued is the model's view of a team for a command that issued code when it was first applied.
-func (h *modelHunt) issued(t *modelTeam, command string, code JoinCode) Team {
+func (h *modelHunt) issued(t *modelTeam, command string, code JoinCode, now fsm.Time) Team {
+	t.keyTimes[command] = cmp.Or(t.keyTimes[command], now)
 	if _, retry := t.codes[command]; !retry {
 		t.codes[command], t.JoinCode = code, code
 	}
-	view := h.view(t)
+	view := h.viewAt(t, t.keyTimes[command])
 	if t.codes[command] != t.JoinCode {
 		view.JoinCode = 0
 	}
@@ -69,5 +71,5 @@ func (h *modelHunt) replaceJoinCode(now fsm.Time, c *ReplaceJoinCode) outcome {
 	if _, retry := t.codes["replace "+c.Key]; !retry {
 		t.record(Entry{At: now, Type: "join_code_replaced"})
 	}
-	return outcome{Team: new(h.issued(t, "replace "+c.Key, c.JoinCode))}
+	return outcome{Team: new(h.issued(t, "replace "+c.Key, c.JoinCode, now))}
 }

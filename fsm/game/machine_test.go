@@ -123,15 +123,15 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 }
 
 func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *modelTeam) {
-	want := h.view(team)
+	want, timeline := h.viewAt(team, m.LogTime()), h.timeline(team)
 	for i := range h.rules.Clues {
 		if h.open(team, i) {
 			want.Clues = append(want.Clues, h.clue(team, i, m.LogTime()))
 		}
 	}
-	for after := range uint32(2) {
-		if got, err := m.Timeline(id, h.inc, team.ID, after, len(team.timeline)); err != nil || !slices.Equal(got, team.timeline[after:]) {
-			t.Fatalf("timeline %+v, %v, want %+v", got, err, team.timeline[after:])
+	for _, after := range []int{0, 1, len(timeline) * 3 / 4} {
+		if got, err := m.Timeline(id, h.inc, team.ID, uint32(after), len(timeline)); err != nil || !slices.Equal(got, timeline[after:]) {
+			t.Fatalf("timeline %+v, %v, want %+v", got, err, timeline[after:])
 		}
 	}
 	if got, err := m.Team(id, h.inc, team.ID); err != nil || !reflect.DeepEqual(*got, want) {

@@ -2,6 +2,7 @@ package game
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -12,10 +13,11 @@ import (
 // adjustment, and every query skips marked adjustments.
 
 type modelSolve struct {
-	At     fsm.Time
-	Ranked bool
-	Points int64
-	by     uint32 // the adjustment; 0 for the team's own solve
+	At      fsm.Time
+	Ranked  bool
+	Points  int64
+	by      uint32 // the adjustment; 0 for the team's own solve
+	claimed fsm.Time
 }
 
 type modelStrike struct {
@@ -78,7 +80,7 @@ func (t *modelTeam) limit(rule *ClueRule) uint32 {
 	return rule.Limit + uint32(t.sum(AdjustAttempts, rule.ID))
 }
 
-func (t *modelTeam) nextAttempt(rule *ClueRule) fsm.Time {
+func (t *modelTeam) nextAttempt(rule *ClueRule, pauses fsm.Pauses) fsm.Time {
 	n, last, d := uint32(0), fsm.Time(0), rule.Cooldown
 	for _, s := range t.strikes {
 		if s.clue == rule.ID {
@@ -94,7 +96,7 @@ func (t *modelTeam) nextAttempt(rule *ClueRule) fsm.Time {
 	for range n - d.After {
 		wait = min(wait*int64(d.FactorPercent)/100, d.Max.Microseconds())
 	}
-	return last + fsm.Time(min(wait, d.Max.Microseconds()))
+	return timer(pauses, last, min(time.Duration(wait)*time.Microsecond, d.Max))
 }
 
 // record appends to the timeline, deriving the entry's effect from the totals.
@@ -106,22 +108,19 @@ func (t *modelTeam) record(e Entry) Entry {
 	if e.Points != 0 {
 		t.ChangedAt = e.At
 	}
-	t.timeline = append(t.timeline, e)
+	t.timeline, t.solvedAfter = append(t.timeline, e), append(t.solvedAfter, maps.Clone(t.solved))
 	return e
 }
 
 // playedAfter reports whether the team has an event of play later than at.
 func (t *modelTeam) playedAfter(at fsm.Time) bool {
-	return slices.ContainsFunc(t.timeline, func(e Entry) bool { return e.Detail != "" && at < e.At })
+	return slices.ContainsFunc(t.timeline, func(e Entry) bool { return (e.Detail != "" || e.Type == "started") && at < e.At })
 }
 
 // unlockedAt tries the times of the team's events in order, until the clue is
 // unlocked by what had happened by then.
 func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
-	start := max(t.Created, h.opened)
-	if t.Kind != Test {
-		start = max(start, h.rules.Starts)
-	}
+	start := max(t.Created, h.opened, h.start(t))
 	times := []fsm.Time{start}
 	for _, e := range t.timeline {
 		times = append(times, max(start, e.At))
@@ -150,16 +149,22 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
 	rule := &h.rules.Clues[i]
 	c := Clue{
 		ID: rule.ID, Attempts: t.attempts(rule.ID), Limit: t.limit(rule),
-		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: t.nextAttempt(rule),
+		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: t.nextAttempt(rule, h.resumed(now)),
 	}
 	if s := t.solve(rule.ID); s != nil {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked
 	}
 	t.viewGuesses(&c, rule)
 	for _, r := range rule.Hints {
-		hint := Hint{ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: c.UnlockedAt + fsm.Time(r.After/time.Microsecond)}
+		hint := Hint{ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, r.After)}
 		if c.SolvedAt != 0 || h.over(now) {
 			hint = Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
+		}
+		if ends := h.rules.Ends; ends != 0 && now >= ends && c.SolvedAt == 0 && h.rules.State != Closed {
+			hint.Cost, hint.Penalty = 0, 0
+			if graceEnd := timer(h.resumed(now), ends, h.rules.Clock.Grace); now < graceEnd {
+				hint.AvailableAt = max(hint.AvailableAt, graceEnd)
+			}
 		}
 		hint.Taken = slices.ContainsFunc(t.hints, func(taken HintResult) bool { return taken.Clue == rule.ID && taken.Hint == r.ID })
 		c.Hints = append(c.Hints, hint)
@@ -210,8 +215,10 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 		return rejected(fsm.Forbidden)
 	case r.State == Paused:
 		return rejected(fsm.HuntPaused)
-	case r.State == Draft, r.State == Open && now < r.Starts && t.Kind != Test:
+	case r.State == Draft, r.State == Open && h.clockRejection(t, 0, now) == fsm.HuntNotOpen:
 		return rejected(fsm.HuntNotOpen)
+	case h.start(t) == never || now < t.StartsAt:
+		return rejected(fsm.HuntOver)
 	case i < 0 && c.Generation == 0:
 		return rejected(fsm.NotFound)
 	case i < 0 || !h.open(t, i):
@@ -224,6 +231,8 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 	case j < 0:
 		return rejected(fsm.NotFound)
 	case hints[j].Taken:
+	case !h.over(now) && t.solve(c.Clue) == nil && h.clockRejection(t, 0, now) == fsm.HuntOver:
+		return rejected(fsm.HuntOver)
 	case now < hints[j].AvailableAt:
 		return rejected(fsm.HintNotAvailable)
 	default:
@@ -233,7 +242,7 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 		t.hints = append(t.hints, result)
 		t.record(Entry{At: now, Type: "hint", Detail: c.Hint, Clue: c.Clue})
 	}
-	result.Score = t.score()
+	result.Score = h.score(t)
 	return outcome{Hint: &result}
 }
 
@@ -267,7 +276,7 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 		}
 	}
 	t.adjustments = append(t.adjustments, a)
-	return t.adjusted("adjustment", a.Adjustment, true)
+	return h.adjusted(t, "adjustment", a.Adjustment, true)
 }
 
 func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
@@ -288,11 +297,11 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 	a.Undone = true
 	result := a.Adjustment
 	result.At, result.Reason = now, c.Reason
-	return t.adjusted("undo", result, first)
+	return h.adjusted(t, "undo", result, first)
 }
 
-func (t *modelTeam) adjusted(entryType string, a Adjustment, recorded bool) outcome {
-	if a.Score = t.score(); recorded {
+func (h *modelHunt) adjusted(t *modelTeam, entryType string, a Adjustment, recorded bool) outcome {
+	if a.Score = h.score(t); recorded {
 		a.Points = t.record(Entry{
 			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID, Value: a.Value,
 		}).Points

@@ -98,7 +98,7 @@ func (h *modelHunt) newSubmission(t *modelTeam, c *Submit, at fsm.Time) Submissi
 	return Submission{
 		Number: uint32(len(t.subs) + 1), Key: c.Key, At: at, Version: h.version,
 		Answer: c.Answer, Position: c.Position, Media: c.Media, Player: c.Player,
-		Ranked: t.Kind == Normal && (h.rules.Ends == 0 || at < h.rules.Ends),
+		Ranked: t.Kind == Normal && h.meets(h.rules.Ends, h.claim(t, c, at), at), ClaimedAt: h.claim(t, c, at),
 	}
 }
 
@@ -113,10 +113,10 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 	}
 	if isNew && h.rules.CodeCooldown.After > 0 && !exempt(c) {
 		t.strikes = append(t.strikes, modelStrike{at: at})
-		s.NextAttemptAt = t.nextAttempt(h.codeRule())
+		s.NextAttemptAt = t.nextAttempt(h.codeRule(), nil)
 	}
-	t.record(Entry{At: at, Type: "submission", Detail: "incorrect", Text: c.Answer, Player: c.Player, Media: c.Media})
-	s.Score, s.Solves = t.score(), t.solves()
+	t.record(Entry{At: at, Type: "submission", Detail: "incorrect", Text: c.Answer, Player: c.Player, Media: c.Media, ClaimedAt: s.ClaimedAt})
+	s.Score, s.Solves = h.score(t), t.solves()
 	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
 	return outcome{Submission: &s}
 }

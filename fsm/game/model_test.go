@@ -41,7 +41,9 @@ type modelTeam struct {
 	hints       []HintResult
 	adjustments []*modelAdjustment
 	requests    map[string]modelRequest
-	timeline    []Entry
+	timeline    []Entry                      // without the late penalty
+	solvedAfter []map[fsm.ClueID]*modelSolve // each entry
+	keyTimes    map[string]fsm.Time          // of the commands whose result is a Team
 }
 
 func rejected(k fsm.Kind) outcome { return outcome{Err: &fsm.Error{Kind: k}} }
@@ -75,6 +77,8 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.replaceJoinCode(w.now, c) })
 	case *RotateToken:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.rotate(w.now, c) })
+	case *Start:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.startClock(w.now, c) })
 	case *Submit:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.submit(w.now, c) })
 	case *TakeHint:
@@ -161,7 +165,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		if t.createKey != c.Key {
 			return rejected(fsm.Conflict)
 		}
-		view := h.issued(t, "create", c.JoinCode)
+		view := h.issued(t, "create", c.JoinCode, now)
 		view.Generation = 1
 		return outcome{Team: &view}
 	}
@@ -172,12 +176,12 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		return rejected(fsm.HuntOver)
 	}
 	h.teams[c.Team] = &modelTeam{
-		Team:      Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1},
-		createKey: c.Key, rotations: map[string]uint32{}, codes: map[string]JoinCode{},
+		Team:      Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1, StartsAt: c.StartsAt, TimeLimit: c.TimeLimit},
+		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{}, codes: map[string]JoinCode{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{},
 	}
 	h.teams[c.Team].record(Entry{At: now, Type: "registered"})
-	view := h.issued(h.teams[c.Team], "create", c.JoinCode)
+	view := h.issued(h.teams[c.Team], "create", c.JoinCode, now)
 	return outcome{Team: &view, Created: true}
 }
 
@@ -201,8 +205,9 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 	if c.Meta != nil {
 		t.Meta = *c.Meta
 	}
+	t.StartsAt, t.TimeLimit = *cmp.Or(c.StartsAt, &t.StartsAt), *cmp.Or(c.TimeLimit, &t.TimeLimit)
 	t.record(Entry{At: now, Type: "updated"})
-	view := h.view(t)
+	view := h.viewAt(t, now)
 	return outcome{Team: &view}
 }
 
@@ -216,7 +221,7 @@ func (h *modelHunt) rotate(now fsm.Time, c *RotateToken) outcome {
 		t.record(Entry{At: now, Type: "token_rotated"})
 		t.rotations[c.Key] = t.Generation
 	}
-	view := h.issued(t, fmt.Sprint("rotate ", t.rotations[c.Key]), c.JoinCode)
+	view := h.issued(t, fmt.Sprint("rotate ", t.rotations[c.Key]), c.JoinCode, now)
 	view.Generation = t.rotations[c.Key]
 	return outcome{Team: &view}
 }
@@ -263,6 +268,7 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 	if clue >= 0 {
 		target = &r.Clues[clue]
 	}
+	byClock := h.answerRejection(t, c, at)
 	unsolved := clue >= 0 && t.solve(target.ID) == nil
 	for _, rule := range []struct {
 		broken bool
@@ -275,14 +281,13 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		{r.State == Closed, fsm.HuntOver},
 		{at > now, fsm.Invalid},
 		{t.playedAfter(at), fsm.Invalid},
-		{r.Starts != 0 && at < r.Starts && t.Kind != Test, fsm.HuntNotOpen},
-		{r.Ends != 0 && at >= r.Ends && !r.Unranked, fsm.HuntOver},
+		{byClock != fsm.Internal, byClock},
 		{len(t.subs) >= MaxSubmissions, fsm.AttemptsExhausted},
-		{c.Clue == "" && !exempt(c) && now < t.nextAttempt(h.codeRule()), fsm.Cooldown},
+		{c.Clue == "" && !exempt(c) && now < t.nextAttempt(h.codeRule(), r.Pauses), fsm.Cooldown},
 		{c.Clue != "" && clue < 0 && c.Generation == 0, fsm.NotFound},
 		{c.Clue != "" && (clue < 0 || !h.open(t, clue)), fsm.ClueLocked},
 		{unsolved && target.Limit > 0 && t.attempts(target.ID) >= t.limit(target), fsm.AttemptsExhausted},
-		{!exempt(c) && now < t.nextAttempt(target), fsm.Cooldown},
+		{!exempt(c) && now < t.nextAttempt(target, r.Pauses), fsm.Cooldown},
 		{unsolved && c.Match == Malformed, fsm.Invalid},
 		{unsolved && c.Match == PoorFix, fsm.PoorFix},
 		{unsolved && c.Match == NotThere, fsm.NotThere},
@@ -315,7 +320,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 		if s.Ranked {
 			s.Points, h.newest = rule.Points, max(h.newest, at)
 		}
-		t.solved[s.Clue] = &modelSolve{At: at, Ranked: s.Ranked, Points: s.Points}
+		t.solved[s.Clue] = &modelSolve{At: at, Ranked: s.Ranked, Points: s.Points, claimed: s.ClaimedAt}
 	default:
 		sent := false
 		s.Distance = c.Distance
@@ -327,14 +332,14 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 		}
 		if rule.Cooldown.After > 0 && !exempt(c) && (s.Verdict == VerdictIncorrect || !sent) {
 			t.strikes = append(t.strikes, modelStrike{clue: s.Clue, at: at})
-			s.NextAttemptAt = t.nextAttempt(rule)
+			s.NextAttemptAt = t.nextAttempt(rule, nil)
 		}
 	}
-	t.record(Entry{At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player, Media: c.Media})
+	t.record(Entry{At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player, Media: c.Media, ClaimedAt: s.ClaimedAt})
 	s.Found, s.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
 	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
 	last := &t.subs[len(t.subs)-1]
-	last.Score, last.Solves, last.Attempts = t.score(), t.solves(), t.attempts(s.Clue)
+	last.Score, last.Solves, last.Attempts = h.score(t), t.solves(), t.attempts(s.Clue)
 	for i := range h.rules.Clues {
 		if !before[i] && h.open(t, i) {
 			last.Unlocked = append(last.Unlocked, h.rules.Clues[i].ID)
@@ -391,9 +396,10 @@ func (h *modelHunt) holds(t *modelTeam, c Cond) bool {
 
 func (h *modelHunt) view(t *modelTeam) Team {
 	v := t.Team
-	v.Score, v.Solves, v.Submitted, v.Version = t.score(), t.solves(), uint32(len(t.subs)), h.version
+	v.Score, v.Solves, v.Submitted, v.Version = h.score(t), t.solves(), uint32(len(t.subs)), h.version
 	var lastScore fsm.Time
-	v.Penalty = t.penalty()
+	elapsed, elapsedKey := h.elapsed(t)
+	v.Penalty, v.Elapsed, v.LatePoints = t.penalty(), elapsed, t.score()-v.Score
 	for clue, s := range t.solved {
 		if s.Points > 0 && s.by == 0 {
 			lastScore = max(lastScore, s.At)
@@ -411,7 +417,7 @@ func (h *modelHunt) view(t *modelTeam) Team {
 		for i, by := range h.rules.Ranking {
 			v.Rank[i] = map[Criterion]int64{
 				ByPoints: -v.Score, BySolves: -int64(v.Solves), ByFinish: orLast(v.FinishedAt), ByLastSolve: orLast(v.LastSolve),
-				ByLastScore: orLast(lastScore),
+				ByLastScore: orLast(lastScore), ByElapsed: elapsedKey,
 			}[by]
 		}
 	}
@@ -445,7 +451,7 @@ func (h *modelHunt) board(division string) Page {
 		if v.Listed && (division == "" || division == v.Division) {
 			p.Rows = append(p.Rows, Row{
 				Place: Place{v.Rank, v.ID}, Name: v.Name, Division: v.Division, Score: v.Score, Solves: v.Solves,
-				FinishedAt: v.FinishedAt, LastSolve: v.LastSolve,
+				FinishedAt: v.FinishedAt, LastSolve: v.LastSolve, Elapsed: v.Elapsed,
 			})
 		}
 	}

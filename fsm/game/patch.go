@@ -3,6 +3,7 @@ package game
 import (
 	"bytes"
 	"strings"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -20,6 +21,9 @@ type PatchTeam struct {
 	Division *string
 	Meta     *string // a JSON object; not interpreted here
 	Reason   string  // kept only in the Raft log
+
+	StartsAt  *fsm.Time      // 0 removes the team's own start, so it may start its clock again
+	TimeLimit *time.Duration // 0 removes its own limit
 }
 
 func (cmd *PatchTeam) code(c *codec) {
@@ -29,6 +33,8 @@ func (cmd *PatchTeam) code(c *codec) {
 	optional(c, &cmd.Division, text)
 	optional(c, &cmd.Meta, text)
 	text(c, &cmd.Reason)
+	optional(c, &cmd.StartsAt, signed)
+	optional(c, &cmd.TimeLimit, signed)
 }
 
 func (cmd *PatchTeam) validate() *fsm.Error {
@@ -38,12 +44,18 @@ func (cmd *PatchTeam) validate() *fsm.Error {
 	case deref(cmd.Status) > Disqualified:
 		return fsm.Errorf(fsm.Invalid, "unknown team status %d", *cmd.Status)
 	}
+	if err := checkOwnClock(deref(cmd.StartsAt), deref(cmd.TimeLimit)); err != nil {
+		return err
+	}
 	return checkLengths(field{"name", deref(cmd.Name), MaxName}, field{"division", deref(cmd.Division), MaxName},
 		field{"meta", deref(cmd.Meta), MaxMeta})
 }
 
 func (cmd *PatchTeam) event() *patched {
-	return &patched{name: cmd.Name, kind: cmd.Kind, status: cmd.Status, division: cmd.Division, meta: cmd.Meta}
+	return &patched{
+		name: cmd.Name, kind: cmd.Kind, status: cmd.Status, division: cmd.Division, meta: cmd.Meta,
+		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit,
+	}
 }
 
 func (cmd *PatchTeam) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm.Error) {
@@ -54,14 +66,16 @@ func (cmd *PatchTeam) matches(_ *hunt, rec *record) bool {
 	return bytes.Equal(marshal(cmd.event()), marshal(rec.events[0]))
 }
 
-func (*PatchTeam) result(h *hunt, t *team, _ *record) Value { return h.view(t) }
+func (*PatchTeam) result(h *hunt, t *team, rec *record) Value { return h.viewAt(t, rec.at) }
 
 type patched struct {
-	name     *string
-	kind     *TeamKind
-	status   *TeamStatus
-	division *string
-	meta     *string
+	name      *string
+	kind      *TeamKind
+	status    *TeamStatus
+	division  *string
+	meta      *string
+	startsAt  *fsm.Time
+	timeLimit *time.Duration
 }
 
 func (e *patched) code(c *codec) {
@@ -71,6 +85,9 @@ func (e *patched) code(c *codec) {
 	c.require(deref(e.kind) <= Test && deref(e.status) <= Disqualified, "unknown team kind or status")
 	optional(c, &e.division, text)
 	optional(c, &e.meta, text)
+	optional(c, &e.startsAt, signed)
+	optional(c, &e.timeLimit, signed)
+	c.require(checkOwnClock(deref(e.startsAt), deref(e.timeLimit)) == nil, "invalid start or time limit")
 }
 
 func (*patched) points() int64 { return 0 }
@@ -85,6 +102,12 @@ func (e *patched) fold(h *hunt, t *team, _ fsm.Time) error {
 	}
 	if e.status != nil {
 		t.status = *e.status
+	}
+	if e.startsAt != nil {
+		t.startsAt = *e.startsAt
+	}
+	if e.timeLimit != nil {
+		t.timeLimit = *e.timeLimit
 	}
 	switch {
 	case t.competes() && !competed:

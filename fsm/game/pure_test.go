@@ -20,7 +20,7 @@ func TestPure(t *testing.T) {
 		"github.com/tidwall/btree": true, "github.com/cespare/xxhash/v2": true,
 	}
 	onlyOf := map[string]map[string]bool{
-		"time":    {"Duration": true, "Hour": true, "Millisecond": true, "Microsecond": true},
+		"time":    {"Duration": true, "Hour": true, "Second": true, "Millisecond": true, "Microsecond": true},
 		"reflect": {"DeepEqual": true, "Type": true, "TypeOf": true},
 	}
 	paths, err := filepath.Glob("*.go")

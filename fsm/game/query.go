@@ -12,10 +12,19 @@ import (
 // If the hunt's incarnation is not installed, lists, leaderboards and statistics
 // are empty, and a team is NotFound. A team that belongs to another partition is
 // Unavailable.
-type Reader struct{ m *partition.Machine }
+type Reader struct {
+	m   *partition.Machine
+	now fsm.Time
+}
 
 // Query returns a Reader of m, which must have been created with NewHunt.
-func Query(m *partition.Machine) Reader { return Reader{m} }
+func Query(m *partition.Machine) Reader { return Reader{m: m} }
+
+// At returns a Reader that shows clocks, cooldowns and hints as they are at the given
+// time. By default that is the log time, which does not advance without writes.
+func (q Reader) At(now fsm.Time) Reader { return Reader{q.m, now} }
+
+func (q Reader) time() fsm.Time { return max(q.now, q.m.LogTime()) }
 
 // Machine returns the partition, for queries of state that is not the game's.
 func (q Reader) Machine() *partition.Machine { return q.m }
@@ -47,10 +56,10 @@ func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team
 	if err != nil {
 		return nil, err
 	}
-	view := h.view(t)
+	view := h.viewAt(t, q.time())
 	for i := range h.rules.Clues {
 		if h.unlocked(t, i) {
-			view.Clues = append(view.Clues, h.viewClue(t, i, q.m.LogTime()))
+			view.Clues = append(view.Clues, h.viewClue(t, i, q.time()))
 		}
 	}
 	return view, nil

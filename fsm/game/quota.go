@@ -58,7 +58,7 @@ func (q Reader) CheckRepeat(c *Submit) error {
 	now := q.m.LogTime()
 	n, exists := h.number[c.Clue]
 	_, retry := t.journal.Find(kindOf(c), c.Key)
-	if !exists || retry || c.Version != h.version || h.checkPlay(t, c.time(now), now) != nil {
+	if !exists || retry || c.Version != h.version || h.checkAnswerTime(t, c.Clue, c.ClaimedAt, c.time(now), now) != nil {
 		return nil //nolint:nilerr // Apply reports it
 	}
 	repeats := t.solved.has(n)

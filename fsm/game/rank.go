@@ -16,6 +16,7 @@ const (
 	ByFinish
 	ByLastSolve
 	ByLastScore // the team's last own event that raised its score
+	ByElapsed   // of teams that have finished; see hunt.elapsed
 
 	criterionEnd
 )
@@ -25,7 +26,7 @@ const MaxCriteria = len(RankKey{})
 
 // RankKey orders teams lexicographically; smaller is better, and equal keys share
 // a rank. Unused elements are zero.
-type RankKey [4]int64
+type RankKey [criterionEnd]int64
 
 // Less reports whether k ranks strictly before o.
 func (k RankKey) Less(o RankKey) bool { return slices.Compare(k[:], o[:]) < 0 }
@@ -40,7 +41,7 @@ func (h *hunt) rankKey(t *team) (key RankKey) {
 	for i, by := range h.rules.Ranking {
 		switch by {
 		case ByPoints:
-			key[i] = -t.score
+			key[i] = -h.score(t)
 		case BySolves:
 			key[i] = -int64(t.solves)
 		case ByFinish:
@@ -49,6 +50,8 @@ func (h *hunt) rankKey(t *team) (key RankKey) {
 			key[i] = orNever(t.lastSolve, t.solves > 0)
 		case ByLastScore:
 			key[i] = orNever(t.lastScore, t.lastScore != 0)
+		case ByElapsed:
+			key[i] = orNever(h.elapsed(t), h.finish(t).ranked)
 		}
 	}
 	return key
@@ -63,10 +66,8 @@ func orNever(at fsm.Time, ok bool) int64 {
 
 // finishedAt returns the time of the team's ranked solve of the finish clue.
 func (h *hunt) finishedAt(t *team) (at fsm.Time, ok bool) {
-	if i, exists := h.index[h.rules.Finish]; exists {
-		if p := t.progress(h.numbers[i]); p.ranked {
-			return p.solvedAt, true
-		}
+	if p := h.finish(t); p.ranked {
+		return p.solvedAt, true
 	}
 	return 0, false
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"strings"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -24,6 +25,9 @@ type CreateTeam struct {
 	Kind     TeamKind
 	Division string
 	JoinCode JoinCode
+
+	StartsAt  fsm.Time      // overrides the hunt's clock unless it is 0
+	TimeLimit time.Duration // likewise
 }
 
 func (cmd *CreateTeam) code(c *codec) {
@@ -32,6 +36,8 @@ func (cmd *CreateTeam) code(c *codec) {
 	unsigned(c, &cmd.Kind)
 	text(c, &cmd.Division)
 	unsigned(c, &cmd.JoinCode)
+	signed(c, &cmd.StartsAt)
+	signed(c, &cmd.TimeLimit)
 }
 
 func (cmd *CreateTeam) validate() *fsm.Error {
@@ -41,7 +47,8 @@ func (cmd *CreateTeam) validate() *fsm.Error {
 	case cmd.Kind > Test:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", cmd.Kind)
 	}
-	return cmp.Or(cmd.JoinCode.validate(&cmd.Envelope), checkLengths(field{"name", cmd.Name, MaxName}, field{"division", cmd.Division, MaxName}))
+	return cmp.Or(cmd.JoinCode.validate(&cmd.Envelope), checkOwnClock(cmd.StartsAt, cmd.TimeLimit),
+		checkLengths(field{"name", cmd.Name, MaxName}, field{"division", cmd.Division, MaxName}))
 }
 
 func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
@@ -53,7 +60,10 @@ func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 	case cmd.Public && h.rules.over(now):
 		return record{}, ErrRegistrationOver
 	}
-	return newRecord(now, &registered{public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode}), nil
+	return newRecord(now, &registered{
+		public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode,
+		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit,
+	}), nil
 }
 
 func (*CreateTeam) matches(*hunt, *record) bool { return true }
@@ -61,17 +71,19 @@ func (*CreateTeam) matches(*hunt, *record) bool { return true }
 // result reports the first generation even to a retry after a rotation: the key
 // of the registration must not yield a valid token once that one is revoked.
 func (*CreateTeam) result(h *hunt, t *team, rec *record) Value {
-	view := h.issued(t, find[*registered](rec).joinCode)
+	view := h.issued(t, find[*registered](rec).joinCode, rec.at)
 	view.Generation = 1
 	return view
 }
 
 type registered struct {
-	public   bool
-	name     string
-	kind     TeamKind
-	division string
-	joinCode JoinCode
+	public    bool
+	name      string
+	kind      TeamKind
+	division  string
+	joinCode  JoinCode
+	startsAt  fsm.Time
+	timeLimit time.Duration
 }
 
 func (e *registered) code(c *codec) {
@@ -81,6 +93,9 @@ func (e *registered) code(c *codec) {
 	c.require(e.kind <= Test, "unknown team kind")
 	text(c, &e.division)
 	unsigned(c, &e.joinCode)
+	signed(c, &e.startsAt)
+	signed(c, &e.timeLimit)
+	c.require(checkOwnClock(e.startsAt, e.timeLimit) == nil, "invalid start or time limit")
 }
 
 func (*registered) points() int64 { return 0 }
@@ -91,6 +106,7 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 	}
 	t.name, t.division = strings.Clone(e.name), strings.Clone(e.division)
 	t.kind, t.public, t.created, t.generation = e.kind, e.public, at, 1
+	t.startsAt, t.timeLimit = e.startsAt, e.timeLimit
 	h.setJoinCode(t, e.joinCode)
 	if t.competes() {
 		h.countTeam(t, 1)
@@ -120,7 +136,7 @@ func (*RotateToken) matches(*hunt, *record) bool { return true }
 
 func (*RotateToken) result(h *hunt, t *team, rec *record) Value {
 	e := find[*tokenRotated](rec)
-	view := h.issued(t, e.joinCode)
+	view := h.issued(t, e.joinCode, rec.at)
 	view.Generation = e.generation
 	return view
 }

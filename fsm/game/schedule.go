@@ -21,12 +21,29 @@ func (r *Rules) ended(at fsm.Time) bool { return r.Ends != 0 && at >= r.Ends }
 // over reports whether the hunt accepts no more play.
 func (r *Rules) over(at fsm.Time) bool { return r.State == Closed || r.ended(at) && !r.Unranked }
 
+func (r *Rules) errEnded() *fsm.Error {
+	return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.Ends)
+}
+
 // ranked reports whether what t does at the given time counts for its score.
-func (h *hunt) ranked(t *team, at fsm.Time) bool { return t.kind == Normal && !h.rules.ended(at) }
+func (h *hunt) ranked(t *team, at fsm.Time) bool { return h.rankedByClaim(t, 0, at) }
+
+// rankedByClaim is ranked for an answer, given the result of acceptClaim.
+func (h *hunt) rankedByClaim(t *team, claimed, at fsm.Time) bool {
+	return t.kind == Normal && !h.missed(h.rules.Ends, claimed, at)
+}
 
 // checkPlay returns the reason why t may not play at the given time, which is now
 // except for an import.
 func (h *hunt) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
+	if err := h.checkOpen(t, at, now); err != nil {
+		return err
+	}
+	return h.checkClock(t, 0, at)
+}
+
+// checkOpen is the part of checkPlay that also applies to starting the team's clock.
+func (h *hunt) checkOpen(t *team, at, now fsm.Time) *fsm.Error {
 	switch r := h.rules; {
 	case t.status == Disqualified:
 		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.id)
@@ -40,10 +57,25 @@ func (h *hunt) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "at is in the future: %v; the current time is %v", at, now)
 	case t.precedes(at):
 		return fsm.Errorf(fsm.Invalid, "at is %v, before the team's last event at %v", at, t.lastEvent)
-	case r.Starts != 0 && at < r.Starts && t.kind != Test:
+	case at < t.startsAt:
+		return fsm.Errorf(fsm.HuntNotOpen, "the team starts at %v", t.startsAt)
+	case at < h.notBefore(t):
 		return fsm.Errorf(fsm.HuntNotOpen, "the hunt starts at %v", r.Starts)
-	case r.over(at):
-		return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.Ends)
+	}
+	return nil
+}
+
+// checkClock returns an error unless t's clock has started and its play has not ended.
+func (h *hunt) checkClock(t *team, claimed, at fsm.Time) *fsm.Error {
+	switch r := h.rules; {
+	case !r.Unranked && h.missed(r.Ends, claimed, at):
+		return r.errEnded()
+	case h.start(t) == never:
+		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
+	case h.finishedPlay(t):
+		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finish(t).solvedAt)
+	case r.Clock.LatePer == 0 && h.missed(h.limitAt(t), claimed, at):
+		return fsm.Errorf(fsm.HuntOver, "the team's time ran out at %v", h.limitAt(t))
 	}
 	return nil
 }

@@ -154,10 +154,13 @@ func (s *script) run(w words, below []string) string {
 		if w.opt["kind"] == "test" {
 			c.Kind = Test
 		}
+		c.StartsAt, c.TimeLimit = s.instant(w.opt["starts"]), s.duration(cmp.Or(w.opt["limit"], "0"))
 		c.Public = w.opt["public"] != ""
 		return s.apply(c)
 	case "patch":
 		return s.apply(s.patch(w, inc))
+	case "start":
+		return s.apply(&Start{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.get(2)}})
 	case "rotate":
 		return s.apply(&RotateToken{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]}})
 	case "submit":
@@ -191,7 +194,7 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 	if strings.HasSuffix(answer, ".jpg") {
 		c.Answer, c.Media = "", answer
 	}
-	c.Import = w.opt["import"] != ""
+	c.Import, c.ClaimedAt = w.opt["import"] != "", s.instant(w.opt["claimed"])
 	if g, ok := w.opt["gen"]; ok {
 		c.Generation = uint32(s.number(g))
 	}
@@ -249,6 +252,10 @@ func (s *script) patch(w words, inc fsm.Incarnation) *PatchTeam {
 			c.Name = &v
 		case "div":
 			c.Division = &v
+		case "starts":
+			c.StartsAt = new(s.instant(v))
+		case "limit":
+			c.TimeLimit = new(s.duration(v))
 		case "meta":
 			c.Meta = &v
 		case "kind":
@@ -296,6 +303,7 @@ func (s *script) rules(w words, below []string) *Rules {
 			*at = epoch + s.span(v)
 		}
 	}
+	r.Clock, r.Pauses = s.clockRule(w), s.pauses(w)
 	ranking := w.opt["ranking"]
 	if ranking == "" {
 		ranking = "points,last_solve"
@@ -303,6 +311,7 @@ func (s *script) rules(w words, below []string) *Rules {
 	for c := range strings.SplitSeq(ranking, ",") {
 		r.Ranking = append(r.Ranking, map[string]Criterion{
 			"points": ByPoints, "solves": BySolves, "finish": ByFinish, "last_solve": ByLastSolve, "last_score": ByLastScore,
+			"elapsed": ByElapsed,
 		}[c])
 	}
 	number := map[string]uint16{}

@@ -16,6 +16,7 @@ type solved struct {
 	unlocked   []uint32 // clues that the solve unlocked under the rules of that time
 	adjustment uint32   // the AdjustSolve that granted it; 0 for the team's own
 	age        fsm.Time // for a restored solve: microseconds from the solve to this event
+	claimedAt  fsm.Time // of the submission, if it met a deadline by its claim
 }
 
 // solve returns the event of t solving clue i of the rules.
@@ -34,6 +35,7 @@ func (e *solved) code(c *codec) {
 	list(c, &e.unlocked, MaxClues, unsigned)
 	unsigned(c, &e.adjustment)
 	signed(c, &e.age)
+	signed(c, &e.claimedAt)
 }
 
 func (e *solved) points() int64 { return e.award }
@@ -50,6 +52,7 @@ func (e *solved) fold(h *hunt, t *team, at fsm.Time) error {
 		return errors.New("an unranked solve has points")
 	}
 	p.solved, p.ranked, p.solvedAt, p.award, p.solvedBy = true, e.ranked, at-e.age, e.award, e.adjustment
+	p.claimedAt = e.claimedAt
 	h.setProgress(t, p)
 	t.solved = t.solved.with(e.clue, true)
 	t.countSolve(p)

@@ -114,16 +114,16 @@ func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
 
 func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	at := cmd.time(now)
-	if err := cmd.admit(h, t, at, now); err != nil {
+	at, clue := cmd.time(now), cmd.resolve(h, t)
+	claimed := h.acceptClaim(t, clue, cmd.ClaimedAt, at)
+	if err := cmd.admit(h, t, clue, claimed, at, now); err != nil {
 		return record{}, err
 	}
 	e := &submitted{
-		number: uint32(t.submissions() + 1), ranked: h.ranked(t, at), version: h.version, digest: cmd.Digest,
-		solves: t.solves, answer: cmd.Answer, player: cmd.Player,
+		number: uint32(t.submissions() + 1), ranked: h.rankedByClaim(t, claimed, at), version: h.version, digest: cmd.Digest,
+		solves: t.solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
 		details: details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == ""},
 	}
-	clue := cmd.resolve(h, t)
 	if clue == "" {
 		return newRecord(at, e), cmd.decideUnknownCode(h, t, e)
 	}
@@ -132,14 +132,16 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return record{}, err
 	}
 	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
-	if err := rule.checkAttempt(p, cmd.imported(), now); err != nil { // whatever the Match, or it would reveal it
+	if err := rule.checkAttempt(p, h.rules.Pauses, cmd.imported(), now); err != nil { // whatever the Match, or it would reveal it
 		return record{}, err
 	}
 	if err := cmd.rejection(); err != nil && !p.solved {
 		return record{}, err
 	}
 	if cmd.judge(t, rule, p, e); e.verdict == VerdictCorrect {
-		return newRecord(at, e, h.solve(t, i, e.ranked)), nil
+		solve := h.solve(t, i, e.ranked)
+		solve.claimedAt = claimed
+		return newRecord(at, e, solve), nil
 	}
 	return newRecord(at, e), nil
 }
@@ -170,11 +172,11 @@ func (cmd *Submit) judge(t *team, rule *ClueRule, p progress, e *submitted) {
 
 // admit checks that the team may submit at all. No check depends on Match, so a
 // rejection reveals nothing about the answer.
-func (cmd *Submit) admit(h *hunt, t *team, at, now fsm.Time) *fsm.Error {
+func (cmd *Submit) admit(h *hunt, t *team, clue fsm.ClueID, claimed, at, now fsm.Time) *fsm.Error {
 	if cmd.Version == 0 {
 		return fsm.Errorf(fsm.Stale, "the answer has not been matched")
 	}
-	if err := h.checkPlay(t, at, now); err != nil {
+	if err := h.checkAnswerTime(t, clue, claimed, at, now); err != nil {
 		return err
 	}
 	if t.submissions() >= MaxSubmissions {
@@ -197,20 +199,21 @@ func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value { return h.submis
 // submitted is the event of a recorded answer; a correct one is followed by
 // solved. It includes the counters of the response, which a retry must repeat.
 type submitted struct {
-	number   uint32
-	verdict  Verdict
-	ranked   bool
-	clue     uint32 // or noClue
-	version  uint64
-	digest   uint64
-	solves   uint32 // before this submission
-	attempts uint32 // including this submission
-	limit    uint32
-	strike   bool     // counts towards the cooldown
-	wait     fsm.Time // microseconds of the cooldown that it started
-	reply    string
-	answer   string
-	player   string
+	number    uint32
+	verdict   Verdict
+	ranked    bool
+	clue      uint32 // or noClue
+	version   uint64
+	digest    uint64
+	solves    uint32 // before this submission
+	attempts  uint32 // including this submission
+	limit     uint32
+	strike    bool     // counts towards the cooldown
+	wait      fsm.Time // microseconds of the cooldown that it started
+	reply     string
+	answer    string
+	player    string
+	claimedAt fsm.Time // set if it met a deadline by its claim
 	details
 }
 
@@ -229,6 +232,7 @@ func (e *submitted) code(c *codec) {
 	text(c, &e.reply)
 	text(c, &e.answer)
 	text(c, &e.player)
+	signed(c, &e.claimedAt)
 	e.details.code(c)
 }
 
@@ -278,6 +282,7 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 func (e *submitted) describe(h *hunt, _ *team, entry *Entry) {
 	entry.Type, entry.Detail, entry.Clue = "submission", e.verdict.String(), h.clueID(e.clue)
 	entry.Text, entry.Player, entry.Media = abbreviate(e.answer), abbreviate(e.player), e.media
+	entry.ClaimedAt = e.claimedAt
 }
 
 func (t *team) submissions() (n int) {
@@ -346,6 +351,7 @@ type Submission struct {
 	Player   string
 
 	NextAttemptAt fsm.Time // end of the cooldown that it started; zero if it started none
+	ClaimedAt     fsm.Time // set if it arrived after a deadline and met it by this claim
 
 	Position      Position
 	Media         string
@@ -372,6 +378,7 @@ func (s *Submission) code(c *codec) {
 	text(c, &s.Answer)
 	text(c, &s.Player)
 	signed(c, &s.NextAttemptAt)
+	signed(c, &s.ClaimedAt)
 	s.Position.code(c)
 	text(c, &s.Media)
 	unsigned(c, &s.Distance)
@@ -384,7 +391,7 @@ func (h *hunt) submission(key string, rec *record) *Submission {
 	s := &Submission{
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.clueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
-		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
+		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player, ClaimedAt: e.claimedAt,
 		Position: e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
 	}
 	if e.wait > 0 {

@@ -43,7 +43,7 @@ type team struct {
 	public     bool   // self-registered
 	stored     int    // bytes of the records that count against the quota
 
-	score     int64
+	score     int64    // before the late penalty
 	solves    uint32   // ranked ones
 	solved    bitset   // ranked or not
 	lastSolve fsm.Time // of a ranked solve
@@ -76,11 +76,12 @@ type progress struct {
 	forced   bool // unlocked by an organizer
 	forcedAt fsm.Time
 
-	solved   bool
-	ranked   bool   // the solve counts
-	solvedBy uint32 // the adjustment that granted the solve, or 0
-	solvedAt fsm.Time
-	award    int64
+	solved    bool
+	ranked    bool   // the solve counts
+	solvedBy  uint32 // the adjustment that granted the solve, or 0
+	solvedAt  fsm.Time
+	award     int64
+	claimedAt fsm.Time // see solved
 
 	accepted []acceptance // never modified in place, because adjustments keep copies
 	pending  uint32       // journal position, from 1, of the latest photo that was queued for review
@@ -145,8 +146,8 @@ type Team struct {
 	Meta       string   // a JSON object, or empty
 	JoinCode   JoinCode // in a result, zero if the code that the command issued has been replaced
 	Created    fsm.Time
-	Generation uint32 // of the valid token; in a result, of the token that the command issued
-	Score      int64
+	Generation uint32        // of the valid token; in a result, of the token that the command issued
+	Score      int64         // after the late penalty
 	Penalty    time.Duration // sum of the time penalties
 	Solves     uint32        // ranked ones
 	FinishedAt fsm.Time      // zero if the team has not finished
@@ -157,6 +158,12 @@ type Team struct {
 	Rank       RankKey       // set if Listed; comparable across partitions
 	Version    uint64        // of the rules in the team's partition
 	Clues      []Clue        // the unlocked clues in the hunt's order; set only by Reader.Team
+
+	StartsAt   fsm.Time      // its own start, assigned or taken; zero if it has none
+	TimeLimit  time.Duration // its own limit; zero if it has none
+	Elapsed    time.Duration // set once it has solved the finish clue
+	LatePoints int64         // deducted from Score
+	Clock      *Clock        // nil in lists
 }
 
 func (t *Team) code(c *codec) {
@@ -181,16 +188,22 @@ func (t *Team) code(c *codec) {
 	t.Rank.code(c)
 	unsigned(c, &t.Version)
 	values(c, &t.Clues, MaxClues)
+	signed(c, &t.StartsAt)
+	signed(c, &t.TimeLimit)
+	signed(c, &t.Elapsed)
+	signed(c, &t.LatePoints)
+	optional(c, &t.Clock, func(c *codec, k *Clock) { k.code(c) })
 }
 
 func (h *hunt) view(t *team) *Team {
-	s := h.standing(t)
+	s, score := h.standing(t), h.score(t)
 	finished, _ := h.finishedAt(t)
 	return &Team{
 		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta, JoinCode: t.joinCode,
-		Created: t.created, Generation: t.generation, Score: t.score, Solves: t.solves, FinishedAt: finished,
+		Created: t.created, Generation: t.generation, Score: score, Solves: t.solves, FinishedAt: finished,
 		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
 		Version: h.version, Penalty: duration(t.penalty), ChangedAt: t.changedAt,
+		StartsAt: t.startsAt, TimeLimit: t.timeLimit, Elapsed: duration(h.elapsed(t)), LatePoints: t.score - score,
 	}
 }
 
@@ -230,7 +243,7 @@ func (h *hunt) viewClue(t *team, i int, now fsm.Time) Clue {
 	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
 	v := Clue{
 		ID: rule.ID, Attempts: p.attempts, Limit: rule.limit(p), SolvedAt: p.solvedAt, Ranked: p.ranked,
-		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: rule.nextAttempt(p),
+		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: rule.nextAttempt(p, h.rules.Pauses.End(now)),
 	}
 	t.viewGuesses(&v, rule, p)
 	for j := range rule.Hints {

@@ -10,7 +10,7 @@ import (
 type Entry struct {
 	Seq        uint32 // position in the timeline, from 1
 	At         fsm.Time
-	Type       string // registered, updated, token_rotated, join_code_replaced, submission, hint, adjustment or undo
+	Type       string // registered, updated, started, token_rotated, join_code_replaced, submission, hint, adjustment or undo
 	Detail     string // the verdict, the hint's id or the adjustment's kind
 	Clue       fsm.ClueID
 	Text       string // the abbreviated answer, or the organizer's reason
@@ -22,6 +22,9 @@ type Entry struct {
 	Score      int64  // afterwards
 	// Penalty is the change of the team's time penalty.
 	Penalty time.Duration
+	// LatePoints is the change of the late penalty, which Points includes.
+	LatePoints int64
+	ClaimedAt  fsm.Time // see Submission
 }
 
 func (e *Entry) code(c *codec) {
@@ -38,6 +41,8 @@ func (e *Entry) code(c *codec) {
 	signed(c, &e.Points)
 	signed(c, &e.Score)
 	signed(c, &e.Penalty)
+	signed(c, &e.LatePoints)
+	signed(c, &e.ClaimedAt)
 }
 
 // Timeline returns the entries that follow position after, in the order in which
@@ -48,9 +53,11 @@ func (q Reader) Timeline(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, af
 		return nil, err
 	}
 	var out []Entry
+	scores := h.replayScores(t, int(after))
 	for i := after; i < uint32(t.journal.Len()) && len(out) < limit; i++ {
 		rec := mustDecode(t.journal.At(int(i)))
-		entry := Entry{Seq: i + 1, At: rec.at, Points: rec.points(), Score: rec.score}
+		score, late := scores.next(rec)
+		entry := Entry{Seq: i + 1, At: rec.at, Points: rec.points() - late, Score: score, LatePoints: late}
 		for _, e := range rec.events {
 			e.describe(h, t, &entry)
 		}

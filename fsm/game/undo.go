@@ -47,6 +47,7 @@ func (cmd *Undo) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		was := a.before[0]
 		return newRecord(now, e, &solved{
 			clue: was.clue, ranked: was.ranked, award: was.award, adjustment: was.solvedBy, age: now - was.solvedAt,
+			claimedAt: was.claimedAt,
 		}), nil
 	}
 	return newRecord(now, e), nil

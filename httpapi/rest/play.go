@@ -28,6 +28,11 @@ type TeamClock struct {
 	LatePoints int64     `json:"late_points,omitempty"` // deducted from the score
 }
 
+// NewStart is the optional body of a request to start a team's clock.
+type NewStart struct {
+	Player string `json:"player,omitempty"`
+}
+
 // Map is the background of a hunt's map. At most one of Tiles, PMTiles and Image is set.
 type Map struct {
 	Tiles       string    `json:"tiles,omitempty"`   // a URL template with {z}, {x} and {y}

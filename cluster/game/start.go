@@ -1,0 +1,36 @@
+package game
+
+import (
+	"cmp"
+	"context"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	fsmgame "cairn/fsm/game"
+)
+
+// Start starts the team's clock unless it has started, and returns the team as
+// Teams.Team does. The player's name is optional. It needs AccessTeam.
+func (s Play) Start(ctx context.Context, key, player string) (*fsmgame.Team, error) {
+	if err := cmp.Or(cleanPlayer(&player), s.requireTeam(AccessTeam)); err != nil {
+		return nil, err
+	}
+	t, err := s.store.Start(ctx, &fsmgame.Start{Envelope: s.envelope(key), Player: player})
+	if err != nil {
+		return nil, err
+	}
+	if current, err := s.Teams().Team(ctx, engine.Default); err == nil {
+		return current, nil
+	}
+	// The start is committed, so the failed read must not be reported as its outcome.
+	if !s.organizes() {
+		t.Meta = ""
+	}
+	return t, nil
+}
+
+// Start records the start of a team's clock.
+func (s *Store) Start(ctx context.Context, cmd *fsmgame.Start) (*fsmgame.Team, error) {
+	t, _, err := propose[fsmgame.Team](ctx, s.engine, admission.Player, cmd)
+	return t, err
+}

@@ -1,0 +1,276 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// The model of team clocks. It converts every instant to unpaused time since the
+// epoch, and finds the instant of a timer by searching.
+
+// unpaused returns the reading of a clock that stands still during pauses.
+func unpaused(pauses fsm.Pauses, at fsm.Time) fsm.Time {
+	reading := at
+	for _, p := range pauses {
+		if p.From < at {
+			reading -= min(at, p.Until) - p.From
+		}
+	}
+	return reading
+}
+
+// timer returns when d of unpaused time has passed since from, or never.
+func timer(pauses fsm.Pauses, from fsm.Time, d time.Duration) fsm.Time {
+	const horizon = 1 << 44 // microseconds; longer than any history
+	if from == never {
+		return never
+	}
+	due := unpaused(pauses, from) + micros(d)
+	n := sort.Search(horizon, func(n int) bool { return unpaused(pauses, from+fsm.Time(n)) >= due })
+	if n == horizon {
+		return never
+	}
+	return from + fsm.Time(n)
+}
+
+// resumed returns the hunt's pauses if the one in progress ended now.
+func (h *modelHunt) resumed(now fsm.Time) fsm.Pauses {
+	pauses := slices.Clone(h.rules.Pauses)
+	for i, p := range pauses {
+		if p.Until == never {
+			pauses[i].Until = max(now, p.From)
+		}
+	}
+	return pauses
+}
+
+// scheduled returns the start that the team or the hunt sets, or 0.
+func (h *modelHunt) scheduled(t *modelTeam) fsm.Time {
+	if t.Kind == Test {
+		return t.StartsAt
+	}
+	return cmp.Or(t.StartsAt, h.rules.Starts)
+}
+
+func (h *modelHunt) start(t *modelTeam) fsm.Time {
+	if h.rules.Clock.TeamStart && t.StartsAt == 0 {
+		return never
+	}
+	return cmp.Or(h.scheduled(t), max(t.Created, h.opened))
+}
+
+func (h *modelHunt) limitAt(t *modelTeam, pauses fsm.Pauses) fsm.Time {
+	limit := t.TimeLimit
+	if t.Kind == Normal || t.StartsAt != 0 {
+		limit = cmp.Or(limit, h.rules.Clock.Limit)
+	}
+	if limit == 0 {
+		return never
+	}
+	return timer(pauses, h.start(t), limit)
+}
+
+func (h *modelHunt) finish(solved map[fsm.ClueID]*modelSolve) *modelSolve {
+	if !slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == h.rules.Finish }) {
+		return nil
+	}
+	return solved[h.rules.Finish]
+}
+
+func (h *modelHunt) finished(t *modelTeam) bool {
+	return h.rules.Clock.Enabled && h.finish(t.solved) != nil
+}
+
+// meets reports whether an answer meets a deadline, by its arrival or by its claim.
+func (h *modelHunt) meets(deadline, claimed, at fsm.Time) bool {
+	return deadline == 0 || at < deadline ||
+		claimed > 0 && claimed < deadline && at < timer(h.rules.Pauses, deadline, h.rules.Clock.Grace)
+}
+
+// claim returns the claim of a submission if it decides a deadline.
+func (h *modelHunt) claim(t *modelTeam, c *Submit, at fsm.Time) fsm.Time {
+	claimed := c.ClaimedAt
+	if i := h.clueOf(t, c); claimed > 0 && i >= 0 && h.open(t, i) {
+		claimed = max(claimed, h.unlockedAt(t, i))
+	}
+	for _, deadline := range []fsm.Time{h.rules.Ends, h.limitAt(t, h.rules.Pauses)} {
+		if h.meets(deadline, claimed, at) && !h.meets(deadline, 0, at) {
+			return claimed
+		}
+	}
+	return 0
+}
+
+// clockRejection returns why a team may not play in an open hunt, or Internal.
+func (h *modelHunt) clockRejection(t *modelTeam, claimed, at fsm.Time) fsm.Kind {
+	switch r := h.rules; {
+	case at < h.scheduled(t):
+		return fsm.HuntNotOpen
+	case !r.Unranked && !h.meets(r.Ends, claimed, at):
+		return fsm.HuntOver
+	case h.start(t) == never:
+		return fsm.HuntNotOpen
+	case h.finished(t), r.Clock.LatePer == 0 && !h.meets(h.limitAt(t, r.Pauses), claimed, at):
+		return fsm.HuntOver
+	}
+	return fsm.Internal
+}
+
+func (h *modelHunt) answerRejection(t *modelTeam, c *Submit, at fsm.Time) fsm.Kind {
+	if i := h.clueOf(t, c); at >= h.scheduled(t) && h.finished(t) && i >= 0 && h.rules.Clues[i].ID == h.rules.Finish {
+		return fsm.Internal
+	}
+	return h.clockRejection(t, h.claim(t, c, at), at)
+}
+
+// late charges the late penalty period by period.
+func (h *modelHunt) late(t *modelTeam, score int64, solved map[fsm.ClueID]*modelSolve) (points int64) {
+	r, limit, finish := h.rules, h.limitAt(t, h.rules.Pauses), h.finish(solved)
+	if r.Clock.LatePer == 0 || limit == never {
+		return 0
+	}
+	var end fsm.Time
+	for _, s := range solved {
+		afterFinish := finish != nil && finish.Ranked && s.At > finish.At
+		if s.Ranked && (s.by == 0 || s == finish) && !afterFinish && !h.meets(limit, s.claimed, s.At) {
+			end = max(end, s.At)
+		}
+	}
+	for at := unpaused(r.Pauses, limit); at < unpaused(r.Pauses, end); at += micros(r.Clock.LatePer) {
+		points += r.Clock.LatePoints
+	}
+	return max(min(points, score), 0)
+}
+
+func (h *modelHunt) score(t *modelTeam) int64 { return t.score() - h.late(t, t.score(), t.solved) }
+
+// timeline adds the late penalty under the current rules to the team's entries.
+func (h *modelHunt) timeline(t *modelTeam) []Entry {
+	entries, before := slices.Clone(t.timeline), int64(0)
+	for i := range entries {
+		e := &entries[i]
+		late := h.late(t, e.Score, t.solvedAfter[i])
+		e.LatePoints, before = late-before, late
+		e.Points, e.Score = e.Points-e.LatePoints, e.Score-late
+	}
+	return entries
+}
+
+// elapsed returns the elapsed time, and its rank key.
+func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
+	finish, start := h.finish(t.solved), h.start(t)
+	if finish == nil {
+		return 0, int64(never)
+	}
+	if start == never {
+		start = t.Created
+	}
+	played := max(unpaused(h.rules.Pauses, finish.At)-unpaused(h.rules.Pauses, start), 0)
+	elapsed := time.Duration(played)*time.Microsecond + t.penalty()
+	if !finish.Ranked {
+		return elapsed, int64(never)
+	}
+	return elapsed, elapsed.Microseconds()
+}
+
+func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) Team {
+	r, start, expired := h.rules, h.start(t), now >= h.limitAt(t, h.rules.Pauses)
+	k := &Clock{State: ClockRunning, Finished: h.finish(t.solved) != nil}
+	switch {
+	case r.State == Draft:
+		k.State = ClockWaiting
+	case h.finished(t):
+		k.State = ClockFinished
+	case h.over(now), expired && r.Clock.LatePer == 0:
+		k.State = ClockOver
+	case now < h.scheduled(t), start == never && r.State == Paused:
+		k.State = ClockWaiting
+	case start == never:
+		k.State = ClockReady
+	case r.State == Paused:
+		k.State = ClockPaused
+	case expired:
+		k.State = ClockLate
+	}
+	if !r.Unranked || now < r.Ends {
+		k.Deadline = r.Ends
+	}
+	if start != never && (r.State != Draft || h.scheduled(t) != 0) {
+		k.Start = start
+		if limit := h.limitAt(t, h.resumed(now)); limit < cmp.Or(k.Deadline, never) {
+			k.Deadline = limit
+		}
+	}
+	if k.State == ClockPaused && k.Deadline > now {
+		k.Remaining = time.Duration(k.Deadline-now) * time.Microsecond
+	}
+	v := h.view(t)
+	v.Clock = k
+	return v
+}
+
+func (h *modelHunt) startClock(now fsm.Time, c *Start) outcome {
+	t, r := h.teams[c.Team], h.rules
+	switch {
+	case t == nil:
+		return rejected(fsm.NotFound)
+	case c.Generation != 0 && c.Generation != t.Generation:
+		return rejected(fsm.Unauthenticated)
+	case t.keyTimes["start "+c.Key] != 0:
+		now = t.keyTimes["start "+c.Key]
+	case r.State != Draft && h.start(t) <= now:
+	case t.Status == Disqualified:
+		return rejected(fsm.Forbidden)
+	case r.State == Paused:
+		return rejected(fsm.HuntPaused)
+	case r.State == Draft, r.State == Open && now < h.scheduled(t):
+		return rejected(fsm.HuntNotOpen)
+	case h.over(now):
+		return rejected(fsm.HuntOver)
+	default:
+		t.StartsAt, t.keyTimes["start "+c.Key] = now, now
+		t.record(Entry{At: now, Type: "started", Player: c.Player})
+	}
+	return outcome{Team: new(h.viewAt(t, now))}
+}
+
+// addClock gives some rules a clock, and all of them the pauses so far.
+func (g *generator) addClock(r *Rules) {
+	if g.one(3) { // a pause that this partition did not install
+		g.pauses = g.pauses.Begin(g.now - micros(g.seconds(30)))
+	}
+	if g.pauses = g.pauses.End(g.now); r.State == Paused {
+		g.pauses = g.pauses.Begin(g.now)
+	}
+	g.pauses = g.pauses[max(len(g.pauses)-8, 0):]
+	if r.Pauses = g.pauses; g.one(2) {
+		return
+	}
+	r.Clock = ClockRule{Enabled: true, TeamStart: g.one(3), Limit: g.seconds(200), Grace: g.seconds(100)}
+	if !g.one(3) {
+		r.Clock.LatePoints, r.Clock.LatePer = int64(g.pick(3)), g.seconds(60)+time.Second
+	}
+}
+
+// clockCommand returns a start, or a change of a team's own clock.
+func (g *generator) clockCommand(e partition.Envelope) Command {
+	keyless := e
+	keyless.Key = ""
+	switch g.pick(8) {
+	case 0:
+		return &PatchTeam{Envelope: keyless, StartsAt: new(g.now - micros(g.seconds(60)) + 5_000_000)}
+	case 1, 2:
+		return &PatchTeam{Envelope: keyless, StartsAt: new(fsm.Time(0))}
+	case 3:
+		return &PatchTeam{Envelope: keyless, TimeLimit: new(time.Duration(g.pick(2)) * g.seconds(100))}
+	}
+	if g.one(20) {
+		e.Generation = uint32(g.pick(3))
+	}
+	return &Start{Envelope: e, Player: "ann"}
+}

@@ -1,0 +1,68 @@
+package game
+
+import (
+	"errors"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Start starts a team's clock; its result is a Team. It has no effect if the clock
+// has started, so teammates who send it under different keys cause one start.
+type Start struct {
+	partition.Envelope
+	Player string
+}
+
+func (cmd *Start) code(c *codec) { text(c, &cmd.Player) }
+
+func (cmd *Start) validate() *fsm.Error { return checkLengths(field{"player", cmd.Player, MaxName}) }
+
+func (cmd *Start) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	if h.start(t) <= now && h.rules.State != Draft {
+		return newRecord(now), nil
+	}
+	if err := h.checkOpen(t, now, now); err != nil {
+		return record{}, err
+	}
+	if h.rules.over(now) {
+		return record{}, h.rules.errEnded()
+	}
+	return newRecord(now, &started{player: cmd.Player}), nil
+}
+
+func (*Start) matches(*hunt, *record) bool { return true }
+
+func (*Start) result(h *hunt, t *team, rec *record) Value { return h.viewAt(t, rec.at) }
+
+// started is the event of a team starting its own clock.
+type started struct{ player string }
+
+func (e *started) code(c *codec) { text(c, &e.player) }
+
+func (*started) points() int64 { return 0 }
+
+func (*started) fold(_ *hunt, t *team, at fsm.Time) error {
+	if t.startsAt != 0 {
+		return errors.New("the team already has a start")
+	}
+	t.startsAt = at
+	return t.advance(at)
+}
+
+func (e *started) describe(_ *hunt, _ *team, entry *Entry) {
+	entry.Type, entry.Player = "started", abbreviate(e.player)
+}
+
+// checkOwnClock validates the start and the time limit that an organizer gives a
+// team. Zero stands for none.
+func checkOwnClock(startsAt fsm.Time, limit time.Duration) *fsm.Error {
+	switch {
+	case startsAt < 0 || startsAt == never:
+		return fsm.Errorf(fsm.Invalid, "starts_at must be after 1970")
+	case limit < 0 || limit > MaxDuration:
+		return fsm.Errorf(fsm.Invalid, "time_limit must be positive and at most %v", MaxDuration)
+	}
+	return nil
+}
