@@ -7,12 +7,34 @@ ARGS ?=
 TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo test test-full race lint deps bench sim seeds jepsen jepsen-short fuzz clean
+.PHONY: help web node build run demo test test-full race lint deps bench sim seeds jepsen jepsen-short fuzz clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-build: ## build ./cairn
+# The pages are built when their sources change, and embedded by "go build". Their API types are
+# generated from the golden OpenAPI document, which a test keeps equal to the served one.
+WEB = httpapi/web
+NPM = npm --prefix $(WEB) --loglevel error
+WEB_SOURCES = $(filter-out %.d.ts,$(wildcard $(WEB)/*.html $(WEB)/*.ts) $(shell find $(WEB)/build $(WEB)/src/*))
+
+web: $(WEB)/dist/site/manifest.json ## build the web pages
+
+node:
+	@command -v node >/dev/null && command -v npm >/dev/null || { \
+	  echo 'The web pages need Node.js with npm: install it from https://nodejs.org, or run "go build" for a server without pages.' >&2; exit 1; }
+	@node $(WEB)/build/check-node.cjs
+
+$(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json | node
+	$(NPM) ci
+
+$(WEB)/src/data/schema.d.ts: httpapi/testdata/golden/api_openapi.json $(WEB)/node_modules/.package-lock.json
+	$(NPM) run types
+
+$(WEB)/dist/site/manifest.json: $(WEB)/src/data/schema.d.ts $(WEB_SOURCES)
+	$(NPM) run build
+
+build: web ## build ./cairn
 	$(GO) build -trimpath -o cairn .
 
 run: build ## run a node on ./data (ARGS="--http :8081")
@@ -21,10 +43,10 @@ run: build ## run a node on ./data (ARGS="--http :8081")
 demo: build ## run a one-minute demo with three nodes and forty teams (ARGS="--for 15s --kill")
 	./cairn demo $(ARGS)
 
-test: ## fast tier: vet, unit and simulation tests, and smoke tests on one real cluster
+test: web ## fast tier: vet, type check, unit and simulation tests, and smoke tests on one real cluster
 	@GO=$(GO) .ci/test.sh fast
 
-test-full: ## the tests that "make test" omits: mutants, long simulations, process and fault tests
+test-full: web ## the tests that "make test" omits: mutants, long simulations, process, fault and browser tests
 	@GO=$(GO) .ci/test.sh full
 
 # Process tests use the whole machine, so they run one package at a time. They are never
@@ -36,9 +58,10 @@ race: ## run both tiers with the race detector
 	$(GO) test -race -timeout 40m $(OTHERS)
 	$(GO) test -race -count 1 -timeout 40m -p 1 $(PROCESSES)
 
-lint: ## check formatting, vet, staticcheck and the repository layout
+lint: web ## check formatting, vet, staticcheck and the repository layout
 	@out="$$($(TOOL) gofumpt -l -extra $$(git ls-files -- '*.go'))"; \
 	  if [ -n "$$out" ]; then echo "gofumpt would change:"; echo "$$out"; exit 1; fi
+	$(NPM) run check
 	$(GO) vet ./...
 	$(TOOL) staticcheck ./...
 	$(GO) test -count 1 -run "Tidy|TopLevel|Import" ./fsm
@@ -68,5 +91,5 @@ fuzz: ## fuzz every decoder (FUZZTIME=10s each)
 	.ci/fuzz.sh $(FUZZTIME)
 
 clean: ## remove build outputs
-	rm -rf cairn bin data *.svg
+	rm -rf cairn bin data *.svg $(addprefix $(WEB)/,node_modules dist/site src/data/schema.d.ts test-results)
 	$(GO) clean -testcache

@@ -26,6 +26,8 @@ report_skipped() {
 fast() {
 	local status=0
 	"$go" vet ./...
+	npm --prefix httpapi/web --silent run check || status=1
+	npm --prefix httpapi/web --silent test || status=1
 	"$go" test -vet=off -skip "^($slow)\$" $("$go" list ./... | sed 's|^cairn|.|' | in_process) || status=1
 	"$go" test -vet=off -count 1 -short "${processes[@]}" || status=1
 	echo

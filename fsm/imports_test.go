@@ -51,7 +51,7 @@ var allowedImports = map[string]string{
 
 	// Adapters, the command line and test support.
 	".":                       "httpapi/cli",
-	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/rest store",
+	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/rest httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/client httpapi/rest",
 	"httpapi/cli":             "cluster/hunt cluster/yamldoc httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server",
@@ -69,6 +69,7 @@ var allowedImports = map[string]string{
 	"httpapi/rest":            "",
 	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/engine cluster/game cluster/membership cluster/replica cluster/transport httpapi httpapi/debug httpapi/traces store",
 	"httpapi/traces":          "",
+	"httpapi/web":             "",
 }
 
 // gamePackages hold the rules of hunts. The engine is everything else outside httpapi.

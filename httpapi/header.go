@@ -8,6 +8,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
+	"cairn/httpapi/web"
 )
 
 const keyHeader = "Idempotency-Key"
@@ -96,16 +97,7 @@ func parseETag(tag string) (version uint64, inc fsm.Incarnation, ok bool) {
 }
 
 // takesGzip reports whether Accept-Encoding names gzip, with no weight of 0 (RFC 9110, section 12.5.3).
-func takesGzip(header string) bool {
-	for one := range strings.SplitSeq(header, ",") {
-		name, weight, _ := strings.Cut(one, ";")
-		if strings.EqualFold(strings.TrimSpace(name), "gzip") {
-			_, q, weighted := strings.Cut(weight, "=")
-			return !weighted || strings.Trim(q, " 0.") != ""
-		}
-	}
-	return false
-}
+func takesGzip(header string) bool { return web.Accepts(header, "gzip") }
 
 // notModified reports whether If-None-Match names tag. Weak tags match too: the
 // comparison of RFC 9110, section 13.1.2.

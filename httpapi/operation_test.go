@@ -235,7 +235,4 @@ func TestDocsAreSelfContained(t *testing.T) {
 			t.Errorf("%s: %d", path, a.status)
 		}
 	}
-	if a := s.do(t, "GET", "/", "", ""); a.status != 302 || a.header.Get("Location") != "/docs" {
-		t.Errorf("/: %d %s", a.status, a.header.Get("Location"))
-	}
 }

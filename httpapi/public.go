@@ -60,11 +60,6 @@ func (a *api) getMetrics(c *call) error {
 
 func (a *api) getOpenAPI(c *call) error { return c.writeBody(http.StatusOK, a.openAPI()) }
 
-func (a *api) getRoot(c *call) error {
-	http.Redirect(c.w, c.r, a.site.prefix+"/docs", http.StatusFound)
-	return nil
-}
-
 func (a *api) getDocs(c *call) error { return c.writeDocs("index.html", "text/html; charset=utf-8") }
 
 func (a *api) getDocsFile(c *call) error {

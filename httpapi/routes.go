@@ -64,6 +64,7 @@ func routes(a *api) []route {
 	table = append(table, clockRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
+	table = append(table, pageRoutes(a)...)
 	if !a.HideMetrics {
 		table = append(table, route{
 			method: "GET", path: "/metrics", access: open, summary: "Get this node's metrics",
@@ -246,6 +247,5 @@ func publicRoutes(a *api) []route {
 			status: ok200, plain: "text/html", handle: a.getDocs,
 		},
 		{method: "GET", path: "/docs/{file}", access: open, status: ok200, hidden: true, handle: a.getDocsFile},
-		{method: "GET", path: "/", access: open, status: []int{http.StatusFound}, hidden: true, handle: a.getRoot},
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -17,6 +18,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/game"
 	"cairn/fsm"
+	"cairn/httpapi/web"
 )
 
 // Limits of the API, each with the error for exceeding it.
@@ -51,6 +53,8 @@ type Config struct {
 	// Registry receives the metrics and is served at /metrics. Two handlers cannot share one.
 	// Default: a new registry.
 	Registry *prometheus.Registry
+	// Pages holds the built web pages. Default: those embedded in the binary.
+	Pages fs.FS
 	// Version is the program version shown in the OpenAPI document.
 	Version string
 	// MaxRequests bounds the requests in progress, and a quarter of it bounds anonymous requests.
@@ -89,6 +93,9 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Registry == nil {
 		c.Registry = prometheus.NewRegistry()
+	}
+	if c.Pages == nil {
+		c.Pages = web.Embedded()
 	}
 	if c.Version == "" {
 		c.Version = "dev"

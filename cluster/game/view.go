@@ -136,6 +136,15 @@ func started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
 // Hunt returns the session's hunt. It needs AccessRead.
 func (s Hunts) Hunt() *HuntView { return s.fullView(s.hunt) }
 
+// Tiles returns the URL template of the map's tiles, or "". It needs AccessRead. The
+// player app's security policy names its origin before a team has joined.
+func (s Hunts) Tiles() string {
+	if m := s.hunt.Document.Map; m != nil {
+		return m.Tiles
+	}
+	return ""
+}
+
 // ListHunts returns up to limit hunts that the caller may see, with ids greater
 // than after, and whether more follow. It needs AccessList. Anonymous callers are
 // served from this node's copy of the catalog. If the deadline passes, the error is

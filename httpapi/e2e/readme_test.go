@@ -118,7 +118,7 @@ func copyTree(t *testing.T, root string) string {
 			return err
 		}
 		switch {
-		case rel != "." && d.IsDir() && strings.HasPrefix(d.Name(), "."):
+		case rel != "." && d.IsDir() && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules"):
 			return filepath.SkipDir
 		case d.IsDir():
 			return os.MkdirAll(filepath.Join(to, rel), 0o755)

@@ -1,0 +1,96 @@
+package httpapi
+
+import (
+	"context"
+	"time"
+
+	"github.com/go-chi/chi/v5"
+
+	"cairn/cluster/game"
+	"cairn/fsm"
+	"cairn/httpapi/web"
+)
+
+// pageLookupTimeout bounds how long a page waits for its hunt.
+const pageLookupTimeout = 2 * time.Second
+
+// pageRoutes are exempt from rate limits, because hundreds of phones may share an address, and a
+// page that fails to load cannot retry.
+func pageRoutes(a *api) []route {
+	p := pages{a, web.New(a.Pages, a.site.prefix)}
+	get := func(path string, handle func(*call) error) route {
+		return route{method: "GET", path: path, access: open, status: ok200, hidden: true, exempt: true, handle: handle}
+	}
+	return []route{
+		get("/", p.getHome),
+		get("/h/{hunt}", p.huntPage(web.Player)),
+		get("/h/{hunt}/*", p.huntPage(web.Player)),
+		get("/h/{hunt}/board", p.huntPage(web.Board)),
+		get("/h/{hunt}/manifest.webmanifest", p.getManifest),
+		get("/sw.js", func(c *call) error { return served(c, p.site.ServeWorker(c.w, c.r)) }),
+		get("/assets/{file}", func(c *call) error { return served(c, p.site.ServeAsset(c.w, c.r, chi.URLParam(c.r, "file"))) }),
+		get("/icons/{file}", func(c *call) error { return served(c, web.ServeIcon(c.w, c.r, chi.URLParam(c.r, "file"))) }),
+	}
+}
+
+func served(c *call, found bool) error {
+	if !found {
+		return noRoute(c)
+	}
+	return nil
+}
+
+type pages struct {
+	api  *api
+	site *web.Site
+}
+
+func (p pages) getHome(c *call) error { return p.site.ServePage(c.w, c.r, web.Home, web.Hunt{}) }
+
+func (p pages) huntPage(entry web.Entry) func(*call) error {
+	return func(c *call) error {
+		hunt, err := p.hunt(c)
+		if err != nil {
+			return err
+		}
+		return p.site.ServePage(c.w, c.r, entry, hunt)
+	}
+}
+
+func (p pages) getManifest(c *call) error {
+	hunt, err := p.hunt(c)
+	if err != nil {
+		return err
+	}
+	return p.site.ServeManifest(c.w, c.r, hunt)
+}
+
+// hunt returns what the caller may know of the path's hunt. It fails only for a malformed id. If
+// the hunt is hidden or missing, the cluster is unavailable, or the lookup exceeds the address's
+// rate limit, it returns the id alone, and the page loads the rest through the API.
+func (p pages) hunt(c *call) (web.Hunt, error) {
+	hunt := web.Hunt{ID: chi.URLParam(c.r, "hunt")}
+	if !fsm.ValidID(hunt.ID) {
+		return hunt, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a hunt; check the link", hunt.ID)
+	}
+	var cancel context.CancelFunc
+	c.ctx, cancel = context.WithTimeout(c.ctx, pageLookupTimeout)
+	defer cancel()
+
+	if p.api.limits.count(c, nil) != nil {
+		return hunt, nil
+	}
+	var principals []*game.Principal
+	for _, token := range c.cookieTokens() {
+		if p.api.authenticate(c, token) == nil {
+			principals = append(principals, c.principal)
+		}
+	}
+	for _, who := range append(principals, nil) {
+		if session, err := p.api.game.Authorize(c.ctx, game.Request{Who: who, Access: readHunt, Hunt: fsm.HuntID(hunt.ID)}); err == nil {
+			hunt.Title, hunt.Tiles = session.Hunts().Hunt().Title, session.Hunts().Tiles()
+			break
+		}
+	}
+	return hunt, nil
+}

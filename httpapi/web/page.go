@@ -1,0 +1,147 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"html/template"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+// Entry is an entry point of the build. Its source is the HTML file of the same name.
+type Entry string
+
+// The entry points.
+const (
+	Home   Entry = "home"
+	Player Entry = "player"
+	Board  Entry = "board"
+)
+
+func (e Entry) file() string { return string(e) + ".html" }
+
+// Hunt is what a page may disclose of its hunt. If the caller may not see the hunt, only ID is
+// set, so that the page is the same whether or not the hunt exists.
+type Hunt struct {
+	ID    string
+	Title string
+	Tiles string // the URL template of the map's tiles, if any
+}
+
+func (h Hunt) name() string { return cmp.Or(h.Title, "Cairn") }
+
+// hostSource matches the hosts that a Content-Security-Policy can name exactly.
+var hostSource = regexp.MustCompile(`^[a-z0-9.-]+(:\d+)?$`)
+
+// tileOrigin returns the origin of the hunt's tiles, or "" if there is no valid one.
+func (h Hunt) tileOrigin() string {
+	u, err := url.Parse(h.Tiles)
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || !hostSource.MatchString(strings.ToLower(u.Host)) {
+		return ""
+	}
+	return u.Scheme + "://" + strings.ToLower(u.Host)
+}
+
+// basePolicy allows no inline script or style, and nothing from another origin.
+const basePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; connect-src 'self'; " +
+	"manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+
+// setPolicies sets the security headers of a page.
+func setPolicies(h http.Header, entry Entry, tileOrigin string) {
+	sources, allowed := "img-src 'self'", "()"
+	if entry == Player {
+		// Photos are previewed from blob: URLs, and the QR decoder starts its worker from one.
+		sources = strings.TrimSpace("worker-src 'self' blob:; media-src 'self' blob:; img-src 'self' blob: data: " + tileOrigin)
+		allowed = "(self)"
+	}
+	h.Set("Content-Security-Policy", basePolicy+sources)
+	h.Set("Permissions-Policy", "camera="+allowed+", geolocation="+allowed+", microphone=(), payment=(), usb=()")
+	// OpenStreetMap's tile usage policy requires a Referer. This one has the origin and no path.
+	h.Set("Referrer-Policy", "strict-origin")
+	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+}
+
+// head replaces the marker in an entry's HTML. The meta elements are read by src/data/page.ts and
+// by the service worker.
+var head = template.Must(template.New("").Parse(`<title>{{.Title}}</title>
+    <meta name="theme-color" content="` + themeColor + `" />
+    <meta name="cairn-prefix" content="{{.Prefix}}" />
+    <meta name="cairn-hunt" content="{{.Hunt}}" />
+    <link rel="icon" href="{{.Prefix}}/icons/64.png" />
+    <link rel="apple-touch-icon" href="{{.Prefix}}/icons/180.png" />
+{{- if .Assets}}
+    <meta name="cairn-tiles" content="{{.Tiles}}" />
+    <meta name="cairn-assets" content="{{.Assets}}" />
+    <meta name="mobile-web-app-capable" content="yes" />
+    <meta name="apple-mobile-web-app-title" content="{{.Title}}" />
+    <link rel="manifest" href="{{.Prefix}}/h/{{.Hunt}}/manifest.webmanifest" crossorigin="use-credentials" />
+{{- end}}`))
+
+const (
+	marker   = "<!--server-->"
+	htmlType = "text/html; charset=utf-8"
+	// A page depends on the cookie. The browser may keep it for its back button only.
+	pageCaching = "private, no-cache"
+)
+
+const notBuilt = `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Cairn</title>
+<h1>This server was built without its web pages</h1>
+<p>To include them, install Node.js, run <code>make build</code> in Cairn's source directory, and restart the server
+with the new binary. The API works without them; its reference is at <code>/docs</code>.
+`
+
+// ServePage responds with an entry point's page. The status is 501 if the pages are not built.
+func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hunt Hunt) error {
+	if _, built := s.chunks[entry.file()]; !built {
+		w.Header().Set("Content-Type", htmlType)
+		w.WriteHeader(http.StatusNotImplemented)
+		_, err := io.WriteString(w, notBuilt)
+		return err
+	}
+	source, err := fs.ReadFile(s.files, entry.file())
+	if err != nil {
+		return err
+	}
+	data := struct{ Title, Prefix, Hunt, Tiles, Assets string }{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID}
+	if entry == Player {
+		data.Tiles, data.Assets = hunt.tileOrigin(), strings.Join(s.assets(entry, true), " ")
+	}
+	var elements strings.Builder
+	if err := head.Execute(&elements, data); err != nil {
+		return err
+	}
+	page := strings.NewReplacer(marker, elements.String(), `"./assets/`, `"`+template.HTMLEscapeString(s.prefix)+"/assets/").Replace(string(source))
+	setPolicies(w.Header(), entry, data.Tiles)
+	write(w, r, htmlType, pageCaching, strings.NewReader(page))
+	return nil
+}
+
+// ServeManifest responds with the manifest that makes a hunt's player app installable.
+func (s *Site) ServeManifest(w http.ResponseWriter, r *http.Request, hunt Hunt) error {
+	type object = map[string]any
+	var icons []object
+	for _, size := range []string{"192", "512"} {
+		for _, purpose := range []string{"any", "maskable"} {
+			icons = append(icons, object{"src": s.prefix + "/icons/" + size + ".png", "sizes": size + "x" + size, "type": "image/png", "purpose": purpose})
+		}
+	}
+	app := s.prefix + "/h/" + hunt.ID
+	body, err := json.Marshal(object{
+		"id": app, "start_url": app, "scope": app, "name": hunt.name(), "display": "standalone",
+		"theme_color": themeColor, "background_color": themeColor, "icons": icons,
+	})
+	if err != nil {
+		return err
+	}
+	write(w, r, "application/manifest+json", pageCaching, bytes.NewReader(body))
+	return nil
+}

@@ -1,0 +1,146 @@
+// Package web serves the browser pages: the home page, the player app and the big screen.
+//
+// Vite builds the TypeScript sources in src into dist/site, which this package embeds. A binary
+// that was built without them serves a page that says how to build them. DESIGN.md describes the
+// pages' data layer, caching and security policy.
+package web
+
+import (
+	"embed"
+	"encoding/json"
+	"io"
+	"io/fs"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+)
+
+// dist always has a placeholder file, so that the package compiles before Vite has run.
+//
+//go:embed all:dist
+var dist embed.FS
+
+// Embedded returns the files that were built into this binary. There may be none.
+func Embedded() fs.FS {
+	files, _ := fs.Sub(dist, "dist/site") // fails only for an invalid name
+	return files
+}
+
+// Site serves one build of the pages. It is safe for concurrent use.
+type Site struct {
+	files  fs.FS
+	prefix string
+	chunks map[string]chunk // by source file; empty if the pages are not built
+}
+
+// chunk is an entry of Vite's manifest: https://vite.dev/guide/backend-integration.
+type chunk struct {
+	File           string   `json:"file"`
+	CSS            []string `json:"css"`
+	Assets         []string `json:"assets"`
+	Imports        []string `json:"imports"`
+	DynamicImports []string `json:"dynamicImports"`
+}
+
+// New returns the site of Vite's output. Browsers reach it under prefix, which is empty or a path
+// without a trailing slash.
+func New(files fs.FS, prefix string) *Site {
+	s := &Site{files: files, prefix: prefix}
+	if manifest, err := fs.ReadFile(files, "manifest.json"); err != nil || json.Unmarshal(manifest, &s.chunks) != nil {
+		s.chunks = nil
+	}
+	return s
+}
+
+// assets returns the sorted files that an entry loads at once and, if lazy is set, on demand.
+func (s *Site) assets(entry Entry, lazy bool) []string {
+	var files []string
+	for names, i := []string{entry.file()}, 0; i < len(names); i++ {
+		c := s.chunks[names[i]]
+		files = slices.Concat(files, []string{c.File}, c.CSS, c.Assets)
+		next := c.Imports
+		if lazy {
+			next = slices.Concat(next, c.DynamicImports)
+		}
+		for _, name := range next {
+			if !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(files)
+	return slices.Compact(files)
+}
+
+// mediaTypes lists the kinds of file that are served. Package mime is not used, because its
+// table depends on the machine.
+var mediaTypes = map[string]string{
+	".js":    "text/javascript; charset=utf-8",
+	".css":   "text/css; charset=utf-8",
+	".png":   "image/png",
+	".svg":   "image/svg+xml",
+	".woff2": "font/woff2",
+}
+
+// ServeAsset responds with a file whose name contains its hash, so that it can be cached for ever.
+// It returns false, and writes nothing, if there is no such file.
+func (s *Site) ServeAsset(w http.ResponseWriter, r *http.Request, name string) bool {
+	return s.serveFile(w, r, "assets/"+name, "public, max-age=31536000, immutable")
+}
+
+// ServeWorker responds with the service worker, or returns false if the pages are not built. The
+// directory of its URL is its scope.
+func (s *Site) ServeWorker(w http.ResponseWriter, r *http.Request) bool {
+	w.Header().Set("Content-Security-Policy", "default-src 'none'; connect-src 'self'")
+	return s.serveFile(w, r, "sw.js", "no-cache")
+}
+
+func (s *Site) serveFile(w http.ResponseWriter, r *http.Request, name, caching string) bool {
+	media := mediaTypes[path.Ext(name)]
+	if media == "" {
+		return false
+	}
+	for _, v := range []struct{ coding, suffix string }{{"br", ".br"}, {"gzip", ".gz"}, {"", ""}} {
+		if v.coding != "" && !Accepts(r.Header.Get("Accept-Encoding"), v.coding) {
+			continue
+		}
+		// The file is not copied, so a slow client holds no memory.
+		f, err := s.files.Open(name + v.suffix)
+		if err != nil {
+			continue
+		}
+		defer f.Close()
+		body, ok := f.(io.ReadSeeker)
+		if !ok {
+			return false
+		}
+		h := w.Header()
+		h.Set("Vary", "Accept-Encoding")
+		if v.coding != "" {
+			h.Set("Content-Encoding", v.coding)
+		}
+		write(w, r, media, caching, body)
+		return true
+	}
+	return false
+}
+
+func write(w http.ResponseWriter, r *http.Request, media, caching string, body io.ReadSeeker) {
+	w.Header().Set("Content-Type", media)
+	w.Header().Set("Cache-Control", caching)
+	http.ServeContent(w, r, "", time.Time{}, body)
+}
+
+// Accepts reports whether an Accept-Encoding header allows a content coding.
+func Accepts(header, coding string) bool {
+	for one := range strings.SplitSeq(header, ",") {
+		name, weight, _ := strings.Cut(one, ";")
+		if strings.EqualFold(strings.TrimSpace(name), coding) {
+			_, q, weighted := strings.Cut(weight, "=")
+			return !weighted || strings.Trim(q, " 0.") != ""
+		}
+	}
+	return false
+}

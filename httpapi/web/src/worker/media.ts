@@ -1,0 +1,47 @@
+/** The offline copy of the files that a team has unlocked. */
+
+import { withRange } from './range';
+
+/** Files beyond these limits, in bytes, are available online only. They bound the use of a player's mobile data. */
+export const MAX_FILE = 32 << 20;
+export const MAX_HUNT = 128 << 20;
+
+/** Each hunt has a cache, named after the directory of its files. */
+function cacheName(directory: string): string {
+  return `cairn media ${directory}`;
+}
+
+function size(response: Response): number {
+  return Number(response.headers.get('Content-Length') ?? 0);
+}
+
+/** Answers a request for a file from the cache or the network. */
+export async function serveMedia(request: Request): Promise<Response> {
+  const options = { cacheName: cacheName(new URL('.', request.url).href), ignoreVary: true };
+  const stored = await caches.match(request.url, options).catch(() => undefined);
+  return stored ? withRange(stored, request.headers.get('Range')) : fetch(request);
+}
+
+/** Makes a hunt's cache hold these files and no others. Those that cannot be fetched are left for the next call. */
+export async function keepMedia(directory: string, ids: string[]): Promise<void> {
+  const cache = await caches.open(cacheName(directory));
+  const urls = new Set(ids.map((id) => directory + id));
+  for (const { url } of await cache.keys()) if (!urls.has(url)) await cache.delete(url, { ignoreVary: true });
+
+  let total = 0;
+  for (const url of urls) {
+    try {
+      const stored = await cache.match(url, { ignoreVary: true });
+      const response = stored ?? (await fetch(url, { redirect: 'error' }));
+      const fits = size(response) <= Math.min(MAX_FILE, MAX_HUNT - total);
+      if (stored || (response.status === 200 && fits)) {
+        total += size(response);
+        if (!stored) await cache.put(url, response);
+      } else {
+        await response.body?.cancel();
+      }
+    } catch {
+      // The network failed or the storage is full.
+    }
+  }
+}
