@@ -305,6 +305,7 @@ type FirstSolve struct {
 type Leaderboard struct {
 	AsOf          *fsm.Time `json:"as_of,omitempty"`
 	Frozen        bool      `json:"frozen"`
+	Divisions     []string  `json:"divisions,omitempty"` // of all competing teams, sorted
 	Leaderboard   []Row     `json:"leaderboard"`
 	NextPageToken string    `json:"next_page_token,omitempty"`
 }
