@@ -63,6 +63,18 @@ func (e *nodeEngine) Scatter(ctx context.Context, hunt fsm.HuntID, c engine.Cons
 	})
 }
 
+func (e *nodeEngine) Subscribe(ctx context.Context, handle func(engine.Changes) error) {
+	st := e.metadata.State()
+	for ; !st.Bootstrapped() && ctx.Err() == nil; st = e.metadata.State() {
+		e.metadata.AwaitChange(ctx, st)
+	}
+	var wg sync.WaitGroup
+	for _, row := range st.Partitions() {
+		wg.Go(func() { e.client.Subscribe(ctx, row, handle) })
+	}
+	wg.Wait()
+}
+
 func readClass(c engine.Consistency) admission.Class {
 	if c == engine.Stale {
 		return admission.StaleRead

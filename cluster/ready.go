@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -36,20 +37,47 @@ func check(name string, ok bool, detail string) Check {
 // balancer at once. That covers elections, partitions without a quorum, replicas that are being added
 // to replace a failed node's, and the loss of the controller's quorum while partitions still work.
 func (n *Node) Ready() []Check {
+	c := n.servingChecks()
+	return []Check{
+		c.controller,
+		check("table", n.meta.Synced(), "the current partition table has not been received"),
+		n.checkReplicas(c.controllerDown),
+		n.disk.check(n.conf.Dir),
+		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
+		c.calls, n.checkClock(), c.duty, c.stopping,
+	}
+}
+
+// Serving returns an error if the node is cut off, draining or stopping, so that clients with
+// long-lived requests should move. Unlike Ready it is cheap, and ignores faults that do not keep the
+// node from routing requests, such as a lagging replica.
+func (n *Node) Serving() error {
+	c := n.servingChecks()
+	for _, check := range []Check{c.stopping, c.duty, c.controller, c.calls} {
+		if !check.OK {
+			return errors.New(check.Detail)
+		}
+	}
+	return nil
+}
+
+// servingChecks are the checks that Ready and Serving share.
+type servingChecks struct {
+	controller, calls, duty, stopping Check
+	controllerDown                    bool
+}
+
+func (n *Node) servingChecks() servingChecks {
 	hasLeader := time.Since(n.meta.Raft().LastContact()) < heartbeat.LeaderlessTimeout
 	controllerDown := !hasLeader && n.controllerDownForAll()
 	self, _ := n.meta.State().Member(n.id.Node)
-	return []Check{
-		check("controller", hasLeader || controllerDown, n.meta.DescribeOutage()),
-		check("table", n.meta.Synced(), "the current partition table has not been received"),
-		n.checkReplicas(controllerDown),
-		n.disk.check(n.conf.Dir),
-		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
-		check("calls", !hasLeader || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State()),
+	return servingChecks{
+		controller: check("controller", hasLeader || controllerDown, n.meta.DescribeOutage()),
+		calls: check("calls", !hasLeader || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State()),
 			"this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
-		n.checkClock(),
-		check("duty", self.AdminState == controller.Serving, "the node is "+self.AdminState.String()),
-		check("stopping", !n.leadership.Draining(), "the node is stopping"),
+		duty:           check("duty", self.AdminState == controller.Serving, "the node is "+self.AdminState.String()),
+		stopping:       check("stopping", !n.leadership.Draining(), "the node is stopping"),
+		controllerDown: controllerDown,
 	}
 }
 

@@ -27,12 +27,16 @@ func boardQuery(q url.Values) (query game.BoardQuery, token string, err error) {
 		return query, "", err
 	}
 	query = game.BoardQuery{Division: q.Get("division"), Limit: p.size, Consistency: cons}
-	switch all, err := boolParam(q, "all"); {
+	if query.Unlisted = q.Get("include") == "all"; !query.Unlisted && q.Get("include") != "" {
+		return query, "", invalid("include", "must be all, or left out")
+	}
+	switch _, err := boolParam(q, "paginate"); {
 	case err != nil:
 		return query, "", err
-	case all && (q.Get("page_size") != "" || p.token != ""):
-		return query, "", invalid("all", "cannot be combined with page_size or page_token")
-	case all:
+	case q.Get("paginate") != "false":
+	case q.Get("page_size") != "" || p.token != "":
+		return query, "", invalid("paginate", "false cannot be combined with page_size or page_token")
+	default:
 		query.Limit = 0
 	}
 	err = game.CleanDivision(&query.Division)
@@ -64,14 +68,20 @@ func (a *api) getLeaderboard(c *call) error {
 		a.metrics.boards.WithLabelValues(boardMiss).Inc()
 	}
 	c.setStaleness(query.Consistency)
-	encoded := page.Board.Rendering(func() any { return encodeBoard(page.Board) }).(*encodedBoard)
-	return c.writePage(encoded.page(page, list))
+	return c.writePage(encodedBoardOf(page.Board).page(page, list))
+}
+
+func encodedBoardOf(b *game.Leaderboard) *encodedBoard {
+	return b.Rendering(func() any { return encodeBoard(b) }).(*encodedBoard)
 }
 
 // encodedBoard holds the JSON of a leaderboard's rows, so that a page costs little
 // more than copying bytes.
 type encodedBoard struct {
 	rows [][]byte // each row's object after its rank
+
+	eventOnce sync.Once
+	event     []byte // the server-sent event
 
 	mu    sync.Mutex
 	pages map[pageKey]*boardPage
@@ -123,7 +133,11 @@ func (b *encodedBoard) encode(page *game.LeaderboardPage, list listing) []byte {
 	if page.Board.AsOf != 0 {
 		out = fmt.Appendf(out, `"as_of":%q,`, page.Board.AsOf)
 	}
-	out = append(out, `"frozen":false,"leaderboard":[`...)
+	out = append(out, `"frozen":false,`...)
+	if len(page.Board.Divisions) > 0 {
+		out = append(appendJSON(append(out, `"divisions":`...), page.Board.Divisions), ',')
+	}
+	out = append(out, `"leaderboard":[`...)
 	for i, row := range page.Rows {
 		if i > 0 {
 			out = append(out, ',')

@@ -187,7 +187,7 @@ func TestCachedPages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, b := withSlowBoard(t, func() error { return nil })
 		s.rankTeams(t, 230)
-		queries := []string{"all=true", "all=true&division=d1", "division=none"}
+		queries := []string{"paginate=false", "paginate=false&division=d1", "division=none"}
 		for _, size := range []string{"1", "7", "100", "115", "230", "1000"} {
 			queries = append(queries, "page_size="+size, "division=d0&page_size="+size)
 		}
@@ -223,12 +223,12 @@ func TestTeamsShareStrongReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, b := withSlowBoard(t, func() error { return nil })
 		token := s.team(t, "maze", "green")
-		s.must(t, nil, "GET", boardPath+"?all=true", "", "")
+		s.must(t, nil, "GET", boardPath+"?paginate=false", "", "")
 		s.must(t, nil, "POST", teamsPath+"/green/submissions", token, `{"clue":"gate","answer":"friend"}`)
 		var wg sync.WaitGroup
 		for range 20 {
 			wg.Go(func() {
-				if a := s.do(t, "GET", boardPath+"?all=true&consistency=strong", token, ""); !strings.Contains(a.body, "green") {
+				if a := s.do(t, "GET", boardPath+"?paginate=false&consistency=strong", token, ""); !strings.Contains(a.body, "green") {
 					t.Errorf("%d %s", a.status, a.body)
 				}
 			})

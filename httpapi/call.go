@@ -22,6 +22,7 @@ type call struct {
 	route  *route
 	id     string
 	began  time.Time
+	opened time.Time       // when an event stream began, which ends the measured duration
 	budget time.Duration   // the timeout of the request, or of each line of a stream
 	ctx    context.Context // ends at the request's deadline
 	logger *slog.Logger    // without the request's attributes; see log

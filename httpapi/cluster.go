@@ -67,6 +67,8 @@ type Operator interface {
 	// Checkpoint compares the replicas of the named partitions, or of all, at one index of each
 	// partition's log.
 	Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*rest.Checkpoints, error)
+	// Serving returns an error if clients should move their event streams to another node.
+	Serving() error
 	// Live and Ready return all checks.
 	Live() []rest.Check
 	Ready() []rest.Check

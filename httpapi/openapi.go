@@ -12,6 +12,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -19,19 +20,23 @@ import (
 // queryParams and headerParams describe the parameters that routes name.
 var (
 	queryParams = map[string]huma.Param{
-		"page_size":   {Description: "Maximum number of rows.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
-		"page_token":  {Description: "The previous page's next_page_token. Omit it for the first page.", Schema: text()},
-		"consistency": {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own view, marked by local, if the controller does not respond.", Schema: text("strong", "stale")},
-		"division":    {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
-		"all":         {Description: "Return the whole leaderboard in one response, with every ranked team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean"}},
-		"hunt":        {Description: "Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.", Schema: text()},
-		"rank":        {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},
-		"force":       {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
-		"reason":      {Description: "The reason, which the team sees in its timeline.", Schema: text()},
-		"verbose":     {Description: "List all checks.", Schema: text()},
+		"page_size":     {Description: "Maximum number of rows.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
+		"page_token":    {Description: "The previous page's next_page_token. Omit it for the first page.", Schema: text()},
+		"consistency":   {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own view, marked by local, if the controller does not respond.", Schema: text("strong", "stale")},
+		"division":      {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
+		"paginate":      {Description: "false: return the whole leaderboard in one response, with every team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean", Default: true}},
+		"include":       {Description: "all: also rank the competing teams that have neither a solve nor a score.", Schema: text("all")},
+		"top":           {Description: "Number of teams.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(game.MaxHistoryTeams), Default: defaultTop}},
+		"last_event_id": {Description: "Used if the header Last-Event-ID is absent.", Schema: text()},
+		"hunt":          {Description: "Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.", Schema: text()},
+		"rank":          {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},
+		"force":         {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
+		"reason":        {Description: "The reason, which the team sees in its timeline.", Schema: text()},
+		"verbose":       {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{
 		"Idempotency-Key": {Description: "Up to 64 printable ASCII characters, quoted or bare. A request with the key of an earlier one is a retry, and gets the same response. A self-registration needs a key of at least 22 characters, and its retry returns the token for 10 minutes. Only the latest token rotation can be retried. If the key is absent, one is generated and returned.", Schema: text()},
+		"Last-Event-ID":   {Description: "Id of the last event received, from any node. The stream continues with the team events and notices after it, or sends reset. 0 starts at the beginning. Without it, the stream starts at the present.", Schema: text()},
 		"If-Match":        {Description: "ETag of the version that was changed.", Required: true, Schema: text()},
 		"If-None-Match":   {Description: "ETag of a cached version. The response is 304 if it is current.", Schema: text()},
 		"Cairn-Timeout":   {Description: "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.", Schema: text()},
@@ -126,6 +131,9 @@ func operation(reg huma.Registry, rt *route) *huma.Operation {
 		op.RequestBody = &huma.RequestBody{Required: !rt.optionalBody, Content: map[string]*huma.MediaType{
 			media: {Schema: schemaOf(reg, rt.in)},
 		}}
+	}
+	for _, data := range rt.events {
+		schemaOf(reg, data)
 	}
 	for _, status := range rt.status {
 		r := &huma.Response{Description: http.StatusText(status)}

@@ -57,6 +57,9 @@ func (p *pipeline) serve(rt *route, h handlers) http.HandlerFunc {
 				p.recovered(c, v)
 			}
 			took := time.Since(c.began)
+			if !c.opened.IsZero() {
+				took = c.opened.Sub(c.began)
+			}
 			if c.w.status >= http.StatusBadRequest && r.Context().Err() != nil {
 				observe(statusClientClosed, took)
 			} else {

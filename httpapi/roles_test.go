@@ -37,6 +37,13 @@ DELETE /v1/hunts/maze                                   a    f     f    f    f  
 GET    /v1/hunts/maze/leaderboard                       y    y     y    y    y        y    y      y
 GET    /v1/hunts/maze/leaderboard?consistency=strong    a    y     y    y    y        y    y      y
 GET    /v1/hunts/secret/leaderboard                     n    n     n    n    n        n    y      y
+GET    /v1/hunts/maze/leaderboard/history               y    y     y    y    y        y    y      y
+GET    /v1/hunts/secret/leaderboard/history             n    n     n    n    n        n    y      y
+HEAD   /v1/hunts/maze/events                            y    y     y    y    y        y    y      y
+HEAD   /v1/hunts/secret/events                          n    n     n    n    n        n    y      y
+POST   /v1/hunts/maze/notices                           a    f     f    f    f        y    y      y
+GET    /v1/hunts/maze/notices                           y    y     y    y    y        y    y      y
+GET    /v1/hunts/secret/notices                         n    n     n    n    n        n    y      y
 GET    /v1/hunts/maze/stats                             a    f     f    f    f        y    y      y
 POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y
 POST   /v1/hunts/maze/teams                             y    y     y    y    y        y    y      y
@@ -102,6 +109,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
 	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
+	"POST /v1/hunts/maze/notices":               `{"text":"Lunch"}`,
 	"POST /v1/tokens":                           `{"role":"admin"}`,
 	"POST /v1/hunts/maze/submissions:batch":     batchLine("k", "red", "gate", "friend"),
 	"POST /v1/hunts/maze/teams:batch":           `{"id":"new","name":"New"}` + "\n",
@@ -137,7 +145,7 @@ func TestRoles(t *testing.T) {
 	for _, row := range rows[1:] {
 		f := strings.Fields(row)
 		method, path := f[0], f[1]
-		tried[method+" "+generic(path)] = true
+		tried[strings.Replace(method, "HEAD", "GET", 1)+" "+generic(path)] = true // a GET of a stream would not return
 		for i, want := range f[2:] {
 			a := w.do(t, method, path, w.tokens[columns[i]], matrixBodies[method+" "+path], "If-Match", `"v1-1"`)
 			if got := letter(a.status); got != want {

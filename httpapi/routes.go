@@ -37,6 +37,7 @@ type route struct {
 	status  []int    // success statuses, the usual one first
 	stream  bool     // NDJSON in both directions; in and out describe a line
 	plain   string   // media type of a response that is not JSON
+	events  []any    // types that only a stream of server-sent events uses, for the OpenAPI document
 	hidden  bool     // omitted from the OpenAPI document
 	fresh   bool     // see game.Request.Fresh
 	exempt  bool     // not subject to MaxRequests or rate limits
@@ -60,6 +61,7 @@ var (
 func routes(a *api) []route {
 	table := append(huntRoutes(a), teamRoutes(a)...)
 	table = append(table, hintRoutes()...)
+	table = append(table, eventRoutes(a)...)
 	table = append(table, sessionRoutes(a)...)
 	table = append(table, clockRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
@@ -104,7 +106,7 @@ func huntRoutes(a *api) []route {
 		{
 			method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "Get the leaderboard",
 			headers: []string{"If-None-Match"}, status: []int{http.StatusOK, http.StatusNotModified},
-			query: append([]string{"division", "all"}, pagedRead...), out: rest.Leaderboard{}, handle: a.getLeaderboard,
+			query: append([]string{"division", "include", "paginate"}, pagedRead...), out: rest.Leaderboard{}, handle: a.getLeaderboard,
 		},
 		{
 			method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Get counts of teams, verdicts and solves",

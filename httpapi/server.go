@@ -64,6 +64,9 @@ type Config struct {
 	// MaxStreams bounds the streams in progress. Another stream waits for up to DefaultTimeout and
 	// then fails with Overloaded. Default 64.
 	MaxStreams int
+	// MaxEventStreams bounds the open event streams, and half of it bounds the anonymous ones. More
+	// fail with Overloaded. It must leave connections for requests. Default 12,288.
+	MaxEventStreams int
 	// MaxUploads bounds the hunt documents being uploaded, each of which may take MaxHuntBody
 	// bytes. Another upload waits for up to a second and then fails with Overloaded. Default 8.
 	MaxUploads int
@@ -106,6 +109,9 @@ func (c Config) WithDefaults() Config {
 	if c.MaxStreams == 0 {
 		c.MaxStreams = 64
 	}
+	if c.MaxEventStreams == 0 {
+		c.MaxEventStreams = 12_288
+	}
 	if c.MaxUploads == 0 {
 		c.MaxUploads = 8
 	}
@@ -126,8 +132,8 @@ func (c Config) Validate() error {
 	switch {
 	case c.Cluster == nil:
 		return errors.New("httpapi: a Cluster is required")
-	case c.MaxRequests < 1 || c.MaxStreams < 1 || c.MaxUploads < 1 || c.Window < 1:
-		return errors.New("httpapi: MaxRequests, MaxStreams, MaxUploads and Window must be positive")
+	case c.MaxRequests < 1 || c.MaxStreams < 1 || c.MaxEventStreams < 1 || c.MaxUploads < 1 || c.Window < 1:
+		return errors.New("httpapi: MaxRequests, MaxStreams, MaxEventStreams, MaxUploads and Window must be positive")
 	case max(c.Limits.Team, c.Limits.Staff, c.Limits.Address) > MaxRate:
 		return fmt.Errorf("httpapi: a limit is at most %d requests a second", MaxRate)
 	}
@@ -141,6 +147,7 @@ type api struct {
 	game     *game.Service
 	encoding chan struct{} // semaphore; see encodeHunt
 	limits   *rateLimits
+	events   *eventStreams
 	site     *site
 	openAPI  func() []byte // generates the document on first use
 	scrape   http.Handler  // serves /metrics
@@ -174,6 +181,7 @@ func New(cfg Config) http.Handler {
 		site:     newSite(cfg.Site, cfg.Limits.Proxies),
 		scrape:   Metrics(cfg.Registry),
 	}
+	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)
 	a.metrics = newMetrics(cfg.Registry, table)
 	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version, a.site.prefix) })

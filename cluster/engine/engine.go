@@ -51,6 +51,22 @@ type Key struct {
 // limit between nodes.
 type ReadFunc func(query []byte) ([]byte, Staleness, error)
 
+// Changes is a batch of one partition's committed changes. It names them; the
+// data is in the teams' journals.
+type Changes struct {
+	Slots fsm.Range // of the partition
+	// List continues the previous batch, in commit order.
+	List []partition.Change
+	// Gap is set instead of List if changes may have been omitted: in the first
+	// batch, after a leader change or an error, and if the subscriber is too slow.
+	Gap bool
+	// Err is set instead of both if the partition has been unreachable for seconds.
+	Err error
+	// Read queries a state that includes the changes and, after a gap, every
+	// acknowledged write. It bypasses admission control and needs no read barrier.
+	Read ReadFunc
+}
+
 // Engine is the application's view of the cluster. It is safe for concurrent use.
 type Engine interface {
 	// Propose commits a command on the partition that owns its team. A rejection
@@ -64,6 +80,11 @@ type Engine interface {
 	// Scatter calls each concurrently, once per partition, and returns the first
 	// error. All of its reads are admitted together, as one request of the hunt.
 	Scatter(ctx context.Context, hunt fsm.HuntID, c Consistency, each func(ReadFunc) error) error
+	// Subscribe passes the changes of all partitions to handle, until ctx ends. Calls
+	// are sequential for each partition and concurrent otherwise. If handle fails, the
+	// next batch has a gap. A subscription keeps a request open to every partition, so
+	// a node should have only one.
+	Subscribe(ctx context.Context, handle func(Changes) error)
 	// Replicas returns the partition replicas on this node.
 	Replicas() []Replica
 	// Metadata returns this node's access to the controller group.
@@ -86,6 +107,8 @@ type Keyring interface {
 type Metadata interface {
 	// State returns this node's copy of the state. It is immutable and may lag.
 	State() *controller.State
+	// AwaitChange blocks until State no longer returns old, or ctx ends.
+	AwaitChange(ctx context.Context, old *controller.State)
 	// ReadIndex blocks until State includes every change that was acknowledged
 	// before the call.
 	ReadIndex(ctx context.Context) error

@@ -20,6 +20,7 @@ type BoardQuery struct {
 	Division    string         // empty for all teams
 	After       *fsmgame.Place // nil to start at the top
 	Limit       int            // 0 for all rows, in which case After must be nil
+	Unlisted    bool           // include the competing teams without a solve or a score
 	Version     uint64         // the oldest hunt version whose ranking is acceptable
 	Consistency engine.Consistency
 }
@@ -30,6 +31,8 @@ type BoardPage struct {
 	Ranks []int // parallel to Rows
 	AsOf  fsm.Time
 	More  bool // more rows follow
+
+	Divisions []string // of all competing teams; see fsmgame.FirstDivisions
 }
 
 // readAll calls read for every partition and returns the results in no particular
@@ -114,7 +117,8 @@ func oneVersion(pages []fsmgame.Page, oldest uint64) bool {
 
 // readPages reads each partition's page, with one extra row to detect a next page.
 func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
-	return fetchAll(ctx, s.engine, h, q.Consistency, boardQuery(h, q.Division, q.After, q.Limit+1), fsmgame.Read[fsmgame.Page])
+	pages, age, err := fetchAll(ctx, s.engine, h, q.Consistency, boardQuery(h, q, q.Limit+1), fsmgame.ReadList[fsmgame.Page])
+	return slices.Concat(pages...), age, err
 }
 
 // scanPages reads every listed team. It scans by team id, because a team that
@@ -128,7 +132,7 @@ func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]f
 			}
 			return fetch(read, teamsQuery(h, after, limit), fsmgame.ReadList[fsmgame.Team])
 		})
-		return fsmgame.Pages(teams, q.Division), age, err
+		return fsmgame.Pages(teams, q.Division, q.Unlisted), age, err
 	})
 	return slices.Concat(pages...), age, err
 }
@@ -142,7 +146,9 @@ func merge(pages []fsmgame.Page, after *fsmgame.Place, limit int) *BoardPage {
 		out.AsOf = max(out.AsOf, p.AsOf)
 		before += p.Before
 		better += p.Better
+		out.Divisions = append(out.Divisions, p.Divisions...)
 	}
+	out.Divisions = fsmgame.FirstDivisions(out.Divisions)
 	slices.SortFunc(out.Rows, func(a, b fsmgame.Row) int { return comparePlaces(a.Place, b.Place) })
 	if out.More = len(out.Rows) > limit; out.More {
 		out.Rows = out.Rows[:limit]

@@ -17,24 +17,36 @@ import (
 // within it does not need a scan of all teams.
 const topRows = 100
 
-// boardKey identifies a cached leaderboard. A hunt has at most four, from which
+// boardKey identifies a cached leaderboard. A hunt has at most eight, from which
 // pages of every size, division and position are cut.
 type boardKey struct {
 	incarnation fsm.Incarnation
 	ranking     string
 	whole       bool // all rows, rather than topRows
 	stale       bool
+	unlisted    bool // see BoardQuery
 }
 
 // Leaderboard is an immutable snapshot of a hunt's ranking.
 type Leaderboard struct {
-	AsOf fsm.Time
-	rows map[string][]RankedRow // by division; "" has all
-	more bool                   // the partitions have further rows
-	age  engine.Staleness
+	AsOf      fsm.Time
+	Divisions []string
+	rows      map[string][]RankedRow // by division; "" has all
+	more      bool                   // the partitions have further rows
+	age       engine.Staleness
+	rendered
+}
 
-	render    sync.Once
+// rendered lets an adapter keep its encoded form of a cached value, so that both expire together.
+type rendered struct {
+	once      sync.Once
 	rendering any
+}
+
+// Rendering returns the result of the first build that it was given.
+func (r *rendered) Rendering(build func() any) any {
+	r.once.Do(func() { r.rendering = build() })
+	return r.rendering
 }
 
 // RankedRow is a row with its rank in a division, or overall.
@@ -46,13 +58,6 @@ type RankedRow struct {
 
 // Rows returns the rows of all divisions.
 func (b *Leaderboard) Rows() []RankedRow { return b.rows[""] }
-
-// Rendering returns the result of the first build that it was given. An adapter
-// keeps its encoded form of the leaderboard here, so that both expire together.
-func (b *Leaderboard) Rendering(build func() any) any {
-	b.render.Do(func() { b.rendering = build() })
-	return b.rendering
-}
 
 // CacheResult says how a page relates to the leaderboard cache.
 type CacheResult uint8
@@ -113,7 +118,7 @@ func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardP
 		}
 	}
 	top := q.Division == "" && q.After == nil && 0 < q.Limit && q.Limit <= topRows
-	b, result, err := s.cachedBoard(ctx, !top, q.Consistency)
+	b, result, err := s.cachedBoard(ctx, boardKey{whole: !top, unlisted: q.Unlisted}, q.Consistency)
 	if err != nil {
 		return nil, err
 	}
@@ -133,19 +138,14 @@ func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardP
 // cachedBoard returns the hunt's cached leaderboard. A strong read waits for the
 // next fetch: anyone may be able to register a team, so a team's token must not be
 // enough to trigger a read of all partitions.
-func (s Standings) cachedBoard(ctx context.Context, whole bool, c engine.Consistency) (*Leaderboard, CacheResult, error) {
-	boards := s.service.boards
-	key := boardKey{incarnation: s.ref.Incarnation, ranking: rankingOf(s.hunt.Document), whole: whole, stale: c == engine.Stale}
+func (s Standings) cachedBoard(ctx context.Context, key boardKey, c engine.Consistency) (*Leaderboard, CacheResult, error) {
+	key.incarnation, key.ranking, key.stale = s.ref.Incarnation, rankingOf(s.hunt.Document), c == engine.Stale
 	if c == engine.Strong {
-		if err := boards.awaitExpiry(ctx, key); err != nil {
+		if err := s.service.boards.awaitExpiry(ctx, key); err != nil {
 			return nil, 0, err
 		}
 	}
-	q, ref := BoardQuery{Version: s.hunt.Version, Consistency: c}, s.ref // the fetch may outlive the session
-	if !whole {
-		q.Limit = topRows
-	}
-	f, hit, err := boards.get(ctx, key, func(ctx context.Context) (*Leaderboard, error) { return s.store.leaderboard(ctx, ref, q) })
+	f, hit, err := s.service.fetchBoard(ctx, s.hunt, key)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -156,13 +156,31 @@ func (s Standings) cachedBoard(ctx context.Context, whole bool, c engine.Consist
 	return f.value, CacheMiss, nil
 }
 
+// fetchBoard returns the leaderboard that is cached under key, and computes it if there is none.
+func (s *Service) fetchBoard(ctx context.Context, h *Hunt, key boardKey) (f *fetched[*Leaderboard], hit bool, err error) {
+	return s.boards.get(ctx, key, func(ctx context.Context) (*Leaderboard, error) {
+		q := BoardQuery{Version: h.Version, Unlisted: key.unlisted}
+		if key.stale {
+			q.Consistency = engine.Stale
+		}
+		if !key.whole {
+			q.Limit = topRows
+		}
+		s.computations.Add(1)
+		return s.Store.leaderboard(ctx, h.Ref(), q)
+	})
+}
+
+// BoardComputations returns how many leaderboards have been computed for the cache.
+func (s *Service) BoardComputations() uint64 { return s.computations.Load() }
+
 // leaderboard reads a page from the partitions and ranks its rows within each division.
 func (s *Store) leaderboard(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*Leaderboard, error) {
 	page, age, err := s.Board(ctx, h, q)
 	if err != nil {
 		return nil, err
 	}
-	b := &Leaderboard{AsOf: page.AsOf, age: age, more: page.More, rows: map[string][]RankedRow{}}
+	b := &Leaderboard{AsOf: page.AsOf, Divisions: page.Divisions, age: age, more: page.More, rows: map[string][]RankedRow{}}
 	for i := range page.Rows {
 		row := RankedRow{Row: &page.Rows[i], Rank: page.Ranks[i], Index: i}
 		b.rows[""] = append(b.rows[""], row)
@@ -190,7 +208,7 @@ func (s Standings) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consisten
 		s.observe(age)
 		return rank, err
 	}
-	b, _, err := s.cachedBoard(ctx, true, c)
+	b, _, err := s.cachedBoard(ctx, boardKey{whole: true}, c)
 	if err != nil {
 		return 0, err
 	}

@@ -31,6 +31,7 @@ const (
 	queryJoinCode
 	queryTimeline
 	queryBlob
+	queryTails
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -47,6 +48,7 @@ var evaluators = map[queryKind]evaluator{
 	queryJoinCode:    evalJoinCode,
 	queryStats:       evalStats,
 	queryTimeline:    evalTimeline,
+	queryTails:       evalTails,
 	queryBlob:        evalBlob,
 }
 
@@ -133,25 +135,29 @@ func evalSubmissions(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Wr
 	return err
 }
 
-func boardQuery(h fsm.HuntRef, division string, after *fsmgame.Place, limit int) []byte {
+func boardQuery(h fsm.HuntRef, q BoardQuery, limit int) []byte {
 	w := newQuery(queryBoard, h)
-	w.String(division)
+	w.String(q.Division)
 	w.Uvarint(uint64(limit))
-	w.Bool(after != nil)
-	if after != nil {
-		fsmgame.Write(w, after)
+	w.Bool(q.Unlisted)
+	w.Bool(q.After != nil)
+	if q.After != nil {
+		fsmgame.Write(w, q.After)
 	}
 	return w.B
 }
 
 func evalBoard(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	division, limit := r.String(fsm.MaxID), r.Int(MaxPage)
+	division, limit, unlisted := r.String(fsm.MaxID), r.Int(MaxPage), r.Bool()
 	var after *fsmgame.Place
 	if r.Bool() {
 		after = new(fsmgame.Read[fsmgame.Place](r))
 	}
-	page := m.Board(h.ID, h.Incarnation, division, after, limit)
-	fsmgame.Write(w, &page)
+	pages := []fsmgame.Page{m.Board(h.ID, h.Incarnation, division, after, limit)}
+	if unlisted {
+		pages = append(pages, m.Unlisted(h.ID, h.Incarnation, division, after, limit))
+	}
+	fsmgame.WriteList(w, pages)
 	return nil
 }
 

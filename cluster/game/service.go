@@ -56,6 +56,12 @@ type Service struct {
 	hooks      *hooks
 	boards     *recent[boardKey, *Leaderboard]
 	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
+	histories  *recent[historyKey, *History]
+	series     *sizedLRU[seriesKey, series]
+	hub        *hub
+	clueReads  chan struct{} // semaphore; see maxClueReads
+
+	computations atomic.Uint64 // see BoardComputations
 }
 
 // New returns a service on an engine. It sends no requests, so it may run while
@@ -68,12 +74,17 @@ func New(e engine.Engine, conf Config) *Service {
 		conf.Rejected = func(string) {}
 	}
 	catalog := &Catalog{engine: e, meta: e.Metadata(), cache: newHuntCache()}
-	return &Service{
+	s := &Service{
 		Store: &Store{catalog}, meta: catalog.meta, keys: e.Keyring(), log: conf.Logger,
 		hooks:      &hooks{catalog: catalog, log: conf.Logger},
 		boards:     newRecent[boardKey, *Leaderboard](conf.Rejected),
 		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](conf.Rejected),
+		histories:  newRecent[historyKey, *History](conf.Rejected),
+		series:     newSeriesCache(),
+		clueReads:  make(chan struct{}, maxClueReads),
 	}
+	s.hub = &hub{service: s, hunts: map[fsm.HuntRef]*watchedHunt{}}
+	return s
 }
 
 // Hooks returns the hooks that the engine must be given.

@@ -52,8 +52,9 @@ type Group struct {
 	machine *Machine
 	raft    *raftgroup.Group
 
-	changed   chan struct{} // capacity 1
-	committed chan struct{} // capacity 1, see Run
+	changed   chan struct{}                 // capacity 1
+	committed chan struct{}                 // capacity 1, see Run
+	next      atomic.Pointer[chan struct{}] // closed and replaced when the state changes
 	synced    atomic.Bool
 
 	restart    sync.Once
@@ -67,7 +68,11 @@ type Group struct {
 // New returns an unopened group and registers its methods. Background work ends with ctx.
 func New(ctx context.Context, conf Config) *Group {
 	g := &Group{conf: conf, log: conf.Raft.Logger, ctx: ctx, changed: make(chan struct{}, 1), committed: make(chan struct{}, 1)}
-	g.machine = newMachine(func() { signal(g.changed) })
+	g.next.Store(new(make(chan struct{})))
+	g.machine = newMachine(func() {
+		signal(g.changed)
+		close(*g.next.Swap(new(make(chan struct{}))))
+	})
 	g.valid, g.invalidate = context.WithCancel(ctx)
 	g.requests.slots = make(chan struct{}, maxRounds)
 	conf.Router.Handle(rpc.IDPropose, g.servePropose)
@@ -193,6 +198,17 @@ func (g *Group) Table(ctx context.Context) (*controller.State, error) {
 // Changed receives a value after the state or this node's leadership changes. Notifications are
 // coalesced, and there must be only one receiver.
 func (g *Group) Changed() <-chan struct{} { return g.changed }
+
+// AwaitChange blocks until State no longer returns old, or ctx ends.
+func (g *Group) AwaitChange(ctx context.Context, old *controller.State) {
+	for next := *g.next.Load(); g.State() == old; next = *g.next.Load() {
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
 
 // Synced reports whether MarkSynced was called. Until then State may be arbitrarily old, because a
 // restarted node replays its log.

@@ -1,6 +1,6 @@
 // Package replica runs the partition replicas of one node.
 //
-//	Client      routes a command or query to a partition's leader
+//	Client      routes a command or query to a partition's leader, and subscribes to its changes
 //	Replica     one Raft group: proposes commands and evaluates queries
 //	Set         the node's replicas and their storage: open, create, drop, adopt, salvage
 //	Manager     makes the Set match the partition table

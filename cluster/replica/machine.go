@@ -20,6 +20,7 @@ type Machine struct {
 	opened fsm.Time            // earlier entries are replays and do not count as load
 	rate   heartbeat.RateMeter // applied commands
 	hashes *hasher             // nil for a machine that is not part of a running replica
+	feed   feed
 }
 
 // NewMachine returns an empty machine.
@@ -30,6 +31,9 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	results, err := p.m.Apply(entry)
+	if err == nil {
+		p.feed.add(p.m.Changes())
+	}
 	if p.m.LogTime() >= p.opened {
 		p.rate.Add(len(results))
 	}
@@ -55,6 +59,7 @@ func (p *Machine) Restore(r io.Reader) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.m = m
+	p.feed.reset()
 	return nil
 }
 

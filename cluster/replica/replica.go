@@ -59,6 +59,7 @@ func (r *Replica) close() {
 	r.queue.Close()
 	r.group.Close()
 	r.machine.hashes.close()
+	r.machine.feed.reset()
 }
 
 // Initialize assigns a bootstrapped partition its slot range, retrying until ctx ends. It is idempotent.

@@ -28,6 +28,7 @@ func (s *Set) register() {
 	}
 	router.Handle(rpc.IDCommands, s.serveCommands)
 	queryMethod.Handle(router, s.serveQuery)
+	changesMethod.Handle(router, s.serveChanges)
 	configMethod.Handle(router, s.serveConfig)
 }
 

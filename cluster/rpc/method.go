@@ -30,6 +30,7 @@ const (
 	IDStateHash                                  // read a replica's state hash at a checkpoint
 	IDMembers                                    // exchange addresses and member lists
 	IDStatus                                     // read a node's status directly
+	IDChanges                                    // wait for the changes of a partition
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

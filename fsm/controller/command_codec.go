@@ -37,6 +37,7 @@ const (
 	kindRecreate
 	kindMarkRecreated
 	kindReuseReplicas
+	kindAddNotice
 	kindEnd
 )
 
@@ -66,6 +67,7 @@ var blank = [kindEnd]func() Command{
 	kindRecreate:          func() Command { return new(Recreate) },
 	kindMarkRecreated:     func() Command { return new(MarkRecreated) },
 	kindReuseReplicas:     func() Command { return new(ReuseReplicas) },
+	kindAddNotice:         func() Command { return new(AddNotice) },
 }
 
 // Encode returns the log entry for a command: a version byte, a kind byte and the fields in the

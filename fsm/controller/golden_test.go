@@ -50,6 +50,7 @@ func goldenCommands() []Command {
 		&Recreate{[]Recreation{{7, 3, "01NODE"}}},
 		&MarkRecreated{7, fsm.Replica{Node: "01NODE", Incarnation: 5}},
 		&ReuseReplicas{[]TargetChange{{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}, []ReusedReplica{{7, fsm.Replica{Node: "01NODE", Incarnation: 5}}}},
+		&AddNotice{fsm.HuntRef{ID: "h", Incarnation: 9}, Notice{now, "k1", []byte("body")}},
 	}
 }
 
@@ -158,6 +159,7 @@ func goldenState(t testing.TB) *State {
 		&PutChunk{[32]byte{1}, 100, 0, []byte("a part")},
 		&CreateHunt{3, "gone", hash, "draft"},
 		&CreateHunt{3, "here", hash, "open"},
+		&AddNotice{fsm.HuntRef{ID: "here", Incarnation: 2}, Notice{4, "k1", []byte("body")}},
 		&DeleteHunt{4, "gone", 0},
 		&Recover{[]Recovery{{0, 3, fsm.Replica{Node: "n1", Incarnation: 7}}}},
 		&RegisterSnapshots{[]Snapshot{{0, fsm.Replica{Node: "n1", Incarnation: 8}, 10, 1, 11, 5}}},

@@ -113,6 +113,8 @@ func (t *tx) apply(c Command) Result {
 		return t.deleteHunt(c)
 	case *ForgetDeleted:
 		return t.forgetDeleted(c)
+	case *AddNotice:
+		return t.addNotice(c)
 	case *CreateToken:
 		return t.createToken(c)
 	case *RevokeToken:

@@ -35,6 +35,7 @@ const (
 	tagDocument
 	tagToken
 	tagSnapshot
+	tagNotices
 	tagEnd
 )
 
@@ -69,6 +70,9 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	}
 	for _, e := range s.snapshots.all() {
 		r.record(tagSnapshot, e.fields)
+	}
+	for _, l := range s.notices.all() {
+		r.record(tagNotices, l.fields)
 	}
 	r.record(tagEnd, func(*codec) {})
 	if err := buf.Flush(); err != nil {
@@ -225,6 +229,8 @@ func (s *State) readBody(tag uint8, r *wire.Reader) error {
 		ordered = pushRecord(c, &s.tokens, (*Token).fields, func(k *Token) string { return k.ID })
 	case tagSnapshot:
 		ordered = pushRecord(c, &s.snapshots, (*Snapshot).fields, func(e *Snapshot) fsm.PartitionID { return e.Partition })
+	case tagNotices:
+		ordered = pushRecord(c, &s.notices, (*noticeList).fields, func(l *noticeList) fsm.Incarnation { return l.hunt })
 	}
 	if !ordered {
 		r.Fail("key out of order")

@@ -155,6 +155,6 @@ type Result struct {
 	Err         *fsm.Error
 	Incarnation uint64 // AddMember, RenewMember, Resume
 	Hunt        *Hunt  // CreateHunt, PutHunt, SetHuntState, DeleteHunt (the deleted hunt; nil once forgotten)
-	Created     bool   // CreateHunt
+	Created     bool   // CreateHunt, AddNotice
 	Changed     bool   // whether the state changed
 }

@@ -36,6 +36,8 @@ import (
 //     set, above the incarnation of Adopt.
 //  13. The target of a partition that is being recreated is only its
 //     Bootstrapper.
+//  14. A list of notices belongs to a hunt in the catalog, and has 1 to
+//     MaxNotices of them.
 type State struct {
 	version        uint64
 	tableVersion   uint64
@@ -62,6 +64,7 @@ type State struct {
 	deleted       sorted[fsm.Incarnation, Hunt]
 	documents     sorted[string, document] // by hash
 	held          int                      // derived from documents
+	notices       sorted[fsm.Incarnation, noticeList]
 
 	tokens    sorted[string, Token]
 	byHash    sorted[string, Token] // derived from tokens

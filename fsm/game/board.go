@@ -1,6 +1,7 @@
 package game
 
 import (
+	"slices"
 	"sort"
 	"time"
 
@@ -64,6 +65,19 @@ type Page struct {
 	Total   int      // all rows
 	AsOf    fsm.Time // of the partition's latest ranked solve or score change; zero if there is none
 	Version uint64   // of the rules that define the keys; zero if the hunt is not installed
+	// Divisions are those of the partition's competing teams, listed or not: the
+	// first MaxDivisions in sorted order.
+	Divisions []string
+}
+
+// MaxDivisions limits the names in Page.Divisions.
+const MaxDivisions = 100
+
+// FirstDivisions sorts names, and returns the first MaxDivisions distinct ones.
+func FirstDivisions(names []string) []string {
+	slices.Sort(names)
+	names = slices.Compact(names)
+	return names[:min(len(names), MaxDivisions)]
 }
 
 func (p *Page) code(c *codec) {
@@ -73,6 +87,7 @@ func (p *Page) code(c *codec) {
 	signed(c, &p.Total)
 	signed(c, &p.AsOf)
 	unsigned(c, &p.Version)
+	list(c, &p.Divisions, MaxDivisions, text)
 }
 
 type board = btree.BTreeG[Place]
@@ -81,14 +96,16 @@ func newBoard() *board {
 	return btree.NewBTreeGOptions(Place.Less, btree.Options{NoLocks: true})
 }
 
-// boards holds the overall leaderboard, and one per division that has listed teams.
+// boards holds the overall leaderboard, and one per division that has rows.
 type boards struct {
+	unlisted  bool // the rows are the competing teams that are not listed
 	all       *board
-	divisions map[string]*board
+	divisions btree.Map[string, *board]
 }
 
-// standing is a team's position on the leaderboards; it is zero if unlisted.
+// standing is a team's position on the leaderboards; it is zero unless the team competes.
 type standing struct {
+	competes bool
 	listed   bool
 	place    Place
 	division string
@@ -96,41 +113,53 @@ type standing struct {
 
 // standing lists competing teams that have a ranked solve or a nonzero score.
 func (h *hunt) standing(t *team) standing {
-	if !t.competes() || t.solves == 0 && t.score == 0 {
+	if !t.competes() {
 		return standing{}
 	}
-	return standing{true, Place{h.rankKey(t), t.id}, t.division}
+	listed := t.solves > 0 || t.score != 0
+	return standing{true, listed, Place{h.rankKey(t), t.id}, t.division}
 }
+
+// move updates the leaderboards after a change of a team.
+func (h *hunt) move(before, after standing) {
+	h.boards.move(before, after)
+	h.unlisted.move(before, after)
+}
+
+func (b *boards) holds(s standing) bool { return s.competes && s.listed != b.unlisted }
 
 func (b *boards) move(before, after standing) {
 	if before == after {
 		return
 	}
-	if before.listed {
+	if b.holds(before) {
 		b.all.Delete(before.place)
-		if d := b.divisions[before.division]; d != nil {
+		if d, ok := b.divisions.Get(before.division); ok {
 			if d.Delete(before.place); d.Len() == 0 {
-				delete(b.divisions, before.division)
+				b.divisions.Delete(before.division)
 			}
 		}
 	}
-	if !after.listed {
+	if !b.holds(after) {
 		return
 	}
 	b.all.Set(after.place)
 	if after.division != "" {
-		if b.divisions[after.division] == nil {
-			b.divisions[after.division] = newBoard()
+		d, ok := b.divisions.Get(after.division)
+		if !ok {
+			d = newBoard()
+			b.divisions.Set(after.division, d)
 		}
-		b.divisions[after.division].Set(after.place)
+		d.Set(after.place)
 	}
 }
 
 // rebuildBoards is needed when the rules change, since every key may differ.
 func (h *hunt) rebuildBoards() {
-	h.boards = boards{all: newBoard(), divisions: map[string]*board{}}
+	h.boards = boards{all: newBoard()}
+	h.unlisted = boards{unlisted: true, all: newBoard()}
 	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
-		h.boards.move(standing{}, h.standing(t))
+		h.move(standing{}, h.standing(t))
 		return true
 	})
 }
@@ -140,7 +169,17 @@ func (b *boards) of(division string) *board {
 	if division == "" {
 		return b.all
 	}
-	return b.divisions[division]
+	d, _ := b.divisions.Get(division)
+	return d
+}
+
+// names returns the first MaxDivisions divisions.
+func (b *boards) names() (names []string) {
+	b.divisions.Scan(func(name string, _ *board) bool {
+		names = append(names, name)
+		return len(names) < MaxDivisions
+	})
+	return names
 }
 
 // countUntil returns the position of the first row that satisfies the monotonic
@@ -157,9 +196,10 @@ func better(b *board, key RankKey) int {
 	return countUntil(b, func(row Place) bool { return !row.Key.Less(key) })
 }
 
-func (h *hunt) page(division string, after *Place, limit int) Page {
+func (h *hunt) page(from *boards, division string, after *Place, limit int) Page {
 	p := Page{AsOf: h.tally.newest, Version: h.version}
-	b := h.boards.of(division)
+	p.Divisions = FirstDivisions(append(h.boards.names(), h.unlisted.names()...))
+	b := from.of(division)
 	if b == nil {
 		return p
 	}
@@ -187,8 +227,8 @@ func (h *hunt) page(division string, after *Place, limit int) Page {
 
 // Pages converts teams to the rows of a division's board ("" for all teams). It
 // returns one page, with unordered rows, for each run of teams that were read
-// under the same version of the rules.
-func Pages(teams []Team, division string) []Page {
+// under the same version of the rules. With unlisted set, every competing team has a row.
+func Pages(teams []Team, division string, unlisted bool) []Page {
 	var pages []Page
 	for i := range teams {
 		t := &teams[i]
@@ -197,13 +237,20 @@ func Pages(teams []Team, division string) []Page {
 		}
 		p := &pages[len(pages)-1]
 		p.AsOf = max(p.AsOf, t.LastSolve, t.ChangedAt)
-		if t.Listed && (division == "" || division == t.Division) {
+		competes := t.Kind == Normal && t.Status == Active
+		if competes && t.Division != "" {
+			p.Divisions = append(p.Divisions, t.Division)
+		}
+		if (t.Listed || unlisted && competes) && (division == "" || division == t.Division) {
 			p.Total++
 			p.Rows = append(p.Rows, Row{
 				Place: Place{t.Rank, t.ID}, Name: t.Name, Division: t.Division, Score: t.Score, Solves: t.Solves,
 				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve, Elapsed: t.Elapsed,
 			})
 		}
+	}
+	for i := range pages {
+		pages[i].Divisions = FirstDivisions(pages[i].Divisions)
 	}
 	return pages
 }

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -38,12 +39,17 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 	if !reflect.DeepEqual(h.tally, other.tally) {
 		return fmt.Errorf("statistics are %+v, recounted %+v", h.tally, other.tally)
 	}
-	if len(h.boards.divisions) != len(other.boards.divisions) {
-		return fmt.Errorf("%d division leaderboards, rebuilt %d", len(h.boards.divisions), len(other.boards.divisions))
-	}
 	slices.Sort(divisions)
-	for _, name := range slices.Compact(divisions) {
-		if got, want := h.boards.rows(name), other.boards.rows(name); !slices.Equal(got, want) {
+	divisions = slices.Compact(divisions)
+	return cmp.Or(h.boards.verify(&other.boards, divisions), h.unlisted.verify(&other.unlisted, divisions))
+}
+
+func (b *boards) verify(rebuilt *boards, divisions []string) error {
+	if b.divisions.Len() != rebuilt.divisions.Len() {
+		return fmt.Errorf("%d division leaderboards, rebuilt %d", b.divisions.Len(), rebuilt.divisions.Len())
+	}
+	for _, name := range divisions {
+		if got, want := b.rows(name), rebuilt.rows(name); !slices.Equal(got, want) {
 			return fmt.Errorf("leaderboard %q is %v, rebuilt %v", name, got, want)
 		}
 	}

@@ -104,7 +104,7 @@ func Decode(c *partition.Command) (Command, error) {
 }
 
 // Execute implements partition.Hunt.
-func (h *hunt) Execute(now fsm.Time, c *partition.Command, commit func([]byte) *fsm.Error) (partition.Result, error) {
+func (h *hunt) Execute(now fsm.Time, c *partition.Command, commit func([]byte, partition.Tags) *fsm.Error) (partition.Result, error) {
 	return h.handle(c, func(cmd Command, t *team) (Value, *fsm.Error) {
 		rec, err := cmd.decide(h, t, now)
 		if err != nil {
@@ -114,7 +114,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, commit func([]byte) *
 			h.settle(t, &rec)
 		}
 		if len(rec.events) > 0 {
-			if err := commit(marshal(&rec)); err != nil {
+			if err := commit(marshal(&rec), rec.tags()); err != nil {
 				return nil, err
 			}
 		}

@@ -139,7 +139,7 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 	if spec.player {
 		t.stored += len(stored.Key) + len(stored.Data) + bytesPerRecord
 	}
-	h.boards.move(before, h.standing(t))
+	h.move(before, h.standing(t))
 	return nil
 }
 

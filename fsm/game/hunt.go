@@ -22,7 +22,8 @@ const MaxClueIDs = 1 << 16
 //  2. A team's score is the sum of its events' points.
 //  3. A clue that is solved is not solved again, and a hint is not taken twice.
 //  4. Every clue of the rules has a number in the dictionary, which never changes.
-//  5. The leaderboards hold exactly the listed teams, each at its current rank key.
+//  5. The leaderboards hold exactly the listed teams, each at its current rank key,
+//     and unlisted holds the other competing teams.
 //  6. The statistics equal a recount over the competing teams.
 type hunt struct {
 	durable huntState
@@ -35,9 +36,10 @@ type hunt struct {
 	index   map[fsm.ClueID]int    // position in rules.Clues
 	feeds   [][]uint16            // feeds[i] lists the clues whose condition names clue i
 
-	teams  *btree.Map[fsm.TeamID, *team]
-	boards boards
-	tally  tally
+	teams    *btree.Map[fsm.TeamID, *team]
+	boards   boards
+	unlisted boards
+	tally    tally
 
 	joinCodes *btree.BTreeG[joinEntry]
 }

@@ -412,8 +412,8 @@ func (h *modelHunt) view(t *modelTeam) Team {
 			}
 		}
 	}
-	if v.Kind == Normal && v.Status == Active && (v.Solves > 0 || v.Score != 0) {
-		v.Listed = true
+	if v.Kind == Normal && v.Status == Active {
+		v.Listed = v.Solves > 0 || v.Score != 0
 		for i, by := range h.rules.Ranking {
 			v.Rank[i] = map[Criterion]int64{
 				ByPoints: -v.Score, BySolves: -int64(v.Solves), ByFinish: orLast(v.FinishedAt), ByLastSolve: orLast(v.LastSolve),

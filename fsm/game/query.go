@@ -114,7 +114,16 @@ func (q Reader) Submissions(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID,
 // division's leaderboard ("" for the overall one).
 func (q Reader) Board(hunt fsm.HuntID, inc fsm.Incarnation, division string, after *Place, limit int) Page {
 	if h := q.hunt(hunt, inc); h != nil {
-		return h.page(division, after, limit)
+		return h.page(&h.boards, division, after, limit)
+	}
+	return Page{}
+}
+
+// Unlisted is Board for the competing teams that are not listed. Merging both
+// gives a leaderboard of all competing teams.
+func (q Reader) Unlisted(hunt fsm.HuntID, inc fsm.Incarnation, division string, after *Place, limit int) Page {
+	if h := q.hunt(hunt, inc); h != nil {
+		return h.page(&h.unlisted, division, after, limit)
 	}
 	return Page{}
 }

@@ -155,7 +155,7 @@ type Team struct {
 	ChangedAt  fsm.Time      // of the latest change of Score; zero if there was none
 	Submitted  uint32        // number of submissions
 	Listed     bool          // it is on the leaderboard
-	Rank       RankKey       // set if Listed; comparable across partitions
+	Rank       RankKey       // set if the team competes; comparable across partitions
 	Version    uint64        // of the rules in the team's partition
 	Clues      []Clue        // the unlocked clues in the hunt's order; set only by Reader.Team
 

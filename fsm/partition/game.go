@@ -21,7 +21,7 @@ type Hunt interface {
 	// Execute handles a command whose key is new. To change the team's state it
 	// calls commit, at most once, which appends data to the team's journal and
 	// calls Fold. commit returns TooLarge if the journal is full.
-	Execute(now fsm.Time, c *Command, commit func(data []byte) *fsm.Error) (res Result, fatal error)
+	Execute(now fsm.Time, c *Command, commit func(data []byte, tags Tags) *fsm.Error) (res Result, fatal error)
 
 	// Replay responds to a command whose kind and key are those of rec.
 	Replay(c *Command, rec Record) (res Result, fatal error)

@@ -28,6 +28,8 @@ type Machine struct {
 	info  Info
 	now   fsm.Time // log time
 	hunts *btree.Map[fsm.HuntID, *hunt]
+
+	changes []Change // of the last entry; not part of the state
 }
 
 // Info identifies a partition.
@@ -87,6 +89,7 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("decoding an entry: %w", err)
 	}
+	m.changes = m.changes[:0]
 	results := make([]Result, len(cmds))
 	for i := range cmds {
 		m.now = max(m.now, cmds[i].Now)
@@ -236,7 +239,13 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	if c.Version != 0 && c.Version != h.version {
 		return Result{Err: fsm.Errorf(fsm.Stale, "prepared for version %d, but version %d is installed", c.Version, h.version)}, nil
 	}
-	return h.state.Execute(m.now, c, func(data []byte) *fsm.Error { return h.commit(m.now, t, c, data) })
+	return h.state.Execute(m.now, c, func(data []byte, tags Tags) *fsm.Error {
+		err := h.commit(m.now, t, c, data)
+		if err == nil {
+			m.changes = append(m.changes, Change{fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, t.id, uint32(t.journal.Len()), tags})
+		}
+		return err
+	})
 }
 
 func (h *hunt) commit(now fsm.Time, t team, c *Command, data []byte) *fsm.Error {

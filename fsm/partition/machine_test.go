@@ -28,8 +28,8 @@ func (e *echo) Install(_ fsm.Time, _ uint64, rules []byte) (*fsm.Error, error) {
 	return nil, nil
 }
 
-func (*echo) Execute(_ fsm.Time, c *Command, commit func([]byte) *fsm.Error) (Result, error) {
-	if err := commit(c.Body); err != nil {
+func (*echo) Execute(_ fsm.Time, c *Command, commit func([]byte, Tags) *fsm.Error) (Result, error) {
+	if err := commit(c.Body, 0); err != nil {
 		return Result{Err: err}, nil
 	}
 	return Result{Body: bytes.Clone(c.Body)}, nil

@@ -4,6 +4,7 @@
 package apitest
 
 import (
+	"context"
 	"sync"
 
 	"cairn/cluster/engine"
@@ -51,3 +52,6 @@ func New() *Cluster {
 
 // Game implements httpapi.Cluster.
 func (c *Cluster) Game() *game.Service { return c.game }
+
+// Serving implements httpapi.Cluster. It fails if Fault does.
+func (c *Cluster) Serving() error { return c.Begin(context.Background(), "Serving") }

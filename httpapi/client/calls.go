@@ -179,7 +179,7 @@ func (c *Client) Leaderboard(ctx context.Context, hunt fsm.HuntID, division stri
 // WholeLeaderboard returns every ranked team of a hunt, or of one division,
 // exactly once. Pages of Leaderboard can miss a team that moves up between them.
 func (c *Client) WholeLeaderboard(ctx context.Context, hunt fsm.HuntID, division string, cons Consistency) (out *rest.Leaderboard, err error) {
-	q := cons.in(url.Values{"all": {"true"}})
+	q := cons.in(url.Values{"paginate": {"false"}})
 	if division != "" {
 		q.Set("division", division)
 	}

@@ -41,9 +41,11 @@ func apiServer(conf Config, api httpapi.Config) (*http.Server, *httpapi.Conns) {
 	api.Version, api.HideMetrics = conf.Version, conf.Metrics != ""
 	api.Limits = httpapi.Limits{Team: conf.TeamRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Join: conf.JoinRate, Proxies: conf.Proxies}
 	api.Site = conf.Site
+	connections := connectionLimit(conf.Connections)
+	api.MaxEventStreams = max(1, connections/4*3) // a stream is never idle, so it cannot be displaced
 	s := httpapi.Server(conf.HTTP, httpapi.New(api))
 	s.RegisterOnShutdown(stop)
-	conns := httpapi.NewConns(api.Registry, connectionLimit(conf.Connections))
+	conns := httpapi.NewConns(api.Registry, connections)
 	conns.Bound(s)
 	return s, conns
 }

@@ -54,11 +54,14 @@ type Engine struct {
 	now       fsm.Time
 	lagging   *controller.State // see Lag
 	calls     map[string]int
+
+	subscribers map[*subscriber]bool
+	changed     chan struct{} // see await
 }
 
 // NewEngine returns an engine without hunts. It calls attach as a node would.
 func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
-	e := &Engine{controller: controller.New(), now: Start, calls: map[string]int{}}
+	e := &Engine{controller: controller.New(), now: Start, calls: map[string]int{}, subscribers: map[*subscriber]bool{}}
 	e.Clock = func() fsm.Time { return e.now + 1000 }
 	_, err := e.applyController(&controller.Bootstrap{
 		Cluster: "test", Now: Start, Member: controller.Member{ID: "n1", Name: "n1", Address: "n1:7400"},
@@ -109,10 +112,11 @@ func (e *Engine) Now() fsm.Time {
 
 // Lag makes Metadata.State return an earlier state until the next ReadIndex or controller command.
 func (e *Engine) Lag(st *controller.State) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.lagging = st
+	e.update(func() { e.lagging = st })
 }
+
+// state requires e.mu.
+func (e *Engine) state() *controller.State { return cmp.Or(e.lagging, e.controller.State()) }
 
 func typeName(cmd any) string { return reflect.TypeOf(cmd).Elem().Name() }
 
@@ -180,12 +184,17 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 	if err != nil {
 		panic(err)
 	}
+	for s := range e.subscribers {
+		s.pending.List = append(s.pending.List, e.partition.Changes()...)
+	}
+	e.notify()
 	return results[0]
 }
 
 func (e *Engine) applyController(cmd controller.Command) (controller.Result, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	defer e.notify()
 	e.lagging = nil
 	res, err := e.controller.Apply(controller.Encode(cmd))
 	if err == nil && res.Err != nil {
@@ -251,7 +260,7 @@ func (m metadata) Now() fsm.Time              { return m.e.Now() }
 func (m metadata) State() *controller.State {
 	m.e.mu.Lock()
 	defer m.e.mu.Unlock()
-	return cmp.Or(m.e.lagging, m.e.controller.State())
+	return m.e.state()
 }
 
 func (m metadata) ReadIndex(ctx context.Context) error {

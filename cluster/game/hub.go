@@ -1,0 +1,257 @@
+package game
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+)
+
+// A new leaderboard wakes fanOutBatch streams every fanOutStep, which is 10,000
+// in 200 ms. Waking all at once would queue submissions behind their writes.
+const (
+	fanOutBatch = 100
+	fanOutStep  = 2 * time.Millisecond
+)
+
+// hub connects the streams of a node to their sources. While any stream is open
+// it has one subscription to the partitions and one to the catalog, and one
+// goroutine per watched hunt that computes its leaderboard. It never blocks on a
+// stream: it leaves what is new in a bounded mailbox, and wakes the stream.
+type hub struct {
+	service *Service
+
+	mu      sync.Mutex
+	hunts   map[fsm.HuntRef]*watchedHunt
+	stop    context.CancelFunc // ends the subscriptions
+	covered *coverage
+}
+
+type streamSet map[*Stream]struct{}
+
+// watchedHunt is a hunt with open streams. hub.mu guards all but board.
+type watchedHunt struct {
+	ref        fsm.HuntRef
+	all, staff streamSet
+	teams      map[fsm.TeamID]*watchedTeam
+	stop       context.CancelFunc
+
+	version uint64 // of the hunt, when its streams were last woken
+	notices int    // likewise
+
+	changedAt time.Time     // when the leaderboard last may have changed
+	changed   chan struct{} // capacity 1
+	board     atomic.Pointer[LeaderboardPage]
+}
+
+// watchedTeam is a team with open streams.
+type watchedTeam struct {
+	streams streamSet // guarded by hub.mu
+	clues   unlockedClues
+}
+
+// coverage tracks the partitions that a new subscription has reached.
+type coverage struct {
+	seen     map[fsm.Range]bool
+	slots    int
+	complete chan struct{}
+}
+
+func (c *coverage) add(r fsm.Range) {
+	if !c.seen[r] {
+		c.seen[r] = true
+		if c.slots += int(r.Last-r.First) + 1; c.slots == fsm.Slots {
+			close(c.complete)
+		}
+	}
+}
+
+// join registers a stream. The result is closed once the subscription has reached every partition.
+func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.hunts) == 0 {
+		h.start()
+	}
+	w := h.hunts[s.session.ref]
+	if w == nil {
+		ctx, stop := context.WithCancel(context.Background())
+		w = &watchedHunt{
+			ref: s.session.ref, all: streamSet{}, staff: streamSet{}, teams: map[fsm.TeamID]*watchedTeam{},
+			stop: stop, version: s.session.Version(), changed: make(chan struct{}, 1),
+		}
+		h.hunts[w.ref] = w
+		w.boardChanged()
+		go h.followBoard(ctx, w)
+	}
+	s.hunt, w.all[s] = w, struct{}{}
+	if s.session.organizes() {
+		w.staff[s] = struct{}{}
+	}
+	if id := s.session.player(); id != "" {
+		if w.teams[id] == nil {
+			w.teams[id] = &watchedTeam{streams: streamSet{}}
+		}
+		s.team = w.teams[id]
+		s.team.streams[s] = struct{}{}
+	}
+	return h.covered.complete
+}
+
+// start begins the subscriptions. It requires h.mu.
+func (h *hub) start() {
+	ctx, stop := context.WithCancel(context.Background())
+	covered := &coverage{seen: map[fsm.Range]bool{}, complete: make(chan struct{})}
+	h.stop, h.covered = stop, covered
+	go h.followCatalog(ctx)
+	go h.service.Store.engine.Subscribe(ctx, func(c engine.Changes) error {
+		err := h.dispatch(c)
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		covered.add(c.Slots)
+		return err
+	})
+}
+
+func (h *hub) leave(s *Stream) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	w := s.hunt
+	delete(w.all, s)
+	delete(w.staff, s)
+	if s.team != nil {
+		if delete(s.team.streams, s); len(s.team.streams) == 0 {
+			delete(w.teams, s.session.player())
+		}
+	}
+	if len(w.all) > 0 {
+		return
+	}
+	w.stop()
+	if delete(h.hunts, w.ref); len(h.hunts) == 0 {
+		h.stop()
+	}
+}
+
+// EndStreams makes the next Poll of every open stream return err.
+func (s *Service) EndStreams(err error) {
+	s.hub.mu.Lock()
+	defer s.hub.mu.Unlock()
+	for _, w := range s.hub.hunts {
+		for stream := range w.all {
+			stream.mailbox.fail(err)
+		}
+	}
+}
+
+// followCatalog wakes the streams of each hunt that was changed, deleted or given
+// a notice. It wakes organizers at any change, which may have revoked a token.
+func (h *hub) followCatalog(ctx context.Context) {
+	for meta := h.service.meta; ctx.Err() == nil; {
+		st := meta.State()
+		h.mu.Lock()
+		for _, w := range h.hunts {
+			entry, _ := st.HuntByIncarnation(w.ref.Incarnation)
+			notices, wake := len(st.Notices(w.ref.Incarnation)), w.staff
+			if entry.Version != w.version {
+				w.boardChanged()
+			}
+			if entry.Version != w.version || notices != w.notices {
+				w.version, w.notices, wake = entry.Version, notices, w.all
+			}
+			for s := range wake {
+				s.mailbox.wake()
+			}
+		}
+		h.mu.Unlock()
+		meta.AwaitChange(ctx, st)
+	}
+}
+
+// boardChanged requires hub.mu.
+func (w *watchedHunt) boardChanged() {
+	w.changedAt = time.Now()
+	select {
+	case w.changed <- struct{}{}:
+	default:
+	}
+}
+
+// followBoard publishes the hunt's leaderboard after each change. It shares the
+// cache of Standings.Leaderboard, which limits it to one computation per second.
+func (h *hub) followBoard(ctx context.Context, w *watchedHunt) {
+	var began time.Time // the published leaderboard includes all changes before
+	for {
+		h.mu.Lock()
+		changedAt := w.changedAt
+		h.mu.Unlock()
+		var retry <-chan time.Time
+		if !began.After(changedAt) {
+			page, at, err := h.service.topBoard(ctx, w.ref, changedAt)
+			if err == nil {
+				began = at
+				h.publish(w, page)
+			} else {
+				retry = time.After(recentAge)
+			}
+		}
+		changed := w.changed
+		if retry != nil {
+			changed = nil
+		}
+		select {
+		case <-changed:
+		case <-retry:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (h *hub) publish(w *watchedHunt, page *LeaderboardPage) {
+	w.board.Store(page)
+	h.mu.Lock()
+	streams := slices.AppendSeq(make([]*Stream, 0, len(w.all)), maps.Keys(w.all))
+	h.mu.Unlock()
+	next := time.Now()
+	for batch := range slices.Chunk(streams, fanOutBatch) {
+		time.Sleep(time.Until(next))
+		for _, s := range batch {
+			s.mailbox.wake()
+		}
+		next = next.Add(fanOutStep)
+	}
+}
+
+// streamRows is the length of the leaderboard in a stream.
+const streamRows = 10
+
+// topBoard returns the head of a leaderboard whose computation began at or after
+// since, and when it began.
+func (s *Service) topBoard(ctx context.Context, ref fsm.HuntRef, since time.Time) (*LeaderboardPage, time.Time, error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	h, err := s.Store.load(ctx, ref)
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	key := boardKey{incarnation: ref.Incarnation, ranking: rankingOf(h.Document)}
+	for {
+		f, _, err := s.fetchBoard(ctx, h, key)
+		if err != nil {
+			return nil, time.Time{}, err
+		}
+		if !f.began.Before(since) {
+			rows := f.value.Rows()
+			return &LeaderboardPage{Board: f.value, Rows: rows[:min(len(rows), streamRows)]}, f.began, nil
+		}
+		if err := s.boards.wait(ctx, f.expired); err != nil {
+			return nil, time.Time{}, err
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package controller
+
+import (
+	"bytes"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Limits of notices. Exceeding one is TooLarge.
+const (
+	MaxNotices     = 1000      // per hunt
+	MaxNotice      = 16 << 10  // bytes of one notice's key and body
+	MaxNoticeBytes = 256 << 20 // of all hunts
+)
+
+// Notice is a message to a hunt's players. Its body is opaque.
+type Notice struct {
+	At   fsm.Time
+	Key  string // idempotency key
+	Body []byte
+}
+
+// AddNotice appends a notice to a hunt, without changing the hunt's version. The notices are
+// removed with the hunt. If the hunt has a notice with the key, the command is a no-op, or
+// KeyReused if the body differs.
+type AddNotice struct {
+	Hunt   fsm.HuntRef
+	Notice Notice
+}
+
+func (*AddNotice) kind() kind { return kindAddNotice }
+
+func (a *AddNotice) fields(c *codec) {
+	c.hunt(&a.Hunt.ID)
+	c.incarnation(&a.Hunt.Incarnation)
+	c.notice(&a.Notice)
+}
+
+func (c *codec) notice(n *Notice) {
+	c.time(&n.At)
+	c.string(&n.Key)
+	c.bytes(&n.Body)
+}
+
+func (n *Notice) size() int { return len(n.Key) + len(n.Body) }
+
+// noticeList holds the notices of one hunt, oldest first.
+type noticeList struct {
+	hunt    fsm.Incarnation
+	notices []Notice
+	size    int // derived: the sum of the notices' sizes
+}
+
+func (l *noticeList) fields(c *codec) {
+	c.incarnation(&l.hunt)
+	if list(c, &l.notices, (*codec).notice); c.r != nil {
+		for i := range l.notices {
+			l.size += l.notices[i].size()
+		}
+	}
+}
+
+// Notices returns a hunt's notices, oldest first. The slice must not be modified.
+func (s *State) Notices(hunt fsm.Incarnation) []Notice {
+	if l := s.notices.get(hunt); l != nil {
+		return l.notices
+	}
+	return nil
+}
+
+func (s *State) noticeBytes() (size int) {
+	for _, l := range s.notices.all() {
+		size += l.size
+	}
+	return size
+}
+
+func (t *tx) addNotice(c *AddNotice) Result {
+	n := c.Notice
+	switch h := t.hunts.get(c.Hunt.ID); {
+	case n.At <= 0:
+		return rejected(errNoTime)
+	case n.Key == "":
+		return reject(fsm.Invalid, "a notice needs an idempotency key")
+	case n.size() > MaxNotice:
+		return reject(fsm.TooLarge, "the notice has %d bytes; the limit is %d", n.size(), MaxNotice)
+	case h == nil || h.Incarnation != c.Hunt.Incarnation:
+		return rejected(errNoHunt(c.Hunt.ID))
+	}
+	l := noticeList{hunt: c.Hunt.Incarnation}
+	if old := t.notices.get(l.hunt); old != nil {
+		l = *old
+	}
+	switch i := slices.IndexFunc(l.notices, func(old Notice) bool { return old.Key == n.Key }); {
+	case i >= 0 && bytes.Equal(l.notices[i].Body, n.Body):
+		return Result{}
+	case i >= 0:
+		return reject(fsm.KeyReused, "the Idempotency-Key was used for a different notice; choose a new one")
+	case len(l.notices) >= MaxNotices:
+		return reject(fsm.TooLarge, "the hunt has reached the limit of %d notices", MaxNotices)
+	case t.noticeBytes()+n.size() > MaxNoticeBytes:
+		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first", MaxNoticeBytes>>20)
+	case len(l.notices) > 0: // the nodes' clocks differ
+		n.At = max(n.At, l.notices[len(l.notices)-1].At)
+	}
+	n.Body = bytes.Clone(n.Body)
+	l.notices, l.size = append(slices.Clip(l.notices), n), l.size+n.size()
+	t.notices = t.notices.with(l.hunt, &l)
+	return Result{Created: true, Changed: true}
+}
+
+func (s *State) checkNotices() error {
+	for hunt, l := range s.notices.all() {
+		if s.byIncarnation.get(hunt) == nil || len(l.notices) == 0 || len(l.notices) > MaxNotices {
+			return broken(14, "incarnation %d has %d notices", hunt, len(l.notices))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,51 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// The tags of a partition.Change.
+const (
+	// TagSubmission marks a submission, whatever its verdict.
+	TagSubmission partition.Tags = 1 << iota
+	// TagProgress marks a record that may change a leaderboard or a team's
+	// clues: any but a submission without consequences.
+	TagProgress
+)
+
+func (rec *record) tags() (tags partition.Tags) {
+	if find[*submitted](rec) != nil {
+		tags |= TagSubmission
+	}
+	if tags == 0 || len(rec.events) > 1 || rec.points() != 0 {
+		tags |= TagProgress
+	}
+	return tags
+}
+
+// Tail is a range of a team's timeline, with what a subscriber needs to continue.
+type Tail struct {
+	Generation uint32 // of the valid token; 0 if the team does not exist
+	Len        uint32 // of the whole timeline
+	Entries    []Entry
+}
+
+func (t *Tail) code(c *codec) {
+	unsigned(c, &t.Generation)
+	unsigned(c, &t.Len)
+	values(c, &t.Entries, anyLength)
+}
+
+// Tail returns at most limit entries that follow position after.
+func (q Reader) Tail(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int) (Tail, error) {
+	_, t, err := q.lookup(hunt, inc, id, 0)
+	if fsm.KindOf(err) == fsm.NotFound {
+		return Tail{}, nil
+	}
+	if err != nil {
+		return Tail{}, err
+	}
+	entries, err := q.Timeline(hunt, inc, id, after, limit)
+	return Tail{Generation: t.generation, Len: uint32(t.journal.Len()), Entries: entries}, err
+}

@@ -1,0 +1,183 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"time"
+
+	"cairn/cluster/game"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/httpapi/rest"
+)
+
+const (
+	// keepAliveInterval is the time between comments, which keep proxies from closing a quiet
+	// stream and let clients detect a dead one.
+	keepAliveInterval = 15 * time.Second
+	// A client reconnects after minRetry plus up to retryJitter, so that the streams of a failed
+	// node do not all arrive at once.
+	minRetry, retryJitter = 500 * time.Millisecond, 2 * time.Second
+)
+
+func eventRoutes(a *api) []route {
+	const hunt = "/v1/hunts/{hunt}"
+	return []route{
+		{
+			method: "GET", path: hunt + "/events", access: readHunt,
+			summary: "Stream server-sent events: hunt, leaderboard, notice and reset; team for a team; submission for organizers",
+			query:   []string{"last_event_id"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: a.getEvents,
+			events: []any{rest.HuntEvent{}, rest.SubmissionEvent{}},
+		},
+		{
+			method: "POST", path: hunt + "/notices", access: organize, summary: "Send a notice to all teams, to some, or to those that have a clue",
+			headers: keyed, in: rest.NewNotice{}, maxBody: maxNoticeBody, out: rest.Notice{}, status: ok201, fresh: true, handle: postNotice,
+		},
+		{
+			method: "GET", path: hunt + "/notices", access: readHunt, summary: "List the notices that the caller may see, oldest first",
+			out: rest.Notices{}, status: ok200, fresh: true, handle: getNotices,
+		},
+		{
+			method: "GET", path: hunt + "/leaderboard/history", access: readHunt, summary: "Get the leading teams' scores over time",
+			query: []string{"top", "division"}, headers: []string{"If-None-Match"},
+			out: rest.History{}, status: []int{http.StatusOK, http.StatusNotModified}, handle: getHistory,
+		},
+	}
+}
+
+// getEvents serves a stream in the format of the HTML standard's "Server-sent events". An error
+// before the response begins has its usual status. Afterwards the stream just ends, and the
+// client learns the reason when it reconnects.
+func (a *api) getEvents(c *call) error {
+	release, err := a.events.admit(c, a.limits.network(c))
+	if err != nil {
+		return err
+	}
+	defer release()
+	// A browser that reconnects sends the header along with the original, older parameter.
+	stream, err := c.session.Events().Open(c.ctx, cmp.Or(c.r.Header.Get("Last-Event-ID"), c.r.URL.Query().Get("last_event_id")))
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	c.releaseSlot()
+	h := c.w.Header()
+	h["Content-Type"] = eventStreamType
+	h["Cache-Control"] = noTransform
+	h["X-Accel-Buffering"] = noBuffering
+	c.w.WriteHeader(http.StatusOK)
+	if c.r.Method == http.MethodHead {
+		return nil
+	}
+	c.opened = time.Now()
+	w := &eventWriter{c: c, rc: http.NewResponseController(c.w), stream: stream}
+	if c.principal != nil && c.principal.Role != game.RoleTeam { // the stream checks a team's token itself
+		w.allowed = a.stillValid(c.token)
+	}
+	a.events.ended(c, w.run(c.r.Context()))
+	return nil
+}
+
+var (
+	eventStreamType = []string{"text/event-stream"}
+	noTransform     = []string{"no-store, no-transform"} // compression by a proxy would buffer events
+	noBuffering     = []string{"no"}                     // for nginx
+)
+
+// eventWriter implements game.Sink. Writes are buffered by net/http until flush.
+type eventWriter struct {
+	c       *call
+	rc      *http.ResponseController
+	stream  *game.Stream
+	allowed func(context.Context) error // checks an organizer's token; nil for other callers
+	dirty   bool                        // there is something to flush
+	err     error                       // of the first failed write
+}
+
+// run sends events until the stream must end, and returns why.
+func (w *eventWriter) run(ctx context.Context) error {
+	_ = w.rc.SetReadDeadline(time.Time{}) // its expiry would cancel the request; fails only in tests
+	keepAlive := time.NewTicker(keepAliveInterval)
+	defer keepAlive.Stop()
+	w.keepAlive()
+	w.write(fmt.Appendf(nil, "retry: %d\n\n", (minRetry + rand.N(retryJitter)).Milliseconds()))
+	for {
+		if err := w.poll(ctx); err != nil {
+			return err
+		}
+		select {
+		case <-w.stream.Ready():
+		case <-keepAlive.C:
+			w.keepAlive()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func (w *eventWriter) poll(ctx context.Context) error {
+	if w.allowed != nil {
+		ctx, cancel := context.WithTimeout(ctx, DefaultTimeout)
+		defer cancel()
+		if err := w.allowed(ctx); err != nil {
+			return err
+		}
+	}
+	err := w.stream.Poll(ctx, w)
+	return cmp.Or(w.err, err)
+}
+
+var comment = []byte(":\n\n")
+
+// keepAlive sends a comment and renews the write deadline. A client that stops reading blocks a
+// write, and is therefore dropped within writeTimeout. A deadline per write would be more precise,
+// but costs a message to the connection's goroutine in HTTP/2.
+func (w *eventWriter) keepAlive() {
+	if err := w.rc.SetWriteDeadline(time.Now().Add(writeTimeout)); !errors.Is(err, http.ErrNotSupported) {
+		w.err = cmp.Or(w.err, err)
+	}
+	w.write(comment)
+}
+
+func (w *eventWriter) write(b []byte) {
+	if w.dirty = true; w.err == nil {
+		_, w.err = w.c.w.Write(b)
+	}
+}
+
+func (w *eventWriter) Flush() {
+	if w.dirty && w.err == nil {
+		w.dirty, w.err = false, w.rc.Flush()
+	}
+}
+
+// send writes an event with the stream's position as its id. JSON contains no line break.
+func (w *eventWriter) send(kind string, data any) {
+	b := fmt.Appendf(make([]byte, 0, 320), "event: %s\nid: %s\ndata: ", kind, w.stream.Position())
+	w.write(append(appendJSON(b, data), "\n\n"...))
+}
+
+func (w *eventWriter) Reset()                { w.send(rest.EventReset, struct{}{}) }
+func (w *eventWriter) Team(e *fsmgame.Entry) { w.send(rest.EventTeam, restEvent(e)) }
+func (w *eventWriter) Notice(n *game.Notice) { w.send(rest.EventNotice, restNotice(n)) }
+
+func (w *eventWriter) Hunt(version uint64, state string) {
+	w.send(rest.EventHunt, rest.HuntEvent{Version: version, State: state})
+}
+
+func (w *eventWriter) Submission(team fsm.TeamID, e *fsmgame.Entry) {
+	w.send(rest.EventSubmission, rest.SubmissionEvent{Team: team, Event: restEvent(e)})
+}
+
+// Leaderboard writes bytes that all streams share. They have no id, so the client keeps the last one.
+func (w *eventWriter) Leaderboard(page *game.LeaderboardPage) {
+	b := encodedBoardOf(page.Board)
+	b.eventOnce.Do(func() { // the body ends with a line break
+		b.event = fmt.Appendf(nil, "event: %s\ndata: %s\n", rest.EventLeaderboard, b.encode(page, listing{}))
+	})
+	w.write(b.event)
+}

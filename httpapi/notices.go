@@ -1,0 +1,43 @@
+package httpapi
+
+import (
+	"net/http"
+	"strconv"
+
+	"cairn/cluster/game"
+	"cairn/httpapi/rest"
+)
+
+// maxNoticeBody fits the longest notice with every character escaped.
+const maxNoticeBody = 64 << 10
+
+func postNotice(c *call) error {
+	key, err := c.idempotencyKey()
+	if err != nil {
+		return err
+	}
+	var in rest.NewNotice
+	if err := c.decodeBody(&in); err != nil {
+		return err
+	}
+	n, created, err := c.session.Events().SendNotice(c.ctx, key, game.Notice{Text: in.Text, Clue: in.Clue, Teams: in.Teams})
+	if err != nil {
+		return err
+	}
+	if created {
+		return c.write(http.StatusCreated, restNotice(n))
+	}
+	return c.write(http.StatusOK, restNotice(n))
+}
+
+func getNotices(c *call) error {
+	list, err := c.session.Events().Notices(c.ctx)
+	if err != nil {
+		return err
+	}
+	return c.write(http.StatusOK, rest.Notices{Notices: convert(list, restNotice)})
+}
+
+func restNotice(n *game.Notice) rest.Notice {
+	return rest.Notice{ID: strconv.Itoa(n.ID), At: n.At, Text: n.Text, Clue: n.Clue, Teams: n.Teams}
+}
