@@ -2,12 +2,21 @@
 
 import createClient from 'openapi-fetch';
 import type { Problem } from './model';
+import { Cell } from './observable';
 import { prefix } from './page';
 import type { paths } from './schema';
 import { serverClock } from './time';
 
 /** Longer than the server's own timeout of 10 s, so that the server's error arrives first. */
 export const REQUEST_TIMEOUT = 15_000;
+
+export const baseUrl = (globalThis.location?.origin ?? 'http://localhost') + prefix;
+
+/** Whether the last attempt to reach a node succeeded. It is undefined before the first. */
+export const reachable = new Cell<boolean | undefined>(undefined);
+
+/** The codes that may mean that the session has ended, or has become another team's. */
+export const SESSION_ERRORS = ['unauthenticated', 'forbidden', 'not_found'];
 
 /** A failed request. Its code is one of the API's, or "offline" if no response came from a Cairn node. */
 export class ApiError extends Error {
@@ -43,15 +52,21 @@ async function send(request: Request, timeout: number): Promise<Response> {
     const response = await fetch(request, { signal: abort.signal, redirect: 'error', cache: 'no-store' });
     const received = Date.now();
     if (response.status === 204) return response;
+    if (response.status === 413 && !response.headers.get('Content-Type')?.includes('problem')) {
+      // A proxy's limit would reject every retry.
+      throw new ApiError({ type: 'about:blank', title: 'Too large', status: 413, code: 'too_large' });
+    }
     const type = response.headers.get('Content-Type') ?? '';
     if (!type.startsWith(response.ok ? 'application/json' : 'application/problem+json')) throw new Error(type);
     const text = await response.text();
     const body = JSON.parse(text) as Problem;
     if (!response.ok && !body.type.startsWith('urn:cairn:')) throw new Error(body.type);
     serverClock.observe(response.headers.get('Date'), sent, received);
+    reachable.set(true);
     if (!response.ok) throw new ApiError(body);
     return new Response(text, { status: response.status });
   } catch (error) {
+    if (!(error instanceof ApiError)) reachable.set(false);
     throw asApiError(error);
   } finally {
     clearTimeout(timer);
@@ -65,7 +80,7 @@ export function withTimeout(timeout: number) {
 
 /** Its methods reject with an ApiError unless the request succeeded. */
 export const api = createClient<paths>({
-  baseUrl: (globalThis.location?.origin ?? 'http://localhost') + prefix,
+  baseUrl,
   ...withTimeout(REQUEST_TIMEOUT),
 });
 

@@ -1,22 +1,40 @@
-/** The data layer, as screens use it. */
+/** The data layer, as the player app's screens use it. */
 
-import type { Connection, Game, GameState, History, Leaderboard, Live, OutboxState } from './model';
+import { api, body } from './api';
+import { PlayerGame } from './game';
+import { pageLifetime, pageStream, useObservable, useQuery } from './live';
+import type { Game, GameState, Live, OutboxState } from './model';
+import { huntId } from './page';
 
 export { ApiError, asApiError } from './api';
+export { useConnection, useHistory, useLeaderboard, useNow } from './live';
 export type * from './model';
 export { huntId, huntPath, mediaUrl, prefix, shareUrl } from './page';
 export { serverClock } from './time';
 
-/** Returns the page's Game. The first call starts it, and registers the service worker. */
-export declare function useGame(): Game;
-export declare function useGameState(): GameState;
-export declare function useOutbox(): OutboxState;
-export declare function useConnection(): Connection;
-/** Returns the server's time in milliseconds, and renders again every interval. */
-export declare function useNow(interval?: number): number;
-/** Returns the first rows of the leaderboard (default 100), including teams without a solve. */
-export declare function useLeaderboard(options?: { division?: string; size?: number }): Live<Leaderboard>;
-/** Returns the scores over time of the top ten. */
-export declare function useHistory(division?: string): Live<History>;
+let game: Game | undefined;
+
+/** Returns the page's Game. The first call starts it. */
+export function useGame(): Game {
+  return (game ??= new PlayerGame(huntId, pageStream(), pageLifetime));
+}
+
+export function useGameState(): GameState {
+  return useObservable(useGame().state);
+}
+
+export function useOutbox(): OutboxState {
+  return useObservable(useGame().outbox);
+}
+
 /** Returns the team's overall rank. The data is absent while the team is not ranked. */
-export declare function useRank(): Live<number | undefined>;
+export function useRank(): Live<number | undefined> {
+  const { team } = useGameState();
+  const params = { path: { hunt: huntId, team: team?.id ?? '' }, query: { rank: true } };
+  return useQuery(params.path.team, {
+    read: async () => team && (await body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params }))).rank,
+    changedBy: 'leaderboard',
+    // A rank is counted on every partition.
+    spacing: 5000,
+  });
+}

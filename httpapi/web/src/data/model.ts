@@ -95,7 +95,7 @@ export interface Game {
 
   /** Returns the team that a join code belongs to, without joining. */
   previewJoin(code: string): Promise<Pick<Team, 'id' | 'name'>>;
-  /** Joins a team, and resolves once its state is loaded. */
+  /** Joins a team, and resolves once its state is loaded. The error is no_cookie if the browser blocks cookies. */
   join(code: string, player: string): Promise<void>;
   /** Creates a team in a hunt with open registration, and joins it. */
   register(team: { name: string; division?: string; registration_code?: string }, player: string): Promise<void>;

@@ -11,7 +11,10 @@ export const prefix = meta('prefix');
 export const huntId = meta('hunt');
 
 /** The origin of map tiles that the page's Content-Security-Policy allows, or "". */
-export const tileOrigin = meta('tiles');
+const tileOrigin = meta('tiles');
+
+/** The files of the player app, including those that it loads on demand. */
+export const assets = meta('assets').split(' ');
 
 /** Returns the path of a hunt's player app. The server answers every path below it with the same page. */
 export function huntPath(hunt = huntId): string {
@@ -26,4 +29,25 @@ export function mediaUrl(id: string, hunt = huntId): string {
 /** Returns the absolute URL of the player app, for QR codes and links that are shared. */
 export function shareUrl(hunt: { id: string; url?: string }): string {
   return hunt.url ?? location.origin + huntPath(hunt.id);
+}
+
+/**
+ * Reports whether the page's policy allows a URL template of tiles. The policy is fixed when the page loads, so it
+ * lacks the origin after a team joins a private hunt, and after an organizer changes it. The page is then reloaded if
+ * it may be, once for each origin.
+ */
+export function allowTiles(tiles: string | undefined, mayReload: boolean): boolean {
+  if (!tiles) return true;
+  const { origin } = new URL(tiles);
+  if (origin === location.origin || (tileOrigin && origin === new URL(tileOrigin).origin)) return true;
+  try {
+    const key = `cairn reloaded ${huntPath()} ${origin}`;
+    if (mayReload && !sessionStorage.getItem(key)) {
+      sessionStorage.setItem(key, 'true');
+      location.reload();
+    }
+  } catch {
+    // Without storage, a reload could repeat for ever.
+  }
+  return false;
 }

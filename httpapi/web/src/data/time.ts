@@ -19,6 +19,11 @@ export class ServerClock {
     return Date.now() + this.offset;
   }
 
+  /** Returns a time that the server's clock has reached. Before the first response it allows for 5 s of error. */
+  earliest(): number {
+    return Date.now() + Math.max(this.low, this.offset - RESOLUTION * 5);
+  }
+
   /** Records the Date header of a response. The times are local. */
   observe(header: string | null, sent: number, received: number): void {
     const date = Date.parse(header ?? '');

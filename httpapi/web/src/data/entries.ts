@@ -1,0 +1,126 @@
+/** The storage of one team's outbox. */
+
+import type { IDBPDatabase } from 'idb';
+import type { Entry } from './model';
+import { withDatabase } from './storage';
+
+/** An entry with what is needed to send it. Its photo is stored apart, so that listing entries stays cheap. */
+export interface StoredEntry extends Entry {
+  /** Identifies the hunt and the team that made the guess. */
+  owner: string;
+  /** Increases with each guess. */
+  order: number;
+  player: string;
+  hasPhoto: boolean;
+  /** The id of the photo, once it is uploaded. */
+  media?: string;
+  /** Whether its outcome can depend on earlier guesses at other clues. */
+  dependent: boolean;
+  /** Once it met a cooldown: the order of the newest entry at that time. */
+  heldThrough?: number;
+}
+
+/** Safari cannot store a Blob in private browsing. */
+type StoredPhoto = { type: string; bytes: ArrayBuffer };
+
+/** Entries are kept in IndexedDB, which all tabs share. Those that it cannot take are kept in this tab's memory. */
+export class EntryTable {
+  /** What this tab last read or wrote. */
+  private entries = new Map<string, StoredEntry>();
+  /** The keys whose entry in memory is newer than that in the database. */
+  private readonly unsaved = new Set<string>();
+  private readonly photos = new Map<string, Blob>();
+  private available = true;
+  private queue: Promise<unknown> = Promise.resolve();
+
+  constructor(private readonly owner: string) {}
+
+  get durable(): boolean {
+    return this.available && this.unsaved.size === 0;
+  }
+
+  /** Returns the entries in order, with their photos. */
+  list(): Promise<StoredEntry[]> {
+    return this.serially(async () => {
+      await this.load();
+      const entries = [...this.entries.values()].sort((a, b) => a.order - b.order);
+      return entries.map((e) => (e.hasPhoto ? { ...e, guess: { ...e.guess, photo: this.photos.get(e.key) } } : e));
+    });
+  }
+
+  /** Adds an entry after all others. It resolves once the entry is on disk, or known not to be. */
+  add(fields: Omit<StoredEntry, 'owner' | 'order' | 'hasPhoto'>): Promise<void> {
+    return this.serially(async () => {
+      await this.load();
+      const { photo, ...guess } = fields.guess;
+      const order = Math.max(Date.now(), ...[...this.entries.values()].map((e) => e.order + 1));
+      const entry: StoredEntry = { ...fields, guess, owner: this.owner, order, hasPhoto: !!photo };
+      this.entries.set(entry.key, entry);
+      if (photo) this.photos.set(entry.key, photo);
+      await this.write(entry.key, async (db) => {
+        const stored: StoredPhoto | undefined = photo && { type: photo.type, bytes: await photo.arrayBuffer() };
+        const tx = db.transaction(['outbox', 'photos'], 'readwrite', { durability: 'strict' });
+        await Promise.all([
+          tx.objectStore('outbox').put(entry),
+          stored && tx.objectStore('photos').put(stored, entry.key),
+          tx.done,
+        ]);
+      });
+    });
+  }
+
+  /** Changes an entry, unless another tab has removed it or has had it accepted. */
+  update(key: string, change: Partial<StoredEntry>): Promise<void> {
+    const apply = (e?: StoredEntry) => (e && e.status !== 'accepted' ? { ...e, ...change } : undefined);
+    return this.serially(async () => {
+      const changed = apply(this.entries.get(key));
+      if (changed) this.entries.set(key, changed);
+      if (!changed || this.unsaved.has(key)) return;
+      await this.write(key, async (db) => {
+        const tx = db.transaction('outbox', 'readwrite');
+        const put = async () => {
+          const stored = apply(await tx.store.get(key));
+          if (stored) await tx.store.put(stored);
+        };
+        await Promise.all([put(), tx.done]);
+      });
+    });
+  }
+
+  remove(key: string): Promise<void> {
+    return this.serially(async () => {
+      this.entries.delete(key);
+      this.unsaved.delete(key);
+      await this.write(key, async (db) => {
+        await db.delete('outbox', key);
+        await db.delete('photos', key);
+      });
+    });
+  }
+
+  private async load(): Promise<void> {
+    try {
+      await withDatabase(async (db) => {
+        const stored: StoredEntry[] = await db.getAllFromIndex('outbox', 'owner', this.owner);
+        for (const { key } of stored.filter((e) => e.hasPhoto && !this.photos.has(e.key))) {
+          const photo: StoredPhoto | undefined = await db.get('photos', key);
+          if (photo) this.photos.set(key, new Blob([photo.bytes], { type: photo.type }));
+        }
+        const unsaved = [...this.entries.values()].filter((e) => this.unsaved.has(e.key));
+        this.entries = new Map([...stored.filter((e) => !this.unsaved.has(e.key)), ...unsaved].map((e) => [e.key, e]));
+      });
+      this.available = true;
+    } catch {
+      this.available = false;
+    }
+    for (const key of this.photos.keys()) if (!this.entries.has(key)) this.photos.delete(key);
+  }
+
+  private async write(key: string, operation: (db: IDBPDatabase) => Promise<void>): Promise<void> {
+    await withDatabase(operation).catch(() => this.unsaved.add(key));
+  }
+
+  private serially<T>(operation: () => Promise<T>): Promise<T> {
+    return (this.queue = this.queue.then(operation, operation)) as Promise<T>;
+  }
+}

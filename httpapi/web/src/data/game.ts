@@ -1,0 +1,203 @@
+/** Connects the store, the event stream and the outbox of the player app. */
+
+import { api, ApiError, asApiError, baseUrl, body, newKey, reachable, SESSION_ERRORS } from './api';
+import { openChannel, sleep } from './browser';
+import type { Game, Guess, OutboxState } from './model';
+import { Cell } from './observable';
+import { keepOffline, mediaOf } from './offline';
+import { Outbox } from './outbox';
+import { allowTiles } from './page';
+import { teamIdentity } from './snapshot';
+import { ALL_PARTS, GameStore } from './store';
+import type { EventStream } from './stream';
+import { backoff } from './task';
+
+/** How often an action that the player waits for is tried before its error is shown. */
+const ACTION_ATTEMPTS = 3;
+
+export class PlayerGame implements Game {
+  readonly state;
+  readonly connection;
+  readonly outbox = new Cell<OutboxState>({ entries: [], durable: true });
+  private readonly store: GameStore;
+  private readonly sessionChanged: (left: boolean) => void;
+  private current?: { identity: string; outbox: Outbox; stop: AbortController };
+  /** The key of each registration that was attempted, so that trying again cannot create a second team. */
+  private readonly registrations = new Map<string, string>();
+  private keptMedia?: string;
+
+  constructor(
+    private readonly hunt: string,
+    private readonly stream: EventStream,
+    private readonly stopped: AbortSignal,
+  ) {
+    this.store = new GameStore(hunt, stopped);
+    this.state = this.store.state;
+    this.connection = stream.connection;
+    this.sessionChanged = openChannel(`cairn session ${baseUrl} ${hunt}`, (left) => void this.reload(left), stopped);
+    this.state.subscribe(() => this.followState());
+    stream.subscribe((update) => {
+      this.store.apply(update);
+      // The end of a pause, an edit or an adjustment may allow a queued guess.
+      const adjusted = update.type === 'team' && update.data.type !== 'submission';
+      if (adjusted || update.type === 'hunt' || update.type === 'reset') {
+        void this.current?.outbox.flush({ cooldowns: update.type !== 'reset' });
+      }
+    });
+    const unsubscribe = reachable.subscribe(() => {
+      this.keptMedia = undefined;
+      if (reachable.get()) void this.current?.outbox.flush();
+    });
+    stopped.addEventListener('abort', () => {
+      unsubscribe();
+      this.current?.stop.abort();
+    });
+    void this.reload();
+  }
+
+  previewJoin = async (code: string) => (await this.postJoin({ code, dry_run: true })).team;
+
+  join = async (code: string, player: string) => {
+    await this.postJoin({ code, player: player || undefined });
+    this.store.setPlayer(player);
+    this.sessionChanged(false);
+    await this.persistently(async () => {
+      await this.reload();
+      if (this.store.error) throw this.store.error;
+    });
+    if (this.state.get().session !== 'joined') {
+      throw new ApiError({ type: 'about:blank', title: 'The browser blocks cookies', status: 0, code: 'no_cookie' });
+    }
+    void this.current?.outbox.flush();
+  };
+
+  register: Game['register'] = async (team, player) => {
+    const key = this.registrations.get(JSON.stringify(team)) ?? newKey();
+    this.registrations.set(JSON.stringify(team), key);
+    const params = { path: { hunt: this.hunt }, header: { 'Idempotency-Key': key } };
+    const created = await this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', { params, body: team })));
+    await this.join(created.team.join_code ?? '', player);
+  };
+
+  leave = async () => {
+    await api.DELETE('/v1/session', { params: { query: { hunt: this.hunt } } });
+    this.sessionChanged(true);
+    await this.reload(true);
+  };
+
+  setPlayer = (player: string) => this.store.setPlayer(player);
+
+  submit = async (guess: Guess) => {
+    if (!this.current) throw new Error('no team has joined');
+    const { clues, player } = this.state.get();
+    const dependent = !guess.clue || clues.some((clue) => clue.id === guess.clue && clue.finish);
+    return this.current.outbox.add(guess, player, dependent);
+  };
+
+  discard = async (key: string) => this.current?.outbox.discard(key);
+
+  start = async () => {
+    await this.act((params, player) =>
+      body(api.POST('/v1/hunts/{hunt}/teams/{team}/start', { params, body: { player } })),
+    );
+  };
+
+  takeHint = (clue: string, hint: string) =>
+    this.act((params, player) =>
+      body(api.POST('/v1/hunts/{hunt}/teams/{team}/hints', { params, body: { clue, hint, player } })),
+    );
+
+  skip = (clue: string) =>
+    this.act((params, player) =>
+      body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: { clue, player } })),
+    );
+
+  refresh = async () => {
+    if (this.connection.get() !== 'live') this.stream.restart();
+    await Promise.all([this.reload(), this.current?.outbox.flush({ cooldowns: true })]);
+  };
+
+  allowTiles = () => {
+    const { entries, durable } = this.outbox.get();
+    const mayReload = !!reachable.get() && (durable || entries.every((entry) => entry.status !== 'queued'));
+    return allowTiles(this.state.get().hunt?.map?.tiles, mayReload);
+  };
+
+  private reload(left = false): Promise<void> {
+    if (left) this.store.forget();
+    return this.store.load(...ALL_PARTS);
+  }
+
+  private postJoin(join: { code: string; player?: string; dry_run?: boolean }) {
+    const params = { path: { hunt: this.hunt } };
+    return this.persistently(() => body(api.POST('/v1/hunts/{hunt}/join', { params, body: join })));
+  }
+
+  /** Sends a command of the team under one idempotency key, and reads its effects. */
+  private async act<T>(
+    send: (
+      params: { path: { hunt: string; team: string }; header: { 'Idempotency-Key': string } },
+      player?: string,
+    ) => Promise<T>,
+  ): Promise<T> {
+    const { team, player } = this.state.get();
+    const params = { path: { hunt: this.hunt, team: team?.id ?? '' }, header: { 'Idempotency-Key': newKey() } };
+    try {
+      const result = await this.persistently(() => send(params, player || undefined));
+      await this.store.load('progress', 'timeline');
+      return result;
+    } catch (error) {
+      void this.store.load(SESSION_ERRORS.includes(asApiError(error).code) ? 'session' : 'progress');
+      throw error;
+    }
+  }
+
+  /** Repeats an idempotent request through a short outage, such as a failover. */
+  private async persistently<T>(request: () => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await request();
+      } catch (error) {
+        const { transient, problem } = asApiError(error);
+        if (!transient || problem.status === 429 || attempt === ACTION_ATTEMPTS || navigator.onLine === false) {
+          throw error;
+        }
+        await sleep(backoff(attempt), this.stopped);
+      }
+    }
+  }
+
+  private followState(): void {
+    const state = this.state.get();
+    const identity = teamIdentity(state.team);
+    if (identity !== this.current?.identity) this.openOutbox(identity);
+    this.stream.follow(state.session === 'joined' ? identity : undefined);
+
+    const media = mediaOf(state);
+    if (media.join() !== this.keptMedia) keepOffline(media);
+    this.keptMedia = media.join();
+  }
+
+  private openOutbox(identity: string | undefined): void {
+    this.current?.stop.abort();
+    this.current = undefined;
+    this.outbox.set({ entries: [], durable: true });
+    if (identity === undefined) return;
+    const stop = new AbortController();
+    const outbox = new Outbox({
+      hunt: this.hunt,
+      team: this.state.get().team!.id,
+      owner: `${baseUrl} ${this.hunt} ${identity}`,
+      stopped: stop.signal,
+      // With a live stream, the event brings the timeline's entry.
+      settled: () =>
+        void this.store.load(...(this.connection.get() === 'live' ? [] : ['timeline' as const]), 'progress'),
+      verifySession: async () => {
+        await this.store.load('session', 'progress');
+        return this.store.error ? undefined : !stop.signal.aborted && this.state.get().session === 'joined';
+      },
+    });
+    outbox.state.subscribe(() => stop.signal.aborted || this.outbox.set(outbox.state.get()));
+    this.current = { identity, outbox, stop };
+  }
+}

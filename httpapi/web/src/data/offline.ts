@@ -1,0 +1,33 @@
+/** The page's side of the service worker, which exists only in a secure context. */
+
+import type { Keep } from '../worker/sw';
+import type { GameState } from './model';
+import { assets, huntId, prefix } from './page';
+
+/** Returns the ids of the uploaded files that a state refers to, those that matter most for play first. */
+export function mediaOf({ hunt, clues, rounds, notices }: GameState): string[] {
+  const texts = [
+    ...clues.flatMap((clue) => [clue.prompt, ...clue.hints.map((hint) => hint.text), clue.solution]),
+    ...rounds.map((round) => round.description),
+    ...notices.map((notice) => notice.text),
+    hunt?.description,
+  ];
+  const ids = [
+    ...texts.flatMap((text) => text?.match(/media:[0-9a-f]{64}/g) ?? []).map((link) => link.slice('media:'.length)),
+    hunt?.map?.image,
+    hunt?.map?.pmtiles,
+    ...clues.flatMap((clue) => clue.files?.map((file) => file.media) ?? []),
+  ];
+  return [...new Set(ids.filter((id) => id !== undefined))];
+}
+
+let registered: Promise<ServiceWorkerRegistration> | undefined;
+
+/** Asks the service worker to keep the app and exactly these uploaded files for offline use. */
+export function keepOffline(media: string[]): void {
+  const workers = globalThis.navigator?.serviceWorker;
+  if (!workers) return;
+  registered ??= workers.register(`${prefix}/sw.js`).then(() => workers.ready);
+  const message: Keep = { hunt: huntId, assets, media };
+  registered.then(({ active }) => active?.postMessage(message)).catch(() => (registered = undefined));
+}

@@ -1,0 +1,38 @@
+/** The pages' IndexedDB database. */
+
+import { openDB, type IDBPDatabase } from 'idb';
+
+/** Some versions of Safari never answer a request to open a database. */
+const OPEN_TIMEOUT = 3000;
+
+let connection: Promise<IDBPDatabase> | undefined;
+
+function open(): Promise<IDBPDatabase> {
+  return new Promise((resolve, reject) => {
+    setTimeout(reject, OPEN_TIMEOUT, new Error('IndexedDB did not open'));
+    const opening = openDB('cairn', 1, {
+      upgrade(db) {
+        db.createObjectStore('state');
+        db.createObjectStore('photos');
+        db.createObjectStore('outbox', { keyPath: 'key' }).createIndex('owner', 'owner');
+      },
+      // A newer build in another tab needs to upgrade the schema.
+      blocking: () => void opening.then((db) => db.close()),
+    });
+    opening.then(resolve, reject);
+  });
+}
+
+/**
+ * Runs an operation that is safe to repeat. It rejects if storage is unavailable or full. iOS closes the connections of
+ * pages in the background, so after a failure it tries once more on a new connection.
+ */
+export async function withDatabase<T>(operation: (db: IDBPDatabase) => Promise<T>): Promise<T> {
+  const db = await (connection ??= open());
+  try {
+    return await operation(db);
+  } catch {
+    db.close();
+    return operation(await (connection = open()));
+  }
+}
