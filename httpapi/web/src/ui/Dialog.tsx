@@ -1,0 +1,69 @@
+import { X } from 'lucide-react'
+import { useId, useLayoutEffect, useRef, type ReactNode } from 'react'
+import { t } from '../i18n'
+import { Button, IconButton } from './Button'
+import './surfaces.css'
+
+interface Props {
+  title: string
+  /** Fills the screen. Otherwise the dialog is a bottom sheet on phones. */
+  full?: boolean
+  onClose: () => void
+  children: ReactNode
+}
+
+/** A modal dialog that is open while it is mounted. Escape, Android's back gesture and the backdrop close it. */
+export function Dialog({ title, full, onClose, children }: Props) {
+  const ref = useRef<HTMLDialogElement>(null)
+  const id = useId()
+  // A layout effect closes the dialog while it is still in the document, which restores the focus.
+  useLayoutEffect(() => {
+    const dialog = ref.current
+    dialog?.showModal()
+    return () => dialog?.close()
+  }, [])
+  return (
+    <dialog
+      ref={ref}
+      className={full ? 'dialog full' : 'dialog'}
+      aria-labelledby={id}
+      onClose={(event) => event.target === ref.current && !ref.current.open && onClose()}
+      onClick={(event) => event.target === ref.current && onClose()}
+    >
+      <div className="dialog-body stack">
+        <div className="row">
+          <h2 id={id} className="grow">
+            {title}
+          </h2>
+          <IconButton variant="quiet" icon={X} label={t.common.close} onClick={onClose} />
+        </div>
+        {children}
+      </div>
+    </dialog>
+  )
+}
+
+interface ConfirmProps extends Omit<Props, 'full'> {
+  action: string
+  danger?: boolean
+  onConfirm: () => void
+}
+
+/** Asks for a second tap before an action that cannot be undone. It closes before the action runs. */
+export function Confirm({ title, action, danger, onConfirm, onClose, children }: ConfirmProps) {
+  function confirm() {
+    onClose()
+    onConfirm()
+  }
+  return (
+    <Dialog title={title} onClose={onClose}>
+      {children}
+      <div className="stack tight">
+        <Button variant={danger ? 'danger' : 'primary'} onClick={confirm}>
+          {action}
+        </Button>
+        <Button onClick={onClose}>{t.common.cancel}</Button>
+      </div>
+    </Dialog>
+  )
+}

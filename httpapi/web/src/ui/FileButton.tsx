@@ -1,0 +1,30 @@
+import { useRef, type ComponentProps } from 'react'
+import { Button } from './Button'
+
+interface Props extends ComponentProps<typeof Button> {
+  /** Opens the rear camera of a phone instead of its gallery. */
+  capture?: boolean
+  onFile: (file: File) => void
+}
+
+/** A button that asks for a picture file. */
+export function FileButton({ capture, onFile, ...rest }: Props) {
+  const input = useRef<HTMLInputElement>(null)
+  return (
+    <>
+      <Button {...rest} onClick={() => input.current?.click()} />
+      <input
+        ref={input}
+        hidden
+        type="file"
+        accept="image/*"
+        capture={capture ? 'environment' : undefined}
+        onChange={({ target }) => {
+          const file = target.files?.[0]
+          target.value = '' // so that the same file can be chosen again
+          if (file) onFile(file)
+        }}
+      />
+    </>
+  )
+}
