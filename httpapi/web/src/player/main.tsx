@@ -1,3 +1,11 @@
+import '../ui/base.css';
 import { createRoot } from 'react-dom/client';
+import { applyLanguage } from '../i18n';
+import { App } from './App';
+import { startRouter } from './router';
+import { applyTheme } from './theme';
 
-createRoot(document.getElementById('root')!).render(<main />);
+applyLanguage();
+applyTheme();
+startRouter();
+createRoot(document.getElementById('root')!).render(<App />);

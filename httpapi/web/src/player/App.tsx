@@ -1,0 +1,62 @@
+import { lazy } from 'react';
+import { mediaUrl, useGameState } from '../data';
+import { MediaUrl } from '../ui/Markdown';
+import { ClueList } from './clues/ClueList';
+import { ClueScreen } from './clues/ClueScreen';
+import { Boundary } from './frame/Boundary';
+import { Frame } from './frame/Frame';
+import { Connecting, Join } from './join/Join';
+import { openedCodes, usePath } from './router';
+import { Leaderboard } from './screens/Leaderboard';
+import { Lobby } from './screens/Lobby';
+import { Messages } from './screens/Messages';
+import { Results } from './screens/Results';
+import { Station } from './screens/Station';
+import { TeamScreen } from './screens/TeamScreen';
+import { useCell } from './storage';
+import { usePlay } from './usePlay';
+
+const MapScreen = lazy(() => import('./map/MapScreen'));
+
+export function App() {
+  return (
+    <MediaUrl value={mediaUrl}>
+      <Boundary>
+        <Session />
+      </Boundary>
+    </MediaUrl>
+  );
+}
+
+function Session() {
+  const { session, hunt, team } = useGameState();
+  const [joinCode] = useCell(openedCodes.join);
+  const path = usePath();
+  if (session === 'loading') return <Connecting />;
+  if (session !== 'joined' || !hunt || !team || (path === 'join' && joinCode)) return <Join key={joinCode} />;
+  return (
+    <Frame key={team.id}>
+      <Screen path={path} />
+    </Frame>
+  );
+}
+
+function Screen({ path }: { path: string }) {
+  const { phase } = usePlay();
+  const [section, id] = path.split('/');
+  if (section === 'clues' && id) return <ClueScreen id={id} />;
+  switch (section) {
+    case 'c':
+      return <Station />;
+    case 'map':
+      return <MapScreen focus={id} />;
+    case 'leaderboard':
+      return <Leaderboard />;
+    case 'messages':
+      return <Messages />;
+    case 'team':
+      return <TeamScreen />;
+    default:
+      return phase === 'lobby' ? <Lobby /> : phase === 'ended' ? <Results /> : <ClueList />;
+  }
+}

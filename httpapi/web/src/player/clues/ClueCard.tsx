@@ -1,0 +1,110 @@
+import {
+  Camera,
+  Check,
+  Crosshair,
+  Flag,
+  Hash,
+  Hourglass,
+  ListChecks,
+  Lock,
+  MapPin,
+  Puzzle,
+  QrCode,
+  SkipForward,
+  UserCheck,
+  type LucideIcon,
+} from 'lucide-react';
+import type { Clue, Position } from '../../data';
+import { format, t } from '../../i18n';
+import { Chip, type Tone } from '../../ui/Callout';
+import { useEntries } from '../guess/entries';
+import { Link, usePath } from '../router';
+import { useTeamValue } from '../storage';
+import { usePlay } from '../usePlay';
+import './clues.css';
+import { Direction } from './Direction';
+import { isOpen, placeOf, solvers } from './summary';
+
+const kindIcons = {
+  text: Puzzle,
+  number: Hash,
+  choice: ListChecks,
+  geo: MapPin,
+  coordinates: Crosshair,
+  code: QrCode,
+  photo: Camera,
+  staff: UserCheck,
+};
+
+/** Returns the icon and the color that stand for a clue's state or, while it is open, its kind. */
+export function clueStyle(clue: Clue): { icon: LucideIcon; tone: Tone } {
+  if (isOpen(clue)) return { icon: clue.finish ? Flag : kindIcons[clue.kinds[0] ?? 'text'], tone: 'accent' };
+  if (clue.state === 'solved') return { icon: Check, tone: 'good' };
+  if (clue.state === 'pending') return { icon: Hourglass, tone: 'info' };
+  return { icon: clue.state === 'skipped' ? SkipForward : Lock, tone: 'neutral' };
+}
+
+export function kindLabel(clue: Clue): string {
+  return clue.kinds.map((kind) => t.clues.kinds[kind]).join(' / ');
+}
+
+/** Returns the ids of the clues that this phone has shown. */
+export function useSeenClues() {
+  return useTeamValue<string[]>('seen', []);
+}
+
+/** A list of links to clues. With a position, open clues show the way to their place. */
+export function ClueCards({ clues, position }: { clues: Clue[]; position?: Position }) {
+  const { timeline, clues: all } = usePlay();
+  const [seen] = useSeenClues();
+  const path = usePath();
+  const solver = solvers(timeline);
+  const queued = new Set(useEntries().flatMap((entry) => (entry.status === 'queued' ? [entry.clue] : [])));
+  // The clues that the team had from the start are not marked as new.
+  const start = Math.min(...all.map((clue) => Date.parse(clue.unlocked_at ?? '') || 0));
+  const isNew = (clue: Clue) => Date.parse(clue.unlocked_at ?? '') > start && !seen.includes(clue.id);
+
+  return (
+    <ul className="plain clue-cards">
+      {clues.map((clue) => {
+        const { icon: Icon, tone } = clueStyle(clue);
+        const to = `clues/${clue.id}`;
+        return (
+          <li key={clue.id}>
+            <Link to={to} className="clue-card" data-open={isOpen(clue)} aria-current={to === path ? 'page' : undefined}>
+              <span className={`stone tone-${tone}`}>
+                <Icon />
+              </span>
+              <span className="grow">
+                <bdi className="clue-card-title">{clue.title}</bdi>
+                <span className="facts">
+                  {isOpen(clue) && queued.has(clue.id) && <Chip tone="warn">{t.clues.states.queued}</Chip>}
+                  {isOpen(clue) && isNew(clue) && <Chip tone="accent">{t.clues.states.new}</Chip>}
+                  <Facts clue={clue} position={position} solver={solver.get(clue.id)} />
+                </span>
+              </span>
+              {clue.points > 0 && (
+                <span className="clue-card-points">
+                  <strong>{format.number(clue.points)}</strong> {t.common.pointsUnit(clue.points)}
+                </span>
+              )}
+            </Link>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+function Facts({ clue, position, solver }: { clue: Clue; position?: Position; solver?: string }) {
+  if (clue.state === 'solved' && solver) return <span>{t.clues.solvedBy(solver)}</span>;
+  if (!isOpen(clue)) return <span>{t.clues.states[clue.state === 'open' ? 'exhausted' : clue.state]}</span>;
+  const place = placeOf(clue);
+  return (
+    <>
+      {clue.finish && <Chip tone="info">{t.clues.finish}</Chip>}
+      <span>{clue.parts ? t.clues.parts(clue.parts.found, clue.parts.needed) : kindLabel(clue)}</span>
+      {place && position && <Direction from={position} to={place} />}
+    </>
+  );
+}

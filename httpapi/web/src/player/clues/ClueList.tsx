@@ -1,0 +1,104 @@
+import { Compass, Lock, SearchX } from 'lucide-react';
+import { useState } from 'react';
+import type { Position } from '../../data';
+import { t } from '../../i18n';
+import { Empty } from '../../ui/Empty';
+import { Field } from '../../ui/Field';
+import { Markdown } from '../../ui/Markdown';
+import { Progress } from '../../ui/Progress';
+import { usePosition } from '../device/position';
+import { Title } from '../frame/Title';
+import { CodeBox } from '../guess/CodeBox';
+import { usePlay } from '../usePlay';
+import { ClueCards } from './ClueCard';
+import { groupByRound, isOpen, matches, placeOf, type Group } from './summary';
+
+/** Longer lists get a search field. */
+const SEARCH_FROM = 15;
+
+export function ClueList() {
+  const { hunt, team, timeline } = usePlay();
+  const begun = timeline.some((event) => event.type === 'submission');
+  return (
+    <div className="page wide">
+      <div className="list-head">
+        <div className="stack tight">
+          <p className="eyebrow muted">
+            <bdi>{team.name}</bdi>
+          </p>
+          <Title>{hunt.title}</Title>
+          {hunt.description && !begun && (
+            <details className="disclosure">
+              <summary>{t.lobby.about}</summary>
+              <Markdown text={hunt.description} />
+            </details>
+          )}
+        </div>
+        <CodeBox />
+      </div>
+      <Rounds />
+    </div>
+  );
+}
+
+/** The team's clues by round. The compact form, beside an open clue, has no descriptions. */
+export function Rounds({ compact = false }) {
+  const { clues, rounds } = usePlay();
+  const [query, setQuery] = useState('');
+  const { fix } = usePosition(clues.some((clue) => isOpen(clue) && placeOf(clue)));
+  const groups = groupByRound(
+    clues.filter((clue) => matches(clue, query)),
+    rounds,
+  );
+  if (clues.length === 0) {
+    return (
+      <Empty icon={Compass} title={t.clues.none}>
+        {t.clues.noneHelp}
+      </Empty>
+    );
+  }
+  return (
+    <>
+      {clues.length >= SEARCH_FROM && (
+        <div className="clue-search">
+          <Field verbatim type="search" label={t.clues.search} value={query} onChange={setQuery} />
+        </div>
+      )}
+      {groups.map((group) => (
+        <RoundSection
+          key={group.round?.id ?? ''}
+          {...group}
+          title={group.round?.title ?? (rounds.length > 0 ? t.clues.other : t.tabs.clues)}
+          brief={compact || query !== ''}
+          position={fix}
+        />
+      ))}
+      {groups.length === 0 && <Empty icon={SearchX} title={t.clues.noMatch} />}
+    </>
+  );
+}
+
+function RoundSection({ round, clues, title, brief, position }: Group & { title: string; brief: boolean; position?: Position }) {
+  const solved = round?.solved ?? clues.filter((clue) => clue.state === 'solved').length;
+  const total = round?.total ?? clues.length;
+  const needed = round?.needed && round.needed > solved ? round.needed : undefined;
+  const locked = total - clues.length;
+  return (
+    <section className="round stack">
+      <div className="stack tight">
+        <div className="round-head">
+          <h2 dir="auto">{title}</h2>
+          <span className="muted small">{needed ? t.clues.needed(solved, needed) : t.clues.progress(solved, total)}</span>
+        </div>
+        <Progress value={solved} max={needed ?? total} />
+        {round?.description && !brief && clues.some(isOpen) && <Markdown text={round.description} />}
+      </div>
+      <ClueCards clues={clues} position={position} />
+      {locked > 0 && !brief && (
+        <p className="row muted small">
+          <Lock /> {t.clues.locked(locked)}
+        </p>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,126 @@
+import { ArrowLeft, Download, Flag, Lock, Megaphone, Timer } from 'lucide-react';
+import { useEffect, useSyncExternalStore } from 'react';
+import { mediaUrl, useNow, type Clue } from '../../data';
+import { format, t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Callout, Chip } from '../../ui/Callout';
+import { Markdown } from '../../ui/Markdown';
+import { Title } from '../frame/Title';
+import { Answer } from '../guess/Answer';
+import { Guesses } from '../guess/Guesses';
+import { goBack } from '../router';
+import { usePlay } from '../usePlay';
+import { kindLabel, useSeenClues } from './ClueCard';
+import { Rounds } from './ClueList';
+import { PlacePanel } from './Direction';
+import { Hints } from './Hints';
+import { isOpen, placeOf } from './summary';
+
+const wideScreen = matchMedia('(min-width: 64rem)');
+
+function onResize(listener: () => void) {
+  wideScreen.addEventListener('change', listener);
+  return () => wideScreen.removeEventListener('change', listener);
+}
+
+/** One clue. On a wide screen, the list of clues stays beside it. */
+export function ClueScreen({ id }: { id: string }) {
+  const clue = usePlay().clues.find((clue) => clue.id === id);
+  const wide = useSyncExternalStore(onResize, () => wideScreen.matches);
+  return (
+    <div className="clue-layout">
+      <article key={id} className="page clue">
+        <Button variant="quiet" className="back" onClick={goBack}>
+          <ArrowLeft className="directional" /> {t.common.back}
+        </Button>
+        {clue ? (
+          <ClueBody clue={clue} />
+        ) : (
+          <>
+            <Title>{t.clue.missing}</Title>
+            <Callout tone="neutral" icon={Lock}>
+              {t.clue.missingHelp}
+            </Callout>
+          </>
+        )}
+      </article>
+      {wide && (
+        <nav className="clue-sidebar stack loose" aria-label={t.clues.list}>
+          <Rounds compact />
+        </nav>
+      )}
+    </div>
+  );
+}
+
+function ClueBody({ clue }: { clue: Clue }) {
+  const { notices } = usePlay();
+  const [seen, setSeen] = useSeenClues();
+  useEffect(() => void (seen.includes(clue.id) || setSeen([...seen, clue.id])));
+  const place = placeOf(clue);
+  return (
+    <>
+      <Heading clue={clue} />
+      {notices
+        .filter((notice) => notice.clue === clue.id)
+        .map((notice) => (
+          <Callout key={notice.id} tone="warn" icon={Megaphone} title={t.clue.erratum}>
+            <Markdown text={notice.text} />
+          </Callout>
+        ))}
+      {clue.prompt && <Markdown text={clue.prompt} />}
+      {clue.files && (
+        <ul className="plain row wrap" aria-label={t.clue.files}>
+          {clue.files.map(({ name, media }) => (
+            <li key={name + media}>
+              <a className="button secondary file" href={mediaUrl(media)} download={name}>
+                <Download /> {name}
+              </a>
+            </li>
+          ))}
+        </ul>
+      )}
+      {place && isOpen(clue) && <PlacePanel clue={clue} place={place} />}
+      <Answer clue={clue} />
+      {clue.solution && (
+        <section className="card stack tight">
+          <h2>{t.clue.solution}</h2>
+          <Markdown text={clue.solution} />
+        </section>
+      )}
+      <Guesses clue={clue} />
+      <Hints clue={clue} />
+    </>
+  );
+}
+
+function Heading({ clue }: { clue: Clue }) {
+  const round = usePlay().rounds.find(({ id }) => id === clue.round);
+  return (
+    <header className="stack tight">
+      {round && <p className="eyebrow muted">{round.title}</p>}
+      <Title>{clue.title}</Title>
+      <p className="row wrap">
+        {clue.points > 0 && <Chip tone="accent">{t.common.points(clue.points)}</Chip>}
+        <Chip>{kindLabel(clue)}</Chip>
+        {clue.finish && (
+          <Chip tone="info" icon={Flag}>
+            {t.clues.finish}
+          </Chip>
+        )}
+        {clue.closes_at && isOpen(clue) && <ClosesIn at={clue.closes_at} />}
+        {clue.tags?.map((tag) => (
+          <Chip key={tag}>{tag}</Chip>
+        ))}
+      </p>
+    </header>
+  );
+}
+
+function ClosesIn({ at }: { at: string }) {
+  return (
+    <Chip tone="warn" icon={Timer}>
+      {t.clue.closesIn(format.clock(Date.parse(at) - useNow(1000)))}
+    </Chip>
+  );
+}

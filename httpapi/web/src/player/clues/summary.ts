@@ -1,0 +1,50 @@
+/** What the lists and the map derive from the team's clues. */
+
+import type { Clue, Round, TeamEvent } from '../../data';
+import type { Point } from '../geometry';
+
+/** A pin, or the circle in which to search. The radius is in meters, and 0 for a pin without one. */
+export interface Place extends Point {
+  radius: number;
+  area: boolean;
+}
+
+export function placeOf({ location }: Clue): Place | undefined {
+  if (location?.lat === undefined || location.lon === undefined) return undefined;
+  return { lat: location.lat, lon: location.lon, radius: location.radius_m ?? 0, area: location.show === 'area' };
+}
+
+/** Whether a guess at the clue can still succeed. */
+export function isOpen(clue: Clue): boolean {
+  return clue.state === 'open' && clue.attempts_left !== 0;
+}
+
+export interface Group {
+  /** Absent for the clues that belong to no round. */
+  round?: Round;
+  clues: Clue[];
+}
+
+/** Groups clues by round. Within the organizer's order, open clues come first, and so do rounds that have any. */
+export function groupByRound(clues: Clue[], rounds: Round[]): Group[] {
+  const groups = new Map<string | undefined, Group>(rounds.map((round) => [round.id, { round, clues: [] }]));
+  groups.set(undefined, { clues: [] });
+  for (const clue of openFirst(clues, isOpen)) (groups.get(clue.round) ?? groups.get(undefined))?.clues.push(clue);
+  const shown = [...groups.values()].filter((group) => group.clues.length > 0);
+  return openFirst(shown, (group) => group.clues.some(isOpen));
+}
+
+function openFirst<T>(items: T[], open: (item: T) => boolean): T[] {
+  return [...items.filter(open), ...items.filter((item) => !open(item))];
+}
+
+/** Whether the clue's title or a tag contains the query, ignoring case and accents. */
+export function matches(clue: Clue, query: string): boolean {
+  const fold = (text: string) => text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
+  return [clue.title, ...(clue.tags ?? [])].some((text) => fold(text).includes(fold(query.trim())));
+}
+
+/** Returns the nickname of the player who solved each clue. */
+export function solvers(timeline: TeamEvent[]): Map<string | undefined, string | undefined> {
+  return new Map(timeline.filter((event) => event.verdict === 'correct').map((event) => [event.clue, event.player]));
+}

@@ -1,0 +1,32 @@
+import { useState } from 'react';
+import { asApiError } from '../data';
+import { t } from '../i18n';
+
+/** An error whose message is from the catalog and says what to do. */
+export class UserError extends Error {}
+
+type Messages = Partial<Record<string, string>>;
+
+/** Returns the message for a code of the API. The server's own text is not shown, because it is not translated. */
+export function problemMessage(code = '', overrides: Messages = {}): string {
+  return overrides[code] ?? (t.errors as Messages)[code] ?? t.errors.internal;
+}
+
+/** Tracks an operation that a tap starts. The overrides replace the general messages for some of the API's codes. */
+export function useAction(overrides?: Messages) {
+  const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });
+
+  async function run(operation: () => unknown): Promise<void> {
+    setState({ busy: true });
+    try {
+      await operation();
+      setState({ busy: false });
+    } catch (cause) {
+      const error = cause instanceof UserError ? cause.message : problemMessage(asApiError(cause).code, overrides);
+      setState({ busy: false, error });
+    }
+  }
+  return { ...state, run };
+}
+
+export type Action = ReturnType<typeof useAction>;

@@ -1,0 +1,38 @@
+import { Flag, Hourglass, Pause } from 'lucide-react';
+import { format, t } from '../../i18n';
+import { parseDuration } from '../../i18n/format';
+import { Callout } from '../../ui/Callout';
+import { Link, usePath } from '../router';
+import { usePlay } from '../usePlay';
+
+/** States of the hunt or the team that matter on every screen. */
+export function Banners() {
+  const { hunt, team, clock, phase } = usePlay();
+  const onClue = usePath().startsWith('clues/');
+  const late = hunt.clock?.late_penalty;
+  return (
+    <div className="banners stack tight" aria-live="polite">
+      {team.status === 'disqualified' && (
+        <Callout tone="bad" title={t.banner.disqualified}>
+          {t.banner.disqualifiedHelp}
+        </Callout>
+      )}
+      {phase === 'paused' && (
+        <Callout tone="warn" icon={Pause} title={t.banner.paused}>
+          {hunt.reason && <p dir="auto">{hunt.reason}</p>}
+          <p>{t.banner.pausedHelp}</p>
+        </Callout>
+      )}
+      {clock.state === 'late' && late && (
+        <Callout tone="bad" icon={Hourglass} title={t.banner.late}>
+          {t.banner.lateHelp(t.common.points(late.points), format.duration(parseDuration(late.per)))}
+        </Callout>
+      )}
+      {phase === 'ended' && onClue && (
+        <Callout tone="info" icon={Flag} title={clock.state === 'finished' ? t.banner.finished : t.banner.over}>
+          <Link to="">{t.banner.results}</Link>
+        </Callout>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,26 @@
+import { CloudOff } from 'lucide-react';
+import { Component, Suspense, type ReactNode } from 'react';
+import { t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Empty, Loading } from '../../ui/Empty';
+
+/** Shows progress while lazy code loads, and offers a reload if it cannot be loaded or fails to render. */
+export class Boundary extends Component<{ children: ReactNode }> {
+  state = { failed: false };
+
+  static getDerivedStateFromError() {
+    return { failed: true };
+  }
+
+  render() {
+    if (!this.state.failed) return <Suspense fallback={<Loading />}>{this.props.children}</Suspense>;
+    return (
+      <div className="page" role="alert">
+        <Empty icon={CloudOff} title={t.common.crashed}>
+          {t.common.crashedHelp}
+        </Empty>
+        <Button onClick={() => location.reload()}>{t.common.reload}</Button>
+      </div>
+    );
+  }
+}

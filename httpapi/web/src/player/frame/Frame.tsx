@@ -1,0 +1,39 @@
+import { useRef, type ReactNode } from 'react';
+import { t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Mark } from '../../ui/Mark';
+import { usePath } from '../router';
+import { usePlay } from '../usePlay';
+import { Banners } from './Banners';
+import { Boundary } from './Boundary';
+import { ConnectionButton } from './ConnectionButton';
+import './frame.css';
+import { Score, TimeLeft } from './Status';
+import { Tabs } from './Tabs';
+import { Toasts } from './Toasts';
+
+/** What surrounds every screen of a team: the status bar, the tabs, and news. */
+export function Frame({ children }: { children: ReactNode }) {
+  const { team } = usePlay();
+  const [section] = usePath().split('/');
+  const main = useRef<HTMLElement>(null);
+  return (
+    <>
+      <header className="bar brand">
+        <Button className="skip-link" onClick={() => main.current?.focus()}>
+          {t.tabs.skip}
+        </Button>
+        <Mark />
+        <Tabs />
+        <Score value={team.score} />
+        <TimeLeft />
+        <ConnectionButton />
+      </header>
+      <main ref={main} className="screen" tabIndex={-1}>
+        <Banners />
+        <Boundary key={section}>{children}</Boundary>
+        <Toasts />
+      </main>
+    </>
+  );
+}

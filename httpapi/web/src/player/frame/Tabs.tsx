@@ -1,0 +1,39 @@
+import { Compass, Flag, Map, Megaphone, Tent, Trophy, Users, type LucideIcon } from 'lucide-react';
+import { format, t } from '../../i18n';
+import { placeOf } from '../clues/summary';
+import { Link, usePath } from '../router';
+import { useUnread } from '../screens/Messages';
+import { usePlay } from '../usePlay';
+
+export function Tabs() {
+  const { phase, hunt, clues } = usePlay();
+  const { unread } = useUnread();
+  const [section = ''] = usePath().split('/');
+  const current = ['map', 'leaderboard', 'messages', 'team'].includes(section) ? section : '';
+
+  const tab = (to: string, Icon: LucideIcon, label: string, badge = 0) => (
+    <Link to={to} aria-current={to === current ? 'page' : undefined}>
+      <Icon />
+      {label}
+      {badge > 0 && (
+        <>
+          <span className="badge" aria-hidden="true">
+            {format.number(badge)}
+          </span>
+          <span className="visually-hidden"> {t.tabs.unread(badge)}</span>
+        </>
+      )}
+    </Link>
+  );
+  return (
+    <nav className="tabs" aria-label={t.tabs.label}>
+      {phase === 'lobby' && tab('', Tent, t.tabs.lobby)}
+      {(phase === 'playing' || phase === 'paused') && tab('', Compass, t.tabs.clues)}
+      {phase === 'ended' && tab('', Flag, t.tabs.results)}
+      {(hunt.map || clues.some(placeOf)) && tab('map', Map, t.tabs.map)}
+      {tab('leaderboard', Trophy, t.tabs.leaderboard)}
+      {tab('messages', Megaphone, t.tabs.messages, unread.length)}
+      {tab('team', Users, t.tabs.team)}
+    </nav>
+  );
+}

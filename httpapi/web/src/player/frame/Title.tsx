@@ -1,0 +1,18 @@
+import { useEffect, useRef } from 'react';
+import { useGameState } from '../../data';
+import { t } from '../../i18n';
+
+/** A screen's heading. It names the tab and takes the focus, so that screen readers announce the new screen. */
+export function Title({ children, className }: { children: string; className?: string }) {
+  const ref = useRef<HTMLHeadingElement>(null);
+  const hunt = useGameState().hunt?.title;
+  useEffect(() => ref.current?.focus({ preventScroll: true }), []);
+  useEffect(() => {
+    document.title = hunt && hunt !== children ? t.common.pageTitle(children, hunt) : children;
+  }, [children, hunt]);
+  return (
+    <h1 ref={ref} className={className} tabIndex={-1}>
+      <bdi>{children}</bdi>
+    </h1>
+  );
+}

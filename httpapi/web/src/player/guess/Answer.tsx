@@ -1,0 +1,122 @@
+import { Hourglass, Lock, MapPin, SkipForward, Timer, UserCheck } from 'lucide-react';
+import { Fragment } from 'react';
+import { useNow, type Clue } from '../../data';
+import { format, t } from '../../i18n';
+import { Callout, Chip } from '../../ui/Callout';
+import { Or } from '../../ui/Form';
+import { Progress } from '../../ui/Progress';
+import { isOpen } from '../clues/summary';
+import { usePlay } from '../usePlay';
+import { CheckIn, ChoiceForm, PhotoForm, TextForm } from './controls';
+import { describeGuess, useEntries, type ClueEntry } from './entries';
+import './guess.css';
+import { useSender, type Sender } from './useSender';
+import { Solved, Verdict } from './Verdict';
+
+const controls = [
+  { kinds: ['geo'], Control: CheckIn },
+  { kinds: ['choice'], Control: ChoiceForm },
+  { kinds: ['photo'], Control: PhotoForm },
+  { kinds: ['text', 'number', 'coordinates', 'code'], Control: TextForm },
+];
+
+/** The controls of a clue and the verdict on this phone's last guess, or why the clue takes no guesses. */
+export function Answer({ clue }: { clue: Clue }) {
+  const { phase, timeline } = usePlay();
+  const sender = useSender(clue.id);
+  const entry = useEntries().findLast((entry) => entry.clue === clue.id || entry.key === sender.lastKey);
+  const solved = clue.state === 'solved';
+  const playable = isOpen(clue) && phase !== 'ended';
+
+  /** A verdict is outdated once a teammate or an organizer has changed the clue's state. */
+  function isCurrent({ result, clue: target }: ClueEntry): boolean {
+    if (target !== clue.id) return true;
+    if (solved) return result?.verdict === 'correct';
+    if (clue.state !== 'open') return false;
+    return !result || !timeline.some((event) => event.clue === clue.id && event.adjustment && event.at > result.at);
+  }
+  const current = entry && !sender.preparing && isCurrent(entry) ? entry : undefined;
+
+  return (
+    <section className={playable ? 'card answer' : 'answer'}>
+      {playable ? <Controls clue={clue} sender={sender} /> : <Unplayable clue={clue} />}
+      <Verdict entry={current} on={clue.id}>
+        {solved && !current && <Solved clue={clue} />}
+      </Verdict>
+    </section>
+  );
+}
+
+function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
+  const paused = usePlay().phase === 'paused';
+  const wait = Date.parse(clue.next_attempt_at ?? '') - useNow(1000);
+  const shown = controls.filter(({ kinds }) => clue.kinds.some((kind) => kinds.includes(kind)));
+  const within = clue.location?.required_within_m;
+  return (
+    <div className="stack form">
+      {clue.parts && <Parts clue={clue} {...clue.parts} />}
+      {shown.map(({ kinds, Control }, i) => (
+        <Fragment key={kinds[0]}>
+          {i > 0 && !clue.parts && <Or />}
+          <Control clue={clue} sender={sender} disabled={paused || wait > 0} />
+        </Fragment>
+      ))}
+      {clue.kinds.includes('staff') && (
+        <p className="row">
+          <UserCheck /> {t.clue.staff}
+        </p>
+      )}
+      {!!within && (
+        <p className="row muted small">
+          <MapPin /> {t.clue.nearby(format.distance(within))}
+        </p>
+      )}
+      {(wait > 0 || clue.attempts_left !== undefined) && (
+        <p className="row wrap numeric">
+          {clue.attempts_left !== undefined && (
+            <Chip tone={clue.attempts_left === 1 ? 'bad' : 'neutral'}>{t.clue.attemptsLeft(clue.attempts_left)}</Chip>
+          )}
+          {wait > 0 && !paused && (
+            <Chip tone="warn" icon={Timer}>
+              {t.clue.cooldown(format.clock(wait))}
+            </Chip>
+          )}
+        </p>
+      )}
+      {sender.feedback}
+    </div>
+  );
+}
+
+function Parts({ clue, found, needed }: { clue: Clue; found: number; needed: number }) {
+  return (
+    <div className="stack tight">
+      <p className="row wrap">
+        <strong>{t.clues.parts(found, needed)}</strong>
+        {clue.accepted?.map((guess, i) => (
+          <Chip key={i} tone="good">
+            {describeGuess(guess, clue)}
+          </Chip>
+        ))}
+      </p>
+      <Progress value={found} max={needed} />
+    </div>
+  );
+}
+
+function Unplayable({ clue }: { clue: Clue }) {
+  if (clue.state === 'solved' || isOpen(clue)) return null;
+  const { icon, title, text } = {
+    pending: { icon: Hourglass, title: t.verdict.pending, text: t.verdict.pendingHelp },
+    skipped: { icon: SkipForward, title: t.clues.states.skipped, text: t.clue.skipped },
+    closed: { icon: Lock, title: t.clues.states.closed, text: t.clue.closed },
+    open: { icon: Lock, title: t.clues.states.exhausted, text: t.clue.exhausted },
+  }[clue.state];
+  return (
+    <div role="status">
+      <Callout tone={clue.state === 'pending' ? 'info' : 'neutral'} icon={icon} title={title}>
+        {text}
+      </Callout>
+    </div>
+  );
+}

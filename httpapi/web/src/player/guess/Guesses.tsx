@@ -1,0 +1,86 @@
+import { useState, type ReactNode } from 'react';
+import { mediaUrl, useGame, type Clue, type Entry } from '../../data';
+import { format, t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Chip } from '../../ui/Callout';
+import { Thumbnail } from '../../ui/Picture';
+import { problemMessage } from '../errors';
+import { usePlay } from '../usePlay';
+import { describeGuess, useEntries, verdictStyle } from './entries';
+import './guess.css';
+import { useSender } from './useSender';
+
+const SHOWN = 6;
+
+/** The whole team's guesses at a clue, newest first, after those that this phone has not delivered. */
+export function Guesses({ clue }: { clue: Clue }) {
+  const { timeline } = usePlay();
+  const [all, setAll] = useState(false);
+  const unsent = useEntries().filter((entry) => entry.clue === clue.id && entry.status !== 'accepted');
+  const events = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id).reverse();
+  if (unsent.length + events.length === 0) return null;
+  return (
+    <section className="stack tight">
+      <h2>{t.guesses.title}</h2>
+      <ul className="plain divided" aria-label={t.guesses.title}>
+        {unsent.reverse().map((entry) => (
+          <UnsentRow key={entry.key} entry={entry} />
+        ))}
+        {events.slice(0, all ? undefined : SHOWN).map(({ seq, answer, media, player, at, verdict }) => (
+          <li key={seq} className="guess">
+            <Summary text={describeGuess({ answer, media }, clue)} by={player} at={at} verdict={verdict}>
+              {media && <Thumbnail src={mediaUrl(media)} alt={t.guesses.photo} />}
+            </Summary>
+          </li>
+        ))}
+      </ul>
+      {!all && events.length > SHOWN && <Button onClick={() => setAll(true)}>{t.guesses.showAll(events.length)}</Button>}
+    </section>
+  );
+}
+
+/** A guess that is queued or was rejected. A rejected one can be sent again, so that nothing typed or photographed is lost. */
+export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolean }) {
+  const game = useGame();
+  const { clues, phase } = usePlay();
+  const sender = useSender();
+  const clue = clues.find(({ id }) => id === entry.guess.clue);
+  const discard = () => game.discard(entry.key);
+  return (
+    <li className="guess stack tight">
+      <Summary text={describeGuess(entry.guess, clue)} by={showClue ? clue?.title : undefined} at={entry.claimedAt} verdict={entry.status} />
+      {entry.status === 'rejected' && (
+        <>
+          {showClue && <p className="small">{problemMessage(entry.problem?.code)}</p>}
+          {sender.feedback}
+          <div className="row">
+            {phase === 'playing' && (
+              <Button busy={sender.busy} onClick={() => sender.send(entry.guess, discard)}>
+                {t.outbox.resend}
+              </Button>
+            )}
+            <Button variant="quiet" onClick={discard}>
+              {t.outbox.discard}
+            </Button>
+          </div>
+        </>
+      )}
+    </li>
+  );
+}
+
+function Summary(props: { text: string; by?: string; at: string; verdict?: string; children?: ReactNode }) {
+  const { label, ...style } = verdictStyle(props.verdict);
+  return (
+    <div className="row">
+      {props.children}
+      <div className="grow">
+        <bdi className="guess-text">{props.text}</bdi>
+        <p className="facts">
+          {props.by && <bdi>{props.by}</bdi>} <time dateTime={props.at}>{format.time(props.at)}</time>
+        </p>
+      </div>
+      <Chip {...style}>{label}</Chip>
+    </div>
+  );
+}

@@ -1,0 +1,139 @@
+import { ArrowRight } from 'lucide-react';
+import { useEffect, useRef, useState, type ReactNode } from 'react';
+import { serverClock, useConnection, useNow, type Clue, type Submission } from '../../data';
+import { format, t } from '../../i18n';
+import { Spinner } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { Mark } from '../../ui/Mark';
+import { Markdown } from '../../ui/Markdown';
+import { ClueCards } from '../clues/ClueCard';
+import { solvers } from '../clues/summary';
+import { problemMessage } from '../errors';
+import { Link } from '../router';
+import { usePlay } from '../usePlay';
+import { describeGuess, verdictStyle, type ClueEntry } from './entries';
+import './guess.css';
+
+/** A solve is celebrated if it is this recent when it is shown. */
+const RECENT_MS = 10_000;
+const MAX_UNLOCKED = 3;
+
+interface Props {
+  entry?: ClueEntry;
+  /** The clue on the screen. The verdict names its clue if that is another one. */
+  on?: string;
+  children?: ReactNode;
+}
+
+/** A live region with the outcome of a guess. It stays mounted, because screen readers announce only its changes. */
+export function Verdict({ entry, on, children }: Props) {
+  const ref = useRef<HTMLDivElement>(null);
+  const state = entry && `${entry.key} ${entry.status}`;
+  const [initial] = useState(state);
+  // The on-screen keyboard often covers the place of the verdict.
+  useEffect(() => void (state && state !== initial && ref.current?.scrollIntoView({ block: 'nearest' })), [state, initial]);
+  return (
+    <div ref={ref} className="verdict" role="status">
+      {entry && <Outcome key={state} entry={entry} on={on} />}
+      {children}
+    </div>
+  );
+}
+
+function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
+  const clue = usePlay().clues.find(({ id }) => id === entry.clue);
+  const { result, problem, status } = entry;
+  if (status === 'queued') return <Queued entry={entry} />;
+  if (result?.verdict === 'correct' && clue) return <Solved clue={clue} result={result} elsewhere={clue.id !== on} />;
+  const { label, ...style } = verdictStyle(result?.verdict ?? status);
+  return (
+    <Callout {...style} title={label}>
+      {clue && clue.id !== on && <Link to={`clues/${clue.id}`}>{clue.title}</Link>}
+      <p>{result ? explain(result, entry, clue) : problemMessage(problem?.code)}</p>
+      {result?.reply && <Markdown text={result.reply} />}
+    </Callout>
+  );
+}
+
+function explain(result: Submission, { guess }: ClueEntry, clue?: Clue): string | undefined {
+  switch (result.verdict) {
+    case 'incorrect':
+      if (!result.clue) return t.verdict.unknownCode;
+      if (result.distance_m !== undefined) return t.verdict.missed(format.distance(result.distance_m));
+      return guess.answer === undefined ? t.verdict.wrongPlace : describeGuess(guess, clue);
+    case 'partial':
+      return result.parts && t.clues.parts(result.parts.found, result.parts.needed);
+    case 'pending':
+      return t.verdict.pendingHelp;
+    case 'duplicate':
+      return t.verdict.duplicateHelp;
+    case 'already_solved':
+      return t.verdict.alreadySolvedHelp;
+  }
+}
+
+function Queued({ entry: { problem, notBefore = 0 } }: { entry: ClueEntry }) {
+  const offline = useConnection() === 'offline';
+  const wait = notBefore - useNow(1000);
+  if (!problem && !offline) {
+    return (
+      <p className="row muted">
+        <Spinner /> {t.verdict.sending}
+      </p>
+    );
+  }
+  const { label, ...style } = verdictStyle('queued');
+  const byRule = problem?.status === 409;
+  return (
+    <Callout {...style} title={label}>
+      {wait > 0 ? (
+        <span aria-live="off">{t.verdict.queuedUntil(format.clock(wait))}</span>
+      ) : byRule ? (
+        problemMessage(problem.code)
+      ) : (
+        t.verdict.queuedHelp
+      )}
+    </Callout>
+  );
+}
+
+/** A solved clue. With a result, this phone solved it. */
+export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submission; elsewhere?: boolean }) {
+  const { clues, timeline, phase } = usePlay();
+  const [recent] = useState(() => serverClock.now() - Date.parse(result?.at ?? clue.solved_at ?? '') < RECENT_MS);
+  useEffect(() => void (recent && result && navigator.userActivation?.hasBeenActive && navigator.vibrate?.([30, 60, 60])), []);
+  const solver = solvers(timeline).get(clue.id);
+  const points = result?.points ?? clue.points;
+  const unlocked = clues.filter(({ id }) => result?.unlocked.includes(id));
+  const answers = clue.accepted?.filter((guess) => guess.answer).map((guess) => describeGuess(guess, clue));
+  return (
+    <div className="stack form">
+      <div className="solved brand" data-recent={recent}>
+        <span className="solved-mark">
+          <Mark size={64} className={recent ? 'stacking' : ''} />
+        </span>
+        <div className="grow">
+          <strong className="solved-title">{result ? t.verdict.correct : solver ? t.clues.solvedBy(solver) : t.clues.states.solved}</strong>
+          <p className="muted" dir="auto">
+            {elsewhere ? clue.title : answers?.join(', ')}
+          </p>
+        </div>
+        {points > 0 && <strong className="solved-points">{format.signed(points)}</strong>}
+      </div>
+      {result?.reply && <Markdown text={result.reply} />}
+      {result?.ranked === false && phase === 'ended' && <p className="muted">{t.verdict.unranked}</p>}
+      {unlocked.length > 0 && (
+        <>
+          <p className="eyebrow muted">{t.verdict.unlocked}</p>
+          <ClueCards clues={unlocked.slice(0, MAX_UNLOCKED)} />
+          {unlocked.length > MAX_UNLOCKED && <p className="muted small">{t.verdict.more(unlocked.length - MAX_UNLOCKED)}</p>}
+        </>
+      )}
+      {!elsewhere && (recent || result) && (
+        <Link to="" className="button primary">
+          {phase === 'ended' ? t.results.open : t.verdict.next} <ArrowRight className="directional" />
+        </Link>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,56 @@
+/** The outbox as the screens show it. */
+
+import { Check, CircleDot, CloudUpload, Hourglass, Puzzle, Repeat, TriangleAlert, X, type LucideIcon } from 'lucide-react';
+import { useMemo } from 'react';
+import { useOutbox, type Clue, type Entry, type Guess } from '../../data';
+import { t } from '../../i18n';
+import type { Tone } from '../../ui/Callout';
+import { useTeamValue } from '../storage';
+
+export interface ClueEntry extends Entry {
+  /** The clue that the guess was for, as far as it is known. */
+  clue?: string;
+}
+
+/**
+ * A scanned code is sent without a clue, so that scanning the wrong station spends no attempt. This maps its key to
+ * the clue on whose screen it was scanned.
+ */
+export function useScanOrigins() {
+  return useTeamValue<Record<string, string>>('scans', {});
+}
+
+export function useEntries(): ClueEntry[] {
+  const { entries } = useOutbox();
+  const [origins] = useScanOrigins();
+  return useMemo(
+    () => entries.map((entry) => ({ ...entry, clue: entry.guess.clue ?? entry.result?.clue ?? origins[entry.key] })),
+    [entries, origins],
+  );
+}
+
+const styles = {
+  correct: { tone: 'good', icon: Check },
+  already_solved: { tone: 'good', icon: Check },
+  partial: { tone: 'good', icon: Puzzle },
+  pending: { tone: 'info', icon: Hourglass },
+  nudge: { tone: 'warn', icon: CircleDot },
+  duplicate: { tone: 'neutral', icon: Repeat },
+  incorrect: { tone: 'bad', icon: X },
+  queued: { tone: 'warn', icon: CloudUpload },
+  rejected: { tone: 'bad', icon: TriangleAlert },
+} as const;
+
+/** Returns the words, the color and the icon of a verdict, or of the status of a guess that has none. */
+export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: LucideIcon } {
+  const known = verdict in styles ? (verdict as keyof typeof styles) : 'pending';
+  return { ...styles[known], label: t.verdict[known] };
+}
+
+/** Returns a guess in words. Choices are sent as ids and shown as their texts. */
+export function describeGuess({ answer, photo, media }: Guess & { media?: string }, clue?: Clue): string {
+  if (photo || media) return t.guesses.photo;
+  if (!answer) return t.guesses.checkIn;
+  const texts = answer.split(',').map((id) => clue?.choices?.find((choice) => choice.id === id)?.text);
+  return texts.includes(undefined) ? answer : texts.join(', ');
+}

@@ -1,0 +1,85 @@
+import { useState } from 'react';
+import { useGame, type Guess } from '../../data';
+import { format, t } from '../../i18n';
+import { Spinner } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { Confirm } from '../../ui/Dialog';
+import { isOpen } from '../clues/summary';
+import { locator, usePosition } from '../device/position';
+import { useAction, UserError } from '../errors';
+import { parseTyped } from '../links';
+import { useLinkBases } from '../router';
+import { usePlay } from '../usePlay';
+import { useScanOrigins } from './entries';
+import { needsOf } from './needs';
+
+export type Sender = ReturnType<typeof useSender>;
+
+/**
+ * Takes guesses to the outbox: it asks before the finish and adds a fresh position where one is needed. The origin is
+ * the clue on the screen, if any. The caller renders `feedback`, which has the progress, the errors and the question.
+ */
+export function useSender(origin?: string) {
+  const game = useGame();
+  const { clues } = usePlay();
+  const bases = useLinkBases();
+  const action = useAction();
+  const [origins, setOrigins] = useScanOrigins();
+  const [lastKey, setLastKey] = useState<string>();
+  const [locating, setLocating] = useState(false);
+  const [confirm, setConfirm] = useState<{ proceed: () => void }>();
+
+  /** Calls onStored once the guess is in the outbox, so that a form keeps its content until then. */
+  function send(guess: Guess, onStored?: () => void) {
+    if (action.busy) return;
+    const needs = needsOf(guess, clues, origin);
+    async function locate() {
+      if (needs.position === 'none') return undefined;
+      setLocating(true);
+      const fix = locator.acquire(needs.maxAccuracy).finally(() => setLocating(false));
+      return needs.position === 'optional' ? fix.catch(() => undefined) : fix;
+    }
+    const proceed = () =>
+      action.run(async () => {
+        const key = await game.submit({ ...guess, position: await locate() });
+        if (origin && !guess.clue) setOrigins({ ...origins, [key]: origin });
+        setLastKey(key);
+        onStored?.();
+      });
+    if (needs.confirmation) setConfirm({ proceed });
+    else void proceed();
+  }
+
+  /** Sends a typed station code. A pasted link that is not a station's is explained instead. */
+  function sendCode(text: string, onStored?: () => void) {
+    const link = parseTyped(text, 'station', bases);
+    if (link.type === 'station') send({ answer: link.code }, onStored);
+    else void action.run(() => Promise.reject(new UserError(t.code.rejected[link.type])));
+  }
+
+  const stillOpen = clues.filter((clue) => isOpen(clue) && !clue.finish).length;
+  const feedback = (
+    <>
+      {locating && <Locating />}
+      <Alert>{action.error}</Alert>
+      {confirm && (
+        <Confirm title={t.clue.finishTitle} action={t.clue.finish} onConfirm={confirm.proceed} onClose={() => setConfirm(undefined)}>
+          <p>{t.clue.finishHelp}</p>
+          {stillOpen > 0 && <Callout tone="warn">{t.clue.finishOpen(stillOpen)}</Callout>}
+        </Confirm>
+      )}
+    </>
+  );
+  /** While `preparing`, the verdict on the previous guess would be mistaken for this one's. */
+  const preparing = action.busy || action.error !== undefined;
+  return { send, sendCode, busy: action.busy, preparing, lastKey, feedback };
+}
+
+function Locating() {
+  const { fix } = usePosition(false);
+  return (
+    <p className="row muted" role="status">
+      <Spinner /> {fix ? t.position.improving(format.distance(fix.accuracy_m)) : t.position.locating}
+    </p>
+  );
+}

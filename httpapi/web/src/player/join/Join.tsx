@@ -1,0 +1,95 @@
+import { useEffect, useState, type ReactNode } from 'react';
+import { useConnection, useGame, useGameState, useOutbox } from '../../data';
+import { t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { Loading } from '../../ui/Empty';
+import { Mark } from '../../ui/Mark';
+import { Markdown } from '../../ui/Markdown';
+import { useAction } from '../errors';
+import { Title } from '../frame/Title';
+import { navigate, openedCodes, usePath } from '../router';
+import { useCell } from '../storage';
+import { CodeForm, ConfirmForm, RegisterForm, type Invitation } from './forms';
+import './join.css';
+
+/** Joins a team by a link, a scan or a typed code, or registers a new one. Nothing changes before the last tap. */
+export function Join() {
+  const { session, hunt, team } = useGameState();
+  const [linkCode, setLinkCode] = useCell(openedCodes.join);
+  const [stationCode] = useCell(openedCodes.station);
+  const [step, setStep] = useState<'code' | 'register' | Invitation>('code');
+  const queued = useOutbox().entries.filter((entry) => entry.status === 'queued').length;
+  const path = usePath();
+
+  /** Goes on to the station that is waiting, or to the screen of a deep link. */
+  function leave() {
+    if (path === 'join') navigate(stationCode ? 'c' : '', { replace: true });
+    setLinkCode('');
+    setStep('code');
+  }
+
+  const alreadyJoined = session === 'joined' && typeof step === 'object' && step.team.id === team?.id;
+  useEffect(() => void (alreadyJoined && leave()));
+
+  return (
+    <Cover>
+      <div className="card stack">
+        {session === 'expired' && team && (
+          <Callout tone="warn" title={t.join.expired}>
+            {t.join.expiredHelp(team.name)} {queued > 0 && t.join.expiredQueued(queued)}
+          </Callout>
+        )}
+        {stationCode && (
+          <Callout tone="info" title={t.join.stationKept}>
+            {t.join.stationKeptHelp}
+          </Callout>
+        )}
+        {step === 'code' && <CodeForm initial={linkCode} onFound={setStep} />}
+        {step === 'register' && <RegisterForm onJoined={leave} onCancel={() => setStep('code')} />}
+        {typeof step === 'object' && <ConfirmForm {...step} onJoined={leave} onCancel={leave} />}
+        {step === 'code' && session === 'joined' && <Button onClick={leave}>{t.common.cancel}</Button>}
+      </div>
+      {step === 'code' && session === 'anonymous' && hunt && hunt.registration !== 'closed' && (
+        <div className="card row wrap">
+          <strong className="grow">{t.register.prompt}</strong>
+          <Button onClick={() => setStep('register')}>{t.register.open}</Button>
+        </div>
+      )}
+      {hunt?.description && <Markdown text={hunt.description} />}
+    </Cover>
+  );
+}
+
+/** The screen of a first visit until the server responds. */
+export function Connecting() {
+  const game = useGame();
+  const retry = useAction();
+  if (useConnection() !== 'offline') return <Loading />;
+  return (
+    <Cover>
+      <div className="card stack">
+        <Callout tone="warn" title={t.join.unreachable}>
+          {t.join.unreachableHelp}
+        </Callout>
+        <Button variant="primary" busy={retry.busy} onClick={() => retry.run(() => game.refresh())}>
+          {t.common.retry}
+        </Button>
+      </div>
+    </Cover>
+  );
+}
+
+function Cover({ children }: { children: ReactNode }) {
+  const { hunt } = useGameState();
+  return (
+    <main className="cover">
+      <div className="cover-head brand">
+        <Mark size={76} className="stacking" />
+        {hunt && <p className="eyebrow">{t.common.tagline}</p>}
+        <Title>{hunt?.title ?? t.common.tagline}</Title>
+      </div>
+      <div className="page">{children}</div>
+    </main>
+  );
+}

@@ -1,0 +1,139 @@
+import { useEffect, useRef, useState } from 'react';
+import { useGame, useGameState, type Team } from '../../data';
+import { t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { Field } from '../../ui/Field';
+import { Form, Or } from '../../ui/Form';
+import { ScanButton } from '../device/ScanButton';
+import { useAction, UserError } from '../errors';
+import { parseTyped } from '../links';
+import { useLinkBases } from '../router';
+
+/** A join code and the team that it belongs to. */
+export interface Invitation {
+  code: string;
+  team: Pick<Team, 'id' | 'name'>;
+}
+
+interface Outcome {
+  onJoined: () => void;
+  onCancel: () => void;
+}
+
+const MAX_NICKNAME = 32;
+const MAX_TEAM_NAME = 60;
+
+const { wrongCode } = t.join;
+const codeErrors = { not_found: wrongCode, unauthenticated: wrongCode, forbidden: wrongCode, invalid: wrongCode };
+
+/** Asks for a join code and looks up its team. An initial code, from a link, is looked up at once. */
+export function CodeForm({ initial, onFound }: { initial: string; onFound: (invitation: Invitation) => void }) {
+  const game = useGame();
+  const bases = useLinkBases();
+  const [text, setText] = useState(initial);
+  const action = useAction(codeErrors);
+
+  function lookUp(input: string) {
+    setText(input);
+    void action.run(async () => {
+      const link = parseTyped(input, 'join', bases);
+      if (link.type !== 'join') throw new UserError(t.code.rejected[link.type]);
+      onFound({ code: link.code, team: await game.previewJoin(link.code) });
+    });
+  }
+  useEffect(() => void (initial && lookUp(initial)), []);
+
+  return (
+    <Form onSubmit={() => lookUp(text)}>
+      <h2>{t.join.title}</h2>
+      <ScanButton variant="primary" expect="join" onCode={lookUp}>
+        {t.join.scan}
+      </ScanButton>
+      <Or />
+      <Field
+        verbatim
+        required
+        className="code"
+        autoCapitalize="characters"
+        enterKeyHint="go"
+        label={t.join.code}
+        hint={t.join.codeHint}
+        placeholder={t.join.codePlaceholder}
+        value={text}
+        onChange={setText}
+      />
+      <Alert>{action.error}</Alert>
+      <Button type="submit" busy={action.busy}>
+        {t.join.continue}
+      </Button>
+    </Form>
+  );
+}
+
+export function ConfirmForm({ code, team, onJoined, onCancel }: Invitation & Outcome) {
+  const game = useGame();
+  const state = useGameState();
+  const [player, setPlayer] = useState(state.player);
+  const action = useAction(codeErrors);
+  const heading = useRef<HTMLHeadingElement>(null);
+  useEffect(() => heading.current?.focus(), []);
+  return (
+    <Form onSubmit={() => action.run(() => game.join(code, player.trim()).then(onJoined))}>
+      <h2 ref={heading} className="invitation" tabIndex={-1}>
+        <span className="eyebrow muted">{t.join.joining}</span> <bdi>{team.name}</bdi>
+      </h2>
+      {state.session === 'joined' && state.team && state.team.id !== team.id && (
+        <Callout tone="warn">{t.join.switching(state.team.name)}</Callout>
+      )}
+      <NicknameField value={player} onChange={setPlayer} />
+      <Alert>{action.error}</Alert>
+      <Button type="submit" variant="primary" busy={action.busy}>
+        {t.join.confirm}
+      </Button>
+      <Button variant="quiet" onClick={onCancel}>
+        {t.join.otherTeam}
+      </Button>
+    </Form>
+  );
+}
+
+export function RegisterForm({ onJoined, onCancel }: Outcome) {
+  const game = useGame();
+  const state = useGameState();
+  const [name, setName] = useState('');
+  const [code, setCode] = useState('');
+  const [player, setPlayer] = useState(state.player);
+  const { wrongCode, badName } = t.register;
+  const action = useAction({ forbidden: wrongCode, unauthenticated: wrongCode, invalid: badName });
+  const register = () => game.register({ name: name.trim(), registration_code: code.trim() || undefined }, player.trim());
+  return (
+    <Form onSubmit={() => action.run(() => register().then(onJoined))}>
+      <h2>{t.register.open}</h2>
+      <Field
+        required
+        autoFocus
+        maxLength={MAX_TEAM_NAME}
+        label={t.register.name}
+        hint={t.register.nameHint}
+        value={name}
+        onChange={setName}
+      />
+      {state.hunt?.registration === 'code' && (
+        <Field verbatim required label={t.register.code} hint={t.register.codeHint} value={code} onChange={setCode} />
+      )}
+      <NicknameField value={player} onChange={setPlayer} />
+      <Alert>{action.error}</Alert>
+      <Button type="submit" variant="primary" busy={action.busy}>
+        {t.register.submit}
+      </Button>
+      <Button variant="quiet" onClick={onCancel}>
+        {t.register.cancel}
+      </Button>
+    </Form>
+  );
+}
+
+export function NicknameField(props: { value: string; onChange: (value: string) => void }) {
+  return <Field label={t.join.nickname} hint={t.join.nicknameHint} autoComplete="nickname" maxLength={MAX_NICKNAME} {...props} />;
+}

@@ -1,0 +1,34 @@
+import L from 'leaflet';
+import { mediaUrl, type Hunt } from '../../data';
+
+export type Background = NonNullable<Hunt['map']>;
+
+export const MAX_ZOOM = 20;
+/** Most tile servers end here. Deeper levels magnify these tiles. */
+const MAX_TILE_ZOOM = 19;
+
+export function boundsOf({ bounds = [] }: Background = {}): L.LatLngBounds | undefined {
+  const [west = 0, south = 0, east = 0, north] = bounds;
+  return north === undefined ? undefined : L.latLngBounds([south, west], [north, east]);
+}
+
+/** Returns the layer of a hunt's background, if it has one. It rejects if a PMTiles archive cannot be read. */
+export async function backgroundLayer(map: Background): Promise<L.Layer | undefined> {
+  const bounds = boundsOf(map);
+  if (map.image && bounds) return L.imageOverlay(mediaUrl(map.image), bounds, { pane: 'tilePane' });
+  // OpenStreetMap's servers reject requests without a referrer.
+  if (map.tiles) return L.tileLayer(map.tiles, { maxZoom: MAX_ZOOM, maxNativeZoom: MAX_TILE_ZOOM, referrerPolicy: 'origin' });
+  if (!map.pmtiles) return undefined;
+
+  const { PMTiles, TileType, leafletRasterLayer } = await import('pmtiles');
+  // A PMTiles object caches a failed request forever, so every attempt makes a new one.
+  const archive = new PMTiles(mediaUrl(map.pmtiles));
+  const { tileType, minZoom, maxZoom } = await archive.getHeader();
+  if (tileType !== TileType.Mvt) {
+    return leafletRasterLayer(archive, { maxZoom: MAX_ZOOM, minNativeZoom: minZoom, maxNativeZoom: maxZoom }) as L.Layer;
+  }
+  const { leafletLayer } = await import('protomaps-leaflet');
+  // The casts bridge the library's declarations, which name its own copies of pmtiles and Leaflet.
+  const options = { url: archive as never, flavor: 'light', lang: document.documentElement.lang, maxDataZoom: maxZoom };
+  return leafletLayer({ ...options, maxZoom: MAX_ZOOM }) as unknown as L.Layer;
+}

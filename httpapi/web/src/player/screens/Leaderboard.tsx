@@ -1,0 +1,102 @@
+import { Snowflake, Trophy } from 'lucide-react';
+import { useState } from 'react';
+import { ScoreGraph } from '../../charts/ScoreGraph';
+import { useHistory, useLeaderboard, useRank, type Row } from '../../data';
+import { format, t } from '../../i18n';
+import { parseDuration } from '../../i18n/format';
+import { Button } from '../../ui/Button';
+import { Callout, Chip } from '../../ui/Callout';
+import { Empty, Loading } from '../../ui/Empty';
+import { Segmented } from '../../ui/Segmented';
+import { problemMessage } from '../errors';
+import { Title } from '../frame/Title';
+import { usePlay } from '../usePlay';
+import './screens.css';
+
+/** The numbers of rows that "Show more" steps through. The last is the API's limit. */
+const SIZES = [25, 100, 1000];
+
+export function Leaderboard() {
+  const { team } = usePlay();
+  const [division, setDivision] = useState('');
+  const [step, setStep] = useState(0);
+  const { data, error } = useLeaderboard({ division: division || undefined, size: SIZES[step] });
+  // The filter stays in place while another division loads.
+  const [divisions, setDivisions] = useState<string[]>();
+  if (data && data.divisions !== divisions) setDivisions(data.divisions);
+  const rows = data?.leaderboard ?? [];
+  const ownMissing = !rows.some((row) => row.team === team.id) && (!division || division === team.division);
+
+  return (
+    <div className="page">
+      <Title>{t.leaderboard.title}</Title>
+      {!!divisions?.length && (
+        <Segmented
+          label={t.leaderboard.division}
+          options={['', ...divisions].map((value) => ({ value, label: value || t.leaderboard.all }))}
+          value={division}
+          onChange={setDivision}
+        />
+      )}
+      {data?.frozen && (
+        <Callout tone="info" icon={Snowflake}>
+          {t.leaderboard.frozen}
+        </Callout>
+      )}
+      {error && <Callout tone="warn">{data ? t.leaderboard.stale : problemMessage(error.code)}</Callout>}
+      {!data && !error && <Loading />}
+      {data && rows.length === 0 && <Empty icon={Trophy} title={t.leaderboard.empty} />}
+      {rows.length > 0 && (
+        <ol className="plain ranks" aria-label={t.leaderboard.title}>
+          {rows.map((row) => (
+            <RankRow key={row.team} row={row} own={row.team === team.id} />
+          ))}
+          {ownMissing && <OwnRow overall={!division} />}
+        </ol>
+      )}
+      {data?.next_page_token && step < SIZES.length - 1 && <Button onClick={() => setStep(step + 1)}>{t.leaderboard.more}</Button>}
+      {rows.some((row) => row.solves > 0) && <Graph division={division || undefined} />}
+    </div>
+  );
+}
+
+/** The team's row when it is below those that are listed. Its rank within a division is not known. */
+function OwnRow({ overall }: { overall: boolean }) {
+  const { team, clock } = usePlay();
+  const rank = useRank().data;
+  return <RankRow own row={{ ...team, team: team.id, rank: (overall && rank) || 0, elapsed: clock.elapsed }} />;
+}
+
+function RankRow({ row, own }: { row: Row; own: boolean }) {
+  return (
+    <li className="rank-row" aria-current={own || undefined}>
+      <span className="stone tone-neutral numeric" data-rank={row.solves > 0 ? row.rank : undefined}>
+        <span className="visually-hidden">{t.leaderboard.rank} </span>
+        {row.rank ? format.number(row.rank) : '–'}
+      </span>
+      <div className="grow">
+        <bdi className="rank-name">{row.name}</bdi> {own && <Chip tone="accent">{t.leaderboard.you}</Chip>}
+        <p className="facts">
+          <span>{t.leaderboard.solves(row.solves)}</span>
+          {row.elapsed && <span>{t.leaderboard.finishedIn(format.clock(parseDuration(row.elapsed)))}</span>}
+          {row.division && <span>{row.division}</span>}
+        </p>
+      </div>
+      <span className="clue-card-points">
+        <strong>{format.number(row.score)}</strong> {t.common.pointsUnit(row.score)}
+      </span>
+    </li>
+  );
+}
+
+function Graph({ division }: { division?: string }) {
+  const { team } = usePlay();
+  const { data } = useHistory(division);
+  if (!data) return null;
+  return (
+    <section className="card stack">
+      <h2>{t.leaderboard.graph}</h2>
+      <ScoreGraph history={data} highlight={team.id} />
+    </section>
+  );
+}

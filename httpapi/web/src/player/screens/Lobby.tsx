@@ -1,0 +1,111 @@
+import { Camera, Check, MapPin, Play, type LucideIcon } from 'lucide-react';
+import { useState } from 'react';
+import { useGame, useNow } from '../../data';
+import { format, t } from '../../i18n';
+import { parseDuration } from '../../i18n/format';
+import { Button } from '../../ui/Button';
+import { Alert } from '../../ui/Callout';
+import { Confirm } from '../../ui/Dialog';
+import { Markdown } from '../../ui/Markdown';
+import { closeCamera, openCamera } from '../device/camera';
+import { locator } from '../device/position';
+import { useAction } from '../errors';
+import { Title } from '../frame/Title';
+import { usePlay } from '../usePlay';
+import './screens.css';
+import { AddPhone } from './TeamScreen';
+
+export function Lobby() {
+  const { hunt, team, clock } = usePlay();
+  const limit = parseDuration(team.time_limit ?? hunt.clock?.limit);
+  return (
+    <div className="page">
+      <div className="stack tight">
+        <p className="eyebrow muted">{t.lobby.welcome(team.name)}</p>
+        <Title>{hunt.title}</Title>
+      </div>
+      <div className="hero brand">
+        {clock.state === 'ready' ? <strong className="hero-title">{t.lobby.ready}</strong> : <Countdown />}
+        {limit > 0 && <p className="muted">{t.lobby.limit(format.duration(limit))}</p>}
+        {clock.state === 'ready' && <StartButton />}
+      </div>
+      {hunt.description && <Markdown text={hunt.description} />}
+      <section className="card stack tight">
+        <h2>{t.lobby.check}</h2>
+        <p className="muted small">{t.lobby.checkHelp}</p>
+        <div className="divided">
+          <DeviceCheck icon={MapPin} name={t.lobby.location} label={t.lobby.testLocation} test={testLocation} />
+          <DeviceCheck icon={Camera} name={t.lobby.camera} label={t.lobby.testCamera} test={testCamera} />
+        </div>
+      </section>
+      <AddPhone />
+    </div>
+  );
+}
+
+function Countdown() {
+  const { hunt, clock } = usePlay();
+  const now = useNow(1000);
+  const start = clock.starts_at ?? hunt.starts_at;
+  if (!start || Date.parse(start) < now) return <p>{t.lobby.waiting}</p>;
+  return (
+    <>
+      <p className="eyebrow">{t.lobby.startsIn}</p>
+      <strong className="hero-figure numeric" role="timer">
+        {format.clock(Date.parse(start) - now)}
+      </strong>
+      <p>{t.lobby.startsAt(format.time(start, now))}</p>
+    </>
+  );
+}
+
+function StartButton() {
+  const game = useGame();
+  const [asking, setAsking] = useState(false);
+  const action = useAction();
+  return (
+    <>
+      <Button variant="primary" icon={Play} busy={action.busy} onClick={() => setAsking(true)}>
+        {t.lobby.start}
+      </Button>
+      <Alert>{action.error}</Alert>
+      {asking && (
+        <Confirm title={t.lobby.confirmTitle} action={t.lobby.confirm} onConfirm={() => action.run(() => game.start())} onClose={() => setAsking(false)}>
+          <p>{t.lobby.confirmHelp}</p>
+        </Confirm>
+      )}
+    </>
+  );
+}
+
+async function testLocation() {
+  return t.position.accuracy(format.distance((await locator.acquire()).accuracy_m));
+}
+
+async function testCamera() {
+  closeCamera(await openCamera());
+  return t.lobby.works;
+}
+
+function DeviceCheck(props: { icon: LucideIcon; name: string; label: string; test: () => Promise<string> }) {
+  const action = useAction();
+  const [result, setResult] = useState<string>();
+  const passed = result && !action.error;
+  return (
+    <div className="device-check stack tight">
+      <div className="row">
+        <span className={passed ? 'stone tone-good' : 'stone tone-neutral'}>{passed ? <Check /> : <props.icon />}</span>
+        <div className="grow">
+          <strong>{props.name}</strong>
+          <p className="muted small" role="status">
+            {passed && result}
+          </p>
+        </div>
+        <Button aria-label={props.label} busy={action.busy} onClick={() => action.run(() => props.test().then(setResult))}>
+          {t.lobby.test}
+        </Button>
+      </div>
+      <Alert>{action.error}</Alert>
+    </div>
+  );
+}

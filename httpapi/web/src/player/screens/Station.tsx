@@ -1,0 +1,52 @@
+import { QrCode } from 'lucide-react';
+import { useEffect } from 'react';
+import { t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { isOpen } from '../clues/summary';
+import { Title } from '../frame/Title';
+import { useEntries } from '../guess/entries';
+import { useSender } from '../guess/useSender';
+import { Verdict } from '../guess/Verdict';
+import { Link, navigate, openedCodes } from '../router';
+import { useCell } from '../storage';
+import { usePlay } from '../usePlay';
+import './screens.css';
+
+/** The target of a station's link. It sends the code only on a tap, because previews and mail scanners open links. */
+export function Station() {
+  const { team, clues, phase } = usePlay();
+  const [code, setCode] = useCell(openedCodes.station);
+  const sender = useSender();
+  const entry = useEntries().find(({ key }) => key === sender.lastKey);
+  useEffect(() => void (code || sender.lastKey || sender.busy || navigate('', { replace: true })));
+  const mayFinish = clues.some((clue) => clue.finish && isOpen(clue) && clue.kinds.includes('code'));
+  return (
+    <div className="page station">
+      <div className="stack tight center">
+        <span className="stone tone-accent">
+          <QrCode />
+        </span>
+        <Title>{t.code.found}</Title>
+        {code && <p className="muted">{t.code.foundHelp(team.name)}</p>}
+      </div>
+      <div>
+        {code && (
+          <div className="stack">
+            <p className="printed-code">{code}</p>
+            {phase !== 'playing' && <Callout tone="info">{t.code.notNow}</Callout>}
+            {mayFinish && <Callout tone="warn">{t.code.mayFinish}</Callout>}
+            <Button variant="primary" busy={sender.busy} disabled={phase !== 'playing'} onClick={() => sender.send({ answer: code }, () => setCode(''))}>
+              {t.code.send}
+            </Button>
+            {sender.feedback}
+          </div>
+        )}
+        <Verdict entry={code ? undefined : entry} />
+      </div>
+      <Link to="" className={code ? 'button quiet' : 'button primary'}>
+        {phase === 'ended' ? t.results.open : t.code.toClues}
+      </Link>
+    </div>
+  );
+}

@@ -1,0 +1,124 @@
+import { Check, Copy, LogOut, Share2, Smartphone } from 'lucide-react';
+import { useState } from 'react';
+import { QrCode } from '../../charts/QrCode';
+import { shareUrl, useGame, useOutbox } from '../../data';
+import { t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Alert, Callout, Chip } from '../../ui/Callout';
+import { Confirm, Dialog } from '../../ui/Dialog';
+import { Markdown } from '../../ui/Markdown';
+import { Segmented } from '../../ui/Segmented';
+import { useAction } from '../errors';
+import { Title } from '../frame/Title';
+import { NicknameField } from '../join/forms';
+import { navigate } from '../router';
+import { useCell } from '../storage';
+import { theme, themes } from '../theme';
+import { usePlay } from '../usePlay';
+import './screens.css';
+import { Timeline } from './Timeline';
+
+export function TeamScreen() {
+  const game = useGame();
+  const { hunt, team, player } = usePlay();
+  const [nickname, setNickname] = useState(player);
+  const [currentTheme, setTheme] = useCell(theme);
+  function rename(value: string) {
+    setNickname(value);
+    game.setPlayer(value.trim());
+  }
+  return (
+    <div className="page">
+      <div className="stack tight">
+        <Title>{team.name}</Title>
+        <p className="row wrap">
+          <Chip tone="accent">{t.common.points(team.score)}</Chip>
+          <Chip>{t.leaderboard.solves(team.solves)}</Chip>
+          {team.division && <Chip>{team.division}</Chip>}
+          {team.kind === 'test' && <Chip tone="info">{t.team.test}</Chip>}
+        </p>
+      </div>
+      <AddPhone primary />
+      <section className="card stack">
+        <h2>{t.team.phone}</h2>
+        <NicknameField value={nickname} onChange={rename} />
+        <Segmented
+          label={t.team.theme}
+          options={themes.map((value) => ({ value, label: t.team.themes[value] }))}
+          value={currentTheme}
+          onChange={setTheme}
+        />
+        <SignOut />
+      </section>
+      {hunt.description && (
+        <section className="stack tight">
+          <h2>{t.lobby.about}</h2>
+          <Markdown text={hunt.description} />
+        </section>
+      )}
+      <Timeline />
+    </div>
+  );
+}
+
+export function AddPhone({ primary = false }) {
+  const { hunt, team } = usePlay();
+  const [open, setOpen] = useState(false);
+  if (!team.join_code) return null;
+  const url = `${shareUrl(hunt)}/join#${team.join_code}`;
+  return (
+    <>
+      <Button variant={primary ? 'primary' : 'secondary'} icon={Smartphone} onClick={() => setOpen(true)}>
+        {t.team.addPhone}
+      </Button>
+      {open && (
+        <Dialog title={t.team.addPhone} onClose={() => setOpen(false)}>
+          <QrCode className="join-qr" text={url} label={t.team.qr} />
+          <p className="printed-code">{team.join_code}</p>
+          <p className="muted small center">{t.team.addPhoneHelp}</p>
+          <ShareButton url={url} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+function ShareButton({ url }: { url: string }) {
+  const [copied, setCopied] = useState(false);
+  if (!isSecureContext) return null; // neither API exists there
+  if (typeof navigator.share === 'function') {
+    // The promise is rejected when the player closes the share sheet.
+    return (
+      <Button icon={Share2} onClick={() => navigator.share({ url }).catch(() => {})}>
+        {t.team.share}
+      </Button>
+    );
+  }
+  return (
+    <Button icon={copied ? Check : Copy} onClick={() => navigator.clipboard.writeText(url).then(() => setCopied(true))}>
+      {copied ? t.team.copied : t.team.copy}
+    </Button>
+  );
+}
+
+function SignOut() {
+  const game = useGame();
+  const queued = useOutbox().entries.filter((entry) => entry.status === 'queued').length;
+  const [asking, setAsking] = useState(false);
+  const action = useAction();
+  const signOut = () => action.run(() => game.leave().then(() => navigate('', { replace: true })));
+  return (
+    <>
+      <Button icon={LogOut} busy={action.busy} onClick={() => setAsking(true)}>
+        {t.team.signOut}
+      </Button>
+      <Alert>{action.error}</Alert>
+      {asking && (
+        <Confirm danger title={t.team.signOutTitle} action={t.team.signOut} onConfirm={signOut} onClose={() => setAsking(false)}>
+          {queued > 0 && <Callout tone="bad">{t.team.signOutQueued(queued)}</Callout>}
+          <p>{t.team.signOutHelp}</p>
+        </Confirm>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,51 @@
+import { format, t } from '../../i18n';
+import { parseDuration } from '../../i18n/format';
+import { useClueTitle, usePlay } from '../usePlay';
+import { describeEvent } from './events';
+import './screens.css';
+
+/** Everything that changed the team's score or time, oldest first. */
+export function Timeline() {
+  const { timeline, hunt, clock } = usePlay();
+  const titleOf = useClueTitle();
+  const items = timeline.flatMap((event) => {
+    const text = describeEvent(event, titleOf(event.clue));
+    return text ? [<Item key={event.seq} {...event} text={text} note={event.reason ?? event.player} />] : [];
+  });
+  const rate = hunt.clock?.late_penalty;
+  if (clock.late_points && rate) {
+    const note = t.timeline.lateRate(t.common.points(rate.points), format.duration(parseDuration(rate.per)));
+    items.push(<Item key="late" text={t.timeline.late} note={note} points={-clock.late_points} />);
+  }
+  return (
+    <section className="stack tight">
+      <h2>{t.timeline.title}</h2>
+      {items.length === 0 ? (
+        <p className="muted">{t.timeline.empty}</p>
+      ) : (
+        <ol className="plain timeline" aria-label={t.timeline.title}>
+          {items}
+        </ol>
+      )}
+    </section>
+  );
+}
+
+function Item({ text, note, at, points, penalty }: { text: string; note?: string; at?: string; points: number; penalty?: string }) {
+  const time = parseDuration(penalty);
+  const tone = points < 0 || time > 0 ? 'bad' : points > 0 || time < 0 ? 'good' : 'neutral';
+  return (
+    <li className={`tone-${tone}`}>
+      <div className="grow">
+        {text}
+        <p className="facts">
+          {at && <time dateTime={at}>{format.time(at)}</time>} {note && <bdi>{note}</bdi>}
+        </p>
+      </div>
+      <strong className="numeric">
+        {points !== 0 && <span>{format.signed(points)}</span>}
+        {time !== 0 && <span>{format.signedDuration(time)}</span>}
+      </strong>
+    </li>
+  );
+}

@@ -1,0 +1,25 @@
+import type { TeamEvent } from '../../data';
+import { t } from '../../i18n';
+
+/**
+ * Returns the timeline's sentence for an event at the clue with the given title. Events that changed neither progress,
+ * score nor time, such as wrong guesses, have none.
+ */
+export function describeEvent(event: TeamEvent, clue: string): string | undefined {
+  const words = t.timeline;
+  switch (event.type) {
+    case 'started':
+      return words.started;
+    case 'hint':
+      return words.hint(clue);
+    case 'skip':
+      return words.skip(clue);
+    case 'undo':
+      return words.undo;
+    case 'adjustment':
+      return words.adjustments[event.kind as keyof typeof words.adjustments]?.(clue) ?? words.corrected;
+    case 'submission':
+      if (event.verdict === 'correct') return words.solved(clue);
+  }
+  if (event.points !== 0 || event.penalty) return event.type === 'submission' ? words.guess(clue) : words.corrected;
+}

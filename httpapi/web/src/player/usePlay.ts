@@ -1,0 +1,26 @@
+import { useGameState, type Team } from '../data';
+
+type Clock = NonNullable<Team['clock']>;
+
+const phases = {
+  waiting: 'lobby',
+  ready: 'lobby',
+  running: 'playing',
+  late: 'playing',
+  paused: 'paused',
+  finished: 'ended',
+  over: 'ended',
+} as const satisfies Record<Clock['state'], string>;
+
+/** Returns the state of the game for the screens inside the Frame, where the team has joined. */
+export function usePlay() {
+  const state = useGameState();
+  const clock: Clock = state.team?.clock ?? { state: 'running' };
+  return { ...state, hunt: state.hunt!, team: state.team!, clock, phase: phases[clock.state] };
+}
+
+/** Returns a function that gives a clue's title, or its id if the team no longer has the clue. */
+export function useClueTitle(): (id?: string) => string {
+  const { clues } = useGameState();
+  return (id = '') => clues.find((clue) => clue.id === id)?.title ?? id;
+}
