@@ -1,6 +1,6 @@
-import { pluralizer } from './plural'
+import { pluralizer } from './plural';
 
-const plural = pluralizer('en')
+const plural = pluralizer('en');
 const ordinal = pluralizer('en', 'ordinal');
 const points = (n: number) => plural(n, { one: '# point', other: '# points' });
 
@@ -72,7 +72,8 @@ export const en = {
       connecting: 'Connecting to the hunt.',
       live: 'You see what your team does as it happens.',
       polling: 'Guesses are sent at once. News from your team may take a few seconds.',
-      offline: 'Keep playing. Guesses are saved on this phone and sent in order when it has a signal and this page is open.',
+      offline:
+        'Keep playing. Guesses are saved on this phone and sent in order when it has a signal and this page is open.',
     },
     empty: 'Nothing is waiting to be sent.',
     notDurable: 'This browser cannot save guesses. Keep this page open until they are sent.',
@@ -206,7 +207,8 @@ export const en = {
 
   camera: {
     insecure: 'The camera needs a secure (https) address. Use a picture or type the code, and tell the organizers.',
-    denied: 'The camera is blocked. Allow it in your browser’s settings for this site, or use a picture or type the code.',
+    denied:
+      'The camera is blocked. Allow it in your browser’s settings for this site, or use a picture or type the code.',
     unavailable: 'No camera is available. Close other apps that use it, or use a picture or type the code.',
   },
 
@@ -235,7 +237,8 @@ export const en = {
     solution: 'Solution',
     finishTitle: 'Finish the hunt?',
     finishHelp: 'If this is right, the hunt ends for your whole team and no more clues can be solved.',
-    finishOpen: (n: number) => plural(n, { one: '# other clue is still open.', other: '# other clues are still open.' }),
+    finishOpen: (n: number) =>
+      plural(n, { one: '# other clue is still open.', other: '# other clues are still open.' }),
     finish: 'Finish',
   },
 
@@ -432,7 +435,8 @@ export const en = {
     forbidden: 'Your team is not allowed to do that. Ask the organizers.',
     not_found: 'That no longer exists. The organizers may have changed the hunt.',
     conflict: 'That is not possible right now. Check the clue and try again.',
-    too_large: 'That is too large, or your team has no upload space left. Try something smaller, or ask the organizers.',
+    too_large:
+      'That is too large, or your team has no upload space left. Try something smaller, or ask the organizers.',
     clue_locked: 'Your team has not unlocked that clue yet.',
     clue_closed: 'That clue has closed.',
     hunt_not_open: 'The hunt has not started for your team yet.',
@@ -452,4 +456,4 @@ export const en = {
   },
 
   // The home page and the big screen.
-}
+};

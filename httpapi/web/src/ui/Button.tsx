@@ -1,12 +1,12 @@
-import { LoaderCircle, type LucideIcon } from 'lucide-react'
-import type { ComponentProps } from 'react'
-import './controls.css'
+import { LoaderCircle, type LucideIcon } from 'lucide-react';
+import type { ComponentProps } from 'react';
+import './controls.css';
 
 interface Props extends ComponentProps<'button'> {
-  variant?: 'primary' | 'secondary' | 'quiet' | 'danger'
-  icon?: LucideIcon
+  variant?: 'primary' | 'secondary' | 'quiet' | 'danger';
+  icon?: LucideIcon;
   /** Shows a spinner and ignores clicks. Unlike a disabled button, a busy one keeps the focus. */
-  busy?: boolean
+  busy?: boolean;
 }
 
 export function Button({ variant = 'secondary', icon: Icon, busy, className = '', onClick, children, ...rest }: Props) {
@@ -21,14 +21,14 @@ export function Button({ variant = 'secondary', icon: Icon, busy, className = ''
       {busy ? <Spinner /> : Icon && <Icon />}
       {children}
     </button>
-  )
+  );
 }
 
 /** A square button whose label is for screen readers and the tooltip. */
 export function IconButton({ label, className = '', ...rest }: Props & { icon: LucideIcon; label: string }) {
-  return <Button className={`square ${className}`} aria-label={label} title={label} {...rest} />
+  return <Button className={`square ${className}`} aria-label={label} title={label} {...rest} />;
 }
 
 export function Spinner() {
-  return <LoaderCircle className="spinner" />
+  return <LoaderCircle className="spinner" />;
 }

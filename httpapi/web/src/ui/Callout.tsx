@@ -1,16 +1,16 @@
-import { CircleAlert, CircleCheck, Info, TriangleAlert, type LucideIcon } from 'lucide-react'
-import type { ReactNode } from 'react'
-import './surfaces.css'
+import { CircleAlert, CircleCheck, Info, TriangleAlert, type LucideIcon } from 'lucide-react';
+import type { ReactNode } from 'react';
+import './surfaces.css';
 
-export type Tone = 'good' | 'warn' | 'bad' | 'info' | 'accent' | 'neutral'
+export type Tone = 'good' | 'warn' | 'bad' | 'info' | 'accent' | 'neutral';
 
-const icons = { good: CircleCheck, warn: TriangleAlert, bad: CircleAlert, info: Info, accent: Info, neutral: Info }
+const icons = { good: CircleCheck, warn: TriangleAlert, bad: CircleAlert, info: Info, accent: Info, neutral: Info };
 
 interface Props {
-  tone: Tone
-  icon?: LucideIcon
-  title?: string
-  children?: ReactNode
+  tone: Tone;
+  icon?: LucideIcon;
+  title?: string;
+  children?: ReactNode;
 }
 
 /** A tinted message. The icon and the words carry the meaning, so color is never the only signal. */
@@ -23,17 +23,17 @@ export function Callout({ tone, icon: Icon = icons[tone], title, children }: Pro
         {children}
       </div>
     </div>
-  )
+  );
 }
 
 /** An error that screen readers announce at once. It renders nothing without a message. */
 export function Alert({ children }: { children?: string }) {
-  if (!children) return null
+  if (!children) return null;
   return (
     <div role="alert">
       <Callout tone="bad">{children}</Callout>
     </div>
-  )
+  );
 }
 
 export function Chip({ tone = 'neutral', icon: Icon, children }: Partial<Omit<Props, 'title'>>) {
@@ -42,5 +42,5 @@ export function Chip({ tone = 'neutral', icon: Icon, children }: Partial<Omit<Pr
       {Icon && <Icon />}
       {children}
     </span>
-  )
+  );
 }

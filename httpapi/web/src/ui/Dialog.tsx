@@ -1,27 +1,27 @@
-import { X } from 'lucide-react'
-import { useId, useLayoutEffect, useRef, type ReactNode } from 'react'
-import { t } from '../i18n'
-import { Button, IconButton } from './Button'
-import './surfaces.css'
+import { X } from 'lucide-react';
+import { useId, useLayoutEffect, useRef, type ReactNode } from 'react';
+import { t } from '../i18n';
+import { Button, IconButton } from './Button';
+import './surfaces.css';
 
 interface Props {
-  title: string
+  title: string;
   /** Fills the screen. Otherwise the dialog is a bottom sheet on phones. */
-  full?: boolean
-  onClose: () => void
-  children: ReactNode
+  full?: boolean;
+  onClose: () => void;
+  children: ReactNode;
 }
 
 /** A modal dialog that is open while it is mounted. Escape, Android's back gesture and the backdrop close it. */
 export function Dialog({ title, full, onClose, children }: Props) {
-  const ref = useRef<HTMLDialogElement>(null)
-  const id = useId()
+  const ref = useRef<HTMLDialogElement>(null);
+  const id = useId();
   // A layout effect closes the dialog while it is still in the document, which restores the focus.
   useLayoutEffect(() => {
-    const dialog = ref.current
-    dialog?.showModal()
-    return () => dialog?.close()
-  }, [])
+    const dialog = ref.current;
+    dialog?.showModal();
+    return () => dialog?.close();
+  }, []);
   return (
     <dialog
       ref={ref}
@@ -40,20 +40,20 @@ export function Dialog({ title, full, onClose, children }: Props) {
         {children}
       </div>
     </dialog>
-  )
+  );
 }
 
 interface ConfirmProps extends Omit<Props, 'full'> {
-  action: string
-  danger?: boolean
-  onConfirm: () => void
+  action: string;
+  danger?: boolean;
+  onConfirm: () => void;
 }
 
 /** Asks for a second tap before an action that cannot be undone. It closes before the action runs. */
 export function Confirm({ title, action, danger, onConfirm, onClose, children }: ConfirmProps) {
   function confirm() {
-    onClose()
-    onConfirm()
+    onClose();
+    onConfirm();
   }
   return (
     <Dialog title={title} onClose={onClose}>
@@ -65,5 +65,5 @@ export function Confirm({ title, action, danger, onConfirm, onClose, children }:
         <Button onClick={onClose}>{t.common.cancel}</Button>
       </div>
     </Dialog>
-  )
+  );
 }

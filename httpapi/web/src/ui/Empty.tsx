@@ -1,8 +1,8 @@
-import type { LucideIcon } from 'lucide-react'
-import type { ReactNode } from 'react'
-import { t } from '../i18n'
-import { Mark } from './Mark'
-import './surfaces.css'
+import type { LucideIcon } from 'lucide-react';
+import type { ReactNode } from 'react';
+import { t } from '../i18n';
+import { Mark } from './Mark';
+import './surfaces.css';
 
 /** The content of a list that has no items. */
 export function Empty({ icon: Icon, title, children }: { icon: LucideIcon; title: string; children?: ReactNode }) {
@@ -12,7 +12,7 @@ export function Empty({ icon: Icon, title, children }: { icon: LucideIcon; title
       <h2>{title}</h2>
       {children && <p className="muted">{children}</p>}
     </div>
-  )
+  );
 }
 
 export function Loading() {
@@ -21,5 +21,5 @@ export function Loading() {
       <Mark size={56} className="stacking" />
       <span className="muted">{t.common.loading}</span>
     </div>
-  )
+  );
 }

@@ -1,21 +1,21 @@
-import { useId, type ComponentProps, type ReactNode } from 'react'
-import './controls.css'
+import { useId, type ComponentProps, type ReactNode } from 'react';
+import './controls.css';
 
 interface Props extends Omit<ComponentProps<'input'>, 'onChange'> {
-  label: string
-  hint?: string
+  label: string;
+  hint?: string;
   /** Turns off autocorrection, which would rewrite answers and codes. */
-  verbatim?: boolean
-  onChange: (value: string) => void
+  verbatim?: boolean;
+  onChange: (value: string) => void;
   /** Buttons that follow the input on its line. */
-  children?: ReactNode
+  children?: ReactNode;
 }
 
-const noCorrection = { autoComplete: 'off', autoCorrect: 'off', autoCapitalize: 'none', spellCheck: false }
+const noCorrection = { autoComplete: 'off', autoCorrect: 'off', autoCapitalize: 'none', spellCheck: false };
 
 /** A labeled text input. */
 export function Field({ label, hint, verbatim, onChange, children, className = '', ...rest }: Props) {
-  const id = useId()
+  const id = useId();
   return (
     <div className="field">
       <label htmlFor={id}>{label}</label>
@@ -37,5 +37,5 @@ export function Field({ label, hint, verbatim, onChange, children, className = '
         </p>
       )}
     </div>
-  )
+  );
 }

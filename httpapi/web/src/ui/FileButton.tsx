@@ -1,15 +1,15 @@
-import { useRef, type ComponentProps } from 'react'
-import { Button } from './Button'
+import { useRef, type ComponentProps } from 'react';
+import { Button } from './Button';
 
 interface Props extends ComponentProps<typeof Button> {
   /** Opens the rear camera of a phone instead of its gallery. */
-  capture?: boolean
-  onFile: (file: File) => void
+  capture?: boolean;
+  onFile: (file: File) => void;
 }
 
 /** A button that asks for a picture file. */
 export function FileButton({ capture, onFile, ...rest }: Props) {
-  const input = useRef<HTMLInputElement>(null)
+  const input = useRef<HTMLInputElement>(null);
   return (
     <>
       <Button {...rest} onClick={() => input.current?.click()} />
@@ -20,11 +20,11 @@ export function FileButton({ capture, onFile, ...rest }: Props) {
         accept="image/*"
         capture={capture ? 'environment' : undefined}
         onChange={({ target }) => {
-          const file = target.files?.[0]
-          target.value = '' // so that the same file can be chosen again
-          if (file) onFile(file)
+          const file = target.files?.[0];
+          target.value = ''; // so that the same file can be chosen again
+          if (file) onFile(file);
         }}
       />
     </>
-  )
+  );
 }

@@ -4,7 +4,7 @@ const stones = [
   'M14 38c-1-6 7-8 18-9s19 1 19 6-6 7-18 8-18 0-19-5Z',
   'M19 20c1-4 6-5 13-4s13 3 12 7-6 4-13 4-13-2-12-7Z',
   'M26 10c-1-4 3-7 7-7s7 3 7 7-4 4-8 4-6-1-6-4Z',
-]
+];
 
 /** Cairn's mark: stacked stones in the current text color, with the top one in the accent color. */
 export function Mark({ size = 32, className = '' }: { size?: number; className?: string }) {
@@ -14,5 +14,5 @@ export function Mark({ size = 32, className = '' }: { size?: number; className?:
         <path key={d} d={d} fill={i === stones.length - 1 ? 'var(--blaze)' : 'currentColor'} />
       ))}
     </svg>
-  )
+  );
 }

@@ -1,26 +1,26 @@
-import { createContext, use, useLayoutEffect, useRef, useState, type MouseEvent } from 'react'
-import './markdown.css'
-import { Lightbox, type Source } from './Picture'
-import { renderMarkdown } from './sanitize'
+import { createContext, use, useLayoutEffect, useRef, useState, type MouseEvent } from 'react';
+import './markdown.css';
+import { Lightbox, type Source } from './Picture';
+import { renderMarkdown } from './sanitize';
 
 /** Returns the URL of an upload of the current hunt. The function must be stable across renders. */
-export const MediaUrl = createContext<(id: string) => string>(() => '')
+export const MediaUrl = createContext<(id: string) => string>(() => '');
 
 /** Sanitized Markdown whose pictures can be enlarged. */
 export function Markdown({ text }: { text: string }) {
-  const ref = useRef<HTMLDivElement>(null)
-  const mediaUrl = use(MediaUrl)
-  const [enlarged, setEnlarged] = useState<Source>()
-  useLayoutEffect(() => ref.current?.replaceChildren(renderMarkdown(text, mediaUrl)), [text, mediaUrl])
+  const ref = useRef<HTMLDivElement>(null);
+  const mediaUrl = use(MediaUrl);
+  const [enlarged, setEnlarged] = useState<Source>();
+  useLayoutEffect(() => ref.current?.replaceChildren(renderMarkdown(text, mediaUrl)), [text, mediaUrl]);
 
   function enlarge({ target }: MouseEvent) {
-    const image = (target as Element).closest('button')?.querySelector('img')
-    if (image) setEnlarged({ src: image.src, alt: image.alt })
+    const image = (target as Element).closest('button')?.querySelector('img');
+    if (image) setEnlarged({ src: image.src, alt: image.alt });
   }
   return (
     <>
       <div ref={ref} className="markdown" dir="auto" onClick={enlarge} />
       {enlarged && <Lightbox {...enlarged} onClose={() => setEnlarged(undefined)} />}
     </>
-  )
+  );
 }

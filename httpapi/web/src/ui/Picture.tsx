@@ -1,17 +1,17 @@
-import { ZoomIn, ZoomOut } from 'lucide-react'
-import { useState } from 'react'
-import { t } from '../i18n'
-import { Button } from './Button'
-import { Dialog } from './Dialog'
+import { ZoomIn, ZoomOut } from 'lucide-react';
+import { useState } from 'react';
+import { t } from '../i18n';
+import { Button } from './Button';
+import { Dialog } from './Dialog';
 
 export interface Source {
-  src: string
-  alt: string
+  src: string;
+  alt: string;
 }
 
 /** A picture that fills the screen and can be magnified. */
 export function Lightbox({ src, alt, onClose }: Source & { onClose: () => void }) {
-  const [zoomed, setZoomed] = useState(false)
+  const [zoomed, setZoomed] = useState(false);
   return (
     <Dialog full title={alt || t.picture.title} onClose={onClose}>
       <div className={zoomed ? 'lightbox zoomed' : 'lightbox'} tabIndex={0}>
@@ -21,12 +21,12 @@ export function Lightbox({ src, alt, onClose }: Source & { onClose: () => void }
         {zoomed ? t.picture.zoomOut : t.picture.zoomIn}
       </Button>
     </Dialog>
-  )
+  );
 }
 
 /** A square preview that opens a Lightbox. */
 export function Thumbnail({ src, alt }: Source) {
-  const [open, setOpen] = useState(false)
+  const [open, setOpen] = useState(false);
   return (
     <>
       <button type="button" className="thumbnail" aria-label={t.picture.enlarge(alt)} onClick={() => setOpen(true)}>
@@ -34,5 +34,5 @@ export function Thumbnail({ src, alt }: Source) {
       </button>
       {open && <Lightbox src={src} alt={alt} onClose={() => setOpen(false)} />}
     </>
-  )
+  );
 }

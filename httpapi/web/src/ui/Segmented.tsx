@@ -1,16 +1,16 @@
-import { useId } from 'react'
-import './controls.css'
+import { useId } from 'react';
+import './controls.css';
 
 interface Props<T> {
-  label: string
-  options: { value: T; label: string }[]
-  value: T
-  onChange: (value: T) => void
+  label: string;
+  options: { value: T; label: string }[];
+  value: T;
+  onChange: (value: T) => void;
 }
 
 /** A row of mutually exclusive options. */
 export function Segmented<T extends string>({ label, options, value, onChange }: Props<T>) {
-  const name = useId()
+  const name = useId();
   return (
     <div className="segmented" role="radiogroup" aria-label={label}>
       {options.map((option) => (
@@ -20,5 +20,5 @@ export function Segmented<T extends string>({ label, options, value, onChange }:
         </label>
       ))}
     </div>
-  )
+  );
 }

@@ -1,13 +1,13 @@
-import DOMPurify from 'dompurify'
-import { marked } from 'marked'
-import { t } from '../i18n'
+import DOMPurify from 'dompurify';
+import { marked } from 'marked';
+import { t } from '../i18n';
 
 const tags = `a abbr b blockquote br caption code dd del details div dl dt em figcaption figure h1 h2 h3 h4 h5 h6 hr i img
-  ins kbd li mark ol p pre q rp rt ruby s small span strong sub summary sup table tbody td tfoot th thead tr u ul`
-const attributes = 'align alt colspan dir href lang rowspan src start title'
+  ins kbd li mark ol p pre q rp rt ruby s small span strong sub summary sup table tbody td tfoot th thead tr u ul`;
+const attributes = 'align alt colspan dir href lang rowspan src start title';
 
-const mediaReference = /^media:([0-9a-f]{64})$/
-const externalLink = /^(https?:\/\/|mailto:|tel:|sms:|geo:)/i
+const mediaReference = /^media:([0-9a-f]{64})$/;
+const externalLink = /^(https?:\/\/|mailto:|tel:|sms:|geo:)/i;
 
 /**
  * Renders untrusted Markdown. The result runs no script, has no forms or styles, and loads only
@@ -23,44 +23,44 @@ export function renderMarkdown(text: string, mediaUrl: (id: string) => string): 
     ALLOW_ARIA_ATTR: false,
     ALLOW_UNKNOWN_PROTOCOLS: true, // "media:"; every URL is checked against an allow-list below
     RETURN_DOM_FRAGMENT: true,
-  })
+  });
   const resolve = (url: string) => {
-    const id = mediaReference.exec(url)?.[1]
-    return id && mediaUrl(id)
-  }
-  for (const image of fragment.querySelectorAll('img')) rewriteImage(image, resolve(image.getAttribute('src') ?? ''))
-  for (const link of fragment.querySelectorAll('a')) rewriteLink(link, resolve(link.getAttribute('href') ?? ''))
-  for (const heading of fragment.querySelectorAll('h1')) heading.setAttribute('aria-level', '2')
-  for (const scrollable of fragment.querySelectorAll<HTMLElement>('pre, table')) scrollable.tabIndex = 0
-  return fragment
+    const id = mediaReference.exec(url)?.[1];
+    return id && mediaUrl(id);
+  };
+  for (const image of fragment.querySelectorAll('img')) rewriteImage(image, resolve(image.getAttribute('src') ?? ''));
+  for (const link of fragment.querySelectorAll('a')) rewriteLink(link, resolve(link.getAttribute('href') ?? ''));
+  for (const heading of fragment.querySelectorAll('h1')) heading.setAttribute('aria-level', '2');
+  for (const scrollable of fragment.querySelectorAll<HTMLElement>('pre, table')) scrollable.tabIndex = 0;
+  return fragment;
 }
 
 function rewriteImage(image: HTMLImageElement, media?: string) {
-  const { alt, ownerDocument } = image
+  const { alt, ownerDocument } = image;
   if (!media) {
-    const link = ownerDocument.createElement(image.closest('a') ? 'span' : 'a')
-    link.textContent = alt || t.picture.title
-    if (link.tagName === 'A') link.setAttribute('href', image.getAttribute('src') ?? '')
-    image.replaceWith(link)
-    return
+    const link = ownerDocument.createElement(image.closest('a') ? 'span' : 'a');
+    link.textContent = alt || t.picture.title;
+    if (link.tagName === 'A') link.setAttribute('href', image.getAttribute('src') ?? '');
+    image.replaceWith(link);
+    return;
   }
-  image.src = media
-  image.alt = alt
-  if (image.closest('a')) return
-  const button = ownerDocument.createElement('button')
-  button.type = 'button'
-  button.setAttribute('aria-label', t.picture.enlarge(alt))
-  image.replaceWith(button)
-  button.append(image)
+  image.src = media;
+  image.alt = alt;
+  if (image.closest('a')) return;
+  const button = ownerDocument.createElement('button');
+  button.type = 'button';
+  button.setAttribute('aria-label', t.picture.enlarge(alt));
+  image.replaceWith(button);
+  button.append(image);
 }
 
 function rewriteLink(link: HTMLAnchorElement, media?: string) {
   if (media) {
-    link.href = media
+    link.href = media;
   } else if (!externalLink.test(link.getAttribute('href') ?? '')) {
-    link.replaceWith(...link.childNodes)
-    return
+    link.replaceWith(...link.childNodes);
+    return;
   }
-  link.target = '_blank'
-  link.rel = 'noopener noreferrer'
+  link.target = '_blank';
+  link.rel = 'noopener noreferrer';
 }

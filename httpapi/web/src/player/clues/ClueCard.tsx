@@ -71,7 +71,12 @@ export function ClueCards({ clues, position }: { clues: Clue[]; position?: Posit
         const to = `clues/${clue.id}`;
         return (
           <li key={clue.id}>
-            <Link to={to} className="clue-card" data-open={isOpen(clue)} aria-current={to === path ? 'page' : undefined}>
+            <Link
+              to={to}
+              className="clue-card"
+              data-open={isOpen(clue)}
+              aria-current={to === path ? 'page' : undefined}
+            >
               <span className={`stone tone-${tone}`}>
                 <Icon />
               </span>

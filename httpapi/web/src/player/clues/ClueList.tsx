@@ -78,7 +78,13 @@ export function Rounds({ compact = false }) {
   );
 }
 
-function RoundSection({ round, clues, title, brief, position }: Group & { title: string; brief: boolean; position?: Position }) {
+function RoundSection({
+  round,
+  clues,
+  title,
+  brief,
+  position,
+}: Group & { title: string; brief: boolean; position?: Position }) {
   const solved = round?.solved ?? clues.filter((clue) => clue.state === 'solved').length;
   const total = round?.total ?? clues.length;
   const needed = round?.needed && round.needed > solved ? round.needed : undefined;
@@ -88,7 +94,9 @@ function RoundSection({ round, clues, title, brief, position }: Group & { title:
       <div className="stack tight">
         <div className="round-head">
           <h2 dir="auto">{title}</h2>
-          <span className="muted small">{needed ? t.clues.needed(solved, needed) : t.clues.progress(solved, total)}</span>
+          <span className="muted small">
+            {needed ? t.clues.needed(solved, needed) : t.clues.progress(solved, total)}
+          </span>
         </div>
         <Progress value={solved} max={needed ?? total} />
         {round?.description && !brief && clues.some(isOpen) && <Markdown text={round.description} />}

@@ -11,7 +11,8 @@ import type { Place } from './summary';
 /** The distance and the bearing to a place. The arrow is drawn with north at the top, like the map. */
 export function Direction({ from, to }: { from: Position; to: Place }) {
   const meters = distance(from, to);
-  if (meters <= to.radius) return <span className="direction here">{to.area ? t.position.inArea : t.position.arrived}</span>;
+  if (meters <= to.radius)
+    return <span className="direction here">{to.area ? t.position.inArea : t.position.arrived}</span>;
   const degrees = bearing(from, to);
   return (
     <span className="direction">
@@ -33,7 +34,12 @@ export function PlacePanel({ clue, place }: { clue: Clue; place: Place }) {
         <PositionStatus />
       </div>
       {!allowed && <IconButton icon={LocateFixed} label={t.position.show} onClick={() => locator.allow()} />}
-      <Link to={`map/${clue.id}`} className="button secondary square" aria-label={t.position.showOnMap} title={t.position.showOnMap}>
+      <Link
+        to={`map/${clue.id}`}
+        className="button secondary square"
+        aria-label={t.position.showOnMap}
+        title={t.position.showOnMap}
+      >
         <Map />
       </Link>
     </div>

@@ -91,7 +91,12 @@ function Offer({ icon: Icon, words, price, buy }: OfferProps) {
       </div>
       <Alert>{action.error}</Alert>
       {asking && (
-        <Confirm title={words.question} action={words.confirm} onConfirm={() => action.run(buy)} onClose={() => setAsking(false)}>
+        <Confirm
+          title={words.question}
+          action={words.confirm}
+          onConfirm={() => action.run(buy)}
+          onClose={() => setAsking(false)}
+        >
           <p>
             {words.help} <strong>{cost ? t.hints.cost(cost) : t.hints.noCost}</strong>
           </p>

@@ -78,7 +78,12 @@ export default function Viewfinder({ onText, onType }: Props) {
           {!rejection && !cameraError && <p className="center">{t.scanner.aim}</p>}
         </div>
         {torch && (
-          <IconButton icon={Flashlight} label={t.scanner.torch} aria-pressed={torch.on} onClick={() => toggleTorch(torch)} />
+          <IconButton
+            icon={Flashlight}
+            label={t.scanner.torch}
+            aria-pressed={torch.on}
+            onClick={() => toggleTorch(torch)}
+          />
         )}
       </div>
       <div className="pair">

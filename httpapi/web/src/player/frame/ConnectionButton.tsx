@@ -23,7 +23,13 @@ export function ConnectionButton() {
   const label = t.status.connection[connection];
   return (
     <>
-      <button type="button" className="connection" data-state={connection} aria-haspopup="dialog" onClick={() => setOpen(true)}>
+      <button
+        type="button"
+        className="connection"
+        data-state={connection}
+        aria-haspopup="dialog"
+        onClick={() => setOpen(true)}
+      >
         <span aria-live="polite">
           {connection === 'offline' ? <WifiOff /> : <i />}
           {delayed && queued.length > 0 ? t.status.queued(label, queued.length) : label}

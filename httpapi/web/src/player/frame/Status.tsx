@@ -19,7 +19,8 @@ export function TimeLeft() {
   const { clock } = usePlay();
   const now = useNow(1000);
   const left = Date.parse(clock.deadline ?? '') - now;
-  if (clock.state === 'paused' && clock.remaining) return <Timer ms={parseDuration(clock.remaining)} label={t.status.paused} />;
+  if (clock.state === 'paused' && clock.remaining)
+    return <Timer ms={parseDuration(clock.remaining)} label={t.status.paused} />;
   if (!clock.deadline) return null;
   if (clock.state === 'late') return <Timer ms={-left} label={t.status.late} urgent />;
   return clock.state === 'running' && <Timer ms={left} label={t.status.left} urgent={left < URGENT_MS} />;

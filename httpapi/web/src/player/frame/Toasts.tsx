@@ -29,7 +29,10 @@ export function Toasts() {
     ({ clue, guess, result, status, claimedAt }) => {
       const immediate = result && Date.parse(result.at) - Date.parse(claimedAt) < VISIBLE_MS;
       if (immediate || result?.verdict === 'correct') return;
-      const subject = describeGuess(guess, clues.find(({ id }) => id === clue));
+      const subject = describeGuess(
+        guess,
+        clues.find(({ id }) => id === clue),
+      );
       const text = t.toast.settled(subject, verdictStyle(result?.verdict ?? status).label);
       show({ icon: Send, text, to: clue ? `clues/${clue}` : '' });
     },

@@ -22,9 +22,24 @@ export function CodeBox() {
   return (
     <div className="code-box">
       <Form onSubmit={() => draft.trim() && sender.sendCode(draft, () => setDraft(''))}>
-        <Field verbatim enterKeyHint="send" label={t.code.label} placeholder={t.code.placeholder} value={draft} onChange={setDraft}>
-          {draft.trim() && <IconButton type="submit" icon={ArrowRight} label={t.code.send} disabled={disabled} busy={sender.busy} />}
-          <ScanButton variant="primary" expect="station" aria-label={t.code.scanLabel} disabled={disabled} onCode={sender.sendCode}>
+        <Field
+          verbatim
+          enterKeyHint="send"
+          label={t.code.label}
+          placeholder={t.code.placeholder}
+          value={draft}
+          onChange={setDraft}
+        >
+          {draft.trim() && (
+            <IconButton type="submit" icon={ArrowRight} label={t.code.send} disabled={disabled} busy={sender.busy} />
+          )}
+          <ScanButton
+            variant="primary"
+            expect="station"
+            aria-label={t.code.scanLabel}
+            disabled={disabled}
+            onCode={sender.sendCode}
+          >
             {!draft.trim() && t.code.scan}
           </ScanButton>
         </Field>

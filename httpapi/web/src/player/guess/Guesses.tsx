@@ -34,7 +34,9 @@ export function Guesses({ clue }: { clue: Clue }) {
           </li>
         ))}
       </ul>
-      {!all && events.length > SHOWN && <Button onClick={() => setAll(true)}>{t.guesses.showAll(events.length)}</Button>}
+      {!all && events.length > SHOWN && (
+        <Button onClick={() => setAll(true)}>{t.guesses.showAll(events.length)}</Button>
+      )}
     </section>
   );
 }
@@ -48,7 +50,12 @@ export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolea
   const discard = () => game.discard(entry.key);
   return (
     <li className="guess stack tight">
-      <Summary text={describeGuess(entry.guess, clue)} by={showClue ? clue?.title : undefined} at={entry.claimedAt} verdict={entry.status} />
+      <Summary
+        text={describeGuess(entry.guess, clue)}
+        by={showClue ? clue?.title : undefined}
+        at={entry.claimedAt}
+        verdict={entry.status}
+      />
       {entry.status === 'rejected' && (
         <>
           {showClue && <p className="small">{problemMessage(entry.problem?.code)}</p>}

@@ -31,7 +31,10 @@ export function Verdict({ entry, on, children }: Props) {
   const state = entry && `${entry.key} ${entry.status}`;
   const [initial] = useState(state);
   // The on-screen keyboard often covers the place of the verdict.
-  useEffect(() => void (state && state !== initial && ref.current?.scrollIntoView({ block: 'nearest' })), [state, initial]);
+  useEffect(
+    () => void (state && state !== initial && ref.current?.scrollIntoView({ block: 'nearest' })),
+    [state, initial],
+  );
   return (
     <div ref={ref} className="verdict" role="status">
       {entry && <Outcome key={state} entry={entry} on={on} />}
@@ -101,7 +104,10 @@ function Queued({ entry: { problem, notBefore = 0 } }: { entry: ClueEntry }) {
 export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submission; elsewhere?: boolean }) {
   const { clues, timeline, phase } = usePlay();
   const [recent] = useState(() => serverClock.now() - Date.parse(result?.at ?? clue.solved_at ?? '') < RECENT_MS);
-  useEffect(() => void (recent && result && navigator.userActivation?.hasBeenActive && navigator.vibrate?.([30, 60, 60])), []);
+  useEffect(
+    () => void (recent && result && navigator.userActivation?.hasBeenActive && navigator.vibrate?.([30, 60, 60])),
+    [],
+  );
   const solver = solvers(timeline).get(clue.id);
   const points = result?.points ?? clue.points;
   const unlocked = clues.filter(({ id }) => result?.unlocked.includes(id));
@@ -113,7 +119,9 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
           <Mark size={64} className={recent ? 'stacking' : ''} />
         </span>
         <div className="grow">
-          <strong className="solved-title">{result ? t.verdict.correct : solver ? t.clues.solvedBy(solver) : t.clues.states.solved}</strong>
+          <strong className="solved-title">
+            {result ? t.verdict.correct : solver ? t.clues.solvedBy(solver) : t.clues.states.solved}
+          </strong>
           <p className="muted" dir="auto">
             {elsewhere ? clue.title : answers?.join(', ')}
           </p>
@@ -126,7 +134,9 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
         <>
           <p className="eyebrow muted">{t.verdict.unlocked}</p>
           <ClueCards clues={unlocked.slice(0, MAX_UNLOCKED)} />
-          {unlocked.length > MAX_UNLOCKED && <p className="muted small">{t.verdict.more(unlocked.length - MAX_UNLOCKED)}</p>}
+          {unlocked.length > MAX_UNLOCKED && (
+            <p className="muted small">{t.verdict.more(unlocked.length - MAX_UNLOCKED)}</p>
+          )}
         </>
       )}
       {!elsewhere && (recent || result) && (

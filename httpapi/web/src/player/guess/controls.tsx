@@ -61,7 +61,11 @@ export function TextForm({ clue, sender, disabled }: Props) {
       >
         {/* The iPhone's decimal keypad has no minus key. */}
         {only === 'number' && (
-          <IconButton icon={Diff} label={t.clue.negate} onClick={() => setDraft(draft.startsWith('-') ? draft.slice(1) : `-${draft}`)} />
+          <IconButton
+            icon={Diff}
+            label={t.clue.negate}
+            onClick={() => setDraft(draft.startsWith('-') ? draft.slice(1) : `-${draft}`)}
+          />
         )}
         {only === 'code' && (
           <Button type="submit" disabled={disabled}>
@@ -93,7 +97,12 @@ export function ChoiceForm({ clue, sender, disabled }: Props) {
         <legend>{clue.multiple ? t.clue.chooseMany : t.clue.chooseOne}</legend>
         {choices.map(({ id, text }) => (
           <label key={id}>
-            <input type={clue.multiple ? 'checkbox' : 'radio'} name="choice" checked={selected.includes(id)} onChange={() => toggle(id)} />
+            <input
+              type={clue.multiple ? 'checkbox' : 'radio'}
+              name="choice"
+              checked={selected.includes(id)}
+              onChange={() => toggle(id)}
+            />
             <bdi className="grow">{text}</bdi>
           </label>
         ))}
@@ -108,7 +117,13 @@ export function ChoiceForm({ clue, sender, disabled }: Props) {
 export function CheckIn({ clue, sender, disabled }: Props) {
   return (
     <div className="stack tight">
-      <Button variant="primary" icon={MapPinCheck} busy={sender.busy} disabled={disabled} onClick={() => sender.send({ clue: clue.id })}>
+      <Button
+        variant="primary"
+        icon={MapPinCheck}
+        busy={sender.busy}
+        disabled={disabled}
+        onClick={() => sender.send({ clue: clue.id })}
+      >
         {t.clue.checkIn}
       </Button>
       {!placeOf(clue) && !sender.preparing && <PositionStatus />}
@@ -132,7 +147,15 @@ export function PhotoForm({ clue, sender, disabled }: Props) {
     return (
       <div className="stack tight">
         <img className="photo-preview" src={draft.url} alt={t.photo.preview} />
-        <Button key="send" autoFocus variant="primary" icon={Send} busy={sender.busy} disabled={disabled} onClick={send}>
+        <Button
+          key="send"
+          autoFocus
+          variant="primary"
+          icon={Send}
+          busy={sender.busy}
+          disabled={disabled}
+          onClick={send}
+        >
           {t.photo.send}
         </Button>
         <Button onClick={() => setDraft(undefined)}>{t.photo.discard}</Button>

@@ -1,6 +1,16 @@
 /** The outbox as the screens show it. */
 
-import { Check, CircleDot, CloudUpload, Hourglass, Puzzle, Repeat, TriangleAlert, X, type LucideIcon } from 'lucide-react';
+import {
+  Check,
+  CircleDot,
+  CloudUpload,
+  Hourglass,
+  Puzzle,
+  Repeat,
+  TriangleAlert,
+  X,
+  type LucideIcon,
+} from 'lucide-react';
 import { useMemo } from 'react';
 import { useOutbox, type Clue, type Entry, type Guess } from '../../data';
 import { t } from '../../i18n';

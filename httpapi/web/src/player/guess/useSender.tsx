@@ -63,7 +63,12 @@ export function useSender(origin?: string) {
       {locating && <Locating />}
       <Alert>{action.error}</Alert>
       {confirm && (
-        <Confirm title={t.clue.finishTitle} action={t.clue.finish} onConfirm={confirm.proceed} onClose={() => setConfirm(undefined)}>
+        <Confirm
+          title={t.clue.finishTitle}
+          action={t.clue.finish}
+          onConfirm={confirm.proceed}
+          onClose={() => setConfirm(undefined)}
+        >
           <p>{t.clue.finishHelp}</p>
           {stillOpen > 0 && <Callout tone="warn">{t.clue.finishOpen(stillOpen)}</Callout>}
         </Confirm>

@@ -106,7 +106,8 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
   const [player, setPlayer] = useState(state.player);
   const { wrongCode, badName } = t.register;
   const action = useAction({ forbidden: wrongCode, unauthenticated: wrongCode, invalid: badName });
-  const register = () => game.register({ name: name.trim(), registration_code: code.trim() || undefined }, player.trim());
+  const register = () =>
+    game.register({ name: name.trim(), registration_code: code.trim() || undefined }, player.trim());
   return (
     <Form onSubmit={() => action.run(() => register().then(onJoined))}>
       <h2>{t.register.open}</h2>
@@ -135,5 +136,13 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
 }
 
 export function NicknameField(props: { value: string; onChange: (value: string) => void }) {
-  return <Field label={t.join.nickname} hint={t.join.nicknameHint} autoComplete="nickname" maxLength={MAX_NICKNAME} {...props} />;
+  return (
+    <Field
+      label={t.join.nickname}
+      hint={t.join.nicknameHint}
+      autoComplete="nickname"
+      maxLength={MAX_NICKNAME}
+      {...props}
+    />
+  );
 }

@@ -38,7 +38,12 @@ export function MapView({ pins, background, position, focus }: Props) {
   const labeled = pins.filter(({ clue }) => isOpen(clue)).length <= MAX_LABELS;
 
   useEffect(() => {
-    const map = L.map(container.current!, { zoomControl: false, attributionControl: false, maxZoom: MAX_ZOOM, zoomSnap: 0.25 });
+    const map = L.map(container.current!, {
+      zoomControl: false,
+      attributionControl: false,
+      maxZoom: MAX_ZOOM,
+      zoomSnap: 0.25,
+    });
     fit(map, selected ? [selected] : pins, background, position);
     L.control.scale({ imperial: false }).addTo(map);
     map.on('click', () => select(undefined));
@@ -70,9 +75,17 @@ export function MapView({ pins, background, position, focus }: Props) {
           {background && <BackgroundLayer map={map} source={background} />}
           {pins.map(({ clue, place }) => (
             <Fragment key={clue.id}>
-              {isOpen(clue) && place.radius > 0 && <Circle map={map} {...place} className={place.area ? 'map-area' : 'map-radius'} />}
+              {isOpen(clue) && place.radius > 0 && (
+                <Circle map={map} {...place} className={place.area ? 'map-area' : 'map-radius'} />
+              )}
               <Marker map={map} {...place} layer={clue.id === selectedId ? 2 : Number(isOpen(clue))}>
-                <PinButton clue={clue} area={place.area} labeled={labeled} selected={clue.id === selectedId} onClick={() => select(clue.id)} />
+                <PinButton
+                  clue={clue}
+                  area={place.area}
+                  labeled={labeled}
+                  selected={clue.id === selectedId}
+                  onClick={() => select(clue.id)}
+                />
               </Marker>
             </Fragment>
           ))}
@@ -123,7 +136,8 @@ function PinButton(props: { clue: Clue; area: boolean; labeled: boolean; selecte
 
 /** Shows the pins, and the player unless that would shrink them to a dot. Without pins it shows the background. */
 function fit(map: L.Map, pins: Pin[], background?: Background, position?: Position) {
-  const around = (lat: number, lon: number, radius = 0) => L.latLng(lat, lon).toBounds(Math.max(2 * radius, MIN_EXTENT));
+  const around = (lat: number, lon: number, radius = 0) =>
+    L.latLng(lat, lon).toBounds(Math.max(2 * radius, MIN_EXTENT));
   const boxes = pins.map(({ place }) => around(place.lat, place.lon, place.radius));
   const places = boxes.length > 0 ? boxes.reduce((all, box) => all.extend(box)) : boundsOf(background);
   const player = position && around(position.lat, position.lon);

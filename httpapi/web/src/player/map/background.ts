@@ -17,7 +17,8 @@ export async function backgroundLayer(map: Background): Promise<L.Layer | undefi
   const bounds = boundsOf(map);
   if (map.image && bounds) return L.imageOverlay(mediaUrl(map.image), bounds, { pane: 'tilePane' });
   // OpenStreetMap's servers reject requests without a referrer.
-  if (map.tiles) return L.tileLayer(map.tiles, { maxZoom: MAX_ZOOM, maxNativeZoom: MAX_TILE_ZOOM, referrerPolicy: 'origin' });
+  if (map.tiles)
+    return L.tileLayer(map.tiles, { maxZoom: MAX_ZOOM, maxNativeZoom: MAX_TILE_ZOOM, referrerPolicy: 'origin' });
   if (!map.pmtiles) return undefined;
 
   const { PMTiles, TileType, leafletRasterLayer } = await import('pmtiles');
@@ -25,7 +26,11 @@ export async function backgroundLayer(map: Background): Promise<L.Layer | undefi
   const archive = new PMTiles(mediaUrl(map.pmtiles));
   const { tileType, minZoom, maxZoom } = await archive.getHeader();
   if (tileType !== TileType.Mvt) {
-    return leafletRasterLayer(archive, { maxZoom: MAX_ZOOM, minNativeZoom: minZoom, maxNativeZoom: maxZoom }) as L.Layer;
+    return leafletRasterLayer(archive, {
+      maxZoom: MAX_ZOOM,
+      minNativeZoom: minZoom,
+      maxNativeZoom: maxZoom,
+    }) as L.Layer;
   }
   const { leafletLayer } = await import('protomaps-leaflet');
   // The casts bridge the library's declarations, which name its own copies of pmtiles and Leaflet.

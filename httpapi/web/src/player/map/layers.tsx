@@ -16,7 +16,9 @@ interface LayerProps extends Point {
 /** Renders its children at a position. A higher layer covers a lower one. */
 export function Marker({ map, lat, lon, layer = 0, children }: LayerProps & { layer?: number; children: ReactNode }) {
   const [html] = useState(() => document.createElement('div'));
-  const [marker] = useState(() => L.marker([lat, lon], { icon: L.divIcon({ html, className: '', iconSize: [0, 0] }), keyboard: false }));
+  const [marker] = useState(() =>
+    L.marker([lat, lon], { icon: L.divIcon({ html, className: '', iconSize: [0, 0] }), keyboard: false }),
+  );
   useEffect(() => {
     marker.addTo(map);
     return () => void marker.remove();

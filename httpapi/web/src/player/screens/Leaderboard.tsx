@@ -54,7 +54,9 @@ export function Leaderboard() {
           {ownMissing && <OwnRow overall={!division} />}
         </ol>
       )}
-      {data?.next_page_token && step < SIZES.length - 1 && <Button onClick={() => setStep(step + 1)}>{t.leaderboard.more}</Button>}
+      {data?.next_page_token && step < SIZES.length - 1 && (
+        <Button onClick={() => setStep(step + 1)}>{t.leaderboard.more}</Button>
+      )}
       {rows.some((row) => row.solves > 0) && <Graph division={division || undefined} />}
     </div>
   );

@@ -70,7 +70,12 @@ function StartButton() {
       </Button>
       <Alert>{action.error}</Alert>
       {asking && (
-        <Confirm title={t.lobby.confirmTitle} action={t.lobby.confirm} onConfirm={() => action.run(() => game.start())} onClose={() => setAsking(false)}>
+        <Confirm
+          title={t.lobby.confirmTitle}
+          action={t.lobby.confirm}
+          onConfirm={() => action.run(() => game.start())}
+          onClose={() => setAsking(false)}
+        >
           <p>{t.lobby.confirmHelp}</p>
         </Confirm>
       )}
@@ -101,7 +106,11 @@ function DeviceCheck(props: { icon: LucideIcon; name: string; label: string; tes
             {passed && result}
           </p>
         </div>
-        <Button aria-label={props.label} busy={action.busy} onClick={() => action.run(() => props.test().then(setResult))}>
+        <Button
+          aria-label={props.label}
+          busy={action.busy}
+          onClick={() => action.run(() => props.test().then(setResult))}
+        >
           {t.lobby.test}
         </Button>
       </div>

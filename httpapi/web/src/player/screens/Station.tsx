@@ -36,7 +36,12 @@ export function Station() {
             <p className="printed-code">{code}</p>
             {phase !== 'playing' && <Callout tone="info">{t.code.notNow}</Callout>}
             {mayFinish && <Callout tone="warn">{t.code.mayFinish}</Callout>}
-            <Button variant="primary" busy={sender.busy} disabled={phase !== 'playing'} onClick={() => sender.send({ answer: code }, () => setCode(''))}>
+            <Button
+              variant="primary"
+              busy={sender.busy}
+              disabled={phase !== 'playing'}
+              onClick={() => sender.send({ answer: code }, () => setCode(''))}
+            >
               {t.code.send}
             </Button>
             {sender.feedback}

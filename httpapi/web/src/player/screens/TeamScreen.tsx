@@ -114,7 +114,13 @@ function SignOut() {
       </Button>
       <Alert>{action.error}</Alert>
       {asking && (
-        <Confirm danger title={t.team.signOutTitle} action={t.team.signOut} onConfirm={signOut} onClose={() => setAsking(false)}>
+        <Confirm
+          danger
+          title={t.team.signOutTitle}
+          action={t.team.signOut}
+          onConfirm={signOut}
+          onClose={() => setAsking(false)}
+        >
           {queued > 0 && <Callout tone="bad">{t.team.signOutQueued(queued)}</Callout>}
           <p>{t.team.signOutHelp}</p>
         </Confirm>

@@ -31,7 +31,19 @@ export function Timeline() {
   );
 }
 
-function Item({ text, note, at, points, penalty }: { text: string; note?: string; at?: string; points: number; penalty?: string }) {
+function Item({
+  text,
+  note,
+  at,
+  points,
+  penalty,
+}: {
+  text: string;
+  note?: string;
+  at?: string;
+  points: number;
+  penalty?: string;
+}) {
   const time = parseDuration(penalty);
   const tone = points < 0 || time > 0 ? 'bad' : points > 0 || time < 0 ? 'good' : 'neutral';
   return (
