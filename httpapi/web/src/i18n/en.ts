@@ -430,6 +430,7 @@ export const en = {
   // By the code of the API's error. "offline" means that no response arrived.
   errors: {
     offline: 'There is no connection. Try again when you have a signal.',
+    no_cookie: 'This browser blocks cookies. Allow them for this site, or open the link in another browser.',
     invalid: 'That could not be read. Check it and try again.',
     unauthenticated: 'You were signed out. Join your team again.',
     forbidden: 'Your team is not allowed to do that. Ask the organizers.',

@@ -23,7 +23,7 @@ export function renderMarkdown(text: string, mediaUrl: (id: string) => string): 
     ALLOW_ARIA_ATTR: false,
     ALLOW_UNKNOWN_PROTOCOLS: true, // "media:"; every URL is checked against an allow-list below
     RETURN_DOM_FRAGMENT: true,
-  });
+  })!; // null only for XHTML
   const resolve = (url: string) => {
     const id = mediaReference.exec(url)?.[1];
     return id && mediaUrl(id);
