@@ -21,6 +21,7 @@ declaring() { grep -rlE --exclude-dir=node_modules --include='*_test.go' "^func 
 report_skipped() {
 	.ci/deps.sh check
 	[ -d ../shared/data/gph2022 ] || echo "SKIPPED: THE REAL HUNT IS NOT TESTED, because ../shared/data/gph2022 is absent."
+	[ -d ../shared/data/rogaine2020 ] || echo "SKIPPED: THE REAL ROGAINE IS NOT TESTED, because ../shared/data/rogaine2020 is absent."
 }
 
 fast() {

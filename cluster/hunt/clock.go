@@ -8,6 +8,9 @@ import (
 	"cairn/fsm/game"
 )
 
+// MaxTimeLimit bounds the time limit of a hunt or a team.
+const MaxTimeLimit = game.MaxDuration
+
 func (r *reader) clock(to *game.ClockRule) field {
 	return func(n *node, path string) {
 		to.Enabled = true

@@ -204,7 +204,7 @@ func TestOversized(t *testing.T) {
 			many(500, `{"id":"c%d","round":"r","answers":["x"],"unlock":{"at_least":1,"round":"r"}}`) + `]}`, fsm.Invalid, "at most 250000"},
 		{"conditions of a round without clues", `{"id":"h","rounds":[{"id":"r"},{"id":"empty","unlock":{"any":[` +
 			strings.Repeat(`{"at_least":1,"round":"r"},`, 2000) + `"c0"]}}],"clues":[` + many(200, `{"id":"c%d","round":"r","answers":["x"]}`) + `]}`, fsm.Invalid, "at most 250000"},
-		{"ranking", `{"id":"h","ranking":["points","solves","finish","last_solve","last_score"]}`, fsm.Invalid, "at most 4"},
+		{"ranking", `{"id":"h","ranking":["points","solves","finish","last_solve","last_score","elapsed","points"]}`, fsm.Invalid, "at most 6"},
 		{"problems", `{` + strings.Repeat(`"x":1,`, 1000) + `"id":"h"}`, fsm.Invalid, "100 problems or more"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

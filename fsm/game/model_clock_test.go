@@ -248,7 +248,7 @@ func (g *generator) addClock(r *Rules) {
 		g.pauses = g.pauses.Begin(g.now)
 	}
 	g.pauses = g.pauses[max(len(g.pauses)-8, 0):]
-	if r.Pauses = g.pauses; g.one(2) {
+	if r.Pauses = g.pauses; !g.one(3) {
 		return
 	}
 	r.Clock = ClockRule{Enabled: true, TeamStart: g.one(3), Limit: g.seconds(200), Grace: g.seconds(100)}

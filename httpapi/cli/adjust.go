@@ -110,14 +110,21 @@ adjustment and its reversal stay in the timeline. Repeating the command has no e
 
 func teamTimeline(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:               "timeline HUNT TEAM",
-		Short:             "Show a team's events and their effect on its score and time",
-		Args:              cobra.ExactArgs(2),
+		Use:   "timeline HUNT [TEAM]",
+		Short: "Show a team's events and their effect on its score and time",
+		Long: `Show a team's events, oldest first. POINTS is the change of the score, and includes LATE,
+the points lost for lateness. PENALTY is added to the elapsed time. A team token
+identifies the team.`,
+		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			team, err := teamArgument(ctx, c, args)
+			if err != nil {
+				return err
+			}
 			all := &rest.Timeline{Events: []rest.Event{}}
-			err := pages(func(token string) (string, error) {
-				page, err := c.Timeline(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), client.Page{Size: maxPage, Token: token})
+			err = pages(func(token string) (string, error) {
+				page, err := c.Timeline(ctx, fsm.HuntID(args[0]), team, client.Page{Size: maxPage, Token: token})
 				if err != nil {
 					return "", err
 				}
@@ -133,20 +140,24 @@ func teamTimeline(a *app) *cobra.Command {
 }
 
 func timelineTable(events []rest.Event) *table {
-	t := newTable("@AT", "=EVENT", "=CLUE", "DETAIL", ">POINTS", ">PENALTY", ">SCORE")
+	t := newTable("@AT", "=EVENT", "=CLUE", "DETAIL", ">POINTS", ">LATE", ">PENALTY", ">SCORE")
 	for i := range events {
 		e := &events[i]
 		event, detail := strings.ReplaceAll(e.Type, "_", " "), e.Hint
 		switch {
 		case e.Verdict != "":
-			detail = strings.ReplaceAll(e.Verdict, "_", " ") + ": " + e.Answer
+			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt) + ": " + e.Answer
 		case e.Adjustment != "":
 			event, detail = event+" "+e.Adjustment, strings.TrimSpace(e.Kind+" "+valueText(e.Value))
 			if e.Reason != "" {
 				detail += ": " + e.Reason
 			}
 		}
-		t.add(when(&e.At), event, orDash(string(e.Clue)), orDash(detail), thousands(int(e.Points)), orDash(e.Penalty), thousands(int(e.Score)))
+		late := "-"
+		if e.LatePoints != 0 {
+			late = thousands(int(-e.LatePoints))
+		}
+		t.add(when(&e.At), event, orDash(string(e.Clue)), orDash(detail), thousands(int(e.Points)), late, orDash(e.Penalty), thousands(int(e.Score)))
 	}
-	return t
+	return t.withoutEmpty("LATE")
 }

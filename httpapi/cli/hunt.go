@@ -158,7 +158,7 @@ func huntList(a *app) *cobra.Command {
 			return a.emit(view{hunts, func(p *page) {
 				t := newTable("=ID", "TITLE", "STATE", ">VERSION", "PUBLIC", "=STARTS", "=ENDS")
 				for _, h := range hunts.Hunts {
-					t.add(string(h.ID), h.Title, h.State, strconv.FormatUint(h.Version, 10), yesNo(h.Public), when(h.StartsAt), when(h.EndsAt))
+					t.add(string(h.ID), h.Title, huntState(&h), strconv.FormatUint(h.Version, 10), yesNo(h.Public), when(h.StartsAt), when(h.EndsAt))
 				}
 				p.table(t)
 			}})
@@ -207,12 +207,15 @@ func huntText(p *page, h *rest.Hunt, etag string, stats *rest.Stats) {
 	if h.Description != "" {
 		p.printf("%s\n", strings.TrimSpace(h.Description))
 	}
-	state := h.State
+	state := huntState(h)
 	if h.Reason != "" {
 		state += " (" + h.Reason + ")"
 	}
 	p.printf("\nstate    %s\nversion  %d, ETag %s\n", state, h.Version, etag)
 	p.printf("starts   %s\nends     %s\n", when(h.StartsAt), when(h.EndsAt))
+	if h.Clock != nil {
+		p.printf("clock    %s\n", huntClockText(h.Clock))
+	}
 	p.printf("ranking  %s\n", strings.Join(h.Ranking, ", "))
 	rounds := make([]string, 0, len(h.Rounds))
 	for _, r := range h.Rounds {
@@ -273,6 +276,9 @@ func describeState(h *rest.Hunt) string {
 	}
 	if h.EndsAt != nil {
 		text += " until " + when(h.EndsAt)
+	}
+	if huntState(h) == "ended" {
+		text += ", so it has already ended"
 	}
 	return text
 }

@@ -77,9 +77,10 @@ func boardText(p *page, b *rest.Leaderboard, more bool) {
 }
 
 func boardTable(rows []rest.Row) *table {
-	t := newTable(">RANK", "TEAM", "NAME", ">SCORE", ">SOLVES", "@LAST SOLVE", "@FINISHED")
+	t := newTable(">RANK", "TEAM", "NAME", "DIVISION", ">SCORE", ">SOLVES", ">ELAPSED", "@LAST SOLVE", "@FINISHED")
 	for _, r := range rows {
-		t.add(strconv.Itoa(r.Rank), string(r.Team), r.Name, thousands(int(r.Score)), strconv.FormatUint(uint64(r.Solves), 10), when(r.LastSolve), when(r.FinishedAt))
+		t.add(strconv.Itoa(r.Rank), string(r.Team), r.Name, orDash(r.Division), thousands(int(r.Score)), strconv.FormatUint(uint64(r.Solves), 10),
+			stopwatch(r.Elapsed), when(r.LastSolve), when(r.FinishedAt))
 	}
-	return t
+	return t.withoutEmpty("DIVISION", "ELAPSED")
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"slices"
@@ -24,6 +25,7 @@ type replayFlags struct {
 	atLeast time.Duration
 	workers int
 	giveUp  time.Duration
+	allow   []string
 }
 
 func replayCommand(a *app) *cobra.Command {
@@ -45,7 +47,9 @@ To preserve the order of each team's submissions, a file with an invalid line is
 rejected as a whole, and standard input is read only up to the first invalid line.
 
 The exit code is 0 only if every line has a result. Failed lines are reported on stderr
-with their line numbers, and a summary is printed on stdout.`,
+with their line numbers, and a summary is printed on stdout. A recorded event often has
+lines that its rules reject, such as punches after a team's finish or time limit. They
+change nothing; with --allow hunt_over they do not fail the command either.`,
 		Example: `  cairn replay lighthouse submissions.ndjson.gz
   cairn replay lighthouse submissions.ndjson.gz --speed 60    # an hour a minute
   cairn replay lighthouse big.ndjson --min-duration 10m --workers 8
@@ -62,6 +66,7 @@ with their line numbers, and a summary is printed on stdout.`,
 	f.DurationVar(&flags.atLeast, "min-duration", 0, "spread the lines evenly over at least this time")
 	f.IntVar(&flags.workers, "workers", 4, "number of concurrent requests")
 	f.DurationVar(&flags.giveUp, "give-up", 2*time.Minute, "stop after this long without any result")
+	f.StringSliceVar(&flags.allow, "allow", nil, "exit with 0 although lines were rejected with these error `CODES`")
 	return a.online(cmd)
 }
 
@@ -110,11 +115,19 @@ func runReplay(ctx context.Context, a *app, hunt fsm.HuntID, path string, flags 
 	if err != nil && ctx.Err() != nil { // cancellation closes the input, and that error can arrive first
 		err = ctx.Err()
 	}
-	return replayOutcome(&sum, err)
+	return replayOutcome(&sum, flags.allow, err)
 }
 
 // replayOutcome converts the result of a replay to the command's error.
-func replayOutcome(sum *replay.Summary, err error) error {
+func replayOutcome(sum *replay.Summary, allow []string, err error) error {
+	failed, codes := sum.Errors+sum.Unanswered, ""
+	for _, code := range slices.Sorted(maps.Keys(sum.Rejections)) {
+		if n := sum.Rejections[code]; slices.Contains(allow, code) {
+			failed -= n
+		} else {
+			codes += fmt.Sprintf(", %d rejected as %s", n, code)
+		}
+	}
 	switch {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("interrupted with %d lines in flight; run the same command again to resume", sum.Unanswered)
@@ -122,8 +135,10 @@ func replayOutcome(sum *replay.Summary, err error) error {
 		return fsm.Errorf(fsm.OutcomeUnknown, "%v: %d lines have no result. Check \"cairn status\", then run the same command again to resume", err, sum.Unanswered)
 	case err != nil:
 		return fmt.Errorf("after %d lines: %w", sum.Lines, err)
-	case !sum.Complete():
-		return fmt.Errorf("%d of %d lines have no result", sum.Errors+sum.Unanswered, sum.Lines)
+	case failed > 0 && codes != "":
+		return fmt.Errorf("%d of %d lines have no result%s; if the rejections are expected, see --allow", failed, sum.Lines, codes)
+	case failed > 0:
+		return fmt.Errorf("%d of %d lines have no result", failed, sum.Lines)
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func submissionText(p *page, s *rest.Submission) {
 			p.printf(", not ranked")
 		}
 	}
-	p.printf("\n")
+	p.printf("%s\n", claimText(s.ClaimedAt))
 	if s.Reply != "" {
 		p.printf("%s\n", s.Reply)
 	}

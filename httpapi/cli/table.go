@@ -2,6 +2,7 @@ package cli
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -36,6 +37,22 @@ func (t *table) add(cells ...string) {
 		row[i] = strings.ReplaceAll(printable(cells[i]), "\n", string(utf8.RuneError))
 	}
 	t.rows = append(t.rows, row)
+}
+
+// withoutEmpty removes those of the named columns in which every cell is "-".
+func (t *table) withoutEmpty(titles ...string) *table {
+	for _, title := range titles {
+		i := slices.Index(t.head, title)
+		if slices.ContainsFunc(t.rows, func(row []string) bool { return row[i] != "-" }) {
+			continue
+		}
+		t.head = slices.Delete(t.head, i, i+1)
+		t.right, t.whole, t.times = slices.Delete(t.right, i, i+1), slices.Delete(t.whole, i, i+1), slices.Delete(t.times, i, i+1)
+		for r := range t.rows {
+			t.rows[r] = slices.Delete(t.rows[r], i, i+1)
+		}
+	}
+	return t
 }
 
 // gap separates columns.

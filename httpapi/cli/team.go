@@ -18,12 +18,12 @@ import (
 
 func teamCommand(a *app) *cobra.Command {
 	return a.online(group("team", "Register, show and change teams", groupHunt, teamAdd(a), teamImport(a),
-		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamAdjust(a), teamUndo(a), teamTimeline(a)))
+		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a)))
 }
 
 func teamAdd(a *app) *cobra.Command {
 	var in rest.NewTeam
-	var key string
+	var key, startsAt, limit string
 	cmd := &cobra.Command{
 		Use:               "add HUNT TEAM",
 		Short:             "Register a team and print its token",
@@ -34,6 +34,9 @@ func teamAdd(a *app) *cobra.Command {
 			in.ID = fsm.TeamID(args[1])
 			if in.Name == "" {
 				in.Name = args[1]
+			}
+			if err := setOwnClock(&in, startsAt, limit); err != nil {
+				return usagef("%v", err)
 			}
 			made, created, err := c.CreateTeam(ctx, fsm.HuntID(args[0]), in, key)
 			if err != nil {
@@ -50,6 +53,8 @@ func teamAdd(a *app) *cobra.Command {
 	f.StringVar(&in.Name, "name", "", "the team's `NAME` (default: its id)")
 	f.StringVar(&in.Kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
 	f.StringVar(&in.Division, "division", "", "leaderboard `DIVISION`")
+	f.StringVar(&startsAt, "starts-at", "", startsAtUsage)
+	f.StringVar(&limit, "time-limit", "", timeLimitUsage)
 	f.StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key returns the same token")
 	return cmd
 }
@@ -76,7 +81,8 @@ func teamImport(a *app) *cobra.Command {
 		Long: `Register teams from a spreadsheet export: values separated by tabs, commas or semicolons
 (or as declared by a first line "sep="), quoted as in CSV, in UTF-8 or UTF-16. The
 header line names the columns "team" (the ID: a-z, 0-9, ".", "_", "-"), "name" and,
-optionally, "division", in any order and case. Other columns are ignored with a warning.
+optionally, "division", "starts_at" (as in 2026-05-01T10:15:00+02:00) and "time_limit"
+(as in 90m), in any order and case. Other columns are ignored with a warning.
 Spaces in a name are kept; direction controls are removed with a warning. The whole file
 is validated before any team is registered.
 
@@ -139,11 +145,8 @@ func importTeams(ctx context.Context, a *app, c *client.Client, hunt fsm.HuntID,
 			failed[exitCode(client.ProblemError(line.Error))]++
 			progress.printf("team %s: %v", sent.ID, client.ProblemError(line.Error))
 		}
-		if line.Team != nil && line.Team.Name != sent.Name {
-			progress.printf("team %s already exists as %s and keeps that name (see \"cairn team update --help\")", sent.ID, printable(line.Team.Name))
-		}
-		if line.Team != nil && sent.Division != "" && line.Team.Division != sent.Division {
-			progress.printf("team %s exists and is not moved to division %s (see \"cairn team update --help\")", sent.ID, printable(sent.Division))
+		if line.Team != nil {
+			warnUnchanged(progress, &sent, line.Team)
 		}
 		progress.status(draw)
 		if a.output == "json" {
@@ -177,6 +180,20 @@ func importTeams(ctx context.Context, a *app, c *client.Client, hunt fsm.HuntID,
 	return cmp.Or(importOutcome(len(teams), failed), out.Flush())
 }
 
+// warnUnchanged reports the values of an import that an existing team does not take.
+func warnUnchanged(progress *live, sent *rest.NewTeam, t *rest.Team) {
+	const help = ` (see "cairn team update --help")`
+	if t.Name != sent.Name {
+		progress.printf("team %s already exists as %s and keeps that name"+help, sent.ID, printable(t.Name))
+	}
+	if sent.Division != "" && t.Division != sent.Division {
+		progress.printf("team %s exists and is not moved to division %s"+help, sent.ID, printable(sent.Division))
+	}
+	if keepsOtherClock(sent, t) {
+		progress.printf("team %s exists and keeps its start and time limit"+help, sent.ID)
+	}
+}
+
 // importOutcome returns the error of an import, given the number of failed teams by exit code.
 func importOutcome(all int, by map[int]int) error {
 	failed := 0
@@ -208,12 +225,17 @@ func teamRow(sent rest.NewTeam, line rest.TeamLine) []string {
 
 func teamShow(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:               "show HUNT TEAM",
+		Use:               "show HUNT [TEAM]",
 		Short:             "Show a team, its rank and its clues",
-		Args:              cobra.ExactArgs(2),
+		Long:              "Show a team, its rank, its clock and its clues. A team token identifies the team.",
+		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			t, err := c.Team(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), true, client.Default)
+			team, err := teamArgument(ctx, c, args)
+			if err != nil {
+				return err
+			}
+			t, err := c.Team(ctx, fsm.HuntID(args[0]), team, true, client.Default)
 			if err != nil {
 				return err
 			}
@@ -230,6 +252,9 @@ func teamText(p *page, t *rest.Team) {
 	}
 	p.printf("score   %s with %s, %s\n", thousands(int(t.Score)), count(int(t.Solves), "solve"), rank)
 	p.printf("team    %s, %s, since %s\n", t.Kind, t.Status, when(&t.Created))
+	if t.Clock != nil {
+		p.printf("clock   %s\n", teamClockText(t.Clock))
+	}
 	if t.Penalty != "" {
 		p.printf("time    penalty %s\n", t.Penalty)
 	}

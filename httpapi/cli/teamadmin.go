@@ -37,23 +37,24 @@ func teamList(a *app) *cobra.Command {
 }
 
 func teamsText(p *page, teams []rest.Team) {
-	t := newTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES")
+	t := newTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES", "@START", ">LIMIT")
 	for i := range teams {
 		team := &teams[i]
 		t.add(string(team.ID), team.Name, team.Kind, team.Status, orDash(team.Division),
-			thousands(int(team.Score)), thousands(int(team.Solves)))
+			thousands(int(team.Score)), thousands(int(team.Solves)), when(team.StartsAt), stopwatch(team.TimeLimit))
 	}
-	p.table(t)
+	p.table(t.withoutEmpty("START", "LIMIT"))
 }
 
 func teamUpdate(a *app) *cobra.Command {
-	var name, kind, status, division, reason string
+	var name, kind, status, division, startsAt, limit, reason string
 	cmd := &cobra.Command{
 		Use:   "update HUNT TEAM",
-		Short: "Rename, hide or disqualify a team",
+		Short: "Rename, reschedule, hide or disqualify a team",
 		Long: `Update the given fields of a team. A hidden team can still play but appears on no
 leaderboard. A disqualified team is also unlisted, and its answers are rejected. The
-solves of a test team never count, and cannot be repeated if it becomes a normal team.`,
+solves of a test team never count, and cannot be repeated if it becomes a normal team.
+A new start or time limit also changes the team's elapsed time and late penalty.`,
 		Example: `  cairn team update lighthouse red --name "The Redder Team"
   cairn team update lighthouse red --status disqualified --reason "plays with blue"`,
 		Args:              cobra.ExactArgs(2),
@@ -64,6 +65,8 @@ solves of a test team never count, and cannot be repeated if it becomes a normal
 	f.StringVar(&kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
 	f.StringVar(&status, "status", "", "`STATUS`: active, hidden or disqualified")
 	f.StringVar(&division, "division", "", "leaderboard `DIVISION`; empty for none")
+	f.StringVar(&startsAt, "starts-at", "", startsAtUsage+"; empty for none")
+	f.StringVar(&limit, "time-limit", "", timeLimitUsage+"; empty for none")
 	f.StringVar(&reason, "reason", "", "`TEXT` for the log of the node that makes the change")
 	cmd.RunE = a.call(func(ctx context.Context, c *client.Client, args []string) error {
 		given := func(flag string, value *string) *string {
@@ -75,9 +78,10 @@ solves of a test team never count, and cannot be repeated if it becomes a normal
 		in := rest.TeamPatch{
 			Name: given("name", &name), Kind: given("kind", &kind),
 			Status: given("status", &status), Division: given("division", &division),
+			StartsAt: given("starts-at", &startsAt), TimeLimit: given("time-limit", &limit),
 		}
 		if in == (rest.TeamPatch{}) {
-			return usagef("nothing to change: set --name, --kind, --status or --division")
+			return usagef("nothing to change: set --name, --kind, --status, --division, --starts-at or --time-limit")
 		}
 		in.Reason = reason
 		team, err := c.PatchTeam(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), in)
@@ -163,7 +167,7 @@ func historyTable(submissions []rest.Submission) *table {
 		if s.Verdict == "correct" && !s.Ranked {
 			verdict += ", not ranked"
 		}
-		t.add(when(&s.At), string(s.Clue), s.Answer, verdict, thousands(int(s.Points)), thousands(int(s.Score)),
+		t.add(when(&s.At), string(s.Clue), s.Answer, verdict+claimText(s.ClaimedAt), thousands(int(s.Points)), thousands(int(s.Score)),
 			strconv.FormatUint(s.HuntVersion, 10), orDash(s.Player))
 	}
 	return t

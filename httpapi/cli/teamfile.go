@@ -75,7 +75,7 @@ func (f *teamFile) readHeader(cells []string) {
 	}
 	for i, name := range header {
 		switch name {
-		case "team", "name", "division":
+		case "team", "name", "division", "starts_at", "time_limit":
 			if slices.Index(header, name) < i {
 				f.reject("column %q is repeated", name)
 				return
@@ -114,6 +114,7 @@ func (f *teamFile) readTeam(cells []string) {
 		return
 	}
 	t := rest.NewTeam{ID: fsm.TeamID(strings.TrimSpace(f.cell(cells, "team"))), Name: f.cell(cells, "name"), Division: strings.TrimSpace(f.cell(cells, "division"))}
+	badClock := setOwnClock(&t, strings.TrimSpace(f.cell(cells, "starts_at")), strings.TrimSpace(f.cell(cells, "time_limit")))
 	switch earlier := f.defined[t.ID]; {
 	case !utf8.ValidString(string(t.ID) + t.Name + t.Division):
 		f.reject(`not UTF-8; save the file as "CSV UTF-8" or "Unicode Text"`)
@@ -124,6 +125,8 @@ func (f *teamFile) readTeam(cells []string) {
 	case !f.clean(t.ID, "name", &t.Name), t.Division != "" && !f.clean(t.ID, "division", &t.Division):
 	case len(t.Division) > fsm.MaxID:
 		f.reject("team %s: the division has more than %d bytes", t.ID, fsm.MaxID)
+	case badClock != nil:
+		f.reject("team %s: %v", t.ID, badClock)
 	default:
 		f.defined[t.ID] = f.line
 		f.teams = append(f.teams, t)

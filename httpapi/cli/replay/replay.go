@@ -73,7 +73,9 @@ type Summary struct {
 	Lines    int            `json:"lines"`
 	Verdicts map[string]int `json:"verdicts"` // recorded, now or earlier
 	Replayed int            `json:"replayed"` // of those, the ones recorded earlier
-	Errors   int            `json:"errors"`   // rejected lines
+	Errors   int            `json:"errors"`   // rejected and invalid lines
+	// Rejections counts the lines that the server rejected, by error code.
+	Rejections map[string]int `json:"rejections,omitempty"`
 	// Unanswered lines have no definite result because the run was interrupted.
 	Unanswered int           `json:"unanswered"`
 	Resent     int           `json:"resent"` // number of retries
@@ -90,7 +92,7 @@ var ErrStalled = errors.New("no line had a result for too long")
 // no line is unanswered. The error is that of in.Next, the rejection of a whole request,
 // ErrStalled, or that of ctx.
 func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
-	r := &run{cfg: cfg, start: time.Now(), sum: Summary{Verdicts: map[string]int{}}}
+	r := &run{cfg: cfg, start: time.Now(), sum: Summary{Verdicts: map[string]int{}, Rejections: map[string]int{}}}
 	g, ctx := errgroup.WithContext(ctx)
 	workers := make([]*worker, cfg.Workers)
 	for i := range workers {
@@ -224,6 +226,7 @@ func (r *run) settle(line Line, res rest.BatchResult) {
 	defer r.mu.Unlock()
 	if res.Error != nil {
 		r.sum.Errors++
+		r.sum.Rejections[res.Error.Code]++
 	} else {
 		r.sum.Verdicts[res.Verdict]++
 		if res.Replayed {
