@@ -135,9 +135,9 @@ func huntClockText(k *rest.Clock) string {
 	return strings.Join(parts, ", ")
 }
 
-// huntState returns a hunt's state, which for an open one depends on its schedule and on this
+// scheduleState returns a hunt's state, which for an open one depends on its schedule and on this
 // machine's clock.
-func huntState(h *rest.Hunt) string {
+func scheduleState(h *rest.Hunt) string {
 	switch now := fsm.TimeOf(time.Now()); {
 	case h.State == "open" && h.EndsAt != nil && *h.EndsAt <= now:
 		return "ended"

@@ -158,7 +158,7 @@ func huntList(a *app) *cobra.Command {
 			return a.emit(view{hunts, func(p *page) {
 				t := newTable("=ID", "TITLE", "STATE", ">VERSION", "PUBLIC", "=STARTS", "=ENDS")
 				for _, h := range hunts.Hunts {
-					t.add(string(h.ID), h.Title, huntState(&h), strconv.FormatUint(h.Version, 10), yesNo(h.Public), when(h.StartsAt), when(h.EndsAt))
+					t.add(string(h.ID), h.Title, scheduleState(&h), strconv.FormatUint(h.Version, 10), yesNo(h.Public), when(h.StartsAt), when(h.EndsAt))
 				}
 				p.table(t)
 			}})
@@ -207,7 +207,7 @@ func huntText(p *page, h *rest.Hunt, etag string, stats *rest.Stats) {
 	if h.Description != "" {
 		p.printf("%s\n", strings.TrimSpace(h.Description))
 	}
-	state := huntState(h)
+	state := scheduleState(h)
 	if h.Reason != "" {
 		state += " (" + h.Reason + ")"
 	}
@@ -277,7 +277,7 @@ func describeState(h *rest.Hunt) string {
 	if h.EndsAt != nil {
 		text += " until " + when(h.EndsAt)
 	}
-	if huntState(h) == "ended" {
+	if scheduleState(h) == "ended" {
 		text += ", so it has already ended"
 	}
 	return text
