@@ -101,6 +101,36 @@ func (w *faultWorld) SubmitAs(ctx context.Context, i int, _ fsm.HuntID, token, a
 	return out, err
 }
 
+func (w *faultWorld) StartAs(ctx context.Context, i int, _ fsm.HuntID, token, key string) (at fsm.Time, err error) {
+	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
+		who, err := n.game().AuthenticateTeam(ctx, token)
+		if err != nil {
+			return err
+		}
+		t, err := n.game().Store.Start(ctx, &game.Start{
+			Envelope: partition.Envelope{Hunt: who.Hunt.ID, Incarnation: who.Hunt.Incarnation, Team: who.Team, Generation: who.Generation, Key: key},
+		})
+		if err == nil {
+			at = t.StartsAt
+		}
+		return err
+	})
+	return at, err
+}
+
+func (w *faultWorld) Starts(ctx context.Context, i int, id fsm.HuntID) (starts []fsm.Time, err error) {
+	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
+		entries, _, err := n.game().Store.Timeline(ctx, h, simtest.AdminTeam, 0, partition.MaxRecords, Default)
+		for _, e := range entries {
+			if e.Type == "started" {
+				starts = append(starts, e.At)
+			}
+		}
+		return err
+	})
+	return starts, err
+}
+
 func (w *faultWorld) CountTeams(ctx context.Context, i int, id fsm.HuntID) (teams int, err error) {
 	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		page, _, err := n.Board(ctx, h, BoardQuery{Limit: maxPage - 1, Consistency: Strong})

@@ -27,6 +27,10 @@ type Admin interface {
 	Disqualify(ctx context.Context, node int, hunt fsm.HuntID, on bool) error
 	// SubmitAs submits an answer to AdminClue with a team's token.
 	SubmitAs(ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string) (Result, error)
+	// StartAs starts the team's clock with its token, and returns the time of its start. Starts
+	// returns the times of the starts in its timeline.
+	StartAs(ctx context.Context, node int, hunt fsm.HuntID, token, key string) (fsm.Time, error)
+	Starts(ctx context.Context, node int, hunt fsm.HuntID) ([]fsm.Time, error)
 	// CountTeams returns the number of teams on a strong board.
 	CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int, error)
 	// CreateToken creates an organizer token for the hunt, RevokeToken revokes it, and ListTeams
@@ -45,8 +49,9 @@ const (
 // lifecycle is the organizer's state for one pass through tasks.
 type lifecycle struct {
 	hunt           fsm.HuntID
-	team, oldTeam  string // the team's current and previous tokens
-	tokenID, token string // the organizer token
+	team, oldTeam  string     // the team's current and previous tokens
+	tokenID, token string     // the organizer token
+	starts         []fsm.Time // acknowledged to the team
 }
 
 // task is an organizer's action and its required result under any fault. want lists the
@@ -69,11 +74,15 @@ var tasks = []task{
 		c.tokenID, c.token, err = o.CreateToken(ctx, node, c.hunt)
 		return done, err
 	}, done, true},
+	beforeStart,
+	startTask("start"),
 	submitTask("a wrong answer", "no", "1", "#1 incorrect"),
 	switchTask("paused"),
 	submitTask("an answer while paused", right, "2", "hunt_paused"),
 	submitTask("a retry while paused", "no", "1", "#1 incorrect replayed"),
 	switchTask("open"),
+	startTask("again"),
+	startedOnce,
 	submitTask("the same answer after resuming", right, "2", "#2 correct"),
 	countTask("1"),
 	disqualify(true),
@@ -102,6 +111,8 @@ var tasks = []task{
 	create,
 	submitTask("an answer with a token of the hunt's previous incarnation", "no", "1", gone),
 	{"register", register, done, true},
+	startTask("start"),
+	startedOnce,
 	submitTask("the first answer of the new incarnation", right, "1", "#1 correct"),
 	countTask("1"),
 	end,
@@ -120,6 +131,7 @@ var (
 )
 
 func register(ctx context.Context, o Admin, node int, c *lifecycle) (_ string, err error) {
+	c.starts = nil
 	c.team, err = o.RegisterTeam(ctx, node, c.hunt, "register")
 	return done, err
 }
@@ -167,9 +179,10 @@ func listTask(what, want string) task {
 }
 
 func smallHunt(id fsm.HuntID) []byte {
-	doc, err := json.Marshal(map[string]any{"id": id, "title": "Small", "attempts": map[string]any{"cooldown": "none"}, "clues": []any{
-		map[string]any{"id": AdminClue, "title": "A clue", "points": 5, "answers": []string{right}},
-	}})
+	doc, err := json.Marshal(map[string]any{
+		"id": id, "title": "Small", "attempts": map[string]any{"cooldown": "none"}, "clock": map[string]any{"start": "team"},
+		"clues": []any{map[string]any{"id": AdminClue, "title": "A clue", "points": 5, "answers": []string{right}}},
+	})
 	if err != nil {
 		panic(err) // unreachable for maps and strings
 	}

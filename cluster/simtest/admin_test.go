@@ -32,6 +32,7 @@ type fakeHunt struct {
 	generation           int
 	rotationKey          string // key of the last rotation
 	answers              map[string]Result
+	starts               []fsm.Time
 }
 
 func newFakeAdmin(bug string) *fakeAdmin {
@@ -123,6 +124,8 @@ func (b *fakeAdmin) SubmitAs(_ context.Context, _ int, id fsm.HuntID, token, ans
 			return fsm.Errorf(fsm.Unauthenticated, "revoked")
 		case known && b.bug != "forgets keys":
 			return nil
+		case len(h.starts) == 0 && b.bug != "accepts answers before the start":
+			return fsm.Errorf(fsm.HuntNotOpen, "not started")
 		case h.paused:
 			return fsm.Errorf(fsm.HuntPaused, "paused")
 		case h.disqualified:
@@ -136,6 +139,25 @@ func (b *fakeAdmin) SubmitAs(_ context.Context, _ int, id fsm.HuntID, token, ans
 		return nil
 	})
 	return r, err
+}
+
+func (b *fakeAdmin) StartAs(_ context.Context, _ int, id fsm.HuntID, _, _ string) (at fsm.Time, err error) {
+	err = b.do(id, func(h *fakeHunt) error {
+		switch {
+		case len(h.starts) == 0 || b.bug == "starts twice":
+			h.starts = append(h.starts, fsm.Time(b.calls))
+		case b.bug == "moves the start":
+			h.starts[0]++
+		}
+		at = h.starts[0]
+		return nil
+	})
+	return at, err
+}
+
+func (b *fakeAdmin) Starts(_ context.Context, _ int, id fsm.HuntID) (starts []fsm.Time, err error) {
+	err = b.do(id, func(h *fakeHunt) error { starts = h.starts; return nil })
+	return starts, err
 }
 
 func (b *fakeAdmin) CountTeams(_ context.Context, _ int, id fsm.HuntID) (teams int, err error) {
@@ -202,6 +224,7 @@ func TestOrganizers(t *testing.T) {
 	for _, bug := range []string{
 		"deletes nothing", "keeps the teams of a deleted hunt", "accepts answers while paused", "does not rotate tokens",
 		"ignores disqualification", "forgets keys", "lists disqualified teams", "honors revoked tokens",
+		"accepts answers before the start", "starts twice", "moves the start",
 	} {
 		if found := checkResponses(&history{ops: adminHistory(t, bug)}); len(found) == 0 {
 			t.Errorf("the bug %q was not detected", bug)

@@ -63,6 +63,27 @@ func (r *remote) SubmitAs(ctx context.Context, node int, hunt fsm.HuntID, token,
 	return resultOf(s)
 }
 
+func (r *remote) StartAs(ctx context.Context, node int, hunt fsm.HuntID, token, key string) (fsm.Time, error) {
+	t, err := r.at(node, token).Start(ctx, hunt, simtest.AdminTeam, rest.NewStart{}, key)
+	if err != nil || t.StartsAt == nil { // the check reports a start of 0
+		return 0, err
+	}
+	return *t.StartsAt, nil
+}
+
+func (r *remote) Starts(ctx context.Context, node int, hunt fsm.HuntID) (starts []fsm.Time, err error) {
+	timeline, err := r.organizer(node).Timeline(ctx, hunt, simtest.AdminTeam, client.Page{Size: pageSize})
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range timeline.Events {
+		if e.Type == "started" {
+			starts = append(starts, e.At)
+		}
+	}
+	return starts, nil
+}
+
 func (r *remote) CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int, error) {
 	b, err := r.organizer(node).Leaderboard(ctx, hunt, "", client.Page{Consistency: client.Strong})
 	if err != nil {
