@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +20,7 @@ type fakeAdmin struct {
 	bug string
 
 	mu           sync.Mutex
+	rng          *rand.Rand
 	calls        int
 	incarnations int
 	hunts        map[fsm.HuntID]*fakeHunt
@@ -36,10 +38,11 @@ type fakeHunt struct {
 }
 
 func newFakeAdmin(bug string) *fakeAdmin {
-	return &fakeAdmin{bug: bug, hunts: map[fsm.HuntID]*fakeHunt{}, tokens: map[string]*fakeHunt{}}
+	return &fakeAdmin{bug: bug, rng: rand.New(rand.NewPCG(1, 1)), hunts: map[fsm.HuntID]*fakeHunt{}, tokens: map[string]*fakeHunt{}}
 }
 
-// do runs call on a hunt, and drops every ninth response.
+// do runs call on a hunt, and drops one response in nine. A fixed period could hit the same task
+// in every lifecycle.
 func (b *fakeAdmin) do(id fsm.HuntID, call func(h *fakeHunt) error) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -49,7 +52,7 @@ func (b *fakeAdmin) do(id fsm.HuntID, call func(h *fakeHunt) error) error {
 		return fsm.Errorf(fsm.NotFound, "no hunt")
 	}
 	err := call(h)
-	if err == nil && b.calls%9 == 0 {
+	if err == nil && b.rng.IntN(9) == 0 {
 		return fsm.Errorf(fsm.OutcomeUnknown, "response lost")
 	}
 	return err
