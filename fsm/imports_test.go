@@ -53,7 +53,7 @@ var allowedImports = map[string]string{
 	".":                       "httpapi/cli",
 	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/rest httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
-	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/client httpapi/rest",
+	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli":             "cluster/hunt cluster/yamldoc httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server",
 	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli/local":       "httpapi/client httpapi/rest",

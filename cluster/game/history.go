@@ -101,21 +101,30 @@ func newSeriesCache() *sizedLRU[seriesKey, series] {
 func (s *Service) scores(ctx context.Context, h *Hunt, team fsm.TeamID) ([]ScorePoint, error) {
 	key := seriesKey{h.Incarnation, h.Version, team}
 	known, _ := s.series.get(key)
-	entries, _, err := s.Store.Timeline(ctx, h.Ref(), team, known.entries, math.MaxInt, engine.Default)
+	entries, _, err := s.Store.Timeline(ctx, h.Ref(), team, max(known.entries, 1)-1, math.MaxInt, engine.Default)
+	// The last cached entry is read again, because a new time limit changes past late penalties.
+	if err == nil && known.entries > 0 && (len(entries) == 0 || entries[0].Score != known.last().Score) {
+		known = series{}
+		entries, _, err = s.Store.Timeline(ctx, h.Ref(), team, 0, math.MaxInt, engine.Default)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read the timeline of team %s: %w", team, err)
 	}
 	known = known.extend(entries)
-	s.series.put(key, known, func(old series) bool { return old.entries >= known.entries })
+	s.series.put(key, known, func(series) bool { return false })
 	return known.points, nil
+}
+
+func (s series) last() (p ScorePoint) {
+	if n := len(s.points); n > 0 {
+		p = s.points[n-1]
+	}
+	return p
 }
 
 func (s series) extend(entries []fsmgame.Entry) series {
 	s.points = slices.Clip(s.points)
-	var last ScorePoint
-	if n := len(s.points); n > 0 {
-		last = s.points[n-1]
-	}
+	last := s.last()
 	for i := range entries {
 		e := &entries[i]
 		if s.entries = e.Seq; e.Score != last.Score {

@@ -95,7 +95,7 @@ func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
 	}
 	if id := s.session.player(); id != "" {
 		if w.teams[id] == nil {
-			w.teams[id] = &watchedTeam{streams: streamSet{}}
+			w.teams[id] = &watchedTeam{streams: streamSet{}, clues: unlockedClues{lock: make(chan struct{}, 1)}}
 		}
 		s.team = w.teams[id]
 		s.team.streams[s] = struct{}{}

@@ -5,7 +5,6 @@ import (
 	"math/big"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -100,7 +99,7 @@ const minClueWait = 250 * time.Millisecond
 type unlockedClues struct {
 	valid atomic.Bool
 
-	mu      sync.Mutex // held during a read, so that the streams share it
+	lock    chan struct{} // capacity 1; held during a read, so that the streams share it
 	ids     []fsm.ClueID
 	version uint64   // of the hunt
 	next    fsm.Time // when ids may change without an event, or 0
@@ -109,8 +108,8 @@ type unlockedClues struct {
 func (u *unlockedClues) invalidate() { u.valid.Store(false) }
 
 func (u *unlockedClues) get(ctx context.Context, s Events) (ids []fsm.ClueID, next fsm.Time, err error) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
+	u.lock <- struct{}{}
+	defer func() { <-u.lock }()
 	// Valid is set before the read, so that a change during the read invalidates its result.
 	if u.valid.Swap(true) && u.version >= s.Version() && (u.next == 0 || s.service.meta.Now() < u.next) {
 		return u.ids, u.next, nil

@@ -193,7 +193,7 @@ func showProgress(ctx context.Context, a *app, g *demoMonitor, duration time.Dur
 func finishDemo(ctx context.Context, a *app, g *demoMonitor, tried int) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	board, _, err := readBoard(ctx, g.client, g.hunt, "", boardRows, client.Strong)
+	board, _, err := readBoard(ctx, g.client, g.hunt, client.Board{}, boardRows, client.Strong)
 	if err != nil {
 		return fmt.Errorf("the final board: %w", err)
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 
@@ -13,8 +14,8 @@ import (
 
 func leaderboardCommand(a *app) *cobra.Command {
 	var limit int
-	var watch, strong bool
-	var division string
+	var watch, strong, history bool
+	var which client.Board
 	cmd := &cobra.Command{
 		Use:     "leaderboard HUNT",
 		Aliases: []string{"board"},
@@ -28,12 +29,18 @@ func leaderboardCommand(a *app) *cobra.Command {
 			if limit < 0 {
 				return usagef("--limit must not be negative")
 			}
+			if history && (strong || which.All) {
+				return usagef("--history cannot be combined with --strong or --all")
+			}
 			return a.show(ctx, watch, func(ctx context.Context) (view, error) {
+				if history {
+					return readHistory(ctx, c, fsm.HuntID(args[0]), which.Division, limit)
+				}
 				cons := client.Default
 				if strong {
 					cons = client.Strong
 				}
-				board, more, err := readBoard(ctx, c, fsm.HuntID(args[0]), division, limit, cons)
+				board, more, err := readBoard(ctx, c, fsm.HuntID(args[0]), which, limit, cons)
 				if err != nil {
 					return view{}, err
 				}
@@ -43,7 +50,9 @@ func leaderboardCommand(a *app) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.IntVarP(&limit, "limit", "n", 100, "at most `N` rows; 0: all")
-	f.StringVar(&division, "division", "", "only this `DIVISION`")
+	f.BoolVar(&which.All, "all", false, "also show the teams without a solve or a score")
+	f.BoolVar(&history, "history", false, "show each change of the score of the first teams, at most 20")
+	f.StringVar(&which.Division, "division", "", "only this `DIVISION`")
 	f.BoolVar(&strong, "strong", false, "include every acknowledged submission, bypassing the 1 s cache; requires a token")
 	watchFlag(cmd, &watch)
 	return a.online(cmd)
@@ -51,12 +60,12 @@ func leaderboardCommand(a *app) *cobra.Command {
 
 // readBoard returns the first limit rows (0: all) in one request, because pages
 // of a changing leaderboard can miss teams. more reports whether rows were left out.
-func readBoard(ctx context.Context, c *client.Client, hunt fsm.HuntID, division string, limit int, cons client.Consistency) (b *rest.Leaderboard, more bool, err error) {
+func readBoard(ctx context.Context, c *client.Client, hunt fsm.HuntID, which client.Board, limit int, cons client.Consistency) (b *rest.Leaderboard, more bool, err error) {
 	if 0 < limit && limit <= maxPage {
-		b, err = c.Leaderboard(ctx, hunt, division, client.Page{Size: limit, Consistency: cons})
+		b, err = c.Leaderboard(ctx, hunt, which, client.Page{Size: limit, Consistency: cons})
 		return b, err == nil && b.NextPageToken != "", err
 	}
-	b, err = c.WholeLeaderboard(ctx, hunt, division, cons)
+	b, err = c.WholeLeaderboard(ctx, hunt, which, cons)
 	if more = err == nil && limit > 0 && len(b.Leaderboard) > limit; more {
 		b.Leaderboard = b.Leaderboard[:limit]
 	}
@@ -83,4 +92,20 @@ func boardTable(rows []rest.Row) *table {
 			stopwatch(r.Elapsed), when(r.LastSolve), when(r.FinishedAt))
 	}
 	return t.withoutEmpty("DIVISION", "ELAPSED")
+}
+
+// maxHistory is the largest number of teams in a score history.
+const maxHistory = 20
+
+func readHistory(ctx context.Context, c *client.Client, hunt fsm.HuntID, division string, limit int) (view, error) {
+	h, err := c.ScoreHistory(ctx, hunt, division, min(cmp.Or(limit, maxHistory), maxHistory))
+	return view{h, func(p *page) {
+		t := newTable("TEAM", "NAME", "@AT", ">SCORE")
+		for _, team := range h.History {
+			for _, point := range team.Points {
+				t.add(string(team.Team), team.Name, when(&point.At), thousands(int(point.Score)))
+			}
+		}
+		p.table(t)
+	}}, err
 }

@@ -167,23 +167,31 @@ func (c *Client) Stats(ctx context.Context, hunt fsm.HuntID, cons Consistency) (
 	return out, c.get(ctx, path("hunts", string(hunt), "stats"), cons.in(url.Values{}), &out)
 }
 
-// Leaderboard returns a page of a hunt's leaderboard, limited to division unless it is empty.
-func (c *Client) Leaderboard(ctx context.Context, hunt fsm.HuntID, division string, p Page) (out *rest.Leaderboard, err error) {
-	q := p.query()
-	if division != "" {
-		q.Set("division", division)
-	}
-	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), q, &out)
+// Board selects the teams of a leaderboard. The zero value selects all that have a solve or a score.
+type Board struct {
+	Division string // only the teams of this division
+	All      bool   // also the teams without a solve or a score
 }
 
-// WholeLeaderboard returns every ranked team of a hunt, or of one division,
-// exactly once. Pages of Leaderboard can miss a team that moves up between them.
-func (c *Client) WholeLeaderboard(ctx context.Context, hunt fsm.HuntID, division string, cons Consistency) (out *rest.Leaderboard, err error) {
-	q := cons.in(url.Values{"paginate": {"false"}})
-	if division != "" {
-		q.Set("division", division)
+func (b Board) in(q url.Values) url.Values {
+	if b.Division != "" {
+		q.Set("division", b.Division)
 	}
-	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), q, &out)
+	if b.All {
+		q.Set("include", "all")
+	}
+	return q
+}
+
+// Leaderboard returns a page of a hunt's leaderboard.
+func (c *Client) Leaderboard(ctx context.Context, hunt fsm.HuntID, b Board, p Page) (out *rest.Leaderboard, err error) {
+	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), b.in(p.query()), &out)
+}
+
+// WholeLeaderboard returns every selected team exactly once. Pages of Leaderboard can miss a team
+// that moves up between them.
+func (c *Client) WholeLeaderboard(ctx context.Context, hunt fsm.HuntID, b Board, cons Consistency) (out *rest.Leaderboard, err error) {
+	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), b.in(cons.in(url.Values{"paginate": {"false"}})), &out)
 }
 
 // WhoAmI returns the principal that the token authenticates.

@@ -112,7 +112,7 @@ func checkBoardsWithoutQuorum(t *testing.T, c *cluster, hunt fsm.HuntID) {
 	admin := c.at(1, c.AdminToken())
 	admin.Timeout = shortTimeout
 	rejected(t, "a strong board", func(ctx context.Context) error {
-		_, err := admin.Leaderboard(ctx, hunt, "", client.Page{Consistency: client.Strong})
+		_, err := admin.Leaderboard(ctx, hunt, client.Board{}, client.Page{Consistency: client.Strong})
 		return err
 	}, fsm.Unavailable)
 	rejected(t, "counts", func(ctx context.Context) error {

@@ -240,7 +240,7 @@ func (h *recordedHunt) checkBoard(c *cluster, node int) {
 		var rows []rest.Row
 		page := client.Page{Size: size, Consistency: client.Strong}
 		for {
-			b, err := c.at(node, c.AdminToken()).Leaderboard(c.t.Context(), h.id, "", page)
+			b, err := c.at(node, c.AdminToken()).Leaderboard(c.t.Context(), h.id, client.Board{}, page)
 			if err != nil {
 				c.t.Errorf("board of %s: %v", c.Name(node), err)
 				return
@@ -254,7 +254,7 @@ func (h *recordedHunt) checkBoard(c *cluster, node int) {
 			c.t.Errorf("the board of %s in pages of %d: %s", c.Name(node), size, d)
 		}
 	}
-	if b, err := c.at(node, c.AdminToken()).WholeLeaderboard(c.t.Context(), h.id, "", client.Strong); err != nil {
+	if b, err := c.at(node, c.AdminToken()).WholeLeaderboard(c.t.Context(), h.id, client.Board{}, client.Strong); err != nil {
 		c.t.Errorf("the whole board of %s: %v", c.Name(node), err)
 	} else if d := diffBoard(b.Leaderboard, h.board); d != "" {
 		c.t.Errorf("the whole board of %s: %s", c.Name(node), d)

@@ -16,7 +16,7 @@ import (
 const Clue = "clue"
 
 // The clue that SolveFirst solves, and its answer.
-const firstClue, firstAnswer = "first", "right"
+const FirstClue, FirstAnswer = "first", "right"
 
 // Leaders returns a function that maps a team to the base URL of its partition's leader. It uses
 // the routing table at the time of the call.
@@ -37,7 +37,7 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 		"attempts": map[string]any{"cooldown": "none"}, // the load consists of wrong answers
 		"clues": []any{
 			map[string]any{"id": Clue, "title": "Clue", "points": 1, "answers": []string{"never submitted"}},
-			map[string]any{"id": firstClue, "title": "First clue", "points": 1, "answers": []string{firstAnswer}},
+			map[string]any{"id": FirstClue, "title": "First clue", "points": 1, "answers": []string{FirstAnswer}},
 		},
 	})
 	if err != nil {
@@ -72,7 +72,7 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 func SolveFirst(ctx context.Context, c *client.Client, hunt Hunt) error {
 	lines := func(yield func(rest.BatchLine) bool) {
 		for _, t := range hunt.Teams {
-			if !yield(rest.BatchLine{Key: "first-" + string(t.ID), Team: t.ID, Clue: firstClue, Answer: firstAnswer}) {
+			if !yield(rest.BatchLine{Key: "first-" + string(t.ID), Team: t.ID, Clue: FirstClue, Answer: FirstAnswer}) {
 				return
 			}
 		}

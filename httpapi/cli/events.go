@@ -1,0 +1,146 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// eventAttempts keeps "cairn events" reconnecting through an outage of about a minute.
+const eventAttempts = 30
+
+var eventTypes = []string{rest.EventHunt, rest.EventLeaderboard, rest.EventNotice, rest.EventTeam, rest.EventSubmission, rest.EventReset}
+
+func eventsCommand(a *app) *cobra.Command {
+	var after string
+	var types []string
+	var count int
+	cmd := &cobra.Command{
+		Use:     "events HUNT",
+		Short:   "Print a hunt's events as they happen",
+		GroupID: groupHunt,
+		Long: `Print one line per event until interrupted: its type and its data, or with -o json an
+object with event, id and data. Everyone gets hunt, leaderboard and notice events. A team's
+token adds team (its timeline), and an organizer's adds submission. If a node fails, the
+command continues on another. A reset event reports that events were omitted.`,
+		Example: `  cairn events lighthouse --type submission -o json | jq 'select(.data.verdict == "correct")'
+  cairn events lighthouse --type notice --count 1`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			if i := slices.IndexFunc(types, func(t string) bool { return !slices.Contains(eventTypes, t) }); i >= 0 {
+				return usagef("--type %q is not one of %s", types[i], strings.Join(eventTypes, ", "))
+			}
+			if count < 0 {
+				return usagef("--count must not be negative")
+			}
+			printed, done := 0, errors.New("done")
+			err := c.Events(ctx, fsm.HuntID(args[0]), after, func(e client.ServerEvent) error {
+				c.Attempts = eventAttempts // a wrong address still fails quickly
+				if len(types) > 0 && !slices.Contains(types, e.Type) {
+					return nil
+				}
+				err := a.printEvent(e)
+				if printed++; err == nil && printed == count {
+					return done
+				}
+				return err
+			})
+			if errors.Is(err, done) || ctx.Err() != nil {
+				return nil
+			}
+			return err
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&after, "after", "", "resume after the event with this `ID`; 0: start with the team's whole timeline and all notices")
+	f.StringSliceVar(&types, "type", nil, "print only events of this `TYPE`; may be repeated")
+	f.IntVar(&count, "count", 0, "exit after `N` events")
+	return a.online(cmd)
+}
+
+func (a *app) printEvent(e client.ServerEvent) error {
+	if a.output == "json" {
+		return writeLine(a.Stdout, e)
+	}
+	_, err := fmt.Fprintln(a.Stdout, printable(fmt.Sprintf("%-11s %s", e.Type, e.Data)))
+	return err
+}
+
+func noticeCommand(a *app) *cobra.Command {
+	return a.online(group("notice", "Send and list a hunt's notices", groupHunt, noticeSend(a), noticeList(a)))
+}
+
+func noticeSend(a *app) *cobra.Command {
+	var clue, key string
+	var teams []string
+	cmd := &cobra.Command{
+		Use:   "send HUNT TEXT",
+		Short: "Send a notice to the players",
+		Long: `Send TEXT, which is Markdown, to all teams and to the spectators of a public hunt. With
+--clue it reaches the teams that have unlocked the clue, now or later. With --team it
+reaches only those teams. A notice cannot be changed or withdrawn.`,
+		Example: `  cairn notice send lighthouse "Lunch is at the **harbor** at noon."
+  cairn notice send lighthouse --clue flags "The third flag should be blue."`,
+		Args:              cobra.ExactArgs(2),
+		ValidArgsFunction: a.completeHunt,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			// An unset shell variable must not turn a targeted notice into a public one.
+			if f := cmd.Flags(); f.Changed("team") && len(teams) == 0 || f.Changed("clue") && clue == "" {
+				return usagef("--team and --clue must not be empty")
+			}
+			in := rest.NewNotice{Text: args[1], Clue: fsm.ClueID(clue)}
+			for _, team := range teams {
+				in.Teams = append(in.Teams, fsm.TeamID(team))
+			}
+			return a.call(func(ctx context.Context, c *client.Client, args []string) error {
+				n, err := c.SendNotice(ctx, fsm.HuntID(args[0]), in, key)
+				if err != nil {
+					return err
+				}
+				return a.emit(view{n, func(p *page) { p.table(noticeTable(*n)) }})
+			})(cmd, args)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&clue, "clue", "", "only for teams that have this `CLUE`")
+	f.StringSliceVar(&teams, "team", nil, "only for this `TEAM`; may be repeated")
+	f.StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key counts once")
+	return cmd
+}
+
+func noticeList(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:               "list HUNT",
+		Short:             "List the notices that the token may see",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			list, err := c.Notices(ctx, fsm.HuntID(args[0]))
+			if err != nil {
+				return err
+			}
+			return a.emit(view{list, func(p *page) { p.table(noticeTable(list.Notices...)) }})
+		}),
+	}
+}
+
+func noticeTable(notices ...rest.Notice) *table {
+	t := newTable("=ID", "@AT", "=CLUE", "TEAMS", "TEXT")
+	for _, n := range notices {
+		teams := make([]string, len(n.Teams))
+		for i, team := range n.Teams {
+			teams[i] = string(team)
+		}
+		t.add(n.ID, when(&n.At), orDash(string(n.Clue)), orDash(strings.Join(teams, ",")), strings.Join(strings.Fields(n.Text), " "))
+	}
+	return t
+}

@@ -1,0 +1,152 @@
+package client
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+const (
+	// maxSilence is how long an event stream may send nothing. A node sends a comment every 15 s.
+	maxSilence = 35 * time.Second
+	// maxEvent limits the data of an event, in bytes.
+	maxEvent = 1 << 20
+)
+
+// FromStart is the event id that precedes a team's whole timeline and all notices.
+const FromStart = "0"
+
+// ServerEvent is an event of a hunt's stream.
+type ServerEvent struct {
+	Type string          `json:"event"` // rest.EventHunt, and so on
+	ID   string          `json:"id"`    // resumes the stream after this event
+	Data json.RawMessage `json:"data"`
+}
+
+// Events passes a hunt's events to handle, starting after the event with the given id, or at the
+// present if it is empty. When a stream ends, Events resumes it on the next node, so that each
+// team event and notice is handled once. It returns when ctx ends, when handle fails, when the
+// cluster rejects the request, or after Attempts consecutive connections without an event.
+func (c *Client) Events(ctx context.Context, hunt fsm.HuntID, after string, handle func(ServerEvent) error) error {
+	for failures := 1; ; failures++ {
+		var stopped error
+		at := c.preferred.Load()
+		err := c.streamEvents(ctx, c.addr(at), hunt, after, func(e ServerEvent) bool {
+			after, failures, stopped = e.ID, 0, handle(e)
+			return stopped == nil
+		})
+		attempts := max(cmp.Or(c.Attempts, DefaultAttempts), len(c.Addrs))
+		if stopped != nil || ctx.Err() != nil || failures >= attempts || !retryable(err, true) {
+			return cmp.Or(stopped, ctx.Err(), err)
+		}
+		if c.preferred.CompareAndSwap(at, at+1); c.Retrying != nil {
+			c.Retrying(err)
+		}
+		if !c.backoff(ctx, max(failures, 1), err) {
+			return cmp.Or(ctx.Err(), err)
+		}
+	}
+}
+
+// streamEvents reads one connection to its end, which is always an error.
+func (c *Client) streamEvents(ctx context.Context, addr string, hunt fsm.HuntID, after string, yield func(ServerEvent) bool) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watchdog := time.AfterFunc(c.timeout()+grace, cancel)
+	defer watchdog.Stop()
+	k := call{method: http.MethodGet, path: path("hunts", string(hunt), "events")}
+	if after != "" {
+		k.query = url.Values{"last_event_id": {after}}
+	}
+	req, sent, err := c.request(ctx, addr, k, nil)
+	if err != nil {
+		return err
+	}
+	resp, err := c.http().Do(req)
+	if err != nil {
+		return sent.classify(addr, k.method, err)
+	}
+	defer resp.Body.Close()
+	if err := redirected(addr, k.method, resp); err != nil {
+		return err
+	}
+	if resp.StatusCode != http.StatusOK {
+		body, _ := io.ReadAll(io.LimitReader(resp.Body, maxEvent)) // the status suffices
+		return problemError(resp, body)
+	}
+	return unreachable(addr, readEvents(watchedReader{resp.Body, watchdog}, after, yield))
+}
+
+// watchedReader runs a timer of maxSilence during each read.
+type watchedReader struct {
+	io.Reader
+	watchdog *time.Timer
+}
+
+func (r watchedReader) Read(b []byte) (int, error) {
+	r.watchdog.Reset(maxSilence)
+	defer r.watchdog.Stop()
+	return r.Reader.Read(b)
+}
+
+var errStreamEnded = errors.New("the event stream ended")
+
+// readEvents parses the format of the HTML standard's "Server-sent events", with lines that end in
+// LF or CRLF. An event without an id has the previous one, and a truncated event is discarded.
+func readEvents(r io.Reader, id string, yield func(ServerEvent) bool) error {
+	lines := bufio.NewScanner(r)
+	lines.Buffer(nil, maxEvent)
+	e := ServerEvent{ID: id}
+	for lines.Scan() {
+		field, value, _ := strings.Cut(lines.Text(), ":")
+		value = strings.TrimPrefix(value, " ")
+		switch {
+		case field == "event":
+			e.Type = value
+		case field == "id":
+			e.ID = value
+		case field == "data":
+			if e.Data = append(append(e.Data, value...), '\n'); len(e.Data) > maxEvent {
+				return bufio.ErrTooLong
+			}
+		case len(lines.Bytes()) == 0:
+			if e.Data != nil && !yield(ServerEvent{e.Type, e.ID, bytes.TrimSuffix(e.Data, []byte{'\n'})}) {
+				return errStreamEnded
+			}
+			e = ServerEvent{ID: e.ID}
+		}
+	}
+	return cmp.Or(lines.Err(), errStreamEnded)
+}
+
+// SendNotice sends a notice. If the idempotency key is empty, one is generated.
+func (c *Client) SendNotice(ctx context.Context, hunt fsm.HuntID, in rest.NewNotice, key string) (out *rest.Notice, err error) {
+	_, err = c.do(ctx, call{method: http.MethodPost, path: path("hunts", string(hunt), "notices"), key: orNewKey(key), body: in, safe: true, out: &out})
+	return out, err
+}
+
+// Notices lists the notices that the token may see, oldest first.
+func (c *Client) Notices(ctx context.Context, hunt fsm.HuntID) (out *rest.Notices, err error) {
+	return out, c.get(ctx, path("hunts", string(hunt), "notices"), nil, &out)
+}
+
+// ScoreHistory returns the scores over time of the top teams, limited to division unless it is empty.
+func (c *Client) ScoreHistory(ctx context.Context, hunt fsm.HuntID, division string, top int) (out *rest.History, err error) {
+	q := url.Values{"top": {strconv.Itoa(top)}}
+	if division != "" {
+		q.Set("division", division)
+	}
+	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard", "history"), q, &out)
+}
