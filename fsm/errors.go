@@ -37,6 +37,8 @@ const (
 	HintNotAvailable                 // the hint cannot be taken before Error.At
 	PoorFix                          // the position is less accurate than the clue allows
 	NotThere                         // the clue takes guesses only near its location
+	SkipNotAvailable                 // the clue cannot be skipped, or not before Error.At
+	ClueClosed                       // the clue has closed, or the team has skipped it
 	kindEnd
 )
 
@@ -49,6 +51,7 @@ var codes = [kindEnd]string{
 	"precondition_required", "too_large", "key_reused", "cooldown", "rate_limited", "overloaded",
 	"unavailable", "outcome_unknown", "stale", "not_leader", "hint_not_available",
 	"poor_fix", "not_there",
+	"skip_not_available", "clue_closed",
 }
 
 // String returns the stable error code used in the API.

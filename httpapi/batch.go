@@ -92,7 +92,7 @@ func (a *api) batchTeams(c *call) error {
 	return a.stream(c, func(number int, line []byte, err error) task {
 		t := &teamTask{call: c, im: im, err: err}
 		if err == nil {
-			t.err = t.parse(line, key+"#"+strconv.Itoa(number))
+			t.err = t.parse(line, key, number)
 		}
 		return t
 	})
@@ -107,14 +107,15 @@ type teamTask struct {
 	err  error
 }
 
-func (t *teamTask) parse(line []byte, key string) error {
+func (t *teamTask) parse(line []byte, key string, number int) error {
 	var in rest.NewTeam
 	if err := decodeStrict(line, &in); err != nil {
 		return err
 	}
+	in.Position = cmp.Or(in.Position, uint32(number))
 	team, err := newTeam(&in)
 	if err == nil {
-		t.in, err = t.im.PrepareTeam(context.WithoutCancel(t.call.ctx), team, key)
+		t.in, err = t.im.PrepareTeam(context.WithoutCancel(t.call.ctx), team, key+"#"+strconv.Itoa(number))
 	}
 	return err
 }

@@ -80,29 +80,23 @@ func restTeam(t *fsmgame.Team) rest.Team {
 
 func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
 	out := rest.TeamClue{
-		ID: c.ID, State: "unlocked", Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
-		HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
+		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
+		SolvedAt: optionalTime(c.SolvedAt), HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
 	}
 	for _, h := range c.Hints {
 		if h.Taken {
 			out.HintsTaken = append(out.HintsTaken, h.ID)
 		}
 	}
-	if c.SolvedAt != 0 {
-		out.State, out.SolvedAt = "solved", optionalTime(c.SolvedAt)
-	}
 	return out
 }
 
 func restClue(c *game.ClueView) rest.Clue {
-	state := "open"
-	if c.SolvedAt != 0 {
-		state = "solved"
-	}
 	return rest.Clue{
-		State: state, Kinds: []string{"text"},
+		State: clueState(&c.Clue, "open"), Kinds: []string{"text"},
 		ID: c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
 		Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts), SolvedAt: optionalTime(c.SolvedAt),
+		UnlockedAt: optionalTime(c.UnlockedAt), ClosesAt: optionalTime(c.ClosesAt), Skip: restSkipOffer(c.Skip),
 		Files:         convert(c.Files, restFile),
 		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint), Finish: c.Finish,
 	}

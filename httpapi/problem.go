@@ -42,6 +42,8 @@ var kinds = [fsm.Kinds]struct {
 	fsm.HintNotAvailable:     {http.StatusConflict, "The hint is not available yet", false},
 	fsm.PoorFix:              {http.StatusConflict, "The position is not accurate enough", false},
 	fsm.NotThere:             {http.StatusConflict, "Too far from the clue's location", false},
+	fsm.SkipNotAvailable:     {http.StatusConflict, "The clue cannot be skipped now", false},
+	fsm.ClueClosed:           {http.StatusConflict, "The clue is closed", false},
 	fsm.Cooldown:             {http.StatusTooManyRequests, "Wait before the next attempt", true},
 	fsm.RateLimited:          {http.StatusTooManyRequests, "Too many requests", true},
 	fsm.Overloaded:           {http.StatusServiceUnavailable, "Overloaded; the request was not applied", true},
@@ -105,7 +107,7 @@ func problem(err error) *rest.Problem {
 		RetryAfterMS: int64((after + time.Millisecond - 1) / time.Millisecond),
 	}
 	switch kind {
-	case fsm.HintNotAvailable:
+	case fsm.HintNotAvailable, fsm.SkipNotAvailable:
 		p.AvailableAt = optionalTime(at)
 	case fsm.Cooldown:
 		p.NextAttemptAt = optionalTime(at)

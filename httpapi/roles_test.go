@@ -57,6 +57,7 @@ POST   /v1/hunts/maze/teams/red/token                   a    f     f    f    f  
 GET    /v1/hunts/maze/teams/red/clues                   a    f     y    f    f        y    y      y
 POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
 GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
+POST   /v1/hunts/maze/teams/red/skips                   a    f     y    f    f        y    y      y
 POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y
 POST   /v1/hunts/maze/teams/red/start                   a    f     y    f    f        y    y      y
 POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y
@@ -105,6 +106,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/lake/teams":                 `{"name":"New"}`,
 	"PATCH /v1/hunts/maze/teams/red":            `{"name":"New"}`,
 	"POST /v1/hunts/maze/teams/red/submissions": `{"clue":"gate","answer":"friend"}`,
+	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"gate"}`,
 	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,

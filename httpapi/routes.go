@@ -62,6 +62,7 @@ func routes(a *api) []route {
 	table := append(huntRoutes(a), teamRoutes(a)...)
 	table = append(table, hintRoutes()...)
 	table = append(table, eventRoutes(a)...)
+	table = append(table, skipRoutes()...)
 	table = append(table, sessionRoutes(a)...)
 	table = append(table, clockRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)

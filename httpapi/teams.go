@@ -44,7 +44,7 @@ func (a *api) postTeam(c *call) error {
 }
 
 func newTeam(in *rest.NewTeam) (team game.NewTeam, err error) {
-	team = game.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division}
+	team = game.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division, Position: in.Position}
 	if in.StartsAt != nil {
 		if team.StartsAt = *in.StartsAt; team.StartsAt <= 0 {
 			return team, errStartsAt
@@ -92,7 +92,7 @@ func (a *api) getTeam(c *call) error {
 		return err
 	}
 	out := restTeam(t)
-	out.Clues = convert(t.Clues, restTeamClue)
+	out.Clues, out.Route = convert(t.Clues, restTeamClue), t.Route
 	if withRank {
 		if out.Rank, err = c.session.Standings().Rank(c.ctx, t, cons); err != nil {
 			return err
@@ -106,11 +106,13 @@ func (a *api) getClues(c *call) error {
 	if err != nil {
 		return err
 	}
-	clues, rounds, err := c.session.Play().Clues(c.ctx, cons)
+	list, err := c.session.Play().Clues(c.ctx, cons)
 	if err != nil {
 		return err
 	}
-	return c.writeRead(cons, &rest.Clues{Clues: convert(clues, restClue), Rounds: convert(rounds, restRound)})
+	return c.writeRead(cons, &rest.Clues{
+		Clues: convert(list.Clues, restClue), Rounds: convert(list.Rounds, restRoundProgress), NextChangeAt: optionalTime(list.NextChange),
+	})
 }
 
 func (a *api) patchTeam(c *call) error {

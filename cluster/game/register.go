@@ -49,6 +49,7 @@ type NewTeam struct {
 	// StartsAt and TimeLimit override the hunt's clock unless they are zero.
 	StartsAt  fsm.Time
 	TimeLimit time.Duration
+	Position  uint32 // optional; see fsmgame.CreateTeam
 }
 
 // Registration is a request to create a team.
@@ -83,6 +84,8 @@ func (s Teams) Register(ctx context.Context, r Registration) (*TeamWithToken, er
 	case len(r.Key) < minRegistrationKey:
 		return nil, invalid("Idempotency-Key", "must have at least 22 random characters, because a replay returns the team's token; "+
 			"use a UUID, or leave it out")
+	case r.Position != 0:
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's position")
 	case r.Kind != fsmgame.Normal:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can register a test team")
 	case r.StartsAt != 0 || r.TimeLimit != 0:
@@ -138,7 +141,8 @@ func (s *Service) createCommand(ctx context.Context, h fsm.HuntRef, by, key stri
 	}
 	cmd := &fsmgame.CreateTeam{
 		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: t.ID, Key: stored},
-		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division, StartsAt: t.StartsAt, TimeLimit: t.TimeLimit,
+		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division, Position: t.Position,
+		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit,
 	}
 	cmd.JoinCode, err = s.newJoinCode(ctx, "create", cmd.Envelope)
 	return cmd, err

@@ -22,8 +22,8 @@ const (
 )
 
 // Team returns the request's team as the caller may see it: without clues if the
-// hunt has not begun for it or it is disqualified, and with Meta for organizers
-// only. A cooldown that has ended is omitted. It needs AccessTeam.
+// hunt has not begun for it or it is disqualified, and with Meta and Route for
+// organizers only. A cooldown that has ended is omitted. It needs AccessTeam.
 func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
@@ -35,6 +35,7 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 	if err != nil {
 		return nil, err
 	}
+	t = s.applyDueChanges(ctx, t)
 	if t.Version > s.hunt.Version && c != engine.Stale { // this node's catalog lags behind the partition
 		h, err := s.store.FreshHunt(ctx, s.ref.ID)
 		if err != nil {
@@ -47,6 +48,9 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 	now := s.service.meta.Now()
 	if !begun(s.hunt, t, now) || s.barred(t) {
 		t.Clues = nil
+		if state, _ := hunt.ParseState(s.hunt.State); state != fsmgame.Open || s.barred(t) {
+			t.NextChange = 0
+		}
 	}
 	for i := range t.Clues {
 		if t.Clues[i].NextAttemptAt <= now {
@@ -54,7 +58,7 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 		}
 	}
 	if !s.organizes() {
-		t.Meta = ""
+		t.Meta, t.Route = "", nil
 	}
 	return t, nil
 }
@@ -107,21 +111,27 @@ type ClueView struct {
 	Files    []hunt.File
 }
 
+// ClueList is what a team may see of a hunt's clues.
+type ClueList struct {
+	Clues      []ClueView
+	Rounds     []RoundProgress // those with an unlocked clue
+	NextChange fsm.Time        // when a clue unlocks or closes if there is no event until then; zero if none does
+}
+
 // Clues returns the team's unlocked clues and the rounds that contain them. It
 // needs AccessTeam, and is Forbidden to a disqualified team.
-func (s Play) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, []Round, error) {
+func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error) {
 	t, err := s.Teams().Team(ctx, c)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if s.barred(t) {
-		return nil, nil, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
+		return nil, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
 	}
 	// The team's partition must have applied the closing too, or an answer could still count.
 	state, _ := hunt.ParseState(s.hunt.State)
 	closed := state == fsmgame.Closed && t.Version >= s.hunt.Version
 	var clues []ClueView
-	unlocked := map[string]bool{}
 	for _, progress := range t.Clues {
 		d := s.hunt.Document.Clue(progress.ID)
 		if d == nil { // it belongs to another version
@@ -134,9 +144,9 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) ([]ClueView, []Ro
 		if closed {
 			v.Solution = d.Solution
 		}
-		clues, unlocked[d.Round] = append(clues, v), true
+		clues = append(clues, v)
 	}
-	return clues, slices.DeleteFunc(slices.Clone(s.hunt.summary.Rounds), func(r Round) bool { return !unlocked[r.ID] }), nil
+	return &ClueList{Clues: clues, Rounds: roundProgress(s.hunt.Document, clues), NextChange: t.NextChange}, nil
 }
 
 // List returns up to limit teams with ids greater than after. It needs AccessOrganize.

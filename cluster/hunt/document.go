@@ -60,13 +60,20 @@ type Document struct {
 
 	indexOnce sync.Once
 	index     map[fsm.ClueID]int
+	sizesOnce sync.Once
+	sizes     map[string]RoundSize
 }
 
 // Round groups clues. Its condition must hold for any of its clues to be unlocked.
 type Round struct {
-	ID     string
-	Title  string // empty: show the id
-	Unlock Condition
+	ID          string
+	Title       string // empty: show the id
+	Description string // Markdown
+	Unlock      Condition
+
+	// If Open is not 0, the round is a route: a team has that many of its clues at a time.
+	Open   int
+	Spread bool // each team has an order of its own
 }
 
 // Clue is one puzzle.
@@ -83,6 +90,8 @@ type Clue struct {
 	Hints    []Hint
 	Files    []File
 	Attempts Attempts
+	ClosesAt fsm.Time       // zero: never
+	Skip     *game.SkipRule // nil: the clue cannot be skipped
 }
 
 // Answer is an accepted answer or a nudge.
@@ -107,10 +116,12 @@ type Hint struct {
 // The operators are those of the compiled form, except that AtLeast may use Round instead of Of.
 type Condition struct {
 	Op    game.CondOp
-	Clue  fsm.ClueID  // Solved
-	K     int         // AtLeast: the required number, at least 1
-	Of    []Condition // All, Any, AtLeast
-	Round string      // AtLeast: count the clues of this round
+	Clue  fsm.ClueID    // Solved, SinceSolve, SinceUnlock
+	K     int           // AtLeast, MinScore, MinSolves: the required number, at least 1
+	Delay time.Duration // SinceStart, SinceSolve, SinceUnlock
+	At    fsm.Time      // AtTime
+	Of    []Condition   // All, Any, AtLeast
+	Round string        // AtLeast: count the clues of this round
 }
 
 // states are the state names, indexed by game.State.

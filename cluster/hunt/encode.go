@@ -57,7 +57,12 @@ func (w *writer) round(r *Round) {
 	w.object(func() {
 		w.text("id", r.ID, "")
 		w.text("title", r.Title, "")
+		w.text("description", r.Description, "")
 		w.unlock(&r.Unlock)
+		if r.Spread {
+			w.raw("order", `"spread"`)
+		}
+		w.number("open", int64(r.Open))
 	})
 }
 
@@ -75,6 +80,8 @@ func (w *writer) clue(c *Clue) {
 		elements(w, "files", c.Files, w.file)
 		elements(w, "hints", c.Hints, w.hint)
 		w.attempts(&c.Attempts)
+		w.time("closes_at", c.ClosesAt)
+		w.skip(c.Skip)
 	})
 }
 
@@ -121,6 +128,18 @@ func (w *writer) condition(c *Condition) {
 			elements(w, "all", c.Of, w.condition)
 		case game.Any:
 			elements(w, "any", c.Of, w.condition)
+		case game.SinceStart:
+			w.duration("after", c.Delay)
+		case game.SinceSolve:
+			w.duration("after", c.Delay)
+			w.text("since", string(c.Clue), "")
+		case game.SinceUnlock:
+			w.duration("after", c.Delay)
+			w.text("since_unlock", string(c.Clue), "")
+		case game.AtTime:
+			w.time("at", c.At)
+		case game.MinScore:
+			w.number("score", int64(c.K))
 		default:
 			w.number("at_least", int64(c.K))
 			elements(w, "of", c.Of, w.condition)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -79,26 +80,34 @@ func (d *Document) applyDefaults(answers []Answer) {
 
 func (r *reader) round(to *Round, n *node, path string) {
 	r.object(n, path, map[string]field{
-		"id":     text(r, &to.ID),
-		"title":  text(r, &to.Title),
-		"unlock": r.unlock(&to.Unlock),
+		"id":          text(r, &to.ID),
+		"title":       text(r, &to.Title),
+		"description": text(r, &to.Description),
+		"unlock":      r.unlock(&to.Unlock),
+		"order":       r.choice(&to.Spread, "fixed", "spread"),
+		"open":        r.positive(&to.Open, game.MaxStops, "leave out open and order to open all clues at once"),
 	})
+	if n.child("order") != nil && n.child("open") == nil {
+		to.Open = 1
+	}
 }
 
 func (r *reader) clue(to *Clue, n *node, path string) {
 	r.object(n, path, map[string]field{
-		"id":       text(r, &to.ID),
-		"round":    text(r, &to.Round),
-		"title":    text(r, &to.Title),
-		"prompt":   text(r, &to.Prompt),
-		"solution": text(r, &to.Solution),
-		"points":   integer(r, &to.Points),
-		"answers":  list(r, &to.Answers, r.answer),
-		"nudges":   list(r, &to.Nudges, r.answer),
-		"unlock":   r.unlock(&to.Unlock),
-		"files":    list(r, &to.Files, r.file),
-		"hints":    list(r, &to.Hints, r.hint),
-		"attempts": r.attempts(&to.Attempts),
+		"id":        text(r, &to.ID),
+		"round":     text(r, &to.Round),
+		"title":     text(r, &to.Title),
+		"prompt":    text(r, &to.Prompt),
+		"solution":  text(r, &to.Solution),
+		"points":    integer(r, &to.Points),
+		"answers":   list(r, &to.Answers, r.answer),
+		"nudges":    list(r, &to.Nudges, r.answer),
+		"unlock":    r.unlock(&to.Unlock),
+		"files":     list(r, &to.Files, r.file),
+		"hints":     list(r, &to.Hints, r.hint),
+		"attempts":  r.attempts(&to.Attempts),
+		"closes_at": r.time(&to.ClosesAt),
+		"skip":      r.skip(&to.Skip),
 	})
 }
 
@@ -150,31 +159,28 @@ func (r *reader) condition(to *Condition, n *node, path string) {
 		*to = Condition{Op: game.Solved, Clue: fsm.ClueID(n.text)}
 		return
 	}
-	for _, word := range []string{"after", "since", "since_unlock"} {
-		if time := n.child(word); time != nil {
-			r.problem(time, path, "conditions on time are %s", notYet)
-			return
-		}
-	}
 	if n.kind != objectNode {
 		r.problem(n, path, "is %v; it must be a clue's id or a condition", n.kind)
 		return
 	}
 	ops := map[string]game.CondOp{
 		"solved": game.Solved, "all": game.All, "any": game.Any,
-		"at_least of": game.AtLeast, "at_least round": game.AtLeast,
+		"at_least of": game.AtLeast, "at_least round": game.AtLeast, "at_least": game.MinSolves, "score": game.MinScore,
+		"after": game.SinceStart, "after since": game.SinceSolve, "after since_unlock": game.SinceUnlock, "at": game.AtTime,
 	}
 	op, ok := ops[strings.Join(slices.Sorted(slices.Values(n.keys)), " ")]
 	if !ok {
 		r.problem(n, path, `must be a clue's id or one of {"solved":CLUE}, {"all":[…]}, {"any":[…]}, `+
-			`{"at_least":k,"of":[…]}, {"at_least":k,"round":ROUND}`)
+			`{"at_least":k,"of":[…]}, {"at_least":k,"round":ROUND}, {"at_least":k}, {"score":N}, {"at":TIME}, `+
+			`{"after":DURATION}, {"after":DURATION,"since":CLUE}, {"after":DURATION,"since_unlock":CLUE}`)
 		return
 	}
 	to.Op = op
 	of := list(r, &to.Of, r.condition)
 	r.object(n, path, map[string]field{
 		"solved": text(r, &to.Clue), "all": of, "any": of,
-		"at_least": integer(r, &to.K), "of": of, "round": text(r, &to.Round),
+		"at_least": integer(r, &to.K), "of": of, "round": text(r, &to.Round), "score": integer(r, &to.K),
+		"after": r.duration(&to.Delay, time.Millisecond), "since": text(r, &to.Clue), "since_unlock": text(r, &to.Clue), "at": r.time(&to.At),
 	})
 }
 

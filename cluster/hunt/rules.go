@@ -26,6 +26,11 @@ func (d *Document) Rules(state game.State) (*game.Rules, error) {
 	for _, word := range d.Ranking {
 		rules.Ranking = append(rules.Ranking, game.Criterion(slices.Index(criteria[:], word)))
 	}
+	for _, r := range d.Rounds {
+		if r.Open > 0 {
+			rules.Routes = append(rules.Routes, game.RouteRule{Round: r.ID, Open: r.Open, Spread: r.Spread})
+		}
+	}
 	for i := range d.Clues {
 		rules.Clues[i] = c.clue(&d.Clues[i], d.Attempts)
 	}
@@ -69,7 +74,7 @@ func (c *compiler) clue(clue *Clue, defaults Attempts) game.ClueRule {
 	case round.Op != game.Always:
 		unlock = game.Cond{Op: game.All, Of: []game.Cond{round, unlock}}
 	}
-	rule := game.ClueRule{ID: clue.ID, Round: clue.Round, Points: clue.Points, Unlock: unlock}
+	rule := game.ClueRule{ID: clue.ID, Round: clue.Round, Points: clue.Points, Unlock: unlock, Closes: clue.ClosesAt, Skip: clue.Skip}
 	rule.Limit, rule.Cooldown = clue.Attempts.compile(defaults)
 	for _, h := range clue.Hints {
 		rule.Hints = append(rule.Hints, game.HintRule{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, After: h.After})
@@ -86,9 +91,9 @@ func (c *compiler) cond(in Condition) game.Cond {
 	case in.Round != "":
 		return game.Cond{Op: game.AtLeast, K: in.K, Of: c.inside[in.Round]}
 	}
-	out := game.Cond{Op: in.Op, K: in.K, Of: make([]game.Cond, len(in.Of))}
-	for i := range in.Of {
-		out.Of[i] = c.cond(in.Of[i])
+	out := game.Cond{Op: in.Op, Clue: c.clues[in.Clue], K: in.K, Delay: in.Delay, At: in.At}
+	for _, of := range in.Of {
+		out.Of = append(out.Of, c.cond(of))
 	}
 	return out
 }

@@ -1,180 +1,125 @@
 package hunt
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
-	"cairn/fsm"
 	"cairn/fsm/game"
 )
 
-// unlockGraph computes which clues a team can reach by solving every clue it unlocks. Each
-// condition is a gate that opens when need of its inputs are open: "all" needs all of them, "any"
-// needs one, "solved" is the clue's own gate, and a clue needs both its own condition and its
-// round's. Gates never close, so propagating from the gates that need nothing reaches the fixpoint
-// in linear time.
-//
-// The first gates are those of the clues, in document order. References to unknown clues or rounds
-// count as open, because they are reported separately.
-type unlockGraph struct {
-	doc    *Document
-	gates  []gate
-	index  map[fsm.ClueID]int
-	inside map[string][]int // clues of a round
-}
-
-type gate struct {
-	need   int
-	inputs []int
-	open   bool
-}
-
-// alwaysOpen stands for a condition without a gate.
-const alwaysOpen = -1
-
-func newUnlockGraph(d *Document) *unlockGraph {
-	g := &unlockGraph{
-		doc: d, gates: make([]gate, len(d.Clues)),
-		index: make(map[fsm.ClueID]int, len(d.Clues)), inside: map[string][]int{},
-	}
-	for i := range d.Clues {
-		clue := &d.Clues[i]
-		if _, twice := g.index[clue.ID]; !twice {
-			g.index[clue.ID] = i
-		}
-		g.inside[clue.Round] = append(g.inside[clue.Round], i)
-	}
-	rounds := map[string]int{"": alwaysOpen}
-	for i := range d.Rounds {
-		rounds[d.Rounds[i].ID] = g.add(&d.Rounds[i].Unlock)
-	}
-	for i := range d.Clues {
-		round, known := rounds[d.Clues[i].Round]
-		if !known {
-			round = alwaysOpen
-		}
-		own := g.add(&d.Clues[i].Unlock)
-		g.gates[i] = allOf(round, own)
-	}
-	g.openAll()
-	return g
-}
-
-// add creates the gate for a condition and returns its index.
-func (g *unlockGraph) add(c *Condition) int {
-	var made gate
-	switch {
-	case c.Op == game.Always:
-		return alwaysOpen
-	case c.Op == game.Solved:
-		if i, ok := g.index[c.Clue]; ok {
-			return i
-		}
-		return alwaysOpen
-	case c.Round != "":
-		made = gate{need: c.K, inputs: g.inside[c.Round]}
-	default:
-		inputs := make([]int, len(c.Of))
-		for i := range c.Of {
-			inputs[i] = g.add(&c.Of[i])
-		}
-		made = allOf(inputs...)
-		spare := len(inputs) - made.need
-		switch c.Op {
-		case game.Any:
-			made.need = 1 - spare
-		case game.AtLeast:
-			made.need = c.K - spare
-		}
-	}
-	made.need = min(made.need, len(made.inputs)) // k > n is reported separately
-	g.gates = append(g.gates, made)
-	return len(g.gates) - 1
-}
-
-// allOf returns a gate that needs all of its inputs, omitting alwaysOpen.
-func allOf(inputs ...int) gate {
-	inputs = slices.DeleteFunc(inputs, func(i int) bool { return i == alwaysOpen })
-	return gate{need: len(inputs), inputs: inputs}
-}
-
-// openAll opens every gate that can be opened.
-func (g *unlockGraph) openAll() {
-	feeds := make([][]int, len(g.gates))
-	missing := make([]int, len(g.gates))
-	var ready []int
-	for i, gate := range g.gates {
-		missing[i] = gate.need
-		for _, input := range gate.inputs {
-			feeds[input] = append(feeds[input], i)
-		}
-		if gate.need <= 0 {
-			ready = append(ready, i)
-		}
-	}
-	for len(ready) > 0 {
-		i := ready[len(ready)-1]
-		ready = ready[:len(ready)-1]
-		g.gates[i].open = true
-		for _, fed := range feeds[i] {
-			if missing[fed]--; missing[fed] == 0 {
-				ready = append(ready, fed)
-			}
-		}
+// skip reads the terms of a skip. An empty object makes it free and available at once.
+func (r *reader) skip(to **game.SkipRule) field {
+	return func(n *node, path string) {
+		s := new(game.SkipRule)
+		*to = s
+		r.object(n, path, map[string]field{"after": r.duration(&s.After, 0), "cost": integer(r, &s.Cost), "penalty": r.duration(&s.Penalty, 0)})
 	}
 }
 
-// blocker returns a locked clue that keeps clue i locked.
-func (g *unlockGraph) blocker(i int) int {
-	for {
-		closed := slices.IndexFunc(g.gates[i].inputs, func(in int) bool { return !g.gates[in].open })
-		if i = g.gates[i].inputs[closed]; i < len(g.doc.Clues) {
-			return i
+func (w *writer) skip(s *game.SkipRule) {
+	if s == nil {
+		return
+	}
+	w.name("skip")
+	w.object(func() {
+		w.duration("after", s.After)
+		w.number("cost", s.Cost)
+		w.duration("penalty", s.Penalty)
+	})
+}
+
+func (v *validator) skip(path string, c *Clue) {
+	if c.Skip == nil {
+		return
+	}
+	if c.ID == v.doc.FinishClue {
+		v.problem(path, "is not allowed on finish_clue: a team finishes by solving it")
+	}
+	v.duration(under(path, "after"), c.Skip.After)
+	v.amount(under(path, "cost"), c.Skip.Cost, MaxPoints)
+	v.duration(under(path, "penalty"), c.Skip.Penalty)
+}
+
+// threshold checks a condition on time, on the score or on the number of solves.
+func (v *validator) threshold(path string, c *Condition) {
+	if c.Op.HasDelay() {
+		v.duration(under(path, "after"), c.Delay)
+	}
+	switch c.Op {
+	case game.SinceSolve:
+		v.known(under(path, "since"), c.Clue)
+	case game.SinceUnlock:
+		v.known(under(path, "since_unlock"), c.Clue)
+		if !v.anchors[c.Clue] && len(v.anchors) == game.MaxAnchors {
+			v.problem(under(path, "since_unlock"), "can name at most %d different clues in a hunt; use after alone where you can", game.MaxAnchors)
 		}
+		v.anchors[c.Clue] = true
+	case game.MinScore:
+		if c.K < 1 || c.K > game.MaxScore {
+			v.problem(under(path, "score"), "must be from 1 to %d", game.MaxScore)
+		}
+	case game.MinSolves:
+		v.atLeast(path, c.K, len(v.doc.Clues)-1, "the other clues are")
 	}
 }
 
-// validateReach reports each cycle once, at its first clue in the document's
-// order, and every other clue that no team can ever unlock.
-func (d *Document) validateReach(p *Problems) {
-	g := newUnlockGraph(d)
-	inCycle := map[int]bool{}
-	seenFrom := make([]int, len(d.Clues)) // 1-based number of the walk that visited each clue
-	for start := range d.Clues {
-		i := start
-		for ; !g.gates[i].open && seenFrom[i] == 0; i = g.blocker(i) {
-			seenFrom[i] = start + 1
-		}
-		if g.gates[i].open || seenFrom[i] != start+1 || inCycle[i] {
+// routes reports whether the rounds' routes are within their limits.
+func (v *validator) routes() bool {
+	problems, routes := len(v.problems), 0
+	for i, r := range v.doc.Rounds {
+		if r.Open == 0 {
 			continue
 		}
-		g.reportCycle(i, inCycle, p)
-	}
-	for i := range d.Clues {
-		if !g.gates[i].open && !inCycle[i] {
-			p.add(0, under(at("clues", i), "unlock"), "can never be unlocked: it needs %s, which is unreachable",
-				d.Clues[g.blocker(i)].ID)
+		if routes++; routes == game.MaxRoutes+1 {
+			v.problem("rounds", "has more than %d rounds with order or open", game.MaxRoutes)
+		}
+		v.amount(under(at("rounds", i), "open"), int64(r.Open), game.MaxStops)
+		if n := v.rounds[r.ID]; n > game.MaxStops {
+			v.problem(at("rounds", i), "has %d clues; a round with order or open can have at most %d", n, game.MaxStops)
 		}
 	}
+	return len(v.problems) == problems && problems < maxProblems
 }
 
-// shownCycle is the maximum number of clues listed for a cycle.
-const shownCycle = 12
+// RoundSize describes a round without naming its clues.
+type RoundSize struct {
+	Clues      int
+	thresholds []int // each k of a condition "at_least k of this round", sorted
+}
 
-func (g *unlockGraph) reportCycle(in int, inCycle map[int]bool, p *Problems) {
-	first := in
-	var ids []string
-	for i := in; !inCycle[i]; i = g.blocker(i) {
-		inCycle[i] = true
-		first = min(first, i)
+// Needed returns the lowest number of the round's clues, above solved, that a condition asks
+// for. If there is none, it returns the highest that any asks for, or 0.
+func (s RoundSize) Needed(solved int) int {
+	if len(s.thresholds) == 0 {
+		return 0
 	}
-	for i := first; len(ids) == 0 || i != first; i = g.blocker(i) {
-		ids = append(ids, string(g.doc.Clues[i].ID))
-	}
-	if more := len(ids) - shownCycle; more > 0 {
-		ids = append(ids[:shownCycle], fmt.Sprintf("… (%d more)", more))
-	}
-	ids = append(ids, ids[0])
-	p.add(0, under(at("clues", first), "unlock"), "has a dependency cycle: %s", strings.Join(ids, " needs "))
+	i, _ := slices.BinarySearch(s.thresholds, solved+1)
+	return s.thresholds[min(i, len(s.thresholds)-1)]
+}
+
+// RoundSize returns the size of the round with the given ID.
+func (d *Document) RoundSize(id string) RoundSize {
+	d.sizesOnce.Do(func() {
+		clues, thresholds := map[string]int{}, map[string][]int{}
+		var collect func(c *Condition)
+		collect = func(c *Condition) {
+			if c.Round != "" {
+				thresholds[c.Round] = append(thresholds[c.Round], c.K)
+			}
+			for i := range c.Of {
+				collect(&c.Of[i])
+			}
+		}
+		for i := range d.Clues {
+			clues[d.Clues[i].Round]++
+			collect(&d.Clues[i].Unlock)
+		}
+		for i := range d.Rounds {
+			collect(&d.Rounds[i].Unlock)
+		}
+		d.sizes = make(map[string]RoundSize, len(d.Rounds))
+		for _, r := range d.Rounds {
+			d.sizes[r.ID] = RoundSize{clues[r.ID], slices.Sorted(slices.Values(thresholds[r.ID]))}
+		}
+	})
+	return d.sizes[id]
 }

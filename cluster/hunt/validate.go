@@ -17,7 +17,7 @@ func (d *Document) Validate() Problems { return d.validate(false) }
 // validate implements Validate. If accepted is set, it skips the checks that depend on
 // normalization; see ParseStored.
 func (d *Document) validate(accepted bool) Problems {
-	v := validator{doc: d, accepted: accepted, rounds: map[string]int{}, clues: map[fsm.ClueID]bool{}}
+	v := validator{doc: d, accepted: accepted, rounds: map[string]int{}, clues: map[fsm.ClueID]bool{}, anchors: map[fsm.ClueID]bool{}}
 	for _, round := range d.Rounds {
 		v.rounds[round.ID] = 0
 	}
@@ -38,15 +38,17 @@ func (d *Document) validate(accepted bool) Problems {
 		path := at("rounds", i)
 		v.id(path, d.Rounds[i].ID, seen)
 		v.name(under(path, "title"), d.Rounds[i].Title)
+		v.text(under(path, "description"), d.Rounds[i].Description)
 		v.condition(under(path, "unlock"), &d.Rounds[i].Unlock, 1)
 	}
+	routesFit := v.routes()
 	seen = map[string]string{}
 	for i := range d.Clues {
 		v.clue(at("clues", i), &d.Clues[i], seen)
 	}
 	if n := v.expandedConditions(); n > MaxConditions {
 		v.problem("clues", "have %d unlock conditions after expanding rounds; at most %d are allowed", n, MaxConditions)
-	} else {
+	} else if routesFit {
 		d.validateReach(&v.problems)
 	}
 	return v.problems
@@ -58,6 +60,7 @@ type validator struct {
 	problems Problems
 	rounds   map[string]int // clues in each round
 	clues    map[fsm.ClueID]bool
+	anchors  map[fsm.ClueID]bool // the clues that since_unlock names
 }
 
 func (v *validator) problem(path, format string, args ...any) {
@@ -116,6 +119,7 @@ func (v *validator) clue(path string, c *Clue, seen map[string]string) {
 	v.answers(path, c)
 	v.files(under(path, "files"), c.Files)
 	v.condition(under(path, "unlock"), &c.Unlock, 1)
+	v.skip(under(path, "skip"), c)
 	if v.counted(under(path, "hints"), len(c.Hints), MaxHints) {
 		hints := map[string]string{}
 		for i, hint := range c.Hints {
@@ -182,6 +186,9 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 	case c.Op == game.Solved:
 		v.known(path, c.Clue)
 		return
+	case c.Op > game.AtLeast:
+		v.threshold(path, c)
+		return
 	case c.Round != "":
 		n, ok := v.rounds[c.Round]
 		if !ok {
@@ -207,7 +214,9 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 	for i := range c.Of {
 		path := at(under(path, word), i)
 		v.condition(path, &c.Of[i], depth+1)
-		if clue := c.Of[i].Clue; clue != "" && named[clue] {
+		if clue := c.Of[i].Clue; c.Of[i].Op != game.Solved {
+			continue
+		} else if named[clue] {
 			v.problem(path, "clue %s is listed twice", clue)
 		} else {
 			named[clue] = true

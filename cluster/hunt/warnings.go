@@ -21,7 +21,7 @@ var (
 	mathPunct = regexp.MustCompile(`(^|\d)[a-z] ?- ?(\d|[a-z]$)|\d!|^[\[(]-?\d.*[\])]$`)
 	// strayField is a field at the start of a line of text. Indented too far in YAML,
 	// it becomes part of the text above it, where teams can read it.
-	strayField = regexp.MustCompile(`(?m)^(solution|points|answers|nudges|attempts|hints|unlock|prompt|title|round|` +
+	strayField = regexp.MustCompile(`(?m)^(solution|points|answers|nudges|attempts|hints|unlock|skip|closes_at|prompt|title|round|` +
 		`registration|after_end|starts_at|ends_at|finish_clue|normalize|ranking|rounds|clues): `)
 
 	umlauts = newReplacer("ä ae  ö oe  ü ue  Ä AE  Ö OE  Ü UE")
@@ -42,6 +42,7 @@ func (d *Document) Warnings() Problems {
 		}
 		warnSpellings(&w, under(path, "answers"), c)
 	}
+	d.warnLate(&w)
 	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool { return d.attemptLimit(&c) > 0 }) {
 		w.add(0, "registration", "anyone can register up to %d teams, each with attempts of its own; set registration_code or a lower max_teams", d.TeamLimit())
 	}

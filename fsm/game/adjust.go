@@ -123,10 +123,12 @@ func (cmd *Adjust) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return record{}, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", cmd.Clue)
 	}
 	switch p := t.progress(e.clue); {
+	case cmd.Kind == AdjustAttempts && h.rules.Clues[i].Limit == 0:
+		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has no attempt limit to raise; cooldown_reset ends a cooldown", cmd.Clue)
 	case cmd.Kind == AdjustSolve && p.solved:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s", cmd.Clue)
 	case cmd.Kind == AdjustSolve:
-		solve := h.solve(t, i, t.kind == Normal) // ranked even after the end: it corrects earlier play
+		solve := h.solve(t, i, t.kind == Normal, now, now) // ranked even after the end: it corrects earlier play
 		solve.adjustment = e.id
 		return newRecord(now, e, solve), nil
 	case cmd.Kind == AdjustUnsolve && !p.solved && p.pending == 0 && len(p.accepted) == 0:

@@ -14,7 +14,7 @@ import (
 // the teams, so that an error in their incremental updates cannot cancel out.
 func (h *hunt) Verify(restored partition.Hunt) error {
 	other := restored.(*hunt)
-	if !reflect.DeepEqual(h.durable, other.durable) || !slices.Equal(h.numbers, other.numbers) {
+	if !reflect.DeepEqual(h.durable, other.durable) || !reflect.DeepEqual(h.gates, other.gates) || !slices.Equal(h.numbers, other.numbers) {
 		return fmt.Errorf("hunt state is %v, restored %v", h.durable, other.durable)
 	}
 	if !reflect.DeepEqual(h.tally, other.tally) {

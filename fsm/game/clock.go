@@ -55,13 +55,18 @@ func (h *hunt) estimate(from fsm.Time, d time.Duration, now fsm.Time) fsm.Time {
 // start returns when t's clock starts, which may be in the future, or never if the
 // team has yet to start it. The team sees no clue before that time.
 func (h *hunt) start(t *team) fsm.Time {
-	switch r := h.rules; {
+	return h.startUnder(t, h.rules.Starts, h.rules.Clock.TeamStart)
+}
+
+// startUnder is start for the given Rules.Starts and ClockRule.TeamStart.
+func (h *hunt) startUnder(t *team, starts fsm.Time, teamStart bool) fsm.Time {
+	switch {
 	case t.startsAt != 0:
 		return t.startsAt
-	case r.Clock.TeamStart:
+	case teamStart:
 		return never
-	case r.Starts != 0 && t.kind != Test:
-		return r.Starts
+	case starts != 0 && t.kind != Test:
+		return starts
 	}
 	return max(t.created, h.durable.opened)
 }

@@ -46,6 +46,8 @@ var commands = []commandSpec{
 	{new: func() Command { return new(Undo) }},
 	{new: func() Command { return new(ReplaceJoinCode) }},
 	{new: func() Command { return new(Start) }, player: true},
+	{new: func() Command { return new(SkipClue) }, player: true},
+	{new: func() Command { return new(Tick) }, player: true, optionalKey: true},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })

@@ -35,6 +35,7 @@ var events = []func() event{
 	func() event { return new(undone) },
 	func() event { return new(joinCodeReplaced) },
 	func() event { return new(started) },
+	func() event { return new(skipped) },
 }
 
 var eventIndex = indexTypes(events, func(create func() event) any { return create() })

@@ -145,6 +145,8 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
 	arbitrary(func(c *TakeHint) { c.Clue, c.Hint = "clue-1", "h" }),
 	arbitrary(func(c *Adjust) { c.Clue, c.Kind = "clue-1", c.Kind%(AdjustUnsolve+1) }),
+	arbitrary(func(c *SkipClue) { c.Clue = "clue-1" }),
+	arbitrary(func(*Tick) {}),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
 	arbitrary(func(*Start) {}),
 }
@@ -169,7 +171,7 @@ func arbitrary[T any, P interface {
 // TestRegistriesAreCovered fails if a new command or event is missing from the
 // golden files, which also seed the fuzzers, or from the random tests.
 func TestRegistriesAreCovered(t *testing.T) {
-	kinds, tags := map[partition.Kind]bool{}, map[uint8]bool{}
+	kinds, tags := map[partition.Kind]bool{kindOf(new(Tick)): true}, map[uint8]bool{} // a Tick leaves no record
 	team, _ := goldenMachine(t).hunt("h", 300).teams.Get("red")
 	for i := range team.journal.Len() {
 		stored := team.journal.At(i)

@@ -88,9 +88,9 @@ func FuzzReadRules(f *testing.F) {
 		h := m.hunt("h", 1)
 		team, _ := h.teams.Get(benchTeam(0))
 		for i := range h.rules.Clues {
-			h.unlockedBy(team, i)
-			h.viewClue(team, i, epoch)
+			h.solve(team, i, true, epoch, epoch)
 		}
+		_, _ = m.Team("h", 1, team.id)
 	})
 }
 
@@ -121,6 +121,7 @@ func FuzzRestore(f *testing.F) {
 		}
 		m.Board("h", 300, "", nil, 10)
 		m.Stats("h", 300)
+		_, _ = m.Team("h", 300, "red")
 		_, _ = m.Submissions("h", 300, "red", 0, 10)
 	})
 }

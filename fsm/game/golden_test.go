@@ -57,6 +57,7 @@ func goldenRules() *Rules {
 		Ranking: []Criterion{ByFinish, BySolves, ByPoints, ByLastSolve}, Finish: "gate",
 		Clock:  ClockRule{Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second},
 		Pauses: fsm.Pauses{{From: epoch - 2, Until: epoch - 1}},
+		Routes: []RouteRule{{Round: "two", Open: 2, Spread: true}},
 		Clues: []ClueRule{
 			{ID: "start", Round: "one", Points: 10, Limit: 3, Hints: []HintRule{{"h1", 3, time.Minute, time.Microsecond}}},
 			{ID: "gate", Points: 1_000_000, Cooldown: Cooldown{1, time.Second, time.Minute, 150}, Unlock: Cond{Op: All, Of: []Cond{
@@ -64,6 +65,15 @@ func goldenRules() *Rules {
 				{Op: Any, Of: []Cond{{Op: Solved, Clue: 0}, {Op: Always}}},
 				{Op: AtLeast, K: 1, Of: []Cond{{Op: Solved, Clue: 1}, {Op: Solved, Clue: 0}}},
 			}}},
+			{ID: "well", Round: "two", Closes: epoch + 60_000_000, Skip: &SkipRule{time.Microsecond, 2, time.Minute}, Unlock: Cond{Op: Any, Of: []Cond{
+				{Op: SinceStart, Delay: time.Second},
+				{Op: SinceSolve, Clue: 1, Delay: time.Minute},
+				{Op: SinceUnlock, Clue: 1, Delay: time.Hour},
+				{Op: AtTime, At: epoch + 9_000_000},
+				{Op: MinScore, K: 20},
+				{Op: MinSolves, K: 2},
+			}}},
+			{ID: "mill", Round: "two", Unlock: Cond{Op: Solved, Clue: 2}},
 		},
 	}
 }
@@ -91,12 +101,14 @@ func goldenCommands(rules []byte) []timedOperation {
 	return []timedOperation{
 		{epoch, partition.Init(7, fsm.Range{First: 0, Last: fsm.Slots - 1}, 5)},
 		{epoch, partition.InstallHunt("h", 300, 2, rules)},
-		{epoch, &CreateTeam{Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north", TimeLimit: time.Second}},
+		{epoch, &CreateTeam{Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north", Position: 3, TimeLimit: time.Second}},
 		{epoch, &Start{Envelope: red("go"), Player: "ann"}},
 		{epoch + 1, &RotateToken{Envelope: red("turn"), JoinCode: NewJoinCode("h", "red", 1)}},
 		{epoch + 1, &ReplaceJoinCode{Envelope: red("code"), JoinCode: NewJoinCode("h", "red", 2)}},
 		{epoch + 1, &nudge},
 		{later, &TakeHint{Envelope: red("k1"), Clue: "start", Hint: "h1", Player: "bob"}},
+		{later, &Tick{Envelope: red("")}},
+		{later, &SkipClue{Envelope: red("k1"), Clue: "well", Player: "bob"}},
 		{later, &right},
 		{later, &wrong},
 		{later, &Adjust{Envelope: red("k1"), Kind: AdjustUnsolve, Clue: "start", Reason: "shared"}},

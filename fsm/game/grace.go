@@ -17,16 +17,19 @@ func (h *hunt) missed(deadline, claimed, at fsm.Time) bool {
 }
 
 // acceptClaim returns the claimed time of an answer to a clue if it makes the answer
-// meet the team's limit or the hunt's end, and otherwise 0. A claim is moved forward
-// to the clue's unlock, so a team cannot work through new clues during the grace period.
-func (h *hunt) acceptClaim(t *team, clue fsm.ClueID, claimed, at fsm.Time) fsm.Time {
+// meet the team's limit, the hunt's end or the clue's closing, and otherwise 0. A claim is
+// moved forward to the clue's unlock, so a team cannot work through new clues during the grace period.
+func (h *hunt) acceptClaim(t *team, clue fsm.ClueID, claimed, at, now fsm.Time) fsm.Time {
 	if claimed <= 0 || h.rules.Clock.Grace == 0 {
 		return 0
 	}
-	if i, ok := h.index[clue]; ok && h.unlocked(t, i) {
-		claimed = max(claimed, h.unlockedAt(t, i))
+	var closes fsm.Time
+	if i, ok := h.index[clue]; ok {
+		if unlocked := h.unlockedAt(t, i); unlocked <= now {
+			claimed, closes = max(claimed, unlocked), h.rules.Clues[i].Closes
+		}
 	}
-	if h.inGrace(h.limitAt(t), claimed, at) || h.inGrace(h.rules.Ends, claimed, at) {
+	if h.inGrace(h.limitAt(t), claimed, at) || h.inGrace(h.rules.Ends, claimed, at) || h.inGrace(closes, claimed, at) {
 		return claimed
 	}
 	return 0

@@ -117,8 +117,8 @@ const noClue = MaxClueIDs
 
 // resolve returns the clue that the submission is for, or "" for a code that
 // belongs to no unlocked clue.
-func (cmd *Submit) resolve(h *hunt, t *team) fsm.ClueID {
-	if i, ok := h.index[cmd.Target]; cmd.Clue == "" && ok && h.unlocked(t, i) {
+func (cmd *Submit) resolve(h *hunt, t *team, now fsm.Time) fsm.ClueID {
+	if i, ok := h.index[cmd.Target]; cmd.Clue == "" && ok && h.unlockedAt(t, i) <= now {
 		return cmd.Target
 	}
 	return cmd.Clue

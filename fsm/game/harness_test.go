@@ -58,6 +58,7 @@ type outcome struct {
 	Submission *Submission
 	Team       *Team
 	Hint       *HintResult
+	Skip       *SkipResult
 	Adjustment *Adjustment
 	Created    bool
 	Checkpoint bool
@@ -82,6 +83,9 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Submission, err = Unmarshal[Submission](res.Body)
 		case *TakeHint:
 			o.Hint, err = Unmarshal[HintResult](res.Body)
+		case *SkipClue:
+			o.Skip, err = Unmarshal[SkipResult](res.Body)
+		case *Tick:
 		case *Adjust, *Undo:
 			o.Adjustment, err = Unmarshal[Adjustment](res.Body)
 		default:
@@ -187,7 +191,7 @@ func populated(t testing.TB, teams, submissions int) *machine {
 func tenClues() *Rules {
 	r := &Rules{Ranking: []Criterion{ByPoints, ByLastSolve}}
 	for i := range 10 {
-		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10, Hints: []HintRule{{ID: "h", Cost: 1}}})
+		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10, Skip: &SkipRule{Cost: 1}, Hints: []HintRule{{ID: "h", Cost: 1}}})
 	}
 	return r
 }

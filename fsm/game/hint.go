@@ -59,8 +59,8 @@ func findHint(hints []HintRule, id string) *HintRule {
 // pays for a hint once, and its score may become negative. Before the hint is
 // available, the command fails with HintNotAvailable.
 //
-// Once the clue is solved, or the hunt and its grace period are over, every hint is
-// available and free.
+// Once the clue is solved or skipped, or it or the hunt has closed and the grace period
+// is over, every hint is available and free.
 // Hints also cost nothing while solves would earn nothing: for test teams, and in
 // unranked play after the end.
 type TakeHint struct {
@@ -83,7 +83,7 @@ func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 	if over != nil && (over.Kind != fsm.HuntOver || h.start(t) == never || now < t.startsAt) {
 		return record{}, over
 	}
-	i, err := h.playable(t, cmd.Clue, cmd.Generation)
+	i, err := h.playable(t, cmd.Clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
@@ -101,7 +101,7 @@ func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 	if err := t.checkQuota(cmd.Generation); err != nil {
 		return record{}, err
 	}
-	offer := h.offerHint(p, rule, h.unlockedAt(t, i), now)
+	offer := h.offerHint(&h.rules.Clues[i], p, rule, h.unlockedAt(t, i), now)
 	if now < offer.AvailableAt {
 		return record{}, waitUntil(fsm.HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
 	}
@@ -176,7 +176,7 @@ func (e *hintTaken) fold(h *hunt, t *team, at fsm.Time) error {
 		t.hints = map[hintKey]struct{}{}
 	}
 	t.hints[hintKey{e.clue, strings.Clone(e.hint)}] = struct{}{}
-	t.penalty += micros(e.penalty)
+	t.charge(at, e.cost, e.penalty)
 	return nil
 }
 
@@ -213,9 +213,9 @@ func (v *Hint) code(c *codec) {
 }
 
 // offerHint returns the terms of a hint at the given time.
-func (h *hunt) offerHint(p progress, rule *HintRule, unlockedAt, now fsm.Time) Hint {
+func (h *hunt) offerHint(clue *ClueRule, p progress, rule *HintRule, unlockedAt, now fsm.Time) Hint {
 	r := h.rules
-	if p.solved || r.State == Closed {
+	if p.solved || p.skipped || now >= h.lastAnswer(clue) || r.State == Closed {
 		return Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
 	offer := Hint{ID: rule.ID, AvailableAt: h.estimate(unlockedAt, rule.After, now)}

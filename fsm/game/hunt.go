@@ -34,7 +34,7 @@ type hunt struct {
 	number  map[fsm.ClueID]uint32 // inverse of the dictionary
 	numbers []uint32              // numbers[i] is the number of rules.Clues[i]
 	index   map[fsm.ClueID]int    // position in rules.Clues
-	feeds   [][]uint16            // feeds[i] lists the clues whose condition names clue i
+	gates   gateIndex
 
 	teams    *btree.Map[fsm.TeamID, *team]
 	boards   boards
@@ -52,11 +52,15 @@ type huntState struct {
 	dict []fsm.ClueID
 	// opened is the log time at which the hunt last stopped being a draft.
 	opened fsm.Time
+	// revisions are the gates that later versions replaced, oldest first. What a team
+	// unlocked through them stays unlocked.
+	revisions []revision
 }
 
 func (s *huntState) code(c *codec) {
 	list(c, &s.dict, MaxClueIDs, text)
 	signed(c, &s.opened)
+	values(c, &s.revisions, maxRevisions)
 }
 
 // NewHunt is the partition.Game that implements these rules.
@@ -73,6 +77,11 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 			return nil, fmt.Errorf("clue %.64q has two numbers", id)
 		}
 		h.number[id] = uint32(n)
+	}
+	for i := range h.durable.revisions {
+		if err := h.durable.revisions[i].check(len(h.durable.dict)); err != nil {
+			return nil, err
+		}
 	}
 	return h, nil
 }
@@ -103,9 +112,11 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
 		h.durable.opened = now
 	}
-	h.encoded = marshal(&h.durable)
+	previous := h.rules
 	h.version, h.rules = version, rules
 	h.indexRules()
+	h.installGates(previous, now)
+	h.encoded = marshal(&h.durable)
 	h.rebuildBoards()
 	return nil, nil
 }
@@ -129,10 +140,8 @@ func (h *hunt) indexRules() {
 	clues := h.rules.Clues
 	h.numbers = make([]uint32, len(clues))
 	h.index = make(map[fsm.ClueID]int, len(clues))
-	h.feeds = make([][]uint16, len(clues))
 	for i := range clues {
 		h.index[clues[i].ID], h.numbers[i] = i, h.number[clues[i].ID]
-		h.indexCondition(&clues[i].Unlock, uint16(i))
 	}
 }
 

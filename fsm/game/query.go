@@ -49,19 +49,15 @@ func (q Reader) lookup(id fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, gene
 	return h, t, nil
 }
 
-// Team returns a team with the clues whose unlock conditions hold. The caller
-// must check whether the hunt has started, because a query has no clock.
+// Team returns a team with the clues that it has unlocked by the log time; see Tick.
+// The caller must hide the clues of a draft.
 func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team, error) {
 	h, t, err := q.lookup(hunt, inc, id, 0)
 	if err != nil {
 		return nil, err
 	}
 	view := h.viewAt(t, q.time())
-	for i := range h.rules.Clues {
-		if h.unlocked(t, i) {
-			view.Clues = append(view.Clues, h.viewClue(t, i, q.time()))
-		}
-	}
+	(&unlocks{h: h, t: t}).listClues(view, q.m.LogTime(), q.time())
 	return view, nil
 }
 

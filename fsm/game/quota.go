@@ -61,7 +61,7 @@ func (q Reader) CheckRepeat(c *Submit) error {
 	if !exists || retry || c.Version != h.version || h.checkAnswerTime(t, c.Clue, c.ClaimedAt, c.time(now), now) != nil {
 		return nil //nolint:nilerr // Apply reports it
 	}
-	repeats := t.solved.has(n)
+	repeats := t.progress(n).solved
 	if c.Match != Correct {
 		for range t.sameAnswers(n, c.Digest) {
 			repeats = true

@@ -24,6 +24,9 @@ type CreateTeam struct {
 	Name     string
 	Kind     TeamKind
 	Division string
+	// Position, from 1, selects the team's order on spread routes; consecutive positions
+	// are balanced. If it is 0, a hash of the team's id is used.
+	Position uint32
 	JoinCode JoinCode
 
 	StartsAt  fsm.Time      // overrides the hunt's clock unless it is 0
@@ -35,6 +38,7 @@ func (cmd *CreateTeam) code(c *codec) {
 	text(c, &cmd.Name)
 	unsigned(c, &cmd.Kind)
 	text(c, &cmd.Division)
+	unsigned(c, &cmd.Position)
 	unsigned(c, &cmd.JoinCode)
 	signed(c, &cmd.StartsAt)
 	signed(c, &cmd.TimeLimit)
@@ -62,7 +66,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 	}
 	return newRecord(now, &registered{
 		public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode,
-		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit,
+		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit, position: cmd.Position,
 	}), nil
 }
 
@@ -81,6 +85,7 @@ type registered struct {
 	name      string
 	kind      TeamKind
 	division  string
+	position  uint32
 	joinCode  JoinCode
 	startsAt  fsm.Time
 	timeLimit time.Duration
@@ -92,6 +97,7 @@ func (e *registered) code(c *codec) {
 	unsigned(c, &e.kind)
 	c.require(e.kind <= Test, "unknown team kind")
 	text(c, &e.division)
+	unsigned(c, &e.position)
 	unsigned(c, &e.joinCode)
 	signed(c, &e.startsAt)
 	signed(c, &e.timeLimit)
@@ -108,6 +114,7 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 	t.kind, t.public, t.created, t.generation = e.kind, e.public, at, 1
 	t.startsAt, t.timeLimit = e.startsAt, e.timeLimit
 	h.setJoinCode(t, e.joinCode)
+	t.position = e.position
 	if t.competes() {
 		h.countTeam(t, 1)
 	}

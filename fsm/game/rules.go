@@ -29,6 +29,7 @@ type Rules struct {
 	Finish       fsm.ClueID // empty if the hunt has no finish clue
 	Clock        ClockRule
 	Pauses       fsm.Pauses // from the catalog, so they are the same in every partition
+	Routes       []RouteRule
 	Clues        []ClueRule
 	CodeCooldown Cooldown // of codes that belong to no unlocked clue
 }
@@ -43,6 +44,8 @@ type ClueRule struct {
 	Cooldown Cooldown
 	Hints    []HintRule
 	Parts    PartsRule
+	Closes   fsm.Time  // zero if the clue never closes
+	Skip     *SkipRule // nil if the clue cannot be skipped
 }
 
 func (r *Rules) code(c *codec) {
@@ -55,6 +58,7 @@ func (r *Rules) code(c *codec) {
 	text(c, &r.Finish)
 	r.Clock.code(c)
 	list(c, (*[]fsm.Pause)(&r.Pauses), fsm.MaxPauses, codePause)
+	values(c, &r.Routes, MaxRoutes)
 	conds := 0
 	list(c, &r.Clues, MaxClues, func(c *codec, clue *ClueRule) {
 		text(c, &clue.ID)
@@ -65,6 +69,8 @@ func (r *Rules) code(c *codec) {
 		clue.Cooldown.code(c)
 		values(c, &clue.Hints, MaxHints)
 		clue.Parts.code(c)
+		signed(c, &clue.Closes)
+		optional(c, &clue.Skip, func(c *codec, skip *SkipRule) { skip.code(c) })
 	})
 	r.CodeCooldown.code(c)
 }
@@ -81,6 +87,8 @@ func (r *Rules) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "%d ranking criteria exceed the limit of %d", len(r.Ranking), MaxCriteria)
 	case r.Finish != "" && !fsm.ValidID(string(r.Finish)):
 		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
+	case !r.validRoutes():
+		return fsm.Errorf(fsm.Invalid, "a route is repeated or out of range")
 	case !r.Clock.valid() || !r.Pauses.Valid():
 		return fsm.Errorf(fsm.Invalid, "the clock or the pauses are out of range")
 	case r.CodeCooldown.validate() != nil:
@@ -91,7 +99,7 @@ func (r *Rules) Validate() error {
 			return fsm.Errorf(fsm.Invalid, "ranking criterion %d is unknown or repeated", i+1)
 		}
 	}
-	seen, conds := make(map[fsm.ClueID]bool, len(r.Clues)), 0
+	seen, conds := make(map[fsm.ClueID]bool, len(r.Clues)), condValidator{clues: len(r.Clues), anchors: map[uint16]bool{}}
 	for i := range r.Clues {
 		c := &r.Clues[i]
 		switch {
@@ -101,19 +109,21 @@ func (r *Rules) Validate() error {
 			return fsm.Errorf(fsm.Invalid, "duplicate clue %s", c.ID)
 		}
 		seen[c.ID] = true
-		if err := c.validate(len(r.Clues), &conds); err != nil {
+		if err := c.validate(&conds); err != nil {
 			return fsm.Errorf(fsm.Invalid, "clue %s: %s", c.ID, err)
 		}
 	}
 	return nil
 }
 
-func (c *ClueRule) validate(clues int, conds *int) error {
+func (c *ClueRule) validate(conds *condValidator) error {
 	switch {
 	case c.Round != "" && !fsm.ValidID(c.Round):
 		return fmt.Errorf("round is not a valid id")
+	case c.Skip != nil && !c.Skip.valid():
+		return fmt.Errorf("the cost, penalty or after of the skip is out of range")
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
 	}
-	return cmp.Or(c.Unlock.validate(clues, MaxDepth, conds), c.Cooldown.validate(), validateHints(c.Hints), c.Parts.validate())
+	return cmp.Or(conds.validate(&c.Unlock, MaxDepth), c.Cooldown.validate(), validateHints(c.Hints), c.Parts.validate())
 }

@@ -19,12 +19,16 @@ type solved struct {
 	claimedAt  fsm.Time // of the submission, if it met a deadline by its claim
 }
 
-// solve returns the event of t solving clue i of the rules.
-func (h *hunt) solve(t *team, i int, ranked bool) *solved {
-	e := &solved{clue: h.numbers[i], ranked: ranked, unlocked: h.unlockedBy(t, i)}
+// solve returns the event of t solving clue i of the rules at the given time, which is
+// now except for an import.
+func (h *hunt) solve(t *team, i int, ranked bool, at, now fsm.Time) *solved {
+	e := &solved{clue: h.numbers[i], ranked: ranked}
 	if ranked {
 		e.award = h.rules.Clues[i].Points
 	}
+	p := t.progress(e.clue)
+	p.solved, p.solvedAt, p.award = true, at, e.award
+	e.unlocked = h.unlockedBy(t, p, now)
 	return e
 }
 
@@ -54,7 +58,6 @@ func (e *solved) fold(h *hunt, t *team, at fsm.Time) error {
 	p.solved, p.ranked, p.solvedAt, p.award, p.solvedBy = true, e.ranked, at-e.age, e.award, e.adjustment
 	p.claimedAt = e.claimedAt
 	h.setProgress(t, p)
-	t.solved = t.solved.with(e.clue, true)
 	t.countSolve(p)
 	if e.ranked {
 		h.tally.newest = max(h.tally.newest, p.solvedAt)
@@ -77,7 +80,7 @@ func (t *team) countSolve(p progress) {
 }
 
 // unsolved compensates for a solved event. Clues that depended on the solve are
-// locked again, unless the team has solved them.
+// locked again, unless the team has solved or skipped them.
 type unsolved struct {
 	clue  uint32
 	award int64 // of the solve
@@ -97,7 +100,6 @@ func (e *unsolved) fold(h *hunt, t *team, _ fsm.Time) error {
 	}
 	p.solved, p.ranked, p.solvedAt, p.award, p.solvedBy = false, false, 0, 0, 0
 	h.setProgress(t, p)
-	t.solved = t.solved.with(e.clue, false)
 	t.solves, t.lastSolve, t.lastScore = 0, 0, 0
 	for _, p := range t.clues {
 		t.countSolve(p)

@@ -114,8 +114,8 @@ func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
 
 func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	at, clue := cmd.time(now), cmd.resolve(h, t)
-	claimed := h.acceptClaim(t, clue, cmd.ClaimedAt, at)
+	at, clue := cmd.time(now), cmd.resolve(h, t, now)
+	claimed := h.acceptClaim(t, clue, cmd.ClaimedAt, at, now)
 	if err := cmd.admit(h, t, clue, claimed, at, now); err != nil {
 		return record{}, err
 	}
@@ -127,11 +127,14 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if clue == "" {
 		return newRecord(at, e), cmd.decideUnknownCode(h, t, e)
 	}
-	i, err := h.playable(t, clue, cmd.Generation)
+	i, err := h.playable(t, clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
 	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
+	if err := h.checkClueOpen(rule, p, claimed, at); err != nil {
+		return record{}, err
+	}
 	if err := rule.checkAttempt(p, h.rules.Pauses, cmd.imported(), now); err != nil { // whatever the Match, or it would reveal it
 		return record{}, err
 	}
@@ -139,7 +142,7 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return record{}, err
 	}
 	if cmd.judge(t, rule, p, e); e.verdict == VerdictCorrect {
-		solve := h.solve(t, i, e.ranked)
+		solve := h.solve(t, i, e.ranked, at, now)
 		solve.claimedAt = claimed
 		return newRecord(at, e, solve), nil
 	}

@@ -40,12 +40,12 @@ type team struct {
 	joinCode   JoinCode
 	created    fsm.Time
 	generation uint32 // of the valid token, from 1
+	position   uint32 // see CreateTeam.Position
 	public     bool   // self-registered
 	stored     int    // bytes of the records that count against the quota
 
 	score     int64    // before the late penalty
 	solves    uint32   // ranked ones
-	solved    bitset   // ranked or not
 	lastSolve fsm.Time // of a ranked solve
 	lastScore fsm.Time // of the team's own events that raised its score
 	changedAt fsm.Time // of the latest change of the score
@@ -61,6 +61,7 @@ type team struct {
 
 	penalty     fsm.Time // microseconds added to the elapsed time
 	hints       map[hintKey]struct{}
+	charges     []scoreAt // the costs of hints and skips
 	adjustments []adjustment
 }
 
@@ -73,8 +74,10 @@ type progress struct {
 	strikes    uint32 // see Cooldown
 	lastStrike fsm.Time
 
-	forced   bool // unlocked by an organizer
-	forcedAt fsm.Time
+	forced    bool // unlocked by an organizer
+	skipped   bool
+	forcedAt  fsm.Time
+	skippedAt fsm.Time
 
 	solved    bool
 	ranked    bool   // the solve counts
@@ -157,13 +160,17 @@ type Team struct {
 	Listed     bool          // it is on the leaderboard
 	Rank       RankKey       // set if the team competes; comparable across partitions
 	Version    uint64        // of the rules in the team's partition
-	Clues      []Clue        // the unlocked clues in the hunt's order; set only by Reader.Team
 
 	StartsAt   fsm.Time      // its own start, assigned or taken; zero if it has none
 	TimeLimit  time.Duration // its own limit; zero if it has none
 	Elapsed    time.Duration // set once it has solved the finish clue
 	LatePoints int64         // deducted from Score
 	Clock      *Clock        // nil in lists
+
+	// Only Reader.Team sets these, as of the partition's log time.
+	Clues      []Clue       // the unlocked clues in the team's order
+	Route      []fsm.ClueID // the clues of all routes in the team's order, locked ones too
+	NextChange fsm.Time     // when a clue unlocks or closes if there is no event until then; zero if none does
 }
 
 func (t *Team) code(c *codec) {
@@ -193,6 +200,8 @@ func (t *Team) code(c *codec) {
 	signed(c, &t.Elapsed)
 	signed(c, &t.LatePoints)
 	optional(c, &t.Clock, func(c *codec, k *Clock) { k.code(c) })
+	list(c, &t.Route, MaxClues, text)
+	signed(c, &t.NextChange)
 }
 
 func (h *hunt) view(t *team) *Team {
@@ -222,6 +231,11 @@ type Clue struct {
 	Pending       bool   // a photo awaits a judge
 	Found, Needed uint32 // parts; zero if the clue has none
 	Accepted      []Guess
+
+	ClosesAt fsm.Time // zero if the clue never closes
+	Closed   bool     // ClosesAt has passed
+	Skipped  bool
+	Skip     *SkipOffer // nil unless the clue is open and can be skipped
 }
 
 func (v *Clue) code(c *codec) {
@@ -237,17 +251,25 @@ func (v *Clue) code(c *codec) {
 	unsigned(c, &v.Found)
 	unsigned(c, &v.Needed)
 	values(c, &v.Accepted, MaxSubmissions)
+	signed(c, &v.ClosesAt)
+	boolean(c, &v.Closed)
+	boolean(c, &v.Skipped)
+	optional(c, &v.Skip, func(c *codec, skip *SkipOffer) { skip.code(c) })
 }
 
-func (h *hunt) viewClue(t *team, i int, now fsm.Time) Clue {
+func (h *hunt) viewClue(t *team, i int, unlockedAt, now fsm.Time) Clue {
 	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
 	v := Clue{
 		ID: rule.ID, Attempts: p.attempts, Limit: rule.limit(p), SolvedAt: p.solvedAt, Ranked: p.ranked,
-		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: rule.nextAttempt(p, h.rules.Pauses.End(now)),
+		UnlockedAt: unlockedAt, NextAttemptAt: rule.nextAttempt(p, h.rules.Pauses.End(now)),
+	}
+	v.ClosesAt, v.Closed, v.Skipped = rule.Closes, h.missed(rule.Closes, 0, now), p.skipped
+	if skip := rule.Skip; skip != nil && !p.solved && !p.skipped && !v.Closed {
+		v.Skip = &SkipOffer{Cost: skip.Cost, Penalty: skip.Penalty, AvailableAt: h.estimate(unlockedAt, skip.After, now)}
 	}
 	t.viewGuesses(&v, rule, p)
 	for j := range rule.Hints {
-		hint := h.offerHint(p, &rule.Hints[j], v.UnlockedAt, now)
+		hint := h.offerHint(rule, p, &rule.Hints[j], v.UnlockedAt, now)
 		hint.Taken = t.hasHint(p.clue, hint.ID)
 		v.Hints = append(v.Hints, hint)
 	}

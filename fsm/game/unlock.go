@@ -1,166 +1,216 @@
 package game
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/partition"
 )
-
-// Limits of unlock conditions.
-const (
-	MaxConds = 1 << 18 // conditions in a hunt, including nested ones
-	MaxDepth = 32      // levels of nesting
-)
-
-// CondOp is the operator of a Cond. Values are stored: append only.
-type CondOp uint8
-
-const (
-	Always  CondOp = iota
-	Solved         // the team has solved Clue
-	All            // all of Of hold
-	Any            // at least one of Of holds
-	AtLeast        // at least K of Of hold
-)
-
-// Cond is an unlock condition. The zero value always holds.
-type Cond struct {
-	Op   CondOp
-	Clue uint16 // for Solved: an index into Rules.Clues
-	K    int    // for AtLeast
-	Of   []Cond
-}
-
-// required returns how many of Of must hold.
-func (cond *Cond) required() int {
-	switch cond.Op {
-	case All:
-		return len(cond.Of)
-	case Any:
-		return 1
-	case AtLeast:
-		return cond.K
-	}
-	return 0
-}
-
-// code enforces the limits while decoding; total counts the hunt's conditions.
-func (cond *Cond) code(c *codec, depth int, total *int) {
-	*total++
-	c.require(depth > 0 && *total <= MaxConds, "too many or too deeply nested conditions")
-	unsigned(c, &cond.Op)
-	switch cond.Op {
-	case Solved:
-		unsigned(c, &cond.Clue)
-	case All, Any, AtLeast:
-		if cond.Op == AtLeast {
-			signed(c, &cond.K)
-		}
-		list(c, &cond.Of, MaxConds-*total, func(c *codec, of *Cond) { of.code(c, depth-1, total) })
-	}
-}
-
-func (cond *Cond) validate(clues, depth int, total *int) error {
-	*total++
-	switch {
-	case depth == 0:
-		return fmt.Errorf("unlock conditions nested deeper than %d", MaxDepth)
-	case *total > MaxConds:
-		return fmt.Errorf("the hunt has more than %d unlock conditions", MaxConds)
-	case cond.Op > AtLeast:
-		return fmt.Errorf("unknown condition %d", cond.Op)
-	case cond.Op == Solved && int(cond.Clue) >= clues:
-		return fmt.Errorf("an unlock condition names clue number %d of %d", cond.Clue, clues)
-	case cond.Op == AtLeast && (cond.K < 0 || cond.K > len(cond.Of)):
-		return fmt.Errorf("at_least %d of %d", cond.K, len(cond.Of))
-	}
-	for i := range cond.Of {
-		if err := cond.Of[i].validate(clues, depth-1, total); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// indexCondition adds clue i to the feeds of every clue that cond names. Clues are
-// indexed in order, so a duplicate can only be the last element.
-func (h *hunt) indexCondition(cond *Cond, i uint16) {
-	if cond.Op == Solved {
-		if fed := h.feeds[cond.Clue]; len(fed) == 0 || fed[len(fed)-1] != i {
-			h.feeds[cond.Clue] = append(fed, i)
-		}
-	}
-	for j := range cond.Of {
-		h.indexCondition(&cond.Of[j], i)
-	}
-}
-
-// unlocked reports whether t may answer clue i of the rules. A clue that is solved,
-// or that an organizer unlocked, is unlocked whatever its condition.
-func (h *hunt) unlocked(t *team, i int) bool {
-	return t.solved.has(h.numbers[i]) || h.holds(&h.rules.Clues[i].Unlock, t.solved) || t.progress(h.numbers[i]).forced
-}
 
 // never is later than any event.
 const never = fsm.Never
 
-// unlockedAt returns when t unlocked clue i, which must be unlocked. The time is
-// derived from the installed rules and is never before the team could play.
-func (h *hunt) unlockedAt(t *team, i int) fsm.Time {
-	at, p := h.holdsSince(&h.rules.Clues[i].Unlock, t), t.progress(h.numbers[i])
+// unlocks computes when one team unlocks each clue if it does nothing more. A clue is
+// unlocked at time now if that time is not later. The times are never stored: they are
+// a function of the team's state and of the hunt's past and current gates.
+//
+// An unlocks memoizes, so it must not be used after the team or the rules have changed.
+type unlocks struct {
+	h *hunt
+	t *team
+
+	anchors  []fsm.Time // of h.gates.anchors
+	released map[*route]map[uint16]fsm.Time
+	scores   []scoreAt
+	solves   []fsm.Time // sorted; includes skips
+}
+
+// at returns when the team unlocks clue i of the rules, or never.
+func (u *unlocks) at(i int) fsm.Time {
+	return max(u.earliest(uint16(u.h.numbers[i])), u.h.firstPlay(u.t))
+}
+
+// earliest returns the first time at which a gate of a clue was open while it applied. A
+// clue that is solved or skipped, or that an organizer unlocked, needs no gate.
+func (u *unlocks) earliest(clue uint16) fsm.Time {
+	p, firstPlay := u.t.progress(uint32(clue)), u.h.firstPlay(u.t)
+	at := p.doneAt()
 	if p.forced {
 		at = min(at, p.forcedAt)
 	}
-	if p.solved {
-		at = min(at, p.solvedAt)
+	at = max(at, firstPlay)
+	var from fsm.Time
+	for _, g := range u.h.gates.history[clue] {
+		until := g.revision.until
+		if until >= firstPlay {
+			if opens := max(u.opens(g), from); opens <= until {
+				return min(at, opens)
+			}
+		}
+		from = until
 	}
-	return max(at, h.firstPlay(t))
+	return at
 }
 
-// holdsSince returns the time at which cond became true, or never.
-func (h *hunt) holdsSince(cond *Cond, t *team) fsm.Time {
-	if cond.Op == Solved {
-		if p := t.progress(h.numbers[cond.Clue]); p.solved {
-			return p.solvedAt
-		}
-		return never
+// opens returns when a gate would open if it had always applied.
+func (u *unlocks) opens(g gateRef) fsm.Time {
+	at := max(u.holds(&g.cond, g), u.start(g), u.t.created, u.h.durable.opened)
+	if g.route == nil || at == never {
+		return at
+	}
+	if u.released == nil {
+		u.released = map[*route]map[uint16]fsm.Time{}
+	}
+	if u.released[g.route] == nil {
+		u.released[g.route] = g.route.releaseTimes(u.h, u.t)
+	}
+	return max(at, u.released[g.route][g.clue])
+}
+
+func (u *unlocks) start(g gateRef) fsm.Time {
+	return u.h.startUnder(u.t, g.revision.starts, g.revision.teamStart)
+}
+
+// holds returns the time from which a condition of gate g holds, or never.
+func (u *unlocks) holds(cond *Cond, g gateRef) fsm.Time {
+	pauses := u.h.rules.Pauses
+	pauses = pauses[:min(int(g.pauses), len(pauses))]
+	switch cond.Op {
+	case Solved:
+		return u.t.progress(uint32(cond.Clue)).doneAt()
+	case SinceStart:
+		return pauses.Add(u.start(g), cond.Delay)
+	case SinceSolve:
+		return pauses.Add(u.t.progress(uint32(cond.Clue)).doneAt(), cond.Delay)
+	case SinceUnlock:
+		return pauses.Add(u.anchor(cond.Clue), cond.Delay)
+	case AtTime:
+		return cond.At
+	case MinScore:
+		return u.scored(int64(cond.K))
+	case MinSolves:
+		return u.solvedCount(cond.K)
 	}
 	k := cond.required()
 	if k == 0 {
 		return 0
 	}
-	if k > len(cond.Of) {
-		return never
+	times := make([]fsm.Time, 0, 16)
+	for j := range cond.Of {
+		if at := u.holds(&cond.Of[j], g); at != never {
+			times = append(times, at)
+		}
 	}
-	times := make([]fsm.Time, len(cond.Of))
-	for j := range times {
-		times[j] = h.holdsSince(&cond.Of[j], t)
+	if len(times) < k {
+		return never
 	}
 	slices.Sort(times)
 	return times[k-1]
 }
 
-func (h *hunt) holds(cond *Cond, solved bitset) bool {
-	if cond.Op == Solved {
-		return solved.has(h.numbers[cond.Clue])
-	}
-	missing := cond.required()
-	for j := 0; missing > 0 && missing <= len(cond.Of)-j; j++ {
-		if h.holds(&cond.Of[j], solved) {
-			missing--
+// anchor is earliest for a clue that a SinceUnlock condition names. Such conditions can
+// form cycles, also across versions, so the times are found by relaxation, as in the
+// Bellman-Ford algorithm: each pass settles at least one more clue.
+func (u *unlocks) anchor(clue uint16) fsm.Time {
+	anchors := u.h.gates.anchors
+	if u.anchors == nil {
+		u.anchors = slices.Repeat([]fsm.Time{never}, len(anchors))
+		for changed := true; changed; {
+			changed = false
+			for i, n := range anchors {
+				if at := u.earliest(n); at < u.anchors[i] {
+					u.anchors[i], changed = at, true
+				}
+			}
 		}
 	}
-	return missing == 0
+	i, _ := slices.BinarySearch(anchors, clue)
+	return u.anchors[i]
 }
 
-// unlockedBy returns the numbers of the clues that solving clue i would unlock, in
-// the hunt's order.
-func (h *hunt) unlockedBy(t *team, i int) (numbers []uint32) {
-	after := t.solved.with(h.numbers[i], true)
-	for _, j := range h.feeds[i] {
-		if int(j) != i && !h.unlocked(t, int(j)) && h.holds(&h.rules.Clues[j].Unlock, after) {
-			numbers = append(numbers, h.numbers[j])
+// scoreAt is a change of a team's score.
+type scoreAt struct {
+	at     fsm.Time
+	points int64
+}
+
+// scored returns when the team's score first reached a threshold, or never. Revoked
+// solves and undone adjustments do not count, and neither does a late penalty.
+func (u *unlocks) scored(threshold int64) fsm.Time {
+	if u.scores == nil {
+		u.scores = append([]scoreAt{}, u.t.charges...)
+		for _, p := range u.t.clues {
+			if p.award > 0 {
+				u.scores = append(u.scores, scoreAt{p.solvedAt, p.award})
+			}
+		}
+		for _, a := range u.t.adjustments {
+			if a.kind == AdjustPoints && !a.undone {
+				u.scores = append(u.scores, scoreAt{a.at, a.value})
+			}
+		}
+		// Gains come first, so that a charge in the same microsecond locks nothing again.
+		slices.SortFunc(u.scores, func(a, b scoreAt) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(b.points, a.points)) })
+	}
+	var score int64
+	for _, s := range u.scores {
+		if score += s.points; score >= threshold {
+			return s.at
+		}
+	}
+	return never
+}
+
+// solvedCount returns when the team had solved or skipped k clues, or never.
+func (u *unlocks) solvedCount(k int) fsm.Time {
+	if k > len(u.t.clues) {
+		return never
+	}
+	if u.solves == nil {
+		for _, p := range u.t.clues {
+			u.solves = append(u.solves, p.doneAt())
+		}
+		slices.Sort(u.solves)
+	}
+	return u.solves[k-1]
+}
+
+// doneAt returns when the clue was solved or skipped, or never.
+func (p progress) doneAt() fsm.Time {
+	at := never
+	if p.solved {
+		at = p.solvedAt
+	}
+	if p.skipped {
+		at = min(at, p.skippedAt)
+	}
+	return at
+}
+
+// unlockedAt returns when t unlocks clue i of the rules, or never. A loop over clues
+// should share one unlocks instead.
+func (h *hunt) unlockedAt(t *team, i int) fsm.Time { return (&unlocks{h: h, t: t}).at(i) }
+
+// unlockedBy returns the numbers of the other clues that would be newly unlocked at time
+// now if p, a solve or a skip, replaced t's progress on its clue. They are in the hunt's order.
+func (h *hunt) unlockedBy(t *team, p progress, now fsm.Time) (numbers []uint32) {
+	candidates := slices.Concat(h.gates.dependents[p.clue], h.gates.watchers)
+	if len(candidates) == 0 {
+		return nil
+	}
+	slices.Sort(candidates)
+	changed := *t
+	i, found := t.search(p.clue)
+	rest := t.clues[i:]
+	if found {
+		rest = rest[1:]
+	}
+	changed.clues = slices.Concat(t.clues[:i], []progress{p}, rest)
+	before, after := unlocks{h: h, t: t}, unlocks{h: h, t: &changed}
+	for _, j := range slices.Compact(candidates) {
+		if n := h.numbers[j]; n != p.clue && after.at(int(j)) <= now && before.at(int(j)) > now {
+			numbers = append(numbers, n)
 		}
 	}
 	return numbers
@@ -169,31 +219,65 @@ func (h *hunt) unlockedBy(t *team, i int) (numbers []uint32) {
 // playable returns the index of a clue that t has unlocked. Only an organizer
 // (generation 0) can distinguish a missing clue from a locked one, because clue
 // ids can reveal answers.
-func (h *hunt) playable(t *team, id fsm.ClueID, generation uint32) (int, *fsm.Error) {
+func (h *hunt) playable(t *team, id fsm.ClueID, generation uint32, now fsm.Time) (int, *fsm.Error) {
 	i, ok := h.index[id]
 	switch {
 	case !ok && generation == 0:
 		return 0, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", id)
-	case !ok || !h.unlocked(t, i):
+	case !ok || h.unlockedAt(t, i) > now:
 		return 0, fsm.Errorf(fsm.ClueLocked, "the team has no unlocked clue %.64q", id)
 	}
 	return i, nil
 }
 
-// bitset is an immutable set of clue numbers.
-type bitset []uint64
-
-func (b bitset) has(n uint32) bool {
-	return int(n/64) < len(b) && b[n/64]&(1<<(n%64)) != 0
-}
-
-// with returns a copy of b in which n is present or absent.
-func (b bitset) with(n uint32, present bool) bitset {
-	out := make(bitset, max(len(b), int(n/64)+1))
-	copy(out, b)
-	out[n/64] &^= 1 << (n % 64)
-	if present {
-		out[n/64] |= 1 << (n % 64)
+// listClues sets the Clues, Route and NextChange of a team's view. The log time decides
+// which clues are unlocked, and now how they are shown.
+func (u *unlocks) listClues(view *Team, logTime, now fsm.Time) {
+	h, next := u.h, never
+	expect := func(at fsm.Time) {
+		if at > logTime {
+			next = min(next, at)
+		}
 	}
-	return out
+	orders := map[string][]stop{} // what remains of each route
+	for i := range h.gates.current.routes {
+		r := &h.gates.current.routes[i]
+		orders[r.Round] = r.order(h, u.t)
+	}
+	for i, g := range h.gates.current.gates {
+		if order := orders[g.round]; len(order) > 0 { // a route's clues fill its positions in the team's order
+			id := h.clueID(uint32(order[0].clue))
+			i, orders[g.round], view.Route = h.index[id], order[1:], append(view.Route, id)
+		}
+		at := u.at(i)
+		if expect(at); at > logTime {
+			continue
+		}
+		clue := h.viewClue(u.t, i, at, now)
+		view.Clues = append(view.Clues, clue)
+		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
+			expect(clue.ClosesAt)
+			expect(h.lastAnswer(&h.rules.Clues[i]))
+		}
+	}
+	if next != never {
+		view.NextChange = next
+	}
 }
+
+// Tick advances the log time of its team's partition, and has no other effect; its
+// result is empty. Queries evaluate unlocks at the log time, which no later command can
+// precede, so a reader sends a Tick when Team.NextChange is due.
+type Tick struct {
+	partition.Envelope
+}
+
+func (*Tick) code(*codec) {}
+
+func (*Tick) validate() *fsm.Error { return nil }
+
+func (*Tick) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm.Error) { return newRecord(now), nil }
+
+func (*Tick) matches(*hunt, *record) bool { return true }
+
+func (cmd *Tick) result(*hunt, *team, *record) Value { return cmd }

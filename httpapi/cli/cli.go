@@ -145,8 +145,8 @@ func commands(a *app) []*cobra.Command {
 		serveCommand(a), joinCommand(a), demoCommand(a),
 		statusCommand(a), nodesCommand(a), partitionsCommand(a),
 		drainCommand(a), undrainCommand(a), leaveCommand(a), removeCommand(a), operatorCommand(a), tokenCommand(a),
-		huntCommand(a), teamCommand(a), cluesCommand(a), hintCommand(a), submitCommand(a), replayCommand(a), leaderboardCommand(a),
-		noticeCommand(a), eventsCommand(a),
+		huntCommand(a), teamCommand(a), cluesCommand(a), hintCommand(a), skipCommand(a),
+		submitCommand(a), replayCommand(a), leaderboardCommand(a), noticeCommand(a), eventsCommand(a),
 		benchCommand(a), dashboardsCommand(a), debugCommand(a), versionCommand(a),
 	}
 }

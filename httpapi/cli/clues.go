@@ -50,7 +50,12 @@ identifies the team; organizers select one with --team.`,
 				return err
 			}
 			if len(args) == 1 {
-				return a.emit(view{list, func(p *page) { cluesText(p, list.Clues) }})
+				return a.emit(view{list, func(p *page) {
+					cluesText(p, list.Clues)
+					if list.NextChangeAt != nil {
+						p.printf("\nthe list changes at %s\n", when(list.NextChangeAt))
+					}
+				}})
 			}
 			for i := range list.Clues {
 				if clue := &list.Clues[i]; string(clue.ID) == args[1] {
@@ -87,6 +92,8 @@ func clueState(c *rest.Clue) string {
 	switch {
 	case c.SolvedAt != nil:
 		return "solved"
+	case c.State == "skipped", c.State == "closed":
+		return c.State
 	case c.NextAttemptAt != nil:
 		return "cooldown until " + when(c.NextAttemptAt)
 	}
@@ -95,6 +102,12 @@ func clueState(c *rest.Clue) string {
 
 func clueText(p *page, c *rest.Clue) {
 	p.printf("%s  %s\n%s, %s, %s\n", c.ID, c.Title, count(int(c.Points), "point"), count(int(c.Attempts), "wrong answer"), clueState(c))
+	if c.ClosesAt != nil && c.State == "open" {
+		p.printf("closes at %s\n", when(c.ClosesAt))
+	}
+	if c.Skip != nil {
+		p.printf("can be skipped from %s for %s\n", when(c.Skip.AvailableAt), price(c.Skip.Cost, c.Skip.Penalty))
+	}
 	if c.Prompt != "" {
 		p.printf("\n%s\n", strings.TrimSpace(c.Prompt))
 	}
@@ -139,11 +152,7 @@ CLUE" lists a clue's hints with their prices and the times when they become avai
 				return err
 			}
 			return a.emit(view{h, func(p *page) {
-				p.printf("%s\ncost %s", strings.TrimSpace(h.Text), count(int(h.Cost), "point"))
-				if h.Penalty != "" {
-					p.printf(" and %s", h.Penalty)
-				}
-				p.printf(", score %s\n", thousands(int(h.Score)))
+				p.printf("%s\ncost %s, score %s\n", strings.TrimSpace(h.Text), price(h.Cost, h.Penalty), thousands(int(h.Score)))
 			}})
 		}),
 	}

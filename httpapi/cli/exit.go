@@ -41,6 +41,8 @@ var exitByKind = [fsm.Kinds]int{
 	fsm.TooLarge:             exitFailed,
 	fsm.KeyReused:            exitFailed,
 	fsm.Cooldown:             exitRejected,
+	fsm.SkipNotAvailable:     exitRejected,
+	fsm.ClueClosed:           exitRejected,
 	fsm.HintNotAvailable:     exitRejected,
 	fsm.RateLimited:          exitRejected,
 	fsm.Overloaded:           exitUnavailable,

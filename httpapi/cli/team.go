@@ -50,6 +50,7 @@ func teamAdd(a *app) *cobra.Command {
 		}),
 	}
 	f := cmd.Flags()
+	cmd.Flags().Uint32Var(&in.Position, "position", 0, "the team's `NUMBER`, from 1, which selects its order on spread routes (default: a hash of its id)")
 	f.StringVar(&in.Name, "name", "", "the team's `NAME` (default: its id)")
 	f.StringVar(&in.Kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
 	f.StringVar(&in.Division, "division", "", "leaderboard `DIVISION`")
@@ -117,6 +118,9 @@ status "exists". A team that was created in another way has the status "conflict
 // importTeams registers teams. After a failed request it continues with the first
 // team that has no result.
 func importTeams(ctx context.Context, a *app, c *client.Client, hunt fsm.HuntID, teams []rest.NewTeam) error {
+	for i := range teams { // a resumed request would number its lines from 1 again
+		teams[i].Position = uint32(i + 1)
+	}
 	out := bufio.NewWriter(a.Stdout)
 	defer out.Flush()
 	columns := []string{"team", "name", "token", "status"}
@@ -260,6 +264,9 @@ func teamText(p *page, t *rest.Team) {
 	}
 	if t.Division != "" {
 		p.printf("plays   in division %s\n", t.Division)
+	}
+	if len(t.Route) > 0 {
+		p.printf("route   %s\n", joinClues(t.Route))
 	}
 	p.printf("last    solve %s\n\n", when(t.LastSolve))
 	rows := newTable("CLUE", "STATE", ">ATTEMPTS", ">LEFT", "SOLVED")

@@ -20,6 +20,17 @@ func (c *Client) TakeHint(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID,
 	return out, err
 }
 
+// Skip gives up a clue and unlocks what its solve would. The team is charged once, however often
+// it is skipped. If it is too early, the error is an *fsm.Error of kind SkipNotAvailable whose At
+// says when it can be skipped. If the idempotency key is empty, one is generated.
+func (c *Client) Skip(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, in rest.NewSkip, key string) (out *rest.Skip, err error) {
+	_, err = c.do(ctx, call{
+		method: http.MethodPost, path: path("hunts", string(hunt), "teams", string(team), "skips"),
+		key: orNewKey(key), body: in, safe: true, out: &out,
+	})
+	return out, err
+}
+
 // Adjust applies an organizer's correction to a team. If the idempotency key is empty, one is
 // generated.
 func (c *Client) Adjust(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, in rest.NewAdjustment, key string) (out *rest.Adjustment, err error) {

@@ -65,7 +65,7 @@ type Adjustment struct {
 type Event struct {
 	Seq        uint32          `json:"seq"`
 	At         fsm.Time        `json:"at"`
-	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,join_code_replaced,submission,hint,adjustment,undo"`
+	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,join_code_replaced,submission,hint,skip,adjustment,undo"`
 	Clue       fsm.ClueID      `json:"clue,omitempty"`
 	Verdict    string          `json:"verdict,omitempty"`
 	Answer     string          `json:"answer,omitempty"`

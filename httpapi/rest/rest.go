@@ -19,7 +19,7 @@ type Problem struct {
 	Errors []FieldError `json:"errors,omitempty"`
 	// RetryAfterMS is how many milliseconds to wait before a retry.
 	RetryAfterMS int64 `json:"retry_after_ms,omitempty"`
-	// AvailableAt is set for hint_not_available, and NextAttemptAt for cooldown.
+	// AvailableAt is set for hint_not_available and skip_not_available, and NextAttemptAt for cooldown.
 	AvailableAt   *fsm.Time `json:"available_at,omitempty"`
 	NextAttemptAt *fsm.Time `json:"next_attempt_at,omitempty"`
 }
@@ -61,7 +61,11 @@ type Round struct {
 	ID    string `json:"id"`
 	Title string `json:"title"`
 
+	// The remaining fields are set only in a team's clue list.
 	Description string `json:"description,omitempty"` // Markdown
+	Total       int    `json:"total,omitempty"`       // the round's number of clues, locked ones too
+	Solved      *int   `json:"solved,omitempty"`      // how many of them the team has solved or skipped
+	Needed      int    `json:"needed,omitempty"`      // the next value of Solved that an at_least condition asks for, or the last
 }
 
 // Hunts is a page of hunts.
@@ -82,6 +86,9 @@ type NewTeam struct {
 	Name     string     `json:"name"`
 	Kind     string     `json:"kind,omitempty" enum:"normal,test"`
 	Division string     `json:"division,omitempty"`
+	// Position, from 1, selects the team's order in rounds with order: spread. Only organizers
+	// may set it. The default is the line number in a batch, and otherwise a hash of the id.
+	Position uint32 `json:"position,omitempty"`
 	// RegistrationCode is required of a team that registers itself if the hunt has one.
 	RegistrationCode string `json:"registration_code,omitempty"`
 
@@ -122,6 +129,7 @@ type Team struct {
 	Penalty    string          `json:"penalty,omitempty"` // total time penalty, as a Go duration
 	Rank       int             `json:"rank,omitempty"`
 	Clues      []TeamClue      `json:"clues,omitzero"`
+	Route      []fsm.ClueID    `json:"route,omitempty"` // for organizers: the clues of all routes, in the team's order
 
 	JoinCode  string     `json:"join_code,omitempty"`  // for the team itself and organizers
 	StartsAt  *fsm.Time  `json:"starts_at,omitempty"`  // the team's own start, assigned or taken
@@ -132,7 +140,7 @@ type Team struct {
 // TeamClue is a team's state of one unlocked clue.
 type TeamClue struct {
 	ID            fsm.ClueID `json:"id"`
-	State         string     `json:"state" enum:"unlocked,solved"`
+	State         string     `json:"state" enum:"unlocked,solved,skipped,closed"`
 	Attempts      uint32     `json:"attempts"`
 	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`
 	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`

@@ -1,0 +1,133 @@
+package game
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"cairn/fsm"
+)
+
+// Limits of unlock conditions.
+const (
+	MaxConds   = 1 << 18       // conditions in a hunt, including nested ones
+	MaxDepth   = 32            // levels of nesting
+	MaxAnchors = 200           // distinct clues that SinceUnlock conditions name
+	MaxScore   = 2_000_000_000 // K of MinScore: MaxClues times MaxPoints
+)
+
+// CondOp is the operator of a Cond. Values are stored: append only.
+type CondOp uint8
+
+// In all conditions a skipped clue counts as solved, and delays exclude pauses.
+const (
+	Always      CondOp = iota
+	Solved             // the team has solved Clue
+	All                // all of Of hold
+	Any                // at least one of Of holds
+	AtLeast            // at least K of Of hold
+	SinceStart         // Delay has passed since the team's start
+	SinceSolve         // Delay has passed since the team solved Clue
+	SinceUnlock        // Delay has passed since the team unlocked Clue
+	AtTime             // the time is At or later
+	MinScore           // the team's score has been at least K
+	MinSolves          // the team has solved at least K clues
+	condEnd
+)
+
+// Cond is an unlock condition. The zero value always holds. A condition that holds
+// continues to hold, whatever the team does and however much time passes.
+type Cond struct {
+	Op    CondOp
+	Clue  uint16 // an index into Rules.Clues; in a gate, a clue number
+	K     int
+	Delay time.Duration
+	At    fsm.Time
+	Of    []Cond
+}
+
+// NamesClue reports whether the operator uses Cond.Clue.
+func (op CondOp) NamesClue() bool { return op == Solved || op == SinceSolve || op == SinceUnlock }
+
+// HasDelay reports whether the operator uses Cond.Delay.
+func (op CondOp) HasDelay() bool { return op == SinceStart || op == SinceSolve || op == SinceUnlock }
+
+// required returns how many of Of must hold.
+func (cond *Cond) required() int {
+	switch cond.Op {
+	case All:
+		return len(cond.Of)
+	case Any:
+		return 1
+	case AtLeast:
+		return cond.K
+	}
+	return 0
+}
+
+// visit calls f for cond and every condition nested in it.
+func (cond *Cond) visit(f func(*Cond)) {
+	f(cond)
+	for i := range cond.Of {
+		cond.Of[i].visit(f)
+	}
+}
+
+// code enforces the limits while decoding; total counts the hunt's conditions.
+func (cond *Cond) code(c *codec, depth int, total *int) {
+	*total++
+	c.require(depth > 0 && *total <= MaxConds, "too many or too deeply nested conditions")
+	unsigned(c, &cond.Op)
+	if cond.Op.NamesClue() {
+		unsigned(c, &cond.Clue)
+	}
+	if cond.Op.HasDelay() {
+		signed(c, &cond.Delay)
+	}
+	switch cond.Op {
+	case AtTime:
+		signed(c, &cond.At)
+	case AtLeast, MinScore, MinSolves:
+		signed(c, &cond.K)
+	}
+	if cond.Op == All || cond.Op == Any || cond.Op == AtLeast {
+		list(c, &cond.Of, MaxConds-*total, func(c *codec, of *Cond) { of.code(c, depth-1, total) })
+	}
+}
+
+// condValidator checks the conditions of one version of the rules.
+type condValidator struct {
+	clues   int // in the rules
+	total   int
+	anchors map[uint16]bool
+}
+
+func (v *condValidator) validate(cond *Cond, depth int) error {
+	v.total++
+	if cond.Op == SinceUnlock {
+		v.anchors[cond.Clue] = true
+	}
+	switch {
+	case depth == 0:
+		return fmt.Errorf("unlock conditions nested deeper than %d", MaxDepth)
+	case v.total > MaxConds:
+		return fmt.Errorf("the hunt has more than %d unlock conditions", MaxConds)
+	case len(v.anchors) > MaxAnchors:
+		return fmt.Errorf("since_unlock names more than %d clues", MaxAnchors)
+	case cond.Op >= condEnd:
+		return fmt.Errorf("unknown condition %d", cond.Op)
+	case cond.Op.NamesClue() && int(cond.Clue) >= v.clues:
+		return fmt.Errorf("an unlock condition names clue number %d of %d", cond.Clue, v.clues)
+	case cond.Op == AtLeast && (cond.K < 0 || cond.K > len(cond.Of)):
+		return fmt.Errorf("at_least %d of %d", cond.K, len(cond.Of))
+	case cond.Op.HasDelay() && (cond.Delay < time.Millisecond || cond.Delay > MaxDuration),
+		(cond.Op == MinScore || cond.Op == MinSolves) && (cond.K < 1 || cond.K > MaxScore):
+		return errors.New("the delay, score or count of an unlock condition is out of range")
+	}
+	for i := range cond.Of {
+		if err := v.validate(&cond.Of[i], depth-1); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,185 @@
+package game
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// SkipRule holds the terms on which a team may give up a clue.
+type SkipRule struct {
+	After   time.Duration // from the team's unlock of the clue until it may skip
+	Cost    int64         // points
+	Penalty time.Duration // added to the team's elapsed time
+}
+
+func (r *SkipRule) code(c *codec) {
+	signed(c, &r.After)
+	signed(c, &r.Cost)
+	signed(c, &r.Penalty)
+}
+
+func (r *SkipRule) valid() bool {
+	return r.Cost >= 0 && r.Cost <= MaxPoints && min(r.After, r.Penalty) >= 0 && max(r.After, r.Penalty) <= MaxDuration
+}
+
+// SkipClue gives up an unlocked clue; its result is a SkipResult. The clue earns no points
+// and accepts no more answers, but counts as solved for unlock conditions and routes.
+// Skipping a clue that is solved or skipped has no effect. As with hints, the score may
+// become negative, and nothing is charged while solves would earn nothing.
+//
+// The command fails with SkipNotAvailable if the clue has no SkipRule or it is too early,
+// and with ClueClosed if the clue has closed.
+type SkipClue struct {
+	partition.Envelope
+	Clue   fsm.ClueID
+	Player string
+}
+
+func (cmd *SkipClue) code(c *codec) {
+	text(c, &cmd.Clue)
+	text(c, &cmd.Player)
+}
+
+func (cmd *SkipClue) validate() *fsm.Error { return checkLengths(field{"player", cmd.Player, MaxName}) }
+
+func (cmd *SkipClue) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	if err := h.checkPlay(t, now, now); err != nil {
+		return record{}, err
+	}
+	i, err := h.playable(t, cmd.Clue, cmd.Generation, now)
+	if err != nil {
+		return record{}, err
+	}
+	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
+	if p.solved || p.skipped {
+		return newRecord(now), nil
+	}
+	if err := cmp.Or(h.checkClueOpen(rule, p, 0, now), t.checkQuota(cmd.Generation)); err != nil {
+		return record{}, err
+	}
+	if rule.Skip == nil {
+		return record{}, fsm.Errorf(fsm.SkipNotAvailable, "clue %s cannot be skipped", cmd.Clue)
+	}
+	if at := h.estimate(h.unlockedAt(t, i), rule.Skip.After, now); now < at {
+		return record{}, waitUntil(fsm.SkipNotAvailable, "the clue cannot be skipped", at, now)
+	}
+	p.skipped, p.skippedAt = true, now
+	e := &skipped{clue: p.clue, unlocked: h.unlockedBy(t, p, now), player: cmd.Player}
+	if h.ranked(t, now) {
+		e.cost, e.penalty = rule.Skip.Cost, rule.Skip.Penalty
+	}
+	return newRecord(now, e), nil
+}
+
+func (cmd *SkipClue) matches(h *hunt, rec *record) bool {
+	return h.clueID(find[*skipped](rec).clue) == cmd.Clue
+}
+
+func (cmd *SkipClue) result(h *hunt, _ *team, rec *record) Value {
+	r := &SkipResult{Clue: cmd.Clue, Score: rec.score, Replayed: rec.replayed}
+	if e := find[*skipped](rec); e != nil {
+		r.Cost, r.Penalty = e.cost, e.penalty
+		for _, n := range e.unlocked {
+			r.Unlocked = append(r.Unlocked, h.clueID(n))
+		}
+	}
+	return r
+}
+
+// SkipResult is the result of SkipClue. Cost, Penalty and Unlocked are the effects of
+// this request, so they are zero if the clue was already solved or skipped.
+type SkipResult struct {
+	Clue     fsm.ClueID
+	Cost     int64
+	Penalty  time.Duration
+	Score    int64        // of the team afterwards
+	Unlocked []fsm.ClueID // in the hunt's order
+	Replayed bool         // this is the response to a retry
+}
+
+func (r *SkipResult) code(c *codec) {
+	text(c, &r.Clue)
+	signed(c, &r.Cost)
+	signed(c, &r.Penalty)
+	signed(c, &r.Score)
+	list(c, &r.Unlocked, MaxClues, text)
+	boolean(c, &r.Replayed)
+}
+
+type skipped struct {
+	clue     uint32
+	cost     int64
+	penalty  time.Duration
+	unlocked []uint32 // clues that the skip unlocked under the rules of that time
+	player   string
+}
+
+func (e *skipped) code(c *codec) {
+	unsigned(c, &e.clue)
+	signed(c, &e.cost)
+	signed(c, &e.penalty)
+	list(c, &e.unlocked, MaxClues, unsigned)
+	text(c, &e.player)
+}
+
+func (e *skipped) points() int64 { return -e.cost }
+
+func (e *skipped) fold(h *hunt, t *team, at fsm.Time) error {
+	if err := cmp.Or(h.checkClues(e.clue), h.checkClues(e.unlocked...), t.advance(at)); err != nil {
+		return err
+	}
+	p := t.progress(e.clue)
+	if p.solved || p.skipped {
+		return errors.New("the clue is already solved or skipped")
+	}
+	p.skipped, p.skippedAt = true, at
+	h.setProgress(t, p)
+	t.charge(at, e.cost, e.penalty)
+	return nil
+}
+
+func (e *skipped) describe(h *hunt, _ *team, entry *Entry) {
+	entry.Type, entry.Clue, entry.Player, entry.Penalty = "skip", h.clueID(e.clue), abbreviate(e.player), e.penalty
+}
+
+// charge records the price of a hint or a skip. Fold deducts the cost from the score.
+func (t *team) charge(at fsm.Time, cost int64, penalty time.Duration) {
+	if t.penalty += micros(penalty); cost != 0 {
+		t.charges = append(t.charges, scoreAt{at, -cost})
+	}
+}
+
+// SkipOffer is a team's view of the terms of skipping a clue.
+type SkipOffer struct {
+	Cost        int64
+	Penalty     time.Duration
+	AvailableAt fsm.Time
+}
+
+func (v *SkipOffer) code(c *codec) {
+	signed(c, &v.Cost)
+	signed(c, &v.Penalty)
+	signed(c, &v.AvailableAt)
+}
+
+// lastAnswer returns the end of the grace period that follows a clue's closing, or never.
+func (h *hunt) lastAnswer(r *ClueRule) fsm.Time {
+	return h.after(cmp.Or(r.Closes, never), h.rules.Clock.Grace)
+}
+
+// checkClueOpen returns ClueClosed if an unsolved clue is skipped or has closed. claimed is
+// the result of acceptClaim.
+func (h *hunt) checkClueOpen(r *ClueRule, p progress, claimed, at fsm.Time) *fsm.Error {
+	switch {
+	case p.solved:
+	case p.skipped:
+		return fsm.Errorf(fsm.ClueClosed, "the team has skipped clue %s", r.ID)
+	case h.missed(r.Closes, claimed, at):
+		return fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", r.ID, r.Closes)
+	}
+	return nil
+}

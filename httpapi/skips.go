@@ -1,0 +1,61 @@
+package httpapi
+
+import (
+	"net/http"
+
+	"cairn/cluster/game"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/httpapi/rest"
+)
+
+func skipRoutes() []route {
+	return []route{{
+		method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/skips", access: ownTeam,
+		summary: "Give up a clue and unlock what its solve would; the team is charged once",
+		headers: keyed, in: rest.NewSkip{}, out: rest.Skip{}, status: ok200, handle: postSkip,
+	}}
+}
+
+func postSkip(c *call) error {
+	key, err := c.idempotencyKey()
+	if err != nil {
+		return err
+	}
+	var in rest.NewSkip
+	if err := c.decodeBody(&in); err != nil {
+		return err
+	}
+	s, err := c.session.Play().Skip(c.ctx, key, in.Clue, in.Player)
+	if err != nil {
+		return err
+	}
+	return c.write(http.StatusOK, rest.Skip{
+		Clue: s.Clue, Cost: s.Cost, Penalty: optionalDuration(s.Penalty), Score: s.Score,
+		Unlocked: append([]fsm.ClueID{}, s.Unlocked...), Replayed: s.Replayed,
+	})
+}
+
+func restSkipOffer(s *fsmgame.SkipOffer) *rest.SkipOffer {
+	if s == nil {
+		return nil
+	}
+	return &rest.SkipOffer{AvailableAt: optionalTime(s.AvailableAt), Cost: s.Cost, Penalty: optionalDuration(s.Penalty)}
+}
+
+// clueState returns solved, skipped or closed, or else the given word.
+func clueState(c *fsmgame.Clue, otherwise string) string {
+	switch {
+	case c.SolvedAt != 0:
+		return "solved"
+	case c.Skipped:
+		return "skipped"
+	case c.Closed:
+		return "closed"
+	}
+	return otherwise
+}
+
+func restRoundProgress(r *game.RoundProgress) rest.Round {
+	return rest.Round{ID: r.ID, Title: r.Title, Description: r.Description, Total: r.Total, Solved: &r.Solved, Needed: r.Needed}
+}
