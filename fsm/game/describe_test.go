@@ -25,6 +25,8 @@ func describe(r *outcome) string {
 		return created + describeTeam(r.Team) + "\n"
 	case r.Hint != nil:
 		return describeHint(r.Hint)
+	case r.Skip != nil:
+		return describeSkip(r.Skip)
 	case r.Adjustment != nil:
 		return describeAdjustment(r.Adjustment)
 	case r.Checkpoint:
@@ -63,6 +65,8 @@ func describeTeam(t *Team) string {
 	option(b, t.FinishedAt != 0, " finished=%s", since(t.FinishedAt))
 	option(b, t.LastSolve != 0, " last=%s", since(t.LastSolve))
 	option(b, t.Listed, " key=%s", describeKey(t.Rank))
+	option(b, len(t.Route) > 0, " route=%s", t.Route)
+	option(b, t.NextChange != 0, " next_change=%s", since(t.NextChange))
 	for _, c := range t.Clues {
 		fmt.Fprintf(b, "\n  %s attempts=%d", c.ID, c.Attempts)
 		option(b, c.Limit != 0, "/%d", c.Limit)
@@ -74,6 +78,11 @@ func describeTeam(t *Team) string {
 		option(b, c.SolvedAt != 0, " solved=%s", since(c.SolvedAt))
 		option(b, c.SolvedAt != 0 && !c.Ranked, " unranked")
 		option(b, c.NextAttemptAt != 0, " next=%s", since(c.NextAttemptAt))
+		option(b, c.Skipped, " skipped")
+		option(b, c.Closed, " closed")
+		if c.Skip != nil {
+			fmt.Fprintf(b, " skip=%d from %s", c.Skip.Cost, since(c.Skip.AvailableAt))
+		}
 		for _, hint := range c.Hints {
 			fmt.Fprintf(b, "\n    hint %s cost=%d available=%s", hint.ID, hint.Cost, since(hint.AvailableAt))
 			option(b, hint.Taken, " taken")
@@ -86,6 +95,15 @@ func describeHint(r *HintResult) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s hint %s of %s cost=%d score=%d", since(r.At), r.Hint, r.Clue, r.Cost, r.Score)
 	option(b, r.Penalty != 0, " penalty=%v", r.Penalty)
+	option(b, r.Replayed, " replayed")
+	return b.String() + "\n"
+}
+
+func describeSkip(r *SkipResult) string {
+	b := &strings.Builder{}
+	fmt.Fprintf(b, "skip %s cost=%d score=%d", r.Clue, r.Cost, r.Score)
+	option(b, r.Penalty != 0, " penalty=%v", r.Penalty)
+	option(b, len(r.Unlocked) > 0, " unlocked=%s", r.Unlocked)
 	option(b, r.Replayed, " replayed")
 	return b.String() + "\n"
 }

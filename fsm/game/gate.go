@@ -181,6 +181,12 @@ func (h *hunt) installGates(previous *Rules, now fsm.Time) {
 			past = newestRevisions(append(slices.Clip(past), replaced))
 		}
 	}
+	if previous != nil && h.rules.Starts > now { // the hunt was postponed, so no past gate has opened
+		past = slices.Clone(past)
+		for i := range past {
+			past[i].starts = h.rules.Starts
+		}
+	}
 	h.durable.revisions = past
 	h.gates = indexGates(past, current, len(h.durable.dict))
 }

@@ -13,16 +13,17 @@ import (
 // generator produces random commands. Most fit the state, some are retries, and some have one
 // wrong field. pick(n) returns 0..n-1 and is its only source of randomness.
 type generator struct {
-	pick     func(n int) int
-	hunts    []fsm.HuntID
-	teams    int
-	keys     int // per team; fewer keys cause more retries
-	lifetime int // a hunt is deleted every lifetime*500 commands
-	now      fsm.Time
-	states   map[fsm.HuntID]*generatedHunt
-	init     bool
-	last     []*Submit // some submissions to repeat
-	pauses   fsm.Pauses
+	pick      func(n int) int
+	hunts     []fsm.HuntID
+	teams     int
+	keys      int // per team; fewer keys cause more retries
+	lifetime  int // a hunt is deleted every lifetime*500 commands
+	now       fsm.Time
+	states    map[fsm.HuntID]*generatedHunt
+	init      bool
+	lastRules *Rules
+	last      []*Submit // some submissions to repeat
+	pauses    fsm.Pauses
 }
 
 type generatedHunt struct {
@@ -67,6 +68,10 @@ func (g *generator) next() (fsm.Time, operation) {
 		return now, g.hintOrAdjustment(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 250:
 		return now, g.clockCommand(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
+	case n < 300:
+		return now, &SkipClue{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}, Clue: g.clue()}
+	case n < 305:
+		return now, &Tick{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team()}}
 	case n < 780:
 		return now, g.submit(hunt, inc, state.version, now)
 	case n < 900:
@@ -179,6 +184,7 @@ func (g *generator) create(hunt fsm.HuntID, inc fsm.Incarnation) *CreateTeam {
 		Name:     fmt.Sprintf("Team %q", team), Division: [...]string{"", "", "north", "south"}[g.pick(4)], Public: g.one(10),
 	}
 	c.JoinCode = g.joinCode(c.Envelope)
+	c.Position = uint32(g.pick(9))
 	if g.one(8) {
 		c.Kind = Test
 	}
@@ -250,6 +256,7 @@ func (g *generator) rules() *Rules {
 		}
 		r.Clues = append(r.Clues, c)
 	}
+	g.addRoutes(r)
 	return r
 }
 
@@ -263,6 +270,9 @@ func (g *generator) shuffled(n int) []int {
 }
 
 func (g *generator) cond(clues, depth int) Cond {
+	if g.one(2) {
+		return g.threshold(clues)
+	}
 	op := CondOp(g.pick(int(AtLeast) + 1))
 	if op == Solved || op != Always && depth == 0 {
 		return Cond{Op: Solved, Clue: uint16(g.pick(clues))}

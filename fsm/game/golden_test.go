@@ -156,6 +156,7 @@ func goldenValues(t testing.TB, m *machine) []Value {
 	return []Value{
 		&timeline[0], &HintResult{"start", "h1", 3, time.Minute, -3, epoch, true},
 		&Adjustment{1, AdjustTime, "start", 5, "late", epoch, -1, 2, true, true},
+		&SkipResult{"well", 2, time.Minute, -5, []fsm.ClueID{"mill"}, true},
 		team, &list[0], new(m.Board("h", 300, "", nil, 10)), new(m.Stats("h", 300)), &Place{RankKey{-1, 2, 3, 4}, "red"},
 	}
 }

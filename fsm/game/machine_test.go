@@ -78,7 +78,7 @@ func TestModelLongHistories(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
-	want := []string{"hint", "hint_not_available", "cooldown", "conflict"}
+	want := []string{"hint", "hint_not_available", "cooldown", "conflict", "unlocking skip", "skip_not_available", "clue_closed"}
 	for _, kind := range adjustmentKinds {
 		want = append(want, kind.name+" undone=false", kind.name+" undone=true")
 	}
@@ -124,11 +124,7 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 
 func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *modelTeam) {
 	want, timeline := h.viewAt(team, m.LogTime()), h.timeline(team)
-	for i := range h.rules.Clues {
-		if h.open(team, i) {
-			want.Clues = append(want.Clues, h.clue(team, i, m.LogTime()))
-		}
-	}
+	h.listClues(team, &want)
 	for _, after := range []int{0, 1, len(timeline) * 3 / 4} {
 		if got, err := m.Timeline(id, h.inc, team.ID, uint32(after), len(timeline)); err != nil || !slices.Equal(got, timeline[after:]) {
 			t.Fatalf("timeline %+v, %v, want %+v", got, err, timeline[after:])
@@ -254,6 +250,8 @@ func countOutcomes(outcomes map[string]int, results []outcome) {
 			outcomes[r.Submission.Verdict.String()]++
 		case r.Hint != nil:
 			outcomes["hint"]++
+		case r.Skip != nil && len(r.Skip.Unlocked) > 0:
+			outcomes["unlocking skip"]++
 		case r.Adjustment != nil:
 			outcomes[fmt.Sprintf("%v undone=%v", r.Adjustment.Kind, r.Adjustment.Undone)]++
 		case r.Checkpoint:

@@ -62,6 +62,9 @@ func (t *modelTeam) score() int64 {
 	for _, hint := range t.hints {
 		sum -= hint.Cost
 	}
+	for _, skip := range t.skips {
+		sum -= skip.Cost
+	}
 	return sum
 }
 
@@ -69,6 +72,9 @@ func (t *modelTeam) penalty() time.Duration {
 	sum := time.Duration(t.sum(AdjustTime, ""))
 	for _, hint := range t.hints {
 		sum += hint.Penalty
+	}
+	for _, skip := range t.skips {
+		sum += skip.Penalty
 	}
 	return sum
 }
@@ -114,31 +120,7 @@ func (t *modelTeam) record(e Entry) Entry {
 
 // playedAfter reports whether the team has an event of play later than at.
 func (t *modelTeam) playedAfter(at fsm.Time) bool {
-	return slices.ContainsFunc(t.timeline, func(e Entry) bool { return (e.Detail != "" || e.Type == "started") && at < e.At })
-}
-
-// unlockedAt tries the times of the team's events in order, until the clue is
-// unlocked by what had happened by then.
-func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
-	start := max(t.Created, h.opened, h.start(t))
-	times := []fsm.Time{start}
-	for _, e := range t.timeline {
-		times = append(times, max(start, e.At))
-	}
-	slices.Sort(times)
-	for _, at := range times {
-		then := &modelTeam{solved: map[fsm.ClueID]*modelSolve{}}
-		for id, s := range t.solved {
-			if s.At <= at {
-				then.solved[id] = s
-			}
-		}
-		then.adjustments = slices.DeleteFunc(slices.Clone(t.adjustments), func(a *modelAdjustment) bool { return a.At > at })
-		if h.open(then, clue) {
-			return at
-		}
-	}
-	panic("the clue is locked")
+	return slices.ContainsFunc(t.timeline, func(e Entry) bool { return (e.Detail != "" || e.Type == "started" || e.Type == "skip") && at < e.At })
 }
 
 func (h *modelHunt) over(now fsm.Time) bool {
@@ -155,12 +137,13 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked
 	}
 	t.viewGuesses(&c, rule)
+	useless := h.viewSkip(t, rule, &c, now)
 	for _, r := range rule.Hints {
 		hint := Hint{ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, r.After)}
-		if c.SolvedAt != 0 || h.over(now) {
+		if useless || h.over(now) {
 			hint = Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
 		}
-		if ends := h.rules.Ends; ends != 0 && now >= ends && c.SolvedAt == 0 && h.rules.State != Closed {
+		if ends := h.rules.Ends; ends != 0 && now >= ends && !useless && h.rules.State != Closed {
 			hint.Cost, hint.Penalty = 0, 0
 			if graceEnd := timer(h.resumed(now), ends, h.rules.Clock.Grace); now < graceEnd {
 				hint.AvailableAt = max(hint.AvailableAt, graceEnd)
@@ -176,7 +159,8 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
 func (h *modelHunt) once(c Command, do func(*modelTeam) outcome) outcome {
 	e := c.Header()
 	t := h.teams[e.Team]
-	if _, player := c.(*TakeHint); !player && e.Generation != 0 {
+	_, hint := c.(*TakeHint)
+	if _, skip := c.(*SkipClue); !hint && !skip && e.Generation != 0 {
 		return rejected(fsm.Forbidden)
 	}
 	if t == nil {
@@ -194,6 +178,11 @@ func (h *modelHunt) once(c Command, do func(*modelTeam) outcome) outcome {
 			again := *r
 			again.Replayed = true
 			return outcome{Hint: &again}
+		}
+		if r := earlier.result.Skip; r != nil {
+			again := *r
+			again.Replayed = true
+			return outcome{Skip: &again}
 		}
 		again := *earlier.result.Adjustment
 		again.Replayed = true
@@ -254,6 +243,8 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 	switch solve := t.solve(c.Clue); {
 	case c.Clue != "" && i < 0 && (c.Kind != AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
 		return rejected(fsm.NotFound)
+	case c.Kind == AdjustAttempts && h.rules.Clues[i].Limit == 0:
+		return rejected(fsm.Conflict)
 	case c.Kind == AdjustSolve && solve != nil, c.Kind == AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
 		return rejected(fsm.Conflict)
 	case c.Kind == AdjustSolve:

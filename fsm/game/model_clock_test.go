@@ -94,11 +94,11 @@ func (h *modelHunt) meets(deadline, claimed, at fsm.Time) bool {
 
 // claim returns the claim of a submission if it decides a deadline.
 func (h *modelHunt) claim(t *modelTeam, c *Submit, at fsm.Time) fsm.Time {
-	claimed := c.ClaimedAt
+	claimed, closes := c.ClaimedAt, fsm.Time(0)
 	if i := h.clueOf(t, c); claimed > 0 && i >= 0 && h.open(t, i) {
-		claimed = max(claimed, h.unlockedAt(t, i))
+		claimed, closes = max(claimed, h.unlockedAt(t, i)), h.rules.Clues[i].Closes
 	}
-	for _, deadline := range []fsm.Time{h.rules.Ends, h.limitAt(t, h.rules.Pauses)} {
+	for _, deadline := range []fsm.Time{h.rules.Ends, closes, h.limitAt(t, h.rules.Pauses)} {
 		if h.meets(deadline, claimed, at) && !h.meets(deadline, 0, at) {
 			return claimed
 		}

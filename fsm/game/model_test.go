@@ -25,11 +25,16 @@ type modelHunt struct {
 	rules          *Rules
 	opened, newest fsm.Time
 	seen           []fsm.ClueID
+	now            *fsm.Time // the log time
+	versions       []modelVersion
 	teams          map[fsm.TeamID]*modelTeam
 }
 
 type modelTeam struct {
 	Team
+	position    uint32
+	skips       map[fsm.ClueID]*modelSkip
+	unlocks     modelUnlocks
 	createKey   string
 	rotations   map[string]uint32   // the generation that each key issued
 	codes       map[string]JoinCode // by the command that issued them
@@ -85,6 +90,12 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
 			return h.once(c, func(t *modelTeam) outcome { return h.takeHint(t, w.now, c) })
 		})
+	case *SkipClue:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
+			return h.once(c, func(t *modelTeam) outcome { return h.skip(t, w.now, c) })
+		})
+	case *Tick:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.tick(c) })
 	case *Adjust:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
 			return h.once(c, func(t *modelTeam) outcome { return h.adjust(t, w.now, c) })
@@ -120,11 +131,12 @@ func (w *model) install(c *partition.Command) outcome {
 		return rejected(fsm.Invalid)
 	}
 	if c.Incarnation != h.inc {
-		*h = modelHunt{deleted: h.deleted, inc: c.Incarnation, teams: map[fsm.TeamID]*modelTeam{}}
+		*h = modelHunt{deleted: h.deleted, inc: c.Incarnation, now: &w.now, teams: map[fsm.TeamID]*modelTeam{}}
 	}
 	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
 		h.opened = w.now
 	}
+	h.addVersion(rules, w.now)
 	h.version, h.rules = c.Version, rules
 	for _, clue := range rules.Clues {
 		if !slices.Contains(h.seen, clue.ID) {
@@ -176,7 +188,8 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		return rejected(fsm.HuntOver)
 	}
 	h.teams[c.Team] = &modelTeam{
-		Team:      Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1, StartsAt: c.StartsAt, TimeLimit: c.TimeLimit},
+		Team:     Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1, StartsAt: c.StartsAt, TimeLimit: c.TimeLimit},
+		position: c.Position, skips: map[fsm.ClueID]*modelSkip{},
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{}, codes: map[string]JoinCode{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{},
 	}
@@ -286,6 +299,7 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		{c.Clue == "" && !exempt(c) && now < t.nextAttempt(h.codeRule(), r.Pauses), fsm.Cooldown},
 		{c.Clue != "" && clue < 0 && c.Generation == 0, fsm.NotFound},
 		{c.Clue != "" && (clue < 0 || !h.open(t, clue)), fsm.ClueLocked},
+		{unsolved && (t.skips[target.ID] != nil || !h.meets(target.Closes, h.claim(t, c, at), at)), fsm.ClueClosed},
 		{unsolved && target.Limit > 0 && t.attempts(target.ID) >= t.limit(target), fsm.AttemptsExhausted},
 		{!exempt(c) && now < t.nextAttempt(target, r.Pauses), fsm.Cooldown},
 		{unsolved && c.Match == Malformed, fsm.Invalid},
@@ -367,31 +381,6 @@ func (t *modelTeam) solves() (n uint32) {
 		}
 	}
 	return n
-}
-
-func (h *modelHunt) open(t *modelTeam, clue int) bool {
-	rule := &h.rules.Clues[clue]
-	return t.solve(rule.ID) != nil || h.holds(t, rule.Unlock) || t.inEffect(AdjustUnlock, rule.ID) != nil
-}
-
-func (h *modelHunt) holds(t *modelTeam, c Cond) bool {
-	n := 0
-	for _, of := range c.Of {
-		if h.holds(t, of) {
-			n++
-		}
-	}
-	switch c.Op {
-	case Solved:
-		return t.solve(h.rules.Clues[c.Clue].ID) != nil
-	case All:
-		return n == len(c.Of)
-	case Any:
-		return n > 0
-	case AtLeast:
-		return n >= c.K
-	}
-	return true
 }
 
 func (h *modelHunt) view(t *modelTeam) Team {

@@ -2,6 +2,7 @@ package game
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
@@ -114,9 +115,8 @@ func (r *route) order(h *hunt, t *team) []stop {
 	for _, s := range r.stations() {
 		if _, ok := keys[s.clue]; !ok {
 			// Clue numbers differ between partitions, but ids do not.
-			hash := xxhash.Sum64String(string(h.clueID(uint32(s.clue))))
-			gap := (hash>>32 + uint64(row)) % uint64(len(original)+1)
-			keys[s.clue] = 2*gap<<32 | (hash|1)*(uint64(row)+1)>>32
+			hash := xxhash.Sum64(fmt.Appendf(nil, "%s %d", h.clueID(uint32(s.clue)), row))
+			keys[s.clue] = hash%uint64(len(original)+1)*2<<32 | hash>>32
 		}
 	}
 	order := slices.Clone(r.stops)

@@ -155,6 +155,7 @@ func (s *script) run(w words, below []string) string {
 			c.Kind = Test
 		}
 		c.StartsAt, c.TimeLimit = s.instant(w.opt["starts"]), s.duration(cmp.Or(w.opt["limit"], "0"))
+		c.Position = uint32(s.number("0" + w.opt["position"]))
 		c.Public = w.opt["public"] != ""
 		return s.apply(c)
 	case "patch":
@@ -165,8 +166,10 @@ func (s *script) run(w words, below []string) string {
 		return s.apply(&RotateToken{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]}})
 	case "submit":
 		return s.apply(s.submit(w, inc, version))
-	case "hint", "adjust", "undo":
+	case "hint", "skip", "adjust", "undo":
 		return s.apply(s.hintOrAdjustment(w, inc))
+	case "sync":
+		return s.apply(&Tick{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team}})
 	case "checkpoint":
 		return s.apply(partition.Checkpoint())
 	default:
@@ -207,6 +210,7 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 // hintOrAdjustment reads one of
 //
 //	hint TEAM CLUE HINT KEY
+//	skip TEAM CLUE KEY
 //	adjust TEAM KIND KEY [clue=CLUE] [value=N|DURATION]
 //	undo TEAM ID KEY
 func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
@@ -217,6 +221,8 @@ func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 	switch w.at[0] {
 	case "hint":
 		return &TakeHint{Envelope: e, Clue: fsm.ClueID(w.get(2)), Hint: w.get(3)}
+	case "skip":
+		return &SkipClue{Envelope: e, Clue: fsm.ClueID(w.get(2))}
 	case "undo":
 		return &Undo{Envelope: e, ID: uint32(s.number(w.get(2)))}
 	}
@@ -292,7 +298,8 @@ func (s *script) duration(v string) time.Duration {
 // rules reads the options of an install and one clue a line:
 //
 //	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER,…] [unlock=COND] [parts=NEEDED/ID,…]
-//	COND = ID, all(COND,…), any(COND,…) or Nof(COND,…)
+//	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN]
+//	COND = ID, all(COND,…), any(COND,…), Nof(COND,…) or a threshold
 func (s *script) rules(w words, below []string) *Rules {
 	r := &Rules{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
 	r.CodeCooldown = s.cooldown(w.opt["codes"])
@@ -336,6 +343,7 @@ func (s *script) rules(w words, below []string) *Rules {
 				c.Hints = append(c.Hints, HintRule{f[0], int64(s.number(f[1])), s.duration(f[2]), s.duration(f[3])})
 			}
 		}
+		s.route(r, &c, w)
 		if v, ok := w.opt["unlock"]; ok {
 			rest := ""
 			if c.Unlock, rest = s.cond(v, number); rest != "" {
@@ -359,6 +367,9 @@ func (s *script) cond(text string, number map[string]uint16) (Cond, string) {
 	if end < 0 || text[end] != '(' {
 		if end < 0 {
 			end = len(text)
+		}
+		if f := strings.Split(text[:end], ":"); len(f) > 1 {
+			return s.threshold(f, number), text[end:]
 		}
 		n, ok := number[text[:end]]
 		if !ok {

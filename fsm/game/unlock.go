@@ -34,21 +34,18 @@ func (u *unlocks) at(i int) fsm.Time {
 // earliest returns the first time at which a gate of a clue was open while it applied. A
 // clue that is solved or skipped, or that an organizer unlocked, needs no gate.
 func (u *unlocks) earliest(clue uint16) fsm.Time {
-	p, firstPlay := u.t.progress(uint32(clue)), u.h.firstPlay(u.t)
+	p := u.t.progress(uint32(clue))
 	at := p.doneAt()
 	if p.forced {
 		at = min(at, p.forcedAt)
 	}
-	at = max(at, firstPlay)
+	at = max(at, u.h.firstPlay(u.t))
 	var from fsm.Time
 	for _, g := range u.h.gates.history[clue] {
-		until := g.revision.until
-		if until >= firstPlay {
-			if opens := max(u.opens(g), from); opens <= until {
-				return min(at, opens)
-			}
+		if opens := max(u.opens(g), from); opens <= g.revision.until {
+			return min(at, opens)
 		}
-		from = until
+		from = g.revision.until
 	}
 	return at
 }
@@ -56,7 +53,7 @@ func (u *unlocks) earliest(clue uint16) fsm.Time {
 // opens returns when a gate would open if it had always applied.
 func (u *unlocks) opens(g gateRef) fsm.Time {
 	at := max(u.holds(&g.cond, g), u.start(g), u.t.created, u.h.durable.opened)
-	if g.route == nil || at == never {
+	if g.route == nil || at == never || at > g.revision.until {
 		return at
 	}
 	if u.released == nil {

@@ -1,0 +1,360 @@
+package game
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"cairn/fsm"
+)
+
+// The model of unlocks, routes and skips. It keeps every version of the rules whole,
+// evaluates conditions as predicates of an instant, and finds unlock times by searching.
+
+// modelVersion is a version of the rules and the interval in which it applied.
+type modelVersion struct {
+	*Rules
+	from, until fsm.Time
+}
+
+// modelUnlocks is the unlock time of each clue that has one, as of a number of timeline
+// entries and a version.
+type modelUnlocks struct {
+	at      map[fsm.ClueID]fsm.Time
+	entries int
+	version uint64
+}
+
+// addVersion must be called before rules replace h.rules.
+func (h *modelHunt) addVersion(rules *Rules, now fsm.Time) {
+	if len(h.teams) == 0 || h.rules.State == Draft {
+		h.versions = []modelVersion{{rules, 0, never}}
+		return
+	}
+	h.versions[len(h.versions)-1].until = now
+	for i, v := range h.versions {
+		if postponed := *v.Rules; rules.Starts > now {
+			postponed.Starts, h.versions[i].Rules = rules.Starts, &postponed
+		}
+	}
+	h.versions = append(h.versions, modelVersion{rules, now, never})
+}
+
+func (h *modelHunt) open(t *modelTeam, clue int) bool { return h.unlockedAt(t, clue) <= *h.now }
+
+func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
+	firstPlay := max(t.Created, h.opened, h.start(t))
+	if u := &t.unlocks; u.entries != len(t.timeline) || u.version != h.version {
+		*u = modelUnlocks{map[fsm.ClueID]fsm.Time{}, len(t.timeline), h.version}
+		for _, id := range h.seen {
+			u.at[id] = t.done(id)
+			for _, a := range t.inEffect(AdjustUnlock, id) {
+				u.at[id] = min(u.at[id], a.At)
+			}
+			u.at[id] = max(u.at[id], firstPlay)
+		}
+		for h.relax(t) {
+			continue
+		}
+	}
+	return max(t.unlocks.at[h.rules.Clues[clue].ID], firstPlay)
+}
+
+// relax reports whether it found an earlier unlock time for some clue.
+func (h *modelHunt) relax(t *modelTeam) (changed bool) {
+	const horizon = 1 << 32 // microseconds; longer than any chain of delays
+	for _, v := range h.versions {
+		for i := range v.Clues {
+			id := v.Clues[i].ID
+			last := min(v.until, t.unlocks.at[id]-1, *h.now+horizon)
+			first := max(v.from, t.Created, h.opened, (&modelHunt{rules: v.Rules, opened: h.opened}).start(t))
+			if first > last {
+				continue
+			}
+			order := h.routeOrder(t, v.Rules, v.Clues[i].Round)
+			open := func(at fsm.Time) bool {
+				return h.holds(t, v.Rules, v.Clues[i].Unlock, at) && t.released(v.Rules, order, i, at)
+			}
+			if !open(last) {
+				continue
+			}
+			if !open(first) {
+				first += fsm.Time(sort.Search(int(last-first), func(n int) bool { return open(first + fsm.Time(n)) }))
+			}
+			t.unlocks.at[id], changed = first, true
+		}
+	}
+	return changed
+}
+
+// done returns when the team solved or skipped a clue, or never.
+func (t *modelTeam) done(clue fsm.ClueID) fsm.Time {
+	at := never
+	if s := t.solve(clue); s != nil {
+		at = s.At
+	}
+	if s := t.skips[clue]; s != nil {
+		at = min(at, s.at)
+	}
+	return at
+}
+
+func (h *modelHunt) holds(t *modelTeam, r *Rules, c Cond, at fsm.Time) bool {
+	n, pauses := 0, h.rules.Pauses[:min(len(r.Pauses), len(h.rules.Pauses))]
+	for _, of := range c.Of {
+		if h.holds(t, r, of, at) {
+			n++
+		}
+	}
+	waited := func(from fsm.Time) bool {
+		return from <= at && unpaused(pauses, at)-unpaused(pauses, from) >= micros(c.Delay)
+	}
+	switch id := r.Clues[c.Clue].ID; c.Op {
+	case Solved:
+		return t.done(id) <= at
+	case All:
+		return n == len(c.Of)
+	case Any:
+		return n > 0
+	case AtLeast:
+		return n >= c.K
+	case SinceStart:
+		return waited((&modelHunt{rules: r, opened: h.opened}).start(t))
+	case SinceSolve:
+		return waited(t.done(id))
+	case SinceUnlock:
+		return waited(t.unlocks.at[id])
+	case AtTime:
+		return c.At <= at
+	case MinScore:
+		return t.highScore(at) >= int64(c.K)
+	case MinSolves:
+		return len(slices.DeleteFunc(slices.Clone(h.seen), func(id fsm.ClueID) bool { return t.done(id) > at })) >= c.K
+	}
+	return true
+}
+
+// highScore returns the highest score up to an instant. Within one instant, gains count first.
+func (t *modelTeam) highScore(until fsm.Time) (high int64) {
+	var changes []scoreAt
+	for _, s := range t.solved {
+		changes = append(changes, scoreAt{s.At, s.Points})
+	}
+	for _, a := range t.inEffect(AdjustPoints, "") {
+		changes = append(changes, scoreAt{a.At, a.Value})
+	}
+	for _, hint := range t.hints {
+		changes = append(changes, scoreAt{hint.At, -hint.Cost})
+	}
+	for _, s := range t.skips {
+		changes = append(changes, scoreAt{s.at, -s.Cost})
+	}
+	for _, last := range changes {
+		var score int64
+		for _, c := range changes {
+			if last.at <= until && (c.at < last.at || c.at == last.at && c.points > 0) {
+				score += c.points
+			}
+		}
+		high = max(high, score)
+	}
+	return high
+}
+
+func routeOf(r *Rules, round string) RouteRule {
+	if i := slices.IndexFunc(r.Routes, func(route RouteRule) bool { return route.Round == round }); i >= 0 {
+		return r.Routes[i]
+	}
+	return RouteRule{}
+}
+
+// roundOf returns the indexes of a round's clues, with the finish clue separately.
+func roundOf(r *Rules, round string) (stations, finish []int) {
+	for i, c := range r.Clues {
+		if c.Round == round && c.ID == r.Finish {
+			finish = []int{i}
+		} else if c.Round == round {
+			stations = append(stations, i)
+		}
+	}
+	return stations, finish
+}
+
+// routeOrder returns the indexes of a round's clues in the team's order, or nil if it is no route.
+func (h *modelHunt) routeOrder(t *modelTeam, r *Rules, round string) []int {
+	route := routeOf(r, round)
+	if route.Open == 0 {
+		return nil
+	}
+	stations, finish := roundOf(r, round)
+	if !route.Spread {
+		return append(stations, finish...)
+	}
+	row := cmp.Or(t.position, uint32(xxhash.Sum64String(string(t.ID)))+1) - 1
+	var design []fsm.ClueID
+	for _, v := range h.versions {
+		if first, last := roundOf(v.Rules, round); v.until >= t.Created && routeOf(v.Rules, round).Spread && len(first)+len(last) > 0 {
+			for _, i := range williams(len(first), row) {
+				design = append(design, v.Clues[first[i]].ID)
+			}
+			break
+		}
+	}
+	key := func(i int) []uint64 {
+		if step := slices.Index(design, r.Clues[i].ID); step >= 0 {
+			return []uint64{uint64(step), 1}
+		}
+		hash := xxhash.Sum64String(fmt.Sprint(r.Clues[i].ID, " ", row))
+		return []uint64{hash % uint64(len(design)+1), 0, hash}
+	}
+	slices.SortFunc(stations, func(a, b int) int { return slices.Compare(key(a), key(b)) })
+	return append(stations, finish...)
+}
+
+// released counts the pending clues before clue i of a route.
+func (t *modelTeam) released(r *Rules, order []int, i int, at fsm.Time) bool {
+	pending := 0
+	for _, j := range order[:max(slices.Index(order, i), 0)] {
+		if c := &r.Clues[j]; t.done(c.ID) > at && (c.Closes == 0 || at < c.Closes) {
+			pending++
+		}
+	}
+	return pending == 0 || pending < routeOf(r, r.Clues[i].Round).Open && r.Clues[i].ID != r.Finish
+}
+
+// listClues sets the Clues, Route and NextChange of a view.
+func (h *modelHunt) listClues(t *modelTeam, view *Team) {
+	changes, taken := []fsm.Time{never}, map[string]int{}
+	for i, rule := range h.rules.Clues {
+		if order := h.routeOrder(t, h.rules, rule.Round); order != nil {
+			i, taken[rule.Round] = order[taken[rule.Round]], taken[rule.Round]+1
+			view.Route = append(view.Route, h.rules.Clues[i].ID)
+		}
+		if changes = append(changes, h.unlockedAt(t, i)); !h.open(t, i) {
+			continue
+		}
+		c := h.clue(t, i, *h.now)
+		if view.Clues = append(view.Clues, c); c.ClosesAt != 0 && t.done(c.ID) == never {
+			changes = append(changes, c.ClosesAt, timer(h.rules.Pauses, c.ClosesAt, h.rules.Clock.Grace))
+		}
+	}
+	if next := slices.Min(slices.DeleteFunc(changes, func(at fsm.Time) bool { return at <= *h.now })); next != never {
+		view.NextChange = next
+	}
+}
+
+// viewSkip adds closing and skipping to a clue's view. It reports whether no answer can count.
+func (h *modelHunt) viewSkip(t *modelTeam, rule *ClueRule, c *Clue, now fsm.Time) (useless bool) {
+	c.ClosesAt, c.Closed, c.Skipped = rule.Closes, !h.meets(rule.Closes, 0, now), t.skips[rule.ID] != nil
+	if s := rule.Skip; s != nil && !c.Closed && t.done(rule.ID) == never {
+		c.Skip = &SkipOffer{Cost: s.Cost, Penalty: s.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, s.After)}
+	}
+	return t.done(rule.ID) != never || !h.meets(rule.Closes, 1, now)
+}
+
+type modelSkip struct {
+	SkipResult
+	at fsm.Time
+}
+
+func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
+	r := h.rules
+	i := slices.IndexFunc(r.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
+	byState := map[State]fsm.Kind{Open: h.clockRejection(t, 0, now), Draft: fsm.HuntNotOpen, Paused: fsm.HuntPaused, Closed: fsm.HuntOver}[r.State]
+	switch {
+	case t.Status == Disqualified:
+		return rejected(fsm.Forbidden)
+	case byState != fsm.Internal:
+		return rejected(byState)
+	case i < 0 && c.Generation == 0:
+		return rejected(fsm.NotFound)
+	case i < 0 || !h.open(t, i):
+		return rejected(fsm.ClueLocked)
+	}
+	clue, result := h.clue(t, i, now), SkipResult{Clue: c.Clue}
+	switch {
+	case t.done(c.Clue) != never:
+	case clue.Closed:
+		return rejected(fsm.ClueClosed)
+	case clue.Skip == nil || now < clue.Skip.AvailableAt:
+		return rejected(fsm.SkipNotAvailable)
+	default:
+		var locked []int
+		for j := range r.Clues {
+			if !h.open(t, j) {
+				locked = append(locked, j)
+			}
+		}
+		if t.Kind == Normal && h.meets(r.Ends, 0, now) {
+			result.Cost, result.Penalty = clue.Skip.Cost, clue.Skip.Penalty
+		}
+		t.skips[c.Clue] = &modelSkip{result, now}
+		t.record(Entry{At: now, Type: "skip", Clue: c.Clue})
+		for _, j := range locked {
+			if h.open(t, j) {
+				result.Unlocked = append(result.Unlocked, r.Clues[j].ID)
+			}
+		}
+	}
+	result.Score = h.score(t)
+	return outcome{Skip: &result}
+}
+
+func (h *modelHunt) tick(c *Tick) outcome {
+	if h.teams[c.Team] == nil {
+		return rejected(fsm.NotFound)
+	}
+	return outcome{}
+}
+
+// threshold returns a condition on time, on the score or on the number of solves.
+func (g *generator) threshold(clues int) Cond {
+	c := Cond{Op: SinceStart + CondOp(g.pick(int(condEnd-SinceStart)))}
+	if c.Op.NamesClue() {
+		c.Clue = uint16(g.pick(clues))
+	}
+	switch {
+	case c.Op.HasDelay():
+		c.Delay = g.seconds(60) + time.Second
+	case c.Op == AtTime:
+		c.At = g.now + micros(g.seconds(100))
+	case c.Op == MinScore:
+		c.K = 1 + g.pick(25)
+	default:
+		c.K = 1 + g.pick(4)
+	}
+	return c
+}
+
+// addRoutes adds rounds, routes, closing times and skips. Half of the time it then takes the
+// clues of the previous rules instead, with a small edit, so that most gates stay the same.
+func (g *generator) addRoutes(r *Rules) {
+	for i := range r.Clues {
+		c := &r.Clues[i]
+		c.Round = [...]string{"", "", "east", "east", "west"}[g.pick(5)]
+		if g.one(10) {
+			c.Closes = g.now + micros(g.seconds(150))
+		}
+		if c.Round == "east" || g.one(4) {
+			c.Skip = &SkipRule{After: 20 * g.seconds(2), Cost: int64(g.pick(8)), Penalty: g.seconds(3)}
+		}
+	}
+	for _, round := range []string{"east", "west"} {
+		if !g.one(3) {
+			r.Routes = append(r.Routes, RouteRule{Round: round, Open: 1 + g.pick(3)/2, Spread: g.one(2)})
+		}
+	}
+	if last := g.lastRules; last != nil && g.one(2) {
+		r.Starts, r.Clock, r.Finish, r.Routes, r.Clues = last.Starts, last.Clock, last.Finish, last.Routes, slices.Clone(last.Clues)
+		if c := &r.Clues[g.pick(len(r.Clues))]; g.one(2) {
+			c.Unlock = g.cond(len(r.Clues), 1)
+		} else {
+			c.Round = "east"
+		}
+	}
+	g.lastRules = r
+}
