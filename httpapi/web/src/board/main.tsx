@@ -1,3 +1,10 @@
 import { createRoot } from 'react-dom/client';
+import '../ui/base.css';
+import '../ui/surfaces.css';
+import { pageStream } from '../data/live';
+import { applyLanguage } from '../i18n';
+import { BigScreen } from './BigScreen';
 
-createRoot(document.getElementById('root')!).render(<main />);
+applyLanguage();
+pageStream().follow('board');
+createRoot(document.getElementById('root')!).render(<BigScreen />);

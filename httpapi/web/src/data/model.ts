@@ -16,11 +16,8 @@ export type TeamEvent = Schemas['Event'];
 export type Leaderboard = Schemas['Leaderboard'];
 export type Row = Schemas['Row'];
 export type Problem = Schemas['Problem'];
-export type Notice = { id: string; at: string; text: string; clue?: string };
-export type History = {
-  as_of?: string;
-  history: { team: string; name: string; points: { at: string; score: number }[] }[];
-};
+export type Notice = Schemas['Notice'];
+export type History = Schemas['History'];
 export type Skipped = {
   clue: string;
   cost: number;

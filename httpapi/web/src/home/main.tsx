@@ -1,3 +1,9 @@
 import { createRoot } from 'react-dom/client';
+import '../ui/base.css';
+import '../ui/controls.css';
+import '../ui/surfaces.css';
+import { applyLanguage } from '../i18n';
+import { Home } from './Home';
 
-createRoot(document.getElementById('root')!).render(<main />);
+applyLanguage();
+createRoot(document.getElementById('root')!).render(<Home />);

@@ -456,5 +456,63 @@ export const en = {
     internal: 'Something went wrong. Try again, and tell the organizers if it keeps happening.',
   },
 
-  // The home page and the big screen.
+  phase: {
+    draft: 'Not open yet',
+    upcoming: 'Upcoming',
+    running: 'In progress',
+    paused: 'Paused',
+    over: 'Finished',
+  },
+
+  home: {
+    tagline: 'Treasure hunts for teams. No app to install, no account to make.',
+    starts: (time: string) => `Starts ${time}`,
+    ends: (time: string) => `Ends ${time}`,
+    play: 'Play',
+    open: 'Open',
+    board: 'Big screen',
+    empty: 'No public hunts',
+    emptyHelp: 'If you have a team card, scan its QR code with your camera.',
+    unreachable: 'The server is not responding. Check your connection.',
+    retry: 'Try again',
+    more: 'Show more hunts',
+    api: 'API reference',
+  },
+
+  bigScreen: {
+    startsIn: 'Starts in',
+    timeLeft: 'Time left',
+    ranks: 'Ranks',
+    division: 'Division',
+    allTeams: 'All teams',
+    noTeams: 'No teams yet',
+    solves: (n: number) => plural(n, { one: '# solved', other: '# solved' }),
+    finished: 'Finished',
+    frozen: 'Ranks are frozen',
+    offline: 'Offline, reconnecting',
+    range: (first: number, last: number, total: number, more: boolean) =>
+      `${first}–${last} of ${more ? 'the top ' : ''}${total}`,
+    previous: 'Previous page',
+    next: 'Next page',
+    stopPaging: 'Stop turning pages',
+    startPaging: 'Turn pages automatically',
+    qrCode: 'QR code of the link to the hunt',
+    scan: 'Scan to play',
+    howToJoin: {
+      closed: 'Then enter the code on your team’s card.',
+      open: 'Create a team, or join one with its code.',
+      code: 'Join with your team’s code, or create a team with the registration code.',
+    },
+    hidden: 'This hunt is private, or does not exist',
+    hiddenHelp: 'Check the link. To show a private hunt on this screen, sign in as its organizer.',
+    token: 'Organizer token',
+    signIn: 'Sign in',
+    wrongToken: 'That token is not valid.',
+  },
+
+  graph: {
+    title: 'The top ten over time',
+    description: (teams: string) => `Scores over time of ${teams}`,
+    empty: 'The graph starts with the first points.',
+  },
 };

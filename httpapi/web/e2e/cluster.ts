@@ -1,0 +1,104 @@
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { expect } from '@playwright/test';
+import type { Schemas, Team } from '../src/data/model';
+import { Proxy } from './proxy';
+
+export const repository = resolve(import.meta.dirname, '../../..');
+const binary = process.env.CAIRN_BINARY ?? join(repository, 'cairn');
+
+interface Node {
+  process: ChildProcess;
+  http: string;
+  cluster: string;
+}
+
+/** Three real nodes behind a failover proxy, under a path prefix. */
+export class Cluster {
+  readonly dir = mkdtempSync(join(tmpdir(), 'cairn-browser-'));
+  readonly proxy = new Proxy();
+  /** The public URL, without a trailing slash. */
+  url = '';
+  adminToken = '';
+  private readonly nodes: Node[] = [];
+
+  async start(): Promise<void> {
+    this.url = `http://127.0.0.1:${await this.proxy.listen()}/games`;
+    const [admin, invite] = [join(this.dir, 'admin.token'), join(this.dir, 'join.token')];
+    const first = await this.launch([
+      'serve',
+      '--partitions=2',
+      `--admin-token-file=${admin}`,
+      `--join-token-file=${invite}`,
+    ]);
+    this.adminToken = readFileSync(admin, 'utf8').trim();
+    const joining = ['join', first.cluster, `--token=${readFileSync(invite, 'utf8').trim()}`];
+    await Promise.all([this.launch(joining), this.launch(joining)]);
+    this.proxy.upstreams = this.nodes.map((node) => node.http);
+    await expect.poll(() => this.toleratesFailure(), { timeout: 120_000 }).toBe(true);
+  }
+
+  async stop(): Promise<void> {
+    this.proxy.close();
+    await Promise.all(this.nodes.map((node) => this.kill(node.http)));
+    rmSync(this.dir, { recursive: true, force: true });
+  }
+
+  /** Sends SIGKILL to the node at a URL. */
+  async kill(http: string): Promise<void> {
+    const { process } = this.nodes.find((node) => node.http === http)!;
+    if (process.kill('SIGKILL')) await once(process, 'exit');
+  }
+
+  /** Calls the API as the admin, and repeats the call through a failover. A path is relative to /v1. */
+  async api<T>(method: string, path: string, body?: unknown): Promise<T> {
+    const headers = { Authorization: `Bearer ${this.adminToken}`, 'Idempotency-Key': crypto.randomUUID() };
+    let response!: Response;
+    const send = async () => {
+      response = await fetch(`${this.url}/v1${path}`, { method, headers, body: JSON.stringify(body) });
+      return response.status;
+    };
+    await expect.poll(send, { timeout: 60_000 }).toBeLessThan(500);
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${method} ${path}: ${text}`);
+    return JSON.parse(text || 'null');
+  }
+
+  /** Runs the command line as the admin, and returns its output. */
+  async cli(...args: string[]): Promise<string> {
+    const env = { ...process.env, CAIRN_ADDR: this.proxy.upstreams.join(), CAIRN_TOKEN: this.adminToken };
+    return (await promisify(execFile)(binary, args, { env })).stdout;
+  }
+
+  async addTeam(hunt: string, team: Schemas['NewTeam']): Promise<Team & { join_code: string }> {
+    return (await this.api<{ team: Team & { join_code: string } }>('POST', `/hunts/${hunt}/teams`, team)).team;
+  }
+
+  private async launch(command: string[]): Promise<Node> {
+    const name = `n${this.nodes.length + 1}`;
+    const [data, ready] = [join(this.dir, name), join(this.dir, `${name}.ready`)];
+    const args = [...command, `--data=${data}`, `--name=${name}`, `--ready-file=${ready}`, `--public-url=${this.url}`];
+    const log = openSync(`${data}.log`, 'a');
+    const process = spawn(binary, [...args, '--http=127.0.0.1:0', '--cluster=127.0.0.1:0'], {
+      stdio: ['ignore', log, log],
+    });
+    const node = { process, http: '', cluster: '' };
+    this.nodes.push(node);
+    await expect.poll(() => existsSync(ready) || process.exitCode !== null, { timeout: 60_000 }).toBe(true);
+    if (process.exitCode !== null) throw new Error(`${name} exited: ${readFileSync(`${data}.log`, 'utf8')}`);
+    return Object.assign(node, JSON.parse(readFileSync(ready, 'utf8')));
+  }
+
+  private async toleratesFailure(): Promise<boolean> {
+    const { nodes } = await this.api<Schemas['Nodes']>('GET', '/cluster/nodes');
+    const { partitions } = await this.api<Schemas['Partitions']>('GET', '/cluster/partitions');
+    return (
+      nodes.filter((node) => node.controller !== 'non_voter').length === 3 &&
+      partitions.every(({ replicas }) => replicas.filter((replica) => replica.role === 'voter').length === 3)
+    );
+  }
+}

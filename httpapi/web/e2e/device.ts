@@ -1,0 +1,129 @@
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import AxeBuilder from '@axe-core/playwright';
+import { chromium, expect, test, type BrowserContext, type BrowserContextOptions, type Page } from '@playwright/test';
+import type { Cluster } from './cluster';
+
+/** A host name for the proxy that is not a secure context, like a laptop's address on a LAN. */
+export const LAN_HOST = 'lan.test';
+
+const FRAME = { width: 640, height: 480 };
+
+function findChromium(): string {
+  const directories = (process.env.PATH ?? '').split(delimiter);
+  const candidates = ['chromium', 'chromium-browser'].flatMap((name) => directories.map((dir) => join(dir, name)));
+  const found = process.env.CHROMIUM ?? candidates.find(existsSync);
+  if (!found) throw new Error('Chromium is not installed: run "make deps", or set CHROMIUM to its path');
+  return found;
+}
+
+/** A browser of its own, with a fake camera and an emulated position. By default it is a phone. */
+export class Device {
+  /** Uncaught errors, violations of the Content-Security-Policy, and requests to third parties. */
+  readonly problems: string[] = [];
+  context!: BrowserContext;
+  page!: Page;
+  private readonly video: string;
+
+  /** The name is the User-Agent, by which the proxy knows the device. */
+  constructor(
+    private readonly cluster: Cluster,
+    readonly name: string,
+  ) {
+    this.video = join(cluster.dir, `${name}.y4m`);
+  }
+
+  async start(options: BrowserContextOptions = {}): Promise<void> {
+    this.writeVideo(Buffer.alloc(FRAME.width * FRAME.height, 128));
+    // An empty path gives a temporary profile. Unlike a private window, it can install an app.
+    this.context = await chromium.launchPersistentContext('', {
+      executablePath: findChromium(),
+      args: [
+        '--use-fake-device-for-media-stream',
+        `--use-file-for-fake-video-capture=${this.video}`,
+        `--user-agent=${this.name}`,
+        `--host-resolver-rules=MAP ${LAN_HOST} 127.0.0.1`,
+        '--disable-gpu',
+      ],
+      viewport: { width: 390, height: 844 },
+      hasTouch: true,
+      locale: 'en-US',
+      reducedMotion: 'reduce',
+      permissions: ['camera', 'geolocation'],
+      ...options,
+    });
+    this.context.setDefaultTimeout(45_000);
+    this.context.on('weberror', (error) => this.problems.push(error.error().stack ?? error.error().message));
+    this.context.on('request', (request) => {
+      const { protocol, port } = new URL(request.url());
+      if (protocol.startsWith('http') && port !== new URL(this.cluster.url).port) this.problems.push(request.url());
+    });
+    await this.context.exposeFunction('reportViolation', (what: string) => this.problems.push(what));
+    await this.context.addInitScript(
+      `addEventListener('securitypolicyviolation', (e) => reportViolation(e.violatedDirective + ' ' + e.blockedURI))`,
+    );
+    this.page = this.context.pages()[0]!;
+  }
+
+  /** Opens a path below the public URL. */
+  async open(path: string): Promise<void> {
+    await this.page.goto(this.cluster.url + path);
+  }
+
+  async setOnline(online: boolean): Promise<void> {
+    this.cluster.proxy.setConnected(this.name, online);
+    await this.context.setOffline(!online);
+  }
+
+  moveTo(latitude: number, longitude: number, accuracy = 8): Promise<void> {
+    return this.context.setGeolocation({ latitude, longitude, accuracy });
+  }
+
+  /** Points the camera at an element of a printed HTML file, from the next time that the camera is opened. */
+  async pointCameraAt(file: string, selector: string): Promise<void> {
+    const sheet = await this.context.newPage();
+    await sheet.goto(pathToFileURL(file).href);
+    const png = await sheet.locator(selector).screenshot();
+    await sheet.goto('about:blank');
+    const gray = await sheet.evaluate(
+      async ({ base64, width, height }) => {
+        const picture = await createImageBitmap(new Blob([Uint8Array.from(atob(base64), (c) => c.charCodeAt(0))]));
+        const canvas = new OffscreenCanvas(width, height).getContext('2d')!;
+        canvas.fillStyle = '#999';
+        canvas.fillRect(0, 0, width, height);
+        canvas.translate(width / 2, height / 2);
+        canvas.rotate(0.1);
+        canvas.drawImage(picture, -130, -130, 260, 260);
+        const red = canvas.getImageData(0, 0, width, height).data.filter((_, i) => i % 4 === 0);
+        return btoa(Array.from(red, (value) => String.fromCharCode(value)).join(''));
+      },
+      { base64: png.toString('base64'), ...FRAME },
+    );
+    await sheet.close();
+    this.writeVideo(Buffer.from(gray, 'base64'));
+  }
+
+  /** Checks the screen with axe-core in both themes. With SCREENSHOTS set to a directory, it saves pictures there. */
+  async audit(screen: string): Promise<void> {
+    await test.step(`audit ${screen}`, async () => {
+      for (const colorScheme of ['dark', 'light'] as const) {
+        await this.page.emulateMedia({ colorScheme });
+        const { violations } = await new AxeBuilder({ page: this.page }).setLegacyMode().analyze();
+        const serious = violations
+          .filter(({ impact }) => impact === 'serious' || impact === 'critical')
+          .flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
+        expect.soft(serious, `${screen}, ${colorScheme}`).toEqual([]);
+        const directory = process.env.SCREENSHOTS;
+        if (directory) await this.page.screenshot({ path: join(directory, `${screen}-${colorScheme}.png`) });
+      }
+    });
+  }
+
+  /** Writes a gray frame as a YUV4MPEG2 file, which Chromium plays in a loop. */
+  private writeVideo(luma: Buffer): void {
+    const header = `YUV4MPEG2 W${FRAME.width} H${FRAME.height} F10:1 Ip A1:1 C420jpeg\nFRAME\n`;
+    writeFileSync(`${this.video}.new`, Buffer.concat([Buffer.from(header), luma, Buffer.alloc(luma.length / 2, 128)]));
+    renameSync(`${this.video}.new`, this.video);
+  }
+}

@@ -1,0 +1,108 @@
+import { Snowflake, WifiOff } from 'lucide-react';
+import { useEffect, useState } from 'react';
+import { QrCode } from '../charts/QrCode';
+import { ScoreGraph } from '../charts/ScoreGraph';
+import { useConnection, useHistory, useHunt, useLeaderboard } from '../data/live';
+import type { Hunt } from '../data/model';
+import { shareUrl } from '../data/page';
+import { t } from '../i18n';
+import { Chip } from '../ui/Callout';
+import { Loading } from '../ui/Empty';
+import { Mark } from '../ui/Mark';
+import { Segmented } from '../ui/Segmented';
+import './board.css';
+import { Countdown } from './Countdown';
+import { Ranks } from './Ranks';
+import { SignIn } from './SignIn';
+
+/** The most teams that the screen pages through. One cycle of them takes about three minutes. */
+const MAX_ROWS = 200;
+
+export function BigScreen() {
+  const { data: hunt, error } = useHunt();
+  useWakeLock();
+  if (error?.code === 'not_found') return <SignIn />;
+  return hunt ? <Standings hunt={hunt} /> : <Loading />;
+}
+
+function Standings({ hunt }: { hunt: Hunt }) {
+  const [division, setDivision] = useDivision();
+  const { data: board } = useLeaderboard({ division, size: MAX_ROWS });
+  const { data: history } = useHistory(division);
+  const offline = useConnection() === 'offline';
+
+  // The list stays while another division loads, so that its control keeps the focus.
+  const [divisions, setDivisions] = useState<string[]>([]);
+  useEffect(() => void (board && setDivisions(board.divisions ?? [])), [board]);
+  const options = [{ value: '', label: t.bigScreen.allTeams }, ...divisions.map((value) => ({ value, label: value }))];
+
+  return (
+    <div className="screen">
+      <header className="screen-header brand">
+        <Mark />
+        <h1 className="grow" dir="auto">
+          {hunt.title}
+        </h1>
+        <Countdown hunt={hunt} />
+      </header>
+      <main className="screen-main">
+        <Ranks board={board} division={division} showElapsed={hunt.ranking.includes('elapsed')}>
+          {divisions.length > 0 && (
+            <Segmented label={t.bigScreen.division} options={options} value={division} onChange={setDivision} />
+          )}
+          <div className="row" role="status">
+            {board?.frozen && (
+              <Chip tone="info" icon={Snowflake}>
+                {t.bigScreen.frozen}
+              </Chip>
+            )}
+            {offline && (
+              <Chip tone="bad" icon={WifiOff}>
+                {t.bigScreen.offline}
+              </Chip>
+            )}
+          </div>
+        </Ranks>
+        <section className="card screen-graph">
+          <h2 className="eyebrow muted">{t.graph.title}</h2>
+          {history && <ScoreGraph history={history} />}
+        </section>
+        <Invitation hunt={hunt} />
+      </main>
+    </div>
+  );
+}
+
+function Invitation({ hunt }: { hunt: Hunt }) {
+  const url = shareUrl(hunt);
+  return (
+    <section className="card screen-join">
+      <QrCode text={url} label={t.bigScreen.qrCode} />
+      <div className="stack tight">
+        <h2>{t.bigScreen.scan}</h2>
+        <p className="muted">{t.bigScreen.howToJoin[hunt.registration]}</p>
+        <a href={url}>{url.replace(/^https?:\/\//, '')}</a>
+      </div>
+    </section>
+  );
+}
+
+/** The division is part of the URL, so that each of several screens can show its own. */
+function useDivision(): [string, (division: string) => void] {
+  const [division, setDivision] = useState(() => new URLSearchParams(location.search).get('division') ?? '');
+  const select = (division: string) => {
+    history.replaceState(null, '', division ? `?${new URLSearchParams({ division })}` : location.pathname);
+    setDivision(division);
+  };
+  return [division, select];
+}
+
+/** Keeps the display on, where the browser allows it. The lock ends whenever the page is hidden. */
+function useWakeLock(): void {
+  useEffect(() => {
+    const request = () => void navigator.wakeLock?.request().catch(() => {});
+    request();
+    document.addEventListener('visibilitychange', request);
+    return () => document.removeEventListener('visibilitychange', request);
+  }, []);
+}

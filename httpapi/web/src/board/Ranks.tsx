@@ -1,0 +1,140 @@
+import { ChevronLeft, ChevronRight, Flag, Pause, Play, Users } from 'lucide-react';
+import { useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'react';
+import type { Leaderboard, Row } from '../data/model';
+import { format, t } from '../i18n';
+import { parseDuration } from '../i18n/format';
+import { IconButton } from '../ui/Button';
+import { Empty } from '../ui/Empty';
+
+const PAGE_SIZE = 10;
+/** Milliseconds for which a page is shown. The leaders get twice as long. */
+const PAGE_TIME = 8000;
+
+interface Props {
+  board?: Leaderboard;
+  division: string;
+  showElapsed: boolean;
+  /** Controls that share the line of the pager. */
+  children: ReactNode;
+}
+
+/** One page of the leaderboard. On a large screen the pages turn by themselves. */
+export function Ranks({ board, division, showElapsed, children }: Props) {
+  const rows = board?.leaderboard ?? [];
+  const pages = Math.max(1, Math.ceil(rows.length / PAGE_SIZE));
+  const [wanted, setPage] = useState(0);
+  const [cycling, setCycling] = useState(() => matchMedia('(min-width: 60rem)').matches);
+  const page = Math.min(wanted, pages - 1);
+  useEffect(() => setPage(0), [division]);
+  useEffect(() => {
+    if (!cycling || pages === 1) return;
+    const timer = setTimeout(setPage, page === 0 ? 2 * PAGE_TIME : PAGE_TIME, (page + 1) % pages);
+    return () => clearTimeout(timer);
+  }, [cycling, page, pages]);
+
+  const first = page * PAGE_SIZE;
+  const shown = rows.slice(first, first + PAGE_SIZE);
+  const best = Math.max(1, ...rows.map(({ score }) => score));
+  return (
+    <section className="screen-ranks" aria-label={t.bigScreen.ranks}>
+      <div className="screen-controls row wrap">
+        {children}
+        {pages > 1 && (
+          <div className="screen-pager row">
+            <span className="muted numeric">
+              {t.bigScreen.range(first + 1, first + shown.length, rows.length, !!board?.next_page_token)}
+            </span>
+            <IconButton
+              variant="quiet"
+              className="directional"
+              icon={ChevronLeft}
+              label={t.bigScreen.previous}
+              onClick={() => setPage((page + pages - 1) % pages)}
+            />
+            <IconButton
+              variant="quiet"
+              icon={cycling ? Pause : Play}
+              label={cycling ? t.bigScreen.stopPaging : t.bigScreen.startPaging}
+              onClick={() => setCycling(!cycling)}
+            />
+            <IconButton
+              variant="quiet"
+              className="directional"
+              icon={ChevronRight}
+              label={t.bigScreen.next}
+              onClick={() => setPage((page + 1) % pages)}
+            />
+          </div>
+        )}
+      </div>
+      {board && rows.length === 0 ? (
+        <Empty icon={Users} title={t.bigScreen.noTeams} />
+      ) : (
+        <ol key={`${division} ${page}`} className="ranks plain">
+          {shown.map((row, position) => (
+            <Line key={row.team} {...{ row, position, best, showElapsed }} showDivision={!division} />
+          ))}
+        </ol>
+      )}
+    </section>
+  );
+}
+
+interface LineProps {
+  row: Row;
+  position: number;
+  /** The highest score, which fills the bar. */
+  best: number;
+  showElapsed: boolean;
+  showDivision: boolean;
+}
+
+function Line({ row, position, best, showElapsed, showDivision }: LineProps) {
+  const item = useRef<HTMLLIElement>(null);
+  const before = useRef<{ top: number; score: number }>(undefined);
+  // CSS transitions would not survive React moving the element.
+  useLayoutEffect(() => {
+    const [element, was] = [item.current!, before.current];
+    before.current = { top: element.offsetTop, score: row.score };
+    if (matchMedia('(prefers-reduced-motion: reduce)').matches) return;
+    const timing = { duration: 900, easing: 'cubic-bezier(0.3, 0, 0.1, 1)' };
+    if (!was) {
+      element.animate(
+        { opacity: [0, 1], translate: ['0 1rem', '0 0'] },
+        { ...timing, delay: 35 * position, fill: 'backwards' },
+      );
+    } else if (was.top !== element.offsetTop) {
+      const zIndex = was.top > element.offsetTop ? 2 : 1;
+      element.animate({ translate: [`0 ${was.top - element.offsetTop}px`, '0 0'], zIndex: [zIndex, zIndex] }, timing);
+    }
+    if (was && row.score > was.score) {
+      element.animate({ outlineColor: ['var(--accent-fill)', 'var(--accent-fill)', 'transparent'] }, 3000);
+    }
+  }, [position, row.score]);
+
+  const started = row.solves > 0 || row.score !== 0;
+  return (
+    <li ref={item} className={started ? '' : 'unstarted'}>
+      <span className="rank-bar" style={{ inlineSize: `${(100 * Math.max(0, row.score)) / best}%` }} />
+      <span className={`stone numeric ${started && row.rank <= 3 ? `medal-${row.rank}` : 'tone-neutral'}`}>
+        {started ? format.number(row.rank) : '–'}
+      </span>
+      <bdi className="rank-name">{row.name}</bdi>
+      <span className="rank-details muted numeric">
+        {showDivision && row.division && <bdi className="rank-division">{row.division}</bdi>}
+        {row.finished_at ? (
+          <span className="row">
+            <Flag />
+            {showElapsed && row.elapsed ? format.clock(parseDuration(row.elapsed)) : t.bigScreen.finished}
+          </span>
+        ) : (
+          <span>{t.bigScreen.solves(row.solves)}</span>
+        )}
+      </span>
+      <strong className="rank-score numeric">
+        <span aria-hidden="true">{format.number(row.score)}</span>
+        <span className="visually-hidden">{t.common.points(row.score)}</span>
+      </strong>
+    </li>
+  );
+}
