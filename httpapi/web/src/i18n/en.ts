@@ -78,6 +78,7 @@ export const en = {
     empty: 'Nothing is waiting to be sent.',
     notDurable: 'This browser cannot save guesses. Keep this page open until they are sent.',
     sendNow: 'Send now',
+    rejected: 'Guesses that did not count',
     resend: 'Send again',
     discard: 'Remove',
   },
@@ -152,7 +153,7 @@ export const en = {
     none: 'No clues yet',
     noneHelp: 'They appear here as soon as they unlock.',
     kinds: {
-      text: 'Riddle',
+      text: 'Question',
       number: 'Number',
       choice: 'Quiz',
       geo: 'Check-in',

@@ -1,5 +1,6 @@
 import { X } from 'lucide-react';
 import { useId, useLayoutEffect, useRef, type ReactNode } from 'react';
+import { createPortal } from 'react-dom';
 import { t } from '../i18n';
 import { Button, IconButton } from './Button';
 import './surfaces.css';
@@ -22,7 +23,8 @@ export function Dialog({ title, full, onClose, children }: Props) {
     dialog?.showModal();
     return () => dialog?.close();
   }, []);
-  return (
+  // The portal keeps the dialog from inheriting the styles of the place that opened it.
+  return createPortal(
     <dialog
       ref={ref}
       className={full ? 'dialog full' : 'dialog'}
@@ -39,7 +41,8 @@ export function Dialog({ title, full, onClose, children }: Props) {
         </div>
         {children}
       </div>
-    </dialog>
+    </dialog>,
+    document.body,
   );
 }
 

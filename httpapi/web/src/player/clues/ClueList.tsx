@@ -9,6 +9,7 @@ import { Progress } from '../../ui/Progress';
 import { usePosition } from '../device/position';
 import { Title } from '../frame/Title';
 import { CodeBox } from '../guess/CodeBox';
+import { RejectedGuesses } from '../guess/Guesses';
 import { usePlay } from '../usePlay';
 import { ClueCards } from './ClueCard';
 import { groupByRound, isOpen, matches, placeOf, type Group } from './summary';
@@ -36,6 +37,7 @@ export function ClueList() {
         </div>
         <CodeBox />
       </div>
+      <RejectedGuesses />
       <Rounds />
     </div>
   );

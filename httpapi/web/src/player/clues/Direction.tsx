@@ -1,7 +1,9 @@
 import { LocateFixed, Map, MapPin, Navigation2 } from 'lucide-react';
+import { useState } from 'react';
 import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
 import { IconButton } from '../../ui/Button';
+import { Alert } from '../../ui/Callout';
 import { COARSE_ACCURACY_M } from '../device/locator';
 import { locator, usePosition } from '../device/position';
 import { bearing, compassPoint, distance } from '../geometry';
@@ -24,24 +26,34 @@ export function Direction({ from, to }: { from: Position; to: Place }) {
 
 /** The way to an open clue's place. */
 export function PlacePanel({ clue, place }: { clue: Clue; place: Place }) {
-  const { fix, allowed } = usePosition(true);
-  const kind = place.area ? t.position.area : t.position.marked;
+  const { fix, allowed, error } = usePosition(true);
+  // A check-in explains its own failure, so an error appears here only after a tap here.
+  const [asked, setAsked] = useState(false);
+  function ask() {
+    setAsked(true);
+    locator.allow();
+  }
   return (
-    <div className="place row">
-      <MapPin />
-      <div className="grow">
-        <strong>{fix ? <Direction from={fix} to={place} /> : kind}</strong>
-        <PositionStatus />
+    <div className="stack tight">
+      <div className="place row">
+        {!fix && <MapPin />}
+        <div className="grow">
+          <strong>
+            {fix ? <Direction from={fix} to={place} /> : place.area ? t.position.area : t.position.marked}
+          </strong>
+          {!error && <PositionStatus />}
+        </div>
+        {!allowed && <IconButton icon={LocateFixed} label={t.position.show} onClick={ask} />}
+        <Link
+          to={`map/${clue.id}`}
+          className="button secondary square"
+          aria-label={t.position.showOnMap}
+          title={t.position.showOnMap}
+        >
+          <Map />
+        </Link>
       </div>
-      {!allowed && <IconButton icon={LocateFixed} label={t.position.show} onClick={() => locator.allow()} />}
-      <Link
-        to={`map/${clue.id}`}
-        className="button secondary square"
-        aria-label={t.position.showOnMap}
-        title={t.position.showOnMap}
-      >
-        <Map />
-      </Link>
+      <Alert>{asked && error ? t.position.errors[error] : undefined}</Alert>
     </div>
   );
 }

@@ -1,7 +1,7 @@
 /** The phone's position. The receiver runs only while a visible screen needs it, because it drains the battery. */
 
 import type { Position } from '../../data';
-import { Cell } from '../../data/observable';
+import { Cell, type Observable } from '../../data/observable';
 import { t } from '../../i18n';
 import { UserError } from '../errors';
 
@@ -42,6 +42,8 @@ export class Locator {
 
   setVisible(visible: boolean): void {
     this.visible = visible;
+    // The phone may be carried anywhere before the page is shown again.
+    if (!visible) this.state.set({ allowed: this.state.get().allowed });
     this.restart();
   }
 
@@ -54,38 +56,15 @@ export class Locator {
   }
 
   /** Resolves with a fix that was measured after the call and is accurate enough. It rejects with a UserError. */
-  acquire(maxAccuracy = DEFAULT_MAX_ACCURACY_M): Promise<Position> {
+  async acquire(maxAccuracy = DEFAULT_MAX_ACCURACY_M): Promise<Position> {
     // Restarting the watch, which takes no cached fix, proves freshness. A fix's timestamp does not: it is by
     // another clock on some phones.
     this.state.set({ allowed: true });
-    return new Promise((resolve, reject) => {
-      let best: Position | undefined;
-      let timer = setTimeout(finish, ACQUIRE_TIMEOUT_MS);
-      const { state } = this;
-      const unsubscribe = state.subscribe(() => {
-        const { fix, error } = state.get();
-        if (error === 'denied' || error === 'insecure') return finish();
-        if (!fix || fix.accuracy_m > maxAccuracy) return;
-        if (!best) {
-          clearTimeout(timer);
-          timer = setTimeout(finish, SETTLE_MS);
-        }
-        if (!best || fix.accuracy_m <= best.accuracy_m) best = fix;
-        if (fix.accuracy_m <= GOOD_ACCURACY_M) finish();
-      });
-      const release = () => {
-        if (--this.users === 0) this.restart();
-      };
-      function finish() {
-        clearTimeout(timer);
-        unsubscribe();
-        if (best) resolve(best);
-        else reject(new UserError(t.position.errors[diagnose(state.get())]));
-        release();
-      }
-      this.users++;
-      this.restart();
-    });
+    const best = bestFix(this.state, maxAccuracy);
+    const running = this.users > 0;
+    const stop = this.watch();
+    if (running) this.restart();
+    return best.finally(stop);
   }
 
   private restart(): void {
@@ -109,6 +88,32 @@ export class Locator {
       { enableHighAccuracy: true, maximumAge: 0 },
     );
   }
+}
+
+/** Collects fixes until one is good, an acceptable one has settled, or the time is up. */
+function bestFix(state: Observable<LocatorState>, maxAccuracy: number): Promise<Position> {
+  return new Promise((resolve, reject) => {
+    let best: Position | undefined;
+    let timer = setTimeout(finish, ACQUIRE_TIMEOUT_MS);
+    const unsubscribe = state.subscribe(() => {
+      const { fix, error } = state.get();
+      if (error === 'denied' || error === 'insecure') return finish();
+      if (!fix && !error) best = undefined; // the page was hidden
+      if (!fix || fix.accuracy_m > maxAccuracy) return;
+      if (!best) {
+        clearTimeout(timer);
+        timer = setTimeout(finish, SETTLE_MS);
+      }
+      if (!best || fix.accuracy_m <= best.accuracy_m) best = fix;
+      if (fix.accuracy_m <= GOOD_ACCURACY_M) finish();
+    });
+    function finish() {
+      clearTimeout(timer);
+      unsubscribe();
+      if (best) resolve(best);
+      else reject(new UserError(t.position.errors[diagnose(state.get())]));
+    }
+  });
 }
 
 function diagnose({ fix, error }: LocatorState): LocatorError {

@@ -1,5 +1,5 @@
 import { Megaphone, Send, Sparkles, type LucideIcon } from 'lucide-react';
-import { useEffect, useEffectEvent, useRef, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import { format, t } from '../../i18n';
 import { describeGuess, useEntries, verdictStyle } from '../guess/entries';
 import { Link, usePath } from '../router';
@@ -23,36 +23,29 @@ export function Toasts() {
   const [toast, setToast] = useState<Toast>();
   const show = (next: Toast) => next.to !== path && setToast(next);
 
-  useAdded(
-    entries.filter((entry) => entry.status !== 'queued'),
-    (entry) => entry.key,
-    ({ clue, guess, result, status, claimedAt }) => {
-      const immediate = result && Date.parse(result.at) - Date.parse(claimedAt) < VISIBLE_MS;
-      if (immediate || result?.verdict === 'correct') return;
+  useRemoved(
+    entries.filter((entry) => entry.status === 'queued' && entry.problem).map((entry) => entry.key),
+    (key) => {
+      const entry = entries.find((entry) => entry.key === key && entry.status !== 'queued');
+      if (!entry || entry.result?.verdict === 'correct') return;
       const subject = describeGuess(
-        guess,
-        clues.find(({ id }) => id === clue),
+        entry.guess,
+        clues.find(({ id }) => id === entry.clue),
       );
-      const text = t.toast.settled(subject, verdictStyle(result?.verdict ?? status).label);
-      show({ icon: Send, text, to: clue ? `clues/${clue}` : '' });
+      const text = t.toast.settled(subject, verdictStyle(entry.result?.verdict ?? entry.status).label);
+      show({ icon: Send, text, to: entry.clue ? `clues/${entry.clue}` : '' });
     },
   );
-  useAdded(
-    timeline,
-    (event) => event.seq,
-    ({ clue, player, points, verdict, kind, type, at }) => {
-      const solved = verdict === 'correct' || (type === 'adjustment' && kind === 'solve');
-      // The screen that sent a code shows its verdict.
-      const shown = entries.some(({ guess, result }) => !guess.clue && result?.at === at) && ['', 'c'].includes(path);
-      if (!solved || shown) return;
-      show({ icon: Sparkles, text: t.toast.solved(titleOf(clue), player), to: `clues/${clue}`, points });
-    },
-  );
-  useAdded(
-    notices,
-    (notice) => notice.id,
-    () => show({ icon: Megaphone, text: t.toast.notice, to: 'messages' }),
-  );
+  useAdded(timeline.length, (index) => {
+    const { clue, player, points, verdict, kind, type } = timeline[index]!;
+    const solved = verdict === 'correct' || (type === 'adjustment' && kind === 'solve');
+    // The screen that sent a code shows its verdict. The event can arrive before the response.
+    const last = entries.at(-1);
+    const ownCode = last && !last.guess.clue && (last.status === 'queued' || last.clue === clue);
+    if (!solved || (ownCode && (path === '' || path === 'c'))) return;
+    show({ icon: Sparkles, text: t.toast.solved(titleOf(clue), player), to: `clues/${clue}`, points });
+  });
+  useAdded(notices.length, () => show({ icon: Megaphone, text: t.toast.notice, to: 'messages' }));
 
   useEffect(() => {
     const timer = setTimeout(() => setToast(undefined), VISIBLE_MS);
@@ -73,12 +66,20 @@ export function Toasts() {
   );
 }
 
-/** Calls onAdded for each item that the list did not have at the previous render. */
-function useAdded<T>(items: T[], keyOf: (item: T) => string | number, onAdded: (item: T) => void) {
-  const known = useRef<Set<string | number>>(undefined);
-  const compare = useEffectEvent(() => {
-    for (const item of items) if (known.current?.has(keyOf(item)) === false) onAdded(item);
-    known.current = new Set(items.map(keyOf));
+/** Calls onAdded with each index that a list has gained since the previous render. */
+function useAdded(length: number, onAdded: (index: number) => void) {
+  const previous = useRef(length);
+  useEffect(() => {
+    for (let index = previous.current; index < length; index++) onAdded(index);
+    previous.current = length;
   });
-  useEffect(() => compare(), [items]);
+}
+
+/** Calls onRemoved with each key that a list has lost since the previous render. */
+function useRemoved(keys: string[], onRemoved: (key: string) => void) {
+  const previous = useRef(keys);
+  useEffect(() => {
+    for (const key of previous.current) if (!keys.includes(key)) onRemoved(key);
+    previous.current = keys;
+  });
 }

@@ -45,7 +45,7 @@ export function CodeBox() {
         </Field>
         {sender.feedback}
       </Form>
-      <Verdict entry={sender.preparing ? undefined : entry} />
+      <Verdict entry={sender.preparing || entry?.status === 'rejected' ? undefined : entry} />
     </div>
   );
 }

@@ -41,6 +41,22 @@ export function Guesses({ clue }: { clue: Clue }) {
   );
 }
 
+/** The rejected guesses of all clues, so that one that was sent from a pocket does not go unnoticed. */
+export function RejectedGuesses() {
+  const rejected = useEntries().filter((entry) => entry.status === 'rejected');
+  if (rejected.length === 0) return null;
+  return (
+    <section className="card stack tight">
+      <h2>{t.outbox.rejected}</h2>
+      <ul className="plain divided">
+        {rejected.map((entry) => (
+          <UnsentRow key={entry.key} entry={entry} showClue />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
 /** A guess that is queued or was rejected. A rejected one can be sent again, so that nothing typed or photographed is lost. */
 export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolean }) {
   const game = useGame();

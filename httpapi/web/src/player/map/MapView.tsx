@@ -26,8 +26,10 @@ interface Props {
 
 /** With more open pins than this, their titles would cover each other. */
 const MAX_LABELS = 10;
-/** The view is at least this wide, in meters. */
-const MIN_EXTENT = 250;
+/** The closest view that is chosen automatically: a few hundred meters across. */
+const FIT_ZOOM = 17;
+/** A player who is farther from the places than this, in meters, is left out of the initial view. */
+const NEAR_M = 3000;
 
 export function MapView({ pins, background, position, focus }: Props) {
   const container = useRef<HTMLDivElement>(null);
@@ -100,7 +102,7 @@ export function MapView({ pins, background, position, focus }: Props) {
           <span className="map-north" aria-hidden="true">
             <Navigation2 /> {t.map.north}
           </span>
-          <div className="map-controls stack tight">
+          <div className="map-controls row">
             <IconButton icon={LocateFixed} label={t.map.locate} onClick={locate} />
             <IconButton icon={Maximize} label={t.map.fit} onClick={() => fit(map, pins, background, position)} />
             <IconButton icon={Plus} label={t.picture.zoomIn} onClick={() => map.zoomIn()} />
@@ -136,13 +138,14 @@ function PinButton(props: { clue: Clue; area: boolean; labeled: boolean; selecte
 
 /** Shows the pins, and the player unless that would shrink them to a dot. Without pins it shows the background. */
 function fit(map: L.Map, pins: Pin[], background?: Background, position?: Position) {
-  const around = (lat: number, lon: number, radius = 0) =>
-    L.latLng(lat, lon).toBounds(Math.max(2 * radius, MIN_EXTENT));
+  const around = (lat: number, lon: number, radius = 0) => L.latLng(lat, lon).toBounds(2 * radius);
   const boxes = pins.map(({ place }) => around(place.lat, place.lon, place.radius));
   const places = boxes.length > 0 ? boxes.reduce((all, box) => all.extend(box)) : boundsOf(background);
   const player = position && around(position.lat, position.lon);
-  if (places && player && places.pad(5).intersects(player)) places.extend(player);
+  if (places && player && places.getCenter().distanceTo(player.getCenter()) < NEAR_M) places.extend(player);
   const bounds = places ?? player;
-  if (bounds) map.fitBounds(bounds, { animate: false, paddingBottomRight: [32, 0] });
+  // The padding leaves room for the controls, and for the pins and their labels.
+  const padding: L.FitBoundsOptions = { paddingTopLeft: [44, 116], paddingBottomRight: [44, 40] };
+  if (bounds) map.fitBounds(bounds, { animate: false, maxZoom: FIT_ZOOM, ...padding });
   else map.fitWorld();
 }

@@ -1,6 +1,7 @@
 import { Snowflake, Trophy } from 'lucide-react';
 import { useState } from 'react';
-import { useLeaderboard, useRank, type Row } from '../../data';
+import { ScoreGraph } from '../../charts/ScoreGraph';
+import { useHistory, useLeaderboard, useRank, type Row } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
@@ -56,6 +57,7 @@ export function Leaderboard() {
       {data?.next_page_token && step < SIZES.length - 1 && (
         <Button onClick={() => setStep(step + 1)}>{t.leaderboard.more}</Button>
       )}
+      {rows.some((row) => row.solves > 0) && <Graph division={division || undefined} />}
     </div>
   );
 }
@@ -86,5 +88,17 @@ function RankRow({ row, own }: { row: Row; own: boolean }) {
         <strong>{format.number(row.score)}</strong> {t.common.pointsUnit(row.score)}
       </span>
     </li>
+  );
+}
+
+function Graph({ division }: { division?: string }) {
+  const { team } = usePlay();
+  const { data } = useHistory(division);
+  if (!data) return null;
+  return (
+    <section className="card stack">
+      <h2>{t.leaderboard.graph}</h2>
+      <ScoreGraph history={data} highlight={team.id} />
+    </section>
   );
 }
