@@ -45,7 +45,9 @@ var allowedImports = map[string]string{
 	// The game.
 	"cluster/game":          "cluster/admission cluster/engine cluster/hunt fsm/controller fsm/game fsm/partition",
 	"cluster/game/gametest": "cluster/engine fsm/controller fsm/game fsm/partition",
-	"cluster/hunt":          "cluster/yamldoc fsm/game",
+	"cluster/hunt":          "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
+	"cluster/hunt/answer":   "cluster/hunt/geo fsm/game",
+	"cluster/hunt/geo":      "",
 	"cluster/yamldoc":       "",
 	"fsm/game":              "fsm/partition",
 

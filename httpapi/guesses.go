@@ -1,7 +1,10 @@
 package httpapi
 
 import (
+	"encoding/json"
+
 	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
@@ -14,4 +17,31 @@ func restParts(found, needed uint32) *rest.Parts {
 		return nil
 	}
 	return &rest.Parts{Found: int(min(found, needed)), Needed: int(needed)}
+}
+
+// describeGuesses adds what guesses a clue takes, and those that it has accepted.
+func describeGuesses(out *rest.Clue, c *game.ClueView) {
+	if c.Pending {
+		out.State = clueState(&c.Clue, "pending")
+	}
+	for _, kind := range c.Form.Kinds {
+		out.Kinds = append(out.Kinds, kind.String())
+	}
+	out.Choices = convert(c.Form.Choices, func(c *hunt.Choice) rest.Choice { return rest.Choice(*c) })
+	out.Multiple, out.MaxAccuracyM, out.Location = c.Form.Multiple, c.Form.MaxAccuracyM, restLocation(c.Form.Location)
+	out.Parts, out.Tags, out.Meta = restParts(c.Found, c.Needed), c.Tags, json.RawMessage(c.Meta)
+	out.Accepted = convert(c.Accepted, func(g *fsmgame.Guess) rest.Guess {
+		return rest.Guess{Answer: g.Answer, Position: restPosition(g.Position), Media: g.Media, Player: g.Player}
+	})
+}
+
+func restLocation(l *hunt.VisibleLocation) *rest.Location {
+	if l == nil {
+		return nil
+	}
+	out := &rest.Location{Show: l.Show.String(), RadiusM: l.RadiusM, RequiredWithinM: l.RequiredWithinM}
+	if l.Point != nil {
+		out.Lat, out.Lon = &l.Point.Lat, &l.Point.Lon
+	}
+	return out
 }

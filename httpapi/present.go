@@ -92,14 +92,16 @@ func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
 }
 
 func restClue(c *game.ClueView) rest.Clue {
-	return rest.Clue{
-		State: clueState(&c.Clue, "open"), Kinds: []string{"text"},
-		ID: c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
+	out := rest.Clue{
+		State: clueState(&c.Clue, "open"),
+		ID:    c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
 		Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts), SolvedAt: optionalTime(c.SolvedAt),
 		UnlockedAt: optionalTime(c.UnlockedAt), ClosesAt: optionalTime(c.ClosesAt), Skip: restSkipOffer(c.Skip),
 		Files:         convert(c.Files, restFile),
 		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint), Finish: c.Finish,
 	}
+	describeGuesses(&out, c)
+	return out
 }
 
 func restHint(h *game.HintView) rest.Hint {

@@ -59,7 +59,7 @@ func (c *Catalog) load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 // CreateHunt adds a hunt to the catalog. Each partition installs it on first
 // use. Repeating the call with the same document returns created false.
 func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (h *Hunt, created bool, err error) {
-	doc, stored, err := hunt.Prepare(document, nil)
+	doc, stored, err := c.prepare(ctx, document)
 	if err != nil {
 		return nil, false, err
 	}
@@ -75,11 +75,7 @@ func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (h *Hunt, cre
 
 // PutHunt replaces a hunt's document if the hunt has version ifVersion.
 func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*Hunt, error) {
-	var previous *hunt.Document
-	if h, err := c.load(ctx, fsm.HuntRef{ID: id}); err == nil { // the controller reports a missing hunt
-		previous = h.Document
-	}
-	doc, stored, err := hunt.Prepare(document, previous)
+	doc, stored, err := c.prepare(ctx, document)
 	if err != nil {
 		return nil, err
 	}
@@ -100,6 +96,28 @@ func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, 
 		return nil, err
 	}
 	return c.publish(ctx, h)
+}
+
+// prepare completes a posted document and returns it with its stored form. It keeps the generated
+// values of the existing hunt with that id, so posting the same document again changes nothing.
+func (c *Catalog) prepare(ctx context.Context, document []byte) (*hunt.Document, []byte, error) {
+	doc, err := hunt.Parse(document)
+	if err != nil {
+		return nil, nil, err
+	}
+	var previous *hunt.Document
+	if h, err := c.load(ctx, fsm.HuntRef{ID: doc.ID}); err == nil { // a missing hunt is the controller's to report
+		previous = h.Document
+	}
+	// The incarnation is not part of the secret, so printed codes still work after a hunt is
+	// deleted and created again.
+	secret, err := c.engine.Keyring().KeyedHash(ctx, []byte("\x00hunt secret\x00"+doc.ID))
+	if err != nil {
+		return nil, nil, err
+	}
+	doc.Generate(previous, secret)
+	stored, err := doc.Stored(previous)
+	return doc, stored, err
 }
 
 // checkInstallable rejects a document that the partitions could not install,

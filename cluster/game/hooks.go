@@ -59,7 +59,7 @@ func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Co
 		return cmd, nil
 	}
 	s.Version = h.Version
-	s.Match, s.Digest, s.Reply, _ = h.matcher.Match(s.Clue, s.Answer)
+	h.matcher.Match(s)
 	if s.At == 0 {
 		err = rejectRepeat(r, s, p.Barrier)
 	}

@@ -38,6 +38,11 @@ type Submission struct {
 // Submit judges and records an answer. It is recorded once per key, however
 // often and through whichever node it is retried.
 func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
+	if in.Media != "" {
+		if err := s.CheckPicture(ctx, in.Hunt, in.Team, in.Media); err != nil {
+			return nil, err
+		}
+	}
 	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
 		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key},
 		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,

@@ -76,7 +76,7 @@ func (g *Guess) check() error {
 		return invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
 	case g.Media != "" && g.Answer != "":
 		return invalid("media", "cannot be sent together with an answer; submit them separately")
-	case len(g.Media) > fsmgame.MaxMediaID:
+	case g.Media != "" && !hunt.IsMediaID(g.Media):
 		return invalid("media", "must be the id of an upload")
 	case g.Answer == "" && g.Media == "" && g.Position == nil:
 		return invalid("answer", "is missing or empty; send an answer, a position or the media id of a photo")

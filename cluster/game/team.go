@@ -109,6 +109,9 @@ type ClueView struct {
 	Solution string // set once the hunt is closed
 	Hints    []HintView
 	Files    []hunt.File
+	Form     hunt.Form
+	Tags     []string
+	Meta     string // JSON; empty if the clue has none
 }
 
 // ClueList is what a team may see of a hunt's clues.
@@ -139,7 +142,7 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 		}
 		v := ClueView{Clue: progress, Round: d.Round, Title: d.DisplayTitle(), Prompt: d.Prompt, Points: d.Points}
 		v.Hints = hintViews(d, progress.Hints)
-		v.Files = d.Files
+		v.Files, v.Form, v.Tags, v.Meta = d.Files, d.Form(), d.Tags, d.Meta
 		v.Finish = s.hunt.Document.Clock.Enabled && d.ID == s.hunt.Document.FinishClue
 		if closed {
 			v.Solution = d.Solution

@@ -8,8 +8,9 @@
 // A valid document compiles into two disjoint parts:
 //
 //	Document ── Rules ──> game.Rules   replicated: points, unlocks, limits; no text
-//	         └─ NewMatcher ──> Matcher      on the leader: answers, nudges, replies
+//	         └─ NewMatcher ──> Matcher      on the leader: answers, nudges, replies, locations
 //
-// Matching needs Unicode tables, which change between Go releases. It therefore runs before a
-// submission is proposed, and the command carries its outcome.
+// Package answer has the kinds of answer. Matching needs floating point, and Unicode tables that
+// change between Go releases. It therefore runs before a submission is proposed, and the
+// command carries its outcome.
 package hunt

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
@@ -53,8 +54,8 @@ type Document struct {
 	Rounds           []Round
 	Clues            []Clue
 
-	Normalize Normalization // default for answers and nudges
-	Attempts  Attempts      // default for clues
+	Normalize answer.Normalization // default for answers and nudges
+	Attempts  Attempts             // default for clues
 
 	explicitRanking bool // the document sets a ranking, so no default replaces it
 
@@ -84,23 +85,20 @@ type Clue struct {
 	Prompt   string // Markdown
 	Solution string // Markdown, shown once the hunt is closed
 	Points   int64
-	Answers  []Answer // accepted
-	Nudges   []Answer // near misses, which return their reply and cost no attempt
+	Answers  []answer.Answer // accepted
+	Nudges   []answer.Answer // near misses, which return their reply and cost no attempt
 	Unlock   Condition
 	Hints    []Hint
 	Files    []File
 	Attempts Attempts
 	ClosesAt fsm.Time       // zero: never
 	Skip     *game.SkipRule // nil: the clue cannot be skipped
-}
 
-// Answer is an accepted answer or a nudge.
-type Answer struct {
-	Value     string
-	Normalize Normalization // effective setting: explicit, or the hunt's default for Value
-	Reply     string        // shown to the submitting team; at most game.MaxReply bytes
-
-	explicit bool // the document sets Normalize, which is kept even if it equals the default
+	Require  int       // how many parts solve the clue: 0 for any answer, RequireAll, or at least 2
+	Choices  []Choice  // of its answers of kind choice
+	Location *Location // nil: none
+	Tags     []string
+	Meta     string // JSON for the organizer's own apps, visible to teams; empty: none
 }
 
 // Hint is help that a team can buy. Hints are taken in any order.

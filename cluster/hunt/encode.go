@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
@@ -34,11 +35,11 @@ func (d *Document) JSON() []byte {
 			w.raw("after_end", `"unranked"`)
 		}
 		if d.explicitRanking || !slices.Equal(d.Ranking, defaultRanking) {
-			elements(&w, "ranking", d.Ranking, func(s *string) { w.quote(*s) })
+			w.texts("ranking", d.Ranking)
 		}
 		w.text("finish_clue", string(d.FinishClue), "")
 		w.clock(&d.Clock)
-		w.text("normalize", d.Normalize.String(), Loose.String())
+		w.text("normalize", d.Normalize.String(), answer.Loose.String())
 		w.attempts(&d.Attempts)
 		w.background(d.Map)
 		elements(&w, "rounds", d.Rounds, w.round)
@@ -50,7 +51,7 @@ func (d *Document) JSON() []byte {
 // writer appends JSON. It looks at the last byte written to decide whether a field needs a comma.
 type writer struct {
 	b         []byte
-	normalize Normalization // the hunt's default
+	normalize answer.Normalization // the hunt's default
 }
 
 func (w *writer) round(r *Round) {
@@ -74,6 +75,9 @@ func (w *writer) clue(c *Clue) {
 		w.text("prompt", c.Prompt, "")
 		w.text("solution", c.Solution, "")
 		w.number("points", c.Points)
+		w.location(c.Location)
+		elements(w, "choices", c.Choices, w.option)
+		w.require(c.Require)
 		elements(w, "answers", c.Answers, w.answer)
 		elements(w, "nudges", c.Nudges, w.answer)
 		w.unlock(&c.Unlock)
@@ -82,21 +86,10 @@ func (w *writer) clue(c *Clue) {
 		w.attempts(&c.Attempts)
 		w.time("closes_at", c.ClosesAt)
 		w.skip(c.Skip)
-	})
-}
-
-func (w *writer) answer(a *Answer) {
-	explicit := a.explicit || a.Normalize != w.normalize.defaultFor(a.Value)
-	if !explicit && a.Reply == "" {
-		w.quote(a.Value)
-		return
-	}
-	w.object(func() {
-		w.text("value", a.Value, "")
-		if explicit {
-			w.text("normalize", a.Normalize.String(), "")
+		w.texts("tags", c.Tags)
+		if c.Meta != "" {
+			w.raw("meta", c.Meta)
 		}
-		w.text("reply", a.Reply, "")
 	})
 }
 

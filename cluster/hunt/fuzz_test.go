@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
@@ -68,31 +68,18 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 	if err := rules.Validate(); err != nil {
 		t.Fatalf("the rules of %s: %v", canonical, err)
 	}
-	m := NewMatcher(d)
+	NewMatcher(d) // must not panic
+	d.Warnings()
 	for _, clue := range d.Clues {
 		for _, a := range clue.Answers {
-			if match, _, _, ok := m.Match(clue.ID, a.Value); !ok || match != game.Correct {
+			g, ok := a.Example()
+			if ok && answer.NewMatcher(d.Guessable(&clue)).Match(g).Match != game.Correct {
 				t.Fatalf("clue %s does not accept its answer %q", clue.ID, a.Value)
 			}
 		}
 	}
-}
-
-func FuzzNormalize(f *testing.F) {
-	for _, s := range []string{"", "Straße", "İ", "\u0345", "e\u0301\u0327", "등대", "\xff", "Ꭰꭰ", "ﷺ"} {
-		f.Add(s)
+	d.Generate(again, []byte("secret"))
+	if _, err := Parse(d.JSON()); err != nil {
+		t.Fatalf("with generated values, %s: %v", d.JSON(), err)
 	}
-	f.Fuzz(func(t *testing.T, s string) {
-		for n := range normalizationEnd {
-			n.Apply(s) // must not panic on any input
-			s = strings.ToValidUTF8(s, "")
-			if !utf8.ValidString(n.Apply(s)) {
-				t.Fatalf("%v of %+q is not valid UTF-8", n, s)
-			}
-			// The other forms drop spaces, which may turn a sign into a hyphen or join two runs of marks.
-			if form := n.Apply(s); n.strictness() >= Trim.strictness() && n.Apply(form) != form {
-				t.Fatalf("%v of %+q is %+q, and of that %+q", n, s, form, n.Apply(form))
-			}
-		}
-	})
 }

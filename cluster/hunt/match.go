@@ -1,105 +1,120 @@
 package hunt
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
-	"strings"
+	"fmt"
+	"math"
 
+	"cairn/cluster/hunt/answer"
+	"cairn/cluster/hunt/geo"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
 
 // Matcher matches guesses against the answers of one version of a hunt. It is immutable and safe
 // for concurrent use.
-type Matcher struct{ clues map[fsm.ClueID]*clueMatcher }
+type Matcher struct {
+	hunt  fsm.HuntID
+	clues map[fsm.ClueID]*clueMatcher
+	codes map[string]fsm.ClueID // by answer.CodeKey
+}
+
+type clueMatcher struct {
+	answers      *answer.Matcher
+	parts        []uint32 // by answer; nil if any answer solves the clue
+	location     *Location
+	maxAccuracyM float64
+}
 
 // NewMatcher prepares the answers of a valid document for lookup.
 func NewMatcher(d *Document) *Matcher {
-	m := &Matcher{clues: make(map[fsm.ClueID]*clueMatcher, len(d.Clues))}
+	m := &Matcher{hunt: d.ID, clues: make(map[fsm.ClueID]*clueMatcher, len(d.Clues)), codes: map[string]fsm.ClueID{}}
 	for i := range d.Clues {
-		m.clues[d.Clues[i].ID] = newClueMatcher(d.Clues[i].Answers, d.Clues[i].Nudges)
+		c := &d.Clues[i]
+		cm := &clueMatcher{answers: answer.NewMatcher(d.Guessable(c)), location: c.Location, maxAccuracyM: c.maxAccuracyM()}
+		if parts, _ := c.parts(); parts != nil {
+			cm.parts = make([]uint32, len(c.Answers))
+			for _, p := range parts {
+				for _, j := range p.Answers {
+					cm.parts[j] = p.ID
+				}
+			}
+		}
+		for _, a := range c.codes() {
+			if a.Value != "" {
+				m.codes[answer.CodeKey(a.Value)] = c.ID
+			}
+		}
+		m.clues[c.ID] = cm
 	}
 	return m
 }
 
-// Match matches an answer that passed CheckAnswer; ok is false if the hunt has no such clue.
-// Answers take precedence over nudges, and earlier entries over later ones. reply belongs to the
-// entry that matched.
+// Match sets the fields of s that are the leader's to set, except for the version. The answer must
+// be empty or have passed CheckAnswer.
 //
-// Wrong guesses with equal digests are duplicates. The digest is the first 8 bytes (big-endian) of
-// the SHA-256 of the guess, normalized like the clue's most lenient answer, or only trimmed if
-// that leaves nothing. A correct guess may share the digest of a wrong one ("Fe" and "fe"), so the
-// match takes precedence over the digest.
-//
-// Correct and wrong guesses of the same length take the same work: one lookup per normalization
-// that the clue uses, and one hash.
-func (m *Matcher) Match(clue fsm.ClueID, answer string) (match game.Match, digest uint64, reply string, ok bool) {
-	c := m.clues[clue]
+// Match does not know which clues the team has unlocked. A guess that cannot be judged is therefore
+// not an error but an outcome, which the state machine reports only for an unlocked clue. A guess
+// for a clue that does not exist is Wrong.
+func (m *Matcher) Match(s *game.Submit) {
+	s.Match, s.Digest, s.Reply, s.Target, s.Part, s.Distance = game.Wrong, 0, "", "", 0, 0
+	if s.Clue != "" {
+		m.clues[s.Clue].match(s)
+		return
+	}
+	key, digest, err := answer.ReadCode(string(m.hunt), s.Answer)
+	switch {
+	case len(m.codes) == 0:
+		s.Match, s.Reply = game.Malformed, "clue: is missing; only a code identifies its clue, and this hunt has none"
+	case err != nil:
+		s.Match, s.Reply = game.Malformed, err.Error()
+	default:
+		s.Target = m.codes[key]
+		m.clues[s.Target].match(s)
+		s.Digest = digest // the same for a locked clue as for none
+	}
+}
+
+// match does nothing if c is nil.
+func (c *clueMatcher) match(s *game.Submit) {
 	if c == nil {
-		return game.Wrong, 0, "", false
+		return
 	}
-	match, reply, digest = c.match(answer)
-	return match, digest, reply, true
-}
-
-// clueMatcher holds the accepted answers and nudges of one clue, by normal form.
-type clueMatcher struct {
-	digestBy Normalization
-	known    [looseList + 1]map[string]known // nil where the clue does not use it
-}
-
-// known is the answer or nudge that a normal form maps to.
-type known struct {
-	rank  int // answers first, then nudges, each in the document's order
-	match game.Match
-	reply string
-}
-
-func newClueMatcher(answers, nudges []Answer) *clueMatcher {
-	c := &clueMatcher{}
-	for i, a := range answers {
-		if i == 0 || a.Normalize.strictness() < c.digestBy.strictness() {
-			c.digestBy = a.Normalize
-		}
-		c.add(a, known{i, game.Correct, a.Reply})
+	g := answer.Guess{Text: s.Answer, Media: s.Media}
+	if p := s.Position; p.Valid {
+		g.Located, g.AccuracyM = true, float64(p.Accuracy)/1000
+		g.Position = geo.Point{Lat: float64(p.Lat) / game.Degree, Lon: float64(p.Lon) / game.Degree}
 	}
-	for i, a := range nudges {
-		c.add(a, known{len(answers) + i, game.Nudged, a.Reply})
+	if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
+		return
 	}
-	return c
-}
-
-func (c *clueMatcher) add(a Answer, k known) {
-	c.index(a.Normalize, string(a.Normalize.appendKey(nil, a.Value)), k)
-	if a.Normalize == Loose {
-		if form := looseList.Apply(a.Value); strings.Contains(form, " ") {
-			c.index(looseList, form, k)
-		}
+	r := c.answers.Match(g)
+	s.Match, s.Digest, s.Reply = r.Match, r.Digest, r.Reply
+	if r.Match == game.Correct && c.parts != nil {
+		s.Part = c.parts[r.Index]
+	}
+	// Three distances to a hidden point would locate it, so only a visible pin is measured.
+	if l := c.location; r.Match == game.Wrong && g.IsCheckIn() && l != nil && l.Show == ShowExact {
+		s.Distance = uint64(math.Round(1000 * geo.Distance(*l.Point, g.Position)))
 	}
 }
 
-// index keeps the first of equal keys.
-func (c *clueMatcher) index(n Normalization, key string, k known) {
-	if c.known[n] == nil {
-		c.known[n] = map[string]known{}
+// checkPresence enforces required_within_m. It returns Wrong if matching may proceed.
+func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
+	l := c.location
+	if l == nil || l.RequiredWithinM == 0 {
+		return game.Wrong, ""
 	}
-	if _, taken := c.known[n][key]; !taken {
-		c.known[n][key] = k
+	if !g.Located {
+		return game.NotThere, fmt.Sprintf("this clue takes guesses only within %g m of its place; send your position with the guess", l.RequiredWithinM)
 	}
-}
-
-func (c *clueMatcher) match(answer string) (match game.Match, reply string, digest uint64) {
-	var buf [256]byte // most answers are matched without an allocation
-	best := known{rank: -1, match: game.Wrong}
-	for n, table := range c.known {
-		if table == nil {
-			continue
-		}
-		k, ok := table[string(Normalization(n).appendKey(buf[:0], answer))]
-		if ok && (best.rank < 0 || k.rank < best.rank) {
-			best = k
-		}
+	if err := answer.CheckAccuracy(g.AccuracyM, c.maxAccuracyM); err != nil {
+		return game.PoorFix, err.Error()
 	}
-	sum := sha256.Sum256(c.digestBy.appendKey(buf[:0], answer))
-	return best.match, best.reply, binary.BigEndian.Uint64(sum[:])
+	switch d := geo.Distance(*l.Point, g.Position); {
+	case d <= l.RequiredWithinM:
+		return game.Wrong, ""
+	case l.Show == ShowExact:
+		return game.NotThere, fmt.Sprintf("you are %.0f m from this clue's place; go within %g m of it and try again", math.Ceil(d), l.RequiredWithinM)
+	}
+	return game.NotThere, fmt.Sprintf("you are not at this clue's place; go within %g m of it and try again", l.RequiredWithinM)
 }

@@ -1,20 +1,17 @@
 package hunt
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
-
-	"pgregory.net/rapid"
 )
 
 const riddles = `{"id":"h","clues":[
@@ -24,6 +21,12 @@ const riddles = `{"id":"h","clues":[
 	{"id":"anchor", "answers":[{"value":"⚓","normalize":"trim"}, "anchor"]},
 	{"id":"probe", "answers":[{"value":"voyager","normalize":"letters"}, "probe 2"]},
 	{"id":"number", "answers":["1984"], "nudges":[{"value":"year","normalize":"letters"}]}]}`
+
+func matchText(m *Matcher, clue fsm.ClueID, text string) game.Submit {
+	s := game.Submit{Clue: clue, Answer: text}
+	m.Match(&s)
+	return s
+}
 
 func TestMatch(t *testing.T) {
 	m := NewMatcher(mustParse(t, riddles))
@@ -47,12 +50,13 @@ func TestMatch(t *testing.T) {
 		{"number", "the 8th year", game.Wrong, ""},
 		{"number", "year 7", game.Nudged, ""},
 	} {
-		got, _, reply, ok := m.Match(fsm.ClueID(tt.clue), tt.answer)
-		if !ok || got != tt.want || reply != tt.reply {
-			t.Errorf("%s %q: got %v %q %v, want %v %q", tt.clue, tt.answer, got, reply, ok, tt.want, tt.reply)
+		s := matchText(m, fsm.ClueID(tt.clue), tt.answer)
+		got, reply := s.Match, s.Reply
+		if got != tt.want || reply != tt.reply {
+			t.Errorf("%s %q: got %v %q, want %v %q", tt.clue, tt.answer, got, reply, tt.want, tt.reply)
 		}
 	}
-	if _, _, _, ok := m.Match("nowhere", "x"); ok {
+	if matchText(m, "nowhere", "x").Match != game.Wrong {
 		t.Error("a clue that does not exist was matched")
 	}
 }
@@ -61,8 +65,7 @@ func TestMatch(t *testing.T) {
 func TestDigest(t *testing.T) {
 	m := NewMatcher(mustParse(t, riddles))
 	digest := func(clue, answer string) uint64 {
-		_, d, _, _ := m.Match(fsm.ClueID(clue), answer)
-		return d
+		return matchText(m, fsm.ClueID(clue), answer).Digest
 	}
 	sum := sha256.Sum256([]byte("wrong1"))
 	if got, want := digest("number", "Wrong 1?"), binary.BigEndian.Uint64(sum[:]); got != want {
@@ -81,56 +84,15 @@ func TestDigest(t *testing.T) {
 		{"number", "year 1", "year 2", false}, // a nudge's normalization does not affect the digest
 		{"anchor", "Creme", "creme", true},    // the most lenient answer decides
 		{"mixed", "tin", "Tin ", true},
-		{"mixed", "bar!", "Bar!", true}, // although the second is correct
-		{"probe", "probe 1", "probe 3", true},
+		{"mixed", "bar!", "Bar!", true},        // although the second is correct
+		{"probe", "probe 1", "probe 3", false}, // letters would make every number a free guess
+		{"probe", "probe-x", "probe x!", true},
 		{"probe", "1", "3", false},
 	} {
 		if same := digest(tt.clue, tt.a) == digest(tt.clue, tt.b); same != tt.same {
 			t.Errorf("%s: %q and %q have the same digest: %v, want %v", tt.clue, tt.a, tt.b, same, tt.same)
 		}
 	}
-}
-
-// shortText generates strings that often differ only in what a normalization ignores.
-func shortText(least int) *rapid.Generator[string] {
-	return rapid.StringOfN(rapid.SampledFrom([]rune("aAbBéß1 !")), least, 3, -1)
-}
-
-// anyAnswer generates an answer with any normalization.
-var anyAnswer = rapid.Custom(func(t *rapid.T) Answer {
-	return Answer{
-		Value:     shortText(0).Draw(t, "value"),
-		Normalize: Normalization(rapid.IntRange(0, int(normalizationEnd)-1).Draw(t, "normalize")),
-		Reply:     rapid.StringN(0, 2, -1).Draw(t, "reply"),
-	}
-})
-
-// equalUnder is the definition of matching, without the index and without looseList.
-func equalUnder(n Normalization, a, b string) bool {
-	return cmp.Or(n.Apply(a), Trim.Apply(a)) == cmp.Or(n.Apply(b), Trim.Apply(b))
-}
-
-// TestDuplicates checks that two guesses share a digest exactly when they are equal under the most
-// lenient answer's normalization.
-func TestDuplicates(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		answers := rapid.SliceOfN(anyAnswer, 1, 5).Draw(t, "answers")
-		order := []Normalization{Letters, Alnum, Loose, Case, Trim, Exact}
-		n := order[slices.IndexFunc(order, func(n Normalization) bool {
-			return slices.ContainsFunc(answers, func(a Answer) bool { return a.Normalize == n })
-		})]
-		c := newClueMatcher(answers, rapid.SliceOfN(anyAnswer, 0, 2).Draw(t, "nudges"))
-		guesses := rapid.SliceOfN(shortText(1), 20, 20).Draw(t, "guesses")
-		for _, a := range guesses {
-			for _, b := range guesses {
-				_, _, digestA := c.match(a)
-				_, _, digestB := c.match(b)
-				if same := digestA == digestB; same != equalUnder(n, a, b) {
-					t.Fatalf("%q and %q under %v: equal digests: %v", a, b, n, same)
-				}
-			}
-		}
-	})
 }
 
 // TestVerdicts matches a table of guesses against answers with the default normalization.
@@ -161,7 +123,7 @@ func checkVerdicts(t *testing.T, path string) {
 			t.Fatalf("cannot read the row %s", line)
 		}
 		m := NewMatcher(mustParse(t, `{"id":"h","clues":[{"id":"a","answers":[`+row[0]+`]}]}`))
-		match, _, _, _ := m.Match("a", guess)
+		match := matchText(m, "a", guess).Match
 		if got := map[game.Match]string{game.Correct: "correct", game.Wrong: "incorrect"}[match]; got != row[2] {
 			t.Errorf("answer %s, guess %s: got %s, want %s", row[0], row[1], got, row[2])
 		}
@@ -176,19 +138,19 @@ func checkVerdicts(t *testing.T, path string) {
 func TestDefaultNormalization(t *testing.T) {
 	for _, tt := range []struct {
 		hunt, answer string
-		want         Normalization
+		want         answer.Normalization
 	}{
-		{``, `"iron"`, Loose},
-		{``, `"flag{x}"`, Trim},
-		{``, `{"value":" Pico_CTF-2{a b} ","reply":"r"}`, Trim},
-		{``, `"{x}"`, Loose},
-		{``, `"the set {1, 2}"`, Loose},
-		{``, `{"value":"flag{x}","normalize":"loose"}`, Loose},
-		{`,"normalize":"letters"`, `"iron"`, Letters},
-		{`,"normalize":"letters"`, `{"value":"iron","normalize":"loose"}`, Loose},
-		{`,"normalize":"alnum"`, `"flag{x}"`, Trim},
-		{`,"normalize":"case"`, `"flag{x}"`, Case},
-		{`,"normalize":"exact"`, `"flag{x}"`, Exact},
+		{``, `"iron"`, answer.Loose},
+		{``, `"flag{x}"`, answer.Trim},
+		{``, `{"value":" Pico_CTF-2{a b} ","reply":"r"}`, answer.Trim},
+		{``, `"{x}"`, answer.Loose},
+		{``, `"the set {1, 2}"`, answer.Loose},
+		{``, `{"value":"flag{x}","normalize":"loose"}`, answer.Loose},
+		{`,"normalize":"letters"`, `"iron"`, answer.Letters},
+		{`,"normalize":"letters"`, `{"value":"iron","normalize":"loose"}`, answer.Loose},
+		{`,"normalize":"alnum"`, `"flag{x}"`, answer.Trim},
+		{`,"normalize":"case"`, `"flag{x}"`, answer.Case},
+		{`,"normalize":"exact"`, `"flag{x}"`, answer.Exact},
 	} {
 		posted := mustParse(t, `{"id":"h","clues":[{"id":"a","answers":[`+tt.answer+`]},{"id":"b","answers":["z"],"nudges":[`+tt.answer+`]}]`+tt.hunt+`}`)
 		for _, d := range []*Document{posted, mustParse(t, string(posted.JSON()))} {
@@ -204,32 +166,6 @@ func TestDefaultNormalization(t *testing.T) {
 	}
 }
 
-// TestMatchAgainstModel compares the indexed lookup with a linear search.
-func TestMatchAgainstModel(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		answers := rapid.SliceOfN(anyAnswer, 0, 5).Draw(t, "answers")
-		nudges := rapid.SliceOfN(anyAnswer, 0, 5).Draw(t, "nudges")
-		given := shortText(1).Draw(t, "given")
-
-		fits := func(a Answer) bool { return equalUnder(a.Normalize, a.Value, given) }
-		want, wantReply := game.Wrong, ""
-		for i := len(nudges) - 1; i >= 0; i-- {
-			if fits(nudges[i]) {
-				want, wantReply = game.Nudged, nudges[i].Reply
-			}
-		}
-		for i := len(answers) - 1; i >= 0; i-- {
-			if fits(answers[i]) {
-				want, wantReply = game.Correct, answers[i].Reply
-			}
-		}
-		got, reply, _ := newClueMatcher(answers, nudges).match(given)
-		if got != want || reply != wantReply {
-			t.Fatalf("%q: got %v %q, want %v %q", given, got, reply, want, wantReply)
-		}
-	})
-}
-
 // TestMatcherIsShared is for the race detector.
 func TestMatcherIsShared(t *testing.T) {
 	m := NewMatcher(mustParse(t, riddles))
@@ -238,7 +174,7 @@ func TestMatcherIsShared(t *testing.T) {
 		all.Go(func() {
 			for range 200 {
 				for _, answer := range []string{"foo", "Straße ﬁ 등대", "x"} {
-					if match, _, _, _ := m.Match("mixed", answer); (match == game.Correct) != (answer == "foo") {
+					if match := matchText(m, "mixed", answer).Match; (match == game.Correct) != (answer == "foo") {
 						t.Errorf("%q: got %v", answer, match)
 					}
 				}
@@ -251,7 +187,7 @@ func TestMatcherIsShared(t *testing.T) {
 // TestMatchAllocates checks that the common case does not allocate.
 func TestMatchAllocates(t *testing.T) {
 	m := NewMatcher(mustParse(t, riddles))
-	if n := testing.AllocsPerRun(100, func() { m.Match("mixed", "A fairly long wrong answer, 42") }); n != 0 {
+	if n := testing.AllocsPerRun(100, func() { matchText(m, "mixed", "A fairly long wrong answer, 42") }); n != 0 {
 		t.Errorf("%v allocations to match an ASCII answer", n)
 	}
 }
@@ -268,7 +204,7 @@ func BenchmarkMatch(b *testing.B) {
 		b.Run(bb.name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				m.Match(fsm.ClueID(bb.clue), bb.answer)
+				matchText(m, fsm.ClueID(bb.clue), bb.answer)
 			}
 		})
 	}

@@ -12,20 +12,25 @@ import (
 // get points later.
 var rankingWithoutPoints = []string{"points", "last_score", "solves", "last_solve"}
 
-// Prepare parses a posted document and returns it together with its stored form. In addition to
-// the checks of Parse, it rejects a document whose rules are too large to install or whose stored
-// form would not parse. Any default that it chooses is written into the stored form, so all
-// readers see the same hunt.
-//
-// before is the document being replaced, or nil. A hunt that started without points keeps its
-// ranking when a clue gains points; otherwise all teams that have not solved that clue would tie.
+// Prepare parses a posted document and returns it together with its stored form; see Stored.
 func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 	d, err := Parse(posted)
 	if err != nil {
 		return nil, nil, err
 	}
+	stored, err := d.Stored(before)
+	return d, stored, err
+}
+
+// Stored returns the form in which a valid document is stored. It rejects a document whose rules
+// are too large to install or whose stored form would not parse. Any default that it chooses is
+// written into d and the stored form, so all readers see the same hunt.
+//
+// before is the document being replaced, or nil. A hunt that started without points keeps its
+// ranking when a clue gains points; otherwise all teams that have not solved that clue would tie.
+func (d *Document) Stored(before *Document) ([]byte, error) {
 	if err := d.requireUploaded(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 })
 	startedWithoutPoints := before != nil && slices.Equal(before.Ranking, rankingWithoutPoints)
@@ -33,11 +38,11 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 		d.Ranking = rankingWithoutPoints
 	}
 	if _, err := d.Rules(game.Open); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	stored := d.JSON()
 	if _, err := Parse(stored); err != nil { // it may be longer than what was posted
-		return nil, nil, fmt.Errorf("after conversion to the stored form: %w", err)
+		return nil, fmt.Errorf("after conversion to the stored form: %w", err)
 	}
-	return d, stored, nil
+	return stored, nil
 }

@@ -91,7 +91,7 @@ func TestStoredBeforeATableChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, answer := range []string{"hawaii", "Hawaiʻi"} {
-		if match, _, _, _ := NewMatcher(d).Match("a", answer); match != game.Correct {
+		if match := matchText(NewMatcher(d), "a", answer).Match; match != game.Correct {
 			t.Errorf("%s is judged %v", answer, match)
 		}
 	}

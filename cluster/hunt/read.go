@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
@@ -54,7 +55,7 @@ func (r *reader) document(n *node) *Document {
 		"after_end":         r.choice(&d.UnrankedAfterEnd, "reject", "unranked"),
 		"freeze_at":         nil,
 		"reveal":            nil,
-		"ranking":           r.ranking(&d.Ranking),
+		"ranking":           texts(r, &d.Ranking),
 		"finish_clue":       text(r, &d.FinishClue),
 		"clock":             r.clock(&d.Clock),
 		"normalize":         r.normalization(&d.Normalize),
@@ -66,14 +67,15 @@ func (r *reader) document(n *node) *Document {
 	for i := range d.Clues {
 		d.applyDefaults(d.Clues[i].Answers)
 		d.applyDefaults(d.Clues[i].Nudges)
+		d.Clues[i].defaultLocation()
 	}
 	return d
 }
 
-func (d *Document) applyDefaults(answers []Answer) {
+func (d *Document) applyDefaults(answers []answer.Answer) {
 	for i := range answers {
-		if a := &answers[i]; !a.explicit {
-			a.Normalize = d.Normalize.defaultFor(a.Value)
+		if a := &answers[i]; a.Kind == answer.Text && !a.Explicit {
+			a.Normalize = d.Normalize.DefaultFor(a.Value)
 		}
 	}
 }
@@ -108,35 +110,12 @@ func (r *reader) clue(to *Clue, n *node, path string) {
 		"attempts":  r.attempts(&to.Attempts),
 		"closes_at": r.time(&to.ClosesAt),
 		"skip":      r.skip(&to.Skip),
+		"require":   r.require(&to.Require),
+		"choices":   list(r, &to.Choices, r.option),
+		"location":  r.location(&to.Location),
+		"tags":      texts(r, &to.Tags),
+		"meta":      r.meta(&to.Meta),
 	})
-}
-
-// answer reads a string or {"kind","value","normalize","reply"}. Reserved kinds are reported as
-// unsupported before their fields are examined.
-func (r *reader) answer(to *Answer, n *node, path string) {
-	if n.kind == textNode {
-		to.Value = n.text
-		return
-	}
-	if kind := n.child("kind"); kind != nil && slices.Contains([]string{"regex", "number", "geo", "secret"}, kind.text) {
-		r.problem(kind, path, "answers of kind %s are %s", kind.text, notYet)
-		return
-	}
-	if n.kind != objectNode {
-		r.problem(n, path, "is %v; it must be a quoted string or an object with a value", n.kind)
-		return
-	}
-	to.explicit = n.child("normalize") != nil
-	kind := "text"
-	r.object(n, path, map[string]field{
-		"kind":      text(r, &kind),
-		"value":     text(r, &to.Value),
-		"normalize": r.normalization(&to.Normalize),
-		"reply":     text(r, &to.Reply),
-	})
-	if kind != "text" {
-		r.problem(n, under(path, "kind"), "is %s; the only supported kind is text", quote(kind))
-	}
 }
 
 func (r *reader) hint(to *Hint, n *node, path string) {
@@ -291,19 +270,16 @@ func (r *reader) time(to *fsm.Time) field {
 	}
 }
 
-func (r *reader) normalization(to *Normalization) field {
+func (r *reader) normalization(to *answer.Normalization) field {
 	return func(n *node, path string) {
-		v, ok := parseNormalization(n.text)
-		if !ok || n.kind != textNode {
-			r.problem(n, path, "must be one of %s", strings.Join(normalizations[:], ", "))
+		names := answer.NormalizationNames()
+		i := slices.Index(names, n.text)
+		if i < 0 || n.kind != textNode {
+			r.problem(n, path, "must be one of %s", strings.Join(names, ", "))
 			return
 		}
-		*to = v
+		*to = answer.Normalization(i)
 	}
-}
-
-func (r *reader) ranking(to *[]string) field {
-	return list(r, to, func(to *string, n *node, path string) { text(r, to)(n, path) })
 }
 
 // notYet describes a feature that the format reserves but does not implement.

@@ -23,6 +23,7 @@ func (d *Document) Rules(state game.State) (*game.Rules, error) {
 		Clock:        d.Clock,
 		Clues:        make([]game.ClueRule, len(d.Clues)),
 	}
+	_, rules.CodeCooldown = Attempts{}.compile(d.Attempts)
 	for _, word := range d.Ranking {
 		rules.Ranking = append(rules.Ranking, game.Criterion(slices.Index(criteria[:], word)))
 	}
@@ -75,6 +76,7 @@ func (c *compiler) clue(clue *Clue, defaults Attempts) game.ClueRule {
 		unlock = game.Cond{Op: game.All, Of: []game.Cond{round, unlock}}
 	}
 	rule := game.ClueRule{ID: clue.ID, Round: clue.Round, Points: clue.Points, Unlock: unlock, Closes: clue.ClosesAt, Skip: clue.Skip}
+	rule.Parts = clue.partsRule()
 	rule.Limit, rule.Cooldown = clue.Attempts.compile(defaults)
 	for _, h := range clue.Hints {
 		rule.Hints = append(rule.Hints, game.HintRule{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, After: h.After})

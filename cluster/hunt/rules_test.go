@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
 
@@ -96,7 +97,7 @@ func TestRulesTooLarge(t *testing.T) {
 	d := newDocument()
 	d.ID = "large"
 	for i := range MaxClues {
-		clue := Clue{ID: clueID(i), Answers: []Answer{{Value: "x"}}}
+		clue := Clue{ID: clueID(i), Answers: []answer.Answer{{Value: "x"}}}
 		if i >= 200 {
 			clue.Unlock.Op = game.Any
 			for _, j := range random.Perm(i)[:110] {
@@ -125,7 +126,7 @@ func TestLargestUsualHunt(t *testing.T) {
 		}
 		d.Rounds = append(d.Rounds, round)
 		for i := range 50 {
-			d.Clues = append(d.Clues, Clue{ID: clueID(50*r + i), Round: round.ID, Answers: []Answer{{Value: "x"}}})
+			d.Clues = append(d.Clues, Clue{ID: clueID(50*r + i), Round: round.ID, Answers: []answer.Answer{{Value: "x"}}})
 		}
 	}
 	if problems := d.Validate(); len(problems) > 0 {

@@ -6,6 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 )
 
@@ -13,14 +14,14 @@ import (
 // documents and chats.
 const pasted = "\t\n\r"
 
-// CheckAnswer returns Invalid unless answer is 1 to 1,000 characters of valid UTF-8 and contains
+// CheckAnswer returns Invalid unless guess is 1 to 1,000 characters of valid UTF-8 and contains
 // more than white space and invisible characters. Tabs and line breaks are allowed. Other control
 // characters are not, because they are invisible in the history and terminals interpret them.
-func CheckAnswer(answer string) error {
-	if answer != "" && trim(answer) == "" {
+func CheckAnswer(guess string) error {
+	if guess != "" && answer.Blank(guess) {
 		return invalid("the answer", "is blank")
 	}
-	return invalid("the answer", lineProblem(answer, 1, MaxAnswerChars, pasted))
+	return invalid("the answer", lineProblem(guess, 1, MaxAnswerChars, pasted))
 }
 
 // CheckName returns Invalid unless name is 1 to 200 characters of valid UTF-8 without control

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
 
@@ -30,7 +31,7 @@ func drawDocument(t *rapid.T, reachable bool) *Document {
 		if reachable {
 			to = i
 		}
-		clue := Clue{ID: clueID(i), Answers: []Answer{{Value: "x"}}, Unlock: drawCondition(t, to, n, 0)}
+		clue := Clue{ID: clueID(i), Answers: []answer.Answer{{Value: "x"}}, Unlock: drawCondition(t, to, n, 0)}
 		if rapid.Bool().Draw(t, "in round") || !reachable {
 			clue.Round = d.Rounds[i/3].ID
 		}
@@ -154,7 +155,7 @@ func TestLongChain(t *testing.T) {
 	d.ID = "chain"
 	for i := range MaxClues {
 		d.Clues = append(d.Clues, Clue{
-			ID: clueID(i), Answers: []Answer{{Value: "x"}},
+			ID: clueID(i), Answers: []answer.Answer{{Value: "x"}},
 			Unlock: Condition{Op: game.Solved, Clue: clueID((i + 1) % MaxClues)},
 		})
 	}

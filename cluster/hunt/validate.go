@@ -17,7 +17,10 @@ func (d *Document) Validate() Problems { return d.validate(false) }
 // validate implements Validate. If accepted is set, it skips the checks that depend on
 // normalization; see ParseStored.
 func (d *Document) validate(accepted bool) Problems {
-	v := validator{doc: d, accepted: accepted, rounds: map[string]int{}, clues: map[fsm.ClueID]bool{}, anchors: map[fsm.ClueID]bool{}}
+	v := validator{
+		doc: d, accepted: accepted, rounds: map[string]int{}, clues: map[fsm.ClueID]bool{},
+		anchors: map[fsm.ClueID]bool{}, codes: map[string]string{},
+	}
 	for _, round := range d.Rounds {
 		v.rounds[round.ID] = 0
 	}
@@ -61,6 +64,9 @@ type validator struct {
 	rounds   map[string]int // clues in each round
 	clues    map[fsm.ClueID]bool
 	anchors  map[fsm.ClueID]bool // the clues that since_unlock names
+
+	codes      map[string]string // the path of each code, by its key
+	regexTotal int               // see MaxHuntRegex
 }
 
 func (v *validator) problem(path, format string, args ...any) {
@@ -117,6 +123,8 @@ func (v *validator) clue(path string, c *Clue, seen map[string]string) {
 	v.amount(under(path, "points"), c.Points, MaxPoints)
 	v.attempts(under(path, "attempts"), &c.Attempts)
 	v.answers(path, c)
+	v.location(under(path, "location"), c.Location)
+	v.tagsAndMeta(path, c)
 	v.files(under(path, "files"), c.Files)
 	v.condition(under(path, "unlock"), &c.Unlock, 1)
 	v.skip(under(path, "skip"), c)
@@ -133,41 +141,6 @@ func (v *validator) clue(path string, c *Clue, seen map[string]string) {
 			v.duration(under(path, "penalty"), hint.Penalty)
 			v.duration(under(path, "after"), hint.After)
 		}
-	}
-}
-
-func (v *validator) answers(path string, c *Clue) {
-	answers, nudges := under(path, "answers"), under(path, "nudges")
-	if len(c.Answers) == 0 {
-		v.problem(answers, "is empty: the clue could never be solved")
-	}
-	if !v.counted(answers, len(c.Answers), MaxAnswers) || !v.counted(nudges, len(c.Nudges), MaxAnswers) {
-		return
-	}
-	for i := range c.Answers {
-		v.answer(at(answers, i), &c.Answers[i])
-	}
-	right := newClueMatcher(c.Answers, nil)
-	for i, nudge := range c.Nudges {
-		path := at(nudges, i)
-		v.answer(path, &nudge)
-		if match, _, _ := right.match(nudge.Value); match == game.Correct && !v.accepted {
-			v.problem(path, "%s is accepted as an answer, so the nudge would never be given", quote(nudge.Value))
-		}
-	}
-}
-
-func (v *validator) answer(path string, a *Answer) {
-	value := under(path, "value")
-	if problem := lineProblem(a.Value, 1, MaxAnswerChars, pasted); problem != "" {
-		v.problem(value, "%s", problem)
-	} else if a.Normalize >= normalizationEnd {
-		v.problem(under(path, "normalize"), "must be one of %s", strings.Join(normalizations[:], ", "))
-	} else if !v.accepted && trim(a.Value) == "" {
-		v.problem(value, "is blank, and a blank guess is invalid")
-	}
-	if len(a.Reply) > game.MaxReply || !utf8.ValidString(a.Reply) {
-		v.problem(under(path, "reply"), "has %d bytes; at most %d bytes of UTF-8 are allowed", len(a.Reply), game.MaxReply)
 	}
 }
 

@@ -157,3 +157,11 @@ func skipSpace(text []rune) []rune {
 	}
 	return text
 }
+
+// first returns the first character of text, or 0.
+func first(text []rune) rune {
+	if len(text) == 0 {
+		return 0
+	}
+	return text[0]
+}

@@ -30,7 +30,9 @@ func TestDocumentIsAHunt(t *testing.T) {
 				if (&history{numbers: map[uint64]int{1: number}}).matchOf(i, answer, 1) == matches {
 					want = matches
 				}
-				got, _, _, _ := m.Match(id, answer)
+				s := game.Submit{Clue: id, Answer: answer}
+				m.Match(&s)
+				got := s.Match
 				if (got == game.Correct) != (want == matches) {
 					t.Errorf("document %d, clue %s, %q: the matcher returns %v, the model %v", number, id, answer, got, want)
 				}

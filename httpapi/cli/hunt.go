@@ -418,4 +418,4 @@ func yesNo(b bool) string {
 }
 
 // verdicts lists the verdicts in display order.
-var verdicts = []string{"correct", "incorrect", "nudge", "duplicate", "already_solved"}
+var verdicts = []string{"correct", "incorrect", "nudge", "duplicate", "already_solved", "partial", "pending"}

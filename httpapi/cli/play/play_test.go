@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -73,7 +74,7 @@ func (j *judge) submit(w http.ResponseWriter, r *http.Request, team string) {
 	if !known || j.forgets {
 		j.count[team]++
 		s = rest.Submission{Submission: fmt.Sprint(j.count[team]), Key: key, Verdict: "incorrect"}
-		if slices.ContainsFunc(j.doc.Clue(in.Clue).Answers, func(a hunt.Answer) bool { return a.Value == in.Answer }) {
+		if slices.ContainsFunc(j.doc.Clue(in.Clue).Answers, func(a answer.Answer) bool { return a.Value == in.Answer }) {
 			s.Verdict = "correct"
 			j.solved[team+"/"+string(in.Clue)] = true
 		}

@@ -142,7 +142,6 @@ func (r *Reader) parse(text []byte) (Line, error) {
 			return Line{}, r.errorf("%s is null: omit it or give a value", name)
 		}
 	}
-	answer := hunt.CheckAnswer(line.Answer)
 	switch {
 	case line.Key == "":
 		return Line{}, r.errorf("no key: it is required, so that a retry does not count twice")
@@ -152,12 +151,25 @@ func (r *Reader) parse(text []byte) (Line, error) {
 		return Line{}, r.errorf("at is before 1970")
 	case !fsm.ValidID(string(line.Team)):
 		return Line{}, r.errorf("missing or invalid team ID: %.80q", line.Team)
-	case !fsm.ValidID(string(line.Clue)):
+	case !fsm.ValidID(string(line.Clue)) && (line.Clue != "" || line.Answer == ""): // a code needs no clue
 		return Line{}, r.errorf("missing or invalid clue ID: %.80q", line.Clue)
-	case answer != nil:
-		return Line{}, r.errorf("%v", answer)
+	}
+	if err := checkGuess(&line.BatchLine, fields["position"]); err != nil {
+		return Line{}, r.errorf("%v", err)
 	}
 	return line, nil
+}
+
+// checkGuess needs the position's source, because a missing coordinate is decoded as 0.
+func checkGuess(line *rest.BatchLine, position json.RawMessage) error {
+	var given struct{ Lat, Lon *float64 }
+	if line.Position != nil && (json.Unmarshal(position, &given) != nil || given.Lat == nil || given.Lon == nil) {
+		return errors.New("the position needs lat and lon")
+	}
+	if line.Answer == "" && (line.Position != nil || line.Media != "") {
+		return nil
+	}
+	return hunt.CheckAnswer(line.Answer)
 }
 
 func (r *Reader) errorf(format string, args ...any) error {

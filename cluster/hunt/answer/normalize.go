@@ -1,4 +1,4 @@
-package hunt
+package answer
 
 import (
 	"regexp"
@@ -53,16 +53,14 @@ func (n Normalization) strictness() int {
 	return [normalizationEnd]int{Letters: 0, Alnum: 1, Loose: 2, Case: 3, Trim: 4, Exact: 5}[n]
 }
 
-func parseNormalization(name string) (Normalization, bool) {
-	i := slices.Index(normalizations[:], name)
-	return Normalization(max(i, 0)), i >= 0
-}
+// NormalizationNames returns the names in the API, indexed by Normalization.
+func NormalizationNames() []string { return slices.Clone(normalizations[:]) }
 
 var flagPattern = regexp.MustCompile(`(?s)^[\pL\pN_][\pL\pM\pN_.-]*\{.*\}$`)
 
-// defaultFor returns the normalization of an answer that specifies none, in a hunt
+// DefaultFor returns the normalization of an answer that specifies none, in a hunt
 // whose default is n. A flag (word{...}) gets Trim, unless n is itself meant for flags.
-func (n Normalization) defaultFor(value string) Normalization {
+func (n Normalization) DefaultFor(value string) Normalization {
 	if n.strictness() < Case.strictness() && strings.Contains(value, "{") && flagPattern.MatchString(trim(value)) {
 		return Trim
 	}
@@ -119,6 +117,9 @@ func isInvisible(c rune) bool {
 func isSpace(c rune) bool { return unicode.IsSpace(c) || c == '\u2800' }
 
 func isBlank(c rune) bool { return isSpace(c) || isInvisible(c) }
+
+// Blank reports whether s has only white space and invisible characters.
+func Blank(s string) bool { return trim(s) == "" }
 
 // trim removes white space and invisible characters from both ends of s.
 func trim(s string) string {

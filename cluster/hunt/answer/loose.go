@@ -1,4 +1,4 @@
-package hunt
+package answer
 
 import (
 	"slices"

@@ -1,11 +1,13 @@
-package hunt
+package answer
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 	"pgregory.net/rapid"
@@ -14,7 +16,7 @@ import (
 // TestNormalizationVectors pins behavior that organizers rely on: changing the table can reject
 // answers that used to be accepted.
 func TestNormalizationVectors(t *testing.T) {
-	text, err := os.ReadFile(hunts + "normalize.txt")
+	text, err := os.ReadFile("../../../testdata/hunts/normalize.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +27,8 @@ func TestNormalizationVectors(t *testing.T) {
 			continue
 		}
 		word, rest, _ := strings.Cut(line, " ")
-		n, ok := parseNormalization(word)
+		i := slices.Index(NormalizationNames(), word)
+		n, ok := Normalization(i), i >= 0
 		in, err1 := strconv.QuotedPrefix(strings.TrimSpace(rest))
 		out := strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(rest), in))
 		in, err2 := strconv.Unquote(in)
@@ -124,3 +127,22 @@ func TestASCIIPath(t *testing.T) {
 }
 
 var ascii = &unicode.RangeTable{R16: []unicode.Range16{{Lo: 0, Hi: 0x7f, Stride: 1}}, LatinOffset: 1}
+
+func FuzzNormalize(f *testing.F) {
+	for _, s := range []string{"", "Straße", "İ", "\u0345", "e\u0301\u0327", "등대", "\xff", "Ꭰꭰ", "ﷺ"} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		for n := range normalizationEnd {
+			n.Apply(s) // must not panic on any input
+			s = strings.ToValidUTF8(s, "")
+			if !utf8.ValidString(n.Apply(s)) {
+				t.Fatalf("%v of %+q is not valid UTF-8", n, s)
+			}
+			// The other forms drop spaces, which may turn a sign into a hyphen or join two runs of marks.
+			if form := n.Apply(s); n.strictness() >= Trim.strictness() && n.Apply(form) != form {
+				t.Fatalf("%v of %+q is %+q, and of that %+q", n, s, form, n.Apply(form))
+			}
+		}
+	})
+}

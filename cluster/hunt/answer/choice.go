@@ -1,0 +1,71 @@
+package answer
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Multiple reports whether teams may select several choices.
+func (c *Clue) Multiple() bool {
+	return slices.ContainsFunc(c.Answers, func(a Answer) bool { return a.Multiple })
+}
+
+// selection returns the distinct ids of a comma-separated list, sorted.
+func selection(list string) []string {
+	ids := strings.Split(strings.ToLower(list), ",")
+	for i := range ids {
+		ids[i] = strings.TrimSpace(ids[i])
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+func checkChoice(a *Answer, c *Clue, report Report) {
+	if a.Value == "" {
+		report("value", "is missing; give the id of a choice or a list of ids")
+		return
+	}
+	ids := []string{a.Value}
+	if a.Multiple {
+		ids = strings.Split(a.Value, ",")
+	}
+	for _, id := range ids {
+		if !slices.Contains(c.Choices, id) {
+			report("value", "the clue has no choice %s; list it under choices", quote(id))
+		}
+	}
+}
+
+func warnChoice(_ *Answer, c *Clue, report Report) {
+	if !c.Limited {
+		report("", "a team can try every choice; set attempts: {limit: 1}")
+	}
+}
+
+// choiceMatcher requires exactly the listed choices, in any order.
+type choiceMatcher struct {
+	entries[[]string]
+	choices  []string
+	multiple bool
+}
+
+func newChoiceMatcher(c *Clue) matcher {
+	return &choiceMatcher{choices: c.Choices, multiple: c.Multiple()}
+}
+
+func (m *choiceMatcher) add(rank int, a *Answer) { m.append(rank, selection(a.Value)) }
+
+func (m *choiceMatcher) match(g Guess) (int, uint64, error) {
+	ids := selection(g.Text)
+	for _, id := range ids {
+		if !slices.Contains(m.choices, id) {
+			return none, 0, fmt.Errorf("the clue has no choice %s; send the id of one of its choices", quote(id))
+		}
+	}
+	if len(ids) > 1 && !m.multiple {
+		return none, 0, errors.New("select only one choice")
+	}
+	return m.first(func(want []string) bool { return slices.Equal(want, ids) }), digestf("choice %v", ids), nil
+}

@@ -1,0 +1,93 @@
+package answer
+
+import (
+	"encoding/base32"
+	"errors"
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+// crockford is Crockford's Base32 alphabet, which omits I, L, O and U.
+const crockford = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+
+// CodeBytes is the entropy of a generated code. A team's 10,000 submissions find one of 2,000
+// such codes with a probability of 1 in 50,000.
+const CodeBytes = 5
+
+// NewCode returns a code of the form XXXX-XXXX.
+func NewCode(random [CodeBytes]byte) string {
+	s := base32.NewEncoding(crockford).EncodeToString(random[:])
+	return s[:4] + "-" + s[4:]
+}
+
+var (
+	generatedCode = regexp.MustCompile(`^[` + crockford + `]{4}-[` + crockford + `]{4}$`)
+	// stationLink captures the hunt and the code. It accepts any host, because a cluster may have several.
+	stationLink = regexp.MustCompile(`(?i)^\S*/h/([^/\s]+)/c/?#(.+)$`)
+	// foreignCode recognizes the usual contents of other QR codes.
+	foreignCode = regexp.MustCompile(`(?i)://|^(www\.|(wifi|mailto|tel|sms|smsto|geo|begin|mecard):)`)
+
+	lookalikes = strings.NewReplacer("o", "0", "i", "1", "l", "1")
+)
+
+// LooksGenerated reports whether NewCode could have returned the code.
+func LooksGenerated(code string) bool { return generatedCode.MatchString(code) }
+
+// CodeKey returns the form in which codes are compared: letters and digits only, without case, and
+// with O as 0 and I and L as 1.
+func CodeKey(code string) string { return lookalikes.Replace(string(Alnum.appendKey(nil, code))) }
+
+// ReadCode returns the key and the digest of a typed code or a scanned station link. The error,
+// which is for the player, depends on the syntax only.
+func ReadCode(hunt, guess string) (key string, digest uint64, err error) {
+	code := trim(guess)
+	if link := stationLink.FindStringSubmatch(code); link != nil {
+		if !strings.EqualFold(link[1], hunt) {
+			return "", 0, errors.New("this code belongs to another hunt; look for a station of this one")
+		}
+		if code, err = url.PathUnescape(link[2]); err != nil {
+			code = link[2]
+		}
+	} else if foreignCode.MatchString(code) {
+		return "", 0, errors.New("this is not a station's code; scan the code on a station sheet, or type the characters below it")
+	}
+	key = CodeKey(code)
+	return key, digestf("code %s", key), nil
+}
+
+func checkCode(a *Answer, _ *Clue, report Report) {
+	if code := strings.TrimSpace(a.Value); foreignCode.MatchString(code) || stationLink.MatchString(code) {
+		report("value", "is a link or an address; use letters and digits, or leave it out to have a code generated")
+	}
+}
+
+// minCodeLength is the length below which a team can guess a code despite the cooldown.
+const minCodeLength = 4
+
+func warnCode(a *Answer, _ *Clue, report Report) {
+	if a.Value != "" && len(CodeKey(a.Value)) < minCodeLength {
+		report("", "the code %s is easy to guess; leave out the value to have one generated", quote(a.Value))
+	}
+}
+
+type codeMatcher struct {
+	entries[string]
+	hunt string
+}
+
+func newCodeMatcher(c *Clue) matcher { return &codeMatcher{hunt: c.Hunt} }
+
+func (m *codeMatcher) add(rank int, a *Answer) {
+	if a.Value != "" {
+		m.append(rank, CodeKey(a.Value))
+	}
+}
+
+func (m *codeMatcher) match(g Guess) (int, uint64, error) {
+	key, digest, err := ReadCode(m.hunt, g.Text)
+	if err != nil {
+		return none, 0, err
+	}
+	return m.first(func(want string) bool { return want == key }), digest, nil
+}

@@ -1,0 +1,92 @@
+package answer
+
+import (
+	"cmp"
+	"errors"
+	"math/big"
+	"regexp"
+	"strings"
+)
+
+// plainNumber is the syntax of numbers in a document. The exponent is limited because a fraction
+// stores all of its digits.
+var plainNumber = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d{1,3})?$`)
+
+// parseDecimal returns the exact value of a plain number, or nil.
+func parseDecimal(s string) *big.Rat {
+	if !plainNumber.MatchString(s) {
+		return nil
+	}
+	r, _ := new(big.Rat).SetString(s)
+	return r
+}
+
+func checkNumber(a *Answer, _ *Clue, report Report) {
+	if a.Value == "" {
+		report("value", "is missing")
+	} else if parseDecimal(a.Value) == nil {
+		report("value", "is %s; it must be a number such as 42, -0.5 or 6.02e23", quote(a.Value))
+	}
+	if t := parseDecimal(cmp.Or(a.Tolerance, "0")); t == nil || t.Sign() < 0 {
+		report("tolerance", "is %s; it must be a number that is at least 0", quote(a.Tolerance))
+	}
+}
+
+func warnNumber(a *Answer, c *Clue, report Report) {
+	if !c.Limited && shortNumber.MatchString(a.Value) {
+		report("", "a team can try every number until it reaches %s; set attempts: {limit: 9}", a.Value)
+	}
+}
+
+// notations are the ways in which teams write numbers. Each has a pattern and a conversion to the
+// plain syntax. "1,250" is in two of them, and is correct if either reading is.
+var notations = []struct {
+	pattern *regexp.Regexp
+	plain   *strings.Replacer
+}{
+	{regexp.MustCompile(`^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$`), strings.NewReplacer(",", "")},
+	{regexp.MustCompile(`^[+-]?[1-9]\d{0,2}(\.\d{3})+(\.\d{3}|,\d+)$`), strings.NewReplacer(".", "", ",", ".")},
+	{regexp.MustCompile(`^[+-]?[1-9]\d{0,2}([ ']\d{3})+([.,]\d+)?$`), strings.NewReplacer(" ", "", "'", "", ",", ".")},
+	{regexp.MustCompile(`^[^ ']+$`), strings.NewReplacer(",", ".")},
+}
+
+var errNotNumber = errors.New("the answer must be a number such as 42 or 0.6, without a unit")
+
+// readNumber returns the values that a guess can mean, the likeliest first.
+func readNumber(guess string) (readings []*big.Rat) {
+	text := string(appendFolded(nil, trim(guess)))
+	for _, n := range notations {
+		if !n.pattern.MatchString(text) {
+			continue
+		}
+		if r := parseDecimal(n.plain.Replace(text)); r != nil {
+			readings = append(readings, r)
+		}
+	}
+	return readings
+}
+
+// numberMatcher computes with fractions, so a guess at the edge of the tolerance is always correct.
+type numberMatcher struct{ entries[interval] }
+
+// interval includes its bounds.
+type interval struct{ low, high *big.Rat }
+
+func newNumberMatcher(*Clue) matcher { return &numberMatcher{} }
+
+func (m *numberMatcher) add(rank int, a *Answer) {
+	value, tolerance := parseDecimal(a.Value), parseDecimal(cmp.Or(a.Tolerance, "0"))
+	m.append(rank, interval{new(big.Rat).Sub(value, tolerance), new(big.Rat).Add(value, tolerance)})
+}
+
+func (m *numberMatcher) match(g Guess) (int, uint64, error) {
+	readings := readNumber(g.Text)
+	if readings == nil {
+		return none, 0, errNotNumber
+	}
+	best := none
+	for _, r := range readings {
+		best = min(best, m.first(func(i interval) bool { return i.low.Cmp(r) <= 0 && r.Cmp(i.high) <= 0 }))
+	}
+	return best, digestf("number %v", readings[0]), nil
+}

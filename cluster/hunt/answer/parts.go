@@ -1,0 +1,86 @@
+package answer
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Part is one requirement of a clue that needs several answers.
+type Part struct {
+	ID      uint32 // not 0, and unique within the clue
+	Answers []int  // indexes of the answers that fulfill it
+}
+
+// Parts groups answers into parts. Teams' progress refers to a part by its ID, which is the PartID
+// of one of its answers, or else derived from the value of the first. It therefore survives a
+// change of the order or of a setting; KeepParts makes it survive a change of the value.
+func Parts(answers []Answer) []Part {
+	var parts []Part
+	named, taken := map[string]int{}, map[uint32]bool{0: true}
+	for i := range answers {
+		a := &answers[i]
+		n, exists := named[a.Part]
+		if !exists || a.Part == "" {
+			n, named[a.Part], parts = len(parts), len(parts), append(parts, Part{})
+		}
+		parts[n].Answers = append(parts[n].Answers, i)
+		if parts[n].ID == 0 && !taken[a.PartID] {
+			parts[n].ID, taken[a.PartID] = a.PartID, true
+		}
+	}
+	for n := range parts {
+		if parts[n].ID != 0 {
+			continue
+		}
+		id := answers[parts[n].Answers[0]].fingerprint()
+		for taken[id] {
+			id++
+		}
+		parts[n].ID, taken[id] = id, true
+	}
+	return parts
+}
+
+// fingerprint is a hash of what a team must find.
+func (a *Answer) fingerprint() uint32 {
+	return uint32(digestf("%v %q %v %v", a.Kind, a.Value, a.Center, a.Polygon))
+}
+
+// KeepParts sets PartIDs in answers so that their parts keep the IDs that they had among the
+// earlier answers. A part continues the earlier one with the same name, or else with a common
+// value. The remaining parts are paired in order if their kinds agree, so a corrected value keeps
+// its part. A PartID is set only where it is needed.
+func KeepParts(answers, earlier []Answer) {
+	parts, old := Parts(answers), Parts(earlier)
+	kept := make([]uint32, len(parts))
+	pair := func(same func(a, b *Answer) bool) {
+		for n, p := range parts {
+			i := slices.IndexFunc(old, func(o Part) bool {
+				return kept[n] == 0 && !slices.Contains(kept, o.ID) && slices.ContainsFunc(p.Answers, func(i int) bool {
+					return slices.ContainsFunc(o.Answers, func(j int) bool { return same(&answers[i], &earlier[j]) })
+				})
+			})
+			if i >= 0 {
+				kept[n] = old[i].ID
+			}
+		}
+	}
+	for n, p := range parts {
+		for _, i := range p.Answers {
+			kept[n] = cmp.Or(kept[n], answers[i].PartID)
+		}
+	}
+	pair(func(a, b *Answer) bool { return a.Part != "" && a.Part == b.Part })
+	pair((*Answer).sameValue)
+	pair(func(a, b *Answer) bool { return a.Kind == b.Kind })
+	for n, p := range parts {
+		if first := &answers[p.Answers[0]]; kept[n] != 0 && kept[n] != first.fingerprint() {
+			first.PartID = kept[n]
+		}
+	}
+}
+
+func (a *Answer) sameValue(b *Answer) bool {
+	sameCenter := a.Center == b.Center || a.Center != nil && b.Center != nil && *a.Center == *b.Center
+	return a.Kind == b.Kind && a.Value == b.Value && sameCenter && slices.EqualFunc(a.Polygon, b.Polygon, slices.Equal)
+}

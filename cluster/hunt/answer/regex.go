@@ -1,0 +1,78 @@
+package answer
+
+import (
+	"errors"
+	"regexp"
+	"regexp/syntax"
+	"slices"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// pattern returns the expression that matches a whole guess.
+func (a *Answer) pattern() string {
+	flags := ""
+	if a.IgnoreCase {
+		flags = "i"
+	}
+	return `\A(?` + flags + `:` + norm.NFC.String(a.Value) + `)\z`
+}
+
+// RegexSize returns the number of instructions of a Regex answer's program, which bounds its
+// memory and its time per character of a guess. It is 0 for other answers and invalid patterns.
+func (a *Answer) RegexSize() int {
+	if a.Kind != Regex {
+		return 0
+	}
+	re, err := syntax.Parse(a.pattern(), syntax.Perl)
+	if err != nil {
+		return 0
+	}
+	prog, err := syntax.Compile(re.Simplify())
+	if err != nil {
+		return 0
+	}
+	return len(prog.Inst)
+}
+
+func checkRegex(a *Answer, c *Clue, report Report) {
+	checkText(a, c, report)
+	for _, pattern := range []string{a.Value, a.pattern()} { // "a)|(b" is valid only when wrapped, and `\Qa` only when not
+		_, err := syntax.Parse(pattern, syntax.Perl)
+		if e, ok := errors.AsType[*syntax.Error](err); ok {
+			report("value", "is not a regular expression in RE2 syntax: %v in %s", e.Code, quote(e.Expr))
+			return
+		}
+	}
+}
+
+// unrelatedGuesses have nothing in common, so a pattern that matches them all matches nearly anything.
+var unrelatedGuesses = []string{"q", "7301", "Lorem ipsum?"}
+
+func warnRegex(a *Answer, _ *Clue, report Report) {
+	re := regexp.MustCompile(a.pattern())
+	if !slices.ContainsFunc(unrelatedGuesses, func(s string) bool { return !re.MatchString(s) }) {
+		report("", "the pattern %s matches everything, so any guess is correct", quote(a.Value))
+	}
+}
+
+// regexMatcher matches a guess without the white space at its ends. Guesses are duplicates if they
+// are equal then, ignoring case if some pattern does.
+type regexMatcher struct {
+	entries[*regexp.Regexp]
+	digestBy Normalization
+}
+
+func newRegexMatcher(c *Clue) matcher {
+	if slices.ContainsFunc(c.Answers, func(a Answer) bool { return a.IgnoreCase }) {
+		return &regexMatcher{digestBy: Case}
+	}
+	return &regexMatcher{digestBy: Trim}
+}
+
+func (m *regexMatcher) add(rank int, a *Answer) { m.append(rank, regexp.MustCompile(a.pattern())) }
+
+func (m *regexMatcher) match(g Guess) (int, uint64, error) {
+	text := Trim.Apply(g.Text)
+	return m.first(func(re *regexp.Regexp) bool { return re.MatchString(text) }), digestOf(m.digestBy.appendKey(nil, text)), nil
+}

@@ -1,0 +1,121 @@
+package answer
+
+import (
+	"regexp"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+func checkText(a *Answer, _ *Clue, report Report) {
+	if a.Value == "" {
+		report("value", "is empty")
+	}
+}
+
+// textMatcher indexes texts by their normal forms. Correct and wrong guesses of the same length
+// take the same work: one lookup per normalization that the clue uses, and one hash.
+type textMatcher struct {
+	digestBy Normalization
+	ranks    [looseList + 1]map[string]int // nil where the clue does not use it
+}
+
+func newTextMatcher(c *Clue) matcher { return &textMatcher{digestBy: digestNormalization(c.Answers)} }
+
+// digestNormalization returns the normalization under which wrong guesses are duplicates: that of
+// the most forgiving answer, unless it drops digits or signs that another answer needs. Beside a
+// Letters answer, "41 km" would otherwise be a free guess at "42 km" after "40 km".
+func digestNormalization(answers []Answer) Normalization {
+	n := Exact
+	for i := range answers {
+		if a := &answers[i]; a.Kind == Text && a.Normalize.strictness() < n.strictness() {
+			n = a.Normalize
+		}
+	}
+	for i := range answers {
+		a := &answers[i]
+		if a.Kind != Text || n.strictness() >= min(a.Normalize.strictness(), Loose.strictness()) {
+			continue
+		}
+		if a.Normalize != Alnum && Alnum.Apply(a.Value) != Loose.Apply(a.Value) {
+			n = Loose
+		} else if n.Apply(a.Value) != Alnum.Apply(a.Value) {
+			n = Alnum
+		}
+	}
+	return n
+}
+
+func (m *textMatcher) add(rank int, a *Answer) {
+	m.index(a.Normalize, string(a.Normalize.appendKey(nil, a.Value)), rank)
+	if a.Normalize == Loose {
+		if form := looseList.Apply(a.Value); strings.Contains(form, " ") {
+			m.index(looseList, form, rank)
+		}
+	}
+}
+
+// index keeps the first of equal keys.
+func (m *textMatcher) index(n Normalization, key string, rank int) {
+	if m.ranks[n] == nil {
+		m.ranks[n] = map[string]int{}
+	}
+	if _, taken := m.ranks[n][key]; !taken {
+		m.ranks[n][key] = rank
+	}
+}
+
+func (m *textMatcher) match(g Guess) (int, uint64, error) {
+	var buf [256]byte // most guesses are matched without an allocation
+	best := none
+	for n, table := range m.ranks {
+		if table == nil {
+			continue
+		}
+		if rank, ok := table[string(Normalization(n).appendKey(buf[:0], g.Text))]; ok {
+			best = min(best, rank)
+		}
+	}
+	return best, digestOf(m.digestBy.appendKey(buf[:0], g.Text)), nil
+}
+
+var (
+	// shortNumber can be found by enumeration in minutes at the default rate limit.
+	shortNumber = regexp.MustCompile(`^\d{1,4}$`)
+	// groupedNumber has thousands separators.
+	groupedNumber = regexp.MustCompile(`^-?[1-9]\d{0,2}(,\d{3})+$`)
+	// decimalComma is a number that other teams write with a point.
+	decimalComma = regexp.MustCompile(`^-?\d+,\d{1,2}$`)
+	// mathPunct finds punctuation that Loose ignores although it may be mathematical: x-1, 5!, [0,1).
+	mathPunct = regexp.MustCompile(`(^|\d)[a-z] ?- ?(\d|[a-z]$)|\d!|^[\[(]-?\d.*[\])]$`)
+
+	umlauts = newReplacer("ä ae  ö oe  ü ue  Ä AE  Ö OE  Ü UE")
+)
+
+func warnText(a *Answer, c *Clue, report Report) {
+	warnNumber(a, c, report)
+	switch form := a.Normalize.Apply(a.Value); {
+	case form == "":
+		report("", "normalize: %v ignores all of %s, so a guess must be exactly that text", a.Normalize, quote(a.Value))
+	case a.Normalize == Loose && mathPunct.MatchString(a.Value) && !isFormula([]rune(a.Value)):
+		report("", "%s also accepts %s; use normalize: case if the difference matters", quote(a.Value), quote(form))
+	case (a.Normalize == Letters || a.Normalize == Alnum) && form != Loose.Apply(a.Value):
+		report("", "%s also accepts %s under normalize: %v; use loose if the difference matters", quote(a.Value), quote(form), a.Normalize)
+	}
+}
+
+// OtherSpelling returns another common way to write a text answer, or "".
+func (a *Answer) OtherSpelling() string {
+	value := norm.NFC.String(a.Value)
+	other := umlauts.Replace(value)
+	switch {
+	case groupedNumber.MatchString(value):
+		other = strings.ReplaceAll(value, ",", "")
+	case decimalComma.MatchString(value):
+		other = strings.ReplaceAll(value, ",", ".")
+	}
+	if a.Kind != Text || other == value || a.Normalize.strictness() > Loose.strictness() {
+		return ""
+	}
+	return other
+}

@@ -1,0 +1,149 @@
+package geo
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/width"
+)
+
+var (
+	errFormat = errors.New(`write the latitude and then the longitude, as in 47.20575, 8.5 or N 47° 12.345 E 8° 30.000`)
+	errSixty  = errors.New("minutes and seconds must be less than 60")
+	errRange  = errors.New("the latitude comes first and is at most 90 degrees; the longitude is at most 180")
+)
+
+// marks maps what keyboards and word processors produce to ASCII signs and one degree sign.
+var marks = strings.NewReplacer(
+	"''", `"`, "’’", `"`, "′′", `"`, "″", `"`, "”", `"`, "“", `"`,
+	"′", "'", "’", "'", "‘", "'", "´", "'", "º", "°", "˚", "°", "−", "-", "–", "-",
+)
+
+const decimal = `\d+(?:\.\d+)?`
+
+var (
+	geoURI       = regexp.MustCompile(`^GEO:(-?` + decimal + `),(-?` + decimal + `)(?:,-?` + decimal + `)?((?:;[^;?]+)*)(\?.*)?$`)
+	decimalComma = regexp.MustCompile(`(\d),(\d)`)
+	signedNumber = regexp.MustCompile(`[+-]?` + decimal)
+	degrees      = regexp.MustCompile(`[+-]?` + decimal + ` ?°`)
+	hemisphere   = regexp.MustCompile(`[NSEW]`)
+	// coordinate captures a hemisphere or a sign, degrees, minutes, seconds and a hemisphere.
+	coordinate = regexp.MustCompile(`^([NSEW+-]?) ?(` + decimal + `)` +
+		`(?:(?: ?° ?| )(` + decimal + `)(?:(?: ?' ?| )(` + decimal + `)(?: ?")?|(?: ?')?)|(?: ?°)?) ?([NSEW]?)$`)
+)
+
+// Parse reads a position in one of these forms:
+//
+//	47.5, 8.25                      decimal degrees, also with decimal commas
+//	N 47° 12.345 E 008° 30.000      degrees and minutes
+//	33°51'24.5"S 151°12'55.1"E      degrees, minutes and seconds
+//	geo:47.20575,8.5;u=35           a geo URI (RFC 5870)
+//	8FVC9G8F+6X, 9G8F+6X Zurich     a Plus Code; a short one means the place closest to near
+//
+// The latitude comes first unless hemispheres say otherwise. The error tells the author how to
+// correct the text.
+func Parse(text string, near Point) (Point, error) {
+	text = strings.Join(strings.Fields(strings.ToUpper(width.Fold.String(marks.Replace(text)))), " ")
+	text = strings.Trim(text, "()[] ")
+	var p Point
+	var err error
+	switch code := plusCode.FindStringSubmatch(text); {
+	case code != nil:
+		p, err = decodePlusCode(code[1], code[2], near)
+	case strings.HasPrefix(text, "GEO:"):
+		p, err = parseURI(text)
+	default:
+		p, err = parsePair(text)
+	}
+	if err == nil && !p.Valid() {
+		return Point{}, errRange
+	}
+	return p, err
+}
+
+func parseURI(text string) (Point, error) {
+	m := geoURI.FindStringSubmatch(text)
+	if m == nil || strings.Contains(m[3], ";CRS=") && !strings.Contains(m[3], ";CRS=WGS84") {
+		return Point{}, errFormat
+	}
+	p := Point{number(m[1]), number(m[2])}
+	if p == (Point{}) && m[4] != "" { // Android's geo:0,0?q=ADDRESS is a search
+		return Point{}, errFormat
+	}
+	return p, nil
+}
+
+func parsePair(text string) (Point, error) {
+	if !strings.Contains(text, ".") && len(decimalComma.FindAllString(text, 2)) == 2 {
+		text = decimalComma.ReplaceAllString(text, "$1.$2")
+	}
+	left, right := split(text)
+	first, firstAxis, err1 := parseCoordinate(left)
+	second, secondAxis, err2 := parseCoordinate(right)
+	if err := cmp.Or(err1, err2); err != nil {
+		return Point{}, err
+	}
+	switch firstAxis + secondAxis {
+	case "", "latlon":
+		return Point{first, second}, nil
+	case "lonlat":
+		return Point{second, first}, nil
+	}
+	return Point{}, errFormat
+}
+
+// split separates two coordinates at a delimiter, a hemisphere or a degree sign, or else in the
+// middle of their numbers.
+func split(text string) (left, right string) {
+	if i := strings.IndexAny(text, ",;/"); i >= 0 {
+		return text[:i], text[i+1:]
+	}
+	i := 0
+	letters, signs, numbers := hemisphere.FindAllStringIndex(text, 3), degrees.FindAllStringIndex(text, 3), signedNumber.FindAllStringIndex(text, 7)
+	switch {
+	case len(letters) == 2 && letters[0][0] == 0:
+		i = letters[1][0]
+	case len(letters) == 2:
+		i = letters[0][1]
+	case len(signs) == 2:
+		i = signs[1][0]
+	case len(numbers) > 0 && len(numbers)%2 == 0:
+		i = numbers[len(numbers)/2][0]
+	}
+	return text[:i], text[i:]
+}
+
+// parseCoordinate returns degrees, and the axis "lat" or "lon" if the text names a hemisphere.
+func parseCoordinate(text string) (value float64, axis string, err error) {
+	m := coordinate.FindStringSubmatch(strings.TrimSpace(text))
+	if m == nil {
+		return 0, "", errFormat
+	}
+	side, deg, minutes, seconds := m[1]+m[5], m[2], m[3], m[4]
+	switch {
+	case len(side) > 1, minutes != "" && strings.Contains(deg, "."), seconds != "" && strings.Contains(minutes, "."):
+		return 0, "", errFormat
+	case number(minutes) >= 60 || number(seconds) >= 60:
+		return 0, "", errSixty
+	}
+	value = number(deg) + number(minutes)/60 + number(seconds)/3600
+	if strings.ContainsAny(side, "-SW") { // not the sign of the degrees, which -0 would lose
+		value = -value
+	}
+	switch side {
+	case "N", "S":
+		axis = "lat"
+	case "E", "W":
+		axis = "lon"
+	}
+	return value, axis, nil
+}
+
+// number converts digits that a pattern has matched. It returns 0 for "", and infinity on overflow.
+func number(digits string) float64 {
+	f, _ := strconv.ParseFloat(digits, 64)
+	return f
+}

@@ -1,0 +1,76 @@
+package geo
+
+import (
+	"errors"
+	"math"
+	"slices"
+)
+
+// Polygon is an outer ring followed by its holes. As in GeoJSON (RFC 7946), an edge is a straight
+// line in longitude and latitude. It takes the shorter way around the earth, so a ring may cross
+// the antimeridian. A ring need not repeat its first point.
+type Polygon [][]Point
+
+// Validate returns an error that describes why the polygon is unusable, or nil.
+func (poly Polygon) Validate() error {
+	if len(poly) == 0 {
+		return errors.New("has no ring")
+	}
+	for _, ring := range poly {
+		if slices.ContainsFunc(ring, func(p Point) bool { return !p.Valid() }) {
+			return errors.New("has a position that is out of range; each is [longitude, latitude]")
+		}
+		if len(ring) < 3 {
+			return errors.New("has a ring with fewer than 3 positions")
+		}
+		var west, east, area float64
+		for i := range ring {
+			a, b := ring[i].from(ring[0]), ring[(i+1)%len(ring)].from(ring[0])
+			west, east, area = min(west, a.Lon), max(east, a.Lon), area+math.Abs(cross(a, b))
+		}
+		if east-west >= 180 {
+			return errors.New("spans 180 degrees of longitude or more, or surrounds a pole")
+		}
+		if area == 0 {
+			return errors.New("has a ring without an area")
+		}
+	}
+	return nil
+}
+
+// Contains reports whether p is inside a valid polygon or on one of its edges.
+func (poly Polygon) Contains(p Point) bool {
+	for i, ring := range poly {
+		inside, onEdge := locate(ring, p)
+		if onEdge {
+			return true
+		}
+		if outer := i == 0; inside != outer {
+			return false
+		}
+	}
+	return true
+}
+
+// locate counts the edges that a ray from p to the east crosses.
+func locate(ring []Point, p Point) (inside, onEdge bool) {
+	p = p.from(ring[0])
+	for i := range ring {
+		a, b := ring[i].from(ring[0]), ring[(i+1)%len(ring)].from(ring[0])
+		a, b = Point{a.Lat - p.Lat, a.Lon - p.Lon}, Point{b.Lat - p.Lat, b.Lon - p.Lon}
+		side := cross(a, b)
+		if side == 0 && a.Lat*b.Lat <= 0 && a.Lon*b.Lon <= 0 {
+			return false, true
+		}
+		if (a.Lat > 0) != (b.Lat > 0) && (side > 0) == (b.Lat > a.Lat) {
+			inside = !inside
+		}
+	}
+	return inside, false
+}
+
+// from returns p relative to an origin.
+func (p Point) from(origin Point) Point { return Point{p.Lat - origin.Lat, wrap(p.Lon - origin.Lon)} }
+
+// cross converts its products explicitly, which prevents a fused multiply-add on some CPUs.
+func cross(a, b Point) float64 { return float64(a.Lon*b.Lat) - float64(a.Lat*b.Lon) }
