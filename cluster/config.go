@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
+	"cairn/cluster/blobs"
 	"cairn/cluster/engine"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
@@ -46,6 +47,10 @@ type Config struct {
 	// Attach is called once, early in Open, with the node's engine, and returns the
 	// application's hooks. The engine must not be used before Attach returns.
 	Attach func(engine.Engine) engine.Hooks
+
+	// Objects, if set, stores uploaded files in place of the partitions' replicas. It must be the
+	// same store on all nodes.
+	Objects blobs.ObjectStore
 
 	// Timing holds Raft's timeouts. Zero means raftgroup.DefaultTiming.
 	Timing raftgroup.Timing

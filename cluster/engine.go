@@ -22,6 +22,7 @@ type nodeEngine struct {
 	replicas  *replica.Set
 	metadata  *metadata
 	keyring   engine.Keyring
+	blobs     engine.Blobs
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
@@ -108,6 +109,8 @@ func (e *nodeEngine) Replicas() (out []engine.Replica) {
 func (e *nodeEngine) Metadata() engine.Metadata { return e.metadata }
 
 func (e *nodeEngine) Keyring() engine.Keyring { return e.keyring }
+
+func (e *nodeEngine) Blobs() engine.Blobs { return e.blobs }
 
 // partitionOf returns the partition that owns a key.
 func (e *nodeEngine) partitionOf(ctx context.Context, key engine.Key) (fsm.PartitionID, error) {

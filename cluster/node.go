@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
+	"cairn/cluster/blobs"
 	"cairn/cluster/clock"
 	"cairn/cluster/coordinator"
 	"cairn/cluster/engine"
@@ -45,6 +46,7 @@ type Node struct {
 	client      *replica.Client
 	manager     *replica.Manager
 	leadership  *replica.Leadership
+	blobs       *blobs.Service
 	engine      *nodeEngine
 	hooks       engine.Hooks
 	auth        *auth.Service
@@ -114,10 +116,10 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	n.leadership.Start()
-	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit)
+	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit, n.blobs.Guard)
 	for _, loop := range []func(context.Context){
 		n.meta.Run, n.followController, n.membership.Discover, reconciler.Run,
-		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval,
+		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.blobs.Run,
 	} {
 		n.running.Go(func() { loop(n.ctx) })
 	}
@@ -164,6 +166,9 @@ func (n *Node) Auth() *auth.Service { return n.auth }
 // Admin returns the service for the operator's commands.
 func (n *Node) Admin() *admin.Service { return n.admin }
 
+// BlobStats describes the files on this node.
+func (n *Node) BlobStats() blobs.Stats { return n.blobs.Stats() }
+
 // BeginShutdown fails the readiness check, transfers all leadership away and declines more. The node
 // still routes requests. It may be called more than once.
 func (n *Node) BeginShutdown() { n.leadership.Drain() }
@@ -189,6 +194,9 @@ func (n *Node) stop() {
 		n.router.Wait()
 	}
 	n.running.Wait()
+	if n.blobs != nil {
+		n.blobs.Wait()
+	}
 	if n.leadership != nil {
 		n.leadership.Wait()
 	}

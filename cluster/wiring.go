@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
+	"cairn/cluster/blobs"
 	"cairn/cluster/coordinator"
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/membership"
@@ -34,7 +35,7 @@ func (n *Node) build() error {
 	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Rejected})
 	n.engine = &nodeEngine{
 		scheduler: n.scheduler, client: n.client, replicas: n.replicas,
-		metadata: &metadata{Group: n.meta, clock: n.clock}, keyring: n.auth,
+		metadata: &metadata{Group: n.meta, clock: n.clock}, keyring: n.auth, blobs: n.blobs,
 	}
 	n.hooks = n.conf.Attach(n.engine)
 	return nil
@@ -77,7 +78,10 @@ func (n *Node) buildDataPlane() (err error) {
 	locator.Set = n.replicas
 	n.client, n.leadership = replica.NewClient(n.replicas), replica.NewLeadership(n.replicas)
 	n.manager = replica.NewManager(n.replicas, func() []fsm.PartitionID { return n.heartbeats.LastResponse().Lost })
-	return nil
+	n.blobs, err = blobs.New(n.ctx, blobs.Config{
+		Dir: n.conf.Dir, Cluster: n.id.Cluster, Router: n.router, Meta: n.meta, Replicas: n.replicas, Clock: n.clock, Log: n.log, Objects: n.conf.Objects,
+	})
+	return err
 }
 
 // buildControlPlane creates the components that run on top of the controller group and the replicas.

@@ -91,6 +91,8 @@ type Engine interface {
 	Metadata() Metadata
 	// Keyring returns access to the cluster's secret keys.
 	Keyring() Keyring
+	// Blobs returns the store for files.
+	Blobs() Blobs
 }
 
 // Keyring signs and hashes with secrets that all members share and no client knows.

@@ -36,7 +36,7 @@ func (c *Client) Propose(ctx context.Context, p fsm.PartitionID, cmd *partition.
 			if err != nil {
 				return err
 			}
-			res, err = r.execute(ctx, cmd)
+			res, err = r.Execute(ctx, cmd)
 			return cmp.Or(err, rpc.Inconclusive(res.Err))
 		},
 		Remote: func(ctx context.Context, to fsm.NodeID) (err error) {

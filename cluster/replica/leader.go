@@ -33,9 +33,9 @@ var (
 	errNeedsBarrier  = errors.New("the command needs a read barrier")
 )
 
-// execute prepares and commits a command as the leader. If the hunt's version changes between the
-// two steps, the state machine rejects the command as Stale and execute prepares it again.
-func (r *Replica) execute(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
+// Execute prepares and commits a command as the leader. If the hunt's version changes between the
+// two steps, the state machine rejects the command as Stale and Execute prepares it again.
+func (r *Replica) Execute(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
 	prep := engine.Preparation{Lookup: ctx, Barrier: func() error { return r.queue.Read(ctx) }}
 	for attempt := 0; ; attempt++ {
 		if !r.group.Leads() {
@@ -158,7 +158,7 @@ func (r *Replica) retry(j *job, deadline time.Time) (partition.Result, error) {
 	if ctx.Err() != nil {
 		return partition.Result{}, errHuntChanged
 	}
-	res, err := r.execute(ctx, j.cmd)
+	res, err := r.Execute(ctx, j.cmd)
 	if ctx.Err() != nil && fsm.KindOf(err) == fsm.Overloaded { // not applied either, and the caller has time to retry
 		err = errHuntChanged
 	}

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"io"
+	"iter"
 	"slices"
 	"sync"
 
@@ -48,6 +49,13 @@ func (p *Machine) Freeze() io.WriterTo {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.m.Freeze()
+}
+
+// Blobs returns the current blob references. Iterating does not block Apply.
+func (p *Machine) Blobs() iter.Seq[partition.Blob] {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.m.Blobs()
 }
 
 // Restore replaces the state with a snapshot.

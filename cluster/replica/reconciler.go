@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -35,13 +36,22 @@ type Reconciler struct {
 	meta       *meta.Group
 	leadership *Leadership
 	unfit      func() map[fsm.NodeID]bool
+	guard      Guard
 	transfers  transferLimiter
 }
 
+// Guard calls change, which changes the voters of a partition that r leads, once each of the
+// holders has the partition's data that is not in the log. They can get it from the sources. While
+// they do, Guard returns ErrNotCaughtUp.
+type Guard func(ctx context.Context, r *Replica, holders, sources []fsm.NodeID, change func() error) error
+
+// ErrNotCaughtUp means that a change of voters has to wait.
+var ErrNotCaughtUp = errors.New("a replica has not caught up")
+
 // NewReconciler returns a reconciler. The function unfit returns the nodes that should not lead; it
 // is called only while this node leads the controller.
-func NewReconciler(s *Set, l *Leadership, unfit func() map[fsm.NodeID]bool) *Reconciler {
-	return &Reconciler{set: s, meta: s.conf.Meta, leadership: l, unfit: unfit, transfers: transferLimiter{byGroup: map[uint32]transfer{}}}
+func NewReconciler(s *Set, l *Leadership, unfit func() map[fsm.NodeID]bool, guard Guard) *Reconciler {
+	return &Reconciler{set: s, meta: s.conf.Meta, leadership: l, unfit: unfit, guard: guard, transfers: transferLimiter{byGroup: map[uint32]transfer{}}}
 }
 
 // Run reconciles every ReconcileInterval until ctx ends.
@@ -135,14 +145,18 @@ func (rc *Reconciler) step(ctx context.Context, g *raftgroup.Group, desired []pl
 	case placement.AddNonvoter:
 		err = g.AddNonvoter(s.Replica, view.ConfigIndex)
 	case placement.Promote:
-		err = g.AddVoter(s.Replica, view.ConfigIndex)
+		err = rc.changeVoters(ctx, g, view, s, g.AddVoter)
 	case placement.Demote:
-		err = g.Demote(s.Replica, view.ConfigIndex)
+		err = rc.changeVoters(ctx, g, view, s, g.Demote)
 	case placement.Remove:
-		err = g.Remove(s.Replica, view.ConfigIndex)
+		err = rc.changeVoters(ctx, g, view, s, g.Remove)
 	case placement.Transfer:
 		err = g.TransferTo(s.Replica)
 	default:
+		return false
+	}
+	if errors.Is(err, ErrNotCaughtUp) {
+		rc.set.log.Debug("reconciliation step postponed", "group", g.Name(), "step", s.Action, "err", err)
 		return false
 	}
 	if err != nil {
@@ -151,6 +165,34 @@ func (rc *Reconciler) step(ctx context.Context, g *raftgroup.Group, desired []pl
 	}
 	rc.set.log.Info("reconciled", "group", g.Name(), "step", s.Action, "replica", s.Replica, "reason", s.Reason)
 	return s.Action != placement.Transfer
+}
+
+// changeVoters takes a step through the guard: a new voter must have all of the partition's data,
+// and so must the live voters that remain when a live one goes. Removing a dead member loses nothing.
+func (rc *Reconciler) changeVoters(ctx context.Context, g *raftgroup.Group, view placement.Group, s placement.Step, apply func(fsm.Replica, uint64) error) error {
+	change := func() error { return apply(s.Replica, view.ConfigIndex) }
+	var live, remaining, holders []fsm.NodeID
+	for _, m := range view.Members {
+		if m.Voter && m.Alive {
+			live = append(live, m.Replica.Node)
+			if m.Replica != s.Replica {
+				remaining = append(remaining, m.Replica.Node)
+			}
+		}
+	}
+	if s.Action == placement.Promote {
+		holders = []fsm.NodeID{s.Replica.Node}
+	} else if len(remaining) < len(live) {
+		holders = remaining
+	}
+	if g.ID() == rpc.ControllerGroup || holders == nil {
+		return change()
+	}
+	r, err := rc.set.ServingGroup(g.ID())
+	if err != nil {
+		return err
+	}
+	return rc.guard(ctx, r, holders, live, change)
 }
 
 // requiredFitness returns the minimum fitness of the next leader. A leader that is to be demoted or

@@ -31,6 +31,10 @@ const (
 	IDMembers                                    // exchange addresses and member lists
 	IDStatus                                     // read a node's status directly
 	IDChanges                                    // wait for the changes of a partition
+	IDBlobRead                                   // read a chunk of a file
+	IDBlobStore                                  // make a file durable on a node
+	IDBlobCommit                                 // store an upload and commit its reference
+	IDBlobCatchUp                                // fetch the files that a replica lacks
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

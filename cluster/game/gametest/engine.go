@@ -48,6 +48,7 @@ type Engine struct {
 
 	hooks      engine.Hooks
 	controller *controller.Machine
+	blobs      sync.Map // content by hash
 
 	mu        sync.Mutex
 	partition *partition.Machine
@@ -126,6 +127,9 @@ func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition
 		if res := e.Intercept(cmd); res != nil {
 			return *res, errorOf(res)
 		}
+	}
+	if cmd.Kind == partition.KindRemoveBlob {
+		return e.lead(ctx, cmd)
 	}
 	decoded, err := fsmgame.Decode(cmd)
 	if err == nil {

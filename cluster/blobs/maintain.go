@@ -1,0 +1,109 @@
+package blobs
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"cairn/cluster/clock"
+	"cairn/fsm/partition"
+	"cairn/store/blob"
+)
+
+const (
+	// repairInterval is the time between two searches for missing files.
+	repairInterval = 4 * time.Second
+	// collectInterval is the time between two rounds of garbage collection and scrubbing.
+	collectInterval = time.Minute
+	// gracePeriod is how long content is kept without a reference. It exceeds maxCommitTime plus
+	// maxStaleness, so the reference of an upload arrives first.
+	gracePeriod = 15 * time.Minute
+	// maxStaleness is the age up to which a replica's state may be used to find garbage.
+	maxStaleness = time.Minute
+	// scrubBytes is how much a round verifies, about 90 GiB a day.
+	scrubBytes = 64 << 20
+	// scrubInterval is the least time between the starts of two passes over all files.
+	scrubInterval = time.Hour
+)
+
+// Run repairs, verifies and collects files until ctx ends.
+func (s *Service) Run(ctx context.Context) {
+	var loops sync.WaitGroup
+	every := func(interval time.Duration, work func(context.Context)) {
+		loops.Go(func() {
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case <-s.conf.Clock.Tick(interval):
+					work(ctx)
+				}
+			}
+		})
+	}
+	every(repairInterval, s.repair)
+	every(collectInterval, s.collect)
+	every(collectInterval, (&scrubber{service: s}).scrub)
+	if s.conf.Objects != nil {
+		every(gracePeriod/2, (&objectCollector{service: s}).collect)
+	}
+	loops.Wait()
+}
+
+// repair fetches the files that this node's replicas lack, because they are new, were down during
+// an upload, or have found their copy to be corrupt.
+func (s *Service) repair(ctx context.Context) {
+	var total int64
+	var failure error
+	for _, r := range s.conf.Replicas.All() {
+		missing, err := s.fetchMissing(ctx, r, s.likelyHolders(r.ID()))
+		total, failure = total+missing, cmp.Or(failure, err)
+	}
+	if before := s.missing.Swap(total); total > 0 && total != before && ctx.Err() == nil {
+		s.conf.Log.Warn("cannot fetch some files of this node's replicas; will retry", "files", total, "err", cmp.Or(failure, errLost))
+	}
+}
+
+// collect removes unreferenced files. It keeps all durable ones while any replica is damaged or
+// behind, because that replica's references are unknown.
+func (s *Service) collect(context.Context) {
+	s.cache.Collect(nil, gracePeriod)
+	if files, _ := s.durable.Usage(); files == 0 || !s.conf.Meta.Synced() {
+		return
+	}
+	referenced := map[blob.Hash]bool{}
+	for _, r := range s.conf.Replicas.All() {
+		if age, ok := r.Raft().Staleness(clock.MaxSkew); !ok || age > maxStaleness {
+			return
+		}
+		for b := range replicated(r) {
+			referenced[b.Hash] = true
+		}
+	}
+	if len(s.conf.Replicas.Damaged()) == 0 {
+		s.durable.Collect(referenced, gracePeriod)
+	}
+}
+
+// scrubber reads all files in turn, to find corruption while other copies are still intact.
+type scrubber struct {
+	service *Service
+	began   time.Time
+	queue   []partition.Blob
+}
+
+func (c *scrubber) scrub(ctx context.Context) {
+	if len(c.queue) == 0 && time.Since(c.began) >= scrubInterval {
+		c.began = time.Now()
+		for _, r := range c.service.conf.Replicas.All() {
+			for b := range replicated(r) {
+				c.queue = append(c.queue, b)
+			}
+		}
+	}
+	for read := int64(0); read < scrubBytes && len(c.queue) > 0 && ctx.Err() == nil; c.queue = c.queue[1:] {
+		_ = c.service.durable.Verify(c.queue[0].Hash, c.queue[0].Size) // the store reports corruption, and repair acts on it
+		read += c.queue[0].Size
+	}
+}

@@ -1,0 +1,29 @@
+package engine
+
+import (
+	"context"
+	"io"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Blobs stores files outside the Raft log. Their references are partition state, which queries
+// read and partition.RemoveBlob removes; the engine deletes content that has no reference.
+type Blobs interface {
+	// Put stores a file and returns its reference once both are durable. It is idempotent. It
+	// returns the error of Upload.Write, TooLarge beyond the quota, or an error like Propose.
+	// After Write has returned, Put applies a timeout of its own instead of ctx.
+	Put(ctx context.Context, u Upload) (partition.Blob, error)
+	// Open returns the content of a reference of the hunt. ctx bounds only the call.
+	Open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (io.ReadSeekCloser, error)
+}
+
+// Upload is a file to be stored.
+type Upload struct {
+	Hunt  fsm.HuntRef
+	Owner fsm.TeamID          // with the hunt, it selects the partition; may be empty
+	Type  string              // stored with the reference
+	Quota partition.BlobUsage // of the owner
+	Write func(io.Writer) error
+}

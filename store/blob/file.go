@@ -1,0 +1,240 @@
+package blob
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"cairn/store/journal"
+)
+
+const (
+	blockSize = 32 << 10
+	frameSize = blockSize + crc32.Size
+	// syncBlocks is the number of blocks between two syncs and checks of free space. One sync at
+	// the end of a large file would stall the Raft log on the same disk.
+	syncBlocks = 128
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+func checksum(block int64, content []byte) uint32 {
+	return crc32.Update(uint32(block), castagnoli, content)
+}
+
+// contentSize returns the bytes of content in a file of the given length.
+func contentSize(length int64) int64 {
+	return max(0, length-(length+frameSize-1)/frameSize*crc32.Size)
+}
+
+// Writer writes a new file. It must be closed.
+type Writer struct {
+	store  *Store
+	file   journal.File
+	temp   string // empty once the file is committed
+	sum    hash.Hash
+	size   int64
+	block  []byte // the content of the next block
+	blocks int64  // written so far
+}
+
+// Create begins a file.
+func (s *Store) Create() (*Writer, error) {
+	if err := errors.Join(s.conf.CheckSpace(), s.created()); err != nil {
+		return nil, err
+	}
+	temp := filepath.Join(s.conf.Path, rand.Text()+tempSuffix)
+	f, err := s.conf.FS.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	return &Writer{store: s, file: f, temp: temp, sum: sha256.New(), block: make([]byte, 0, frameSize)}, nil
+}
+
+// Write implements io.Writer. After an error, the writer can only be closed.
+func (w *Writer) Write(p []byte) (n int, err error) {
+	w.sum.Write(p)
+	w.size += int64(len(p))
+	for n < len(p) && err == nil {
+		step := min(len(p)-n, blockSize-len(w.block))
+		w.block, n = append(w.block, p[n:n+step]...), n+step
+		if len(w.block) == blockSize {
+			err = w.flush()
+		}
+	}
+	return n, err
+}
+
+func (w *Writer) flush() error {
+	_, err := w.file.Write(binary.BigEndian.AppendUint32(w.block, checksum(w.blocks, w.block)))
+	w.block = w.block[:0]
+	if w.blocks++; err == nil && w.blocks%syncBlocks == 0 {
+		err = errors.Join(w.sync(), w.store.conf.CheckSpace())
+	}
+	return err
+}
+
+func (w *Writer) sync() error {
+	if w.store.isCache() {
+		return nil
+	}
+	return w.file.Sync()
+}
+
+// Sum returns the hash and size of what has been written.
+func (w *Writer) Sum() (Hash, int64) { return Hash(w.sum.Sum(nil)), w.size }
+
+// Commit adds the file to the store. Unless the store is a cache, the file is then durable.
+func (w *Writer) Commit() error {
+	if len(w.block) > 0 {
+		if err := w.flush(); err != nil {
+			return err
+		}
+	}
+	if err := w.sync(); err != nil {
+		return err
+	}
+	s := w.store
+	hash, size := w.Sum()
+	// Until it is indexed, an earlier entry must not be collected: that would remove the new file.
+	s.mu.Lock()
+	s.evict(size)
+	old := s.files[hash]
+	if old != nil {
+		old.readers++
+	}
+	s.mu.Unlock()
+	err := s.conf.FS.Rename(w.temp, s.path(hash))
+	if err == nil {
+		w.temp, err = "", s.syncDir(s.conf.Path)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if old != nil {
+		old.readers--
+	}
+	if e := s.files[hash]; err == nil && e != nil && !e.corrupt && e.size == size {
+		s.use(e) // keeps the count of its readers
+	} else if err == nil {
+		s.index(hash, size)
+	}
+	return err
+}
+
+// Close discards the file unless it was committed.
+func (w *Writer) Close() error {
+	err := w.file.Close()
+	if w.temp != "" {
+		err = errors.Join(err, w.store.conf.FS.Remove(w.temp))
+	}
+	return err
+}
+
+// use protects a file from eviction and restarts its grace period. The caller holds mu.
+func (s *Store) use(e *entry) {
+	s.uses++
+	e.lastUse, e.idleSince = s.uses, time.Time{}
+}
+
+// Reader reads a file. It must be closed, and is not safe for concurrent use.
+type Reader struct {
+	store *Store
+	entry *entry
+	hash  Hash
+	file  *os.File
+
+	content []byte // of the block last read
+	block   int64
+}
+
+// Open opens a file of the given size. The error is fs.ErrNotExist if the store lacks it or has
+// found it to be corrupt.
+func (s *Store) Open(hash Hash, size int64) (*Reader, error) {
+	s.mu.Lock()
+	e := s.files[hash]
+	if e == nil || e.corrupt || e.size != size {
+		s.mu.Unlock()
+		return nil, fs.ErrNotExist
+	}
+	e.readers++
+	s.use(e)
+	s.mu.Unlock()
+	r := &Reader{store: s, entry: e, hash: hash}
+	var err error
+	if r.file, err = os.Open(s.path(hash)); err == nil {
+		return r, nil
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		_ = r.corrupt(err)
+	}
+	r.release()
+	return nil, err
+}
+
+// ReadAt implements io.ReaderAt. Any error but io.EOF is ErrCorrupt.
+func (r *Reader) ReadAt(p []byte, off int64) (n int, err error) {
+	for n < len(p) {
+		at := off + int64(n)
+		if at < 0 || at >= r.entry.size {
+			return n, io.EOF
+		}
+		if err := r.load(at / blockSize); err != nil {
+			return n, r.corrupt(err)
+		}
+		n += copy(p[n:], r.content[at%blockSize:])
+	}
+	return n, nil
+}
+
+func (r *Reader) load(block int64) error {
+	if len(r.content) > 0 && r.block == block {
+		return nil
+	}
+	if r.content == nil {
+		r.content = make([]byte, 0, min(r.entry.size, blockSize)+crc32.Size)
+	}
+	size := min(r.entry.size-block*blockSize, blockSize)
+	frame := r.content[:size+crc32.Size]
+	r.content = frame[:0]
+	if _, err := r.file.ReadAt(frame, block*frameSize); err != nil {
+		return err
+	}
+	if binary.BigEndian.Uint32(frame[size:]) != checksum(block, frame[:size]) {
+		return fmt.Errorf("block %d has a wrong checksum", block)
+	}
+	r.content, r.block = frame[:size], block
+	return nil
+}
+
+// corrupt marks the file as corrupt. The result does not wrap cause, which may be io.EOF.
+func (r *Reader) corrupt(cause error) error {
+	r.store.mu.Lock()
+	known := r.entry.corrupt
+	r.entry.corrupt = true
+	r.store.mu.Unlock()
+	if !known {
+		r.store.conf.Corrupt(r.hash, cause)
+	}
+	return fmt.Errorf("%w: %v", ErrCorrupt, cause)
+}
+
+func (r *Reader) release() {
+	r.store.mu.Lock()
+	defer r.store.mu.Unlock()
+	r.entry.readers--
+}
+
+// Close implements io.Closer. It must be called once.
+func (r *Reader) Close() error {
+	r.release()
+	return r.file.Close()
+}

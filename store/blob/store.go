@@ -1,0 +1,223 @@
+// Package blob stores immutable files in one directory, under the SHA-256 of their content.
+//
+// A file is a sequence of blocks. Each holds blockSize bytes of content, or fewer in the last one,
+// followed by the big-endian CRC-32C of the content, seeded with the block's number. Reading a
+// range therefore verifies what it returns without hashing the whole file.
+//
+// Invariants:
+//  1. A file appears under its name only when it is complete and, unless the store is a cache, synced.
+//  2. No read returns a corrupt byte. The store then reports the file as absent until it is written
+//     again, but keeps it, because it may be the last copy.
+//  3. Collection and eviction never remove a file that is open.
+package blob
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"cairn/store/journal"
+)
+
+// Hash is the SHA-256 of a file's content.
+type Hash = [sha256.Size]byte
+
+// ErrCorrupt means that a file failed its checksum or could not be read.
+var ErrCorrupt = errors.New("the stored file is corrupt")
+
+// FS is the file system through which a store writes.
+type FS interface {
+	journal.FS
+	MkdirAll(name string, perm fs.FileMode) error
+}
+
+// Config configures a Store. All fields but CacheSize are required.
+type Config struct {
+	// Path is the directory. It is created by the first write.
+	Path string
+	FS   FS
+	// CheckSpace returns an error if the disk is too full for more files.
+	CheckSpace func() error
+	// Corrupt is called when a file is found to be corrupt.
+	Corrupt func(Hash, error)
+	// CacheSize, if positive, makes the store a cache: it starts empty, syncs nothing, and evicts
+	// the least recently used files beyond this many bytes.
+	CacheSize int64
+}
+
+// Store is a directory of files. It is safe for concurrent use.
+type Store struct {
+	conf    Config
+	created func() error // creates the directory once
+
+	mu    sync.Mutex
+	files map[Hash]*entry
+	bytes int64
+	uses  uint64 // a logical clock for eviction
+}
+
+type entry struct {
+	size      int64
+	readers   int
+	corrupt   bool
+	lastUse   uint64
+	idleSince time.Time // when Collect first found it unreferenced; zero after any use
+}
+
+const tempSuffix = ".tmp"
+
+// Open opens a store and removes the temporary files of interrupted writes.
+func Open(conf Config) (*Store, error) {
+	s := &Store{conf: conf, files: map[Hash]*entry{}}
+	s.created = s.directoryCreator()
+	names, err := os.ReadDir(conf.Path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	for _, name := range names {
+		hash, _ := hex.DecodeString(name.Name())
+		if s.isCache() || strings.HasSuffix(name.Name(), tempSuffix) {
+			err = errors.Join(err, conf.FS.Remove(filepath.Join(conf.Path, name.Name())))
+		} else if info, statErr := name.Info(); statErr == nil && len(hash) == sha256.Size {
+			s.index(Hash(hash), contentSize(info.Size()))
+		}
+	}
+	// A killed process may have renamed a file without syncing the directory.
+	if err = errors.Join(err, s.syncDir(conf.Path)); err != nil {
+		return nil, fmt.Errorf("open %s: %w", conf.Path, err)
+	}
+	return s, nil
+}
+
+// directoryCreator returns a function that durably creates the directory, until it has succeeded.
+func (s *Store) directoryCreator() func() error {
+	var mu sync.Mutex
+	done := false
+	return func() (err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if !done {
+			err = errors.Join(s.conf.FS.MkdirAll(s.conf.Path, 0o700), s.syncDir(filepath.Dir(s.conf.Path)))
+			done = err == nil
+		}
+		return err
+	}
+}
+
+func (s *Store) isCache() bool { return s.conf.CacheSize > 0 }
+
+func (s *Store) syncDir(path string) error {
+	if s.isCache() {
+		return nil
+	}
+	return s.conf.FS.SyncDir(path)
+}
+
+func (s *Store) path(hash Hash) string {
+	return filepath.Join(s.conf.Path, hex.EncodeToString(hash[:]))
+}
+
+// index records a file, replacing any earlier copy. The caller holds mu.
+func (s *Store) index(hash Hash, size int64) {
+	if old := s.files[hash]; old != nil {
+		s.bytes -= old.size
+	}
+	s.uses++
+	s.files[hash] = &entry{size: size, lastUse: s.uses}
+	s.bytes += size
+}
+
+// remove deletes a file unless it is open. The caller holds mu. The removal is not synced: if a
+// crash undoes it, the file is collected again.
+func (s *Store) remove(hash Hash) {
+	e := s.files[hash]
+	if e.readers > 0 {
+		return
+	}
+	if err := s.conf.FS.Remove(s.path(hash)); err == nil || errors.Is(err, fs.ErrNotExist) {
+		delete(s.files, hash)
+		s.bytes -= e.size
+	}
+}
+
+// Has reports whether the store has a file of this size that is not known to be corrupt.
+func (s *Store) Has(hash Hash, size int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := s.files[hash]
+	return e != nil && !e.corrupt && e.size == size
+}
+
+// Usage returns the number of files and the bytes of their content.
+func (s *Store) Usage() (files int, bytes int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.files), s.bytes
+}
+
+// Hashes returns the hashes of all files, in no particular order.
+func (s *Store) Hashes() []Hash {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.files))
+}
+
+// Verify reads a file and checks its hash. Like Open, it restarts the file's grace period.
+func (s *Store) Verify(hash Hash, size int64) error {
+	r, err := s.Open(hash, size)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	sum := sha256.New()
+	if _, err := io.Copy(sum, io.NewSectionReader(r, 0, size)); err != nil {
+		return err
+	}
+	if Hash(sum.Sum(nil)) != hash {
+		return r.corrupt(errors.New("its content has another hash"))
+	}
+	return nil
+}
+
+// Collect removes the files that have been neither referenced nor used since a call that was at
+// least grace ago.
+func (s *Store) Collect(referenced map[Hash]bool, grace time.Duration) {
+	now := time.Now()
+	for _, hash := range s.Hashes() {
+		s.mu.Lock()
+		switch e := s.files[hash]; {
+		case e == nil:
+		case referenced[hash]:
+			e.idleSince = time.Time{}
+		case e.idleSince.IsZero():
+			e.idleSince = now
+		case now.Sub(e.idleSince) >= grace:
+			s.remove(hash)
+		}
+		s.mu.Unlock()
+	}
+}
+
+// evict makes room for size bytes in a cache. It frees an eighth more than necessary, so that it
+// sorts the files only now and then. The caller holds mu.
+func (s *Store) evict(size int64) {
+	limit := s.conf.CacheSize
+	if !s.isCache() || s.bytes+size <= limit {
+		return
+	}
+	byAge := slices.SortedFunc(maps.Keys(s.files), func(a, b Hash) int { return cmp.Compare(s.files[a].lastUse, s.files[b].lastUse) })
+	for i := 0; i < len(byAge) && s.bytes+size > limit-limit/8; i++ {
+		s.remove(byAge[i])
+	}
+}
