@@ -11,10 +11,11 @@ import (
 // import. Every package outside store may also import fsm and fsm/wire.
 var allowedImports = map[string]string{
 	// The engine.
-	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
+	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/blobs cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
 	"cluster/admin":       "cluster/clock cluster/health cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
 	"cluster/admission":   "cluster/tracing",
 	"cluster/auth":        "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller store",
+	"cluster/blobs":       "cluster/clock cluster/engine cluster/meta cluster/raftgroup cluster/replica cluster/rpc fsm/controller fsm/partition store store/blob",
 	"cluster/clock":       "",
 	"cluster/coordinator": "cluster/clock cluster/health cluster/heartbeat cluster/meta cluster/placement cluster/replica cluster/rpc fsm/controller",
 	"cluster/engine":      "fsm/controller fsm/partition",
@@ -35,7 +36,9 @@ var allowedImports = map[string]string{
 	"fsm/controller":      "",
 	"fsm/partition":       "",
 	"fsm/wire":            "",
-	"store":               "store/boltcheck store/journal",
+	"store":               "store/blob store/boltcheck store/journal",
+	"store/blob":          "store/journal",
+	"store/blob/s3":       "",
 	"store/boltcheck":     "",
 	"store/crashfs":       "store store/journal",
 	"store/journal":       "",
@@ -43,11 +46,12 @@ var allowedImports = map[string]string{
 	"store/storetest":     "",
 
 	// The game.
-	"cluster/game":          "cluster/admission cluster/engine cluster/hunt fsm/controller fsm/game fsm/partition",
+	"cluster/game":          "cluster/admission cluster/engine cluster/game/picture cluster/hunt fsm/controller fsm/game fsm/partition",
 	"cluster/game/gametest": "cluster/engine fsm/controller fsm/game fsm/partition",
 	"cluster/hunt":          "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
 	"cluster/hunt/answer":   "cluster/hunt/geo fsm/game",
 	"cluster/hunt/geo":      "",
+	"cluster/game/picture":  "",
 	"cluster/yamldoc":       "",
 	"fsm/game":              "fsm/partition",
 
@@ -69,7 +73,7 @@ var allowedImports = map[string]string{
 	"httpapi/faulttest/netns": "",
 	"httpapi/faulttest/relay": "httpapi/faulttest/netns",
 	"httpapi/rest":            "",
-	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/engine cluster/game cluster/membership cluster/replica cluster/transport httpapi httpapi/debug httpapi/traces store",
+	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/blobs cluster/engine cluster/game cluster/membership cluster/replica cluster/transport httpapi httpapi/debug httpapi/traces store store/blob/s3",
 	"httpapi/traces":          "",
 	"httpapi/web":             "",
 }

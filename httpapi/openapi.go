@@ -32,6 +32,7 @@ var (
 		"rank":          {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},
 		"force":         {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
 		"reason":        {Description: "The reason, which the team sees in its timeline.", Schema: text()},
+		"team":          {Description: "The team whose photo this is. It defaults to the team of the token. An organizer omits it for a file of the hunt.", Schema: text()},
 		"verbose":       {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{
@@ -39,6 +40,7 @@ var (
 		"Last-Event-ID":   {Description: "Id of the last event received, from any node. The stream continues with the team events and notices after it, or sends reset. 0 starts at the beginning. Without it, the stream starts at the present.", Schema: text()},
 		"If-Match":        {Description: "ETag of the version that was changed.", Required: true, Schema: text()},
 		"If-None-Match":   {Description: "ETag of a cached version. The response is 304 if it is current.", Schema: text()},
+		"Range":           {Description: "One range of bytes, such as bytes=0-16383.", Schema: text()},
 		"Cairn-Timeout":   {Description: "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.", Schema: text()},
 	}
 	pathParams = map[string]string{
@@ -47,6 +49,7 @@ var (
 		"id":   "Id of a token.",
 		"node": "A node's id, a prefix of its id, or its name.",
 
+		"media":      "Id of an uploaded file: the SHA-256 of its content, in hex.",
 		"adjustment": "Id of an adjustment.",
 		"partition":  "Number of a partition.",
 	}
@@ -127,7 +130,11 @@ func operation(reg huma.Registry, rt *route) *huma.Operation {
 	if rt.stream {
 		media = "application/x-ndjson"
 	}
-	if rt.in != nil {
+	if _, file := rt.in.(fileBody); file {
+		op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
+			"application/octet-stream": {Schema: &huma.Schema{Type: "string", Format: "binary"}},
+		}}
+	} else if rt.in != nil {
 		op.RequestBody = &huma.RequestBody{Required: !rt.optionalBody, Content: map[string]*huma.MediaType{
 			media: {Schema: schemaOf(reg, rt.in)},
 		}}
@@ -197,6 +204,7 @@ var accessText = [...]string{
 	organize:   "Organizers.",
 	createHunt: "Organizers.",
 	admin:      "Admins.",
+	member:     "The hunt's teams and organizers.",
 }
 
 // security returns a route's security requirement: none, a token, or either.
@@ -225,6 +233,8 @@ func tag(path string) string {
 	switch {
 	case strings.Contains(path, "submissions"):
 		return "submissions"
+	case strings.Contains(path, "/media"):
+		return "media"
 	case strings.Contains(path, "/teams"):
 		return "teams"
 	case strings.HasPrefix(path, "/v1/hunts"):

@@ -67,6 +67,10 @@ POST   /v1/hunts/maze/teams/red/join_code               a    f     f    f    f  
 POST   /v1/hunts/maze/join                              n    n     n    n    n        n    n      n
 POST   /v1/session                                      y    y     y    y    y        y    y      y
 DELETE /v1/session                                      y    y     y    y    y        y    y      y
+POST   /v1/hunts/maze/media                             a    f     y    y    f        y    y      y
+POST   /v1/hunts/maze/media?team=red                    a    f     y    f    f        y    y      y
+GET    /v1/hunts/maze/media/PHOTO                       n    n     y    n    n        y    y      y
+DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f        y    y      y
 GET    /v1/whoami                                       a    y     y    y    y        y    y      y
 GET    /v1/routing                                      a    y     y    y    y        y    y      y
 GET    /v1/cluster                                      a    f     f    f    f        f    f      y
@@ -94,6 +98,8 @@ GET    /docs                                            y    y     y    y    y  
 
 // matrixBodies are the request bodies of the rows that need one.
 var matrixBodies = map[string]string{
+	"POST /v1/hunts/maze/media":                 photo(2),
+	"POST /v1/hunts/maze/media?team=red":        photo(2),
 	"POST /v1/hunts":                            maze,
 	"PUT /v1/hunts/maze":                        strings.Replace(maze, "The maze", "The new maze", 1),
 	"PUT /v1/hunts/nowhere":                     maze,
@@ -128,6 +134,7 @@ func newWorld(t *testing.T) *world {
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, secret)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, lake)
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/adjustments", apitest.Organizer, `{"kind":"points","value":1,"reason":"to undo"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/media", red, photo(1))
 	fish := s.team(t, "lake", "fish")
 	var ofLake struct {
 		Token string `json:"token"`
@@ -149,7 +156,7 @@ func TestRoles(t *testing.T) {
 		method, path := f[0], f[1]
 		tried[strings.Replace(method, "HEAD", "GET", 1)+" "+generic(path)] = true // a GET of a stream would not return
 		for i, want := range f[2:] {
-			a := w.do(t, method, path, w.tokens[columns[i]], matrixBodies[method+" "+path], "If-Match", `"v1-1"`)
+			a := w.do(t, method, strings.Replace(path, "PHOTO", mediaID(photo(1)), 1), w.tokens[columns[i]], matrixBodies[method+" "+path], "If-Match", "*")
 			if got := letter(a.status); got != want {
 				t.Errorf("%s %s as %s: %d, want %s: %s", method, path, columns[i], a.status, want, a.body)
 			}
@@ -180,7 +187,7 @@ func generic(path string) string {
 	path, _, _ = strings.Cut(path, "?")
 	p := strings.Split(path, "/")
 	params := map[string]string{
-		"hunts": "{hunt}", "teams": "{team}", "adjustments": "{adjustment}", "tokens": "{id}", "nodes": "{node}", "partitions": "{partition}",
+		"hunts": "{hunt}", "media": "{media}", "teams": "{team}", "adjustments": "{adjustment}", "tokens": "{id}", "nodes": "{node}", "partitions": "{partition}",
 	}
 	for i := 1; i < len(p); i++ {
 		p[i] = cmp.Or(params[p[i-1]], p[i])

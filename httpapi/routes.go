@@ -21,6 +21,7 @@ const (
 	organize   = game.AccessOrganize
 	createHunt = game.AccessCreate
 	admin      = game.AccessAdmin
+	member     = game.AccessMember
 )
 
 // route is one operation of the API.
@@ -65,6 +66,7 @@ func routes(a *api) []route {
 	table = append(table, skipRoutes()...)
 	table = append(table, sessionRoutes(a)...)
 	table = append(table, clockRoutes()...)
+	table = append(table, mediaRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
 	table = append(table, pageRoutes(a)...)

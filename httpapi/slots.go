@@ -17,6 +17,10 @@ const (
 	// maxBatches bounds the buffered batches larger than bufferedShare. Each holds up to
 	// MaxBatch bytes.
 	maxBatches = 8
+	// A transfer of media holds an open file and about 100 KiB, for as long as the client needs.
+	maxPhotoUploads = 1024
+	maxFileUploads  = 16
+	maxDownloads    = 4096
 
 	// smallBody is the size from which a response counts as large.
 	smallBody = 16 << 10
@@ -68,6 +72,7 @@ func (p *pool) release() { <-p.held }
 // clients, slow readers and imports cannot exhaust the slots of players.
 type slots struct {
 	requests, anonymous, operators, streams, uploads, batches, responses *pool
+	photos, files, downloads, anonymousDownloads                         *pool // transfers of media
 
 	responseBytes atomic.Int64 // of the large responses being written
 }
@@ -89,6 +94,11 @@ func newSlots(cfg Config) *slots {
 		uploads:   newPool("hunt uploads", cfg.MaxUploads, admission.MaxWait),
 		batches:   newPool("large batches", maxBatches, admission.MaxWait),
 		streams:   newPool("streams", cfg.MaxStreams, DefaultTimeout),
+
+		photos:             newPool("photo uploads", maxPhotoUploads, admission.MaxWait),
+		files:              newPool("file uploads", maxFileUploads, admission.MaxWait),
+		downloads:          newPool("downloads", maxDownloads, admission.MaxWait),
+		anonymousDownloads: newPool("anonymous downloads", maxDownloads/anonymousDivisor, admission.MaxWait),
 	}
 }
 

@@ -21,7 +21,7 @@ const (
 	catchUpWorkers = 4
 	// catchUpTimeout is how long Guard waits for a replica. The reconciler calls it again.
 	catchUpTimeout = 2 * time.Second
-	// barrierTimeout bounds Guard's wait for a log entry.
+	// barrierTimeout bounds the wait for a log entry.
 	barrierTimeout = 10 * time.Second
 )
 
@@ -45,9 +45,7 @@ func (s *Service) Guard(ctx context.Context, r *replica.Replica, holders, source
 	}
 	defer release()
 	term := r.Raft().Term()
-	barrier, cancel := context.WithTimeout(ctx, barrierTimeout)
-	defer cancel()
-	if err := r.Queue().Read(barrier); err != nil { // applies what earlier leaders have acknowledged
+	if err := barrier(ctx, r); err != nil { // applies what earlier leaders have acknowledged
 		return err
 	}
 	if err := s.awaitCatchUp(ctx, r, holders, sources); err != nil {
@@ -59,6 +57,13 @@ func (s *Service) Guard(ctx context.Context, r *replica.Replica, holders, source
 	return change()
 }
 
+// barrier commits and applies a log entry.
+func barrier(ctx context.Context, r *replica.Replica) error {
+	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
+	defer cancel()
+	return r.Queue().Read(ctx)
+}
+
 // awaitCatchUp returns nil once each of the holders has the files that the leader r refers to.
 func (s *Service) awaitCatchUp(ctx context.Context, r *replica.Replica, holders, sources []fsm.NodeID) error {
 	req, needed := catchUpRequest{Index: r.Raft().Applied(), Sources: sources}, false
@@ -66,11 +71,18 @@ func (s *Service) awaitCatchUp(ctx context.Context, r *replica.Replica, holders,
 		needed = true
 		break
 	}
+	if !needed {
+		return nil
+	}
+	// Idle followers would learn that the index is committed only after a second or two.
+	if err := barrier(ctx, r); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	for i := 0; needed && i < len(holders); i++ {
-		if err := callAnyNode(ctx, s.conf.Router, catchUpMethod, holders[i], rpc.GroupOf(r.ID()), req); err != nil {
-			return fmt.Errorf("%w: node %s is fetching files: %v", replica.ErrNotCaughtUp, holders[i], err)
+	for _, node := range holders {
+		if err := callAnyNode(ctx, s.conf.Router, catchUpMethod, node, rpc.GroupOf(r.ID()), req); err != nil {
+			return fmt.Errorf("%w: node %s is fetching files: %v", replica.ErrNotCaughtUp, node, err)
 		}
 	}
 	return nil

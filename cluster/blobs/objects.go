@@ -114,7 +114,7 @@ func (c *objectCollector) collect(ctx context.Context) {
 
 func (c *objectCollector) collectPartition(ctx context.Context, r *replica.Replica, idleSince map[string]time.Time) error {
 	s, began := c.service, time.Now()
-	if err := r.Queue().Read(ctx); err != nil {
+	if err := barrier(ctx, r); err != nil {
 		return err
 	}
 	var slots fsm.Range

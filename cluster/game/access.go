@@ -53,6 +53,8 @@ const (
 	AccessCreate
 	// AccessAdmin admits admins only.
 	AccessAdmin
+	// AccessMember admits the hunt's teams and organizers.
+	AccessMember
 )
 
 // can is the table of roles. It is false for an anonymous caller.
@@ -73,7 +75,7 @@ func (p *Principal) can(need Access, hunt fsm.HuntID, team fsm.TeamID) bool {
 		return organizer
 	case AccessTeam, AccessPlay:
 		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt && p.Team == team
-	case AccessRead:
+	case AccessRead, AccessMember:
 		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt
 	}
 	return false

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 
 	"golang.org/x/sync/singleflight"
 
@@ -24,6 +25,7 @@ type Hunt struct {
 	Document *hunt.Document
 
 	summary *summary
+	media   func() map[string]mediaUse // by id; computed on first use
 	matcher *hunt.Matcher
 	rules   []byte // encoded fsmgame.Rules
 }
@@ -158,7 +160,8 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 		return nil, err
 	}
 	rules.Pauses = entry.Pauses
-	return &Hunt{Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
+	media := sync.OnceValue(func() map[string]mediaUse { return indexMedia(doc) })
+	return &Hunt{Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), media: media, matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
 }
 
 // maxInflated is the size limit, in bytes, of a document that is read from the catalog.

@@ -27,24 +27,21 @@ func parseMediaID(id string) (hash MediaHash, ok bool) {
 // CheckPicture returns Invalid unless id names a picture that the team has uploaded. The upload is
 // then durable.
 func (s *Store) CheckPicture(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, id string) error {
-	if hash, ok := parseMediaID(id); ok {
-		if _, found, err := s.blob(ctx, h, team, hash); found || err != nil {
+	if hash, ok := parseMediaID(id); ok && team != "" {
+		if found, err := s.blobs(ctx, h, team, hash); len(found) > 0 || err != nil {
 			return err
 		}
 	}
 	return invalid("media", "is not the id of a picture that this team has uploaded; upload the picture first")
 }
 
-// blob returns an owner's reference to a file.
-func (s *Store) blob(ctx context.Context, h fsm.HuntRef, owner fsm.TeamID, hash MediaHash) (b partition.Blob, found bool, err error) {
+// blobs returns an owner's reference to a file, or an empty list.
+func (s *Store) blobs(ctx context.Context, h fsm.HuntRef, owner fsm.TeamID, hash MediaHash) ([]partition.Blob, error) {
 	w := newQuery(queryBlob, h)
 	w.String(string(owner))
 	w.Bytes(hash[:])
 	list, _, err := fetch(s.teamReader(ctx, h, owner, engine.Default), w.B, readBlobs)
-	if err != nil || len(list) == 0 {
-		return b, false, err
-	}
-	return list[0], true, nil
+	return list, err
 }
 
 func evalBlob(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {

@@ -12,6 +12,8 @@ type (
 	Play struct{ *Session }
 	// Standings reads leaderboards, ranks and statistics.
 	Standings struct{ *Session }
+	// Media stores and serves files.
+	Media struct{ *Session }
 )
 
 // Hunts returns the session's operations on hunts.
@@ -25,3 +27,6 @@ func (s *Session) Play() Play { return Play{s} }
 
 // Standings returns the session's operations on leaderboards.
 func (s *Session) Standings() Standings { return Standings{s} }
+
+// Media returns the session's operations on files.
+func (s *Session) Media() Media { return Media{s} }

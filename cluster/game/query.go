@@ -31,6 +31,9 @@ const (
 	queryJoinCode
 	queryTimeline
 	queryBlob
+	queryBlobOwners
+	queryUploader
+	queryPhotoUsage
 	queryTails
 )
 
@@ -50,6 +53,9 @@ var evaluators = map[queryKind]evaluator{
 	queryTimeline:    evalTimeline,
 	queryTails:       evalTails,
 	queryBlob:        evalBlob,
+	queryBlobOwners:  evalBlobOwners,
+	queryUploader:    evalUploader,
+	queryPhotoUsage:  evalPhotoUsage,
 }
 
 func newQuery(kind queryKind, h fsm.HuntRef) *wire.Writer {

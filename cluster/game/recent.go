@@ -57,7 +57,7 @@ func (r *recent[K, V]) get(ctx context.Context, key K, fetch func(context.Contex
 		if r.fetching >= maxFetches {
 			r.mu.Unlock()
 			r.rejected(admission.ReasonQueueFull)
-			return nil, false, fsm.Errorf(fsm.Overloaded, "this node is reading %d leaderboards or team counts already; try again", maxFetches)
+			return nil, false, fsm.Errorf(fsm.Overloaded, "this node is reading %d leaderboards, counts or files already; try again", maxFetches)
 		}
 		r.fetching++
 		f = &fetched[V]{began: time.Now(), done: make(chan struct{}), expired: make(chan struct{})}

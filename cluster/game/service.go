@@ -35,6 +35,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
+	"cairn/fsm/partition"
 )
 
 // Config configures a Service. The zero value is valid.
@@ -43,6 +44,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Rejected is called for each request that a cache sheds under overload. It may be nil.
 	Rejected func(reason string)
+	// PhotoQuota is the bytes that all teams of one hunt may upload. Zero means DefaultPhotoQuota.
+	PhotoQuota int64
 }
 
 // Service is the game service of one node. It is safe for concurrent use.
@@ -58,6 +61,8 @@ type Service struct {
 	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
 	histories  *recent[historyKey, *History]
 	series     *sizedLRU[seriesKey, series]
+	files      *recent[huntFile, []partition.Blob]
+	uploads    *uploads
 	hub        *hub
 	clueReads  chan struct{} // semaphore; see maxClueReads
 
@@ -80,6 +85,8 @@ func New(e engine.Engine, conf Config) *Service {
 		boards:     newRecent[boardKey, *Leaderboard](conf.Rejected),
 		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](conf.Rejected),
 		histories:  newRecent[historyKey, *History](conf.Rejected),
+		files:      newRecent[huntFile, []partition.Blob](conf.Rejected),
+		uploads:    newUploads(conf),
 		series:     newSeriesCache(),
 		clueReads:  make(chan struct{}, maxClueReads),
 	}

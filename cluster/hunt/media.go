@@ -38,14 +38,6 @@ var (
 // IsMediaID reports whether s is the id of an upload: its SHA-256 in lowercase hex.
 func IsMediaID(s string) bool { return mediaID.MatchString(s) }
 
-// MediaIn returns the ids of the uploads that a Markdown text refers to as media:ID.
-func MediaIn(markdown string) (ids []string) {
-	for _, m := range mediaLink.FindAllStringSubmatch(markdown, -1) {
-		ids = append(ids, m[1])
-	}
-	return ids
-}
-
 // file reads a path or {"name","media"}. The name defaults to the last element of the path.
 func (r *reader) file(to *File, n *node, at string) {
 	if n.kind == textNode {
@@ -159,15 +151,16 @@ const (
 )
 
 // eachFile calls f for the fields that hold a media id or a path, unless they are empty.
-func (d *Document) eachFile(f func(path string, media *string, use Use)) {
+func (d *Document) eachFile(f func(path, name string, media *string, use Use)) {
 	if m := d.Map; m != nil && m.PMTiles != "" {
-		f("map.pmtiles", &m.PMTiles, UsePMTiles)
+		f("map.pmtiles", "", &m.PMTiles, UsePMTiles)
 	} else if m != nil && m.Image != "" {
-		f("map.image", &m.Image, UseImage)
+		f("map.image", "", &m.Image, UseImage)
 	}
 	for i := range d.Clues {
 		for j := range d.Clues[i].Files {
-			f(at(under(at("clues", i), "files"), j), &d.Clues[i].Files[j].Media, UseDownload)
+			file := &d.Clues[i].Files[j]
+			f(at(under(at("clues", i), "files"), j), file.Name, &file.Media, UseDownload)
 		}
 	}
 }
@@ -175,7 +168,7 @@ func (d *Document) eachFile(f func(path string, media *string, use Use)) {
 // requireUploaded rejects paths, which only the author's machine can resolve.
 func (d *Document) requireUploaded() error {
 	var p Problems
-	d.eachFile(func(path string, media *string, _ Use) {
+	d.eachFile(func(path, _ string, media *string, _ Use) {
 		if !IsMediaID(*media) {
 			p.add(0, path, "%s is not the id of an upload; upload the file first, or let cairn hunt create do it", quote(*media))
 		}

@@ -25,6 +25,7 @@ func (d *Document) Warnings() Problems {
 	}
 	d.warnLate(&w)
 	d.warnPlaces(&w)
+	d.warnLinks(&w)
 	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool { return d.attemptLimit(&c) > 0 }) {
 		w.add(0, "registration", "anyone can register up to %d teams, each with attempts of its own; set registration_code or a lower max_teams", d.TeamLimit())
 	}

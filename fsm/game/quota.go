@@ -28,10 +28,25 @@ func (t *team) size() int { return t.stored + bytesPerClue*len(t.clues) }
 // rejected. Only the first token of a self-registered team has the small quota,
 // so an organizer lifts it by issuing a new token.
 func (t *team) quota(generation uint32) int {
-	if t.public && generation == 1 {
+	if t.restricted(generation) {
 		return min(OpenQuota+SolveQuota*int(t.solves), MaxHistory)
 	}
 	return MaxHistory
+}
+
+func (t *team) restricted(generation uint32) bool { return t.public && generation == 1 }
+
+// CheckUploader returns an error unless a token of the given generation may upload photos for a
+// team, and whether the small quota of a self-registered team applies to it.
+func (q Reader) CheckUploader(h fsm.HuntRef, id fsm.TeamID, generation uint32) (restricted bool, err error) {
+	_, t, err := q.lookup(h.ID, h.Incarnation, id, generation)
+	if err != nil {
+		return false, err
+	}
+	if t.status == Disqualified && generation != 0 {
+		return false, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", id)
+	}
+	return t.restricted(generation), nil
 }
 
 // checkQuota must be called before an answer is judged: rejecting only wrong

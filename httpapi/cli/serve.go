@@ -33,6 +33,9 @@ const (
 	maxNodeName      = 64 // bytes
 )
 
+// DefaultPhotoQuota is the default of --photo-quota, in GiB.
+const DefaultPhotoQuota = 10
+
 // DefaultTracesShare is the fraction of requests that is sampled when tracing is enabled.
 const DefaultTracesShare = 0.01
 
@@ -99,6 +102,9 @@ func (c ServeConfig) Validate() error {
 		}
 	}
 	if err := c.Site.Validate(); err != nil {
+		return err
+	}
+	if err := c.ValidateMedia(); err != nil {
 		return err
 	}
 	if err := c.Traces.Validate(); err != nil {
@@ -206,6 +212,10 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.IntVar(&cfg.JoinRate, "join-code-rate", DefaultJoinRate, "limit each address to `N` wrong join codes per minute; 0 disables")
 	f.StringVar(&cfg.Site.PublicURL, "public-url", "", "`URL` at which players reach the cluster; its path is the prefix behind a proxy")
 	f.StringSliceVar(&cfg.Site.CORS, "cors", nil, "let pages of `ORIGIN[,ORIGIN...]` call the API; * admits any origin, without cookies")
+	f.StringVar(&cfg.Media.URL, "media", "", "keep uploaded files in `s3://BUCKET[/PREFIX]` instead of on the replicas; the same on all nodes")
+	f.StringVar(&cfg.Media.Endpoint, "media-endpoint", "", "`URL` of the S3 server (default: AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&cfg.Media.Region, "media-region", "", "`REGION` of the bucket (default: AWS_REGION, or ask the server)")
+	f.IntVar(&cfg.PhotoQuota, "photo-quota", DefaultPhotoQuota, "`GIB` of photos that all teams of one hunt may upload")
 	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "at most `N` client connections; also limited by the open file limit")
 	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "keep serving for this long after SIGTERM, with /readyz failing")
 	f.Var((*prefixes)(&cfg.Proxies), "proxy", "trust X-Forwarded-For and -Proto from proxies in `CIDR[,CIDR...]`")

@@ -100,12 +100,13 @@ func New(addrs []string, token string) (*Client, error) {
 		Addrs: base,
 		Token: token,
 		HTTP: &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
-			Proxy:               http.ProxyFromEnvironment,
-			DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
-			MaxIdleConnsPerHost: idlePerNode,
-			IdleConnTimeout:     50 * time.Second, // shorter than the server's, so that the client closes first
-			TLSHandshakeTimeout: dialTimeout,
-			DisableCompression:  true,
+			ExpectContinueTimeout: 5 * time.Second,
+			Proxy:                 http.ProxyFromEnvironment,
+			DialContext:           (&net.Dialer{Timeout: dialTimeout}).DialContext,
+			MaxIdleConnsPerHost:   idlePerNode,
+			IdleConnTimeout:       50 * time.Second, // shorter than the server's, so that the client closes first
+			TLSHandshakeTimeout:   dialTimeout,
+			DisableCompression:    true,
 		}},
 	}, nil
 }

@@ -29,11 +29,14 @@ type call struct {
 	query   url.Values
 	key     string // Idempotency-Key
 	ifMatch string
-	body    any    // encoded as JSON, or
-	raw     []byte // sent unchanged
-	leader  string // base URL to try first, if set
-	safe    bool   // idempotent, so it can be retried after an unknown outcome
-	out     any    // pointer to decode the response into; nil discards it
+	body    any               // encoded as JSON, or
+	raw     []byte            // sent unchanged
+	file    *io.SectionReader // sent unchanged, as a transfer
+	leader  string            // base URL to try first, if set
+	safe    bool              // idempotent, so it can be retried after an unknown outcome
+	out     any               // pointer to decode the response into; nil discards it
+
+	download *download // receives a successful response in place of out
 }
 
 // reply holds the status and headers of a response.
@@ -179,11 +182,13 @@ func (c *Client) backoff(ctx context.Context, n int, err error) bool {
 
 // once sends k to one node.
 func (c *Client) once(ctx context.Context, addr string, k call) (reply, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeoutOf(&k)+grace)
+	ctx, cancel := context.WithTimeout(ctx, c.attemptTimeout(&k))
 	defer cancel()
 	var body io.Reader
 	if k.raw != nil {
 		body = bytes.NewReader(k.raw)
+	} else if k.file != nil {
+		body = io.NewSectionReader(k.file, 0, k.file.Size())
 	}
 	req, sent, err := c.request(ctx, addr, k, body)
 	if err != nil {
@@ -197,8 +202,11 @@ func (c *Client) once(ctx context.Context, addr string, k call) (reply, error) {
 	if err := redirected(addr, k.method, resp); err != nil {
 		return reply{}, err
 	}
-	data, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
 	r := reply{resp.StatusCode, resp.Header}
+	if k.download != nil && resp.StatusCode < 300 {
+		return r, k.download.receive(addr, resp)
+	}
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
 	switch {
 	case err != nil:
 		return r, sent.classify(addr, k.method, fmt.Errorf("read the response: %w", err))
@@ -240,7 +248,7 @@ func (s *connected) classify(addr, method string, err error) error {
 	if u, ok := errors.AsType[*url.Error](err); ok {
 		err = u.Err // drop the method and URL from the message
 	}
-	if !s.got || method == http.MethodGet {
+	if !s.got || method == http.MethodGet || method == http.MethodHead {
 		return unreachable(addr, err)
 	}
 	return lost(addr, err)
@@ -281,6 +289,7 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 	if body != nil {
 		h.Set("Content-Type", "application/json")
 	}
+	k.setTransferHeaders(req)
 	return req, sent, nil
 }
 
@@ -295,6 +304,8 @@ func problemError(resp *http.Response, body []byte) error {
 	if json.Unmarshal(body, &p) != nil || p.Code == "" {
 		kind := fsm.Internal
 		switch s := resp.StatusCode; {
+		case s == http.StatusUnauthorized && resp.Request.Method == http.MethodHead: // which has no body
+			kind = fsm.Unauthenticated
 		case s == http.StatusTooManyRequests:
 			kind = fsm.RateLimited
 		case s == http.StatusRequestEntityTooLarge:

@@ -7,6 +7,7 @@ import (
 
 	"cairn/httpapi"
 	"cairn/httpapi/traces"
+	"cairn/store/blob/s3"
 )
 
 // Config configures a node's process.
@@ -54,6 +55,11 @@ type Config struct {
 	Site httpapi.Site
 	// Proxies are the networks whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.
 	Proxies []netip.Prefix
+
+	// Media names the object store for uploaded files. With an empty URL, the replicas hold them.
+	Media s3.Config
+	// PhotoQuota is the GiB that all teams of one hunt may upload. Zero selects the default.
+	PhotoQuota int
 
 	// ShutdownDelay is how long the node keeps serving, with /readyz failing, after it is asked
 	// to stop.

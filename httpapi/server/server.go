@@ -24,6 +24,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/cluster"
+	"cairn/cluster/blobs"
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
 	"cairn/cluster/membership"
@@ -55,8 +56,12 @@ type Observer interface {
 func Run(ctx context.Context, conf Config, observer Observer) error {
 	// Set GOMEMLIMIT to 90% of the cgroup's memory limit, unless the operator has set it.
 	memlimit.Set() //nolint:errcheck // without cgroups there is no limit to apply
+	objects, err := openObjectStore(ctx, conf)
+	if err != nil {
+		return err
+	}
 	for {
-		switch err := serve(ctx, conf, observer); {
+		switch err := serve(ctx, conf, objects, observer); {
 		case !errors.Is(err, errRestart):
 			return err
 		case ctx.Err() != nil:
@@ -66,7 +71,7 @@ func Run(ctx context.Context, conf Config, observer Observer) error {
 }
 
 // serve runs the node once. It returns errRestart if the node must be reopened.
-func serve(parent context.Context, conf Config, observer Observer) error {
+func serve(parent context.Context, conf Config, objects blobs.ObjectStore, observer Observer) error {
 	logs, recent, log := newLogger(conf.Stderr)
 	defer logs.Close()
 	ctx, fail := context.WithCancelCause(parent)
@@ -92,12 +97,12 @@ func serve(parent context.Context, conf Config, observer Observer) error {
 		return err
 	}
 	defer stopTraces()
-	nodeConf.Tracer = tracer
+	nodeConf.Tracer, nodeConf.Objects = tracer, objects
 	nodeConf.Left = func() { fail(context.Canceled) } // a clean shutdown
 	nodeConf.Restart = func() { fail(errRestart) }
 	var service *game.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
-		service = game.New(e, game.Config{Logger: log, Rejected: nodeConf.Events.Rejected})
+		service = game.New(e, game.Config{Logger: log, Rejected: nodeConf.Events.Rejected, PhotoQuota: int64(conf.PhotoQuota) << 30})
 		return service.Hooks()
 	}
 	node, err := cluster.Open(ctx, nodeConf, func(f membership.InitialTokens) error {

@@ -1,0 +1,186 @@
+package picture
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+)
+
+// JPEG markers, from ITU-T T.81, table B.1.
+const (
+	markerSOF0  = 0xc0
+	markerDHT   = 0xc4
+	markerJPG   = 0xc8
+	markerDAC   = 0xcc
+	markerSOF15 = 0xcf
+	markerRST0  = 0xd0
+	markerRST7  = 0xd7
+	markerEOI   = 0xd9
+	markerSOS   = 0xda
+	markerAPP0  = 0xe0
+	markerAPP1  = 0xe1
+	markerAPP2  = 0xe2
+	markerAPP14 = 0xee
+)
+
+// jfifHeader is the length of a JFIF segment up to the size of its thumbnail.
+const jfifHeader = 12
+
+func (c *copier) jpeg() {
+	c.write(c.read(2)...)
+	for inScan := false; c.err == nil; {
+		marker := c.nextMarker(inScan)
+		if marker == markerEOI {
+			c.write(0xff, marker)
+			return
+		}
+		length := int(binary.BigEndian.Uint16(c.read(2)))
+		c.require(length >= 2)
+		if body := c.filterSegment(marker, c.read(max(length-2, 0))); body != nil {
+			c.write(binary.BigEndian.AppendUint16([]byte{0xff, marker}, uint16(len(body)+2))...)
+			c.write(body...)
+		}
+		inScan = marker == markerSOS
+		c.hasPixels = c.hasPixels || inScan
+	}
+}
+
+// nextMarker returns the next marker that starts a segment. It copies the entropy-coded data of a
+// scan, and drops stray bytes elsewhere, as decoders do.
+func (c *copier) nextMarker(inScan bool) byte {
+	for c.err == nil {
+		data, err := c.r.ReadSlice(0xff)
+		if inScan {
+			c.write(bytes.TrimSuffix(data, []byte{0xff})...)
+		}
+		if errors.Is(err, bufio.ErrBufferFull) {
+			continue
+		}
+		marker := byte(0xff)
+		for err == nil && marker == 0xff { // fill bytes
+			marker, err = c.r.ReadByte()
+		}
+		if c.fail(err); marker != 0 && (marker < markerRST0 || marker > markerRST7) {
+			return marker
+		}
+		if inScan {
+			c.write(0xff, marker)
+		}
+	}
+	return markerEOI
+}
+
+// filterSegment returns what to keep of a segment's body, or nil to drop the segment.
+func (c *copier) filterSegment(marker byte, body []byte) []byte {
+	has := func(prefix string) bool { return bytes.HasPrefix(body, []byte(prefix)) }
+	switch {
+	case markerSOF0 <= marker && marker <= markerSOF15 && marker != markerDHT && marker != markerJPG && marker != markerDAC:
+		if c.require(len(body) >= 5); c.err == nil {
+			c.size(uint32(binary.BigEndian.Uint16(body[3:])), uint32(binary.BigEndian.Uint16(body[1:])))
+		}
+		return body
+	case marker < markerAPP0, marker == markerAPP2 && has("ICC_PROFILE\x00"), marker == markerAPP14 && has("Adobe"):
+		return body
+	case marker == markerAPP0 && has("JFIF\x00") && len(body) >= jfifHeader:
+		return append(body[:jfifHeader], 0, 0)
+	case marker == markerAPP1 && has(exifPrefix):
+		return orientationOnly(body[len(exifPrefix):])
+	}
+	return nil
+}
+
+const (
+	exifPrefix     = "Exif\x00\x00"
+	tagOrientation = 0x0112
+)
+
+// orientationOnly returns an Exif segment with only the orientation of the given TIFF structure,
+// or nil if the picture is upright. Without it, most photos taken with phones would lie sideways.
+func orientationOnly(tiff []byte) []byte {
+	if len(tiff) < 8 {
+		return nil
+	}
+	var order binary.ByteOrder = binary.BigEndian
+	if tiff[0] == 'I' {
+		order = binary.LittleEndian
+	}
+	directory := tiff[min(uint64(order.Uint32(tiff[4:])), uint64(len(tiff))):]
+	const entrySize = 12
+	for i := 0; len(directory) >= 2+(i+1)*entrySize && i < int(order.Uint16(directory)); i++ {
+		entry := directory[2+i*entrySize:]
+		if value := order.Uint16(entry[8:]); order.Uint16(entry) == tagOrientation && 2 <= value && value <= 8 {
+			// A header, and a directory of one entry: the tag, type SHORT, count 1 and the value.
+			return append([]byte(exifPrefix+"MM\x00\x2a\x00\x00\x00\x08\x00\x01"+"\x01\x12\x00\x03\x00\x00\x00\x01\x00"), byte(value), 0, 0, 0, 0, 0, 0)
+		}
+	}
+	return nil
+}
+
+// pngChunks are the chunks that affect a still picture, from the W3C's PNG specification.
+var pngChunks = []string{"PLTE", "IDAT", "IEND", "tRNS", "cHRM", "gAMA", "iCCP", "sBIT", "sRGB", "cICP", "pHYs"}
+
+func (c *copier) png() {
+	start := c.read(33) // the signature and the IHDR chunk
+	c.require(string(start[8:16]) == "\x00\x00\x00\x0dIHDR")
+	c.size(binary.BigEndian.Uint32(start[16:]), binary.BigEndian.Uint32(start[20:]))
+	c.write(start...)
+	for name := ""; c.err == nil && name != "IEND"; {
+		header := c.read(8)
+		name = string(header[4:])
+		keep := slices.Contains(pngChunks, name)
+		if keep {
+			c.write(header...)
+		}
+		c.pass(int64(binary.BigEndian.Uint32(header))+4, keep) // with the CRC
+		c.hasPixels = c.hasPixels || name == "IDAT"
+	}
+}
+
+// webpChunks are the chunks that affect a picture, from RFC 9649.
+var webpChunks = []string{"VP8 ", "VP8L", "VP8X", "ALPH", "ICCP"}
+
+// webp overwrites unwanted chunks with zeros, because the file's length comes first.
+func (c *copier) webp() {
+	start := c.read(12)
+	c.write(start...)
+	left := int64(binary.LittleEndian.Uint32(start[4:])) - 4
+	for c.err == nil && left > 0 {
+		header := c.read(8)
+		name, size := string(header[:4]), int64(binary.LittleEndian.Uint32(header[4:]))
+		size += size & 1 // padding
+		left -= 8 + size
+		c.require(left >= 0)
+		if !slices.Contains(webpChunks, name) {
+			c.pass(size, false)
+			c.write(append([]byte("JUNK"), header[4:]...)...)
+			for zeros := make([]byte, min(size, 4096)); c.err == nil && size > 0; size -= int64(len(zeros)) {
+				c.write(zeros[:min(size, int64(len(zeros)))]...)
+			}
+			continue
+		}
+		var head [10]byte
+		n := copy(head[:], c.read(int(min(size, 10))))
+		c.webpHeader(name, &head)
+		c.write(append(header, head[:n]...)...)
+		c.pass(size-int64(n), true)
+	}
+}
+
+// webpHeader checks the dimensions in the first bytes of a chunk, and clears the metadata flags.
+func (c *copier) webpHeader(name string, head *[10]byte) {
+	const metadataFlags, bits14 = 0x08 | 0x04, 1<<14 - 1
+	le := binary.LittleEndian
+	switch name {
+	case "VP8X":
+		head[0] &^= metadataFlags
+		c.size(le.Uint32(head[3:])>>8+1, le.Uint32(head[6:])>>8+1)
+	case "VP8 ":
+		c.hasPixels = true
+		c.size(uint32(le.Uint16(head[6:]))&bits14, uint32(le.Uint16(head[8:]))&bits14)
+	case "VP8L":
+		c.hasPixels = true
+		c.size(le.Uint32(head[1:])&bits14+1, le.Uint32(head[1:])>>14&bits14+1)
+	}
+}

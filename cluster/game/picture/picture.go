@@ -1,0 +1,143 @@
+// Package picture recognizes media types, and copies photos without their metadata.
+//
+// Strip parses only a picture's container and never decodes pixels, so it is lossless and needs
+// constant memory. It keeps the parts that are known to affect the display, and drops all others:
+// Exif, XMP, IPTC, comments, thumbnails, and anything after the picture's end.
+package picture
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+)
+
+// SniffLen is the number of leading bytes that Type needs.
+const SniffLen = 1024
+
+// MaxPixels bounds the memory that a viewer needs to decode a picture.
+const MaxPixels = 110_000_000
+
+// Media types that callers tell apart.
+const (
+	JPEG    = "image/jpeg"
+	PNG     = "image/png"
+	WebP    = "image/webp"
+	HEIC    = "image/heic"
+	SVG     = "image/svg+xml"
+	PMTiles = "application/vnd.pmtiles"
+)
+
+// ErrMalformed means that the input is not a complete picture of its type.
+var ErrMalformed = errors.New("the picture is damaged or incomplete")
+
+// ErrTooManyPixels means that a picture exceeds MaxPixels.
+var ErrTooManyPixels = fmt.Errorf("the picture has more than %d megapixels", MaxPixels/1_000_000)
+
+// svgStart matches an svg element after an optional XML prolog.
+var svgStart = regexp.MustCompile(`^\x{FEFF}?(\s|<\?[^>]*>|<!--(?s:.*?)-->|<!DOCTYPE svg[^>\[]*(\[[^\]]*\])?\s*>)*(<svg[\s>]|<!DOCTYPE svg)`)
+
+// brands maps the major brand of an ISO base media file to its type.
+var brands = map[string]string{
+	"heic": HEIC, "heix": HEIC, "hevc": HEIC, "mif1": HEIC, "msf1": HEIC, "avif": "image/avif", "avis": "image/avif",
+	"M4A ": "audio/mp4", "qt  ": "video/quicktime", "isom": "video/mp4", "M4V ": "video/mp4",
+}
+
+// Type returns the media type of a file that starts with head. It extends the WHATWG's MIME
+// sniffing by formats that hunts use.
+func Type(head []byte) string {
+	switch {
+	case bytes.HasPrefix(head, []byte("PMTiles")):
+		return PMTiles
+	case bytes.HasPrefix(head, []byte("fLaC")):
+		return "audio/flac"
+	case len(head) >= 12 && string(head[4:8]) == "ftyp" && brands[string(head[8:12])] != "":
+		return brands[string(head[8:12])]
+	case len(head) >= 2 && head[0] == 0xff && head[1]&0xe6 == 0xe2: // an MPEG layer III frame without a tag
+		return "audio/mpeg"
+	case svgStart.Match(head):
+		return SVG
+	}
+	return http.DetectContentType(head)
+}
+
+// strippers holds the types that Strip supports.
+var strippers = map[string]func(*copier){JPEG: (*copier).jpeg, PNG: (*copier).png, WebP: (*copier).webp}
+
+// CanStrip reports whether Strip supports a type.
+func CanStrip(mediaType string) bool { return strippers[mediaType] != nil }
+
+// Strip copies a picture without its metadata. The orientation of a JPEG is kept. It returns
+// ErrMalformed, ErrTooManyPixels, or an error of r or w. It may stop before the end of r.
+func Strip(w io.Writer, r io.Reader, mediaType string) error {
+	if !CanStrip(mediaType) {
+		return ErrMalformed
+	}
+	c := &copier{r: bufio.NewReader(r), w: bufio.NewWriter(w)}
+	strippers[mediaType](c)
+	c.require(c.sized && c.hasPixels)
+	if c.err != nil {
+		return c.err
+	}
+	return c.w.Flush()
+}
+
+// copier records its first error. After that, reads return zeros.
+type copier struct {
+	r                *bufio.Reader
+	w                *bufio.Writer
+	err              error
+	sized, hasPixels bool
+}
+
+func (c *copier) fail(err error) {
+	if err == io.EOF || err == io.ErrUnexpectedEOF { //nolint:errorlint // a wrapped one is the source's own failure
+		err = ErrMalformed
+	}
+	if c.err == nil {
+		c.err = err
+	}
+}
+
+func (c *copier) require(ok bool) {
+	if !ok {
+		c.fail(ErrMalformed)
+	}
+}
+
+func (c *copier) read(n int) []byte {
+	b := make([]byte, n)
+	if c.err == nil {
+		_, err := io.ReadFull(c.r, b)
+		c.fail(err)
+	}
+	return b
+}
+
+func (c *copier) write(b ...byte) {
+	_, err := c.w.Write(b)
+	c.fail(err)
+}
+
+// pass copies n bytes, or discards them unless keep is set.
+func (c *copier) pass(n int64, keep bool) {
+	to := io.Discard
+	if keep {
+		to = c.w
+	}
+	if c.err == nil {
+		_, err := io.CopyN(to, c.r, n)
+		c.fail(err)
+	}
+}
+
+func (c *copier) size(width, height uint32) {
+	c.sized = true
+	c.require(width > 0 && height > 0)
+	if uint64(width)*uint64(height) > MaxPixels {
+		c.fail(ErrTooManyPixels)
+	}
+}

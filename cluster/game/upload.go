@@ -1,0 +1,219 @@
+package game
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/game/picture"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// Size limits of one upload, in bytes. Exceeding one, or a quota, is TooLarge.
+const (
+	MaxPhoto = 10 << 20  // of a team
+	MaxFile  = 512 << 20 // of an organizer
+)
+
+// DefaultPhotoQuota is the default of Config.PhotoQuota.
+const DefaultPhotoQuota = 10 << 30
+
+// Quotas of one owner. A self-registered team has the small one until an organizer issues it a new token.
+var (
+	fileQuota     = partition.BlobUsage{Files: 10_000, Bytes: 4 << 30}
+	teamQuota     = partition.BlobUsage{Files: 1000, Bytes: 512 << 20}
+	openTeamQuota = partition.BlobUsage{Files: 200, Bytes: 64 << 20}
+)
+
+// maxTeamUploads bounds one team's uploads in progress on a node. More are RateLimited.
+const maxTeamUploads = 4
+
+// uploads is the service's state for admitting photos.
+type uploads struct {
+	quota int64                                   // see Config.PhotoQuota
+	usage *recent[fsm.Incarnation, *atomic.Int64] // bytes of all teams' photos
+
+	mu     sync.Mutex
+	active map[engine.Key]int
+}
+
+func newUploads(conf Config) *uploads {
+	return &uploads{
+		quota: cmp.Or(conf.PhotoQuota, DefaultPhotoQuota), active: map[engine.Key]int{},
+		usage: newRecent[fsm.Incarnation, *atomic.Int64](conf.Rejected),
+	}
+}
+
+func (u *uploads) begin(key engine.Key) (end func(), err error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.active[key] >= maxTeamUploads {
+		return nil, &fsm.Error{Kind: fsm.RateLimited, After: 2 * time.Second, Msg: "the team is uploading several photos already; try again when they are done"}
+	}
+	u.active[key]++
+	return func() {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		if u.active[key]--; u.active[key] == 0 {
+			delete(u.active, key)
+		}
+	}, nil
+}
+
+// Upload is a file to be stored.
+type Upload struct {
+	// Team owns the file, which must then be a photo. It defaults to the calling team. An organizer
+	// leaves it empty to store a file of the hunt, which may be anything and is kept byte for byte.
+	Team fsm.TeamID
+	Size int64 // announced by the client; negative if unknown
+	Body io.Reader
+}
+
+// Upload stores a file and returns once it is durable. Repeating it has no effect. A photo is
+// stored without its metadata. ctx bounds only the checks before the body is read. It needs
+// AccessMember.
+func (s Media) Upload(ctx context.Context, u Upload) (partition.Blob, error) {
+	if err := s.require(AccessMember); err != nil {
+		return partition.Blob{}, err
+	}
+	if s.req.Team = cmp.Or(u.Team, s.req.Who.Team); s.req.Team != "" {
+		return s.uploadPhoto(ctx, u)
+	}
+	body, mediaType, err := sniff(u, MaxFile, fsm.Errorf(fsm.TooLarge, "a file may have at most %d MiB", MaxFile>>20))
+	if err != nil {
+		return partition.Blob{}, err
+	}
+	return s.store.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
+		Hunt: s.ref, Type: mediaType, Quota: fileQuota,
+		Write: func(w io.Writer) error { _, err := io.Copy(w, body); return err },
+	})
+}
+
+func (s Media) uploadPhoto(ctx context.Context, u Upload) (b partition.Blob, err error) {
+	if err := s.requireTeam(AccessTeam); err != nil {
+		return b, err
+	}
+	end, err := s.service.uploads.begin(engine.Key{Hunt: s.ref.ID, Team: s.req.Team})
+	if err != nil {
+		return b, err
+	}
+	defer end()
+	quota, used, err := s.admitPhoto(ctx)
+	if err != nil {
+		return b, err
+	}
+	body, mediaType, err := sniff(u, MaxPhoto, fsm.Errorf(fsm.TooLarge, "a photo may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
+	switch {
+	case err != nil:
+		return b, err
+	case mediaType == picture.HEIC:
+		return b, fsm.Errorf(fsm.Invalid, "HEIC photos are not supported; send a JPEG (on an iPhone: Settings, Camera, Formats, Most Compatible)")
+	case !picture.CanStrip(mediaType):
+		return b, fsm.Errorf(fsm.Invalid, "the file is not a photo; send a JPEG, PNG or WebP picture")
+	}
+	b, err = s.store.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
+		Hunt: s.ref, Owner: s.req.Team, Type: mediaType, Quota: quota,
+		Write: func(w io.Writer) error {
+			err := picture.Strip(w, body, mediaType)
+			if err == nil {
+				_, err = io.Copy(io.Discard, body) // a client may not read the response before it has sent everything
+			}
+			return err
+		},
+	})
+	switch {
+	case errors.Is(err, picture.ErrMalformed):
+		err = fsm.Errorf(fsm.Invalid, "%v; take the photo again", err)
+	case errors.Is(err, picture.ErrTooManyPixels):
+		err = fsm.Errorf(fsm.TooLarge, "%v; choose a lower resolution", err)
+	case err == nil:
+		used.Add(b.Size)
+	}
+	return b, err
+}
+
+// admitPhoto returns the team's quota, and the hunt's usage, to which the caller adds. The hunt's
+// quota can be exceeded by the uploads in progress and by what other nodes admit in recentAge.
+func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used *atomic.Int64, err error) {
+	w := newQuery(queryUploader, s.ref)
+	w.String(string(s.req.Team))
+	w.U32(s.generation())
+	restricted, _, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default), w.B, (*wire.Reader).Bool)
+	if err != nil {
+		return quota, nil, err
+	}
+	store, ref := s.store, s.ref
+	f, _, err := s.service.uploads.usage.get(ctx, ref.Incarnation, func(ctx context.Context) (*atomic.Int64, error) { return store.photoUsage(ctx, ref) })
+	if err != nil {
+		return quota, nil, err
+	}
+	quota, limit := teamQuota, s.service.uploads.quota
+	if restricted { // anyone may have created such teams, so they cannot use up the others' space
+		quota, limit = openTeamQuota, limit/2
+	}
+	if f.value.Load() >= limit {
+		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
+	}
+	return quota, f.value, nil
+}
+
+func evalUploader(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	restricted, err := m.CheckUploader(h, readTeamID(r), r.U32())
+	w.Bool(restricted)
+	return err
+}
+
+// photoUsage returns the bytes of all teams' photos. It reads any replica, so that a partition
+// without a leader does not block the uploads of the others.
+func (s *Store) photoUsage(ctx context.Context, h fsm.HuntRef) (*atomic.Int64, error) {
+	parts, _, err := fetchAll(ctx, s.engine, h, engine.Stale, newQuery(queryPhotoUsage, h).B, (*wire.Reader).Varint)
+	total := new(atomic.Int64)
+	for _, bytes := range parts {
+		total.Add(bytes)
+	}
+	return total, err
+}
+
+func evalPhotoUsage(m fsmgame.Reader, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
+	w.Varint(m.Machine().TeamBlobUsage(h).Bytes)
+	return nil
+}
+
+// sniff returns an upload's media type, and its body, which fails with tooLarge beyond limit bytes.
+func sniff(u Upload, limit int64, tooLarge error) (body io.Reader, mediaType string, err error) {
+	if u.Size > limit {
+		return nil, "", tooLarge
+	}
+	buffered := bufio.NewReader(&limitedReader{u.Body, limit, tooLarge})
+	head, err := buffered.Peek(picture.SniffLen)
+	switch {
+	case err != nil && err != io.EOF: //nolint:errorlint // io.Reader returns it unwrapped
+		return nil, "", err
+	case len(head) == 0:
+		return nil, "", fsm.Errorf(fsm.Invalid, "the request's body is empty; it must be the file")
+	}
+	return buffered, picture.Type(head), nil
+}
+
+type limitedReader struct {
+	r        io.Reader
+	left     int64
+	exceeded error
+}
+
+func (l *limitedReader) Read(p []byte) (int, error) {
+	n, err := l.r.Read(p)
+	if l.left -= int64(n); l.left < 0 {
+		return 0, l.exceeded
+	}
+	return n, err
+}

@@ -1,0 +1,143 @@
+package hunt
+
+import (
+	"cmp"
+	"iter"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	gtext "github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/util"
+)
+
+// eachMarkdown calls f for the fields that teams see as Markdown.
+func (d *Document) eachMarkdown(f func(path string, markdown *string)) {
+	f("description", &d.Description)
+	for i := range d.Rounds {
+		f(under(at("rounds", i), "description"), &d.Rounds[i].Description)
+	}
+	for i := range d.Clues {
+		c, path := &d.Clues[i], at("clues", i)
+		f(under(path, "prompt"), &c.Prompt)
+		f(under(path, "solution"), &c.Solution)
+		for j := range c.Hints {
+			f(under(at(under(path, "hints"), j), "text"), &c.Hints[j].Text)
+		}
+	}
+}
+
+// MediaRef is a document's reference to an upload.
+type MediaRef struct {
+	ID   string
+	Path string // of the field, as in Problem
+	Name string // set for an entry of a clue's files
+}
+
+// Media returns the document's references to uploads.
+func (d *Document) Media() iter.Seq[MediaRef] {
+	var refs []MediaRef
+	d.eachFile(func(path, name string, media *string, _ Use) {
+		if IsMediaID(*media) {
+			refs = append(refs, MediaRef{*media, path, name})
+		}
+	})
+	d.eachMarkdown(func(path string, markdown *string) {
+		for _, m := range mediaLink.FindAllStringSubmatch(*markdown, -1) {
+			refs = append(refs, MediaRef{ID: m[1], Path: path})
+		}
+	})
+	return slices.Values(refs)
+}
+
+// ResolveMedia replaces each relative path in files, map, and Markdown links and images with the
+// media id that resolve returns for it. Its errors are returned together, as an *Error. Unlike
+// other methods, it modifies the document.
+func (d *Document) ResolveMedia(resolve func(file string, use Use) (id string, err error)) error {
+	var problems Problems
+	d.eachFile(func(path, _ string, media *string, use Use) {
+		if IsMediaID(*media) {
+			return
+		}
+		if id, err := resolve(*media, use); err != nil {
+			problems.add(0, path, "%v", err)
+		} else {
+			*media = id
+		}
+	})
+	d.eachMarkdown(func(path string, markdown *string) {
+		targets := map[string]string{}
+		for _, l := range linksIn(*markdown) {
+			if l.file == "" {
+				continue
+			}
+			if id, err := resolve(l.file, l.use); err != nil {
+				problems.add(0, path, "%v", err)
+			} else if l.use == UseImage || targets[l.destination] == "" {
+				targets[l.destination] = "media:" + id + l.fragment
+			}
+		}
+		*markdown = destination.ReplaceAllStringFunc(*markdown, func(match string) string {
+			m := destination.FindStringSubmatch(match)
+			return m[1] + cmp.Or(targets[strings.Trim(m[2], "<>")], m[2])
+		})
+	})
+	return problems.err()
+}
+
+// destination matches what may be the destination of an inline link or of a link reference
+// definition. The parser decides which of them are, but does not report their positions.
+var destination = regexp.MustCompile(`(\][(:]\s*)(<[^<>\n]*>|(?:\\.|[^\s()]|\([^\s()]*\))+)`)
+
+// link is a link or image in Markdown.
+type link struct {
+	destination string // as written
+	use         Use
+	file        string // the decoded path, unless it is a URL or starts with a slash
+	fragment    string // empty, or starts with #
+}
+
+// linksIn parses CommonMark, so that code which merely looks like a link is left alone.
+func linksIn(markdown string) (links []link) {
+	if !strings.Contains(markdown, "](") && !strings.Contains(markdown, "]:") {
+		return nil
+	}
+	add := func(destination []byte, use Use) {
+		l := link{destination: string(destination), use: use}
+		target := string(util.ResolveEntityNames(util.UnescapePunctuations(destination)))
+		if u, err := url.Parse(target); err != nil && !strings.Contains(target, ":") { // a bare percent sign
+			l.file = target
+		} else if err == nil && u.Scheme == "" && u.Host == "" && !strings.HasPrefix(u.Path, "/") {
+			if l.file = u.Path; u.Fragment != "" {
+				l.fragment = "#" + u.EscapedFragment()
+			}
+		}
+		links = append(links, l)
+	}
+	_ = ast.Walk(goldmark.DefaultParser().Parse(gtext.NewReader([]byte(markdown))), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if image, ok := n.(*ast.Image); ok && entering {
+			add(image.Destination, UseImage)
+		} else if link, ok := n.(*ast.Link); ok && entering {
+			add(link.Destination, UseDownload)
+		}
+		return ast.WalkContinue, nil
+	})
+	return links
+}
+
+// warnLinks reports images and links that will not work in the player app.
+func (d *Document) warnLinks(w *Problems) {
+	d.eachMarkdown(func(path string, markdown *string) {
+		for _, l := range linksIn(*markdown) {
+			switch {
+			case l.file != "":
+				w.add(0, path, "%s is a relative path; upload the file and write media:ID, or let cairn hunt create do it", quote(l.destination))
+			case l.use == UseImage && !strings.HasPrefix(l.destination, "media:") && !strings.HasPrefix(l.destination, "data:"):
+				w.add(0, path, "the player app does not load the image %s from another site; save it next to the hunt file and give its path", quote(l.destination))
+			}
+		}
+	})
+}

@@ -1,0 +1,123 @@
+package client
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+// A transfer may take minTransferTime, plus a second for each minTransferRate bytes.
+const (
+	minTransferTime = time.Minute
+	minTransferRate = 16 << 10
+	maxMedia        = 512 << 20 // bytes of the largest file
+)
+
+func transferTimeout(size int64) time.Duration {
+	return minTransferTime + time.Duration(size/minTransferRate)*time.Second
+}
+
+func mediaPath(hunt fsm.HuntID, id string) string { return path("hunts", string(hunt), "media", id) }
+
+// Upload stores a file of a hunt. With a team's token, or if team is set, the file is a photo of
+// that team. A retry reads the content again.
+func (c *Client) Upload(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, content io.ReaderAt, size int64) (*rest.Media, error) {
+	var out rest.Media
+	k := call{method: http.MethodPost, path: path("hunts", string(hunt), "media"), file: io.NewSectionReader(content, 0, size), safe: true, out: &out}
+	if team != "" {
+		k.query = url.Values{"team": {string(team)}}
+	}
+	if _, err := c.do(ctx, k); err != nil {
+		return nil, err
+	}
+	return &out, nil
+}
+
+// HasMedia reports whether a hunt has a file that is visible to the token.
+func (c *Client) HasMedia(ctx context.Context, hunt fsm.HuntID, id string) (bool, error) {
+	r, err := c.do(ctx, call{method: http.MethodHead, path: mediaPath(hunt, id), safe: true})
+	if r.status == http.StatusNotFound {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// Download writes a file to w and verifies it against its id. After a lost connection it resumes
+// where it stopped. After an error, w may have received part of the file, or wrong bytes.
+func (c *Client) Download(ctx context.Context, hunt fsm.HuntID, id string, w io.Writer) error {
+	sum := sha256.New()
+	_, err := c.do(ctx, call{method: http.MethodGet, path: mediaPath(hunt, id), safe: true, download: &download{w: io.MultiWriter(w, sum)}})
+	if got := hex.EncodeToString(sum.Sum(nil)); err == nil && got != id {
+		return fmt.Errorf("client: the downloaded file has the SHA-256 %s, not %s", got, id)
+	}
+	return err
+}
+
+// DeleteMedia deletes a photo, or a file that the hunt does not refer to.
+func (c *Client) DeleteMedia(ctx context.Context, hunt fsm.HuntID, id string) error {
+	_, err := c.do(ctx, call{method: http.MethodDelete, path: mediaPath(hunt, id)})
+	return err
+}
+
+// download is the destination of a response body, across attempts.
+type download struct {
+	w        io.Writer
+	received int64
+	err      error // of w
+}
+
+func (d *download) Write(p []byte) (n int, _ error) {
+	n, d.err = d.w.Write(p)
+	d.received += int64(n)
+	return n, d.err
+}
+
+// receive copies the part of a successful response that earlier attempts have not delivered.
+func (d *download) receive(addr string, resp *http.Response) (err error) {
+	if resp.StatusCode != http.StatusPartialContent { // a proxy may ignore Range
+		_, err = io.CopyN(io.Discard, resp.Body, d.received)
+	}
+	if err == nil {
+		_, err = io.Copy(d, resp.Body)
+	}
+	if err != nil && d.err == nil {
+		return unreachable(addr, err)
+	}
+	return err
+}
+
+// attemptTimeout returns how long one attempt may take.
+func (c *Client) attemptTimeout(k *call) time.Duration {
+	switch {
+	case k.file != nil:
+		return transferTimeout(k.file.Size())
+	case k.download != nil:
+		return transferTimeout(maxMedia)
+	}
+	return c.timeoutOf(k) + grace
+}
+
+// expectFrom is the size from which an upload waits for the server's consent, so that a rejection
+// arrives before the body is sent.
+const expectFrom = 256 << 10
+
+func (k *call) setTransferHeaders(req *http.Request) {
+	if k.file != nil {
+		req.ContentLength = k.file.Size()
+		req.Header.Set("Content-Type", "application/octet-stream")
+		if req.ContentLength >= expectFrom {
+			req.Header.Set("Expect", "100-continue")
+		}
+	}
+	if k.download != nil && k.download.received > 0 {
+		req.Header.Set("Range", fmt.Sprintf("bytes=%d-", k.download.received))
+	}
+}

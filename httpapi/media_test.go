@@ -1,0 +1,236 @@
+package httpapi_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"image"
+	"image/png"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"cairn/cluster/game"
+	"cairn/httpapi/apitest"
+	"cairn/httpapi/rest"
+)
+
+// photo returns a picture without metadata that differs for each n.
+func photo(n int) string {
+	var out bytes.Buffer
+	if err := png.Encode(&out, image.NewGray(image.Rect(0, 0, n, 1))); err != nil {
+		panic(err)
+	}
+	return out.String()
+}
+
+func mediaID(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(content))) }
+
+// newGallery creates a hunt in which each place refers to a file whose content is the place's name.
+func newGallery(t *testing.T, settings string) (s *server, red, blue string) {
+	doc := `{"id":"g",` + settings + `"description":"![](media:DESCRIPTION)","map":{"pmtiles":"MAP"},
+	"rounds":[{"id":"late","description":"![](media:ROUND)","unlock":"one"}],
+	"clues":[
+		{"id":"one","prompt":"![](media:PROMPT)","solution":"![](media:SOLUTION)","answers":["x"],"hints":[{"id":"h","text":"[h](media:HINT)"}]},
+		{"id":"two","round":"late","files":[{"name":"Plan ä.txt","media":"FILE"}],"answers":[{"kind":"photo"}]}]}`
+	places := strings.Fields("DESCRIPTION MAP ROUND PROMPT SOLUTION HINT FILE UNUSED")
+	for _, place := range places {
+		doc = strings.Replace(doc, place, mediaID(place), 1)
+	}
+	s = newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
+	for _, place := range places {
+		s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer, place)
+	}
+	return s, s.team(t, "g", "red"), s.team(t, "g", "blue")
+}
+
+func (s *server) wantVisible(t *testing.T, who, token, want string) {
+	t.Helper()
+	var got []string
+	for place := range strings.FieldsSeq("DESCRIPTION MAP PROMPT HINT ROUND FILE SOLUTION UNUSED MISSING") {
+		switch a := s.do(t, "GET", "/v1/hunts/g/media/"+mediaID(place), token, ""); {
+		case a.status == http.StatusOK && a.body == place:
+			got = append(got, place)
+		case a.status != http.StatusNotFound:
+			t.Errorf("%s, %s: %d %s", who, place, a.status, a.body)
+		}
+	}
+	if strings.Join(got, " ") != want {
+		t.Errorf("%s can download %v, want %s", who, got, want)
+	}
+}
+
+func TestFilesFollowTheirText(t *testing.T) {
+	s, red, blue := newGallery(t, "")
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, lake)
+	s.wantVisible(t, "anonymous", "", "DESCRIPTION")
+	s.wantVisible(t, "a team of another hunt", s.team(t, "lake", "red"), "DESCRIPTION")
+	s.wantVisible(t, "an organizer", apitest.Organizer, "DESCRIPTION MAP PROMPT HINT ROUND FILE SOLUTION UNUSED")
+	s.wantVisible(t, "a new team", red, "DESCRIPTION MAP PROMPT")
+	s.must(t, nil, "POST", "/v1/hunts/g/teams/red/hints", red, `{"clue":"one","hint":"h"}`)
+	s.wantVisible(t, "after a hint", red, "DESCRIPTION MAP PROMPT HINT")
+	s.must(t, nil, "POST", "/v1/hunts/g/teams/red/submissions", red, `{"clue":"one","answer":"x"}`)
+	s.wantVisible(t, "after a solve", red, "DESCRIPTION MAP PROMPT HINT ROUND FILE")
+	s.wantVisible(t, "the other team", blue, "DESCRIPTION MAP PROMPT")
+	s.must(t, nil, "POST", "/v1/hunts/g/state", apitest.Organizer, `{"state":"closed"}`)
+	s.wantVisible(t, "after the end", blue, "DESCRIPTION MAP PROMPT SOLUTION")
+	s.must(t, nil, "PATCH", "/v1/hunts/g/teams/blue", apitest.Organizer, `{"status":"disqualified","reason":"x"}`)
+	s.wantVisible(t, "a disqualified team", blue, "DESCRIPTION MAP")
+
+	s.must(t, nil, "POST", "/v1/hunts/g/media", red, photo(1))
+	s.must(t, nil, "POST", "/v1/hunts/g/teams/red/token", apitest.Organizer, "")
+	for _, content := range []string{"MAP", "PROMPT", photo(1)} {
+		if a := s.do(t, "GET", "/v1/hunts/g/media/"+mediaID(content), red, ""); a.status != http.StatusUnauthorized {
+			t.Errorf("%.6q with a revoked token: %d", content, a.status)
+		}
+	}
+
+	s, red, _ = newGallery(t, `"public":false,"state":"draft",`)
+	s.wantVisible(t, "anonymous, in a private hunt", "", "")
+	s.wantVisible(t, "a team, in a draft", red, "DESCRIPTION MAP")
+}
+
+func TestFileOfAVersionThatTheNodeLacks(t *testing.T) {
+	s, red, _ := newGallery(t, "")
+	before := s.cluster.Metadata().State()
+	s.must(t, nil, "PUT", "/v1/hunts/g", apitest.Organizer, `{"id":"g","clues":[{"id":"one","prompt":"media:`+mediaID("UNUSED")+`","answers":["x"]}]}`, "If-Match", "*")
+	s.cluster.Lag(before)
+	s.must(t, nil, "GET", "/v1/hunts/g/media/"+mediaID("UNUSED"), red, "")
+}
+
+func TestRangesAndCaching(t *testing.T) {
+	s, _, _ := newGallery(t, "")
+	path, etag := "/v1/hunts/g/media/"+mediaID("DESCRIPTION"), `"`+mediaID("DESCRIPTION")+`"`
+	for _, tt := range []struct {
+		method, header, value string
+		status, opens         int
+		body                  string
+	}{
+		{"GET", "Range", "bytes=2-4", 206, 1, "SCR"},
+		{"GET", "Range", "bytes=0-16383", 206, 1, "DESCRIPTION"}, // the first request of a PMTiles reader
+		{"GET", "Range", "bytes=-3", 206, 1, "ION"},
+		{"GET", "Range", "bytes=0-0,2-2", 200, 1, "DESCRIPTION"},
+		{"GET", "If-None-Match", etag, 304, 0, ""},
+		{"GET", "If-None-Match", strings.TrimSuffix(etag, `"`) + `-gzip"`, 304, 0, ""},
+		{"HEAD", "Accept", "*/*", 200, 0, ""},
+	} {
+		before := s.cluster.Calls("OpenBlob")
+		a := s.do(t, tt.method, path, "", "", tt.header, tt.value)
+		if opens := s.cluster.Calls("OpenBlob") - before; a.status != tt.status || a.body != tt.body || opens != tt.opens {
+			t.Errorf("%+v: got %d %q after %d opens", tt, a.status, a.body, opens)
+		}
+		if cache := a.header.Get("Cache-Control"); a.header.Get("ETag") != etag || !strings.HasPrefix(cache, "private") || !strings.Contains(cache, "immutable") {
+			t.Errorf("%+v: headers %v", tt, a.header)
+		}
+	}
+	if a := s.do(t, "GET", path, "", "", "Range", "bytes=11-"); a.status != http.StatusRequestedRangeNotSatisfiable || strings.Contains(a.header.Get("Cache-Control"), "immutable") {
+		t.Errorf("a range beyond the end: %d %v", a.status, a.header)
+	}
+	if got := s.must(t, nil, "GET", "/v1/hunts/g/media/"+mediaID("FILE"), apitest.Organizer, "").header.Get("Content-Disposition"); got != "inline; filename*=utf-8''Plan%20%C3%A4.txt" {
+		t.Errorf("Content-Disposition: %s", got)
+	}
+}
+
+func TestUploadsCannotRunScript(t *testing.T) {
+	s, _, _ := newGallery(t, "")
+	for content, want := range map[string]string{
+		"<!DOCTYPE html><script>1</script>":                 "application/octet-stream attachment",
+		`<?xml version="1.0"?><html xmlns="x"/>`:            "application/octet-stream attachment",
+		`<?xml version="1.0"?><!-- x --> <svg onload="1"/>`: "image/svg+xml attachment",
+		"alert(1)":                "text/plain; charset=utf-8 inline",
+		"%PDF-1.7":                "application/pdf attachment",
+		"ID3\x03\x00":             "audio/mpeg inline",
+		"\x00asm\x01\x00\x00\x00": "application/octet-stream attachment",
+		photo(1):                  "image/png inline",
+	} {
+		s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer, content, "Content-Type", "text/html")
+		h := s.must(t, nil, "GET", "/v1/hunts/g/media/"+mediaID(content), apitest.Organizer, "").header
+		if got := h.Get("Content-Type") + " " + h.Get("Content-Disposition"); got != want {
+			t.Errorf("%q is served as %s, want %s", content, got, want)
+		}
+		policy := h.Get("Content-Security-Policy")
+		if h.Get("X-Content-Type-Options") != "nosniff" || !strings.HasPrefix(policy, "sandbox ") || strings.Contains(policy, "script") {
+			t.Errorf("%q: headers %v", content, h)
+		}
+	}
+}
+
+func TestBadPhotos(t *testing.T) {
+	s, red, _ := newGallery(t, "")
+	for _, tt := range []struct {
+		body         io.Reader
+		code, detail string
+	}{
+		{strings.NewReader(""), "invalid", "empty"},
+		{strings.NewReader("<svg/>"), "invalid", "not a photo"},
+		{strings.NewReader("\x00\x00\x00\x18ftypheic\x00\x00\x00\x00"), "invalid", "HEIC"},
+		{strings.NewReader(photo(1)[:50]), "invalid", "incomplete"},
+		{strings.NewReader("\xff\xd8\xff<script>"), "invalid", "damaged"},
+		{strings.NewReader(photo(1) + strings.Repeat("x", game.MaxPhoto)), "too_large", "10 MiB"},
+		{io.MultiReader(strings.NewReader(photo(1) + strings.Repeat("x", game.MaxPhoto))), "too_large", "10 MiB"}, // of unknown length
+		{io.MultiReader(strings.NewReader(photo(1)), iotest.ErrReader(io.ErrUnexpectedEOF)), "unavailable", "interrupted"},
+	} {
+		r, w := httptest.NewRequest("POST", "/v1/hunts/g/media", tt.body), httptest.NewRecorder()
+		r.Header.Set("Authorization", "Bearer "+red)
+		before := s.cluster.Calls("PutBlob")
+		s.ServeHTTP(w, r)
+		a := response{w.Code, w.Header(), w.Body.String()}
+		if a.code(t) != tt.code || !strings.Contains(a.body, tt.detail) || s.cluster.Calls("PutBlob") != before {
+			t.Errorf("got %s, want %s with %q and nothing stored", a.body, tt.code, tt.detail)
+		}
+	}
+}
+
+func TestPhotoLifecycle(t *testing.T) {
+	s, red, blue := newGallery(t, "")
+	var m rest.Media
+	for range 2 {
+		s.must(t, &m, "POST", "/v1/hunts/g/media", red, photo(1)+"53.55N 9.99E")
+		if want := (rest.Media{ID: mediaID(photo(1)), Type: "image/png", Size: int64(len(photo(1)))}); m != want {
+			t.Fatalf("got %+v, want the picture without its trailer: %+v", m, want)
+		}
+	}
+	path := "/v1/hunts/g/media/" + m.ID
+	for team, token := range map[string]string{"red": red, "blue": blue} {
+		s.must(t, nil, "POST", "/v1/hunts/g/teams/"+team+"/submissions", token, `{"clue":"one","answer":"x"}`)
+		if a := s.do(t, "POST", "/v1/hunts/g/teams/"+team+"/submissions", token, `{"clue":"two","media":"`+m.ID+`"}`); (a.status == http.StatusOK) != (team == "red") {
+			t.Errorf("%s submits red's photo: %d %s", team, a.status, a.body)
+		}
+	}
+	s.must(t, nil, "POST", "/v1/hunts/g/media", blue, photo(1))
+	if a := s.do(t, "DELETE", "/v1/hunts/g/media/"+mediaID("MAP"), apitest.Organizer, ""); a.status != http.StatusConflict {
+		t.Errorf("deleting a file in use: %d", a.status)
+	}
+	s.must(t, nil, "DELETE", path, apitest.Organizer, "")
+	for _, token := range []string{red, blue, apitest.Organizer} {
+		if a := s.do(t, "GET", path, token, ""); a.status != http.StatusNotFound {
+			t.Errorf("after deletion: %d", a.status)
+		}
+	}
+	s.must(t, nil, "DELETE", "/v1/hunts/g", apitest.Organizer, "")
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"g","clues":[{"id":"one","answers":["x"]}]}`)
+	s.wantVisible(t, "the organizer of a new hunt with the same id", apitest.Organizer, "")
+	if a := s.do(t, "POST", "/v1/hunts/g/media?team="+"red", apitest.Organizer, photo(1)); a.status != http.StatusConflict && a.status != http.StatusNotFound {
+		t.Errorf("a photo for a missing team: %d %s", a.status, a.body)
+	}
+}
+
+func TestSelfRegisteredTeamHasASmallQuota(t *testing.T) {
+	s, _, _ := newGallery(t, `"registration":"open",`)
+	var created rest.TeamCreated
+	s.must(t, &created, "POST", "/v1/hunts/g/teams", "", `{"name":"Anyone"}`)
+	const quota = 200
+	for n := range quota {
+		s.must(t, nil, "POST", "/v1/hunts/g/media", created.Token, photo(n+1))
+	}
+	if a := s.do(t, "POST", "/v1/hunts/g/media", created.Token, photo(quota+1)); a.code(t) != "too_large" {
+		t.Errorf("beyond the quota: %d %s", a.status, a.body)
+	}
+	s.must(t, nil, "POST", "/v1/hunts/g/media", created.Token, photo(1)) // a retry
+	s.must(t, &created, "POST", "/v1/hunts/g/teams/"+string(created.Team.ID)+"/token", apitest.Organizer, "")
+	s.must(t, nil, "POST", "/v1/hunts/g/media", created.Token, photo(quota+1))
+}
