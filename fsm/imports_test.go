@@ -46,7 +46,7 @@ var allowedImports = map[string]string{
 	"store/storetest":     "",
 
 	// The game.
-	"cluster/game":          "cluster/admission cluster/engine cluster/game/picture cluster/hunt fsm/controller fsm/game fsm/partition",
+	"cluster/game":          "cluster/admission cluster/engine cluster/game/picture cluster/hunt cluster/hunt/answer fsm/controller fsm/game fsm/partition",
 	"cluster/game/gametest": "cluster/engine fsm/controller fsm/game fsm/partition",
 	"cluster/hunt":          "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
 	"cluster/hunt/answer":   "cluster/hunt/geo fsm/game",
@@ -60,7 +60,8 @@ var allowedImports = map[string]string{
 	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/rest httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
-	"httpapi/cli":             "cluster/hunt cluster/yamldoc httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server",
+	"httpapi/cli":             "cluster/hunt cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server",
+	"httpapi/cli/huntfiles":   "cluster/game cluster/game/picture cluster/hunt httpapi/client",
 	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli/local":       "httpapi/client httpapi/rest",
 	"httpapi/cli/play":        "cluster/hunt httpapi/client httpapi/rest",

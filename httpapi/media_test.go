@@ -214,7 +214,7 @@ func TestPhotoLifecycle(t *testing.T) {
 	s.must(t, nil, "DELETE", "/v1/hunts/g", apitest.Organizer, "")
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"g","clues":[{"id":"one","answers":["x"]}]}`)
 	s.wantVisible(t, "the organizer of a new hunt with the same id", apitest.Organizer, "")
-	if a := s.do(t, "POST", "/v1/hunts/g/media?team="+"red", apitest.Organizer, photo(1)); a.status != http.StatusConflict && a.status != http.StatusNotFound {
+	if a := s.do(t, "POST", "/v1/hunts/g/media?team=red", apitest.Organizer, photo(1)); a.status != http.StatusNotFound {
 		t.Errorf("a photo for a missing team: %d %s", a.status, a.body)
 	}
 }
@@ -233,4 +233,10 @@ func TestSelfRegisteredTeamHasASmallQuota(t *testing.T) {
 	s.must(t, nil, "POST", "/v1/hunts/g/media", created.Token, photo(1)) // a retry
 	s.must(t, &created, "POST", "/v1/hunts/g/teams/"+string(created.Team.ID)+"/token", apitest.Organizer, "")
 	s.must(t, nil, "POST", "/v1/hunts/g/media", created.Token, photo(quota+1))
+
+	s.withMaze(t)
+	s.must(t, &created, "POST", "/v1/hunts/maze/teams", "", `{"name":"Anyone"}`)
+	if a := s.do(t, "POST", "/v1/hunts/maze/media", created.Token, photo(1)); a.code(t) != "forbidden" {
+		t.Errorf("in a hunt without a photo clue: %d %s", a.status, a.body)
+	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/game/picture"
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -151,6 +152,11 @@ func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used 
 	if err != nil {
 		return quota, nil, err
 	}
+	if restricted {
+		if err := s.requirePhotoClue(ctx); err != nil {
+			return quota, nil, err
+		}
+	}
 	store, ref := s.store, s.ref
 	f, _, err := s.service.uploads.usage.get(ctx, ref.Incarnation, func(ctx context.Context) (*atomic.Int64, error) { return store.photoUsage(ctx, ref) })
 	if err != nil {
@@ -164,6 +170,21 @@ func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used 
 		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
 	}
 	return quota, f.value, nil
+}
+
+// requirePhotoClue keeps a hunt that needs no photos from storing any for anonymous clients.
+func (s Media) requirePhotoClue(ctx context.Context) error {
+	for _, load := range []func(context.Context) error{s.load, s.refresh} {
+		if err := load(ctx); err != nil {
+			return err
+		}
+		for i := range s.hunt.Document.Clues {
+			if (&answer.Clue{Answers: s.hunt.Document.Clues[i].Answers}).Has(answer.Photo) {
+				return nil
+			}
+		}
+	}
+	return fsm.Errorf(fsm.Forbidden, "this hunt has no clue that asks for a photo")
 }
 
 func evalUploader(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {

@@ -16,6 +16,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/cli/huntfiles"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -38,18 +39,22 @@ func huntCreate(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create -f FILE",
 		Short: "Create a hunt from a JSON or YAML file",
-		Long: `Create a hunt from a JSON or YAML file. Repeating the command with the same document has
-no effect. A different document with the same ID is rejected; see "hunt update".`,
+		Long: `Create a hunt from a JSON or YAML file, and upload the files that it names. Repeating the
+command with the same document only uploads what is missing. A different document with
+the same ID is rejected; see "hunt update".`,
 		Example: "  cairn hunt create -f hunt.yaml\n  cairn hunt create -f - < hunt.json",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			doc, err := readHunt(a, file)
+			doc, files, err := readHunt(a, file)
 			if err != nil {
 				return err
 			}
 			h, created, err := c.CreateHunt(ctx, doc.JSON())
 			if err != nil {
 				return err
+			}
+			if err := a.uploadFiles(ctx, c, files); err != nil {
+				return fmt.Errorf("%w\nHunt %s exists, but lacks files; repeat the command to upload them", err, h.ID)
 			}
 			return a.emit(view{h, func(p *page) {
 				if created {
@@ -89,7 +94,7 @@ Past submissions are not judged again:
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			doc, err := readHunt(a, file)
+			doc, files, err := readHunt(a, file)
 			if err != nil {
 				return err
 			}
@@ -102,6 +107,9 @@ Past submissions are not judged again:
 				if before, etag, err = c.Hunt(ctx, doc.ID); err != nil {
 					return err
 				}
+			}
+			if err := a.uploadFiles(ctx, c, files); err != nil { // first, so that no team sees a link before its file
+				return err
 			}
 			h, _, err := c.PutHunt(ctx, doc.ID, etag, doc.JSON())
 			if err != nil {
@@ -313,12 +321,12 @@ func huntValidate(a *app) *cobra.Command {
 		Use:   "validate -f FILE",
 		Short: "Validate a hunt file without a server",
 		Long: `Validate a hunt file without a server. It reports every unknown field, wrong type,
-unknown or duplicate ID, cycle, unreachable or unsolvable clue and exceeded limit, with
-its location. Warnings go to stderr and do not make the file invalid.`,
+unknown or duplicate ID, cycle, unreachable or unsolvable clue, missing file and exceeded
+limit, with its location. Warnings go to stderr and do not make the file invalid.`,
 		Example: "  cairn hunt validate -f hunt.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			read, err := readHunt(a, file)
+			read, files, err := readHunt(a, file)
 			if err != nil {
 				return err
 			}
@@ -332,7 +340,7 @@ its location. Warnings go to stderr and do not make the file invalid.`,
 				Clues    int               `json:"clues"`
 				Warnings []rest.FieldError `json:"warnings"`
 			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}}
-			for _, w := range doc.Warnings() {
+			for _, w := range append(doc.Warnings(), files.Warnings...) {
 				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 			}
 			return a.emit(view{body, func(p *page) {
@@ -349,31 +357,35 @@ func fileFlag(cmd *cobra.Command, file *string) {
 	cmd.MarkFlagRequired("file") // cannot fail: the flag was just declared
 }
 
-// readHunt reads and validates a hunt file, and prints its problems on stderr. JSON is recognized
-// by the file extension or, without one, by a leading "{".
-func readHunt(a *app, path string) (*hunt.Document, error) {
+// readHunt reads and validates a hunt file, replaces its paths with media ids, and prints its
+// problems on stderr. JSON is recognized by the file extension or, without one, by a leading "{".
+func readHunt(a *app, path string) (*hunt.Document, *huntfiles.Set, error) {
 	data, err := a.readFile(path, maxDocument)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
 	parse := hunt.ParseYAML
 	if ext := strings.ToLower(filepath.Ext(path)); ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
 		parse = hunt.Parse
 	}
+	var files *huntfiles.Set
 	doc, err := parse(data)
+	if err == nil {
+		files, err = huntfiles.Resolve(doc, directoryOf(path))
+	}
 	if bad, ok := errors.AsType[*hunt.Error](err); ok {
 		for _, p := range bad.Problems {
 			fmt.Fprintf(a.Stderr, "%s: %s\n", path, printable(p.String()))
 		}
-		return nil, fsm.Errorf(fsm.Invalid, "%s is invalid: it has %s", path, count(len(bad.Problems), "problem"))
+		return nil, nil, fsm.Errorf(fsm.Invalid, "%s is invalid: it has %s", path, count(len(bad.Problems), "problem"))
 	}
 	if err == nil {
-		for _, w := range doc.Warnings() {
+		for _, w := range append(doc.Warnings(), files.Warnings...) {
 			fmt.Fprintf(a.Stderr, "%s: warning: %s\n", path, printable(w.String()))
 		}
 	}
-	return doc, err
+	return doc, files, err
 }
 
 // readFile reads a file, or standard input for "-", of at most limit bytes.

@@ -112,6 +112,16 @@ func (l *live) finish(render func(columns int) string) {
 	l.shown = ""
 }
 
+// clear removes the status line from a terminal.
+func (l *live) clear() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.shown != "" {
+		fmt.Fprint(l.screen.w, "\r\x1b[K")
+		l.shown = ""
+	}
+}
+
 func (l *live) draw(render func(columns int) string) {
 	columns, _ := l.screen.size()
 	line := render(columns)
