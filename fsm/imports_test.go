@@ -60,7 +60,7 @@ var allowedImports = map[string]string{
 	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/rest httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
-	"httpapi/cli":             "cluster/hunt cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server",
+	"httpapi/cli":             "cluster/hunt cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets",
 	"httpapi/cli/huntfiles":   "cluster/game cluster/game/picture cluster/hunt httpapi/client",
 	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli/local":       "httpapi/client httpapi/rest",
@@ -75,6 +75,7 @@ var allowedImports = map[string]string{
 	"httpapi/faulttest/relay": "httpapi/faulttest/netns",
 	"httpapi/rest":            "",
 	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/blobs cluster/engine cluster/game cluster/membership cluster/replica cluster/transport httpapi httpapi/debug httpapi/traces store store/blob/s3",
+	"httpapi/sheets":          "httpapi/rest",
 	"httpapi/traces":          "",
 	"httpapi/web":             "",
 }

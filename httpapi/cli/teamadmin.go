@@ -19,15 +19,7 @@ func teamList(a *app) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			all := &rest.Teams{Teams: []rest.Team{}}
-			err := pages(func(token string) (string, error) {
-				page, err := c.Teams(ctx, fsm.HuntID(args[0]), client.Page{Size: maxPage, Token: token})
-				if err != nil {
-					return "", err
-				}
-				all.Teams = append(all.Teams, page.Teams...)
-				return page.NextPageToken, nil
-			})
+			all, err := allTeams(ctx, c, fsm.HuntID(args[0]))
 			if err != nil {
 				return err
 			}

@@ -1,0 +1,78 @@
+package sheets
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"cairn/httpapi/rest"
+)
+
+// document is the part of a hunt's document that is printed.
+type document struct {
+	RegistrationCode string `json:"registration_code"`
+	Clues            []struct {
+		ID, Title string
+		Location  *struct{ Lat, Lon float64 }
+		Answers   []json.RawMessage
+	}
+}
+
+// New returns the sheets of a hunt and its teams, as an organizer reads them from the API.
+// app is the URL of the player app. Start times are printed in zone.
+func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set, error) {
+	if len(h.Document) == 0 {
+		return nil, errors.New("only an organizer's token can read a hunt's codes")
+	}
+	var doc document
+	if err := json.Unmarshal(h.Document, &doc); err != nil {
+		return nil, fmt.Errorf("decode the hunt's document: %w", err)
+	}
+	set := &Set{Title: h.Title, URL: app}
+	for _, clue := range doc.Clues {
+		codes := codesOf(clue.Answers)
+		for i, code := range codes {
+			s := Station{Clue: clue.ID, Title: cmp.Or(clue.Title, clue.ID), Code: code, Part: i + 1, Parts: len(codes)}
+			if at := clue.Location; at != nil {
+				s.Position = fmt.Sprintf("%.5f, %.5f", at.Lat, at.Lon)
+			}
+			set.Stations = append(set.Stations, s)
+		}
+	}
+	for i := range teams {
+		t := &teams[i]
+		set.Cards = append(set.Cards, Card{Team: string(t.ID), Name: t.Name, Details: details(t, zone), Code: t.JoinCode})
+	}
+	if h.Registration != "closed" {
+		set.Poster = &Poster{RegistrationCode: doc.RegistrationCode}
+	}
+	return set, nil
+}
+
+func codesOf(answers []json.RawMessage) (codes []string) {
+	for _, raw := range answers {
+		var a struct{ Kind, Value string }
+		// Answers of other kinds have other shapes, and may fail to decode.
+		if json.Unmarshal(raw, &a) == nil && a.Kind == "code" {
+			codes = append(codes, a.Value)
+		}
+	}
+	return codes
+}
+
+func details(t *rest.Team, zone *time.Location) string {
+	var parts []string
+	if t.Kind == "test" {
+		parts = append(parts, "Test team")
+	}
+	if t.Division != "" {
+		parts = append(parts, t.Division)
+	}
+	if t.StartsAt != nil {
+		parts = append(parts, t.StartsAt.Std().In(zone).Format("Starts Jan 2, 15:04 MST"))
+	}
+	return strings.Join(parts, " · ")
+}

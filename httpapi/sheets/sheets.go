@@ -1,0 +1,73 @@
+// Package sheets renders what an organizer prints: a checklist of the stations, a sheet for each
+// station, a card for each team, and a poster for hunts that teams join by themselves.
+//
+// The output is one self-contained HTML page that fits A4 and US Letter. Leaving the PDF to the
+// browser means that names in every script are set in a font that has them.
+package sheets
+
+import (
+	_ "embed"
+	"html/template"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// Set is everything to print for one hunt. Empty lists are omitted from the page.
+type Set struct {
+	Title    string
+	URL      string // of the player app, without a trailing slash
+	Stations []Station
+	Cards    []Card
+	Poster   *Poster
+}
+
+// Station is one code of a clue.
+type Station struct {
+	Clue, Title string
+	Code        string
+	Part, Parts int    // this is code Part, from 1, of the clue's Parts
+	Position    string // for the checklist; may be empty
+}
+
+// Card lets the phones of one team join.
+type Card struct {
+	Team, Name string
+	Details    string // such as the division and the start time; may be empty
+	Code       string
+}
+
+// Poster invites teams to register themselves.
+type Poster struct {
+	RegistrationCode string // may be empty
+}
+
+// JoinLink returns the link that joins a team. The code is in the fragment, which browsers do not send.
+func JoinLink(app, code string) string { return app + "/join#" + url.PathEscape(code) }
+
+// StationLink returns the link that submits a station's code.
+func StationLink(app, code string) string { return app + "/c#" + url.PathEscape(code) }
+
+// cardsPerPage matches the grid of the style sheet.
+const cardsPerPage = 6
+
+//go:embed sheets.html
+var source string
+
+var page = template.Must(template.New("sheets").Funcs(template.FuncMap{
+	"join":    JoinLink,
+	"station": StationLink,
+	"pages":   func(cards []Card) [][]Card { return slices.Collect(slices.Chunk(cards, cardsPerPage)) },
+	"short":   func(link string) string { return strings.TrimPrefix(link, "https://") },
+	"qr": func(width int, text string) (template.HTML, error) {
+		q, err := NewQR(text)
+		if err != nil {
+			return "", err
+		}
+		return q.SVG(width), nil
+	},
+}).Parse(source))
+
+// Write renders the set. The page contains secrets: every code in the set.
+func (s *Set) Write(w io.Writer) error { return page.Execute(w, s) }
