@@ -1,0 +1,47 @@
+import type { Locator, Page } from '@playwright/test';
+import type { Cluster } from './cluster';
+import type { Device } from './device';
+import { expect } from './fixtures';
+
+export const button = (scope: Page | Locator, name: string) => scope.getByRole('button', { name, exact: true });
+
+/** Creates a hunt with the team "otters", and returns the team's join code. */
+export async function createHunt(cluster: Cluster, hunt: { id: string } & Record<string, unknown>): Promise<string> {
+  await cluster.api('POST', '/hunts', { title: 'Harbor Walk', ...hunt });
+  return (await cluster.addTeam(hunt.id, { id: 'otters', name: 'Otters' })).join_code;
+}
+
+/** Joins by the link of a team card. */
+export async function join(phone: Device, hunt: string, code: string): Promise<void> {
+  await phone.open(`/h/${hunt}/join#${code}`);
+  await button(phone.page, 'Join team').click();
+  await expect(button(phone.page, 'Live')).toBeVisible();
+}
+
+/** Returns the verdicts that the server has recorded for the team "otters", oldest first. */
+export async function verdicts(cluster: Cluster, hunt: string): Promise<string[]> {
+  const path = `/hunts/${hunt}/teams/otters/submissions`;
+  const { submissions } = await cluster.api<{ submissions: { verdict: string }[] }>('GET', path);
+  return submissions.map(({ verdict }) => verdict).reverse();
+}
+
+/** Taps a button that asks for a file, and provides one. */
+export async function chooseFile(page: Page, name: string, buffer: Buffer, mimeType = 'image/jpeg'): Promise<void> {
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), button(page, name).click()]);
+  await chooser.setFiles({ name: 'picture', mimeType, buffer });
+}
+
+/** Returns a picture of one color. */
+export async function picture(page: Page, type: string, width: number, height: number): Promise<Buffer> {
+  const url = await page.evaluate(
+    ({ type, ...size }) => {
+      const canvas = Object.assign(document.createElement('canvas'), size);
+      const context = canvas.getContext('2d')!;
+      context.fillStyle = '#9c9';
+      context.fillRect(0, 0, size.width, size.height);
+      return canvas.toDataURL(type);
+    },
+    { type, width, height },
+  );
+  return Buffer.from(url.split(',')[1]!, 'base64');
+}
