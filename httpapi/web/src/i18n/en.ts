@@ -20,6 +20,7 @@ export const en = {
     or: 'or',
     points,
     pointsUnit: (n: number) => plural(n, { one: 'pt', other: 'pts' }),
+    solvesUnit: 'solved',
     pageTitle: (screen: string, hunt: string) => `${screen} · ${hunt}`,
     crashed: 'This screen could not be shown',
     crashedHelp: 'Check your connection and reload. Your guesses are saved.',

@@ -1,4 +1,5 @@
-import { useGameState, type Team } from '../data';
+import { useGameState, type Hunt, type Team } from '../data';
+import { format, t } from '../i18n';
 
 type Clock = NonNullable<Team['clock']>;
 
@@ -23,4 +24,11 @@ export function usePlay() {
 export function useClueTitle(): (id?: string) => string {
   const { clues } = useGameState();
   return (id = '') => clues.find((clue) => clue.id === id)?.title ?? id;
+}
+
+/** Returns the figure that stands for a team: its points, or its solves in a hunt that does not rank by points. */
+export function standing(hunt: Hunt, { score, solves }: Pick<Team, 'score' | 'solves'>) {
+  return hunt.ranking.includes('points')
+    ? { value: format.number(score), unit: t.common.pointsUnit(score) }
+    : { value: format.number(solves), unit: t.common.solvesUnit };
 }

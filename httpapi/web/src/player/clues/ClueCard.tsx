@@ -108,7 +108,9 @@ function Facts({ clue, position, solver }: { clue: Clue; position?: Position; so
   return (
     <>
       {clue.finish && <Chip tone="info">{t.clues.finish}</Chip>}
-      <span>{clue.parts ? t.clues.parts(clue.parts.found, clue.parts.needed) : kindLabel(clue)}</span>
+      <span>
+        {clue.parts ? t.clues.parts(clue.parts.found, clue.parts.needed) : (clue.tags?.join(', ') ?? kindLabel(clue))}
+      </span>
       {place && position && <Direction from={position} to={place} />}
     </>
   );

@@ -3,7 +3,7 @@ import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Mark } from '../../ui/Mark';
 import { usePath } from '../router';
-import { usePlay } from '../usePlay';
+
 import { Banners } from './Banners';
 import { Boundary } from './Boundary';
 import { ConnectionButton } from './ConnectionButton';
@@ -14,7 +14,6 @@ import { Toasts } from './Toasts';
 
 /** What surrounds every screen of a team: the status bar, the tabs, and news. */
 export function Frame({ children }: { children: ReactNode }) {
-  const { team } = usePlay();
   const [section] = usePath().split('/');
   const main = useRef<HTMLElement>(null);
   return (
@@ -25,7 +24,7 @@ export function Frame({ children }: { children: ReactNode }) {
         </Button>
         <Mark />
         <Tabs />
-        <Score value={team.score} />
+        <Score />
         <TimeLeft />
         <ConnectionButton />
       </header>

@@ -1,16 +1,18 @@
 import { useNow } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
-import { usePlay } from '../usePlay';
+import { standing, usePlay } from '../usePlay';
 
 const URGENT_MS = 5 * 60_000;
 
-export function Score({ value }: { value: number }) {
+export function Score() {
+  const { hunt, team } = usePlay();
+  const { value, unit } = standing(hunt, team);
   return (
     <p className="stat score">
       <span className="visually-hidden">{t.status.score} </span>
       {/* A new key restarts the animation. */}
-      <strong key={value}>{format.number(value)}</strong> {t.common.pointsUnit(value)}
+      <strong key={value}>{value}</strong> {unit}
     </p>
   );
 }

@@ -48,7 +48,7 @@ export function MapView({ pins, background, position, focus }: Props) {
     });
     fit(map, selected ? [selected] : pins, background, position);
     L.control.scale({ imperial: false }).addTo(map);
-    map.on('click', () => select(undefined));
+    map.on('click', ({ originalEvent }) => (originalEvent.target as Element).closest('.pin') || select(undefined));
     const resize = new ResizeObserver(() => map.invalidateSize());
     resize.observe(map.getContainer());
     setMap(map);
@@ -74,7 +74,7 @@ export function MapView({ pins, background, position, focus }: Props) {
       <div ref={container} className="map-canvas" role="group" aria-label={t.map.title} />
       {map && (
         <>
-          {background && <BackgroundLayer map={map} source={background} />}
+          {background && <BackgroundLayer key={JSON.stringify(background)} map={map} source={background} />}
           {pins.map(({ clue, place }) => (
             <Fragment key={clue.id}>
               {isOpen(clue) && place.radius > 0 && (

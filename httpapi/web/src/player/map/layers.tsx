@@ -36,7 +36,10 @@ export function Circle({ map, lat, lon, radius, className }: LayerProps & { radi
   return null;
 }
 
-/** The hunt's tiles or picture. After a failure it loads again on a tap, or when the connection returns. */
+/**
+ * The hunt's tiles or picture. After a failure it loads again on a tap, or when the connection returns. Another source
+ * needs another key.
+ */
 export function BackgroundLayer({ map, source }: { map: L.Map; source: Background }) {
   const game = useGame();
   const online = useConnection() !== 'offline';
@@ -59,7 +62,7 @@ export function BackgroundLayer({ map, source }: { map: L.Map; source: Backgroun
       removed = true;
       void loading.then((layer) => layer?.remove());
     };
-  }, [map, game, attempt, JSON.stringify(source)]);
+  }, [map, game, attempt]);
 
   return (
     <>

@@ -10,14 +10,14 @@ import { Empty, Loading } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
 import { problemMessage } from '../errors';
 import { Title } from '../frame/Title';
-import { usePlay } from '../usePlay';
+import { standing, usePlay } from '../usePlay';
 import './screens.css';
 
 /** The numbers of rows that "Show more" steps through. The last is the API's limit. */
 const SIZES = [25, 100, 1000];
 
 export function Leaderboard() {
-  const { team } = usePlay();
+  const { hunt, team } = usePlay();
   const [division, setDivision] = useState('');
   const [step, setStep] = useState(0);
   const { data, error } = useLeaderboard({ division: division || undefined, size: SIZES[step] });
@@ -57,7 +57,9 @@ export function Leaderboard() {
       {data?.next_page_token && step < SIZES.length - 1 && (
         <Button onClick={() => setStep(step + 1)}>{t.leaderboard.more}</Button>
       )}
-      {rows.some((row) => row.solves > 0) && <Graph division={division || undefined} />}
+      {hunt.ranking.includes('points') && rows.some((row) => row.score > 0) && (
+        <Graph division={division || undefined} />
+      )}
     </div>
   );
 }
@@ -70,6 +72,8 @@ function OwnRow({ overall }: { overall: boolean }) {
 }
 
 function RankRow({ row, own }: { row: Row; own: boolean }) {
+  const { hunt } = usePlay();
+  const { value, unit } = standing(hunt, row);
   return (
     <li className="rank-row" aria-current={own || undefined}>
       <span className="stone tone-neutral numeric" data-rank={row.solves > 0 ? row.rank : undefined}>
@@ -79,13 +83,13 @@ function RankRow({ row, own }: { row: Row; own: boolean }) {
       <div className="grow">
         <bdi className="rank-name">{row.name}</bdi> {own && <Chip tone="accent">{t.leaderboard.you}</Chip>}
         <p className="facts">
-          <span>{t.leaderboard.solves(row.solves)}</span>
+          {hunt.ranking.includes('points') && <span>{t.leaderboard.solves(row.solves)}</span>}
           {row.elapsed && <span>{t.leaderboard.finishedIn(format.clock(parseDuration(row.elapsed)))}</span>}
           {row.division && <span>{row.division}</span>}
         </p>
       </div>
       <span className="clue-card-points">
-        <strong>{format.number(row.score)}</strong> {t.common.pointsUnit(row.score)}
+        <strong>{value}</strong> {unit}
       </span>
     </li>
   );

@@ -31,7 +31,7 @@ function Summary() {
   const { hunt, team, clock } = usePlay();
   const rank = useRank().data;
   const figures = [
-    [t.results.score, format.number(team.score)],
+    ...(hunt.ranking.includes('points') ? [[t.results.score, format.number(team.score)]] : []),
     [t.results.solved, format.number(team.solves)],
     ...(clock.elapsed ? [[t.results.time, format.clock(parseDuration(clock.elapsed))]] : []),
   ];

@@ -32,7 +32,7 @@ export function TeamScreen() {
       <div className="stack tight">
         <Title>{team.name}</Title>
         <p className="row wrap">
-          <Chip tone="accent">{t.common.points(team.score)}</Chip>
+          {hunt.ranking.includes('points') && <Chip tone="accent">{t.common.points(team.score)}</Chip>}
           <Chip>{t.leaderboard.solves(team.solves)}</Chip>
           {team.division && <Chip>{team.division}</Chip>}
           {team.kind === 'test' && <Chip tone="info">{t.team.test}</Chip>}
