@@ -1,7 +1,9 @@
 package controller
 
 import (
+	"bytes"
 	"crypto/sha256"
+	"slices"
 	"testing"
 
 	"cairn/fsm"
@@ -33,5 +35,32 @@ func TestTransitioned(t *testing.T) {
 		if h, _ := m.State().Hunt("h"); h.Transitioned != want[i] {
 			t.Errorf("after %T at %d: %d, want %d", c, (i+1)*10, h.Transitioned, want[i])
 		}
+	}
+}
+
+// TestPauseLimit checks that a hunt with the most pauses survives a restore and can still be closed.
+func TestPauseLimit(t *testing.T) {
+	m, doc := bootstrapped(t), randomDocument(0)
+	apply(t, m, &PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
+	apply(t, m, &CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"})
+	var want fsm.Pauses
+	for i := range fsm.Time(fsm.MaxPauses) {
+		pause := fsm.Pause{From: 1<<50 + 10*i, Until: 1<<50 + 10*i + 5}
+		apply(t, m, &SetHuntState{Now: pause.From, Hunt: "h", State: "paused"})
+		apply(t, m, &SetHuntState{Now: pause.Until, Hunt: "h", State: "open"})
+		want = append(want, pause)
+	}
+	if res := apply(t, m, &SetHuntState{Now: 1 << 51, Hunt: "h", State: "paused"}); res.Err == nil || res.Err.Kind != fsm.Conflict {
+		t.Errorf("one pause too many: %s", describe(res))
+	}
+	if res := apply(t, m, &SetHuntState{Now: 1 << 51, Hunt: "h", State: "closed"}); res.Err != nil {
+		t.Error(res.Err)
+	}
+	restored, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if h, _ := restored.State().Hunt("h"); !slices.Equal(h.Pauses, want) {
+		t.Errorf("restored %d pauses, which differ from the %d that were made", len(h.Pauses), len(want))
 	}
 }
