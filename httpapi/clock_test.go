@@ -26,7 +26,10 @@ func newForest(t *testing.T) (s *server, red string, advance func(time.Duration)
 	s, now := newServer(t), afterStart(0)
 	s.cluster.Clock = func() fsm.Time { return now }
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, forest)
-	return s, s.team(t, "forest", "red"), func(d time.Duration) { now += fsm.Time(d.Microseconds()) }
+	return s, s.team(t, "forest", "red"), func(d time.Duration) {
+		now += fsm.Time(d.Microseconds())
+		s.cluster.Tick()
+	}
 }
 
 // expectClock makes a request that returns a team, and compares the team's clock.

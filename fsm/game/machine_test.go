@@ -79,6 +79,7 @@ func TestModelLongHistories(t *testing.T) {
 		}
 	}
 	want := []string{"hint", "hint_not_available", "cooldown", "conflict", "unlocking skip", "skip_not_available", "clue_closed"}
+	want = append(want, "in grace", "late points", "clock ready", "clock paused", "clock late", "clock finished")
 	for _, kind := range adjustmentKinds {
 		want = append(want, kind.name+" undone=false", kind.name+" undone=true")
 	}
@@ -241,6 +242,7 @@ func TestSameBytes(t *testing.T) {
 
 func countOutcomes(outcomes map[string]int, results []outcome) {
 	for _, r := range results {
+		countClockOutcomes(outcomes, &r)
 		switch {
 		case r.Err != nil:
 			outcomes[r.Err.Kind.String()]++

@@ -274,3 +274,15 @@ func (g *generator) clockCommand(e partition.Envelope) Command {
 	}
 	return &Start{Envelope: e, Player: "ann"}
 }
+
+// countClockOutcomes counts the results that show the rules of clocks at work.
+func countClockOutcomes(outcomes map[string]int, r *outcome) {
+	if r.Submission != nil && r.Submission.ClaimedAt != 0 {
+		outcomes["in grace"]++
+	}
+	if r.Team != nil {
+		if outcomes["clock "+r.Team.Clock.State.String()]++; r.Team.LatePoints > 0 {
+			outcomes["late points"]++
+		}
+	}
+}

@@ -129,9 +129,9 @@ func (g *generator) vary(c *Submit) {
 		if c.Target, c.Clue = c.Clue, ""; g.one(3) {
 			c.Target, c.Match = "", [...]Match{Wrong, Wrong, Malformed}[g.pick(3)]
 		}
-	case 2:
+	case 2, 4:
 		c.Media, c.Answer, c.Digest = "photo-"+c.Answer, "", uint64(100+c.Answer[0])
-		c.Match = [...]Match{Correct, Pending}[g.pick(2)]
+		c.Match = [...]Match{Correct, Pending, Pending}[g.pick(3)]
 	case 3:
 		c.Position = Position{Valid: true, Lat: int64(g.pick(2)), Lon: -Degree, Accuracy: 5000}
 		c.Distance = uint64(g.pick(3))
@@ -142,7 +142,7 @@ func (g *generator) vary(c *Submit) {
 }
 
 func (g *generator) parts() (r PartsRule) {
-	if g.one(3) {
+	if g.one(2) {
 		for _, id := range g.shuffled(4)[:2+g.pick(2)] {
 			r.IDs = append(r.IDs, uint32(id+1))
 		}
