@@ -88,8 +88,11 @@ func (s *Session) barred(t *fsmgame.Team) bool {
 // begun reports whether clues may be shown to a team. Test teams play before the
 // hunt's start, but not in a draft.
 func begun(h *Hunt, t *fsmgame.Team, now fsm.Time) bool {
-	if now < t.StartsAt || t.StartsAt == 0 && h.Document.Clock.TeamStart {
+	switch {
+	case t.StartsAt == 0 && h.Document.Clock.TeamStart:
 		return false
+	case now < t.StartsAt: // the team may just have started, at a leader whose clock is ahead
+		return t.Clock.State == fsmgame.ClockRunning
 	}
 	if state, _ := hunt.ParseState(h.State); t.Kind == fsmgame.Test {
 		return state != fsmgame.Draft

@@ -42,3 +42,28 @@ func TestBegun(t *testing.T) {
 		}
 	}
 }
+
+// TestBegunAtOwnStart checks that a team's own start replaces the hunt's.
+func TestBegunAtOwnStart(t *testing.T) {
+	const now = 200
+	for _, c := range []struct {
+		name               string
+		state              string
+		hunt, own, changed fsm.Time // the hunt's start, the team's, and the last change of the state
+		clock              fsmgame.ClockState
+		want               bool
+	}{
+		{"has not started its clock", "open", 100, 0, 0, fsmgame.ClockReady, false},
+		{"starts later", "open", 100, now + 1, 0, fsmgame.ClockWaiting, false},
+		{"starts before the others", "open", 300, 150, 0, fsmgame.ClockRunning, true},
+		{"started at a leader whose clock is ahead", "open", 100, now + 1, 0, fsmgame.ClockRunning, true},
+		{"closed before its start", "closed", 100, now + 1, 150, fsmgame.ClockOver, false},
+		{"paused before its start", "paused", 100, 180, 150, fsmgame.ClockPaused, false},
+	} {
+		doc := &hunt.Document{StartsAt: c.hunt, Clock: fsmgame.ClockRule{Enabled: true, TeamStart: true}}
+		h := &Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
+		if got := begun(h, &fsmgame.Team{StartsAt: c.own, Clock: &fsmgame.Clock{State: c.clock}}, now); got != c.want {
+			t.Errorf("%s: %t", c.name, got)
+		}
+	}
+}

@@ -83,7 +83,7 @@ func (g *generator) next() (fsm.Time, operation) {
 	case n == 979:
 		return now, partition.Checkpoint()
 	case n < 997:
-		if g.one(4) { // the same, or an older one
+		if g.one(4) || state.version == 0 { // the same, or an older one; a deleted incarnation gets no new version
 			return now, partition.InstallHunt(hunt, state.inc, state.version-uint64(g.pick(2)), g.rules().Encode())
 		}
 		state.version++

@@ -195,7 +195,7 @@ func TestSameBytes(t *testing.T) {
 	}
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	gen := newGenerator(rng.IntN, 3, 60, 2_000, 30)
+	gen := newGenerator(rng.IntN, 3, 200, 2_000, 30)
 	a, b := newMachine(), newMachine()
 	outcomes := map[string]int{}
 	hashed := 0 // hashing is slow, so it is done only 20 times
