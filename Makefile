@@ -40,7 +40,7 @@ build: web ## build ./cairn
 run: build ## run a node on ./data (ARGS="--http :8081")
 	./cairn serve --data ./data $(ARGS)
 
-demo: build ## run a one-minute demo with three nodes and forty teams (ARGS="--for 15s --kill")
+demo: build ## play a sample hunt in the browser against forty simulated teams (ARGS="--for 1m --kill")
 	./cairn demo $(ARGS)
 
 test: web ## fast tier: vet, type check, unit and simulation tests, and smoke tests on one real cluster

@@ -4,7 +4,8 @@ package main
 
 import (
 	"context"
-	_ "embed" // for the sample hunt
+	"embed"
+	"io/fs"
 	"os"
 	"os/signal"
 	"syscall"
@@ -12,10 +13,8 @@ import (
 	"cairn/httpapi/cli"
 )
 
-// sample is the hunt that "cairn demo" plays.
-//
-//go:embed testdata/hunts/sample.yaml
-var sample []byte
+//go:embed docs/examples/*/*
+var docs embed.FS
 
 func main() {
 	ctx, stop := signal.NotifyContext(untilHangup(), os.Interrupt, syscall.SIGTERM)
@@ -25,7 +24,8 @@ func main() {
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 		stop() // restore the default action, so that a second signal kills the process
 	})
-	app := cli.New(cli.Config{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Sample: sample})
+	examples, _ := fs.Sub(docs, "docs/examples") // fails only for an invalid path
+	app := cli.New(cli.Config{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Examples: examples})
 	os.Exit(app.Run(ctx, os.Args[1:]))
 }
 

@@ -64,7 +64,7 @@ var allowedImports = map[string]string{
 	"httpapi/cli/huntfiles":   "cluster/game cluster/game/picture cluster/hunt httpapi/client",
 	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli/local":       "httpapi/client httpapi/rest",
-	"httpapi/cli/play":        "cluster/hunt httpapi/client httpapi/rest",
+	"httpapi/cli/play":        "cluster/hunt cluster/hunt/answer httpapi/client httpapi/rest",
 	"httpapi/cli/replay":      "cluster/hunt fsm/partition httpapi/rest",
 	"httpapi/client":          "httpapi/rest",
 	"httpapi/dashboards":      "",

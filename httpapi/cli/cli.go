@@ -14,6 +14,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,8 +31,8 @@ type Config struct {
 	Getenv func(string) string
 	// Version defaults to the version in the build information.
 	Version string
-	// Sample is the hunt that "cairn demo" plays, as YAML.
-	Sample []byte
+	// Examples has a directory for each example hunt, for "cairn demo" and "cairn hunt init".
+	Examples fs.FS
 
 	// Serve, RecoverController and KeyToken default to the functions of package server. Tests
 	// replace them.

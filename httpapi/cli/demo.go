@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -13,14 +15,17 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/cli/huntfiles"
 	"cairn/httpapi/cli/local"
 	"cairn/httpapi/cli/play"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/sheets"
 )
 
 // Limits and timings of the demo.
 const (
+	demoExample  = "city-trail"
 	maxDemoTeams = 1000
 	// solveWithin is the fraction of the demo in which an average team solves every clue.
 	solveWithin = 0.8
@@ -30,28 +35,33 @@ const (
 	// settleTimeout bounds the wait for replicas to spread.
 	settleTimeout = 3 * time.Minute
 	// cleanupTimeout bounds the final requests to the cluster.
-	cleanupTimeout = 15 * time.Second
+	cleanupTimeout = time.Minute
 	boardRows      = 10
 )
 
 type demoFlags struct {
-	nodes, teams int
-	duration     time.Duration
-	seed         uint64
-	kill         bool
+	nodes, teams      int
+	duration          time.Duration
+	seed              uint64
+	kill              bool
+	listen, publicURL string
 }
 
 func demoCommand(a *app) *cobra.Command {
 	var flags demoFlags
 	cmd := &cobra.Command{
 		Use:     "demo",
-		Short:   "Play a simulated hunt on a local cluster",
+		Short:   "Play a sample hunt against simulated teams, on a local cluster",
 		GroupID: groupNode,
-		Long: `Start a cluster of child processes on free loopback ports, in a temporary directory, and
-play the sample hunt with simulated teams. The command first prints the nodes' URLs and
-the admin token, for use from another terminal. At the end it prints the leaderboard and
-checks that every answer was counted exactly once. Ctrl-C ends the demo early. All
-processes and files are removed either way.`,
+		Long: `Start a cluster of child processes in a temporary directory, and open a sample hunt in which
+simulated teams play. The command prints a link and a QR code to play along, the link of
+the big screen, and the admin token for use from another terminal.
+
+The nodes listen on loopback. A proxy at --listen gives browsers one address; by default,
+phones on the same private network can reach it.
+
+At the end the command prints the leaderboard and checks that every answer was counted
+exactly once. Ctrl-C ends the demo early. All processes and files are removed either way.`,
 		Example: `  cairn demo
   cairn demo --nodes 5 --teams 100 --for 2m --kill`,
 		Args: cobra.NoArgs,
@@ -76,21 +86,26 @@ processes and files are removed either way.`,
 	}
 	f := cmd.Flags()
 	f.IntVar(&flags.nodes, "nodes", 3, "`N` nodes")
-	f.DurationVar(&flags.duration, "for", time.Minute, "how long the teams play")
+	f.DurationVar(&flags.duration, "for", 15*time.Minute, "how long the hunt lasts")
 	f.IntVar(&flags.teams, "teams", 40, "`N` teams")
 	f.Uint64Var(&flags.seed, "seed", 1, "random `SEED` for the teams' behavior")
 	f.BoolVar(&flags.kill, "kill", false, "kill and restart a random node every few seconds")
+	f.StringVar(&flags.listen, "listen", ":0", "listen `HOST:PORT` for browsers; 127.0.0.1:0 admits only this machine")
+	f.StringVar(&flags.publicURL, "public-url", "", "`URL` at which phones reach --listen, such as an HTTPS tunnel")
 	return cmd
 }
 
 // runDemo starts a cluster, plays a hunt on it, and removes it.
 func runDemo(ctx context.Context, a *app, flags demoFlags) error {
-	doc, err := hunt.ParseYAML(a.Sample)
+	site, err := listenDemo(flags.listen, flags.publicURL)
 	if err != nil {
-		return fmt.Errorf("the sample hunt: %w", err)
+		return err
 	}
-	fmt.Fprintf(a.Stderr, "Starting %d nodes ...\n", flags.nodes)
-	cl, remove, err := local.StartTemp(ctx, "cairn-demo-", local.Config{Nodes: flags.nodes})
+	defer site.listener.Close()
+	fmt.Fprintf(a.Stderr, "Starting %s ...\n", count(flags.nodes, "node"))
+	cl, remove, err := local.StartTemp(ctx, "cairn-demo-", local.Config{
+		Nodes: flags.nodes, Flags: []string{"--public-url", site.public, "--proxy", "127.0.0.1/32"},
+	})
 	if err != nil {
 		return err
 	}
@@ -100,17 +115,34 @@ func runDemo(ctx context.Context, a *app, flags demoFlags) error {
 		return err
 	}
 	defer c.HTTP.CloseIdleConnections()
-	printAccess(a, cl, doc)
+	printAccess(a, cl)
 	if err := settle(ctx, cl); err != nil {
 		return err
 	}
-	teams, err := createDemoHunt(ctx, c, doc, flags)
+	h, doc, err := createDemoHunt(ctx, a, c, flags.duration)
+	if err != nil {
+		return fmt.Errorf("create the sample hunt: %w", err)
+	}
+	teams, joinCode, err := createDemoTeams(ctx, c, h.ID, flags)
+	if err != nil {
+		return fmt.Errorf("register the teams: %w", err)
+	}
+	stations, err := sheets.New(h, nil, h.URL, time.Local)
 	if err != nil {
 		return err
 	}
+	stations.Poster = nil
+	defer site.serve(cl, stations)()
+	if err := site.invite(a, h.ID, joinCode); err != nil {
+		return err
+	}
+	return playDemo(ctx, a, cl, c, doc, teams, flags)
+}
 
+// playDemo runs the simulated teams until the hunt ends, and checks the result.
+func playDemo(ctx context.Context, a *app, cl *local.Cluster, c *client.Client, doc *hunt.Document, teams []play.Team, flags demoFlags) error {
 	g := newDemoMonitor(cl, c, doc.ID)
-	playCtx, stop := context.WithTimeout(ctx, flags.duration)
+	playCtx, stop := context.WithDeadline(ctx, doc.EndsAt.Std())
 	defer stop()
 	var background sync.WaitGroup
 	background.Go(func() { g.observe(playCtx) })
@@ -118,14 +150,14 @@ func runDemo(ctx context.Context, a *app, flags demoFlags) error {
 	if flags.kill {
 		background.Go(func() { g.killNodes(playCtx, rand.New(rand.NewPCG(flags.seed, 0))) })
 	}
-	tried := play.Run(playCtx, play.Config{
+	play.Run(playCtx, play.Config{
 		Hunt: doc, Teams: teams, Addrs: cl.URLs(), HTTP: c.HTTP, Seed: flags.seed,
 		For:       time.Duration(solveWithin * float64(flags.duration)),
 		Submitted: g.submitted, Wrong: g.wrong,
 	})
-	stop()
+	<-playCtx.Done() // people may still be playing
 	background.Wait()
-	return finishDemo(context.WithoutCancel(ctx), a, g, tried)
+	return finishDemo(context.WithoutCancel(ctx), a, g, teams)
 }
 
 func settle(ctx context.Context, cl *local.Cluster) error {
@@ -134,39 +166,63 @@ func settle(ctx context.Context, cl *local.Cluster) error {
 	return cl.Settled(ctx)
 }
 
-// printAccess prints the addresses and the token of the demo cluster.
-func printAccess(a *app, cl *local.Cluster, doc *hunt.Document) {
-	fmt.Fprintln(a.Stderr)
-	for i, url := range cl.URLs() {
-		fmt.Fprintf(a.Stderr, "  %-4s %s\n", cl.Name(i), url)
-	}
-	fmt.Fprintf(a.Stderr, `  admin token  %s
-
-From another terminal:
+// printAccess prints how to operate the demo cluster.
+func printAccess(a *app, cl *local.Cluster) {
+	fmt.Fprintf(a.Stderr, `
+To operate the cluster from another terminal, with its admin token:
   export CAIRN_ADDR=%s CAIRN_TOKEN=%s
-  cairn status --watch
-  cairn leaderboard %s --watch
+  ./cairn status --watch
 
-`, cl.AdminToken(), strings.Join(cl.URLs(), ","), cl.AdminToken(), doc.ID)
+`, strings.Join(cl.URLs(), ","), cl.AdminToken())
 }
 
-// createDemoHunt creates the hunt and its teams.
-func createDemoHunt(ctx context.Context, c *client.Client, doc *hunt.Document, flags demoFlags) ([]play.Team, error) {
-	if _, _, err := c.CreateHunt(ctx, doc.JSON()); err != nil {
-		return nil, fmt.Errorf("create the sample hunt: %w", err)
+// createDemoHunt creates the sample hunt. The returned document includes the generated codes.
+func createDemoHunt(ctx context.Context, a *app, c *client.Client, duration time.Duration) (*rest.Hunt, *hunt.Document, error) {
+	files, err := a.example(demoExample)
+	if err != nil {
+		return nil, nil, err
 	}
-	var teams []play.Team
-	err := c.CreateTeams(ctx, doc.ID, slices.Values(play.NewTeams(flags.teams, flags.seed)), func(line rest.TeamLine) error {
-		if line.Error != nil {
+	source, err := fs.ReadFile(files, exampleFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	doc, err := hunt.ParseYAML(source)
+	if err != nil {
+		return nil, nil, err
+	}
+	doc.OpenRegistration = true // so that the QR code on the big screen works without a card
+	doc.EndsAt = fsm.TimeOf(time.Now().Add(duration))
+	pictures, err := huntfiles.Resolve(doc, files)
+	if err != nil {
+		return nil, nil, err
+	}
+	h, _, err := c.CreateHunt(ctx, doc.JSON())
+	if err != nil {
+		return nil, nil, err
+	}
+	if _, err := pictures.Upload(ctx, c, nil); err != nil {
+		return nil, nil, err
+	}
+	doc, err = hunt.Parse(h.Document)
+	return h, doc, err
+}
+
+// createDemoTeams registers the simulated teams, and one for people, whose join code it returns.
+func createDemoTeams(ctx context.Context, c *client.Client, id fsm.HuntID, flags demoFlags) (teams []play.Team, joinCode string, err error) {
+	people := rest.NewTeam{ID: "you", Name: "Your Team"}
+	all := append(play.NewTeams(flags.teams, flags.seed), people)
+	err = c.CreateTeams(ctx, id, slices.Values(all), func(line rest.TeamLine) error {
+		switch {
+		case line.Error != nil:
 			return client.ProblemError(line.Error)
+		case line.Team.ID == people.ID:
+			joinCode = line.Team.JoinCode
+		default:
+			teams = append(teams, play.Team{ID: line.Team.ID, Token: line.Token})
 		}
-		teams = append(teams, play.Team{ID: line.Team.ID, Token: line.Token})
 		return nil
 	})
-	if err != nil {
-		return nil, fmt.Errorf("register the teams: %w", err)
-	}
-	return teams, nil
+	return teams, joinCode, err
 }
 
 // showProgress updates the status line until ctx is done.
@@ -190,16 +246,16 @@ func showProgress(ctx context.Context, a *app, g *demoMonitor, duration time.Dur
 }
 
 // finishDemo prints the final leaderboard and checks the cluster's counts against the players'.
-func finishDemo(ctx context.Context, a *app, g *demoMonitor, tried int) error {
+func finishDemo(ctx context.Context, a *app, g *demoMonitor, teams []play.Team) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	board, _, err := readBoard(ctx, g.client, g.hunt, client.Board{}, boardRows, client.Strong)
 	if err != nil {
 		return fmt.Errorf("the final board: %w", err)
 	}
-	stats, err := g.client.Stats(ctx, g.hunt, client.Strong)
+	stored, err := readSubmissions(ctx, g.client, g.hunt, teams)
 	if err != nil {
-		return fmt.Errorf("the final counts: %w", err)
+		return fmt.Errorf("the teams' submissions: %w", err)
 	}
 	mine := g.counts()
 	if err := a.emit(view{board, func(p *page) {
@@ -209,14 +265,31 @@ func finishDemo(ctx context.Context, a *app, g *demoMonitor, tried int) error {
 	}}); err != nil {
 		return err
 	}
-	return mine.audit(stats, tried)
+	return mine.audit(stored)
+}
+
+func readSubmissions(ctx context.Context, c *client.Client, id fsm.HuntID, teams []play.Team) (all []rest.Submission, err error) {
+	for _, team := range teams {
+		err := pages(func(token string) (string, error) {
+			page, err := c.Submissions(ctx, id, team.ID, client.Page{Size: maxPage, Token: token})
+			if err != nil {
+				return "", err
+			}
+			all = append(all, page.Submissions...)
+			return page.NextPageToken, nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
 }
 
 // counts are the results that the players received.
 type counts struct {
-	keys     map[string]bool // idempotency keys that have a result
-	verdicts map[string]int  // each key counts once
-	retried  int             // results for keys that already had one
+	keys     map[string]string // the verdict of each idempotency key that has a result
+	verdicts map[string]int    // each key counts once
+	retried  int               // results for keys that already had one
 	kills    int
 	wrong    []string // violated invariants
 }
@@ -243,20 +316,20 @@ func (c *counts) sentence() string {
 	return s
 }
 
-// audit compares the players' counts with the cluster's. A submission in flight at the end may
-// have been applied without a response, so the cluster must have stored at least what was
-// acknowledged and at most what was attempted.
-func (c *counts) audit(stats *rest.Stats, tried int) error {
-	stored := 0
-	for _, v := range verdicts {
-		n := stats.Submissions[v]
-		stored += n
-		if n < c.verdicts[v] {
-			c.wrong = append(c.wrong, fmt.Sprintf("%d submissions were acknowledged as %q, but the cluster stored %d", c.verdicts[v], v, n))
+// audit checks that every acknowledged submission is stored with its verdict, and that no key is
+// stored twice. A submission that was in flight at the end may be stored without a response.
+func (c *counts) audit(stored []rest.Submission) error {
+	missing, seen := maps.Clone(c.keys), map[string]bool{}
+	for _, s := range stored {
+		if seen[s.Key] {
+			c.wrong = append(c.wrong, fmt.Sprintf("submission %s is stored twice", s.Key))
+		}
+		if seen[s.Key] = true; missing[s.Key] == s.Verdict {
+			delete(missing, s.Key)
 		}
 	}
-	if stored > tried {
-		c.wrong = append(c.wrong, fmt.Sprintf("players sent %d submissions, but the cluster stored %d", tried, stored))
+	if len(missing) > 0 {
+		c.wrong = append(c.wrong, count(len(missing), "acknowledged submission")+" missing or stored with another verdict")
 	}
 	if len(c.wrong) > 0 {
 		return fsm.Errorf(fsm.Internal, "the demo detected violations:\n  %s", strings.Join(c.wrong, "\n  "))

@@ -45,7 +45,6 @@ type demoMonitor struct {
 
 	mu      sync.Mutex
 	latency *hdrhistogram.Histogram
-	recent  []time.Time // of submissions in the last second
 	counted counts
 	leaders string
 	top     string
@@ -54,7 +53,7 @@ type demoMonitor struct {
 func newDemoMonitor(cl *local.Cluster, c *client.Client, hunt fsm.HuntID) *demoMonitor {
 	return &demoMonitor{
 		cluster: cl, client: c, hunt: hunt, messages: make(chan string, 16),
-		latency: newHistogram(), counted: counts{verdicts: map[string]int{}, keys: map[string]bool{}},
+		latency: newHistogram(), counted: counts{verdicts: map[string]int{}, keys: map[string]string{}},
 	}
 }
 
@@ -64,11 +63,10 @@ func (g *demoMonitor) submitted(took time.Duration, s *rest.Submission) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	record(g.latency, took)
-	g.recent = append(g.recent, time.Now())
-	if g.counted.keys[s.Key] {
+	if g.counted.keys[s.Key] != "" {
 		g.counted.retried++
 	} else {
-		g.counted.keys[s.Key] = true
+		g.counted.keys[s.Key] = s.Verdict
 		g.counted.verdicts[s.Verdict]++
 	}
 }
@@ -87,22 +85,12 @@ func (g *demoMonitor) counts() *counts {
 	return &g.counted
 }
 
-// rate returns the number of submissions in the last second. g.mu must be held.
-func (g *demoMonitor) rate(now time.Time) int {
-	keep := 0
-	for keep < len(g.recent) && now.Sub(g.recent[keep]) > time.Second {
-		keep++
-	}
-	g.recent = g.recent[keep:]
-	return len(g.recent)
-}
-
 // line returns the status line.
 func (g *demoMonitor) line(elapsed, duration time.Duration) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return fmt.Sprintf("%3.0f s of %.0f  %4d/s  p50 %s  p99 %s  leads %s  top %s",
-		elapsed.Seconds(), duration.Seconds(), g.rate(time.Now()), micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
+	return fmt.Sprintf("%s left  %s  p50 %s  p99 %s  leads %s  top %s",
+		max(duration-elapsed, 0).Round(time.Second), count(g.counted.total(), "answer"), micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
 }
 
 // micros formats a latency with two or three significant digits.

@@ -28,7 +28,7 @@ func TestDemo(t *testing.T) {
 	parallel(t)
 	var both sync.WaitGroup
 	for range 2 {
-		d := runLocal(t, "demo", "--for", form(demoLasts, demoLastsLong).String())
+		d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", form(demoLasts, demoLastsLong).String())
 		both.Go(func() {
 			if err := d.finish(); err != nil || !strings.Contains(d.stdout.String(), "RANK") || !strings.Contains(d.stdout.String(), "counted once") {
 				t.Errorf("the demo ended with %v and\n%s%s", err, d.stdout.String(), d.stderr.String())
@@ -45,7 +45,7 @@ func TestDemoInterrupted(t *testing.T) {
 	parallel(t)
 	for _, after := range []string{"Starting", "admin token", " top "} {
 		t.Run("after"+strings.ReplaceAll(" "+strings.TrimSpace(after), " ", "_"), func(t *testing.T) {
-			d := runLocal(t, "demo", "--for", "5m")
+			d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", "5m")
 			eventually(t, demoWithin, "the demo says "+after, func() error {
 				if !strings.Contains(d.stderr.String(), after) {
 					return errors.New(d.stderr.String())
@@ -68,7 +68,7 @@ func TestDemoInterrupted(t *testing.T) {
 func TestDemoHangUp(t *testing.T) {
 	skipShort(t)
 	parallel(t)
-	d := runLocal(t, "demo", "--for", "5m")
+	d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", "5m")
 	eventually(t, demoWithin, "the demo starts nodes", func() error {
 		if !strings.Contains(d.stderr.String(), "admin token") {
 			return errors.New(d.stderr.String())
@@ -96,7 +96,7 @@ func TestDemoPiped(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	d := &localRun{t: t, dir: t.TempDir(), cmd: exec.CommandContext(t.Context(), binary, "demo", "--for", "5m")}
+	d := &localRun{t: t, dir: t.TempDir(), cmd: exec.CommandContext(t.Context(), binary, "demo", "--listen", "127.0.0.1:0", "--for", "5m")}
 	d.cmd.Env = append(cleanEnv(), "TMPDIR="+d.dir)
 	d.cmd.Stdout, d.cmd.Stderr = w, w
 	err = d.cmd.Start()

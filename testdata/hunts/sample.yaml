@@ -1,5 +1,5 @@
 # The sample hunt: sixteen small puzzles that show every way of writing a clue.
-# `cairn demo` plays it. Spoilers below: the answers are part of the document.
+# Spoilers below: the answers are part of the document.
 id: lighthouse
 title: The Lighthouse at the End of the Map
 description: |

@@ -11,10 +11,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -55,6 +57,8 @@ const (
 	slowest  = 1.8
 	// minThink keeps a very short game from becoming a load test.
 	minThink = 20 * time.Millisecond
+	// firstThink fills the leaderboard of a long game early.
+	firstThink = 8 * time.Second
 )
 
 // Run plays until every team has solved all it can, or ctx is done. It returns the number of
@@ -104,9 +108,10 @@ func newPlayer(cfg Config, i int) *player {
 
 // play guesses until nothing is left to solve, or ctx ends.
 func (p *player) play(ctx context.Context) {
-	for {
+	p.start(ctx)
+	for think := min(p.think, firstThink); ; think = p.think {
 		// Pauses are exponentially distributed.
-		if !sleep(ctx, time.Duration(p.rng.ExpFloat64()*float64(p.think))) {
+		if !sleep(ctx, time.Duration(p.rng.ExpFloat64()*float64(think))) {
 			return
 		}
 		open, err := p.open(ctx)
@@ -123,31 +128,51 @@ func (p *player) play(ctx context.Context) {
 	}
 }
 
-// open lists the unlocked clues that the team can still solve.
+// start starts the team's clock, if it has its own.
+func (p *player) start(ctx context.Context) {
+	for p.cfg.Hunt.Clock.TeamStart {
+		_, err := p.client.Start(ctx, p.cfg.Hunt.ID, p.team.ID, rest.NewStart{}, "start")
+		if err != nil {
+			p.fail(err)
+		}
+		if !undecided(err) || !sleep(ctx, minThink) {
+			return
+		}
+	}
+}
+
+// open lists the unlocked clues that the team can still solve. The finish comes last.
 func (p *player) open(ctx context.Context) ([]rest.Clue, error) {
 	list, err := p.client.Clues(ctx, p.cfg.Hunt.ID, p.team.ID, client.Default)
 	if err != nil {
 		return nil, err
 	}
-	var open []rest.Clue
+	var open, finish []rest.Clue
 	for _, c := range list.Clues {
-		if c.SolvedAt == nil && !p.stuck[c.ID] {
+		switch {
+		case c.SolvedAt != nil || p.stuck[c.ID] || len(p.answers(c.ID)) == 0:
+		case c.Finish:
+			finish = append(finish, c)
+		default:
 			open = append(open, c)
 		}
+	}
+	if len(open) == 0 {
+		return finish, nil
 	}
 	return open, nil
 }
 
 // guess makes one submission, and sometimes the same one again.
 func (p *player) guess(ctx context.Context, clue rest.Clue) {
-	answer := p.answer(clue)
+	text := p.answer(clue)
 	p.number++
 	key := fmt.Sprintf("%s-%d", p.team.ID, p.number)
-	first := p.submit(ctx, clue.ID, answer, key)
+	first := p.submit(ctx, clue.ID, text, key)
 	if first == nil || p.rng.Float64() >= chanceRetry {
 		return
 	}
-	second := p.submit(ctx, clue.ID, answer, key)
+	second := p.submit(ctx, clue.ID, text, key)
 	if second != nil && (!second.Replayed || second.Submission != first.Submission || second.Verdict != first.Verdict) {
 		p.fail(fmt.Errorf("key %s counted as submission %s (%s), and again as %s (%s)",
 			key, first.Submission, first.Verdict, second.Submission, second.Verdict))
@@ -156,10 +181,10 @@ func (p *player) guess(ctx context.Context, clue rest.Clue) {
 
 // submit tries until there is a definite result, with the same key, as long as
 // ctx allows. It returns nil if there is none.
-func (p *player) submit(ctx context.Context, clue fsm.ClueID, answer, key string) *rest.Submission {
+func (p *player) submit(ctx context.Context, clue fsm.ClueID, text, key string) *rest.Submission {
 	start := time.Now()
 	for {
-		s, err := p.client.Submit(ctx, p.cfg.Hunt.ID, p.team.ID, rest.NewSubmission{Clue: clue, Answer: answer}, key)
+		s, err := p.client.Submit(ctx, p.cfg.Hunt.ID, p.team.ID, rest.NewSubmission{Clue: clue, Answer: text}, key)
 		if err == nil {
 			p.cfg.Submitted(time.Since(start), s)
 			return s
@@ -173,7 +198,7 @@ func (p *player) submit(ctx context.Context, clue fsm.ClueID, answer, key string
 			}
 		case fsm.KindOf(err) == fsm.Cooldown: // try again in a later turn
 			return nil
-		case fsm.KindOf(err) == fsm.AttemptsExhausted:
+		case fsm.KindOf(err) == fsm.AttemptsExhausted, fsm.KindOf(err) == fsm.HuntOver:
 			p.stuck[clue] = true
 			return nil
 		default:
@@ -193,11 +218,23 @@ func undecided(err error) bool {
 	return false
 }
 
-// answer chooses an answer, which is usually correct. The last attempt is always correct.
+// answers returns the answers of a clue that a simulated team can type.
+func (p *player) answers(clue fsm.ClueID) (typed []answer.Answer) {
+	for _, a := range p.cfg.Hunt.Clue(clue).Answers {
+		if slices.Contains([]answer.Kind{answer.Text, answer.Number, answer.Choice, answer.Code}, a.Kind) {
+			typed = append(typed, a)
+		}
+	}
+	return typed
+}
+
+// answer chooses an answer, which is usually correct. Only texts are ever wrong, and the last
+// attempt never is.
 func (p *player) answer(clue rest.Clue) string {
-	def := p.cfg.Hunt.Clue(clue.ID)
-	right := def.Answers[p.rng.IntN(len(def.Answers))].Value
-	if clue.AttemptsLeft != nil && *clue.AttemptsLeft <= 1 {
+	def, typed := p.cfg.Hunt.Clue(clue.ID), p.answers(clue.ID)
+	chosen := typed[p.rng.IntN(len(typed))]
+	right := chosen.Value
+	if chosen.Kind != answer.Text || clue.AttemptsLeft != nil && *clue.AttemptsLeft <= 1 {
 		return right
 	}
 	switch roll := p.rng.Float64(); {

@@ -1,0 +1,51 @@
+# A small capture-the-flag contest. Teams register themselves with the code below.
+id: first-ctf
+title: A First CTF
+description: Flags look like `flag{example}` and are case-sensitive. Do not attack the scoreboard.
+registration: open
+registration_code: change-me
+ranking: [points, last_score]
+
+rounds:
+  - {id: warmup, title: Warm-up}
+  - {id: advanced, title: Advanced, unlock: {score: 150}}
+
+clues:
+  - id: welcome
+    round: warmup
+    title: Welcome
+    tags: [misc]
+    points: 50
+    prompt: Submit `flag{hello_world}` to see how it works.
+    answers: ["flag{hello_world}"]
+
+  - id: padding
+    round: warmup
+    title: Padding
+    tags: [encoding]
+    points: 100
+    prompt: |
+      ```
+      ZmxhZ3tub3RfZW5jcnlwdGlvbn0=
+      ```
+    answers: ["flag{not_encryption}"]
+    hints: [{id: base, text: The equals sign is typical of Base64., cost: 20}]
+
+  - id: log
+    round: warmup
+    title: Who got in?
+    tags: [forensics]
+    points: 150
+    prompt: One client guessed a password. Submit its address as `flag{ADDRESS}`.
+    files: [logins.txt]
+    attempts: {limit: 2}
+    answers: ["flag{203.0.113.77}"]
+
+  - id: modulus
+    round: advanced
+    title: A small modulus
+    tags: [crypto]
+    points: 300
+    prompt: The RSA modulus is 10403. Submit its prime factors, in any order, as `flag{P,Q}`.
+    answers: [{kind: regex, value: 'flag\{(101, ?103|103, ?101)\}'}]
+    solution: The factors are close to the square root, so Fermat's method finds 101 and 103 at once.
