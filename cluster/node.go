@@ -54,6 +54,7 @@ type Node struct {
 	heartbeats  *heartbeat.Sender
 	coordinator *coordinator.Coordinator
 	admin       *admin.Service
+	exchange    *Exchange
 
 	disk diskProbe
 }

@@ -32,6 +32,7 @@ func (n *Node) build() error {
 		return err
 	}
 	n.buildControlPlane()
+	n.exchange = newExchange(n.router, n.book)
 	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Rejected})
 	n.engine = &nodeEngine{
 		scheduler: n.scheduler, client: n.client, replicas: n.replicas,

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
+	"sync"
 	"time"
 
 	"cairn/cluster/game"
@@ -47,6 +48,9 @@ type response struct {
 	bytes   int64
 	unread  bool // the request body may not have been read to its end
 	private bool // the response depends on a cookie
+
+	mu       sync.Mutex
+	finished bool // the handler has returned
 }
 
 // begin records the status. Before it sends a response, net/http reads the rest of the
@@ -108,7 +112,7 @@ func (c *call) fail(err error) {
 func (c *call) rejectStream(err error) {
 	rc := http.NewResponseController(c.w)
 	_ = rc.SetReadDeadline(time.Now().Add(lingerFor)) // on error, the server's timeout applies
-	c.w.Header().Set("Connection", "close")
+	c.closeConnection()
 	c.writeError(err)
 	if rc.Flush() == nil {
 		_, _ = io.CopyN(io.Discard, c.r.Body, lingerBytes)
@@ -129,7 +133,7 @@ func (c *call) drain() {
 			return
 		}
 		if err != nil || left == 0 {
-			c.w.Header().Set("Connection", "close")
+			c.closeConnection()
 			return
 		}
 	}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"container/list"
+	"crypto/tls"
 	"net"
 	"net/http"
 	"sync"
@@ -64,11 +65,16 @@ func (c *Conns) Bound(s *http.Server) {
 }
 
 // Leave adds "Connection: close" to all further responses, so that clients move to other nodes.
+// HTTP/2 turns the header into a graceful GOAWAY.
 // Closing an idle connection instead could race with the client's next request.
 func (c *Conns) Leave() { c.leaving.Store(true) }
 
 func (c *Conns) onState(conn net.Conn, state http.ConnState) {
-	if victim := c.change(conn, state); victim != nil {
+	victim := c.change(conn, state)
+	if encrypted, ok := victim.(*tls.Conn); ok {
+		victim = encrypted.NetConn() // closing TLS sends an alert, which could block the accept loop
+	}
+	if victim != nil {
 		victim.Close() // the server reports StateClosed later
 	}
 }

@@ -61,7 +61,7 @@ func (c *call) withBody(use func([]byte) error) error {
 	})
 	if err != nil {
 		if c.w.unread { // net/http would otherwise reuse a connection whose read failed
-			c.w.Header().Set("Connection", "close")
+			c.closeConnection()
 		}
 		return err
 	}

@@ -50,6 +50,7 @@ func (p *pipeline) serve(rt *route, h handlers) http.HandlerFunc {
 			w: &response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream}, r: r,
 			route: rt, id: p.ids.of(r), began: time.Now(), slots: p.slots, logger: p.logger,
 		}
+		defer c.w.finish()
 		defer p.tracer.start(c)()
 		c.setHeaders()
 		defer func() {

@@ -74,11 +74,11 @@ func TestRegistrationReplayWindow(t *testing.T) {
 	first, organizers := register(""), register(apitest.Organizer)
 	s.must(t, nil, "PATCH", teamsPath+"/"+string(first.Team.ID), apitest.Organizer, `{"meta":{"note":"suspect"}}`)
 	now += fsm.Time((10 * time.Minute).Microseconds())
-	if got := register(""); got.Token != first.Token || got.Team.Meta != nil {
+	if got := register(""); got.Token != first.Token || got.Team.JoinCode == "" || got.Team.Meta != nil {
 		t.Errorf("after 10 minutes: %+v", got)
 	}
 	now++
-	if got := register(""); got.Token != "" || got.Team.ID != first.Team.ID {
+	if got := register(""); got.Token != "" || got.Team.JoinCode != "" || got.Team.ID != first.Team.ID {
 		t.Errorf("after more than 10 minutes: %+v", got)
 	}
 	if got := register(apitest.Organizer); got.Token != organizers.Token {

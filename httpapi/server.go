@@ -206,5 +206,6 @@ func Server(addr string, h http.Handler) *http.Server {
 		WriteTimeout:      writeTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    MaxHeader,
+		HTTP2:             http2Config(),
 	}
 }

@@ -89,7 +89,7 @@ func (a *api) stream(c *call, parse parser) error {
 	c.w.Header()["Content-Type"] = []string{"application/x-ndjson"}
 	if !s.received.Load() {
 		// An expired read deadline would cancel every later request on the connection.
-		c.w.Header()["Connection"] = []string{"close"}
+		c.closeConnection()
 	}
 	c.w.WriteHeader(http.StatusOK)
 	s.workers.Go(func() { s.read(body) })
@@ -359,10 +359,11 @@ func (s *stream) send(w io.Writer, b []byte) error {
 	return s.rc.Flush()
 }
 
-// renewRead extends the read deadline by streamIdle, unless the stream is ending.
+// renewRead extends the deadlines by streamIdle, unless the stream is ending.
 func (s *stream) renewRead() {
 	s.setReadDeadline(time.Now().Add(streamIdle))
-	if s.ctx.Err() != nil || s.stopping.Err() != nil { // the line above may have overwritten the deadline that interrupts the reader
+	_ = s.rc.SetWriteDeadline(time.Now().Add(streamIdle)) // HTTP/2 enforces it while the handler reads, too
+	if s.ctx.Err() != nil || s.stopping.Err() != nil {    // the line above may have overwritten the deadline that interrupts the reader
 		s.setReadDeadline(time.Now())
 	}
 }

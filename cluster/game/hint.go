@@ -52,7 +52,7 @@ func (s Play) TakeHint(ctx context.Context, key string, clue fsm.ClueID, hint, p
 	if !fsm.ValidID(hint) {
 		return nil, invalid("hint", "must be the id of a hint")
 	}
-	if err := cmp.Or(checkClue(clue), cleanPlayer(&player), s.requireTeam(AccessTeam)); err != nil {
+	if err := cmp.Or(checkClue(clue), s.resolvePlayer(&player), s.requireTeam(AccessTeam)); err != nil {
 		return nil, err
 	}
 	if err := s.requireBegun(ctx); err != nil {

@@ -78,6 +78,16 @@ func (s Teams) Join(ctx context.Context, code fsmgame.JoinCode, player string) (
 	return &TeamWithToken{Team: t, Token: token}, err
 }
 
+// resolvePlayer validates the optional name of a move's player. It defaults to the
+// name with which the caller joined.
+func (s *Session) resolvePlayer(name *string) error {
+	if *name == "" && s.req.Who != nil {
+		*name = s.req.Who.Player
+		return nil
+	}
+	return cleanPlayer(name)
+}
+
 // ReplaceJoinCode gives the team a new join code, once per idempotency key. Players
 // who have joined stay signed in. It needs AccessOrganize.
 func (s Teams) ReplaceJoinCode(ctx context.Context, key string) (t *fsmgame.Team, err error) {

@@ -12,7 +12,7 @@ import (
 // Start starts the team's clock unless it has started, and returns the team as
 // Teams.Team does. The player's name is optional. It needs AccessTeam.
 func (s Play) Start(ctx context.Context, key, player string) (*fsmgame.Team, error) {
-	if err := cmp.Or(cleanPlayer(&player), s.requireTeam(AccessTeam)); err != nil {
+	if err := cmp.Or(s.resolvePlayer(&player), s.requireTeam(AccessTeam)); err != nil {
 		return nil, err
 	}
 	t, err := s.store.Start(ctx, &fsmgame.Start{Envelope: s.envelope(key), Player: player})

@@ -101,7 +101,7 @@ func (g *Guess) submission(ref fsm.HuntRef, team fsm.TeamID, key string) Submiss
 
 // Submit judges and records the team's guess, once per idempotency key. It needs AccessPlay.
 func (s Play) Submit(ctx context.Context, key string, g Guess) (*fsmgame.Submission, error) {
-	if err := cmp.Or(g.check(), cleanPlayer(&g.Player), s.requireTeam(AccessPlay)); err != nil {
+	if err := cmp.Or(g.check(), s.resolvePlayer(&g.Player), s.requireTeam(AccessPlay)); err != nil {
 		return nil, err
 	}
 	in := g.submission(s.ref, s.req.Team, key)

@@ -35,6 +35,7 @@ const (
 	IDBlobStore                                  // make a file durable on a node
 	IDBlobCommit                                 // store an upload and commit its reference
 	IDBlobCatchUp                                // fetch the files that a replica lacks
+	IDShared                                     // read the value that a node offers to the other members
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

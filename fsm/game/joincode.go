@@ -49,7 +49,7 @@ func ParseJoinCode(s string) (code JoinCode, ok bool) {
 	return code, n == joinCodeLength
 }
 
-// String returns the code as XXXX-XXXX-XXXX, or "" for zero.
+// String returns the code in three groups, such as 7KQ2-M9XD-40TB, or "" for zero.
 func (c JoinCode) String() string {
 	if c == 0 {
 		return ""

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
+	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -185,6 +188,9 @@ func loadLocal(ctx context.Context, a *app, f *loadFlags, plan load.Plan) error 
 
 // runLoad creates the hunts, runs the load and prints the report, including the CPU usage of pids.
 func runLoad(ctx context.Context, a *app, c *client.Client, f *loadFlags, plan load.Plan, pids []int) error {
+	if t, ok := c.HTTP.Transport.(*http.Transport); ok && strings.HasPrefix(c.Addrs[0], "https:") {
+		plan.Dial = func(addr string) (net.Conn, error) { return t.DialTLSContext(ctx, "tcp", addr) }
+	}
 	name := "bench-" + strconv.FormatUint(rand.Uint64(), 36)
 	if f.nodes == 0 {
 		defer func() { deleteHunts(context.WithoutCancel(ctx), a, c, plan.Hunts) }()

@@ -22,12 +22,17 @@ func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error
 		}
 		tokens = "No token is printed, because a token file was given."
 	}
+	if c.TLS.Enabled() { // the certificate is unlikely to name the node's address
+		web = c.PlayerURL(web)
+	} else {
+		web = "http://" + web
+	}
 	_, err := fmt.Fprintf(c.Stderr, `
 Bootstrapped cluster %s. %s
 
 Next, from another shell or machine:
 
-  export CAIRN_ADDR=http://%s
+  export CAIRN_ADDR=%s
   export CAIRN_TOKEN=%s
   cairn status
   CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR

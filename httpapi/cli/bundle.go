@@ -178,7 +178,7 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 			if n.State == "left" { // its address may have been reused
 				continue
 			}
-			bases[path.Join("nodes", clean(n.Name)+"-"+clean(string(n.ID)))] = "http://" + n.HTTP // no token is sent, and TLS is terminated by a proxy
+			bases[path.Join("nodes", clean(n.Name)+"-"+clean(string(n.ID)))] = "http://" + n.HTTP // no token is sent, and a TLS port serves these paths without TLS too
 		}
 	} else { // fall back to --addr
 		for i, addr := range c.Addrs {

@@ -89,6 +89,7 @@ type app struct {
 	Config
 	addrs  []string
 	token  string
+	caCert string
 	data   string // a data directory from which to derive the token
 	output string
 	config string

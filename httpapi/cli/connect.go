@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -20,11 +23,12 @@ const defaultAddr = "http://127.0.0.1:8080"
 // completionTimeout bounds the requests made for shell completion.
 const completionTimeout = 2 * time.Second
 
-// online adds --addr and --token to cmd and its subcommands.
+// online adds --addr, --token and --ca-cert to cmd and its subcommands.
 func (a *app) online(cmd *cobra.Command) *cobra.Command {
 	f := cmd.PersistentFlags()
 	f.StringSliceVar(&a.addrs, "addr", []string{defaultAddr}, "base `URL[,URL...]` of one or more nodes")
 	f.StringVar(&a.token, "token", "", "bearer `TOKEN`")
+	f.StringVar(&a.caCert, "ca-cert", "", "verify HTTPS with the certificates in this PEM `FILE` instead of the system's")
 	return cmd
 }
 
@@ -44,6 +48,12 @@ func (a *app) connect() (*client.Client, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+	if a.caCert != "" {
+		roots, err := os.ReadFile(a.caCert)
+		if err := cmp.Or(err, c.TrustOnly(roots)); err != nil {
+			return nil, usagef("--ca-cert %s: %v", a.caCert, err)
+		}
+	}
 	return c, nil
 }
 
@@ -57,6 +67,9 @@ func (a *app) call(body func(ctx context.Context, c *client.Client, args []strin
 		defer c.HTTP.CloseIdleConnections()
 		c.Retrying = a.retryNotifier()
 		err = body(cmd.Context(), c, args)
+		if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
+			return fmt.Errorf("%w\nIf you trust its issuer, give that certificate with --ca-cert or CAIRN_CA_CERT", err)
+		}
 		if errors.Is(err, client.ErrUnreachable) {
 			return fmt.Errorf("%w\nIs a node running there? Set other addresses with --addr or CAIRN_ADDR", err)
 		}

@@ -106,7 +106,7 @@ func checkBatches(t *testing.T, proxy string) {
 	for i := range teams {
 		text += fmt.Sprintf("t%d,%s\n", i, padding)
 	}
-	if n := strings.Count(mustRun(t, proxy, "team", "import", "maze", written(t, "t.csv", text)), "\tcreated\n"); n != teams {
+	if n := strings.Count(mustRun(t, proxy, "team", "import", "maze", written(t, "t.csv", text)), "\tcreated\t"); n != teams {
 		t.Errorf("%d of %d teams were created", n, teams)
 	}
 	submissions := func(prefix string, n int) string {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -71,7 +72,7 @@ func (c ServeConfig) Validate() error {
 	if c.Data == "" {
 		return errors.New("--data DIR is required: the directory for the node's durable state")
 	}
-	for _, a := range []struct{ flag, addr string }{{"--http", c.HTTP}, {"--cluster", c.Cluster}, {"--advertise", c.Advertise}, {"--debug", c.Debug}, {"--metrics", c.Metrics}} {
+	for _, a := range []struct{ flag, addr string }{{"--http", c.HTTP}, {"--cluster", c.Cluster}, {"--advertise", c.Advertise}, {"--debug", c.Debug}, {"--metrics", c.Metrics}, {"--redirect-http", c.TLS.Redirect}} {
 		if a.addr == "" {
 			continue
 		}
@@ -101,7 +102,7 @@ func (c ServeConfig) Validate() error {
 			return fmt.Errorf("%s must be 0 (no limit) to %d", r.flag, maxRate)
 		}
 	}
-	if err := c.Site.Validate(); err != nil {
+	if err := cmp.Or(c.TLS.Validate(), c.Site.Validate()); err != nil {
 		return err
 	}
 	if err := c.ValidateMedia(); err != nil {
@@ -127,12 +128,14 @@ func (c ServeConfig) Validate() error {
 	return nil
 }
 
-// Ready atomically writes the bound addresses to ReadyFile, if it is set.
+// Ready prints the address for players, and atomically writes the bound addresses to ReadyFile,
+// if it is set.
 func (c ServeConfig) Ready(httpAddr, clusterAddr, debugAddr string) error {
+	fmt.Fprint(c.Stderr, playerNotice(c.PlayerURL(httpAddr)))
 	if c.ReadyFile == "" {
 		return nil
 	}
-	r := local.Ready{HTTP: "http://" + httpAddr, Cluster: clusterAddr}
+	r := local.Ready{HTTP: c.Scheme() + "://" + httpAddr, Cluster: clusterAddr}
 	if debugAddr != "" {
 		r.Debug = "http://" + debugAddr
 	}
@@ -154,6 +157,7 @@ existing data directory, it rejoins its cluster.
 The first SIGTERM or Ctrl-C transfers leaderships and shuts down. A second one kills the
 process, which does not lose data either.`,
 		Example: `  cairn serve --data ./n1
+  cairn serve --data ./n1 --acme-domain hunt.example.org
   cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400 --partitions 32
   CAIRN_JOIN_TOKEN=cairn_j_... cairn serve --data ./n2 --join cairn-1.example.com:7400`,
 		Args: cobra.NoArgs,
@@ -190,6 +194,7 @@ simply starts. A directory of another cluster is rejected.`,
 func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.StringVar(&cfg.Data, "data", "", "data `DIR`; created if it does not exist")
 	f.StringVar(&cfg.HTTP, "http", ":8080", "listen `HOST:PORT` for clients")
+	tlsFlags(f, &cfg.TLS)
 	f.StringVar(&cfg.Cluster, "cluster", ":7400", "listen `HOST:PORT` for other nodes")
 	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which other nodes reach --cluster")
 	f.StringVar(&cfg.Metrics, "metrics", "", "serve /metrics at `HOST:PORT` instead of on the client port")
@@ -256,6 +261,7 @@ func (p *prefixes) Set(list string) error {
 // passed as zero, so that a restart with default flags logs no warning.
 func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 	cfg.JoinToken = strings.TrimSpace(cfg.JoinToken) // a token from a file ends with a newline
+	cfg.applyACMEDefaults(cmd.Flags())
 	if err := cfg.Validate(); err != nil {
 		return &usageError{err}
 	}

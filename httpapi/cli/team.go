@@ -18,7 +18,7 @@ import (
 
 func teamCommand(a *app) *cobra.Command {
 	return a.online(group("team", "Register, show and change teams", groupHunt, teamAdd(a), teamImport(a),
-		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a)))
+		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a), teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a)))
 }
 
 func teamAdd(a *app) *cobra.Command {
@@ -26,7 +26,7 @@ func teamAdd(a *app) *cobra.Command {
 	var key, startsAt, limit string
 	cmd := &cobra.Command{
 		Use:               "add HUNT TEAM",
-		Short:             "Register a team and print its token",
+		Short:             "Register a team and print its token and join code",
 		Example:           "  cairn team add lighthouse red --name \"The Red Team\"",
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
@@ -46,6 +46,7 @@ func teamAdd(a *app) *cobra.Command {
 				t := newTable("=TEAM", "NAME", "=TOKEN", "STATUS")
 				t.add(string(made.Team.ID), made.Team.Name, made.Token, status(created))
 				p.table(t)
+				joinText(p, &made.Team, joinLinks(ctx, c, args[0]))
 			}})
 		}),
 	}
@@ -78,7 +79,7 @@ const (
 func teamImport(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "import HUNT FILE",
-		Short: "Register teams from a file and print their tokens",
+		Short: "Register teams from a file and print their tokens and join codes",
 		Long: `Register teams from a spreadsheet export: values separated by tabs, commas or semicolons
 (or as declared by a first line "sep="), quoted as in CSV, in UTF-8 or UTF-16. The
 header line names the columns "team" (the ID: a-z, 0-9, ".", "_", "-"), "name" and,
@@ -87,10 +88,10 @@ optionally, "division", "starts_at" (as in 2026-05-01T10:15:00+02:00) and "time_
 Spaces in a name are kept; direction controls are removed with a warning. The whole file
 is validated before any team is registered.
 
-The output has one line of tab-separated values per team: team, name, token, status and,
-if any team has one, division. Cells are quoted where needed, and a cell that a
-spreadsheet would evaluate as a formula gets a leading apostrophe. Importing this output
-yields the same names; -o json prints them unescaped.
+The output has one line of tab-separated values per team: team, name, token, status,
+division (if any team has one), join_code and join_link. Cells are quoted where needed,
+and a cell that a spreadsheet would evaluate as a formula gets a leading apostrophe.
+Importing this output yields the same names; -o json prints them unescaped.
 
 The import is safe to repeat: a team from an earlier import keeps its token and has the
 status "exists". A team that was created in another way has the status "conflict".`,
@@ -128,8 +129,9 @@ func importTeams(ctx context.Context, a *app, c *client.Client, hunt fsm.HuntID,
 		columns = append(columns, "division")
 	}
 	if a.output == "table" {
-		writeRow(out, columns...) // an error recurs in Flush
+		writeRow(out, append(columns, "join_code", "join_link")...) // an error recurs in Flush
 	}
+	link := joinLinks(ctx, c, string(hunt))
 	progress, start := newLive(newScreen(a.Stderr, a.Getenv)), time.Now()
 	done, failed := 0, map[int]int{}             // by exit code
 	try, held, budget := 0, 0, importRetryBudget // held counts consecutive retries of the next team
@@ -156,7 +158,7 @@ func importTeams(ctx context.Context, a *app, c *client.Client, hunt fsm.HuntID,
 		if a.output == "json" {
 			return writeLine(out, line)
 		}
-		return writeRow(out, teamRow(sent, line)[:len(columns)]...)
+		return writeRow(out, teamRow(sent, line, len(columns), link)...)
 	}
 	for ; done < len(teams); try++ {
 		before, heldBefore := done, held
@@ -215,16 +217,17 @@ func importOutcome(all int, by map[int]int) error {
 	return fsm.Errorf(fsm.Invalid, "%d of %d teams could not be registered", failed, all)
 }
 
-// teamRow returns the cells of an import's output: team, name, token, status, division.
-func teamRow(sent rest.NewTeam, line rest.TeamLine) []string {
-	name, division, status := sent.Name, sent.Division, line.Status
+// teamRow returns the cells of an import's output: the first n of team, name, token, status and
+// division, and then the join code and link.
+func teamRow(sent rest.NewTeam, line rest.TeamLine, n int, link func(code string) string) []string {
+	name, division, status, code := sent.Name, sent.Division, line.Status, ""
 	if line.Team != nil {
-		name, division = line.Team.Name, line.Team.Division
+		name, division, code = line.Team.Name, line.Team.Division, line.Team.JoinCode
 	}
 	if line.Error != nil {
 		status = line.Error.Code
 	}
-	return []string{string(sent.ID), name, line.Token, status, division}
+	return append([]string{string(sent.ID), name, line.Token, status, division}[:n], code, link(code))
 }
 
 func teamShow(a *app) *cobra.Command {
@@ -243,7 +246,10 @@ func teamShow(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(view{t, func(p *page) { teamText(p, t) }})
+			return a.emit(view{t, func(p *page) {
+				teamText(p, t)
+				joinText(p, t, joinLinks(ctx, c, args[0]))
+			}})
 		}),
 	}
 }

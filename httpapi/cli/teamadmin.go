@@ -23,19 +23,20 @@ func teamList(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.emit(view{all, func(p *page) { teamsText(p, all.Teams) }})
+			return a.emit(view{all, func(p *page) { teamsText(p, all.Teams, joinLinks(ctx, c, args[0])) }})
 		}),
 	}
 }
 
-func teamsText(p *page, teams []rest.Team) {
-	t := newTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES", "@START", ">LIMIT")
+func teamsText(p *page, teams []rest.Team, link func(code string) string) {
+	t := newTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES", "@START", ">LIMIT", "=JOIN CODE", "=JOIN LINK")
 	for i := range teams {
 		team := &teams[i]
 		t.add(string(team.ID), team.Name, team.Kind, team.Status, orDash(team.Division),
-			thousands(int(team.Score)), thousands(int(team.Solves)), when(team.StartsAt), stopwatch(team.TimeLimit))
+			thousands(int(team.Score)), thousands(int(team.Solves)), when(team.StartsAt), stopwatch(team.TimeLimit),
+			orDash(team.JoinCode), orDash(link(team.JoinCode)))
 	}
-	p.table(t.withoutEmpty("START", "LIMIT"))
+	p.table(t.withoutEmpty("START", "LIMIT", "JOIN CODE", "JOIN LINK"))
 }
 
 func teamUpdate(a *app) *cobra.Command {
@@ -80,7 +81,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 		if err != nil {
 			return err
 		}
-		return a.emit(view{team, func(p *page) { teamsText(p, []rest.Team{*team}) }})
+		return a.emit(view{team, func(p *page) { teamsText(p, []rest.Team{*team}, joinLinks(ctx, c, args[0])) }})
 	})
 	return cmd
 }
@@ -88,7 +89,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 func teamToken(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:               "token HUNT TEAM",
-		Short:             "Issue a new team token and revoke the old ones",
+		Short:             "Replace a team's token and join code, signing its players out",
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -100,6 +101,7 @@ func teamToken(a *app) *cobra.Command {
 				t := newTable("=TEAM", "NAME", "=TOKEN")
 				t.add(string(made.Team.ID), made.Team.Name, made.Token)
 				p.table(t)
+				joinText(p, &made.Team, joinLinks(ctx, c, args[0]))
 			}})
 		}),
 	}

@@ -80,7 +80,7 @@ func (f *teamFile) readHeader(cells []string) {
 				f.reject("column %q is repeated", name)
 				return
 			}
-		case "token", "status": // of an import's output
+		case "token", "status", "join_code", "join_link": // of an import's output
 		default:
 			f.warn("column %d (%.40q) is ignored", i+1, cells[i])
 		}

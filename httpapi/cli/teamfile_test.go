@@ -122,12 +122,12 @@ func FuzzParseTeams(f *testing.F) {
 			return
 		}
 		var again strings.Builder
-		writeRow(&again, "team", "name", "token", "status", "division")
+		writeRow(&again, "team", "name", "token", "status", "division", "join_code", "join_link")
 		for _, team := range file.teams {
 			if !fsm.ValidID(string(team.ID)) || hunt.CheckName(team.Name) != nil || !utf8.ValidString(team.Name) {
 				t.Fatalf("accepted %+v", team)
 			}
-			writeRow(&again, teamRow(team, rest.TeamLine{})...)
+			writeRow(&again, teamRow(team, rest.TeamLine{}, 5, func(string) string { return "" })...)
 		}
 		back := parseTeams([]byte(again.String()))
 		if len(back.problems)+len(back.warnings) > 0 || !reflect.DeepEqual(back.teams, file.teams) {

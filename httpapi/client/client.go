@@ -18,6 +18,7 @@
 package client
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
@@ -96,6 +97,7 @@ func New(addrs []string, token string) (*Client, error) {
 		}
 		base[i] = strings.TrimRight(a, "/")
 	}
+	tlsConf := &tls.Config{}
 	return &Client{
 		Addrs: base,
 		Token: token,
@@ -103,6 +105,8 @@ func New(addrs []string, token string) (*Client, error) {
 			ExpectContinueTimeout: 5 * time.Second,
 			Proxy:                 http.ProxyFromEnvironment,
 			DialContext:           (&net.Dialer{Timeout: dialTimeout}).DialContext,
+			DialTLSContext:        dialTLS(tlsConf, base),
+			TLSClientConfig:       tlsConf,
 			MaxIdleConnsPerHost:   idlePerNode,
 			IdleConnTimeout:       50 * time.Second, // shorter than the server's, so that the client closes first
 			TLSHandshakeTimeout:   dialTimeout,

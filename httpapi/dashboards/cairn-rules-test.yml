@@ -576,6 +576,29 @@ tests:
         eval_time: 12m
         exp_samples: [{labels: '{alertname="CairnDiskFull",severity="critical"}', value: 1}]
 
+  - name: CairnCertificateExpiring
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x30}
+      - {series: 'cairn_tls_certificate_expiry_timestamp_seconds{job="cairn",instance="a"}', values: 605400x30} # 7 days and 10 minutes
+      - {series: 'cairn_tls_certificate_expiry_timestamp_seconds{job="cairn",instance="b"}', values: 0x30}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="CairnCertificateExpiring",severity="warning"}', value: 1}]
+
+  - name: CairnCertificateFailing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x30}
+      - {series: 'cairn_tls_certificate_failures_total{job="cairn",instance="a"}', values: 0x10 1x20}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="CairnCertificateFailing",severity="warning"}', value: 1}]
+
   - name: CairnClockOff
     interval: 15s
     input_series:

@@ -298,6 +298,24 @@ groups:
             The node runs without snapshots until its log is full. It then exits and does not start until space is free.
             Identical nodes tend to fill up together. Enlarge the disk or delete other files, but never delete files in the
             data directory.
+      - alert: CairnCertificateExpiring
+        expr: (cairn_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: >-
+            Browsers reject an expired certificate, so no player can connect. Replace the files of --tls-cert and --tls-key;
+            the node reloads them. With --acme-domain, the node's log says why the renewal fails.
+      - alert: CairnCertificateFailing
+        expr: increase(cairn_tls_certificate_failures_total[30m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not reload or obtain its TLS certificate"
+          description: >-
+            The node keeps its previous certificate, if it has one. Its log has the reason: usually a key that does not match
+            the certificate, a DNS name that points elsewhere, or a closed port 80.
       - alert: CairnClockOff
         expr: abs(cairn_clock_offset_seconds) > 0.1
         for: 2m

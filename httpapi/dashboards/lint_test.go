@@ -12,6 +12,7 @@ import (
 	"cairn/cluster"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
+	"cairn/httpapi/certs"
 )
 
 // exports maps metric names to label names to label values.
@@ -35,6 +36,7 @@ func nodeExports(t *testing.T) exports {
 	httpapi.NewNodeMetrics(reg, "test").Watch(gauged{})
 	httpapi.New(httpapi.Config{Cluster: apitest.New(), Registry: reg})
 	httpapi.NewConns(reg, 1)
+	certs.NewStore(reg, nil)
 	families, err := reg.Gather()
 	if err != nil {
 		t.Fatal(err)

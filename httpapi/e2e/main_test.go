@@ -17,6 +17,9 @@ import (
 // binary is the program under test; TestMain builds it.
 var binary string
 
+// pebbleWorker ignores the goroutine of Pebble's validator, which cannot be stopped.
+var pebbleWorker = goleak.IgnoreAnyFunction("github.com/letsencrypt/pebble/v2/va.VAImpl.processTasks")
+
 // longForm selects the variants of tests that take minutes.
 var longForm = os.Getenv("CAIRN_LONG") == "1"
 
@@ -71,7 +74,7 @@ func run(m *testing.M) int {
 	}
 	code := m.Run()
 	if code == 0 {
-		if err := goleak.Find(); err != nil {
+		if err := goleak.Find(pebbleWorker); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			return 1
 		}

@@ -108,7 +108,7 @@ func (h *recordedHunt) create(c *cluster) {
 	tokens := map[string]bool{}
 	for _, line := range out[1:] {
 		f := strings.Split(line, "\t")
-		if len(f) != 4 || f[3] != "created" || !strings.HasPrefix(f[2], "cairn_t_") {
+		if len(f) != 6 || f[3] != "created" || !strings.HasPrefix(f[2], "cairn_t_") {
 			c.t.Fatalf("team import printed %q", line)
 		}
 		tokens[f[2]] = true

@@ -17,6 +17,8 @@ type Config struct {
 	// HTTP and Cluster are the listen addresses for clients and peers, as host:port. Port 0
 	// selects a free port, and an empty host listens on all interfaces.
 	HTTP, Cluster string
+	// TLS configures HTTPS on the client port.
+	TLS TLS
 	// Advertise is the host:port at which peers reach Cluster. It defaults to the listen address
 	// or, if that is a wildcard, to the host's first non-loopback IPv4 address.
 	Advertise string

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"time"
@@ -23,15 +25,23 @@ const (
 	maxMetricsConns = 64
 )
 
-func openListeners(conf Config) (web, peers net.Listener, err error) {
-	if web, err = net.Listen("tcp", conf.HTTP); err != nil {
-		return nil, nil, fmt.Errorf("listen for clients: %w", err)
+func openListeners(conf Config, registry prometheus.Registerer, log *slog.Logger) (web *clientPort, peers net.Listener, err error) {
+	if web, err = openClientPort(conf, registry, log); err != nil {
+		return nil, nil, err
 	}
 	if peers, err = net.Listen("tcp", conf.Cluster); err != nil {
 		web.Close()
 		return nil, nil, fmt.Errorf("listen for other nodes: %w", err)
 	}
 	return web, peers, nil
+}
+
+// explainListen adds the remedy to the error for a privileged port.
+func explainListen(err error) error {
+	if errors.Is(err, unix.EACCES) {
+		return fmt.Errorf("%w; to use ports below 1024, run: sudo setcap cap_net_bind_service=+ep PATH/TO/cairn", err)
+	}
+	return err
 }
 
 // apiServer returns the HTTP server for clients and its connection limiter.
@@ -44,6 +54,7 @@ func apiServer(conf Config, api httpapi.Config) (*http.Server, *httpapi.Conns) {
 	connections := connectionLimit(conf.Connections)
 	api.MaxEventStreams = max(1, connections/4*3) // a stream is never idle, so it cannot be displaced
 	s := httpapi.Server(conf.HTTP, httpapi.New(api))
+	s.ErrorLog = log.New(httpLog{api.Logger}, "", 0)
 	s.RegisterOnShutdown(stop)
 	conns := httpapi.NewConns(api.Registry, connections)
 	conns.Bound(s)

@@ -85,7 +85,7 @@ func serve(parent context.Context, conf Config, objects blobs.ObjectStore, obser
 		return err
 	}
 	defer dir.Close()
-	web, peers, err := openListeners(conf)
+	web, peers, err := openListeners(conf, registry, log)
 	if err != nil {
 		return err
 	}
@@ -117,6 +117,10 @@ func serve(parent context.Context, conf Config, objects blobs.ObjectStore, obser
 	api, conns := apiServer(conf, httpapi.Config{
 		Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry, Rejected: metrics.Events.Rejected, Tracer: tracer,
 	})
+	if err := web.start(node, dir, api.Handler); err != nil {
+		return err
+	}
+	defer web.stop() // before the node closes
 	go serveClients(api, web, fail)
 	debugAddr, stopAux, err := serveAuxiliary(conf, recent, registry)
 	if err != nil {
@@ -133,6 +137,11 @@ func serve(parent context.Context, conf Config, objects blobs.ObjectStore, obser
 		conf.ShutdownDelay = 0
 	}
 	shutdown(api, conns, node, conf.ShutdownDelay)
+	return failure(ctx)
+}
+
+// failure returns the cause of ctx, or nil for a clean shutdown.
+func failure(ctx context.Context) error {
 	if err := context.Cause(ctx); !errors.Is(err, context.Canceled) {
 		return err
 	}

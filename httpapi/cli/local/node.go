@@ -139,7 +139,8 @@ func (c *Cluster) PID(i int) int {
 func (c *Cluster) args(n *node, readyFile string) []string {
 	http, cluster := n.place.HTTP, n.place.Cluster
 	if n.ready.HTTP != "" {
-		http, cluster = strings.TrimPrefix(n.ready.HTTP, "http://"), n.ready.Cluster
+		_, http, _ = strings.Cut(n.ready.HTTP, "://")
+		cluster = n.ready.Cluster
 	}
 	args := []string{"serve"}
 	if !n.initial {

@@ -1,0 +1,54 @@
+package cluster
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"cairn/cluster/identity"
+	"cairn/cluster/rpc"
+	"cairn/fsm"
+)
+
+var readShared = rpc.Method[struct{}, []byte]{ID: rpc.IDShared, Request: rpc.Empty, Response: rpc.Bytes}
+
+// Exchange lets each member offer one small value to the others, without a quorum. Values are
+// neither replicated nor durable, and only members can read them.
+type Exchange struct {
+	router *rpc.Router
+	book   *identity.AddressBook
+	value  atomic.Pointer[[]byte]
+}
+
+func newExchange(router *rpc.Router, book *identity.AddressBook) *Exchange {
+	x := &Exchange{router: router, book: book}
+	x.Share(nil)
+	readShared.Handle(router, func(context.Context, fsm.NodeID, uint32, struct{}) ([]byte, error) {
+		return append([]byte(nil), *x.value.Load()...), nil
+	})
+	return x
+}
+
+// Exchange returns the node's exchange.
+func (n *Node) Exchange() *Exchange { return n.exchange }
+
+// Share replaces this node's value. The caller must not modify it afterwards.
+func (x *Exchange) Share(value []byte) { x.value.Store(&value) }
+
+// Shared returns the values of the other members that respond within rpc.AttemptTimeout.
+func (x *Exchange) Shared(ctx context.Context) map[fsm.NodeID][]byte {
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	values := map[fsm.NodeID][]byte{}
+	for _, id := range x.book.Peers(x.router.Self()) {
+		wg.Go(func() {
+			if value, err := readShared.CallNode(ctx, x.router, id, rpc.ControllerGroup, struct{}{}); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				values[id] = value
+			}
+		})
+	}
+	wg.Wait()
+	return values
+}

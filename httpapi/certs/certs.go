@@ -1,0 +1,86 @@
+// Package certs keeps the certificate of the client port current. It comes from files that
+// another program renews ([Files]), or from a certificate authority by ACME ([ACME]).
+// Certificates between nodes are unrelated; see package transport.
+package certs
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/pem"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Store holds the certificate in use. It is safe for concurrent use.
+type Store struct {
+	log      *slog.Logger
+	current  atomic.Pointer[tls.Certificate]
+	failures prometheus.Counter
+}
+
+// NewStore returns an empty store and registers its metrics.
+func NewStore(reg prometheus.Registerer, log *slog.Logger) *Store {
+	s := &Store{log: log, failures: prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "cairn_tls_certificate_failures_total", Help: "Failed attempts to reload or obtain the client port's certificate.",
+	})}
+	reg.MustRegister(s.failures, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "cairn_tls_certificate_expiry_timestamp_seconds", Help: "When the client port's certificate expires; 0 without one.",
+	}, func() float64 {
+		if c := s.current.Load(); c != nil {
+			return float64(c.Leaf.NotAfter.Unix())
+		}
+		return 0
+	}))
+	return s
+}
+
+// GetCertificate implements the field of tls.Config. It ignores the requested name, so that a
+// client can reach one node by its IP address and verify the cluster's name.
+func (s *Store) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if c := s.current.Load(); c != nil {
+		return c, nil
+	}
+	return nil, errors.New("no certificate has been issued yet")
+}
+
+func (s *Store) set(c *tls.Certificate, source string) {
+	s.current.Store(c)
+	s.log.Info("using a TLS certificate", "source", source, "names", c.Leaf.DNSNames, "expires", c.Leaf.NotAfter)
+	if time.Now().After(c.Leaf.NotAfter) {
+		s.log.Warn("the TLS certificate has expired, so browsers reject it")
+	}
+}
+
+func (s *Store) fail(message string, args ...any) {
+	s.failures.Inc()
+	s.log.Error(message, args...)
+}
+
+// parse reads a PEM certificate chain and its key. Unlike tls.X509KeyPair, it rejects a chain
+// that ends within a certificate, which would lack an intermediate.
+func parse(chain, key []byte) (*tls.Certificate, error) {
+	rest := chain
+	for block := new(pem.Block); block != nil; {
+		block, rest = pem.Decode(rest)
+	}
+	if bytes.Contains(rest, []byte("-----")) {
+		return nil, errors.New("the certificate file is truncated")
+	}
+	c, err := tls.X509KeyPair(chain, key)
+	return &c, err
+}
+
+// sleep returns false if ctx ends within d.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

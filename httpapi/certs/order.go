@@ -1,0 +1,179 @@
+package certs
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/acme"
+
+	"cairn/fsm/wire"
+)
+
+// ChallengePath is the prefix of the paths that ServeChallenge handles.
+const ChallengePath = "/.well-known/acme-challenge/"
+
+const (
+	orderTimeout   = 3 * time.Minute
+	requestTimeout = 30 * time.Second
+)
+
+// account is the cluster's identity at the authority.
+type account struct {
+	key        *ecdsa.PrivateKey
+	thumbprint string
+}
+
+// deriveAccount returns the same account on every member.
+func (a *ACME) deriveAccount(ctx context.Context) (*account, error) {
+	if known := a.account.Load(); known != nil {
+		return known, nil
+	}
+	var w wire.Writer
+	w.String("acme account key")
+	seed, err := a.cluster.KeyedHash(ctx, w.B)
+	if err != nil {
+		return nil, fmt.Errorf("derive the account key: %w", err)
+	}
+	// P-256 has 128 bits of security, like the seed. One hash in 2^32 is not a valid key.
+	for scalar := sha256.Sum256(seed); ; scalar = sha256.Sum256(scalar[:]) {
+		if key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar[:]); err == nil {
+			thumbprint, err := acme.JWKThumbprint(key.Public())
+			if err != nil {
+				return nil, err
+			}
+			a.account.Store(&account{key, thumbprint})
+			return a.account.Load(), nil
+		}
+	}
+}
+
+var challengeToken = regexp.MustCompile(`^[\w-]{22,128}$`)
+
+// ServeChallenge responds to an HTTP-01 challenge. The response depends only on the token and
+// the account key (RFC 8555, section 8.3), so the node need not know the order. Responding to
+// every token is safe, because it authorizes only the holder of that key.
+func (a *ACME) ServeChallenge(w http.ResponseWriter, r *http.Request) {
+	token := strings.TrimPrefix(r.URL.Path, ChallengePath)
+	if !challengeToken.MatchString(token) {
+		http.NotFound(w, r)
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), 5*time.Second)
+	defer cancel()
+	acct, err := a.deriveAccount(ctx)
+	if err != nil {
+		http.Error(w, "this node is not ready", http.StatusServiceUnavailable)
+		return
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	_, _ = io.WriteString(w, token+"."+acct.thumbprint) // the authority reports a lost response
+}
+
+// order obtains a certificate for a new key, and returns both as PEM.
+func (a *ACME) order(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
+	defer cancel()
+	client, err := a.register(ctx)
+	if err != nil {
+		return "", err
+	}
+	order, err := client.AuthorizeOrder(ctx, acme.DomainIDs(a.conf.Domains...))
+	if err != nil {
+		return "", fmt.Errorf("create an order: %w", err)
+	}
+	for _, url := range order.AuthzURLs {
+		if err := authorize(ctx, client, url); err != nil {
+			return "", fmt.Errorf("validate a name: %w", err)
+		}
+	}
+	if _, err := client.WaitOrder(ctx, order.URI); err != nil {
+		return "", fmt.Errorf("wait for the order: %w", err)
+	}
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return "", err
+	}
+	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: a.conf.Domains}, key)
+	if err != nil {
+		return "", err
+	}
+	chain, _, err := client.CreateCertFromOrder(ctx, order, csr, true)
+	if err != nil {
+		return "", fmt.Errorf("finalize the order: %w", err)
+	}
+	return encodePEM(key, chain)
+}
+
+// register returns a client of the cluster's account, which it creates if necessary.
+func (a *ACME) register(ctx context.Context) (*acme.Client, error) {
+	acct, err := a.deriveAccount(ctx)
+	if err != nil {
+		return nil, err
+	}
+	client := &acme.Client{Key: acct.key, DirectoryURL: a.conf.Directory, HTTPClient: a.http, UserAgent: "cairn"}
+	var details acme.Account
+	if a.conf.Email != "" {
+		details.Contact = []string{"mailto:" + a.conf.Email}
+	}
+	if _, err := client.Register(ctx, &details, acme.AcceptTOS); err != nil && !errors.Is(err, acme.ErrAccountAlreadyExists) {
+		return nil, fmt.Errorf("register an account: %w", err)
+	}
+	return client, nil
+}
+
+func authorize(ctx context.Context, client *acme.Client, url string) error {
+	authz, err := client.GetAuthorization(ctx, url)
+	if err != nil || authz.Status == acme.StatusValid {
+		return err
+	}
+	i := slices.IndexFunc(authz.Challenges, func(c *acme.Challenge) bool { return c.Type == "http-01" })
+	if i < 0 {
+		return fmt.Errorf("the authority offers no HTTP-01 challenge for %s", authz.Identifier.Value)
+	}
+	if _, err := client.Accept(ctx, authz.Challenges[i]); err != nil {
+		return err
+	}
+	_, err = client.WaitAuthorization(ctx, url)
+	return err
+}
+
+func encodePEM(key *ecdsa.PrivateKey, chain [][]byte) (string, error) {
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	out := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	for _, cert := range chain {
+		out = append(out, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})...)
+	}
+	return string(out), err
+}
+
+// httpClient returns a client that trusts the roots in a PEM file, or the system's if path is empty.
+func httpClient(path string) (*http.Client, error) {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	if path != "" {
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return nil, fmt.Errorf("read the roots of the ACME directory: %w", err)
+		}
+		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(data) {
+			return nil, fmt.Errorf("%s contains no PEM certificate", path)
+		}
+	}
+	return &http.Client{Transport: transport, Timeout: requestTimeout}, nil
+}

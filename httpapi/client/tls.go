@@ -1,0 +1,51 @@
+package client
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+)
+
+// TrustOnly makes a client that New returned verify servers with the PEM certificates in roots
+// instead of the system's. Call it before the first request.
+func (c *Client) TrustOnly(roots []byte) error {
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(roots) {
+		return errors.New("client: no PEM certificate found")
+	}
+	c.HTTP.Transport.(*http.Transport).TLSClientConfig.RootCAs = pool
+	return nil
+}
+
+// dialTLS returns the TLS dialer of a client of the base URLs addrs. Nodes advertise IP addresses
+// that the cluster's certificate does not name, so one that is not in addrs must prove the name of
+// addrs[0] instead.
+//
+// The client speaks HTTP/1.1: one connection per request in flight spreads the load behind a
+// balancer, and a broken connection leaves only one outcome unknown.
+func dialTLS(conf *tls.Config, addrs []string) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	hosts := make([]string, len(addrs))
+	for i, a := range addrs {
+		u, _ := url.Parse(a) // New has validated it
+		hosts[i] = u.Hostname()
+	}
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		d := tls.Dialer{NetDialer: &net.Dialer{Timeout: 2 * dialTimeout}, Config: conf.Clone()} // the timeout includes the handshake
+		host, _, _ := net.SplitHostPort(addr)
+		if isIP(host) && !slices.Contains(hosts, host) && !isIP(hosts[0]) {
+			d.Config.ServerName = hosts[0]
+		}
+		return d.DialContext(ctx, network, addr)
+	}
+}
+
+func isIP(host string) bool {
+	_, err := netip.ParseAddr(host)
+	return err == nil
+}
