@@ -61,7 +61,7 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 		}
 		team := w.teams[change.Team]
 		if change.Tags&fsmgame.TagProgress != 0 {
-			if w.boardChanged(); team != nil {
+			if h.boardChanged(w); team != nil {
 				team.clues.invalidate()
 			}
 		}
@@ -98,7 +98,7 @@ func (h *hub) planResync(c engine.Changes) map[*watchedHunt][]tailRequest {
 			}
 		}
 		if c.Gap {
-			w.boardChanged()
+			h.boardChanged(w)
 			for s := range w.staff {
 				s.mailbox.omit()
 			}

@@ -44,9 +44,9 @@ type watchedHunt struct {
 	version uint64 // of the hunt, when its streams were last woken
 	notices int    // likewise
 
-	changedAt time.Time     // when the leaderboard last may have changed
-	changed   chan struct{} // capacity 1
-	board     atomic.Pointer[LeaderboardPage]
+	outdated uint64        // leaderboards up to this number began before the last change
+	changed  chan struct{} // capacity 1
+	board    atomic.Pointer[LeaderboardPage]
 }
 
 // watchedTeam is a team with open streams.
@@ -86,7 +86,7 @@ func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
 			stop: stop, version: s.session.Version(), changed: make(chan struct{}, 1),
 		}
 		h.hunts[w.ref] = w
-		w.boardChanged()
+		h.boardChanged(w)
 		go h.followBoard(ctx, w)
 	}
 	s.hunt, w.all[s] = w, struct{}{}
@@ -159,7 +159,7 @@ func (h *hub) followCatalog(ctx context.Context) {
 			entry, _ := st.HuntByIncarnation(w.ref.Incarnation)
 			notices, wake := len(st.Notices(w.ref.Incarnation)), w.staff
 			if entry.Version != w.version {
-				w.boardChanged()
+				h.boardChanged(w)
 			}
 			if entry.Version != w.version || notices != w.notices {
 				w.version, w.notices, wake = entry.Version, notices, w.all
@@ -173,9 +173,9 @@ func (h *hub) followCatalog(ctx context.Context) {
 	}
 }
 
-// boardChanged requires hub.mu.
-func (w *watchedHunt) boardChanged() {
-	w.changedAt = time.Now()
+// boardChanged requires h.mu.
+func (h *hub) boardChanged(w *watchedHunt) {
+	w.outdated = h.service.computations.Load()
 	select {
 	case w.changed <- struct{}{}:
 	default:
@@ -185,42 +185,40 @@ func (w *watchedHunt) boardChanged() {
 // followBoard publishes the hunt's leaderboard after each change. It shares the
 // cache of Standings.Leaderboard, which limits it to one computation per second.
 func (h *hub) followBoard(ctx context.Context, w *watchedHunt) {
-	var began time.Time // the published leaderboard includes all changes before
+	var published uint64
 	for {
-		h.mu.Lock()
-		changedAt := w.changedAt
-		h.mu.Unlock()
-		var retry <-chan time.Time
-		if !began.After(changedAt) {
-			page, at, err := h.service.topBoard(ctx, w.ref, changedAt)
-			if err == nil {
-				began = at
-				h.publish(w, page)
-			} else {
-				retry = time.After(recentAge)
-			}
-		}
-		changed := w.changed
-		if retry != nil {
-			changed = nil
-		}
 		select {
-		case <-changed:
-		case <-retry:
+		case <-w.changed:
 		case <-ctx.Done():
 			return
+		}
+		h.mu.Lock()
+		outdated := w.outdated
+		h.mu.Unlock()
+		for published <= outdated {
+			if b, err := h.service.boardAfter(ctx, w.ref, outdated); err == nil {
+				published = b.number
+				h.publish(ctx, w, b)
+			} else if !sleep(ctx, recentAge) {
+				return
+			}
 		}
 	}
 }
 
-func (h *hub) publish(w *watchedHunt, page *LeaderboardPage) {
-	w.board.Store(page)
+// streamRows is the length of the leaderboard in a stream.
+const streamRows = 10
+
+func (h *hub) publish(ctx context.Context, w *watchedHunt, b *Leaderboard) {
+	w.board.Store(&LeaderboardPage{Board: b, Rows: b.Rows()[:min(len(b.Rows()), streamRows)]})
 	h.mu.Lock()
 	streams := slices.AppendSeq(make([]*Stream, 0, len(w.all)), maps.Keys(w.all))
 	h.mu.Unlock()
 	next := time.Now()
 	for batch := range slices.Chunk(streams, fanOutBatch) {
-		time.Sleep(time.Until(next))
+		if !sleep(ctx, time.Until(next)) {
+			return
+		}
 		for _, s := range batch {
 			s.mailbox.wake()
 		}
@@ -228,30 +226,25 @@ func (h *hub) publish(w *watchedHunt, page *LeaderboardPage) {
 	}
 }
 
-// streamRows is the length of the leaderboard in a stream.
-const streamRows = 10
-
-// topBoard returns the head of a leaderboard whose computation began at or after
-// since, and when it began.
-func (s *Service) topBoard(ctx context.Context, ref fsm.HuntRef, since time.Time) (*LeaderboardPage, time.Time, error) {
+// boardAfter returns the head of a leaderboard whose number is greater than outdated.
+func (s *Service) boardAfter(ctx context.Context, ref fsm.HuntRef, outdated uint64) (*Leaderboard, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	h, err := s.Store.load(ctx, ref)
 	if err != nil {
-		return nil, time.Time{}, err
+		return nil, err
 	}
 	key := boardKey{incarnation: ref.Incarnation, ranking: rankingOf(h.Document)}
 	for {
 		f, _, err := s.fetchBoard(ctx, h, key)
 		if err != nil {
-			return nil, time.Time{}, err
+			return nil, err
 		}
-		if !f.began.Before(since) {
-			rows := f.value.Rows()
-			return &LeaderboardPage{Board: f.value, Rows: rows[:min(len(rows), streamRows)]}, f.began, nil
+		if f.value.number > outdated {
+			return f.value, nil
 		}
 		if err := s.boards.wait(ctx, f.expired); err != nil {
-			return nil, time.Time{}, err
+			return nil, err
 		}
 	}
 }

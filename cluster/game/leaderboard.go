@@ -34,6 +34,7 @@ type Leaderboard struct {
 	rows      map[string][]RankedRow // by division; "" has all
 	more      bool                   // the partitions have further rows
 	age       engine.Staleness
+	number    uint64 // of a cached leaderboard, in the order in which this node began to compute them
 	rendered
 }
 
@@ -166,8 +167,12 @@ func (s *Service) fetchBoard(ctx context.Context, h *Hunt, key boardKey) (f *fet
 		if !key.whole {
 			q.Limit = topRows
 		}
-		s.computations.Add(1)
-		return s.Store.leaderboard(ctx, h.Ref(), q)
+		number := s.computations.Add(1)
+		b, err := s.Store.leaderboard(ctx, h.Ref(), q)
+		if err == nil {
+			b.number = number
+		}
+		return b, err
 	})
 }
 

@@ -101,8 +101,13 @@ func (s *Service) Hooks() engine.Hooks { return s.hooks }
 // 250 ms. It returns false if ctx ends first.
 func backoff(ctx context.Context, attempt int) bool {
 	const base, limit = 10 * time.Millisecond, 250 * time.Millisecond
+	return sleep(ctx, base/2+rand.N(min(base<<min(attempt, 10), limit)))
+}
+
+// sleep returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
-	case <-time.After(base/2 + rand.N(min(base<<min(attempt, 10), limit))):
+	case <-time.After(d):
 		return true
 	case <-ctx.Done():
 		return false

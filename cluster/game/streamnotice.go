@@ -108,22 +108,22 @@ type unlockedClues struct {
 func (u *unlockedClues) invalidate() { u.valid.Store(false) }
 
 func (u *unlockedClues) get(ctx context.Context, s Events) (ids []fsm.ClueID, next fsm.Time, err error) {
-	u.lock <- struct{}{}
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	u.lock <- struct{}{} // the reads that are waited for, here and below, began earlier and time out first
 	defer func() { <-u.lock }()
 	// Valid is set before the read, so that a change during the read invalidates its result.
 	if u.valid.Swap(true) && u.version >= s.Version() && (u.next == 0 || s.service.meta.Now() < u.next) {
 		return u.ids, u.next, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
-	s.service.clueReads <- struct{}{} // the holders' reads have earlier deadlines
+	s.service.clueReads <- struct{}{}
 	t, err := s.ownTeam(ctx)
 	<-s.service.clueReads
 	if err != nil {
 		u.invalidate()
 		return nil, 0, err
 	}
-	u.ids, u.version, u.next = make([]fsm.ClueID, len(t.Clues)), s.Version(), 0 // NEXTCHANGE
+	u.ids, u.version, u.next = make([]fsm.ClueID, len(t.Clues)), s.Version(), t.NextChange
 	for i := range t.Clues {
 		u.ids[i] = t.Clues[i].ID
 	}

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -20,6 +22,8 @@ import (
 
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // nodeWithHunt starts a node in memory with the hunt twoClues, and returns its address.
@@ -72,6 +76,7 @@ func TestReverseProxy(t *testing.T) {
 			defer proxy.Close()
 			checkBatches(t, proxy.URL)
 			checkETags(t, proxy.URL)
+			checkEvents(t, proxy.URL)
 		})
 	}
 }
@@ -82,6 +87,7 @@ func TestNginx(t *testing.T) {
 		proxy := startNginx(t, nodeWithHunt(t), "gzip on;") // as in Debian's nginx.conf
 		checkBatches(t, proxy)
 		checkETags(t, proxy)
+		checkEvents(t, proxy)
 		huge := strings.Replace(twoClues, `"id":"maze"`, `"id":"maze","description":"`+strings.Repeat("x", 2<<20)+`"`, 1)
 		if resp, _ := send(t, "PUT", proxy+"/v1/hunts/maze", strings.NewReader(huge), "Expect", "100-continue"); resp.StatusCode != http.StatusRequestEntityTooLarge {
 			t.Errorf("nginx has no body limit, so this test shows less than it should: %s", resp.Status)
@@ -248,5 +254,30 @@ func startNginx(t *testing.T, node, settings string) string {
 		if time.Now().After(deadline) {
 			t.Fatalf("nginx does not listen: %v", err)
 		}
+	}
+}
+
+// checkEvents needs each event to pass the proxy while the stream is open and nearly empty.
+func checkEvents(t *testing.T, proxy string) {
+	t.Helper()
+	c, err := client.New([]string{proxy}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.HTTP.CloseIdleConnections()
+	c.Attempts = 1
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	err = c.Events(ctx, "maze", "", func(e client.ServerEvent) error {
+		switch e.Type {
+		case rest.EventHunt:
+			mustRun(t, proxy, "notice", "send", "maze", "Lunch")
+		case rest.EventNotice:
+			return io.EOF
+		}
+		return nil
+	})
+	if !errors.Is(err, io.EOF) {
+		t.Errorf("the notice did not arrive: %v", err)
 	}
 }

@@ -9,6 +9,8 @@
 //     (a build overlay). The product code has no hooks for these tests.
 //   - Player processes, each in its own namespace, run the workload of
 //     cluster/simtest and record their histories.
+//   - The rig follows teams' event streams through random nodes and sends notices. In
+//     the end each subscriber must have exactly its team's timeline and notices.
 //   - After a quiet period, the nemesis injects faults whose durations and pauses are
 //     drawn from the seed. All faults are then healed and every node is audited.
 //   - The checkers of cluster/simtest verify the histories. A run fails on any

@@ -152,7 +152,9 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	r.meter.begin()
 	until := r.log.Now() + w.Duration()
 	played := r.play(w, begin, r.mixed(p))
+	r.streams = r.subscribe(p, w)
 	r.runNemesis(p, until)
+	r.streams.stopNotices()
 	if err := played(); err != nil {
 		t.Error(err)
 	}
@@ -228,6 +230,9 @@ func (r *rig) check(p *plan, w simtest.Workload) *row {
 	row.Healed = time.Since(begun).Round(100 * time.Millisecond).String()
 	r.logf("healthy after %s", row.Healed)
 	r.audit(p, w, timeout)
+	for _, f := range r.streams.check(timeout) {
+		report("events", "%s", f)
+	}
 	ops, err := r.histories()
 	if err != nil {
 		report("history", "%v", err)

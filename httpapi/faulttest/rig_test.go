@@ -57,6 +57,7 @@ type rig struct {
 	count       counts
 	meter       leaderMeter
 	links       links
+	streams     *streams
 	disks       []*disk // empty without disk faults
 
 	discardFiles bool // the run passed, so its files can be deleted

@@ -1,0 +1,33 @@
+package cli
+
+import (
+	"regexp"
+	"testing"
+)
+
+func TestNoticeAndEventCommands(t *testing.T) {
+	node := nodeWithHunt(t)
+	mustRun(t, node, "team", "add", "maze", "Red", "--id", "red")
+	mustRun(t, node, "team", "add", "maze", "Blue", "--id", "blue")
+	mustRun(t, node, "team", "adjust", "maze", "red", "points", "-5", "--reason", "late")
+	for _, tt := range []struct {
+		args []string
+		code int
+		want string
+	}{
+		{[]string{"notice", "send", "maze", "Lunch\nat noon", "--key", "k"}, exitOK, `\n1 .* Lunch at noon\n$`},
+		{[]string{"notice", "send", "maze", "Lunch\nat noon", "--key", "k", "-o", "json"}, exitOK, `"id": "1"`},
+		{[]string{"notice", "send", "maze", "Hurry", "--team", "red", "--team", "blue"}, exitOK, `\n2 .* blue,red +Hurry\n$`},
+		{[]string{"notice", "send", "maze", "Secret", "--team", ""}, exitUsage, `must not be empty`},
+		{[]string{"notice", "list", "maze"}, exitOK, `^ID .*\n1 .*\n2 .*\n$`},
+		{[]string{"events", "maze", "--count", "1"}, exitOK, `^hunt +\{"version":1,"state":"open"\}\n$`},
+		{[]string{"events", "maze", "--after", "0", "--type", "notice", "--count", "2", "-o", "json"}, exitOK, `^\{"event":"notice","id":"1.0.1","data":\{"id":"1".*\n.*"Hurry".*\n$`},
+		{[]string{"events", "maze", "--type", "solve"}, exitUsage, `not one of`},
+		{[]string{"leaderboard", "maze", "--all"}, exitOK, `\n +1 +blue .*\n +2 +red +Red +-5 `},
+		{[]string{"leaderboard", "maze", "--history"}, exitOK, `^TEAM .*\nred +Red .* -5\n$`},
+	} {
+		if code, out, errs := runCairn(t, node, tt.args...); code != tt.code || !regexp.MustCompile(tt.want).MatchString(out+errs) {
+			t.Errorf("%q: exit %d, and the output does not match %s:\n%s%s", tt.args, code, tt.want, out, errs)
+		}
+	}
+}
