@@ -81,7 +81,7 @@ func TestStreamsSurviveLeaderChanges(t *testing.T) {
 		play := func(via int) {
 			for i := range teams {
 				guesses++
-				if _, err := s.submit(via, h, team(i), "a", fmt.Sprint("guess ", guesses), fmt.Sprint(guesses)); err != nil {
+				if _, err := s.submit(via, h, team(i), "free", fmt.Sprint("guess ", guesses), fmt.Sprint(guesses)); err != nil {
 					t.Fatal(err)
 				}
 			}

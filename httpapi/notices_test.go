@@ -123,9 +123,10 @@ func TestNoticeOfTimedClue(t *testing.T) {
 		if sub.expect("hunt open"); s.cluster.Calls("Read") != reads {
 			t.Error("the stream polls for its clues")
 		}
+		s.cluster.Tick()
 		time.Sleep(time.Millisecond)
 		synctest.Wait()
-		s.cluster.Tick() // the node's clock was behind the timer
+		s.cluster.Tick() // only now, so that the stream's timer fires early
 		time.Sleep(time.Second)
 		sub.expect("notice core")
 	})

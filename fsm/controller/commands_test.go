@@ -179,7 +179,7 @@ func (r *random) memberCommand() Command {
 // command generates a command, using s so that many of them are valid.
 func (r *random) command(s *State) Command {
 	r.now += fsm.Time(r.n(3))
-	switch r.n(18) {
+	switch r.n(19) {
 	case 0:
 		return &AddMember{Now: r.now, Member: r.member(), Token: fmt.Sprint("t", r.n(8))}
 	case 1:
@@ -210,6 +210,10 @@ func (r *random) command(s *State) Command {
 		return &DeleteHunt{Now: r.now, Hunt: r.hunt(), Incarnation: fsm.Incarnation(r.n(12))}
 	case 15:
 		return r.rare(s)
+	case 17:
+		h, _ := s.Hunt(r.hunt())
+		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
+		return &AddNotice{ref, Notice{At: max(1, r.now-fsm.Time(r.n(20))), Key: fmt.Sprint("k", r.n(3)), Body: []byte{byte(r.n(2))}}}
 	case 16:
 		return &CreateToken{Now: r.now, Token: r.token()}
 	default:

@@ -30,6 +30,8 @@ func (w *model) doHunt(c Command) fsm.Kind {
 		w.answer(h)
 	case *DeleteHunt:
 		return w.deleteHunt(c)
+	case *AddNotice:
+		return w.addNotice(c)
 	case *ForgetDeleted:
 		delete(w.Deleted, c.Incarnation)
 	}
@@ -135,6 +137,7 @@ func (w *model) deleteHunt(c *DeleteHunt) fsm.Kind {
 	was := h
 	w.Hunt = &was
 	delete(w.Hunts, c.Hunt)
+	delete(w.Notices, h.Incarnation)
 	for id, token := range w.Tokens {
 		if token.Hunt == c.Hunt {
 			delete(w.Tokens, id)
@@ -183,4 +186,31 @@ func modelPauses(before fsm.Pauses, state string, now fsm.Time) fsm.Pauses {
 		after[len(after)-1].Until = max(now, last.From)
 	}
 	return after
+}
+
+func (w *model) addNotice(c *AddNotice) fsm.Kind {
+	h, ok := w.Hunts[c.Hunt.ID]
+	if !ok || h.Incarnation != c.Hunt.Incarnation {
+		return fsm.NotFound
+	}
+	n := c.Notice
+	for _, old := range w.Notices[h.Incarnation] {
+		switch n.At = max(n.At, old.At); {
+		case old.Key != n.Key:
+		case slices.Equal(old.Body, n.Body):
+			return fine
+		default:
+			return fsm.KeyReused
+		}
+	}
+	w.Notices[h.Incarnation], w.Created = slices.Concat(w.Notices[h.Incarnation], []Notice{n}), true
+	return fine
+}
+
+func noticesOf(s *State) map[fsm.Incarnation][]Notice {
+	all := map[fsm.Incarnation][]Notice{}
+	for hunt := range s.notices.all() {
+		all[hunt] = s.Notices(hunt)
+	}
+	return all
 }

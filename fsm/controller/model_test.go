@@ -23,6 +23,7 @@ type model struct {
 	Deleted    map[fsm.Incarnation]Hunt
 	Documents  map[string]int // bytes uploaded, by content
 	Age        []string       // documents that no hunt refers to, oldest first
+	Notices    map[fsm.Incarnation][]Notice
 	Tokens     map[string]Token
 	Register   map[fsm.PartitionID]Snapshot
 	Level      uint32
@@ -39,7 +40,7 @@ func newTwin(c *Bootstrap) *model {
 	w := &model{
 		Members: map[fsm.NodeID]Member{m.ID: m}, Table: map[fsm.PartitionID]Partition{}, Hunts: map[fsm.HuntID]Hunt{},
 		Deleted: map[fsm.Incarnation]Hunt{}, Documents: map[string]int{}, Tokens: map[string]Token{},
-		Register: map[fsm.PartitionID]Snapshot{}, Level: 1, Replica: 2, Life: 1,
+		Register: map[fsm.PartitionID]Snapshot{}, Notices: map[fsm.Incarnation][]Notice{}, Level: 1, Replica: 2, Life: 1,
 	}
 	for i, r := range fsm.SplitSlots(c.Partitions) {
 		w.Table[fsm.PartitionID(i)] = Partition{
@@ -60,6 +61,7 @@ func (w *model) clone() *model {
 	c := *w
 	c.Members, c.Table, c.Hunts, c.Deleted = maps.Clone(w.Members), maps.Clone(w.Table), maps.Clone(w.Hunts), maps.Clone(w.Deleted)
 	c.Documents, c.Age, c.Tokens, c.Register = maps.Clone(w.Documents), slices.Clone(w.Age), maps.Clone(w.Tokens), maps.Clone(w.Register)
+	c.Notices = maps.Clone(w.Notices)
 	c.Incarnated, c.Hunt, c.Created = 0, nil, false
 	return &c
 }
@@ -438,6 +440,7 @@ func sameState(t rapid.TB, c Command, s *State, w *model) {
 		{"table", s.Partitions(), sortedValues(w.Table)},
 		{"hunts", s.Hunts(), sortedValues(w.Hunts)},
 		{"deleted", s.Deleted(), sortedValues(w.Deleted)},
+		{"notices", noticesOf(s), w.Notices},
 		{"tokens", s.Tokens(), sortedValues(w.Tokens)},
 		{"register", s.Snapshots(), sortedValues(w.Register)},
 		{"documents", documents, w.Documents},

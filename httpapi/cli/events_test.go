@@ -7,8 +7,8 @@ import (
 
 func TestNoticeAndEventCommands(t *testing.T) {
 	node := nodeWithHunt(t)
-	mustRun(t, node, "team", "add", "maze", "Red", "--id", "red")
-	mustRun(t, node, "team", "add", "maze", "Blue", "--id", "blue")
+	mustRun(t, node, "team", "add", "maze", "red", "--name", "Red")
+	mustRun(t, node, "team", "add", "maze", "blue", "--name", "Blue")
 	mustRun(t, node, "team", "adjust", "maze", "red", "points", "-5", "--reason", "late")
 	for _, tt := range []struct {
 		args []string
