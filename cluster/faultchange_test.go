@@ -20,6 +20,12 @@ func (w *faultWorld) Change(ctx context.Context, i int, team fsm.TeamID, r simte
 				out = simtest.Effect{Cost: hint.Cost, Score: hint.Score}
 			}
 			return err
+		case simtest.Skip:
+			skip, err := n.game().Store.Skip(ctx, &game.SkipClue{Envelope: e, Clue: r.Clue})
+			if err == nil {
+				out = simtest.Effect{Cost: skip.Cost, Score: skip.Score}
+			}
+			return err
 		case simtest.Undo:
 			_, err := n.game().Store.Undo(ctx, &game.Undo{Envelope: e, ID: uint32(r.ID)})
 			return err
@@ -43,7 +49,7 @@ func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out 
 			if e.Type == simtest.Adjust {
 				entry.Reason = e.Text
 			}
-			if e.Detail != "" { // not a registration or a profile change
+			if e.Detail != "" || e.Type == simtest.Skip { // not a registration or a profile change
 				out = append(out, entry)
 			}
 		}

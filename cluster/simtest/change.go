@@ -11,6 +11,7 @@ import (
 // The types of Request, named as in a team's timeline.
 const (
 	TakeHint = "hint"
+	Skip     = "skip"
 	Adjust   = "adjustment"
 	Undo     = "undo"
 )
@@ -28,11 +29,11 @@ type Request struct {
 // Effect is the response to a Request. It is zero for an undo.
 type Effect struct {
 	ID    int   `json:"id,omitempty"`   // of an adjustment
-	Cost  int64 `json:"cost,omitempty"` // of a hint
+	Cost  int64 `json:"cost,omitempty"` // of a hint or a skip
 	Score int64 `json:"score"`
 }
 
-// Entry is a submission, hint, adjustment or undo in a team's timeline.
+// Entry is a submission, hint, skip, adjustment or undo in a team's timeline.
 type Entry struct {
 	Type   string     `json:"type"`
 	Detail string     `json:"detail"` // as in Request, or a submission's verdict
@@ -49,6 +50,8 @@ func (e Entry) identity() string {
 	switch e.Type {
 	case TakeHint:
 		return fmt.Sprintf("the hint of %s", e.Clue)
+	case Skip:
+		return fmt.Sprintf("the skip of %s", e.Clue)
 	case Adjust:
 		return "adjustment " + e.Reason
 	case Undo:
@@ -64,7 +67,7 @@ func (r *Request) identity() string {
 // changeInterval is the mean delay between one client's changes, in units of Workload.Pause.
 const changeInterval = 10
 
-// change takes hints for, and adjusts, the same teams that player plays for.
+// change takes hints and skips clues for, and adjusts, the same teams that player plays for.
 func (c *client) change(ctx context.Context, player int) {
 	newest := map[fsm.TeamID]int{} // the highest adjustment id that was acknowledged
 	for n := 0; c.wait(ctx, changeInterval*c.Pause); n++ {
@@ -98,6 +101,9 @@ func (c *client) request(adjustments int) *Request {
 	if adjustments > 0 && c.rng.IntN(4) == 0 {
 		return &Request{Type: Undo, ID: max(1, adjustments-c.rng.IntN(3))}
 	}
+	if c.rng.IntN(5) == 0 {
+		return &Request{Type: Skip, Clue: clueIDs[limited]}
+	}
 	if c.rng.IntN(3) == 0 {
 		return &Request{Type: TakeHint, Detail: hintID, Clue: clueIDs[c.rng.IntN(clues)]}
 	}
@@ -128,6 +134,8 @@ func (s teamState) change(r *Request) (teamState, Effect, string) {
 	switch r.Type {
 	case TakeHint:
 		return s.takeHint(r)
+	case Skip:
+		return s.skip(r)
 	case Undo:
 		return s.undo(r.ID)
 	}
@@ -153,12 +161,25 @@ func (s teamState) takeHint(r *Request) (teamState, Effect, string) {
 		return s, Effect{}, fsm.ClueLocked.String()
 	case c.hintKey != "":
 		return s, Effect{Score: s.score}, ""
-	case !c.solved:
+	case !c.solved && c.skipKey == "":
 		c.hint.Cost = hintCost
 	}
 	s.score -= c.hint.Cost
 	c.hintKey, c.hint.Score = r.Key, s.score
 	return s, c.hint, ""
+}
+
+func (s teamState) skip(r *Request) (teamState, Effect, string) {
+	c := &s.clues[clueIndex(r.Clue)] // s is a copy
+	switch {
+	case c.skipKey == r.Key:
+		return s, c.skip, ""
+	case c.skipKey != "" || c.solved:
+		return s, Effect{Score: s.score}, ""
+	}
+	s.score -= skipCost
+	c.skipKey, c.skip = r.Key, Effect{Cost: skipCost, Score: s.score}
+	return s, c.skip, ""
 }
 
 func (s teamState) undo(id int) (teamState, Effect, string) {

@@ -20,6 +20,12 @@ func (e *history) timeline(team fsm.TeamID) []Entry {
 	return nil
 }
 
+// confirmed reports whether the response to a change proves that the timeline has its entry. A
+// skip without a cost does not, because it is also the response for a solved clue.
+func confirmed(op *Op) bool {
+	return op.Outcome == OK && (op.Request.Type != Skip || op.Effect.Cost > 0)
+}
+
 // changeOperations returns a team's changes as input for the model, which deduplicates keys
 // itself. An acknowledged attempt may take effect as early as an earlier attempt of its key whose
 // outcome is unknown. An unacknowledged key counts, at any time after its call, only if the audit
@@ -36,7 +42,7 @@ func (e *history) changeOperations(team fsm.TeamID) (out []porcupine.Operation) 
 			if op.Outcome == Unknown && unknown[key] == nil {
 				unknown[key] = op
 			}
-			if op.Outcome == OK && !acknowledged[key] {
+			if confirmed(op) && !acknowledged[key] {
 				if acknowledged[key] = true; unknown[key] != nil {
 					call = unknown[key].Call
 				}
@@ -80,12 +86,12 @@ func (e *history) checkTimeline(team fsm.TeamID, results []Result) (findings []s
 		if counts[identity] > 1 {
 			report("%s was counted %d times", identity, counts[identity])
 		}
-		if !slices.ContainsFunc(e.changes[team][identity], func(op *Op) bool { return op.Outcome == OK || op.Outcome == Unknown }) {
+		if !slices.ContainsFunc(e.changes[team][identity], func(op *Op) bool { return confirmed(op) || op.Outcome == Unknown }) {
 			report("%s is recorded, but no request for it can have been applied", identity)
 		}
 	}
 	for _, identity := range slices.Sorted(maps.Keys(e.changes[team])) {
-		if counts[identity] == 0 && slices.ContainsFunc(e.changes[team][identity], func(op *Op) bool { return op.Outcome == OK }) {
+		if counts[identity] == 0 && slices.ContainsFunc(e.changes[team][identity], confirmed) {
 			report("%s was acknowledged and is lost", identity)
 		}
 	}
@@ -106,7 +112,7 @@ func (e *history) changeAwards(team fsm.TeamID) (out []award) {
 		}
 		a := award{points: entry.Points, called: ops[0].Call, acked: e.end}
 		for _, op := range ops {
-			if op.Outcome == OK {
+			if confirmed(op) {
 				a.acked = min(a.acked, op.Return)
 			}
 		}

@@ -77,6 +77,8 @@ func (t *fakeCluster) Submit(_ context.Context, _ int, id fsm.TeamID, clue fsm.C
 	switch {
 	case !team.state.unlocked(i):
 		return Result{}, fsm.Errorf(fsm.ClueLocked, "locked")
+	case team.state.closed(i):
+		return Result{}, fsm.Errorf(fsm.ClueClosed, "skipped")
 	case team.state.exhausted(i) || t.has("rejects valid submissions", 30):
 		return Result{}, fsm.Errorf(fsm.AttemptsExhausted, "exhausted")
 	}
@@ -125,6 +127,9 @@ func (t *fakeCluster) Change(_ context.Context, _ int, id fsm.TeamID, r Request)
 	before := team.state
 	if r.Type == TakeHint && t.bug == "charges hints twice" {
 		before.clues[clueIndex(r.Clue)].hintKey = ""
+	}
+	if r.Type == Skip && t.bug == "charges each phone for a skip" && before.clues[limited].skipKey != r.Key {
+		before.clues[limited].skipKey = ""
 	}
 	if r.Type == Adjust && t.bug == "counts adjustments twice" {
 		before.adjustments = slices.Clone(before.adjustments)
@@ -300,28 +305,29 @@ func TestCorrectClusterPasses(t *testing.T) {
 // violates.
 func TestCheckersDetectBugs(t *testing.T) {
 	for bug, by := range map[string][]string{
-		"counts keys twice":           {"durable", "once"},
-		"replays a different result":  {"durable", "once"},
-		"charges hints twice":         {"durable", "linear"},
-		"counts adjustments twice":    {"durable", "linear"},
-		"loses undos":                 {"durable", "linear"},
-		"applies failed changes":      {"durable", "linear"},
-		"loses submissions":           {"durable"},
-		"rejects valid submissions":   {"linear"},
-		"applies failed submissions":  {"durable"},
-		"returns unexpected errors":   {"responses"},
-		"judges by an old document":   {"versions"},
-		"judges under an old version": {"versions"},
-		"moves time backward":         {"durable"},
-		"serves stale default reads":  {"linear"},
-		"understates staleness":       {"linear"},
-		"ignores If-Match":            {"versions"},
-		"rejects an applied edit":     {"versions"},
-		"forgets a team on the board": {"points", "board"},
-		"ranks wrongly":               {"board"},
-		"forgets its table":           {"table"},
-		"has a divergent node":        {"durable"},
-		"has replicas that differ":    {"hashes"},
+		"counts keys twice":             {"durable", "once"},
+		"replays a different result":    {"durable", "once"},
+		"charges hints twice":           {"durable", "linear"},
+		"counts adjustments twice":      {"durable", "linear"},
+		"charges each phone for a skip": {"durable", "linear"},
+		"loses undos":                   {"durable", "linear"},
+		"applies failed changes":        {"durable", "linear"},
+		"loses submissions":             {"durable"},
+		"rejects valid submissions":     {"linear"},
+		"applies failed submissions":    {"durable"},
+		"returns unexpected errors":     {"responses"},
+		"judges by an old document":     {"versions"},
+		"judges under an old version":   {"versions"},
+		"moves time backward":           {"durable"},
+		"serves stale default reads":    {"linear"},
+		"understates staleness":         {"linear"},
+		"ignores If-Match":              {"versions"},
+		"rejects an applied edit":       {"versions"},
+		"forgets a team on the board":   {"points", "board"},
+		"ranks wrongly":                 {"board"},
+		"forgets its table":             {"table"},
+		"has a divergent node":          {"durable"},
+		"has replicas that differ":      {"hashes"},
 	} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()

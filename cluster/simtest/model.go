@@ -38,6 +38,8 @@ type clueModel struct {
 	solvedBy int    // the adjustment that solved it, or 0
 	hintKey  string // of the request that took the hint
 	hint     Effect // the response to that request
+	skipKey  string // of the request that skipped it
+	skip     Effect
 }
 
 func (c clueModel) had(answer string) bool { return strings.Contains("\n"+c.wrong, "\n"+answer+"\n") }
@@ -46,6 +48,9 @@ func (c clueModel) had(answer string) bool { return strings.Contains("\n"+c.wron
 func (s teamState) unlocked(i int) bool {
 	return i != later || s.clues[free].solved || s.clues[i].solved || s.clues[i].unlocks > 0
 }
+
+// closed reports whether clue i accepts no answer because it was skipped.
+func (s teamState) closed(i int) bool { return s.clues[i].skipKey != "" && !s.clues[i].solved }
 
 // exhausted reports whether clue i has no attempts left.
 func (s teamState) exhausted(i int) bool {
@@ -104,7 +109,7 @@ func (s teamState) step(m modelOp) (bool, teamState) {
 		return m.row.Score == s.score && m.row.Solves == s.solves, s
 	case m.op.Outcome == Rejected:
 		return s.rejects(m.clue, m.op.Code), s
-	case !s.unlocked(m.clue) || s.exhausted(m.clue):
+	case !s.unlocked(m.clue) || s.closed(m.clue) || s.exhausted(m.clue):
 		return false, s
 	}
 	next, want := s.submit(m)
@@ -117,8 +122,10 @@ func (s teamState) rejects(clue int, code string) bool {
 	switch code {
 	case fsm.ClueLocked.String():
 		return !s.unlocked(clue)
+	case fsm.ClueClosed.String():
+		return s.closed(clue)
 	case fsm.AttemptsExhausted.String():
-		return s.exhausted(clue)
+		return s.exhausted(clue) && !s.closed(clue)
 	}
 	return false
 }

@@ -17,7 +17,7 @@ type Kind string
 // The kinds of Op, with the fields that each uses.
 const (
 	Submit     Kind = "submit"     // Team, Clue, Answer, Key -> Result
-	ChangeTeam Kind = "change"     // a hint, an adjustment or an undo: Team, Request -> Effect
+	ChangeTeam Kind = "change"     // a hint, a skip, an adjustment or an undo: Team, Request -> Effect
 	ReadTeam   Kind = "team"       // default read: Team -> State
 	StaleRead  Kind = "stale"      // Team -> State, Age
 	ReadBoard  Kind = "board"      // strong read: -> Board
@@ -145,7 +145,7 @@ func OutcomeOf(err error) (o Outcome, code string) {
 		o = Unknown
 	case fsm.Unavailable, fsm.Overloaded, fsm.RateLimited, fsm.NotLeader:
 		o = NotApplied
-	case fsm.ClueLocked, fsm.AttemptsExhausted, fsm.PreconditionFailed:
+	case fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted, fsm.PreconditionFailed:
 		o = Rejected
 	default:
 		o = Unexpected

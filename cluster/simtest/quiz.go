@@ -16,7 +16,7 @@ const HuntID fsm.HuntID = "quiz"
 // The quiz has a clue for each game rule that a fault could violate.
 const (
 	free    = iota // unlocked, unlimited attempts
-	limited        // three attempts
+	limited        // three attempts; can be skipped
 	later          // locked until free is solved
 	dated          // this and the following clues have an answer that changes with each edit
 	clues   = dated + 6
@@ -42,6 +42,7 @@ const (
 	attemptLimit = 3
 	hintID       = "tip" // every clue has this hint
 	hintCost     = 2
+	skipCost     = 4
 	right        = "the right one"
 )
 
@@ -55,7 +56,7 @@ func Document(number int) []byte {
 		c["hints"] = []clue{{"id": hintID, "text": "Think.", "cost": hintCost}}
 		switch {
 		case i == limited:
-			c["attempts"] = clue{"limit": attemptLimit}
+			c["attempts"], c["skip"] = clue{"limit": attemptLimit}, clue{"cost": skipCost}
 		case i == later:
 			c["unlock"] = clue{"solved": clueIDs[free]}
 		case i >= dated:

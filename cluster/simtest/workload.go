@@ -21,7 +21,7 @@ type Cluster interface {
 	Nodes() int
 	// Submit sends one answer.
 	Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error)
-	// Change takes a hint as the team, or makes or undoes an adjustment as an organizer.
+	// Change takes a hint or skips a clue as the team, or makes or undoes an adjustment as an organizer.
 	Change(ctx context.Context, node int, team fsm.TeamID, r Request) (Effect, error)
 	// Team reads a team with default consistency.
 	Team(ctx context.Context, node int, team fsm.TeamID) (State, error)

@@ -20,6 +20,12 @@ func (r *remote) Change(ctx context.Context, node int, team fsm.TeamID, req simt
 			return simtest.Effect{}, err
 		}
 		return simtest.Effect{Cost: hint.Cost, Score: hint.Score}, nil
+	case simtest.Skip:
+		skip, err := r.at(node, r.Tokens[team]).Skip(ctx, simtest.HuntID, team, rest.NewSkip{Clue: req.Clue}, req.Key)
+		if err != nil {
+			return simtest.Effect{}, err
+		}
+		return simtest.Effect{Cost: skip.Cost, Score: skip.Score}, nil
 	case simtest.Undo:
 		_, err := r.at(node, r.Admin).UndoAdjustment(ctx, simtest.HuntID, team, strconv.Itoa(req.ID), "", req.Key)
 		return simtest.Effect{}, err
@@ -45,7 +51,7 @@ func (r *remote) Timeline(ctx context.Context, node int, team fsm.TeamID) (out [
 		}
 		for _, e := range page.Events {
 			id, _ := strconv.Atoi(e.Adjustment) // 0 for other types of event
-			if detail := cmp.Or(e.Verdict, e.Hint, e.Kind); detail != "" {
+			if detail := cmp.Or(e.Verdict, e.Hint, e.Kind); detail != "" || e.Type == simtest.Skip {
 				out = append(out, simtest.Entry{
 					Type: e.Type, Detail: detail, Clue: e.Clue, Reason: e.Reason, ID: id, At: e.At, Points: e.Points, Score: e.Score,
 				})
