@@ -19,7 +19,7 @@ const (
 	{"id":"walk","description":"Follow your route.","order":"spread"},
 	{"id":"extra","description":"Hidden at first.","unlock":{"at_least":2,"round":"walk"}}],"clues":[
 	{"id":"crane","round":"walk","points":10,"answers":["x"],"skip":{"after":"10m","cost":4,"penalty":"5m"}},
-	{"id":"ferry","round":"walk","points":10,"answers":["x"],"closes_at":"2026-01-01T02:00:01Z"},
+	{"id":"ferry","round":"walk","points":10,"answers":["x"],"closes_at":"2026-01-02T05:04:06Z"},
 	{"id":"market","round":"walk","points":10,"answers":["x"]},
 	{"id":"pier","round":"walk","answers":["x"]},
 	{"id":"knot","round":"extra","answers":["x"]},

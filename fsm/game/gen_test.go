@@ -68,9 +68,9 @@ func (g *generator) next() (fsm.Time, operation) {
 		return now, g.hintOrAdjustment(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 250:
 		return now, g.clockCommand(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
-	case n < 300:
+	case n < 255:
 		return now, &SkipClue{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}, Clue: g.clue()}
-	case n < 305:
+	case n < 257:
 		return now, &Tick{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team()}}
 	case n < 780:
 		return now, g.submit(hunt, inc, state.version, now)

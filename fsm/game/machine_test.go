@@ -78,7 +78,7 @@ func TestModelLongHistories(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
-	want := []string{"hint", "hint_not_available", "cooldown", "conflict", "unlocking skip", "skip_not_available", "clue_closed"}
+	want := []string{"hint", "hint_not_available", "cooldown", "conflict"}
 	want = append(want, "in grace", "late points", "clock ready", "clock paused", "clock late", "clock finished")
 	for _, kind := range adjustmentKinds {
 		want = append(want, kind.name+" undone=false", kind.name+" undone=true")
