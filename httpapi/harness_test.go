@@ -108,7 +108,7 @@ const (
 		{"id": "gate", "round": "outer", "title": "The gate", "prompt": "Who goes there?", "points": 10,
 		 "answers": ["friend"], "nudges": [{"value": "foe", "reply": "Not quite."}], "solution": "A friend.",
 		 "hints": [{"id": "h1", "text": "Be nice.", "cost": 2}]},
-		{"id": "door", "points": 5, "answers": ["open"], "attempts": {"limit": 2}},
+		{"id": "door", "points": 5, "answers": ["open"], "attempts": {"limit": 2}, "skip": {"cost": 1}},
 		{"id": "core", "points": 20, "answers": ["heart"], "unlock": "gate"}
 	]}`
 	secret = `{"id": "secret", "title": "The secret", "public": false, "clues": [{"id": "one", "points": 1, "answers": ["x"]}]}`

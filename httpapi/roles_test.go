@@ -112,7 +112,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/lake/teams":                 `{"name":"New"}`,
 	"PATCH /v1/hunts/maze/teams/red":            `{"name":"New"}`,
 	"POST /v1/hunts/maze/teams/red/submissions": `{"clue":"gate","answer":"friend"}`,
-	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"gate"}`,
+	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"door"}`,
 	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
