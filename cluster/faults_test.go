@@ -124,6 +124,7 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	observers.Go(func() { w.observe(ctx) })
 	playing.Go(func() { s.play.Run(ctx, w, w.log, s.play.Clients) })
 	playing.Go(func() { s.play.RunAdmin(ctx, w, w.log) })
+	playing.Go(func() { s.play.RunMedia(ctx, w, w.log) })
 	faultCtx, stopFaults := context.WithTimeout(ctx, s.play.Duration()*9/10)
 	defer stopFaults()
 	for i, kind := range s.kinds {
@@ -136,6 +137,8 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	audit, end := context.WithTimeout(ctx, 2*time.Minute)
 	defer end()
 	s.play.Audit(audit, w, w.log, w.running())
+	played, _ := w.log.Ops() // an error is reported below
+	s.play.AuditMedia(audit, w, w.log, w.running(), played)
 	stop()
 	observers.Wait()
 	ops, err := w.log.Ops()

@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/admin"
 	"cairn/cluster/admission"
+	"cairn/cluster/blobs"
 	"cairn/cluster/health"
 	"cairn/fsm/controller"
 )
@@ -25,6 +26,7 @@ type Gauges struct {
 	Writes            uint64         // socket writes since startup
 	Heartbeats, Lost  uint64         // heartbeats with and without a response since startup
 	Admission         admission.Stats
+	Blobs             blobs.Stats
 	CutOff            int    // members whose circuit breaker is open
 	Free              uint64 // bytes available on the data directory's disk; 0 if unknown
 }
@@ -51,6 +53,7 @@ func (n *Node) Gauges() Gauges {
 	g.Writes = n.link.Writes()
 	g.Heartbeats, g.Lost = n.heartbeats.Counts()
 	g.Admission, g.CutOff = n.scheduler.Stats(), n.router.Breakers().Count()
+	g.Blobs = n.blobs.Stats()
 	g.Free, _ = n.conf.Dir.Free()
 	for _, s := range NodeStates {
 		g.Nodes[s] = 0

@@ -30,6 +30,9 @@ var (
 		"fast-heartbeats":  {"raftgroup", "TestHeartbeatsDoNotLoseEntries", ""},
 		"disk-later":       {"raftgroup", "TestReplicatesDuringLocalWrite", ""},
 		"rash-removal":     {"raftgroup", "TestConfigurationCommitted", ""},
+		"one-copy":         {"", "TestUploadNeedsAMajority", ""},
+		"no-file-catch-up": {"", "TestPhotosOutliveTheirReplicas", ""},
+		"unsynced-file":    {"", "TestPhotoSurvivesPowerCutOfAll", ""},
 		"dedup-off":        {"", "TestKeyOutlives", ""},
 		"stale-as-strong":  {"", "TestReadBehindEntryUnderWay", ""},
 		"no-catch-up":      {"", "TestNewcomerCatchesUpFirst", ""},
@@ -63,7 +66,7 @@ func TestMutants(t *testing.T) {
 		t.Skip("this is a mutant")
 	}
 	b := buildMutants(t)
-	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv"
+	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

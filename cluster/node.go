@@ -167,9 +167,6 @@ func (n *Node) Auth() *auth.Service { return n.auth }
 // Admin returns the service for the operator's commands.
 func (n *Node) Admin() *admin.Service { return n.admin }
 
-// BlobStats describes the files on this node.
-func (n *Node) BlobStats() blobs.Stats { return n.blobs.Stats() }
-
 // BeginShutdown fails the readiness check, transfers all leadership away and declines more. The node
 // still routes requests. It may be called more than once.
 func (n *Node) BeginShutdown() { n.leadership.Drain() }

@@ -134,12 +134,18 @@ var (
 	descCutOff  = desc("cairn_breakers_open", "Members whose circuit breaker is open on this node.")
 	descFree    = desc("cairn_disk_free_bytes", "Free space on the file system of the data directory.")
 	descClock   = desc("cairn_clock_offset_seconds", "Offset of this node's clock from the controller leader's; positive if ahead.")
+
+	descMedia        = desc("cairn_media_bytes", "Bytes of uploaded files on this node: those of its replicas, and cached ones.", "store")
+	descMediaMissing = desc("cairn_media_missing_files", "Files of this node's replicas that it failed to fetch.")
+	descMediaCorrupt = desc("cairn_media_corrupt_files_total", "Corrupt copies of uploaded files found on this node.")
+	descMediaFetched = desc("cairn_media_fetched_bytes_total", "Bytes of uploaded files copied from a node or from the object store.")
 )
 
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock,
 		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree,
+		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched,
 	} {
 		ch <- d
 	}
@@ -176,6 +182,11 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	count := func(d *prometheus.Desc, n uint64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), labels...)
 	}
+	gauge(descMedia, float64(g.Blobs.Bytes), "replica")
+	gauge(descMedia, float64(g.Blobs.CacheBytes), "cache")
+	gauge(descMediaMissing, float64(g.Blobs.Missing))
+	count(descMediaCorrupt, uint64(g.Blobs.Corrupt))
+	count(descMediaFetched, uint64(g.Blobs.Fetched))
 	count(descSent, g.Messages)
 	count(descWrites, g.Writes)
 	count(descBytes, g.Bytes)

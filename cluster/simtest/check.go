@@ -21,6 +21,7 @@ var checkers = []struct {
 	{"table", plain(checkTable)},
 	{"versions", plain(checkVersions)},
 	{"hashes", plain(checkHashes)},
+	{"media", plain(checkMedia)},
 	{"responses", plain(checkResponses)},
 }
 

@@ -42,6 +42,18 @@ func On(mutant string) bool { return mutant == name }
 // Mutants lists all mutants.
 var Mutants = []Mutant{
 	{
+		"one-copy", "an upload is acknowledged when one replica has stored it",
+		[]Change{{"cluster/blobs/upload.go", "	return holders > voters/2\n", "	return holders > voters/2 || holders > 0 && mutant.On(\"one-copy\")\n"}},
+	},
+	{
+		"no-file-catch-up", "voters change before the replicas have fetched their files",
+		[]Change{{"cluster/blobs/catchup.go", "	if !needed {\n", "	if !needed || mutant.On(\"no-file-catch-up\") {\n"}},
+	},
+	{
+		"unsynced-file", "an uploaded file is stored without fsync",
+		[]Change{{"store/blob/file.go", "	if w.store.isCache() {\n", "	if w.store.isCache() || mutant.On(\"unsynced-file\") {\n"}},
+	},
+	{
 		"no-fsync", "the partitions' log is written without fsync",
 		[]Change{{"store/journal/files.go", "	if !j.o.NoSync {\n		flags |= writeThrough", "	if !j.o.NoSync && !mutant.On(\"no-fsync\") {\n		flags |= writeThrough"}},
 	},

@@ -28,6 +28,9 @@ const (
 	History    Kind = "history"    // audit of a team: Team -> Results, Timeline
 	FinalBoard Kind = "finalboard" // audit of the board: -> Board
 	Hashes     Kind = "hashes"     // audit of the replicas' states: -> Hashes
+	Upload     Kind = "upload"     // of a photo: Team, Key (its id)
+	Download   Kind = "download"   // of an acknowledged photo: Team, Key -> Answer (the id of the content)
+	FinalFile  Kind = "finalfile"  // audit of a photo, like Download
 	Fault      Kind = "fault"      // an injected fault: Text; Return is its end
 )
 

@@ -264,6 +264,8 @@ func (r *rig) audit(p *plan, w simtest.Workload, within time.Duration) {
 	w.Timeout = auditTimeout
 	c := &remote{clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2, replicas: r.wanted(), old: r.mixed(p)}
 	w.Audit(ctx, c, r.log, r.wanted())
+	played, _ := r.histories() // check reports an error
+	w.AuditMedia(ctx, c, r.log, r.wanted(), played)
 	r.logf("audit complete")
 }
 

@@ -96,6 +96,7 @@ func playPart(path string) error {
 	var organizer sync.WaitGroup
 	if p.Workload.First == 0 && !p.Old {
 		organizer.Go(func() { p.Workload.RunAdmin(context.Background(), r, log) })
+		organizer.Go(func() { p.Workload.RunMedia(context.Background(), r, log) })
 	}
 	p.Workload.Run(context.Background(), r, log, p.Count)
 	organizer.Wait()

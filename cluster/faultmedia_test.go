@@ -1,0 +1,55 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"io"
+
+	"cairn/cluster/game"
+	"cairn/cluster/simtest"
+	"cairn/fsm"
+)
+
+// media returns an admin's operations on the files of a hunt.
+func (n *Node) media(ctx context.Context, hunt fsm.HuntID) (game.Media, error) {
+	s, err := n.game().Authorize(ctx, game.Request{Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessMember, Hunt: hunt})
+	return game.Media{Session: s}, err
+}
+
+func (n *Node) uploadPhoto(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, photo []byte) error {
+	m, err := n.media(ctx, hunt)
+	if err == nil {
+		_, err = m.Upload(ctx, game.Upload{Team: team, Size: -1, Body: bytes.NewReader(photo)})
+	}
+	return err
+}
+
+func (n *Node) download(ctx context.Context, hunt fsm.HuntID, id string) ([]byte, error) {
+	m, err := n.media(ctx, hunt)
+	if err != nil {
+		return nil, err
+	}
+	f, err := m.Find(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	content, err := m.Open(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	defer content.Close()
+	return io.ReadAll(content)
+}
+
+// Upload and Download implement simtest.Media.
+func (w *faultWorld) Upload(ctx context.Context, i int, team fsm.TeamID, photo []byte) error {
+	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.uploadPhoto(ctx, simtest.HuntID, team, photo) })
+}
+
+func (w *faultWorld) Download(ctx context.Context, i int, _ fsm.TeamID, id string) (content []byte, err error) {
+	err = w.ask(ctx, i, func(ctx context.Context, n *Node) (err error) {
+		content, err = n.download(ctx, simtest.HuntID, id)
+		return err
+	})
+	return content, err
+}
