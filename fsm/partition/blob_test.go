@@ -1,0 +1,96 @@
+package partition
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"cairn/fsm"
+)
+
+// rulesOnly is a game without commands.
+type rulesOnly struct{ Hunt }
+
+func (rulesOnly) Install(fsm.Time, uint64, []byte) (*fsm.Error, error) { return nil, nil }
+func (rulesOnly) State() []byte                                        { return nil }
+func (rulesOnly) Verify(Hunt) error                                    { return nil }
+
+// TestBlobs compares the references with a list, across snapshots and incarnations.
+func TestBlobs(t *testing.T) {
+	game := func([]byte) (Hunt, error) { return rulesOnly{}, nil }
+	quota := BlobUsage{Files: 3, Bytes: 7}
+	rapid.Check(t, func(t *rapid.T) {
+		m, h := New(game), fsm.HuntRef{ID: "h", Incarnation: 1}
+		apply := func(c *Command) Result {
+			var b Batch
+			b.Add(1, c)
+			results, err := m.Apply(b.Bytes())
+			if err != nil {
+				t.Fatal(err)
+			}
+			return results[0]
+		}
+		apply(Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
+		apply(InstallHunt(h.ID, h.Incarnation, 1, nil))
+		var model []Blob
+		draw := func() Blob {
+			n := rapid.Byte().Draw(t, "n") % 5
+			return Blob{Hash: [32]byte{n}, Size: int64(n), Owner: rapid.SampledFrom([]fsm.TeamID{"", "a", "b"}).Draw(t, "owner")}
+		}
+		usage := func(counts func(fsm.TeamID) bool) (u BlobUsage) {
+			for _, b := range model {
+				if counts(b.Owner) {
+					u = BlobUsage{u.Files + 1, u.Bytes + b.Size}
+				}
+			}
+			return u
+		}
+		t.Repeat(map[string]func(*rapid.T){
+			"add": func(t *rapid.T) {
+				b := draw()
+				u, known := usage(func(owner fsm.TeamID) bool { return owner == b.Owner }), slices.Contains(model, b)
+				fits := known || u.Files < quota.Files && u.Bytes+b.Size <= quota.Bytes
+				before, earlier := slices.Clone(model), m.Blobs()
+				if res := apply(AddBlob(h, b, quota)); (res.Err == nil) != fits || res.Replayed != known {
+					t.Fatalf("%+v with %+v used: %+v", b, u, res)
+				}
+				if !slices.Equal(slices.Collect(earlier), before) {
+					t.Fatal("an earlier result of Blobs has changed")
+				}
+				if fits && !known {
+					model = slices.SortedFunc(slices.Values(append(model, b)), compareBlobs)
+				}
+			},
+			"remove": func(*rapid.T) {
+				b := draw()
+				apply(RemoveBlob(h, b.Owner, b.Hash))
+				model = slices.DeleteFunc(model, func(other Blob) bool { return other == b })
+			},
+			"restore": func(t *rapid.T) {
+				var snapshot bytes.Buffer
+				_, err := m.Freeze().WriteTo(&snapshot)
+				if err == nil {
+					m, err = Restore(game, &snapshot)
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			},
+			"recreate": func(t *rapid.T) {
+				apply(DeleteHunt(h.ID, h.Incarnation))
+				if res := apply(AddBlob(h, draw(), quota)); res.Err == nil {
+					t.Fatal("a deleted hunt accepted a reference")
+				}
+				h.Incarnation, model = h.Incarnation+1, nil
+				apply(InstallHunt(h.ID, h.Incarnation, 1, nil))
+			},
+			"": func(t *rapid.T) {
+				if got := slices.Collect(m.Blobs()); !slices.Equal(got, model) || m.TeamBlobUsage(h) != usage(func(owner fsm.TeamID) bool { return owner != "" }) {
+					t.Fatalf("got %+v using %+v, want %+v", got, m.TeamBlobUsage(h), model)
+				}
+			},
+		})
+	})
+}

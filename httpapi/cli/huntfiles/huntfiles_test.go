@@ -1,0 +1,155 @@
+package huntfiles
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"image"
+	"image/jpeg"
+	"io"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"cairn/cluster/hunt"
+	"cairn/httpapi"
+	"cairn/httpapi/apitest"
+	"cairn/httpapi/client"
+)
+
+func id(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(content))) }
+
+func resolve(t *testing.T, yaml string, files map[string]string) (*hunt.Document, *Set, error) {
+	t.Helper()
+	doc, err := hunt.ParseYAML([]byte(yaml))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := fstest.MapFS{}
+	for name, content := range files {
+		dir[name] = &fstest.MapFile{Data: []byte(content)}
+	}
+	set, err := Resolve(doc, dir)
+	return doc, set, err
+}
+
+func withPrompt(markdown string) string {
+	return fmt.Sprintf(`{id: h, clues: [{id: a, answers: [x], prompt: %q}]}`, markdown)
+}
+
+func TestMarkdown(t *testing.T) {
+	files := map[string]string{"a.svg": "<svg></svg>", "my file (1).pdf": "%PDF-", "d/ä.txt": "text", "50%.txt": "half"}
+	ids := strings.NewReplacer("SVG", "media:"+id("<svg></svg>"), "PDF", "media:"+id("%PDF-"), "TXT", "media:"+id("text"), "HALF", "media:"+id("half"))
+	for in, want := range map[string]string{
+		`![a](a.svg "title") [![](./a.svg)](d/ä.txt)`:       `![a](SVG "title") [![](SVG)](TXT)`,
+		"[x](<my file (1).pdf>) [y](my%20file%20(1).pdf#p)": "[x](PDF) [y](PDF#p)",
+		"![x][ref] [p](50%.txt)\n\n[ref]: a.svg":            "![x][ref] [p](HALF)\n\n[ref]: SVG",
+		"`a[i](x)`\n\n    b[j](y)\n\n```\n[c](z)\n```":      "",
+		"[a](https://example.org/a.svg) [b](#top) [c](/h)":  "",
+		"[mail](mailto:a@example.org) [m](SVG)":             "",
+	} {
+		if in = ids.Replace(in); want == "" {
+			want = in
+		}
+		doc, _, err := resolve(t, withPrompt(in), files)
+		if got := doc.Clues[0].Prompt; err != nil || got != ids.Replace(want) || len(doc.Warnings()) > 0 {
+			t.Errorf("%q: got %q, %v, %v, want %q", in, got, err, doc.Warnings(), want)
+		}
+	}
+	for in, want := range map[string]string{
+		"[x](../secret)": "outside", "[x](d/../../secret)": "outside", "[x](%2e%2e/secret)": "outside",
+		"[x](www.example.org)": "does not exist", "[x](d)": "not a regular file", "![x](d/ä.txt)": "not a picture",
+	} {
+		if _, _, err := resolve(t, withPrompt(in), files); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", in, err, want)
+		}
+	}
+	if doc, _, _ := resolve(t, withPrompt("![](https://example.org/a.png)"), nil); !strings.Contains(fmt.Sprint(doc.Warnings()), "another site") {
+		t.Errorf("a remote image: %v", doc.Warnings())
+	}
+}
+
+func TestUpload(t *testing.T) {
+	var plain bytes.Buffer
+	jpeg.Encode(&plain, image.NewGray(image.Rect(0, 0, 8, 8)), nil)
+	tagged := "\xff\xd8\xff\xfe\x00\x05GPS" + plain.String()[2:]
+	doc, set, err := resolve(t, `{id: h, description: "![](p.jpg) ![](p.jpg)", clues: [{id: a, answers: [x], files: [p.jpg]}]}`, map[string]string{"p.jpg": tagged})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: apitest.New()}))
+	defer server.Close()
+	c := &client.Client{Addrs: []string{server.URL}, Token: apitest.Organizer, HTTP: server.Client()}
+	if _, _, err := c.CreateHunt(t.Context(), doc.JSON()); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []int{2, 0} {
+		if n, err := set.Upload(t.Context(), c, nil); n != want || err != nil {
+			t.Fatalf("uploaded %d files, %v, want %d", n, err, want)
+		}
+	}
+	if file := doc.Clues[0].Files[0]; file != (hunt.File{Name: "p.jpg", Media: id(tagged)}) || !strings.Contains(doc.Description, id(plain.String())) {
+		t.Errorf("only the image should lose its metadata: %+v, %s", file, doc.Description)
+	}
+	for ref := range doc.Media() {
+		if err := c.Download(t.Context(), "h", ref.ID, io.Discard); err != nil {
+			t.Errorf("%s: %v", ref.Path, err)
+		}
+	}
+}
+
+func TestTileID(t *testing.T) {
+	// The examples of the specification.
+	for want, tile := range map[uint64][3]uint64{0: {}, 1: {1, 0, 0}, 2: {1, 0, 1}, 3: {1, 1, 1}, 4: {1, 1, 0}, 5: {2, 0, 0}, 19078479: {12, 3423, 1763}} {
+		if got := tileID(uint8(tile[0]), tile[1], tile[2]); got != want {
+			t.Errorf("%v: got %d, want %d", tile, got, want)
+		}
+	}
+	if x, y := tileAt(52.5163, 13.3777, 14); x != 8800 || y != 5373 {
+		t.Errorf("Berlin is in tile %d/%d", x, y)
+	}
+}
+
+// archiveOf returns an archive of zoom level 14 whose only tile is listed in a leaf directory.
+func archiveOf(tile uint64, data string) string {
+	directory := func(run, length uint64) (b []byte) {
+		for _, v := range []uint64{1, tile, run, length, 1} {
+			b = binary.AppendUvarint(b, v)
+		}
+		return b
+	}
+	leaf := directory(1, uint64(len(data)))
+	root, h := directory(0, uint64(len(leaf))), []byte("PMTiles\x03")
+	for _, v := range []int{headerSize, len(root), 0, 0, headerSize + len(root), len(leaf), headerSize + len(root) + len(leaf), len(data)} {
+		h = binary.LittleEndian.AppendUint64(h, uint64(v))
+	}
+	h = append(h, make([]byte, headerSize-len(h))...)
+	h[97], h[101] = compressionNone, 14
+	return string(h) + string(root) + string(leaf) + data
+}
+
+func TestTilesAtEachStop(t *testing.T) {
+	const yaml = `{id: h, map: {pmtiles: m}, clues: [
+	  {id: berlin, answers: [x], location: {lat: 52.5163, lon: 13.3777, show: exact}},
+	  {id: potsdam, answers: [x], location: {lat: 52.4, lon: 13.06, show: exact}}]}`
+	good := archiveOf(tileID(14, 8800, 5373), "tile")
+	if _, set, err := resolve(t, yaml, map[string]string{"m": good}); err != nil || len(set.Warnings) != 1 || set.Warnings[0].Path != "clues[1].location" {
+		t.Errorf("got %v, %v, want a warning for the second clue", set.Warnings, err)
+	}
+	for content, want := range map[string]string{archiveOf(1, ""): "no tiles", good[:len(good)-1]: "truncated", "SQLite format 3": "header"} {
+		if _, _, err := resolve(t, yaml, map[string]string{"m": content}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func FuzzArchive(f *testing.F) {
+	f.Add(archiveOf(7, "tile"), uint64(7))
+	f.Fuzz(func(_ *testing.T, content string, tile uint64) {
+		if a, err := openArchive(io.NewSectionReader(strings.NewReader(content), 0, int64(len(content)))); err == nil {
+			a.has(tile)
+		}
+	})
+}
