@@ -12,12 +12,26 @@ for p in "${packages[@]}"; do
 	dpkg-query -W -f '${Status}' "$p" 2>/dev/null | grep -q 'ok installed' || missing+=("$p")
 done
 if [ "${1:-}" = check ]; then
+	command -v weed >/dev/null || echo "SKIPPED: the test of --media, which needs SeaweedFS. Install it with: make deps"
 	command -v dpkg-query >/dev/null || missing=("possibly some of ${packages[*]}")
 	[ ${#missing[@]} -eq 0 ] || echo "SKIPPED: tests that need ${missing[*]}. Install them with: make deps"
 	unshare --map-root-user --net true 2>/dev/null || [ "$(id -u)" -eq 0 ] ||
 		echo "SKIPPED: disk faults, which need root or user namespaces. Network faults use loopback relays instead."
 	exit 0
 fi
+
+# Debian has no S3 server, so SeaweedFS comes from conda-forge.
+if command -v weed >/dev/null; then
+	echo "Already installed: SeaweedFS"
+elif ! command -v micromamba >/dev/null; then
+	echo "SKIPPED: SeaweedFS needs micromamba. Install that as the Mamba documentation describes and run this again, or put a SeaweedFS release's weed on the PATH." >&2
+elif [ "$(id -u)" -ne 0 ]; then
+	echo "SKIPPED: installing SeaweedFS requires root. Run: sudo $0" >&2
+else
+	micromamba create -q -y -p /opt/seaweedfs -c conda-forge seaweedfs
+	ln -sf /opt/seaweedfs/bin/weed /usr/local/bin/weed
+fi
+
 if [ ${#missing[@]} -eq 0 ]; then
 	echo "Already installed: ${packages[*]}"
 	exit 0

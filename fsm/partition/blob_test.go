@@ -17,6 +17,15 @@ func (rulesOnly) Install(fsm.Time, uint64, []byte) (*fsm.Error, error) { return 
 func (rulesOnly) State() []byte                                        { return nil }
 func (rulesOnly) Verify(Hunt) error                                    { return nil }
 
+func usageOf(blobs []Blob, counts func(owner fsm.TeamID) bool) (u BlobUsage) {
+	for _, b := range blobs {
+		if counts(b.Owner) {
+			u = BlobUsage{u.Files + 1, u.Bytes + b.Size}
+		}
+	}
+	return u
+}
+
 // TestBlobs compares the references with a list, across snapshots and incarnations.
 func TestBlobs(t *testing.T) {
 	game := func([]byte) (Hunt, error) { return rulesOnly{}, nil }
@@ -39,18 +48,10 @@ func TestBlobs(t *testing.T) {
 			n := rapid.Byte().Draw(t, "n") % 5
 			return Blob{Hash: [32]byte{n}, Size: int64(n), Owner: rapid.SampledFrom([]fsm.TeamID{"", "a", "b"}).Draw(t, "owner")}
 		}
-		usage := func(counts func(fsm.TeamID) bool) (u BlobUsage) {
-			for _, b := range model {
-				if counts(b.Owner) {
-					u = BlobUsage{u.Files + 1, u.Bytes + b.Size}
-				}
-			}
-			return u
-		}
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				b := draw()
-				u, known := usage(func(owner fsm.TeamID) bool { return owner == b.Owner }), slices.Contains(model, b)
+				u, known := usageOf(model, func(owner fsm.TeamID) bool { return owner == b.Owner }), slices.Contains(model, b)
 				fits := known || u.Files < quota.Files && u.Bytes+b.Size <= quota.Bytes
 				before, earlier := slices.Clone(model), m.Blobs()
 				if res := apply(AddBlob(h, b, quota)); (res.Err == nil) != fits || res.Replayed != known {
@@ -87,7 +88,7 @@ func TestBlobs(t *testing.T) {
 				apply(InstallHunt(h.ID, h.Incarnation, 1, nil))
 			},
 			"": func(t *rapid.T) {
-				if got := slices.Collect(m.Blobs()); !slices.Equal(got, model) || m.TeamBlobUsage(h) != usage(func(owner fsm.TeamID) bool { return owner != "" }) {
+				if got := slices.Collect(m.Blobs()); !slices.Equal(got, model) || m.TeamBlobUsage(h) != usageOf(model, func(owner fsm.TeamID) bool { return owner != "" }) {
 					t.Fatalf("got %+v using %+v, want %+v", got, m.TeamBlobUsage(h), model)
 				}
 			},
