@@ -41,7 +41,7 @@ func (s *Session) applyDueChanges(ctx context.Context, t *fsmgame.Team) *fsmgame
 // Skip gives up an unlocked clue, and charges the team for it once. Before the clue can be
 // skipped the error is SkipNotAvailable. The player's name is optional. It needs AccessTeam.
 func (s Play) Skip(ctx context.Context, key string, clue fsm.ClueID, player string) (*fsmgame.SkipResult, error) {
-	if err := cmp.Or(checkClue(clue), cleanPlayer(&player), s.requireTeam(AccessTeam)); err != nil {
+	if err := cmp.Or(checkClue(clue), s.resolvePlayer(&player), s.requireTeam(AccessTeam)); err != nil {
 		return nil, err
 	}
 	return s.store.Skip(ctx, &fsmgame.SkipClue{Envelope: s.envelope(key), Clue: clue, Player: player})

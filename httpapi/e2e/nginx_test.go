@@ -1,0 +1,157 @@
+package e2e
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"fmt"
+	"image"
+	"image/png"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// nginxConfig has the settings that docs/operations.md recommends. Like nginx by default, it
+// replaces the Host header.
+const nginxConfig = `daemon off; master_process off; pid nginx.pid; error_log stderr;
+events {}
+http {
+	access_log off;
+	client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
+	server {
+		listen %s;
+		location /cairn/ {
+			proxy_pass %s;
+			proxy_http_version 1.1;
+			proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+			client_max_body_size 512m;
+		}
+	}
+}`
+
+func startNginx(t *testing.T, addr, upstream string) {
+	t.Helper()
+	program, err := exec.LookPath("nginx")
+	if err != nil {
+		program, err = exec.LookPath("/usr/sbin/nginx")
+	}
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because nginx is not installed. To install it: make deps\n\n", t.Name())
+		t.Skip("nginx is not installed")
+	}
+	config := writeTo(t, filepath.Join(t.TempDir(), "nginx.conf"), fmt.Appendf(nil, nginxConfig, addr, upstream))
+	cmd := exec.CommandContext(t.Context(), program, "-e", "stderr", "-p", filepath.Dir(config), "-c", config)
+	cmd.Stderr = t.Output()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { cmd.Wait() })
+}
+
+// visitor sends requests with cookies and an Origin header, as a page does.
+type visitor struct {
+	t      *testing.T
+	http   *http.Client
+	origin string
+}
+
+func (v *visitor) open(method, path, body string, status int) io.Reader {
+	v.t.Helper()
+	ctx, cancel := context.WithTimeout(v.t.Context(), settleWithin)
+	v.t.Cleanup(cancel)
+	req, err := http.NewRequestWithContext(ctx, method, v.origin+path, strings.NewReader(body))
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	req.Header.Set("Origin", v.origin)
+	resp, err := v.http.Do(req)
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	if v.t.Cleanup(func() { resp.Body.Close() }); resp.StatusCode != status {
+		text, _ := io.ReadAll(resp.Body)
+		v.t.Fatalf("%s %s: %s, want %d: %s", method, path, resp.Status, status, text)
+	}
+	return resp.Body
+}
+
+func (v *visitor) read(method, path, body string, status int) string {
+	v.t.Helper()
+	text, err := io.ReadAll(v.open(method, path, body, status))
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	return string(text)
+}
+
+// TestNginxWithPathPrefix plays through nginx at /cairn, which it passes on or strips.
+func TestNginxWithPathPrefix(t *testing.T) {
+	for name, suffix := range map[string]string{"kept": "", "stripped": "/"} {
+		t.Run(name, func(t *testing.T) {
+			parallel(t)
+			addr := unusedAddr(t)
+			public := "http://" + addr + "/cairn"
+			c := start(t, 1, "--partitions", "2", "--public-url", public, "--proxy", "127.0.0.1")
+			startNginx(t, addr, c.URLs()[0]+suffix)
+			eventually(t, startWithin, "nginx listens", func() error {
+				resp, err := c.http.Get(public + "/livez")
+				if err == nil {
+					resp.Body.Close()
+				}
+				return err
+			})
+			c.mustCLI("hunt", "create", "--addr", public, "-f", writeTo(t, filepath.Join(t.TempDir(), "hunt.json"), []byte(smallHunt)))
+			added := c.mustCLI("team", "add", "park", "red", "--addr", public)
+			_, code, found := strings.Cut(strings.TrimSpace(added), public+"/h/park/join#")
+			if !found {
+				t.Fatalf("no join link:\n%s", added)
+			}
+			jar, _ := cookiejar.New(nil)
+			playThroughProxy(t, &visitor{t, &http.Client{Transport: c.http.Transport, Jar: jar}, "http://" + addr}, code)
+		})
+	}
+}
+
+func playThroughProxy(t *testing.T, v *visitor, code string) {
+	const hunt, team = "/cairn/v1/hunts/park", "/cairn/v1/hunts/park/teams/red"
+	v.read("GET", hunt, "", 404)
+	v.read("POST", hunt+"/join", `{"code":"`+code+`"}`, 200)
+	for _, path := range []string{"/cairn", "/cairn/h/park/join"} {
+		// nginx serves nothing outside the prefix.
+		for _, link := range regexp.MustCompile(`(?:src|href)="(/[^"]*)"`).FindAllStringSubmatch(v.read("GET", path, "", 200), -1) {
+			v.read("GET", link[1], "", 200)
+		}
+	}
+
+	events := bufio.NewScanner(v.open("GET", hunt+"/events", "", 200))
+	await := func(text string) {
+		for events.Scan() {
+			if strings.Contains(events.Text(), text) {
+				return
+			}
+		}
+		t.Fatalf("the event stream ended without %s: %v", text, events.Err())
+	}
+	await("event: hunt")
+	v.read("POST", team+"/submissions", `{"clue":"gate","answer":"iron"}`, 200)
+	await(`"verdict":"correct"`)
+
+	var photo bytes.Buffer // larger than nginx's default limit of 1 MiB
+	if err := (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&photo, image.NewGray(image.Rect(0, 0, 1200, 1200))); err != nil {
+		t.Fatal(err)
+	}
+	id := regexp.MustCompile(`[0-9a-f]{64}`).FindString(v.read("POST", hunt+"/media", photo.String(), 201))
+	if got := v.read("GET", hunt+"/media/"+id, "", 200); got != photo.String() {
+		t.Errorf("the photo has %d bytes instead of %d", len(got), photo.Len())
+	}
+
+	v.read("DELETE", "/cairn/v1/session?hunt=park", "", 204)
+	v.read("GET", team, "", 401)
+}
