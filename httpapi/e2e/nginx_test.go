@@ -123,12 +123,7 @@ func playThroughProxy(t *testing.T, v *visitor, code string) {
 	const hunt, team = "/cairn/v1/hunts/park", "/cairn/v1/hunts/park/teams/red"
 	v.read("GET", hunt, "", 404)
 	v.read("POST", hunt+"/join", `{"code":"`+code+`"}`, 200)
-	for _, path := range []string{"/cairn", "/cairn/h/park/join"} {
-		// nginx serves nothing outside the prefix.
-		for _, link := range regexp.MustCompile(`(?:src|href)="(/[^"]*)"`).FindAllStringSubmatch(v.read("GET", path, "", 200), -1) {
-			v.read("GET", link[1], "", 200)
-		}
-	}
+	t.Run("pages", func(t *testing.T) { loadPages(&visitor{t, v.http, v.origin}) })
 
 	events := bufio.NewScanner(v.open("GET", hunt+"/events", "", 200))
 	await := func(text string) {
@@ -154,4 +149,21 @@ func playThroughProxy(t *testing.T, v *visitor, code string) {
 
 	v.read("DELETE", "/cairn/v1/session?hunt=park", "", 204)
 	v.read("GET", team, "", 401)
+}
+
+// loadPages loads pages and everything that they link to. nginx serves nothing outside the prefix.
+func loadPages(v *visitor) {
+	if resp, err := v.http.Head(v.origin + "/cairn/"); err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusNotImplemented {
+		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because the pages are not built. To build them: make build\n\n", v.t.Name())
+		v.t.Skip("the pages are not built")
+	}
+	for _, path := range []string{"/cairn", "/cairn/h/park/join"} {
+		links := regexp.MustCompile(`(?:src|href)="(/[^"]*)"`).FindAllStringSubmatch(v.read("GET", path, "", 200), -1)
+		if len(links) == 0 {
+			v.t.Errorf("%s links to nothing", path)
+		}
+		for _, link := range links {
+			v.read("GET", link[1], "", 200)
+		}
+	}
 }
