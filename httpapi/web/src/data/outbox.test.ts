@@ -1,0 +1,300 @@
+import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { REQUEST_TIMEOUT } from './api';
+import { LOCK_TIMEOUT, MAX_ACCEPTED, Outbox, type OutboxOptions } from './outbox';
+import { MAX_BACKOFF } from './task';
+import { advance, htmlPage, json, networkError, openTab, problem, serve, settle, uniqueName } from './testing';
+
+interface Attempt {
+  key: string;
+  team: string;
+  body: { clue?: string; answer?: string; media?: string; claimed_at: string };
+}
+
+/** A server that records each key once. A fault replaces the response to an attempt if it returns one. */
+class Server {
+  attempts: Attempt[] = [];
+  recorded = new Map<string, Attempt>();
+  uploads: string[] = [];
+  fault?: (attempt: Attempt) => Response | Promise<Response> | undefined;
+
+  answers = () => [...this.recorded.values()].map(({ body }) => body.answer);
+
+  handle = async (request: Request) => {
+    if (request.url.includes('/media')) {
+      this.uploads.push(await request.text());
+      return json({ id: 'hash' }, 201);
+    }
+    const [key, team] = [request.headers.get('Idempotency-Key')!, /teams\/(\w+)/.exec(request.url)![1]!];
+    const attempt = { key, team, body: await request.json() };
+    this.attempts.push(attempt);
+    return this.fault?.(attempt) ?? this.record(attempt);
+  };
+
+  record(attempt: Attempt): Response {
+    const replayed = this.recorded.has(attempt.key);
+    this.recorded.set(attempt.key, attempt);
+    return json({ key: attempt.key, verdict: 'incorrect', replayed });
+  }
+}
+
+let server: Server;
+let owner: string;
+
+beforeEach(() => {
+  [server, owner] = [new Server(), uniqueName()];
+  serve(server.handle);
+});
+
+function open(options: Partial<OutboxOptions> = {}) {
+  const tab = openTab();
+  const defaults = { hunt: 'h', team: 'red', owner, verifySession: async () => true, settled() {} };
+  const outbox = new Outbox({ ...defaults, stopped: tab.signal, ...options });
+  return {
+    outbox,
+    close: () => tab.abort(),
+    add: (answer: string, clue = 'a') => outbox.add({ clue, answer }, 'Ann', false),
+    scan: (answer: string) => outbox.add({ answer }, 'Ann', true),
+    statuses: () => outbox.state.get().entries.map((entry) => entry.problem?.code ?? entry.status),
+  };
+}
+
+describe.each<[string, (attempt: Attempt) => Response | Promise<Response>]>([
+  ['a network error', networkError],
+  ['a lost response', (attempt) => server.record(attempt) && networkError()],
+  ['no response', () => new Promise(() => {})],
+  ['500', () => problem(500, 'internal')],
+  ['503', () => problem(503, 'overloaded')],
+  ['504', () => problem(504, 'outcome_unknown')],
+  ['a rate limit', () => problem(429, 'rate_limited')],
+  ['a pause', () => problem(409, 'hunt_paused')],
+  ["a proxy's 502", () => htmlPage(502)],
+  ["a proxy's 404", () => htmlPage(404)],
+  ["a gateway's own problem", () => json({ type: 'about:blank', status: 403, code: 'blocked' }, 403)],
+  ["a captive portal's page", () => htmlPage(200)],
+  ["a captive portal's JSON", () => json({ captive: true })],
+])('after %s', (_, fault) => {
+  test('the same request is repeated, and later guesses wait', async () => {
+    const phone = open();
+    server.fault = fault;
+    await phone.add('first');
+    await phone.add('second', 'b');
+    await advance(3 * REQUEST_TIMEOUT);
+    expect(server.attempts.length).toBeGreaterThan(1);
+    expect(server.attempts.length).toBeLessThan(12);
+    for (const attempt of server.attempts) expect(attempt).toEqual(server.attempts[0]);
+
+    server.fault = undefined;
+    await advance(REQUEST_TIMEOUT + MAX_BACKOFF);
+    expect(server.answers()).toEqual(['first', 'second']);
+    expect(phone.statuses()).toEqual(['accepted', 'accepted']);
+  });
+});
+
+test('a guess is stored before it is sent, and survives a reload with its time and photo', async () => {
+  const before = open();
+  server.fault = () => (before.close(), networkError());
+  const claimed = new Date().toISOString();
+  await before.add('text');
+  await before.outbox.add({ clue: 'p', photo: new Blob(['pixels'], { type: 'image/jpeg' }) }, '', false);
+  await advance(60_000);
+
+  server.fault = undefined;
+  open();
+  await settle();
+  expect(server.attempts.map(({ body }) => body)).toEqual([
+    { clue: 'a', answer: 'text', player: 'Ann', claimed_at: claimed },
+    { clue: 'a', answer: 'text', player: 'Ann', claimed_at: claimed },
+    { clue: 'p', media: 'hash', claimed_at: claimed },
+  ]);
+  expect(server.attempts[1]!.key).toBe(server.attempts[0]!.key);
+  expect(server.uploads).toEqual(['pixels']);
+});
+
+test('a photo is uploaded once, however often its guess is retried', async () => {
+  server.fault = networkError;
+  await open().outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '', false);
+  await advance(30_000);
+  expect(server.attempts.length).toBeGreaterThan(1);
+  expect(server.uploads).toHaveLength(1);
+});
+
+test('the order does not depend on the clock', async () => {
+  const phone = open();
+  server.fault = networkError;
+  for (const answer of ['1', '2', '3']) {
+    await phone.add(answer);
+    vi.setSystemTime(Date.now() - 3_600_000);
+  }
+  server.fault = undefined;
+  await phone.outbox.flush();
+  expect(server.answers()).toEqual(['1', '2', '3']);
+});
+
+test.each([
+  ['poor_fix', () => problem(409, 'poor_fix')],
+  ['hunt_over', () => problem(409, 'hunt_over')],
+  ['forbidden', () => problem(403, 'forbidden')],
+  ['too_large', () => htmlPage(413)],
+])('a guess that is rejected with %s stays visible until it is discarded, and blocks nothing', async (code, reject) => {
+  const before = open();
+  server.fault = ({ body }) => (body.answer === 'bad' ? reject() : undefined);
+  const key = await before.add('bad');
+  await before.add('good');
+  await advance(60_000);
+  before.close();
+
+  const after = open();
+  await settle();
+  expect(server.attempts).toHaveLength(2);
+  expect(after.statuses()).toEqual([code, 'accepted']);
+  await after.outbox.discard(key);
+  expect(after.statuses()).toEqual(['accepted']);
+});
+
+test.each([
+  [401, 'unauthenticated', false],
+  [403, 'forbidden', false],
+  [403, 'forbidden', undefined],
+])('after %i %s, guesses wait for their own team', async (status, code, valid) => {
+  const red = open({ verifySession: async () => valid });
+  server.fault = () => problem(status, code);
+  await red.add('of red');
+  await settle();
+  red.close();
+
+  server.fault = undefined;
+  const blue = open({ team: 'blue', owner: uniqueName() });
+  await blue.add('of blue');
+  await advance(60_000);
+  expect(blue.statuses()).toEqual(['accepted']);
+  open();
+  await settle();
+  const recorded = [...server.recorded.values()].map(({ team, body }) => `${team}: ${body.answer}`);
+  expect(recorded).toEqual(['blue: of blue', 'red: of red']);
+});
+
+describe('a cooldown', () => {
+  function coolDown(ms: number) {
+    const end = Date.now() + ms;
+    server.fault = ({ body }) =>
+      body.clue === 'a' && Date.now() < end ? problem(429, 'cooldown', { retry_after_ms: end - Date.now() }) : undefined;
+  }
+
+  test('holds back its own clue and codes that were queued behind it, and nothing else', async () => {
+    const phone = open();
+    server.fault = networkError;
+    await phone.add('a1');
+    await phone.scan('queued code');
+    await phone.add('a2');
+    await phone.add('b1', 'b');
+    await settle();
+    coolDown(120_000);
+    await phone.outbox.flush();
+    await phone.add('c1', 'c');
+    const attempts = (await advance(119_000), server.attempts.length);
+    expect(server.answers()).toEqual(['b1', 'c1']);
+    await advance(1000);
+    expect(server.answers()).toEqual(['b1', 'c1', 'a1', 'queued code', 'a2']);
+    expect(server.attempts).toHaveLength(attempts + 3);
+  });
+
+  test('does not hold back a code that is scanned while it is known', async () => {
+    const phone = open();
+    coolDown(120_000);
+    await phone.add('a1');
+    await settle();
+    await phone.scan('new code');
+    await settle();
+    expect(server.answers()).toEqual(['new code']);
+  });
+
+  test('ends early if an organizer lifts it', async () => {
+    const phone = open();
+    coolDown(120_000);
+    await phone.add('a1');
+    await settle();
+    await phone.outbox.flush({ cooldowns: true });
+    expect(server.attempts).toHaveLength(2);
+    server.fault = undefined;
+    await phone.outbox.flush({ cooldowns: true });
+    expect(server.answers()).toEqual(['a1']);
+  });
+});
+
+describe('two tabs', () => {
+  test('send each guess once, and both show the outcomes', async () => {
+    const [one, two] = [open(), open()];
+    for (const n of '123') await Promise.all([one.add(`x${n}`), two.add(`y${n}`)]);
+    await settle();
+    await settle();
+    expect(server.attempts).toHaveLength(6);
+    expect(server.answers()).toEqual(one.outbox.state.get().entries.map(({ guess }) => guess.answer));
+    expect(two.statuses()).toEqual(Array(6).fill('accepted'));
+  });
+
+  test('keep the order without Web Locks', async () => {
+    vi.stubGlobal('navigator', {});
+    const [one, two] = [open(), open()];
+    server.fault = networkError;
+    for (const [i, answer] of [...'1234'].entries()) await (i % 2 ? one : two).add(answer);
+    server.fault = undefined;
+    await Promise.all([one.outbox.flush(), two.outbox.flush()]);
+    expect(server.answers()).toEqual([...'1234']);
+  });
+
+  test('do not wait for ever for a frozen one', async () => {
+    void navigator.locks.request(`cairn outbox ${owner}`, {}, () => new Promise(() => {})).catch(() => {});
+    await open().add('1');
+    await advance(LOCK_TIMEOUT - 1);
+    expect(server.answers()).toEqual([]);
+    await advance(2);
+    expect(server.answers()).toEqual(['1']);
+  });
+
+  test('do not revive a guess that one discards while the other sends it', async () => {
+    const [one, two] = [open(), open()];
+    server.fault = async ({ key }) => (await two.outbox.discard(key), networkError());
+    await one.add('1');
+    await advance(60_000);
+    expect([server.attempts.length, one.statuses()]).toEqual([1, []]);
+  });
+});
+
+test('when storage is full, a guess is kept in memory and in order', async () => {
+  const phone = open();
+  server.fault = networkError;
+  await phone.add('stored');
+  await settle();
+  vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(() => {
+    throw new DOMException('full', 'QuotaExceededError');
+  });
+  await phone.add('not stored');
+  expect(phone.outbox.state.get().durable).toBe(false);
+  server.fault = undefined;
+  await advance(MAX_BACKOFF);
+  expect(server.answers()).toEqual(['stored', 'not stored']);
+  expect(phone.statuses()).toEqual(['accepted', 'accepted']);
+});
+
+test('without IndexedDB, guesses are still retried', async () => {
+  vi.stubGlobal('indexedDB', undefined);
+  vi.resetModules();
+  const { Outbox } = await import('./outbox');
+  const stopped = openTab().signal;
+  const outbox = new Outbox({ hunt: 'h', team: 'red', owner, verifySession: async () => true, settled() {}, stopped });
+  server.fault = networkError;
+  await outbox.add({ answer: '1' }, '', false);
+  expect(outbox.state.get().durable).toBe(false);
+  await settle();
+  server.fault = undefined;
+  await advance(MAX_BACKOFF);
+  expect(server.answers()).toEqual(['1']);
+});
+
+test('only the latest accepted guesses are kept', async () => {
+  const phone = open();
+  for (let i = 0; i < MAX_ACCEPTED + 2; i++) await phone.add(String(i));
+  await phone.outbox.flush();
+  expect(phone.statuses()).toHaveLength(MAX_ACCEPTED);
+  expect(phone.outbox.state.get().entries[0]!.guess.answer).toBe('2');
+});

@@ -1,0 +1,110 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { keepMedia, MAX_FILE, serveMedia } from './media';
+import { withRange } from './range';
+import { NAVIGATION_TIMEOUT, Shell } from './shell';
+
+const root = 'https://example.org/games/';
+const app = `${root}h/city`;
+
+class FakeCache {
+  readonly entries = new Map<string, Response>();
+  match = async (url: string) => this.entries.get(url)?.clone();
+  matchAll = async () => [...this.entries.values()].map((response) => response.clone());
+  put = async (url: string, response: Response) => void this.entries.set(url, response);
+  delete = async (url: string) => this.entries.delete(url);
+  keys = async () => [...this.entries.keys()].map((url) => ({ url }));
+}
+
+let stored: Map<string, FakeCache>;
+let network: (path: string) => Response | Promise<Response>;
+
+beforeEach(() => {
+  stored = new Map();
+  vi.stubGlobal('caches', {
+    open: async (name: string) => stored.get(name) ?? stored.set(name, new FakeCache()).get(name),
+    match: async (url: string, { cacheName }: { cacheName: string }) => stored.get(cacheName)?.match(url),
+  });
+  vi.stubGlobal('fetch', async (input: string | Request) => network(new Request(input).url.slice(root.length)));
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+const offline = () => Promise.reject(new TypeError('offline'));
+const missing = () => new Response(null, { status: 404 });
+const storedPaths = () => [...stored.values()].flatMap((c) => [...c.entries.keys()].map((u) => u.slice(root.length)));
+
+describe('the shell', () => {
+  const assets = (build: string) => [`assets/main-${build}.js`, `assets/map-${build}.js`];
+  const page = (build: string) => `<meta name="cairn-assets" content="${assets(build).join(' ')}" />`;
+  const node = (build: string) => (path: string) =>
+    path === 'h/city' ? new Response(page(build)) : assets(build).includes(path) ? new Response(path) : missing();
+
+  let shell: Shell;
+  const navigate = async () => (await shell.navigate(app, () => {})).text();
+
+  beforeEach(async () => {
+    [shell, network] = [new Shell(root), node('old')];
+    await shell.keep(app, assets('old'));
+  });
+
+  test.each<[string, typeof network]>([
+    ['no network', offline],
+    ["a proxy's error", () => new Response('Bad gateway', { status: 502 })],
+    ['a captive portal', () => new Response('Sign in')],
+    ['a new page whose files are missing', (path) => node(path === 'h/city' ? 'new' : 'old')(path)],
+  ])('starts from the stored copy with %s', async (_, failure) => {
+    network = failure;
+    expect(await navigate()).toBe(page('old'));
+    network = offline;
+    expect(await navigate()).toBe(page('old'));
+    expect(await (await shell.asset(`${root}assets/map-old.js`)).text()).toBe('assets/map-old.js');
+  });
+
+  test('does not wait long for a weak signal', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    network = () => new Promise(() => {});
+    const loading = navigate();
+    await vi.advanceTimersByTimeAsync(NAVIGATION_TIMEOUT);
+    expect(await loading).toBe(page('old'));
+  });
+
+  test('updates through nodes of different builds, and keeps the old files while they run', async () => {
+    let requests = 0;
+    network = (path) => node(requests++ % 3 === 0 ? 'new' : 'old')(path);
+    expect(await navigate()).toBe(page('new'));
+    await shell.prune(assets('old'));
+    expect(storedPaths().sort()).toEqual([...assets('old'), ...assets('new'), 'h/city'].sort());
+    await shell.prune(assets('new'));
+    expect(storedPaths().sort()).toEqual([...assets('new'), 'h/city']);
+  });
+});
+
+test('media: exactly the listed files that fit are kept, and served in ranges', async () => {
+  const directory = `${root}v1/hunts/city/media/`;
+  network = (path) => {
+    const size = path.endsWith('huge') ? MAX_FILE + 1 : 10;
+    return path.endsWith('locked') ? missing() : new Response('0123456789', { headers: { 'Content-Length': `${size}` } });
+  };
+  await keepMedia(directory, ['old']);
+  await keepMedia(directory, ['huge', 'locked', 'map']);
+  expect(storedPaths()).toEqual(['v1/hunts/city/media/map']);
+  network = offline;
+  const response = await serveMedia(new Request(`${directory}map`, { headers: { Range: 'bytes=2-3' } }));
+  expect([response.status, await response.text()]).toEqual([206, '23']);
+});
+
+test.each([
+  ['bytes=0-3', 206, '0123', 'bytes 0-3/10'],
+  ['bytes=7-', 206, '789', 'bytes 7-9/10'],
+  ['bytes=-2', 206, '89', 'bytes 8-9/10'],
+  ['bytes=0-16383', 206, '0123456789', 'bytes 0-9/10'],
+  ['bytes=10-', 416, '', 'bytes */10'],
+  ['bytes=0-1,4-5', 200, '0123456789', null],
+  [null, 200, '0123456789', null],
+])('the range %s gets %i', async (range, status, body, contentRange) => {
+  const response = await withRange(new Response('0123456789'), range);
+  expect([response.status, await response.text(), response.headers.get('Content-Range')]).toEqual([status, body, contentRange]);
+});
