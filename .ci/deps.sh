@@ -5,7 +5,7 @@
 # "deps.sh check" prints what will be skipped, and installs nothing.
 set -euo pipefail
 
-packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils)
+packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium)
 
 missing=()
 for p in "${packages[@]}"; do

@@ -35,7 +35,17 @@ fast() {
 	echo "NOT RUN in the fast tier; \"make test-full\" runs them:"
 	sed -n 's/^Test/  &/p' .ci/slow-tests
 	echo "  ${processes[*]}: all process and fault tests except TestSmoke"
+	echo "  httpapi/web/e2e: the browser tests"
 	return $status
+}
+
+# Runs the browser tests against a new binary. "deps.sh check" also reports a missing Chromium.
+browser() {
+	if ! [ -x "${CHROMIUM:-$(command -v chromium || command -v chromium-browser || true)}" ]; then
+		echo "SKIPPED: THE PAGES ARE NOT TESTED IN A BROWSER, because Chromium is absent. Run: make deps"
+		return 0
+	fi
+	"$go" build -o bin/cairn . && CAIRN_BINARY="$PWD/bin/cairn" npm --prefix httpapi/web --silent run e2e
 }
 
 full() {
@@ -47,6 +57,7 @@ full() {
 	# run in virtual time, so they can use that time at the lowest priority.
 	nice -n 19 "$go" test -vet=off -timeout 30m -run "^($slow)\$" $(declaring "$slow" | in_process) &
 	"$go" test -vet=off -timeout 20m -count 1 -p 1 -skip '^TestSmoke$' "${processes[@]}" || status=1
+	browser || status=1
 	wait $! || status=1
 	return $status
 }

@@ -12,6 +12,7 @@ export const repository = resolve(import.meta.dirname, '../../..');
 const binary = process.env.CAIRN_BINARY ?? join(repository, 'cairn');
 
 interface Node {
+  name: string;
   process: ChildProcess;
   http: string;
   cluster: string;
@@ -54,6 +55,20 @@ export class Cluster {
     if (process.kill('SIGKILL')) await once(process, 'exit');
   }
 
+  /** Restarts the nodes that were killed, and waits until another may be. */
+  async heal(): Promise<void> {
+    for (const node of this.nodes.filter(({ process }) => process.signalCode)) {
+      const addresses = [`--http=${new URL(node.http).host}`, `--cluster=${node.cluster}`];
+      node.process = this.spawn(node.name, ['serve', ...addresses]);
+      const ready = () =>
+        fetch(`${node.http}/readyz`).then(
+          ({ ok }) => ok,
+          () => false,
+        );
+      await expect.poll(ready, { timeout: 120_000 }).toBe(true);
+    }
+  }
+
   /** Calls the API as the admin, and repeats the call through a failover. A path is relative to /v1. */
   async api<T>(method: string, path: string, body?: unknown): Promise<T> {
     const headers = { Authorization: `Bearer ${this.adminToken}`, 'Idempotency-Key': crypto.randomUUID() };
@@ -80,17 +95,25 @@ export class Cluster {
 
   private async launch(command: string[]): Promise<Node> {
     const name = `n${this.nodes.length + 1}`;
-    const [data, ready] = [join(this.dir, name), join(this.dir, `${name}.ready`)];
-    const args = [...command, `--data=${data}`, `--name=${name}`, `--ready-file=${ready}`, `--public-url=${this.url}`];
-    const log = openSync(`${data}.log`, 'a');
-    const process = spawn(binary, [...args, '--http=127.0.0.1:0', '--cluster=127.0.0.1:0'], {
-      stdio: ['ignore', log, log],
-    });
-    const node = { process, http: '', cluster: '' };
+    const ready = join(this.dir, `${name}.ready`);
+    const process = this.spawn(name, [
+      ...command,
+      `--ready-file=${ready}`,
+      '--http=127.0.0.1:0',
+      '--cluster=127.0.0.1:0',
+    ]);
+    const node = { name, process, http: '', cluster: '' };
     this.nodes.push(node);
     await expect.poll(() => existsSync(ready) || process.exitCode !== null, { timeout: 60_000 }).toBe(true);
-    if (process.exitCode !== null) throw new Error(`${name} exited: ${readFileSync(`${data}.log`, 'utf8')}`);
+    if (process.exitCode !== null)
+      throw new Error(`${name} exited: ${readFileSync(join(this.dir, `${name}.log`), 'utf8')}`);
     return Object.assign(node, JSON.parse(readFileSync(ready, 'utf8')));
+  }
+
+  private spawn(name: string, args: string[]): ChildProcess {
+    const log = openSync(join(this.dir, `${name}.log`), 'a');
+    const common = [`--data=${join(this.dir, name)}`, `--name=${name}`, `--public-url=${this.url}`];
+    return spawn(binary, [...args, ...common], { stdio: ['ignore', log, log] });
   }
 
   private async toleratesFailure(): Promise<boolean> {

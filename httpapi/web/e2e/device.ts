@@ -76,6 +76,14 @@ export class Device {
     await this.context.setOffline(!online);
   }
 
+  /** Returns what the service worker has stored. */
+  cachedUrls(): Promise<string[]> {
+    return this.page.evaluate(async () => {
+      const stored = (await caches.keys()).map(async (name) => (await caches.open(name)).keys());
+      return (await Promise.all(stored)).flat().map(({ url }) => url);
+    });
+  }
+
   moveTo(latitude: number, longitude: number, accuracy = 8): Promise<void> {
     return this.context.setGeolocation({ latitude, longitude, accuracy });
   }

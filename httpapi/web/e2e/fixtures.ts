@@ -23,6 +23,7 @@ export const test = base.extend<
   ],
 
   device: async ({ cluster }, use, info) => {
+    await cluster.heal();
     const devices: Device[] = [];
     await use(async (name, options) => {
       const device = new Device(cluster, name);

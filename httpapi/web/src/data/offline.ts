@@ -5,11 +5,10 @@ import type { GameState } from './model';
 import { assets, huntId, prefix } from './page';
 
 /** Returns the ids of the uploaded files that a state refers to, those that matter most for play first. */
-export function mediaOf({ hunt, clues, rounds, notices }: GameState): string[] {
+export function mediaOf({ hunt, clues, rounds }: GameState): string[] {
   const texts = [
     ...clues.flatMap((clue) => [clue.prompt, ...clue.hints.map((hint) => hint.text), clue.solution]),
     ...rounds.map((round) => round.description),
-    ...notices.map((notice) => notice.text),
     hunt?.description,
   ];
   const ids = [

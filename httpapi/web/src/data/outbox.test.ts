@@ -177,7 +177,9 @@ describe('a cooldown', () => {
   function coolDown(ms: number) {
     const end = Date.now() + ms;
     server.fault = ({ body }) =>
-      body.clue === 'a' && Date.now() < end ? problem(429, 'cooldown', { retry_after_ms: end - Date.now() }) : undefined;
+      body.clue === 'a' && Date.now() < end
+        ? problem(429, 'cooldown', { retry_after_ms: end - Date.now() })
+        : undefined;
   }
 
   test('holds back its own clue and codes that were queued behind it, and nothing else', async () => {

@@ -139,13 +139,16 @@ test('an expired session keeps the data until the team joins again', async () =>
   expect(store.state.get()).toEqual(before);
 });
 
-test.each([{ cookie: 'blue' }, { createdAt: 'tuesday' }])('nothing carries over to another team: %o', async (change) => {
-  server.events = 5;
-  const store = await open();
-  Object.assign(server, change, { events: 1 });
-  await store.load('progress');
-  expect(store.state.get().timeline).toEqual([{ seq: 1, player: server.cookie }]);
-});
+test.each([{ cookie: 'blue' }, { createdAt: 'tuesday' }])(
+  'nothing carries over to another team: %o',
+  async (change) => {
+    server.events = 5;
+    const store = await open();
+    Object.assign(server, change, { events: 1 });
+    await store.load('progress');
+    expect(store.state.get().timeline).toEqual([{ seq: 1, player: server.cookie }]);
+  },
+);
 
 test('leaving drops a private hunt, also from reads in progress and from storage', async () => {
   server.hunt.public = false;

@@ -86,7 +86,9 @@ test('media: exactly the listed files that fit are kept, and served in ranges', 
   const directory = `${root}v1/hunts/city/media/`;
   network = (path) => {
     const size = path.endsWith('huge') ? MAX_FILE + 1 : 10;
-    return path.endsWith('locked') ? missing() : new Response('0123456789', { headers: { 'Content-Length': `${size}` } });
+    return path.endsWith('locked')
+      ? missing()
+      : new Response('0123456789', { headers: { 'Content-Length': `${size}` } });
   };
   await keepMedia(directory, ['old']);
   await keepMedia(directory, ['huge', 'locked', 'map']);
@@ -106,5 +108,9 @@ test.each([
   [null, 200, '0123456789', null],
 ])('the range %s gets %i', async (range, status, body, contentRange) => {
   const response = await withRange(new Response('0123456789'), range);
-  expect([response.status, await response.text(), response.headers.get('Content-Range')]).toEqual([status, body, contentRange]);
+  expect([response.status, await response.text(), response.headers.get('Content-Range')]).toEqual([
+    status,
+    body,
+    contentRange,
+  ]);
 });

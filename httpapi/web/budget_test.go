@@ -1,0 +1,65 @@
+package web
+
+import (
+	"io/fs"
+	"net/http/httptest"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func builtSite(t *testing.T) *Site {
+	t.Helper()
+	s := New(Embedded(), "")
+	if len(s.chunks) == 0 {
+		t.Skip("SKIPPED: THE PAGES ARE NOT BUILT; run make web")
+	}
+	return s
+}
+
+// TestFirstLoadBudget adds up what a phone transfers before it can play. It uses gzip, because
+// browsers accept Brotli only over HTTPS.
+func TestFirstLoadBudget(t *testing.T) {
+	const budget = 150_000
+	s := builtSite(t)
+	r := httptest.NewRequest("GET", "/", nil)
+	r.Header.Set("Accept-Encoding", "gzip")
+	w := httptest.NewRecorder()
+	if err := s.ServePage(w, r, Player, Hunt{ID: "city"}); err != nil {
+		t.Fatal(err)
+	}
+	total := w.Body.Len()
+	for _, name := range s.assets(Player, false) {
+		w := httptest.NewRecorder()
+		if !s.ServeAsset(w, r, path.Base(name)) {
+			t.Fatalf("%s is not served", name)
+		}
+		t.Logf("%7d %s", w.Body.Len(), name)
+		total += w.Body.Len()
+	}
+	if t.Logf("%7d in total", total); total > budget {
+		t.Errorf("the first load has %d bytes, at most %d: load more on demand", total, budget)
+	}
+}
+
+// TestBuild checks what the server and the service worker assume of Vite's output.
+func TestBuild(t *testing.T) {
+	s := builtSite(t)
+	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true))
+	files, _ := fs.Glob(s.files, "assets/*")
+	for _, name := range files {
+		if ext := path.Ext(name); ext != ".br" && ext != ".gz" && (mediaTypes[ext] == "" || !slices.Contains(listed, name)) {
+			t.Errorf("%s has an unknown type, or no page lists it for offline use", name)
+		}
+	}
+	for _, entry := range []Entry{Home, Player, Board} {
+		page, _ := fs.ReadFile(s.files, entry.file())
+		if html := string(page); !strings.Contains(html, marker) || strings.Count(html, "<script") != strings.Count(html, `"></script>`) {
+			t.Errorf("%s lacks the marker, or has an inline script:\n%s", entry, html)
+		}
+	}
+	if worker := s.chunks["src/worker/sw.ts"]; worker.File != "sw.js" || len(worker.Imports) > 0 {
+		t.Errorf("the service worker is not one classic script: %+v", worker)
+	}
+}
