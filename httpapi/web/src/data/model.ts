@@ -18,14 +18,7 @@ export type Row = Schemas['Row'];
 export type Problem = Schemas['Problem'];
 export type Notice = Schemas['Notice'];
 export type History = Schemas['History'];
-export type Skipped = {
-  clue: string;
-  cost: number;
-  penalty?: string;
-  score: number;
-  unlocked: string[];
-  replayed: boolean;
-};
+export type Skipped = Schemas['Skip'];
 
 /** live: the event stream is open. polling: only plain requests succeed. offline: the server is unreachable. */
 export type Connection = 'connecting' | 'live' | 'polling' | 'offline';
