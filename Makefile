@@ -69,7 +69,7 @@ lint: web ## check formatting, vet, staticcheck and the repository layout
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh
 
-bench: build ## run a research benchmark (ARGS=throughput, overload, fairness, scale, failure, soak or help)
+bench: build ## run a research benchmark (ARGS=throughput, overload, fairness, events, scale, failure, soak or help)
 	$(GO) build -trimpath -o bin/bench ./httpapi/bench
 	bin/bench $(or $(ARGS),throughput)
 

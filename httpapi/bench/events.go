@@ -154,7 +154,7 @@ func (p *events) solve(ctx context.Context, stop <-chan struct{}, solves *[]fsm.
 
 func eventTable(before eventPhase, phases []eventPhase, after eventPhase) (*table, error) {
 	t := newTable(chart{x: "streams", series: "load", panels: [][]string{{"accepted/s"}, {"team_p99_ms", "board_p99_ms"}}},
-		"load", "streams", "accepted/s", "vs_none", "submit_p99_ms", "team_p99_ms", "board_p99_ms", "kB/stream", "lost", "errors")
+		"load", "streams", "accepted/s", "vs_none", "cpu_ms/1000", "submit_p99_ms", "team_p99_ms", "board_p99_ms", "kB/stream", "lost", "errors")
 	baseline := (before.result.PerSecond() + after.result.PerSecond()) / 2
 	var failed int64
 	for _, ph := range append(append([]eventPhase{before}, phases...), after) {
@@ -165,8 +165,8 @@ func eventTable(before eventPhase, phases []eventPhase, after eventPhase) (*tabl
 		}
 		errs := failures(ph.result)
 		failed += errs + ph.delays.lost
-		t.add(ph.name, ph.streams, ph.result.PerSecond(), ph.result.PerSecond()/baseline, percentileMS(ph.result.Latency, 99),
-			team, board, memory, ph.delays.lost, errs)
+		t.add(ph.name, ph.streams, ph.result.PerSecond(), ph.result.PerSecond()/baseline, ph.result.CPUPerThousand().Seconds()*1e3,
+			percentileMS(ph.result.Latency, 99), team, board, memory, ph.delays.lost, errs)
 	}
 	if failed > 0 {
 		return t, fmt.Errorf("%d requests failed or events were lost", failed)
