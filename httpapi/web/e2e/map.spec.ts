@@ -45,8 +45,8 @@ async function setMap(cluster: Cluster, map: object, file?: Buffer): Promise<voi
   const upload = file && (await fetch(`${url}/media`, { method: 'POST', headers, body: new Uint8Array(file) }));
   const pmtiles: string | undefined = upload && (await upload.json()).id;
   const body = JSON.stringify({ id: 'maps', title: 'Harbor Walk', clues, map: { pmtiles, ...map } });
-  const { version } = await cluster.api<{ version: number }>('GET', '/hunts/maps');
-  const response = await fetch(url, { method: 'PUT', headers: { ...headers, 'If-Match': `"${version}"` }, body });
+  const version = (await fetch(url, { headers })).headers.get('ETag')!;
+  const response = await fetch(url, { method: 'PUT', headers: { ...headers, 'If-Match': version }, body });
   expect(response.status, await response.text()).toBe(200);
 }
 

@@ -185,8 +185,10 @@ export const en = {
     scanLabel: 'Scan a code',
     found: 'You found a station',
     foundHelp: (team: string) => `Send its code for ${team}.`,
-    notNow: 'Your team is not playing right now. The code stays here until it is.',
+    notNow: 'Your team is not playing right now. The code is kept until it is.',
     mayFinish: 'If this is the finish, sending its code ends your hunt.',
+    toLobby: 'Go to the lobby',
+    waiting: 'Send the code that you found',
     toClues: 'Go to clues',
     // Why a scanned or pasted code was not used.
     rejected: {

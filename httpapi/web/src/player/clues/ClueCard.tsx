@@ -109,7 +109,9 @@ function Facts({ clue, position, solver }: { clue: Clue; position?: Position; so
     <>
       {clue.finish && <Chip tone="info">{t.clues.finish}</Chip>}
       <span>
-        {clue.parts ? t.clues.parts(clue.parts.found, clue.parts.needed) : (clue.tags?.join(', ') ?? kindLabel(clue))}
+        {clue.parts
+          ? t.clues.parts(clue.parts.found, clue.parts.needed)
+          : (clue.tags?.join(', ') ?? t.clues.kinds[clue.kinds[0] ?? 'text'])}
       </span>
       {place && position && <Direction from={position} to={place} />}
     </>

@@ -1,4 +1,4 @@
-import { Compass, Lock, SearchX } from 'lucide-react';
+import { Compass, Lock, QrCode, SearchX } from 'lucide-react';
 import { useState } from 'react';
 import type { Position } from '../../data';
 import { t } from '../../i18n';
@@ -10,6 +10,8 @@ import { usePosition } from '../device/position';
 import { Title } from '../frame/Title';
 import { CodeBox } from '../guess/CodeBox';
 import { RejectedGuesses } from '../guess/Guesses';
+import { Link, openedCodes } from '../router';
+import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import { ClueCards } from './ClueCard';
 import { groupByRound, isOpen, matches, placeOf, type Group } from './summary';
@@ -19,6 +21,7 @@ const SEARCH_FROM = 15;
 
 export function ClueList() {
   const { hunt, team, timeline } = usePlay();
+  const [stationCode] = useCell(openedCodes.station);
   const begun = timeline.some((event) => event.type === 'submission');
   return (
     <div className="page wide">
@@ -37,6 +40,11 @@ export function ClueList() {
         </div>
         <CodeBox />
       </div>
+      {stationCode && (
+        <Link to="c" className="button secondary">
+          <QrCode /> {t.code.waiting}
+        </Link>
+      )}
       <RejectedGuesses />
       <Rounds />
     </div>

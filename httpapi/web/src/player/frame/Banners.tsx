@@ -19,8 +19,7 @@ export function Banners() {
       )}
       {phase === 'paused' && (
         <Callout tone="warn" icon={Pause} title={t.banner.paused}>
-          {hunt.reason && <p dir="auto">{hunt.reason}</p>}
-          <p>{t.banner.pausedHelp}</p>
+          {t.banner.pausedHelp}
         </Callout>
       )}
       {clock.state === 'late' && late && (

@@ -102,7 +102,7 @@ function Queued({ entry: { problem, notBefore = 0 } }: { entry: ClueEntry }) {
 
 /** A solved clue. With a result, this phone solved it. */
 export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submission; elsewhere?: boolean }) {
-  const { clues, timeline, phase } = usePlay();
+  const { hunt, clues, timeline, phase } = usePlay();
   const [recent] = useState(() => serverClock.now() - Date.parse(result?.at ?? clue.solved_at ?? '') < RECENT_MS);
   useEffect(
     () => void (recent && result && navigator.userActivation?.hasBeenActive && navigator.vibrate?.([30, 60, 60])),
@@ -129,7 +129,9 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
         {points > 0 && <strong className="solved-points">{format.signed(points)}</strong>}
       </div>
       {result?.reply && <Markdown text={result.reply} />}
-      {result?.ranked === false && phase === 'ended' && <p className="muted">{t.verdict.unranked}</p>}
+      {result && Date.parse(result.at) >= Date.parse(hunt.ends_at ?? '') && !result.ranked && (
+        <p className="muted">{t.verdict.unranked}</p>
+      )}
       {unlocked.length > 0 && (
         <>
           <p className="eyebrow muted">{t.verdict.unlocked}</p>

@@ -54,7 +54,9 @@ function Summary() {
       {clock.elapsed && team.penalty && (
         <p className="muted small">{t.results.includesPenalty(format.signedDuration(parseDuration(team.penalty)))}</p>
       )}
-      {!!rank && hunt.state !== 'closed' && <p className="muted small">{t.results.provisional}</p>}
+      {!!rank && hunt.state !== 'closed' && hunt.state !== 'ended' && (
+        <p className="muted small">{t.results.provisional}</p>
+      )}
     </div>
   );
 }

@@ -8,7 +8,7 @@ import { Title } from '../frame/Title';
 import { useEntries } from '../guess/entries';
 import { useSender } from '../guess/useSender';
 import { Verdict } from '../guess/Verdict';
-import { Link, navigate, openedCodes } from '../router';
+import { navigate, openedCodes } from '../router';
 import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import './screens.css';
@@ -21,6 +21,12 @@ export function Station() {
   const entry = useEntries().find(({ key }) => key === sender.lastKey);
   useEffect(() => void (code || sender.lastKey || sender.busy || navigate('', { replace: true })));
   const mayFinish = clues.some((clue) => clue.finish && isOpen(clue) && clue.kinds.includes('code'));
+
+  /** A code that could not be sent yet is kept, and offered in the list of clues. */
+  function leave() {
+    if (phase === 'playing') setCode('');
+    navigate('', { replace: true });
+  }
   return (
     <div className="page station">
       <div className="stack tight center">
@@ -49,9 +55,9 @@ export function Station() {
         )}
         <Verdict entry={code ? undefined : entry} />
       </div>
-      <Link to="" className={code ? 'button quiet' : 'button primary'}>
-        {phase === 'ended' ? t.results.open : t.code.toClues}
-      </Link>
+      <Button variant={code ? 'quiet' : 'primary'} onClick={leave}>
+        {phase === 'ended' ? t.results.open : phase === 'lobby' ? t.code.toLobby : t.code.toClues}
+      </Button>
     </div>
   );
 }
