@@ -22,7 +22,8 @@ func TestReference(t *testing.T) {
 		}
 		examples += block
 	}
-	_, err = Parse([]byte(`{"x":0,"rounds":[{"x":0}],"clues":[{"x":0,"answers":[{"x":0}],"hints":[{"x":0}],"attempts":{"x":0}}]}`))
+	_, err = Parse([]byte(`{"x":0,"rounds":[{"x":0}],"clues":[{"x":0,"location":{"x":0},` +
+		`"answers":[{"x":0},{"kind":"regex","x":0},{"kind":"number","x":0},{"kind":"geo","x":0},{"kind":"photo","x":0}],"hints":[{"x":0}],"attempts":{"x":0}}]}`))
 	bad, ok := errors.AsType[*Error](err)
 	if !ok {
 		t.Fatal(err)
@@ -35,12 +36,13 @@ func TestReference(t *testing.T) {
 		}
 		lists++
 		for name := range strings.SplitSeq(known, ", ") {
-			if name != "kind" && !strings.Contains(examples, name+":") {
+			generated := name == "part_id" || name == "center"
+			if !generated && !strings.Contains(examples, name+":") {
 				t.Errorf("%s %s is not in any example", p.Path, name)
 			}
 		}
 	}
-	if lists != 6 {
-		t.Errorf("%d lists of fields, want 6: %v", lists, err)
+	if lists != 11 {
+		t.Errorf("%d lists of fields, want 11: %v", lists, err)
 	}
 }

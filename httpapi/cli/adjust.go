@@ -146,7 +146,7 @@ func timelineTable(events []rest.Event) *table {
 		event, detail := strings.ReplaceAll(e.Type, "_", " "), e.Hint
 		switch {
 		case e.Verdict != "":
-			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt) + ": " + e.Answer
+			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt) + ": " + guessText(e.Answer, e.Media, nil)
 		case e.Adjustment != "":
 			event, detail = event+" "+e.Adjustment, strings.TrimSpace(e.Kind+" "+valueText(e.Value))
 			if e.Reason != "" {

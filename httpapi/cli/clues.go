@@ -3,10 +3,12 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/hunt/geo"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -92,10 +94,12 @@ func clueState(c *rest.Clue) string {
 	switch {
 	case c.SolvedAt != nil:
 		return "solved"
-	case c.State == "skipped", c.State == "closed":
+	case c.State == "skipped", c.State == "closed", c.State == "pending":
 		return c.State
 	case c.NextAttemptAt != nil:
 		return "cooldown until " + when(c.NextAttemptAt)
+	case c.Parts != nil:
+		return fmt.Sprintf("%d of %d parts", c.Parts.Found, c.Parts.Needed)
 	}
 	return "unsolved"
 }
@@ -111,6 +115,7 @@ func clueText(p *page, c *rest.Clue) {
 	if c.Prompt != "" {
 		p.printf("\n%s\n", strings.TrimSpace(c.Prompt))
 	}
+	guessFormText(p, c)
 	if c.Solution != "" {
 		p.printf("\nsolution: %s\n", strings.TrimSpace(c.Solution))
 	}
@@ -127,6 +132,36 @@ func clueText(p *page, c *rest.Clue) {
 		if h.Taken {
 			p.printf("\n%s: %s\n", h.ID, strings.TrimSpace(h.Text))
 		}
+	}
+}
+
+// guessFormText prints what guesses a clue takes, unless that is just text, and those that it has accepted.
+func guessFormText(p *page, c *rest.Clue) {
+	var lines []string
+	add := func(when bool, format string, args ...any) {
+		if when {
+			lines = append(lines, fmt.Sprintf(format, args...))
+		}
+	}
+	add(!slices.Equal(c.Kinds, []string{"text"}), "takes: %s", strings.Join(c.Kinds, ", "))
+	for _, choice := range c.Choices {
+		add(true, "  %s: %s", choice.ID, choice.Text)
+	}
+	add(c.Multiple, "several choices may be selected")
+	if l := c.Location; l != nil {
+		if l.Lat != nil && l.Lon != nil {
+			at := geo.Point{Lat: *l.Lat, Lon: *l.Lon}
+			add(l.Show == "exact", "location: %v", at)
+			add(l.Show == "area", "location: within %g m of %v", l.RadiusM, at)
+		}
+		add(l.RequiredWithinM > 0, "every guess needs a position within %g m of the place", l.RequiredWithinM)
+	}
+	add(len(c.Tags) > 0, "tags: %s", strings.Join(c.Tags, ", "))
+	for _, g := range c.Accepted {
+		add(true, "accepted: %s", guessText(g.Answer, g.Media, g.Position))
+	}
+	if len(lines) > 0 {
+		p.printf("\n%s\n", strings.Join(lines, "\n"))
 	}
 }
 

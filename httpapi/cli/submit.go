@@ -1,18 +1,61 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/hunt/geo"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
+// guessFlags are the flags that make up a guess, together with the arguments.
+type guessFlags struct {
+	code, position, media, player string
+	accuracy                      float64
+}
+
+// checkArgs requires an answer unless a flag replaces it.
+func (g *guessFlags) checkArgs(cmd *cobra.Command, args []string) error {
+	switch {
+	case g.code != "":
+		return cobra.ExactArgs(1)(cmd, args)
+	case g.media != "", g.position != "" && len(args) < 3:
+		return cobra.ExactArgs(2)(cmd, args)
+	}
+	return cobra.ExactArgs(3)(cmd, args)
+}
+
+func (g *guessFlags) submission(args []string) (rest.NewSubmission, error) {
+	in := rest.NewSubmission{Answer: g.code, Media: g.media, Player: g.player}
+	if len(args) > 1 {
+		in.Clue = fsm.ClueID(args[1])
+	}
+	if len(args) > 2 {
+		in.Answer = args[2]
+	}
+	if g.position == "" {
+		return in, nil
+	}
+	p, err := geo.Parse(g.position, nil)
+	if err != nil {
+		return in, usagef("--position: %v", err)
+	}
+	if !(g.accuracy >= 0) || math.IsInf(g.accuracy, 1) {
+		return in, usagef("--accuracy must be a number of meters, at least 0")
+	}
+	in.Position = &rest.Position{Lat: p.Lat, Lon: p.Lon, AccuracyM: g.accuracy}
+	return in, nil
+}
+
 func submitCommand(a *app) *cobra.Command {
-	var teamFlag, key, player string
+	var teamFlag, key string
+	var guess guessFlags
 	cmd := &cobra.Command{
 		Use:     "submit HUNT CLUE ANSWER",
 		Short:   "Submit one answer",
@@ -22,34 +65,61 @@ token identifies the team; organizers select one with --team. If the outcome is 
 repeat the command with the same --key: the answer counts once.
 
 An answer may begin with a dash. If it looks like a flag (-h, -o, --word), put it last,
-after "--".`,
+after "--". For a multiple-choice clue it is the ids of the choices, comma-separated.
+
+Leave out ANSWER to check in with --position, or to send a photo with --media. Beside an
+answer, --position only shows that the team is at the clue's place. A station's code
+identifies its clue, so --code replaces both CLUE and ANSWER.`,
 		Example: `  CAIRN_TOKEN=cairn_t_... cairn submit lighthouse bottle "my shadow"
   cairn submit lighthouse flags keel --team red --key r-17
-  cairn submit winter thermometer -40 --team red`,
+  cairn submit winter thermometer -40 --team red
+  cairn submit lakeside pier --position 47.20575,8.5 --team red
+  cairn submit lakeside --code 7KQ4-M9XD --team red`,
 		Annotations:       map[string]string{freeLastArgument: ""},
-		Args:              cobra.ExactArgs(3),
+		Args:              guess.checkArgs,
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			in, err := guess.submission(args)
+			if err != nil {
+				return err
+			}
 			team, err := playingTeam(ctx, c, teamFlag)
 			if err != nil {
 				return err
 			}
-			in := rest.NewSubmission{Clue: fsm.ClueID(args[1]), Answer: args[2], Player: player}
 			s, err := c.Submit(ctx, fsm.HuntID(args[0]), team, in, key)
 			if err != nil {
 				return err
 			}
-			return a.emit(view{s, func(p *page) { submissionText(p, s) }})
+			return a.emit(view{s, func(p *page) { submissionText(p, s, in.Clue == "") }})
 		}),
 	}
 	f := cmd.Flags()
 	f.StringVar(&teamFlag, "team", "", "the `TEAM` that submits (organizers)")
 	f.StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
-	f.StringVar(&player, "player", "", "`NAME` of the player, kept in the history")
+	f.StringVar(&guess.player, "player", "", "`NAME` of the player, kept in the history")
+	f.StringVar(&guess.code, "code", "", "a station's `CODE` or link")
+	f.StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
+	f.Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
+	f.StringVar(&guess.media, "media", "", "the `ID` of a picture that the team has uploaded")
 	return a.online(cmd)
 }
 
-func submissionText(p *page, s *rest.Submission) {
+// guessText describes a guess in a few words.
+func guessText(answer, media string, at *rest.Position) string {
+	switch {
+	case media != "":
+		return "photo " + media
+	case answer == "" && at != nil:
+		return "at " + geo.Point{Lat: at.Lat, Lon: at.Lon}.Round(6).String()
+	}
+	return cmp.Or(answer, "check-in")
+}
+
+func submissionText(p *page, s *rest.Submission, showClue bool) {
+	if showClue {
+		p.printf("%s: ", cmp.Or(string(s.Clue), "not the code of an unlocked clue"))
+	}
 	p.printf("%s", strings.ReplaceAll(s.Verdict, "_", " "))
 	if s.Replayed {
 		p.printf(" (counted before, at %s)", when(&s.At))

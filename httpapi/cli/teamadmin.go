@@ -161,7 +161,7 @@ func historyTable(submissions []rest.Submission) *table {
 		if s.Verdict == "correct" && !s.Ranked {
 			verdict += ", not ranked"
 		}
-		t.add(when(&s.At), string(s.Clue), s.Answer, verdict+claimText(s.ClaimedAt), thousands(int(s.Points)), thousands(int(s.Score)),
+		t.add(when(&s.At), orDash(string(s.Clue)), guessText(s.Answer, s.Media, s.Position), verdict+claimText(s.ClaimedAt), thousands(int(s.Points)), thousands(int(s.Score)),
 			strconv.FormatUint(s.HuntVersion, 10), orDash(s.Player))
 	}
 	return t

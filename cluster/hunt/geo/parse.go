@@ -43,9 +43,9 @@ var (
 //	geo:47.20575,8.5;u=35           a geo URI (RFC 5870)
 //	8FVC9G8F+6X, 9G8F+6X Zurich     a Plus Code; a short one means the place closest to near
 //
-// The latitude comes first unless hemispheres say otherwise. The error tells the author how to
-// correct the text.
-func Parse(text string, near Point) (Point, error) {
+// The latitude comes first unless hemispheres say otherwise. If near is nil, a Plus Code must be
+// full. The error tells the author how to correct the text.
+func Parse(text string, near *Point) (Point, error) {
 	text = strings.Join(strings.Fields(strings.ToUpper(width.Fold.String(marks.Replace(text)))), " ")
 	text = strings.Trim(text, "()[] ")
 	var p Point

@@ -22,7 +22,7 @@ var errPlusCode = errors.New("a Plus Code has 4, 6 or 8 characters before the pl
 
 // decodePlusCode returns the center of a code's cell. A short code lacks its first digits, and
 // denotes the cell closest to near. At most 4 may be missing, which leaves one cell per degree.
-func decodePlusCode(before, after string, near Point) (Point, error) {
+func decodePlusCode(before, after string, near *Point) (Point, error) {
 	digits, missing := strings.TrimRight(before, "0"), plusPrefix-len(before)
 	padded := digits != before
 	if len(digits)%2 != 0 || missing != 0 && (padded || after == "" || missing != 2 && missing != 4) || len(after) == 1 || padded && after != "" {
@@ -46,6 +46,9 @@ func decodePlusCode(before, after string, near Point) (Point, error) {
 	p = Point{p.Lat + cell.Lat/2, p.Lon + cell.Lon/2}
 	if missing == 0 {
 		return p, nil
+	}
+	if near == nil {
+		return Point{}, errors.New("a short Plus Code is ambiguous; give all 8 characters before the plus sign")
 	}
 	period := math.Pow(20, float64(2-missing/2)) // degrees between cells with the same short code
 	steps := min(max(math.Round((near.Lat-p.Lat)/period), 0), 180/period-1)

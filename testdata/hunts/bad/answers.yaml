@@ -1,0 +1,21 @@
+id: answers
+clues:
+  - {id: a, answers: [{kind: regex, value: "a)|(b"}, {kind: regex, value: '(?=x)'}, {kind: regex}]}
+  - {id: b, answers: [{kind: regex, value: "(abcdefgh){1000}"}]}
+  - {id: c, answers: [{kind: number, value: .nan}, {kind: number, value: "1,5"}, {kind: number, value: 1, tolerance: -1}, {kind: number}]}
+  - {id: d, choices: [{id: a, text: A}, {id: a}], answers: [{kind: choice, value: b}, {kind: choice, value: []}]}
+  - {id: e, choices: [{id: a, text: A}], answers: [a]}
+  - {id: f, answers: [{kind: geo}, {kind: geo, lat: 1}, {kind: geo, lat: 151.2, lon: -33.9}, {kind: geo, lat: 1, lon: .nan, radius_m: 0}]}
+  - {id: g, answers: [{kind: geo, polygon: [[[0, 0], [1, 1]]]}, {kind: geo, lat: 1, lon: 1, polygon: [[[0, 0], [1, 1], [1, 0]]]}]}
+  - {id: h, answers: [{kind: geo, polygon: [[0, 0]]}, {kind: coordinates}, {kind: staff, value: x}, {kind: photo, review: never}]}
+  - {id: i, answers: [{kind: code, value: POST-1}, {kind: code, value: "https://example.org"}]}
+  - {id: j, answers: [{kind: code, value: p0stl}]}
+  - {id: k, require: 3, answers: [x, {value: y, part: p}, {value: z, part: p}]}
+  - {id: l, require: all, answers: [red, Red!]}
+  - {id: m, require: all, answers: [{kind: photo}, {kind: staff}]}
+  - {id: n, require: some, answers: [x], nudges: [{kind: photo}, {kind: geo, lat: 1, lon: 1}]}
+  - {id: o, answers: [{kind: number, value: 5, tolerance: 1}], nudges: [{kind: number, value: 6}]}
+  - {id: p, answers: [x], location: {show: area}}
+  - {id: q, answers: [x], location: {lat: 1, lon: 1, radius_m: 30}}
+  - {id: r, answers: [x], location: {lat: 1, lon: 1, show: area, center: {lat: 1, lon: 1}}}
+  - {id: s, answers: [x], location: {lat: 1, lon: 1, show: roughly}, tags: [""], meta: {a: 0x10}}
