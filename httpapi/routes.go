@@ -153,7 +153,7 @@ func teamRoutes(a *api) []route {
 			query: read, out: rest.Clues{}, status: ok200, handle: a.getClues,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: submit, summary: "Submit an answer",
+			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: submit, summary: "Submit an answer, a code, a check-in or a photo",
 			headers: keyed, in: rest.NewSubmission{}, maxBody: MaxBody, out: rest.Submission{}, status: ok200, handle: a.postSubmission,
 		},
 		{

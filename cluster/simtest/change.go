@@ -107,7 +107,7 @@ func (c *client) request(adjustments int) *Request {
 	if c.rng.IntN(3) == 0 {
 		return &Request{Type: TakeHint, Detail: hintID, Clue: clueIDs[c.rng.IntN(clues)]}
 	}
-	solvable := clueIDs[c.rng.IntN(dated)]
+	solvable := clueIDs[c.rng.IntN(paired)]
 	choices := []Request{
 		{Detail: "points", Value: int64(1 + c.rng.IntN(9))},
 		{Detail: "points", Value: -int64(1 + c.rng.IntN(9))},

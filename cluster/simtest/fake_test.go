@@ -62,6 +62,9 @@ func (t *fakeCluster) Nodes() int { return 3 }
 func (t *fakeCluster) Submit(_ context.Context, _ int, id fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error) {
 	defer t.enter()()
 	team := t.team(id)
+	if clue == "" {
+		clue = clueIDs[paired]
+	}
 	if n, known := team.keys[key]; known && !t.has("counts keys twice", 2) {
 		r := team.results[n]
 		r.Replayed = true
@@ -105,7 +108,7 @@ func (t *fakeCluster) record(team *fakeTeam, clue fsm.ClueID, answer, key string
 		version--
 	}
 	m := modelOp{op: &Op{Key: key, Clue: clue, Answer: answer}, clue: i, match: differs}
-	if i >= dated && answer == datedAnswer(number) || i < dated && answer == right {
+	if i >= dated && answer == datedAnswer(number) || i < dated && isRight(i, answer) {
 		m.match = matches
 	}
 	var r Result

@@ -78,7 +78,7 @@ func (e *history) recorded(team fsm.TeamID) ([]Result, bool) {
 
 // matchOf reports whether an answer is correct under a version.
 func (e *history) matchOf(clue int, answer string, version uint64) match {
-	want := right
+	correct := isRight(clue, answer)
 	if clue >= dated {
 		number, known := e.numbers[version]
 		if !known && !e.uncertain[answer] {
@@ -87,9 +87,9 @@ func (e *history) matchOf(clue int, answer string, version uint64) match {
 		if !known {
 			return unsure
 		}
-		want = datedAnswer(number)
+		correct = answer == datedAnswer(number)
 	}
-	if answer == want {
+	if correct {
 		return matches
 	}
 	return differs

@@ -32,6 +32,7 @@ type clueModel struct {
 	attempts int
 	solved   bool
 	wrong    string
+	part     string // the code of the paired clue that was found first
 
 	granted  int    // attempts added by adjustments
 	unlocks  int    // unlock adjustments in effect
@@ -82,6 +83,10 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 	switch {
 	case c.solved:
 		r.Verdict = "already_solved"
+	case m.match == matches && m.clue == paired && c.part == "":
+		r.Verdict, c.part = "partial", m.op.Answer
+	case m.clue == paired && m.op.Answer == c.part:
+		r.Verdict = "duplicate"
 	case m.match == matches || m.match == unsure && m.op.Result.Verdict == "correct":
 		r.Verdict, r.Points = "correct", points[m.clue]
 		c.solved = true

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,6 +19,7 @@ const (
 	free    = iota // unlocked, unlimited attempts
 	limited        // three attempts; can be skipped
 	later          // locked until free is solved
+	paired         // needs both of two codes, which are often sent without the clue's id
 	dated          // this and the following clues have an answer that changes with each edit
 	clues   = dated + 6
 )
@@ -29,7 +31,7 @@ var (
 )
 
 func init() {
-	copy(clueIDs[:], []fsm.ClueID{"free", "limited", "later"})
+	copy(clueIDs[:], []fsm.ClueID{"free", "limited", "later", "paired"})
 	for i := range clues {
 		points[i] = int64(3 + 2*i)
 		if i >= dated {
@@ -46,6 +48,26 @@ const (
 	right        = "the right one"
 )
 
+// codes are the parts of the paired clue.
+var codes = []string{"NORTH-GATE", "SOUTH-GATE"}
+
+// isRight reports whether an answer is correct for a clue whose answers edits do not change.
+func isRight(clue int, answer string) bool {
+	if clue == paired {
+		return slices.Contains(codes, answer)
+	}
+	return answer == right
+}
+
+// sentClue returns the clue that a submission names. Half of the codes are sent without one. The
+// choice depends on the key, so that a retry is the same request.
+func sentClue(op *Op) fsm.ClueID {
+	if slices.Contains(codes, op.Answer) && op.Key[len(op.Key)-1]%2 == 0 {
+		return ""
+	}
+	return op.Clue
+}
+
 // Document returns the quiz with the given number in its title and in the answers of the dated
 // clues. A version's number therefore determines its verdicts.
 func Document(number int) []byte {
@@ -59,6 +81,8 @@ func Document(number int) []byte {
 			c["attempts"], c["skip"] = clue{"limit": attemptLimit}, clue{"cost": skipCost}
 		case i == later:
 			c["unlock"] = clue{"solved": clueIDs[free]}
+		case i == paired:
+			c["require"], c["answers"] = "all", []clue{{"kind": "code", "value": codes[0]}, {"kind": "code", "value": codes[1]}}
 		case i >= dated:
 			c["answers"] = []any{clue{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}
 		}
@@ -109,7 +133,9 @@ func guess(rng *rand.Rand, clue, number int) string {
 		return datedAnswer(number)
 	case clue >= dated && r < 20:
 		return datedAnswer(max(0, number-1+2*rng.IntN(2)))
-	case clue < dated && r == 0:
+	case clue == paired && r < 16:
+		return codes[r%len(codes)]
+	case clue < paired && r == 0:
 		return right
 	}
 	return "wrong " + letters(rng.IntN(200))

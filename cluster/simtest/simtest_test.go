@@ -25,7 +25,7 @@ func TestDocumentIsAHunt(t *testing.T) {
 		}
 		m := hunt.NewMatcher(doc)
 		for i, id := range clueIDs {
-			for _, answer := range []string{right, datedAnswer(number), datedAnswer(number + 1), "wrong ab"} {
+			for _, answer := range []string{right, codes[0], codes[1], datedAnswer(number), datedAnswer(number + 1), "wrong ab"} {
 				want := differs
 				if (&history{numbers: map[uint64]int{1: number}}).matchOf(i, answer, 1) == matches {
 					want = matches

@@ -111,7 +111,8 @@ func (e *history) checkVerdicts(team fsm.TeamID, final []Result) (findings []str
 		}
 		clue := clueIndex(r.Clue)
 		m := e.matchOf(clue, r.Answer, r.Version)
-		if m == matches && (r.Verdict == "incorrect" || r.Verdict == "duplicate") || m == differs && r.Verdict == "correct" {
+		if m == matches && (r.Verdict == "incorrect" || r.Verdict == "duplicate" && clue != paired) ||
+			m == differs && (r.Verdict == "correct" || r.Verdict == "partial") {
 			findings = append(findings, fmt.Sprintf("%s: %s submitted %q for %s and was judged %s, which contradicts version %d", team, r.Key, r.Answer, r.Clue, r.Verdict, r.Version))
 		}
 	}

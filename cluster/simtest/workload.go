@@ -19,7 +19,7 @@ import (
 type Cluster interface {
 	// Nodes returns the maximum number of nodes. Stopped nodes are called too.
 	Nodes() int
-	// Submit sends one answer.
+	// Submit sends one answer. The clue is empty for a code that identifies it.
 	Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error)
 	// Change takes a hint or skips a clue as the team, or makes or undoes an adjustment as an organizer.
 	Change(ctx context.Context, node int, team fsm.TeamID, r Request) (Effect, error)
@@ -191,7 +191,7 @@ func (c *client) submit(team fsm.TeamID, n int) {
 func (c *client) attempt(op Op, node int) Outcome {
 	op.Node = node
 	return c.call(op, func(ctx context.Context, op *Op) error {
-		r, err := c.cluster.Submit(ctx, op.Node, op.Team, op.Clue, op.Answer, op.Key)
+		r, err := c.cluster.Submit(ctx, op.Node, op.Team, sentClue(op), op.Answer, op.Key)
 		if err == nil {
 			op.Result = &r
 		}

@@ -44,6 +44,8 @@ var exitByKind = [fsm.Kinds]int{
 	fsm.SkipNotAvailable:     exitRejected,
 	fsm.ClueClosed:           exitRejected,
 	fsm.HintNotAvailable:     exitRejected,
+	fsm.PoorFix:              exitRejected,
+	fsm.NotThere:             exitRejected,
 	fsm.RateLimited:          exitRejected,
 	fsm.Overloaded:           exitUnavailable,
 	fsm.Unavailable:          exitUnavailable,

@@ -101,7 +101,7 @@ identifies its clue, so --code replaces both CLUE and ANSWER.`,
 	f.StringVar(&guess.code, "code", "", "a station's `CODE` or link")
 	f.StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
 	f.Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
-	f.StringVar(&guess.media, "media", "", "the `ID` of a picture that the team has uploaded")
+	f.StringVar(&guess.media, "media", "", "the `ID` of a photo, from \"cairn media upload\"")
 	return a.online(cmd)
 }
 
@@ -129,6 +129,12 @@ func submissionText(p *page, s *rest.Submission, showClue bool) {
 		if !s.Ranked {
 			p.printf(", not ranked")
 		}
+	}
+	if s.Parts != nil && s.Parts.Found < s.Parts.Needed {
+		p.printf(": %d of %d parts", s.Parts.Found, s.Parts.Needed)
+	}
+	if s.DistanceM > 0 {
+		p.printf(": %s m away", thousands(int(math.Round(s.DistanceM))))
 	}
 	p.printf("%s\n", claimText(s.ClaimedAt))
 	if s.Reply != "" {

@@ -15,7 +15,7 @@ const crockford = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 // such codes with a probability of 1 in 50,000.
 const CodeBytes = 5
 
-// NewCode returns a code of the form XXXX-XXXX.
+// NewCode returns a code such as 7KQ4-M9XD.
 func NewCode(random [CodeBytes]byte) string {
 	s := base32.NewEncoding(crockford).EncodeToString(random[:])
 	return s[:4] + "-" + s[4:]

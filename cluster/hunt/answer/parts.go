@@ -74,8 +74,12 @@ func KeepParts(answers, earlier []Answer) {
 	pair((*Answer).sameValue)
 	pair(func(a, b *Answer) bool { return a.Kind == b.Kind })
 	for n, p := range parts {
-		if first := &answers[p.Answers[0]]; kept[n] != 0 && kept[n] != first.fingerprint() {
-			first.PartID = kept[n]
+		answers[p.Answers[0]].PartID = kept[n]
+	}
+	for _, p := range Parts(answers) { // also pins a new part whose default ID is taken
+		first := &answers[p.Answers[0]]
+		if first.PartID = p.ID; p.ID == first.fingerprint() {
+			first.PartID = 0
 		}
 	}
 }

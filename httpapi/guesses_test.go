@@ -1,0 +1,220 @@
+package httpapi_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"cairn/httpapi/apitest"
+	"cairn/httpapi/rest"
+)
+
+const outdoors = `{"id":"out","attempts":{"cooldown":{"after":4}},"clues":[
+	{"id":"pier","points":1,"location":{},"answers":[{"kind":"geo","lat":47.20575,"lon":8.5},{"kind":"code"}]},
+	{"id":"hidden","location":{"show":"area"},"answers":[{"kind":"geo","lat":47.123456,"lon":8.654321,"radius_m":17}]},
+	{"id":"oak","location":{"lat":47.234567,"lon":8.543219,"show":"none","required_within_m":40},"answers":["acorn"]},
+	{"id":"sum","answers":[{"kind":"number","value":8642},{"kind":"regex","value":"secret.*"}],"tags":["math"],"meta":{"room":1}},
+	{"id":"quiz","choices":[{"id":"a","text":"Ash"},{"id":"b","text":"Birch"}],"answers":[{"kind":"choice","value":["b"]}]},
+	{"id":"flag","points":2,"require":"all","answers":["crimson","ivory"]},
+	{"id":"pose","points":4,"answers":[{"kind":"photo"}]},
+	{"id":"song","answers":[{"kind":"staff"}]},
+	{"id":"vault","unlock":"song","location":{"lat":47.3,"lon":8.5,"required_within_m":40},"answers":[{"kind":"code","value":"VAULT-77"}]}]}`
+
+// walker plays the hunt outdoors as one team.
+type walker struct {
+	*server
+	t           *testing.T
+	path, token string
+}
+
+func newWalker(t *testing.T, s *server, team string) walker {
+	return walker{s, t, "/v1/hunts/out/teams/" + team, s.team(t, "out", team)}
+}
+
+// send submits a guess, and checks its verdict or error code.
+func (w walker) send(body, want string, headers ...string) (out rest.Submission, raw string) {
+	w.t.Helper()
+	a := w.do(w.t, "POST", w.path+"/submissions", w.token, body, headers...)
+	var p rest.Problem
+	a.decode(w.t, &p)
+	if a.decode(w.t, &out); cmp.Or(out.Verdict, p.Code) != want {
+		w.t.Errorf("%s: got %d %s, want %s", body, a.status, a.body, want)
+	}
+	return out, a.body
+}
+
+func (w walker) clue(id string) rest.Clue {
+	w.t.Helper()
+	var list rest.Clues
+	w.must(w.t, &list, "GET", w.path+"/clues", w.token, "")
+	for _, c := range list.Clues {
+		if string(c.ID) == id {
+			return c
+		}
+	}
+	w.t.Fatalf("clue %s is not listed", id)
+	return rest.Clue{}
+}
+
+func (w walker) adjust(kind, clue string) {
+	w.t.Helper()
+	w.must(w.t, nil, "POST", w.path+"/adjustments", apitest.Organizer, fmt.Sprintf(`{"kind":%q,"clue":%q,"reason":"judged"}`, kind, clue))
+}
+
+func goOutdoors(t *testing.T) (walker, rest.Hunt) {
+	s := newServer(t)
+	var h rest.Hunt
+	s.must(t, &h, "POST", "/v1/hunts", apitest.Organizer, outdoors)
+	return newWalker(t, s, "red"), h
+}
+
+func positionAt(lat, lon, accuracy float64) string {
+	return fmt.Sprintf(`"position":{"lat":%v,"lon":%v,"accuracy_m":%v}`, lat, lon, accuracy)
+}
+
+func TestBadGuessesAreNotRecorded(t *testing.T) {
+	w, _ := goOutdoors(t)
+	for body, want := range map[string]string{
+		`{}`:                           "invalid",
+		`{"clue":"pier"}`:              "invalid",
+		`{"clue":"quiz","answer":"c"}`: "invalid",
+		`{"clue":"song","answer":"x"}`: "invalid",
+		`{"clue":"hidden","answer":"47.123456, 8.654321"}`:                     "invalid",
+		`{"answer":"https://example.org/menu"}`:                                "invalid",
+		`{"clue":"pier","position":{"lat":NaN,"lon":8.5,"accuracy_m":5}}`:      "invalid",
+		`{"clue":"pier","position":{"lat":null,"lon":8.5,"accuracy_m":5}}`:     "invalid",
+		`{"clue":"pier","position":{"lat":1e999,"lon":8.5,"accuracy_m":5}}`:    "invalid",
+		`{"clue":"pier","position":{"lat":47.20575,"lng":8.5,"accuracy_m":5}}`: "invalid",
+		`{"clue":"pier","position":{"lat":47.20575,"lon":8.5}}`:                "invalid",
+		`{"clue":"pier",` + positionAt(91, 8.5, 5) + `}`:                       "invalid",
+		`{"clue":"pier",` + positionAt(47, 8.5, -1) + `}`:                      "invalid",
+		`{` + positionAt(47.20575, 8.5, 5) + `}`:                               "invalid",
+		`{"clue":"sum",` + positionAt(47, 8, 5) + `}`:                          "invalid",
+		`{"clue":"pose","media":"` + mediaID("never uploaded") + `"}`:          "invalid",
+		`{"clue":"pier",` + positionAt(47.20575, 8.5, 50.5) + `}`:              "poor_fix",
+		`{"clue":"oak","answer":"acorn"}`:                                      "not_there",
+		`{"clue":"oak","answer":"acorn",` + positionAt(47.2, 8.5, 5) + `}`:     "not_there",
+		`{"clue":"oak","answer":"acorn",` + positionAt(47.2, 8.5, 90) + `}`:    "poor_fix",
+		`{"clue":"vault","answer":"VAULT-77"}`:                                 "clue_locked",
+		`{"clue":"vault",` + positionAt(47, 8, 900) + `}`:                      "clue_locked",
+	} {
+		if _, raw := w.send(body, want); strings.Contains(raw, " m from") {
+			t.Errorf("%s reveals a distance: %s", body, raw)
+		}
+	}
+	if got, _ := w.send(`{"clue":"oak","answer":"acorn",`+positionAt(47.2348, 8.5432, 50)+`}`, "correct"); got.Submission != "1" || got.Attempts != 0 {
+		t.Errorf("a rejected guess was recorded: %+v", got)
+	}
+}
+
+func TestCheckIns(t *testing.T) {
+	w, _ := goOutdoors(t)
+	miss := `{"clue":"pier",` + positionAt(47.206, 8.5005, 5) + `}`
+	if got, _ := w.send(miss, "incorrect", "Idempotency-Key", "k"); got.DistanceM != 46.984 {
+		t.Errorf("got a distance of %v m", got.DistanceM)
+	}
+	if got, _ := w.send(miss, "incorrect", "Idempotency-Key", "k"); !got.Replayed || got.DistanceM != 46.984 {
+		t.Errorf("the retry is %+v", got)
+	}
+	w.send(miss, "duplicate")
+	w.send(`{"clue":"pier",`+positionAt(47.20575, 8.5, 5)+`}`, "key_reused", "Idempotency-Key", "k")
+	if got, _ := w.send(`{"clue":"hidden",`+positionAt(47.124, 8.654, 5)+`}`, "incorrect"); got.DistanceM != 0 {
+		t.Errorf("a hidden place is %v m away", got.DistanceM)
+	}
+	w.send(`{"clue":"pier","answer":"WRONG",`+positionAt(47.20575, 8.5, 5)+`}`, "incorrect")
+	w.send(`{"clue":"pier",`+positionAt(47.205751234, 8.5, 4.5)+`}`, "correct")
+	var history rest.Submissions
+	w.must(t, &history, "GET", w.path+"/submissions", w.token, "")
+	want := rest.Position{Lat: 47.205751234, Lon: 8.5, AccuracyM: 4.5}
+	if got, accepted := history.Submissions[0].Position, w.clue("pier").Accepted; *got != want || len(accepted) != 1 || *accepted[0].Position != want {
+		t.Errorf("the history has %+v and the clue %+v, want %+v", got, accepted, want)
+	}
+}
+
+func TestCodesWithoutAClue(t *testing.T) {
+	red, h := goOutdoors(t)
+	blue := newWalker(t, red.server, "blue")
+	for i, code := range []string{"VAULT-77", "vault 77", "A", "B", "C"} {
+		locked, _ := red.send(fmt.Sprintf(`{"answer":%q}`, code), "incorrect", "Idempotency-Key", fmt.Sprint(i))
+		unknown, _ := blue.send(fmt.Sprintf(`{"answer":%q}`, strings.ReplaceAll(code, "77", "78")), "incorrect", "Idempotency-Key", fmt.Sprint(i))
+		if (locked.NextAttemptAt != nil) != (i == 4) || (unknown.NextAttemptAt != nil) != (i == 4) {
+			t.Errorf("code %d: the cooldowns end at %v and %v", i, locked.NextAttemptAt, unknown.NextAttemptAt)
+		}
+		locked.At, locked.NextAttemptAt = unknown.At, unknown.NextAttemptAt
+		if a, b := rest.AppendSubmission(nil, &locked), rest.AppendSubmission(nil, &unknown); string(a) != string(b) || locked.Clue != "" {
+			t.Errorf("a locked clue's code gets %s, and an unknown one %s", a, b)
+		}
+	}
+	var doc struct {
+		Clues []struct{ Answers []json.RawMessage }
+	}
+	var code struct{ Value string }
+	if json.Unmarshal(h.Document, &doc) != nil || json.Unmarshal(doc.Clues[0].Answers[1], &code) != nil || code.Value == "" {
+		t.Fatalf("the document has no generated code: %s", h.Document)
+	}
+	red.send(`{"answer":"`+code.Value+`"}`, "cooldown")
+	red.send(`{"clue":"pier","answer":"`+strings.ToLower(code.Value)+`"}`, "correct")
+
+	again := red.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, outdoors)
+	if again.status != http.StatusOK {
+		t.Errorf("creating the hunt again: %d", again.status)
+	}
+	red.must(t, nil, "PUT", "/v1/hunts/out", apitest.Organizer, strings.Replace(outdoors, "acorn", "leaf", 1), "If-Match", again.header.Get("ETag"))
+	if got, _ := newWalker(t, red.server, "green").send(`{"answer":"https://hunt.example/h/out/c#`+code.Value+`"}`, "correct"); got.Clue != "pier" {
+		t.Errorf("after an edit, the station's link gets %+v", got)
+	}
+}
+
+func TestPartsAndPhotos(t *testing.T) {
+	w, _ := goOutdoors(t)
+	w.send(`{"clue":"flag","answer":"ivory"}`, "partial")
+	if got, _ := w.send(`{"clue":"flag","answer":"Ivory"}`, "duplicate"); *got.Parts != (rest.Parts{Found: 1, Needed: 2}) || got.Attempts != 0 {
+		t.Errorf("a repeated part gets %+v", got)
+	}
+	etag := w.must(t, nil, "GET", "/v1/hunts/out", apitest.Organizer, "").header.Get("ETag")
+	w.must(t, nil, "PUT", "/v1/hunts/out", apitest.Organizer, strings.Replace(outdoors, `"crimson","ivory"`, `"white","crimson"`, 1), "If-Match", etag)
+	w.send(`{"clue":"flag","answer":"white"}`, "duplicate")
+	w.send(`{"clue":"flag","answer":"crimson"}`, "correct")
+
+	guess := func(n int) string { return `{"clue":"pose","media":"` + mediaID(photo(n)) + `"}` }
+	w.must(t, nil, "POST", "/v1/hunts/out/media", w.token, photo(1))
+	w.must(t, nil, "POST", "/v1/hunts/out/media", w.token, photo(2))
+	newWalker(t, w.server, "blue").send(guess(1), "invalid") // another team's upload
+	if got, _ := w.send(guess(1), "pending"); got.Score != 2 || w.clue("pose").State != "pending" {
+		t.Errorf("got %+v and the state %s", got, w.clue("pose").State)
+	}
+	w.adjust("unsolve", "pose")
+	if w.send(guess(1), "duplicate"); w.clue("pose").State != "open" {
+		t.Errorf("a rejected photo leaves the clue %s", w.clue("pose").State)
+	}
+	w.send(guess(2), "pending")
+	w.adjust("solve", "pose")
+	if c := w.clue("pose"); c.State != "solved" || len(c.Accepted) != 1 || c.Accepted[0].Media != mediaID(photo(2)) {
+		t.Errorf("after acceptance the clue is %+v", c)
+	}
+}
+
+func TestClueListHasNoSecrets(t *testing.T) {
+	w, _ := goOutdoors(t)
+	body := w.must(t, nil, "GET", w.path+"/clues", w.token, "").body
+	for _, secret := range []string{"47.123456", "8.654321", `"radius_m":17`, "47.234567", "8.543219", "8642", "regex", "secret", "crimson", "acorn", "vault", `"value"`} {
+		if strings.Contains(body, secret) {
+			t.Errorf("the list contains %s: %s", secret, body)
+		}
+	}
+	for id, want := range map[string]string{
+		"pier":   `"kinds":["geo","code"],"location":{"show":"exact","lat":47.20575,"lon":8.5,"radius_m":25},"max_accuracy_m":50`,
+		"hidden": `"radius_m":150}`,
+		"oak":    `"location":{"show":"none","required_within_m":40},"max_accuracy_m":50`,
+		"sum":    `"kinds":["number","text"],"tags":["math"],"meta":{"room":1}`,
+		"quiz":   `"choices":[{"id":"a","text":"Ash"},{"id":"b","text":"Birch"}],"multiple":true`,
+		"flag":   `"parts":{"found":0,"needed":2}`,
+	} {
+		if got, err := json.Marshal(w.clue(id)); err != nil || !strings.Contains(string(got), want) {
+			t.Errorf("clue %s is %s (%v), want %s in it", id, got, err, want)
+		}
+	}
+}
