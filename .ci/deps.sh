@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the system packages that some tests need: iptables for network partitions, fuse3 for
 # a file system that drops unsynced writes, prometheus (with promtool), wrk and nginx.
-# geographiclib-tools is the reference for distances.
+# geographiclib-tools checks distances.
 # Tests whose package is missing are skipped. Because go test reports skips only with -v,
 # "deps.sh check" prints what will be skipped, and installs nothing.
 set -euo pipefail
