@@ -16,7 +16,7 @@ import (
 // TestTableIsTheAPI: the router, the OpenAPI document and the table name the same
 // routes, and every row is complete.
 func TestTableIsTheAPI(t *testing.T) {
-	table := routes(&api{})
+	table := routes(&api{Config: Config{}.WithDefaults(), site: &site{}})
 	var want, routed, documented []string
 	for _, rt := range table {
 		want = append(want, rt.method+" "+rt.path)

@@ -18,29 +18,32 @@ func builtSite(t *testing.T) *Site {
 	return s
 }
 
-// TestFirstLoadBudget adds up what a phone transfers before it can play. It uses gzip, because
-// browsers accept Brotli only over HTTPS.
+// TestFirstLoadBudget limits what a phone transfers over HTTPS before it can play. On plain HTTP
+// browsers accept only gzip, whose size is logged.
 func TestFirstLoadBudget(t *testing.T) {
 	const budget = 150_000
 	s := builtSite(t)
-	r := httptest.NewRequest("GET", "/", nil)
-	r.Header.Set("Accept-Encoding", "gzip")
-	w := httptest.NewRecorder()
+	size := firstLoad(t, s, "br")
+	t.Logf("%d bytes with Brotli, %d with gzip", size, firstLoad(t, s, "gzip"))
+	if size > budget {
+		t.Errorf("the first load has %d bytes, at most %d: load more on demand", size, budget)
+	}
+}
+
+// firstLoad returns the bytes of the player app's page and of the files that it loads at once.
+func firstLoad(t *testing.T, s *Site, coding string) int {
+	t.Helper()
+	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
+	r.Header.Set("Accept-Encoding", coding)
 	if err := s.ServePage(w, r, Player, Hunt{ID: "city"}); err != nil {
 		t.Fatal(err)
 	}
-	total := w.Body.Len()
 	for _, name := range s.assets(Player, false) {
-		w := httptest.NewRecorder()
 		if !s.ServeAsset(w, r, path.Base(name)) {
 			t.Fatalf("%s is not served", name)
 		}
-		t.Logf("%7d %s", w.Body.Len(), name)
-		total += w.Body.Len()
 	}
-	if t.Logf("%7d in total", total); total > budget {
-		t.Errorf("the first load has %d bytes, at most %d: load more on demand", total, budget)
-	}
+	return w.Body.Len()
 }
 
 // TestBuild checks what the server and the service worker assume of Vite's output.
