@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs the system packages that some tests need: iptables for network partitions, fuse3 for
-# a file system that drops unsynced writes, prometheus (with promtool), wrk and nginx.
-# geographiclib-tools checks distances.
+# a file system that drops unsynced writes, prometheus (with promtool), wrk, nginx, chromium,
+# zbar-tools and poppler-utils to scan printed sheets, geographiclib-tools to check distances,
+# and SeaweedFS as an S3 server.
 # Tests whose package is missing are skipped. Because go test reports skips only with -v,
 # "deps.sh check" prints what will be skipped, and installs nothing.
 set -euo pipefail
