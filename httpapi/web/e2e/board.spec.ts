@@ -54,8 +54,15 @@ test('the big screen follows the hunt', async ({ cluster, device }) => {
   await page.getByRole('button', { name: 'Next page' }).click();
   await expect(rows.last()).toContainText('Latecomers');
   await page.getByRole('button', { name: 'Next page' }).click();
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
+  await rows.first().evaluate((row) => {
+    const animate = row.animate.bind(row);
+    row.animate = (frames, timing) => ((row.dataset.moved = JSON.stringify(frames)), animate(frames, timing));
+  });
   await cluster.api('POST', '/hunts/old-town/teams/t12/submissions', { clue: 'jackpot', answer: 'yes' });
   await expect(rows.first()).toContainText('Latecomers');
+  await expect(rows.nth(1)).toHaveAttribute('data-moved', /"translate":\["0 -\d+px","0 0"\]/);
+  await page.emulateMedia({ reducedMotion: 'reduce' });
 
   await page.getByText('Juniors').first().click();
   await expect(rows).toHaveCount(8);
