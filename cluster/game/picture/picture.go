@@ -52,6 +52,8 @@ func Type(head []byte) string {
 	switch {
 	case bytes.HasPrefix(head, []byte("PMTiles")):
 		return PMTiles
+	case len(head) >= 12 && string(head[:4]) == "RIFF" && string(head[8:12]) == "WAVE":
+		return "audio/wav" // Chromium does not play the standard's audio/wave
 	case bytes.HasPrefix(head, []byte("fLaC")):
 		return "audio/flac"
 	case len(head) >= 12 && string(head[4:8]) == "ftyp" && brands[string(head[8:12])] != "":
