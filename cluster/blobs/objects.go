@@ -127,7 +127,7 @@ func (c *objectCollector) collectPartition(ctx context.Context, r *replica.Repli
 		}
 	}
 	last := s.slotPrefix(int(slots.Last))
-	for key, err := range s.conf.Objects.List(ctx, s.conf.Cluster+"/", strings.TrimSuffix(s.slotPrefix(int(slots.First)), "/")) {
+	for key, err := range s.conf.Objects.List(ctx, s.conf.Cluster+"/", s.slotPrefix(int(slots.First))) {
 		if err != nil || key > last && !strings.HasPrefix(key, last) {
 			return err
 		}

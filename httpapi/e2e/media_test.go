@@ -125,10 +125,10 @@ func TestFilesInS3(t *testing.T) {
 	if len(keys) != 2 {
 		t.Fatalf("the bucket has %q, want the file and the photo", keys)
 	}
-	// Garbage collection lists a range of keys that starts in the middle of a name.
+	// Garbage collection lists the keys from a slot on.
 	cluster, _, _ := strings.Cut(keys[1], "/")
 	var listed []string
-	for key, err := range bucket.List(t.Context(), cluster+"/", keys[1][:len(cluster)+len("/0000")]) {
+	for key, err := range bucket.List(t.Context(), cluster+"/", keys[1][:len(cluster)+len("/0000/")]) {
 		if listed = append(listed, key); err != nil {
 			t.Fatal(err)
 		}
