@@ -118,6 +118,7 @@ export const en = {
     submit: 'Create team',
     cancel: 'I have a team code',
     wrongCode: 'The registration code is wrong, or registration has closed. Ask the organizers.',
+    full: 'This hunt has no room for another team. Ask the organizers.',
     badName: 'That name cannot be used. Try a shorter or plainer one.',
   },
 

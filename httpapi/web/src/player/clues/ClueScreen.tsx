@@ -54,7 +54,7 @@ export function ClueScreen({ id }: { id: string }) {
 }
 
 function ClueBody({ clue }: { clue: Clue }) {
-  const { notices } = usePlay();
+  const { notices, phase } = usePlay();
   const [seen, setSeen] = useSeenClues();
   useEffect(() => void (seen.includes(clue.id) || setSeen([...seen, clue.id])));
   const place = placeOf(clue);
@@ -80,7 +80,7 @@ function ClueBody({ clue }: { clue: Clue }) {
           ))}
         </ul>
       )}
-      {place && isOpen(clue) && <PlacePanel clue={clue} place={place} />}
+      {place && isOpen(clue) && phase !== 'ended' && <PlacePanel clue={clue} place={place} />}
       <Answer clue={clue} />
       {clue.solution && (
         <section className="card stack tight">

@@ -19,7 +19,7 @@ export function Hints({ clue }: { clue: Clue }) {
   if (hints.length === 0 && !skip) return null;
   return (
     <section className="stack tight">
-      <h2>{clue.state === 'open' ? t.hints.title : t.hints.taken}</h2>
+      <h2>{clue.state === 'open' && phase !== 'ended' ? t.hints.title : t.hints.taken}</h2>
       {hints.map((hint) => {
         const n = clue.hints.indexOf(hint) + 1;
         const words = {

@@ -1,5 +1,5 @@
 import { Hourglass, Lock, MapPin, SkipForward, Timer, UserCheck } from 'lucide-react';
-import { Fragment } from 'react';
+import { Fragment, useEffect, useRef } from 'react';
 import { useNow, type Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Callout, Chip } from '../../ui/Callout';
@@ -37,8 +37,14 @@ export function Answer({ clue }: { clue: Clue }) {
   }
   const current = entry && !sender.preparing && isCurrent(entry) ? entry : undefined;
 
+  // When the controls disappear with the focus in them, a keyboard or screen reader continues from here.
+  const section = useRef<HTMLElement>(null);
+  useEffect(() => {
+    if (!playable && document.activeElement === document.body) section.current?.focus({ preventScroll: true });
+  }, [playable]);
+
   return (
-    <section className={playable ? 'card answer' : 'answer'}>
+    <section ref={section} tabIndex={-1} className={playable ? 'card answer' : 'answer'}>
       {playable ? <Controls clue={clue} sender={sender} /> : <Unplayable clue={clue} />}
       <Verdict entry={current} on={clue.id}>
         {solved && !current && <Solved clue={clue} />}

@@ -29,12 +29,10 @@ interface Props {
 export function Verdict({ entry, on, children }: Props) {
   const ref = useRef<HTMLDivElement>(null);
   const state = entry && `${entry.key} ${entry.status}`;
-  const [initial] = useState(state);
+  const [shownAt] = useState(() => serverClock.now());
+  const fresh = entry && Date.parse(entry.claimedAt) >= shownAt;
   // The on-screen keyboard often covers the place of the verdict.
-  useEffect(
-    () => void (state && state !== initial && ref.current?.scrollIntoView({ block: 'nearest' })),
-    [state, initial],
-  );
+  useEffect(() => void (fresh && ref.current?.scrollIntoView({ block: 'nearest' })), [state, fresh]);
   return (
     <div ref={ref} className="verdict" role="status">
       {entry && <Outcome key={state} entry={entry} on={on} />}

@@ -104,8 +104,8 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
   const [name, setName] = useState('');
   const [code, setCode] = useState('');
   const [player, setPlayer] = useState(state.player);
-  const { wrongCode, badName } = t.register;
-  const action = useAction({ forbidden: wrongCode, unauthenticated: wrongCode, invalid: badName });
+  const { wrongCode, badName, full } = t.register;
+  const action = useAction({ forbidden: wrongCode, unauthenticated: wrongCode, invalid: badName, conflict: full });
   const register = () =>
     game.register({ name: name.trim(), registration_code: code.trim() || undefined }, player.trim());
   return (
