@@ -7,7 +7,6 @@ import { Boundary } from './frame/Boundary';
 import { Frame } from './frame/Frame';
 import { Connecting, Join } from './join/Join';
 import { openedCodes, usePath } from './router';
-import { Leaderboard } from './screens/Leaderboard';
 import { Lobby } from './screens/Lobby';
 import { Messages } from './screens/Messages';
 import { Results } from './screens/Results';
@@ -16,6 +15,7 @@ import { TeamScreen } from './screens/TeamScreen';
 import { useCell } from './storage';
 import { usePlay } from './usePlay';
 
+const Leaderboard = lazy(() => import('./screens/Leaderboard'));
 const MapScreen = lazy(() => import('./map/MapScreen'));
 
 export function App() {

@@ -16,7 +16,8 @@ import './screens.css';
 /** The numbers of rows that "Show more" steps through. The last is the API's limit. */
 const SIZES = [25, 100, 1000];
 
-export function Leaderboard() {
+/** The ranks and the graph. It is loaded on demand. */
+export default function Leaderboard() {
   const { hunt, team } = usePlay();
   const [division, setDivision] = useState('');
   const [step, setStep] = useState(0);

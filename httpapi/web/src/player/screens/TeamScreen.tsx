@@ -1,6 +1,5 @@
 import { Check, Copy, LogOut, Share2, Smartphone } from 'lucide-react';
-import { useState } from 'react';
-import { QrCode } from '../../charts/QrCode';
+import { lazy, useState } from 'react';
 import { shareUrl, useGame, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
@@ -9,6 +8,7 @@ import { Confirm, Dialog } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
 import { Segmented } from '../../ui/Segmented';
 import { useAction } from '../errors';
+import { Boundary } from '../frame/Boundary';
 import { Title } from '../frame/Title';
 import { NicknameField } from '../join/forms';
 import { navigate } from '../router';
@@ -17,6 +17,8 @@ import { theme, themes } from '../theme';
 import { usePlay } from '../usePlay';
 import './screens.css';
 import { Timeline } from './Timeline';
+
+const QrCode = lazy(async () => ({ default: (await import('../../charts/QrCode')).QrCode }));
 
 export function TeamScreen() {
   const game = useGame();
@@ -73,7 +75,11 @@ export function AddPhone({ primary = false }) {
       </Button>
       {open && (
         <Dialog title={t.team.addPhone} onClose={() => setOpen(false)}>
-          <QrCode className="join-qr" text={url} label={t.team.qr} />
+          <div className="join-qr">
+            <Boundary>
+              <QrCode text={url} label={t.team.qr} />
+            </Boundary>
+          </div>
           <p className="printed-code">{team.join_code}</p>
           <p className="muted small center">{t.team.addPhoneHelp}</p>
           <ShareButton url={url} />
