@@ -88,6 +88,16 @@ func (g *generator) fillCodes(c, earlier *Clue) {
 // keepCodes copies the generated codes of a clue. If it has several, they are told apart by their
 // parts, then by their replies, and then by their order.
 func (g *generator) keepCodes(codes, earlier []*answer.Answer) {
+	// A new value in the place of a generated code revokes it, so it must not move to another answer.
+	if len(codes) == len(earlier) {
+		earlier = slices.Clone(earlier)
+		for i, a := range slices.Backward(codes) {
+			known := func(old *answer.Answer) bool { return answer.CodeKey(old.Value) == answer.CodeKey(a.Value) }
+			if a.Value != "" && a.Part == earlier[i].Part && a.Reply == earlier[i].Reply && !slices.ContainsFunc(earlier, known) {
+				earlier = slices.Delete(earlier, i, i+1)
+			}
+		}
+	}
 	for _, same := range []func(a, b *answer.Answer) bool{
 		func(a, b *answer.Answer) bool { return a.Part != "" && a.Part == b.Part },
 		func(a, b *answer.Answer) bool { return a.Reply == b.Reply },

@@ -57,6 +57,27 @@ func TestGeneratedCodes(t *testing.T) {
 	}
 }
 
+// TestReplacedCode gives each of several otherwise equal codes a value, as an organizer does after a leak.
+func TestReplacedCode(t *testing.T) {
+	first := generated(t, `require: all, answers: [{kind: code}, {kind: code}, {kind: code}]`, nil, "key")
+	for leaked := range 3 {
+		answers := slices.Repeat([]string{"{kind: code}"}, 3)
+		answers[leaked] = "{kind: code, value: FRESH123}"
+		clue := "require: all, answers: [" + strings.Join(answers, ", ") + "]"
+		edited := generated(t, clue, first, "key")
+		for _, d := range []*Document{edited, generated(t, clue, edited, "key")} {
+			for i, a := range d.Clues[0].Answers {
+				if want := first.Clues[0].Answers[i].Value; i != leaked && a.Value != want {
+					t.Errorf("replacing code %d changed code %d from %s to %s", leaked, i, want, a.Value)
+				}
+			}
+			if got, want := d.Clues[0].partsRule().IDs, first.Clues[0].partsRule().IDs; !slices.Equal(got, want) {
+				t.Errorf("replacing code %d changed the parts from %d to %d", leaked, want, got)
+			}
+		}
+	}
+}
+
 func TestSearchArea(t *testing.T) {
 	area := func(lat float64, radius int, before *Document, secret string) (*Document, geo.Point) {
 		d := generated(t, fmt.Sprintf("answers: [x], location: {lat: %v, lon: 180, show: area, radius_m: %d}", lat, radius), before, secret)
