@@ -3,6 +3,7 @@ package game
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"cairn/cluster/admission"
@@ -36,6 +37,30 @@ func (s *Session) applyDueChanges(ctx context.Context, t *fsmgame.Team) *fsmgame
 		return later
 	}
 	return t
+}
+
+// warnKeptUnlocks returns a warning if an edit restricts clues that teams may have unlocked
+// already. An organizer who is still preparing the hunt would expect them to be locked again.
+func (s Hunts) warnKeptUnlocks(ctx context.Context, before, after *Hunt) hunt.Problems {
+	if after.State == "draft" || max(before.Document.StartsAt, after.Document.StartsAt) > s.service.meta.Now() {
+		return nil
+	}
+	ids := after.Document.RestrictedSince(before.Document)
+	if len(ids) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, teamCountTimeout)
+	defer cancel()
+	if stats, _, err := s.store.Stats(ctx, s.ref, engine.Default); err == nil && stats.Teams == 0 {
+		return nil
+	}
+	clues := "clue " + string(ids[0])
+	if len(ids) > 1 {
+		clues += fmt.Sprintf(" and %d more", len(ids)-1)
+	}
+	return hunt.Problems{{Path: "clues", Detail: fmt.Sprintf("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
+		"even if they have not played; to apply it to them, make the hunt a draft and open it again "+
+		"(cairn hunt draft %s, cairn hunt open %[2]s), which can restart their clocks and timers", clues, after.ID)}}
 }
 
 // Skip gives up an unlocked clue, and charges the team for it once. Before the clue can be

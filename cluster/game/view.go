@@ -219,7 +219,8 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (
 		return nil, invalid("id", fmt.Sprintf("is %s, but the path names %s; a hunt cannot be renamed", doc.ID, s.ref.ID))
 	}
 	// The upload may have been slow, and ifVersion refers to the session's incarnation.
-	if current, err := s.store.FreshHunt(ctx, s.ref.ID); err != nil {
+	current, err := s.store.FreshHunt(ctx, s.ref.ID)
+	if err != nil {
 		return nil, err
 	} else if current.Ref() != s.ref {
 		return nil, fsm.Errorf(fsm.PreconditionFailed, "hunt %s was deleted and recreated during the request", s.ref.ID)
@@ -229,7 +230,7 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (
 		return nil, err
 	}
 	view := s.fullView(h)
-	view.Warnings = warningsOf(doc)
+	view.Warnings = append(warningsOf(doc), s.warnKeptUnlocks(ctx, current, h)...)
 	return view, nil
 }
 

@@ -27,6 +27,7 @@ const maxDocument = 16 << 20
 func huntCommand(a *app) *cobra.Command {
 	return a.online(group("hunt", "Create, change and list hunts", groupHunt,
 		huntCreate(a), huntList(a), huntShow(a), huntUpdate(a),
+		huntState(a, "draft", "draft", "Make a hunt a draft: clues are hidden, and unlocks are computed anew when it is opened"),
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
 		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
@@ -76,9 +77,12 @@ func huntUpdate(a *app) *cobra.Command {
 		Short: "Replace a hunt's document",
 		Long: `Replace the document of the hunt whose ID is in the file. Once the command returns, no
 new submission is judged under the old document. The file's state is ignored: use "hunt
-open", "hunt pause" and "hunt close". Without --if-match the command replaces the
-current version and lists the changes, so check that it did not revert someone else's
-edit.
+draft", "hunt open", "hunt pause" and "hunt close". Without --if-match the command
+replaces the current version and lists the changes, so check that it did not revert
+someone else's edit.
+
+Teams keep the clues that they have unlocked, even if they have not played yet. To apply
+a stricter unlock condition or a new route to them, run "hunt draft" and "hunt open".
 
 Past submissions are not judged again:
 
@@ -115,17 +119,12 @@ Past submissions are not judged again:
 			if err != nil {
 				return err
 			}
-			switch {
-			case h.State == "draft" && doc.State == "open":
-				fmt.Fprintf(a.Stderr, "Hunt %s is still a draft and cannot be played; open it with \"cairn hunt open %s\".\n", h.ID, h.ID)
-			case doc.State != h.State && doc.State != "open": // "open" is the default, so the file may not have set it
-				fmt.Fprintf(a.Stderr, "The file says %s, but hunt %s stays %s: an update does not change the state.\n", doc.State, h.ID, h.State)
-			}
 			if before != nil && len(before.Document) > 0 {
 				if changed := differences(before.Document, h.Document); len(changed) > 0 {
 					fmt.Fprintf(a.Stderr, "Changed from version %d: %s.\n", before.Version, strings.Join(changed, ", "))
 				}
 			}
+			warnEdit(a, h, doc)
 			warnRemovedClues(ctx, a, c, doc)
 			return a.emit(view{h, func(p *page) {
 				p.printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
@@ -135,6 +134,23 @@ Past submissions are not judged again:
 	fileFlag(cmd, &file)
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "replace only the version with this `ETAG`")
 	return cmd
+}
+
+// warnEdit reports a state in the file that an update has ignored, and the server's warnings that
+// readHunt has not printed.
+func warnEdit(a *app, h *rest.Hunt, doc *hunt.Document) {
+	switch {
+	case h.State == "draft" && doc.State == "open":
+		fmt.Fprintf(a.Stderr, "Hunt %s is still a draft and cannot be played; open it with \"cairn hunt open %s\".\n", h.ID, h.ID)
+	case doc.State != h.State && doc.State != "open": // "open" is the default, so the file may not have set it
+		fmt.Fprintf(a.Stderr, "The file says %s, but hunt %s stays %s: an update does not change the state.\n", doc.State, h.ID, h.State)
+	}
+	printed := doc.Warnings()
+	for _, w := range h.Warnings {
+		if !slices.ContainsFunc(printed, func(p hunt.Problem) bool { return p.Path == w.Path && p.Detail == w.Detail }) {
+			fmt.Fprintf(a.Stderr, "warning: %s: %s\n", printable(w.Path), printable(w.Detail))
+		}
+	}
 }
 
 // warnRemovedClues warns about solved clues that are no longer in the hunt, so that an accidental
