@@ -102,6 +102,30 @@ func TestFileOfAVersionThatTheNodeLacks(t *testing.T) {
 	s.must(t, nil, "GET", "/v1/hunts/g/media/"+mediaID("UNUSED"), red, "")
 }
 
+func TestFilesOfNotices(t *testing.T) {
+	s, red, blue := newGallery(t, "")
+	send := func(content, audience string) {
+		s.must(t, nil, "POST", "/v1/hunts/g/notices", apitest.Organizer, `{"text":"![](media:`+mediaID(content)+`)"`+audience+`}`)
+	}
+	send("SOLUTION", `,"clue":"two"`)
+	send("HINT", "")
+	before := s.cluster.Metadata().State()
+	send("UNUSED", `,"teams":["red"]`)
+	s.cluster.Lag(before)
+	s.must(t, nil, "GET", "/v1/hunts/g/media/"+mediaID("UNUSED"), red, "")
+	s.wantVisible(t, "anonymous", "", "DESCRIPTION HINT")
+	s.wantVisible(t, "the addressed team", red, "DESCRIPTION MAP PROMPT HINT UNUSED")
+	s.must(t, nil, "POST", "/v1/hunts/g/teams/blue/submissions", blue, `{"clue":"one","answer":"x"}`)
+	s.wantVisible(t, "the team that has the clue", blue, "DESCRIPTION MAP PROMPT HINT ROUND FILE SOLUTION")
+
+	s.must(t, nil, "POST", "/v1/hunts/g/media", red, photo(1))
+	send(photo(1), "")
+	s.must(t, nil, "GET", "/v1/hunts/g/media/"+mediaID(photo(1)), red, "")
+	if a := s.do(t, "GET", "/v1/hunts/g/media/"+mediaID(photo(1)), blue, ""); a.status != http.StatusNotFound {
+		t.Errorf("another team's photo in a notice: %d", a.status)
+	}
+}
+
 func TestRangesAndCaching(t *testing.T) {
 	s, _, _ := newGallery(t, "")
 	path, etag := "/v1/hunts/g/media/"+mediaID("DESCRIPTION"), `"`+mediaID("DESCRIPTION")+`"`

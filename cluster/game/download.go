@@ -1,6 +1,7 @@
 package game
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -89,10 +91,31 @@ func (s Media) Find(ctx context.Context, id string) (*File, error) {
 			return &File{Blob: found[0]}, nil // the name may be a locked clue's
 		}
 	}
-	if err != nil || len(found) == 0 {
-		return nil, cmp.Or(err, error(errNoFile))
+	switch {
+	case err != nil:
+		return nil, err
+	case len(found) == 0:
+		return s.noticeFile(ctx, id, hash)
 	}
 	return &File{found[0], s.hunt.media()[id].name}, nil
+}
+
+// noticeFile returns a file of the hunt if a notice that the caller can see refers to it.
+func (s Media) noticeFile(ctx context.Context, id string, hash MediaHash) (*File, error) {
+	link := []byte("media:" + id)
+	stored := s.service.meta.State().Notices(s.ref.Incarnation)
+	if !slices.ContainsFunc(stored, func(n controller.Notice) bool { return bytes.Contains(n.Body, link) }) {
+		return nil, errNoFile // without decoding the notices or reading the team
+	}
+	list, err := s.Events().Notices(ctx)
+	if err != nil || !slices.ContainsFunc(list, func(n Notice) bool { return strings.Contains(n.Text, string(link)) }) {
+		return nil, cmp.Or(err, error(errNoFile))
+	}
+	found, err := s.huntFile(ctx, hash)
+	if err != nil {
+		return nil, err
+	}
+	return &File{Blob: found[0]}, nil // the name may be a locked clue's
 }
 
 // newlyReferenced returns a file that a version of the hunt refers to which this node lacks. The
