@@ -12,6 +12,8 @@ import (
 	"github.com/yuin/goldmark/ast"
 	gtext "github.com/yuin/goldmark/text"
 	"github.com/yuin/goldmark/util"
+
+	"cairn/cluster/hunt/answer"
 )
 
 // eachMarkdown calls f for the fields that teams see as Markdown.
@@ -140,4 +142,19 @@ func (d *Document) warnLinks(w *Problems) {
 			}
 		}
 	})
+	for i := range d.Clues {
+		warnReplies(w, under(at("clues", i), "answers"), d.Clues[i].Answers)
+		warnReplies(w, under(at("clues", i), "nudges"), d.Clues[i].Nudges)
+	}
+}
+
+// warnReplies reports files in replies. A reply is Markdown, but does not make a file visible.
+func warnReplies(w *Problems, path string, answers []answer.Answer) {
+	for i := range answers {
+		for _, l := range linksIn(answers[i].Reply) {
+			if l.file != "" || l.use == UseImage && !strings.HasPrefix(l.destination, "data:") || strings.HasPrefix(l.destination, "media:") {
+				w.add(0, under(at(path, i), "reply"), "a reply cannot show the file %s; put it in the prompt of a clue that this one unlocks", quote(l.destination))
+			}
+		}
+	}
 }

@@ -15,3 +15,4 @@ clues:
   - {id: anything, answers: [{kind: regex, value: "yes|.*"}]}
   - {id: guessable, choices: [{id: a, text: A}], answers: [{kind: choice, value: [a]}, {kind: number, value: 7}, {kind: code, value: "31"}]}
   - {id: partless, answers: [{value: x, part: one}]}
+  - {id: rewarded, answers: [{value: gold, reply: "![](chest.jpg) [more](https://example.org)"}]}
