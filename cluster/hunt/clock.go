@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/hunt/answer"
 	"cairn/fsm/game"
 )
 
@@ -58,6 +59,11 @@ func (d *Document) warnClock(w *Problems) {
 	penalizes := func(c Clue) bool { return slices.ContainsFunc(c.Hints, func(h Hint) bool { return h.Penalty != 0 }) }
 	if c.Enabled && !slices.Contains(d.Ranking, "elapsed") && slices.ContainsFunc(d.Clues, penalizes) {
 		w.add(0, "ranking", "lacks elapsed, so the hints' time penalties do not affect ranks")
+	}
+	timed := c.Enabled || slices.Contains(d.Ranking, "elapsed") || slices.Contains(d.Ranking, "finish")
+	awaitsJudge := func(a answer.Answer) bool { return a.Kind == answer.Photo && !a.ReviewAfter }
+	if finish := d.Clue(d.FinishClue); timed && finish != nil && slices.ContainsFunc(finish.Answers, awaitsJudge) {
+		w.add(0, "finish_clue", "takes a photo that awaits a judge, so a team's time runs until it is accepted; set review: after")
 	}
 }
 
