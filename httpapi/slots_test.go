@@ -23,7 +23,7 @@ func TestLargeDocumentsOneByOne(t *testing.T) {
 		size   int
 		waits  bool
 	}{{"GET", smallBody, true}, {"GET", 9, false}, {"PUT", smallBody, false}} {
-		a := &api{encoding: make(chan struct{}, 1)}
+		a := &api{encoding: make(chan struct{}, 1), site: &site{}}
 		a.encoding <- struct{}{} // another document is being encoded
 		document := json.RawMessage(`"` + strings.Repeat("x", c.size) + `"`)
 		body, err := a.encodeHunt(&call{r: httptest.NewRequest(c.method, "/", nil), ctx: ended}, &game.HuntView{Document: document})
