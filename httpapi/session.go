@@ -21,6 +21,9 @@ const (
 
 	staffCookieAge = 24 * time.Hour
 	teamCookieAge  = 400 * 24 * time.Hour // the most that browsers allow
+
+	// maxSessionCookies bounds the tokens that one request can have verified.
+	maxSessionCookies = 16
 )
 
 func sessionRoutes(a *api) []route {
@@ -117,7 +120,9 @@ func (a *api) deleteSession(c *call) error {
 	if hunt != "" && !fsm.ValidID(hunt) {
 		return invalid("hunt", "must be the id of a hunt")
 	}
-	a.setCookie(c, cookieName(fsm.HuntID(hunt)), "", -time.Second)
+	for _, name := range c.sessionCookies(fsm.HuntID(hunt)) {
+		a.setCookie(c, name, "", -time.Second)
+	}
 	c.w.WriteHeader(http.StatusNoContent)
 	return nil
 }
@@ -132,6 +137,22 @@ func cookieName(hunt fsm.HuntID) string {
 		return staffCookie
 	}
 	return teamCookiePrefix + string(hunt)
+}
+
+// sessionCookies returns the names of the cookies that a request about the session itself means:
+// that of the hunt if one is given, else the staff cookie, or else all team cookies.
+func (c *call) sessionCookies(hunt fsm.HuntID) (names []string) {
+	if _, err := c.r.Cookie(staffCookie); hunt == "" && err != nil {
+		for _, cookie := range c.r.Cookies() {
+			if strings.HasPrefix(cookie.Name, teamCookiePrefix) && len(names) < maxSessionCookies {
+				names = append(names, cookie.Name)
+			}
+		}
+	}
+	if names == nil {
+		return []string{cookieName(hunt)}
+	}
+	return names
 }
 
 // setCookie stores a token in the browser. A negative age deletes the cookie.
@@ -152,6 +173,8 @@ func (c *call) cookieTokens() (tokens []string) {
 	switch {
 	case q.Get("session") == "staff" || c.route.access == register:
 		names = []string{staffCookie}
+	case c.route.access == anyToken:
+		names = c.sessionCookies(fsm.HuntID(q.Get("hunt")))
 	case hunt == "":
 		names = []string{cookieName(fsm.HuntID(q.Get("hunt")))}
 	}

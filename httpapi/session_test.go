@@ -198,6 +198,23 @@ func TestTwoCookies(t *testing.T) {
 	}
 }
 
+func TestTeamSessionWithoutHunt(t *testing.T) {
+	s := newServer(t)
+	red, _ := s.withMaze(t)
+	cookie := s.must(t, nil, "POST", "/v1/session", "", `{"token":"`+red+`"}`).cookie(t)
+	var who rest.WhoAmI
+	if s.must(t, &who, "GET", "/v1/whoami", "", "", "Cookie", "cairn_team_gone=nonsense; "+cookie); who.Team != "red" {
+		t.Errorf("whoami: %+v", who)
+	}
+	s.do(t, "GET", "/v1/whoami?session=staff", "", "", "Cookie", cookie).is(t, 401, "the staff session of a player")
+	for cookies, name := range map[string]string{cookie: "cairn_team_maze", cookie + "; cairn_staff=x": "cairn_staff"} {
+		a := s.must(t, nil, "DELETE", "/v1/session", "", "", "Cookie", cookies)
+		if c := a.setCookie(t); c.Name != name || c.MaxAge >= 0 || len(a.header.Values("Set-Cookie")) != 1 {
+			t.Errorf("signing out sets %q, want to delete %s", a.header.Values("Set-Cookie"), name)
+		}
+	}
+}
+
 func TestStaleCookie(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
