@@ -89,6 +89,9 @@ const (
 	lingerFor   = 500 * time.Millisecond // in total for a stream, per read for another body
 	lingerBytes = 1 << 20                // of a stream
 	maxDrained  = 256 << 10              // bytes of another body
+	// maxDrainedUpload applies to an authorized upload. A phone that loses the response would take
+	// the rejection of its photo for a network failure, and send it again.
+	maxDrainedUpload = 2 * game.MaxPhoto
 )
 
 // fail responds with err. If the response has already begun, it aborts the connection so
@@ -122,6 +125,9 @@ func (c *call) rejectStream(err error) {
 // drain discards the rest of the body for as long as it keeps arriving.
 func (c *call) drain() {
 	rc, left := http.NewResponseController(c.w), int64(maxDrained)
+	if _, upload := c.route.in.(fileBody); upload && c.session != nil {
+		left = maxDrainedUpload
+	}
 	for end := c.began.Add(readTimeout); ; {
 		now := time.Now()
 		if rc.SetReadDeadline(now.Add(min(lingerFor, end.Sub(now)))) != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 
 	"cairn/cluster/game"
 	"cairn/httpapi/apitest"
@@ -205,6 +206,24 @@ func TestBadPhotos(t *testing.T) {
 		a := response{w.Code, w.Header(), w.Body.String()}
 		if a.code(t) != tt.code || !strings.Contains(a.body, tt.detail) || s.cluster.Calls("PutBlob") != before {
 			t.Errorf("got %s, want %s with %q and nothing stored", a.body, tt.code, tt.detail)
+		}
+	}
+}
+
+// deadlineRecorder accepts read deadlines, as a connection does.
+type deadlineRecorder struct{ *httptest.ResponseRecorder }
+
+func (deadlineRecorder) SetReadDeadline(time.Time) error { return nil }
+
+// TestRejectedPhotoIsRead checks that a client that sends the whole body first can receive the error.
+func TestRejectedPhotoIsRead(t *testing.T) {
+	s, red, _ := newGallery(t, "")
+	for token, status := range map[string]int{red: http.StatusRequestEntityTooLarge, "nonsense": http.StatusUnauthorized} {
+		body := bytes.NewReader(make([]byte, game.MaxPhoto+1))
+		r, w := httptest.NewRequest("POST", "/v1/hunts/g/media", body), deadlineRecorder{httptest.NewRecorder()}
+		r.Header.Set("Authorization", "Bearer "+token)
+		if s.ServeHTTP(w, r); w.Code != status || (body.Len() == 0) != (token == red) {
+			t.Errorf("got %d with %d bytes unread, want %d, and the body read only for a team", w.Code, body.Len(), status)
 		}
 	}
 }
