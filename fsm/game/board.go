@@ -112,7 +112,7 @@ type standing struct {
 }
 
 // standing lists competing teams that have a ranked solve or a nonzero score.
-func (h *hunt) standing(t *team) standing {
+func (h *ruleset) standing(t *team) standing {
 	if !t.competes() {
 		return standing{}
 	}

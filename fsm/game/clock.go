@@ -44,22 +44,22 @@ func codePause(c *codec, p *fsm.Pause) {
 
 // after returns when d of unpaused time has passed since from. It returns never if
 // from is never, or while a pause stops the timer; see estimate.
-func (h *hunt) after(from fsm.Time, d time.Duration) fsm.Time { return h.rules.Pauses.Add(from, d) }
+func (h *ruleset) after(from fsm.Time, d time.Duration) fsm.Time { return h.rules.Pauses.Add(from, d) }
 
 // estimate is like after, but assumes that a pause in progress ends now. It gives
 // the time to show to a team.
-func (h *hunt) estimate(from fsm.Time, d time.Duration, now fsm.Time) fsm.Time {
+func (h *ruleset) estimate(from fsm.Time, d time.Duration, now fsm.Time) fsm.Time {
 	return h.rules.Pauses.End(now).Add(from, d)
 }
 
 // start returns when t's clock starts, which may be in the future, or never if the
 // team has yet to start it. The team sees no clue before that time.
-func (h *hunt) start(t *team) fsm.Time {
+func (h *ruleset) start(t *team) fsm.Time {
 	return h.startUnder(t, h.rules.Starts, h.rules.Clock.TeamStart)
 }
 
 // startUnder is start for the given Rules.Starts and ClockRule.TeamStart.
-func (h *hunt) startUnder(t *team, starts fsm.Time, teamStart bool) fsm.Time {
+func (h *ruleset) startUnder(t *team, starts fsm.Time, teamStart bool) fsm.Time {
 	switch {
 	case t.startsAt != 0:
 		return t.startsAt
@@ -73,7 +73,7 @@ func (h *hunt) startUnder(t *team, starts fsm.Time, teamStart bool) fsm.Time {
 
 // firstPlay returns when t could first play. It is later than start for a team that
 // registered late, and for a hunt that was a draft until then.
-func (h *hunt) firstPlay(t *team) fsm.Time { return max(h.start(t), t.created, h.durable.opened) }
+func (h *ruleset) firstPlay(t *team) fsm.Time { return max(h.start(t), t.created, h.durable.opened) }
 
 // duration converts microseconds to a Duration, saturating at about 292 years. A sum
 // of time penalties can exceed that, so sums are kept in microseconds.
@@ -84,7 +84,7 @@ func duration(us fsm.Time) time.Duration {
 
 // notBefore returns the time before which t may not play, or 0. Unlike start it does
 // not depend on when the team was registered, so that an import may predate that.
-func (h *hunt) notBefore(t *team) fsm.Time {
+func (h *ruleset) notBefore(t *team) fsm.Time {
 	if t.startsAt != 0 || t.kind == Test {
 		return t.startsAt
 	}
@@ -94,7 +94,7 @@ func (h *hunt) notBefore(t *team) fsm.Time {
 // timeLimit returns the unpaused time that t may play, or 0 if it is unlimited. The
 // hunt's limit does not apply to a test team without a start of its own, whose time
 // would otherwise run out some hours after its registration.
-func (h *hunt) timeLimit(t *team) time.Duration {
+func (h *ruleset) timeLimit(t *team) time.Duration {
 	if t.timeLimit != 0 || t.kind == Test && t.startsAt == 0 {
 		return t.timeLimit
 	}
@@ -102,7 +102,7 @@ func (h *hunt) timeLimit(t *team) time.Duration {
 }
 
 // limitAt returns when t reaches its time limit, or never.
-func (h *hunt) limitAt(t *team) fsm.Time {
+func (h *ruleset) limitAt(t *team) fsm.Time {
 	if limit := h.timeLimit(t); limit != 0 {
 		return h.after(h.start(t), limit)
 	}
@@ -110,7 +110,7 @@ func (h *hunt) limitAt(t *team) fsm.Time {
 }
 
 // finish returns t's progress on the finish clue, which is unsolved if there is none.
-func (h *hunt) finish(t *team) progress {
+func (h *ruleset) finish(t *team) progress {
 	if i, exists := h.index[h.rules.Finish]; exists {
 		return t.progress(h.numbers[i])
 	}
@@ -118,11 +118,11 @@ func (h *hunt) finish(t *team) progress {
 }
 
 // finishedPlay reports whether t has ended its play by finishing.
-func (h *hunt) finishedPlay(t *team) bool { return h.rules.Clock.Enabled && h.finish(t).solved }
+func (h *ruleset) finishedPlay(t *team) bool { return h.rules.Clock.Enabled && h.finish(t).solved }
 
 // elapsed returns the microseconds of unpaused time from t's start to its finish, plus
 // its time penalties. It is 0 if the team has not finished.
-func (h *hunt) elapsed(t *team) fsm.Time {
+func (h *ruleset) elapsed(t *team) fsm.Time {
 	finish, start := h.finish(t), h.start(t)
 	if !finish.solved {
 		return 0
@@ -169,7 +169,7 @@ func (k *Clock) code(c *codec) {
 	boolean(c, &k.Finished)
 }
 
-func (h *hunt) clock(t *team, now fsm.Time) *Clock {
+func (h *ruleset) clock(t *team, now fsm.Time) *Clock {
 	r, k := h.rules, &Clock{State: h.clockState(t, now), Finished: h.finish(t).solved}
 	deadline := never
 	if r.Ends != 0 && !(r.Unranked && r.ended(now)) {
@@ -190,7 +190,7 @@ func (h *hunt) clock(t *team, now fsm.Time) *Clock {
 	return k
 }
 
-func (h *hunt) clockState(t *team, now fsm.Time) ClockState {
+func (h *ruleset) clockState(t *team, now fsm.Time) ClockState {
 	started, expired := h.start(t) != never, now >= h.limitAt(t)
 	switch r := h.rules; {
 	case r.State == Draft:
@@ -212,7 +212,7 @@ func (h *hunt) clockState(t *team, now fsm.Time) ClockState {
 }
 
 // viewAt is view plus the team's clock.
-func (h *hunt) viewAt(t *team, now fsm.Time) *Team {
+func (h *ruleset) viewAt(t *team, now fsm.Time) *Team {
 	view := h.view(t)
 	view.Clock = h.clock(t, now)
 	return view

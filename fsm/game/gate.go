@@ -84,7 +84,7 @@ func (rev *revision) check(clues int) error {
 }
 
 // compileGates returns the revision of the installed rules.
-func (h *hunt) compileGates() *revision {
+func (h *ruleset) compileGates() *revision {
 	r := h.rules
 	rev := &revision{until: never, starts: r.Starts, teamStart: r.Clock.TeamStart, gates: make([]gate, len(r.Clues))}
 	for _, rule := range r.Routes {
@@ -108,7 +108,7 @@ func (h *hunt) compileGates() *revision {
 }
 
 // numbered returns a copy of cond that names clues by number.
-func (h *hunt) numbered(cond Cond) Cond {
+func (h *ruleset) numbered(cond Cond) Cond {
 	if cond.Op.NamesClue() {
 		cond.Clue = uint16(h.numbers[cond.Clue])
 	}
@@ -119,7 +119,7 @@ func (h *hunt) numbered(cond Cond) Cond {
 	return cond
 }
 
-func (h *hunt) compileRoute(rule RouteRule) route {
+func (h *ruleset) compileRoute(rule RouteRule) route {
 	rule.Round = strings.Clone(rule.Round) // a past revision must not retain the decoded rules
 	r := route{RouteRule: rule}
 	var finish []stop

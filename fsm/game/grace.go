@@ -7,19 +7,19 @@ import "cairn/fsm"
 // the answer met a deadline. The event, and every time that is ranked, is the arrival.
 
 // inGrace reports whether an answer that arrived after a deadline meets it by its claim.
-func (h *hunt) inGrace(deadline, claimed, at fsm.Time) bool {
+func (h *ruleset) inGrace(deadline, claimed, at fsm.Time) bool {
 	return claimed != 0 && claimed < deadline && deadline <= at && at < h.after(deadline, h.rules.Clock.Grace)
 }
 
 // missed reports whether an answer misses a deadline, which is 0 or never if there is none.
-func (h *hunt) missed(deadline, claimed, at fsm.Time) bool {
+func (h *ruleset) missed(deadline, claimed, at fsm.Time) bool {
 	return deadline != 0 && at >= deadline && !h.inGrace(deadline, claimed, at)
 }
 
 // acceptClaim returns the claimed time of an answer to a clue if it makes the answer
 // meet the team's limit, the hunt's end or the clue's closing, and otherwise 0. A claim is
 // moved forward to the clue's unlock, so a team cannot work through new clues during the grace period.
-func (h *hunt) acceptClaim(t *team, clue fsm.ClueID, claimed, at, now fsm.Time) fsm.Time {
+func (h *ruleset) acceptClaim(t *team, clue fsm.ClueID, claimed, at, now fsm.Time) fsm.Time {
 	if claimed <= 0 || h.rules.Clock.Grace == 0 {
 		return 0
 	}
@@ -37,7 +37,7 @@ func (h *hunt) acceptClaim(t *team, clue fsm.ClueID, claimed, at, now fsm.Time) 
 
 // checkAnswerTime is checkPlay for an answer, given the result of acceptClaim. A team
 // that has finished may repeat the finish clue, as each teammate does on arrival.
-func (h *hunt) checkAnswerTime(t *team, clue fsm.ClueID, claimed, at, now fsm.Time) *fsm.Error {
+func (h *ruleset) checkAnswerTime(t *team, clue fsm.ClueID, claimed, at, now fsm.Time) *fsm.Error {
 	if err := h.checkOpen(t, at, now); err != nil || clue == h.rules.Finish && h.finishedPlay(t) {
 		return err
 	}

@@ -213,7 +213,7 @@ func (v *Hint) code(c *codec) {
 }
 
 // offerHint returns the terms of a hint at the given time.
-func (h *hunt) offerHint(clue *ClueRule, p progress, rule *HintRule, unlockedAt, now fsm.Time) Hint {
+func (h *ruleset) offerHint(clue *ClueRule, p progress, rule *HintRule, unlockedAt, now fsm.Time) Hint {
 	r := h.rules
 	if p.solved || p.skipped || now >= h.lastAnswer(clue) || r.State == Closed {
 		return Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}

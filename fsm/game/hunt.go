@@ -26,15 +26,8 @@ const MaxClueIDs = 1 << 16
 //     and unlisted holds the other competing teams.
 //  6. The statistics equal a recount over the competing teams.
 type hunt struct {
-	durable huntState
+	ruleset
 	encoded []byte // of durable
-
-	version uint64
-	rules   *Rules
-	number  map[fsm.ClueID]uint32 // inverse of the dictionary
-	numbers []uint32              // numbers[i] is the number of rules.Clues[i]
-	index   map[fsm.ClueID]int    // position in rules.Clues
-	gates   gateIndex
 
 	teams    *btree.Map[fsm.TeamID, *team]
 	boards   boards
@@ -42,6 +35,18 @@ type hunt struct {
 	tally    tally
 
 	joinCodes *btree.BTreeG[joinEntry]
+}
+
+// ruleset is the installed version of a hunt. Its methods evaluate the rules for one
+// team, and have no access to other teams, leaderboards or statistics.
+type ruleset struct {
+	durable huntState
+	version uint64
+	rules   *Rules
+	number  map[fsm.ClueID]uint32 // inverse of the dictionary
+	numbers []uint32              // numbers[i] is the number of rules.Clues[i]
+	index   map[fsm.ClueID]int    // position in rules.Clues
+	gates   gateIndex
 }
 
 // huntState is the part of a hunt that depends on earlier versions of its rules.
@@ -65,7 +70,7 @@ func (s *huntState) code(c *codec) {
 
 // NewHunt is the partition.Game that implements these rules.
 func NewHunt(state []byte) (partition.Hunt, error) {
-	h := &hunt{number: map[fsm.ClueID]uint32{}, teams: btree.NewMap[fsm.TeamID, *team](0)}
+	h := &hunt{ruleset: ruleset{number: map[fsm.ClueID]uint32{}}, teams: btree.NewMap[fsm.TeamID, *team](0)}
 	h.joinCodes = btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
 	if state != nil {
 		if err := unmarshal(state, &h.durable); err != nil {
@@ -123,7 +128,7 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 
 // newClues returns the ids that are not in the dictionary, or TooLarge if they
 // would not fit.
-func (h *hunt) newClues(rules *Rules) (ids []fsm.ClueID, err *fsm.Error) {
+func (h *ruleset) newClues(rules *Rules) (ids []fsm.ClueID, err *fsm.Error) {
 	for i := range rules.Clues {
 		if _, known := h.number[rules.Clues[i].ID]; !known {
 			ids = append(ids, rules.Clues[i].ID)
@@ -136,7 +141,7 @@ func (h *hunt) newClues(rules *Rules) (ids []fsm.ClueID, err *fsm.Error) {
 	return ids, nil
 }
 
-func (h *hunt) indexRules() {
+func (h *ruleset) indexRules() {
 	clues := h.rules.Clues
 	h.numbers = make([]uint32, len(clues))
 	h.index = make(map[fsm.ClueID]int, len(clues))
@@ -146,14 +151,14 @@ func (h *hunt) indexRules() {
 }
 
 // clueID returns the id of a clue number that checkClues has accepted, or "" for noClue.
-func (h *hunt) clueID(n uint32) fsm.ClueID {
+func (h *ruleset) clueID(n uint32) fsm.ClueID {
 	if n == noClue {
 		return ""
 	}
 	return h.durable.dict[n]
 }
 
-func (h *hunt) checkClues(numbers ...uint32) error {
+func (h *ruleset) checkClues(numbers ...uint32) error {
 	for _, n := range numbers {
 		if int64(n) >= int64(len(h.durable.dict)) {
 			return fmt.Errorf("unknown clue number %d", n)

@@ -94,7 +94,7 @@ func (h *hunt) setJoinCode(t *team, code JoinCode) {
 
 // issued returns the view of t in the result of a command that issued code. A
 // retry of that command does not reveal a later code.
-func (h *hunt) issued(t *team, code JoinCode, at fsm.Time) *Team {
+func (h *ruleset) issued(t *team, code JoinCode, at fsm.Time) *Team {
 	view := h.viewAt(t, at)
 	if view.JoinCode != code {
 		view.JoinCode = 0

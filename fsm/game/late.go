@@ -11,10 +11,10 @@ import (
 // or ranked includes it.
 
 // score returns t's score after the late penalty.
-func (h *hunt) score(t *team) int64 { return t.score - h.latePoints(t, t.score, t.clues) }
+func (h *ruleset) score(t *team) int64 { return t.score - h.latePoints(t, t.score, t.clues) }
 
 // lateAfter returns the time after which t's solves are penalized, or never.
-func (h *hunt) lateAfter(t *team) fsm.Time {
+func (h *ruleset) lateAfter(t *team) fsm.Time {
 	if h.rules.Clock.LatePer == 0 {
 		return never
 	}
@@ -25,7 +25,7 @@ func (h *hunt) lateAfter(t *team) fsm.Time {
 // team is late until its finish or, without one, its last own solve. A solve that an
 // organizer granted does not count unless it is the finish, because it corrects
 // earlier play. Neither does one that was on time by its claim.
-func (h *hunt) latePoints(t *team, score int64, solves []progress) int64 {
+func (h *ruleset) latePoints(t *team, score int64, solves []progress) int64 {
 	limit := h.lateAfter(t)
 	if limit == never || score <= 0 {
 		return 0
@@ -49,7 +49,7 @@ func (h *hunt) latePoints(t *team, score int64, solves []progress) int64 {
 }
 
 // settle sets the score and the late penalty that t will have once rec is folded.
-func (h *hunt) settle(t *team, rec *record) {
+func (h *ruleset) settle(t *team, rec *record) {
 	score := t.score + rec.points()
 	if max(rec.at, t.lastEvent) > h.lateAfter(t) {
 		rec.late = h.latePoints(t, score, rec.applySolves(slices.Clone(t.clues)))

@@ -57,7 +57,7 @@ func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team
 		return nil, err
 	}
 	view := h.viewAt(t, q.time())
-	(&unlocks{h: h, t: t}).listClues(view, q.m.LogTime(), q.time())
+	(&unlocks{h: &h.ruleset, t: t}).listClues(view, q.m.LogTime(), q.time())
 	return view, nil
 }
 

@@ -37,7 +37,7 @@ func (k *RankKey) code(c *codec) {
 	}
 }
 
-func (h *hunt) rankKey(t *team) (key RankKey) {
+func (h *ruleset) rankKey(t *team) (key RankKey) {
 	for i, by := range h.rules.Ranking {
 		switch by {
 		case ByPoints:
@@ -65,7 +65,7 @@ func orNever(at fsm.Time, ok bool) int64 {
 }
 
 // finishedAt returns the time of the team's ranked solve of the finish clue.
-func (h *hunt) finishedAt(t *team) (at fsm.Time, ok bool) {
+func (h *ruleset) finishedAt(t *team) (at fsm.Time, ok bool) {
 	if p := h.finish(t); p.ranked {
 		return p.solvedAt, true
 	}

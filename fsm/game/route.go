@@ -79,7 +79,7 @@ func (r *route) stations() []stop {
 }
 
 // releaseTimes returns when the route releases each clue to t, by clue number.
-func (r *route) releaseTimes(h *hunt, t *team) map[uint16]fsm.Time {
+func (r *route) releaseTimes(h *ruleset, t *team) map[uint16]fsm.Time {
 	times := make(map[uint16]fsm.Time, len(r.stops))
 	passed := make([]fsm.Time, 0, len(r.stops)) // when the earlier stops ceased to be pending, sorted
 	for i, s := range r.order(h, t) {
@@ -102,7 +102,7 @@ func (r *route) releaseTimes(h *hunt, t *team) map[uint16]fsm.Time {
 // A spread order is a row of a design over the stations that the route had when t
 // registered. A station that was added later takes a place that depends on no other
 // addition or removal, so an edit never changes the relative order of two stations.
-func (r *route) order(h *hunt, t *team) []stop {
+func (r *route) order(h *ruleset, t *team) []stop {
 	if !r.Spread {
 		return r.stops
 	}
@@ -127,7 +127,7 @@ func (r *route) order(h *hunt, t *team) []stop {
 }
 
 // atRegistration returns the first spread version of r that applied to t.
-func (r *route) atRegistration(h *hunt, t *team) *route {
+func (r *route) atRegistration(h *ruleset, t *team) *route {
 	for i := range h.durable.revisions {
 		if rev := &h.durable.revisions[i]; rev.until >= t.created {
 			if past := rev.route(r.Round); past != nil && past.Spread {

@@ -26,16 +26,16 @@ func (r *Rules) errEnded() *fsm.Error {
 }
 
 // ranked reports whether what t does at the given time counts for its score.
-func (h *hunt) ranked(t *team, at fsm.Time) bool { return h.rankedByClaim(t, 0, at) }
+func (h *ruleset) ranked(t *team, at fsm.Time) bool { return h.rankedByClaim(t, 0, at) }
 
 // rankedByClaim is ranked for an answer, given the result of acceptClaim.
-func (h *hunt) rankedByClaim(t *team, claimed, at fsm.Time) bool {
+func (h *ruleset) rankedByClaim(t *team, claimed, at fsm.Time) bool {
 	return t.kind == Normal && !h.missed(h.rules.Ends, claimed, at)
 }
 
 // checkPlay returns the reason why t may not play at the given time, which is now
 // except for an import.
-func (h *hunt) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
+func (h *ruleset) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
 	if err := h.checkOpen(t, at, now); err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (h *hunt) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
 }
 
 // checkOpen is the part of checkPlay that also applies to starting the team's clock.
-func (h *hunt) checkOpen(t *team, at, now fsm.Time) *fsm.Error {
+func (h *ruleset) checkOpen(t *team, at, now fsm.Time) *fsm.Error {
 	switch r := h.rules; {
 	case t.status == Disqualified:
 		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.id)
@@ -66,7 +66,7 @@ func (h *hunt) checkOpen(t *team, at, now fsm.Time) *fsm.Error {
 }
 
 // checkClock returns an error unless t's clock has started and its play has not ended.
-func (h *hunt) checkClock(t *team, claimed, at fsm.Time) *fsm.Error {
+func (h *ruleset) checkClock(t *team, claimed, at fsm.Time) *fsm.Error {
 	switch r := h.rules; {
 	case !r.Unranked && h.missed(r.Ends, claimed, at):
 		return r.errEnded()

@@ -167,13 +167,13 @@ func (v *SkipOffer) code(c *codec) {
 }
 
 // lastAnswer returns the end of the grace period that follows a clue's closing, or never.
-func (h *hunt) lastAnswer(r *ClueRule) fsm.Time {
+func (h *ruleset) lastAnswer(r *ClueRule) fsm.Time {
 	return h.after(cmp.Or(r.Closes, never), h.rules.Clock.Grace)
 }
 
 // checkClueOpen returns ClueClosed if an unsolved clue is skipped or has closed. claimed is
 // the result of acceptClaim.
-func (h *hunt) checkClueOpen(r *ClueRule, p progress, claimed, at fsm.Time) *fsm.Error {
+func (h *ruleset) checkClueOpen(r *ClueRule, p progress, claimed, at fsm.Time) *fsm.Error {
 	switch {
 	case p.solved:
 	case p.skipped:

@@ -21,7 +21,7 @@ type solved struct {
 
 // solve returns the event of t solving clue i of the rules at the given time, which is
 // now except for an import.
-func (h *hunt) solve(t *team, i int, ranked bool, at, now fsm.Time) *solved {
+func (h *ruleset) solve(t *team, i int, ranked bool, at, now fsm.Time) *solved {
 	e := &solved{clue: h.numbers[i], ranked: ranked}
 	if ranked {
 		e.award = h.rules.Clues[i].Points

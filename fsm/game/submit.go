@@ -389,7 +389,7 @@ func (s *Submission) code(c *codec) {
 	unsigned(c, &s.Needed)
 }
 
-func (h *hunt) submission(key string, rec *record) *Submission {
+func (h *ruleset) submission(key string, rec *record) *Submission {
 	e := find[*submitted](rec)
 	s := &Submission{
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.clueID(e.clue), At: rec.at, Version: e.version,

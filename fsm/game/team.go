@@ -204,7 +204,7 @@ func (t *Team) code(c *codec) {
 	signed(c, &t.NextChange)
 }
 
-func (h *hunt) view(t *team) *Team {
+func (h *ruleset) view(t *team) *Team {
 	s, score := h.standing(t), h.score(t)
 	finished, _ := h.finishedAt(t)
 	return &Team{
@@ -257,7 +257,7 @@ func (v *Clue) code(c *codec) {
 	optional(c, &v.Skip, func(c *codec, skip *SkipOffer) { skip.code(c) })
 }
 
-func (h *hunt) viewClue(t *team, i int, unlockedAt, now fsm.Time) Clue {
+func (h *ruleset) viewClue(t *team, i int, unlockedAt, now fsm.Time) Clue {
 	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
 	v := Clue{
 		ID: rule.ID, Attempts: p.attempts, Limit: rule.limit(p), SolvedAt: p.solvedAt, Ranked: p.ranked,

@@ -17,7 +17,7 @@ const never = fsm.Never
 //
 // An unlocks memoizes, so it must not be used after the team or the rules have changed.
 type unlocks struct {
-	h *hunt
+	h *ruleset
 	t *team
 
 	anchors  []fsm.Time // of h.gates.anchors
@@ -187,11 +187,11 @@ func (p progress) doneAt() fsm.Time {
 
 // unlockedAt returns when t unlocks clue i of the rules, or never. A loop over clues
 // should share one unlocks instead.
-func (h *hunt) unlockedAt(t *team, i int) fsm.Time { return (&unlocks{h: h, t: t}).at(i) }
+func (h *ruleset) unlockedAt(t *team, i int) fsm.Time { return (&unlocks{h: h, t: t}).at(i) }
 
 // unlockedBy returns the numbers of the other clues that would be newly unlocked at time
 // now if p, a solve or a skip, replaced t's progress on its clue. They are in the hunt's order.
-func (h *hunt) unlockedBy(t *team, p progress, now fsm.Time) (numbers []uint32) {
+func (h *ruleset) unlockedBy(t *team, p progress, now fsm.Time) (numbers []uint32) {
 	candidates := slices.Concat(h.gates.dependents[p.clue], h.gates.watchers)
 	if len(candidates) == 0 {
 		return nil
@@ -216,7 +216,7 @@ func (h *hunt) unlockedBy(t *team, p progress, now fsm.Time) (numbers []uint32) 
 // playable returns the index of a clue that t has unlocked. Only an organizer
 // (generation 0) can distinguish a missing clue from a locked one, because clue
 // ids can reveal answers.
-func (h *hunt) playable(t *team, id fsm.ClueID, generation uint32, now fsm.Time) (int, *fsm.Error) {
+func (h *ruleset) playable(t *team, id fsm.ClueID, generation uint32, now fsm.Time) (int, *fsm.Error) {
 	i, ok := h.index[id]
 	switch {
 	case !ok && generation == 0:
