@@ -156,7 +156,7 @@ func (g *demoMonitor) countLeaders(ctx context.Context) string {
 }
 
 func (g *demoMonitor) topThree(ctx context.Context) string {
-	board, err := g.client.Leaderboard(ctx, g.hunt, client.Board{}, client.Page{Size: 3})
+	board, err := g.client.Standings().Leaderboard(ctx, g.hunt, client.Board{}, client.Page{Size: 3})
 	if err != nil {
 		return ""
 	}

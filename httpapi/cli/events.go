@@ -43,7 +43,7 @@ command continues on another. A reset event reports that events were omitted.`,
 				return usagef("--count must not be negative")
 			}
 			printed, done := 0, errors.New("done")
-			err := c.Events(ctx, fsm.HuntID(args[0]), after, func(e client.ServerEvent) error {
+			err := c.Events().Stream(ctx, fsm.HuntID(args[0]), after, func(e client.ServerEvent) error {
 				c.Attempts = eventAttempts // a wrong address still fails quickly
 				if len(types) > 0 && !slices.Contains(types, e.Type) {
 					return nil
@@ -102,7 +102,7 @@ reaches only those teams. A notice cannot be changed or withdrawn.`,
 				in.Teams = append(in.Teams, fsm.TeamID(team))
 			}
 			return a.call(func(ctx context.Context, c *client.Client, args []string) error {
-				n, err := c.SendNotice(ctx, fsm.HuntID(args[0]), in, key)
+				n, err := c.Events().SendNotice(ctx, fsm.HuntID(args[0]), in, key)
 				if err != nil {
 					return err
 				}
@@ -124,7 +124,7 @@ func noticeList(a *app) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			list, err := c.Notices(ctx, fsm.HuntID(args[0]))
+			list, err := c.Events().Notices(ctx, fsm.HuntID(args[0]))
 			if err != nil {
 				return err
 			}

@@ -156,7 +156,7 @@ func warnEdit(a *app, h *rest.Hunt, doc *hunt.Document) {
 // warnRemovedClues warns about solved clues that are no longer in the hunt, so that an accidental
 // change of an ID can be reverted in time.
 func warnRemovedClues(ctx context.Context, a *app, c *client.Client, doc *hunt.Document) {
-	stats, err := c.Stats(ctx, doc.ID, client.Default)
+	stats, err := c.Standings().Stats(ctx, doc.ID, client.Default)
 	if err != nil {
 		return // the update succeeded; the warning is best effort
 	}
@@ -217,7 +217,7 @@ func huntShow(a *app) *cobra.Command {
 			if a.output == "json" {
 				return a.json(h)
 			}
-			stats, err := c.Stats(ctx, h.ID, client.Default)
+			stats, err := c.Standings().Stats(ctx, h.ID, client.Default)
 			if k := fsm.KindOf(err); err != nil && k != fsm.Unauthenticated && k != fsm.Forbidden {
 				return err
 			}

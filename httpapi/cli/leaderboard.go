@@ -62,10 +62,10 @@ func leaderboardCommand(a *app) *cobra.Command {
 // of a changing leaderboard can miss teams. more reports whether rows were left out.
 func readBoard(ctx context.Context, c *client.Client, hunt fsm.HuntID, which client.Board, limit int, cons client.Consistency) (b *rest.Leaderboard, more bool, err error) {
 	if 0 < limit && limit <= maxPage {
-		b, err = c.Leaderboard(ctx, hunt, which, client.Page{Size: limit, Consistency: cons})
+		b, err = c.Standings().Leaderboard(ctx, hunt, which, client.Page{Size: limit, Consistency: cons})
 		return b, err == nil && b.NextPageToken != "", err
 	}
-	b, err = c.WholeLeaderboard(ctx, hunt, which, cons)
+	b, err = c.Standings().WholeLeaderboard(ctx, hunt, which, cons)
 	if more = err == nil && limit > 0 && len(b.Leaderboard) > limit; more {
 		b.Leaderboard = b.Leaderboard[:limit]
 	}
@@ -98,7 +98,7 @@ func boardTable(rows []rest.Row) *table {
 const maxHistory = 20
 
 func readHistory(ctx context.Context, c *client.Client, hunt fsm.HuntID, division string, limit int) (view, error) {
-	h, err := c.ScoreHistory(ctx, hunt, division, min(cmp.Or(limit, maxHistory), maxHistory))
+	h, err := c.Standings().History(ctx, hunt, division, min(cmp.Or(limit, maxHistory), maxHistory))
 	return view{h, func(p *page) {
 		t := newTable("TEAM", "NAME", "@AT", ">SCORE")
 		for _, team := range h.History {

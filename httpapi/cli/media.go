@@ -46,7 +46,7 @@ update" upload the files that a hunt file names, without this command.`,
 			}
 			progress, done := a.uploadProgress()
 			content := huntfiles.Observed{File: f, Progress: func(offset int64) { progress(offset, info.Size()) }}
-			m, err := c.Upload(ctx, fsm.HuntID(args[0]), fsm.TeamID(team), content, info.Size())
+			m, err := c.Media().Upload(ctx, fsm.HuntID(args[0]), fsm.TeamID(team), content, info.Size())
 			if done(); err != nil {
 				return err
 			}
@@ -66,13 +66,13 @@ func mediaGet(a *app) *cobra.Command {
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			if file == "-" {
-				return c.Download(ctx, fsm.HuntID(args[0]), args[1], a.Stdout)
+				return c.Media().Download(ctx, fsm.HuntID(args[0]), args[1], a.Stdout)
 			}
 			f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 			if err != nil {
 				return err
 			}
-			if err = errors.Join(c.Download(ctx, fsm.HuntID(args[0]), args[1], f), f.Close()); err != nil {
+			if err = errors.Join(c.Media().Download(ctx, fsm.HuntID(args[0]), args[1], f), f.Close()); err != nil {
 				os.Remove(file)
 			}
 			return err
@@ -90,7 +90,7 @@ func mediaDelete(a *app) *cobra.Command {
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			return c.DeleteMedia(ctx, fsm.HuntID(args[0]), args[1])
+			return c.Media().Delete(ctx, fsm.HuntID(args[0]), args[1])
 		}),
 	}
 }

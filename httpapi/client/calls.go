@@ -163,8 +163,8 @@ func (c *Client) Submissions(ctx context.Context, hunt fsm.HuntID, team fsm.Team
 }
 
 // Stats returns a hunt's statistics.
-func (c *Client) Stats(ctx context.Context, hunt fsm.HuntID, cons Consistency) (out *rest.Stats, err error) {
-	return out, c.get(ctx, path("hunts", string(hunt), "stats"), cons.in(url.Values{}), &out)
+func (s Standings) Stats(ctx context.Context, hunt fsm.HuntID, cons Consistency) (out *rest.Stats, err error) {
+	return out, s.client.get(ctx, path("hunts", string(hunt), "stats"), cons.in(url.Values{}), &out)
 }
 
 // Board selects the teams of a leaderboard. The zero value selects all that have a solve or a score.
@@ -184,14 +184,14 @@ func (b Board) in(q url.Values) url.Values {
 }
 
 // Leaderboard returns a page of a hunt's leaderboard.
-func (c *Client) Leaderboard(ctx context.Context, hunt fsm.HuntID, b Board, p Page) (out *rest.Leaderboard, err error) {
-	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), b.in(p.query()), &out)
+func (s Standings) Leaderboard(ctx context.Context, hunt fsm.HuntID, b Board, p Page) (out *rest.Leaderboard, err error) {
+	return out, s.client.get(ctx, path("hunts", string(hunt), "leaderboard"), b.in(p.query()), &out)
 }
 
 // WholeLeaderboard returns every selected team exactly once. Pages of Leaderboard can miss a team
 // that moves up between them.
-func (c *Client) WholeLeaderboard(ctx context.Context, hunt fsm.HuntID, b Board, cons Consistency) (out *rest.Leaderboard, err error) {
-	return out, c.get(ctx, path("hunts", string(hunt), "leaderboard"), b.in(cons.in(url.Values{"paginate": {"false"}})), &out)
+func (s Standings) WholeLeaderboard(ctx context.Context, hunt fsm.HuntID, b Board, cons Consistency) (out *rest.Leaderboard, err error) {
+	return out, s.client.get(ctx, path("hunts", string(hunt), "leaderboard"), b.in(cons.in(url.Values{"paginate": {"false"}})), &out)
 }
 
 // WhoAmI returns the principal that the token authenticates.

@@ -141,11 +141,11 @@ func playSubmissions(t *testing.T, c *client.Client) {
 	check(t, "Team", err == nil && one.Rank == 1 && len(one.Clues) == 2, err)
 	clues, err := c.Clues(ctx, "maze", "red", client.Stale)
 	check(t, "Clues", err == nil && len(clues.Clues) == 2, err)
-	board, err := c.Leaderboard(ctx, "maze", client.Board{}, client.Page{Consistency: client.Strong})
+	board, err := c.Standings().Leaderboard(ctx, "maze", client.Board{}, client.Page{Consistency: client.Strong})
 	check(t, "Leaderboard", err == nil && len(board.Leaderboard) == 1 && board.AsOf != nil, err)
-	board, err = c.Leaderboard(ctx, "maze", client.Board{Division: "juniors"}, client.Page{})
+	board, err = c.Standings().Leaderboard(ctx, "maze", client.Board{Division: "juniors"}, client.Page{})
 	check(t, "Leaderboard of a division", err == nil && len(board.Leaderboard) == 0, err)
-	stats, err := c.Stats(ctx, "maze", client.Strong)
+	stats, err := c.Standings().Stats(ctx, "maze", client.Strong)
 	check(t, "Stats", err == nil && stats.Submissions["correct"] == 1, err)
 }
 

@@ -29,21 +29,21 @@ func mediaPath(hunt fsm.HuntID, id string) string { return path("hunts", string(
 
 // Upload stores a file of a hunt. With a team's token, or if team is set, the file is a photo of
 // that team. A retry reads the content again.
-func (c *Client) Upload(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, content io.ReaderAt, size int64) (*rest.Media, error) {
+func (m Media) Upload(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, content io.ReaderAt, size int64) (*rest.Media, error) {
 	var out rest.Media
 	k := call{method: http.MethodPost, path: path("hunts", string(hunt), "media"), file: io.NewSectionReader(content, 0, size), safe: true, out: &out}
 	if team != "" {
 		k.query = url.Values{"team": {string(team)}}
 	}
-	if _, err := c.do(ctx, k); err != nil {
+	if _, err := m.client.do(ctx, k); err != nil {
 		return nil, err
 	}
 	return &out, nil
 }
 
-// HasMedia reports whether a hunt has a file that is visible to the token.
-func (c *Client) HasMedia(ctx context.Context, hunt fsm.HuntID, id string) (bool, error) {
-	r, err := c.do(ctx, call{method: http.MethodHead, path: mediaPath(hunt, id), safe: true})
+// Has reports whether a hunt has a file that is visible to the token.
+func (m Media) Has(ctx context.Context, hunt fsm.HuntID, id string) (bool, error) {
+	r, err := m.client.do(ctx, call{method: http.MethodHead, path: mediaPath(hunt, id), safe: true})
 	if r.status == http.StatusNotFound {
 		return false, nil
 	}
@@ -52,18 +52,18 @@ func (c *Client) HasMedia(ctx context.Context, hunt fsm.HuntID, id string) (bool
 
 // Download writes a file to w and verifies it against its id. After a lost connection it resumes
 // where it stopped. After an error, w may have received part of the file, or wrong bytes.
-func (c *Client) Download(ctx context.Context, hunt fsm.HuntID, id string, w io.Writer) error {
+func (m Media) Download(ctx context.Context, hunt fsm.HuntID, id string, w io.Writer) error {
 	sum := sha256.New()
-	_, err := c.do(ctx, call{method: http.MethodGet, path: mediaPath(hunt, id), safe: true, download: &download{w: io.MultiWriter(w, sum)}})
+	_, err := m.client.do(ctx, call{method: http.MethodGet, path: mediaPath(hunt, id), safe: true, download: &download{w: io.MultiWriter(w, sum)}})
 	if got := hex.EncodeToString(sum.Sum(nil)); err == nil && got != id {
 		return fmt.Errorf("client: the downloaded file has the SHA-256 %s, not %s", got, id)
 	}
 	return err
 }
 
-// DeleteMedia deletes a photo, or a file that the hunt does not refer to.
-func (c *Client) DeleteMedia(ctx context.Context, hunt fsm.HuntID, id string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: mediaPath(hunt, id)})
+// Delete deletes a photo, or a file that the hunt does not refer to.
+func (m Media) Delete(ctx context.Context, hunt fsm.HuntID, id string) error {
+	_, err := m.client.do(ctx, call{method: http.MethodDelete, path: mediaPath(hunt, id)})
 	return err
 }
 

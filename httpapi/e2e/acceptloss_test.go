@@ -48,7 +48,7 @@ func TestAcceptLoss(t *testing.T) {
 	t.Logf("recovered in %v", time.Since(recovering).Round(10*time.Millisecond))
 	c.all("c2", "during")
 	c.all("c1", "before")
-	stats, err := c.admin().Stats(t.Context(), c.hunt, client.Strong)
+	stats, err := c.admin().Standings().Stats(t.Context(), c.hunt, client.Strong)
 	if err != nil || stats.Submissions["correct"] != 2*len(c.teams) {
 		t.Errorf("%d submissions are stored, %d were sent: %v", stats.Submissions["correct"], 2*len(c.teams), err)
 	}
@@ -112,7 +112,7 @@ func TestControllerLoss(t *testing.T) {
 			t.Errorf("%s kept its copy of the controller: %v", c.Name(i), err)
 		}
 	}
-	stats, err := c.admin().Stats(t.Context(), c.hunt, client.Strong)
+	stats, err := c.admin().Standings().Stats(t.Context(), c.hunt, client.Strong)
 	if err != nil || stats.Submissions["correct"] != 2*len(c.teams) {
 		t.Errorf("%d submissions are stored, %d were sent: %v", stats.Submissions["correct"], 2*len(c.teams), err)
 	}

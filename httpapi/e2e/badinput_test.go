@@ -99,7 +99,7 @@ func checkNoEffect(t *testing.T, c *cluster, doc document) {
 	if err != nil || h.Version != 1 {
 		t.Errorf("the hunt is %s (%v), want version 1", show(h), err)
 	}
-	s, err := c.admin().Stats(t.Context(), doc.id(), client.Strong)
+	s, err := c.admin().Standings().Stats(t.Context(), doc.id(), client.Strong)
 	if err != nil || s.Teams != 2 || s.Submissions["correct"]+s.Submissions["incorrect"] != 0 {
 		t.Errorf("the hunt has %s (%v), want 2 teams and no submissions", show(s), err)
 	}

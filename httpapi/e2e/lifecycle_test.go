@@ -121,7 +121,7 @@ func disqualify(t *testing.T, c *cluster) {
 		c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
 			_, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c2", Answer: right}, node)
 			wantKind(t, "a submission of a disqualified team through "+node, err, fsm.Forbidden)
-			b, err := cl.Leaderboard(t.Context(), doc.id(), client.Board{}, client.Page{Consistency: client.Strong})
+			b, err := cl.Standings().Leaderboard(t.Context(), doc.id(), client.Board{}, client.Page{Consistency: client.Strong})
 			if err != nil || len(b.Leaderboard) != rounds-n-1 || slices.ContainsFunc(b.Leaderboard, func(r rest.Row) bool { return r.Team == team }) {
 				t.Errorf("round %d: with %s disqualified through %s, the board of %s is %s (%v)", n, team, c.Name(by), node, show(b), err)
 			}
@@ -200,7 +200,7 @@ func deleteHunts(t *testing.T, c *cluster) {
 		c.everywhere(c.AdminToken(), by, func(cl *client.Client, node string) {
 			_, err := cl.Submit(t.Context(), doc.id(), "t1", rest.NewSubmission{Clue: "c1", Answer: right}, "after")
 			wantKind(t, fmt.Sprintf("round %d: a submission to a hunt deleted through %s, to %s", n, c.Name(by), node), err, fsm.NotFound)
-			_, err = cl.Leaderboard(t.Context(), doc.id(), client.Board{}, client.Page{Consistency: client.Strong})
+			_, err = cl.Standings().Leaderboard(t.Context(), doc.id(), client.Board{}, client.Page{Consistency: client.Strong})
 			wantKind(t, fmt.Sprintf("round %d: the board of a hunt deleted through %s, of %s", n, c.Name(by), node), err, fsm.NotFound)
 			_, _, err = cl.Hunt(t.Context(), doc.id())
 			wantKind(t, fmt.Sprintf("round %d: a hunt deleted through %s, of %s", n, c.Name(by), node), err, fsm.NotFound)

@@ -168,7 +168,7 @@ func (c *cluster) served(i int, labels string) int {
 // when wrk stopped.
 func (c *cluster) counted(hunt fsm.HuntID, want int) {
 	c.t.Helper()
-	stats, err := c.admin().Stats(c.t.Context(), hunt, client.Strong)
+	stats, err := c.admin().Standings().Stats(c.t.Context(), hunt, client.Strong)
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func playWithFiles(t *testing.T, c *cluster) {
 	for i := 1; i < c.Nodes(); i++ {
 		for _, content := range [][]byte{large, photo} {
 			eventually(t, 2*electWithin, "download through "+c.Name(i), func() error {
-				return c.at(i, c.AdminToken()).Download(t.Context(), "files", simtest.MediaID(content), new(bytes.Buffer))
+				return c.at(i, c.AdminToken()).Media().Download(t.Context(), "files", simtest.MediaID(content), new(bytes.Buffer))
 			})
 		}
 	}

@@ -112,11 +112,11 @@ func checkBoardsWithoutQuorum(t *testing.T, c *cluster, hunt fsm.HuntID) {
 	admin := c.at(1, c.AdminToken())
 	admin.Timeout = shortTimeout
 	rejected(t, "a strong board", func(ctx context.Context) error {
-		_, err := admin.Leaderboard(ctx, hunt, client.Board{}, client.Page{Consistency: client.Strong})
+		_, err := admin.Standings().Leaderboard(ctx, hunt, client.Board{}, client.Page{Consistency: client.Strong})
 		return err
 	}, fsm.Unavailable)
 	rejected(t, "counts", func(ctx context.Context) error {
-		_, err := admin.Stats(ctx, hunt, client.Default)
+		_, err := admin.Standings().Stats(ctx, hunt, client.Default)
 		return err
 	}, fsm.Unavailable)
 	rejected(t, "a change of state", func(ctx context.Context) error {

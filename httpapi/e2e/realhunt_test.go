@@ -217,7 +217,7 @@ func (h *recordedHunt) check(c *cluster) []byte {
 func (h *recordedHunt) checkStats(c *cluster, node int) {
 	c.t.Helper()
 	for _, cons := range []client.Consistency{client.Default, client.Strong} {
-		s, err := c.at(node, c.AdminToken()).Stats(c.t.Context(), h.id, cons)
+		s, err := c.at(node, c.AdminToken()).Standings().Stats(c.t.Context(), h.id, cons)
 		if err != nil {
 			c.t.Errorf("stats of %s: %v", c.Name(node), err)
 			continue
@@ -240,7 +240,7 @@ func (h *recordedHunt) checkBoard(c *cluster, node int) {
 		var rows []rest.Row
 		page := client.Page{Size: size, Consistency: client.Strong}
 		for {
-			b, err := c.at(node, c.AdminToken()).Leaderboard(c.t.Context(), h.id, client.Board{}, page)
+			b, err := c.at(node, c.AdminToken()).Standings().Leaderboard(c.t.Context(), h.id, client.Board{}, page)
 			if err != nil {
 				c.t.Errorf("board of %s: %v", c.Name(node), err)
 				return
@@ -254,7 +254,7 @@ func (h *recordedHunt) checkBoard(c *cluster, node int) {
 			c.t.Errorf("the board of %s in pages of %d: %s", c.Name(node), size, d)
 		}
 	}
-	if b, err := c.at(node, c.AdminToken()).WholeLeaderboard(c.t.Context(), h.id, client.Board{}, client.Strong); err != nil {
+	if b, err := c.at(node, c.AdminToken()).Standings().WholeLeaderboard(c.t.Context(), h.id, client.Board{}, client.Strong); err != nil {
 		c.t.Errorf("the whole board of %s: %v", c.Name(node), err)
 	} else if d := diffBoard(b.Leaderboard, h.board); d != "" {
 		c.t.Errorf("the whole board of %s: %s", c.Name(node), d)

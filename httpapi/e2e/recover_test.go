@@ -194,7 +194,7 @@ func (c *cluster) haveSnapshots(group string) error {
 func (c *cluster) wantCounts(hunt fsm.HuntID, incorrect int) {
 	c.t.Helper()
 	for i := range c.Nodes() {
-		s, err := c.at(i, c.AdminToken()).Stats(c.t.Context(), hunt, client.Strong)
+		s, err := c.at(i, c.AdminToken()).Standings().Stats(c.t.Context(), hunt, client.Strong)
 		if err != nil || s.Submissions["incorrect"] != incorrect {
 			c.t.Errorf("%s counts %s (%v), want %d incorrect", c.Name(i), show(s), err, incorrect)
 		}

@@ -85,7 +85,7 @@ func (r *remote) Starts(ctx context.Context, node int, hunt fsm.HuntID) (starts 
 }
 
 func (r *remote) CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int, error) {
-	b, err := r.organizer(node).Leaderboard(ctx, hunt, client.Board{}, client.Page{Consistency: client.Strong})
+	b, err := r.organizer(node).Standings().Leaderboard(ctx, hunt, client.Board{}, client.Page{Consistency: client.Strong})
 	if err != nil {
 		return 0, err
 	}

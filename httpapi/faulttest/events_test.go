@@ -86,7 +86,7 @@ func (s *streams) follow(ctx context.Context, sub *subscriber, impatient bool) {
 		})
 		c := s.anyNode(s.r.clusterInfo.Tokens[sub.team])
 		c.Retrying = func(error) { cancel() }
-		_ = c.Events(connection, simtest.HuntID, id, func(e client.ServerEvent) error { // every error leads to another node
+		_ = c.Events().Stream(connection, simtest.HuntID, id, func(e client.ServerEvent) error { // every error leads to another node
 			id = e.ID
 			sub.record(e)
 			s.r.count.add(e.Type+" events", 1)
@@ -129,7 +129,7 @@ func (s *streams) send(ctx context.Context, interval time.Duration) {
 		case 2:
 			in.Clue = "later"
 		}
-		if sent, err := s.anyNode(s.r.clusterInfo.Admin).SendNotice(ctx, simtest.HuntID, in, in.Text); err == nil {
+		if sent, err := s.anyNode(s.r.clusterInfo.Admin).Events().SendNotice(ctx, simtest.HuntID, in, in.Text); err == nil {
 			s.acked = append(s.acked, *sent)
 		}
 	}
@@ -143,7 +143,7 @@ func (s *streams) check(within time.Duration) (findings []string) {
 	}
 	admin := s.r.admin(client.DefaultAttempts, s.r.wanted()...)
 	admin.Timeout = auditTimeout
-	stored, err := admin.Notices(s.r.ctx, simtest.HuntID)
+	stored, err := admin.Events().Notices(s.r.ctx, simtest.HuntID)
 	if err != nil {
 		return []string{"list the notices: " + err.Error()}
 	}

@@ -12,12 +12,12 @@ import (
 
 // Upload and Download implement simtest.Media.
 func (r *remote) Upload(ctx context.Context, node int, team fsm.TeamID, photo []byte) error {
-	_, err := r.at(node, r.Tokens[team]).Upload(ctx, simtest.HuntID, "", bytes.NewReader(photo), int64(len(photo)))
+	_, err := r.at(node, r.Tokens[team]).Media().Upload(ctx, simtest.HuntID, "", bytes.NewReader(photo), int64(len(photo)))
 	return err
 }
 
 func (r *remote) Download(ctx context.Context, node int, team fsm.TeamID, id string) ([]byte, error) {
 	var content bytes.Buffer
-	err := r.at(node, r.Tokens[team]).Download(ctx, simtest.HuntID, id, &content)
+	err := r.at(node, r.Tokens[team]).Media().Download(ctx, simtest.HuntID, id, &content)
 	return content.Bytes(), err
 }

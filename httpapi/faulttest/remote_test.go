@@ -128,7 +128,7 @@ func stateOf(t *rest.Team) simtest.State {
 }
 
 func (r *remote) Board(ctx context.Context, node int) ([]simtest.Row, error) {
-	b, err := r.at(node, r.Admin).Leaderboard(ctx, simtest.HuntID, client.Board{}, client.Page{Size: pageSize, Consistency: client.Strong})
+	b, err := r.at(node, r.Admin).Standings().Leaderboard(ctx, simtest.HuntID, client.Board{}, client.Page{Size: pageSize, Consistency: client.Strong})
 	if err != nil {
 		return nil, err
 	}

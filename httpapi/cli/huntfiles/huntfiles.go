@@ -134,7 +134,7 @@ func (s *Set) Upload(ctx context.Context, c *client.Client, progress func(sent, 
 	var missing []file
 	var sent, total int64
 	for _, f := range s.files {
-		exists, err := c.HasMedia(ctx, s.hunt, f.id)
+		exists, err := c.Media().Has(ctx, s.hunt, f.id)
 		if err != nil {
 			return 0, fmt.Errorf("look up %s: %w", f.path, err)
 		}
@@ -163,7 +163,7 @@ func (s *Set) upload(ctx context.Context, c *client.Client, f *file, progress fu
 		return fmt.Errorf("the file %w", err)
 	}
 	defer closer.Close()
-	m, err := c.Upload(ctx, s.hunt, "", Observed{content, progress}, content.Size())
+	m, err := c.Media().Upload(ctx, s.hunt, "", Observed{content, progress}, content.Size())
 	if err == nil && m.ID != f.id {
 		err = errors.New("the file changed while it was being read; repeat the command")
 	}

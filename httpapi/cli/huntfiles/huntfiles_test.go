@@ -94,7 +94,7 @@ func TestUpload(t *testing.T) {
 		t.Errorf("only the image should lose its metadata: %+v, %s", file, doc.Description)
 	}
 	for ref := range doc.Media() {
-		if err := c.Download(t.Context(), "h", ref.ID, io.Discard); err != nil {
+		if err := c.Media().Download(t.Context(), "h", ref.ID, io.Discard); err != nil {
 			t.Errorf("%s: %v", ref.Path, err)
 		}
 	}
