@@ -18,13 +18,13 @@ func builtSite(t *testing.T) *Site {
 	return s
 }
 
-// TestFirstLoadBudget limits what a phone transfers over HTTPS before it can play. On plain HTTP
-// browsers accept only gzip, whose size is logged.
+// TestFirstLoadBudget limits what a phone transfers before it can play. It measures gzip, because
+// browsers accept Brotli only over HTTPS.
 func TestFirstLoadBudget(t *testing.T) {
 	const budget = 150_000
 	s := builtSite(t)
-	size := firstLoad(t, s, "br")
-	t.Logf("%d bytes with Brotli, %d with gzip", size, firstLoad(t, s, "gzip"))
+	size := firstLoad(t, s, "gzip")
+	t.Logf("%d bytes with gzip, %d with Brotli", size, firstLoad(t, s, "br"))
 	if size > budget {
 		t.Errorf("the first load has %d bytes, at most %d: load more on demand", size, budget)
 	}

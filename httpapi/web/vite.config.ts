@@ -1,11 +1,10 @@
-import react from '@vitejs/plugin-react';
 import { defineConfig } from 'vitest/config';
 import { compress } from './build/compress.ts';
 
 export default defineConfig({
   // Relative URLs let one build run under any path prefix. The server completes those in the HTML.
   base: './',
-  plugins: [react(), compress()],
+  plugins: [compress()],
   build: {
     outDir: 'dist/site',
     target: ['chrome99', 'firefox102', 'safari15.4'],

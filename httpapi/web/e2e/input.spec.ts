@@ -36,6 +36,7 @@ test('denied permissions and a page without HTTPS are explained', async ({ clust
   await phone.audit('camera-denied');
   await button(page, 'Type the code').click();
   await expect(page.getByRole('textbox', { name: 'Station code' })).toBeFocused();
+  await expect(page.getByRole('textbox', { name: 'Station code' })).toHaveAttribute('spellcheck', 'false');
 
   await page.goto(`${cluster.url.replace('127.0.0.1', LAN_HOST)}/h/denied/join#${code}`);
   await button(page, 'Join team').click();

@@ -1,5 +1,5 @@
-import { Snowflake, WifiOff } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { Snowflake, WifiOff } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
 import { QrCode } from '../charts/QrCode';
 import { ScoreGraph } from '../charts/ScoreGraph';
 import { useConnection, useHistory, useHunt, useLeaderboard } from '../data/live';

@@ -1,5 +1,5 @@
-import { ChevronLeft, ChevronRight, Flag, Pause, Play, Users } from 'lucide-react';
-import { useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'react';
+import { ChevronLeft, ChevronRight, Flag, Pause, Play, Users } from 'lucide-preact';
+import { useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
 import type { Leaderboard, Row } from '../data/model';
 import { format, t } from '../i18n';
 import { parseDuration } from '../i18n/format';
@@ -92,7 +92,7 @@ interface LineProps {
 function Line({ row, position, best, showElapsed, showDivision }: LineProps) {
   const item = useRef<HTMLLIElement>(null);
   const before = useRef<{ top: number; score: number }>(undefined);
-  // CSS transitions would not survive React moving the element.
+  // CSS transitions would not survive Preact moving the element.
   useLayoutEffect(() => {
     const [element, was] = [item.current!, before.current];
     before.current = { top: element.offsetTop, score: row.score };

@@ -1,4 +1,4 @@
-import { useState, type FormEvent } from 'react';
+import { useState, type FormEvent } from 'preact/compat';
 import { api, asApiError } from '../data/api';
 import { t } from '../i18n';
 import { Button } from '../ui/Button';

@@ -1,4 +1,4 @@
-import { createRoot } from 'react-dom/client';
+import { createRoot } from 'preact/compat/client';
 import '../ui/base.css';
 import '../ui/surfaces.css';
 import { pageStream } from '../data/live';

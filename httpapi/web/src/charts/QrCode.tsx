@@ -1,4 +1,4 @@
-import { useMemo } from 'react';
+import { useMemo } from 'preact/compat';
 import { encode } from 'uqr';
 
 /** A QR code that fills the width of its container. Scanners need the white background and margin in dark mode too. */

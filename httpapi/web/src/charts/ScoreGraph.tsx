@@ -1,4 +1,4 @@
-import { useLayoutEffect, useRef, useState } from 'react';
+import { useLayoutEffect, useRef, useState } from 'preact/compat';
 import type { History } from '../data/model';
 import { format, t } from '../i18n';
 import './graph.css';

@@ -1,6 +1,6 @@
-/** React hooks for the data that the player app and the big screen share. */
+/** Hooks for the data that the player app and the big screen share. */
 
-import { useEffect, useState, useSyncExternalStore } from 'react';
+import { useEffect, useState, useSyncExternalStore } from 'preact/compat';
 import { api, body } from './api';
 import type { Connection, History, Hunt, Leaderboard, Live } from './model';
 import type { Observable } from './observable';

@@ -1,4 +1,4 @@
-/** An immutable value that is replaced over time, in the form that React's useSyncExternalStore takes. */
+/** An immutable value that is replaced over time, in the form that useSyncExternalStore takes. */
 export interface Observable<T> {
   get(): T;
   /** Calls the listener after every change, until the returned function is called. */

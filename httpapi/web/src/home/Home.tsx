@@ -1,5 +1,5 @@
-import { Compass, Trophy } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { Compass, Trophy } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
 import { api, body } from '../data/api';
 import { useNow } from '../data/live';
 import type { Hunt } from '../data/model';

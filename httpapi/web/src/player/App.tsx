@@ -1,4 +1,4 @@
-import { lazy } from 'react';
+import { lazy } from 'preact/compat';
 import { mediaUrl, useGameState } from '../data';
 import { MediaUrl } from '../ui/Markdown';
 import { ClueList } from './clues/ClueList';

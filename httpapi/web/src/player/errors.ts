@@ -1,4 +1,4 @@
-import { useState } from 'react';
+import { useState } from 'preact/compat';
 import { asApiError } from '../data';
 import { t } from '../i18n';
 

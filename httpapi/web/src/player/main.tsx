@@ -1,5 +1,5 @@
 import '../ui/base.css';
-import { createRoot } from 'react-dom/client';
+import { createRoot } from 'preact/compat/client';
 import { applyLanguage } from '../i18n';
 import { App } from './App';
 import { startRouter } from './router';

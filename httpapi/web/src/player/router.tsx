@@ -1,6 +1,6 @@
 /** Navigation within the player app. A path is relative to the hunt's, such as "" or "clues/bridge". */
 
-import { useSyncExternalStore, type ComponentProps, type MouseEvent } from 'react';
+import { useSyncExternalStore, type ComponentProps, type MouseEvent } from 'preact/compat';
 import { huntId, huntPath, shareUrl, useGameState } from '../data';
 import { Cell } from '../data/observable';
 import { fragmentCode } from './links';
@@ -44,7 +44,7 @@ export function navigate(to: string, { replace = false } = {}): void {
   scrollTo(0, 0);
 }
 
-export function Link({ to, ...rest }: ComponentProps<'a'> & { to: string }) {
+export function Link({ to, ...rest }: Omit<ComponentProps<'a'>, 'href' | 'role'> & { to: string }) {
   function follow(event: MouseEvent) {
     if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return; // a new tab or window
     event.preventDefault();

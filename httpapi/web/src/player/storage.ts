@@ -1,6 +1,6 @@
 /** Small values that survive a reload: drafts, read markers and settings. Guesses are stored by the outbox. */
 
-import { useSyncExternalStore } from 'react';
+import { useSyncExternalStore } from 'preact/compat';
 import { huntId, useGameState } from '../data';
 import { Cell } from '../data/observable';
 

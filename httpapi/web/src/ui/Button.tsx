@@ -1,5 +1,5 @@
-import { LoaderCircle, type LucideIcon } from 'lucide-react';
-import type { ComponentProps } from 'react';
+import { LoaderCircle, type LucideIcon } from 'lucide-preact';
+import type { ComponentProps } from 'preact/compat';
 import './controls.css';
 
 interface Props extends ComponentProps<'button'> {

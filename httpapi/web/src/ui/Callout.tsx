@@ -1,5 +1,5 @@
-import { CircleAlert, CircleCheck, Info, TriangleAlert, type LucideIcon } from 'lucide-react';
-import type { ReactNode } from 'react';
+import { CircleAlert, CircleCheck, Info, TriangleAlert, type LucideIcon } from 'lucide-preact';
+import type { ReactNode } from 'preact/compat';
 import './surfaces.css';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'info' | 'accent' | 'neutral';

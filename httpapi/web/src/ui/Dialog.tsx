@@ -1,6 +1,5 @@
-import { X } from 'lucide-react';
-import { useId, useLayoutEffect, useRef, type ReactNode } from 'react';
-import { createPortal } from 'react-dom';
+import { X } from 'lucide-preact';
+import { createPortal, useId, useLayoutEffect, useRef, type ReactNode } from 'preact/compat';
 import { t } from '../i18n';
 import { Button, IconButton } from './Button';
 import './surfaces.css';
@@ -29,7 +28,7 @@ export function Dialog({ title, full, onClose, children }: Props) {
       ref={ref}
       className={full ? 'dialog full' : 'dialog'}
       aria-labelledby={id}
-      onClose={(event) => event.target === ref.current && !ref.current.open && onClose()}
+      onClose={(event) => event.target === ref.current && !event.currentTarget.open && onClose()}
       onClick={(event) => event.target === ref.current && onClose()}
     >
       <div className="dialog-body stack">

@@ -1,5 +1,5 @@
-import type { LucideIcon } from 'lucide-react';
-import type { ReactNode } from 'react';
+import type { LucideIcon } from 'lucide-preact';
+import type { ReactNode } from 'preact/compat';
 import { t } from '../i18n';
 import { Mark } from './Mark';
 import './surfaces.css';

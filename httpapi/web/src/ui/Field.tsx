@@ -1,7 +1,8 @@
-import { useId, type ComponentProps, type ReactNode } from 'react';
+import { useId, type ComponentProps, type ReactNode } from 'preact/compat';
 import './controls.css';
 
-interface Props extends Omit<ComponentProps<'input'>, 'onChange'> {
+interface Props extends Omit<ComponentProps<'input'>, 'onChange' | 'type' | 'role'> {
+  type?: 'text' | 'search' | 'password';
   label: string;
   hint?: string;
   /** Turns off autocorrection, which would rewrite answers and codes. */
@@ -11,10 +12,10 @@ interface Props extends Omit<ComponentProps<'input'>, 'onChange'> {
   children?: ReactNode;
 }
 
-const noCorrection = { autoComplete: 'off', autoCorrect: 'off', autoCapitalize: 'none', spellCheck: false };
+const noCorrection = { autoComplete: 'off', autoCorrect: 'off', autoCapitalize: 'none', spellcheck: false } as const;
 
 /** A labeled text input. */
-export function Field({ label, hint, verbatim, onChange, children, className = '', ...rest }: Props) {
+export function Field({ label, type, hint, verbatim, onChange, children, className = '', ...rest }: Props) {
   const id = useId();
   return (
     <div className="field">
@@ -22,10 +23,11 @@ export function Field({ label, hint, verbatim, onChange, children, className = '
       <div className="row">
         <input
           id={id}
+          type={type as 'text'} // Preact's types take only one type at a time
           className={`input grow ${className}`}
           dir="auto"
           aria-describedby={hint && `${id}-hint`}
-          onChange={(event) => onChange(event.target.value)}
+          onChange={(event) => onChange(event.currentTarget.value)}
           {...(verbatim && noCorrection)}
           {...rest}
         />

@@ -1,4 +1,4 @@
-import { useRef, type ComponentProps } from 'react';
+import { useRef, type ComponentProps } from 'preact/compat';
 import { Button } from './Button';
 
 interface Props extends ComponentProps<typeof Button> {
@@ -19,7 +19,7 @@ export function FileButton({ capture, onFile, ...rest }: Props) {
         type="file"
         accept="image/*"
         capture={capture ? 'environment' : undefined}
-        onChange={({ target }) => {
+        onChange={({ currentTarget: target }) => {
           const file = target.files?.[0];
           target.value = ''; // so that the same file can be chosen again
           if (file) onFile(file);

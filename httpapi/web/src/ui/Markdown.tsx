@@ -1,4 +1,4 @@
-import { createContext, use, useLayoutEffect, useRef, useState, type MouseEvent } from 'react';
+import { createContext, use, useLayoutEffect, useRef, useState, type MouseEvent } from 'preact/compat';
 import './markdown.css';
 import { Lightbox, type Source } from './Picture';
 import { renderMarkdown } from './sanitize';

@@ -1,5 +1,5 @@
-import { ZoomIn, ZoomOut } from 'lucide-react';
-import { useState } from 'react';
+import { ZoomIn, ZoomOut } from 'lucide-preact';
+import { useState } from 'preact/compat';
 import { t } from '../i18n';
 import { Button } from './Button';
 import { Dialog } from './Dialog';

@@ -13,7 +13,7 @@ import {
   SkipForward,
   UserCheck,
   type LucideIcon,
-} from 'lucide-react';
+} from 'lucide-preact';
 import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
 import { Chip, type Tone } from '../../ui/Callout';

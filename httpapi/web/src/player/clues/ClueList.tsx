@@ -1,5 +1,5 @@
-import { Compass, Lock, QrCode, SearchX } from 'lucide-react';
-import { useState } from 'react';
+import { Compass, Lock, QrCode, SearchX } from 'lucide-preact';
+import { useState } from 'preact/compat';
 import type { Position } from '../../data';
 import { t } from '../../i18n';
 import { Empty } from '../../ui/Empty';

@@ -1,5 +1,5 @@
-import { ArrowLeft, Download, Flag, Lock, Megaphone, Timer } from 'lucide-react';
-import { useEffect, useSyncExternalStore } from 'react';
+import { ArrowLeft, Download, Flag, Lock, Megaphone, Timer } from 'lucide-preact';
+import { useEffect, useSyncExternalStore } from 'preact/compat';
 import { mediaUrl, useNow, type Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';

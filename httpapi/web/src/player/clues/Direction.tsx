@@ -1,5 +1,5 @@
-import { LocateFixed, Map, MapPin, Navigation2 } from 'lucide-react';
-import { useState } from 'react';
+import { LocateFixed, Map, MapPin, Navigation2 } from 'lucide-preact';
+import { useState } from 'preact/compat';
 import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
 import { IconButton } from '../../ui/Button';

@@ -1,5 +1,5 @@
-import { Lightbulb, SkipForward, Timer, type LucideIcon } from 'lucide-react';
-import { useState } from 'react';
+import { Lightbulb, SkipForward, Timer, type LucideIcon } from 'lucide-preact';
+import { useState } from 'preact/compat';
 import { useGame, useNow, type Clue, type Hint } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';

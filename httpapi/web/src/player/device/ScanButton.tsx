@@ -1,6 +1,5 @@
-import { ScanLine } from 'lucide-react';
-import { lazy, useRef, useState, type ComponentProps } from 'react';
-import { flushSync } from 'react-dom';
+import { ScanLine } from 'lucide-preact';
+import { flushSync, lazy, useRef, useState, type ComponentProps } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';

@@ -1,6 +1,6 @@
-import { Flashlight, ImageUp, Keyboard } from 'lucide-react';
+import { Flashlight, ImageUp, Keyboard } from 'lucide-preact';
 import QrScanner from 'qr-scanner';
-import { useEffect, useEffectEvent, useRef, useState } from 'react';
+import { useEffect, useEffectEvent, useRef, useState } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';

@@ -1,4 +1,4 @@
-import { useEffect } from 'react';
+import { useEffect } from 'preact/compat';
 import { useCell } from '../storage';
 import { Locator, type LocatorState } from './locator';
 

@@ -1,4 +1,4 @@
-import { Flag, Hourglass, Pause } from 'lucide-react';
+import { Flag, Hourglass, Pause } from 'lucide-preact';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';

@@ -1,5 +1,5 @@
-import { CloudOff } from 'lucide-react';
-import { Component, Suspense, type ReactNode } from 'react';
+import { CloudOff } from 'lucide-preact';
+import { Component, Suspense, type ReactNode } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Empty, Loading } from '../../ui/Empty';

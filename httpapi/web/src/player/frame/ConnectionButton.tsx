@@ -1,5 +1,5 @@
-import { RefreshCw, WifiOff } from 'lucide-react';
-import { useState } from 'react';
+import { RefreshCw, WifiOff } from 'lucide-preact';
+import { useState } from 'preact/compat';
 import { useConnection, useGame, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';

@@ -1,4 +1,4 @@
-import { Compass, Flag, Map, Megaphone, Tent, Trophy, Users, type LucideIcon } from 'lucide-react';
+import { Compass, Flag, Map, Megaphone, Tent, Trophy, Users, type LucideIcon } from 'lucide-preact';
 import { format, t } from '../../i18n';
 import { placeOf } from '../clues/summary';
 import { Link, usePath } from '../router';

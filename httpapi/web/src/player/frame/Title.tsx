@@ -1,4 +1,4 @@
-import { useEffect, useRef } from 'react';
+import { useEffect, useRef } from 'preact/compat';
 import { useGameState } from '../../data';
 import { t } from '../../i18n';
 

@@ -1,5 +1,5 @@
-import { Megaphone, Send, Sparkles, type LucideIcon } from 'lucide-react';
-import { useEffect, useRef, useState } from 'react';
+import { Megaphone, Send, Sparkles, type LucideIcon } from 'lucide-preact';
+import { useEffect, useRef, useState } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { describeGuess, useEntries, verdictStyle } from '../guess/entries';
 import { Link, usePath } from '../router';

@@ -1,5 +1,5 @@
-import { Hourglass, Lock, MapPin, SkipForward, Timer, UserCheck } from 'lucide-react';
-import { Fragment, useEffect, useRef } from 'react';
+import { Hourglass, Lock, MapPin, SkipForward, Timer, UserCheck } from 'lucide-preact';
+import { Fragment, useEffect, useRef } from 'preact/compat';
 import { useNow, type Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Callout, Chip } from '../../ui/Callout';

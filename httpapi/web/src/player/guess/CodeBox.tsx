@@ -1,4 +1,4 @@
-import { ArrowRight } from 'lucide-react';
+import { ArrowRight } from 'lucide-preact';
 import { t } from '../../i18n';
 import { IconButton } from '../../ui/Button';
 import { Field } from '../../ui/Field';

@@ -1,4 +1,4 @@
-import { useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'preact/compat';
 import { mediaUrl, useGame, type Clue, type Entry } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';

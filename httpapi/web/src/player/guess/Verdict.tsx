@@ -1,5 +1,5 @@
-import { ArrowRight } from 'lucide-react';
-import { useEffect, useRef, useState, type ReactNode } from 'react';
+import { ArrowRight } from 'lucide-preact';
+import { useEffect, useRef, useState, type ReactNode } from 'preact/compat';
 import { serverClock, useConnection, useNow, type Clue, type Submission } from '../../data';
 import { format, t } from '../../i18n';
 import { Spinner } from '../../ui/Button';

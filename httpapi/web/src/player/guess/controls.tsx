@@ -1,13 +1,14 @@
 /** One control for each kind of guess. */
 
-import { Camera, Diff, ImageUp, MapPinCheck, Send } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { Camera, Diff, ImageUp, MapPinCheck, Send } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
 import type { Clue } from '../../data';
 import { t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { FileButton } from '../../ui/FileButton';
+import { focusOnMount } from '../../ui/focus';
 import { Form } from '../../ui/Form';
 import { PositionStatus } from '../clues/Direction';
 import { placeOf } from '../clues/summary';
@@ -149,7 +150,7 @@ export function PhotoForm({ clue, sender, disabled }: Props) {
         <img className="photo-preview" src={draft.url} alt={t.photo.preview} />
         <Button
           key="send"
-          autoFocus
+          ref={focusOnMount}
           variant="primary"
           icon={Send}
           busy={sender.busy}

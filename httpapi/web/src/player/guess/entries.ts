@@ -10,8 +10,8 @@ import {
   TriangleAlert,
   X,
   type LucideIcon,
-} from 'lucide-react';
-import { useMemo } from 'react';
+} from 'lucide-preact';
+import { useMemo } from 'preact/compat';
 import { useOutbox, type Clue, type Entry, type Guess } from '../../data';
 import { t } from '../../i18n';
 import type { Tone } from '../../ui/Callout';

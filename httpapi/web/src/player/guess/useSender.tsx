@@ -1,4 +1,4 @@
-import { useState } from 'react';
+import { useState } from 'preact/compat';
 import { useGame, type Guess } from '../../data';
 import { format, t } from '../../i18n';
 import { Spinner } from '../../ui/Button';

@@ -1,4 +1,4 @@
-import { useEffect, useState, type ReactNode } from 'react';
+import { useEffect, useState, type ReactNode } from 'preact/compat';
 import { useConnection, useGame, useGameState, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';

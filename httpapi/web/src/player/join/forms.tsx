@@ -1,9 +1,10 @@
-import { useEffect, useRef, useState } from 'react';
+import { useEffect, useRef, useState } from 'preact/compat';
 import { useGame, useGameState, type Team } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
+import { focusOnMount } from '../../ui/focus';
 import { Form, Or } from '../../ui/Form';
 import { ScanButton } from '../device/ScanButton';
 import { useAction, UserError } from '../errors';
@@ -113,7 +114,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
       <h2>{t.register.open}</h2>
       <Field
         required
-        autoFocus
+        ref={focusOnMount}
         maxLength={MAX_TEAM_NAME}
         label={t.register.name}
         hint={t.register.nameHint}

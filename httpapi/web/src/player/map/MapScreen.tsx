@@ -1,4 +1,4 @@
-import { MapPinOff } from 'lucide-react';
+import { MapPinOff } from 'lucide-preact';
 import { t } from '../../i18n';
 import { Empty } from '../../ui/Empty';
 import { ClueCards } from '../clues/ClueCard';

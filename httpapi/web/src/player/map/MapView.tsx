@@ -1,7 +1,7 @@
 import L from 'leaflet';
 import 'leaflet/dist/leaflet.css';
-import { LocateFixed, Maximize, Minus, Navigation2, Plus } from 'lucide-react';
-import { Fragment, useEffect, useRef, useState } from 'react';
+import { LocateFixed, Maximize, Minus, Navigation2, Plus } from 'lucide-preact';
+import { Fragment, useEffect, useRef, useState } from 'preact/compat';
 import type { Clue, Position } from '../../data';
 import { t } from '../../i18n';
 import { IconButton } from '../../ui/Button';

@@ -1,8 +1,7 @@
-/** React components for Leaflet's layers. */
+/** Components for Leaflet's layers. */
 
 import L from 'leaflet';
-import { useEffect, useState, type ReactNode } from 'react';
-import { createPortal } from 'react-dom';
+import { createPortal, useEffect, useState, type ReactNode } from 'preact/compat';
 import { useConnection, useGame } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';

@@ -1,5 +1,5 @@
-import { Snowflake, Trophy } from 'lucide-react';
-import { useState } from 'react';
+import { Snowflake, Trophy } from 'lucide-preact';
+import { useState } from 'preact/compat';
 import { ScoreGraph } from '../../charts/ScoreGraph';
 import { useHistory, useLeaderboard, useRank, type Row } from '../../data';
 import { format, t } from '../../i18n';

@@ -1,5 +1,5 @@
-import { Camera, Check, MapPin, Play, type LucideIcon } from 'lucide-react';
-import { useState } from 'react';
+import { Camera, Check, MapPin, Play, type LucideIcon } from 'lucide-preact';
+import { useState } from 'preact/compat';
 import { useGame, useNow } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';

@@ -1,5 +1,5 @@
-import { Megaphone } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { Megaphone } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';

@@ -1,5 +1,5 @@
-import { QrCode } from 'lucide-react';
-import { useEffect } from 'react';
+import { QrCode } from 'lucide-preact';
+import { useEffect } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';

@@ -1,5 +1,5 @@
-import { Check, Copy, LogOut, Share2, Smartphone } from 'lucide-react';
-import { lazy, useState } from 'react';
+import { Check, Copy, LogOut, Share2, Smartphone } from 'lucide-preact';
+import { lazy, useState } from 'preact/compat';
 import { shareUrl, useGame, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
