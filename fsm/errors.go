@@ -39,6 +39,7 @@ const (
 	NotThere                         // the clue takes guesses only near its location
 	SkipNotAvailable                 // the clue cannot be skipped, or not before Error.At
 	ClueClosed                       // the clue has closed, or the team has skipped it
+	WouldFinish                      // the code would end the team's play, which the request forbids
 	kindEnd
 )
 
@@ -51,7 +52,7 @@ var codes = [kindEnd]string{
 	"precondition_required", "too_large", "key_reused", "cooldown", "rate_limited", "overloaded",
 	"unavailable", "outcome_unknown", "stale", "not_leader", "hint_not_available",
 	"poor_fix", "not_there",
-	"skip_not_available", "clue_closed",
+	"skip_not_available", "clue_closed", "would_finish",
 }
 
 // String returns the stable error code used in the API.

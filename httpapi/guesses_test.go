@@ -218,3 +218,34 @@ func TestClueListHasNoSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestNoFinish(t *testing.T) {
+	const clues = `"finish_clue":"home","clues":[
+		{"id":"gate","answers":[{"kind":"code","value":"GATE-CODE-1"}]},
+		{"id":"home","unlock":"gate","attempts":{"limit":1},"require":"all",
+		 "answers":[{"kind":"code","value":"HOME-CODE-1"},{"kind":"code","value":"HOME-CODE-2"}]}]}`
+	guarded := func(code string) string { return `{"answer":"` + code + `","no_finish":true}` }
+	approach := func(settings string) walker {
+		s := newServer(t)
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"out",`+settings+clues)
+		w := newWalker(t, s, "red")
+		if settings != "" {
+			s.must(t, nil, "POST", w.path+"/start", w.token, "{}")
+		}
+		if got, _ := w.send(guarded("HOME-CODE-2"), "incorrect"); got.Clue != "" {
+			t.Errorf("the code of a locked clue is recognized: %+v", got)
+		}
+		w.send(guarded("GATE-CODE-1"), "correct")
+		w.send(guarded("HOME-CODE-1"), "partial")
+		return w
+	}
+	approach("").send(guarded("HOME-CODE-2"), "correct") // without a clock, the finish does not end play
+
+	w := approach(`"clock":{"start":"team"},`)
+	w.send(`{"clue":"home","answer":"HOME-CODE-2","no_finish":true}`, "invalid")
+	w.send(guarded("HOME-CODE-2"), "would_finish", "Idempotency-Key", "k")
+	if got, _ := w.send(`{"answer":"HOME-CODE-2"}`, "correct", "Idempotency-Key", "k"); got.Submission != "4" || got.Attempts != 0 || got.Replayed {
+		t.Errorf("the rejected code was recorded: %+v", got)
+	}
+	w.send(guarded("HOME-CODE-2"), "already_solved")
+}

@@ -29,7 +29,8 @@ func (a *api) postSubmission(c *call) error {
 	}
 	begin := time.Now() // excludes the upload of the body
 	s, err := c.session.Play().Submit(c.ctx, key, game.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position), Media: in.Media, Player: in.Player, ClaimedAt: in.ClaimedAt,
+		Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position), Media: in.Media, Player: in.Player,
+		ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
 	})
 	if _, malformed := errors.AsType[*game.FieldError](err); !malformed {
 		a.metrics.submitted(c, s, err, time.Since(begin))

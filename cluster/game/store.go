@@ -33,6 +33,7 @@ type Submission struct {
 	Position  fsmgame.Position
 	Media     string
 	ClaimedAt fsm.Time
+	NoFinish  bool
 }
 
 // Submit judges and records an answer. It is recorded once per key, however
@@ -46,7 +47,7 @@ func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission,
 	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
 		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key},
 		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,
-		Position: in.Position, Media: in.Media, ClaimedAt: in.ClaimedAt,
+		Position: in.Position, Media: in.Media, ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
 	})
 	return result, err
 }

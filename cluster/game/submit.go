@@ -20,6 +20,7 @@ type Guess struct {
 	Media     string
 	Player    string    // optional
 	ClaimedAt *fsm.Time // when a guess that was queued offline was made
+	NoFinish  bool      // without Clue: fail with WouldFinish rather than end the team's play
 }
 
 // Position is a device's location on WGS84, in degrees.
@@ -74,6 +75,8 @@ func (g *Guess) check() error {
 	switch {
 	case g.ClaimedAt != nil && *g.ClaimedAt <= 0:
 		return invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
+	case g.NoFinish && g.Clue != "":
+		return invalid("no_finish", "is only for a code without a clue")
 	case g.Media != "" && g.Answer != "":
 		return invalid("media", "cannot be sent together with an answer; submit them separately")
 	case g.Media != "" && !hunt.IsMediaID(g.Media):
@@ -91,7 +94,7 @@ func (g *Guess) check() error {
 func (g *Guess) submission(ref fsm.HuntRef, team fsm.TeamID, key string) Submission {
 	s := Submission{
 		Hunt: ref, Team: team, Key: key,
-		Clue: g.Clue, Answer: g.Answer, Position: g.Position.stored(), Media: g.Media, Player: g.Player,
+		Clue: g.Clue, Answer: g.Answer, Position: g.Position.stored(), Media: g.Media, Player: g.Player, NoFinish: g.NoFinish,
 	}
 	if g.ClaimedAt != nil {
 		s.ClaimedAt = *g.ClaimedAt

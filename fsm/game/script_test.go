@@ -198,6 +198,7 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 		c.Answer, c.Media = "", answer
 	}
 	c.Import, c.ClaimedAt = w.opt["import"] != "", s.instant(w.opt["claimed"])
+	c.NoFinish = w.opt["nofinish"] != ""
 	if g, ok := w.opt["gen"]; ok {
 		c.Generation = uint32(s.number(g))
 	}

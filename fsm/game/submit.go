@@ -78,6 +78,7 @@ type Submit struct {
 	Position  Position
 	Media     string   // the id of a photo
 	ClaimedAt fsm.Time // when the client says that the guess was made; 0 if it does not
+	NoFinish  bool     // reject the guess with WouldFinish if it would end the team's play
 
 	Target   fsm.ClueID // without Clue: the clue that has this code, locked or not
 	Part     uint32     // the part that the matching answer belongs to; see PartsRule
@@ -96,6 +97,7 @@ func (cmd *Submit) code(c *codec) {
 	cmd.Position.code(c)
 	text(c, &cmd.Media)
 	signed(c, &cmd.ClaimedAt)
+	boolean(c, &cmd.NoFinish)
 	text(c, &cmd.Target)
 	unsigned(c, &cmd.Part)
 	unsigned(c, &cmd.Distance)
@@ -142,6 +144,9 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return record{}, err
 	}
 	if cmd.judge(t, rule, p, e); e.verdict == VerdictCorrect {
+		if cmd.NoFinish && h.rules.Clock.Enabled && clue == h.rules.Finish {
+			return record{}, fsm.Errorf(fsm.WouldFinish, "this code ends the team's play; to finish, send it without no_finish")
+		}
 		solve := h.solve(t, i, e.ranked, at, now)
 		solve.claimedAt = claimed
 		return newRecord(at, e, solve), nil

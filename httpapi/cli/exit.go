@@ -43,6 +43,7 @@ var exitByKind = [fsm.Kinds]int{
 	fsm.Cooldown:             exitRejected,
 	fsm.SkipNotAvailable:     exitRejected,
 	fsm.ClueClosed:           exitRejected,
+	fsm.WouldFinish:          exitRejected,
 	fsm.HintNotAvailable:     exitRejected,
 	fsm.PoorFix:              exitRejected,
 	fsm.NotThere:             exitRejected,

@@ -230,6 +230,10 @@ type NewSubmission struct {
 	Position  *Position `json:"position,omitempty"`
 	Media     string    `json:"media,omitempty"`      // the id of an upload
 	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when a guess that was queued offline was made
+
+	// NoFinish is for a code without a clue. If the code would end the team's play, it is rejected
+	// with would_finish and not recorded, so that the client can ask the player first.
+	NoFinish bool `json:"no_finish,omitempty"`
 }
 
 // Submission is the result of a submission. Answer, Player, Position and Media

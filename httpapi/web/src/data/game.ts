@@ -96,6 +96,8 @@ export class PlayerGame implements Game {
 
   discard = async (key: string) => this.current?.outbox.discard(key);
 
+  confirmFinish = async (key: string) => this.current?.outbox.confirmFinish(key);
+
   start = async () => {
     await this.act((params, player) =>
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/start', { params, body: { player } })),

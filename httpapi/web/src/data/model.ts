@@ -51,6 +51,8 @@ export interface Guess {
   position?: Position;
   /** Already shrunk. The outbox uploads it before it sends the guess. */
   photo?: Blob;
+  /** The player has agreed to finish. Otherwise a station code that would end play is rejected with would_finish. */
+  mayFinish?: boolean;
 }
 
 /** A guess in the outbox. */
@@ -97,6 +99,8 @@ export interface Game {
   submit(guess: Guess): Promise<string>;
   /** Removes a guess from the outbox. A queued one may have reached the server already. */
   discard(key: string): Promise<void>;
+  /** Queues a code that was rejected with would_finish again, after all other guesses and with its original time. */
+  confirmFinish(key: string): Promise<void>;
 
   /** These resolve once the state includes their effect. They are not queued, because their price may change. */
   start(): Promise<void>;

@@ -7,7 +7,7 @@ import { advance, htmlPage, json, networkError, openTab, problem, serve, settle,
 interface Attempt {
   key: string;
   team: string;
-  body: { clue?: string; answer?: string; media?: string; claimed_at: string };
+  body: { clue?: string; answer?: string; media?: string; claimed_at: string; no_finish?: boolean };
 }
 
 /** A server that records each key once. A fault replaces the response to an attempt if it returns one. */
@@ -299,4 +299,18 @@ test('only the latest accepted guesses are kept', async () => {
   await phone.outbox.flush();
   expect(phone.statuses()).toHaveLength(MAX_ACCEPTED);
   expect(phone.outbox.state.get().entries[0]!.guess.answer).toBe('2');
+});
+
+test('a code finishes only once it is confirmed, after all other guesses and with its original time', async () => {
+  const { outbox, add, scan, statuses } = open();
+  server.fault = ({ body }) => (body.no_finish ? problem(409, 'would_finish') : networkError());
+  const key = await scan('HOME');
+  await add('late');
+  await advance(MAX_BACKOFF);
+  expect(statuses()).toEqual(['would_finish', 'offline']);
+  await outbox.confirmFinish(key);
+  server.fault = undefined;
+  await advance(MAX_BACKOFF);
+  expect(server.answers()).toEqual(['late', 'HOME']);
+  expect(server.recorded.get(key)!.body).toEqual({ ...server.attempts[0]!.body, no_finish: undefined });
 });

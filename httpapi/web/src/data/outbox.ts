@@ -1,7 +1,8 @@
 /**
  * The outbox of one team. Invariants:
  *
- * 1. A guess is stored with its idempotency key before it is sent, and every attempt sends the same key and body.
+ * 1. A guess is stored with its idempotency key before it is sent, and every attempt sends the same key and body,
+ *    except that confirmFinish removes no_finish.
  * 2. A guess stays queued until the server has recorded or definitively rejected it.
  * 3. A guess is not sent while an earlier one is queued, unless that one waits for a cooldown; see nextToSend.
  * 4. A guess is sent only in the name of the team that made it.
@@ -85,6 +86,18 @@ export class Outbox {
     void this.sender.run();
   }
 
+  /** Queues a code that was rejected with would_finish again. It goes last, because no guess counts after it. */
+  async confirmFinish(key: string): Promise<void> {
+    const entries = await this.table.list();
+    const entry = entries.find((e) => e.key === key && e.problem?.code === 'would_finish');
+    if (!entry) return;
+    const [guess, order] = [{ ...entry.guess, mayFinish: true }, entries.at(-1)!.order + 1];
+    await this.table.update(key, { guess, order, status: 'queued', problem: undefined });
+    await this.reload();
+    this.notifyTabs(true);
+    void this.sender.run();
+  }
+
   /** Sends without waiting for a backoff. With cooldowns, it also tries held guesses, whose wait may have been lifted. */
   flush({ cooldowns = false } = {}): Promise<void> {
     if (cooldowns) this.early = new Set(this.state.get().entries.map((e) => e.key));
@@ -135,7 +148,8 @@ export class Outbox {
 
   private async send({ key, guess, player, claimedAt, media }: StoredEntry): Promise<Submission> {
     const { hunt, team } = this.options;
-    const { photo, ...fields } = guess;
+    const { photo, mayFinish, ...fields } = guess;
+    const no_finish = guess.clue || mayFinish ? undefined : true;
     if (photo && !media) {
       media = await this.upload(photo);
       await this.table.update(key, { media });
@@ -143,7 +157,7 @@ export class Outbox {
     const result = await body(
       api.POST('/v1/hunts/{hunt}/teams/{team}/submissions', {
         params: { path: { hunt, team }, header: { 'Idempotency-Key': key } },
-        body: { ...fields, media, player: player || undefined, claimed_at: claimedAt },
+        body: { ...fields, media, player: player || undefined, claimed_at: claimedAt, no_finish },
       }),
     );
     if (result.key !== key) throw new Error('the response is not from a node'); // a captive portal may send JSON

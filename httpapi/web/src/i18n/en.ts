@@ -187,7 +187,6 @@ export const en = {
     found: 'You found a station',
     foundHelp: (team: string) => `Send its code for ${team}.`,
     notNow: 'Your team is not playing right now. The code is kept until it is.',
-    mayFinish: 'If this is the finish, sending its code ends your hunt.',
     toLobby: 'Go to the lobby',
     waiting: 'Send the code that you found',
     toClues: 'Go to clues',
@@ -242,6 +241,10 @@ export const en = {
     solution: 'Solution',
     finishTitle: 'Finish the hunt?',
     finishHelp: 'If this is right, the hunt ends for your whole team and no more clues can be solved.',
+    finishCodeHelp:
+      'That is the code of the finish. It ends the hunt for your whole team, and no more clues can be solved.',
+    finishUnsent:
+      'Guesses that a teammate’s phone has not sent yet will not count. Check that every phone has a signal.',
     finishOpen: (n: number) =>
       plural(n, { one: '# other clue is still open.', other: '# other clues are still open.' }),
     finish: 'Finish',
@@ -454,6 +457,7 @@ export const en = {
     skip_not_available: 'That clue cannot be skipped yet.',
     poor_fix: 'Your position was not accurate enough. Move into the open and try again. No attempt was used.',
     not_there: 'You have to be at the place to answer. Go there and send it again. No attempt was used.',
+    would_finish: 'That is the code of the finish. Send it again when your team is ready to finish.',
     rate_limited: 'There were too many requests. Wait a moment and try again.',
     overloaded: 'The server is busy. Try again in a moment.',
     unavailable: 'The server is not available. Try again in a moment.',

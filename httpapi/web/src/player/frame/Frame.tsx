@@ -2,6 +2,7 @@ import { useRef, type ReactNode } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Mark } from '../../ui/Mark';
+import { FinishQuestion } from '../guess/Finish';
 import { usePath } from '../router';
 
 import { Banners } from './Banners';
@@ -32,6 +33,7 @@ export function Frame({ children }: { children: ReactNode }) {
         <Banners />
         <Boundary key={section}>{children}</Boundary>
         <Toasts />
+        <FinishQuestion />
       </main>
     </>
   );

@@ -2,15 +2,14 @@ import { useState } from 'preact/compat';
 import { useGame, type Guess } from '../../data';
 import { format, t } from '../../i18n';
 import { Spinner } from '../../ui/Button';
-import { Alert, Callout } from '../../ui/Callout';
-import { Confirm } from '../../ui/Dialog';
-import { isOpen } from '../clues/summary';
+import { Alert } from '../../ui/Callout';
 import { locator, usePosition } from '../device/position';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
 import { useLinkBases } from '../router';
 import { usePlay } from '../usePlay';
 import { useScanOrigins } from './entries';
+import { FinishDialog } from './Finish';
 import { needsOf } from './needs';
 
 export type Sender = ReturnType<typeof useSender>;
@@ -41,7 +40,7 @@ export function useSender(origin?: string) {
     }
     const proceed = () =>
       action.run(async () => {
-        const key = await game.submit({ ...guess, position: await locate() });
+        const key = await game.submit({ ...guess, position: await locate(), mayFinish: needs.confirmation });
         if (origin && !guess.clue) setOrigins({ ...origins, [key]: origin });
         setLastKey(key);
         onStored?.();
@@ -57,22 +56,11 @@ export function useSender(origin?: string) {
     else void action.run(() => Promise.reject(new UserError(t.code.rejected[link.type])));
   }
 
-  const stillOpen = clues.filter((clue) => isOpen(clue) && !clue.finish).length;
   const feedback = (
     <>
       {locating && <Locating />}
       <Alert>{action.error}</Alert>
-      {confirm && (
-        <Confirm
-          title={t.clue.finishTitle}
-          action={t.clue.finish}
-          onConfirm={confirm.proceed}
-          onClose={() => setConfirm(undefined)}
-        >
-          <p>{t.clue.finishHelp}</p>
-          {stillOpen > 0 && <Callout tone="warn">{t.clue.finishOpen(stillOpen)}</Callout>}
-        </Confirm>
-      )}
+      {confirm && <FinishDialog onConfirm={confirm.proceed} onClose={() => setConfirm(undefined)} />}
     </>
   );
   /** While `preparing`, the verdict on the previous guess would be mistaken for this one's. */

@@ -3,7 +3,6 @@ import { useEffect } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
-import { isOpen } from '../clues/summary';
 import { Title } from '../frame/Title';
 import { useEntries } from '../guess/entries';
 import { useSender } from '../guess/useSender';
@@ -15,12 +14,11 @@ import './screens.css';
 
 /** The target of a station's link. It sends the code only on a tap, because previews and mail scanners open links. */
 export function Station() {
-  const { team, clues, phase } = usePlay();
+  const { team, phase } = usePlay();
   const [code, setCode] = useCell(openedCodes.station);
   const sender = useSender();
   const entry = useEntries().find(({ key }) => key === sender.lastKey);
   useEffect(() => void (code || sender.lastKey || sender.busy || navigate('', { replace: true })));
-  const mayFinish = clues.some((clue) => clue.finish && isOpen(clue) && clue.kinds.includes('code'));
 
   /** A code that could not be sent yet is kept, and offered in the list of clues. */
   function leave() {
@@ -41,7 +39,6 @@ export function Station() {
           <div className="stack">
             <p className="printed-code">{code}</p>
             {phase !== 'playing' && <Callout tone="info">{t.code.notNow}</Callout>}
-            {mayFinish && <Callout tone="warn">{t.code.mayFinish}</Callout>}
             <Button
               variant="primary"
               busy={sender.busy}
