@@ -282,10 +282,13 @@ func huntState(a *app, verb, state, short string) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if state == "paused" {
+				fmt.Fprintf(a.Stderr, "Teams see the pause but not its reason; tell them with \"cairn notice send %s TEXT\".\n", h.ID)
+			}
 			return a.emit(view{h, func(p *page) { p.printf("Hunt %s is %s.\n", h.ID, describeState(h)) }})
 		}),
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` to store with the change")
+	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` to store with the change; only organizers see it")
 	return cmd
 }
 
