@@ -87,9 +87,14 @@ func noticeSend(a *app) *cobra.Command {
 		Short: "Send a notice to the players",
 		Long: `Send TEXT, which is Markdown, to all teams and to the spectators of a public hunt. With
 --clue it reaches the teams that have unlocked the clue, now or later. With --team it
-reaches only those teams. A notice cannot be changed or withdrawn.`,
+reaches only those teams. A notice cannot be changed or withdrawn.
+
+To attach a file, upload it with "cairn media upload", which prints its ID, and write
+![description](media:ID) for a picture or [name](media:ID) for a download. Those who see
+the notice can then download the file, which keeps its metadata, such as a photo's location.`,
 		Example: `  cairn notice send lighthouse "Lunch is at the **harbor** at noon."
-  cairn notice send lighthouse --clue flags "The third flag should be blue."`,
+  cairn notice send lighthouse --clue flags "The third flag should be blue."
+  cairn notice send lighthouse "![The detour](media:$(cairn media upload lighthouse detour.png))"`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: func(cmd *cobra.Command, args []string) error {
