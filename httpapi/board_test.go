@@ -281,3 +281,32 @@ func TestAsOfFollowsScoreChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestDivisionRank(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"d","ranking":["points"],"clues":[{"id":"a","answers":["x"]}]}`)
+	const path = "/v1/hunts/d/teams/"
+	teams := []struct {
+		id, division               string
+		points, rank, divisionRank int
+	}{
+		{"a", "", 9, 1, 0}, {"b", "old", 8, 2, 1}, {"c", "young", 7, 3, 1}, {"d", "young", 7, 3, 1},
+		{"e", "old", 6, 5, 2}, {"f", "young", 5, 6, 3}, {"unlisted", "young", 0, 0, 0},
+	}
+	tokens := map[string]string{}
+	for _, team := range teams {
+		tokens[team.id] = s.team(t, "d", team.id)
+		s.must(t, nil, "PATCH", path+team.id, apitest.Organizer, fmt.Sprintf(`{"division":%q}`, team.division))
+		if team.points > 0 {
+			s.must(t, nil, "POST", path+team.id+"/adjustments", apitest.Organizer, fmt.Sprintf(`{"kind":"points","value":%d,"reason":"bonus"}`, team.points))
+		}
+	}
+	for _, want := range teams {
+		for _, token := range []string{tokens[want.id], apitest.Organizer} {
+			var got rest.Team
+			if s.must(t, &got, "GET", path+want.id+"?rank=true", token, ""); got.Rank != want.rank || got.DivisionRank != want.divisionRank {
+				t.Errorf("got ranks %d and %d, want %+v", got.Rank, got.DivisionRank, want)
+			}
+		}
+	}
+}

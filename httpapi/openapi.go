@@ -29,7 +29,7 @@ var (
 		"top":           {Description: "Number of teams.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(game.MaxHistoryTeams), Default: defaultTop}},
 		"last_event_id": {Description: "Used if the header Last-Event-ID is absent.", Schema: text()},
 		"hunt":          {Description: "Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.", Schema: text()},
-		"rank":          {Description: "Whether to add the team's rank.", Schema: &huma.Schema{Type: "boolean"}},
+		"rank":          {Description: "Whether to add the team's rank and division_rank.", Schema: &huma.Schema{Type: "boolean"}},
 		"force":         {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
 		"reason":        {Description: "The reason, which the team sees in its timeline.", Schema: text()},
 		"team":          {Description: "The team whose photo this is. It defaults to the team of the token. An organizer omits it for a file of the hunt.", Schema: text()},

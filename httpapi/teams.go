@@ -94,7 +94,7 @@ func (a *api) getTeam(c *call) error {
 	out := restTeam(t)
 	out.Clues, out.Route = convert(t.Clues, restTeamClue), t.Route
 	if withRank {
-		if out.Rank, err = c.session.Standings().Rank(c.ctx, t, cons); err != nil {
+		if out.Rank, out.DivisionRank, err = c.session.Standings().Rank(c.ctx, t, cons); err != nil {
 			return err
 		}
 	}

@@ -201,24 +201,34 @@ func (s *Store) leaderboard(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*
 	return b, nil
 }
 
-// Rank returns the rank of a team that Session.Team returned, or 0 if it is not
-// listed. It is exact for organizers. For others it is the team's rank among the
+// Rank returns the ranks of a team that Session.Team returned: among all teams, and
+// within its division. A rank is 0 if the team is not listed or has no division.
+// The overall rank is exact for organizers. Otherwise a rank is the team's among the
 // other teams of the cached leaderboard.
-func (s Standings) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consistency) (int, error) {
+func (s Standings) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consistency) (overall, division int, err error) {
 	if !t.Listed {
-		return 0, nil
+		return 0, 0, nil
+	}
+	if !s.organizes() || t.Division != "" {
+		b, _, err := s.cachedBoard(ctx, boardKey{whole: true}, c)
+		if err != nil {
+			return 0, 0, err
+		}
+		if overall = rankAmong(b.Rows(), t); t.Division != "" {
+			division = rankAmong(b.rows[t.Division], t)
+		}
 	}
 	if s.organizes() {
-		rank, age, err := s.store.Rank(ctx, s.ref, fsmgame.Place{Key: t.Rank, Team: t.ID}, c)
+		var age engine.Staleness
+		overall, age, err = s.store.Rank(ctx, s.ref, fsmgame.Place{Key: t.Rank, Team: t.ID}, c)
 		s.observe(age)
-		return rank, err
 	}
-	b, _, err := s.cachedBoard(ctx, boardKey{whole: true}, c)
-	if err != nil {
-		return 0, err
-	}
+	return overall, division, err
+}
+
+func rankAmong(rows []RankedRow, t *fsmgame.Team) int {
 	rank := 1
-	for _, row := range b.Rows() {
+	for _, row := range rows {
 		if !row.Key.Less(t.Rank) {
 			break
 		}
@@ -226,5 +236,5 @@ func (s Standings) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consisten
 			rank++
 		}
 	}
-	return rank, nil
+	return rank
 }

@@ -260,6 +260,9 @@ func teamText(p *page, t *rest.Team) {
 	if t.Rank > 0 {
 		rank = "rank " + thousands(t.Rank)
 	}
+	if t.DivisionRank > 0 {
+		rank += " (" + thousands(t.DivisionRank) + " in its division)"
+	}
 	p.printf("score   %s with %s, %s\n", thousands(int(t.Score)), count(int(t.Solves), "solve"), rank)
 	p.printf("team    %s, %s, since %s\n", t.Kind, t.Status, when(&t.Created))
 	if t.Clock != nil {

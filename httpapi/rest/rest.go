@@ -131,6 +131,8 @@ type Team struct {
 	Clues      []TeamClue      `json:"clues,omitzero"`
 	Route      []fsm.ClueID    `json:"route,omitempty"` // for organizers: the clues of all routes, in the team's order
 
+	DivisionRank int `json:"division_rank,omitempty"` // with Rank, if the team has a division
+
 	JoinCode  string     `json:"join_code,omitempty"`  // for the team itself and organizers
 	StartsAt  *fsm.Time  `json:"starts_at,omitempty"`  // the team's own start, assigned or taken
 	TimeLimit string     `json:"time_limit,omitempty"` // the team's own limit, as a Go duration

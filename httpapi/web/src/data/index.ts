@@ -3,7 +3,7 @@
 import { api, body } from './api';
 import { PlayerGame } from './game';
 import { pageLifetime, pageStream, useObservable, useQuery } from './live';
-import type { Game, GameState, Live, OutboxState } from './model';
+import type { Game, GameState, Live, OutboxState, Team } from './model';
 import { huntId } from './page';
 
 export { ApiError, asApiError } from './api';
@@ -27,12 +27,12 @@ export function useOutbox(): OutboxState {
   return useObservable(useGame().outbox);
 }
 
-/** Returns the team's overall rank. The data is absent while the team is not ranked. */
-export function useRank(): Live<number | undefined> {
+/** Returns the team's ranks, overall and in its division. They are absent while the team is not ranked. */
+export function useRank(): Live<Pick<Team, 'rank' | 'division_rank'> | undefined> {
   const { team } = useGameState();
   const params = { path: { hunt: huntId, team: team?.id ?? '' }, query: { rank: true } };
   return useQuery(params.path.team, {
-    read: async () => team && (await body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params }))).rank,
+    read: async () => team && (await body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params }))),
     changedBy: 'leaderboard',
     // A rank is counted on every partition.
     spacing: 5000,

@@ -113,6 +113,7 @@ export const en = {
     prompt: 'No team yet?',
     name: 'Team name',
     nameHint: 'Everyone sees it on the leaderboard.',
+    noDivision: 'No division',
     code: 'Registration code',
     codeHint: 'The organizers give it to you.',
     submit: 'Create team',

@@ -1,11 +1,12 @@
 import { useEffect, useRef, useState } from 'preact/compat';
-import { useGame, useGameState, type Team } from '../../data';
+import { useGame, useGameState, useLeaderboard, type Team } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { focusOnMount } from '../../ui/focus';
 import { Form, Or } from '../../ui/Form';
+import { Segmented } from '../../ui/Segmented';
 import { ScanButton } from '../device/ScanButton';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
@@ -104,11 +105,15 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
   const state = useGameState();
   const [name, setName] = useState('');
   const [code, setCode] = useState('');
+  const [division, setDivision] = useState('');
   const [player, setPlayer] = useState(state.player);
   const { wrongCode, badName, full } = t.register;
   const action = useAction({ forbidden: wrongCode, unauthenticated: wrongCode, invalid: badName, conflict: full });
   const register = () =>
-    game.register({ name: name.trim(), registration_code: code.trim() || undefined }, player.trim());
+    game.register(
+      { name: name.trim(), division: division || undefined, registration_code: code.trim() || undefined },
+      player.trim(),
+    );
   return (
     <Form onSubmit={() => action.run(() => register().then(onJoined))}>
       <h2>{t.register.open}</h2>
@@ -121,6 +126,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
         value={name}
         onChange={setName}
       />
+      {state.hunt?.public && <DivisionChoice value={division} onChange={setDivision} />}
       {state.hunt?.registration === 'code' && (
         <Field verbatim required label={t.register.code} hint={t.register.codeHint} value={code} onChange={setCode} />
       )}
@@ -134,6 +140,14 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
       </Button>
     </Form>
   );
+}
+
+/** Offers the divisions that have a team. Before joining, only a public hunt's leaderboard can be read. */
+function DivisionChoice(props: { value: string; onChange: (value: string) => void }) {
+  const divisions = useLeaderboard({ size: 1 }).data?.divisions;
+  if (!divisions?.length) return null;
+  const options = ['', ...divisions].map((value) => ({ value, label: value || t.register.noDivision }));
+  return <Segmented label={t.leaderboard.division} options={options} {...props} />;
 }
 
 export function NicknameField(props: { value: string; onChange: (value: string) => void }) {

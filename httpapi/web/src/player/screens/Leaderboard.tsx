@@ -65,11 +65,12 @@ export default function Leaderboard() {
   );
 }
 
-/** The team's row when it is below those that are listed. Its rank within a division is not known. */
+/** The team's row when it is below those that are listed. */
 function OwnRow({ overall }: { overall: boolean }) {
   const { team, clock } = usePlay();
-  const rank = useRank().data;
-  return <RankRow own row={{ ...team, team: team.id, rank: (overall && rank) || 0, elapsed: clock.elapsed }} />;
+  const ranks = useRank().data;
+  const rank = (overall ? ranks?.rank : ranks?.division_rank) ?? 0;
+  return <RankRow own row={{ ...team, team: team.id, rank, elapsed: clock.elapsed }} />;
 }
 
 function RankRow({ row, own }: { row: Row; own: boolean }) {

@@ -29,7 +29,7 @@ export function Results() {
 
 function Summary() {
   const { hunt, team, clock } = usePlay();
-  const rank = useRank().data;
+  const rank = useRank().data?.rank;
   const figures = [
     ...(hunt.ranking.includes('points') ? [[t.results.score, format.number(team.score)]] : []),
     [t.results.solved, format.number(team.solves)],
