@@ -12,9 +12,11 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
 	"time"
 
 	"cairn/cluster/game"
+	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
 )
@@ -282,4 +284,39 @@ func TestSelfRegisteredTeamHasASmallQuota(t *testing.T) {
 	if a := s.do(t, "POST", "/v1/hunts/maze/media", created.Token, photo(1)); a.code(t) != "forbidden" {
 		t.Errorf("in a hunt without a photo clue: %d %s", a.status, a.body)
 	}
+}
+
+// TestPhotoQuotaOfAHunt fills a quota of four photos, of which self-registered teams may use half.
+func TestPhotoQuotaOfAHunt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.NewWith(game.Config{PhotoQuota: int64(4 * len(photo(1)))})
+		s := &server{httpapi.New(httpapi.Config{Cluster: c}), c}
+		for _, id := range []string{"g", "other"} {
+			s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"`+id+`","registration":"open","clues":[{"id":"a","answers":[{"kind":"photo"}]}]}`)
+		}
+		red, blue := s.team(t, "g", "red"), s.team(t, "g", "blue")
+		var open rest.TeamCreated
+		s.must(t, &open, "POST", "/v1/hunts/g/teams", "", `{"name":"Anyone"}`)
+		accept := func(token string, n int) { t.Helper(); s.must(t, nil, "POST", "/v1/hunts/g/media", token, photo(n)) }
+		reject := func(token string, n int) {
+			t.Helper()
+			if a := s.do(t, "POST", "/v1/hunts/g/media", token, photo(n)); a.status != http.StatusRequestEntityTooLarge || !strings.Contains(a.body, "no space left") {
+				t.Errorf("photo %d: %d %s", n, a.status, a.body)
+			}
+		}
+		s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer, strings.Repeat("an organizer's file does not count", 100))
+		accept(open.Token, 1)
+		accept(red, 2)
+		reject(open.Token, 3)
+		accept(red, 3)
+		accept(blue, 4)
+		reject(blue, 5)
+		time.Sleep(time.Minute) // the node's cached usage expires, and the partitions are read again
+		reject(red, 5)
+		s.must(t, nil, "POST", "/v1/hunts/other/media", s.team(t, "other", "red"), photo(5))
+
+		s.must(t, nil, "DELETE", "/v1/hunts/g/media/"+mediaID(photo(4)), apitest.Organizer, "")
+		time.Sleep(time.Minute)
+		accept(red, 5)
+	})
 }

@@ -112,6 +112,25 @@ func TestHTTP2Batch(t *testing.T) {
 	})
 }
 
+// TestHTTP2Events keeps an event stream idle for much longer than the server's timeouts. In
+// HTTP/2, an expired write deadline resets a stream even while nothing is written.
+func TestHTTP2Events(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newTLSServer(t, 10)
+		lines := bufio.NewScanner(s.client(t)("GET", "https://localhost/v1/hunts/maze/events", apitest.Organizer, nil).Body)
+		timeouts := httpapi.Server("", nil)
+		for _, text := range []string{"first notice", "second notice"} {
+			time.Sleep(2 * max(timeouts.WriteTimeout, timeouts.ReadTimeout, timeouts.IdleTimeout))
+			s.must(t, nil, "POST", "/v1/hunts/maze/notices", apitest.Organizer, `{"text":"`+text+`"}`)
+			for !strings.Contains(lines.Text(), text) {
+				if !lines.Scan() {
+					t.Fatalf("the stream ended before the %s: %v", text, lines.Err())
+				}
+			}
+		}
+	})
+}
+
 func TestHTTP2SlowBufferedBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		body, lines := io.Pipe()

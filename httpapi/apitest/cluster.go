@@ -37,14 +37,17 @@ const (
 )
 
 // New returns a cluster without hunts.
-func New() *Cluster {
+func New() *Cluster { return NewWith(game.Config{}) }
+
+// NewWith is New with a configuration of the game service.
+func NewWith(conf game.Config) *Cluster {
 	c := &Cluster{tokens: map[string]controller.Token{
 		Admin:     {ID: "tk-admin", Role: "admin", Created: Start},
 		Organizer: {ID: "tk-org", Role: "organizer", Created: Start},
 		OfMaze:    {ID: "tk-maze", Role: "organizer", Hunt: "maze", Created: Start},
 	}}
 	c.Engine = gametest.NewEngine(func(e engine.Engine) engine.Hooks {
-		c.game = game.New(e, game.Config{})
+		c.game = game.New(e, conf)
 		return c.game.Hooks()
 	})
 	return c
