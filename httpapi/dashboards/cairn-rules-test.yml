@@ -645,6 +645,18 @@ tests:
         eval_time: 22m
         exp_samples: [{labels: '{alertname="CairnFilesRunOut",severity="warning"}', value: 1}]
 
+  - name: CairnMediaMissing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x60}
+      - {series: 'cairn_media_missing_files{job="cairn",instance="a"}', values: 3x10 0x9 1x39}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - {expr: *firing, eval_time: 30m}
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="CairnMediaMissing",severity="warning"}', value: 1}]
+
   - name: CairnDrainForgotten
     interval: 1m
     input_series:

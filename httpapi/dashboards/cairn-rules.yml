@@ -344,6 +344,15 @@ groups:
           description: >-
             The node is at its connection limit and no connection is idle, so players cannot connect. Send some of them to
             other nodes, or raise --connections and the file descriptor limit (LimitNOFILE= in its unit).
+      - alert: CairnMediaMissing
+        expr: max by (job, instance) (cairn_media_missing_files) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot fetch {{ $value }} uploaded files"
+          description: >-
+            These files have fewer copies than their partitions have replicas. Check the node's disk space and its connection
+            to its peers. If every replica reports a file as missing, it is lost and players cannot download it; upload it again.
       - alert: CairnDrainForgotten
         expr: max by (job) (cairn_nodes{state="draining"}) > 0
         for: 4h
