@@ -2,9 +2,10 @@ import { Snowflake, WifiOff } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { QrCode } from '../charts/QrCode';
 import { ScoreGraph } from '../charts/ScoreGraph';
-import { useConnection, useHistory, useHunt, useLeaderboard } from '../data/live';
+import { useConnection, useHistory, useHunt, useLeaderboard, useNow } from '../data/live';
 import type { Hunt } from '../data/model';
 import { shareUrl } from '../data/page';
+import { phaseOf } from '../data/phase';
 import { t } from '../i18n';
 import { Chip } from '../ui/Callout';
 import { Loading } from '../ui/Empty';
@@ -75,6 +76,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
 
 function Invitation({ hunt }: { hunt: Hunt }) {
   const url = shareUrl(hunt);
+  if (phaseOf(hunt, useNow(1000)) === 'over') return null;
   return (
     <section className="card screen-join">
       <QrCode text={url} label={t.bigScreen.qrCode} />

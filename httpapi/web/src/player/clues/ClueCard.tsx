@@ -18,6 +18,7 @@ import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
 import { Chip, type Tone } from '../../ui/Callout';
 import { useEntries } from '../guess/entries';
+import { declinedBy } from '../guess/reviews';
 import { Link, usePath } from '../router';
 import { useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
@@ -55,14 +56,15 @@ export function useSeenClues() {
 
 /** A list of links to clues. With a position, open clues show the way to their place. */
 export function ClueCards({ clues, position }: { clues: Clue[]; position?: Position }) {
-  const { timeline, clues: all } = usePlay();
+  const { timeline, clues: all, phase } = usePlay();
   const [seen] = useSeenClues();
   const path = usePath();
   const solver = solvers(timeline);
   const queued = new Set(useEntries().flatMap((entry) => (entry.status === 'queued' ? [entry.clue] : [])));
   // The clues that the team had from the start are not marked as new.
   const start = Math.min(...all.map((clue) => Date.parse(clue.unlocked_at ?? '') || 0));
-  const isNew = (clue: Clue) => Date.parse(clue.unlocked_at ?? '') > start && !seen.includes(clue.id);
+  const isNew = (clue: Clue) =>
+    phase !== 'ended' && Date.parse(clue.unlocked_at ?? '') > start && !seen.includes(clue.id);
 
   return (
     <ul className="plain clue-cards">
@@ -85,6 +87,10 @@ export function ClueCards({ clues, position }: { clues: Clue[]; position?: Posit
                 <span className="facts">
                   {isOpen(clue) && queued.has(clue.id) && <Chip tone="warn">{t.clues.states.queued}</Chip>}
                   {isOpen(clue) && isNew(clue) && <Chip tone="accent">{t.clues.states.new}</Chip>}
+                  {isOpen(clue) &&
+                    clue.kinds.includes('photo') &&
+                    !queued.has(clue.id) &&
+                    declinedBy(timeline, clue.id) && <Chip tone="bad">{t.verdict.declined}</Chip>}
                   <Facts clue={clue} position={position} solver={solver.get(clue.id)} />
                 </span>
               </span>

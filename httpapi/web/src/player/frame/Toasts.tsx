@@ -1,7 +1,8 @@
-import { Megaphone, Send, Sparkles, type LucideIcon } from 'lucide-preact';
+import { CameraOff, Megaphone, Send, Sparkles, type LucideIcon } from 'lucide-preact';
 import { useEffect, useRef, useState } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { describeGuess, useEntries, verdictStyle } from '../guess/entries';
+import { declinedBy } from '../guess/reviews';
 import { Link, usePath } from '../router';
 import { useClueTitle, usePlay } from '../usePlay';
 
@@ -38,6 +39,9 @@ export function Toasts() {
   );
   useAdded(timeline.length, (index) => {
     const { clue, player, points, verdict, kind, type } = timeline[index]!;
+    if (kind === 'unsolve' && declinedBy(timeline, clue) === timeline[index]) {
+      show({ icon: CameraOff, text: t.toast.declined(titleOf(clue)), to: `clues/${clue}`, points });
+    }
     const solved = verdict === 'correct' || (type === 'adjustment' && kind === 'solve');
     // The screen that sent a code shows its verdict. The event can arrive before the response.
     const last = entries.at(-1);

@@ -10,6 +10,7 @@ import { usePlay } from '../usePlay';
 import { CheckIn, ChoiceForm, PhotoForm, TextForm } from './controls';
 import { describeGuess, useEntries, type ClueEntry } from './entries';
 import './guess.css';
+import { declinedBy } from './reviews';
 import { useSender, type Sender } from './useSender';
 import { Solved, Verdict } from './Verdict';
 
@@ -45,11 +46,26 @@ export function Answer({ clue }: { clue: Clue }) {
 
   return (
     <section ref={section} tabIndex={-1} className={playable ? 'card answer' : 'answer'}>
+      {playable && !current && <Declined clue={clue} />}
       {playable ? <Controls clue={clue} sender={sender} /> : <Unplayable clue={clue} />}
       <Verdict entry={current} on={clue.id}>
         {solved && !current && <Solved clue={clue} />}
       </Verdict>
     </section>
+  );
+}
+
+/** Says that the organizers declined the team's latest photo, and why. */
+function Declined({ clue }: { clue: Clue }) {
+  const adjustment = declinedBy(usePlay().timeline, clue.id);
+  if (!adjustment) return null;
+  return (
+    <div className="declined" role="status">
+      <Callout tone="bad" title={t.photo.declined}>
+        {adjustment.reason && <p dir="auto">{adjustment.reason}</p>}
+        <p>{t.photo.declinedHelp}</p>
+      </Callout>
+    </div>
   );
 }
 

@@ -8,6 +8,7 @@ import { problemMessage } from '../errors';
 import { usePlay } from '../usePlay';
 import { describeGuess, useEntries, verdictStyle } from './entries';
 import './guess.css';
+import { reviews } from './reviews';
 import { useSender } from './useSender';
 
 const SHOWN = 6;
@@ -19,6 +20,7 @@ export function Guesses({ clue }: { clue: Clue }) {
   const unsent = useEntries().filter((entry) => entry.clue === clue.id && entry.status !== 'accepted');
   const events = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id).reverse();
   if (unsent.length + events.length === 0) return null;
+  const reviewed = reviews(timeline);
   return (
     <section className="stack tight">
       <h2>{t.guesses.title}</h2>
@@ -28,7 +30,12 @@ export function Guesses({ clue }: { clue: Clue }) {
         ))}
         {events.slice(0, all ? undefined : SHOWN).map(({ seq, answer, media, player, at, verdict }) => (
           <li key={seq} className="guess">
-            <Summary text={describeGuess({ answer, media }, clue)} by={player} at={at} verdict={verdict}>
+            <Summary
+              text={describeGuess({ answer, media }, clue)}
+              by={player}
+              at={at}
+              verdict={reviewed.get(seq)?.outcome ?? verdict}
+            >
               {media && <Thumbnail src={mediaUrl(media)} alt={t.guesses.photo} />}
             </Summary>
           </li>

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/compat';
 import { useGame, useGameState, useLeaderboard, type Team } from '../../data';
 import { t } from '../../i18n';
-import { Button } from '../../ui/Button';
+import { Button, Spinner } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { focusOnMount } from '../../ui/focus';
@@ -45,6 +45,16 @@ export function CodeForm({ initial, onFound }: { initial: string; onFound: (invi
     });
   }
   useEffect(() => void (initial && lookUp(initial)), []);
+
+  // A link needs no input unless its lookup fails, and anything typed meanwhile would be lost.
+  const [fromLink, setFromLink] = useState(!!initial);
+  if (fromLink && action.error) setFromLink(false);
+  if (fromLink)
+    return (
+      <p className="row muted" role="status">
+        <Spinner /> {t.common.loading}
+      </p>
+    );
 
   return (
     <Form onSubmit={() => lookUp(text)}>

@@ -10,7 +10,7 @@ import { Empty, Loading } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
 import { problemMessage } from '../errors';
 import { Title } from '../frame/Title';
-import { standing, usePlay } from '../usePlay';
+import { hasScored, standing, usePlay } from '../usePlay';
 import './screens.css';
 
 /** The numbers of rows that "Show more" steps through. The last is the API's limit. */
@@ -80,7 +80,7 @@ function RankRow({ row, own }: { row: Row; own: boolean }) {
     <li className="rank-row" aria-current={own || undefined}>
       <span className="stone tone-neutral numeric" data-rank={row.solves > 0 ? row.rank : undefined}>
         <span className="visually-hidden">{t.leaderboard.rank} </span>
-        {row.rank ? format.number(row.rank) : '–'}
+        {row.rank && hasScored(row) ? format.number(row.rank) : '–'}
       </span>
       <div className="grow">
         <bdi className="rank-name">{row.name}</bdi> {own && <Chip tone="accent">{t.leaderboard.you}</Chip>}

@@ -26,7 +26,7 @@ export function Lobby() {
       </div>
       <div className="hero brand">
         {clock.state === 'ready' ? <strong className="hero-title">{t.lobby.ready}</strong> : <Countdown />}
-        {limit > 0 && <p className="muted">{t.lobby.limit(format.duration(limit))}</p>}
+        {limit > 0 && <Limit limit={limit} />}
         {clock.state === 'ready' && <StartButton />}
       </div>
       {hunt.description && <Markdown text={hunt.description} />}
@@ -40,6 +40,20 @@ export function Lobby() {
       </section>
       <AddPhone />
     </div>
+  );
+}
+
+/** The team's time limit in milliseconds, and the end of the hunt if that would come first. */
+function Limit({ limit }: { limit: number }) {
+  const { hunt, clock } = usePlay();
+  const now = useNow(1000);
+  const start = Math.max(now, Date.parse(clock.starts_at ?? hunt.starts_at ?? '') || 0);
+  const end = hunt.ends_at;
+  return (
+    <p className="muted">
+      {t.lobby.limit(format.duration(limit))}{' '}
+      {end && Date.parse(end) < start + limit && t.lobby.endsFirst(format.time(end, now))}
+    </p>
   );
 }
 

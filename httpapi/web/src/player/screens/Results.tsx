@@ -5,7 +5,7 @@ import { Mark } from '../../ui/Mark';
 import { Thumbnail } from '../../ui/Picture';
 import { ClueCards } from '../clues/ClueCard';
 import { Title } from '../frame/Title';
-import { useClueTitle, usePlay } from '../usePlay';
+import { hasScored, useClueTitle, usePlay } from '../usePlay';
 import './screens.css';
 import { Timeline } from './Timeline';
 
@@ -42,7 +42,7 @@ function Summary() {
       <p className="eyebrow">
         <bdi>{team.name}</bdi>
       </p>
-      {!!rank && <strong className="hero-figure">{t.results.rank(rank)}</strong>}
+      {!!rank && hasScored(team) && <strong className="hero-figure">{t.results.rank(rank)}</strong>}
       <dl className="figures">
         {figures.map(([name, value]) => (
           <div key={name}>

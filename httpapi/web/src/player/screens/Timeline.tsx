@@ -1,5 +1,6 @@
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
+import { reviews } from '../guess/reviews';
 import { useClueTitle, usePlay } from '../usePlay';
 import { describeEvent } from './events';
 import './screens.css';
@@ -8,8 +9,12 @@ import './screens.css';
 export function Timeline() {
   const { timeline, hunt, clock } = usePlay();
   const titleOf = useClueTitle();
+  const declined = new Set(
+    [...reviews(timeline).values()].flatMap(({ outcome, by }) => (outcome === 'declined' ? [by] : [])),
+  );
   const items = timeline.flatMap((event) => {
-    const text = describeEvent(event, titleOf(event.clue));
+    const title = titleOf(event.clue);
+    const text = declined.has(event) ? t.timeline.declined(title) : describeEvent(event, title);
     return text ? [<Item key={event.seq} {...event} text={text} note={event.reason ?? event.player} />] : [];
   });
   const rate = hunt.clock?.late_penalty;
