@@ -263,7 +263,7 @@ func (r *reader) time(to *fsm.Time) field {
 		if n.kind != textNode {
 			r.wrongType(n, path, textNode)
 		} else if err := to.UnmarshalText([]byte(n.text)); err != nil {
-			r.problem(n, path, "is not a time in RFC 3339, as in 2026-05-01T18:00:00Z")
+			r.problem(n, path, "is not a time in RFC 3339; write seconds and your offset from UTC, as in 2026-05-01T18:00:00+02:00")
 		} else if *to <= 0 {
 			r.problem(n, path, "is before 1970")
 		}

@@ -86,6 +86,8 @@ func locate(text string, err error) *SyntaxError {
 		e.Msg += "; this line is indented with a tab: use spaces"
 	case e.Msg == "did not find expected key", e.Msg == "did not find expected '-' indicator":
 		e.Msg += "; check the indentation and the quotes of this line"
+	case e.Msg == "mapping values are not allowed in this context":
+		e.Msg += "; put a text that contains a colon in quotes, or check the indentation of this line"
 	case strings.HasPrefix(e.Msg, "unknown anchor"): // the message quotes the value
 		e.Msg = "unknown alias; put a text that starts with * in quotes"
 	}

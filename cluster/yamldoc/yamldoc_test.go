@@ -14,7 +14,7 @@ func TestSyntaxErrorLine(t *testing.T) {
 	}{
 		{"   points: 1\n", 33, "check the indentation"},
 		{"\tpoints: 1\n", 33, "indented with a tab"},
-		{"    title: a: b\n", 33, "mapping values are not allowed"},
+		{"    title: a: b\n", 33, "put a text that contains a colon in quotes"},
 		{"    title: \"a\" b\n", 33, "quotes"},
 		{"\n    title: 'open\n", 34, "end of stream"},
 		{"    nudges: [a, b\n", 33, "',' or ']'"},

@@ -114,7 +114,8 @@ func (a *app) root() *cobra.Command {
 teams submit answers to clues. Every answer is judged, scored and stored exactly once,
 even if a node fails.
 
-  cairn demo                          run a one-minute demo with three nodes
+  cairn demo                          play a sample hunt on three nodes
+  cairn hunt init ./trail             start a hunt of your own from an example
   cairn serve --data ./n1             bootstrap a cluster of one node
   cairn join HOST:7400 --data ./n2    add a node to it`,
 		SilenceErrors:     true,
@@ -139,7 +140,24 @@ even if a node fails.
 	for _, cmd := range commands(a) {
 		root.AddCommand(cmd)
 	}
+	explainArguments(root)
 	return root
+}
+
+// explainArguments adds a command's usage line to its errors about arguments, because cobra's own
+// messages only count them.
+func explainArguments(cmd *cobra.Command) {
+	if check := cmd.Args; check != nil && !cmd.HasSubCommands() {
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			if err := check(cmd, args); err != nil {
+				return fmt.Errorf("%w\nUsage: %s", err, cmd.UseLine())
+			}
+			return nil
+		}
+	}
+	for _, sub := range cmd.Commands() {
+		explainArguments(sub)
+	}
 }
 
 func commands(a *app) []*cobra.Command {
