@@ -83,6 +83,9 @@ func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
 		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
 		SolvedAt: optionalTime(c.SolvedAt), HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
 	}
+	if c.Pending {
+		out.State = clueState(c, "pending")
+	}
 	for _, h := range c.Hints {
 		if h.Taken {
 			out.HintsTaken = append(out.HintsTaken, h.ID)

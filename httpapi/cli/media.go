@@ -17,7 +17,7 @@ import (
 )
 
 func mediaCommand(a *app) *cobra.Command {
-	return a.online(group("media", "Upload, download and delete files and photos", groupHunt, mediaUpload(a), mediaGet(a), mediaDelete(a)))
+	return a.online(group("media", "Upload, download and delete files and photos", groupHunt, mediaUpload(a), mediaGet(a), mediaPhotos(a), mediaDelete(a)))
 }
 
 func mediaUpload(a *app) *cobra.Command {

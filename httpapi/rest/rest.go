@@ -142,7 +142,7 @@ type Team struct {
 // TeamClue is a team's state of one unlocked clue.
 type TeamClue struct {
 	ID            fsm.ClueID `json:"id"`
-	State         string     `json:"state" enum:"unlocked,solved,skipped,closed"`
+	State         string     `json:"state" enum:"unlocked,pending,solved,skipped,closed"`
 	Attempts      uint32     `json:"attempts"`
 	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`
 	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`
