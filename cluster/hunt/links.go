@@ -130,9 +130,15 @@ func linksIn(markdown string) (links []link) {
 	return links
 }
 
+// imageWithSpace matches an image whose file name has a space, which CommonMark treats as plain text.
+var imageWithSpace = regexp.MustCompile(`!\[[^\]\n]*\]\(([^\s()<"]+(?: +[^\s()"]+)+\.\w+)\)`)
+
 // warnLinks reports images and links that will not work in the player app.
 func (d *Document) warnLinks(w *Problems) {
 	d.eachMarkdown(func(path string, markdown *string) {
+		if m := imageWithSpace.FindStringSubmatch(*markdown); m != nil {
+			w.add(0, path, "the image %s is shown as text because its name has a space; put the name between < and >, or rename the file", quote(m[1]))
+		}
 		for _, l := range linksIn(*markdown) {
 			switch {
 			case l.file != "":
