@@ -290,8 +290,13 @@ func TestDivisionRank(t *testing.T) {
 		id, division               string
 		points, rank, divisionRank int
 	}{
-		{"a", "", 9, 1, 0}, {"b", "old", 8, 2, 1}, {"c", "young", 7, 3, 1}, {"d", "young", 7, 3, 1},
-		{"e", "old", 6, 5, 2}, {"f", "young", 5, 6, 3}, {"unlisted", "young", 0, 0, 0},
+		{"a", "", 9, 1, 0},
+		{"b", "old", 8, 2, 1},
+		{"c", "young", 7, 3, 1},
+		{"d", "young", 7, 3, 1},
+		{"e", "old", 6, 5, 2},
+		{"f", "young", 5, 6, 3},
+		{"unlisted", "young", 0, 0, 0},
 	}
 	tokens := map[string]string{}
 	for _, team := range teams {

@@ -52,7 +52,8 @@ func (q QR) SVG(width int) template.HTML {
 	}
 	return template.HTML(fmt.Sprintf(
 		`<svg class="qr" role="img" aria-label="QR code" viewBox="0 0 %[1]d %[1]d" width="%[2]d" height="%[2]d" shape-rendering="crispEdges">`+
-			`<path d="M0 0h%[1]dv%[1]dH0z" fill="#fff"/><path d="%[3]s"/></svg>`, n, max(width/n, 1)*n, path.String()))
+			`<path d="M0 0h%[1]dv%[1]dH0z" fill="#fff"/><path d="%[3]s"/></svg>`, n, max(width/n, 1)*n, path.String(),
+	))
 }
 
 // Text draws the code for a terminal, with two rows of modules per line. With ansi it sets
