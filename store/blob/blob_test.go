@@ -137,12 +137,12 @@ func TestCollect(t *testing.T) {
 		defer r.Close()
 		keep := map[blob.Hash]bool{sha256.Sum256(referenced): true}
 		s.Collect(keep, time.Hour)
-		time.Sleep(time.Hour - 1)
+		time.Sleep(time.Hour - time.Nanosecond)
 		if s.Collect(keep, time.Hour); !s.Has(garbage.id()) {
 			t.Error("a file was collected early")
 		}
 		put(t, s, reused)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		s.Collect(keep, time.Hour)
 		if files, size := s.Usage(); s.Has(garbage.id()) || files != 3 || size != 9+11+12 {
 			t.Errorf("%d files of %d bytes are left", files, size)
