@@ -60,11 +60,11 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 			if warning := linkWarning(set.URL); warning != "" {
 				fmt.Fprintf(a.Stderr, "Warning: the codes lead to %s, %s. Pass --url, or start the node with --public-url.\n", set.URL, warning)
 			}
-			return writeSheets(a, set, cmp.Or(flags.file, args[0]+"-sheets.html"))
+			return writeSheets(a, set, cmp.Or(flags.file, flags.defaultFile(args[0])))
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVarP(&flags.file, "file", "f", "", "write to `FILE`; - for standard output (default: HUNT-sheets.html)")
+	f.StringVarP(&flags.file, "file", "f", "", "write to `FILE`; - for standard output (default: HUNT-sheets.html, or HUNT-selection.html for a part)")
 	f.StringVar(&flags.url, "url", "", "base `URL` at which players reach the cluster")
 	f.StringVar(&flags.only, "only", "", "print only this `KIND`: stations or cards")
 	f.StringSliceVar(&flags.clues, "clue", nil, "print only the stations of `CLUE[,CLUE...]`")
@@ -105,6 +105,14 @@ func allTeams(ctx context.Context, c *client.Client, id fsm.HuntID) (*rest.Teams
 		all.Teams = append(all.Teams, page.Teams...)
 		return page.NextPageToken, nil
 	})
+}
+
+// defaultFile keeps a reprint of one card from replacing the complete set.
+func (f *printFlags) defaultFile(hunt string) string {
+	if f.only != "" || f.clues != nil || f.teams != nil {
+		return hunt + "-selection.html"
+	}
+	return hunt + "-sheets.html"
 }
 
 // filter removes what was not asked for. Naming clues or teams implies --only.

@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"cairn/httpapi/sheets"
+)
+
+func TestPrintSelection(t *testing.T) {
+	for _, tt := range []struct {
+		flags printFlags
+		want  string
+	}{
+		{printFlags{}, "gate well poster red blue"},
+		{printFlags{only: "stations"}, "gate well"},
+		{printFlags{only: "cards"}, "poster red blue"},
+		{printFlags{teams: []string{"blue"}}, "blue"},
+		{printFlags{clues: []string{"well"}, teams: []string{"red"}}, "well red"},
+		{printFlags{teams: []string{"green"}}, `the hunt has no team "green"`},
+	} {
+		set := &sheets.Set{
+			Stations: []sheets.Station{{Clue: "gate"}, {Clue: "well"}},
+			Poster:   &sheets.Poster{},
+			Cards:    []sheets.Card{{Team: "red"}, {Team: "blue"}},
+		}
+		var got []string
+		if err := tt.flags.filter(set); err != nil {
+			got, set = []string{err.Error()}, &sheets.Set{}
+		}
+		for _, s := range set.Stations {
+			got = append(got, s.Clue)
+		}
+		if set.Poster != nil {
+			got = append(got, "poster")
+		}
+		for _, c := range set.Cards {
+			got = append(got, c.Team)
+		}
+		if strings.Join(got, " ") != tt.want {
+			t.Errorf("%+v: got %q, want %q", tt.flags, got, tt.want)
+		}
+	}
+}
+
+func TestLinkWarning(t *testing.T) {
+	for link, want := range map[string]string{
+		"http://127.0.0.1:8080/h/x":    "cannot reach",
+		"https://localhost/h/x":        "cannot reach",
+		"http://[::1]:8080/h/x":        "cannot reach",
+		"http://192.168.1.9:8080/h/x":  "not HTTPS",
+		"https://hunt.example.org/h/x": "",
+	} {
+		if got := linkWarning(link); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want %q", link, got, want)
+		}
+	}
+}
