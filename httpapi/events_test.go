@@ -282,3 +282,33 @@ func TestEventStreamLimits(t *testing.T) {
 		fill(t, s, red, 3, 503)
 	}, func(c *httpapi.Config) { c.MaxEventStreams = 6 })
 }
+
+// TestShedCatchUpIsRetried checks that overload delays a stream that is behind, but does not end it.
+func TestShedCatchUpIsRetried(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
+		var shedding atomic.Bool
+		release := make(chan struct{})
+		s.cluster.Fault = func(op string) error {
+			switch {
+			case !shedding.Load():
+			case op == "Feed":
+				<-release
+			case op == "Read":
+				return fsm.Errorf(fsm.Overloaded, "the request was shed")
+			}
+			return nil
+		}
+		behind := s.subscribe(red, "")
+		shedding.Store(true)
+		s.answer(t, "red", red, "gate", "first")
+		synctest.Wait()
+		s.answer(t, "red", red, "gate", "lost")
+		s.cluster.Interrupt(nil)
+		close(release)
+		time.Sleep(5 * time.Second)
+		behind.expect("hunt open", "team 2 incorrect")
+		shedding.Store(false)
+		time.Sleep(2 * time.Second)
+		behind.expect("team 3 incorrect")
+	})
+}

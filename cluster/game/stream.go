@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/big"
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"time"
@@ -51,8 +52,10 @@ type Stream struct {
 	team    *watchedTeam // nil unless the caller is a team of the hunt
 	mailbox mailbox
 
-	seq     uint32 // of the last timeline entry sent
-	length  uint32 // of the timeline, as far as is known
+	seq     uint32    // of the last timeline entry sent
+	length  uint32    // of the timeline, as far as is known
+	verify  bool      // the timeline may be shorter than seq, so it must be read
+	retryAt time.Time // of a read that was shed
 	notices noticeCursor
 	reset   bool             // a reset is due
 	version uint64           // the last one sent
@@ -217,17 +220,23 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 			sink.Team(e)
 		}
 	}
-	shrunk := d.exact && d.length < s.seq
+	s.verify = s.verify || d.exact && d.length < s.seq
 	for _, e := range d.entries {
 		send(e.entry)
 	}
-	if s.length = max(s.length, d.length); s.seq >= s.length && !shrunk {
+	if s.length = max(s.length, d.length); s.seq >= s.length && !s.verify || time.Now().Before(s.retryAt) {
 		return nil
 	}
 	tail, err := s.readTail(ctx, catchUpPage)
-	if err != nil {
+	if fsm.KindOf(err) == fsm.Overloaded { // ending the stream would add a reconnection to the load
+		wait := time.Second + rand.N(time.Second)
+		s.retryAt = time.Now().Add(wait)
+		time.AfterFunc(wait, s.mailbox.wake)
+		return nil
+	} else if err != nil {
 		return err
 	}
+	s.verify = false
 	if s.length = tail.Len; tail.Len < s.seq { // an unsafe recovery has lost entries
 		s.seq = tail.Len
 		sink.Reset()
