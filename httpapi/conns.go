@@ -69,6 +69,9 @@ func (c *Conns) Bound(s *http.Server) {
 // Closing an idle connection instead could race with the client's next request.
 func (c *Conns) Leave() { c.leaving.Store(true) }
 
+// Closed stops counting a hijacked connection, whose end net/http does not report.
+func (c *Conns) Closed(conn net.Conn) { c.change(conn, http.StateClosed) }
+
 func (c *Conns) onState(conn net.Conn, state http.ConnState) {
 	victim := c.change(conn, state)
 	if encrypted, ok := victim.(*tls.Conn); ok {
@@ -103,7 +106,7 @@ func (c *Conns) change(conn net.Conn, state http.ConnState) (victim net.Conn) {
 		if _, ok := c.all[conn]; ok {
 			c.all[conn] = c.idle.PushBack(conn)
 		}
-	case http.StateClosed, http.StateHijacked:
+	case http.StateClosed:
 		delete(c.all, conn)
 	}
 	return victim

@@ -51,6 +51,7 @@ func withStreams(t *testing.T, major int, test func(t *testing.T, s *pipeServer,
 			Protocols: &protocols, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10},
 			DialContext: func(context.Context, string, string) (net.Conn, error) {
 				near, far := net.Pipe()
+				t.Cleanup(func() { near.Close() }) // server.Close does not reach hijacked connections
 				p.conns <- far
 				return near, nil
 			},

@@ -146,17 +146,17 @@ func (s *eventStreams) monitor(ctx context.Context) {
 }
 
 // ended records why a stream ended.
-func (s *eventStreams) ended(c *call, err error) {
+func (s *eventStreams) ended(ctx context.Context, request string, err error) {
 	reason := endClient
 	switch kind := fsm.KindOf(err); {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		reason = endSlow
-	case c.r.Context().Err() != nil:
+	case ctx.Err() != nil:
 	case kind == fsm.Unauthenticated || kind == fsm.NotFound:
 		reason = endRevoked
 	case kind != fsm.Internal:
 		reason = endUnavailable
 	}
 	s.closed.WithLabelValues(reason).Inc()
-	c.log().Debug("event stream ended", "reason", reason, "error", err)
+	s.cfg.Logger.Debug("event stream ended", "request", request, "reason", reason, "error", err)
 }

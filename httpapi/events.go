@@ -1,12 +1,13 @@
 package httpapi
 
 import (
+	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"sync"
 	"time"
 
 	"cairn/cluster/game"
@@ -57,28 +58,33 @@ func (a *api) getEvents(c *call) error {
 	if err != nil {
 		return err
 	}
-	defer release()
 	// A browser that reconnects sends the header along with the original, older parameter.
 	stream, err := c.session.Events().Open(c.ctx, cmp.Or(c.r.Header.Get("Last-Event-ID"), c.r.URL.Query().Get("last_event_id")))
 	if err != nil {
+		release()
 		return err
 	}
-	defer stream.Close()
 	c.releaseSlot()
 	h := c.w.Header()
 	h["Content-Type"] = eventStreamType
 	h["Cache-Control"] = noTransform
 	h["X-Accel-Buffering"] = noBuffering
-	c.w.WriteHeader(http.StatusOK)
 	if c.r.Method == http.MethodHead {
+		stream.Close()
+		release()
+		c.w.WriteHeader(http.StatusOK)
 		return nil
 	}
-	c.opened = time.Now()
-	w := &eventWriter{c: c, rc: http.NewResponseController(c.w), stream: stream}
+	w, request := &eventWriter{stream: stream}, c.id
 	if c.principal != nil && c.principal.Role != game.RoleTeam { // the stream checks a team's token itself
 		w.allowed = a.stillValid(c.token)
 	}
-	a.events.ended(c, w.run(c.r.Context()))
+	a.serveEventBody(c, func(ctx context.Context, conn eventConn) {
+		defer release()
+		defer stream.Close()
+		w.conn = conn
+		a.events.ended(ctx, request, w.run(ctx))
+	})
 	return nil
 }
 
@@ -88,19 +94,22 @@ var (
 	noBuffering     = []string{"no"}                     // for nginx
 )
 
-// eventWriter implements game.Sink. Writes are buffered by net/http until flush.
+// eventWriter implements game.Sink.
 type eventWriter struct {
-	c       *call
-	rc      *http.ResponseController
+	conn    eventConn
 	stream  *game.Stream
 	allowed func(context.Context) error // checks an organizer's token; nil for other callers
-	dirty   bool                        // there is something to flush
+	pending *bytes.Buffer               // nil if there is nothing to flush, so that an idle stream holds none
 	err     error                       // of the first failed write
 }
 
+var eventBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// flushAt bounds the bytes that a stream buffers, apart from its last event.
+const flushAt = 16 << 10
+
 // run sends events until the stream must end, and returns why.
 func (w *eventWriter) run(ctx context.Context) error {
-	_ = w.rc.SetReadDeadline(time.Time{}) // its expiry would cancel the request; fails only in tests
 	keepAlive := time.NewTicker(keepAliveInterval)
 	defer keepAlive.Stop()
 	w.keepAlive()
@@ -137,22 +146,29 @@ var comment = []byte(":\n\n")
 // write, and is therefore dropped within writeTimeout. A deadline per write would be more precise,
 // but costs a message to the connection's goroutine in HTTP/2.
 func (w *eventWriter) keepAlive() {
-	if err := w.rc.SetWriteDeadline(time.Now().Add(writeTimeout)); !errors.Is(err, http.ErrNotSupported) {
-		w.err = cmp.Or(w.err, err)
-	}
+	w.err = cmp.Or(w.err, w.conn.SetWriteDeadline(time.Now().Add(writeTimeout)))
 	w.write(comment)
 }
 
 func (w *eventWriter) write(b []byte) {
-	if w.dirty = true; w.err == nil {
-		_, w.err = w.c.w.Write(b)
+	if w.pending == nil {
+		w.pending = eventBuffers.Get().(*bytes.Buffer)
+	}
+	if w.pending.Write(b); w.pending.Len() >= flushAt {
+		w.Flush()
 	}
 }
 
 func (w *eventWriter) Flush() {
-	if w.dirty && w.err == nil {
-		w.dirty, w.err = false, w.rc.Flush()
+	if w.pending == nil {
+		return
 	}
+	if w.err == nil {
+		_, w.err = w.conn.Write(w.pending.Bytes())
+	}
+	w.pending.Reset()
+	eventBuffers.Put(w.pending)
+	w.pending = nil
 }
 
 // send writes an event with the stream's position as its id. JSON contains no line break.

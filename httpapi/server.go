@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -80,6 +81,9 @@ type Config struct {
 	// Rejected is called for each request that exceeds a rate limit or a bound, with
 	// admission.ReasonRate or admission.ReasonQueueFull. It may be nil.
 	Rejected func(reason string)
+	// HijackedClosed is called after closing a connection that an event stream took over from
+	// net/http; see Conns.Closed. It may be nil.
+	HijackedClosed func(net.Conn)
 	// Stopping ends when the server shuts down. Open streams then end with an error line. It may
 	// be nil.
 	Stopping context.Context
@@ -120,6 +124,9 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Stopping == nil {
 		c.Stopping = context.Background()
+	}
+	if c.HijackedClosed == nil {
+		c.HijackedClosed = func(net.Conn) {}
 	}
 	if c.Rejected == nil {
 		c.Rejected = func(string) {}

@@ -13,10 +13,10 @@ import (
 )
 
 // A new leaderboard wakes fanOutBatch streams every fanOutStep, which is 10,000
-// in 200 ms. Waking all at once would queue submissions behind their writes.
+// in 300 ms. Waking all at once would queue submissions behind their writes.
 const (
 	fanOutBatch = 100
-	fanOutStep  = 2 * time.Millisecond
+	fanOutStep  = 3 * time.Millisecond
 )
 
 // hub connects the streams of a node to their sources. While any stream is open

@@ -17,6 +17,8 @@ import (
 const (
 	// solveInterval is the time between the solves whose delivery is measured.
 	solveInterval = 100 * time.Millisecond
+	// calmRate is the submissions per second of the phase that leaves the machine mostly idle.
+	calmRate = 200
 	// deliveryWait is how long after a phase its last events may arrive. Later ones count as lost.
 	deliveryWait = 3 * time.Second
 )
@@ -102,12 +104,13 @@ func (p *events) measureStreams(ctx context.Context, own, others load.Config, ca
 	if err != nil {
 		return nil, err
 	}
-	paced := own
+	calm, paced := own, own
+	calm.Rate = calmRate
 	paced.Rate = capacity / 4
 	for _, step := range []struct {
 		name string
 		conf load.Config
-	}{{"other teams", others}, {"watched teams", own}, {"watched teams, 25 %", paced}} {
+	}{{"watched teams, calm", calm}, {"other teams", others}, {"watched teams", own}, {"watched teams, 25 %", paced}} {
 		phase, err := p.measure(ctx, step.name, step.conf, w)
 		if err != nil {
 			return nil, err

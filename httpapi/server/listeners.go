@@ -53,10 +53,11 @@ func apiServer(conf Config, api httpapi.Config) (*http.Server, *httpapi.Conns) {
 	api.Site = conf.Site
 	connections := connectionLimit(conf.Connections)
 	api.MaxEventStreams = max(1, connections/4*3) // a stream is never idle, so it cannot be displaced
+	conns := httpapi.NewConns(api.Registry, connections)
+	api.HijackedClosed = conns.Closed
 	s := httpapi.Server(conf.HTTP, httpapi.New(api))
 	s.ErrorLog = log.New(httpLog{api.Logger}, "", 0)
 	s.RegisterOnShutdown(stop)
-	conns := httpapi.NewConns(api.Registry, connections)
 	conns.Bound(s)
 	return s, conns
 }
