@@ -117,7 +117,7 @@ func askedForOld() bool {
 }
 
 // untagged is the older commit to use until there is a release tag.
-const untagged = "f04459b98b114648c5be3373f40744ce4e51294e"
+const untagged = "23859ada66eae07ce5f5526ab00aedd2c30c94ff"
 
 // oldCommit returns CAIRN_OLD_COMMIT, or else the newest release tag before this commit, or else untagged.
 // It returns "" if the repository has none of them.
