@@ -25,6 +25,9 @@ import (
 // collectionTime is enough for unreferenced files to be collected.
 const collectionTime = 17 * time.Minute
 
+// scrubInterval is the time between two verifications of a file.
+const scrubInterval = time.Hour
+
 // photos uploads a photo of the given size for team t0 through each of the nodes.
 func (s *sim) photos(kib int, through ...int) (photos [][]byte) {
 	s.t.Helper()
@@ -224,9 +227,17 @@ func TestCorruptionAndCollection(t *testing.T) {
 		if time.Sleep(5 * time.Minute); !s.holds(0, deleted) {
 			t.Error("a file was collected before the end of its grace period")
 		}
-		for i, want := range intact {
-			if got, _ := os.ReadFile(s.blobPath(1, photos[i])); !bytes.Equal(got, want) {
-				t.Errorf("photo %d has not been repaired", i)
+		repaired := func(i int) bool {
+			got, _ := os.ReadFile(s.blobPath(1, photos[i]))
+			return bytes.Equal(got, intact[i])
+		}
+		if !repaired(0) {
+			t.Error("the photo that was read has not been repaired")
+		}
+		// The scrubber's ticks have an arbitrary phase, so a pass may have ended just before the corruption.
+		for due := time.Now().Add(scrubInterval); !repaired(1); time.Sleep(time.Minute) {
+			if time.Now().After(due) {
+				t.Fatal("the scrubber has not repaired the photo that was not read")
 			}
 		}
 		time.Sleep(collectionTime - 5*time.Minute)
