@@ -2,16 +2,16 @@
 # SeaweedFS 4.18: ListObjectsV2 with start-after=p/b omits the key p/b/1, although it sorts after
 # p/b. Amazon S3 documents that listing starts after the given key, in lexicographic order. With
 # start-after=p/b/ the key is listed, so Cairn's garbage collection ends the value with a slash.
-# Needs micromamba and curl, and the ports 28301 to 28304 and 38301 to 38304.
+# Needs micromamba and curl, and the ports 18301 to 18304 and 28301 to 28304.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'kill -9 ${pid:-} 2>/dev/null; rm -rf "$dir"' EXIT
 micromamba create -q -y -p "$dir/env" -c conda-forge seaweedfs=4.18 >/dev/null
 mkdir "$dir/data" && cd "$dir/data"
 AWS_ACCESS_KEY_ID=key AWS_SECRET_ACCESS_KEY=secret "$dir/env/bin/weed" server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.raftHashicorp -master.electionTimeout=1s \
-	-master.port=28301 -volume.port=28302 -filer.port=28303 -s3 -s3.port=28304 -s3.port.iceberg=0 >/dev/null 2>&1 &
+	-master.port=18301 -volume.port=18302 -filer.port=18303 -s3 -s3.port=18304 -s3.port.iceberg=0 >/dev/null 2>&1 &
 pid=$!
-bucket=http://127.0.0.1:28304/bucket
+bucket=http://127.0.0.1:18304/bucket
 s3() { curl -sSf --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 -u key:secret -H "x-amz-content-sha256: UNSIGNED-PAYLOAD" "$@"; }
 put() { s3 --retry 30 --retry-delay 1 --retry-connrefused -X PUT -H "Content-Type: text/plain" "$@" >/dev/null; }
 put "$bucket"

@@ -77,6 +77,7 @@ func TestCheckersOnHandwrittenHistories(t *testing.T) {
 		"valid history with an edit of unknown outcome":           {"", audited(dates(lost), lost)},
 		"a wrong answer is accepted under an unobserved version":  {"linear", audited(dates(never), never)},
 		"a submission is judged by a version that does not exist": {"versions", audited([]Op{submit(1, 2, &phantom, OK), hunt(ReadHunt, 4, 1, 0)}, phantom)},
+
 		"an edit is lost":                          {"versions", audited([]Op{hunt(ReadHunt, 1, 1, 0), hunt(Edit, 3, 2, 1), hunt(ReadHunt, 9, 1, 0)})},
 		"the table regresses after a full restart": {"table", audited([]Op{table(1, 0, 1, 50, 9), table(99, 0, 2, 3, 1), table(99, 1, 2, 3, 1)})},
 		"one table version has two contents":       {"table", audited([]Op{table(1, 0, 1, 3, 1), table(1, 1, 1, 3, 2)})},
