@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"cairn/cluster/game"
+	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
@@ -29,19 +30,22 @@ type route struct {
 	method  string
 	path    string
 	access  access
-	summary string
-	query   []string // parameters, described in queryParams
-	headers []string // request headers, described in headerParams
-	in      any      // the request body's type, or nil
-	maxBody int64    // bytes; 0 means MaxShortBody
-	out     any      // the response body's type, or nil if there is none or it is not JSON
-	status  []int    // success statuses, the usual one first
-	stream  bool     // NDJSON in both directions; in and out describe a line
-	plain   string   // media type of a response that is not JSON
-	events  []any    // types that only a stream of server-sent events uses, for the OpenAPI document
-	hidden  bool     // omitted from the OpenAPI document
-	fresh   bool     // see game.Request.Fresh
-	exempt  bool     // not subject to MaxRequests or rate limits
+	id      string     // the operation's id in the OpenAPI document, such as createHunt
+	summary string     // one line
+	doc     string     // Markdown: what the summary and the bodies' fields do not say
+	errors  []fsm.Kind // that the operation's own rules return; those of any request are implied
+	query   []string   // parameters, described in queryParams
+	headers []string   // request headers, described in headerParams
+	in      any        // the request body's type, or nil
+	maxBody int64      // bytes; 0 means MaxShortBody
+	out     any        // the response body's type, or nil if there is none or it is not JSON
+	status  []int      // success statuses, the usual one first
+	stream  bool       // NDJSON in both directions; in and out describe a line
+	plain   string     // media type of a response that is not JSON
+	events  []any      // types that only a stream of server-sent events uses, for the OpenAPI document
+	hidden  bool       // omitted from the OpenAPI document
+	fresh   bool       // see game.Request.Fresh
+	exempt  bool       // not subject to MaxRequests or rate limits
 	handle  func(*call) error
 
 	optionalBody bool // the request may have no body
