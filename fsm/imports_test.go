@@ -51,6 +51,7 @@ var allowedImports = map[string]string{
 	"cluster/hunt":          "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
 	"cluster/hunt/answer":   "cluster/hunt/geo fsm/game",
 	"cluster/hunt/geo":      "",
+	"cluster/hunt/zipfs":    "",
 	"cluster/game/picture":  "",
 	"cluster/yamldoc":       "",
 	"fsm/game":              "fsm/partition",

@@ -1,0 +1,90 @@
+// Package zipfs reads an untrusted zip archive as a file system.
+//
+// Open checks the whole directory before any content is read. The limits then hold for the
+// content too, because archive/zip fails a read that exceeds a file's declared size.
+package zipfs
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+	"strings"
+
+	"cairn/fsm"
+)
+
+// Limits bound an archive. A zero field takes its default.
+type Limits struct {
+	Files     int   // entries, including directories; default 10,000
+	Depth     int   // elements of a path; default 16
+	FileBytes int64 // of one file, uncompressed; default 256 MiB
+	Bytes     int64 // of all files, uncompressed; default 1 GiB
+}
+
+const (
+	maxName = 1024 // bytes of a path
+
+	// flagEncrypted is bit 0 of the general purpose flags (PKWARE APPNOTE, section 4.4.4).
+	flagEncrypted = 1
+)
+
+// HasSignature reports whether a file that starts with these bytes is a zip archive.
+func HasSignature(start []byte) bool {
+	return bytes.HasPrefix(start, []byte("PK\x03\x04")) || bytes.HasPrefix(start, []byte("PK\x05\x06"))
+}
+
+// Open returns the files of an archive of the given size. Backslashes in names are read as slashes.
+//
+// The error is TooLarge if the archive exceeds a limit. It is Invalid if the archive is malformed or
+// encrypted, or has a link, a path outside its root, or two files of one name.
+func Open(r io.ReaderAt, size int64, limits Limits) (fs.FS, error) {
+	limits = Limits{
+		Files: cmp.Or(limits.Files, 10_000), Depth: cmp.Or(limits.Depth, 16),
+		FileBytes: cmp.Or(limits.FileBytes, 256<<20), Bytes: cmp.Or(limits.Bytes, 1<<30),
+	}
+	z, err := zip.NewReader(r, size)
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+		return nil, fsm.Errorf(fsm.Invalid, "the file is not a zip archive, or it is incomplete: %v", err)
+	}
+	if len(z.File) > limits.Files {
+		return nil, fsm.Errorf(fsm.TooLarge, "the archive has %d entries; at most %d are allowed", len(z.File), limits.Files)
+	}
+	seen, total := map[string]bool{}, int64(0)
+	for _, f := range z.File {
+		name := path.Clean(strings.ReplaceAll(f.Name, `\`, "/"))
+		if err := check(f, name, limits); err != nil {
+			return nil, err
+		}
+		if seen[name] && !f.Mode().IsDir() {
+			return nil, fsm.Errorf(fsm.Invalid, "the archive contains %q twice", name)
+		}
+		seen[name] = true
+		if total += int64(f.UncompressedSize64); total > limits.Bytes {
+			return nil, fsm.Errorf(fsm.TooLarge, "the archive's files exceed %d MiB in total", limits.Bytes>>20)
+		}
+	}
+	return z, nil
+}
+
+func check(f *zip.File, name string, limits Limits) error {
+	hasDrive := len(name) > 2 && name[1:3] == ":/"
+	switch {
+	case len(name) > maxName:
+		return fsm.Errorf(fsm.TooLarge, "the archive has a path of more than %d bytes", maxName)
+	case !fs.ValidPath(strings.ToValidUTF8(name, "?")) || hasDrive:
+		return fsm.Errorf(fsm.Invalid, "the path %q is outside the archive", f.Name)
+	case strings.Count(name, "/") >= limits.Depth:
+		return fsm.Errorf(fsm.TooLarge, "the path %q has more than %d elements", name, limits.Depth)
+	case !f.Mode().IsRegular() && !f.Mode().IsDir():
+		return fsm.Errorf(fsm.Invalid, "%q is a link or a device; an archive may contain only files and directories", name)
+	case f.Flags&flagEncrypted != 0:
+		return fsm.Errorf(fsm.Invalid, "%q is encrypted; create the archive without a password", name)
+	case f.UncompressedSize64 > uint64(limits.FileBytes):
+		return fsm.Errorf(fsm.TooLarge, "%q exceeds %d MiB", name, limits.FileBytes>>20)
+	}
+	return nil
+}
