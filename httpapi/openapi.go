@@ -23,6 +23,10 @@ var (
 		"page_size":     {Description: "Maximum number of rows.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
 		"page_token":    {Description: "The previous page's next_page_token. Omit it for the first page.", Schema: text()},
 		"consistency":   {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own view, marked by local, if the controller does not respond.", Schema: text("strong", "stale")},
+		"clue":          {Description: "Only rows of this clue.", Schema: text()},
+		"verdict":       {Description: "Only submissions with this verdict.", Schema: text("correct", "incorrect", "nudge", "duplicate", "already_solved", "partial", "pending")},
+		"answer":        {Description: "Only submissions whose answer contains this text, ignoring case.", Schema: text()},
+		"since":         {Description: "Only submissions at or after this time.", Schema: &huma.Schema{Type: "string", Format: "date-time"}},
 		"division":      {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
 		"paginate":      {Description: "false: return the whole leaderboard in one response, with every team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean", Default: true}},
 		"include":       {Description: "all: also rank the competing teams that have neither a solve nor a score.", Schema: text("all")},
@@ -32,7 +36,7 @@ var (
 		"rank":          {Description: "Whether to add the team's rank and division_rank.", Schema: &huma.Schema{Type: "boolean"}},
 		"force":         {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
 		"reason":        {Description: "The reason, which the team sees in its timeline.", Schema: text()},
-		"team":          {Description: "The team whose photo this is. It defaults to the team of the token. An organizer omits it for a file of the hunt.", Schema: text()},
+		"team":          {Description: "In a list: only rows of this team. In an upload: the team whose photo this is. It defaults to the team of the token, and an organizer omits it for a file of the hunt.", Schema: text()},
 		"verbose":       {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{

@@ -45,6 +45,9 @@ POST   /v1/hunts/maze/notices                           a    f     f    f    f  
 GET    /v1/hunts/maze/notices                           y    y     y    y    y        y    y      y
 GET    /v1/hunts/secret/notices                         n    n     n    n    n        n    y      y
 GET    /v1/hunts/maze/stats                             a    f     f    f    f        y    y      y
+POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y
+GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y
+GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y
 POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y
 POST   /v1/hunts/maze/teams                             y    y     y    y    y        y    y      y
 POST   /v1/hunts/lake/teams                             a    f     f    f    y        f    y      y
@@ -106,6 +109,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/state":                 `{"state":"paused"}`,
 	"POST /v1/cluster/partitions/0/transfer":    `{"to":"n1"}`,
 	"POST /v1/cluster/partitions/9/transfer":    `{"to":"n1"}`,
+	"POST /v1/hunts/maze/rejudge":               `{"dry_run":true}`,
 	"POST /v1/cluster/recover":                  `{}`,
 	"POST /v1/cluster/checkpoint":               `{}`,
 	"POST /v1/hunts/maze/teams":                 `{"name":"New"}`,

@@ -68,6 +68,7 @@ func routes(a *api) []route {
 	table = append(table, hintRoutes()...)
 	table = append(table, eventRoutes(a)...)
 	table = append(table, skipRoutes()...)
+	table = append(table, rejudgeRoutes()...)
 	table = append(table, sessionRoutes(a)...)
 	table = append(table, clockRoutes()...)
 	table = append(table, mediaRoutes()...)

@@ -1,0 +1,93 @@
+package rest
+
+import "cairn/fsm"
+
+// NewRejudge is a request to judge recorded guesses again, by the hunt's current version.
+type NewRejudge struct {
+	// Clue restricts the rejudge to one clue. Without it, all clues are judged.
+	Clue fsm.ClueID `json:"clue,omitempty"`
+	// DryRun reports the changes without making them.
+	DryRun bool `json:"dry_run,omitempty"`
+	// Revoke also takes away the solves and parts whose guesses are no longer right.
+	// Solves that staff granted are never taken away.
+	Revoke bool `json:"revoke,omitempty"`
+	// Accept is a further text answer of the clue. A dry run judges as if the hunt
+	// listed it; a real run first adds it to the hunt's document.
+	Accept string `json:"accept,omitempty"`
+	// PageToken continues a rejudge. The other fields must be those of the first request.
+	PageToken string `json:"page_token,omitempty"`
+}
+
+// Rejudge is one step of a rejudge.
+type Rejudge struct {
+	// Changes are those that this step made, or would make in a dry run, ordered by team.
+	Changes []RejudgeChange `json:"changes"`
+	// Done is true if all teams have been judged.
+	Done bool `json:"done"`
+	// Progress counts the teams of this and the earlier steps.
+	Progress RejudgeProgress `json:"progress"`
+	// HuntVersion is the version of the hunt that all steps judge by.
+	HuntVersion uint64 `json:"hunt_version"`
+	// NextPageToken continues the rejudge, on any node. It is absent after the last step.
+	NextPageToken string `json:"next_page_token,omitempty"`
+}
+
+// RejudgeProgress says how far a rejudge has come.
+type RejudgeProgress struct {
+	Teams int `json:"teams"` // The number of teams that have been judged.
+	Total int `json:"total"` // The number of teams in the hunt.
+}
+
+// RejudgeChange is the effect of a rejudge on one clue of one team. If Before and After
+// are both solved, the solve has moved to the time of another guess. If both are partial,
+// the team has other parts.
+type RejudgeChange struct {
+	Team fsm.TeamID `json:"team"` // The team's id.
+	Name string     `json:"name"` // The team's name.
+	Clue fsm.ClueID `json:"clue"` // The clue's id.
+	// Before is the team's state of the clue before the rejudge.
+	Before string `json:"before" enum:"unsolved,partial,solved"`
+	// After is its state afterwards.
+	After string `json:"after" enum:"unsolved,partial,solved"`
+	// At is the time of the guess that now solves the clue, or that found its latest part.
+	At *fsm.Time `json:"at,omitempty"`
+	// Answer is the text of that guess, abbreviated to 64 bytes. A check-in has none.
+	Answer string `json:"answer,omitempty"`
+	// Points is the change of the team's score, by the clue's initial points and without
+	// bonuses or late penalties.
+	Points int64 `json:"points,omitempty"`
+}
+
+// HuntSubmission is a submission with the team that made it.
+type HuntSubmission struct {
+	Submission
+	Team     fsm.TeamID `json:"team"`      // The team's id.
+	TeamName string     `json:"team_name"` // The team's current name.
+}
+
+// HuntSubmissions is a page of the submissions of all teams.
+type HuntSubmissions struct {
+	// Submissions are ordered by time, newest first. Each has the verdict that the
+	// team received, which a rejudge does not change.
+	Submissions []HuntSubmission `json:"submissions"`
+	// NextPageToken is present while there may be more. If the filters match few
+	// submissions, a page that has it can be short or empty.
+	NextPageToken string `json:"next_page_token,omitempty"`
+}
+
+// WrongAnswer is a group of wrong guesses that a clue does not tell apart.
+type WrongAnswer struct {
+	Clue   fsm.ClueID `json:"clue"`   // The clue's id.
+	Answer string     `json:"answer"` // One of the group's guesses, as it was sent.
+	Teams  int        `json:"teams"`  // The number of teams that sent it.
+	Count  int        `json:"count"`  // The number of submissions, including repetitions.
+}
+
+// WrongAnswers lists the most common wrong answers.
+type WrongAnswers struct {
+	// WrongAnswers are ordered by the number of teams, most first.
+	WrongAnswers []WrongAnswer `json:"wrong_answers"`
+	// Approximate is true if there were too many different answers to count them all.
+	// The counts are then lower bounds, and rare answers may be missing.
+	Approximate bool `json:"approximate,omitempty"`
+}
