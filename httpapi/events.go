@@ -29,21 +29,22 @@ func eventRoutes(a *api) []route {
 	const hunt = "/v1/hunts/{hunt}"
 	return []route{
 		{
-			method: "GET", path: hunt + "/events", access: readHunt,
+			id: "streamEvents", method: "GET", path: hunt + "/events", access: readHunt,
 			summary: "Stream server-sent events: hunt, leaderboard, notice and reset; team for a team; submission for organizers",
 			query:   []string{"last_event_id"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: a.getEvents,
 			events: []any{rest.HuntEvent{}, rest.SubmissionEvent{}},
 		},
 		{
-			method: "POST", path: hunt + "/notices", access: organize, summary: "Send a notice to all teams, to some, or to those that have a clue",
+			id: "sendNotice", method: "POST", path: hunt + "/notices", access: organize, summary: "Send a notice to all teams, to some, or to those that have a clue",
+			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
 			headers: keyed, in: rest.NewNotice{}, maxBody: maxNoticeBody, out: rest.Notice{}, status: ok201, fresh: true, handle: postNotice,
 		},
 		{
-			method: "GET", path: hunt + "/notices", access: readHunt, summary: "List the notices that the caller may see, oldest first",
+			id: "listNotices", method: "GET", path: hunt + "/notices", access: readHunt, summary: "List the notices that the caller may see, oldest first",
 			out: rest.Notices{}, status: ok200, fresh: true, handle: getNotices,
 		},
 		{
-			method: "GET", path: hunt + "/leaderboard/history", access: readHunt, summary: "Get the leading teams' scores over time",
+			id: "getLeaderboardHistory", method: "GET", path: hunt + "/leaderboard/history", access: readHunt, summary: "Get the leading teams' scores over time",
 			query: []string{"top", "division"}, headers: []string{"If-None-Match"},
 			out: rest.History{}, status: []int{http.StatusOK, http.StatusNotModified}, handle: getHistory,
 		},

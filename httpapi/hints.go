@@ -17,19 +17,24 @@ func hintRoutes() []route {
 	const team = "/v1/hunts/{hunt}/teams/{team}"
 	return []route{
 		{
-			method: "POST", path: team + "/hints", access: ownTeam, summary: "Take a hint; the team is charged once",
+			id: "takeHint", method: "POST", path: team + "/hints", access: ownTeam, summary: "Take a hint; the team is charged once",
+			errors:  []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.HintNotAvailable, fsm.AttemptsExhausted, fsm.KeyReused},
 			headers: keyed, in: rest.NewHint{}, out: rest.TakenHint{}, status: ok200, handle: postHint,
 		},
 		{
-			method: "POST", path: team + "/adjustments", access: organize, summary: "Adjust a team's score, time, attempts or clues",
+			id: "adjustTeam", method: "POST", path: team + "/adjustments", access: organize, summary: "Adjust a team's score, time, attempts or clues",
+			doc:     "It is accepted in every state of the hunt, and the team sees it in its timeline.",
+			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
 			headers: keyed, in: rest.NewAdjustment{}, out: rest.Adjustment{}, status: ok201, handle: postAdjustment,
 		},
 		{
-			method: "DELETE", path: team + "/adjustments/{adjustment}", access: organize, summary: "Undo an adjustment",
-			query: []string{"reason"}, headers: keyed, out: rest.Adjustment{}, status: ok200, handle: deleteAdjustment,
+			id: "undoAdjustment", method: "DELETE", path: team + "/adjustments/{adjustment}", access: organize, summary: "Undo an adjustment",
+			doc:    "The adjustment stays in the timeline, followed by its undo.",
+			errors: []fsm.Kind{fsm.Conflict, fsm.KeyReused},
+			query:  []string{"reason"}, headers: keyed, out: rest.Adjustment{}, status: ok200, handle: deleteAdjustment,
 		},
 		{
-			method: "GET", path: team + "/timeline", access: ownTeam, summary: "List a team's events and their effects, oldest first",
+			id: "getTimeline", method: "GET", path: team + "/timeline", access: ownTeam, summary: "List a team's events and their effects, oldest first",
 			query: pagedRead, out: rest.Timeline{}, status: ok200, handle: getTimeline,
 		},
 	}

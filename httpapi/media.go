@@ -35,16 +35,20 @@ type fileBody struct{}
 func mediaRoutes() []route {
 	return []route{
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/media", access: member, summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
-			query: []string{"team"}, in: fileBody{}, out: rest.Media{}, status: []int{http.StatusCreated}, handle: postMedia,
+			id: "uploadMedia", method: "POST", path: "/v1/hunts/{hunt}/media", access: member, summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
+			doc:    "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata.",
+			errors: []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver},
+			query:  []string{"team"}, in: fileBody{}, out: rest.Media{}, status: []int{http.StatusCreated}, handle: postMedia,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/media/{media}", access: readHunt, summary: "Download a file that is visible to the caller",
+			id: "downloadMedia", method: "GET", path: "/v1/hunts/{hunt}/media/{media}", access: readHunt, summary: "Download a file that is visible to the caller",
+			doc:     "A file of a locked clue and another team's photo are not found.",
 			headers: []string{"Range", "If-None-Match"}, plain: "application/octet-stream",
 			status: []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}, handle: getMedia,
 		},
 		{
-			method: "DELETE", path: "/v1/hunts/{hunt}/media/{media}", access: organize, summary: "Delete a photo, or a file that the hunt does not refer to",
+			id: "deleteMedia", method: "DELETE", path: "/v1/hunts/{hunt}/media/{media}", access: organize, summary: "Delete a photo, or a file that the hunt does not refer to",
+			errors: []fsm.Kind{fsm.Conflict},
 			status: deleted, fresh: true, handle: deleteMedia,
 		},
 	}

@@ -77,7 +77,8 @@ func routes(a *api) []route {
 	table = append(table, pageRoutes(a)...)
 	if !a.HideMetrics {
 		table = append(table, route{
-			method: "GET", path: "/metrics", access: open, summary: "Get this node's metrics",
+			id: "getMetrics", method: "GET", path: "/metrics", access: open, summary: "Get this node's metrics",
+			doc:    "The format is that of Prometheus.",
 			status: ok200, plain: "text/plain", exempt: true, handle: a.getMetrics,
 		})
 	}
@@ -87,41 +88,53 @@ func routes(a *api) []route {
 func huntRoutes(a *api) []route {
 	return []route{
 		{
-			method: "POST", path: "/v1/hunts", access: createHunt, summary: "Create a hunt; repeating it with the same document has no effect",
-			in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok201, handle: a.postHunt,
+			id: "createHunt", method: "POST", path: "/v1/hunts", access: createHunt, summary: "Create a hunt; repeating it with the same document has no effect",
+			doc: "The body is JSON or YAML. Another document under an existing id is a conflict. Upload files afterwards, under the ids " +
+				"that the document names.",
+			errors: []fsm.Kind{fsm.Conflict},
+			in:     huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok201, handle: a.postHunt,
 		},
 		{
-			method: "GET", path: "/v1/hunts", access: listHunts, summary: "List the hunts visible to the token",
+			id: "listHunts", method: "GET", path: "/v1/hunts", access: listHunts, summary: "List the hunts visible to the token",
 			query: paged, out: rest.Hunts{}, status: ok200, handle: a.getHunts,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}", access: readHunt, summary: "Get a hunt; organizers also get its document",
+			id: "getHunt", method: "GET", path: "/v1/hunts/{hunt}", access: readHunt, summary: "Get a hunt; organizers also get its document",
+			doc:     "The ETag identifies the version, for If-Match of an edit.",
 			headers: []string{"If-None-Match"}, out: rest.Hunt{}, status: []int{http.StatusOK, http.StatusNotModified}, fresh: true,
 			handle: a.getHunt,
 		},
 		{
-			method: "PUT", path: "/v1/hunts/{hunt}", access: organize, summary: "Replace a hunt's document",
+			id: "replaceHunt", method: "PUT", path: "/v1/hunts/{hunt}", access: organize, summary: "Replace a hunt's document",
+			doc:     "The body is JSON or YAML. Once this has returned, no guess is judged by an older version.",
+			errors:  []fsm.Kind{fsm.Conflict, fsm.PreconditionFailed, fsm.PreconditionRequired},
 			headers: []string{"If-Match"}, in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Hunt{}, status: ok200, fresh: true, handle: a.putHunt,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/state", access: organize, summary: "Set a hunt's state to draft, open, paused or closed",
-			in: rest.HuntState{}, out: rest.Hunt{}, status: ok200, fresh: true, handle: a.postHuntState,
+			id: "setHuntState", method: "POST", path: "/v1/hunts/{hunt}/state", access: organize, summary: "Set a hunt's state to draft, open, paused or closed",
+			doc:    "Repeating it has no effect.",
+			errors: []fsm.Kind{fsm.Conflict},
+			in:     rest.HuntState{}, out: rest.Hunt{}, status: ok200, fresh: true, handle: a.postHuntState,
 		},
 		{
-			method: "DELETE", path: "/v1/hunts/{hunt}", access: organize, summary: "Delete a hunt and its teams",
+			id: "deleteHunt", method: "DELETE", path: "/v1/hunts/{hunt}", access: organize, summary: "Delete a hunt and its teams",
+			doc:    "The id can be used again, and the new hunt shares nothing with the old one.",
 			status: deleted, fresh: true, handle: a.deleteHunt,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "Get the leaderboard",
+			id: "getLeaderboard", method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "Get the leaderboard",
+			doc:     "By default it is cached for a second, and lists the competing teams that have a solve or a score.",
 			headers: []string{"If-None-Match"}, status: []int{http.StatusOK, http.StatusNotModified},
 			query: append([]string{"division", "include", "paginate"}, pagedRead...), out: rest.Leaderboard{}, handle: a.getLeaderboard,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Get counts of teams, verdicts and solves",
+			id: "getStats", method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Get counts of teams, verdicts and solves",
 			query: read, out: rest.Stats{}, status: ok200, handle: a.getStats,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/submissions:batch", access: organize, summary: "Import submissions",
+			id: "importSubmissions", method: "POST", path: "/v1/hunts/{hunt}/submissions:batch", access: organize, summary: "Import submissions",
+			doc: "Each line has one result line, in the same order. A line waits for the result of its team's previous line. Cooldowns do " +
+				"not apply. Behind a proxy, send finite requests and match results by key.",
 			in: rest.BatchLine{}, out: rest.BatchResult{}, status: ok200, stream: true, handle: a.batchSubmissions,
 		},
 	}
@@ -130,39 +143,49 @@ func huntRoutes(a *api) []route {
 func teamRoutes(a *api) []route {
 	return []route{
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams", access: register, summary: "Register a team",
+			id: "createTeam", method: "POST", path: "/v1/hunts/{hunt}/teams", access: register, summary: "Register a team",
+			doc:     "The response has the team's token and join code.",
+			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen},
 			headers: keyed, in: rest.NewTeam{}, out: rest.TeamCreated{}, status: ok201, handle: a.postTeam,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams:batch", access: organize, summary: "Import teams",
+			id: "importTeams", method: "POST", path: "/v1/hunts/{hunt}/teams:batch", access: organize, summary: "Import teams",
+			doc:     "Each line has one result line, in the same order.",
 			headers: keyed, in: rest.NewTeam{}, out: rest.TeamLine{}, status: ok200, stream: true, fresh: true, handle: a.batchTeams,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/teams", access: organize, summary: "List teams by id",
+			id: "listTeams", method: "GET", path: "/v1/hunts/{hunt}/teams", access: organize, summary: "List teams by id",
 			query: pagedRead, out: rest.Teams{}, status: ok200, handle: a.getTeams,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}", access: ownTeam, summary: "Get a team and its progress",
+			id: "getTeam", method: "GET", path: "/v1/hunts/{hunt}/teams/{team}", access: ownTeam, summary: "Get a team and its progress",
 			query: []string{"rank", "consistency"}, out: rest.Team{}, status: ok200, handle: a.getTeam,
 		},
 		{
-			method: "PATCH", path: "/v1/hunts/{hunt}/teams/{team}", access: organize, summary: "Change a team",
-			in: rest.TeamPatch{}, maxBody: MaxBody, out: rest.Team{}, status: ok200, handle: a.patchTeam,
+			id: "updateTeam", method: "PATCH", path: "/v1/hunts/{hunt}/teams/{team}", access: organize, summary: "Change a team",
+			doc: "Fields that are absent keep their values.",
+			in:  rest.TeamPatch{}, maxBody: MaxBody, out: rest.Team{}, status: ok200, handle: a.patchTeam,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/token", access: organize, summary: "Rotate a team's token and join code, revoking the old ones",
+			id: "rotateTeamToken", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/token", access: organize, summary: "Rotate a team's token and join code, revoking the old ones",
+			doc:     "All of the team's players are signed out.",
+			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
 			headers: keyed, out: rest.TeamCreated{}, status: ok200, handle: a.postTeamToken,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/clues", access: ownTeam, summary: "List a team's unlocked clues",
+			id: "listClues", method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/clues", access: ownTeam, summary: "List a team's unlocked clues",
+			doc:   "Locked clues are absent.",
 			query: read, out: rest.Clues{}, status: ok200, handle: a.getClues,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: submit, summary: "Submit an answer, a code, a check-in or a photo",
+			id: "submitGuess", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: submit, summary: "Submit an answer, a code, a check-in or a photo",
+			doc: "A wrong guess is a 200 response with its verdict. Every verdict is recorded, and a retry with the same key gets the " +
+				"same response from any node. Errors are not recorded.",
+			errors:  []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted, fsm.Cooldown, fsm.PoorFix, fsm.NotThere, fsm.WouldFinish, fsm.KeyReused},
 			headers: keyed, in: rest.NewSubmission{}, maxBody: MaxBody, out: rest.Submission{}, status: ok200, handle: a.postSubmission,
 		},
 		{
-			method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: ownTeam, summary: "List a team's submissions, newest first",
+			id: "listTeamSubmissions", method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: ownTeam, summary: "List a team's submissions, newest first",
 			query: pagedRead, out: rest.Submissions{}, status: ok200, handle: a.getSubmissions,
 		},
 	}
@@ -171,67 +194,81 @@ func teamRoutes(a *api) []route {
 func clusterRoutes(a clusterAPI) []route {
 	return []route{
 		{
-			method: "GET", path: "/v1/whoami", access: anyToken, summary: "Get the principal of the token",
+			id: "whoAmI", method: "GET", path: "/v1/whoami", access: anyToken, summary: "Get the principal of the token",
 			query: []string{"hunt"}, out: rest.WhoAmI{}, status: ok200, handle: a.getWhoAmI,
 		},
 		{
-			method: "GET", path: "/v1/routing", access: anyToken, summary: "Get the leader of each partition",
+			id: "getRouting", method: "GET", path: "/v1/routing", access: anyToken, summary: "Get the leader of each partition",
+			doc: "Any node serves any request. Sending a team's requests to the leader of its partition saves one hop.",
 			out: rest.Routing{}, status: ok200, handle: a.getRouting,
 		},
 		{
-			method: "GET", path: "/v1/cluster", access: admin, summary: "Get the cluster's status",
+			id: "getCluster", method: "GET", path: "/v1/cluster", access: admin, summary: "Get the cluster's status",
 			query: read, out: rest.Cluster{}, status: ok200, localView: true, handle: a.getCluster,
 		},
 		{
-			method: "GET", path: "/v1/cluster/nodes", access: admin, summary: "List nodes",
+			id: "listNodes", method: "GET", path: "/v1/cluster/nodes", access: admin, summary: "List nodes",
 			query: read, out: rest.Nodes{}, status: ok200, localView: true, handle: a.getNodes,
 		},
 		{
-			method: "POST", path: "/v1/cluster/nodes/{node}/drain", access: admin, summary: "Drain a node of its leaderships",
-			out: rest.Node{}, status: ok200, handle: a.postDrain,
+			id: "drainNode", method: "POST", path: "/v1/cluster/nodes/{node}/drain", access: admin, summary: "Drain a node of its leaderships",
+			doc:    "The node keeps its replicas.",
+			errors: []fsm.Kind{fsm.Conflict},
+			out:    rest.Node{}, status: ok200, handle: a.postDrain,
 		},
 		{
-			method: "POST", path: "/v1/cluster/nodes/{node}/undrain", access: admin, summary: "Cancel a drain or a decommission",
-			out: rest.Node{}, status: ok200, handle: a.postUndrain,
+			id: "undrainNode", method: "POST", path: "/v1/cluster/nodes/{node}/undrain", access: admin, summary: "Cancel a drain or a decommission",
+			errors: []fsm.Kind{fsm.Conflict},
+			out:    rest.Node{}, status: ok200, handle: a.postUndrain,
 		},
 		{
-			method: "POST", path: "/v1/cluster/nodes/{node}/leave", access: admin, summary: "Decommission a node",
-			out: rest.Node{}, status: ok200, handle: a.postLeave,
+			id: "decommissionNode", method: "POST", path: "/v1/cluster/nodes/{node}/leave", access: admin, summary: "Decommission a node",
+			doc:    "This returns at once. The node's state becomes left when its replicas have moved.",
+			errors: []fsm.Kind{fsm.Conflict},
+			out:    rest.Node{}, status: ok200, handle: a.postLeave,
 		},
 		{
-			method: "DELETE", path: "/v1/cluster/nodes/{node}", access: admin, summary: "Remove a dead node",
-			query: []string{"force"}, out: rest.Node{}, status: ok200, handle: a.deleteNode,
+			id: "removeNode", method: "DELETE", path: "/v1/cluster/nodes/{node}", access: admin, summary: "Remove a dead node",
+			errors: []fsm.Kind{fsm.Conflict},
+			query:  []string{"force"}, out: rest.Node{}, status: ok200, handle: a.deleteNode,
 		},
 		{
-			method: "POST", path: "/v1/cluster/partitions/{partition}/transfer", access: admin, summary: "Transfer a partition's leadership",
-			in: rest.NewLeader{}, out: rest.Partition{}, status: ok200, handle: a.postTransfer,
+			id: "transferLeadership", method: "POST", path: "/v1/cluster/partitions/{partition}/transfer", access: admin, summary: "Transfer a partition's leadership",
+			errors: []fsm.Kind{fsm.Conflict},
+			in:     rest.NewLeader{}, out: rest.Partition{}, status: ok200, handle: a.postTransfer,
 		},
 		{
-			method: "POST", path: "/v1/cluster/recover", access: admin, summary: "Recover partitions that lost their quorum, accepting data loss",
-			in: rest.Recover{}, out: rest.Recoveries{}, status: ok200, handle: a.postRecover,
+			id: "recoverPartitions", method: "POST", path: "/v1/cluster/recover", access: admin, summary: "Recover partitions that lost their quorum, accepting data loss",
+			doc:    "Without accept_loss, the response is the plan and nothing changes.",
+			errors: []fsm.Kind{fsm.Conflict},
+			in:     rest.Recover{}, out: rest.Recoveries{}, status: ok200, handle: a.postRecover,
 		},
 		{
-			method: "POST", path: "/v1/cluster/checkpoint", access: admin, summary: "Check the consistency of partitions' replicas",
-			in: rest.NewCheckpoint{}, out: rest.Checkpoints{}, status: ok200, handle: a.postCheckpoint,
+			id: "checkConsistency", method: "POST", path: "/v1/cluster/checkpoint", access: admin, summary: "Check the consistency of partitions' replicas",
+			doc: "Each replica hashes its state at the same log index.",
+			in:  rest.NewCheckpoint{}, out: rest.Checkpoints{}, status: ok200, handle: a.postCheckpoint,
 		},
 		{
-			method: "GET", path: "/v1/cluster/partitions", access: admin, summary: "List partitions with their actual and desired replicas",
+			id: "listPartitions", method: "GET", path: "/v1/cluster/partitions", access: admin, summary: "List partitions with their actual and desired replicas",
 			query: read, out: rest.Partitions{}, status: ok200, localView: true, handle: a.getPartitions,
 		},
 		{
-			method: "GET", path: "/v1/cluster/snapshots", access: admin, summary: "List snapshots",
+			id: "listSnapshots", method: "GET", path: "/v1/cluster/snapshots", access: admin, summary: "List snapshots",
 			out: rest.Snapshots{}, status: ok200, handle: a.getSnapshots,
 		},
 		{
-			method: "POST", path: "/v1/tokens", access: admin, summary: "Create an admin, organizer or join token",
-			in: rest.NewToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, handle: a.postToken,
+			id: "createToken", method: "POST", path: "/v1/tokens", access: admin, summary: "Create an admin, organizer or join token",
+			doc:    "The secret cannot be retrieved later.",
+			errors: []fsm.Kind{fsm.Conflict},
+			in:     rest.NewToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, handle: a.postToken,
 		},
 		{
-			method: "GET", path: "/v1/tokens", access: admin, summary: "List tokens, without their secrets",
+			id: "listTokens", method: "GET", path: "/v1/tokens", access: admin, summary: "List tokens, without their secrets",
 			query: paged, out: rest.Tokens{}, status: ok200, handle: a.getTokens,
 		},
 		{
-			method: "DELETE", path: "/v1/tokens/{id}", access: admin, summary: "Revoke a token",
+			id: "revokeToken", method: "DELETE", path: "/v1/tokens/{id}", access: admin, summary: "Revoke a token",
+			errors: []fsm.Kind{fsm.Conflict},
 			status: deleted, handle: a.deleteToken,
 		},
 	}
@@ -241,19 +278,21 @@ func publicRoutes(a *api) []route {
 	checked := []int{http.StatusOK, http.StatusServiceUnavailable}
 	return []route{
 		{
-			method: "GET", path: "/livez", access: open, summary: "Check liveness",
+			id: "checkLiveness", method: "GET", path: "/livez", access: open, summary: "Check liveness",
+			doc:   "If this fails, restart the process.",
 			query: []string{"verbose"}, status: checked, plain: "text/plain", exempt: true, handle: a.getLive,
 		},
 		{
-			method: "GET", path: "/readyz", access: open, summary: "Check readiness",
+			id: "checkReadiness", method: "GET", path: "/readyz", access: open, summary: "Check readiness",
+			doc:   "While this fails, send requests to other nodes.",
 			query: []string{"verbose"}, status: checked, plain: "text/plain", exempt: true, handle: a.getReady,
 		},
 		{
-			method: "GET", path: "/openapi.json", access: open, summary: "Get this document",
+			id: "getOpenAPI", method: "GET", path: "/openapi.json", access: open, summary: "Get this document",
 			status: ok200, plain: "application/json", handle: a.getOpenAPI,
 		},
 		{
-			method: "GET", path: "/docs", access: open, summary: "Browse this document",
+			id: "getDocs", method: "GET", path: "/docs", access: open, summary: "Browse this document",
 			status: ok200, plain: "text/html", handle: a.getDocs,
 		},
 		{method: "GET", path: "/docs/{file}", access: open, status: ok200, hidden: true, handle: a.getDocsFile},

@@ -29,20 +29,26 @@ const (
 func sessionRoutes(a *api) []route {
 	return []route{
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/join", access: open, summary: "Join a team with its join code, and sign the browser in",
-			in: rest.Join{}, out: rest.Joined{}, status: ok200, handle: a.postJoin,
+			id: "joinTeam", method: "POST", path: "/v1/hunts/{hunt}/join", access: open, summary: "Join a team with its join code, and sign the browser in",
+			doc:    "Failed attempts are rate limited.",
+			errors: []fsm.Kind{fsm.Forbidden},
+			in:     rest.Join{}, out: rest.Joined{}, status: ok200, handle: a.postJoin,
 		},
 		{
-			method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/join_code", access: organize, summary: "Replace a team's join code; its players stay signed in",
+			id: "replaceJoinCode", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/join_code", access: organize, summary: "Replace a team's join code; its players stay signed in",
+			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
 			headers: keyed, out: rest.Team{}, status: ok200, handle: a.postJoinCode,
 		},
 		{
-			method: "POST", path: "/v1/session", access: open, summary: "Sign a browser in by storing a token in a cookie",
-			in: rest.NewSession{}, out: rest.WhoAmI{}, status: ok200, handle: a.postSession,
+			id: "signIn", method: "POST", path: "/v1/session", access: open, summary: "Sign a browser in by storing a token in a cookie",
+			doc:    "The cookie is HttpOnly and SameSite=Lax.",
+			errors: []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden},
+			in:     rest.NewSession{}, out: rest.WhoAmI{}, status: ok200, handle: a.postSession,
 		},
 		{
-			method: "DELETE", path: "/v1/session", access: open, summary: "Sign a browser out by deleting a cookie; the token stays valid",
-			query: []string{"hunt"}, status: deleted, handle: a.deleteSession,
+			id: "signOut", method: "DELETE", path: "/v1/session", access: open, summary: "Sign a browser out by deleting a cookie; the token stays valid",
+			errors: []fsm.Kind{fsm.Forbidden},
+			query:  []string{"hunt"}, status: deleted, handle: a.deleteSession,
 		},
 	}
 }

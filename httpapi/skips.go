@@ -11,8 +11,9 @@ import (
 
 func skipRoutes() []route {
 	return []route{{
-		method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/skips", access: ownTeam,
+		id: "skipClue", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/skips", access: ownTeam,
 		summary: "Give up a clue and unlock what its solve would; the team is charged once",
+		errors:  []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.SkipNotAvailable, fsm.AttemptsExhausted, fsm.KeyReused},
 		headers: keyed, in: rest.NewSkip{}, out: rest.Skip{}, status: ok200, handle: postSkip,
 	}}
 }

@@ -8,9 +8,9 @@ import (
 
 // Routing lists the partitions' leaders, for clients that contact them directly.
 type Routing struct {
-	Version      uint64           `json:"version"`
-	SlotFunction int              `json:"slot_function"`
-	Partitions   []RoutePartition `json:"partitions"`
+	Version      uint64           `json:"version"`       // the version of the partition table
+	SlotFunction int              `json:"slot_function"` // the version of the hash that maps a hunt and a team to a slot
+	Partitions   []RoutePartition `json:"partitions"`    // in order of their slots
 }
 
 // Leader returns the HTTP address of the leader of the team's partition, or "" if the leader or
@@ -37,26 +37,26 @@ func (r *Routing) Leader(hunt fsm.HuntID, team fsm.TeamID) string {
 
 // RoutePartition is one partition's slots and its leader's HTTP address.
 type RoutePartition struct {
-	ID     fsm.PartitionID `json:"id"`
-	Slots  [2]fsm.Slot     `json:"slots"`
-	Epoch  uint64          `json:"epoch"` // of the desired replicas
-	Leader string          `json:"leader,omitempty"`
+	ID     fsm.PartitionID `json:"id"`               // the partition's number
+	Slots  [2]fsm.Slot     `json:"slots"`            // its first and last slot
+	Epoch  uint64          `json:"epoch"`            // increases when its desired replicas change
+	Leader string          `json:"leader,omitempty"` // its leader's HTTP address; absent if that is unknown
 }
 
 // Cluster is a summary of the cluster's state.
 type Cluster struct {
-	ID               string     `json:"id"`
-	Version          string     `json:"version"`
-	FeatureLevel     uint32     `json:"feature_level"`
-	ControllerLeader fsm.NodeID `json:"controller_leader,omitempty"`
-	Nodes            []Node     `json:"nodes"`
-	Partitions       int        `json:"partitions"`
-	TableVersion     uint64     `json:"table_version"`
-	Hunts            int        `json:"hunts"`
+	ID               string     `json:"id"`                          // chosen at bootstrap
+	Version          string     `json:"version"`                     // the program version of the node that responded
+	FeatureLevel     uint32     `json:"feature_level"`               // the level of replicated commands that all nodes support
+	ControllerLeader fsm.NodeID `json:"controller_leader,omitempty"` // the id of the node that leads the controller
+	Nodes            []Node     `json:"nodes"`                       // the members
+	Partitions       int        `json:"partitions"`                  // the number of partitions
+	TableVersion     uint64     `json:"table_version"`               // the version of the partition table
+	Hunts            int        `json:"hunts"`                       // the number of hunts
 	// FailureTolerance is how many more nodes, whichever they are, can fail before the controller
 	// or a partition loses its quorum.
 	FailureTolerance int        `json:"failure_tolerance"`
-	Local            *LocalView `json:"local,omitempty"`
+	Local            *LocalView `json:"local,omitempty"` // present if the node responded from its own view
 }
 
 // LocalView marks a response to ?consistency=stale that a node built without the controller's
@@ -64,34 +64,34 @@ type Cluster struct {
 type LocalView struct {
 	Node       fsm.NodeID `json:"node"`             // the node that responded
 	QuorumLost bool       `json:"quorum_lost"`      // it reaches no majority of the controller's voters
-	Voters     int        `json:"voters"`           // of the controller
-	Reachable  int        `json:"reachable_voters"` // including the node itself
-	SilenceMS  int64      `json:"silence_ms"`       // since its last contact with a controller leader
+	Voters     int        `json:"voters"`           // the number of the controller's voters
+	Reachable  int        `json:"reachable_voters"` // the voters that it reaches, including itself
+	SilenceMS  int64      `json:"silence_ms"`       // milliseconds since its last contact with a controller leader
 }
 
 // Node is a member of the cluster.
 type Node struct {
-	ID         fsm.NodeID `json:"id"`
-	Name       string     `json:"name"`
-	Address    string     `json:"address"`
-	HTTP       string     `json:"http"`
-	Zone       string     `json:"zone,omitempty"`
-	State      string     `json:"state" enum:"alive,suspect,down,unreachable,draining,left"`
-	Duty       string     `json:"duty,omitempty" enum:"draining,leaving"` // the admin state; absent if it is serving
-	Slow       bool       `json:"slow,omitempty"`                         // barred from leading because of its disk, CPU or clock
-	Controller string     `json:"controller" enum:"leader,voter,non_voter"`
-	Version    string     `json:"version"`
-	Load       *Load      `json:"load,omitempty"`
+	ID         fsm.NodeID `json:"id"`                                                        // generated when the node first started
+	Name       string     `json:"name"`                                                      // set by the operator
+	Address    string     `json:"address"`                                                   // where other nodes reach it
+	HTTP       string     `json:"http"`                                                      // where clients reach it
+	Zone       string     `json:"zone,omitempty"`                                            // its failure domain
+	State      string     `json:"state" enum:"alive,suspect,down,unreachable,draining,left"` // its health, by its heartbeats
+	Duty       string     `json:"duty,omitempty" enum:"draining,leaving"`                    // the admin state; absent if it is serving
+	Slow       bool       `json:"slow,omitempty"`                                            // barred from leading because of its disk, CPU or clock
+	Controller string     `json:"controller" enum:"leader,voter,non_voter"`                  // its role in the controller group
+	Version    string     `json:"version"`                                                   // its program version
+	Load       *Load      `json:"load,omitempty"`                                            // absent until it has sent a heartbeat
 }
 
 // Load is a node's load as of its last heartbeat.
 type Load struct {
-	Replicas   int     `json:"replicas"`
-	Leading    int     `json:"leading"`
+	Replicas   int     `json:"replicas"`      // the partitions that it stores
+	Leading    int     `json:"leading"`       // the partitions that it leads
 	CPU        float64 `json:"cpu"`           // cores in use
 	QueueDepth int     `json:"queue_depth"`   // submissions waiting
-	QueueWait  float64 `json:"queue_wait_ms"` // the longest wait since the previous heartbeat
-	AgeMS      int64   `json:"age_ms"`        // since the heartbeat
+	QueueWait  float64 `json:"queue_wait_ms"` // the longest wait since the previous heartbeat, in milliseconds
+	AgeMS      int64   `json:"age_ms"`        // milliseconds since the heartbeat
 }
 
 // NewLeader is the body of a transfer.
@@ -101,99 +101,99 @@ type NewLeader struct {
 
 // Nodes lists the members.
 type Nodes struct {
-	Nodes []Node     `json:"nodes"`
-	Local *LocalView `json:"local,omitempty"`
+	Nodes []Node     `json:"nodes"`           // the members
+	Local *LocalView `json:"local,omitempty"` // present if the node responded from its own view
 }
 
 // Partition is a partition with its actual (Replicas) and desired (Target) replicas.
 type Partition struct {
-	ID        fsm.PartitionID `json:"id"`
-	Slots     [2]fsm.Slot     `json:"slots"`
-	Epoch     uint64          `json:"epoch"`
-	Leader    fsm.NodeID      `json:"leader,omitempty"`
-	Preferred fsm.NodeID      `json:"preferred"`
-	State     string          `json:"state" enum:"ok,repairing,degraded,quorum_lost"`
-	Replicas  []ReplicaInfo   `json:"replicas"`
-	Target    []fsm.NodeID    `json:"target"`
+	ID        fsm.PartitionID `json:"id"`                                             // the partition's number
+	Slots     [2]fsm.Slot     `json:"slots"`                                          // its first and last slot
+	Epoch     uint64          `json:"epoch"`                                          // increases when its desired replicas change
+	Leader    fsm.NodeID      `json:"leader,omitempty"`                               // the id of the node that leads it; absent if none does
+	Preferred fsm.NodeID      `json:"preferred"`                                      // the id of the node that should lead it
+	State     string          `json:"state" enum:"ok,repairing,degraded,quorum_lost"` // without a quorum, it serves no writes
+	Replicas  []ReplicaInfo   `json:"replicas"`                                       // its actual replicas
+	Target    []fsm.NodeID    `json:"target"`                                         // the ids of the nodes that should have its replicas
 }
 
 // ReplicaInfo is one member of a group's committed configuration.
 type ReplicaInfo struct {
-	Node     fsm.NodeID `json:"node"`
-	Role     string     `json:"role" enum:"voter,non_voter"`
-	Applied  uint64     `json:"applied"`
-	CaughtUp bool       `json:"caught_up"`
+	Node     fsm.NodeID `json:"node"`                        // the node's id
+	Role     string     `json:"role" enum:"voter,non_voter"` // only voters count towards a quorum
+	Applied  uint64     `json:"applied"`                     // the index of the last log entry that it has applied
+	CaughtUp bool       `json:"caught_up"`                   // it is close to the leader
 }
 
 // Partitions lists all partitions.
 type Partitions struct {
-	Partitions []Partition `json:"partitions"`
-	Local      *LocalView  `json:"local,omitempty"`
+	Partitions []Partition `json:"partitions"`      // in order of number
+	Local      *LocalView  `json:"local,omitempty"` // present if the node responded from its own view
 }
 
 // Recover is a request for unsafe recovery.
 type Recover struct {
-	Partitions []fsm.PartitionID `json:"partitions,omitempty"`  // empty: all that have lost their quorum
+	Partitions []fsm.PartitionID `json:"partitions,omitempty"`  // their numbers; the default is all that have lost their quorum
 	AcceptLoss bool              `json:"accept_loss,omitempty"` // if false, the response is only the plan
 }
 
 // Recoveries is the plan or the result of an unsafe recovery.
 type Recoveries struct {
-	Done       bool       `json:"done"`
-	Recoveries []Recovery `json:"recoveries"`
+	Done       bool       `json:"done"`       // false if this is only the plan
+	Recoveries []Recovery `json:"recoveries"` // one for each partition
 }
 
 // Recovery describes one partition's recovery. It continues from a surviving replica, or is
 // recreated empty if there is none.
 type Recovery struct {
-	Partition  fsm.PartitionID `json:"partition"`
-	Survivor   fsm.NodeID      `json:"survivor,omitempty"`
-	RecreateOn fsm.NodeID      `json:"founder,omitempty"` // set instead of Survivor: all teams and submissions are lost
-	Last       uint64          `json:"last"`              // index of the survivor's newest log entry
-	Damaged    bool            `json:"damaged,omitempty"` // the survivor's data is corrupt, so entries before Last may be missing
-	GivenUp    []fsm.NodeID    `json:"given_up"`          // the nodes whose replicas are fenced
+	Partition  fsm.PartitionID `json:"partition"`          // the partition's number
+	Survivor   fsm.NodeID      `json:"survivor,omitempty"` // the id of the node whose replica it continues from
+	RecreateOn fsm.NodeID      `json:"founder,omitempty"`  // set instead of Survivor: all teams and submissions are lost
+	Last       uint64          `json:"last"`               // index of the survivor's newest log entry
+	Damaged    bool            `json:"damaged,omitempty"`  // the survivor's data is corrupt, so entries before Last may be missing
+	GivenUp    []fsm.NodeID    `json:"given_up"`           // the nodes whose replicas are fenced
 }
 
 // NewCheckpoint is a request for a consistency check.
 type NewCheckpoint struct {
-	Partitions []fsm.PartitionID `json:"partitions,omitempty"` // none: all
+	Partitions []fsm.PartitionID `json:"partitions,omitempty"` // their numbers; the default is all
 }
 
 // Checkpoints is the result of a consistency check, by partition id.
 type Checkpoints struct {
-	Partitions []Checkpoint `json:"partitions"`
+	Partitions []Checkpoint `json:"partitions"` // in order of number
 }
 
 // Checkpoint compares the states of a partition's replicas at one log index.
 type Checkpoint struct {
-	ID       fsm.PartitionID `json:"id"`
-	Index    uint64          `json:"index,omitempty"`  // of the entry; absent: nothing was compared
+	ID       fsm.PartitionID `json:"id"`               // the partition's number
+	Index    uint64          `json:"index,omitempty"`  // the log index of the comparison; absent if nothing was compared
 	Agree    bool            `json:"agree"`            // there are hashes, and all are equal
 	Detail   string          `json:"detail,omitempty"` // why nothing was compared
-	Replicas []ReplicaHash   `json:"replicas"`         // by node
+	Replicas []ReplicaHash   `json:"replicas"`         // in order of node
 }
 
 // ReplicaHash is one replica's state in a checkpoint.
 type ReplicaHash struct {
-	Node    fsm.NodeID `json:"node"`
-	Hash    string     `json:"hash,omitempty"`    // SHA-256 in hex; absent: missing
-	Differs bool       `json:"differs,omitempty"` // from the majority, or from any other if there is no majority
+	Node    fsm.NodeID `json:"node"`              // the node's id
+	Hash    string     `json:"hash,omitempty"`    // SHA-256 in hex; absent if the replica reported none
+	Differs bool       `json:"differs,omitempty"` // it differs from the majority, or from any other if there is no majority
 	Missing string     `json:"missing,omitempty"` // why there is no hash; it does not imply a difference
 }
 
 // Snapshot describes a partition's latest snapshot.
 type Snapshot struct {
-	Partition fsm.PartitionID `json:"partition"`
-	Node      fsm.NodeID      `json:"node"`
-	Index     uint64          `json:"index"`
-	Term      uint64          `json:"term"`
-	Size      int64           `json:"size"`
-	Taken     fsm.Time        `json:"taken_at"`
+	Partition fsm.PartitionID `json:"partition"` // the partition's number
+	Node      fsm.NodeID      `json:"node"`      // the id of the node that took it
+	Index     uint64          `json:"index"`     // the index of the last log entry that it includes
+	Term      uint64          `json:"term"`      // the Raft term of that entry
+	Size      int64           `json:"size"`      // bytes
+	Taken     fsm.Time        `json:"taken_at"`  // when it was taken
 }
 
 // Snapshots lists the latest snapshots.
 type Snapshots struct {
-	Snapshots []Snapshot `json:"snapshots"`
+	Snapshots []Snapshot `json:"snapshots"` // the latest of each partition
 }
 
 // Check is one check of /livez or /readyz.

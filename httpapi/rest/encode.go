@@ -10,8 +10,8 @@ import (
 
 // BatchError is the result line of a submission that failed. Key is empty if it could not be read.
 type BatchError struct {
-	Key   string  `json:"key"`
-	Error Problem `json:"error"`
+	Key   string  `json:"key"`   // the line's idempotency key, if it could be read
+	Error Problem `json:"error"` // why the line failed
 }
 
 // MarshalJSON writes the submission, or a BatchError.

@@ -14,54 +14,54 @@ const (
 
 // HuntEvent reports the current version of a hunt.
 type HuntEvent struct {
-	Version uint64 `json:"version"`
-	State   string `json:"state" enum:"draft,open,paused,closed"`
+	Version uint64 `json:"version"`                               // read the hunt again if this is new
+	State   string `json:"state" enum:"draft,open,paused,closed"` // the hunt's state
 }
 
 // SubmissionEvent reports any team's submission to an organizer.
 type SubmissionEvent struct {
-	Team fsm.TeamID `json:"team"`
+	Team fsm.TeamID `json:"team"` // the team's id
 	Event
 }
 
 // NewNotice is an organizer's message. With Clue, it reaches the teams that have unlocked the
 // clue, now or later. With Teams, it reaches only those.
 type NewNotice struct {
-	Text  string       `json:"text" doc:"Markdown."`
-	Clue  fsm.ClueID   `json:"clue,omitempty"`
-	Teams []fsm.TeamID `json:"teams,omitempty"`
+	Text  string       `json:"text"`            // Markdown
+	Clue  fsm.ClueID   `json:"clue,omitempty"`  // send it only to teams that have this clue, now or later
+	Teams []fsm.TeamID `json:"teams,omitempty"` // send it only to these teams
 }
 
 // Notice is a message from the organizers. Only organizers see Teams.
 type Notice struct {
-	ID    string       `json:"id"`
-	At    fsm.Time     `json:"at"`
-	Text  string       `json:"text" doc:"Markdown."`
-	Clue  fsm.ClueID   `json:"clue,omitempty"`
-	Teams []fsm.TeamID `json:"teams,omitempty"`
+	ID    string       `json:"id"`              // unique in the hunt
+	At    fsm.Time     `json:"at"`              // when it was sent
+	Text  string       `json:"text"`            // Markdown
+	Clue  fsm.ClueID   `json:"clue,omitempty"`  // the clue that it is about
+	Teams []fsm.TeamID `json:"teams,omitempty"` // for organizers: its recipients, unless it is for all teams
 }
 
 // Notices lists the notices that the caller may see, oldest first.
 type Notices struct {
-	Notices []Notice `json:"notices"`
+	Notices []Notice `json:"notices"` // oldest first
 }
 
 // History has the scores of the leading teams over time, in the order of the leaderboard.
 type History struct {
-	AsOf    *fsm.Time     `json:"as_of,omitempty"`
-	History []TeamHistory `json:"history"`
+	AsOf    *fsm.Time     `json:"as_of,omitempty"` // the time of the newest event counted
+	History []TeamHistory `json:"history"`         // in the order of the leaderboard
 }
 
 // TeamHistory lists the changes of a team's score, oldest first. The score is 0 before the first
 // point, and the last point has the score of the team's row.
 type TeamHistory struct {
-	Team   fsm.TeamID   `json:"team"`
-	Name   string       `json:"name"`
-	Points []ScorePoint `json:"points"`
+	Team   fsm.TeamID   `json:"team"`   // the team's id
+	Name   string       `json:"name"`   // the team's name
+	Points []ScorePoint `json:"points"` // oldest first
 }
 
 // ScorePoint is a team's score from a point in time on.
 type ScorePoint struct {
-	At    fsm.Time `json:"at"`
-	Score int64    `json:"score"`
+	At    fsm.Time `json:"at"`    // when the score changed
+	Score int64    `json:"score"` // the new score
 }

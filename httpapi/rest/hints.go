@@ -10,32 +10,32 @@ import (
 
 // NewHint is a request to take a hint.
 type NewHint struct {
-	Clue   fsm.ClueID `json:"clue"`
-	Hint   string     `json:"hint"`
-	Player string     `json:"player,omitempty"`
+	Clue   fsm.ClueID `json:"clue"`             // the clue's id
+	Hint   string     `json:"hint"`             // the hint's id
+	Player string     `json:"player,omitempty"` // who asked; the default is the name given when joining
 }
 
 // TakenHint is the response to NewHint. Cost and Penalty are what this request was
 // charged: nothing if the team already had the hint, or if it was free.
 type TakenHint struct {
-	Clue     fsm.ClueID `json:"clue"`
-	Hint     string     `json:"hint"`
-	Text     string     `json:"text"`
-	Cost     int64      `json:"cost"`
-	Penalty  string     `json:"penalty,omitempty"` // a Go duration
-	Score    int64      `json:"score"`
-	Replayed bool       `json:"replayed"`
+	Clue     fsm.ClueID `json:"clue"`              // the clue's id
+	Hint     string     `json:"hint"`              // the hint's id
+	Text     string     `json:"text"`              // Markdown
+	Cost     int64      `json:"cost"`              // points charged for this request
+	Penalty  string     `json:"penalty,omitempty"` // time charged for this request, as a duration
+	Score    int64      `json:"score"`             // the team's score afterwards
+	Replayed bool       `json:"replayed"`          // this is the stored response to an earlier request with the same key
 }
 
 // NewAdjustment is an organizer's correction of a team. The kinds attempts, unlock,
 // solve and unsolve need a clue; cooldown_reset without one applies to all clues.
-// Value is an integer for points and attempts, a Go duration such as "-5m" for
+// Value is an integer for points and attempts, a duration such as "-5m" for
 // time, and absent otherwise; see IntValue and DurationValue.
 type NewAdjustment struct {
-	Kind   string          `json:"kind" enum:"points,time,attempts,cooldown_reset,unlock,solve,unsolve"`
-	Clue   fsm.ClueID      `json:"clue,omitempty"`
-	Value  json.RawMessage `json:"value,omitempty" doc:"An integer for points and attempts; a duration such as \"-5m\" for time."`
-	Reason string          `json:"reason"`
+	Kind   string          `json:"kind" enum:"points,time,attempts,cooldown_reset,unlock,solve,unsolve"` // what to change
+	Clue   fsm.ClueID      `json:"clue,omitempty"`                                                       // required by attempts, unlock, solve and unsolve; without it, cooldown_reset applies to all clues
+	Value  json.RawMessage `json:"value,omitempty"`                                                      // an integer for points and attempts, a duration such as "-5m" for time, and otherwise absent
+	Reason string          `json:"reason"`                                                               // shown in the team's timeline
 }
 
 // IntValue returns the Value of an adjustment of points or attempts.
@@ -47,38 +47,38 @@ func DurationValue(d time.Duration) json.RawMessage { return AppendString(nil, d
 // Adjustment is the response to NewAdjustment, and to undoing an adjustment. Points
 // is the change of the score that the request caused.
 type Adjustment struct {
-	ID       string          `json:"id"`
-	Kind     string          `json:"kind"`
-	Clue     fsm.ClueID      `json:"clue,omitempty"`
-	Value    json.RawMessage `json:"value,omitempty"`
-	Reason   string          `json:"reason,omitempty"`
-	At       fsm.Time        `json:"at"`
-	Points   int64           `json:"points"`
-	Score    int64           `json:"score"`
-	Undone   bool            `json:"undone"`
-	Replayed bool            `json:"replayed"`
+	ID       string          `json:"id"`               // unique in the team
+	Kind     string          `json:"kind"`             // as in the request
+	Clue     fsm.ClueID      `json:"clue,omitempty"`   // as in the request
+	Value    json.RawMessage `json:"value,omitempty"`  // as in the request
+	Reason   string          `json:"reason,omitempty"` // as in the request
+	At       fsm.Time        `json:"at"`               // when the request took effect
+	Points   int64           `json:"points"`           // the change of the score that the request caused
+	Score    int64           `json:"score"`            // the team's score afterwards
+	Undone   bool            `json:"undone"`           // it has been undone
+	Replayed bool            `json:"replayed"`         // this is the stored response to an earlier request with the same key
 }
 
 // Event is one entry of a team's timeline. Points and Penalty are its effect on the
 // team's score and time, and Score is the score afterwards. Answer and Player are
 // abbreviated to 64 bytes.
 type Event struct {
-	Seq        uint32          `json:"seq"`
-	At         fsm.Time        `json:"at"`
-	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,join_code_replaced,submission,hint,skip,adjustment,undo"`
-	Clue       fsm.ClueID      `json:"clue,omitempty"`
-	Verdict    string          `json:"verdict,omitempty"`
-	Answer     string          `json:"answer,omitempty"`
-	Media      string          `json:"media,omitempty"` // the id of a submitted photo
-	Hint       string          `json:"hint,omitempty"`
-	Player     string          `json:"player,omitempty"`
-	Adjustment string          `json:"adjustment,omitempty"` // the id of the one that was made or undone
-	Kind       string          `json:"kind,omitempty"`
-	Value      json.RawMessage `json:"value,omitempty"`
-	Reason     string          `json:"reason,omitempty"`
-	Points     int64           `json:"points"`
-	Penalty    string          `json:"penalty,omitempty"` // a Go duration
-	Score      int64           `json:"score"`
+	Seq        uint32          `json:"seq"`                                                                                                          // its position in the timeline, from 1
+	At         fsm.Time        `json:"at"`                                                                                                           // when it happened
+	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,join_code_replaced,submission,hint,skip,adjustment,undo"` // what happened
+	Clue       fsm.ClueID      `json:"clue,omitempty"`                                                                                               // the id of the clue that it concerns
+	Verdict    string          `json:"verdict,omitempty"`                                                                                            // the verdict of a submission
+	Answer     string          `json:"answer,omitempty"`                                                                                             // the first 64 bytes of a submitted answer
+	Media      string          `json:"media,omitempty"`                                                                                              // the id of a submitted photo
+	Hint       string          `json:"hint,omitempty"`                                                                                               // the id of a hint that was taken
+	Player     string          `json:"player,omitempty"`                                                                                             // the first 64 bytes of the player's name
+	Adjustment string          `json:"adjustment,omitempty"`                                                                                         // the id of the adjustment that was made or undone
+	Kind       string          `json:"kind,omitempty"`                                                                                               // the kind of that adjustment
+	Value      json.RawMessage `json:"value,omitempty"`                                                                                              // the value of that adjustment
+	Reason     string          `json:"reason,omitempty"`                                                                                             // the explanation that staff gave
+	Points     int64           `json:"points"`                                                                                                       // its effect on the score
+	Penalty    string          `json:"penalty,omitempty"`                                                                                            // its effect on the elapsed time, as a duration
+	Score      int64           `json:"score"`                                                                                                        // the team's score afterwards
 
 	// LatePoints is the change of the late penalty, which Points includes. It is negative if the penalty shrank.
 	LatePoints int64     `json:"late_points,omitempty"`
@@ -87,6 +87,6 @@ type Event struct {
 
 // Timeline is a page of a team's events, oldest first.
 type Timeline struct {
-	Events        []Event `json:"events"`
-	NextPageToken string  `json:"next_page_token,omitempty"`
+	Events        []Event `json:"events"`                    // oldest first
+	NextPageToken string  `json:"next_page_token,omitempty"` // pass it as page_token for the next page; absent on the last
 }

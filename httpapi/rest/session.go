@@ -11,11 +11,11 @@ type Join struct {
 
 // Joined is the response to Join. Token is absent after a dry run.
 type Joined struct {
-	Team  Team   `json:"team"`
-	Token string `json:"token,omitempty"`
+	Team  Team   `json:"team"`            // after a dry run, only its id and name are set
+	Token string `json:"token,omitempty"` // the player's bearer token; absent after a dry run
 }
 
 // NewSession is a request to store a token in a cookie.
 type NewSession struct {
-	Token string `json:"token"`
+	Token string `json:"token"` // a bearer token of any role but join
 }
