@@ -30,7 +30,7 @@ const (
 	Stale   = engine.Stale
 )
 
-// Tokens verifies and manages admin, organizer and join tokens. Team tokens belong
+// Tokens verifies and manages admin, organizer, judge and join tokens. Team tokens belong
 // to the game service.
 type Tokens interface {
 	// Authenticate resolves a bearer token. It returns Unauthenticated if the token is
@@ -40,6 +40,7 @@ type Tokens interface {
 	// node has missed. Its result authorizes local views of the cluster and nothing else.
 	AuthenticateStale(ctx context.Context, token string) (*game.Principal, error)
 	CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error)
+	CreateJudge(ctx context.Context, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error)
 	RevokeToken(ctx context.Context, id string) error
 	ListTokens(ctx context.Context) ([]controller.Token, error)
 }

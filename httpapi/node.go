@@ -42,6 +42,11 @@ func (n Node) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl
 	return n.Auth().CreateToken(ctx, role, hunt, ttl, uses)
 }
 
+// CreateJudge implements Tokens.
+func (n Node) CreateJudge(ctx context.Context, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
+	return n.Auth().CreateJudge(ctx, hunt, name, ttl)
+}
+
 // RevokeToken implements Tokens.
 func (n Node) RevokeToken(ctx context.Context, id string) error { return n.Auth().RevokeToken(ctx, id) }
 
@@ -54,7 +59,7 @@ func gamePrincipal(p *auth.Principal, err error) (*game.Principal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &game.Principal{Role: p.Role, Hunt: p.Hunt, Expires: p.Expires}, nil
+	return &game.Principal{Role: p.Role, Hunt: p.Hunt, Expires: p.Expires, Token: p.Token, Name: p.Name}, nil
 }
 
 // Routing implements Operator.

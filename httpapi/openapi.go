@@ -54,6 +54,8 @@ var (
 		"node": "A node's id, a prefix of its id, or its name.",
 
 		"media":      "Id of an uploaded file: the SHA-256 of its content, in hex.",
+		"judge":      "Id of a judge's token.",
+		"item":       "Id of an inbox item.",
 		"adjustment": "Id of an adjustment.",
 		"partition":  "Number of a partition.",
 	}
@@ -209,6 +211,7 @@ var accessText = [...]string{
 	createHunt: "Organizers.",
 	admin:      "Admins.",
 	member:     "The hunt's teams and organizers.",
+	judge:      "The hunt's judges and organizers.",
 }
 
 // security returns a route's security requirement: none, a token, or either.

@@ -167,10 +167,12 @@ func (a clusterAPI) postToken(c *call) error {
 
 func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 	switch {
-	case in.Role != game.RoleAdmin && in.Role != game.RoleOrganizer && in.Role != roleJoin:
-		return 0, invalid("role", "must be admin, organizer or join")
-	case in.Hunt != "" && in.Role != game.RoleOrganizer:
-		return 0, invalid("hunt", "is for organizers only")
+	case in.Role != game.RoleAdmin && in.Role != game.RoleOrganizer && in.Role != game.RoleJudge && in.Role != roleJoin:
+		return 0, invalid("role", "must be admin, organizer, judge or join")
+	case in.Hunt == "" && in.Role == game.RoleJudge:
+		return 0, invalid("hunt", "is required for a judge")
+	case in.Hunt != "" && in.Role != game.RoleOrganizer && in.Role != game.RoleJudge:
+		return 0, invalid("hunt", "is for organizers and judges only")
 	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
 		return 0, invalid("hunt", "must be the id of a hunt")
 	case in.Uses != 0 && in.Role != roleJoin:
@@ -187,7 +189,7 @@ func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 }
 
 func restToken(t *controller.Token) rest.Token {
-	out := rest.Token{ID: t.ID, Role: t.Role, Hunt: t.Hunt, Created: t.Created, ExpiresAt: optionalTime(t.Expires)}
+	out := rest.Token{ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: optionalTime(t.Expires)}
 	if t.Limited {
 		uses := t.Uses
 		out.UsesLeft = &uses

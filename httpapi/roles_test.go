@@ -24,79 +24,84 @@ const lake = `{"id": "lake", "clues": [{"id": "one", "points": 1, "answers": ["x
 //
 // The fixture is rebuilt after every successful write, so rows may delete things.
 const matrix = `
-                                                        none other own  peer otherorg org  orgall admin
-POST   /v1/hunts                                        a    f     f    f    f        y    y      y
-GET    /v1/hunts                                        y    y     y    y    y        y    y      y
-GET    /v1/hunts/maze                                   y    y     y    y    y        y    y      y
-GET    /v1/hunts/secret                                 n    n     n    n    n        n    y      y
-GET    /v1/hunts/nowhere                                n    n     n    n    n        n    n      n
-PUT    /v1/hunts/maze                                   a    f     f    f    f        y    y      y
-PUT    /v1/hunts/nowhere                                a    f     f    f    f        f    n      n
-POST   /v1/hunts/maze/state                             a    f     f    f    f        y    y      y
-DELETE /v1/hunts/maze                                   a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/leaderboard                       y    y     y    y    y        y    y      y
-GET    /v1/hunts/maze/leaderboard?consistency=strong    a    y     y    y    y        y    y      y
-GET    /v1/hunts/secret/leaderboard                     n    n     n    n    n        n    y      y
-GET    /v1/hunts/maze/leaderboard/history               y    y     y    y    y        y    y      y
-GET    /v1/hunts/secret/leaderboard/history             n    n     n    n    n        n    y      y
-HEAD   /v1/hunts/maze/events                            y    y     y    y    y        y    y      y
-HEAD   /v1/hunts/secret/events                          n    n     n    n    n        n    y      y
-POST   /v1/hunts/maze/notices                           a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/notices                           y    y     y    y    y        y    y      y
-GET    /v1/hunts/secret/notices                         n    n     n    n    n        n    y      y
-GET    /v1/hunts/maze/stats                             a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/teams                             y    y     y    y    y        y    y      y
-POST   /v1/hunts/lake/teams                             a    f     f    f    y        f    y      y
-POST   /v1/hunts/maze/teams:batch                       a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/teams                             a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/teams/red                         a    f     y    f    f        y    y      y
-GET    /v1/hunts/maze/teams/ghost                       a    f     f    f    f        n    n      n
-PATCH  /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/token                   a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/teams/red/clues                   a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
-GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/skips                   a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/start                   a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y
-DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/join_code               a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/join                              n    n     n    n    n        n    n      n
-POST   /v1/session                                      y    y     y    y    y        y    y      y
-DELETE /v1/session                                      y    y     y    y    y        y    y      y
-POST   /v1/hunts/maze/media                             a    f     y    y    f        y    y      y
-POST   /v1/hunts/maze/media?team=red                    a    f     y    f    f        y    y      y
-GET    /v1/hunts/maze/media/PHOTO                       n    n     y    n    n        y    y      y
-DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f        y    y      y
-GET    /v1/whoami                                       a    y     y    y    y        y    y      y
-GET    /v1/routing                                      a    y     y    y    y        y    y      y
-GET    /v1/cluster                                      a    f     f    f    f        f    f      y
-GET    /v1/cluster/nodes                                a    f     f    f    f        f    f      y
-POST   /v1/cluster/nodes/n1/drain                       a    f     f    f    f        f    f      y
-POST   /v1/cluster/nodes/n1/undrain                     a    f     f    f    f        f    f      y
-POST   /v1/cluster/nodes/n1/leave                       a    f     f    f    f        f    f      y
-POST   /v1/cluster/nodes/n9/leave                       a    f     f    f    f        f    f      n
-DELETE /v1/cluster/nodes/n1?force=true                  a    f     f    f    f        f    f      y
-POST   /v1/cluster/partitions/0/transfer                a    f     f    f    f        f    f      y
-POST   /v1/cluster/partitions/9/transfer                a    f     f    f    f        f    f      n
-POST   /v1/cluster/recover                              a    f     f    f    f        f    f      y
-POST   /v1/cluster/checkpoint                           a    f     f    f    f        f    f      y
-GET    /v1/cluster/partitions                           a    f     f    f    f        f    f      y
-GET    /v1/cluster/snapshots                            a    f     f    f    f        f    f      y
-POST   /v1/tokens                                       a    f     f    f    f        f    f      y
-GET    /v1/tokens                                       a    f     f    f    f        f    f      y
-DELETE /v1/tokens/tk-maze                               a    f     f    f    f        f    f      y
-GET    /livez                                           y    y     y    y    y        y    y      y
-GET    /readyz                                          y    y     y    y    y        y    y      y
-GET    /metrics                                         y    y     y    y    y        y    y      y
-GET    /openapi.json                                    y    y     y    y    y        y    y      y
-GET    /docs                                            y    y     y    y    y        y    y      y
+                                                        none other own  peer otherorg org  orgall admin judge
+POST   /v1/hunts                                        a    f     f    f    f        y    y      y     f
+GET    /v1/hunts                                        y    y     y    y    y        y    y      y     y
+GET    /v1/hunts/maze                                   y    y     y    y    y        y    y      y     y
+GET    /v1/hunts/secret                                 n    n     n    n    n        n    y      y     n
+GET    /v1/hunts/nowhere                                n    n     n    n    n        n    n      n     n
+PUT    /v1/hunts/maze                                   a    f     f    f    f        y    y      y     f
+PUT    /v1/hunts/nowhere                                a    f     f    f    f        f    n      n     f
+POST   /v1/hunts/maze/state                             a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze                                   a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/leaderboard                       y    y     y    y    y        y    y      y     y
+GET    /v1/hunts/maze/leaderboard?consistency=strong    a    y     y    y    y        y    y      y     y
+GET    /v1/hunts/secret/leaderboard                     n    n     n    n    n        n    y      y     n
+GET    /v1/hunts/maze/leaderboard/history               y    y     y    y    y        y    y      y     y
+GET    /v1/hunts/secret/leaderboard/history             n    n     n    n    n        n    y      y     n
+HEAD   /v1/hunts/maze/events                            y    y     y    y    y        y    y      y     y
+HEAD   /v1/hunts/secret/events                          n    n     n    n    n        n    y      y     n
+POST   /v1/hunts/maze/notices                           a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/notices                           y    y     y    y    y        y    y      y     y
+GET    /v1/hunts/secret/notices                         n    n     n    n    n        n    y      y     n
+GET    /v1/hunts/maze/stats                             a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams                             y    y     y    y    y        y    y      y     y
+POST   /v1/hunts/lake/teams                             a    f     f    f    y        f    y      y     f
+POST   /v1/hunts/maze/teams:batch                       a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams                             a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red                         a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/ghost                       a    f     f    f    f        n    n      n     f
+PATCH  /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/token                   a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/clues                   a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/skips                   a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/start                   a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/join_code               a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/join                              n    n     n    n    n        n    n      n     n
+POST   /v1/hunts/maze/judges                            a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/judges                            a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/judges/tk-0004                    a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/judges/tk-maze                    a    f     f    f    f        n    n      n     f
+DELETE /v1/hunts/lake/judges/tk-0004                    a    f     f    f    n        f    n      n     f
+POST   /v1/session                                      y    y     y    y    y        y    y      y     y
+DELETE /v1/session                                      y    y     y    y    y        y    y      y     y
+POST   /v1/hunts/maze/media                             a    f     y    y    f        y    y      y     f
+POST   /v1/hunts/maze/media?team=red                    a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/media/PHOTO                       n    n     y    n    n        y    y      y     y
+DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f        y    y      y     f
+GET    /v1/whoami                                       a    y     y    y    y        y    y      y     y
+GET    /v1/routing                                      a    y     y    y    y        y    y      y     y
+GET    /v1/cluster                                      a    f     f    f    f        f    f      y     f
+GET    /v1/cluster/nodes                                a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/nodes/n1/drain                       a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/nodes/n1/undrain                     a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/nodes/n1/leave                       a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/nodes/n9/leave                       a    f     f    f    f        f    f      n     f
+DELETE /v1/cluster/nodes/n1?force=true                  a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/partitions/0/transfer                a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/partitions/9/transfer                a    f     f    f    f        f    f      n     f
+POST   /v1/cluster/recover                              a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/checkpoint                           a    f     f    f    f        f    f      y     f
+GET    /v1/cluster/partitions                           a    f     f    f    f        f    f      y     f
+GET    /v1/cluster/snapshots                            a    f     f    f    f        f    f      y     f
+POST   /v1/tokens                                       a    f     f    f    f        f    f      y     f
+GET    /v1/tokens                                       a    f     f    f    f        f    f      y     f
+DELETE /v1/tokens/tk-maze                               a    f     f    f    f        f    f      y     f
+GET    /livez                                           y    y     y    y    y        y    y      y     y
+GET    /readyz                                          y    y     y    y    y        y    y      y     y
+GET    /metrics                                         y    y     y    y    y        y    y      y     y
+GET    /openapi.json                                    y    y     y    y    y        y    y      y     y
+GET    /docs                                            y    y     y    y    y        y    y      y     y
 `
 
 // matrixBodies are the request bodies of the rows that need one.
@@ -119,6 +124,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"door"}`,
 	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
+	"POST /v1/hunts/maze/judges":                `{"name":"Bo"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
 	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
 	"POST /v1/hunts/maze/notices":               `{"text":"Lunch"}`,
@@ -140,12 +146,13 @@ func newWorld(t *testing.T) *world {
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/adjustments", apitest.Organizer, `{"kind":"points","value":1,"reason":"to undo"}`)
 	s.must(t, nil, "POST", "/v1/hunts/maze/media", red, photo(1))
 	fish := s.team(t, "lake", "fish")
-	var ofLake struct {
+	var ofLake, judge struct {
 		Token string `json:"token"`
 	}
 	s.must(t, &ofLake, "POST", "/v1/tokens", apitest.Admin, `{"role":"organizer","hunt":"lake"}`)
+	s.must(t, &judge, "POST", "/v1/hunts/maze/judges", apitest.OfMaze, `{"name":"Ada"}`)
 	return &world{s, map[string]string{
-		"none": "", "other": fish, "own": red, "peer": blue,
+		"none": "", "other": fish, "own": red, "peer": blue, "judge": judge.Token,
 		"otherorg": ofLake.Token, "org": apitest.OfMaze, "orgall": apitest.Organizer, "admin": apitest.Admin,
 	}}
 }
@@ -192,6 +199,7 @@ func generic(path string) string {
 	p := strings.Split(path, "/")
 	params := map[string]string{
 		"hunts": "{hunt}", "media": "{media}", "teams": "{team}", "adjustments": "{adjustment}", "tokens": "{id}", "nodes": "{node}", "partitions": "{partition}",
+		"judges": "{judge}", "inbox": "{item}",
 	}
 	for i := 1; i < len(p); i++ {
 		p[i] = cmp.Or(params[p[i-1]], p[i])

@@ -23,6 +23,7 @@ const (
 	createHunt = game.AccessCreate
 	admin      = game.AccessAdmin
 	member     = game.AccessMember
+	judge      = game.AccessJudge
 )
 
 // route is one operation of the API.
@@ -68,6 +69,7 @@ func routes(a *api) []route {
 	table = append(table, hintRoutes()...)
 	table = append(table, eventRoutes(a)...)
 	table = append(table, skipRoutes()...)
+	table = append(table, judgeRoutes(a)...)
 	table = append(table, rejudgeRoutes()...)
 	table = append(table, sessionRoutes(a)...)
 	table = append(table, clockRoutes()...)

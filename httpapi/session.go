@@ -134,7 +134,7 @@ func (a *api) deleteSession(c *call) error {
 }
 
 func restWhoAmI(p *game.Principal) rest.WhoAmI {
-	return rest.WhoAmI{Role: p.Role, Hunt: p.Hunt.ID, Team: p.Team, Player: p.Player, ExpiresAt: optionalTime(p.Expires)}
+	return rest.WhoAmI{Role: p.Role, Hunt: p.Hunt.ID, Team: p.Team, Player: p.Player, Name: p.Name, ExpiresAt: optionalTime(p.Expires)}
 }
 
 // cookieName returns the name of a hunt's team cookie, or of the staff cookie if hunt is empty.

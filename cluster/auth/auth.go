@@ -1,7 +1,7 @@
 // Package auth issues, revokes and verifies bearer tokens. The prefix of a token identifies
 // its type:
 //
-//   - Admin, organizer and join tokens are random. The controller stores their SHA-256.
+//   - Admin, organizer, judge and join tokens are random. The controller stores their SHA-256.
 //   - Key tokens are signed with the cluster key, and prove access to a node's data directory.
 //
 // The application builds its own tokens on [Service.Sign], which any node verifies locally.
@@ -30,6 +30,7 @@ import (
 const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = "organizer"
+	RoleJudge     = "judge"
 	RoleJoin      = "join"
 )
 
@@ -44,7 +45,9 @@ const (
 
 // Principal is the holder of a valid token.
 type Principal struct {
-	Role    string      // RoleAdmin or RoleOrganizer
+	Role    string      // RoleAdmin, RoleOrganizer or RoleJudge
+	Token   string      // id of the stored token; empty for a key token
+	Name    string      // of a judge
 	Hunt    fsm.HuntRef // zero if the token is not restricted to one hunt
 	Expires fsm.Time    // 0 means never
 }
@@ -69,7 +72,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, e
 	switch {
 	case strings.HasPrefix(token, keyPrefix):
 		return s.authenticateKey(token)
-	case !strings.HasPrefix(token, rolePrefix[RoleAdmin]) && !strings.HasPrefix(token, rolePrefix[RoleOrganizer]):
+	case !hasRolePrefix(token):
 		return nil, fsm.Errorf(fsm.Unauthenticated, "malformed token: Cairn's tokens begin with cairn_")
 	}
 	t, err := s.Lookup(ctx, token)
@@ -79,7 +82,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, e
 	if s.expired(t) {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "the token expired at %s", t.Expires)
 	}
-	p := &Principal{Role: t.Role, Expires: t.Expires}
+	p := &Principal{Role: t.Role, Token: t.ID, Name: t.Name, Expires: t.Expires}
 	if t.Hunt == "" {
 		return p, nil
 	}

@@ -24,18 +24,27 @@ const (
 	defaultJoinTTL = 24 * time.Hour
 )
 
-var rolePrefix = map[string]string{RoleAdmin: "cairn_a_", RoleOrganizer: "cairn_o_"}
+var rolePrefix = map[string]string{RoleAdmin: "cairn_a_", RoleOrganizer: "cairn_o_", RoleJudge: "cairn_r_"} // r: reviewer
+
+func hasRolePrefix(token string) bool {
+	for _, prefix := range rolePrefix {
+		if strings.HasPrefix(token, prefix) {
+			return true
+		}
+	}
+	return false
+}
 
 // Generate returns the record and the text of a new token, without storing it. Only an
-// organizer token may name a hunt, and only a join token may limit its uses; other
+// organizer or judge token may name a hunt, and only a join token may limit its uses; other
 // combinations are Invalid. A zero ttl means one day for a join token, and no expiry otherwise.
 func (s *Service) Generate(role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (t controller.Token, text string, err error) {
 	id := strings.ToLower(ulid.Make().String())
 	switch {
 	case role != RoleJoin && rolePrefix[role] == "":
-		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, join", role)
-	case hunt != "" && role != RoleOrganizer:
-		err = fsm.Errorf(fsm.Invalid, "only an organizer token can be restricted to a hunt")
+		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, judge, join", role)
+	case hunt != "" && role != RoleOrganizer && role != RoleJudge:
+		err = fsm.Errorf(fsm.Invalid, "only an organizer or judge token can be restricted to a hunt")
 	case role == RoleJoin:
 		ttl = cmp.Or(ttl, defaultJoinTTL)
 		text, err = s.joinTokenText(id)
@@ -73,8 +82,22 @@ func (s *Service) CreateToken(ctx context.Context, role string, hunt fsm.HuntID,
 	if err != nil {
 		return t, "", err
 	}
-	if hunt != "" {
-		if _, err := s.findHunt(ctx, hunt); err != nil {
+	return s.store(ctx, t, text)
+}
+
+// CreateJudge is CreateToken for a judge, whose token has a name.
+func (s *Service) CreateJudge(ctx context.Context, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
+	t, text, err := s.Generate(RoleJudge, hunt, ttl, 0)
+	if err != nil {
+		return t, "", err
+	}
+	t.Name = name
+	return s.store(ctx, t, text)
+}
+
+func (s *Service) store(ctx context.Context, t controller.Token, text string) (controller.Token, string, error) {
+	if t.Hunt != "" {
+		if _, err := s.findHunt(ctx, t.Hunt); err != nil {
 			return t, "", err
 		}
 	}

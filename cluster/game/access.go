@@ -14,6 +14,7 @@ import (
 const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = "organizer"
+	RoleJudge     = "judge"
 	RoleTeam      = "team"
 )
 
@@ -26,6 +27,8 @@ type Principal struct {
 	Generation uint32   // of a team's token
 	Player     string   // the name that a team's player joined with, if any
 	Expires    fsm.Time // 0 means never
+	Token      string   // id of a stored token
+	Name       string   // of a judge
 }
 
 // Access is the permission that an operation needs. An admin has all of them.
@@ -38,7 +41,7 @@ const (
 	AccessToken
 	// AccessList admits everyone; Hunts.ListHunts filters by caller.
 	AccessList
-	// AccessRead admits everyone to a public hunt, and its teams and organizers to a private one.
+	// AccessRead admits everyone to a public hunt, and its teams, judges and organizers to a private one.
 	AccessRead
 	// AccessRegister admits everyone; Teams.Register applies the hunt's settings.
 	AccessRegister
@@ -55,6 +58,8 @@ const (
 	AccessAdmin
 	// AccessMember admits the hunt's teams and organizers.
 	AccessMember
+	// AccessJudge admits the hunt's judges and organizers.
+	AccessJudge
 )
 
 // can is the table of roles. It is false for an anonymous caller.
@@ -66,6 +71,7 @@ func (p *Principal) can(need Access, hunt fsm.HuntID, team fsm.TeamID) bool {
 		return true
 	}
 	organizer := p.Role == RoleOrganizer && (p.Hunt.ID == "" || p.Hunt.ID == hunt)
+	judge := p.Role == RoleJudge && p.Hunt.ID == hunt
 	switch need {
 	case AccessToken:
 		return true
@@ -75,7 +81,11 @@ func (p *Principal) can(need Access, hunt fsm.HuntID, team fsm.TeamID) bool {
 		return organizer
 	case AccessTeam, AccessPlay:
 		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt && p.Team == team
-	case AccessRead, AccessMember:
+	case AccessJudge:
+		return organizer || judge
+	case AccessRead:
+		return organizer || judge || p.Role == RoleTeam && p.Hunt.ID == hunt
+	case AccessMember:
 		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt
 	}
 	return false
@@ -185,6 +195,9 @@ func (s *Session) noTeam() error { return fsm.Errorf(fsm.NotFound, "there is no 
 
 // organizes reports whether the caller is an organizer of the hunt.
 func (s *Session) organizes() bool { return s.req.Who.can(AccessOrganize, s.ref.ID, "") }
+
+// judges reports whether the caller is a judge or an organizer of the hunt.
+func (s *Session) judges() bool { return s.req.Who.can(AccessJudge, s.ref.ID, "") }
 
 // visible reports whether the caller may know that the loaded hunt exists.
 func (s *Session) visible() bool {

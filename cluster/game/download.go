@@ -62,8 +62,8 @@ type File struct {
 var errNoFile = fsm.Errorf(fsm.NotFound, "there is no such file, or it is not available to you")
 
 // Find returns the file with the given id. Organizers may download every file of their hunt, a
-// team its own photos, and everyone what the text that they can see refers to. Any other id is
-// NotFound. It needs AccessRead.
+// judge all photos, a team its own, and everyone what the text that they can see refers to. Any
+// other id is NotFound. It needs AccessRead.
 func (s Media) Find(ctx context.Context, id string) (*File, error) {
 	hash, ok := parseMediaID(id)
 	if !ok {
@@ -81,7 +81,13 @@ func (s Media) Find(ctx context.Context, id string) (*File, error) {
 		}
 	case visible:
 		found, err = s.huntFile(ctx, hash)
-	case who.can(AccessRead, s.ref.ID, ""):
+	case s.judges():
+		found, err = s.store.findBlobs(ctx, s.ref, hash)
+		if i := slices.IndexFunc(found, func(b partition.Blob) bool { return b.Owner != "" }); err == nil && i >= 0 {
+			return &File{Blob: found[i]}, nil
+		}
+		found = nil
+	case who.can(AccessMember, s.ref.ID, ""):
 		if err = s.checkToken(ctx, engine.Default); err == nil {
 			found, err = s.store.blobs(ctx, s.ref, who.Team, hash)
 		}

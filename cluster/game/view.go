@@ -117,7 +117,7 @@ func (s Hunts) view(entry *controller.Hunt, sum *summary) HuntView {
 // fullView is view plus the document, for organizers.
 func (s Hunts) fullView(h *Hunt) *HuntView {
 	v := s.view(&h.Hunt, h.summary)
-	if s.req.Who.can(AccessRead, h.ID, "") {
+	if s.req.Who.can(AccessMember, h.ID, "") {
 		v.Map = h.Document.Map
 	}
 	if s.organizes() {

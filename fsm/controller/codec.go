@@ -206,6 +206,7 @@ func (k *Token) fields(c *codec) {
 	c.time(&k.Expires)
 	c.uint32(&k.Uses)
 	c.bool(&k.Limited)
+	c.string(&k.Name)
 }
 
 func (s *Snapshot) fields(c *codec) {

@@ -126,11 +126,12 @@ type Hunt struct {
 	Pauses fsm.Pauses
 }
 
-// Token is an admin, organizer or join token. The secret is not stored.
+// Token is an admin, organizer, judge or join token. The secret is not stored.
 type Token struct {
 	ID      string
-	Role    string     // admin, organizer, join
-	Hunt    fsm.HuntID // scope of an organizer token; empty means all hunts
+	Role    string     // admin, organizer, judge, join
+	Hunt    fsm.HuntID // scope of an organizer's or judge's token; empty means all hunts
+	Name    string     // of a judge; may be empty
 	Hash    [32]byte   // SHA-256 of the whole token string
 	Created fsm.Time
 	Expires fsm.Time // zero means never

@@ -2,6 +2,14 @@ package controller
 
 import "cairn/fsm"
 
+const (
+	// MaxJudges limits the judge tokens of one hunt. Organizers create them, and must not be
+	// able to use up MaxTokens with one hunt.
+	MaxJudges = 200
+	// MaxTokenName is the size of a token's name in bytes.
+	MaxTokenName = 100
+)
+
 func (t *tx) createToken(c *CreateToken) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
@@ -25,9 +33,21 @@ func (t *tx) createToken(c *CreateToken) Result {
 	if t.tokens.len() >= MaxTokens {
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first", MaxTokens)
 	}
+	if k.Role == "judge" && t.judges(k.Hunt) >= MaxJudges {
+		return reject(fsm.TooLarge, "hunt %s has reached the limit of %d judges: revoke one first", k.Hunt, MaxJudges)
+	}
 	k.Created = c.Now
 	t.putToken(&k)
 	return Result{Changed: true}
+}
+
+func (t *tx) judges(h fsm.HuntID) (n int) {
+	for _, k := range t.tokens.all() {
+		if k.Role == "judge" && k.Hunt == h {
+			n++
+		}
+	}
+	return n
 }
 
 func (t *tx) revokeToken(c *RevokeToken) Result {
@@ -47,7 +67,7 @@ func (t *tx) dropToken(k *Token) {
 	t.byHash = t.byHash.without(string(k.Hash[:]))
 }
 
-// dropTokens removes the organizer tokens of one hunt.
+// dropTokens removes the organizer and judge tokens of one hunt.
 func (t *tx) dropTokens(h fsm.HuntID) {
 	for _, k := range t.tokens.all() {
 		if k.Hunt == h {

@@ -67,10 +67,14 @@ func (k *Token) validate() *fsm.Error {
 	switch {
 	case !validName(k.ID):
 		return fsm.Errorf(fsm.Invalid, "token id %.80q must be 1 to %d letters, digits, - or _", k.ID, MaxName)
-	case !slices.Contains([]string{"admin", "organizer", "join"}, k.Role):
-		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer or join, not %.80q", k.Role)
-	case k.Hunt != "" && (k.Role != "organizer" || !fsm.ValidID(string(k.Hunt))):
-		return fsm.Errorf(fsm.Invalid, "only an organizer token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
+	case !slices.Contains([]string{"admin", "organizer", "judge", "join"}, k.Role):
+		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer, judge or join, not %.80q", k.Role)
+	case k.Role == "judge" && k.Hunt == "":
+		return fsm.Errorf(fsm.Invalid, "a judge token must be scoped to a hunt")
+	case len(k.Name) > MaxTokenName:
+		return fsm.Errorf(fsm.Invalid, "a token's name can have at most %d bytes", MaxTokenName)
+	case k.Hunt != "" && (k.Role != "organizer" && k.Role != "judge" || !fsm.ValidID(string(k.Hunt))):
+		return fsm.Errorf(fsm.Invalid, "only an organizer or judge token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
 	case k.Hash == [32]byte{}:
 		return fsm.Errorf(fsm.Invalid, "token %s has no hash", k.ID)
 	case k.Limited != (k.Uses > 0) || k.Limited && k.Role != "join":

@@ -28,7 +28,7 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*game.Princip
 	if !ok || t.Expires != 0 && t.Expires <= c.Now() {
 		return nil, errToken
 	}
-	return &game.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires}, nil
+	return &game.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires, Token: t.ID, Name: t.Name}, nil
 }
 
 // AuthenticateStale implements httpapi.Tokens.
@@ -56,6 +56,18 @@ func (c *Cluster) CreateToken(ctx context.Context, role string, hunt fsm.HuntID,
 	secret := fmt.Sprintf("cairn_%c_%04d", role[0], n)
 	c.tokens[secret] = t
 	return t, secret, nil
+}
+
+// CreateJudge implements httpapi.Tokens.
+func (c *Cluster) CreateJudge(ctx context.Context, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
+	t, secret, err := c.CreateToken(ctx, "judge", hunt, ttl, 0)
+	if err == nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		t.Name = name
+		c.tokens[secret] = t
+	}
+	return t, secret, err
 }
 
 // RevokeToken implements httpapi.Tokens.

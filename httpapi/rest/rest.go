@@ -332,20 +332,22 @@ type Row struct {
 
 // WhoAmI describes the token of the request.
 type WhoAmI struct {
-	Role      string     `json:"role" enum:"admin,organizer,team"` // what the token may do
-	Hunt      fsm.HuntID `json:"hunt,omitempty"`                   // absent if the token is for all hunts
-	Team      fsm.TeamID `json:"team,omitempty"`                   // the id of a team token's team
-	Player    string     `json:"player,omitempty"`                 // the name given when joining
-	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`             // absent if the token does not expire
+	Role      string     `json:"role" enum:"admin,organizer,judge,team"` // what the token may do
+	Hunt      fsm.HuntID `json:"hunt,omitempty"`                         // absent if the token is for all hunts
+	Team      fsm.TeamID `json:"team,omitempty"`                         // the id of a team token's team
+	Player    string     `json:"player,omitempty"`                       // the name given when joining
+	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                   // absent if the token does not expire
+
+	Name string `json:"name,omitempty"` // the name of a judge
 }
 
 // NewToken is a request to create a token. TTL is a duration; the default is no expiry for
 // admin and organizer tokens, and 24h for join tokens.
 type NewToken struct {
-	Role string     `json:"role" enum:"admin,organizer,join"` // a join token admits a node to the cluster
-	Hunt fsm.HuntID `json:"hunt,omitempty"`                   // restricts the token to one hunt
-	TTL  string     `json:"ttl,omitempty"`                    // a duration; the default is 24h for a join token, and otherwise no expiry
-	Uses uint32     `json:"uses,omitempty"`                   // how many nodes a join token admits; unlimited if absent
+	Role string     `json:"role" enum:"admin,organizer,judge,join"` // a join token admits a node to the cluster
+	Hunt fsm.HuntID `json:"hunt,omitempty"`                         // restricts the token to one hunt
+	TTL  string     `json:"ttl,omitempty"`                          // a duration; the default is 24h for a join token, and otherwise no expiry
+	Uses uint32     `json:"uses,omitempty"`                         // how many nodes a join token admits; unlimited if absent
 }
 
 // Token is a token without its secret, which only TokenCreated carries.
@@ -356,6 +358,8 @@ type Token struct {
 	Created   fsm.Time   `json:"created_at"`           // when it was issued
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"` // absent if the token does not expire
 	UsesLeft  *uint32    `json:"uses_left,omitempty"`  // absent if its uses are unlimited
+
+	Name string `json:"name,omitempty"` // the name of a judge
 }
 
 // TokenCreated is the response to NewToken. The secret cannot be retrieved later.
