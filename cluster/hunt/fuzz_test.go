@@ -61,6 +61,7 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 	if !bytes.Equal(again.JSON(), canonical) {
 		t.Fatalf("the canonical form changes from\n%s to\n%s", canonical, again.JSON())
 	}
+	checkYAML(t, d)
 	rules, err := d.Rules(game.Open)
 	if err != nil {
 		t.Fatal(err)

@@ -110,6 +110,9 @@ func (b *jsonBuilder) value(n *node, depth int) *Problem {
 		n.kind, n.text = numberNode, v.String()
 	case string:
 		n.kind, n.text = textNode, v
+		if strings.ContainsAny(v, "\uFDD0\uFDD1\uFDD2\uFDD3") { // YAML could not express the document
+			return &Problem{Detail: "the noncharacters U+FDD0 to U+FDD3 are not allowed", Line: b.line}
+		}
 	case json.Delim:
 		n.kind = listNode
 		if v == '{' {

@@ -12,6 +12,9 @@ const (
 	MaxMeta = 4 << 10 // bytes of JSON per clue
 )
 
+// maxMetaKey keeps a field name, with its escapes, within YAML's limit of 1,024 characters.
+const maxMetaKey = 200
+
 // meta reads any value as compact JSON.
 func (r *reader) meta(to *string) field {
 	return func(n *node, path string) {
@@ -47,6 +50,9 @@ func (r *reader) copyJSON(w *writer, n *node, path string) {
 			for i := 0; i < len(n.keys) && len(w.b) <= MaxMeta; i++ {
 				if slices.Contains(n.keys[:i], n.keys[i]) {
 					r.problem(&n.elems[i], path, "has the field %s twice", quote(n.keys[i]))
+				}
+				if len(n.keys[i]) > maxMetaKey {
+					r.problem(&n.elems[i], path, "has a field name of more than %d bytes", maxMetaKey)
 				}
 				w.name(n.keys[i])
 				r.copyJSON(w, &n.elems[i], path)

@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -122,7 +123,9 @@ func (b *yamlBuilder) scalar(n *node, from *yaml.Node) *Problem {
 		n.kind, n.text = numberNode, from.Value
 	default: // timestamps too
 		n.kind, n.text = textNode, from.Value
-		if from.Style == 0 {
+		if from.Style == 0 && json.Valid([]byte(n.text)) { // a number beyond the range of float64
+			n.kind = numberNode
+		} else if from.Style == 0 {
 			return b.misread(from)
 		}
 	}
