@@ -71,6 +71,7 @@ func routes(a *api) []route {
 	table = append(table, skipRoutes()...)
 	table = append(table, judgeRoutes(a)...)
 	table = append(table, rejudgeRoutes()...)
+	table = append(table, importRoutes()...)
 	table = append(table, sessionRoutes(a)...)
 	table = append(table, clockRoutes()...)
 	table = append(table, mediaRoutes()...)

@@ -1,0 +1,33 @@
+package rest
+
+import "encoding/json"
+
+// Import is a hunt that was converted from another format. Nothing has been stored.
+type Import struct {
+	// Format is the format of the source: gpx, kml, geojson, iof, csv, ctfcli or ctfd.
+	Format string `json:"format"`
+	// Document is a valid hunt document. It refers to Files by their media ids.
+	Document json.RawMessage `json:"document"`
+	// YAML is the same document as a hunt file.
+	YAML string `json:"yaml"`
+	// Files are the attachments and pictures of the source. Upload each as media of the hunt
+	// before saving a version of the document that refers to it.
+	Files []ImportFile `json:"files,omitempty"`
+	// Notes list everything that was left out or changed, and what should be checked.
+	Notes []ImportNote `json:"notes"`
+}
+
+// ImportFile is an attachment or a picture of an imported hunt.
+type ImportFile struct {
+	Path string `json:"path"` // Path is the file's name in the source, for display.
+	ID   string `json:"id"`   // ID is the media id that the upload of Data will have.
+	Data []byte `json:"data"` // Data is the content, in base64.
+}
+
+// ImportNote describes something that an import could not carry over as it was.
+type ImportNote struct {
+	// Item names the waypoints, rows or challenges concerned. It is absent for the source as a whole.
+	Item string `json:"item,omitempty"`
+	// Detail says what happened.
+	Detail string `json:"detail"`
+}
