@@ -31,8 +31,13 @@ func (d *Document) YAML() []byte {
 		return data // only an invalid document; JSON is YAML
 	}
 	shorten(&root)
+	return writeYAML(&root)
+}
+
+// writeYAML writes a tree whose root is an object. It need not be a valid document.
+func writeYAML(root *node) []byte {
 	var w yamlWriter
-	w.fields(&root, 0)
+	w.fields(root, 0)
 	return w.Bytes()
 }
 
@@ -87,7 +92,7 @@ func (w *yamlWriter) fields(n *node, indent int) {
 			w.indent(indent)
 		}
 		name, value := yamlScalar(key, false), &n.elems[i]
-		if indent == 0 && (key == "rounds" || key == "clues") {
+		if indent == 0 && (key == "rounds" || key == "clues") && value.kind == listNode && len(value.elems) > 0 {
 			w.section(key, value)
 			continue
 		}
@@ -107,8 +112,10 @@ func (w *yamlWriter) section(name string, list *node) {
 		if i > 0 && name == "clues" {
 			w.WriteByte('\n')
 		}
-		w.WriteString("  - ")
-		w.fields(&list.elems[i], 4)
+		if w.WriteString("  -"); len(list.elems[i].keys) > 0 || !w.inline(&list.elems[i], 2, yamlWidth) {
+			w.WriteByte(' ')
+			w.block(&list.elems[i], 4)
+		}
 	}
 }
 
