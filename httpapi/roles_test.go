@@ -45,6 +45,7 @@ POST   /v1/hunts/maze/notices                           a    f     f    f    f  
 GET    /v1/hunts/maze/notices                           y    y     y    y    y        y    y      y     y
 GET    /v1/hunts/secret/notices                         n    n     n    n    n        n    y      y     n
 GET    /v1/hunts/maze/stats                             a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/progress                          a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y     f

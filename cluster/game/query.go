@@ -28,6 +28,8 @@ const (
 	queryBoard
 	queryBetter
 	queryStats
+	queryProgressScan
+	queryProgress
 	queryJoinCode
 	queryTimeline
 	queryBlob
@@ -42,6 +44,9 @@ const (
 type evaluator func(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error
 
 var evaluators = map[queryKind]evaluator{
+	queryProgressScan: evalProgressScan,
+	queryProgress:     evalProgress,
+
 	queryTeam:        evalTeam,
 	queryGeneration:  evalGeneration,
 	queryTeams:       evalTeams,

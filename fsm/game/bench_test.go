@@ -142,3 +142,14 @@ func BenchmarkMemory(b *testing.B) {
 		runtime.KeepAlive(m)
 	}
 }
+
+// BenchmarkScanProgress scans 2,048 teams.
+func BenchmarkScanProgress(b *testing.B) {
+	m := populated(b, 2_048, 40)
+	b.ReportAllocs()
+	for b.Loop() {
+		for after := m.ScanProgress("h", 1, ProgressFilter{}, "", 2_048).Next; after != ""; {
+			after = m.ScanProgress("h", 1, ProgressFilter{}, after, 2_048).Next
+		}
+	}
+}

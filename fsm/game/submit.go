@@ -272,6 +272,9 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	if changed {
 		h.setProgress(t, p)
 	}
+	if e.position.Valid {
+		t.located = seq
+	}
 	t.verdicts[e.verdict]++
 	if t.competes() {
 		h.tally.verdicts[e.verdict]++

@@ -54,6 +54,8 @@ type team struct {
 	verdicts  [Verdicts]int
 	answers   []uint32 // by journal position: hashAnswer of a submission, else 0
 
+	located uint32 // journal position, from 1, of the latest submission with a position
+
 	unknownCodes progress // the strikes of codes that belong to no unlocked clue
 
 	startsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own

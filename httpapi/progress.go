@@ -1,0 +1,97 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"time"
+
+	"cairn/cluster/game"
+	fsmgame "cairn/fsm/game"
+	"cairn/httpapi/rest"
+)
+
+func progressRoutes() []route {
+	return []route{{
+		method: "GET", path: "/v1/hunts/{hunt}/progress", access: organize,
+		id: "getProgress", summary: "Get each team's state of each clue, the longest stuck first",
+		doc: fmt.Sprintf("The response counts all teams and lists the first ones. It has no further pages, because the order changes "+
+			"with every solve; use the filters to see other teams. It lists fewer than `limit` teams if teams times clues would exceed %d. "+
+			"Every request scans all teams, so a client should wait some seconds between requests in a large hunt.", game.MaxProgressCells),
+		query: []string{"division", "not_back", "limit", "consistency"}, out: rest.Progress{}, status: ok200, handle: getProgress,
+	}}
+}
+
+func getProgress(c *call) error {
+	q := c.r.URL.Query()
+	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), strconv.Itoa(DefaultPage)))
+	if err != nil || limit < 1 || limit > game.MaxProgressTeams {
+		return invalid("limit", fmt.Sprintf("must be 1 to %d", game.MaxProgressTeams))
+	}
+	f := fsmgame.ProgressFilter{Division: q.Get("division")}
+	if f.NotBack, err = boolParam(q, "not_back"); err != nil {
+		return err
+	}
+	if err := game.CleanDivision(&f.Division); err != nil {
+		return err
+	}
+	cons, err := consistencyOf(q)
+	if err != nil {
+		return err
+	}
+	p, err := c.session.Standings().Progress(c.ctx, f, limit, cons)
+	if err != nil {
+		return err
+	}
+	return c.writeRead(cons, rest.Progress{
+		At: p.At, Totals: restProgressTotals(&p.Totals), Progress: convert(p.Teams, restTeamProgress), More: p.More,
+	})
+}
+
+func restProgressTotals(t *fsmgame.ProgressTotals) rest.ProgressTotals {
+	n := &t.Clocks
+	out := rest.ProgressTotals{
+		Waiting: n[fsmgame.ClockWaiting] + n[fsmgame.ClockReady], Playing: n[fsmgame.ClockRunning] + n[fsmgame.ClockPaused],
+		Late: n[fsmgame.ClockLate], Finished: n[fsmgame.ClockFinished], Over: n[fsmgame.ClockOver], NotBack: t.NotBack,
+	}
+	for _, count := range n {
+		out.Teams += count
+	}
+	return out
+}
+
+func restTeamProgress(p *game.TeamProgress) rest.TeamProgress {
+	t := restTeam(&p.Team)
+	return rest.TeamProgress{
+		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status, Clock: *restTeamClock(&p.Team),
+		Stuck: wholeSeconds(p.Stuck), NotBack: p.NotBack, CheckIn: restCheckIn(p.CheckIn), Clues: convert(p.Clues, restClueProgress),
+	}
+}
+
+func restClueProgress(c *fsmgame.ClueProgress) rest.ClueProgress {
+	return rest.ClueProgress{
+		Clue: c.ID, State: c.State.String(), UnlockedAt: c.UnlockedAt, DoneAt: optionalTime(c.DoneAt),
+		OpenFor: wholeSeconds(c.OpenFor), Attempts: c.Attempts, Exhausted: c.Exhausted, Hints: c.Hints,
+	}
+}
+
+// wholeSeconds formats a duration without its fraction of a second, and returns "" for 0.
+func wholeSeconds(d time.Duration) string {
+	if d == 0 {
+		return ""
+	}
+	return d.Truncate(time.Second).String()
+}
+
+func restCheckIn(c *game.CheckIn) *rest.CheckIn {
+	if c == nil {
+		return nil
+	}
+	out := &rest.CheckIn{Source: "station", At: c.At, Clue: c.Clue}
+	if p := restPosition(c.Position); p != nil {
+		out.Source, out.Lat, out.Lon, out.AccuracyM = "position", &p.Lat, &p.Lon, p.AccuracyM
+	} else if c.Station != nil {
+		out.Lat, out.Lon = &c.Station.Lat, &c.Station.Lon
+	}
+	return out
+}

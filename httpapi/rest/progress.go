@@ -1,0 +1,65 @@
+package rest
+
+import "cairn/fsm"
+
+// Progress lists the teams that most need attention, and counts all teams.
+type Progress struct {
+	At       fsm.Time       `json:"at"`       // the time at which clocks, unlocks and durations were evaluated
+	Totals   ProgressTotals `json:"totals"`   // of the division, or of the hunt; not_back and limit do not affect them
+	Progress []TeamProgress `json:"progress"` // the longest stuck first, or with not_back the earliest deadline first
+	More     bool           `json:"more"`     // whether more teams match than are listed
+}
+
+// ProgressTotals counts teams by the state of their clock.
+type ProgressTotals struct {
+	Teams    int `json:"teams"`    // all teams, including test, hidden and disqualified ones
+	Waiting  int `json:"waiting"`  // teams that have not started
+	Playing  int `json:"playing"`  // teams whose clock is running or paused, within their limit
+	Late     int `json:"late"`     // teams that play on past their limit
+	Finished int `json:"finished"` // teams that have ended their play by solving the finish clue
+	Over     int `json:"over"`     // teams whose time has ended
+	NotBack  int `json:"not_back"` // teams that have started and have not solved the finish clue
+}
+
+// TeamProgress is one team's state of all clues.
+type TeamProgress struct {
+	Team     fsm.TeamID `json:"team"`                                     // the team's id
+	Name     string     `json:"name"`                                     // the team's name
+	Division string     `json:"division,omitempty"`                       // the team's division
+	Kind     string     `json:"kind" enum:"normal,test"`                  // test teams are never ranked
+	Status   string     `json:"status" enum:"active,hidden,disqualified"` // only active teams are ranked
+	Clock    TeamClock  `json:"clock"`                                    // the state of the team's play
+	// Stuck is the unpaused time since the team last solved or skipped a clue, or since it has had
+	// an open clue if that is later, as a Go duration. It is absent unless the team can play a clue.
+	Stuck string `json:"stuck,omitempty"`
+	// NotBack is true if the team has started and has not solved the finish clue. It is false for
+	// test teams, and in a hunt without a finish clue.
+	NotBack bool           `json:"not_back"`
+	CheckIn *CheckIn       `json:"check_in,omitempty"` // where the team was last known to be
+	Clues   []ClueProgress `json:"clues"`              // its unlocked clues in the hunt's order; all others are locked
+}
+
+// ClueProgress is a team's state of an unlocked clue.
+type ClueProgress struct {
+	Clue fsm.ClueID `json:"clue"` // the clue's id
+	// State is pending while a photo awaits a judge, and closed after the clue's closing time.
+	State      string    `json:"state" enum:"open,pending,solved,skipped,closed"`
+	UnlockedAt fsm.Time  `json:"unlocked_at"`         // when the team unlocked the clue
+	DoneAt     *fsm.Time `json:"done_at,omitempty"`   // when the team solved or skipped it
+	OpenFor    string    `json:"open_for,omitempty"`  // unpaused time since the unlock, as a Go duration, if it is open and the team is playing
+	Attempts   uint32    `json:"attempts,omitempty"`  // the number of incorrect answers
+	Exhausted  bool      `json:"exhausted,omitempty"` // whether it is open and no attempt is left
+	Hints      uint32    `json:"hints,omitempty"`     // the number of hints taken
+}
+
+// CheckIn is the latest evidence of a team's location.
+type CheckIn struct {
+	// Source is position for a guess that included the device's position, and station for the
+	// solve of a clue that has a location or a code. Erased positions are not used.
+	Source    string     `json:"source" enum:"position,station"`
+	At        fsm.Time   `json:"at"`                   // the time of the guess
+	Clue      fsm.ClueID `json:"clue,omitempty"`       // the clue of the guess; absent for an unknown code
+	Lat       *float64   `json:"lat,omitempty"`        // degrees north on WGS84; absent for a station without a location
+	Lon       *float64   `json:"lon,omitempty"`        // degrees east on WGS84; absent for a station without a location
+	AccuracyM float64    `json:"accuracy_m,omitempty"` // the accuracy that the device reported, in meters
+}
