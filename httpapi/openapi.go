@@ -31,6 +31,8 @@ var (
 		"paginate":      {Description: "false: return the whole leaderboard in one response, with every team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean", Default: true}},
 		"include":       {Description: "all: also rank the competing teams that have neither a solve nor a score.", Schema: text("all")},
 		"top":           {Description: "Number of teams.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(game.MaxHistoryTeams), Default: defaultTop}},
+		"limit":         {Description: "Maximum number of teams.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(game.MaxProgressTeams), Default: DefaultPage}},
+		"not_back":      {Description: "true: only teams that have started and have not solved the finish clue.", Schema: &huma.Schema{Type: "boolean"}},
 		"last_event_id": {Description: "Used if the header Last-Event-ID is absent.", Schema: text()},
 		"hunt":          {Description: "Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.", Schema: text()},
 		"rank":          {Description: "Whether to add the team's rank and division_rank.", Schema: &huma.Schema{Type: "boolean"}},

@@ -26,7 +26,7 @@ const maxDocument = 16 << 20
 
 func huntCommand(a *app) *cobra.Command {
 	return a.online(group("hunt", "Create, change and list hunts", groupHunt,
-		huntCreate(a), huntList(a), huntShow(a), huntUpdate(a),
+		huntCreate(a), huntList(a), huntShow(a), huntProgress(a), huntUpdate(a),
 		huntState(a, "draft", "draft", "Make a hunt a draft: clues are hidden, and unlocks are computed anew when it is opened"),
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
 		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
