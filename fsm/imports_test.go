@@ -46,7 +46,7 @@ var allowedImports = map[string]string{
 	"store/storetest":     "",
 
 	// The game.
-	"cluster/game":          "cluster/admission cluster/engine cluster/game/picture cluster/hunt cluster/hunt/answer fsm/controller fsm/game fsm/partition",
+	"cluster/game":          "cluster/admission cluster/engine cluster/game/picture cluster/hunt cluster/hunt/answer cluster/hunt/geo fsm/controller fsm/game fsm/partition",
 	"cluster/game/gametest": "cluster/engine fsm/controller fsm/game fsm/partition",
 	"cluster/hunt":          "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
 	"cluster/hunt/answer":   "cluster/hunt/geo fsm/game",
