@@ -74,6 +74,7 @@ GET    /v1/hunts/maze/judges                            a    f     f    f    f  
 DELETE /v1/hunts/maze/judges/tk-0004                    a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/judges/tk-maze                    a    f     f    f    f        n    n      n     f
 DELETE /v1/hunts/lake/judges/tk-0004                    a    f     f    f    n        f    n      n     f
+POST   /v1/imports                                      a    f     f    f    y        y    y      y     f
 POST   /v1/session                                      y    y     y    y    y        y    y      y     y
 DELETE /v1/session                                      y    y     y    y    y        y    y      y     y
 POST   /v1/hunts/maze/media                             a    f     y    y    f        y    y      y     f
@@ -103,80 +104,6 @@ GET    /readyz                                          y    y     y    y    y  
 GET    /metrics                                         y    y     y    y    y        y    y      y     y
 GET    /openapi.json                                    y    y     y    y    y        y    y      y     y
 GET    /docs                                            y    y     y    y    y        y    y      y     y
-                                                        none other own  peer otherorg org  orgall admin
-POST   /v1/hunts                                        a    f     f    f    f        y    y      y
-GET    /v1/hunts                                        y    y     y    y    y        y    y      y
-GET    /v1/hunts/maze                                   y    y     y    y    y        y    y      y
-GET    /v1/hunts/secret                                 n    n     n    n    n        n    y      y
-GET    /v1/hunts/nowhere                                n    n     n    n    n        n    n      n
-PUT    /v1/hunts/maze                                   a    f     f    f    f        y    y      y
-PUT    /v1/hunts/nowhere                                a    f     f    f    f        f    n      n
-POST   /v1/hunts/maze/state                             a    f     f    f    f        y    y      y
-DELETE /v1/hunts/maze                                   a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/leaderboard                       y    y     y    y    y        y    y      y
-GET    /v1/hunts/maze/leaderboard?consistency=strong    a    y     y    y    y        y    y      y
-GET    /v1/hunts/secret/leaderboard                     n    n     n    n    n        n    y      y
-GET    /v1/hunts/maze/leaderboard/history               y    y     y    y    y        y    y      y
-GET    /v1/hunts/secret/leaderboard/history             n    n     n    n    n        n    y      y
-HEAD   /v1/hunts/maze/events                            y    y     y    y    y        y    y      y
-HEAD   /v1/hunts/secret/events                          n    n     n    n    n        n    y      y
-POST   /v1/hunts/maze/notices                           a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/notices                           y    y     y    y    y        y    y      y
-GET    /v1/hunts/secret/notices                         n    n     n    n    n        n    y      y
-GET    /v1/hunts/maze/stats                             a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/teams                             y    y     y    y    y        y    y      y
-POST   /v1/hunts/lake/teams                             a    f     f    f    y        f    y      y
-POST   /v1/hunts/maze/teams:batch                       a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/teams                             a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/teams/red                         a    f     y    f    f        y    y      y
-GET    /v1/hunts/maze/teams/ghost                       a    f     f    f    f        n    n      n
-PATCH  /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/token                   a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/teams/red/clues                   a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
-GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/skips                   a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/start                   a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y
-DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f        y    y      y
-GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y
-POST   /v1/hunts/maze/teams/red/join_code               a    f     f    f    f        y    y      y
-POST   /v1/hunts/maze/join                              n    n     n    n    n        n    n      n
-POST   /v1/imports                                      a    f     f    f    y        y    y      y
-POST   /v1/session                                      y    y     y    y    y        y    y      y
-DELETE /v1/session                                      y    y     y    y    y        y    y      y
-POST   /v1/hunts/maze/media                             a    f     y    y    f        y    y      y
-POST   /v1/hunts/maze/media?team=red                    a    f     y    f    f        y    y      y
-GET    /v1/hunts/maze/media/PHOTO                       n    n     y    n    n        y    y      y
-DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f        y    y      y
-GET    /v1/whoami                                       a    y     y    y    y        y    y      y
-GET    /v1/routing                                      a    y     y    y    y        y    y      y
-GET    /v1/cluster                                      a    f     f    f    f        f    f      y
-GET    /v1/cluster/nodes                                a    f     f    f    f        f    f      y
-POST   /v1/cluster/nodes/n1/drain                       a    f     f    f    f        f    f      y
-POST   /v1/cluster/nodes/n1/undrain                     a    f     f    f    f        f    f      y
-POST   /v1/cluster/nodes/n1/leave                       a    f     f    f    f        f    f      y
-POST   /v1/cluster/nodes/n9/leave                       a    f     f    f    f        f    f      n
-DELETE /v1/cluster/nodes/n1?force=true                  a    f     f    f    f        f    f      y
-POST   /v1/cluster/partitions/0/transfer                a    f     f    f    f        f    f      y
-POST   /v1/cluster/partitions/9/transfer                a    f     f    f    f        f    f      n
-POST   /v1/cluster/recover                              a    f     f    f    f        f    f      y
-POST   /v1/cluster/checkpoint                           a    f     f    f    f        f    f      y
-GET    /v1/cluster/partitions                           a    f     f    f    f        f    f      y
-GET    /v1/cluster/snapshots                            a    f     f    f    f        f    f      y
-POST   /v1/tokens                                       a    f     f    f    f        f    f      y
-GET    /v1/tokens                                       a    f     f    f    f        f    f      y
-DELETE /v1/tokens/tk-maze                               a    f     f    f    f        f    f      y
-GET    /livez                                           y    y     y    y    y        y    y      y
-GET    /readyz                                          y    y     y    y    y        y    y      y
-GET    /metrics                                         y    y     y    y    y        y    y      y
-GET    /openapi.json                                    y    y     y    y    y        y    y      y
-GET    /docs                                            y    y     y    y    y        y    y      y
 `
 
 // matrixBodies are the request bodies of the rows that need one.
