@@ -58,7 +58,7 @@ var allowedImports = map[string]string{
 
 	// Adapters, the command line and test support.
 	".":                       "httpapi/cli",
-	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/rest httpapi/web store",
+	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",
@@ -76,6 +76,7 @@ var allowedImports = map[string]string{
 	"httpapi/faulttest":       "",
 	"httpapi/faulttest/netns": "",
 	"httpapi/faulttest/relay": "httpapi/faulttest/netns",
+	"httpapi/openapi":         "cluster/hunt httpapi/rest",
 	"httpapi/rest":            "",
 	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/blobs cluster/engine cluster/game cluster/membership cluster/replica cluster/transport httpapi httpapi/certs httpapi/debug httpapi/traces store store/blob/s3",
 	"httpapi/sheets":          "httpapi/rest",

@@ -32,7 +32,7 @@ func eventRoutes(a *api) []route {
 			id: "streamEvents", method: "GET", path: hunt + "/events", access: readHunt,
 			summary: "Stream server-sent events: hunt, leaderboard, notice and reset; team for a team; submission for organizers",
 			query:   []string{"last_event_id"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: a.getEvents,
-			events: []any{rest.HuntEvent{}, rest.SubmissionEvent{}},
+			events: []any{rest.HuntEvent{}, rest.Leaderboard{}, rest.Notice{}, rest.Event{}, rest.SubmissionEvent{}},
 		},
 		{
 			id: "sendNotice", method: "POST", path: hunt + "/notices", access: organize, summary: "Send a notice to all teams, to some, or to those that have a clue",

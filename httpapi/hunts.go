@@ -1,10 +1,13 @@
 package httpapi
 
 import (
+	"bytes"
 	"encoding/json"
 	"net/http"
+	"strings"
 
 	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -12,6 +15,28 @@ import (
 // huntDocument represents a hunt's document in the route table. Package hunt
 // parses it, more strictly than a Go type could express.
 type huntDocument struct{}
+
+// maxYAMLBody is lower than MaxHuntBody, because the YAML parser needs about 100 times the size of
+// its input in the worst case.
+const maxYAMLBody = 2 << 20
+
+// withDocument is withBody for a hunt in JSON or YAML, and passes it on as JSON. Without a YAML
+// media type, a body is JSON if it begins with a brace.
+func (c *call) withDocument(use func([]byte) error) error {
+	return c.withBody(func(body []byte) error {
+		if !strings.Contains(c.r.Header.Get("Content-Type"), "yaml") && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+			return use(body)
+		}
+		if len(body) > maxYAMLBody {
+			return fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create", maxYAMLBody)
+		}
+		doc, err := hunt.ParseYAML(body)
+		if err != nil {
+			return err
+		}
+		return use(doc.JSON())
+	})
+}
 
 // writeHunt responds with a hunt. The response varies with the token, because
 // organizers see more.
@@ -42,7 +67,7 @@ func (a *api) encodeHunt(c *call, v *game.HuntView) ([]byte, error) {
 }
 
 func (a *api) postHunt(c *call) error {
-	return c.withBody(func(document []byte) error {
+	return c.withDocument(func(document []byte) error {
 		v, created, err := c.session.Hunts().CreateHunt(c.ctx, document)
 		if err != nil {
 			return err
@@ -61,7 +86,7 @@ func (a *api) putHunt(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.withBody(func(document []byte) error {
+	return c.withDocument(func(document []byte) error {
 		v, err := c.session.Hunts().PutHunt(c.ctx, version, document)
 		if err != nil {
 			return err

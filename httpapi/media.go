@@ -38,7 +38,7 @@ func mediaRoutes() []route {
 			id: "uploadMedia", method: "POST", path: "/v1/hunts/{hunt}/media", access: member, summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
 			doc:    "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata.",
 			errors: []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver},
-			query:  []string{"team"}, in: fileBody{}, out: rest.Media{}, status: []int{http.StatusCreated}, handle: postMedia,
+			query:  []string{"team of a photo"}, in: fileBody{}, out: rest.Media{}, status: []int{http.StatusCreated}, handle: postMedia,
 		},
 		{
 			id: "downloadMedia", method: "GET", path: "/v1/hunts/{hunt}/media/{media}", access: readHunt, summary: "Download a file that is visible to the caller",

@@ -1,46 +1,45 @@
 package httpapi
 
 import (
-	"cmp"
-	"encoding/json"
 	"net/http"
-	"reflect"
 	"regexp"
-	"strconv"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"cairn/cluster/game"
 	"cairn/fsm"
+	"cairn/httpapi/openapi"
 	"cairn/httpapi/rest"
 )
 
-// queryParams and headerParams describe the parameters that routes name.
+// queryParams and headerParams describe the parameters that routes name. A key is a parameter's
+// name, followed by a space and a qualifier if the name has several meanings.
 var (
 	queryParams = map[string]huma.Param{
-		"page_size":     {Description: "Maximum number of rows.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
-		"page_token":    {Description: "The previous page's next_page_token. Omit it for the first page.", Schema: text()},
-		"consistency":   {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own view, marked by local, if the controller does not respond.", Schema: text("strong", "stale")},
-		"clue":          {Description: "Only rows of this clue.", Schema: text()},
-		"verdict":       {Description: "Only submissions with this verdict.", Schema: text("correct", "incorrect", "nudge", "duplicate", "already_solved", "partial", "pending")},
-		"answer":        {Description: "Only submissions whose answer contains this text, ignoring case.", Schema: text()},
-		"since":         {Description: "Only submissions at or after this time.", Schema: &huma.Schema{Type: "string", Format: "date-time"}},
-		"division":      {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
-		"paginate":      {Description: "false: return the whole leaderboard in one response, with every team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean", Default: true}},
-		"include":       {Description: "all: also rank the competing teams that have neither a solve nor a score.", Schema: text("all")},
-		"top":           {Description: "Number of teams.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(game.MaxHistoryTeams), Default: defaultTop}},
-		"limit":         {Description: "Maximum number of teams.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(game.MaxProgressTeams), Default: DefaultPage}},
-		"not_back":      {Description: "true: only teams that have started and have not solved the finish clue.", Schema: &huma.Schema{Type: "boolean"}},
-		"last_event_id": {Description: "Used if the header Last-Event-ID is absent.", Schema: text()},
-		"hunt":          {Description: "Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.", Schema: text()},
-		"rank":          {Description: "Whether to add the team's rank and division_rank.", Schema: &huma.Schema{Type: "boolean"}},
-		"name":          {Description: "Name of the file, from which the hunt gets its id if the content has no title. The format is detected from the content.", Schema: text()},
-		"force":         {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
-		"reason":        {Description: "The reason, which the team sees in its timeline.", Schema: text()},
-		"team":          {Description: "In a list: only rows of this team. In an upload: the team whose photo this is. It defaults to the team of the token, and an organizer omits it for a file of the hunt.", Schema: text()},
-		"verbose":       {Description: "List all checks.", Schema: text()},
+		"page_size":       {Description: "Maximum number of rows.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(MaxPage), Default: DefaultPage}},
+		"page_token":      {Description: "The previous page's next_page_token. Omit it for the first page.", Schema: text()},
+		"consistency":     {Description: "strong: includes everything acknowledged before; needs a token. stale: any replica's state; Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own view, marked by local, if the controller does not respond.", Schema: text("strong", "stale")},
+		"clue":            {Description: "Only rows of this clue.", Schema: text()},
+		"verdict":         {Description: "Only submissions with this verdict.", Schema: text("correct", "incorrect", "nudge", "duplicate", "already_solved", "partial", "pending")},
+		"answer":          {Description: "Only submissions whose answer contains this text, ignoring case.", Schema: text()},
+		"since":           {Description: "Only submissions at or after this time.", Schema: &huma.Schema{Type: "string", Format: "date-time"}},
+		"division":        {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
+		"paginate":        {Description: "false: return the whole leaderboard in one response, with every team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean", Default: true}},
+		"include":         {Description: "all: also rank the competing teams that have neither a solve nor a score.", Schema: text("all")},
+		"top":             {Description: "Number of teams.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(game.MaxHistoryTeams), Default: defaultTop}},
+		"limit":           {Description: "Maximum number of teams.", Schema: &huma.Schema{Type: "integer", Minimum: number(1), Maximum: number(game.MaxProgressTeams), Default: DefaultPage}},
+		"not_back":        {Description: "true: only teams that have started and have not solved the finish clue.", Schema: &huma.Schema{Type: "boolean"}},
+		"last_event_id":   {Description: "Used if the header Last-Event-ID is absent.", Schema: text()},
+		"hunt":            {Description: "Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.", Schema: text()},
+		"rank":            {Description: "Whether to add the team's rank and division_rank.", Schema: &huma.Schema{Type: "boolean"}},
+		"name":            {Description: "Name of the file, from which the hunt gets its id if the content has no title. The format is detected from the content.", Schema: text()},
+		"force":           {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
+		"reason":          {Description: "The reason, which the team sees in its timeline.", Schema: text()},
+		"team":            {Description: "Only rows of this team.", Schema: text()},
+		"team of a photo": {Description: "The team whose photo this is. It defaults to the team of the token. An organizer omits it for a file of the hunt.", Schema: text()},
+		"verbose":         {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{
 		"Idempotency-Key": {Description: "Up to 64 printable ASCII characters, quoted or bare. A request with the key of an earlier one is a retry, and gets the same response. A self-registration needs a key of at least 22 characters, and its retry returns the token for 10 minutes. Only the latest token rotation can be retried. If the key is absent, one is generated and returned.", Schema: text()},
@@ -71,134 +70,145 @@ func text(enum ...any) *huma.Schema { return &huma.Schema{Type: "string", Enum: 
 
 // openAPI generates the OpenAPI document of a route table.
 func openAPI(table []route, version, prefix string) []byte {
-	reg := huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)
-	reg.RegisterTypeAlias(reflect.TypeFor[fsm.Time](), reflect.TypeFor[time.Time]())
-	doc := &huma.OpenAPI{
-		OpenAPI: "3.1.0",
-		Info: &huma.Info{
-			Title: "Cairn", Version: version,
-			Description: "A treasure-hunt engine that runs as a cluster. Errors are application/problem+json with a stable code.",
-		},
-		Servers: []*huma.Server{{URL: cmp.Or(prefix, "/")}},
-		Components: &huma.Components{
-			Schemas: reg,
-			SecuritySchemes: map[string]*huma.SecurityScheme{
-				"bearer": {Type: "http", Scheme: "bearer", Description: "An admin, organizer or team token."},
-				"cookie": {Type: "apiKey", In: "cookie", Name: staffCookie, Description: "A browser's session: cairn_staff, or cairn_team_HUNT for a team. " +
-					"With both, the team's is used where it suffices, unless the query has session=staff. Writes must come from the same origin."},
-			},
-		},
-	}
+	doc := openapi.API{Version: version, Prefix: prefix, Cookie: staffCookie}
 	for i := range table {
 		if !table[i].hidden {
-			doc.AddOperation(operation(reg, &table[i]))
+			doc.Operations = append(doc.Operations, table[i].operation())
 		}
 	}
-	closed := map[string]bool{}
-	for i := range table {
-		if in := table[i].in; in != nil {
-			closed[reflect.TypeOf(in).Name()] = true
+	for kind := range fsm.Kind(fsm.Kinds) {
+		if kind != fsm.Stale && kind != fsm.NotLeader { // see problem
+			doc.Errors = append(doc.Errors, describeError(kind))
 		}
 	}
-	for name, s := range reg.Map() {
-		tidySchema(s, closed[name])
-	}
-	out, err := json.MarshalIndent(doc, "", " ")
-	if err != nil {
-		panic(err) // the table is part of the program
-	}
-	return append(out, '\n')
+	slices.SortStableFunc(doc.Errors, func(a, b openapi.Error) int { return a.Status - b.Status })
+	return openapi.Generate(doc)
 }
 
-func operation(reg huma.Registry, rt *route) *huma.Operation {
-	op := &huma.Operation{
-		Method: rt.method, Path: rt.path, OperationID: operationID(rt), Summary: rt.summary,
-		Description: accessText[rt.access], Tags: []string{tag(rt.path)},
-		Responses: map[string]*huma.Response{}, Security: security(rt.access),
+func (rt *route) operation() openapi.Operation {
+	op := openapi.Operation{
+		ID: rt.id, Method: rt.method, Path: rt.path, Summary: rt.summary,
+		Description: strings.TrimSpace(rt.doc + "\n\n**Access:** " + accessText[rt.access]),
+		Params:      rt.params(), OptionalBody: rt.optionalBody, Statuses: rt.status, Headers: rt.responseHeaders(),
+		Anonymous: slices.Contains([]access{listHunts, readHunt, register}, rt.access), Authenticated: rt.access != open,
 	}
-	for _, m := range pathParam.FindAllStringSubmatch(rt.path, -1) {
-		op.Parameters = append(op.Parameters, &huma.Param{
-			Name: m[1], In: "path", Required: true, Description: pathParams[m[1]], Schema: text(),
-		})
-	}
-	for _, name := range rt.query {
-		p := queryParams[name]
-		p.Name, p.In = name, "query"
-		op.Parameters = append(op.Parameters, &p)
-	}
-	headers := rt.headers
-	if rt.access != open {
-		headers = append(headers[:len(headers):len(headers)], "Cairn-Timeout")
-	}
-	for _, name := range headers {
-		p := headerParams[name]
-		p.Name, p.In = name, "header"
-		op.Parameters = append(op.Parameters, &p)
+	for _, kind := range rt.errorKinds() {
+		op.Errors = append(op.Errors, describeError(kind))
 	}
 	media := "application/json"
 	if rt.stream {
 		media = "application/x-ndjson"
 	}
-	if _, file := rt.in.(fileBody); file {
-		op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
-			"application/octet-stream": {Schema: &huma.Schema{Type: "string", Format: "binary"}},
-		}}
-	} else if rt.in != nil {
-		op.RequestBody = &huma.RequestBody{Required: !rt.optionalBody, Content: map[string]*huma.MediaType{
-			media: {Schema: schemaOf(reg, rt.in)},
-		}}
+	switch rt.in.(type) {
+	case nil:
+	case fileBody:
+		op.Request = []openapi.Body{{Media: "application/octet-stream"}}
+	case huntDocument:
+		op.Request = []openapi.Body{{Media: media, Value: openapi.Document{}}, {Media: "application/yaml", Value: openapi.Document{}}}
+	default:
+		op.Request = []openapi.Body{{Media: media, Value: rt.in}}
 	}
-	for _, data := range rt.events {
-		schemaOf(reg, data)
+	if rt.out != nil {
+		op.Response = append(op.Response, openapi.Body{Media: media, Value: rt.out})
 	}
-	for _, status := range rt.status {
-		r := &huma.Response{Description: http.StatusText(status)}
-		switch {
-		case rt.plain != "":
-			r.Content = map[string]*huma.MediaType{rt.plain: {Schema: text()}}
-		case rt.out != nil && status < 300:
-			r.Content = map[string]*huma.MediaType{media: {Schema: schemaOf(reg, rt.out)}}
-		}
-		op.Responses[strconv.Itoa(status)] = r
-	}
-	if strings.HasPrefix(rt.path, "/v1/") {
-		op.Responses["default"] = &huma.Response{
-			Description: "An error, identified by code.",
-			Content:     map[string]*huma.MediaType{"application/problem+json": {Schema: schemaOf(reg, rest.Problem{})}},
-		}
+	if rt.events != nil {
+		op.Response = append(op.Response, openapi.Body{Media: rt.plain, Value: openapi.OneOf(rt.events)})
+	} else if rt.plain != "" {
+		op.Response = append(op.Response, openapi.Body{Media: rt.plain})
 	}
 	return op
 }
 
-// schemaOf returns the schema of a body. Two are written by hand: a result line of
-// submissions:batch is a union, and a hunt's document has its own parser.
-func schemaOf(reg huma.Registry, v any) *huma.Schema {
-	switch v.(type) {
-	case rest.BatchResult:
-		return &huma.Schema{OneOf: []*huma.Schema{schemaOf(reg, rest.Submission{}), schemaOf(reg, rest.BatchError{})}}
-	case huntDocument:
-		return &huma.Schema{Type: "object", Description: "A hunt's document.", AdditionalProperties: true}
+func (rt *route) params() (params []*huma.Param) {
+	add := func(p huma.Param, in, key string) {
+		p.In = in
+		p.Name, _, _ = strings.Cut(key, " ")
+		params = append(params, &p)
 	}
-	return reg.Schema(reflect.TypeOf(v), true, "")
+	for _, m := range pathParam.FindAllStringSubmatch(rt.path, -1) {
+		add(huma.Param{Required: true, Description: pathParams[m[1]], Schema: text()}, "path", m[1])
+	}
+	for _, key := range rt.query {
+		add(queryParams[key], "query", key)
+	}
+	for _, key := range rt.headers {
+		add(headerParams[key], "header", key)
+	}
+	if rt.access != open {
+		add(headerParams["Cairn-Timeout"], "header", "Cairn-Timeout")
+	}
+	return params
 }
 
-// tidySchema adjusts a generated schema: nothing is nullable, request bodies allow no further
-// fields, and responses may gain fields.
-func tidySchema(s *huma.Schema, closed bool) {
-	if s == nil {
-		return
-	}
-	s.Nullable = false
-	if s.Type == "object" && s.Properties != nil {
-		s.AdditionalProperties = nil
-		if closed {
-			s.AdditionalProperties = false
+// responseHeaders returns the headers of a successful response.
+func (rt *route) responseHeaders() (names []string) {
+	_, isHunt := rt.out.(rest.Hunt)
+	for name, present := range map[string]bool{
+		"ETag":            isHunt || slices.Contains(rt.headers, "If-None-Match"),
+		"Idempotency-Key": slices.Contains(rt.headers, keyHeader),
+		"Content-Range":   slices.Contains(rt.headers, "Range"),
+		"Cairn-Staleness": slices.Contains(rt.query, "consistency"),
+		"Location":        rt.access == register || rt.access == createHunt && rt.status[0] == http.StatusCreated,
+		"Set-Cookie":      rt.access == open && rt.method != http.MethodGet,
+	} {
+		if present {
+			names = append(names, name)
 		}
 	}
-	for _, p := range s.Properties {
-		tidySchema(p, closed)
+	return names
+}
+
+// errorKinds returns the route's own errors, and those that any request of its shape can get.
+func (rt *route) errorKinds() []fsm.Kind {
+	all := slices.Clone(rt.errors)
+	if !rt.exempt {
+		all = append(all, fsm.Invalid, fsm.RateLimited, fsm.Overloaded, fsm.Unavailable, fsm.Internal)
 	}
-	tidySchema(s.Items, closed)
+	if rt.access != open {
+		all = append(all, fsm.Unauthenticated, fsm.Forbidden)
+	}
+	if strings.Contains(rt.path, "{") {
+		all = append(all, fsm.NotFound)
+	}
+	if rt.method != http.MethodGet {
+		all = append(all, fsm.TooLarge, fsm.OutcomeUnknown)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func describeError(kind fsm.Kind) openapi.Error {
+	return openapi.Error{Code: kind.String(), Status: kinds[kind].status, Title: kinds[kind].title, Help: errorHelp[kind]}
+}
+
+// errorHelp says what each error means and what a client should do.
+var errorHelp = [fsm.Kinds]string{
+	fsm.Internal:             "A fault of the node. Its log has the details under the response's X-Request-Id.",
+	fsm.Invalid:              "The request can never succeed as written. `errors` names the fields.",
+	fsm.Unauthenticated:      "The token is missing, expired or revoked. Sign in again.",
+	fsm.Forbidden:            "The token's role or hunt does not allow this.",
+	fsm.ClueLocked:           "The team has not unlocked the clue, or there is no such clue.",
+	fsm.NotFound:             "It does not exist, or the caller may not know that it does.",
+	fsm.Conflict:             "The current state does not allow this. `detail` says why.",
+	fsm.HuntNotOpen:          "The hunt is a draft, or it or the team has not started.",
+	fsm.HuntPaused:           "An organizer has paused the hunt. Send the request again after it resumes.",
+	fsm.HuntOver:             "The hunt, or the team's play, has ended.",
+	fsm.AttemptsExhausted:    "The team has used its attempts at the clue, or its quota of stored moves.",
+	fsm.PreconditionFailed:   "The hunt has changed since it was read. Read it again, and reapply the edit.",
+	fsm.PreconditionRequired: "Send the hunt's ETag as If-Match.",
+	fsm.TooLarge:             "A limit on size or number is exceeded. `detail` names it.",
+	fsm.KeyReused:            "The Idempotency-Key belongs to a different request. Use a new key for each action.",
+	fsm.HintNotAvailable:     "The hint cannot be taken before `available_at`.",
+	fsm.PoorFix:              "The position is less accurate than the clue allows. No attempt was spent.",
+	fsm.NotThere:             "The clue takes guesses only near its location. No attempt was spent.",
+	fsm.SkipNotAvailable:     "The clue cannot be skipped, or not before `available_at`.",
+	fsm.ClueClosed:           "The clue has closed, or the team has skipped it.",
+	fsm.WouldFinish:          "The code would end the team's play. Ask the player, then send it without `no_finish`.",
+	fsm.Cooldown:             "The team has guessed wrong too often. Wait until `next_attempt_at`.",
+	fsm.RateLimited:          "The token or address has sent too many requests. Wait for Retry-After.",
+	fsm.Overloaded:           "The node shed the request without applying it. Wait for Retry-After.",
+	fsm.Unavailable:          "There is no leader or no quorum, and the request was not applied. Wait for Retry-After.",
+	fsm.OutcomeUnknown:       "The request timed out and may have been applied. Send it again with the same Idempotency-Key.",
 }
 
 // accessText describes who may use a route.
@@ -215,44 +225,4 @@ var accessText = [...]string{
 	admin:      "Admins.",
 	member:     "The hunt's teams and organizers.",
 	judge:      "The hunt's judges and organizers.",
-}
-
-// security returns a route's security requirement: none, a token, or either.
-func security(a access) []map[string][]string {
-	bearer, cookie := map[string][]string{"bearer": {}}, map[string][]string{"cookie": {}}
-	switch a {
-	case open:
-		return []map[string][]string{}
-	case listHunts, readHunt, register:
-		return []map[string][]string{{}, bearer, cookie}
-	}
-	return []map[string][]string{bearer, cookie}
-}
-
-// operationID is the method and the path's words: get-hunts-hunt-teams.
-func operationID(rt *route) string {
-	words := strings.FieldsFunc(rt.path, func(r rune) bool { return strings.ContainsRune("/{}:.", r) })
-	if len(words) > 0 && words[0] == "v1" {
-		words = words[1:]
-	}
-	return strings.ToLower(rt.method) + "-" + strings.Join(words, "-")
-}
-
-// tag returns the section of the documentation that a route appears in.
-func tag(path string) string {
-	switch {
-	case strings.Contains(path, "submissions"):
-		return "submissions"
-	case strings.Contains(path, "/media"):
-		return "media"
-	case strings.Contains(path, "/teams"):
-		return "teams"
-	case strings.HasPrefix(path, "/v1/hunts"):
-		return "hunts"
-	case strings.HasPrefix(path, "/v1/cluster"), path == "/v1/routing":
-		return "cluster"
-	case strings.HasPrefix(path, "/v1/"):
-		return "tokens"
-	}
-	return "node"
 }

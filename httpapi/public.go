@@ -5,9 +5,11 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/go-chi/chi/v5"
 
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -59,6 +61,10 @@ func (a *api) getMetrics(c *call) error {
 }
 
 func (a *api) getOpenAPI(c *call) error { return c.writeBody(http.StatusOK, a.openAPI()) }
+
+var huntSchema = sync.OnceValue(hunt.Schema)
+
+func getHuntSchema(c *call) error { return c.writeBody(http.StatusOK, huntSchema()) }
 
 func (a *api) getDocs(c *call) error { return c.writeDocs("index.html", "text/html; charset=utf-8") }
 

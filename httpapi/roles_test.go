@@ -103,6 +103,7 @@ GET    /livez                                           y    y     y    y    y  
 GET    /readyz                                          y    y     y    y    y        y    y      y     y
 GET    /metrics                                         y    y     y    y    y        y    y      y     y
 GET    /openapi.json                                    y    y     y    y    y        y    y      y     y
+GET    /hunt.schema.json                                y    y     y    y    y        y    y      y     y
 GET    /docs                                            y    y     y    y    y        y    y      y     y
 `
 

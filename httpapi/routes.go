@@ -43,7 +43,7 @@ type route struct {
 	status  []int      // success statuses, the usual one first
 	stream  bool       // NDJSON in both directions; in and out describe a line
 	plain   string     // media type of a response that is not JSON
-	events  []any      // types that only a stream of server-sent events uses, for the OpenAPI document
+	events  []any      // the types of the data of server-sent events
 	hidden  bool       // omitted from the OpenAPI document
 	fresh   bool       // see game.Request.Fresh
 	exempt  bool       // not subject to MaxRequests or rate limits
@@ -294,6 +294,11 @@ func publicRoutes(a *api) []route {
 		{
 			id: "getOpenAPI", method: "GET", path: "/openapi.json", access: open, summary: "Get this document",
 			status: ok200, plain: "application/json", handle: a.getOpenAPI,
+		},
+		{
+			id: "getHuntSchema", method: "GET", path: "/hunt.schema.json", access: open, summary: "Get the JSON Schema of a hunt file",
+			doc:    "An editor with the YAML language server uses it if the file begins with `# yaml-language-server: $schema=URL`.",
+			status: ok200, plain: "application/json", handle: getHuntSchema,
 		},
 		{
 			id: "getDocs", method: "GET", path: "/docs", access: open, summary: "Browse this document",

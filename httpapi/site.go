@@ -29,7 +29,7 @@ type Site struct {
 
 // reservedSegments begin the node's own paths. If a prefix began with one, a path could not
 // be told from the same path without the prefix.
-var reservedSegments = []string{"v1", "h", "admin", "assets", "icons", "sw.js", "docs", "icons", "sw.js", "livez", "readyz", "metrics", "openapi.json"}
+var reservedSegments = []string{"v1", "h", "admin", "assets", "icons", "sw.js", "docs", "livez", "readyz", "metrics", "openapi.json", "hunt.schema.json"}
 
 // validPrefix admits only characters that need no escaping in URLs, cookies and HTML.
 var validPrefix = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`)

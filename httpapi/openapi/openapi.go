@@ -1,0 +1,246 @@
+// Package openapi generates an OpenAPI 3.1 document (https://spec.openapis.org/oas/v3.1.0) from
+// the route table. Schemas come from the types of package rest, and their descriptions from its
+// comments, so each fact is written once.
+package openapi
+
+import (
+	"cmp"
+	_ "embed"
+	"encoding/json"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"cairn/httpapi/rest"
+)
+
+// API is the input of Generate.
+type API struct {
+	Version    string
+	Prefix     string // the path below which the API is served, or ""
+	Cookie     string // the name of the staff's cookie
+	Operations []Operation
+	Errors     []Error // all of them
+}
+
+// Operation is one method of one path.
+type Operation struct {
+	ID, Method, Path     string
+	Summary, Description string
+	Params               []*huma.Param
+
+	Anonymous, Authenticated bool // the callers that it distinguishes; neither if it reads no token
+
+	Request      []Body // alternatives
+	OptionalBody bool
+	Statuses     []int // of responses other than problems
+	Response     []Body
+	Headers      []string // of those responses; keys of responseHeaders
+	Errors       []Error
+}
+
+// Body is the content of a request or a response.
+type Body struct {
+	Media string
+	// Value has the type of the body, or of each line or event of a stream. It is a type of
+	// package rest, Document, or OneOf. If it is nil, the body is opaque.
+	Value any
+}
+
+// Document is the Value of a hunt's document.
+type Document struct{}
+
+// OneOf is the Value of a body that has one of several types.
+type OneOf []any
+
+// Error is an error code.
+type Error struct {
+	Code        string
+	Status      int
+	Title, Help string
+}
+
+//go:embed introduction.md
+var introduction string
+
+// Generate returns the document as JSON. It panics if the input is inconsistent, because the input
+// is part of the program.
+func Generate(api API) []byte {
+	g := &generator{schemas: newSchemas(), responses: map[string]*huma.Response{}, examples: readExamples()}
+	doc := &huma.OpenAPI{
+		OpenAPI: "3.1.0",
+		Info: &huma.Info{
+			Title: "Cairn", Version: api.Version, Description: introduction + errorTable(api.Errors),
+			License: &huma.License{Name: "Apache 2.0", Identifier: "Apache-2.0"},
+		},
+		Servers: []*huma.Server{{URL: cmp.Or(api.Prefix, "/"), Description: "This node."}},
+		Components: &huma.Components{
+			Schemas: g.schemas.registry, Responses: g.responses, Headers: responseHeaders,
+			SecuritySchemes: map[string]*huma.SecurityScheme{
+				"bearer": {Type: "http", Scheme: "bearer", Description: "An admin, organizer, judge or team token."},
+				"cookie": {Type: "apiKey", In: "cookie", Name: api.Cookie, Description: "A browser's session: " + api.Cookie +
+					", or cairn_team_HUNT for a team. With both, the team's is used where it suffices, unless the query has " +
+					"session=staff. Writes must come from the same origin."},
+			},
+		},
+	}
+	for i := range api.Operations {
+		doc.AddOperation(g.operation(&api.Operations[i]))
+	}
+	for _, t := range tags {
+		if slices.ContainsFunc(api.Operations, func(op Operation) bool { return tagOf(op.Path) == t.name }) {
+			doc.Tags = append(doc.Tags, &huma.Tag{Name: t.name, Description: t.description})
+		}
+	}
+	g.schemas.finish()
+	out, err := json.MarshalIndent(doc, "", " ")
+	if err != nil {
+		panic(err)
+	}
+	return append(out, '\n')
+}
+
+type generator struct {
+	schemas   *schemas
+	responses map[string]*huma.Response // problems, by their codes
+	examples  map[string]Example
+}
+
+func (g *generator) operation(op *Operation) *huma.Operation {
+	out := &huma.Operation{
+		OperationID: op.ID, Method: op.Method, Path: op.Path, Summary: op.Summary, Description: op.Description,
+		Tags: []string{tagOf(op.Path)}, Parameters: op.Params, Responses: map[string]*huma.Response{},
+		Security: []map[string][]string{},
+	}
+	if op.Anonymous {
+		out.Security = append(out.Security, map[string][]string{})
+	}
+	if op.Authenticated {
+		out.Security = append(out.Security, map[string][]string{"bearer": {}}, map[string][]string{"cookie": {}})
+	}
+	example := g.examples[op.ID]
+	if len(op.Request) > 0 {
+		g.schemas.markRequest(op.Request[0].Value)
+		out.RequestBody = &huma.RequestBody{Required: !op.OptionalBody, Content: g.content(op.Request, example.Request)}
+	}
+	for _, status := range op.Statuses {
+		r := &huma.Response{Description: http.StatusText(status), Headers: headerRefs(op.Headers...)}
+		if status == http.StatusOK && slices.Contains(op.Statuses, http.StatusCreated) {
+			r.Description = "An earlier request has created it."
+		}
+		if status != http.StatusNotModified && status != http.StatusNoContent {
+			r.Content = g.content(op.Response, example.Response)
+		}
+		out.Responses[strconv.Itoa(status)] = r
+	}
+	byStatus := map[int][]Error{}
+	for _, e := range op.Errors {
+		byStatus[e.Status] = append(byStatus[e.Status], e)
+	}
+	for status, errors := range byStatus {
+		out.Responses[strconv.Itoa(status)] = g.problem(errors)
+	}
+	return out
+}
+
+// content describes alternative bodies. The example belongs to the first.
+func (g *generator) content(bodies []Body, example json.RawMessage) map[string]*huma.MediaType {
+	content := map[string]*huma.MediaType{}
+	for i, b := range bodies {
+		content[b.Media] = &huma.MediaType{Schema: g.schemas.of(b.Value)}
+		if i == 0 && example != nil {
+			content[b.Media].Example = example
+		}
+	}
+	return content
+}
+
+// problem returns a reference to the response for errors of one status.
+func (g *generator) problem(errors []Error) *huma.Response {
+	var codes, lines []string
+	for _, e := range errors {
+		codes, lines = append(codes, e.Code), append(lines, "- `"+e.Code+"`: "+e.Help)
+	}
+	first, name := errors[0], strings.Join(codes, ".")
+	example, _ := json.Marshal(rest.Problem{Type: "urn:cairn:problem:" + first.Code, Title: first.Title, Status: first.Status, Code: first.Code})
+	g.responses[name] = &huma.Response{
+		Description: strings.Join(lines, "\n"), Headers: headerRefs(problemHeaders[first.Status]...),
+		Content: g.content([]Body{{"application/problem+json", rest.Problem{}}}, example),
+	}
+	return &huma.Response{Ref: "#/components/responses/" + name}
+}
+
+func errorTable(errors []Error) string {
+	table := "\n| code | status | meaning |\n|---|---|---|\n"
+	for _, e := range errors {
+		table += "| `" + e.Code + "` | " + strconv.Itoa(e.Status) + " | " + e.Help + " |\n"
+	}
+	return table
+}
+
+func header(description string) *huma.Header {
+	return &huma.Header{Description: description, Schema: &huma.Schema{Type: "string"}}
+}
+
+var (
+	responseHeaders = map[string]*huma.Header{
+		"Cairn-Staleness":  header("With consistency=stale: a duration that bounds the age of the state that was read."),
+		"Content-Range":    header("In a 206 response: the bytes that the body holds, and the file's size."),
+		"ETag":             header("Identifies this version, for If-Match and If-None-Match."),
+		"Idempotency-Key":  header("The request's key, or the one that was generated for it. Send it with a retry."),
+		"Location":         header("In a 201 response: the path of what was created."),
+		"RateLimit":        header("What remains of the caller's rate limit, in the format of draft-ietf-httpapi-ratelimit-headers."),
+		"RateLimit-Policy": header("The quota and the window of that limit."),
+		"Retry-After":      header("Seconds to wait before a retry."),
+		"Set-Cookie":       header("Stores or deletes the browser's session."),
+		"WWW-Authenticate": header("Names the Bearer scheme."),
+		"X-Request-Id":     header("Identifies the request in the node's log. A request may supply its own."),
+	}
+	problemHeaders = map[int][]string{
+		http.StatusUnauthorized:       {"WWW-Authenticate"},
+		http.StatusTooManyRequests:    {"Retry-After", "RateLimit", "RateLimit-Policy"},
+		http.StatusServiceUnavailable: {"Retry-After"},
+	}
+)
+
+// headerRefs returns references to the named headers, and to the one that every response has.
+func headerRefs(names ...string) map[string]*huma.Header {
+	refs := map[string]*huma.Header{}
+	for _, name := range slices.Concat(names, []string{"X-Request-Id"}) {
+		if responseHeaders[name] == nil {
+			panic("openapi: header " + name + " is not described")
+		}
+		refs[name] = &huma.Header{Ref: "#/components/headers/" + name}
+	}
+	return refs
+}
+
+// tags are the sections of the reference, in order. No path matches two of them.
+var tags = []struct{ name, paths, description string }{
+	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state)?|templates.*)`, "Create and edit hunts."},
+	{"Teams", `.*/teams(:batch|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
+	{"Sessions", `.*/(join|session|whoami)`, "Sign players and staff in."},
+	{"Play", `.*/\{team\}/(start|clues|submissions|hints|skips|timeline|requests)`, "What a player's app calls."},
+	{"Leaderboards", `.*/(leaderboard.*|stats|freeze|reveal)`, "Ranks, scores and counts."},
+	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
+	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
+	{"Oversight", `.*/\{hunt\}/(submissions|wrong_answers|progress|rejudge)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},
+	{"Media", `.*/media.*`, "A hunt's files and the teams' photos."},
+	{"Import and export", `.*/(imports|archives|export|erase|submissions:batch|results.*)`, "Bring hunts and results in and out."},
+	{"Cluster", `/v1/(cluster.*|routing|tokens.*)`, "Nodes, partitions and tokens."},
+	{"Node", `/[^/]+`, "Probes, metrics and this reference."},
+}
+
+// tagOf returns the section of a path, or "Other".
+func tagOf(path string) string {
+	for _, t := range tags {
+		if matched, _ := regexp.MatchString("^("+t.paths+")$", path); matched {
+			return t.name
+		}
+	}
+	return "Other"
+}
