@@ -76,6 +76,7 @@ func routes(a *api) []route {
 	table = append(table, sessionRoutes(a)...)
 	table = append(table, clockRoutes()...)
 	table = append(table, mediaRoutes()...)
+	table = append(table, draftRoutes(a.Templates)...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
 	table = append(table, pageRoutes(a)...)

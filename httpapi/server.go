@@ -56,6 +56,9 @@ type Config struct {
 	Registry *prometheus.Registry
 	// Pages holds the built web pages. Default: those embedded in the binary.
 	Pages fs.FS
+	// Templates has a directory for each template of a new hunt, with a hunt.yaml and its files.
+	// Default: there are none.
+	Templates fs.FS
 	// Version is the program version shown in the OpenAPI document.
 	Version string
 	// MaxRequests bounds the requests in progress, and a quarter of it bounds anonymous requests.

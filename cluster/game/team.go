@@ -117,6 +117,14 @@ type ClueView struct {
 	Meta     string // JSON; empty if the clue has none
 }
 
+func clueView(doc *hunt.Document, c *hunt.Clue, progress fsmgame.Clue) ClueView {
+	v := ClueView{Clue: progress, Round: c.Round, Title: c.DisplayTitle(), Prompt: c.Prompt, Points: c.Points}
+	v.Hints = hintViews(c, progress.Hints)
+	v.Files, v.Form, v.Tags, v.Meta = c.Files, c.Form(), c.Tags, c.Meta
+	v.Finish = doc.Clock.Enabled && c.ID == doc.FinishClue
+	return v
+}
+
 // ClueList is what a team may see of a hunt's clues.
 type ClueList struct {
 	Clues      []ClueView
@@ -143,10 +151,7 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 		if d == nil { // it belongs to another version
 			continue
 		}
-		v := ClueView{Clue: progress, Round: d.Round, Title: d.DisplayTitle(), Prompt: d.Prompt, Points: d.Points}
-		v.Hints = hintViews(d, progress.Hints)
-		v.Files, v.Form, v.Tags, v.Meta = d.Files, d.Form(), d.Tags, d.Meta
-		v.Finish = s.hunt.Document.Clock.Enabled && d.ID == s.hunt.Document.FinishClue
+		v := clueView(s.hunt.Document, d, progress)
 		if closed {
 			v.Solution = d.Solution
 		}

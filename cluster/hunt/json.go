@@ -26,6 +26,14 @@ func ParseStored(data []byte) (*Document, error) {
 
 // parse decodes and validates a document. syntax returns either a tree or a syntax error.
 func parse(data []byte, syntax func([]byte) (*node, *Problem), validate func(*Document) Problems) (*Document, error) {
+	root, err := parseTree(data, syntax)
+	if err != nil {
+		return nil, err
+	}
+	return decode(root, validate)
+}
+
+func parseTree(data []byte, syntax func([]byte) (*node, *Problem)) (*node, error) {
 	if len(data) > MaxDocument {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
 	}
@@ -36,6 +44,10 @@ func parse(data []byte, syntax func([]byte) (*node, *Problem), validate func(*Do
 	if problem != nil {
 		return nil, Problems{*problem}.err()
 	}
+	return root, nil
+}
+
+func decode(root *node, validate func(*Document) Problems) (*Document, error) {
 	r := reader{}
 	d := r.document(root)
 	if root.kind == objectNode {

@@ -29,7 +29,7 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 // before is the document being replaced, or nil. A hunt that started without points keeps its
 // ranking when a clue gains points; otherwise all teams that have not solved that clue would tie.
 func (d *Document) Stored(before *Document) ([]byte, error) {
-	if err := d.requireUploaded(); err != nil {
+	if err := d.checkStorable(); err != nil {
 		return nil, err
 	}
 	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 })
@@ -37,12 +37,18 @@ func (d *Document) Stored(before *Document) ([]byte, error) {
 	if !d.explicitRanking && (noPoints || startedWithoutPoints) {
 		d.Ranking = rankingWithoutPoints
 	}
-	if _, err := d.Rules(game.Open); err != nil {
-		return nil, err
-	}
 	stored := d.JSON()
 	if _, err := Parse(stored); err != nil { // it may be longer than what was posted
 		return nil, fmt.Errorf("after conversion to the stored form: %w", err)
 	}
 	return stored, nil
+}
+
+// checkStorable applies the checks of Stored that do not depend on the stored form.
+func (d *Document) checkStorable() error {
+	if err := d.requireUploaded(); err != nil {
+		return err
+	}
+	_, err := d.Rules(game.Open)
+	return err
 }

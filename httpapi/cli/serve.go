@@ -284,6 +284,6 @@ func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 	} else if cfg.ReassignAfter < minReassignAfter {
 		return usagef("--reassign-after must be at least %v, or every restart moves the node's replicas", minReassignAfter)
 	}
-	cfg.Version, cfg.Stderr = a.Version, a.Stderr
+	cfg.Version, cfg.Stderr, cfg.Templates = a.Version, a.Stderr, a.Examples
 	return a.Serve(cmd.Context(), cfg)
 }

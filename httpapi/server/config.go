@@ -2,6 +2,7 @@ package server
 
 import (
 	"io"
+	"io/fs"
 	"net/netip"
 	"time"
 
@@ -69,6 +70,8 @@ type Config struct {
 	// Connections limits the open client connections.
 	Connections int
 
+	// Templates holds the templates of new hunts; see httpapi.Config.
+	Templates fs.FS
 	// Version is the version of the binary.
 	Version string
 	// Stderr receives the log.

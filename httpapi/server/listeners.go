@@ -50,7 +50,7 @@ func apiServer(conf Config, api httpapi.Config) (*http.Server, *httpapi.Conns) {
 	api.Stopping = stopping
 	api.Version, api.HideMetrics = conf.Version, conf.Metrics != ""
 	api.Limits = httpapi.Limits{Team: conf.TeamRate, Staff: conf.StaffRate, Address: conf.AddressRate, Register: conf.RegisterRate, Join: conf.JoinRate, Proxies: conf.Proxies}
-	api.Site = conf.Site
+	api.Site, api.Templates = conf.Site, conf.Templates
 	connections := connectionLimit(conf.Connections)
 	api.MaxEventStreams = max(1, connections/4*3) // a stream is never idle, so it cannot be displaced
 	conns := httpapi.NewConns(api.Registry, connections)

@@ -1,0 +1,132 @@
+package httpapi
+
+import (
+	"errors"
+	"io/fs"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"cairn/cluster/game"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+// draftRoutes are for editors. They read nothing from the cluster and store nothing.
+func draftRoutes(templates fs.FS) []route {
+	load := sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(templates) })
+	return []route{
+		{
+			method: "POST", path: "/v1/hunts:validate", access: createHunt, id: "validateHunt", summary: "Check a hunt's document without storing it",
+			doc: "An invalid document is not an error of this request: the response lists its problems. " +
+				"The response also has the document as JSON and as YAML, so the operation converts between the two.",
+			in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Validation{}, status: ok200, handle: postValidate,
+		},
+		{
+			method: "POST", path: "/v1/hunts:try", access: createHunt, id: "tryGuess", summary: "Judge a guess against a document without recording it",
+			doc: "The guess is matched like a submission, but unlock conditions, the schedule and cooldowns are ignored. " +
+				"A code without a `value` matches nothing, because it is generated when the hunt is stored.",
+			errors: []fsm.Kind{fsm.NotFound}, in: rest.NewTrial{}, maxBody: MaxHuntBody, out: rest.Trial{}, status: ok200, handle: postTrial,
+		},
+		{
+			method: "POST", path: "/v1/hunts:preview", access: createHunt, id: "previewClue", summary: "Get a clue of a document as a team would see it",
+			doc:    "The response is the clue of a team that has just unlocked it.",
+			errors: []fsm.Kind{fsm.NotFound}, in: rest.NewPreview{}, maxBody: MaxHuntBody, out: rest.Clue{}, status: ok200, handle: postPreview,
+		},
+		{
+			method: "GET", path: "/v1/templates", access: createHunt, id: "listTemplates", summary: "List the templates of new hunts",
+			doc: "To use one, give its document an id of your own, create the hunt, and upload each of the files.",
+			out: rest.Templates{}, status: ok200,
+			handle: func(c *call) error {
+				out, err := load()
+				if err != nil {
+					return err
+				}
+				return c.write(http.StatusOK, out)
+			},
+		},
+	}
+}
+
+func postValidate(c *call) error {
+	return c.withBody(func(body []byte) error {
+		out, err := validate(body, strings.Contains(c.r.Header.Get("Content-Type"), "yaml"))
+		if err != nil {
+			return err
+		}
+		return c.write(http.StatusOK, out)
+	})
+}
+
+func validate(body []byte, isYAML bool) (*rest.Validation, error) {
+	parse := hunt.ParseDraft
+	if isYAML {
+		parse = hunt.ParseDraftYAML
+	}
+	draft, err := parse(body)
+	if bad, ok := errors.AsType[*hunt.Error](err); ok {
+		return &rest.Validation{Errors: convert(bad.Problems, restDocumentProblem), Warnings: []rest.DocumentProblem{}}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	doc, errs, warnings := draft.Check()
+	out := &rest.Validation{}
+	if doc != nil {
+		out.Document, out.YAML = doc.JSON(), string(doc.YAML())
+	} else {
+		out.Document, out.YAML = draft.JSON(), string(draft.YAML())
+	}
+	if !isYAML && len(errs)+len(warnings) > 0 {
+		if written, err := hunt.ParseDraftYAML([]byte(out.YAML)); err == nil { // it may exceed a limit
+			errs, warnings = written.Locate(errs), written.Locate(warnings)
+		}
+	}
+	out.Errors, out.Warnings = convert(errs, restDocumentProblem), convert(warnings, restDocumentProblem)
+	return out, nil
+}
+
+func restDocumentProblem(p *hunt.Problem) rest.DocumentProblem { return rest.DocumentProblem(*p) }
+
+// decodeDraft reads a body that contains a document, and parses that. Such a body can be large,
+// so it counts as an upload.
+func (c *call) decodeDraft(body any, document func() []byte) (*hunt.Draft, error) {
+	if err := c.acquireSlot(c.ctx, c.slots.uploads); err != nil {
+		return nil, err
+	}
+	if err := c.decodeBody(body); err != nil {
+		return nil, err
+	}
+	return hunt.ParseDraft(document())
+}
+
+func postTrial(c *call) error {
+	var in rest.NewTrial
+	draft, err := c.decodeDraft(&in, func() []byte { return in.Document })
+	if err != nil {
+		return err
+	}
+	doc, err := draft.Clue(in.Clue)
+	if err != nil {
+		return err
+	}
+	trial, err := game.Try(doc, game.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position)})
+	if err != nil {
+		return err
+	}
+	return c.write(http.StatusOK, rest.Trial(trial))
+}
+
+func postPreview(c *call) error {
+	var in rest.NewPreview
+	draft, err := c.decodeDraft(&in, func() []byte { return in.Document })
+	if err != nil {
+		return err
+	}
+	view, err := game.Preview(draft, in.Clue, fsm.Time(time.Now().UnixMicro()))
+	if err != nil {
+		return err
+	}
+	return c.write(http.StatusOK, restClue(view))
+}
