@@ -1,0 +1,119 @@
+/** Reading and changing the rounds and clues of a draft. */
+
+import { newKey } from '../../data/api';
+import { asList, asObject, asText, equal, isObject, moved, type JsonObject, type Value } from './json';
+
+export type List = 'clues' | 'rounds';
+
+/** What the form shows. Undefined is the hunt's settings. */
+export type Selection = { list: List; id: string } | undefined;
+
+export const itemsOf = (document: JsonObject, list: List) => asList(document[list]).map(asObject);
+export const idOf = (item: JsonObject) => asText(item.id);
+export const titleOf = (item: JsonObject) => asText(item.title) || idOf(item);
+
+export function indexOf(document: JsonObject, list: List, id: string): number {
+  return itemsOf(document, list).findIndex((item) => idOf(item) === id);
+}
+
+/** Returns a random id, so that two editors who each add a clue do not add the same one. */
+export function newId(word: string): string {
+  return `${word}-${newKey().slice(0, 5)}`;
+}
+
+/** Returns an id that follows from a title, or "" if the title has no Latin letter or digit. */
+export function slug(title: string): string {
+  const words = title
+    .normalize('NFKD')
+    .replace(/[\p{M}'’]/gu, '')
+    .toLowerCase();
+  return words
+    .replace(/[^a-z0-9]+/g, '-')
+    .slice(0, 40)
+    .replace(/^-|-$/g, '');
+}
+
+/** Returns the clues of each round, and then those that have none or an unknown one. */
+export function groups(document: JsonObject): { round?: JsonObject; clues: JsonObject[] }[] {
+  const rounds = itemsOf(document, 'rounds').map((round) => ({ round, clues: [] as JsonObject[] }));
+  const byId = new Map(rounds.map((group) => [idOf(group.round), group]));
+  const rest = { clues: [] as JsonObject[] };
+  for (const clue of itemsOf(document, 'clues')) (byId.get(asText(clue.round)) ?? rest).clues.push(clue);
+  return [...rounds, rest];
+}
+
+function withItems(document: JsonObject, list: List, items: JsonObject[]): JsonObject {
+  return { ...document, [list]: items.length > 0 ? items : undefined };
+}
+
+export function mapItems(document: JsonObject, list: List, change: (item: JsonObject) => JsonObject): JsonObject {
+  return withItems(document, list, itemsOf(document, list).map(change));
+}
+
+/** Adds an item after another, or at the end. */
+export function insert(document: JsonObject, list: List, item: JsonObject, after?: string): JsonObject {
+  const items = itemsOf(document, list);
+  const at = after === undefined ? items.length : indexOf(document, list, after) + 1;
+  return withItems(document, list, [...items.slice(0, at), item, ...items.slice(at)]);
+}
+
+/** Moves an item to the place of another. A clue joins that one's round. */
+export function move(document: JsonObject, list: List, id: string, target: string): JsonObject {
+  const [items, from, to] = [itemsOf(document, list), indexOf(document, list, id), indexOf(document, list, target)];
+  if (from < 0 || to < 0) return document;
+  if (list === 'clues') items[from] = { ...items[from], round: items[to]!.round };
+  return withItems(document, list, moved(items, from, to));
+}
+
+/** Removes an item. A round's clues stay. Conditions that name the item stay too, and are reported as errors. */
+export function remove(document: JsonObject, list: List, id: string): JsonObject {
+  const index = indexOf(document, list, id);
+  const rest = itemsOf(document, list).filter((_, i) => i !== index);
+  const changed = withItems(document, list, rest);
+  if (list === 'clues') return changed;
+  return mapItems(changed, 'clues', (clue) => (clue.round === id ? { ...clue, round: undefined } : clue));
+}
+
+/** Returns a copy of a clue without what the server generated for the original: its codes and the ids of its parts. */
+export function copyOf(clue: JsonObject, id: string, title: string): JsonObject {
+  const fresh = (list: Value) =>
+    list &&
+    asList(list).map((answer) =>
+      isObject(answer) ? { ...answer, part_id: undefined, ...(answer.kind === 'code' && { value: undefined }) } : answer,
+    );
+  return { ...clue, id, title, answers: fresh(clue.answers), nudges: fresh(clue.nudges) };
+}
+
+/** Changes an id, and every reference to it. */
+export function rename(document: JsonObject, list: List, from: string, to: string): JsonObject {
+  const swap = (item: JsonObject, ...fields: string[]): JsonObject => ({
+    ...item,
+    ...Object.fromEntries(fields.filter((field) => item[field] === from).map((field) => [field, to])),
+  });
+  function condition(value: Value): Value {
+    if (!isObject(value)) return list === 'clues' && value === from ? to : value;
+    const changed = list === 'clues' ? swap(value, 'solved', 'since', 'since_unlock') : swap(value, 'round');
+    for (const field of ['all', 'any', 'of']) changed[field] &&= asList(changed[field]).map((of) => condition(of)!);
+    return changed;
+  }
+  let changed = mapItems(document, list, (item) => swap(item, 'id'));
+  changed = list === 'clues' ? swap(changed, 'finish_clue') : mapItems(changed, 'clues', (clue) => swap(clue, 'round'));
+  for (const each of ['rounds', 'clues'] as const) {
+    changed = mapItems(changed, each, (item) => ({ ...item, unlock: condition(item.unlock) }));
+  }
+  return changed;
+}
+
+/** Returns the clues of both versions at which a past guess may now be judged differently. */
+export function rematched(before: JsonObject, after: JsonObject): string[] {
+  const matching = (hunt: JsonObject, { answers, require, location }: JsonObject) => ({
+    answers,
+    require,
+    normalize: hunt.normalize,
+    presence: asObject(location).required_within_m && location,
+  });
+  const earlier = new Map(itemsOf(before, 'clues').map((clue) => [idOf(clue), matching(before, clue)]));
+  return itemsOf(after, 'clues')
+    .filter((clue) => earlier.has(idOf(clue)) && !equal(earlier.get(idOf(clue)), matching(after, clue)))
+    .map(idOf);
+}

@@ -1,0 +1,135 @@
+/** The places of a clue: its location, and those of its answers and nudges. */
+
+import type { Point } from '../../player/geometry';
+import { asList, asNumber, asObject, getIn, isObject, type Json, type JsonObject, type Path, type Value } from './json';
+
+export type { Point };
+
+/** The server's defaults, in meters. They are only drawn, and shown as placeholders. */
+export const DEFAULT_RADIUS_M = 25;
+export const DEFAULT_AREA_M = 150;
+
+export const STREET_MAP = {
+  tiles: 'https://tile.openstreetmap.org/{z}/{x}/{y}.png',
+  attribution: '© OpenStreetMap contributors',
+};
+
+export function pointOf(value: Value): Point | undefined {
+  const [lat, lon] = [asNumber(asObject(value).lat), asNumber(asObject(value).lon)];
+  return lat !== undefined && lon !== undefined && Math.abs(lat) <= 90 ? { lat, lon } : undefined;
+}
+
+/** Rounds to about 10 cm. */
+export function rounded({ lat, lon }: Point): Point {
+  return { lat: Number(lat.toFixed(6)), lon: Number(lon.toFixed(6)) };
+}
+
+export const samePoint = (a?: Point, b?: Point) => !!a && a.lat === b?.lat && a.lon === b.lon;
+export const formatPoint = (point?: Point) => (point ? `${point.lat}, ${point.lon}` : '');
+
+/** Reads decimal degrees, as map applications copy them: "47.2, 8.5", "47,2 8,5" or "geo:47.2,8.5". */
+export function parsePoint(text: string): Point | undefined {
+  const plain = text.trim().replaceAll('−', '-');
+  const match =
+    /^(?:geo:)?\(?(-?\d+(?:\.\d+)?)°?[\s,;]+(-?\d+(?:\.\d+)?)°?\)?$/.exec(plain) ??
+    /^(-?\d+,\d+)[,;]?\s+(-?\d+,\d+)$/.exec(plain);
+  if (!match) return undefined;
+  const [lat, lon] = [match[1]!, match[2]!].map((part) => Number(part.replace(',', '.'))) as [number, number];
+  return Math.abs(lat) <= 90 && Math.abs(lon) <= 180 ? { lat, lon } : undefined;
+}
+
+/** Returns the corners of a polygon's outer ring, without the repeated first one. */
+export function cornersOf(polygon: Value): Point[] {
+  const ring = asList(asList(polygon)[0]).slice(0, -1);
+  return ring.flatMap((position) => pointOf({ lon: asList(position)[0], lat: asList(position)[1] }) ?? []);
+}
+
+/** Replaces a polygon's outer ring, and keeps its holes. */
+export function withCorners(polygon: Value, corners: Point[]): Json {
+  return [[...corners, ...corners.slice(0, 1)].map(({ lat, lon }) => [lon, lat]), ...asList(polygon).slice(1)];
+}
+
+function guessPaths(clue: JsonObject): Path[] {
+  return ['answers', 'nudges'].flatMap((list) => asList(clue[list]).map((_, i) => [list, i]));
+}
+
+/** Returns the distinct points of a clue. The first is its pin. */
+export function pointsOf(clue: JsonObject): Point[] {
+  const points = [['location'], ...guessPaths(clue)].flatMap((path) => pointOf(getIn(clue, path)) ?? []);
+  return points.filter((point, i) => points.findIndex((other) => samePoint(point, other)) === i);
+}
+
+export interface Circle extends Point {
+  radius: number;
+  kind: 'answer' | 'area' | 'presence';
+  /** Of the radius, in the clue. */
+  path: Path;
+}
+
+export function circlesOf(clue: JsonObject): Circle[] {
+  const location = asObject(clue.location);
+  const pin = pointsOf(clue)[0];
+  const circle = (kind: Circle['kind'], center: Point | undefined, path: Path, fallback?: number): Circle[] => {
+    const radius = asNumber(getIn(clue, path)) ?? fallback;
+    return center && radius && radius > 0 ? [{ ...center, radius, kind, path }] : [];
+  };
+  const area = location.show === 'area' ? (pointOf(location.center) ?? pin) : undefined;
+  return [
+    ...guessPaths(clue).flatMap((at) => circle('answer', pointOf(getIn(clue, at)), [...at, 'radius_m'], DEFAULT_RADIUS_M)),
+    ...circle('area', area, ['location', 'radius_m'], DEFAULT_AREA_M),
+    ...circle('presence', pin, ['location', 'required_within_m']),
+  ];
+}
+
+export function polygonsOf(clue: JsonObject): { corners: Point[]; path: Path }[] {
+  return guessPaths(clue)
+    .map((at) => ({ corners: cornersOf(getIn(clue, [...at, 'polygon'])), path: [...at, 'polygon'] }))
+    .filter(({ corners }) => corners.length > 0);
+}
+
+/** Maps every point of a clue. A location that moves loses the center of its search area, which the server chooses. */
+export function mapPoints(clue: JsonObject, change: (point: Point) => Point): JsonObject {
+  function place(value: Json): Json {
+    if (!isObject(value)) return value;
+    const from = pointOf(value);
+    if (from) return samePoint(from, change(from)) ? value : { ...value, ...change(from), center: undefined };
+    if (!value.polygon) return value;
+    const position = (at: Json): Json => {
+      const corner = pointOf({ lon: asList(at)[0], lat: asList(at)[1] });
+      return corner ? [change(corner).lon, change(corner).lat] : at;
+    };
+    return { ...value, polygon: asList(value.polygon).map((ring) => asList(ring).map(position)) };
+  }
+  const { location, answers, nudges } = clue;
+  return {
+    ...clue,
+    location: location && place(location),
+    answers: answers && asList(answers).map(place),
+    nudges: nudges && asList(nudges).map(place),
+  };
+}
+
+/** Moves everything that is at one point, so that a pin and its check-in stay together. */
+export function movePoint(clue: JsonObject, from: Point, to: Point): JsonObject {
+  return mapPoints(clue, (point) => (samePoint(point, from) ? to : point));
+}
+
+/** Moves a clue's pin, or gives it one. */
+export function placeClue(clue: JsonObject, to: Point): JsonObject {
+  const from = pointsOf(clue)[0];
+  return from ? movePoint(clue, from, to) : { ...clue, location: { ...asObject(clue.location), ...to } };
+}
+
+/** Returns the function that moves a group of points from one center to another, keeping distances in meters. */
+export function translation(from: Point, to: Point): (point: Point) => Point {
+  const stretch = Math.cos((from.lat * Math.PI) / 180) / Math.cos((to.lat * Math.PI) / 180);
+  return ({ lat, lon }) => rounded({ lat: to.lat + lat - from.lat, lon: to.lon + (lon - from.lon) * stretch });
+}
+
+/** The answers of a new station, by the way in which teams solve it. */
+export const stationKinds = {
+  visit: (point: Point): Json[] => [{ kind: 'geo', ...point }, { kind: 'code' }],
+  code: (): Json[] => [{ kind: 'code' }],
+  question: (): Json[] => [''],
+  photo: (): Json[] => [{ kind: 'photo' }],
+};
