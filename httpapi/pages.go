@@ -27,6 +27,9 @@ func pageRoutes(a *api) []route {
 		get("/h/{hunt}/*", p.huntPage(web.Player)),
 		get("/h/{hunt}/board", p.huntPage(web.Board)),
 		get("/h/{hunt}/manifest.webmanifest", p.getManifest),
+		get("/admin", p.getConsole),
+		get("/admin/*", p.getConsole),
+		get("/admin/h/{hunt}/*", p.huntPage(web.Admin)),
 		get("/sw.js", func(c *call) error { return served(c, p.site.ServeWorker(c.w, c.r)) }),
 		get("/assets/{file}", func(c *call) error { return served(c, p.site.ServeAsset(c.w, c.r, chi.URLParam(c.r, "file"))) }),
 		get("/icons/{file}", func(c *call) error { return served(c, web.ServeIcon(c.w, c.r, chi.URLParam(c.r, "file"))) }),
@@ -46,6 +49,8 @@ type pages struct {
 }
 
 func (p pages) getHome(c *call) error { return p.site.ServePage(c.w, c.r, web.Home, web.Hunt{}) }
+
+func (p pages) getConsole(c *call) error { return p.site.ServePage(c.w, c.r, web.Admin, web.Hunt{}) }
 
 func (p pages) huntPage(entry web.Entry) func(*call) error {
 	return func(c *call) error {

@@ -21,6 +21,7 @@ const (
 	Home   Entry = "home"
 	Player Entry = "player"
 	Board  Entry = "board"
+	Admin  Entry = "admin"
 )
 
 func (e Entry) file() string { return string(e) + ".html" }
@@ -51,16 +52,24 @@ func (h Hunt) tileOrigin() string {
 const basePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; connect-src 'self'; " +
 	"manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
 
+// defaultTileOrigin serves the console's base map for a hunt that has none; see src/admin/data/tiles.ts.
+const defaultTileOrigin = "https://tile.openstreetmap.org"
+
 // setPolicies sets the security headers of a page.
 func setPolicies(h http.Header, entry Entry, tileOrigin string) {
-	sources, allowed := "img-src 'self'", "()"
-	if entry == Player {
+	sources, camera, geolocation := "img-src 'self'", "()", "()"
+	switch entry {
+	case Admin:
+		// Uploads are previewed from blob: URLs, and a pin can be placed at the organizer's position.
+		sources = strings.TrimSpace("media-src 'self' blob:; img-src 'self' blob: data: " + defaultTileOrigin + " " + tileOrigin)
+		geolocation = "(self)"
+	case Player:
 		// Photos are previewed from blob: URLs, and the QR decoder starts its worker from one.
 		sources = strings.TrimSpace("worker-src 'self' blob:; media-src 'self' blob:; img-src 'self' blob: data: " + tileOrigin)
-		allowed = "(self)"
+		camera, geolocation = "(self)", "(self)"
 	}
 	h.Set("Content-Security-Policy", basePolicy+sources)
-	h.Set("Permissions-Policy", "camera="+allowed+", geolocation="+allowed+", microphone=(), payment=(), usb=()")
+	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone=(), payment=(), usb=()")
 	// OpenStreetMap's tile usage policy requires a Referer. This one has the origin and no path.
 	h.Set("Referrer-Policy", "strict-origin")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
@@ -74,8 +83,8 @@ var head = template.Must(template.New("").Parse(`<title>{{.Title}}</title>
     <meta name="cairn-hunt" content="{{.Hunt}}" />
     <link rel="icon" href="{{.Prefix}}/icons/64.png" />
     <link rel="apple-touch-icon" href="{{.Prefix}}/icons/180.png" />
-{{- if .Assets}}
     <meta name="cairn-tiles" content="{{.Tiles}}" />
+{{- if .Assets}}
     <meta name="cairn-assets" content="{{.Assets}}" />
     <meta name="mobile-web-app-capable" content="yes" />
     <meta name="apple-mobile-web-app-title" content="{{.Title}}" />
@@ -112,8 +121,11 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 		return err
 	}
 	data := struct{ Title, Prefix, Hunt, Tiles, Assets string }{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID}
-	if entry == Player {
+	switch entry {
+	case Player:
 		data.Tiles, data.Assets = hunt.tileOrigin(), strings.Join(s.assets(entry, true), " ")
+	case Admin:
+		data.Tiles = hunt.tileOrigin()
 	}
 	var elements strings.Builder
 	if err := head.Execute(&elements, data); err != nil {

@@ -1,4 +1,4 @@
-// Package web serves the browser pages: the home page, the player app and the big screen.
+// Package web serves the browser pages: the home page, the player app, the big screen and the console.
 //
 // Vite builds the TypeScript sources in src into dist/site, which this package embeds. A binary
 // that was built without them serves a page that says how to build them. DESIGN.md describes the

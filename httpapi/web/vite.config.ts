@@ -12,7 +12,13 @@ export default defineConfig({
     assetsInlineLimit: 0,
     reportCompressedSize: false,
     rolldownOptions: {
-      input: { player: 'player.html', board: 'board.html', home: 'home.html', sw: 'src/worker/sw.ts' },
+      input: {
+        player: 'player.html',
+        board: 'board.html',
+        home: 'home.html',
+        admin: 'admin.html',
+        sw: 'src/worker/sw.ts',
+      },
       // The service worker needs a fixed URL. It is a classic script, so it must share no module with the pages.
       output: { entryFileNames: ({ name }) => (name === 'sw' ? 'sw.js' : 'assets/[name]-[hash].js') },
     },

@@ -25,6 +25,7 @@ export class Device {
   context!: BrowserContext;
   page!: Page;
   private readonly video: string;
+  private tileOrigin?: string;
 
   /** The name is the User-Agent, by which the proxy knows the device. */
   constructor(
@@ -56,7 +57,8 @@ export class Device {
     this.context.setDefaultTimeout(45_000);
     this.context.on('weberror', (error) => this.problems.push(error.error().stack ?? error.error().message));
     this.context.on('request', (request) => {
-      const { protocol, port } = new URL(request.url());
+      const { protocol, port, origin } = new URL(request.url());
+      if (origin === this.tileOrigin) return;
       if (protocol.startsWith('http') && port !== new URL(this.cluster.url).port) this.problems.push(request.url());
     });
     await this.context.exposeFunction('reportViolation', (what: string) => this.problems.push(what));
@@ -69,6 +71,13 @@ export class Device {
   /** Opens a path below the public URL. */
   async open(path: string): Promise<void> {
     await this.page.goto(this.cluster.url + path);
+  }
+
+  /** Responds to the requests for a tile server with a blank tile. */
+  async serveTiles(origin: string): Promise<void> {
+    this.tileOrigin = origin;
+    const body = '<svg xmlns="http://www.w3.org/2000/svg"><rect width="256" height="256" fill="#dde5d4"/></svg>';
+    await this.context.route(`${origin}/**`, (route) => route.fulfill({ contentType: 'image/svg+xml', body }));
   }
 
   async setOnline(online: boolean): Promise<void> {

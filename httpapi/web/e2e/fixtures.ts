@@ -4,11 +4,19 @@ import { Device } from './device';
 
 export { expect };
 
+type NewDevice = (name: string, options?: BrowserContextOptions) => Promise<Device>;
+
+/**
+ * Opens a path below /admin on a desktop that is signed in. The default token is a new one of an organizer of all hunts.
+ * Requests for the default base map get a blank tile.
+ */
+type NewOrganizer = (
+  path?: string,
+  options?: BrowserContextOptions & { name?: string; token?: string },
+) => Promise<Device>;
+
 /** Tests share one cluster, and each uses hunts of its own. A test fails if one of its devices had a problem. */
-export const test = base.extend<
-  { device: (name: string, options?: BrowserContextOptions) => Promise<Device> },
-  { cluster: Cluster }
->({
+export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, { cluster: Cluster }>({
   cluster: [
     async ({}, use) => {
       const cluster = new Cluster();
@@ -37,5 +45,16 @@ export const test = base.extend<
       cluster.proxy.setConnected(name, true);
       expect.soft(problems, `problems of ${name}`).toEqual([]);
     }
+  },
+
+  organizer: async ({ cluster, device }, use) => {
+    await use(async (path = '', { name = 'organizer', token, ...options } = {}) => {
+      token ??= (await cluster.api<{ token: string }>('POST', '/tokens', { role: 'organizer' })).token;
+      const desktop = await device(name, { viewport: { width: 1280, height: 800 }, hasTouch: false, ...options });
+      await desktop.serveTiles('https://tile.openstreetmap.org');
+      await desktop.open(`/admin${path}#token=${token}`);
+      await expect(desktop.page.getByRole('navigation', { name: 'Console' })).toBeVisible();
+      return desktop;
+    });
   },
 });

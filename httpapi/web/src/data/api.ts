@@ -44,7 +44,7 @@ export function asApiError(error: unknown): ApiError {
  * Sends a request and reads the whole response. Proxies and captive portals respond with their own pages, under any
  * status, so a response that is not in the API's format counts as no response.
  */
-async function send(request: Request, timeout: number): Promise<Response> {
+export async function send(request: Request, timeout: number): Promise<Response> {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), timeout);
   try {
@@ -64,7 +64,7 @@ async function send(request: Request, timeout: number): Promise<Response> {
     serverClock.observe(response.headers.get('Date'), sent, received);
     reachable.set(true);
     if (!response.ok) throw new ApiError(body);
-    return new Response(text, { status: response.status });
+    return new Response(text, { status: response.status, headers: response.headers });
   } catch (error) {
     if (!(error instanceof ApiError)) reachable.set(false);
     throw asApiError(error);

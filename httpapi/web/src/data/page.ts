@@ -11,7 +11,7 @@ export const prefix = meta('prefix');
 export const huntId = meta('hunt');
 
 /** The origin of map tiles that the page's Content-Security-Policy allows, or "". */
-const tileOrigin = meta('tiles');
+export const tileOrigin = meta('tiles');
 
 /** The files of the player app, including those that it loads on demand. */
 export const assets = meta('assets').split(' ');

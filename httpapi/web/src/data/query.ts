@@ -12,8 +12,10 @@ export const REFRESH_INTERVAL = 15_000;
 
 export interface Query<T> {
   read(): Promise<T>;
-  /** The type of event that announces a change. */
-  changedBy: Update['type'];
+  /** The type of event that announces a change, or a function that recognizes such events. */
+  changedBy: Update['type'] | ((update: Update) => boolean);
+  /** The time between two reads without an event, in milliseconds. The default is REFRESH_INTERVAL. */
+  interval?: number;
   /** The least time between two reads, in milliseconds. */
   spacing: number;
   /** Reports whether a value is older than another. */
@@ -44,11 +46,12 @@ export function watch<T>(query: Query<T>, stream: Pick<EventStream, 'subscribe'>
       return backoff(failures++, problem.retry_after_ms);
     }
     await sleep(query.spacing, stopped);
-    return again || wasOlder ? 0 : REFRESH_INTERVAL;
+    return again || wasOlder ? 0 : (query.interval ?? REFRESH_INTERVAL);
   }, stopped);
-  const unsubscribe = stream.subscribe(({ type }) => {
-    announced ||= type === query.changedBy;
-    if (type === query.changedBy || type === 'reset') void task.run();
+  const unsubscribe = stream.subscribe((update) => {
+    const changed = typeof query.changedBy === 'function' ? query.changedBy(update) : update.type === query.changedBy;
+    announced ||= changed;
+    if (changed || update.type === 'reset') void task.run();
   });
   stopped.addEventListener('abort', unsubscribe);
   void task.run();

@@ -19,7 +19,8 @@ export const POLL_INTERVAL = 10_000;
 export type Update =
   | { type: 'reset' | 'leaderboard' | 'notice' }
   | { type: 'hunt'; data: { version: number; state: string } }
-  | { type: 'team'; data: TeamEvent };
+  | { type: 'team'; data: TeamEvent }
+  | { type: 'submission' | 'inbox'; data: { team?: string } };
 
 type Status = 'connecting' | 'live' | 'down';
 
@@ -42,6 +43,8 @@ export class EventStream {
   constructor(
     private readonly hunt: string,
     stopped: AbortSignal,
+    /** The query of the stream's URL, with its question mark. */
+    private readonly query = '',
   ) {
     onEnvironmentChange(() => this.restart(), stopped);
     const unsubscribe = reachable.subscribe(() => this.setStatus(this.status));
@@ -137,7 +140,7 @@ export class EventStream {
   /** Reads one connection to its end. It returns the milliseconds of a Retry-After header, or 0. */
   private async read(watchdog: Watchdog, publish: (message: Message) => void): Promise<number> {
     watchdog.expect(CONNECT_TIMEOUT);
-    const response = await fetch(`${baseUrl}/v1/hunts/${this.hunt}/events`, {
+    const response = await fetch(`${baseUrl}/v1/hunts/${this.hunt}/events${this.query}`, {
       headers: { Accept: 'text/event-stream', ...(this.lastId && { 'Last-Event-ID': this.lastId }) },
       signal: watchdog.signal,
       cache: 'no-store',
@@ -166,7 +169,8 @@ export class EventStream {
     this.setStatus(status!);
     for (const { type, id, data } of events ?? []) {
       this.lastId = id ?? this.lastId;
-      if (type === 'hunt' || type === 'team') this.emit({ type, data: JSON.parse(data) });
+      if (type === 'hunt' || type === 'team' || type === 'submission' || type === 'inbox')
+        this.emit({ type, data: JSON.parse(data) });
       else if (type === 'reset' || type === 'leaderboard' || type === 'notice') this.emit({ type });
     }
   }

@@ -8,12 +8,13 @@ interface Props {
   title: string;
   /** Fills the screen. Otherwise the dialog is a bottom sheet on phones. */
   full?: boolean;
+  className?: string;
   onClose: () => void;
   children: ReactNode;
 }
 
 /** A modal dialog that is open while it is mounted. Escape, Android's back gesture and the backdrop close it. */
-export function Dialog({ title, full, onClose, children }: Props) {
+export function Dialog({ title, full, className = '', onClose, children }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
   // A layout effect closes the dialog while it is still in the document, which restores the focus.
@@ -26,7 +27,7 @@ export function Dialog({ title, full, onClose, children }: Props) {
   return createPortal(
     <dialog
       ref={ref}
-      className={full ? 'dialog full' : 'dialog'}
+      className={`dialog ${full ? 'full' : className}`}
       aria-labelledby={id}
       onClose={(event) => event.target === ref.current && !event.currentTarget.open && onClose()}
       onClick={(event) => event.target === ref.current && onClose()}

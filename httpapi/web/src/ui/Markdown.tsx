@@ -1,10 +1,10 @@
-import { createContext, use, useLayoutEffect, useRef, useState, type MouseEvent } from 'preact/compat';
+import { use, useLayoutEffect, useRef, useState, type MouseEvent } from 'preact/compat';
 import './markdown.css';
+import { MediaUrl } from './MediaUrl';
 import { Lightbox, type Source } from './Picture';
 import { renderMarkdown } from './sanitize';
 
-/** Returns the URL of an upload of the current hunt. The function must be stable across renders. */
-export const MediaUrl = createContext<(id: string) => string>(() => '');
+export { MediaUrl };
 
 /** Sanitized Markdown whose pictures can be enlarged. */
 export function Markdown({ text }: { text: string }) {

@@ -1,0 +1,64 @@
+/** The REST API with the staff cookie. Every call rejects with an ApiError unless it succeeded. */
+
+import createClient from 'openapi-fetch';
+import { ApiError, asApiError, baseUrl, REQUEST_TIMEOUT, send } from '../../data/api';
+import type { Problem } from '../../data/model';
+import { Cell } from '../../data/observable';
+import type { paths } from '../../data/schema';
+
+type Query = Record<string, string | number | boolean | undefined>;
+
+/** The timeout of uploads and other long requests, in milliseconds. */
+export const LONG_TIMEOUT = 600_000;
+
+/** Counts the responses with status 401. */
+export const rejections = new Cell(0);
+
+/** Returns the URL of a path such as /v1/hunts. It selects the staff cookie, since the browser may also be in a team. */
+export function apiUrl(path: string, query: Query = {}): string {
+  const pairs = Object.entries({ ...query, session: 'staff' }).filter(([, value]) => value !== undefined);
+  return `${baseUrl}${path}?${new URLSearchParams(pairs as string[][])}`;
+}
+
+export function mediaUrl(hunt: string, id: string): string {
+  return apiUrl(`/v1/hunts/${hunt}/media/${encodeURIComponent(id)}`);
+}
+
+function fail(cause: unknown): never {
+  const error = asApiError(cause);
+  if (error.code === 'unauthenticated') rejections.set(rejections.get() + 1);
+  throw error;
+}
+
+/** Returns the option that gives one request another timeout, in milliseconds. */
+export function withTimeout(timeout: number) {
+  return { fetch: (request: Request) => send(request, timeout).catch(fail) };
+}
+
+/** The typed client, for JSON bodies. */
+export const api = createClient<paths>({
+  baseUrl,
+  querySerializer: (query) => new URL(apiUrl('', query as Query)).search,
+  ...withTimeout(REQUEST_TIMEOUT),
+});
+
+/** Sends a request whose body or response is not JSON, such as a file or NDJSON. It has no timeout. */
+export async function request(path: string, { query, ...init }: RequestInit & { query?: Query } = {}) {
+  try {
+    const response = await fetch(apiUrl(path, query), { redirect: 'error', cache: 'no-store', ...init });
+    if (response.ok) return response;
+    const fromNode = response.headers.get('Content-Type')?.startsWith('application/problem+json');
+    if (fromNode) throw new ApiError((await response.json()) as Problem);
+    if (response.status !== 413) throw new Error(response.statusText);
+    throw new ApiError({ type: 'about:blank', title: 'Too large', status: 413, code: 'too_large' });
+  } catch (cause) {
+    return fail(cause);
+  }
+}
+
+/** Offers data to the user as a file. */
+export function saveFile(name: string, data: Blob): void {
+  const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(data), download: name });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}

@@ -1,0 +1,48 @@
+import { useRef, useState } from 'preact/compat';
+import { ApiError, newKey } from '../../data/api';
+import type { Problem } from '../../data/model';
+import { text } from '../../i18n/admin/frame';
+import { refresh } from './query';
+
+/** An error whose message is from a catalog and says what to do. */
+export class UserError extends Error {}
+
+/**
+ * Returns a sentence for a thrown value or a query's problem. Errors of the connection and the session have a message
+ * in the catalog. For the others, the server's text names the field or the rule.
+ */
+export function errorMessage(cause: unknown): string {
+  if (cause instanceof UserError) return cause.message;
+  const problem = cause instanceof ApiError ? cause.problem : (cause as Partial<Problem> | undefined);
+  if (typeof problem?.code !== 'string') return text.errors.internal;
+  const known = (text.errors as Partial<Record<string, string>>)[problem.code];
+  const detail = known ?? problem.detail ?? problem.title ?? text.errors.internal;
+  return detail.charAt(0).toUpperCase() + detail.slice(1) + (/[.?!]$/.test(detail) ? '' : '.');
+}
+
+/**
+ * Tracks an operation that the user starts. `run` resolves to whether it succeeded, and then all queries are read again.
+ * The operation gets an idempotency key, which stays the same while its outcome is unknown, so a retry counts once.
+ */
+export function useAction() {
+  const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });
+  const key = useRef<string | undefined>(undefined);
+
+  async function run(operation: (key: string) => unknown): Promise<boolean> {
+    setState({ busy: true });
+    try {
+      await operation((key.current ??= newKey()));
+      key.current = undefined;
+      setState({ busy: false });
+      refresh();
+      return true;
+    } catch (cause) {
+      if (!(cause instanceof ApiError && cause.transient)) key.current = undefined;
+      setState({ busy: false, error: errorMessage(cause) });
+      return false;
+    }
+  }
+  return { ...state, run };
+}
+
+export type Action = ReturnType<typeof useAction>;

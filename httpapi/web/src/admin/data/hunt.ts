@@ -1,0 +1,76 @@
+/** The hunt of the current route. */
+
+import { createContext, use, useEffect, useState } from 'preact/compat';
+import { ApiError, asApiError, body } from '../../data/api';
+import type { Connection, Hunt, Live } from '../../data/model';
+import { EventStream } from '../../data/stream';
+import { api, LONG_TIMEOUT, withTimeout } from './api';
+import { refresh, updates, useQuery } from './query';
+import { checkSession, session } from './session';
+
+export type HuntDocument = NonNullable<Hunt['document']>;
+
+export const CurrentHunt = createContext<Hunt | undefined>(undefined);
+
+/** Returns the current hunt, which is kept up to date. Its document is present unless the user is a judge. */
+export function useHunt(): Hunt {
+  return use(CurrentHunt)!;
+}
+
+/** Returns a hunt with the ETag of its version. */
+export async function readHunt(id: string): Promise<{ hunt: Hunt; etag: string }> {
+  const { data, response } = await api.GET('/v1/hunts/{hunt}', { params: { path: { hunt: id } } });
+  if (!data!.document && session.get().staff?.role !== 'judge') {
+    // The server ignores a cookie that is not valid for the hunt, and responds with the public view.
+    checkSession();
+    throw new ApiError({ type: 'about:blank', title: 'Forbidden', status: 403, code: 'forbidden' });
+  }
+  return { hunt: data!, etag: response.headers.get('ETag') ?? '' };
+}
+
+/** Replaces the version that has the ETag. The error is precondition_failed if there is a newer one. */
+export async function writeHunt(id: string, document: HuntDocument, etag: string): Promise<Hunt> {
+  const params = { path: { hunt: id }, header: { 'If-Match': etag } };
+  const options = { params, body: document as never, ...withTimeout(LONG_TIMEOUT) };
+  const hunt = await body(api.PUT('/v1/hunts/{hunt}', options));
+  refresh();
+  return hunt;
+}
+
+const MAX_EDIT_ATTEMPTS = 5;
+
+/**
+ * Applies a change to the latest document, in place, and saves it. If another editor saves first, the change is applied
+ * again to that version, so neither edit is lost.
+ */
+export async function editHunt(id: string, change: (document: HuntDocument) => void): Promise<Hunt> {
+  for (let attempt = 1; ; attempt++) {
+    const { hunt, etag } = await readHunt(id);
+    change(hunt.document!);
+    try {
+      return await writeHunt(id, hunt.document!, etag);
+    } catch (error) {
+      if (asApiError(error).code !== 'precondition_failed' || attempt === MAX_EDIT_ATTEMPTS) throw error;
+    }
+  }
+}
+
+/** Reads a hunt and opens its event stream. Only the frame calls it, so that a tab has one stream. */
+export function useHuntSource(id: string): Live<Hunt | undefined> & { connection?: Connection } {
+  const [connection, setConnection] = useState<Connection>();
+  const role = session.get().staff?.role;
+  useEffect(() => {
+    if (!id) return undefined;
+    const stop = new AbortController();
+    const stream = new EventStream(id, stop.signal, '?session=staff');
+    stream.subscribe(updates.emit);
+    stream.connection.subscribe(() => stop.signal.aborted || setConnection(stream.connection.get()));
+    stream.follow(`staff ${role}`);
+    return () => {
+      stop.abort();
+      setConnection(undefined);
+    };
+  }, [id, role]);
+  const read = async () => (id ? (await readHunt(id)).hunt : undefined);
+  return { ...useQuery(`${id} ${role}`, read, { on: ['hunt'], spacing: 200 }), connection };
+}

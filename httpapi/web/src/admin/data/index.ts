@@ -1,0 +1,11 @@
+/** The data layer, as the console's pages use it. */
+
+export { ApiError, asApiError, body, newKey } from '../../data/api';
+export { useNow } from '../../data/live';
+export type { Hunt, Live, Problem, Schemas, Team } from '../../data/model';
+export { api, apiUrl, LONG_TIMEOUT, mediaUrl, request, saveFile, withTimeout } from './api';
+export { errorMessage, useAction, UserError, type Action } from './errors';
+export { editHunt, readHunt, useHunt, writeHunt, type HuntDocument } from './hunt';
+export { refresh, updates, useQuery } from './query';
+export { useStaff } from './session';
+export { allowTiles, defaultMap } from './tiles';

@@ -1,0 +1,114 @@
+import { CloudOff, SearchX } from 'lucide-preact';
+import { Component, lazy, Suspense, useCallback, type ComponentType, type ReactNode } from 'preact/compat';
+import { useObservable } from '../../data/live';
+import { t } from '../../i18n';
+import { text } from '../../i18n/admin/frame';
+import { Button } from '../../ui/Button';
+import { Empty, Loading } from '../../ui/Empty';
+import { MediaUrl } from '../../ui/MediaUrl';
+import { mediaUrl, useStaff, type Hunt, type Live } from '../data';
+import { CurrentHunt, useHuntSource } from '../data/hunt';
+import { session, type Staff } from '../data/session';
+import { Link, Redirect, useRoute, type Route } from '../router';
+import { Loaded } from '../ui';
+import { Toasts } from '../ui/Toasts';
+import { Frame } from './Frame';
+import { sectionsOf, type Section } from './sections';
+import { SignInAgain, SignInPage } from './SignIn';
+
+const pages: Record<Section | 'new' | 'team', ComponentType> = {
+  hunts: lazy(() => import('../hunts/HuntsPage')),
+  new: lazy(() => import('../build/NewPage')),
+  cluster: lazy(() => import('../cluster/ClusterPage')),
+  build: lazy(() => import('../build/BuildPage')),
+  teams: lazy(() => import('../teams/TeamsPage')),
+  team: lazy(() => import('../teams/TeamPage')),
+  live: lazy(() => import('../live/LivePage')),
+  inbox: lazy(() => import('../inbox/InboxPage')),
+  results: lazy(() => import('../results/ResultsPage')),
+};
+
+export function App() {
+  const { state, staff } = useObservable(session);
+  if (state === 'loading') return <Loading />;
+  if (!staff) return <SignInPage />;
+  return (
+    <>
+      <Console />
+      <Toasts />
+      {state === 'expired' && <SignInAgain />}
+    </>
+  );
+}
+
+function Console() {
+  const [route, staff] = [useRoute(), useStaff()];
+  const { connection, ...hunt } = useHuntSource(route.hunt);
+  const resolveMedia = useCallback((id: string) => mediaUrl(route.hunt, id), [route.hunt]);
+  return (
+    <CurrentHunt value={hunt.data}>
+      <MediaUrl value={resolveMedia}>
+        <Frame hunt={hunt.data} connection={connection}>
+          <Boundary key={`${route.hunt}/${route.page}`}>{content(route, staff, hunt)}</Boundary>
+        </Frame>
+      </MediaUrl>
+    </CurrentHunt>
+  );
+}
+
+function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): ReactNode {
+  const { global, ofHunt } = sectionsOf(staff);
+  if (!route.hunt) {
+    if (staff.hunt) return <Redirect to={`h/${staff.hunt}`} />;
+    if (route.page === 'new' && staff.role !== 'judge') return <pages.new />;
+    const section = global.find((name) => name === (route.page || 'hunts'));
+    const Content = section ? pages[section] : NotFound;
+    return <Content />;
+  }
+  if (!hunt.data && ['not_found', 'forbidden'].includes(hunt.error?.code ?? '')) return <NotFound />;
+  if (!hunt.data) return <Loaded query={hunt}>{() => null}</Loaded>;
+  const section = ofHunt.find((name) => name === route.page);
+  if (!section) {
+    const first = staff.role === 'judge' ? 'inbox' : hunt.data.state === 'draft' ? 'build' : 'live';
+    return <Redirect to={`h/${route.hunt}/${first}`} />;
+  }
+  if (section === 'teams' && route.rest[0]) return <pages.team key={route.rest[0]} />;
+  const Content = pages[section];
+  return <Content />;
+}
+
+function NotFound() {
+  const { hunt } = useStaff();
+  return (
+    <div className="empty-state">
+      <Empty icon={SearchX} title={text.notFound}>
+        {text.notFoundHelp}
+      </Empty>
+      <Link to="" className="button secondary">
+        {hunt ? text.toYourHunt : text.toHunts}
+      </Link>
+    </div>
+  );
+}
+
+/** Shows progress while a page's code loads, and offers a reload if it cannot be loaded or fails to render. */
+class Boundary extends Component<{ children: ReactNode }> {
+  state = { failed: false };
+
+  static getDerivedStateFromError(error: unknown) {
+    reportError(error);
+    return { failed: true };
+  }
+
+  render() {
+    if (!this.state.failed) return <Suspense fallback={<Loading />}>{this.props.children}</Suspense>;
+    return (
+      <div className="empty-state" role="alert">
+        <Empty icon={CloudOff} title={text.crashed}>
+          {text.crashedHelp}
+        </Empty>
+        <Button onClick={() => location.reload()}>{t.common.reload}</Button>
+      </div>
+    );
+  }
+}

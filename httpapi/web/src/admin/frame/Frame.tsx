@@ -1,0 +1,158 @@
+import { BookOpen, CircleUser, ExternalLink, LogOut, MonitorPlay, Smartphone, WifiOff } from 'lucide-preact';
+import { useEffect, useRef, useState, type ReactNode } from 'preact/compat';
+import { reachable } from '../../data/api';
+import { useObservable } from '../../data/live';
+import type { Connection } from '../../data/model';
+import { huntPath, prefix } from '../../data/page';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/frame';
+import { Button } from '../../ui/Button';
+import { Alert } from '../../ui/Callout';
+import { Dialog } from '../../ui/Dialog';
+import { Mark } from '../../ui/Mark';
+import { Segmented } from '../../ui/Segmented';
+import { useAction, useStaff, type Hunt } from '../data';
+import { signOut } from '../data/session';
+import { Link, useRoute } from '../router';
+import { PhaseChip } from '../ui';
+import './frame.css';
+import { icons, sectionsOf, type Section } from './sections';
+import { theme } from './theme';
+
+interface Props {
+  hunt?: Hunt;
+  connection?: Connection;
+  children: ReactNode;
+}
+
+/** The navigation around a page: a sidebar on a desktop, and bars at the top and the bottom on a phone. */
+export function Frame({ hunt, connection, children }: Props) {
+  const [route, staff] = [useRoute(), useStaff()];
+  const [accountOpen, setAccountOpen] = useState(false);
+  const offline = useObservable(reachable) === false;
+  const { global, ofHunt } = sectionsOf(staff);
+  const main = useRef<HTMLElement>(null);
+  // A navigation removes the focused link if it was in the page.
+  useEffect(() => {
+    if (document.activeElement === document.body) main.current?.focus({ preventScroll: true });
+  }, [route.hunt, route.page, route.rest[0]]);
+
+  const current = route.hunt || !['', 'new'].includes(route.page) ? route.page : 'hunts';
+  const link = (section: Section, to: string) => {
+    const Icon = icons[section];
+    return (
+      <Link key={section} to={to} aria-current={section === current ? 'page' : undefined}>
+        <Icon />
+        {text.sections[section]}
+      </Link>
+    );
+  };
+  return (
+    <div className="console-frame">
+      <button type="button" className="console-skip" onClick={() => main.current?.focus()}>
+        {text.skip}
+      </button>
+      <header className="console-side brand">
+        <Link to="" className="console-logo" aria-label={text.home}>
+          <Mark size={28} />
+          <span className={hunt && 'on-desktop'}>{text.product}</span>
+        </Link>
+        {hunt && (
+          <div className="console-hunt">
+            <strong dir="auto">{hunt.title}</strong>
+            <PhaseChip hunt={hunt} />
+          </div>
+        )}
+        <nav className="console-nav" aria-label={text.navigation}>
+          {route.hunt && <div>{ofHunt.map((section) => link(section, `h/${route.hunt}/${section}`))}</div>}
+          {hunt && (
+            <div className="on-desktop">
+              <HuntLinks hunt={hunt} />
+            </div>
+          )}
+          {global.length > 0 && (
+            <div className={route.hunt && 'on-desktop'}>
+              {global.map((section) => link(section, section === 'hunts' ? '' : section))}
+            </div>
+          )}
+        </nav>
+        <button
+          type="button"
+          className="console-account"
+          aria-label={text.account.open(text.roles[staff.role])}
+          onClick={() => setAccountOpen(true)}
+        >
+          <CircleUser />
+          <span className="on-desktop grow">{text.roles[staff.role]}</span>
+          {connection && (
+            <span className={`on-desktop console-connection ${connection}`}>{text.connection[connection]}</span>
+          )}
+        </button>
+      </header>
+      <main ref={main} className="console-main" tabIndex={-1}>
+        <div role="status">
+          {offline && (
+            <p className="console-offline">
+              <WifiOff />
+              {text.offline}
+            </p>
+          )}
+        </div>
+        {children}
+      </main>
+      {accountOpen && <Account hunt={hunt} onClose={() => setAccountOpen(false)} />}
+    </div>
+  );
+}
+
+function HuntLinks({ hunt, className }: { hunt: Hunt; className?: string }) {
+  return (
+    <>
+      <a className={className} href={huntPath(hunt.id)} target="_blank">
+        <Smartphone />
+        {text.playerApp}
+        <ExternalLink className="console-external" />
+      </a>
+      <a className={className} href={`${huntPath(hunt.id)}/board`} target="_blank">
+        <MonitorPlay />
+        {text.bigScreen}
+        <ExternalLink className="console-external" />
+      </a>
+    </>
+  );
+}
+
+function Account({ hunt, onClose }: { hunt?: Hunt; onClose: () => void }) {
+  const staff = useStaff();
+  const { busy, error, run } = useAction();
+  const themes = (['system', 'light', 'dark'] as const).map((value) => ({ value, label: text.account.themes[value] }));
+  return (
+    <Dialog title={text.roles[staff.role]} onClose={onClose}>
+      <p className="muted">
+        {text.account.scope(staff.role, staff.hunt)}{' '}
+        {staff.expires_at && text.account.expires(format.time(staff.expires_at))}
+      </p>
+      <Segmented
+        label={text.account.theme}
+        options={themes}
+        value={useObservable(theme)}
+        onChange={(value) => theme.set(value)}
+      />
+      {hunt && (
+        <div className="pair">
+          <HuntLinks hunt={hunt} className="button secondary" />
+        </div>
+      )}
+      <Alert>{error}</Alert>
+      <div className="pair">
+        <a className="button secondary" href={`${prefix}/docs`} target="_blank">
+          <BookOpen />
+          {text.account.api}
+        </a>
+        <Button icon={LogOut} busy={busy} onClick={() => run(signOut)}>
+          {text.account.signOut}
+        </Button>
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,83 @@
+import { useEffect, useState } from 'preact/compat';
+import { useObservable } from '../../data/live';
+import { t } from '../../i18n';
+import { text } from '../../i18n/admin/frame';
+import { Button } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { Dialog } from '../../ui/Dialog';
+import { Field } from '../../ui/Field';
+import { focusOnMount } from '../../ui/focus';
+import { Form } from '../../ui/Form';
+import { Mark } from '../../ui/Mark';
+import { useAction } from '../data';
+import { session, signIn, tokenIn } from '../data/session';
+
+function SignInForm() {
+  const [pasted, setPasted] = useState('');
+  const { busy, error, run } = useAction();
+  const { state, error: linkError } = useObservable(session);
+  return (
+    <Form onSubmit={() => run(() => signIn(tokenIn(pasted)))}>
+      <Field
+        ref={focusOnMount}
+        label={text.signIn.token}
+        type="password"
+        required
+        verbatim
+        value={pasted}
+        onChange={setPasted}
+      />
+      <Alert>{error ?? linkError ?? (state === 'unreachable' ? text.signIn.unreachable : undefined)}</Alert>
+      <Button type="submit" variant="primary" busy={busy}>
+        {text.signIn.action}
+      </Button>
+    </Form>
+  );
+}
+
+export function SignInPage() {
+  useEffect(() => void (document.title = t.common.pageTitle(text.signIn.action, text.product)), []);
+  return (
+    <main className="console-sign-in brand">
+      <Mark size={64} className="stacking" />
+      <div className="card stack">
+        <div className="stack tight">
+          <h1>{text.signIn.title}</h1>
+          <p className="muted">{text.signIn.intro}</p>
+        </div>
+        <SignInForm />
+        <details className="disclosure">
+          <summary>{text.signIn.where}</summary>
+          <div className="stack tight small">
+            {text.signIn.whereHelp.map((paragraph) => (
+              <p key={paragraph}>{paragraph}</p>
+            ))}
+          </div>
+        </details>
+      </div>
+    </main>
+  );
+}
+
+/** Covers the page after the session has ended. It can be closed, so that unsaved work can be copied. */
+export function SignInAgain() {
+  const [open, setOpen] = useState(true);
+  if (!open) {
+    return (
+      <div className="console-expired" role="alert">
+        <Callout tone="warn">
+          <div className="row wrap">
+            <span className="grow">{text.signIn.expired}</span>
+            <Button onClick={() => setOpen(true)}>{text.signIn.action}</Button>
+          </div>
+        </Callout>
+      </div>
+    );
+  }
+  return (
+    <Dialog title={text.signIn.expired} onClose={() => setOpen(false)}>
+      <p>{text.signIn.expiredHelp}</p>
+      <SignInForm />
+    </Dialog>
+  );
+}

@@ -1,0 +1,22 @@
+import { Compass, Inbox, PencilRuler, Radio, Server, Trophy, Users } from 'lucide-preact';
+import type { Staff } from '../data/session';
+
+export const icons = {
+  hunts: Compass,
+  cluster: Server,
+  build: PencilRuler,
+  teams: Users,
+  live: Radio,
+  inbox: Inbox,
+  results: Trophy,
+};
+
+export type Section = keyof typeof icons;
+
+/** Returns the sections that a user's role permits. The server enforces the permissions. */
+export function sectionsOf({ role, hunt }: Staff): { global: Section[]; ofHunt: Section[] } {
+  return {
+    global: hunt ? [] : role === 'admin' ? ['hunts', 'cluster'] : ['hunts'],
+    ofHunt: role === 'judge' ? ['inbox'] : ['build', 'teams', 'live', 'inbox', 'results'],
+  };
+}

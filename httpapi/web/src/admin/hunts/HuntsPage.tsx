@@ -1,0 +1,5 @@
+import { Page } from '../ui';
+
+export default function HuntsPage() {
+  return <Page title="Hunts" />;
+}

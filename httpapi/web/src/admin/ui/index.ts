@@ -1,0 +1,10 @@
+/** The components that the console's pages share, in addition to those of src/ui. */
+
+import './ui.css';
+
+export { ConfirmAction, FormDialog } from './dialogs';
+export { Checkbox, CopyButton, SearchBox, Select, TextArea } from './inputs';
+export { Loaded, Page, Panel, PhaseChip, Stat, Stats } from './layout';
+export { Menu } from './Menu';
+export { Table, type Column } from './Table';
+export { attempt, toast } from './Toasts';

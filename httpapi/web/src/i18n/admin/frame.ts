@@ -1,0 +1,76 @@
+/** The messages of the console's frame and shared components. Each page has a catalog of its own beside this one. */
+export const text = {
+  product: 'Cairn',
+  home: 'Cairn: home of the console',
+  navigation: 'Console',
+  skip: 'Skip to content',
+  sections: {
+    hunts: 'Hunts',
+    cluster: 'Cluster',
+    build: 'Build',
+    teams: 'Teams',
+    live: 'Live',
+    inbox: 'Inbox',
+    results: 'Results',
+  },
+  playerApp: 'Player app',
+  bigScreen: 'Big screen',
+  roles: { admin: 'Admin', organizer: 'Organizer', judge: 'Judge', team: 'Team' },
+  phase: { draft: 'Draft', upcoming: 'Upcoming', running: 'In progress', paused: 'Paused', over: 'Finished' },
+  connection: { connecting: 'Connecting', live: 'Live', polling: 'Polling', offline: 'Offline' },
+  offline: 'The server is unreachable. What you see may be out of date.',
+
+  notLoaded: 'This could not be loaded',
+  notFound: 'There is no such page',
+  notFoundHelp: 'The link may be wrong, the hunt may have been deleted, or your token may not give access to it.',
+  toHunts: 'Show all hunts',
+  toYourHunt: 'Go to your hunt',
+  crashed: 'This page could not be shown',
+  crashedHelp: 'Check your connection and reload.',
+
+  copied: 'Copied',
+  undo: 'Undo',
+  undone: 'Undone.',
+  typeToConfirm: (phrase: string) => `Type ${phrase} to confirm`,
+
+  account: {
+    open: (role: string) => `${role}: account and settings`,
+    scope: (role: string, hunt?: string) =>
+      role === 'admin'
+        ? 'You can manage all hunts, the cluster and its tokens.'
+        : `You can ${role === 'judge' ? 'work on the inbox of' : 'manage'} ${hunt ? `the hunt ${hunt}` : 'all hunts'}.`,
+    expires: (time: string) => `Your token expires: ${time}.`,
+    theme: 'Theme',
+    themes: { system: 'Automatic', light: 'Light', dark: 'Dark' },
+    api: 'API reference',
+    signOut: 'Sign out',
+  },
+
+  signIn: {
+    title: 'Organizer’s console',
+    intro: 'Build a hunt, add teams and follow them as they play.',
+    token: 'Token or sign-in link',
+    action: 'Sign in',
+    where: 'Where do I get a token?',
+    whereHelp: [
+      'If you started this server, it printed an admin token at its first start. The token begins with “cairn_”.',
+      'Otherwise, ask an admin or the hunt’s organizer for a sign-in link.',
+    ],
+    wrongToken: 'That token is not valid here. It may be incomplete, expired or revoked.',
+    teamToken: 'That is a team’s token. The console needs the token of an admin, an organizer or a judge.',
+    noCookie: 'This browser did not keep the session. Allow cookies for this site, and use its public address.',
+    unreachable: 'The server is not available. This page keeps trying.',
+    expired: 'Your session has ended',
+    expiredHelp: 'Sign in again to continue. Nothing that you entered on this page is lost.',
+  },
+
+  errors: {
+    offline: 'The server is unreachable. Check your connection and try again.',
+    unauthenticated: 'Your session has ended. Sign in and try again.',
+    precondition_failed: 'Another editor changed the hunt first. Review the changes and try again.',
+    rate_limited: 'There were too many requests. Wait a moment and try again.',
+    overloaded: 'The server is busy. Nothing was changed; try again in a moment.',
+    outcome_unknown: 'The server did not confirm that. It may have been applied; try again.',
+    internal: 'Something went wrong. Try again, and check the server’s log if it keeps happening.',
+  },
+};
