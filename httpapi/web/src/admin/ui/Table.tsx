@@ -21,7 +21,7 @@ interface Props<T> {
 /** A table that scrolls sideways if it does not fit. */
 export function Table<T>({ label, columns, rows, rowKey, empty }: Props<T>) {
   if (rows.length === 0 && empty) return <>{empty}</>;
-  const classOf = ({ kind = '' as string, optional }: Column<T>) => `${kind} ${optional ? 'optional' : ''}`;
+  const classOf = ({ kind, optional }: Column<T>) => `${kind ?? ''} ${optional ? 'optional' : ''}`;
   return (
     <div className="data-table" role="group" aria-label={label} tabIndex={0}>
       <table aria-label={label}>
