@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 
 	"cairn/cluster/engine"
@@ -125,14 +124,17 @@ func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]f
 // scores between two reads could move past a cursor by rank and be missed.
 func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
 	pages, age, err := readAll(ctx, s.engine, h, q.Consistency, func(read engine.ReadFunc) ([]fsmgame.Page, engine.Staleness, error) {
-		teams, age, err := paginate(math.MaxInt, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
-			var after fsm.TeamID
-			if last != nil {
-				after = last.ID
+		var pages []fsmgame.Page
+		var oldest engine.Staleness
+		for after := fsm.TeamID(""); ; {
+			scan, age, err := fetch(read, scanQuery(h, q, after), readScan)
+			if q.Division != "" {
+				scan.Rows = slices.DeleteFunc(scan.Rows, func(r fsmgame.Row) bool { return r.Division != q.Division })
 			}
-			return fetch(read, teamsQuery(h, after, limit), fsmgame.ReadList[fsmgame.Team])
-		})
-		return fsmgame.Pages(teams, q.Division, q.Unlisted), age, err
+			if pages, oldest, after = append(pages, scan.Page), max(oldest, age), scan.next; err != nil || after == "" {
+				return pages, oldest, err
+			}
+		}
 	})
 	return slices.Concat(pages...), age, err
 }
@@ -149,7 +151,7 @@ func merge(pages []fsmgame.Page, after *fsmgame.Place, limit int) *BoardPage {
 		out.Divisions = append(out.Divisions, p.Divisions...)
 	}
 	out.Divisions = fsmgame.FirstDivisions(out.Divisions)
-	slices.SortFunc(out.Rows, func(a, b fsmgame.Row) int { return comparePlaces(a.Place, b.Place) })
+	slices.SortFunc(out.Rows, func(a, b fsmgame.Row) int { return a.Compare(b.Place) })
 	if out.More = len(out.Rows) > limit; out.More {
 		out.Rows = out.Rows[:limit]
 	}
@@ -164,16 +166,6 @@ func merge(pages []fsmgame.Page, after *fsmgame.Place, limit int) *BoardPage {
 		}
 	}
 	return out
-}
-
-func comparePlaces(a, b fsmgame.Place) int {
-	switch {
-	case a.Key.Less(b.Key):
-		return -1
-	case b.Key.Less(a.Key):
-		return 1
-	}
-	return strings.Compare(string(a.Team), string(b.Team))
 }
 
 // Stats sums a hunt's counters over all partitions. Clues are in document order,
@@ -216,6 +208,7 @@ func (s *Store) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consistency
 // solve. Ties go to the lower team id.
 func addClue(a, b fsmgame.ClueStats) fsmgame.ClueStats {
 	b.Solved += a.Solved
+	b.Ranked += a.Ranked
 	b.Attempts += a.Attempts
 	earlier := a.FirstSolve < b.FirstSolve || a.FirstSolve == b.FirstSolve && a.FirstTeam < b.FirstTeam
 	if a.FirstSolve != 0 && (b.FirstSolve == 0 || earlier) {

@@ -25,7 +25,7 @@ func TestMergeIsExact(t *testing.T) {
 			parts[p] = append(parts[p], row)
 			all = append(all, row)
 		}
-		order := func(a, b fsmgame.Row) int { return comparePlaces(a.Place, b.Place) }
+		order := func(a, b fsmgame.Row) int { return a.Compare(b.Place) }
 		slices.SortFunc(all, order)
 		limit := rapid.IntRange(1, 10).Draw(t, "limit")
 		var after *fsmgame.Place
@@ -60,7 +60,7 @@ func pageOf(rows []fsmgame.Row, after *fsmgame.Place, limit int) (p fsmgame.Page
 		if after != nil && row.Key.Less(after.Key) {
 			p.Better++
 		}
-		if after != nil && comparePlaces(row.Place, *after) <= 0 {
+		if after != nil && row.Compare(*after) <= 0 {
 			p.Before++
 		} else if len(p.Rows) < limit {
 			p.Rows = append(p.Rows, row)

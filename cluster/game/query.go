@@ -26,6 +26,7 @@ const (
 	queryTeams
 	querySubmissions
 	queryBoard
+	queryScan
 	queryBetter
 	queryStats
 	queryProgressScan
@@ -52,6 +53,7 @@ var evaluators = map[queryKind]evaluator{
 	queryTeams:       evalTeams,
 	querySubmissions: evalSubmissions,
 	queryBoard:       evalBoard,
+	queryScan:        evalScan,
 	queryBetter:      evalBetter,
 	queryJoinCode:    evalJoinCode,
 	queryStats:       evalStats,
@@ -171,6 +173,28 @@ func evalBoard(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) 
 	fsmgame.WriteList(w, pages)
 	return nil
 }
+
+// scan is a partition's response to a scanQuery; see fsmgame.Reader.Scan.
+type scan struct {
+	fsmgame.Page
+	next fsm.TeamID
+}
+
+func scanQuery(h fsm.HuntRef, q BoardQuery, after fsm.TeamID) []byte {
+	w := newQuery(queryScan, h)
+	w.Bool(q.Unlisted)
+	w.String(string(after))
+	return w.B
+}
+
+func evalScan(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	page, next := m.Scan(h.ID, h.Incarnation, r.Bool(), readTeamID(r), MaxPage)
+	fsmgame.Write(w, &page)
+	w.String(string(next))
+	return nil
+}
+
+func readScan(r *wire.Reader) scan { return scan{fsmgame.Read[fsmgame.Page](r), readTeamID(r)} }
 
 func betterQuery(h fsm.HuntRef, place fsmgame.Place) []byte {
 	w := newQuery(queryBetter, h)

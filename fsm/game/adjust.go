@@ -26,7 +26,7 @@ const (
 	AdjustAttempts                            // raises the clue's attempt limit by Value
 	AdjustCooldownReset                       // clears the strikes of the clue, or of all clues
 	AdjustUnlock                              // unlocks the clue regardless of its condition
-	AdjustSolve                               // solves the clue for its current points; Conflict if it is solved
+	AdjustSolve                               // solves the clue now; Conflict if it is solved
 	AdjustUnsolve                             // revokes the clue's solve, parts and pending photo; Conflict if it has none
 )
 
@@ -128,9 +128,7 @@ func (cmd *Adjust) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	case cmd.Kind == AdjustSolve && p.solved:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s", cmd.Clue)
 	case cmd.Kind == AdjustSolve:
-		solve := h.solve(t, i, t.kind == Normal, now, now) // ranked even after the end: it corrects earlier play
-		solve.adjustment = e.id
-		return newRecord(now, e, solve), nil
+		return newRecord(now, e, h.solve(t, solved{clue: p.clue, practice: t.kind == Test, adjustment: e.id}, now, now)), nil
 	case cmd.Kind == AdjustUnsolve && !p.solved && p.pending == 0 && len(p.accepted) == 0:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has not solved clue %s", cmd.Clue)
 	case cmd.Kind == AdjustUnsolve && p.solved:
@@ -213,16 +211,18 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 	}
 	a, p := adjustment{change: e.change, at: at}, t.progress(e.clue)
 	switch e.kind {
-	case AdjustPoints, AdjustSolve:
+	case AdjustSolve:
+	case AdjustPoints:
+		t.adjustedPoints, t.correctedAt = t.adjustedPoints+e.value, at
 	case AdjustTime:
-		t.penalty += micros(time.Duration(e.value))
+		t.adjustedTime += micros(time.Duration(e.value))
 	case AdjustAttempts:
 		p.granted += e.value
 		h.setProgress(t, p)
 	case AdjustCooldownReset:
 		for _, p := range append(slices.Clone(t.clues), t.progress(noClue)) {
 			if p.strikes > 0 && (!e.hasClue || p.clue == e.clue) {
-				a.before = append(a.before, p)
+				a.before = append(a.before, p.recorded())
 				p.strikes = 0
 				h.setProgress(t, p)
 			}
@@ -233,7 +233,7 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 			h.setProgress(t, p)
 		}
 	case AdjustUnsolve:
-		a.before = []progress{p}
+		a.before = []progress{p.recorded()}
 		p.accepted, p.pending = nil, 0
 		h.setProgress(t, p)
 	}

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"time"
@@ -24,6 +25,14 @@ func (p Place) Less(o Place) bool {
 	return p.Team < o.Team
 }
 
+// Compare is Less as a three-way comparison.
+func (p Place) Compare(o Place) int {
+	if p.Key != o.Key {
+		return slices.Compare(p.Key[:], o.Key[:])
+	}
+	return cmp.Compare(p.Team, o.Team)
+}
+
 func (p *Place) code(c *codec) {
 	p.Key.code(c)
 	text(c, &p.Team)
@@ -39,6 +48,14 @@ type Row struct {
 	FinishedAt fsm.Time
 	LastSolve  fsm.Time
 	Elapsed    time.Duration // valid if FinishedAt is set
+}
+
+func newRow(h *ruleset, t *team, place Place) Row {
+	finished, _ := h.finishedAt(t)
+	return Row{
+		Place: place, Name: t.name, Division: t.division, Score: h.score(t), Solves: t.solves,
+		FinishedAt: finished, LastSolve: t.lastSolve, Elapsed: duration(h.elapsed(t)),
+	}
 }
 
 func (r *Row) code(c *codec) {
@@ -63,7 +80,7 @@ type Page struct {
 	Before  int      // rows at or before the cursor
 	Better  int      // rows whose key is strictly better than the cursor's
 	Total   int      // all rows
-	AsOf    fsm.Time // of the partition's latest ranked solve or score change; zero if there is none
+	AsOf    fsm.Time // of the partition's latest ranked solve, charge or correction; zero if there is none
 	Version uint64   // of the rules that define the keys; zero if the hunt is not installed
 	// Divisions are those of the partition's competing teams, listed or not: the
 	// first MaxDivisions in sorted order.
@@ -215,42 +232,61 @@ func (h *hunt) page(from *boards, division string, after *Place, limit int) Page
 	p.Rows = make([]Row, 0, min(limit, p.Total-p.Before))
 	b.Ascend(first, func(row Place) bool {
 		t, _ := h.teams.Get(row.Team)
-		finished, _ := h.finishedAt(t)
-		p.Rows = append(p.Rows, Row{
-			Place: row, Name: t.name, Division: t.division, Score: h.score(t), Solves: t.solves,
-			FinishedAt: finished, LastSolve: t.lastSolve, Elapsed: duration(h.elapsed(t)),
-		})
+		p.Rows = append(p.Rows, newRow(&h.ruleset, t, row))
 		return len(p.Rows) < limit
 	})
 	return p
 }
 
-// Pages converts teams to the rows of a division's board ("" for all teams). It
-// returns one page, with unordered rows, for each run of teams that were read
-// under the same version of the rules. With unlisted set, every competing team has a row.
-func Pages(teams []Team, division string, unlisted bool) []Page {
-	var pages []Page
-	for i := range teams {
-		t := &teams[i]
-		if i == 0 || t.Version != teams[i-1].Version {
-			pages = append(pages, Page{Version: t.Version})
-		}
-		p := &pages[len(pages)-1]
-		p.AsOf = max(p.AsOf, t.LastSolve, t.ChangedAt)
-		competes := t.Kind == Normal && t.Status == Active
-		if competes && t.Division != "" {
-			p.Divisions = append(p.Divisions, t.Division)
-		}
-		if (t.Listed || unlisted && competes) && (division == "" || division == t.Division) {
-			p.Total++
-			p.Rows = append(p.Rows, Row{
-				Place: Place{t.Rank, t.ID}, Name: t.Name, Division: t.Division, Score: t.Score, Solves: t.Solves,
-				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve, Elapsed: t.Elapsed,
-			})
-		}
+// pageBuilder builds a page from a scan of teams.
+type pageBuilder struct{ Page }
+
+// observe adds a team to the page's AsOf and Divisions.
+func (b *pageBuilder) observe(t *team, s standing) {
+	if !s.competes {
+		return
 	}
-	for i := range pages {
-		pages[i].Divisions = FirstDivisions(pages[i].Divisions)
+	b.AsOf = max(b.AsOf, t.changedAt)
+	if i, known := slices.BinarySearch(b.Divisions, s.division); !known && s.division != "" && i < MaxDivisions {
+		b.Divisions = slices.Insert(b.Divisions[:min(len(b.Divisions), MaxDivisions-1)], i, s.division)
 	}
-	return pages
+}
+
+func (b *pageBuilder) finish(h *hunt) Page {
+	b.Version = h.version
+	return b.Page
+}
+
+// Scan returns the rows of the limit teams whose ids follow after, in the order of their ids, and
+// the id to continue from, which is empty at the end. With unlisted set, every competing team has
+// a row. Total counts these rows, and AsOf and Divisions may cover only these teams.
+func (q Reader) Scan(hunt fsm.HuntID, inc fsm.Incarnation, unlisted bool, after fsm.TeamID, limit int) (_ Page, next fsm.TeamID) {
+	h := q.hunt(hunt, inc)
+	if h == nil {
+		return Page{}, ""
+	}
+	var page pageBuilder
+	v := q.valuer(h)
+	if v == nil {
+		page.AsOf = h.tally.newest
+	}
+	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
+		if id == after {
+			return true
+		}
+		var s standing
+		if v == nil {
+			s = h.standing(t)
+		} else {
+			t, s = v.visible(t)
+		}
+		if page.observe(t, s); s.listed || s.competes && unlisted {
+			page.Rows, page.Total = append(page.Rows, newRow(&h.ruleset, t, s.place)), page.Total+1
+		}
+		if limit--; limit <= 0 {
+			next = id
+		}
+		return next == ""
+	})
+	return page.finish(h), next
 }

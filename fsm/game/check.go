@@ -10,7 +10,7 @@ import (
 )
 
 // Verify implements partition.Hunt. It compares whole structs, so new fields are
-// covered automatically, and it recomputes the leaderboards and statistics from
+// covered automatically, and it recomputes the scores, leaderboards and statistics from
 // the teams, so that an error in their incremental updates cannot cancel out.
 func (h *hunt) Verify(restored partition.Hunt) error {
 	other := restored.(*hunt)
@@ -23,16 +23,12 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 	if !slices.Equal(h.joinCodes.Items(), other.joinCodes.Items()) {
 		return fmt.Errorf("the index has %d join codes, and differs from the restored one", h.joinCodes.Len())
 	}
-	other.rebuildBoards()
-	other.tally = tally{clues: make([]clueTally, len(h.tally.clues)), newest: h.tally.newest}
+	other.rescore()
 	divisions := []string{""}
 	for _, t := range h.teams.Values() {
 		copied, _ := other.teams.Get(t.id)
 		if !reflect.DeepEqual(t, copied) {
 			return fmt.Errorf("team is %+v, restored %+v", t, copied)
-		}
-		if t.competes() {
-			other.countTeam(copied, 1)
 		}
 		divisions = append(divisions, t.division)
 	}

@@ -2,7 +2,6 @@ package game
 
 import (
 	"errors"
-	"fmt"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -12,9 +11,9 @@ import (
 // hunt's dictionary, and their meaning does not depend on the installed rules.
 type event interface {
 	Value
-	// points returns the change of the team's score.
+	// points returns the change of the team's score under the rules of that time.
 	points() int64
-	// fold updates the team's state, except for its score and leaderboard row.
+	// fold updates the team's state, except for its totals and leaderboard row.
 	// It returns an error if the event contradicts the preceding ones.
 	fold(h *hunt, t *team, at fsm.Time) error
 	// describe adds the event to its record's entry in the timeline.
@@ -44,8 +43,7 @@ var eventIndex = indexTypes(events, func(create func() event) any { return creat
 // the others are its consequences.
 type record struct {
 	at     fsm.Time
-	score  int64 // after the events; set by Execute, so that a retry can report it
-	late   int64 // the late penalty at that time, which has been deducted from score
+	score  int64 // after the events, under the rules of that time; set by Execute for retries
 	events []event
 
 	replayed bool // read from the journal for a retry; not stored
@@ -56,7 +54,6 @@ func newRecord(at fsm.Time, events ...event) record { return record{at: at, even
 func (rec *record) code(c *codec) {
 	signed(c, &rec.at)
 	signed(c, &rec.score)
-	signed(c, &rec.late)
 	list(c, &rec.events, anyLength, codeEvent)
 	c.require(len(rec.events) > 0, "record without events")
 }
@@ -131,11 +128,12 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 			return err
 		}
 	}
-	if t.score += rec.points(); t.score != rec.score+rec.late {
-		return fmt.Errorf("the recorded score is %d, but the events add up to %d", rec.score+rec.late, t.score)
+	if rec.scored() {
+		t.totals = h.scoring.total(t, never)
+		h.tally.newest = max(h.tally.newest, t.changedAt)
 	}
-	if rec.points() != 0 {
-		t.changedAt, h.tally.newest = rec.at, max(h.tally.newest, rec.at)
+	if rec.changesScore() {
+		t.changes = append(t.changes, uint32(j.Len()-1))
 	}
 	if spec.player {
 		t.stored += len(stored.Key) + len(stored.Data) + bytesPerRecord

@@ -88,7 +88,7 @@ func FuzzReadRules(f *testing.F) {
 		h := m.hunt("h", 1)
 		team, _ := h.teams.Get(benchTeam(0))
 		for i := range h.rules.Clues {
-			h.solve(team, i, true, epoch, epoch)
+			h.solve(team, solved{clue: h.numbers[i]}, epoch, epoch)
 		}
 		_, _ = m.Team("h", 1, team.id)
 	})

@@ -37,6 +37,7 @@ type revision struct {
 	teamStart bool     // ClockRule.TeamStart
 	gates     []gate
 	routes    []route
+	scoring   scoring // zero in a past revision without a MinScore condition
 }
 
 func (rev *revision) code(c *codec) {
@@ -51,6 +52,7 @@ func (rev *revision) code(c *codec) {
 		unsigned(c, &g.pauses)
 	})
 	values(c, &rev.routes, MaxRoutes)
+	rev.scoring.code(c)
 }
 
 // route returns the route of a round, or nil.
@@ -87,6 +89,7 @@ func (rev *revision) check(clues int) error {
 func (h *ruleset) compileGates() *revision {
 	r := h.rules
 	rev := &revision{until: never, starts: r.Starts, teamStart: r.Clock.TeamStart, gates: make([]gate, len(r.Clues))}
+	rev.scoring = h.scoring
 	for _, rule := range r.Routes {
 		if route := h.compileRoute(rule); len(route.stops) > 0 {
 			rev.routes = append(rev.routes, route)
@@ -140,6 +143,7 @@ func (h *ruleset) compileRoute(rule RouteRule) route {
 func (rev *revision) replacedBy(next *revision, now fsm.Time) revision {
 	past := revision{until: now, starts: rev.starts, teamStart: rev.teamStart}
 	rescheduled := rev.starts != next.starts || rev.teamStart != next.teamStart
+	rescored := !reflect.DeepEqual(rev.scoring, next.scoring)
 	rerouted := map[string]bool{}
 	for i := range rev.routes {
 		r := &rev.routes[i]
@@ -151,8 +155,12 @@ func (rev *revision) replacedBy(next *revision, now fsm.Time) revision {
 	}
 	for i := range rev.gates {
 		g := &rev.gates[i]
-		if rescheduled || rerouted[g.round] || !reflect.DeepEqual(g, unmatched[g.clue]) {
-			past.gates = append(past.gates, *g)
+		var usesScore bool
+		g.cond.visit(func(c *Cond) { usesScore = usesScore || c.Op == MinScore })
+		if rescheduled || rerouted[g.round] || usesScore && rescored || !reflect.DeepEqual(g, unmatched[g.clue]) {
+			if past.gates = append(past.gates, *g); usesScore {
+				past.scoring = rev.scoring
+			}
 			if g.round != "" && past.route(g.round) == nil {
 				past.routes = append(past.routes, *rev.route(g.round))
 			}
@@ -184,7 +192,7 @@ func (h *hunt) installGates(previous *Rules, now fsm.Time) {
 	if previous != nil && h.rules.Starts > now { // the hunt was postponed, so no past gate has opened
 		past = slices.Clone(past)
 		for i := range past {
-			past[i].starts = h.rules.Starts
+			past[i].starts, past[i].scoring.starts = h.rules.Starts, h.rules.Starts
 		}
 	}
 	h.durable.revisions = past

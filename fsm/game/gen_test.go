@@ -239,6 +239,7 @@ func (g *generator) rules() *Rules {
 	clues := g.shuffled(generatedClues)[:generatedClues-g.pick(3)*g.pick(4)]
 	for _, n := range clues {
 		c := ClueRule{ID: fsm.ClueID("clue-" + strconv.Itoa(n)), Points: int64(g.pick(4) * 5), Parts: g.parts()}
+		c.MaxDecay, c.Bonuses = c.Points/5*int64(g.pick(2)), uint32(g.pick(4))
 		if g.one(3) {
 			c.Limit = uint32(1 + g.pick(4))
 		}

@@ -19,7 +19,7 @@ const MaxClueIDs = 1 << 16
 // Invariants, enforced by Fold and checked by Verify:
 //
 //  1. The times of a team's events of play never decrease or exceed the log time.
-//  2. A team's score is the sum of its events' points.
+//  2. A team's score and its other totals equal a recount under the installed rules.
 //  3. A clue that is solved is not solved again, and a hint is not taken twice.
 //  4. Every clue of the rules has a number in the dictionary, which never changes.
 //  5. The leaderboards hold exactly the listed teams, each at its current rank key,
@@ -47,6 +47,7 @@ type ruleset struct {
 	numbers []uint32              // numbers[i] is the number of rules.Clues[i]
 	index   map[fsm.ClueID]int    // position in rules.Clues
 	gates   gateIndex
+	scoring scoring
 }
 
 // huntState is the part of a hunt that depends on earlier versions of its rules.
@@ -55,6 +56,8 @@ type huntState struct {
 	// numbers, so a version can reorder, remove and restore clues without
 	// changing any team.
 	dict []fsm.ClueID
+	// kept holds, by clue number, what a solve is worth once a version has removed the clue.
+	kept []int64
 	// opened is the log time at which the hunt last stopped being a draft.
 	opened fsm.Time
 	// revisions are the gates that later versions replaced, oldest first. What a team
@@ -64,6 +67,8 @@ type huntState struct {
 
 func (s *huntState) code(c *codec) {
 	list(c, &s.dict, MaxClueIDs, text)
+	list(c, &s.kept, MaxClueIDs, signed)
+	c.require(len(s.kept) == len(s.dict), "the points do not match the dictionary")
 	signed(c, &s.opened)
 	values(c, &s.revisions, maxRevisions)
 }
@@ -111,9 +116,8 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	for _, id := range added {
 		id = fsm.ClueID(strings.Clone(string(id)))
 		h.number[id] = uint32(len(h.durable.dict))
-		h.durable.dict = append(h.durable.dict, id)
+		h.durable.dict, h.durable.kept = append(h.durable.dict, id), append(h.durable.kept, 0)
 	}
-	h.tally.clues = append(h.tally.clues, make([]clueTally, len(h.durable.dict)-len(h.tally.clues))...)
 	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
 		h.durable.opened = now
 	}
@@ -122,7 +126,7 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	h.indexRules()
 	h.installGates(previous, now)
 	h.encoded = marshal(&h.durable)
-	h.rebuildBoards()
+	h.rescore()
 	return nil, nil
 }
 
@@ -147,7 +151,9 @@ func (h *ruleset) indexRules() {
 	h.index = make(map[fsm.ClueID]int, len(clues))
 	for i := range clues {
 		h.index[clues[i].ID], h.numbers[i] = i, h.number[clues[i].ID]
+		h.durable.kept[h.numbers[i]] = clues[i].Points - clues[i].MaxDecay
 	}
+	h.scoring = newScoring(h.rules, h.numbers, h.durable.kept)
 }
 
 // clueID returns the id of a clue number that checkClues has accepted, or "" for noClue.

@@ -48,60 +48,14 @@ func (h *ruleset) latePoints(t *team, score int64, solves []progress) int64 {
 	return min(int64(periods)*h.rules.Clock.LatePoints, score)
 }
 
-// settle sets the score and the late penalty that t will have once rec is folded.
+// settle sets the score that t will have once rec is folded.
 func (h *ruleset) settle(t *team, rec *record) {
-	score := t.score + rec.points()
-	if max(rec.at, t.lastEvent) > h.lateAfter(t) {
-		rec.late = h.latePoints(t, score, rec.applySolves(slices.Clone(t.clues)))
+	if rec.score = t.score + rec.points(); max(rec.at, t.lastEvent) <= h.lateAfter(t) {
+		return
 	}
-	rec.score = score - rec.late
-}
-
-// applySolves adds the solves of rec to a list, and removes those that it revokes.
-func (rec *record) applySolves(solves []progress) []progress {
+	after := ledger{h: h, t: t, solves: slices.Clone(t.clues)}
 	for _, e := range rec.events {
-		switch e := e.(type) {
-		case *solved:
-			solves = append(solves, progress{
-				clue: e.clue, ranked: e.ranked, solvedBy: e.adjustment, solvedAt: rec.at - e.age, claimedAt: e.claimedAt,
-			})
-		case *unsolved:
-			solves = slices.DeleteFunc(solves, func(p progress) bool { return p.clue == e.clue })
-		}
+		after.apply(e, rec.at)
 	}
-	return solves
-}
-
-// scoreReplay recomputes a team's scores, record by record, under its current clock.
-// The last one therefore equals the team's score even after an edit of the clock.
-type scoreReplay struct {
-	h      *hunt
-	t      *team
-	isLate bool // otherwise no record has a late penalty
-	solves []progress
-	late   int64 // the penalty after the previous record
-}
-
-// replayScores returns a scoreReplay that is positioned after n records.
-func (h *hunt) replayScores(t *team, n int) *scoreReplay {
-	s := &scoreReplay{h: h, t: t, isLate: t.lastEvent > h.lateAfter(t)}
-	if s.isLate {
-		var score int64
-		for i := range min(n, t.journal.Len()) {
-			rec := mustDecode(t.journal.At(i))
-			s.solves, score = rec.applySolves(s.solves), rec.score+rec.late
-		}
-		s.late = h.latePoints(t, score, s.solves)
-	}
-	return s
-}
-
-// next returns the score after the next record, and the change of the late penalty.
-func (s *scoreReplay) next(rec *record) (score, lateChange int64) {
-	score, before := rec.score+rec.late, s.late
-	if s.isLate {
-		s.solves = rec.applySolves(s.solves)
-		s.late = s.h.latePoints(s.t, score, s.solves)
-	}
-	return score - s.late, s.late - before
+	rec.score -= h.latePoints(t, rec.score, after.solves)
 }

@@ -2,7 +2,6 @@ package game
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -13,11 +12,14 @@ import (
 // adjustment, and every query skips marked adjustments.
 
 type modelSolve struct {
-	At      fsm.Time
-	Ranked  bool
-	Points  int64
-	by      uint32 // the adjustment; 0 for the team's own solve
-	claimed fsm.Time
+	At       fsm.Time
+	practice bool
+	by       uint32 // the adjustment; 0 for the team's own solve
+	claimed  fsm.Time
+
+	// Set by modelTeam.valued.
+	Ranked bool
+	Points int64
 }
 
 type modelStrike struct {
@@ -54,30 +56,9 @@ func (t *modelTeam) sum(kind AdjustmentKind, clue fsm.ClueID) (sum int64) {
 	return sum
 }
 
-func (t *modelTeam) score() int64 {
-	sum := t.sum(AdjustPoints, "")
-	for _, s := range t.solved {
-		sum += s.Points
-	}
-	for _, hint := range t.hints {
-		sum -= hint.Cost
-	}
-	for _, skip := range t.skips {
-		sum -= skip.Cost
-	}
-	return sum
-}
+func (t *modelTeam) score() int64 { return t.now().score() }
 
-func (t *modelTeam) penalty() time.Duration {
-	sum := time.Duration(t.sum(AdjustTime, ""))
-	for _, hint := range t.hints {
-		sum += hint.Penalty
-	}
-	for _, skip := range t.skips {
-		sum += skip.Penalty
-	}
-	return sum
-}
+func (t *modelTeam) penalty() time.Duration { return t.now().penalty() }
 
 func (t *modelTeam) limit(rule *ClueRule) uint32 {
 	if rule.Limit == 0 {
@@ -105,17 +86,17 @@ func (t *modelTeam) nextAttempt(rule *ClueRule, pauses fsm.Pauses) fsm.Time {
 	return timer(pauses, last, min(time.Duration(wait)*time.Microsecond, d.Max))
 }
 
-// record appends to the timeline, deriving the entry's effect from the totals.
-func (t *modelTeam) record(e Entry) Entry {
-	e.Seq, e.Score, e.Points, e.Penalty = uint32(len(t.timeline)+1), t.score(), t.score(), t.penalty()
-	for _, earlier := range t.timeline {
-		e.Points, e.Penalty = e.Points-earlier.Points, e.Penalty-earlier.Penalty
+// record appends to the timeline, and returns the change of the score.
+func (t *modelTeam) record(e Entry) (points int64) {
+	if n := len(t.accounts); n > 0 {
+		points = t.score() - t.valued(t.accounts[n-1], t.hunt.current()).score()
+		if before := t.accounts[n-1]; len(before.solved) > len(t.solved) || before.points != t.account().points {
+			t.correctedAt = e.At
+		}
 	}
-	if e.Points != 0 {
-		t.ChangedAt = e.At
-	}
-	t.timeline, t.solvedAfter = append(t.timeline, e), append(t.solvedAfter, maps.Clone(t.solved))
-	return e
+	e.Seq = uint32(len(t.timeline) + 1)
+	t.timeline, t.accounts = append(t.timeline, e), append(t.accounts, t.account())
+	return points
 }
 
 // playedAfter reports whether the team has an event of play later than at.
@@ -248,13 +229,9 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 	case c.Kind == AdjustSolve && solve != nil, c.Kind == AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
 		return rejected(fsm.Conflict)
 	case c.Kind == AdjustSolve:
-		solve = &modelSolve{At: now, Ranked: t.Kind == Normal, by: a.ID}
-		if solve.Ranked {
-			solve.Points, h.newest = h.rules.Clues[i].Points, now
-		}
-		t.solved[c.Clue] = solve
+		t.solved[c.Clue] = &modelSolve{At: now, practice: t.Kind == Test, by: a.ID}
 	case c.Kind == AdjustUnsolve:
-		a.revoked = solve
+		a.revoked = t.solved[c.Clue]
 		for _, g := range t.guessesOf(c.Clue) {
 			g.revokedBy = a
 		}
@@ -295,7 +272,7 @@ func (h *modelHunt) adjusted(t *modelTeam, entryType string, a Adjustment, recor
 	if a.Score = h.score(t); recorded {
 		a.Points = t.record(Entry{
 			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID, Value: a.Value,
-		}).Points
+		})
 	}
 	return outcome{Adjustment: &a}
 }

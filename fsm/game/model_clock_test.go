@@ -147,23 +147,13 @@ func (h *modelHunt) late(t *modelTeam, score int64, solved map[fsm.ClueID]*model
 	return max(min(points, score), 0)
 }
 
-func (h *modelHunt) score(t *modelTeam) int64 { return t.score() - h.late(t, t.score(), t.solved) }
-
-// timeline adds the late penalty under the current rules to the team's entries.
-func (h *modelHunt) timeline(t *modelTeam) []Entry {
-	entries, before := slices.Clone(t.timeline), int64(0)
-	for i := range entries {
-		e := &entries[i]
-		late := h.late(t, e.Score, t.solvedAfter[i])
-		e.LatePoints, before = late-before, late
-		e.Points, e.Score = e.Points-e.LatePoints, e.Score-late
-	}
-	return entries
+func (h *modelHunt) score(t *modelTeam) int64 {
+	return t.score() - h.late(t, t.score(), t.now().solved)
 }
 
 // elapsed returns the elapsed time, and its rank key.
 func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
-	finish, start := h.finish(t.solved), h.start(t)
+	finish, start := h.finish(t.now().solved), h.start(t)
 	if finish == nil {
 		return 0, int64(never)
 	}

@@ -20,19 +20,21 @@ type model struct {
 }
 
 type modelHunt struct {
-	deleted, inc   fsm.Incarnation // inc 0: nothing installed
-	version        uint64
-	rules          *Rules
-	opened, newest fsm.Time
-	seen           []fsm.ClueID
-	now            *fsm.Time // the log time
-	versions       []modelVersion
-	teams          map[fsm.TeamID]*modelTeam
+	deleted, inc fsm.Incarnation // inc 0: nothing installed
+	version      uint64
+	rules        *Rules
+	opened       fsm.Time
+	seen         []fsm.ClueID
+	now          *fsm.Time // the log time
+	versions     []modelVersion
+	teams        map[fsm.TeamID]*modelTeam
 }
 
 type modelTeam struct {
 	Team
+	hunt        *modelHunt
 	position    uint32
+	correctedAt fsm.Time
 	skips       map[fsm.ClueID]*modelSkip
 	unlocks     modelUnlocks
 	createKey   string
@@ -46,9 +48,9 @@ type modelTeam struct {
 	hints       []HintResult
 	adjustments []*modelAdjustment
 	requests    map[string]modelRequest
-	timeline    []Entry                      // without the late penalty
-	solvedAfter []map[fsm.ClueID]*modelSolve // each entry
-	keyTimes    map[string]fsm.Time          // of the commands whose result is a Team
+	timeline    []Entry             // without their effects
+	accounts    []modelAccount      // after each entry
+	keyTimes    map[string]fsm.Time // of the commands whose result is a Team
 }
 
 func rejected(k fsm.Kind) outcome { return outcome{Err: &fsm.Error{Kind: k}} }
@@ -188,8 +190,8 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		return rejected(fsm.HuntOver)
 	}
 	h.teams[c.Team] = &modelTeam{
-		Team:     Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1, StartsAt: c.StartsAt, TimeLimit: c.TimeLimit},
-		position: c.Position, skips: map[fsm.ClueID]*modelSkip{},
+		Team: Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1, StartsAt: c.StartsAt, TimeLimit: c.TimeLimit},
+		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{},
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{}, codes: map[string]JoinCode{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{},
 	}
@@ -219,6 +221,9 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 		t.Meta = *c.Meta
 	}
 	t.StartsAt, t.TimeLimit = *cmp.Or(c.StartsAt, &t.StartsAt), *cmp.Or(c.TimeLimit, &t.TimeLimit)
+	if c.StartsAt != nil {
+		t.correctedAt = now
+	}
 	t.record(Entry{At: now, Type: "updated"})
 	view := h.viewAt(t, now)
 	return outcome{Team: &view}
@@ -331,10 +336,8 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 		if s.Verdict, s.Reply = t.accept(c, rule); s.Verdict != VerdictCorrect {
 			break
 		}
-		if s.Ranked {
-			s.Points, h.newest = rule.Points, max(h.newest, at)
-		}
-		t.solved[s.Clue] = &modelSolve{At: at, Ranked: s.Ranked, Points: s.Points, claimed: s.ClaimedAt}
+		t.solved[s.Clue] = &modelSolve{At: at, practice: t.Kind == Test, claimed: s.ClaimedAt}
+		s.Points = t.solve(s.Clue).Points
 	default:
 		sent := false
 		s.Distance = c.Distance
@@ -363,7 +366,13 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 	return outcome{Submission: &s}
 }
 
-func (t *modelTeam) solve(clue fsm.ClueID) *modelSolve { return t.solved[clue] }
+// solve returns the team's solve of a clue under the installed rules, or nil.
+func (t *modelTeam) solve(clue fsm.ClueID) *modelSolve {
+	if t.solved[clue] == nil {
+		return nil
+	}
+	return t.valuedSolve(clue, *t.solved[clue], t.hunt.current())
+}
 
 func (t *modelTeam) attempts(clue fsm.ClueID) (n uint32) {
 	for _, s := range t.subs {
@@ -375,7 +384,7 @@ func (t *modelTeam) attempts(clue fsm.ClueID) (n uint32) {
 }
 
 func (t *modelTeam) solves() (n uint32) {
-	for _, s := range t.solved {
+	for _, s := range t.now().solved {
 		if s.Ranked {
 			n++
 		}
@@ -389,7 +398,8 @@ func (h *modelHunt) view(t *modelTeam) Team {
 	var lastScore fsm.Time
 	elapsed, elapsedKey := h.elapsed(t)
 	v.Penalty, v.Elapsed, v.LatePoints = t.penalty(), elapsed, t.score()-v.Score
-	for clue, s := range t.solved {
+	v.ChangedAt = max(t.correctedAt, t.now().changedAt())
+	for clue, s := range t.now().solved {
 		if s.Points > 0 && s.by == 0 {
 			lastScore = max(lastScore, s.At)
 		}
@@ -431,9 +441,9 @@ func (h *modelHunt) sorted() []*modelTeam {
 
 // board is the whole board of a division.
 func (h *modelHunt) board(division string) Page {
-	p := Page{Version: h.version, AsOf: h.newest}
+	p := Page{Version: h.version}
 	for _, t := range h.teams {
-		p.AsOf = max(p.AsOf, t.ChangedAt)
+		p.AsOf = max(p.AsOf, h.view(t).ChangedAt)
 	}
 	for _, t := range h.sorted() {
 		v := h.view(t)
@@ -468,7 +478,9 @@ func (h *modelHunt) stats() Stats {
 		for _, t := range competing {
 			c.Attempts += int(t.attempts(id))
 			if solve := t.solve(id); solve != nil {
-				c.Solved++
+				if c.Solved++; solve.Ranked {
+					c.Ranked++
+				}
 				if solve.Ranked && (c.FirstTeam == "" || solve.At < c.FirstSolve) {
 					c.FirstSolve, c.FirstTeam = solve.At, t.ID
 				}

@@ -21,6 +21,7 @@ import (
 type modelVersion struct {
 	*Rules
 	from, until fsm.Time
+	points      map[fsm.ClueID]int64 // of removed clues too
 }
 
 // modelUnlocks is the unlock time of each clue that has one, as of a number of timeline
@@ -33,8 +34,9 @@ type modelUnlocks struct {
 
 // addVersion must be called before rules replace h.rules.
 func (h *modelHunt) addVersion(rules *Rules, now fsm.Time) {
+	points := h.pointsAfter(rules)
 	if len(h.teams) == 0 || h.rules.State == Draft {
-		h.versions = []modelVersion{{rules, 0, never}}
+		h.versions = []modelVersion{{rules, 0, never, points}}
 		return
 	}
 	h.versions[len(h.versions)-1].until = now
@@ -43,7 +45,7 @@ func (h *modelHunt) addVersion(rules *Rules, now fsm.Time) {
 			postponed.Starts, h.versions[i].Rules = rules.Starts, &postponed
 		}
 	}
-	h.versions = append(h.versions, modelVersion{rules, now, never})
+	h.versions = append(h.versions, modelVersion{rules, now, never, points})
 }
 
 func (h *modelHunt) open(t *modelTeam, clue int) bool { return h.unlockedAt(t, clue) <= *h.now }
@@ -79,7 +81,7 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 			}
 			order := h.routeOrder(t, v.Rules, v.Clues[i].Round)
 			open := func(at fsm.Time) bool {
-				return h.holds(t, v.Rules, v.Clues[i].Unlock, at) && t.released(v.Rules, order, i, at)
+				return h.holds(t, v, v.Clues[i].Unlock, at) && t.released(v.Rules, order, i, at)
 			}
 			if !open(last) {
 				continue
@@ -105,7 +107,7 @@ func (t *modelTeam) done(clue fsm.ClueID) fsm.Time {
 	return at
 }
 
-func (h *modelHunt) holds(t *modelTeam, r *Rules, c Cond, at fsm.Time) bool {
+func (h *modelHunt) holds(t *modelTeam, r modelVersion, c Cond, at fsm.Time) bool {
 	n, pauses := 0, h.rules.Pauses[:min(len(r.Pauses), len(h.rules.Pauses))]
 	for _, of := range c.Of {
 		if h.holds(t, r, of, at) {
@@ -125,7 +127,7 @@ func (h *modelHunt) holds(t *modelTeam, r *Rules, c Cond, at fsm.Time) bool {
 	case AtLeast:
 		return n >= c.K
 	case SinceStart:
-		return waited((&modelHunt{rules: r, opened: h.opened}).start(t))
+		return waited((&modelHunt{rules: r.Rules, opened: h.opened}).start(t))
 	case SinceSolve:
 		return waited(t.done(id))
 	case SinceUnlock:
@@ -133,7 +135,7 @@ func (h *modelHunt) holds(t *modelTeam, r *Rules, c Cond, at fsm.Time) bool {
 	case AtTime:
 		return c.At <= at
 	case MinScore:
-		return t.highScore(at) >= int64(c.K)
+		return t.highScore(r, at) >= int64(c.K)
 	case MinSolves:
 		return len(slices.DeleteFunc(slices.Clone(h.seen), func(id fsm.ClueID) bool { return t.done(id) > at })) >= c.K
 	}
@@ -141,19 +143,17 @@ func (h *modelHunt) holds(t *modelTeam, r *Rules, c Cond, at fsm.Time) bool {
 }
 
 // highScore returns the highest score up to an instant. Within one instant, gains count first.
-func (t *modelTeam) highScore(until fsm.Time) (high int64) {
+func (t *modelTeam) highScore(v modelVersion, until fsm.Time) (high int64) {
 	var changes []scoreAt
-	for _, s := range t.solved {
+	account := t.valued(t.account(), v)
+	for _, s := range account.solved {
 		changes = append(changes, scoreAt{s.At, s.Points})
 	}
 	for _, a := range t.inEffect(AdjustPoints, "") {
 		changes = append(changes, scoreAt{a.At, a.Value})
 	}
-	for _, hint := range t.hints {
-		changes = append(changes, scoreAt{hint.At, -hint.Cost})
-	}
-	for _, s := range t.skips {
-		changes = append(changes, scoreAt{s.at, -s.Cost})
+	for _, c := range account.charges {
+		changes = append(changes, scoreAt{c.At, -c.Cost})
 	}
 	for _, last := range changes {
 		var score int64
@@ -388,6 +388,8 @@ func (g *generator) addRoutes(r *Rules) {
 		r.Starts, r.Clock, r.Finish, r.Routes, r.Clues = last.Starts, last.Clock, last.Finish, last.Routes, slices.Clone(last.Clues)
 		if c := &r.Clues[g.pick(len(r.Clues))]; g.one(2) {
 			c.Unlock = g.cond(len(r.Clues), 1)
+		} else if g.one(2) {
+			c.Points, c.MaxDecay = int64(g.pick(6)*5), 0
 		} else {
 			c.Round = "east"
 		}

@@ -92,7 +92,7 @@ func (e *patched) code(c *codec) {
 
 func (*patched) points() int64 { return 0 }
 
-func (e *patched) fold(h *hunt, t *team, _ fsm.Time) error {
+func (e *patched) fold(h *hunt, t *team, at fsm.Time) error {
 	competed := t.competes()
 	setString(&t.name, e.name)
 	setString(&t.division, e.division)
@@ -103,9 +103,6 @@ func (e *patched) fold(h *hunt, t *team, _ fsm.Time) error {
 	if e.status != nil {
 		t.status = *e.status
 	}
-	if e.startsAt != nil {
-		t.startsAt = *e.startsAt
-	}
 	if e.timeLimit != nil {
 		t.timeLimit = *e.timeLimit
 	}
@@ -114,6 +111,10 @@ func (e *patched) fold(h *hunt, t *team, _ fsm.Time) error {
 		h.countTeam(t, 1)
 	case !t.competes() && competed:
 		h.countTeam(t, -1)
+	}
+	if e.startsAt != nil {
+		t.startsAt, t.startedAt, t.correctedAt = *e.startsAt, 0, at
+		h.revalue(t)
 	}
 	return nil
 }

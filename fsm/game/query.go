@@ -13,8 +13,9 @@ import (
 // are empty, and a team is NotFound. A team that belongs to another partition is
 // Unavailable.
 type Reader struct {
-	m   *partition.Machine
-	now fsm.Time
+	m         *partition.Machine
+	now       fsm.Time
+	valuation *Valuation
 }
 
 // Query returns a Reader of m, which must have been created with NewHunt.
@@ -22,7 +23,7 @@ func Query(m *partition.Machine) Reader { return Reader{m: m} }
 
 // At returns a Reader that shows clocks, cooldowns and hints as they are at the given
 // time. By default that is the log time, which does not advance without writes.
-func (q Reader) At(now fsm.Time) Reader { return Reader{q.m, now} }
+func (q Reader) At(now fsm.Time) Reader { return Reader{q.m, now, q.valuation} }
 
 func (q Reader) time() fsm.Time { return max(q.now, q.m.LogTime()) }
 
@@ -57,6 +58,7 @@ func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team
 		return nil, err
 	}
 	view := h.viewAt(t, q.time())
+	q.valuer(h).revise(view, t)
 	(&unlocks{h: &h.ruleset, t: t}).listClues(view, q.m.LogTime(), q.time())
 	return view, nil
 }
@@ -69,9 +71,11 @@ func (q Reader) Teams(hunt fsm.HuntID, inc fsm.Incarnation, after fsm.TeamID, li
 		return nil
 	}
 	var out []Team
+	v := q.valuer(h)
 	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
 		if id != after {
 			out = append(out, *h.view(t))
+			v.revise(&out[len(out)-1], t)
 		}
 		return len(out) < limit
 	})
@@ -109,19 +113,25 @@ func (q Reader) Submissions(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID,
 // Board returns at most limit rows that follow after (nil for the top) on a
 // division's leaderboard ("" for the overall one).
 func (q Reader) Board(hunt fsm.HuntID, inc fsm.Incarnation, division string, after *Place, limit int) Page {
-	if h := q.hunt(hunt, inc); h != nil {
-		return h.page(&h.boards, division, after, limit)
-	}
-	return Page{}
+	return q.page(q.hunt(hunt, inc), false, division, after, limit)
 }
 
 // Unlisted is Board for the competing teams that are not listed. Merging both
 // gives a leaderboard of all competing teams.
 func (q Reader) Unlisted(hunt fsm.HuntID, inc fsm.Incarnation, division string, after *Place, limit int) Page {
-	if h := q.hunt(hunt, inc); h != nil {
+	return q.page(q.hunt(hunt, inc), true, division, after, limit)
+}
+
+func (q Reader) page(h *hunt, unlisted bool, division string, after *Place, limit int) Page {
+	switch {
+	case h == nil:
+		return Page{}
+	case q.valuation != nil:
+		return q.valuer(h).page(unlisted, division, after, limit)
+	case unlisted:
 		return h.page(&h.unlisted, division, after, limit)
 	}
-	return Page{}
+	return h.page(&h.boards, division, after, limit)
 }
 
 // Better counts the listed teams whose key is strictly better than p's. It
@@ -130,6 +140,9 @@ func (q Reader) Better(hunt fsm.HuntID, inc fsm.Incarnation, p Place) int {
 	h := q.hunt(hunt, inc)
 	if h == nil {
 		return 0
+	}
+	if v := q.valuer(h); v != nil {
+		return v.better(p)
 	}
 	n := better(h.boards.all, p.Key)
 	if t, ok := h.teams.Get(p.Team); ok {

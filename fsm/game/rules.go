@@ -14,6 +14,8 @@ const (
 	MaxClues  = 2_000
 	MaxPoints = 1_000_000 // of one clue
 
+	MaxBonuses = 100 // of one clue
+
 	// MaxDuration limits a wait or a time penalty.
 	MaxDuration = 30 * 24 * time.Hour
 )
@@ -46,6 +48,10 @@ type ClueRule struct {
 	Parts    PartsRule
 	Closes   fsm.Time  // zero if the clue never closes
 	Skip     *SkipRule // nil if the clue cannot be skipped
+
+	// Dynamic values and bonuses are applied on reading; see Valuation.
+	MaxDecay int64  // Points minus the lowest value, which solves keep if the clue is removed
+	Bonuses  uint32 // the number of first solves that earn one
 }
 
 func (r *Rules) code(c *codec) {
@@ -71,6 +77,8 @@ func (r *Rules) code(c *codec) {
 		clue.Parts.code(c)
 		signed(c, &clue.Closes)
 		optional(c, &clue.Skip, func(c *codec, skip *SkipRule) { skip.code(c) })
+		signed(c, &clue.MaxDecay)
+		unsigned(c, &clue.Bonuses)
 	})
 	r.CodeCooldown.code(c)
 }
@@ -124,6 +132,8 @@ func (c *ClueRule) validate(conds *condValidator) error {
 		return fmt.Errorf("the cost, penalty or after of the skip is out of range")
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
+	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:
+		return fmt.Errorf("the decay or the number of bonuses is out of range")
 	}
 	return cmp.Or(conds.validate(&c.Unlock, MaxDepth), c.Cooldown.validate(), validateHints(c.Hints), c.Parts.validate())
 }

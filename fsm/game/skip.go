@@ -146,10 +146,10 @@ func (e *skipped) describe(h *hunt, _ *team, entry *Entry) {
 	entry.Type, entry.Clue, entry.Player, entry.Penalty = "skip", h.clueID(e.clue), abbreviate(e.player), e.penalty
 }
 
-// charge records the price of a hint or a skip. Fold deducts the cost from the score.
+// charge records the price of a hint or a skip.
 func (t *team) charge(at fsm.Time, cost int64, penalty time.Duration) {
-	if t.penalty += micros(penalty); cost != 0 {
-		t.charges = append(t.charges, scoreAt{at, -cost})
+	if cost != 0 || penalty != 0 {
+		t.charges = append(t.charges, charge{at, cost, micros(penalty)})
 	}
 }
 

@@ -7,39 +7,58 @@ import (
 	"cairn/fsm"
 )
 
-// solved is the event that marks a clue as solved. It follows the submission,
-// adjustment or undo that caused it.
+// solved is the event that marks a clue as solved. It follows the event that caused it.
 type solved struct {
 	clue       uint32
-	ranked     bool
-	award      int64    // 0 unless ranked
-	unlocked   []uint32 // clues that the solve unlocked under the rules of that time
+	practice   bool     // by a test team, so it is never ranked
 	adjustment uint32   // the AdjustSolve that granted it; 0 for the team's own
-	age        fsm.Time // for a restored solve: microseconds from the solve to this event
+	age        fsm.Time // microseconds from the solve to this event
 	claimedAt  fsm.Time // of the submission, if it met a deadline by its claim
+
+	// The outcome under the rules of that time. It is for the response, and Fold ignores it.
+	ranked   bool
+	award    int64
+	unlocked []uint32
 }
 
-// solve returns the event of t solving clue i of the rules at the given time, which is
-// now except for an import.
-func (h *ruleset) solve(t *team, i int, ranked bool, at, now fsm.Time) *solved {
-	e := &solved{clue: h.numbers[i], ranked: ranked}
-	if ranked {
-		e.award = h.rules.Clues[i].Points
+// solve completes e, a solve of t in a record of time at, with its outcome. now is the log
+// time, which differs from at for an import.
+func (h *ruleset) solve(t *team, e solved, at, now fsm.Time) *solved {
+	p := e.apply(&h.scoring, t, t.progress(e.clue), at)
+	e.ranked, e.award, e.unlocked = p.ranked, p.award, h.unlockedBy(t, p, now)
+	return &e
+}
+
+// solveAtGuess returns the events that make t solve a clue at the time of an earlier guess, for
+// a record of time now. seq is the guess's position in the journal, from 1. The solve is the
+// team's own: it is ranked, timed and penalized as if the guess had been judged correct. If the
+// clue is solved already, the events move that solve.
+func solveAtGuess(h *hunt, t *team, clue, seq uint32, now fsm.Time) (events []event) {
+	rec := mustDecode(t.journal.At(int(seq - 1)))
+	guess := find[*submitted](rec)
+	if p := t.progress(clue); p.solved {
+		events = append(events, &unsolved{clue: clue, award: p.award})
 	}
-	p := t.progress(e.clue)
-	p.solved, p.solvedAt, p.award = true, at, e.award
-	e.unlocked = h.unlockedBy(t, p, now)
-	return e
+	e := solved{clue: clue, practice: guess.practice, age: now - rec.at, claimedAt: guess.claimedAt}
+	return append(events, h.solve(t, e, now, now))
+}
+
+// apply returns p after the solve, which is part of a record of time at.
+func (e *solved) apply(s *scoring, t *team, p progress, at fsm.Time) progress {
+	p.solved, p.practice, p.solvedAt, p.solvedBy, p.claimedAt = true, e.practice, at-e.age, e.adjustment, e.claimedAt
+	p.ranked, p.award = s.value(t, &p)
+	return p
 }
 
 func (e *solved) code(c *codec) {
 	unsigned(c, &e.clue)
-	boolean(c, &e.ranked)
-	signed(c, &e.award)
-	list(c, &e.unlocked, MaxClues, unsigned)
+	boolean(c, &e.practice)
 	unsigned(c, &e.adjustment)
 	signed(c, &e.age)
 	signed(c, &e.claimedAt)
+	boolean(c, &e.ranked)
+	signed(c, &e.award)
+	list(c, &e.unlocked, MaxClues, unsigned)
 }
 
 func (e *solved) points() int64 { return e.award }
@@ -55,35 +74,17 @@ func (e *solved) fold(h *hunt, t *team, at fsm.Time) error {
 	case e.award != 0 && !e.ranked:
 		return errors.New("an unranked solve has points")
 	}
-	p.solved, p.ranked, p.solvedAt, p.award, p.solvedBy = true, e.ranked, at-e.age, e.award, e.adjustment
-	p.claimedAt = e.claimedAt
-	h.setProgress(t, p)
-	t.countSolve(p)
-	if e.ranked {
-		h.tally.newest = max(h.tally.newest, p.solvedAt)
-	}
+	h.setProgress(t, e.apply(&h.scoring, t, p, at))
 	return nil
 }
 
 func (*solved) describe(*hunt, *team, *Entry) {}
 
-// countSolve adds a clue to the team's totals if it is a ranked solve.
-func (t *team) countSolve(p progress) {
-	if !p.ranked {
-		return
-	}
-	t.solves++
-	t.lastSolve = max(t.lastSolve, p.solvedAt)
-	if p.award > 0 && p.solvedBy == 0 {
-		t.lastScore = max(t.lastScore, p.solvedAt)
-	}
-}
-
 // unsolved compensates for a solved event. Clues that depended on the solve are
 // locked again, unless the team has solved or skipped them.
 type unsolved struct {
 	clue  uint32
-	award int64 // of the solve
+	award int64 // of the solve at that time; for the response
 }
 
 func (e *unsolved) code(c *codec) {
@@ -93,17 +94,14 @@ func (e *unsolved) code(c *codec) {
 
 func (e *unsolved) points() int64 { return -e.award }
 
-func (e *unsolved) fold(h *hunt, t *team, _ fsm.Time) error {
+func (e *unsolved) fold(h *hunt, t *team, at fsm.Time) error {
 	p := t.progress(e.clue)
-	if !p.solved || p.award != e.award {
+	if !p.solved {
 		return errors.New("the revocation matches no solve")
 	}
-	p.solved, p.ranked, p.solvedAt, p.award, p.solvedBy = false, false, 0, 0, 0
+	p.solved, p.practice, p.ranked, p.solvedAt, p.award, p.solvedBy = false, false, false, 0, 0, 0
 	h.setProgress(t, p)
-	t.solves, t.lastSolve, t.lastScore = 0, 0, 0
-	for _, p := range t.clues {
-		t.countSolve(p)
-	}
+	t.correctedAt = max(t.correctedAt, at)
 	return nil
 }
 

@@ -43,11 +43,12 @@ func (e *started) code(c *codec) { text(c, &e.player) }
 
 func (*started) points() int64 { return 0 }
 
-func (*started) fold(_ *hunt, t *team, at fsm.Time) error {
+func (*started) fold(h *hunt, t *team, at fsm.Time) error {
 	if t.startsAt != 0 {
 		return errors.New("the team already has a start")
 	}
-	t.startsAt = at
+	t.startsAt, t.startedAt = at, at
+	h.revalue(t)
 	return t.advance(at)
 }
 

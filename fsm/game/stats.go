@@ -1,6 +1,11 @@
 package game
 
-import "cairn/fsm"
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+)
 
 // Stats are a hunt's counts in one partition. Except for Registered, they exclude
 // test, hidden and disqualified teams.
@@ -23,7 +28,8 @@ func (s *Stats) code(c *codec) {
 // ClueStats are the counts of one clue.
 type ClueStats struct {
 	ID         fsm.ClueID
-	Solved     int
+	Solved     int // unranked solves too
+	Ranked     int
 	Attempts   int
 	FirstSolve fsm.Time   // of the earliest ranked solve
 	FirstTeam  fsm.TeamID // empty if there is none; the smaller id wins a tie
@@ -32,6 +38,7 @@ type ClueStats struct {
 func (s *ClueStats) code(c *codec) {
 	text(c, &s.ID)
 	signed(c, &s.Solved)
+	signed(c, &s.Ranked)
 	signed(c, &s.Attempts)
 	signed(c, &s.FirstSolve)
 	text(c, &s.FirstTeam)
@@ -42,14 +49,68 @@ type tally struct {
 	teams    int
 	verdicts [Verdicts]int
 	clues    []clueTally // by clue number
-	newest   fsm.Time    // of the latest ranked solve or score change of any team; never decreases
+	newest   fsm.Time    // the latest totals.changedAt of any team
 }
 
 type clueTally struct {
-	solved    int
-	attempts  int
-	first     fsm.Time
-	firstTeam fsm.TeamID
+	solved   int
+	ranked   int
+	attempts int
+	first    firstSolves
+}
+
+func newTally(h *ruleset) tally {
+	clues := make([]clueTally, len(h.durable.dict))
+	for n := range clues {
+		clues[n].first.limit = 1
+	}
+	for i, n := range h.numbers {
+		clues[n].first.limit = max(1, int(h.rules.Clues[i].Bonuses))
+	}
+	return tally{clues: clues}
+}
+
+// FirstSolve is one of the earliest ranked solves of a clue.
+type FirstSolve struct {
+	At   fsm.Time
+	Team fsm.TeamID
+}
+
+// Compare orders solves by time, then by team id.
+func (f FirstSolve) Compare(o FirstSolve) int {
+	if f.At != o.At {
+		return cmp.Compare(f.At, o.At)
+	}
+	return cmp.Compare(f.Team, o.Team)
+}
+
+func (f *FirstSolve) code(c *codec) {
+	signed(c, &f.At)
+	text(c, &f.Team)
+}
+
+// firstSolves holds the earliest solves that it was offered, in order.
+type firstSolves struct {
+	solves []FirstSolve
+	limit  int
+}
+
+func (f *firstSolves) offer(s FirstSolve) {
+	if len(f.solves) == f.limit && s.Compare(f.solves[f.limit-1]) >= 0 {
+		return
+	}
+	if i, known := slices.BinarySearchFunc(f.solves, s, FirstSolve.Compare); !known {
+		f.solves = slices.Insert(f.solves[:min(len(f.solves), f.limit-1)], i, s)
+	}
+}
+
+// remove reports whether f held the solve.
+func (f *firstSolves) remove(s FirstSolve) bool {
+	i, known := slices.BinarySearchFunc(f.solves, s, FirstSolve.Compare)
+	if known {
+		f.solves = append([]FirstSolve(nil), slices.Delete(f.solves, i, i+1)...) // nil if empty, as after a restore
+	}
+	return known
 }
 
 // countTeam adds (sign 1) or removes (sign -1) a team that has started or stopped
@@ -78,25 +139,20 @@ func (h *hunt) countProgress(t *team, before, after progress) {
 	}
 }
 
-// add counts a team's progress, and reports whether that removed the first solve.
+// add counts a team's progress, and reports whether that removed one of the first solves.
 func (c *clueTally) add(id fsm.TeamID, p progress, sign int) (lostFirst bool) {
 	c.attempts += sign * int(p.attempts)
 	if p.solved {
 		c.solved += sign
 	}
-	if sign > 0 {
-		c.offer(id, p)
-	} else if c.firstTeam == id {
-		c.first, c.firstTeam = 0, ""
-		return true
+	if !p.ranked {
+		return false
 	}
+	if c.ranked += sign; sign < 0 {
+		return c.first.remove(FirstSolve{p.solvedAt, id})
+	}
+	c.first.offer(FirstSolve{p.solvedAt, id})
 	return false
-}
-
-func (c *clueTally) offer(id fsm.TeamID, p progress) {
-	if p.ranked && (c.firstTeam == "" || p.solvedAt < c.first || p.solvedAt == c.first && id < c.firstTeam) {
-		c.first, c.firstTeam = p.solvedAt, id
-	}
 }
 
 // findFirstSolves scans all teams. Only an organizer's change can require it.
@@ -106,8 +162,10 @@ func (h *hunt) findFirstSolves(clues ...uint32) {
 	}
 	h.teams.Scan(func(id fsm.TeamID, t *team) bool {
 		if t.competes() {
-			for _, p := range t.clues {
-				h.tally.clues[p.clue].offer(id, p)
+			for _, n := range clues {
+				if p := t.progress(n); p.ranked {
+					h.tally.clues[n].first.offer(FirstSolve{p.solvedAt, id})
+				}
 			}
 		}
 		return true
@@ -131,5 +189,9 @@ func (h *hunt) stats() Stats {
 
 func (h *hunt) clueStats(n uint32) ClueStats {
 	c := &h.tally.clues[n]
-	return ClueStats{ID: h.clueID(n), Solved: c.solved, Attempts: c.attempts, FirstSolve: c.first, FirstTeam: c.firstTeam}
+	s := ClueStats{ID: h.clueID(n), Solved: c.solved, Ranked: c.ranked, Attempts: c.attempts}
+	if first := c.first.solves; len(first) > 0 {
+		s.FirstSolve, s.FirstTeam = first[0].At, first[0].Team
+	}
+	return s
 }

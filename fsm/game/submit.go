@@ -123,7 +123,7 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	}
 	e := &submitted{
 		number: uint32(t.submissions() + 1), ranked: h.rankedByClaim(t, claimed, at), version: h.version, digest: cmd.Digest,
-		solves: t.solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
+		practice: t.kind == Test, solves: t.solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
 		details: details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == ""},
 	}
 	if clue == "" {
@@ -147,9 +147,7 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		if cmd.NoFinish && h.rules.Clock.Enabled && clue == h.rules.Finish {
 			return record{}, fsm.Errorf(fsm.WouldFinish, "this code ends the team's play; to finish, send it without no_finish")
 		}
-		solve := h.solve(t, i, e.ranked, at, now)
-		solve.claimedAt = claimed
-		return newRecord(at, e, solve), nil
+		return newRecord(at, e, h.solve(t, solved{clue: p.clue, practice: e.practice, claimedAt: claimed}, at, now)), nil
 	}
 	return newRecord(at, e), nil
 }
@@ -209,7 +207,8 @@ func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value { return h.submis
 type submitted struct {
 	number    uint32
 	verdict   Verdict
-	ranked    bool
+	ranked    bool   // under the rules of that time
+	practice  bool   // by a test team
 	clue      uint32 // or noClue
 	version   uint64
 	digest    uint64
@@ -229,6 +228,7 @@ func (e *submitted) code(c *codec) {
 	unsigned(c, &e.number)
 	e.verdict.code(c)
 	boolean(c, &e.ranked)
+	boolean(c, &e.practice)
 	unsigned(c, &e.clue)
 	unsigned(c, &e.version)
 	fixed64(c, &e.digest)
@@ -283,9 +283,9 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 		t.answers = append(t.answers, 0)
 	}
 	t.answers[len(t.answers)-1] = hashAnswer(e.clue, e.digest)
-	if int(e.number) != t.submissions() || e.solves != t.solves || e.attempts != p.attempts {
-		return fmt.Errorf("recorded number, solves and attempts are %d, %d, %d, but the events add up to %d, %d, %d",
-			e.number, e.solves, e.attempts, t.submissions(), t.solves, p.attempts)
+	if int(e.number) != t.submissions() || e.attempts != p.attempts {
+		return fmt.Errorf("recorded number and attempts are %d, %d, but the events add up to %d, %d",
+			e.number, e.attempts, t.submissions(), p.attempts)
 	}
 	return nil
 }

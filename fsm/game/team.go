@@ -44,11 +44,7 @@ type team struct {
 	public     bool   // self-registered
 	stored     int    // bytes of the records that count against the quota
 
-	score     int64    // before the late penalty
-	solves    uint32   // ranked ones
-	lastSolve fsm.Time // of a ranked solve
-	lastScore fsm.Time // of the team's own events that raised its score
-	changedAt fsm.Time // of the latest change of the score
+	totals    // under the installed rules
 	lastEvent fsm.Time
 	clues     []progress // ordered by clue number
 	verdicts  [Verdicts]int
@@ -59,12 +55,17 @@ type team struct {
 	unknownCodes progress // the strikes of codes that belong to no unlocked clue
 
 	startsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
+	startedAt fsm.Time      // startsAt if the team took it, else 0
 	timeLimit time.Duration // 0 if the hunt's limit applies
 
-	penalty     fsm.Time // microseconds added to the elapsed time
 	hints       map[hintKey]struct{}
-	charges     []scoreAt // the costs of hints and skips
+	charges     []charge
 	adjustments []adjustment
+
+	adjustedPoints int64    // sum of the adjustments in effect
+	adjustedTime   fsm.Time // likewise, in microseconds
+	correctedAt    fsm.Time // when an organizer last changed the points or the start, or revoked a solve
+	changes        []uint32 // journal positions, from 0, of the records that can change the score
 }
 
 // progress is a team's state of one clue.
@@ -82,14 +83,21 @@ type progress struct {
 	skippedAt fsm.Time
 
 	solved    bool
-	ranked    bool   // the solve counts
+	practice  bool   // see solved
+	ranked    bool   // the solve counts under the installed rules
 	solvedBy  uint32 // the adjustment that granted the solve, or 0
 	solvedAt  fsm.Time
-	award     int64
+	award     int64    // under the installed rules
 	claimedAt fsm.Time // see solved
 
 	accepted []acceptance // never modified in place, because adjustments keep copies
 	pending  uint32       // journal position, from 1, of the latest photo that was queued for review
+}
+
+// recorded returns p without what is derived from the rules, for a copy that outlasts them.
+func (p progress) recorded() progress {
+	p.ranked, p.award = false, 0
+	return p
 }
 
 func (t *team) progress(clue uint32) progress {
@@ -157,7 +165,7 @@ type Team struct {
 	Solves     uint32        // ranked ones
 	FinishedAt fsm.Time      // zero if the team has not finished
 	LastSolve  fsm.Time      // zero if it has no ranked solve
-	ChangedAt  fsm.Time      // of the latest change of Score; zero if there was none
+	ChangedAt  fsm.Time      // of the latest ranked solve, charge or correction; zero if there was none
 	Submitted  uint32        // number of submissions
 	Listed     bool          // it is on the leaderboard
 	Rank       RankKey       // set if the team competes; comparable across partitions

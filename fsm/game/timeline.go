@@ -53,14 +53,15 @@ func (q Reader) Timeline(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, af
 		return nil, err
 	}
 	var out []Entry
-	scores := h.replayScores(t, int(after))
+	l := newLedger(h, t, q.valuer(h))
+	l.seek(after)
 	for i := after; i < uint32(t.journal.Len()) && len(out) < limit; i++ {
 		rec := mustDecode(t.journal.At(int(i)))
-		score, late := scores.next(rec)
-		entry := Entry{Seq: i + 1, At: rec.at, Points: rec.points() - late, Score: score, LatePoints: late}
+		entry := Entry{Seq: i + 1, At: rec.at}
 		for _, e := range rec.events {
 			e.describe(h, t, &entry)
 		}
+		l.post(rec, &entry)
 		out = append(out, entry)
 	}
 	return out, nil

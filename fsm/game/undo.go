@@ -13,7 +13,7 @@ import (
 //
 // A solve or unsolve can be undone only while the clue is in the state that it
 // produced; otherwise the command is a Conflict. Undoing an unsolve restores the
-// original solve with its time and points. What the team did in the meantime,
+// original solve with its time. What the team did in the meantime,
 // such as solving a clue that was unlocked for it, is not reversed.
 type Undo struct {
 	partition.Envelope
@@ -45,10 +45,8 @@ func (cmd *Undo) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment", a.clueID(h))
 	case a.kind == AdjustUnsolve && a.before[0].solved:
 		was := a.before[0]
-		return newRecord(now, e, &solved{
-			clue: was.clue, ranked: was.ranked, award: was.award, adjustment: was.solvedBy, age: now - was.solvedAt,
-			claimedAt: was.claimedAt,
-		}), nil
+		restored := solved{clue: was.clue, practice: was.practice, adjustment: was.solvedBy, age: now - was.solvedAt, claimedAt: was.claimedAt}
+		return newRecord(now, e, h.solve(t, restored, now, now)), nil
 	}
 	return newRecord(now, e), nil
 }
@@ -94,12 +92,14 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 	}
 	a.undone = true
 	switch p := t.progress(a.clue); a.kind {
-	case AdjustPoints, AdjustSolve:
+	case AdjustSolve:
+	case AdjustPoints:
+		t.adjustedPoints, t.correctedAt = t.adjustedPoints-a.value, at
 	case AdjustUnsolve:
 		p.restoreGuesses(a.before[0])
 		h.setProgress(t, p)
 	case AdjustTime:
-		t.penalty -= micros(time.Duration(a.value))
+		t.adjustedTime -= micros(time.Duration(a.value))
 	case AdjustAttempts:
 		p.granted -= a.value
 		h.setProgress(t, p)

@@ -22,7 +22,7 @@ type unlocks struct {
 
 	anchors  []fsm.Time // of h.gates.anchors
 	released map[*route]map[uint16]fsm.Time
-	scores   []scoreAt
+	scores   map[*scoring][]scoreAt
 	solves   []fsm.Time // sorted; includes skips
 }
 
@@ -85,7 +85,7 @@ func (u *unlocks) holds(cond *Cond, g gateRef) fsm.Time {
 	case AtTime:
 		return cond.At
 	case MinScore:
-		return u.scored(int64(cond.K))
+		return u.scored(&g.revision.scoring, int64(cond.K))
 	case MinSolves:
 		return u.solvedCount(cond.K)
 	}
@@ -132,31 +132,45 @@ type scoreAt struct {
 	points int64
 }
 
-// scored returns when the team's score first reached a threshold, or never. Revoked
+// scored returns when the team's score under s first reached a threshold, or never. Revoked
 // solves and undone adjustments do not count, and neither does a late penalty.
-func (u *unlocks) scored(threshold int64) fsm.Time {
+func (u *unlocks) scored(s *scoring, threshold int64) fsm.Time {
 	if u.scores == nil {
-		u.scores = append([]scoreAt{}, u.t.charges...)
-		for _, p := range u.t.clues {
-			if p.award > 0 {
-				u.scores = append(u.scores, scoreAt{p.solvedAt, p.award})
-			}
-		}
-		for _, a := range u.t.adjustments {
-			if a.kind == AdjustPoints && !a.undone {
-				u.scores = append(u.scores, scoreAt{a.at, a.value})
-			}
-		}
-		// Gains come first, so that a charge in the same microsecond locks nothing again.
-		slices.SortFunc(u.scores, func(a, b scoreAt) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(b.points, a.points)) })
+		u.scores = map[*scoring][]scoreAt{}
+	}
+	if u.scores[s] == nil {
+		u.scores[s] = s.changes(u.t)
 	}
 	var score int64
-	for _, s := range u.scores {
-		if score += s.points; score >= threshold {
-			return s.at
+	for _, change := range u.scores[s] {
+		if score += change.points; score >= threshold {
+			return change.at
 		}
 	}
 	return never
+}
+
+// changes returns the changes of t's score that are in effect, in the order of time.
+func (s *scoring) changes(t *team) []scoreAt {
+	changes := []scoreAt{}
+	for _, c := range t.charges {
+		if s.during(t, 0, c.at) {
+			changes = append(changes, scoreAt{c.at, -c.cost})
+		}
+	}
+	for i := range t.clues {
+		if _, award := s.value(t, &t.clues[i]); award > 0 {
+			changes = append(changes, scoreAt{t.clues[i].solvedAt, award})
+		}
+	}
+	for _, a := range t.adjustments {
+		if a.kind == AdjustPoints && !a.undone {
+			changes = append(changes, scoreAt{a.at, a.value})
+		}
+	}
+	// Gains come first, so that a charge in the same microsecond locks nothing again.
+	slices.SortFunc(changes, func(a, b scoreAt) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(b.points, a.points)) })
+	return changes
 }
 
 // solvedCount returns when the team had solved or skipped k clues, or never.

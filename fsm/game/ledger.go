@@ -1,0 +1,163 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// ledger replays a team's events under the installed rules and a valuation. Its last score
+// therefore equals the team's, whatever was edited since the events were recorded.
+type ledger struct {
+	h      *ruleset
+	t      *team
+	valuer *valuer  // may be nil
+	cutoff fsm.Time // the team's own events from this time on are ignored; 0 if none are
+
+	solves []progress
+	score  int64 // before the late penalty
+	late   int64
+}
+
+func newLedger(h *hunt, t *team, v *valuer) *ledger { return &ledger{h: &h.ruleset, t: t, valuer: v} }
+
+// changesScore reports whether rec changes its team's score under some rules.
+func (rec *record) changesScore() bool {
+	return rec.points() != 0 || find[*solved](rec) != nil || find[*unsolved](rec) != nil
+}
+
+// apply adds an event of a record of time at to the solves and the score.
+func (l *ledger) apply(e event, at fsm.Time) {
+	hidden := func(at fsm.Time) bool { return l.cutoff != 0 && at >= l.cutoff }
+	switch e := e.(type) {
+	case *solved:
+		if p := e.apply(&l.h.scoring, l.t, progress{clue: e.clue}, at); p.solvedBy != 0 || !hidden(p.solvedAt) {
+			p.award = l.valuer.award(l.t.id, &p)
+			l.solves, l.score = append(l.solves, p), l.score+p.award
+		}
+	case *unsolved:
+		if i := slices.IndexFunc(l.solves, func(p progress) bool { return p.clue == e.clue }); i >= 0 {
+			l.score -= l.solves[i].award
+			l.solves = slices.Delete(l.solves, i, i+1)
+		}
+	case *hintTaken, *skipped:
+		if l.h.scoring.during(l.t, 0, at) && !hidden(at) {
+			l.score += e.points()
+		}
+	default:
+		l.score += e.points()
+	}
+}
+
+// settle updates the late penalty, and returns the score after it.
+func (l *ledger) settle() int64 {
+	l.late = l.h.latePoints(l.t, l.score, l.solves)
+	return l.score - l.late
+}
+
+// seek positions a new ledger after n records. It decodes only those that can change the score.
+func (l *ledger) seek(n uint32) {
+	if k := len(l.t.changes); k > 0 && l.t.changes[k-1] < n { // the usual case of a stream: only wrong answers follow
+		own := l.t
+		if l.valuer != nil {
+			own = l.valuer.value(l.t, never)
+		}
+		l.score, l.solves = own.score, slices.Clone(own.clues)
+		l.settle()
+		return
+	}
+	for _, i := range l.t.changes {
+		if i >= n {
+			break
+		}
+		rec := mustDecode(l.t.journal.At(int(i)))
+		for _, e := range rec.events {
+			l.apply(e, rec.at)
+		}
+	}
+	l.settle()
+}
+
+// post applies the next record, and sets its effect in its entry.
+func (l *ledger) post(rec *record, entry *Entry) {
+	score, late := l.score-l.late, l.late
+	for _, e := range rec.events {
+		l.apply(e, rec.at)
+	}
+	if entry.Score = score; rec.changesScore() {
+		entry.Score = l.settle()
+	}
+	entry.Points, entry.LatePoints = entry.Score-score, l.late-late
+	if (find[*hintTaken](rec) != nil || find[*skipped](rec) != nil) && !l.h.scoring.during(l.t, 0, rec.at) {
+		entry.Penalty = 0
+	}
+}
+
+// ScorePoint is a team's score from a point in time on.
+type ScorePoint struct {
+	At    fsm.Time
+	Score int64
+}
+
+func (p *ScorePoint) code(c *codec) {
+	signed(c, &p.At)
+	signed(c, &p.Score)
+}
+
+// Scores returns the changes of a team's score on the leaderboard, oldest first. If there are
+// more than limit, which is at least 2, it returns an even sample with the first and the last.
+func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limit int) ([]ScorePoint, error) {
+	h, t, err := q.lookup(hunt, inc, id, 0)
+	if err != nil {
+		return nil, err
+	}
+	l := newLedger(h, t, q.valuer(h))
+	if l.valuer != nil {
+		l.cutoff, l.t = q.valuation.Cutoff, l.valuer.public(t)
+	}
+	var points []ScorePoint
+	var last int64
+	for _, s := range t.steps() {
+		for _, e := range s.events {
+			l.apply(e, s.at)
+		}
+		if score := l.settle(); score != last {
+			points, last = append(points, ScorePoint{s.effective, score}), score
+		}
+	}
+	if len(points) <= limit {
+		return points, nil
+	}
+	sample := make([]ScorePoint, max(limit, 2))
+	for i := range sample {
+		sample[i] = points[i*(len(points)-1)/(len(sample)-1)]
+	}
+	return sample, nil
+}
+
+// step is a record that can change the score, with the time at which it takes effect.
+type step struct {
+	*record
+	effective fsm.Time
+}
+
+// steps returns t's changes in the order of time. A solve that was granted for an earlier guess
+// takes effect at that guess, but not before the previous change of the same clue.
+func (t *team) steps() []step {
+	steps, latest := make([]step, len(t.changes)), map[uint32]fsm.Time{}
+	for n, i := range t.changes {
+		rec := mustDecode(t.journal.At(int(i)))
+		steps[n] = step{rec, rec.at}
+		if e := find[*solved](rec); e != nil {
+			if find[*undone](rec) == nil {
+				steps[n].effective = max(rec.at-e.age, latest[e.clue])
+			}
+			latest[e.clue] = steps[n].effective
+		} else if e := find[*unsolved](rec); e != nil {
+			latest[e.clue] = rec.at
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.effective, b.effective) })
+	return steps
+}

@@ -1,0 +1,137 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// A score is derived. A team's journal records when it solved each clue, what it paid for
+// hints and skips, and its adjustments. The installed rules decide which of these count and
+// what a solve is worth, so an edit of the rules applies to the past.
+
+// scoring is the part of one version of the rules that values a team's events.
+type scoring struct {
+	starts, ends fsm.Time // zero means unbounded
+	graceEnds    fsm.Time // an answer that claims to precede ends counts if it arrives before this
+	points       []int64  // by clue number; a removed clue keeps its last ones
+}
+
+func (s *scoring) code(c *codec) {
+	signed(c, &s.starts)
+	signed(c, &s.ends)
+	signed(c, &s.graceEnds)
+	list(c, &s.points, MaxClueIDs, signed)
+}
+
+// newScoring returns the scoring of rules, whose clues have the given numbers. kept holds the
+// points of each clue number in case the rules do not have it.
+func newScoring(r *Rules, numbers []uint32, kept []int64) scoring {
+	s := scoring{starts: r.Starts, ends: r.Ends, graceEnds: r.Ends, points: slices.Clone(kept)}
+	if r.Ends != 0 && r.Clock.Grace != 0 {
+		s.graceEnds = r.Pauses.Add(r.Ends, r.Clock.Grace)
+	}
+	for i, n := range numbers {
+		s.points[n] = r.Clues[i].Points
+	}
+	return s
+}
+
+// during reports whether what t did at the given time lies within the hunt. A team's own
+// start overrides the hunt's only if it is earlier, so that letting a team start again
+// does not void its solves.
+func (s *scoring) during(t *team, claimed, at fsm.Time) bool {
+	if at < min(s.starts, cmp.Or(t.startsAt, never)) {
+		return false
+	}
+	return s.ends == 0 || at < s.ends || claimed != 0 && claimed < s.ends && at < s.graceEnds
+}
+
+// value returns whether a solve is ranked, and its points. One that an organizer granted is
+// ranked at any time, because it corrects earlier play.
+func (s *scoring) value(t *team, p *progress) (ranked bool, award int64) {
+	if !p.solved || p.practice || p.solvedBy == 0 && !s.during(t, p.claimedAt, p.solvedAt) {
+		return false, 0
+	}
+	if int(p.clue) >= len(s.points) { // a past scoring does not know the clues that were added later
+		return true, 0
+	}
+	return true, s.points[p.clue]
+}
+
+// charge is the price that a team paid for a hint or a skip.
+type charge struct {
+	at      fsm.Time
+	cost    int64
+	penalty fsm.Time // microseconds
+}
+
+// totals summarize the events of a team that count.
+type totals struct {
+	score     int64    // before the late penalty
+	penalty   fsm.Time // microseconds added to the elapsed time
+	solves    uint32   // ranked ones
+	lastSolve fsm.Time // of a ranked solve
+	lastScore fsm.Time // of the team's own solves that raised its score
+	changedAt fsm.Time // of the latest ranked solve, charge or correction
+}
+
+func (sum *totals) addSolve(p *progress) {
+	if !p.ranked {
+		return
+	}
+	sum.score += p.award
+	sum.solves++
+	sum.lastSolve, sum.changedAt = max(sum.lastSolve, p.solvedAt), max(sum.changedAt, p.solvedAt)
+	if p.award > 0 && p.solvedBy == 0 {
+		sum.lastScore = max(sum.lastScore, p.solvedAt)
+	}
+}
+
+// total sums t's adjustments, its solves with their awards, and its charges before a cutoff.
+func (s *scoring) total(t *team, cutoff fsm.Time) totals {
+	sum := totals{score: t.adjustedPoints, penalty: t.adjustedTime, changedAt: t.correctedAt}
+	for i := range t.clues {
+		sum.addSolve(&t.clues[i])
+	}
+	for _, c := range t.charges {
+		if c.at < cutoff && s.during(t, 0, c.at) {
+			sum.score, sum.penalty, sum.changedAt = sum.score-c.cost, sum.penalty+c.penalty, max(sum.changedAt, c.at)
+		}
+	}
+	return sum
+}
+
+// revalue values t's solves again, after a change of its start.
+func (h *hunt) revalue(t *team) {
+	for _, p := range t.clues {
+		if ranked, award := h.scoring.value(t, &p); ranked != p.ranked {
+			p.ranked, p.award = ranked, award
+			h.setProgress(t, p)
+		}
+	}
+}
+
+// rescore derives all scores, statistics and leaderboards from the installed rules.
+func (h *hunt) rescore() {
+	h.tally = newTally(&h.ruleset)
+	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+		for i := range t.clues {
+			p := &t.clues[i]
+			p.ranked, p.award = h.scoring.value(t, p)
+		}
+		t.totals = h.scoring.total(t, never)
+		if h.tally.newest = max(h.tally.newest, t.changedAt); t.competes() {
+			h.countTeam(t, 1)
+		}
+		return true
+	})
+	h.rebuildBoards()
+}
+
+// scored reports whether rec may change its team's totals.
+func (rec *record) scored() bool {
+	_, guess := rec.events[0].(*submitted)
+	return !guess || len(rec.events) > 1
+}

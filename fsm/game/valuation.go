@@ -1,0 +1,232 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Valuation holds what a partition cannot derive from its own teams: the values of dynamic
+// clues and the winners of bonuses, which depend on the solves in all partitions, and the
+// freeze. It is an argument of queries and is never stored, so Apply does no work for it.
+type Valuation struct {
+	// Cutoff, unless it is 0, hides from leaderboards, ranks and counts what teams did at or
+	// after that time. Adjustments count whenever they were made.
+	Cutoff fsm.Time
+	Clues  []ClueValue // any other clue is worth its points
+}
+
+func (v *Valuation) code(c *codec) {
+	signed(c, &v.Cutoff)
+	values(c, &v.Clues, MaxClues)
+}
+
+// ClueValue is what a ranked solve of a clue is worth.
+type ClueValue struct {
+	ID      fsm.ClueID
+	Value   int64
+	Bonuses []Bonus // in addition to Value
+}
+
+func (v *ClueValue) code(c *codec) {
+	text(c, &v.ID)
+	signed(c, &v.Value)
+	values(c, &v.Bonuses, MaxBonuses)
+}
+
+// Bonus is the reward of one of a clue's first solves.
+type Bonus struct {
+	Team   fsm.TeamID
+	Points int64
+}
+
+func (b *Bonus) code(c *codec) {
+	text(c, &b.Team)
+	signed(c, &b.Points)
+}
+
+// Under returns a Reader whose scores, ranks and counts follow v, which may be nil. With a
+// valuation, a leaderboard or a rank takes time linear in the partition's solves.
+func (q Reader) Under(v *Valuation) Reader { return Reader{q.m, q.now, v} }
+
+// valuer applies a Valuation to the teams of a hunt, for one query. A nil valuer applies none.
+type valuer struct {
+	h       *hunt
+	cutoff  fsm.Time // or never
+	values  []int64  // by clue number
+	bonuses map[fsm.TeamID]map[uint32]int64
+	scratch team
+}
+
+func (q Reader) valuer(h *hunt) *valuer {
+	if q.valuation == nil {
+		return nil
+	}
+	v := &valuer{
+		h: h, cutoff: cmp.Or(q.valuation.Cutoff, never), values: slices.Clone(h.scoring.points),
+		bonuses: map[fsm.TeamID]map[uint32]int64{},
+	}
+	for _, c := range q.valuation.Clues {
+		n, known := h.number[c.ID]
+		if !known { // the valuation is of a later version
+			continue
+		}
+		v.values[n] = c.Value
+		for _, b := range c.Bonuses {
+			if v.bonuses[b.Team] == nil {
+				v.bonuses[b.Team] = map[uint32]int64{}
+			}
+			v.bonuses[b.Team][n] = b.Points
+		}
+	}
+	return v
+}
+
+// award returns what a team's solve is worth.
+func (v *valuer) award(id fsm.TeamID, p *progress) int64 {
+	if v == nil || !p.ranked {
+		return p.award
+	}
+	return v.values[p.clue] + v.bonuses[id][p.clue]
+}
+
+// counts reports whether p is a solve that a cutoff does not hide.
+func (p *progress) counts(cutoff fsm.Time) bool {
+	return p.solved && (p.solvedAt < cutoff || p.solvedBy != 0)
+}
+
+// value returns a copy of t that has only its solves and charges before a cutoff, at their
+// values. The next call overwrites it.
+func (v *valuer) value(t *team, cutoff fsm.Time) *team {
+	solves, bonuses := v.scratch.clues[:0], v.bonuses[t.id]
+	for i := range t.clues {
+		if p := &t.clues[i]; p.counts(cutoff) {
+			solves = append(solves, *p)
+			if solve := &solves[len(solves)-1]; p.ranked {
+				if solve.award = v.values[p.clue]; bonuses != nil {
+					solve.award += bonuses[p.clue]
+				}
+			}
+		}
+	}
+	v.scratch = *t
+	c := &v.scratch
+	c.clues = solves
+	c.totals = v.h.scoring.total(c, cutoff)
+	if t.startedAt >= cutoff {
+		c.startsAt = 0
+	}
+	return c
+}
+
+// public returns t as others see it.
+func (v *valuer) public(t *team) *team { return v.value(t, v.cutoff) }
+
+// revise changes the view of t to the valuation. The team's own totals include its events
+// after the cutoff, but its position is the one on the leaderboard.
+func (v *valuer) revise(view *Team, t *team) {
+	if v == nil {
+		return
+	}
+	own := v.value(t, never)
+	view.Score = v.h.score(own)
+	view.LatePoints = own.score - view.Score
+	s := v.h.standing(v.public(t))
+	view.Listed, view.Rank = s.listed, s.place.Key
+}
+
+// visible returns the public form and the standing of a team. The standing is zero for a team
+// that registered after the cutoff, unless an import or an adjustment has it listed.
+func (v *valuer) visible(t *team) (*team, standing) {
+	if !t.competes() {
+		return t, standing{}
+	}
+	t = v.public(t)
+	if s := v.h.standing(t); s.listed || t.created < v.cutoff {
+		return t, s
+	}
+	return t, standing{}
+}
+
+// page is hunt.page without an index: it scans the teams and keeps the best rows.
+func (v *valuer) page(unlisted bool, division string, after *Place, limit int) Page {
+	var page pageBuilder
+	var worst *Place // a row that is not before it cannot be among the first limit
+	keepBest := func() {
+		slices.SortFunc(page.Rows, func(a, b Row) int { return a.Compare(b.Place) })
+		page.Rows = page.Rows[:min(limit, len(page.Rows))]
+	}
+	v.h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+		t, s := v.visible(t)
+		if page.observe(t, s); !s.competes || s.listed == unlisted || division != "" && division != s.division {
+			return true
+		}
+		switch page.Total++; {
+		case after != nil && !after.Less(s.place):
+			if page.Before++; s.place.Key.Less(after.Key) {
+				page.Better++
+			}
+		case limit > 0 && (worst == nil || s.place.Less(*worst)):
+			if page.Rows = append(page.Rows, newRow(&v.h.ruleset, t, s.place)); len(page.Rows) >= 2*limit {
+				keepBest()
+				worst = new(page.Rows[limit-1].Place)
+			}
+		}
+		return true
+	})
+	keepBest()
+	return page.finish(v.h)
+}
+
+// better is Reader.Better under the valuation.
+func (v *valuer) better(p Place) (n int) {
+	v.h.teams.Scan(func(id fsm.TeamID, t *team) bool {
+		if _, s := v.visible(t); s.listed && id != p.Team && s.place.Key.Less(p.Key) {
+			n++
+		}
+		return true
+	})
+	return n
+}
+
+// ClueSolves are the ranked solves of one clue by competing teams.
+type ClueSolves struct {
+	ID    fsm.ClueID
+	Count int
+	First []FirstSolve // those that may earn a bonus, in order
+}
+
+func (s *ClueSolves) code(c *codec) {
+	text(c, &s.ID)
+	signed(c, &s.Count)
+	values(c, &s.First, MaxBonuses)
+}
+
+// Solves returns the partition's share of what a Valuation is computed from, for the clues that
+// have solves. It takes time linear in the clues or, with a cutoff other than 0, in the solves.
+func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (out []ClueSolves) {
+	h := q.hunt(hunt, inc)
+	if h == nil {
+		return nil
+	}
+	clues := h.tally.clues
+	if cutoff != 0 {
+		clues = newTally(&h.ruleset).clues
+		h.teams.Scan(func(id fsm.TeamID, t *team) bool {
+			for i := range t.clues {
+				if p := &t.clues[i]; p.counts(cutoff) && t.competes() {
+					clues[p.clue].add(id, *p, 1)
+				}
+			}
+			return true
+		})
+	}
+	for i, n := range h.numbers {
+		if c, rule := &clues[n], &h.rules.Clues[i]; c.ranked > 0 {
+			first := c.first.solves[:min(len(c.first.solves), int(rule.Bonuses))]
+			out = append(out, ClueSolves{rule.ID, c.ranked, append([]FirstSolve(nil), first...)})
+		}
+	}
+	return out
+}
