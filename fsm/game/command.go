@@ -106,7 +106,7 @@ func Decode(c *partition.Command) (Command, error) {
 }
 
 // Execute implements partition.Hunt.
-func (h *hunt) Execute(now fsm.Time, c *partition.Command, commit func([]byte, partition.Tags) *fsm.Error) (partition.Result, error) {
+func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (partition.Result, error) {
 	return h.handle(c, func(cmd Command, t *team) (Value, *fsm.Error) {
 		rec, err := cmd.decide(h, t, now)
 		if err != nil {
@@ -116,7 +116,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, commit func([]byte, p
 			h.settle(t, &rec)
 		}
 		if len(rec.events) > 0 {
-			if err := commit(marshal(&rec), rec.tags()); err != nil {
+			if err := tx.Append(marshal(&rec), rec.tags()); err != nil {
 				return nil, err
 			}
 		}

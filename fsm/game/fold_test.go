@@ -15,8 +15,8 @@ import (
 // like a faulty release whose snapshot a correct one has to reject.
 type forger struct{ partition.Hunt }
 
-func (forger) Execute(_ fsm.Time, c *partition.Command, commit func([]byte, partition.Tags) *fsm.Error) (partition.Result, error) {
-	return partition.Result{Err: commit(c.Body, 0)}, nil
+func (forger) Execute(_ fsm.Time, c *partition.Command, tx *partition.Tx) (partition.Result, error) {
+	return partition.Result{Err: tx.Append(c.Body, 0)}, nil
 }
 
 func (forger) Fold(fsm.Time, fsm.TeamID, *partition.Journal) error { return nil }

@@ -86,18 +86,41 @@ func compareBlobs(a, b Blob) int {
 
 // blobs holds the references of one incarnation of a hunt. Only refs is durable.
 type blobs struct {
-	refs  *btree.BTreeG[Blob] // by hash, then owner
-	usage btree.Map[fsm.TeamID, BlobUsage]
-	owned BlobUsage // by all teams
+	refs    *btree.BTreeG[Blob] // by hash, then owner
+	byOwner *btree.BTreeG[Blob] // the same, by owner and then hash
+	usage   btree.Map[fsm.TeamID, BlobUsage]
+	owned   BlobUsage // by all teams
 }
 
 func newBlobs() *blobs {
-	return &blobs{refs: btree.NewBTreeGOptions(func(a, b Blob) bool { return compareBlobs(a, b) < 0 }, btree.Options{NoLocks: true})}
+	byHash := func(a, b Blob) bool { return compareBlobs(a, b) < 0 }
+	byOwner := func(a, b Blob) bool { return cmp.Or(cmp.Compare(a.Owner, b.Owner), compareBlobs(a, b)) < 0 }
+	options := btree.Options{NoLocks: true}
+	return &blobs{refs: btree.NewBTreeGOptions(byHash, options), byOwner: btree.NewBTreeGOptions(byOwner, options)}
 }
 
 func (s *blobs) add(b Blob) {
 	s.refs.Set(b)
+	s.byOwner.Set(b)
 	s.count(b.Owner, 1, b.Size)
+}
+
+// remove deletes the reference with key's hash and owner, if there is one.
+func (s *blobs) remove(key Blob) {
+	if b, ok := s.refs.Delete(key); ok {
+		s.byOwner.Delete(b)
+		s.count(b.Owner, -1, -b.Size)
+	}
+}
+
+func (s *blobs) ownedBy(owner fsm.TeamID) (found []Blob) {
+	s.byOwner.Ascend(Blob{Owner: owner}, func(b Blob) bool {
+		if b.Owner == owner {
+			found = append(found, b)
+		}
+		return b.Owner == owner
+	})
+	return found
 }
 
 func (s *blobs) count(owner fsm.TeamID, files, size int64) {
@@ -129,9 +152,7 @@ func (s *blobs) apply(c *Command) Result {
 		if len(c.Body) != sha256.Size {
 			return Result{Err: fsm.Errorf(fsm.Invalid, "malformed hash")}
 		}
-		if b, ok := s.refs.Delete(Blob{Hash: [sha256.Size]byte(c.Body), Owner: c.Team}); ok {
-			s.count(b.Owner, -1, -b.Size)
-		}
+		s.remove(Blob{Hash: [sha256.Size]byte(c.Body), Owner: c.Team})
 		return Result{}
 	}
 	r := wire.NewReader(c.Body)
@@ -184,6 +205,11 @@ func (m *Machine) BlobsWithHash(h fsm.HuntRef, hash [sha256.Size]byte, limit int
 		return true
 	})
 	return found
+}
+
+// BlobsOwnedBy returns an owner's references, ordered by hash.
+func (m *Machine) BlobsOwnedBy(h fsm.HuntRef, owner fsm.TeamID) []Blob {
+	return m.blobsOf(h).ownedBy(owner)
 }
 
 // TeamBlobUsage returns the storage used by all of a hunt's teams in this partition.

@@ -10,11 +10,11 @@ import (
 // Tags classify a record for subscribers. The game defines the bits. They are not stored.
 type Tags uint8
 
-// Change reports that a record was appended to a team's journal.
+// Change reports that a record was appended to a team's journal, or that the journal was replaced.
 type Change struct {
 	Hunt fsm.HuntRef
 	Team fsm.TeamID
-	Seq  uint32 // the record's position, from 1
+	Seq  uint32 // the position of the journal's last record, from 1
 	Tags Tags
 }
 

@@ -37,19 +37,9 @@ func (m *Machine) Check() error {
 }
 
 func (h *hunt) checkKeys() error {
-	type scopedKey struct {
-		kind Kind
-		key  string
-	}
 	for _, t := range h.teams.Values() {
-		seen := map[scopedKey]bool{}
-		for i := range t.journal.Len() {
-			rec := t.journal.At(i)
-			k := scopedKey{rec.Kind, string(rec.Key)}
-			if k.key != "" && seen[k] {
-				return fmt.Errorf("team %s: key %q is recorded twice", t.id, k.key)
-			}
-			seen[k] = true
+		if err := t.journal.validate(); err != nil {
+			return fmt.Errorf("team %s: %w", t.id, err)
 		}
 	}
 	return nil

@@ -18,10 +18,9 @@ type Hunt interface {
 	// before any call of Fold.
 	Install(now fsm.Time, version uint64, rules []byte) (rejected *fsm.Error, fatal error)
 
-	// Execute handles a command whose key is new. To change the team's state it
-	// calls commit, at most once, which appends data to the team's journal and
-	// calls Fold. commit returns TooLarge if the journal is full.
-	Execute(now fsm.Time, c *Command, commit func(data []byte, tags Tags) *fsm.Error) (res Result, fatal error)
+	// Execute handles a command whose key is new. It changes the team's journal
+	// through tx, which it must not retain.
+	Execute(now fsm.Time, c *Command, tx *Tx) (res Result, fatal error)
 
 	// Replay responds to a command whose kind and key are those of rec.
 	Replay(c *Command, rec Record) (res Result, fatal error)
@@ -31,9 +30,13 @@ type Hunt interface {
 	// than now. The hunt may keep j for reading.
 	Fold(now fsm.Time, team fsm.TeamID, j *Journal) error
 
+	// Forget removes a team from the derived state, as if none of its records had
+	// been folded.
+	Forget(team fsm.TeamID)
+
 	// State returns what a snapshot must hold besides the rules and the
-	// journals, at most MaxState bytes. Only Install may change the result, and
-	// it must not modify a slice that was returned earlier.
+	// journals, at most MaxState bytes. A change of the result must not modify a
+	// slice that was returned earlier.
 	State() []byte
 
 	// Verify checks the game's invariants, given a copy of the hunt that was

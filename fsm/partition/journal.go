@@ -3,6 +3,7 @@ package partition
 import (
 	"github.com/cespare/xxhash/v2"
 
+	"cairn/fsm"
 	"cairn/fsm/wire"
 )
 
@@ -21,8 +22,8 @@ func readRecord(r *wire.Reader) Record {
 	return Record{Kind: Kind(r.U8()), Key: r.Bytes(MaxKey), Data: r.Bytes(MaxJournal)}
 }
 
-// Journal is the append-only sequence of a team's records, each encoded as kind
-// u8, key bytes, data bytes.
+// Journal is the sequence of a team's records, each encoded as kind u8, key bytes,
+// data bytes. It only grows; see Tx.Replace for removing records.
 //
 // Keys are found by scanning 32-bit hashes. The index takes 8 bytes per record,
 // a fraction of a map's, and is as fast as a map up to several hundred records.
@@ -58,8 +59,17 @@ func (j *Journal) Find(kind Kind, key string) (Record, bool) {
 	return Record{}, false
 }
 
-func (j *Journal) fits(key string, data []byte) bool {
-	return j.Len() < MaxRecords && len(j.log)+len(key)+len(data)+recordOverhead <= MaxJournal
+// Append adds a record, or returns TooLarge if the journal is full or the key is too long. The game
+// may call it only on a journal that it has created.
+func (j *Journal) Append(kind Kind, key string, data []byte) *fsm.Error {
+	if len(key) > MaxKey {
+		return fsm.Errorf(fsm.TooLarge, "a key may have at most %d bytes", MaxKey)
+	}
+	if j.Len() >= MaxRecords || len(j.log)+len(key)+len(data)+recordOverhead > MaxJournal {
+		return fsm.Errorf(fsm.TooLarge, "the team's history has reached the limit of %d events or %d MiB", MaxRecords, MaxJournal>>20)
+	}
+	j.append(kind, key, data)
+	return nil
 }
 
 func (j *Journal) append(kind Kind, key string, data []byte) {
@@ -73,3 +83,27 @@ func (j *Journal) append(kind Kind, key string, data []byte) {
 }
 
 func hashKey(key string) uint32 { return uint32(xxhash.Sum64String(key)) }
+
+// validate checks invariant 3 of Machine, and that Restore would accept each record.
+func (j *Journal) validate() *fsm.Error {
+	type scopedKey struct {
+		kind Kind
+		key  string
+	}
+	if j.Len() == 0 {
+		return fsm.Errorf(fsm.Invalid, "the journal is empty")
+	}
+	seen := make(map[scopedKey]bool, j.Len())
+	for i := range j.Len() {
+		rec := j.At(i)
+		k := scopedKey{rec.Kind, string(rec.Key)}
+		switch {
+		case rec.Kind < FirstGameKind:
+			return fsm.Errorf(fsm.Invalid, "record %d has the reserved kind %d", i+1, rec.Kind)
+		case k.key != "" && seen[k]:
+			return fsm.Errorf(fsm.Invalid, "key %q is recorded twice", k.key)
+		}
+		seen[k] = true
+	}
+	return nil
+}

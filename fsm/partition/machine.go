@@ -30,6 +30,7 @@ type Machine struct {
 	hunts *btree.Map[fsm.HuntID, *hunt]
 
 	changes []Change // of the last entry; not part of the state
+	tx      Tx       // of the current command; reused to save an allocation
 }
 
 // Info identifies a partition.
@@ -239,30 +240,10 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	if c.Version != 0 && c.Version != h.version {
 		return Result{Err: fsm.Errorf(fsm.Stale, "prepared for version %d, but version %d is installed", c.Version, h.version)}, nil
 	}
-	return h.state.Execute(m.now, c, func(data []byte, tags Tags) *fsm.Error {
-		err := h.commit(m.now, t, c, data)
-		if err == nil {
-			m.changes = append(m.changes, Change{fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, t.id, uint32(t.journal.Len()), tags})
-		}
-		return err
-	})
-}
-
-func (h *hunt) commit(now fsm.Time, t team, c *Command, data []byte) *fsm.Error {
-	switch {
-	case t.journal.Len() == 0 && h.teams.Len() >= MaxTeams:
-		return fsm.Errorf(fsm.TooLarge, "the hunt has reached the maximum number of teams")
-	case !t.journal.fits(c.Key, data):
-		return fsm.Errorf(fsm.TooLarge, "the team's history has reached the limit of %d events or %d MiB", MaxRecords, MaxJournal>>20)
-	}
-	t.journal.append(c.Kind, c.Key, data)
-	t.log = t.journal.log
-	h.teams.Set(t.id, t)
-	if err := h.state.Fold(now, t.id, t.journal); err != nil {
-		// The next snapshot could not be restored.
-		panic(fmt.Sprintf("partition: hunt %s, team %s: invalid record committed: %v", c.Hunt, t.id, err))
-	}
-	return nil
+	m.tx = Tx{m: m, hunt: h, team: t, cmd: c}
+	res, fatal := h.state.Execute(m.now, c, &m.tx)
+	m.tx = Tx{}
+	return res, fatal
 }
 
 // owns reports whether a team's slot is in the range. No partition owns an

@@ -28,8 +28,8 @@ func (e *echo) Install(_ fsm.Time, _ uint64, rules []byte) (*fsm.Error, error) {
 	return nil, nil
 }
 
-func (*echo) Execute(_ fsm.Time, c *Command, commit func([]byte, Tags) *fsm.Error) (Result, error) {
-	if err := commit(c.Body, 0); err != nil {
+func (*echo) Execute(_ fsm.Time, c *Command, tx *Tx) (Result, error) {
+	if err := tx.Append(c.Body, 0); err != nil {
 		return Result{Err: err}, nil
 	}
 	return Result{Body: bytes.Clone(c.Body)}, nil
@@ -37,6 +37,7 @@ func (*echo) Execute(_ fsm.Time, c *Command, commit func([]byte, Tags) *fsm.Erro
 
 func (*echo) Replay(_ *Command, rec Record) (Result, error) { return Result{Body: rec.Data}, nil }
 func (*echo) Fold(fsm.Time, fsm.TeamID, *Journal) error     { return nil }
+func (*echo) Forget(fsm.TeamID)                             {}
 func (e *echo) State() []byte                               { return e.rules }
 func (*echo) Verify(Hunt) error                             { return nil }
 
