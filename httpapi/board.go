@@ -48,6 +48,12 @@ func (a *api) getLeaderboard(c *call) error {
 	if err != nil {
 		return err
 	}
+	format, err := boardFormatOf(c.r.URL.Query())
+	if err != nil {
+		return err
+	} else if format != nil {
+		query.Limit = 0
+	}
 	// A token holds a rank key, which has no meaning under another ranking.
 	ranking, err := c.session.Standings().Ranking(c.ctx, token != "" && query.Consistency != Stale)
 	if err != nil {
@@ -68,6 +74,9 @@ func (a *api) getLeaderboard(c *call) error {
 		a.metrics.boards.WithLabelValues(boardMiss).Inc()
 	}
 	c.setStaleness(query.Consistency)
+	if format != nil {
+		return c.writePage(encodedBoardOf(page.Board).formatted(page, list, format))
+	}
 	return c.writePage(encodedBoardOf(page.Board).page(page, list))
 }
 
@@ -91,6 +100,7 @@ type encodedBoard struct {
 type pageKey struct {
 	list        listing
 	start, rows int
+	format      *boardFormat // nil for JSON
 }
 
 // rowPrefix begins the JSON of a rest.Row.
@@ -109,7 +119,7 @@ const maxPageBytes = 1 << 20
 
 // page returns the response body for a page of this board.
 func (b *encodedBoard) page(page *game.LeaderboardPage, list listing) *boardPage {
-	key := pageKey{list, page.Start, len(page.Rows)}
+	key := pageKey{list: list, start: page.Start, rows: len(page.Rows)}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if p := b.pages[key]; p != nil {
@@ -157,6 +167,8 @@ type boardPage struct {
 	plain   []byte
 	gzipped func() []byte // nil: it is sent uncompressed
 	tag     string        // a hash of plain, so all nodes have the same
+
+	mediaType string // empty for JSON
 }
 
 // minGzip is the size of the smallest page that is compressed: a smaller one fits into a packet.
@@ -195,6 +207,9 @@ func (c *call) writePage(p *boardPage) error {
 	if p.gzipped != nil && takesGzip(c.r.Header.Get("Accept-Encoding")) {
 		h.Set("Content-Encoding", "gzip")
 		body = p.gzipped()
+	}
+	if p.mediaType != "" {
+		return c.writeAs([]string{p.mediaType}, http.StatusOK, body)
 	}
 	return c.writeBody(http.StatusOK, body)
 }

@@ -208,12 +208,14 @@ func (c *call) write(status int, v any) error {
 	return c.writeBody(status, append(body, '\n'))
 }
 
-func (c *call) writeBody(status int, body []byte) error {
+func (c *call) writeBody(status int, body []byte) error { return c.writeAs(jsonType, status, body) }
+
+func (c *call) writeAs(contentType []string, status int, body []byte) error {
 	if err := c.reserveResponse(len(body)); err != nil {
 		return err
 	}
 	h := c.w.Header()
-	h["Content-Type"] = jsonType
+	h["Content-Type"] = contentType
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	c.w.WriteHeader(status)
 	_, err := c.w.Write(body)

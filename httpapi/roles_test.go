@@ -85,6 +85,12 @@ POST   /v1/hunts/maze/media                             a    f     y    y    f  
 POST   /v1/hunts/maze/media?team=red                    a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/media/PHOTO                       n    n     y    n    n        y    y      y     y
 DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/reset                   a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/erase                             a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/export?results=true               a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/results                           a    f     f    f    f        y    y      y     f
+POST   /v1/archives                                     a    f     f    f    y        y    y      y     f
 GET    /v1/whoami                                       a    y     y    y    y        y    y      y     y
 GET    /v1/routing                                      a    y     y    y    y        y    y      y     y
 GET    /v1/cluster                                      a    f     f    f    f        f    f      y     f
@@ -138,6 +144,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
 	"POST /v1/imports":                          "title,answer\nGate,iron\n",
 	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
+	"POST /v1/hunts/maze/erase":                 `{"photos":true}`,
 	"POST /v1/hunts/maze/notices":               `{"text":"Lunch"}`,
 	"POST /v1/tokens":                           `{"role":"admin"}`,
 	"POST /v1/hunts/maze/submissions:batch":     batchLine("k", "red", "gate", "friend"),

@@ -77,6 +77,8 @@ func routes(a *api) []route {
 	table = append(table, clockRoutes()...)
 	table = append(table, mediaRoutes()...)
 	table = append(table, draftRoutes(a.Templates)...)
+	table = append(table, discardRoutes()...)
+	table = append(table, archiveRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
 	table = append(table, pageRoutes(a)...)
@@ -130,7 +132,7 @@ func huntRoutes(a *api) []route {
 			id: "getLeaderboard", method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "Get the leaderboard",
 			doc:     "By default it is cached for a second, and lists the competing teams that have a solve or a score.",
 			headers: []string{"If-None-Match"}, status: []int{http.StatusOK, http.StatusNotModified},
-			query: append([]string{"division", "include", "paginate"}, pagedRead...), out: rest.Leaderboard{}, handle: a.getLeaderboard,
+			query: append([]string{"division", "include", "paginate", "format"}, pagedRead...), out: rest.Leaderboard{}, plain: "text/csv", handle: a.getLeaderboard,
 		},
 		{
 			id: "getStats", method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Get counts of teams, verdicts and solves",

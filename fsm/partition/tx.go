@@ -77,8 +77,13 @@ func (tx *Tx) fold() {
 }
 
 func (tx *Tx) commit(tags Tags) {
+	tx.team.log = tx.team.journal.log
+	tx.hunt.teams.Set(tx.team.id, tx.team)
+	tx.Notify(tags)
+}
+
+// Notify reports a Change of the team to subscribers. Append and Replace call it.
+func (tx *Tx) Notify(tags Tags) {
 	t, c := &tx.team, tx.cmd
-	t.log = t.journal.log
-	tx.hunt.teams.Set(t.id, *t)
 	tx.m.changes = append(tx.m.changes, Change{fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, t.id, uint32(t.journal.Len()), tags})
 }
