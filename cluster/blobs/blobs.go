@@ -6,8 +6,8 @@
 //     the object store or on a majority of the partition's voters.
 //  2. A replica becomes a voter, and a live voter is removed, only when the new voter or the
 //     remaining ones have every file that any live voter has.
-//  3. Content is deleted only after it has had no reference for gracePeriod, according to state
-//     that is known to be recent.
+//  3. Content is deleted only if it has no reference, according to state that is known to be recent,
+//     and either has had none for gracePeriod or is purged while no other owner is uploading it.
 //  4. Content that comes from another machine is stored only if it has the expected hash.
 package blobs
 
@@ -56,6 +56,7 @@ type Service struct {
 	durable *blob.Store // the files of this node's replicas
 	cache   *blob.Store // uploads in progress, and copies for downloads
 	fetcher *fetcher
+	uploads recentUploads
 
 	configLocks      sync.Map // fsm.PartitionID to a semaphore (chan struct{}) of capacity 1; see Guard
 	missing, corrupt atomic.Int64
@@ -64,6 +65,7 @@ type Service struct {
 // New opens the node's blob stores and registers its methods. Background work ends with ctx.
 func New(ctx context.Context, conf Config) (s *Service, err error) {
 	s = &Service{conf: conf, ctx: ctx, fetcher: newFetcher(ctx, conf.Router)}
+	s.uploads.stored = map[blob.Hash]map[partition.BlobOwner]time.Time{}
 	s.durable, s.cache, err = conf.Dir.OpenBlobs(CacheSize, func(hash blob.Hash, cause error) {
 		s.corrupt.Add(1)
 		conf.Log.Error("a stored file is corrupt; it will be fetched again", "hash", hex.EncodeToString(hash[:]), "err", cause)
@@ -75,6 +77,7 @@ func New(ctx context.Context, conf Config) (s *Service, err error) {
 	storeMethod.Handle(conf.Router, s.serveStore)
 	commitMethod.Handle(conf.Router, s.serveCommit)
 	catchUpMethod.Handle(conf.Router, s.serveCatchUp)
+	purgeMethod.Handle(conf.Router, s.servePurge)
 	return s, nil
 }
 

@@ -91,6 +91,19 @@ func (f *fetcher) fetch(ctx context.Context, to *blob.Store, b partition.Blob, s
 	return nil
 }
 
+// await returns when a file is not being copied into a store, or ctx ends.
+func (f *fetcher) await(ctx context.Context, to *blob.Store, hash blob.Hash) {
+	f.mu.Lock()
+	t := f.transfers[transferKey{to, hash}]
+	f.mu.Unlock()
+	if t != nil {
+		select {
+		case <-t.done:
+		case <-ctx.Done():
+		}
+	}
+}
+
 // join returns the running transfer of a file, or starts one.
 func (f *fetcher) join(to *blob.Store, b partition.Blob, sources []source) (t *transfer, started bool, err error) {
 	key := transferKey{to, b.Hash}

@@ -65,25 +65,33 @@ func (s *Service) repair(ctx context.Context) {
 	}
 }
 
-// collect removes unreferenced files. It keeps all durable ones while any replica is damaged or
-// behind, because that replica's references are unknown.
+// collect removes unreferenced files.
 func (s *Service) collect(context.Context) {
 	s.cache.Collect(nil, gracePeriod)
-	if files, _ := s.durable.Usage(); files == 0 || !s.conf.Meta.Synced() {
+	s.uploads.expire()
+	if files, _ := s.durable.Usage(); files == 0 || !s.referencesAreRecent() {
 		return
 	}
 	referenced := map[blob.Hash]bool{}
 	for _, r := range s.conf.Replicas.All() {
-		if age, ok := r.Raft().Staleness(clock.MaxSkew); !ok || age > maxStaleness {
-			return
-		}
 		for b := range replicated(r) {
 			referenced[b.Hash] = true
 		}
 	}
-	if len(s.conf.Replicas.Damaged()) == 0 {
+	if s.referencesAreRecent() { // a replica may have been added or damaged in the meantime
 		s.durable.Collect(referenced, gracePeriod)
 	}
+}
+
+// referencesAreRecent is false while any replica is damaged or behind. Its references are then
+// unknown, so all durable files must be kept.
+func (s *Service) referencesAreRecent() bool {
+	for _, r := range s.conf.Replicas.All() {
+		if age, ok := r.Raft().Staleness(clock.MaxSkew); !ok || age > maxStaleness {
+			return false
+		}
+	}
+	return s.conf.Meta.Synced() && len(s.conf.Replicas.Damaged()) == 0
 }
 
 // scrubber reads all files in turn, to find corruption while other copies are still intact.

@@ -145,7 +145,7 @@ func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32
 	if err != nil {
 		return resp, err
 	}
-	copies := &replication{service: s, replica: r, origin: from, holders: map[fsm.NodeID]bool{}}
+	copies := &replication{service: s, replica: r, hunt: req.Hunt, origin: from, holders: map[fsm.NodeID]bool{}}
 	if b.Location != "" || s.conf.Objects != nil && !exists {
 		if b.Location, err = s.putObject(ctx, req.Hunt.ID, b, from); err != nil {
 			return fail("the object store is not available", err)
@@ -182,6 +182,7 @@ func addReference(ctx context.Context, r *replica.Replica, h fsm.HuntRef, b part
 type replication struct {
 	service *Service
 	replica *replica.Replica
+	hunt    fsm.HuntRef
 	origin  fsm.NodeID
 	holders map[fsm.NodeID]bool
 }
@@ -228,7 +229,7 @@ func (c *replication) replicate(ctx context.Context, conf raftgroup.Configuratio
 	defer calls.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	req := storeRequest{Blob: b, Sources: []fsm.NodeID{c.origin}}
+	req := storeRequest{Hunt: c.hunt, Blob: b, Sources: []fsm.NodeID{c.origin}}
 	for _, server := range conf.Servers {
 		req.Sources = append(req.Sources, server.Replica.Node)
 	}
@@ -261,6 +262,7 @@ func callAnyNode[Req any](ctx context.Context, router *rpc.Router, m rpc.Method[
 
 // storeRequest asks a node to make a file durable.
 type storeRequest struct {
+	Hunt    fsm.HuntRef
 	Blob    partition.Blob
 	Sources []fsm.NodeID
 }
@@ -270,6 +272,7 @@ var storeMethod = rpc.Method[storeRequest, struct{}]{ID: rpc.IDBlobStore, Reques
 // serveStore verifies an existing copy, which also keeps it from being collected before the
 // reference arrives.
 func (s *Service) serveStore(ctx context.Context, _ fsm.NodeID, _ uint32, req storeRequest) (none struct{}, _ error) {
+	s.uploads.add(req.Blob.Hash, partition.BlobOwner{Hunt: req.Hunt, Team: req.Blob.Owner})
 	if s.durable.Verify(req.Blob.Hash, req.Blob.Size) == nil {
 		return none, nil
 	}

@@ -36,6 +36,7 @@ const (
 	IDBlobCommit                                 // store an upload and commit its reference
 	IDBlobCatchUp                                // fetch the files that a replica lacks
 	IDShared                                     // read the value that a node offers to the other members
+	IDBlobPurge                                  // delete files whose references were removed
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

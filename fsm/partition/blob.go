@@ -212,6 +212,30 @@ func (m *Machine) BlobsOwnedBy(h fsm.HuntRef, owner fsm.TeamID) []Blob {
 	return m.blobsOf(h).ownedBy(owner)
 }
 
+// BlobOwner identifies the holder of a reference among all hunts.
+type BlobOwner struct {
+	Hunt fsm.HuntRef
+	Team fsm.TeamID // see Blob.Owner
+}
+
+// BlobOwners yields the owners in all hunts of the references to a file that the replicas hold.
+func (m *Machine) BlobOwners(hash [sha256.Size]byte) iter.Seq[BlobOwner] {
+	return func(yield func(BlobOwner) bool) {
+		more := true
+		m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
+			if h.blobs != nil {
+				h.blobs.refs.Ascend(Blob{Hash: hash}, func(b Blob) bool {
+					if b.Hash == hash && b.Location == "" {
+						more = yield(BlobOwner{fsm.HuntRef{ID: id, Incarnation: h.incarnation}, b.Owner})
+					}
+					return more && b.Hash == hash
+				})
+			}
+			return more
+		})
+	}
+}
+
 // TeamBlobUsage returns the storage used by all of a hunt's teams in this partition.
 func (m *Machine) TeamBlobUsage(h fsm.HuntRef) BlobUsage { return m.blobsOf(h).owned }
 

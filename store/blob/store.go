@@ -151,6 +151,26 @@ func (s *Store) remove(hash Hash) {
 	}
 }
 
+// Remove deletes a file now, if the store has it. It fails if the file is open.
+func (s *Store) Remove(hash Hash) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.files[hash] != nil {
+		s.remove(hash)
+	}
+	if s.files[hash] != nil {
+		return fmt.Errorf("%s is open or cannot be removed", s.path(hash))
+	}
+	return nil
+}
+
+// Contains reports whether the store has a file, even a corrupt one.
+func (s *Store) Contains(hash Hash) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.files[hash] != nil
+}
+
 // Has reports whether the store has a file of this size that is not known to be corrupt.
 func (s *Store) Has(hash Hash, size int64) bool {
 	s.mu.Lock()

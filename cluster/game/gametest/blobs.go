@@ -11,7 +11,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Blobs implements engine.Engine. Calls and Fault name its operations "PutBlob" and "OpenBlob".
+// Blobs implements engine.Engine. Calls and Fault name its operations "PutBlob", "OpenBlob"
+// and "PurgeBlobs".
 func (e *Engine) Blobs() engine.Blobs { return blobs{e} }
 
 type blobs struct{ e *Engine }
@@ -39,4 +40,9 @@ func (s blobs) Open(ctx context.Context, _ fsm.HuntID, b partition.Blob) (io.Rea
 		io.ReadSeeker
 		io.Closer
 	}{bytes.NewReader(content.([]byte)), io.NopCloser(nil)}, nil
+}
+
+// Purge keeps the content, which other references may share.
+func (s blobs) Purge(ctx context.Context, _ fsm.HuntRef, _ []partition.Blob) error {
+	return s.e.Begin(ctx, "PurgeBlobs")
 }
