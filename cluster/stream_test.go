@@ -29,6 +29,7 @@ func (r *recorder) Team(e *fsmgame.Entry) {
 }
 func (r *recorder) Reset()                              { r.update(func() { r.resets++ }) }
 func (*recorder) Hunt(uint64, string)                   {}
+func (*recorder) Inbox(fsm.TeamID)                      {}
 func (*recorder) Submission(fsm.TeamID, *fsmgame.Entry) {}
 func (*recorder) Notice(*game.Notice)                   {}
 func (*recorder) Leaderboard(*game.LeaderboardPage)     {}

@@ -25,13 +25,7 @@ func postStart(c *call) error {
 		return err
 	}
 	var in rest.NewStart
-	err = c.withBody(func(b []byte) error {
-		if len(b) == 0 {
-			return nil
-		}
-		return decodeStrict(b, &in)
-	})
-	if err != nil {
+	if err := c.decodeOptionalBody(&in); err != nil {
 		return err
 	}
 	t, err := c.session.Play().Start(c.ctx, key, in.Player)

@@ -91,6 +91,16 @@ func (c *call) decodeBody(v any) error {
 	return c.withBody(func(b []byte) error { return decodeStrict(b, v) })
 }
 
+// decodeOptionalBody is decodeBody for a request that may have no body.
+func (c *call) decodeOptionalBody(v any) error {
+	return c.withBody(func(b []byte) error {
+		if len(b) == 0 {
+			return nil
+		}
+		return decodeStrict(b, v)
+	})
+}
+
 // decodeStrict decodes one JSON object into v, a pointer to a struct. Unlike encoding/json it
 // rejects unknown fields, fields in another case, duplicate fields at any depth, null, invalid
 // UTF-8 and trailing data. Fields without omitempty are required. All errors of a body are

@@ -30,9 +30,9 @@ func eventRoutes(a *api) []route {
 	return []route{
 		{
 			id: "streamEvents", method: "GET", path: hunt + "/events", access: readHunt,
-			summary: "Stream server-sent events: hunt, leaderboard, notice and reset; team for a team; submission for organizers",
+			summary: "Stream server-sent events: hunt, leaderboard, notice and reset; team for a team; submission for organizers; inbox for judges and organizers",
 			query:   []string{"last_event_id"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: a.getEvents,
-			events: []any{rest.HuntEvent{}, rest.Leaderboard{}, rest.Notice{}, rest.Event{}, rest.SubmissionEvent{}},
+			events: []any{rest.HuntEvent{}, rest.Leaderboard{}, rest.Notice{}, rest.Event{}, rest.SubmissionEvent{}, rest.InboxEvent{}},
 		},
 		{
 			id: "sendNotice", method: "POST", path: hunt + "/notices", access: organize, summary: "Send a notice to all teams, to some, or to those that have a clue",
@@ -181,6 +181,8 @@ func (w *eventWriter) send(kind string, data any) {
 func (w *eventWriter) Reset()                { w.send(rest.EventReset, struct{}{}) }
 func (w *eventWriter) Team(e *fsmgame.Entry) { w.send(rest.EventTeam, restEvent(e)) }
 func (w *eventWriter) Notice(n *game.Notice) { w.send(rest.EventNotice, restNotice(n)) }
+
+func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }
 
 func (w *eventWriter) Hunt(version uint64, state string) {
 	w.send(rest.EventHunt, rest.HuntEvent{Version: version, State: state})

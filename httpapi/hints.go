@@ -167,11 +167,15 @@ func restEvent(e *fsmgame.Entry) rest.Event {
 	out := rest.Event{
 		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
 		Points: e.Points, Penalty: optionalDuration(e.Penalty), Score: e.Score,
-		LatePoints: e.LatePoints, ClaimedAt: optionalTime(e.ClaimedAt),
+		LatePoints: e.LatePoints, ClaimedAt: optionalTime(e.ClaimedAt), Item: e.Item,
 	}
 	switch e.Type {
 	case "submission":
 		out.Verdict, out.Answer, out.Media = e.Detail, e.Text, e.Media
+	case "question", "question_answered", "photo_accepted", "photo_reopened":
+		out.Text, out.Media, out.Bonus = e.Text, e.Media, e.Value
+	case "question_dismissed", "photo_rejected":
+		out.Reason, out.Media = e.Text, e.Media
 	case "hint":
 		out.Hint = e.Detail
 	case "adjustment", "undo":

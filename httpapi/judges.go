@@ -20,7 +20,7 @@ func judgeRoutes(a *api) []route {
 	return []route{
 		{
 			method: "POST", path: judges, access: organize, id: "createJudge", summary: "Create a token for a judge of the hunt",
-			doc: fmt.Sprintf("A judge can use the hunt's inbox, and otherwise sees only what a spectator sees. The link `/admin#TOKEN` "+
+			doc: fmt.Sprintf("A judge can use the hunt's inbox, and otherwise sees only what a spectator sees. The link `/admin#token=TOKEN` "+
 				"signs a browser in. A hunt can have %d judges, and their tokens are deleted with it.", controller.MaxJudges),
 			errors: []fsm.Kind{fsm.TooLarge},
 			in:     rest.NewJudge{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, fresh: true, handle: a.postJudge,

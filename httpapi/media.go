@@ -85,6 +85,11 @@ func getMedia(c *call) error {
 	if err != nil {
 		return err
 	}
+	return c.serveFile(id, f)
+}
+
+// serveFile responds with a file, observing ranges and conditions.
+func (c *call) serveFile(id string, f *game.File) error {
 	etag := `"` + id + `"`
 	var content io.ReadSeeker = io.NewSectionReader(nil, 0, f.Size) // enough for a response without a body
 	cached := notModified(c.r.Header.Get("If-None-Match"), etag)

@@ -42,6 +42,8 @@ var (
 		"reason":          {Description: "The reason, which the team sees in its timeline.", Schema: text()},
 		"team":            {Description: "Only rows of this team.", Schema: text()},
 		"team of a photo": {Description: "The team whose photo this is. It defaults to the team of the token. An organizer omits it for a file of the hunt.", Schema: text()},
+		"state inbox":     {Description: "open: the items that await a decision. closed: all others.", Schema: &huma.Schema{Type: "string", Enum: []any{"open", "closed"}, Default: "open"}},
+		"kind inbox":      {Description: "Only items of this kind.", Schema: text("question", "photo")},
 		"verbose":         {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{

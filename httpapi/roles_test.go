@@ -73,6 +73,19 @@ DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f  
 GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/join_code               a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/join                              n    n     n    n    n        n    n      n     n
+POST   /v1/hunts/maze/teams/red/requests                a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/requests                a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/inbox                             a    f     f    f    f        y    y      y     y
+GET    /v1/hunts/lake/inbox                             a    f     f    f    y        f    y      y     f
+GET    /v1/hunts/lake/inbox/fish.2                      a    f     f    f    n        f    n      n     f
+GET    /v1/hunts/maze/inbox/blue.2                      a    f     f    f    f        y    y      y     y
+GET    /v1/hunts/maze/inbox/blue.2/media/PHOTO          a    f     f    f    f        n    n      n     n
+POST   /v1/hunts/maze/inbox/blue.2/claim                a    f     f    f    f        y    y      y     y
+POST   /v1/hunts/maze/inbox/blue.2/release              a    f     f    f    f        y    y      y     y
+POST   /v1/hunts/maze/inbox/blue.2/answer               a    f     f    f    f        y    y      y     y
+POST   /v1/hunts/maze/inbox/blue.2/reject               a    f     f    f    f        y    y      y     y
+POST   /v1/hunts/maze/inbox/blue.9/accept               a    f     f    f    f        n    n      n     n
+POST   /v1/hunts/maze/inbox/blue.3/reopen               a    f     f    f    f        y    y      y     y
 POST   /v1/hunts/maze/judges                            a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/judges                            a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/judges/tk-0004                    a    f     f    f    f        y    y      y     f
@@ -140,6 +153,8 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"door"}`,
 	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
+	"POST /v1/hunts/maze/teams/red/requests":    `{"text":"Help"}`,
+	"POST /v1/hunts/maze/inbox/blue.2/answer":   `{"text":"Left"}`,
 	"POST /v1/hunts/maze/judges":                `{"name":"Bo"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
 	"POST /v1/imports":                          "title,answer\nGate,iron\n",
@@ -169,6 +184,9 @@ func newWorld(t *testing.T) *world {
 	}
 	s.must(t, &ofLake, "POST", "/v1/tokens", apitest.Admin, `{"role":"organizer","hunt":"lake"}`)
 	s.must(t, &judge, "POST", "/v1/hunts/maze/judges", apitest.OfMaze, `{"name":"Ada"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/requests", blue, `{"text":"Which way?"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/requests", blue, `{"text":"And then?"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/inbox/blue.3/reject", judge.Token, "")
 	return &world{s, map[string]string{
 		"none": "", "other": fish, "own": red, "peer": blue, "judge": judge.Token,
 		"otherorg": ofLake.Token, "org": apitest.OfMaze, "orgall": apitest.Organizer, "admin": apitest.Admin,

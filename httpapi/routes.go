@@ -70,6 +70,8 @@ func routes(a *api) []route {
 	table = append(table, eventRoutes(a)...)
 	table = append(table, skipRoutes()...)
 	table = append(table, judgeRoutes(a)...)
+	table = append(table, requestRoutes()...)
+	table = append(table, inboxRoutes()...)
 	table = append(table, progressRoutes()...)
 	table = append(table, rejudgeRoutes()...)
 	table = append(table, importRoutes()...)

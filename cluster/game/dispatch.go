@@ -59,6 +59,14 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 		if w == nil {
 			continue
 		}
+		if change.Tags&fsmgame.TagInbox != 0 {
+			for s := range w.judges {
+				s.mailbox.addInbox(change.Team)
+			}
+			if change.Tags == fsmgame.TagInbox { // a claim, which is in no timeline
+				continue
+			}
+		}
 		team := w.teams[change.Team]
 		if change.Tags&fsmgame.TagProgress != 0 {
 			if h.boardChanged(w); team != nil {
@@ -99,7 +107,7 @@ func (h *hub) planResync(c engine.Changes) map[*watchedHunt][]tailRequest {
 		}
 		if c.Gap {
 			h.boardChanged(w)
-			for s := range w.staff {
+			for s := range w.judges {
 				s.mailbox.omit()
 			}
 		}

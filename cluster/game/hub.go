@@ -37,7 +37,8 @@ type streamSet map[*Stream]struct{}
 // watchedHunt is a hunt with open streams. hub.mu guards all but board.
 type watchedHunt struct {
 	ref        fsm.HuntRef
-	all, staff streamSet
+	all, staff streamSet // staff are organizers
+	judges     streamSet // including staff
 	teams      map[fsm.TeamID]*watchedTeam
 	stop       context.CancelFunc
 
@@ -82,7 +83,7 @@ func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
 	if w == nil {
 		ctx, stop := context.WithCancel(context.Background())
 		w = &watchedHunt{
-			ref: s.session.ref, all: streamSet{}, staff: streamSet{}, teams: map[fsm.TeamID]*watchedTeam{},
+			ref: s.session.ref, all: streamSet{}, staff: streamSet{}, judges: streamSet{}, teams: map[fsm.TeamID]*watchedTeam{},
 			stop: stop, version: s.session.Version(), changed: make(chan struct{}, 1),
 		}
 		h.hunts[w.ref] = w
@@ -92,6 +93,9 @@ func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
 	s.hunt, w.all[s] = w, struct{}{}
 	if s.session.organizes() {
 		w.staff[s] = struct{}{}
+	}
+	if s.session.judges() {
+		w.judges[s] = struct{}{}
 	}
 	if id := s.session.player(); id != "" {
 		if w.teams[id] == nil {
@@ -124,6 +128,7 @@ func (h *hub) leave(s *Stream) {
 	w := s.hunt
 	delete(w.all, s)
 	delete(w.staff, s)
+	delete(w.judges, s)
 	if s.team != nil {
 		if delete(s.team.streams, s); len(s.team.streams) == 0 {
 			delete(w.teams, s.session.player())
@@ -150,14 +155,14 @@ func (s *Service) EndStreams(err error) {
 }
 
 // followCatalog wakes the streams of each hunt that was changed, deleted or given
-// a notice. It wakes organizers at any change, which may have revoked a token.
+// a notice. It wakes organizers and judges at any change, which may have revoked a token.
 func (h *hub) followCatalog(ctx context.Context) {
 	for meta := h.service.meta; ctx.Err() == nil; {
 		st := meta.State()
 		h.mu.Lock()
 		for _, w := range h.hunts {
 			entry, _ := st.HuntByIncarnation(w.ref.Incarnation)
-			notices, wake := len(st.Notices(w.ref.Incarnation)), w.staff
+			notices, wake := len(st.Notices(w.ref.Incarnation)), w.judges
 			if entry.Version != w.version {
 				h.boardChanged(w)
 			}

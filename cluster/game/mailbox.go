@@ -26,10 +26,11 @@ type mailbox struct {
 // delivery is the content of a mailbox.
 type delivery struct {
 	entries []teamEntry
-	length  uint32 // the team's timeline has at least this many entries
-	exact   bool   // length comes from a linearizable read
-	omitted bool   // submissions are missing from entries
-	err     error  // the stream must end
+	inbox   []fsm.TeamID // whose items have changed
+	length  uint32       // the team's timeline has at least this many entries
+	exact   bool         // length comes from a linearizable read
+	omitted bool         // submissions or changes of the inbox are missing
+	err     error        // the stream must end
 }
 
 type teamEntry struct {
@@ -92,6 +93,18 @@ func (m *mailbox) addSubmissions(team fsm.TeamID, entries []fsmgame.Entry) {
 			default:
 				d.entries = append(d.entries, teamEntry{team, &entries[i]})
 			}
+		}
+	})
+}
+
+func (m *mailbox) addInbox(team fsm.TeamID) {
+	m.update(func(d *delivery) {
+		switch n := len(d.inbox); {
+		case n > 0 && d.inbox[n-1] == team:
+		case n == maxStaffBacklog:
+			d.omitted = true
+		default:
+			d.inbox = append(d.inbox, team)
 		}
 	})
 }

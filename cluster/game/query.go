@@ -38,6 +38,9 @@ const (
 	queryUploader
 	queryPhotoUsage
 	queryTails
+	queryQuestions
+	queryInbox
+	queryItem
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -63,6 +66,9 @@ var evaluators = map[queryKind]evaluator{
 	queryBlobOwners:  evalBlobOwners,
 	queryUploader:    evalUploader,
 	queryPhotoUsage:  evalPhotoUsage,
+	queryQuestions:   evalQuestions,
+	queryInbox:       evalInbox,
+	queryItem:        evalItem,
 }
 
 func newQuery(kind queryKind, h fsm.HuntRef) *wire.Writer {

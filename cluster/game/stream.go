@@ -33,6 +33,8 @@ type Sink interface {
 	Team(*fsmgame.Entry)
 	// Submission reports any team's submission to an organizer.
 	Submission(fsm.TeamID, *fsmgame.Entry)
+	// Inbox reports to a judge or organizer that a team's inbox items may have changed.
+	Inbox(fsm.TeamID)
 	// Notice reports a notice once, when the caller first may see it.
 	Notice(*Notice)
 	// Leaderboard reports the first rows, at the start and after any row may have changed.
@@ -114,7 +116,7 @@ func (s *Stream) start(ctx context.Context, position string, subscribed <-chan s
 		}
 		s.length = tail.Len
 	}
-	staff := s.session.organizes()
+	staff := s.session.judges()
 	if staff {
 		select {
 		case <-subscribed:
@@ -123,7 +125,7 @@ func (s *Stream) start(ctx context.Context, position string, subscribed <-chan s
 		s.mailbox.take()
 	}
 	resumed := s.seek(position)
-	s.reset = position != "" && (staff || !resumed) // submissions cannot be resumed
+	s.reset = position != "" && (staff || !resumed) // submissions and the inbox cannot be resumed
 	if resumed {
 		return nil
 	}
@@ -182,6 +184,9 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 		for _, e := range d.entries {
 			sink.Submission(e.team, e.entry)
 		}
+	}
+	for _, team := range d.inbox {
+		sink.Inbox(team)
 	}
 	if page := s.hunt.board.Load(); page != s.board {
 		s.board = page

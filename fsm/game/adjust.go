@@ -3,7 +3,6 @@ package game
 import (
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"cairn/fsm"
@@ -102,7 +101,7 @@ func (cmd *Adjust) validate() *fsm.Error {
 	if err := cmd.Kind.check(cmd.Clue != "", cmd.Value); err != nil {
 		return err
 	}
-	if strings.Trim(cmd.Reason, " \t\r\n") == "" {
+	if blank(cmd.Reason) {
 		return fsm.Errorf(fsm.Invalid, "an adjustment requires a reason")
 	}
 	return checkLengths(field{"reason", cmd.Reason, MaxReason})

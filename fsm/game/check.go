@@ -24,6 +24,9 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 		return fmt.Errorf("the index has %d join codes, and differs from the restored one", h.joinCodes.Len())
 	}
 	other.rescore()
+	if err := h.verifyInbox(other); err != nil {
+		return err
+	}
 	divisions := []string{""}
 	for _, t := range h.teams.Values() {
 		copied, _ := other.teams.Get(t.id)

@@ -26,6 +26,13 @@ type Command interface {
 	result(h *hunt, t *team, rec *record) Value
 }
 
+// unjournaled is a command that changes the hunt's State instead of a team's journal.
+type unjournaled interface {
+	// apply runs if decide has accepted the command. It returns the tags of the change, or 0 if
+	// subscribers need not learn of it.
+	apply(h *hunt, t *team, now fsm.Time) partition.Tags
+}
+
 // commandSpec is a row of the registry.
 type commandSpec struct {
 	new         func() Command
@@ -48,6 +55,9 @@ var commands = []commandSpec{
 	{new: func() Command { return new(Start) }, player: true},
 	{new: func() Command { return new(SkipClue) }, player: true},
 	{new: func() Command { return new(Tick) }, player: true, optionalKey: true},
+	{new: func() Command { return new(Ask) }, player: true},
+	{new: func() Command { return new(Claim) }},
+	{new: func() Command { return new(Decide) }},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })
@@ -112,11 +122,18 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if err != nil {
 			return nil, err
 		}
+		tags := rec.tags()
 		if t != nil {
 			h.settle(t, &rec)
+			tags |= t.inboxTag(&rec, tags)
+		}
+		if u, ok := cmd.(unjournaled); ok {
+			if tags := u.apply(h, t, now); tags != 0 {
+				tx.Notify(tags)
+			}
 		}
 		if len(rec.events) > 0 {
-			if err := tx.Append(marshal(&rec), rec.tags()); err != nil {
+			if err := tx.Append(marshal(&rec), tags); err != nil {
 				return nil, err
 			}
 		}

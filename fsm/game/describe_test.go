@@ -29,6 +29,8 @@ func describe(r *outcome) string {
 		return describeSkip(r.Skip)
 	case r.Adjustment != nil:
 		return describeAdjustment(r.Adjustment)
+	case r.Item != nil:
+		return describeItem(r.Item)
 	case r.Checkpoint:
 		return "checkpoint\n"
 	}
@@ -174,6 +176,8 @@ func (s *script) query(w words, inc fsm.Incarnation, team fsm.TeamID) string {
 			return fail(err)
 		}
 		return describeTeam(view) + "\n"
+	case "inbox":
+		return s.inbox(w, inc, limit)
 	case "clock":
 		return s.clock(inc, team)
 	case "timeline":

@@ -35,6 +35,8 @@ var events = []func() event{
 	func() event { return new(joinCodeReplaced) },
 	func() event { return new(started) },
 	func() event { return new(skipped) },
+	func() event { return new(asked) },
+	func() event { return new(decided) },
 }
 
 var eventIndex = indexTypes(events, func(create func() event) any { return create() })
@@ -138,6 +140,7 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 	if spec.player {
 		t.stored += len(stored.Key) + len(stored.Data) + bytesPerRecord
 	}
+	h.inbox.update(t)
 	h.move(before, h.standing(t))
 	return nil
 }

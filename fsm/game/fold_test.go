@@ -146,6 +146,9 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(*Tick) {}),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
 	arbitrary(func(*Start) {}),
+	arbitrary(func(c *Ask) { c.Clue = "" }),
+	arbitrary(func(c *Claim) { c.Item %= 8 }),
+	arbitrary(func(c *Decide) { c.Item, c.Action, c.Bonus = c.Item%8, c.Action%(ActionReopen+1), 0 }),
 }
 
 // arbitrary generates commands with arbitrary fields. Half of them are addressed
@@ -168,7 +171,7 @@ func arbitrary[T any, P interface {
 // TestRegistriesAreCovered fails if a new command or event is missing from the
 // golden files, which also seed the fuzzers, or from the random tests.
 func TestRegistriesAreCovered(t *testing.T) {
-	kinds, tags := map[partition.Kind]bool{kindOf(new(Tick)): true}, map[uint8]bool{} // a Tick leaves no record
+	kinds, tags := map[partition.Kind]bool{kindOf(new(Tick)): true, kindOf(new(Claim)): true}, map[uint8]bool{} // these leave no record
 	team, _ := goldenMachine(t).hunt("h", 300).teams.Get("red")
 	for i := range team.journal.Len() {
 		stored := team.journal.At(i)

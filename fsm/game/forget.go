@@ -10,6 +10,7 @@ func (h *hunt) Forget(id fsm.TeamID) {
 	}
 	h.move(h.standing(t), standing{})
 	h.setJoinCode(t, 0)
+	h.inbox.remove(t)
 	if t.competes() {
 		h.countTeam(t, -1)
 	}

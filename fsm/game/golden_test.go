@@ -119,6 +119,9 @@ func goldenCommands(rules []byte) []timedOperation {
 			Division: new("south"), Meta: new(`{"a":1}`), Reason: "because", StartsAt: new(epoch), TimeLimit: new(time.Second / 2),
 		}},
 		{later, &PatchTeam{Envelope: red(""), Kind: new(Normal), Status: new(Active)}},
+		{later, &Ask{Envelope: red("k1"), Clue: "start", Text: "Which door?", Player: "ann"}},
+		{later, &Claim{Envelope: red("k1"), Item: 15, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
+		{later, &Decide{Envelope: red("k1"), Item: 15, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true}, Text: "The red one."}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
 		{later + 2, partition.Checkpoint()},
 	}

@@ -60,6 +60,7 @@ type outcome struct {
 	Hint       *HintResult
 	Skip       *SkipResult
 	Adjustment *Adjustment
+	Item       *Item
 	Created    bool
 	Checkpoint bool
 }
@@ -85,6 +86,8 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Hint, err = Unmarshal[HintResult](res.Body)
 		case *SkipClue:
 			o.Skip, err = Unmarshal[SkipResult](res.Body)
+		case *Ask, *Claim, *Decide:
+			o.Item, err = Unmarshal[Item](res.Body)
 		case *Tick:
 		case *Adjust, *Undo:
 			o.Adjustment, err = Unmarshal[Adjustment](res.Body)

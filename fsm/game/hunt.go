@@ -3,6 +3,7 @@ package game
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
@@ -25,6 +26,7 @@ const MaxClueIDs = 1 << 16
 //  5. The leaderboards hold exactly the listed teams, each at its current rank key,
 //     and unlisted holds the other competing teams.
 //  6. The statistics equal a recount over the competing teams.
+//  7. The inbox has one entry for each item of each team, under its current state.
 type hunt struct {
 	ruleset
 	encoded []byte // of durable
@@ -35,6 +37,8 @@ type hunt struct {
 	tally    tally
 
 	joinCodes *btree.BTreeG[joinEntry]
+	inbox     inbox
+	claims    claims // part of State; some may no longer be in effect
 }
 
 // ruleset is the installed version of a hunt. Its methods evaluate the rules for one
@@ -77,8 +81,9 @@ func (s *huntState) code(c *codec) {
 func NewHunt(state []byte) (partition.Hunt, error) {
 	h := &hunt{ruleset: ruleset{number: map[fsm.ClueID]uint32{}}, teams: btree.NewMap[fsm.TeamID, *team](0)}
 	h.joinCodes = btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
+	h.inbox = newInbox()
 	if state != nil {
-		if err := unmarshal(state, &h.durable); err != nil {
+		if err := unmarshal(state, stateOf{h}); err != nil {
 			return nil, err
 		}
 	}
@@ -97,7 +102,21 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 }
 
 // State implements partition.Hunt.
-func (h *hunt) State() []byte { return h.encoded }
+func (h *hunt) State() []byte {
+	if len(h.claims) == 0 {
+		return h.encoded
+	}
+	return slices.Concat(h.encoded, marshal(&h.claims))
+}
+
+// stateOf decodes the result of State.
+type stateOf struct{ *hunt }
+
+func (s stateOf) code(c *codec) {
+	if s.durable.code(c); len(c.r.B) > 0 {
+		s.claims.code(c)
+	}
+}
 
 // Install implements partition.Hunt. Malformed rules are Invalid, and rules that
 // would overflow the dictionary are TooLarge.

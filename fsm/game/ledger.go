@@ -45,6 +45,13 @@ func (l *ledger) apply(e event, at fsm.Time) {
 		if l.h.scoring.during(l.t, 0, at) && !hidden(at) {
 			l.score += e.points()
 		}
+	case *decided:
+		if e.bonus == 0 {
+			break
+		}
+		if at := l.t.earnedAt(e.item); l.h.scoring.during(l.t, 0, at) && !hidden(at) {
+			l.score += e.bonus
+		}
 	default:
 		l.score += e.points()
 	}

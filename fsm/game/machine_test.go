@@ -109,6 +109,7 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 		if got, want := m.Stats(id, h.inc), h.stats(); !reflect.DeepEqual(got, want) {
 			t.Fatalf("stats %+v, want %+v", got, want)
 		}
+		compareInbox(t, m, fsm.HuntRef{ID: id, Incarnation: h.inc}, h)
 		var teams []Team
 		for _, team := range h.sorted() {
 			teams = append(teams, h.view(team))

@@ -101,7 +101,9 @@ func (t *modelTeam) record(e Entry) (points int64) {
 
 // playedAfter reports whether the team has an event of play later than at.
 func (t *modelTeam) playedAfter(at fsm.Time) bool {
-	return slices.ContainsFunc(t.timeline, func(e Entry) bool { return (e.Detail != "" || e.Type == "started" || e.Type == "skip") && at < e.At })
+	return slices.ContainsFunc(t.timeline, func(e Entry) bool {
+		return (e.Detail != "" || e.Item != "" && e.Type != "question" || e.Type == "started" || e.Type == "skip") && at < e.At
+	})
 }
 
 func (h *modelHunt) over(now fsm.Time) bool {

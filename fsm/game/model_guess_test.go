@@ -15,6 +15,8 @@ type modelGuess struct {
 	part      uint32
 	pending   bool
 	revokedBy *modelAdjustment
+	seq       uint32     // in the timeline
+	solve     modelSolve // if it were the one that solves the clue
 }
 
 // guessesOf returns the guesses that no adjustment in effect has revoked.
@@ -41,7 +43,7 @@ func (t *modelTeam) accept(c *Submit, rule *ClueRule) (verdict Verdict, reply st
 			return VerdictDuplicate, ""
 		}
 	}
-	g := &modelGuess{Guess: Guess{c.Answer, c.Position, c.Media, c.Player}, clue: rule.ID, pending: c.Match == Pending}
+	g := &modelGuess{Guess: Guess{c.Answer, c.Position, c.Media, c.Player}, clue: rule.ID, pending: c.Match == Pending, seq: uint32(len(t.timeline) + 1)}
 	if g.pending {
 		t.guesses = append(t.guesses, g)
 		return VerdictPending, ""

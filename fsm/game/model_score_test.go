@@ -19,7 +19,7 @@ type modelAccount struct {
 }
 
 func (t *modelTeam) account() modelAccount {
-	a := modelAccount{maps.Clone(t.solved), slices.Clone(t.hints), t.sum(AdjustPoints, ""), time.Duration(t.sum(AdjustTime, ""))}
+	a := modelAccount{maps.Clone(t.solved), slices.Concat(t.hints, t.bonuses), t.sum(AdjustPoints, ""), time.Duration(t.sum(AdjustTime, ""))}
 	for _, skip := range t.skips {
 		a.charges = append(a.charges, HintResult{At: skip.at, Cost: skip.Cost, Penalty: skip.Penalty})
 	}
@@ -113,4 +113,42 @@ func (h *modelHunt) timeline(t *modelTeam) []Entry {
 		e.Points, score, late, penalty = e.Score-score, e.Score, nowLate, a.penalty()
 	}
 	return entries
+}
+
+func (h *modelHunt) stats() Stats {
+	competing := slices.DeleteFunc(h.sorted(), func(t *modelTeam) bool { return t.Kind != Normal || t.Status != Active })
+	s := Stats{Registered: len(h.teams), Teams: len(competing)}
+	var ids []fsm.ClueID
+	for _, c := range h.rules.Clues {
+		ids = append(ids, c.ID)
+	}
+	for _, id := range h.seen {
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	for _, id := range ids {
+		c := ClueStats{ID: id}
+		for _, t := range competing {
+			c.Attempts += int(t.attempts(id))
+			if solve := t.solve(id); solve != nil {
+				if c.Solved++; solve.Ranked {
+					c.Ranked++
+				}
+				if solve.Ranked && (c.FirstTeam == "" || solve.At < c.FirstSolve) {
+					c.FirstSolve, c.FirstTeam = solve.At, t.ID
+				}
+			}
+		}
+		present := slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == id })
+		if present || c.Solved > 0 || c.Attempts > 0 {
+			s.Clues = append(s.Clues, c)
+		}
+	}
+	for _, t := range competing {
+		for _, sub := range t.subs {
+			s.Submissions[sub.Verdict]++
+		}
+	}
+	return s
 }

@@ -43,6 +43,8 @@ type modelTeam struct {
 	subs        []Submission
 	sent        []*Submit // the commands of subs
 	guesses     []*modelGuess
+	items       []*modelItem
+	bonuses     []HintResult // of photos, as negative costs
 	solved      map[fsm.ClueID]*modelSolve
 	strikes     []modelStrike
 	hints       []HintResult
@@ -96,6 +98,9 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
 			return h.once(c, func(t *modelTeam) outcome { return h.skip(t, w.now, c) })
 		})
+	case *Ask, *Claim, *Decide:
+		e := op.Header()
+		return w.enter(e.Hunt, e.Incarnation, e.Team, func(h *modelHunt) outcome { return h.inboxCommand(w.now, op.(Command)) })
 	case *Tick:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.tick(c) })
 	case *Adjust:
@@ -353,6 +358,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 		}
 	}
 	t.record(Entry{At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player, Media: c.Media, ClaimedAt: s.ClaimedAt})
+	t.addPhoto(&s)
 	s.Found, s.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
 	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
 	last := &t.subs[len(t.subs)-1]
@@ -459,42 +465,4 @@ func (h *modelHunt) board(division string) Page {
 	})
 	p.Total = len(p.Rows)
 	return p
-}
-
-func (h *modelHunt) stats() Stats {
-	competing := slices.DeleteFunc(h.sorted(), func(t *modelTeam) bool { return t.Kind != Normal || t.Status != Active })
-	s := Stats{Registered: len(h.teams), Teams: len(competing)}
-	var ids []fsm.ClueID
-	for _, c := range h.rules.Clues {
-		ids = append(ids, c.ID)
-	}
-	for _, id := range h.seen {
-		if !slices.Contains(ids, id) {
-			ids = append(ids, id)
-		}
-	}
-	for _, id := range ids {
-		c := ClueStats{ID: id}
-		for _, t := range competing {
-			c.Attempts += int(t.attempts(id))
-			if solve := t.solve(id); solve != nil {
-				if c.Solved++; solve.Ranked {
-					c.Ranked++
-				}
-				if solve.Ranked && (c.FirstTeam == "" || solve.At < c.FirstSolve) {
-					c.FirstSolve, c.FirstTeam = solve.At, t.ID
-				}
-			}
-		}
-		present := slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == id })
-		if present || c.Solved > 0 || c.Attempts > 0 {
-			s.Clues = append(s.Clues, c)
-		}
-	}
-	for _, t := range competing {
-		for _, sub := range t.subs {
-			s.Submissions[sub.Verdict]++
-		}
-	}
-	return s
 }

@@ -60,7 +60,7 @@ func (s *scoring) value(t *team, p *progress) (ranked bool, award int64) {
 	return true, s.points[p.clue]
 }
 
-// charge is the price that a team paid for a hint or a skip.
+// charge is the price that a team paid for a hint or a skip. The bonus of a photo is a negative one.
 type charge struct {
 	at      fsm.Time
 	cost    int64

@@ -168,6 +168,8 @@ func (s *script) run(w words, below []string) string {
 		return s.apply(s.submit(w, inc, version))
 	case "hint", "skip", "adjust", "undo":
 		return s.apply(s.hintOrAdjustment(w, inc))
+	case "ask", "claim", "release", "answer", "accept", "reject", "reopen":
+		return s.apply(s.inboxCommand(w, inc))
 	case "sync":
 		return s.apply(&Tick{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team}})
 	case "checkpoint":

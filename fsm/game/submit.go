@@ -275,6 +275,9 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	if e.position.Valid {
 		t.located = seq
 	}
+	if e.needsReview() {
+		t.items = append(t.items, item{seq: seq, clue: e.clue, at: at, kind: KindPhoto, counted: e.verdict != VerdictPending})
+	}
 	t.verdicts[e.verdict]++
 	if t.competes() {
 		h.tally.verdicts[e.verdict]++
@@ -290,7 +293,10 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (e *submitted) describe(h *hunt, _ *team, entry *Entry) {
+func (e *submitted) describe(h *hunt, t *team, entry *Entry) {
+	if e.needsReview() {
+		entry.Item = ItemID(t.id, entry.Seq)
+	}
 	entry.Type, entry.Detail, entry.Clue = "submission", e.verdict.String(), h.clueID(e.clue)
 	entry.Text, entry.Player, entry.Media = abbreviate(e.answer), abbreviate(e.player), e.media
 	entry.ClaimedAt = e.claimedAt

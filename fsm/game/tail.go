@@ -12,6 +12,8 @@ const (
 	// TagProgress marks a record that may change a leaderboard or a team's
 	// clues: any but a submission without consequences.
 	TagProgress
+	// TagInbox marks a change that may affect the inbox. Alone, it reports a claim, which has no record.
+	TagInbox
 )
 
 func (rec *record) tags() (tags partition.Tags) {

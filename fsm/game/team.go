@@ -61,6 +61,7 @@ type team struct {
 	hints       map[hintKey]struct{}
 	charges     []charge
 	adjustments []adjustment
+	items       []item // its questions and photos, oldest first
 
 	adjustedPoints int64    // sum of the adjustments in effect
 	adjustedTime   fsm.Time // likewise, in microseconds

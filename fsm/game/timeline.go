@@ -25,6 +25,10 @@ type Entry struct {
 	// LatePoints is the change of the late penalty, which Points includes.
 	LatePoints int64
 	ClaimedAt  fsm.Time // see Submission
+	// Item is the id of the inbox item that a question or a submission created, or that a decision
+	// concerns. The Type of a decision is question_answered, question_dismissed, question_reopened,
+	// photo_accepted, photo_rejected or photo_reopened, and its Value is the bonus.
+	Item string
 }
 
 func (e *Entry) code(c *codec) {
@@ -43,6 +47,7 @@ func (e *Entry) code(c *codec) {
 	signed(c, &e.Penalty)
 	signed(c, &e.LatePoints)
 	signed(c, &e.ClaimedAt)
+	text(c, &e.Item)
 }
 
 // Timeline returns the entries that follow position after, in the order in which

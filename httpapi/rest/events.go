@@ -9,6 +9,7 @@ const (
 	EventNotice      = "notice"      // Notice
 	EventTeam        = "team"        // Event
 	EventSubmission  = "submission"  // SubmissionEvent
+	EventInbox       = "inbox"       // InboxEvent
 	EventReset       = "reset"       // an empty object: events were omitted, so read everything again
 )
 

@@ -63,26 +63,30 @@ type Adjustment struct {
 // team's score and time, and Score is the score afterwards. Answer and Player are
 // abbreviated to 64 bytes.
 type Event struct {
-	Seq        uint32          `json:"seq"`                                                                                                          // its position in the timeline, from 1
-	At         fsm.Time        `json:"at"`                                                                                                           // when it happened
-	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,join_code_replaced,submission,hint,skip,adjustment,undo"` // what happened
-	Clue       fsm.ClueID      `json:"clue,omitempty"`                                                                                               // the id of the clue that it concerns
-	Verdict    string          `json:"verdict,omitempty"`                                                                                            // the verdict of a submission
-	Answer     string          `json:"answer,omitempty"`                                                                                             // the first 64 bytes of a submitted answer
-	Media      string          `json:"media,omitempty"`                                                                                              // the id of a submitted photo
-	Hint       string          `json:"hint,omitempty"`                                                                                               // the id of a hint that was taken
-	Player     string          `json:"player,omitempty"`                                                                                             // the first 64 bytes of the player's name
-	Adjustment string          `json:"adjustment,omitempty"`                                                                                         // the id of the adjustment that was made or undone
-	Kind       string          `json:"kind,omitempty"`                                                                                               // the kind of that adjustment
-	Value      json.RawMessage `json:"value,omitempty"`                                                                                              // the value of that adjustment
-	Reason     string          `json:"reason,omitempty"`                                                                                             // the explanation that staff gave
-	Points     int64           `json:"points"`                                                                                                       // its effect on the score
-	Penalty    string          `json:"penalty,omitempty"`                                                                                            // its effect on the elapsed time, as a duration
-	Score      int64           `json:"score"`                                                                                                        // the team's score afterwards
+	Seq        uint32          `json:"seq"`                                                                                                                                                                                                                       // its position in the timeline, from 1
+	At         fsm.Time        `json:"at"`                                                                                                                                                                                                                        // when it happened
+	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,join_code_replaced,submission,hint,skip,adjustment,undo,question,question_answered,question_dismissed,question_reopened,photo_accepted,photo_rejected,photo_reopened"` // what happened
+	Clue       fsm.ClueID      `json:"clue,omitempty"`                                                                                                                                                                                                            // the id of the clue that it concerns
+	Verdict    string          `json:"verdict,omitempty"`                                                                                                                                                                                                         // the verdict of a submission
+	Answer     string          `json:"answer,omitempty"`                                                                                                                                                                                                          // the first 64 bytes of a submitted answer
+	Media      string          `json:"media,omitempty"`                                                                                                                                                                                                           // the id of a submitted photo
+	Hint       string          `json:"hint,omitempty"`                                                                                                                                                                                                            // the id of a hint that was taken
+	Player     string          `json:"player,omitempty"`                                                                                                                                                                                                          // the first 64 bytes of the player's name
+	Adjustment string          `json:"adjustment,omitempty"`                                                                                                                                                                                                      // the id of the adjustment that was made or undone
+	Kind       string          `json:"kind,omitempty"`                                                                                                                                                                                                            // the kind of that adjustment
+	Value      json.RawMessage `json:"value,omitempty"`                                                                                                                                                                                                           // the value of that adjustment
+	Reason     string          `json:"reason,omitempty"`                                                                                                                                                                                                          // the explanation that staff gave
+	Points     int64           `json:"points"`                                                                                                                                                                                                                    // its effect on the score
+	Penalty    string          `json:"penalty,omitempty"`                                                                                                                                                                                                         // its effect on the elapsed time, as a duration
+	Score      int64           `json:"score"`                                                                                                                                                                                                                     // the team's score afterwards
 
 	// LatePoints is the change of the late penalty, which Points includes. It is negative if the penalty shrank.
 	LatePoints int64     `json:"late_points,omitempty"`
 	ClaimedAt  *fsm.Time `json:"claimed_at,omitempty"` // present if the guess was on time only by its claim
+
+	Item  string `json:"item,omitempty"`  // the id of the inbox item that a question or a submitted photo created, or that a decision concerns
+	Text  string `json:"text,omitempty"`  // a question, its answer, or a comment on an accepted photo; plain text
+	Bonus int64  `json:"bonus,omitempty"` // of an accepted photo; negative if reopening it takes the bonus back
 }
 
 // Timeline is a page of a team's events, oldest first.

@@ -1,0 +1,245 @@
+package game
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/wire"
+)
+
+// MaxMessage is the number of characters in a question, or in the text of a decision.
+const MaxMessage = fsmgame.MaxMessage / utf8.UTFMax
+
+// Inbox sends, lists and decides questions and photos.
+type Inbox struct{ *Session }
+
+// Inbox returns the session's operations on questions and photos.
+func (s *Session) Inbox() Inbox { return Inbox{s} }
+
+// selectItem authorizes a judge, and makes the item's team that of the request.
+func (s Inbox) selectItem(id string) (seq uint32, err error) {
+	if err := s.require(AccessJudge); err != nil {
+		return 0, err
+	}
+	dot := strings.LastIndexByte(id, '.')
+	n, err := strconv.ParseUint(id[dot+1:], 10, 32)
+	if err != nil || dot < 0 || !fsm.ValidID(id[:dot]) {
+		return 0, fsm.Errorf(fsm.NotFound, "there is no inbox item %.80q", id)
+	}
+	s.req.Team = fsm.TeamID(id[:dot])
+	return uint32(n), nil
+}
+
+// cleanMessage validates a plain text of several lines, and replaces it with its stored form.
+func cleanMessage(path string, text *string, required bool) error {
+	*text = strings.TrimSpace(strings.ReplaceAll(*text, "\r\n", "\n"))
+	switch {
+	case *text == "" && required:
+		return invalid(path, "must not be empty")
+	case utf8.RuneCountInString(*text) > MaxMessage:
+		return invalid(path, fmt.Sprintf("has more than %d characters", MaxMessage))
+	case !utf8.ValidString(*text) || strings.ContainsFunc(*text, func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }):
+		return invalid(path, "must be UTF-8 without control characters")
+	}
+	return nil
+}
+
+// Ask sends a question of the request's team, once per idempotency key. The clue and the player's
+// name are optional. It needs AccessTeam.
+func (s Inbox) Ask(ctx context.Context, key string, clue fsm.ClueID, text, player string) (item *fsmgame.Item, replayed bool, err error) {
+	err = cmp.Or(s.requireTeam(AccessTeam), cleanMessage("text", &text, true), s.resolvePlayer(&player))
+	if err == nil && clue != "" { // the response must not reveal the clues of a hunt that has not begun
+		err = cmp.Or(checkClue(clue), s.requireBegun(ctx))
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	return propose[fsmgame.Item](ctx, s.store.engine, admission.Player, &fsmgame.Ask{Envelope: s.envelope(key), Clue: clue, Text: text, Player: player})
+}
+
+// Questions returns the questions of the request's team, oldest first. It needs AccessTeam. The
+// caller must not show their Judge to the team.
+func (s Inbox) Questions(ctx context.Context, c engine.Consistency) ([]fsmgame.Item, error) {
+	if err := s.requireTeam(AccessTeam); err != nil {
+		return nil, err
+	}
+	w := newQuery(queryQuestions, s.ref)
+	w.String(string(s.req.Team))
+	items, age, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, c), w.B, fsmgame.ReadList[fsmgame.Item])
+	s.observe(age)
+	return items, err
+}
+
+func evalQuestions(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	items, err := m.Questions(h, readTeamID(r))
+	fsmgame.WriteList(w, items)
+	return err
+}
+
+// Item is an inbox item as a judge sees it.
+type Item struct {
+	fsmgame.Item
+	Mine       bool       // the caller holds the claim, or made the decision
+	Definition *hunt.Clue // nil if the item has no clue, or the clue has been removed
+}
+
+func (s Inbox) view(item *fsmgame.Item) *Item {
+	return &Item{Item: *item, Mine: item.Judge.Token == s.req.Who.Token, Definition: s.hunt.Document.Clue(item.Clue)}
+}
+
+// List returns a page of all teams' items, and the number of open ones. It needs AccessJudge.
+func (s Inbox) List(ctx context.Context, q fsmgame.InboxQuery, c engine.Consistency) (items []Item, open int, err error) {
+	if err := s.require(AccessJudge); err != nil {
+		return nil, 0, err
+	}
+	merged, age, err := paginate(q.Limit, func(last *fsmgame.Item, limit int) ([]fsmgame.Item, engine.Staleness, error) {
+		if q.Limit = limit; last != nil {
+			q.After = &last.Key
+		}
+		w := newQuery(queryInbox, s.ref)
+		w.Varint(int64(s.service.meta.Now()))
+		fsmgame.Write(w, &q)
+		pages, age, err := fetchAll(ctx, s.store.engine, s.ref, c, w.B, fsmgame.Read[fsmgame.InboxPage])
+		var all []fsmgame.Item
+		open = 0
+		for _, p := range pages {
+			all, open = append(all, p.Items...), open+p.Open
+		}
+		slices.SortFunc(all, func(a, b fsmgame.Item) int { return a.Key.Compare(b.Key) })
+		return all[:min(len(all), limit)], age, err
+	})
+	s.observe(age)
+	for i := range merged {
+		items = append(items, *s.view(&merged[i]))
+	}
+	return items, open, err
+}
+
+func evalInbox(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	m, q := m.At(fsm.Time(r.Varint())), fsmgame.Read[fsmgame.InboxQuery](r)
+	if r.Err() == nil {
+		fsmgame.Write(w, new(m.Inbox(h, q)))
+	}
+	return nil
+}
+
+// ItemDetail is an item with the part of its team's history that helps to decide it.
+type ItemDetail struct {
+	*Item
+	Guesses []fsmgame.Entry // see fsmgame.ItemDetail
+	Hints   []string        // the texts of the clue's hints that the team has taken
+}
+
+// Item returns one item. It needs AccessJudge.
+func (s Inbox) Item(ctx context.Context, id string) (*ItemDetail, error) {
+	seq, err := s.selectItem(id)
+	if err != nil {
+		return nil, err
+	}
+	w := newQuery(queryItem, s.ref)
+	w.Varint(int64(s.service.meta.Now()))
+	w.String(string(s.req.Team))
+	w.U32(seq)
+	v, _, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default), w.B, fsmgame.Read[fsmgame.ItemDetail])
+	if fsm.KindOf(err) == fsm.NotFound {
+		return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", id)
+	} else if err != nil {
+		return nil, err
+	}
+	detail := &ItemDetail{Item: s.view(&v.Item), Guesses: v.Guesses}
+	for _, hint := range v.Hints {
+		detail.Hints = append(detail.Hints, hintText(detail.Definition, hint))
+	}
+	return detail, nil
+}
+
+func evalItem(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	v, err := m.At(fsm.Time(r.Varint())).Item(h, readTeamID(r), r.U32())
+	if err == nil {
+		fsmgame.Write(w, v)
+	}
+	return err
+}
+
+// File returns an item's photo, or a file that its prompt, solution or taken hints link to. Any
+// other media id is NotFound. It needs AccessJudge.
+func (s Inbox) File(ctx context.Context, id, media string) (*File, error) {
+	item, err := s.Item(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	texts := item.Hints
+	if clue := item.Definition; clue != nil {
+		texts = append(texts, clue.Prompt, clue.Solution)
+	}
+	hash, ok := parseMediaID(media)
+	var owner fsm.TeamID
+	switch {
+	case ok && media == item.Media:
+		owner = s.req.Team
+	case !ok || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, "media:"+media) }):
+		return nil, errNoFile
+	}
+	found, err := s.store.blobs(ctx, s.ref, owner, hash)
+	if err != nil || len(found) == 0 {
+		return nil, cmp.Or(err, error(errNoFile))
+	}
+	return &File{Blob: found[0]}, nil
+}
+
+// judge identifies the caller in claims and decisions.
+func (s Inbox) judge() fsmgame.Judge {
+	who := s.req.Who
+	role := strings.ToUpper(who.Role[:1]) + who.Role[1:]
+	return fsmgame.Judge{Token: who.Token, Name: cmp.Or(who.Name, role), Organizer: s.organizes()}
+}
+
+// Claim claims or releases an item; see fsmgame.Claim. The session supplies the envelope, the item
+// and the judge. It needs AccessJudge.
+func (s Inbox) Claim(ctx context.Context, id string, cmd fsmgame.Claim) (item *Item, err error) {
+	if cmd.Item, err = s.selectItem(id); err != nil {
+		return nil, err
+	}
+	// A claim is not recorded, so its key is never replayed. It only lets the router retry.
+	cmd.Envelope, cmd.Judge = s.envelope("claim"), s.judge()
+	return s.execute(ctx, &cmd)
+}
+
+// Decide decides or reopens an item, once per idempotency key; see fsmgame.Decide. The session
+// supplies the envelope, the item and the judge. It needs AccessJudge.
+func (s Inbox) Decide(ctx context.Context, key, id string, cmd fsmgame.Decide) (item *Item, err error) {
+	if cmd.Item, err = s.selectItem(id); err != nil {
+		return nil, err
+	}
+	path := "text"
+	if cmd.Action == fsmgame.ActionReject {
+		path = "reason"
+	}
+	if err := cleanMessage(path, &cmd.Text, cmd.Action == fsmgame.ActionAnswer); err != nil {
+		return nil, err
+	}
+	if cmd.Bonus < 0 || cmd.Bonus > fsmgame.MaxPoints {
+		return nil, invalid("bonus", fmt.Sprintf("must be from 0 to %d", fsmgame.MaxPoints))
+	}
+	cmd.Envelope, cmd.Judge = s.envelope(key), s.judge()
+	return s.execute(ctx, &cmd)
+}
+
+func (s Inbox) execute(ctx context.Context, cmd fsmgame.Command) (*Item, error) {
+	item, _, err := propose[fsmgame.Item](ctx, s.store.engine, admission.Operator, cmd)
+	if err != nil {
+		return nil, err
+	}
+	return s.view(item), nil
+}

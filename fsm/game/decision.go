@@ -1,0 +1,261 @@
+package game
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// MaxDecisions limits the decisions and reversals of one item. It is odd, so that the last one
+// is a decision.
+const MaxDecisions = 21
+
+// Action is what a judge does with an item.
+type Action uint8
+
+const (
+	ActionAnswer Action = iota // a question
+	ActionAccept               // a photo
+	ActionReject               // a photo, or a question, which dismisses it
+	ActionReopen               // reverses the decision in effect
+)
+
+// Decide closes an open item, or reopens a decided one; its result is the Item. It is accepted in
+// every state of the hunt. The item need not be claimed. If it is closed, or claimed by another
+// judge, the command fails with Conflict, so only one of two concurrent decisions has an effect.
+//
+// Accepting a photo solves its clue at the time at which the photo was sent. Rejecting one that
+// counted already revokes it, and the solve that depended on it. A judge can reopen only its own
+// decisions, and an organizer all.
+type Decide struct {
+	partition.Envelope
+	Item   uint32
+	Action Action
+	Judge  Judge
+	Text   string // shown to the team; required for ActionAnswer
+	Bonus  int64  // points, for ActionAccept
+}
+
+func (cmd *Decide) code(c *codec) {
+	unsigned(c, &cmd.Item)
+	unsigned(c, &cmd.Action)
+	cmd.Judge.code(c)
+	text(c, &cmd.Text)
+	signed(c, &cmd.Bonus)
+}
+
+func (cmd *Decide) validate() *fsm.Error {
+	switch {
+	case cmd.Action > ActionReopen:
+		return fsm.Errorf(fsm.Invalid, "unknown action %d", cmd.Action)
+	case cmd.Action == ActionAnswer && blank(cmd.Text):
+		return fsm.Errorf(fsm.Invalid, "an answer requires a text")
+	case cmd.Bonus < 0 || cmd.Bonus > MaxPoints || cmd.Bonus != 0 && cmd.Action != ActionAccept:
+		return fsm.Errorf(fsm.Invalid, "only an accepted photo can have a bonus, of 0 to %d points", MaxPoints)
+	}
+	if err := cmd.Judge.validate(); err != nil {
+		return err
+	}
+	return checkLengths(field{"text", cmd.Text, MaxMessage})
+}
+
+// outcome returns the state in which the action leaves an item of the given kind.
+func (a Action) outcome(kind ItemKind) (ItemState, *fsm.Error) {
+	switch {
+	case a == ActionReopen:
+		return ItemOpen, nil
+	case a == ActionAnswer && kind == KindQuestion:
+		return ItemAnswered, nil
+	case a == ActionReject && kind == KindQuestion:
+		return ItemDismissed, nil
+	case a == ActionAccept && kind == KindPhoto:
+		return ItemAccepted, nil
+	case a == ActionReject:
+		return ItemRejected, nil
+	case kind == KindPhoto:
+		return 0, fsm.Errorf(fsm.Invalid, "this item is a photo; accept or reject it")
+	}
+	return 0, fsm.Errorf(fsm.Invalid, "this item is a question; answer it, or reject it to close it without an answer")
+}
+
+func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	it := t.item(cmd.Item)
+	if it == nil {
+		return record{}, errNoItem(t, cmd.Item)
+	}
+	outcome, err := cmd.Action.outcome(it.kind)
+	if err != nil {
+		return record{}, err
+	}
+	e := &decided{item: it.seq, outcome: outcome, judge: cmd.Judge, text: cmd.Text, bonus: cmd.Bonus}
+	if outcome == ItemOpen {
+		err = cmd.checkReopen(h, t, it, e)
+	} else {
+		err = h.checkAvailable(t, it, cmd.Judge, false, now)
+	}
+	if err != nil {
+		return record{}, err
+	}
+	if it.kind == KindQuestion {
+		return newRecord(now, e), nil
+	}
+	return newRecord(now, append([]event{e}, h.photoEffects(t, it, outcome, now)...)...), nil
+}
+
+// checkReopen returns an error unless the item's decision can be reversed, and sets e to refund
+// its bonus.
+func (cmd *Decide) checkReopen(h *hunt, t *team, it *item, e *decided) *fsm.Error {
+	if it.outcome == ItemOpen {
+		return fsm.Errorf(fsm.Conflict, "this %s has no decision to reverse", it.kind)
+	}
+	was := find[*decided](t.record(it.decision))
+	e.bonus = -was.bonus
+	switch p := t.progress(it.clue); {
+	case was.judge.Token != cmd.Judge.Token && !cmd.Judge.Organizer:
+		return fsm.Errorf(fsm.Forbidden, "only %s or an organizer can reverse this decision", was.judge.Name)
+	case it.decisions >= MaxDecisions:
+		return fsm.Errorf(fsm.TooLarge, "this %s has been reopened too often; use an adjustment", it.kind)
+	case it.outcome == ItemRejected && p.solved && !(it.counted && h.partsOf(it.clue).Needed > 0):
+		return fsm.Errorf(fsm.Conflict, "the team has solved clue %s since this photo was rejected", h.clueID(it.clue))
+	case it.outcome == ItemRejected && p.pending != 0:
+		return fsm.Errorf(fsm.Conflict, "the team has sent another photo since this one was rejected; decide that one")
+	}
+	return nil
+}
+
+// photoEffects returns the change of the solve, if any, that follows from a photo's new outcome.
+func (h *hunt) photoEffects(t *team, it *item, outcome ItemState, now fsm.Time) []event {
+	before := t.progress(it.clue)
+	after := t.withOutcome(before, it, outcome)
+	var solver uint32
+	if it.counted {
+		solver = h.partsOf(it.clue).solvedBy(after)
+	} else if outcome == ItemAccepted { // the decision solves the whole clue
+		solver = it.seq
+	}
+	switch {
+	case len(after.accepted) > len(before.accepted) && solver != 0 && !before.solved:
+		return solveAtGuess(h, t, it.clue, solver, now)
+	case len(after.accepted) < len(before.accepted) && solver == 0 && before.solved && before.solvedBy == 0:
+		return []event{&unsolved{clue: it.clue, award: before.award}}
+	}
+	return nil
+}
+
+// withOutcome returns the progress of a photo's clue once the photo has the given outcome.
+func (t *team) withOutcome(p progress, it *item, outcome ItemState) progress {
+	counts := outcome == ItemAccepted || outcome == ItemOpen && it.counted
+	i, listed := slices.BinarySearchFunc(p.accepted, it.seq, func(a acceptance, seq uint32) int { return int(a.seq) - int(seq) })
+	switch {
+	case counts && !listed && !(it.counted && it.outcome == ItemAccepted): // not if an adjustment has revoked it since
+		p.accepted = slices.Insert(slices.Clone(p.accepted), i, acceptance{seq: it.seq, part: find[*submitted](t.record(it.seq)).part})
+	case !counts && listed:
+		p.accepted = append([]acceptance(nil), slices.Concat(p.accepted[:i], p.accepted[i+1:])...)
+	}
+	switch {
+	case it.counted:
+	case outcome == ItemOpen:
+		p.pending = max(p.pending, it.seq)
+	default:
+		p.pending = 0
+	}
+	return p
+}
+
+// partsOf returns the parts of a clue, which are none if the clue has been removed.
+func (h *hunt) partsOf(clue uint32) PartsRule {
+	if i, ok := h.index[h.clueID(clue)]; ok {
+		return h.rules.Clues[i].Parts
+	}
+	return PartsRule{}
+}
+
+// solvedBy returns the journal position of the accepted guess that completes the clue, or 0.
+func (r PartsRule) solvedBy(p progress) uint32 {
+	for i, a := range p.accepted {
+		if r.found(progress{accepted: p.accepted[:i+1]}) >= r.Needed {
+			return a.seq
+		}
+	}
+	return 0
+}
+
+func (p progress) hasAccepted(seq uint32) bool {
+	return slices.ContainsFunc(p.accepted, func(a acceptance) bool { return a.seq == seq })
+}
+
+func (cmd *Decide) matches(_ *hunt, rec *record) bool {
+	e := find[*decided](rec)
+	question, _ := cmd.Action.outcome(KindQuestion)
+	photo, _ := cmd.Action.outcome(KindPhoto)
+	sameAction := (cmd.Action == ActionReopen) == (e.outcome == ItemOpen) && (e.outcome == question || e.outcome == photo)
+	return sameAction && e.item == cmd.Item && e.judge.Token == cmd.Judge.Token && e.text == cmd.Text && max(e.bonus, 0) == cmd.Bonus
+}
+
+// result is the item as it is now, so a retry may find the decision reversed.
+func (cmd *Decide) result(h *hunt, t *team, rec *record) Value {
+	return h.viewItem(t, t.item(cmd.Item), rec.at)
+}
+
+// decided is the event of a decision or of its reversal. A change of the clue's solve follows it.
+type decided struct {
+	item    uint32
+	outcome ItemState // ItemOpen for a reversal
+	judge   Judge
+	text    string
+	bonus   int64 // negative if a reversal takes it back
+}
+
+func (e *decided) code(c *codec) {
+	unsigned(c, &e.item)
+	unsigned(c, &e.outcome)
+	c.require(e.outcome < ItemObsolete, "unknown outcome")
+	e.judge.code(c)
+	text(c, &e.text)
+	signed(c, &e.bonus)
+}
+
+func (e *decided) points() int64 { return e.bonus }
+
+func (e *decided) fold(h *hunt, t *team, at fsm.Time) error {
+	it := t.item(e.item)
+	switch {
+	case it == nil || it.decisions >= MaxDecisions || (it.outcome == ItemOpen) == (e.outcome == ItemOpen):
+		return errors.New("the decision matches no open item, or the reversal no decided one")
+	case e.outcome != ItemOpen && (it.kind == KindPhoto) != (e.outcome >= ItemAccepted), e.bonus != 0 && it.kind != KindPhoto:
+		return errors.New("the decision is not one for this kind of item")
+	}
+	if it.kind == KindPhoto {
+		h.setProgress(t, t.withOutcome(t.progress(it.clue), it, e.outcome))
+	}
+	if e.bonus != 0 {
+		t.charges = append(t.charges, charge{at: t.earnedAt(it.seq), cost: -e.bonus})
+	}
+	it.outcome, it.decision, it.decidedAt = e.outcome, uint32(t.journal.Len()), at
+	if it.decisions++; e.outcome == ItemOpen {
+		it.decision, it.decidedAt = 0, 0
+	}
+	return t.advance(at)
+}
+
+// earnedAt returns the time of a photo's bonus. It is that of the photo, so that the bonus counts
+// only if the photo was sent during the hunt, and a freeze hides it along with the solve.
+func (t *team) earnedAt(photo uint32) fsm.Time {
+	rec := t.record(photo)
+	return cmp.Or(find[*submitted](rec).claimedAt, rec.at)
+}
+
+// describe omits the judge, whom only the staff see.
+func (e *decided) describe(h *hunt, t *team, entry *Entry) {
+	it := t.item(e.item)
+	entry.Item, entry.Clue, entry.Text, entry.Value = ItemID(t.id, e.item), h.clueID(it.clue), e.text, e.bonus
+	if entry.Type = it.kind.String() + "_" + e.outcome.String(); e.outcome == ItemOpen {
+		entry.Type = it.kind.String() + "_reopened"
+	}
+	if photo := find[*submitted](t.record(it.seq)); photo != nil {
+		entry.Media = photo.media
+	}
+}

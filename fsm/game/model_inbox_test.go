@@ -1,0 +1,322 @@
+package game
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// The model of the inbox. It has no index: a list is a scan of all teams.
+
+type modelItem struct {
+	Item      // without the fields that view derives
+	guess     modelGuess
+	decisions int
+}
+
+// addPhoto adds an item if the last entry of the timeline, s, is a photo that was accepted or queued.
+func (t *modelTeam) addPhoto(s *Submission) {
+	seq := uint32(len(t.timeline))
+	if n := len(t.guesses); n > 0 && t.guesses[n-1].seq == seq {
+		g := t.guesses[n-1]
+		g.solve = modelSolve{At: s.At, practice: t.Kind == Test, claimed: s.ClaimedAt}
+		if s.Media != "" {
+			item := Item{Key: ItemKey{Kind: KindPhoto, Team: t.ID, Seq: seq}, Clue: s.Clue, At: s.At, Player: s.Player, Media: s.Media, Counted: !g.pending}
+			t.items = append(t.items, &modelItem{Item: item, guess: *g})
+			t.timeline[seq-1].Item = ItemID(t.ID, seq)
+		}
+	}
+}
+
+// pending returns the position of the photo that awaits a judge, or 0.
+func (t *modelTeam) pending(clue fsm.ClueID) (seq uint32) {
+	for _, g := range t.guessesOf(clue) {
+		if g.pending {
+			seq = g.seq
+		}
+	}
+	return seq
+}
+
+func (t *modelTeam) counts(it *modelItem) bool {
+	return slices.ContainsFunc(t.guessesOf(it.Clue), func(g *modelGuess) bool { return g.seq == it.Key.Seq && !g.pending })
+}
+
+func (t *modelTeam) viewItem(it *modelItem, now fsm.Time) Item {
+	v := it.Item
+	v.TeamName, v.Key.Time = t.Name, v.At
+	waits := v.Key.Kind == KindQuestion || v.Counted && t.counts(it) || !v.Counted && t.pending(v.Clue) == v.Key.Seq && t.solved[v.Clue] == nil
+	if v.State == ItemOpen && (!waits || t.Status == Disqualified) {
+		v.State = ItemObsolete
+	}
+	if v.State != ItemOpen {
+		v.Key.Closed, v.Key.Time = true, -max(v.At, v.DecidedAt)
+	}
+	if v.DecidedAt == 0 && (v.State != ItemOpen || v.ClaimedUntil <= now) {
+		v.Judge, v.ClaimedUntil = Judge{}, 0
+	}
+	return v
+}
+
+func (h *modelHunt) inboxCommand(now fsm.Time, c Command) outcome {
+	e := c.Header()
+	t := h.teams[e.Team]
+	ask, asks := c.(*Ask)
+	claim, claims := c.(*Claim)
+	switch {
+	case !asks && e.Generation != 0, claims && claim.TakeOver && !claim.Judge.Organizer:
+		return rejected(fsm.Forbidden)
+	case t == nil:
+		return rejected(fsm.NotFound)
+	case e.Generation != 0 && e.Generation != t.Generation:
+		return rejected(fsm.Unauthenticated)
+	}
+	key, request := fmt.Sprintf("%T %s", c, e.Key), string(Encode(c).Body)
+	earlier, retry := t.requests[key]
+	var it *modelItem
+	var kind fsm.Kind
+	switch {
+	case retry && earlier.request != request:
+		kind = fsm.KeyReused
+	case retry:
+		it, now = t.item(earlier.result.Item.Key.Seq), earlier.result.Item.At
+	case asks:
+		it, kind = h.ask(t, now, ask)
+	case claims:
+		it, kind = h.claimItem(t, now, claim)
+	default:
+		it, kind = h.decide(t, now, c.(*Decide))
+	}
+	if it == nil {
+		return rejected(kind)
+	}
+	if !retry && !claims {
+		t.requests[key] = modelRequest{request, outcome{Item: &Item{Key: it.Key, At: now}}}
+	}
+	return outcome{Item: new(t.viewItem(it, now))}
+}
+
+func (t *modelTeam) item(seq uint32) *modelItem {
+	if i := slices.IndexFunc(t.items, func(it *modelItem) bool { return it.Key.Seq == seq }); i >= 0 {
+		return t.items[i]
+	}
+	return nil
+}
+
+func (h *modelHunt) ask(t *modelTeam, now fsm.Time, c *Ask) (*modelItem, fsm.Kind) {
+	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
+	open := slices.DeleteFunc(slices.Clone(t.items), func(it *modelItem) bool { return it.Key.Kind != KindQuestion || it.State != ItemOpen })
+	switch {
+	case t.Status == Disqualified:
+		return nil, fsm.Forbidden
+	case c.Clue != "" && i < 0 && c.Generation == 0:
+		return nil, fsm.NotFound
+	case c.Clue != "" && (i < 0 || !h.open(t, i)):
+		return nil, fsm.ClueLocked
+	case len(open) >= MaxOpenQuestions:
+		return nil, fsm.Conflict
+	}
+	seq := uint32(len(t.timeline) + 1)
+	t.record(Entry{At: now, Type: "question", Item: ItemID(t.ID, seq), Clue: c.Clue, Text: c.Text})
+	t.items = append(t.items, &modelItem{Item: Item{Key: ItemKey{Team: t.ID, Seq: seq}, Clue: c.Clue, At: now, Text: c.Text}})
+	return t.items[len(t.items)-1], 0
+}
+
+func (h *modelHunt) claimItem(t *modelTeam, now fsm.Time, c *Claim) (*modelItem, fsm.Kind) {
+	it := t.item(c.Item)
+	if it == nil {
+		return nil, fsm.NotFound
+	}
+	v := t.viewItem(it, now)
+	available := v.State == ItemOpen && (v.ClaimedUntil == 0 || v.Judge.Token == c.Judge.Token || c.TakeOver)
+	switch {
+	case !available && !c.Release:
+		return nil, fsm.Conflict
+	case !available, c.Release && v.ClaimedUntil == 0:
+		return it, 0
+	}
+	for _, t := range h.teams { // every change drops the claims on obsolete items
+		for _, other := range t.items {
+			if other == it || t.viewItem(other, now).State == ItemObsolete {
+				other.Judge, other.ClaimedUntil = Judge{}, 0
+			}
+		}
+	}
+	if !c.Release {
+		it.Judge, it.ClaimedUntil = c.Judge, now+micros(ClaimTTL)
+	}
+	return it, 0
+}
+
+func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, fsm.Kind) {
+	it := t.item(c.Item)
+	if it == nil {
+		return nil, fsm.NotFound
+	}
+	v, photo, reopens := t.viewItem(it, now), it.Key.Kind == KindPhoto, c.Action == ActionReopen
+	rule := &ClueRule{ID: it.Clue}
+	if i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == it.Clue }); i >= 0 && it.Counted {
+		rule = &h.rules.Clues[i]
+	}
+	switch {
+	case c.Action == ActionAnswer && photo, c.Action == ActionAccept && !photo:
+		return nil, fsm.Invalid
+	case !reopens && (v.State != ItemOpen || v.ClaimedUntil != 0 && v.Judge.Token != c.Judge.Token), reopens && v.DecidedAt == 0:
+		return nil, fsm.Conflict
+	case reopens && v.Judge.Token != c.Judge.Token && !c.Judge.Organizer:
+		return nil, fsm.Forbidden
+	case reopens && it.decisions >= MaxDecisions:
+		return nil, fsm.TooLarge
+	case reopens && v.State == ItemRejected && (t.pending(it.Clue) != 0 || t.solved[it.Clue] != nil && rule.Parts.Needed == 0):
+		return nil, fsm.Conflict
+	}
+	it.decisions++
+	it.State = map[Action]ItemState{ActionAnswer: ItemAnswered, ActionAccept: ItemAccepted, ActionReject: ItemDismissed}[c.Action]
+	if photo && c.Action == ActionReject {
+		it.State = ItemRejected
+	}
+	it.Judge, it.ClaimedUntil, it.DecidedAt, it.Reply, it.Bonus = c.Judge, 0, now, c.Text, c.Bonus
+	entry := Entry{At: now, Type: fmt.Sprint(it.Key.Kind, "_", it.State), Item: ItemID(t.ID, c.Item), Clue: it.Clue, Text: c.Text, Media: it.Media}
+	if entry.Value = c.Bonus; reopens {
+		it.Judge, it.DecidedAt, it.Reply = Judge{}, 0, ""
+		entry.Type, entry.Value = fmt.Sprint(it.Key.Kind, "_reopened"), -v.Bonus
+	}
+	if entry.Value != 0 {
+		t.bonuses = append(t.bonuses, HintResult{At: cmp.Or(it.guess.solve.claimed, it.At), Cost: -entry.Value})
+	}
+	if photo && !(it.Counted && (it.State == ItemAccepted || v.State == ItemAccepted)) {
+		t.review(it, rule)
+	}
+	t.record(entry)
+	return it, 0
+}
+
+// review makes the team's guesses and solve agree with the state of a photo.
+func (t *modelTeam) review(it *modelItem, rule *ClueRule) {
+	counted, inEffect := t.counts(it), t.guessesOf(it.Clue)
+	t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool {
+		return slices.Contains(inEffect, g) && (g.seq == it.Key.Seq || g.pending && !it.Counted && it.State != ItemOpen)
+	})
+	if it.State != ItemRejected {
+		g := it.guess
+		g.pending = !it.Counted && it.State == ItemOpen
+		t.guesses = append(t.guesses, &g)
+		slices.SortStableFunc(t.guesses, func(a, b *modelGuess) int { return cmp.Compare(a.seq, b.seq) })
+	}
+	var solver *modelGuess
+	parts := map[uint32]bool{}
+	for _, g := range t.guessesOf(it.Clue) {
+		if slices.Contains(rule.Parts.IDs, g.part) {
+			parts[g.part] = true
+		}
+		if solver == nil && !g.pending && len(parts) >= int(rule.Parts.Needed) && (it.Counted || g.seq == it.Key.Seq) {
+			solver = g
+		}
+	}
+	switch solve := t.solved[it.Clue]; {
+	case !counted && solver != nil && solve == nil && t.counts(it):
+		t.solved[it.Clue] = new(solver.solve)
+	case counted && solver == nil && solve != nil && solve.by == 0:
+		delete(t.solved, it.Clue)
+	}
+}
+
+// compareInbox reads each list in pages of two items.
+func compareInbox(t rapid.TB, m *machine, ref fsm.HuntRef, h *modelHunt) {
+	for _, q := range []InboxQuery{{}, {Closed: true}, {Kind: new(KindPhoto)}, {Closed: true, Kind: new(KindQuestion)}} {
+		var want, got []Item
+		open := 0
+		for _, team := range h.teams {
+			for _, it := range team.items {
+				v := team.viewItem(it, m.LogTime())
+				if q.Kind != nil && *q.Kind != v.Key.Kind {
+					continue
+				}
+				if v.State == ItemOpen {
+					open++
+				}
+				if v.Key.Closed == q.Closed {
+					want = append(want, v)
+				}
+			}
+		}
+		slices.SortFunc(want, func(a, b Item) int { return a.Key.Compare(b.Key) })
+		for q.Limit = 2; ; q.After = &got[len(got)-1].Key {
+			page := m.Inbox(ref, q)
+			if got = append(got, page.Items...); page.Open != open {
+				t.Fatalf("%d items are open, want %d", page.Open, open)
+			}
+			if len(page.Items) < q.Limit {
+				break
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Fatalf("inbox %+v:\n got %+v\nwant %+v", q, got, want)
+		}
+	}
+}
+
+func (g *generator) inboxCommand(e partition.Envelope, item uint32) Command {
+	if g.one(20) {
+		e.Generation = uint32(g.pick(3))
+	}
+	n := g.pick(3)
+	judge := Judge{Token: strconv.Itoa(n), Name: "judge " + strconv.Itoa(n), Organizer: n == 0}
+	switch g.pick(6) {
+	case 0:
+		return &Ask{Envelope: e, Text: "why", Clue: [...]fsm.ClueID{"", g.clue()}[g.pick(2)]}
+	case 1:
+		return &Claim{Envelope: e, Item: item, Judge: judge, Release: g.one(3), TakeOver: g.one(4)}
+	}
+	c := &Decide{Envelope: e, Item: item, Judge: judge, Action: Action(min(g.pick(5), int(ActionReopen))), Text: "well"}
+	if c.Action == ActionAccept {
+		c.Bonus = int64(g.pick(3))
+	}
+	return c
+}
+
+// TestModelInbox complements TestModelLongHistories, whose decisions seldom name an existing item.
+func TestModelInbox(t *testing.T) {
+	seen := map[string]int{}
+	for seed := range uint64(30) {
+		gen, m, naive := newGenerator(seeded(seed), 1, 3, 4_000, 30), newMachine(), &model{}
+		for n := 1; n <= 1_500; n++ {
+			now, op := gen.next()
+			if h := naive.hunts["hunt-0"]; h != nil && n%3 == 0 && encode(op).ForTeam() {
+				if team := h.teams[op.Header().Team]; team != nil && len(team.items) > 0 {
+					e := partition.Envelope{Hunt: "hunt-0", Incarnation: h.inc, Team: team.ID, Key: gen.key()}
+					op = gen.inboxCommand(e, team.items[len(team.items)-1-gen.pick(min(len(team.items), 4))].Key.Seq)
+				}
+			}
+			got, want := applyAt(t, m, now, op), naive.apply(now, op)
+			if !same(got, want) {
+				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
+			}
+			if v := got.Item; v != nil {
+				seen[fmt.Sprintf("%T %v counted=%v", op, v.State, v.Counted)]++
+			}
+			if n%100 == 0 {
+				compareQueries(t, m, naive)
+				m = restored(t, m)
+			}
+		}
+		if err := m.Check(); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+	}
+	for _, name := range []string{
+		"answered counted=false", "dismissed counted=false", "accepted counted=false", "accepted counted=true",
+		"rejected counted=false", "rejected counted=true", "open counted=false", "open counted=true", "obsolete counted=false",
+	} {
+		if n := seen["*game.Decide "+name]; n < 3 {
+			t.Errorf("the histories have only %d decisions %q", n, name)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package game
+
+import (
+	"errors"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Limits of one team's questions.
+const (
+	MaxQuestions     = 100
+	MaxOpenQuestions = 5
+	MaxMessage       = 4_000 // bytes of a question, or of the text of a decision
+)
+
+// Ask sends a question to the staff; its result is the Item. It is accepted in every state of
+// the hunt, because a team may need help before the start and during a pause. The command fails
+// with Conflict if MaxOpenQuestions are unanswered, and with AttemptsExhausted after MaxQuestions.
+type Ask struct {
+	partition.Envelope
+	Clue   fsm.ClueID // optional; the team must have unlocked it
+	Text   string
+	Player string
+}
+
+func (cmd *Ask) code(c *codec) {
+	text(c, &cmd.Clue)
+	text(c, &cmd.Text)
+	text(c, &cmd.Player)
+}
+
+func blank(s string) bool { return strings.Trim(s, " \t\r\n") == "" }
+
+func (cmd *Ask) validate() *fsm.Error {
+	if blank(cmd.Text) {
+		return fsm.Errorf(fsm.Invalid, "a question requires a text")
+	}
+	return checkLengths(field{"text", cmd.Text, MaxMessage}, field{"player", cmd.Player, MaxName})
+}
+
+func (cmd *Ask) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	if t.status == Disqualified {
+		return record{}, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.id)
+	}
+	e := &asked{clue: noClue, text: cmd.Text, player: cmd.Player, seq: uint32(t.journal.Len() + 1)}
+	if cmd.Clue != "" {
+		i, err := h.playable(t, cmd.Clue, cmd.Generation, now)
+		if err != nil {
+			return record{}, err
+		}
+		e.clue = h.numbers[i]
+	}
+	switch all, open := t.countQuestions(); {
+	case all >= MaxQuestions:
+		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can ask at most %d questions", MaxQuestions)
+	case open >= MaxOpenQuestions:
+		return record{}, fsm.Errorf(fsm.Conflict, "the team has %d unanswered questions; wait for an answer", open)
+	}
+	return newRecord(now, e), t.checkQuota(cmd.Generation)
+}
+
+func (t *team) countQuestions() (all, open int) {
+	for i := range t.items {
+		if it := &t.items[i]; it.kind == KindQuestion {
+			if all++; it.outcome == ItemOpen {
+				open++
+			}
+		}
+	}
+	return all, open
+}
+
+func (cmd *Ask) matches(h *hunt, rec *record) bool {
+	e := find[*asked](rec)
+	return h.clueID(e.clue) == cmd.Clue && e.text == cmd.Text
+}
+
+// result is the question as it is now, so a retry may find it answered.
+func (cmd *Ask) result(h *hunt, t *team, rec *record) Value {
+	return h.viewItem(t, t.item(find[*asked](rec).seq), rec.at)
+}
+
+// asked is the event of a question.
+type asked struct {
+	seq    uint32 // the record's position in the journal
+	clue   uint32 // or noClue
+	text   string
+	player string
+}
+
+func (e *asked) code(c *codec) {
+	unsigned(c, &e.seq)
+	unsigned(c, &e.clue)
+	text(c, &e.text)
+	text(c, &e.player)
+}
+
+func (*asked) points() int64 { return 0 }
+
+func (e *asked) fold(h *hunt, t *team, at fsm.Time) error {
+	if int(e.seq) != t.journal.Len() || t.item(e.seq) != nil {
+		return errors.New("the question's number is not its position in the journal")
+	}
+	t.items = append(t.items, item{seq: e.seq, clue: e.clue, at: at, kind: KindQuestion})
+	if e.clue == noClue {
+		return nil
+	}
+	return h.checkClues(e.clue)
+}
+
+func (e *asked) describe(h *hunt, t *team, entry *Entry) {
+	entry.Type, entry.Item, entry.Clue, entry.Text, entry.Player = "question", ItemID(t.id, e.seq), h.clueID(e.clue), e.text, abbreviate(e.player)
+}

@@ -1,0 +1,117 @@
+package rest
+
+import "cairn/fsm"
+
+// NewRequest is a team's question to the staff.
+type NewRequest struct {
+	Clue   fsm.ClueID `json:"clue,omitempty"`   // the unlocked clue that the question is about, if any
+	Text   string     `json:"text"`             // plain text of at most 1,000 characters
+	Player string     `json:"player,omitempty"` // the name of the player; by default, the one given when joining
+}
+
+// Request is a question as its team sees it.
+type Request struct {
+	ID     string     `json:"id"`                                            // also the id of the inbox item
+	State  string     `json:"state" enum:"open,answered,dismissed,obsolete"` // dismissed: closed without an answer; obsolete: the team is disqualified
+	Clue   fsm.ClueID `json:"clue,omitempty"`                                // the clue that the question is about
+	Text   string     `json:"text"`                                          // the question
+	Player string     `json:"player,omitempty"`                              // the player who asked
+	At     fsm.Time   `json:"at"`                                            // when it was asked
+
+	Reply     string    `json:"reply,omitempty"`      // the answer, or the reason for dismissing the question; plain text
+	RepliedAt *fsm.Time `json:"replied_at,omitempty"` // when it was answered or dismissed
+}
+
+// Requests lists a team's questions.
+type Requests struct {
+	Requests []Request `json:"requests"` // all of them, oldest first
+}
+
+// InboxItem is a question or a photo that the staff must decide.
+type InboxItem struct {
+	ID   string `json:"id"`                         // unique within the hunt
+	Kind string `json:"kind" enum:"question,photo"` // a question is answered; a photo is accepted or rejected
+	// State is obsolete if the item needs no decision: the photo was replaced or revoked, its clue
+	// was solved in another way, or the team is disqualified.
+	State     string     `json:"state" enum:"open,answered,dismissed,accepted,rejected,obsolete"`
+	Team      fsm.TeamID `json:"team"`                 // the team that sent it
+	TeamName  string     `json:"team_name"`            // the team's current name
+	Clue      fsm.ClueID `json:"clue,omitempty"`       // absent for a question about no particular clue
+	ClueTitle string     `json:"clue_title,omitempty"` // the clue's current title, if it has one
+	At        fsm.Time   `json:"at"`                   // when it was sent
+	Player    string     `json:"player,omitempty"`     // the player who sent it
+	Text      string     `json:"text,omitempty"`       // the question, as plain text
+	Media     string     `json:"media,omitempty"`      // the id of the photo
+	// Review is present for a photo. With before, its points wait for the decision. With after,
+	// it counts already, and rejecting it revokes the solve.
+	Review   string         `json:"review,omitempty" enum:"before,after"`
+	Claim    *InboxClaim    `json:"claim,omitempty"`    // present while a judge has claimed the item
+	Decision *InboxDecision `json:"decision,omitempty"` // present once it is answered, dismissed, accepted or rejected
+}
+
+// InboxClaim reserves an item for one judge.
+type InboxClaim struct {
+	Judge     string   `json:"judge"`      // the judge's name, or "Organizer" or "Admin"
+	Mine      bool     `json:"mine"`       // whether the claim is held by the token of this request
+	ExpiresAt fsm.Time `json:"expires_at"` // claiming the item again postpones this
+}
+
+// InboxDecision is the decision on an item.
+type InboxDecision struct {
+	Judge string   `json:"judge"`           // the judge's name, or "Organizer" or "Admin"; the team does not see it
+	Mine  bool     `json:"mine"`            // whether the decision was made with the token of this request
+	At    fsm.Time `json:"at"`              // when it was made
+	Text  string   `json:"text,omitempty"`  // the answer, the reason for rejecting, or a comment on an accepted photo
+	Bonus int64    `json:"bonus,omitempty"` // the points that were given in addition to the clue's
+}
+
+// Inbox is a page of inbox items.
+type Inbox struct {
+	Inbox         []InboxItem `json:"inbox"`                     // open items oldest first, or closed items latest first
+	Open          int         `json:"open"`                      // the number of open items of the selected kind on all pages
+	NextPageToken string      `json:"next_page_token,omitempty"` // present if there are more items
+}
+
+// InboxDetail is an item with what a judge needs to decide it.
+type InboxDetail struct {
+	InboxItem
+	Reference *InboxReference `json:"reference,omitempty"` // absent if the item has no clue, or the clue has been removed
+	// Guesses are the team's last 10 submissions to the clue, newest first. For a question without
+	// a clue they are its last wrong answers to any clue.
+	Guesses []Event `json:"guesses"`
+}
+
+// InboxReference is the text of an item's clue. The files that it links to are downloaded through
+// the item.
+type InboxReference struct {
+	Prompt   string   `json:"prompt,omitempty"`   // Markdown
+	Solution string   `json:"solution,omitempty"` // Markdown, which may include a picture of what is expected
+	Points   int64    `json:"points"`             // the clue's initial value
+	Hints    []string `json:"hints"`              // the texts of the hints that the team has taken, as Markdown
+}
+
+// NewClaim is a request to claim or release an item.
+type NewClaim struct {
+	TakeOver bool `json:"take_over,omitempty"` // end another judge's claim; for organizers only
+}
+
+// NewReply is the answer to a question.
+type NewReply struct {
+	Text string `json:"text"` // plain text of at most 1,000 characters, which the team sees
+}
+
+// NewAcceptance is a request to accept a photo.
+type NewAcceptance struct {
+	Bonus int64  `json:"bonus,omitempty"` // points in addition to the clue's, from 0 to 1,000,000
+	Text  string `json:"text,omitempty"`  // a comment of at most 1,000 characters, which the team sees
+}
+
+// NewRejection is a request to reject a photo or to dismiss a question.
+type NewRejection struct {
+	Reason string `json:"reason,omitempty"` // plain text of at most 1,000 characters, which the team sees
+}
+
+// InboxEvent reports that one of a team's items was added, claimed, released, decided or reopened.
+type InboxEvent struct {
+	Team fsm.TeamID `json:"team"` // the team whose items may have changed
+}
