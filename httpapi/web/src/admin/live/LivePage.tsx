@@ -1,5 +1,80 @@
+import { Megaphone, Smartphone, Tv } from 'lucide-preact';
+import { lazy, Suspense, useState } from 'preact/compat';
+import { huntPath } from '../../data/page';
+import { live as t } from '../../i18n/admin/live';
+import { Button } from '../../ui/Button';
+import { Loading } from '../../ui/Empty';
+import { Segmented } from '../../ui/Segmented';
+import { useHunt } from '../data';
+import { navigate, useRoute } from '../router';
 import { Page } from '../ui';
+import { Controls } from './Controls';
+import { Feed } from './Feed';
+import './live.css';
+import { AnnounceDialog, Notices } from './Notices';
+import { ProgressView } from './ProgressView';
+import { useProgress } from './progress';
+import { WrongAnswers } from './WrongAnswers';
+
+const Whereabouts = lazy(() => import('./Whereabouts'));
+
+const views = ['grid', 'guesses', 'map', 'notices'] as const;
+
+/** The teams that the grid has at first. */
+const FIRST_ROWS = 50;
 
 export default function LivePage() {
-  return <Page title="Live" />;
+  const hunt = useHunt();
+  const { rest } = useRoute();
+  const view = views.find((name) => name === rest[0]) ?? 'grid';
+  const [announcing, setAnnouncing] = useState(false);
+  const [division, setDivision] = useState('');
+  const [rows, setRows] = useState(FIRST_ROWS);
+  // Every report scans all teams, so one serves both the totals and the view.
+  const limit = { grid: rows, map: 500, guesses: 1, notices: 1 }[view];
+  const progress = useProgress({ division: limit > 1 ? division : '', limit });
+
+  return (
+    <Page
+      title={t.title}
+      wide
+      actions={
+        <>
+          <a className="button quiet live-link" href={`${huntPath(hunt.id)}/board`} target="_blank">
+            <Tv /> <span>{t.bigScreen}</span>
+          </a>
+          <a className="button quiet live-link" href={huntPath(hunt.id)} target="_blank">
+            <Smartphone /> <span>{t.playerApp}</span>
+          </a>
+          <Button icon={Megaphone} onClick={() => setAnnouncing(true)}>
+            {t.notices.action}
+          </Button>
+        </>
+      }
+    >
+      <Controls totals={progress.data?.totals} />
+      <div className="live-views">
+        <Segmented
+          label={t.views.label}
+          options={views.map((value) => ({ value, label: t.views[value] }))}
+          value={view}
+          onChange={(next) => navigate(`h/${hunt.id}/live/${next}`, { replace: true })}
+        />
+      </div>
+      {view === 'grid' && <ProgressView {...{ progress, division, setDivision, rows, setRows }} />}
+      {view === 'guesses' && (
+        <div className="live-split">
+          <WrongAnswers />
+          <Feed />
+        </div>
+      )}
+      {view === 'map' && (
+        <Suspense fallback={<Loading />}>
+          <Whereabouts {...{ progress, division, setDivision }} />
+        </Suspense>
+      )}
+      {view === 'notices' && <Notices />}
+      {announcing && <AnnounceDialog onClose={() => setAnnouncing(false)} />}
+    </Page>
+  );
 }

@@ -1,5 +1,95 @@
-import { Page } from '../ui';
+import { Megaphone, Presentation, Snowflake } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import type { Row } from '../../data/model';
+import { phaseOf } from '../../data/phase';
+import { format } from '../../i18n';
+import { results as t } from '../../i18n/admin/results';
+import { Button } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { api, useAction, useHunt, useNow, UserError } from '../data';
+import { FormDialog, Page, toast } from '../ui';
+import { Erasure } from './Erasure';
+import { Exports } from './Exports';
+import './results.css';
+import { Reveal } from './Reveal';
+import { readBoard, Standings } from './Standings';
+import { Webhooks } from './Webhooks';
+
+/** The places that a presentation covers. */
+const MAX_PLACES = 200;
 
 export default function ResultsPage() {
-  return <Page title="Results" />;
+  const hunt = useHunt();
+  const over = phaseOf(hunt, useNow(10_000)) === 'over';
+  const [division, setDivision] = useState('');
+  const [presented, setPresented] = useState<Row[]>();
+  const [confirming, setConfirming] = useState(false);
+  const [opening, publishing] = [useAction(), useAction()];
+
+  async function present() {
+    const board = await readBoard(hunt.id, { division, page_size: MAX_PLACES, consistency: 'strong' });
+    if (board.leaderboard.length === 0) throw new UserError(`${t.standings.none}.`);
+    // The dialog is opened last, so that it is above the page in the top layer.
+    await document.documentElement.requestFullscreen?.().catch(() => {});
+    setPresented(board.leaderboard);
+  }
+  function stopPresenting() {
+    setPresented(undefined);
+    if (document.fullscreenElement) void document.exitFullscreen();
+  }
+  const publish = () => api.POST('/v1/hunts/{hunt}/reveal', { params: { path: { hunt: hunt.id } } });
+
+  return (
+    <Page
+      title={t.title}
+      subtitle={!over && t.provisional}
+      actions={
+        <>
+          {hunt.frozen && (
+            <Button icon={Megaphone} onClick={() => setConfirming(true)}>
+              {t.publish.action}
+            </Button>
+          )}
+          <Button variant="primary" icon={Presentation} busy={opening.busy} onClick={() => void opening.run(present)}>
+            {t.reveal.action}
+          </Button>
+        </>
+      }
+    >
+      <Alert>{opening.error}</Alert>
+      {hunt.frozen && (
+        <Callout tone="info" icon={Snowflake} title={t.frozen(format.time(hunt.freeze_at!))}>
+          {t.frozenHelp}
+        </Callout>
+      )}
+      <div className="results-layout">
+        <Standings {...{ division, setDivision }} />
+        <div className="stack">
+          <Exports division={division} />
+          <Webhooks />
+          <Erasure running={!over} />
+        </div>
+      </div>
+      {confirming && (
+        <FormDialog
+          title={t.publish.title}
+          action={t.publish.action}
+          onSubmit={() => publish().then(() => toast(t.publish.done))}
+          onClose={() => setConfirming(false)}
+        >
+          <p>{t.publish.help}</p>
+        </FormDialog>
+      )}
+      {presented && (
+        <Reveal
+          title={hunt.title}
+          division={division}
+          rows={presented}
+          showElapsed={hunt.ranking.includes('elapsed')}
+          publish={hunt.frozen ? { ...publishing, run: () => void publishing.run(publish) } : undefined}
+          onClose={stopPresenting}
+        />
+      )}
+    </Page>
+  );
 }

@@ -1,0 +1,105 @@
+import { Check, LockOpen, MessageSquare, Plus } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { live } from '../../i18n/admin/live';
+import { Button } from '../../ui/Button';
+import { Dialog } from '../../ui/Dialog';
+import { Field } from '../../ui/Field';
+import { api, body, useHunt, useQuery } from '../data';
+import { Link } from '../router';
+import { FormDialog, Loaded, toast } from '../ui';
+import type { Cell, TeamProgress } from './cells';
+import type { ClueSummary } from './clues';
+import { Guesses } from './Guesses';
+import { describe } from './Grid';
+import { AnnounceDialog } from './Notices';
+
+const t = live.cell;
+const icons = { unlock: LockOpen, solve: Check, attempts: Plus };
+const ADDED_ATTEMPTS = 3;
+
+type Kind = keyof typeof icons;
+
+interface Props {
+  team: TeamProgress;
+  clue: ClueSummary;
+  cell: Cell;
+  onClose: () => void;
+}
+
+/** A team's guesses at one clue, and the ways to help it. */
+export function CellDialog({ team, clue, cell, onClose }: Props) {
+  const { id: hunt } = useHunt();
+  const [action, setAction] = useState<Kind | 'message'>();
+  const params = { path: { hunt }, query: { team: team.team, clue: clue.id, page_size: 50 } };
+  const guesses = useQuery('', () => body(api.GET('/v1/hunts/{hunt}/submissions', { params })), { on: ['submission'] });
+  const { state, progress } = cell;
+  const offered = { unlock: state === 'locked', attempts: !!progress?.exhausted, solve: state !== 'solved' };
+  const [name, ...facts] = describe(cell);
+  const back = () => setAction(undefined);
+
+  return (
+    <Dialog title={`${team.name} · ${clue.title}`} className="wide" onClose={onClose}>
+      <p className="facts">
+        <strong className="matrix-cell named" data-state={state === 'locked' ? 'closed' : state}>
+          {name}
+        </strong>
+        {[
+          progress?.done_at && format.time(progress.done_at),
+          ...facts,
+          progress && t.unlockedAt(format.time(progress.unlocked_at)),
+        ]
+          .filter(Boolean)
+          .join(' · ')}
+      </p>
+      <Loaded query={guesses}>
+        {({ submissions }) =>
+          submissions.length > 0 ? (
+            <Guesses label={t.guesses} guesses={submissions} className="boxed" />
+          ) : (
+            <p className="muted">{t.noGuesses}</p>
+          )
+        }
+      </Loaded>
+      <div className="row wrap">
+        {state === 'pending' && (
+          <Link to={`h/${hunt}/inbox`} className="button primary">
+            {t.inbox}
+          </Link>
+        )}
+        <Button icon={MessageSquare} onClick={() => setAction('message')}>
+          {t.message}
+        </Button>
+        {(['unlock', 'attempts', 'solve'] as const).map(
+          (kind) =>
+            offered[kind] && (
+              <Button key={kind} icon={icons[kind]} onClick={() => setAction(kind)}>
+                {t.actions[kind]}
+              </Button>
+            ),
+        )}
+        <Link to={`h/${hunt}/teams/${team.team}`} className="button quiet">
+          {t.teamPage}
+        </Link>
+      </div>
+      {action === 'message' && <AnnounceDialog team={{ id: team.team, name: team.name }} onClose={back} />}
+      {action && action !== 'message' && <Adjust kind={action} team={team.team} clue={clue.id} onClose={back} />}
+    </Dialog>
+  );
+}
+
+function Adjust({ kind, team, clue, onClose }: { kind: Kind; team: string; clue: string; onClose: () => void }) {
+  const { id: hunt } = useHunt();
+  const [reason, setReason] = useState(t.defaultReason);
+  async function send(key: string) {
+    const params = { path: { hunt, team }, header: { 'Idempotency-Key': key } };
+    const value = kind === 'attempts' ? ADDED_ATTEMPTS : undefined;
+    await api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: { kind, clue, value, reason } });
+    toast(t.done[kind]);
+  }
+  return (
+    <FormDialog title={t.actions[kind]} action={t.actions[kind]} onSubmit={send} onClose={onClose}>
+      <Field label={t.reason} hint={t.reasonHint} required value={reason} onChange={setReason} />
+    </FormDialog>
+  );
+}

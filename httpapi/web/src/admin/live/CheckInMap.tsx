@@ -1,0 +1,172 @@
+import L from 'leaflet';
+import 'leaflet/dist/leaflet.css';
+import { Maximize, Minus, Plus } from 'lucide-preact';
+import { useEffect, useRef, useState } from 'preact/compat';
+import { t as common, format } from '../../i18n';
+import { live } from '../../i18n/admin/live';
+import { backgroundLayer, MAX_ZOOM } from '../../player/map/background';
+import { Marker } from '../../player/map/shapes';
+import { IconButton } from '../../ui/Button';
+import { allowTiles, defaultMap, mediaUrl, useHunt, useNow } from '../data';
+import { Link } from '../router';
+import type { TeamProgress } from './cells';
+import './checkins.css';
+import { useClues } from './clues';
+
+const t = live.map;
+
+/** The closest view that is chosen automatically: a few hundred meters across. */
+const FIT_ZOOM = 17;
+/** Teams that are closer than this on the screen, in pixels, share a marker. */
+const GROUP_DISTANCE = 56;
+/** A check-in is old after this, in milliseconds. */
+const OLD = 30 * 60_000;
+/** With more stations than this, their titles would cover each other. */
+const MAX_LABELS = 15;
+
+type Placed = TeamProgress & { check_in: { lat: number; lon: number } };
+
+export const hasPlace = (team: TeamProgress): team is Placed => team.check_in?.lat !== undefined;
+
+const minutesSince = (at: string, now: number) => Math.max(0, Math.floor((now - Date.parse(at)) / 60_000));
+
+export function ago(at: string, now: number): string {
+  const minutes = minutesSince(at, now);
+  return minutes === 0 ? t.justNow : t.ago(format.duration(minutes * 60_000));
+}
+
+/** Groups teams that would cover each other. Each group begins with its oldest check-in. */
+function groupsOf(map: L.Map, teams: Placed[]): Placed[][] {
+  const groups: { at: L.Point; teams: Placed[] }[] = [];
+  for (const team of [...teams].sort((a, b) => a.check_in.at.localeCompare(b.check_in.at))) {
+    const at = map.project([team.check_in.lat, team.check_in.lon]);
+    const near = groups.find((group) => group.at.distanceTo(at) < GROUP_DISTANCE);
+    if (near) near.teams.push(team);
+    else groups.push({ at, teams: [team] });
+  }
+  return groups.map(({ teams }) => teams);
+}
+
+/** The stations and each team's last check-in. A new focus moves the map to its team. */
+export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { team: TeamProgress } }) {
+  const [hunt, now] = [useHunt(), useNow(10_000)];
+  const stations = useClues().clues.filter(({ location }) => location);
+  const placed = teams.filter(hasPlace);
+  const container = useRef<HTMLDivElement>(null);
+  const [map, setMap] = useState<L.Map>();
+  const [, setZoom] = useState(0);
+  const [selectedTeam, select] = useState<string>();
+  const background = hunt.map?.tiles || hunt.map?.image || hunt.map?.pmtiles ? hunt.map : defaultMap;
+
+  // One phone that is far off must not shrink the course, so the first view has only the stations.
+  function fit(map: L.Map, everything: boolean) {
+    const places = stations.map(({ location }) => location!);
+    if (everything || places.length === 0) places.push(...placed.map(({ check_in }) => check_in));
+    const bounds = L.latLngBounds(places.map(({ lat, lon }) => [lat, lon]));
+    map.fitBounds(bounds, { animate: false, maxZoom: FIT_ZOOM, paddingTopLeft: [56, 96], paddingBottomRight: [56, 48] });
+  }
+
+  useEffect(() => {
+    const options = { zoomControl: false, attributionControl: false, maxZoom: MAX_ZOOM, zoomSnap: 0.25 };
+    const map = L.map(container.current!, options);
+    fit(map, false);
+    L.control.scale({ imperial: false }).addTo(map);
+    map.on('zoomend', () => setZoom(map.getZoom()));
+    map.on('click', ({ originalEvent }) => (originalEvent.target as Element).closest('button') || select(undefined));
+    const resize = new ResizeObserver(() => map.invalidateSize());
+    resize.observe(map.getContainer());
+    setMap(map);
+    return () => {
+      resize.disconnect();
+      map.remove();
+    };
+  }, []);
+
+  // Without its background the map still shows distances, so a failure is not reported.
+  useEffect(() => {
+    if (!map || !allowTiles(background.tiles, true)) return undefined;
+    let removed = false;
+    const loading = backgroundLayer(background, (id) => mediaUrl(hunt.id, id)).then(
+      (layer) => (removed ? undefined : layer?.addTo(map)),
+      () => undefined,
+    );
+    return () => {
+      removed = true;
+      void loading.then((layer) => layer?.remove());
+    };
+  }, [map, JSON.stringify(background)]);
+
+  // The focused team may be missing from a report that is cut off.
+  if (focus && hasPlace(focus.team) && !placed.some(({ team }) => team === focus.team.team)) placed.push(focus.team);
+  useEffect(() => {
+    if (!map || !focus || !hasPlace(focus.team)) return;
+    map.setView([focus.team.check_in.lat, focus.team.check_in.lon], Math.max(map.getZoom(), 16));
+    map.getContainer().scrollIntoView({ block: 'nearest' });
+    select(focus.team.team);
+  }, [map, focus]);
+
+  const groups = map ? groupsOf(map, placed) : [];
+  const selected = groups.find((group) => group.some(({ team }) => team === selectedTeam));
+  return (
+    <div className="checkins">
+      <div ref={container} className="checkins-canvas" role="group" aria-label={t.title} />
+      {map && (
+        <>
+          {stations.map(({ id, title, location }) => (
+            <Marker key={id} map={map} lat={location!.lat} lon={location!.lon}>
+              <span className="checkins-station" title={title}>
+                <bdi className={stations.length > MAX_LABELS ? 'visually-hidden' : undefined}>{title}</bdi>
+              </span>
+            </Marker>
+          ))}
+          {groups.map((group) => {
+            const { team, name, check_in } = group[0]!;
+            const label = group.length > 1 ? t.teams(group.length) : name;
+            return (
+              <Marker key={team} map={map} lat={check_in.lat} lon={check_in.lon} layer={group === selected ? 2 : 1}>
+                <button
+                  type="button"
+                  className="checkins-team"
+                  data-old={now - Date.parse(check_in.at) > OLD}
+                  aria-pressed={group === selected}
+                  aria-label={`${label}, ${ago(check_in.at, now)}`}
+                  onClick={() => select(group === selected ? undefined : team)}
+                >
+                  <bdi>{label}</bdi>
+                  <span className="numeric">{live.grid.short(minutesSince(check_in.at, now))}</span>
+                </button>
+              </Marker>
+            );
+          })}
+          <div className="checkins-controls row">
+            <IconButton icon={Maximize} label={t.fit} onClick={() => fit(map, true)} />
+            <IconButton icon={Plus} label={common.picture.zoomIn} onClick={() => map.zoomIn()} />
+            <IconButton icon={Minus} label={common.picture.zoomOut} onClick={() => map.zoomOut()} />
+          </div>
+          {background.attribution && <p className="checkins-attribution">{background.attribution}</p>}
+          <div aria-live="polite">{selected && <Selection teams={selected} now={now} />}</div>
+        </>
+      )}
+    </div>
+  );
+}
+
+function Selection({ teams, now }: { teams: Placed[]; now: number }) {
+  const hunt = useHunt();
+  return (
+    <ul className="checkins-selection plain divided small">
+      {teams.map(({ team, name, check_in: { at, lat, lon, accuracy_m } }) => (
+        <li key={team}>
+          <Link to={`h/${hunt.id}/teams/${team}`}>
+            <bdi>{name}</bdi>
+          </Link>
+          <div className="facts numeric">
+            <span>{ago(at, now)}</span>
+            <span dir="ltr">{`${lat.toFixed(5)}, ${lon.toFixed(5)}`}</span>
+            {!!accuracy_m && <span>± {format.distance(accuracy_m)}</span>}
+          </div>
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,124 @@
+import { Eye, Flag, Pause, Play, Snowflake, TimerReset, Trophy } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { phaseOf, type Phase } from '../../data/phase';
+import { format } from '../../i18n';
+import { live } from '../../i18n/admin/live';
+import { parseDuration } from '../../i18n/format';
+import { Button } from '../../ui/Button';
+import { useHunt, useNow, type Hunt, type Schemas } from '../data';
+import { Link } from '../router';
+import { attempt, toast } from '../ui';
+import { EndDialog, ExtendDialog, FreezeDialog, PauseDialog, setState, StartDialog } from './schedule';
+
+const t = live.clock;
+const dialogs = { start: StartDialog, pause: PauseDialog, extend: ExtendDialog, freeze: FreezeDialog, end: EndDialog };
+
+type Totals = Schemas['ProgressTotals'];
+
+/** The hunt's state and clock, and the buttons that change them. */
+export function Controls({ totals }: { totals?: Totals }) {
+  const [hunt, now] = [useHunt(), useNow()];
+  const [open, setOpen] = useState<keyof typeof dialogs>();
+  const [resuming, setResuming] = useState(false);
+  const phase = phaseOf(hunt, now);
+  const started = phase !== 'draft' && phase !== 'upcoming';
+  const Open = open && dialogs[open];
+
+  async function resume() {
+    setResuming(true);
+    if (await attempt(() => setState(hunt.id, 'open'))) toast(live.resume.done);
+    setResuming(false);
+  }
+
+  return (
+    <section className="live-controls" data-phase={phase} aria-label={t.label}>
+      <div className="live-controls-state brand">
+        <Clock {...{ hunt, phase, now }} />
+        {totals && totals.teams > 0 && <Counts totals={totals} />}
+      </div>
+      <div className="live-controls-actions">
+        {!started && (
+          <Button variant="primary" icon={Play} onClick={() => setOpen('start')}>
+            {live.start.action}
+          </Button>
+        )}
+        {phase === 'running' && (
+          <Button icon={Pause} onClick={() => setOpen('pause')}>
+            {live.pause.action}
+          </Button>
+        )}
+        {(hunt.state === 'paused' || hunt.state === 'closed') && (
+          <Button variant={phase === 'paused' ? 'primary' : 'secondary'} icon={Play} busy={resuming} onClick={resume}>
+            {hunt.state === 'closed' ? live.resume.reopen : live.resume.action}
+          </Button>
+        )}
+        {hunt.state !== 'closed' && (
+          <Button icon={TimerReset} onClick={() => setOpen('extend')}>
+            {hunt.ends_at || hunt.clock?.limit ? live.extend.action : live.extend.setEnd}
+          </Button>
+        )}
+        {started && phase !== 'over' && !hunt.frozen && (
+          <Button icon={Snowflake} onClick={() => setOpen('freeze')}>
+            {live.freeze.action}
+          </Button>
+        )}
+        {started && hunt.state !== 'closed' && (
+          <Button icon={phase === 'over' ? Eye : Flag} onClick={() => setOpen('end')}>
+            {phase === 'over' ? live.end.showSolutions : live.end.action}
+          </Button>
+        )}
+        {(hunt.frozen || phase === 'over') && (
+          <Link to={`h/${hunt.id}/results`} className={phase === 'over' ? 'button primary' : 'button secondary'}>
+            <Trophy /> {hunt.frozen ? live.freeze.reveal : live.results}
+          </Link>
+        )}
+        {hunt.freeze_at && (hunt.frozen || Date.parse(hunt.freeze_at) > now) && (
+          <p className="live-controls-freeze row small" role="status">
+            <Snowflake /> {(hunt.frozen ? t.frozenSince : t.freezesAt)(format.time(hunt.freeze_at))}
+          </p>
+        )}
+      </div>
+      {Open && <Open playing={totals ? totals.playing + totals.late : 0} onClose={() => setOpen(undefined)} />}
+    </section>
+  );
+}
+
+function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) {
+  const { starts_at, ends_at, clock, state, reason } = hunt;
+  const target = phase === 'upcoming' ? starts_at : phase === 'running' ? ends_at : undefined;
+  const ended = ends_at && Date.parse(ends_at) <= now;
+  const facts = [
+    phase === 'draft' && t.draftHelp,
+    phase === 'paused' && reason,
+    state === 'closed' && t.closed,
+    starts_at && Date.parse(starts_at) > now && t.startsAt(format.time(starts_at)),
+    ends_at && (ended || state !== 'closed') && (ended ? t.endedAt : t.endsAt)(format.time(ends_at)),
+    phase === 'running' && !ends_at && t.noEnd,
+    phase !== 'over' && clock?.limit && t.limit(format.duration(parseDuration(clock.limit))),
+  ];
+  return (
+    <div className="live-controls-clock">
+      <p>
+        <strong className="numeric" role={target ? 'timer' : undefined}>
+          {target ? format.clock(Date.parse(target) - now) : t.phases[phase]}
+        </strong>
+        {target && <span className="muted"> {phase === 'upcoming' ? t.untilStart : t.left}</span>}
+      </p>
+      <p className="muted small">{facts.filter(Boolean).join(' · ')}</p>
+    </div>
+  );
+}
+
+function Counts({ totals }: { totals: Totals }) {
+  const states = (['waiting', 'playing', 'late', 'finished', 'over'] as const).filter((state) => totals[state] > 0);
+  return (
+    <dl className="live-controls-counts">
+      {states.map((state) => (
+        <div key={state}>
+          <dt className="muted small">{t.totals[state]}</dt>
+          <dd className="numeric">{format.number(totals[state])}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}

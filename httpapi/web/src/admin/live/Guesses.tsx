@@ -1,0 +1,100 @@
+import { Check, Lightbulb } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { live } from '../../i18n/admin/live';
+import { Chip, type Tone } from '../../ui/Callout';
+import type { Schemas } from '../data';
+import { NudgeDialog } from '../repair/NudgeDialog';
+import { RejudgeDialog } from '../repair/RejudgeDialog';
+import { Menu } from '../ui';
+import { useClues } from './clues';
+
+const t = live.feed;
+
+export type Guess = Schemas['HuntSubmission'];
+
+const tones: Record<Guess['verdict'], Tone> = {
+  correct: 'good',
+  partial: 'good',
+  incorrect: 'bad',
+  nudge: 'warn',
+  pending: 'accent',
+  duplicate: 'neutral',
+  already_solved: 'neutral',
+};
+
+interface Repair {
+  kind: 'accept' | 'nudge';
+  clue: string;
+  answer: string;
+}
+
+/** Returns a function that opens the dialog of a repair, and that dialog. It outlives the row that opened it. */
+export function useRepair() {
+  const [repair, open] = useState<Repair>();
+  const onClose = () => open(undefined);
+  const dialog =
+    repair?.kind === 'accept' ? (
+      <RejudgeDialog clue={repair.clue} accept={repair.answer} onClose={onClose} />
+    ) : (
+      repair && <NudgeDialog clue={repair.clue} answer={repair.answer} onClose={onClose} />
+    );
+  return { open, dialog };
+}
+
+function describe({ media, distance_m }: Guess): string {
+  return media ? t.photo : distance_m ? t.missedBy(format.distance(distance_m)) : t.checkIn;
+}
+
+interface Props {
+  label: string;
+  guesses: Guess[];
+  className?: string;
+  /** Adds the team and the clue to each guess, and is called after a click on the team. */
+  onTeam?: (team: { id: string; name: string }) => void;
+}
+
+/** A list of guesses, in which a wrong one can be accepted or nudged. */
+export function Guesses({ label, guesses, className = '', onTeam }: Props) {
+  const { byId, titleOf } = useClues();
+  const { open, dialog } = useRepair();
+  return (
+    <>
+      <ol className={`live-list plain divided ${className}`} aria-label={label}>
+        {guesses.map((guess) => {
+          const { team, team_name: name, clue = '', answer, verdict } = guess;
+          const repairable = answer && byId.get(clue)?.typed && (verdict === 'incorrect' || verdict === 'duplicate');
+          return (
+            <li key={`${team} ${guess.submission}`} className="row">
+              <div className="grow">
+                {answer ? <bdi className="live-answer mono">{answer}</bdi> : <em>{describe(guess)}</em>}
+                <div className="facts">
+                  <time dateTime={guess.at}>{format.time(guess.at)}</time>
+                  {onTeam && (
+                    <button type="button" title={t.onlyTeam(name)} onClick={() => onTeam({ id: team, name })}>
+                      <bdi>{name}</bdi>
+                    </button>
+                  )}
+                  {onTeam ? <bdi>{clue ? titleOf(clue) : t.unknownCode}</bdi> : <bdi>{guess.player}</bdi>}
+                </div>
+              </div>
+              <Chip tone={tones[verdict]}>{t.verdicts[verdict]}</Chip>
+              <div className="live-answer-actions">
+                {repairable && (
+                  <Menu
+                    label={t.actions(answer)}
+                    items={[
+                      { label: live.wrong.accept, icon: Check, onSelect: () => open({ kind: 'accept', clue, answer }) },
+                      { label: live.wrong.nudge, icon: Lightbulb, onSelect: () => open({ kind: 'nudge', clue, answer }) },
+                    ]}
+                  />
+                )}
+              </div>
+            </li>
+          );
+        })}
+      </ol>
+      {dialog}
+    </>
+  );
+}

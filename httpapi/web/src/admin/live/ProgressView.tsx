@@ -1,0 +1,113 @@
+import { Users } from 'lucide-preact';
+import { useCallback, useRef, useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { live } from '../../i18n/admin/live';
+import { Button } from '../../ui/Button';
+import { Empty } from '../../ui/Empty';
+import { useHunt, type Live } from '../data';
+import { Link } from '../router';
+import { Loaded, Select } from '../ui';
+import { CellDialog } from './CellDialog';
+import { cellsOf, type TeamProgress } from './cells';
+import { useClues } from './clues';
+import { Grid } from './Grid';
+import { DivisionSelect, type DivisionProps, type Progress } from './progress';
+
+const t = live.grid;
+
+/** The API's limit. */
+const MAX_ROWS = 500;
+
+/** The times after which a clue may count as slow, in milliseconds. A walk needs a short one, a puzzle weekend a long one. */
+const thresholds = [5, 15, 30, 60, 240].map((minutes) => minutes * 60_000);
+
+/** The threshold is kept for each hunt. */
+function useThreshold(hunt: string): [number, (threshold: number) => void] {
+  const key = `cairn console slow after ${hunt}`;
+  const [threshold, setThreshold] = useState(() => {
+    try {
+      return thresholds.find((ms) => ms === Number(localStorage.getItem(key)));
+    } catch {
+      return undefined;
+    }
+  });
+  function set(ms: number) {
+    setThreshold(ms);
+    try {
+      localStorage.setItem(key, String(ms));
+    } catch {
+      // It lasts until a reload.
+    }
+  }
+  return [threshold ?? thresholds[1]!, set];
+}
+
+interface Props extends DivisionProps {
+  progress: Live<Progress>;
+  rows: number;
+  setRows: (rows: number) => void;
+}
+
+export function ProgressView({ progress, division, setDivision, rows, setRows }: Props) {
+  const hunt = useHunt();
+  const { clues, byId } = useClues();
+  const [threshold, setThreshold] = useThreshold(hunt.id);
+  const [selected, setSelected] = useState<{ team: string; clue: string }>();
+  const select = useCallback((team: string, clue: string) => setSelected({ team, clue }), []);
+  // A team that advances may leave the report while its dialog is open.
+  const team = useRef<TeamProgress | undefined>(undefined);
+  team.current = progress.data?.progress.find((row) => row.team === selected?.team) ?? (selected && team.current);
+  const clue = selected && byId.get(selected.clue);
+
+  function grid({ progress: teams, totals, more }: Progress) {
+    if (totals.teams === 0) {
+      return (
+        <div className="empty-state panel">
+          <Empty icon={Users} title={t.noTeams}>
+            {t.noTeamsHelp}
+          </Empty>
+          <Link to={`h/${hunt.id}/teams`} className="button secondary">
+            {t.addTeams}
+          </Link>
+        </div>
+      );
+    }
+    return (
+      <>
+        <Grid hunt={hunt.id} onSelect={select} {...{ teams, clues, threshold }} />
+        {more && (
+          <div className="row wrap">
+            <span className="muted">{t.shown(teams.length, totals.teams)}</span>
+            {teams.length === rows && rows < MAX_ROWS && (
+              <Button onClick={() => setRows(Math.min(MAX_ROWS, rows * 4))}>{live.showMore}</Button>
+            )}
+          </div>
+        )}
+      </>
+    );
+  }
+
+  return (
+    <>
+      <div className="live-tools row wrap">
+        <DivisionSelect {...{ division, setDivision }} />
+        <Select
+          compact
+          label={t.threshold}
+          options={thresholds.map((ms) => ({ value: String(ms), label: t.slowAfter(format.duration(ms)) }))}
+          value={String(threshold)}
+          onChange={(ms) => setThreshold(Number(ms))}
+        />
+      </div>
+      <Loaded query={progress}>{grid}</Loaded>
+      {team.current && clue && (
+        <CellDialog
+          team={team.current}
+          clue={clue}
+          cell={cellsOf(team.current, [clue], threshold)[0]!}
+          onClose={() => setSelected(undefined)}
+        />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,107 @@
+import { MapPin, MapPinOff } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { live } from '../../i18n/admin/live';
+import { IconButton } from '../../ui/Button';
+import { Chip } from '../../ui/Callout';
+import { Empty } from '../../ui/Empty';
+import { useHunt, useNow, type Live } from '../data';
+import { Link } from '../router';
+import { Loaded, Panel } from '../ui';
+import type { TeamProgress } from './cells';
+import { ago, CheckInMap, hasPlace } from './CheckInMap';
+import { useClues } from './clues';
+import { DivisionSelect, useProgress, type DivisionProps, type Progress } from './progress';
+
+const t = live.map;
+const MAX_LISTED = 100;
+
+/** The map of last check-ins, beside the teams that are not back. */
+export default function Whereabouts({ progress, division, setDivision }: DivisionProps & { progress: Live<Progress> }) {
+  const hunt = useHunt();
+  const { clues } = useClues();
+  const [focus, setFocus] = useState<{ team: TeamProgress }>();
+  const onShow = (team: TeamProgress) => setFocus({ team });
+  return (
+    <>
+      <div className="live-tools row wrap">
+        <DivisionSelect {...{ division, setDivision }} />
+      </div>
+      <Loaded query={progress}>
+        {({ progress: teams, more }) => (
+          <div className="live-split map-first">
+            <Panel title={t.title} hint={more ? `${t.help} ${t.truncated(teams.length)}` : t.help} flush>
+              {teams.some(hasPlace) || clues.some(({ location }) => location) ? (
+                <CheckInMap teams={teams} focus={focus} />
+              ) : (
+                <Empty icon={MapPinOff} title={t.none}>
+                  {t.noneHelp}
+                </Empty>
+              )}
+            </Panel>
+            {hunt.finish_clue ? (
+              <NotBack division={division} onShow={onShow} />
+            ) : (
+              <Panel title={t.lastSeen} hint={t.noFinish} flush>
+                <TeamList teams={teams.slice(0, MAX_LISTED)} onShow={onShow} />
+              </Panel>
+            )}
+          </div>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function NotBack({ division, onShow }: { division: string; onShow: (team: TeamProgress) => void }) {
+  const report = useProgress({ division, limit: MAX_LISTED, not_back: true });
+  const count = report.data?.totals.not_back;
+  return (
+    <Panel title={t.notBack} hint={count !== undefined && t.out(count)} flush>
+      <Loaded query={report}>
+        {({ progress, totals }) => <TeamList teams={progress} more={totals.not_back - progress.length} onShow={onShow} />}
+      </Loaded>
+    </Panel>
+  );
+}
+
+function TeamList(props: { teams: TeamProgress[]; more?: number; onShow: (team: TeamProgress) => void }) {
+  const { teams, more = 0, onShow } = props;
+  const [hunt, now] = [useHunt(), useNow(10_000)];
+  const { titleOf } = useClues();
+  function seen({ check_in }: TeamProgress): string {
+    if (!check_in) return t.never;
+    const { source, clue, at } = check_in;
+    const place = !clue ? t.somewhere : (source === 'station' ? t.at : t.near)(titleOf(clue));
+    return `${place}, ${ago(at, now)}`;
+  }
+  return (
+    <ul className="live-list plain divided">
+      {teams.map((team) => (
+        <li key={team.team} className="row">
+          <div className="grow">
+            <div className="row wrap">
+              <Link to={`h/${hunt.id}/teams/${team.team}`}>
+                <bdi>{team.name}</bdi>
+              </Link>
+              {team.not_back && <Due clock={team.clock} now={now} />}
+            </div>
+            <div className="facts">{seen(team)}</div>
+          </div>
+          {hasPlace(team) && (
+            <IconButton variant="quiet" icon={MapPin} label={t.show(team.name)} onClick={() => onShow(team)} />
+          )}
+        </li>
+      ))}
+      {more > 0 && <li className="muted">{t.more(more)}</li>}
+    </ul>
+  );
+}
+
+function Due({ clock: { deadline, state }, now }: { clock: TeamProgress['clock']; now: number }) {
+  const left = deadline ? Date.parse(deadline) - now : Infinity;
+  const minutes = () => format.duration(Math.max(1, Math.round(Math.abs(left) / 60_000)) * 60_000);
+  if (left <= 0) return <Chip tone="bad">{t.overdue(minutes())}</Chip>;
+  if (state === 'over') return <Chip tone="bad">{live.grid.clocks.over}</Chip>;
+  return deadline ? <span className="muted small">{t.due(minutes())}</span> : null;
+}

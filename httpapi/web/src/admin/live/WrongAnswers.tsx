@@ -1,0 +1,88 @@
+import { Check, CircleCheck, Lightbulb, Scale } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { live } from '../../i18n/admin/live';
+import { Button } from '../../ui/Button';
+import { Empty } from '../../ui/Empty';
+import { api, body, useHunt, useQuery } from '../data';
+import { RejudgeDialog } from '../repair/RejudgeDialog';
+import { Loaded, Panel, Select } from '../ui';
+import { useClues } from './clues';
+import { useRepair } from './Guesses';
+
+const t = live.wrong;
+const ROWS = 10;
+
+export function WrongAnswers() {
+  const { id: hunt } = useHunt();
+  const { byId, options, titleOf } = useClues();
+  const [selected, select] = useState('');
+  const [rejudging, setRejudging] = useState(false);
+  const { open, dialog } = useRepair();
+  const params = { path: { hunt }, query: { clue: selected || undefined, page_size: ROWS } };
+  // Counting reads every wrong guess, so it follows the clock and not each guess.
+  const answers = useQuery(selected, () => body(api.GET('/v1/hunts/{hunt}/wrong_answers', { params })), {
+    on: ['hunt'],
+    interval: 10_000,
+    keep: true,
+  });
+
+  return (
+    <Panel title={t.title} flush hint={answers.data?.approximate && t.approximate}>
+      <div className="live-filters">
+        <Select
+          compact
+          label={live.feed.clue}
+          options={[{ value: '', label: live.feed.allClues }, ...options]}
+          value={selected}
+          onChange={select}
+        />
+        <Button icon={Scale} onClick={() => setRejudging(true)}>
+          {live.rejudge.action}
+        </Button>
+      </div>
+      <Loaded query={answers}>
+        {({ wrong_answers: rows }) =>
+          rows.length === 0 ? (
+            <Empty icon={CircleCheck} title={t.none}>
+              {t.noneHelp}
+            </Empty>
+          ) : (
+            <ol className="live-list plain divided" aria-label={t.title}>
+              {rows.map(({ clue, answer, teams }) => (
+                <li key={`${clue} ${answer}`} className="row wrap">
+                  <div className="grow">
+                    <bdi className="live-answer mono">{answer}</bdi>
+                    <div className="facts">
+                      <strong>{t.teams(teams)}</strong>
+                      <bdi>{titleOf(clue)}</bdi>
+                    </div>
+                  </div>
+                  {byId.get(clue)?.typed && (
+                    <div className="row">
+                      <Button
+                        icon={Check}
+                        aria-label={t.acceptLabel(answer)}
+                        onClick={() => open({ kind: 'accept', clue, answer })}
+                      >
+                        {t.accept}
+                      </Button>
+                      <Button
+                        icon={Lightbulb}
+                        aria-label={t.nudgeLabel(answer)}
+                        onClick={() => open({ kind: 'nudge', clue, answer })}
+                      >
+                        {t.nudge}
+                      </Button>
+                    </div>
+                  )}
+                </li>
+              ))}
+            </ol>
+          )
+        }
+      </Loaded>
+      {dialog}
+      {rejudging && <RejudgeDialog clue={selected} onClose={() => setRejudging(false)} />}
+    </Panel>
+  );
+}

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { cellsOf, type ClueProgress } from './cells';
+
+const MINUTE = 60_000;
+
+function states(...unlocked: Partial<ClueProgress>[]) {
+  const clues = unlocked.map((rest, i) => ({ clue: `c${i}`, state: 'open' as const, unlocked_at: '', ...rest }));
+  const columns = [...clues.map(({ clue }) => ({ id: clue })), { id: 'later' }];
+  return cellsOf({ clues }, columns, 15 * MINUTE).map(({ state }) => state);
+}
+
+test('an open clue heats up at the threshold and at twice the threshold', () => {
+  const found = states({ open_for: '14m59s' }, { open_for: '15m0s' }, { open_for: '30m0s' }, { state: 'solved' });
+  expect(found).toEqual(['fresh', 'slow', 'stuck', 'solved', 'locked']);
+});
+
+test('a clue without attempts left is stuck at once, unless the team has stopped playing', () => {
+  expect(states({ open_for: '5s', exhausted: true }, { exhausted: true })).toEqual(['stuck', 'untouched', 'locked']);
+});
+
+test('of many open clues, only those that the team has tried have a heat', () => {
+  const old = { open_for: '2h0m0s' };
+  const found = states(old, { ...old, attempts: 1 }, { ...old, hints: 1 }, old);
+  expect(found).toEqual(['untouched', 'stuck', 'stuck', 'untouched', 'locked']);
+});

@@ -1,0 +1,39 @@
+/** What the grid shows for a team and a clue. */
+
+import type { Schemas } from '../../data/model';
+import { parseDuration } from '../../i18n/format';
+
+export type TeamProgress = Schemas['TeamProgress'];
+export type ClueProgress = Schemas['ClueProgress'];
+
+/** slow: open for at least the threshold. stuck: for twice as long, or without attempts left. */
+export type Heat = 'fresh' | 'slow' | 'stuck';
+
+/** An open clue has its heat, or is untouched. */
+export type CellState = Exclude<ClueProgress['state'], 'open'> | Heat | 'untouched' | 'locked';
+
+/** A team with more open clues than this is assumed to work only on those that it has tried. */
+const MAX_FOCUS = 3;
+
+export function heatOf(duration: string | undefined, threshold: number): Heat {
+  const ms = parseDuration(duration);
+  return ms >= 2 * threshold ? 'stuck' : ms >= threshold ? 'slow' : 'fresh';
+}
+
+export interface Cell {
+  state: CellState;
+  progress?: ClueProgress;
+}
+
+/** Returns a team's cells in the order of the given clues. The threshold is in milliseconds. */
+export function cellsOf(team: Pick<TeamProgress, 'clues'>, clues: { id: string }[], threshold: number): Cell[] {
+  const unlocked = new Map(team.clues.map((progress) => [progress.clue, progress]));
+  const focused = team.clues.filter(({ state }) => state === 'open').length <= MAX_FOCUS;
+  function stateOf(progress?: ClueProgress): CellState {
+    if (!progress) return 'locked';
+    if (progress.state !== 'open') return progress.state;
+    if (!progress.open_for || !(focused || progress.attempts || progress.hints)) return 'untouched';
+    return progress.exhausted ? 'stuck' : heatOf(progress.open_for, threshold);
+  }
+  return clues.map(({ id }) => ({ state: stateOf(unlocked.get(id)), progress: unlocked.get(id) }));
+}

@@ -1,0 +1,30 @@
+import { useMemo } from 'preact/compat';
+import { useHunt } from '../data';
+
+export interface ClueSummary {
+  id: string;
+  title: string;
+  /** Whether players type its answer, so that a wrong one can be accepted or nudged. */
+  typed: boolean;
+  location?: { lat: number; lon: number };
+}
+
+const typedKinds = ['text', 'regex', 'number'];
+
+/** Returns the current hunt's clues in order, and a function that names any clue, even a removed one. */
+export function useClues() {
+  const { id, version, document } = useHunt();
+  return useMemo(() => {
+    const clues = (document?.clues ?? []).map(
+      ({ id, title, answers = [], location }): ClueSummary => ({
+        id,
+        title: title || id,
+        typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
+        location,
+      }),
+    );
+    const byId = new Map(clues.map((clue) => [clue.id, clue]));
+    const options = clues.map(({ id, title }) => ({ value: id, label: title }));
+    return { clues, byId, options, titleOf: (id: string) => byId.get(id)?.title ?? id };
+  }, [id, version]);
+}

@@ -1,0 +1,42 @@
+import { useRef } from 'preact/compat';
+import { live as t } from '../../i18n/admin/live';
+import { api, body, useHunt, useQuery, type Live, type Schemas } from '../data';
+import { Select } from '../ui';
+
+export type Progress = Schemas['Progress'];
+
+/** A report scans all teams, so reports of a hunt with more teams than this are read less often. */
+const LARGE_HUNT = 2000;
+
+/** Returns a report that is kept up to date. The previous one stays while that of a new query loads. */
+export function useProgress(query: { division: string; limit: number; not_back?: boolean }): Live<Progress> {
+  const { id: hunt } = useHunt();
+  const large = useRef(false);
+  async function read() {
+    const params = { path: { hunt }, query: { ...query, division: query.division || undefined } };
+    const report = await body(api.GET('/v1/hunts/{hunt}/progress', { params }));
+    large.current = report.totals.teams > LARGE_HUNT;
+    return report;
+  }
+  return useQuery(JSON.stringify([hunt, query]), read, {
+    on: ({ type }) => type === 'hunt' || (!large.current && (type === 'submission' || type === 'leaderboard')),
+    spacing: 1500,
+    interval: 10_000,
+    keep: true,
+  });
+}
+
+export interface DivisionProps {
+  division: string;
+  setDivision: (division: string) => void;
+}
+
+/** Selects a division. It renders nothing in a hunt without any. */
+export function DivisionSelect({ division, setDivision }: DivisionProps) {
+  const { id: hunt } = useHunt();
+  const params = { path: { hunt }, query: { page_size: 1 } };
+  const { data } = useQuery(hunt, () => body(api.GET('/v1/hunts/{hunt}/leaderboard', { params })));
+  if (!data?.divisions?.length) return null;
+  const options = ['', ...data.divisions].map((value) => ({ value, label: value || t.allDivisions }));
+  return <Select compact label={t.division} options={options} value={division} onChange={setDivision} />;
+}

@@ -1,0 +1,141 @@
+import { ChevronLeft, ChevronRight, Megaphone, X } from 'lucide-preact';
+import { createPortal, useEffect, useLayoutEffect, useRef, useState, type KeyboardEvent } from 'preact/compat';
+import type { Row } from '../../data/model';
+import { t as common, format } from '../../i18n';
+import { results } from '../../i18n/admin/results';
+import { parseDuration } from '../../i18n/format';
+import { Button, IconButton } from '../../ui/Button';
+import { Alert } from '../../ui/Callout';
+import { Mark } from '../../ui/Mark';
+import { Place } from './Place';
+import './reveal.css';
+import { pageStart, stepsOf } from './steps';
+
+const t = results.reveal;
+const PAGE_SIZE = 10;
+
+/** Presenters' remote controls send PageDown and PageUp. */
+const keys: Record<string, number> = { ArrowRight: 1, ArrowDown: 1, PageDown: 1, ArrowLeft: -1, ArrowUp: -1, PageUp: -1 };
+
+interface Props {
+  title: string;
+  division: string;
+  /** The final standings, which must not change during the reveal. */
+  rows: Row[];
+  showElapsed: boolean;
+  /** Ends the freeze. It is absent if the leaderboard is not frozen. */
+  publish?: { run: () => void; busy: boolean; error?: string };
+  onClose: () => void;
+}
+
+/** Shows the places from last to first, on the whole screen. A place is not in the page until it is shown. */
+export function Reveal({ title, division, rows, showElapsed, publish, onClose }: Props) {
+  const ref = useRef<HTMLDialogElement>(null);
+  const [steps] = useState(() => stepsOf(rows));
+  const [step, setStep] = useState(0);
+  const go = (by: number) => setStep((step) => Math.max(0, Math.min(steps.length, step + by)));
+  const revealed = steps.slice(0, step).flat().length;
+  const first = pageStart(rows.length, revealed, PAGE_SIZE);
+  const beforeTop = steps.filter(([row]) => row!.rank > PAGE_SIZE).length;
+  const [latest = [], done] = [steps[step - 1], step === steps.length];
+
+  useLayoutEffect(() => {
+    const dialog = ref.current!;
+    dialog.showModal();
+    dialog.focus();
+    return () => dialog.close();
+  }, []);
+  // A button that is removed loses the focus, and the keys would no longer arrive.
+  useEffect(() => void (ref.current?.contains(document.activeElement) || ref.current?.focus()));
+
+  function onKeyDown(event: KeyboardEvent) {
+    const advances = event.target === ref.current && (event.key === ' ' || event.key === 'Enter');
+    const by = advances ? 1 : keys[event.key];
+    if (!by) return;
+    event.preventDefault();
+    if (!event.repeat) go(by); // a key that is held must not give the winner away
+  }
+
+  return createPortal(
+    <dialog ref={ref} className="reveal brand" aria-label={t.title} tabIndex={-1} {...{ onClose, onKeyDown }}>
+      <header className="row">
+        <Mark />
+        <h1 className="grow" dir="auto">
+          {division ? `${title} · ${division}` : title}
+        </h1>
+        <IconButton variant="quiet" icon={X} label={common.common.close} onClick={onClose} />
+      </header>
+      <div className="reveal-stage" onClick={() => go(1)}>
+        <div className="reveal-latest" role="status">
+          {latest[0] ? (
+            <Spotlight key={step} rows={latest} showElapsed={showElapsed} />
+          ) : (
+            <div>
+              <p className="reveal-name">{t.opening}</p>
+              <p className="muted">{t.howTo}</p>
+            </div>
+          )}
+        </div>
+        <ol className="reveal-list plain" aria-label={t.places}>
+          {rows.slice(first, first + PAGE_SIZE).map((row, i) =>
+            first + i < rows.length - revealed ? (
+              <li key={first + i} className="concealed" aria-hidden="true" />
+            ) : (
+              <li key={first + i} className={latest.includes(row) ? 'latest' : undefined}>
+                <Place rank={row.rank} />
+                <bdi>{row.name}</bdi>
+                <strong className="numeric">{format.number(row.score)}</strong>
+              </li>
+            ),
+          )}
+        </ol>
+      </div>
+      <footer className="row wrap">
+        {step > 0 && <IconButton variant="quiet" className="directional" icon={ChevronLeft} label={t.back} onClick={() => go(-1)} />}
+        <div className="grow">
+          <Alert>{publish?.error}</Alert>
+        </div>
+        {step < beforeTop && (
+          <Button variant="quiet" onClick={() => setStep(beforeTop)}>
+            {t.skip(PAGE_SIZE)}
+          </Button>
+        )}
+        {!done && (
+          <Button variant="quiet" onClick={() => go(1)}>
+            {t.next} <ChevronRight className="directional" />
+          </Button>
+        )}
+        {done && publish && (
+          <Button variant="primary" icon={Megaphone} busy={publish.busy} onClick={publish.run}>
+            {results.publish.action}
+          </Button>
+        )}
+        {done && !publish && <p className="muted">{t.isPublic}</p>}
+      </footer>
+    </dialog>,
+    document.body,
+  );
+}
+
+/** Names at most this many tied teams. The list has the others. */
+const MAX_NAMES = 3;
+
+function Spotlight({ rows, showElapsed }: { rows: Row[]; showElapsed: boolean }) {
+  const { rank, score, elapsed } = rows[0]!;
+  return (
+    <div className={rank === 1 ? 'winner' : undefined}>
+      <Place rank={rank} />
+      <p className="eyebrow muted">{t.place(rank, rows.length > 1)}</p>
+      {rows.slice(0, MAX_NAMES).map(({ team, name }) => (
+        <p key={team} className={rows.length > 1 ? 'reveal-name tied' : 'reveal-name'} dir="auto">
+          {name}
+        </p>
+      ))}
+      {rows.length > MAX_NAMES && <p className="muted">{t.others(rows.length - MAX_NAMES)}</p>}
+      <p className="reveal-score numeric">
+        {common.common.points(score)}
+        {showElapsed && elapsed && ` · ${format.clock(parseDuration(elapsed))}`}
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,21 @@
+/** The order in which a reveal shows the places. */
+
+import type { Row } from '../../data/model';
+
+/** Returns the rows grouped by rank, from last to first. Tied teams are revealed together. */
+export function stepsOf<T extends Pick<Row, 'rank'>>(rows: T[]): T[][] {
+  const steps: T[][] = [];
+  for (const row of rows) {
+    if (steps[0]?.[0]?.rank === row.rank) steps[0].push(row);
+    else steps.unshift([row]);
+  }
+  return steps;
+}
+
+/**
+ * Returns the index of the first row of the page to show. Pages are aligned to the top, so that the last one is the top
+ * places. The page is that of the row that was revealed last, or of the last row at the start.
+ */
+export function pageStart(total: number, revealed: number, size: number): number {
+  return Math.floor(Math.max(0, total - Math.max(revealed, 1)) / size) * size;
+}
