@@ -5,7 +5,7 @@ import { useEffect, useRef, useState } from 'preact/compat';
 import { t as common, format } from '../../i18n';
 import { live } from '../../i18n/admin/live';
 import { backgroundLayer, MAX_ZOOM } from '../../player/map/background';
-import { Marker } from '../../player/map/shapes';
+import { Marker } from '../../player/map/layers';
 import { IconButton } from '../../ui/Button';
 import { allowTiles, defaultMap, mediaUrl, useHunt, useNow } from '../data';
 import { Link } from '../router';
@@ -63,7 +63,12 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
     const places = stations.map(({ location }) => location!);
     if (everything || places.length === 0) places.push(...placed.map(({ check_in }) => check_in));
     const bounds = L.latLngBounds(places.map(({ lat, lon }) => [lat, lon]));
-    map.fitBounds(bounds, { animate: false, maxZoom: FIT_ZOOM, paddingTopLeft: [56, 96], paddingBottomRight: [56, 48] });
+    map.fitBounds(bounds, {
+      animate: false,
+      maxZoom: FIT_ZOOM,
+      paddingTopLeft: [56, 96],
+      paddingBottomRight: [56, 48],
+    });
   }
 
   useEffect(() => {

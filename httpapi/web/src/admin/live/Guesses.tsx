@@ -85,7 +85,11 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                     label={t.actions(answer)}
                     items={[
                       { label: live.wrong.accept, icon: Check, onSelect: () => open({ kind: 'accept', clue, answer }) },
-                      { label: live.wrong.nudge, icon: Lightbulb, onSelect: () => open({ kind: 'nudge', clue, answer }) },
+                      {
+                        label: live.wrong.nudge,
+                        icon: Lightbulb,
+                        onSelect: () => open({ kind: 'nudge', clue, answer }),
+                      },
                     ]}
                   />
                 )}

@@ -57,7 +57,9 @@ export function AnnounceDialog({ team, onClose }: { team?: { id: string; name: s
           onChange={setAudience}
         />
       )}
-      {audience === 'clue' && <Select label={t.clue} hint={t.clueHint} options={options} value={clue} onChange={setClue} />}
+      {audience === 'clue' && (
+        <Select label={t.clue} hint={t.clueHint} options={options} value={clue} onChange={setClue} />
+      )}
       {audience === 'teams' && !team && <TeamChooser chosen={teams} onChange={setTeams} />}
     </FormDialog>
   );

@@ -59,7 +59,9 @@ function NotBack({ division, onShow }: { division: string; onShow: (team: TeamPr
   return (
     <Panel title={t.notBack} hint={count !== undefined && t.out(count)} flush>
       <Loaded query={report}>
-        {({ progress, totals }) => <TeamList teams={progress} more={totals.not_back - progress.length} onShow={onShow} />}
+        {({ progress, totals }) => (
+          <TeamList teams={progress} more={totals.not_back - progress.length} onShow={onShow} />
+        )}
       </Loaded>
     </Panel>
   );

@@ -15,14 +15,12 @@ const typedKinds = ['text', 'regex', 'number'];
 export function useClues() {
   const { id, version, document } = useHunt();
   return useMemo(() => {
-    const clues = (document?.clues ?? []).map(
-      ({ id, title, answers = [], location }): ClueSummary => ({
-        id,
-        title: title || id,
-        typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
-        location,
-      }),
-    );
+    const clues = (document?.clues ?? []).map(({ id, title, answers = [], location }): ClueSummary => ({
+      id,
+      title: title || id,
+      typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
+      location: location as ClueSummary['location'], // a stored location has both coordinates
+    }));
     const byId = new Map(clues.map((clue) => [clue.id, clue]));
     const options = clues.map(({ id, title }) => ({ value: id, label: title }));
     return { clues, byId, options, titleOf: (id: string) => byId.get(id)?.title ?? id };

@@ -40,7 +40,9 @@ export function RejudgeDialog({ clue: initial = '', accept, onClose }: Props) {
     const stop = new AbortController();
     setPreview(notStarted);
     setError(undefined);
-    runSteps(step(true), setPreview, stop.signal).catch((cause) => stop.signal.aborted || setError(errorMessage(cause)));
+    runSteps(step(true), setPreview, stop.signal).catch(
+      (cause) => stop.signal.aborted || setError(errorMessage(cause)),
+    );
     return () => stop.abort();
   }, [clue, revoke, attempt]);
 
@@ -72,7 +74,12 @@ export function RejudgeDialog({ clue: initial = '', accept, onClose }: Props) {
       <p className="muted">{accept === undefined ? t.help : t.acceptHelp}</p>
       {accept === undefined && !applied && (
         <div className="stack tight">
-          <Select label={t.clue} value={clue} options={[{ value: '', label: t.allClues }, ...options]} onChange={setClue} />
+          <Select
+            label={t.clue}
+            value={clue}
+            options={[{ value: '', label: t.allClues }, ...options]}
+            onChange={setClue}
+          />
           <Checkbox label={t.revoke} value={revoke} onChange={setRevoke} />
         </div>
       )}

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { MAX_CHANGES, runSteps, type Change } from './rejudge';
 
-const change = (before: Change['before'], after: Change['after']) => ({ team: 't', name: '', clue: 'c', before, after });
+const change = (before: Change['before'], after: Change['after']) => ({
+  team: 't',
+  name: '',
+  clue: 'c',
+  before,
+  after,
+});
 const pages = [
   Array.from({ length: MAX_CHANGES }, () => change('unsolved', 'solved')),
   [change('solved', 'partial'), change('solved', 'solved')],

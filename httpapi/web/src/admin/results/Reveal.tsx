@@ -15,7 +15,14 @@ const t = results.reveal;
 const PAGE_SIZE = 10;
 
 /** Presenters' remote controls send PageDown and PageUp. */
-const keys: Record<string, number> = { ArrowRight: 1, ArrowDown: 1, PageDown: 1, ArrowLeft: -1, ArrowUp: -1, PageUp: -1 };
+const keys: Record<string, number> = {
+  ArrowRight: 1,
+  ArrowDown: 1,
+  PageDown: 1,
+  ArrowLeft: -1,
+  ArrowUp: -1,
+  PageUp: -1,
+};
 
 interface Props {
   title: string;
@@ -91,7 +98,15 @@ export function Reveal({ title, division, rows, showElapsed, publish, onClose }:
         </ol>
       </div>
       <footer className="row wrap">
-        {step > 0 && <IconButton variant="quiet" className="directional" icon={ChevronLeft} label={t.back} onClick={() => go(-1)} />}
+        {step > 0 && (
+          <IconButton
+            variant="quiet"
+            className="directional"
+            icon={ChevronLeft}
+            label={t.back}
+            onClick={() => go(-1)}
+          />
+        )}
         <div className="grow">
           <Alert>{publish?.error}</Alert>
         </div>

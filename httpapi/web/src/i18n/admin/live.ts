@@ -124,7 +124,11 @@ export const live = {
     numbers: 'Numbers are wrong guesses.',
     /** A duration in at most four characters. */
     short: (minutes: number) =>
-      minutes < 100 ? `${minutes}m` : minutes < 48 * 60 ? `${Math.round(minutes / 60)}h` : `${Math.round(minutes / 1440)}d`,
+      minutes < 100
+        ? `${minutes}m`
+        : minutes < 48 * 60
+          ? `${Math.round(minutes / 60)}h`
+          : `${Math.round(minutes / 1440)}d`,
     openFor: (duration: string) => `open for ${duration}`,
     wrong: (n: number) => plural(n, { one: '# wrong guess', other: '# wrong guesses' }),
     hints: (n: number) => plural(n, { one: '# hint', other: '# hints' }),
