@@ -82,6 +82,11 @@ export class Cursor {
     );
   }
 
+  /** Returns a cursor for a field that shows something other than the value at its path, such as its kind. */
+  with(value: Value, set: (value: Value, source?: string) => void): Cursor {
+    return new Cursor(value, this.path, (change, source) => set(change(value), source));
+  }
+
   /** Returns a cursor that removes its object or list when that becomes empty. */
   get optional(): Cursor {
     const pruned = (value: Value) => (equal(value, {}) || equal(value, []) ? undefined : value);

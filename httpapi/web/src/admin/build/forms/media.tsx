@@ -1,0 +1,101 @@
+/** Fields that upload files. */
+
+import { ImagePlus, type LucideIcon } from 'lucide-preact';
+import { createContext, use, useRef, useState } from 'preact/compat';
+import { b } from '../../../i18n/admin/build';
+import { shrinkPhoto } from '../../../player/device/photo';
+import { useAction } from '../../../player/errors';
+import { Button } from '../../../ui/Button';
+import { Alert } from '../../../ui/Callout';
+import { asText } from '../json';
+import { uploadMedia } from '../upload';
+import { TextArea, type FieldProps } from './fields';
+
+/** The hunt that files are uploaded to. */
+export const HuntId = createContext('');
+
+interface Props {
+  icon: LucideIcon;
+  label: string;
+  accept?: string;
+  multiple?: boolean;
+  quiet?: boolean;
+  /** Returns what to upload in place of a file. */
+  prepare?: (file: File) => Promise<Blob>;
+  onUploaded: (media: string, file: File) => void;
+}
+
+export function UploadButton({ icon, label, accept, multiple, quiet, prepare, onUploaded }: Props) {
+  const hunt = use(HuntId);
+  const input = useRef<HTMLInputElement>(null);
+  const [progress, setProgress] = useState({ name: '', fraction: 0 });
+  const action = useAction(b.uploads.errors);
+
+  async function upload(files: File[]) {
+    for (const file of files) {
+      const report = (fraction: number) => setProgress({ name: file.name, fraction });
+      report(0);
+      onUploaded(await uploadMedia(hunt, (await prepare?.(file)) ?? file, report), file);
+    }
+  }
+  return (
+    <div className="stack tight">
+      <Button
+        className="build-add"
+        variant={quiet ? 'quiet' : 'secondary'}
+        icon={icon}
+        busy={action.busy}
+        onClick={() => input.current?.click()}
+      >
+        {label}
+      </Button>
+      <input
+        ref={input}
+        hidden
+        type="file"
+        accept={accept}
+        multiple={multiple}
+        onChange={({ currentTarget: target }) => {
+          const files = [...(target.files ?? [])];
+          target.value = ''; // so that the same file can be chosen again
+          void action.run(() => upload(files));
+        }}
+      />
+      {action.busy && <UploadProgress {...progress} />}
+      <Alert>{action.error}</Alert>
+    </div>
+  );
+}
+
+export function UploadProgress({ name, fraction }: { name: string; fraction: number }) {
+  return (
+    <label className="build-upload small muted">
+      {b.uploads.sending(name)}
+      <progress value={fraction} />
+    </label>
+  );
+}
+
+/** A photo is re-encoded, because its metadata could give away the place. Drawings are kept as they are. */
+async function preparePicture(file: File): Promise<Blob> {
+  return /^image\/(png|gif|svg\+xml)$/.test(file.type) ? file : shrinkPhoto(file);
+}
+
+/** Markdown, to which pictures can be added. */
+export function MarkdownField(props: FieldProps) {
+  const append = (media: string) =>
+    props.at.update((text) => `${asText(text).trimEnd()}\n\n![](media:${media})\n`.trimStart());
+  return (
+    <div className="build-markdown">
+      <TextArea {...props} />
+      <UploadButton
+        quiet
+        icon={ImagePlus}
+        label={b.uploads.picture}
+        accept="image/*"
+        prepare={preparePicture}
+        onUploaded={append}
+      />
+    </div>
+  );
+}

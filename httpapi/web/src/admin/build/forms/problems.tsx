@@ -1,0 +1,68 @@
+/** The server's errors and warnings, shown at the fields that they are about. */
+
+import { CircleAlert, TriangleAlert } from 'lucide-preact';
+import { createContext, use } from 'preact/compat';
+import type { Check } from '../editor';
+import { formatPath, within, type Cursor } from '../json';
+
+export interface Problem {
+  path: string;
+  detail: string;
+  line?: number;
+  tone: 'bad' | 'warn';
+}
+
+export function problemsOf(check?: Pick<Check, 'errors' | 'warnings'>): Problem[] {
+  return [
+    ...(check?.errors ?? []).map((problem) => ({ path: '', ...problem, tone: 'bad' as const })),
+    ...(check?.warnings ?? []).map((problem) => ({ path: '', ...problem, tone: 'warn' as const })),
+  ];
+}
+
+export const AllProblems = createContext<Problem[]>([]);
+
+/** Returns the problems of values and, unless `exact`, of everything in them. */
+export function useProblems(cursors: Cursor[], exact = false): Problem[] {
+  const paths = cursors.map(({ path }) => formatPath(path));
+  return use(AllProblems).filter(({ path }) => paths.some((own) => (exact ? path === own : within(path, own))));
+}
+
+/** The server's details continue a sentence about the field. */
+export function sentence(detail: string): string {
+  return detail.charAt(0).toUpperCase() + detail.slice(1);
+}
+
+export function ProblemIcon({ tone, label }: { tone: Problem['tone']; label?: string }) {
+  const Icon = tone === 'bad' ? CircleAlert : TriangleAlert;
+  return <Icon className={`build-problem-icon tone-${tone}`} role={label ? 'img' : undefined} aria-label={label} />;
+}
+
+export function Messages({ problems }: { problems: Problem[] }) {
+  return problems.map(({ detail, tone }, i) => (
+    <p key={i} className={`build-problem tone-${tone}`}>
+      <ProblemIcon tone={tone} /> {sentence(detail)}
+    </p>
+  ));
+}
+
+/** The problems of a list or an object as a whole. */
+export function GroupProblems({ at }: { at: Cursor }) {
+  const problems = useProblems([at], true);
+  if (problems.length === 0) return null;
+  return (
+    <div data-path={formatPath(at.path)} tabIndex={-1}>
+      <Messages problems={problems} />
+    </div>
+  );
+}
+
+/** Focuses the field that is nearest to a path. */
+export function focusPath(root: HTMLElement, path: string): void {
+  const own = (element: HTMLElement) => element.dataset.path ?? '';
+  const field = [...root.querySelectorAll<HTMLElement>('[data-path]')]
+    .filter((element) => within(path, own(element)))
+    .sort((a, b) => own(b).length - own(a).length)[0];
+  field?.closest('details')?.setAttribute('open', '');
+  field?.focus({ preventScroll: true });
+  field?.scrollIntoView({ block: 'center' });
+}
