@@ -1,5 +1,6 @@
 /** The data layer, as the player app's screens use it. */
 
+import { createContext, use } from 'preact/compat';
 import { api, body } from './api';
 import { PlayerGame } from './game';
 import { pageLifetime, pageStream, useObservable, useQuery } from './live';
@@ -14,9 +15,12 @@ export { serverClock } from './time';
 
 let game: Game | undefined;
 
+/** Replaces the page's Game, so that the console can show a draft in the player's components. */
+export const PreviewGame = createContext<Game | undefined>(undefined);
+
 /** Returns the page's Game. The first call starts it. */
 export function useGame(): Game {
-  return (game ??= new PlayerGame(huntId, pageStream(), pageLifetime));
+  return use(PreviewGame) ?? (game ??= new PlayerGame(huntId, pageStream(), pageLifetime));
 }
 
 export function useGameState(): GameState {

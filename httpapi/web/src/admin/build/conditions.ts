@@ -4,7 +4,7 @@ import { format } from '../../i18n';
 import { b } from '../../i18n/admin/build';
 import { parseDuration } from '../../i18n/format';
 import { asList, asNumber, asObject, asText, isObject, type JsonObject, type Value } from './json';
-import { idOf, itemsOf, titleOf, type List } from './outline';
+import { idOf, itemsOf, titleOf, type List } from './items';
 
 /** The field that tells each kind from those after it. */
 const KINDS = ['solved', 'all', 'any', 'of', 'round', 'at_least', 'score', 'since', 'since_unlock', 'after', 'at'] as const;

@@ -3,7 +3,7 @@
 import { graphlib } from '@dagrejs/dagre';
 import type { DocumentProblem } from './editor';
 import { asList, asNumber, asText, isObject, type JsonObject, type Value } from './json';
-import { groups, idOf, itemsOf, type List } from './outline';
+import { groups, idOf, itemsOf, type List } from './items';
 
 export type Fault = 'cycle' | 'unknown' | 'unreachable';
 

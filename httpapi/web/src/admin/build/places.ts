@@ -9,11 +9,6 @@ export type { Point };
 export const DEFAULT_RADIUS_M = 25;
 export const DEFAULT_AREA_M = 150;
 
-export const STREET_MAP = {
-  tiles: 'https://tile.openstreetmap.org/{z}/{x}/{y}.png',
-  attribution: '© OpenStreetMap contributors',
-};
-
 export function pointOf(value: Value): Point | undefined {
   const [lat, lon] = [asNumber(asObject(value).lat), asNumber(asObject(value).lon)];
   return lat !== undefined && lon !== undefined && Math.abs(lat) <= 90 ? { lat, lon } : undefined;

@@ -1,14 +1,18 @@
-import { ApiError, asApiError, baseUrl } from '../../data/api';
+import { ApiError, asApiError } from '../../data/api';
 import type { Problem } from '../../data/model';
+import { apiUrl } from '../data';
+
+type Query = Parameters<typeof apiUrl>[1];
+type Progress = (fraction: number) => void;
 
 /**
  * Posts a file to a path of the API, and returns the response's body. It uses XMLHttpRequest, because fetch does not
  * report the progress of an upload. It rejects with an ApiError.
  */
-export function postFile<T>(path: string, file: Blob, onProgress: (fraction: number) => void): Promise<T> {
+export function postFile<T>(path: string, query: Query, file: Blob, onProgress: Progress): Promise<T> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    request.open('POST', baseUrl + path);
+    request.open('POST', apiUrl(path, query));
     request.responseType = 'json';
     request.setRequestHeader('Content-Type', 'application/octet-stream');
     request.upload.onprogress = ({ loaded, total }) => onProgress(loaded / (total || 1));
@@ -24,6 +28,18 @@ export function postFile<T>(path: string, file: Blob, onProgress: (fraction: num
 }
 
 /** Stores a file of a hunt, and returns its media id. */
-export async function uploadMedia(hunt: string, file: Blob, onProgress: (fraction: number) => void): Promise<string> {
-  return (await postFile<{ id: string }>(`/v1/hunts/${hunt}/media`, file, onProgress)).id;
+export async function uploadMedia(hunt: string, file: Blob, onProgress: Progress): Promise<string> {
+  return (await postFile<{ id: string }>(`/v1/hunts/${hunt}/media`, {}, file, onProgress)).id;
+}
+
+/** The end of a zip file that is searched for its directory, which takes about 120 bytes for each file. */
+const DIRECTORY_BYTES = 4 << 20;
+
+/**
+ * Whether a file is an archive that Cairn exported: a zip file whose central directory lists manifest.json. An entry
+ * is a signature, 42 bytes with the length of the name at offset 28, and the name (APPNOTE.TXT, section 4.3.12).
+ */
+export async function isExport(file: Blob): Promise<boolean> {
+  const tail = new TextDecoder('latin1').decode(await file.slice(-DIRECTORY_BYTES).arrayBuffer());
+  return /PK\x01\x02.{24}\x0d\x00.{16}manifest\.json/s.test(tail);
 }

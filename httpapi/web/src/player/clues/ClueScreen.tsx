@@ -53,7 +53,7 @@ export function ClueScreen({ id }: { id: string }) {
   );
 }
 
-function ClueBody({ clue }: { clue: Clue }) {
+export function ClueBody({ clue }: { clue: Clue }) {
   const { notices, phase } = usePlay();
   const [seen, setSeen] = useSeenClues();
   useEffect(() => void (seen.includes(clue.id) || setSeen([...seen, clue.id])));

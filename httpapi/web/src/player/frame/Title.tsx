@@ -1,14 +1,15 @@
-import { useEffect, useRef } from 'preact/compat';
-import { useGameState } from '../../data';
+import { use, useEffect, useRef } from 'preact/compat';
+import { PreviewGame, useGameState } from '../../data';
 import { t } from '../../i18n';
 
 /** A screen's heading. It names the tab and takes the focus, so that screen readers announce the new screen. */
 export function Title({ children, className }: { children: string; className?: string }) {
   const ref = useRef<HTMLHeadingElement>(null);
   const hunt = useGameState().hunt?.title;
+  const preview = use(PreviewGame);
   useEffect(() => ref.current?.focus({ preventScroll: true }), []);
   useEffect(() => {
-    document.title = hunt && hunt !== children ? t.common.pageTitle(children, hunt) : children;
+    if (!preview) document.title = hunt && hunt !== children ? t.common.pageTitle(children, hunt) : children;
   }, [children, hunt]);
   return (
     <h1 ref={ref} className={className} tabIndex={-1}>

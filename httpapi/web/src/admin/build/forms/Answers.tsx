@@ -4,10 +4,11 @@ import { Plus, X } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
 import { b } from '../../../i18n/admin/build';
 import { Button, IconButton } from '../../../ui/Button';
+import { Checkbox } from '../../ui';
 import { asList, asObject, asText, equal, isObject, type Cursor, type JsonObject, type Value } from '../json';
-import { newId } from '../outline';
+import { newId } from '../items';
 import * as places from '../places';
-import { Checkbox, Columns, Items, NumberField, SelectField, TextArea, TextField, Toggle, type Codec } from './fields';
+import { Columns, Items, NumberField, SelectField, TextArea, TextField, Toggle, type Codec } from './fields';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
 
@@ -136,7 +137,7 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
       <>
         <Checkbox
           label={b.answers.polygon}
-          checked={!!answer.at('polygon').value}
+          value={!!answer.at('polygon').value}
           onChange={(polygon) => answer.update((value) => reshaped(asObject(value), polygon))}
         />
         <NumberField at={answer.at('max_accuracy_m')} label={b.answers.accuracy} unit={b.units.meters} placeholder="50" />
@@ -241,7 +242,7 @@ function Choices({ clue, answer }: Props) {
       <Button className="build-add" icon={Plus} onClick={() => choices.append({ id: newId('choice') })}>
         {b.answers.addChoice}
       </Button>
-      <Checkbox label={b.answers.multiple} checked={multiple} onChange={(on) => value.set(on ? selected : selected[0])} />
+      <Checkbox label={b.answers.multiple} value={multiple} onChange={(on) => value.set(on ? selected : selected[0])} />
     </>
   );
 }

@@ -1,6 +1,7 @@
 import { b } from '../../../i18n/admin/build';
+import { Checkbox } from '../../ui';
 import type { Cursor } from '../json';
-import { Checkbox, Columns, DurationField, NumberField, Section, Toggle } from './fields';
+import { Columns, DurationField, NumberField, Section, Toggle } from './fields';
 import { GroupProblems } from './problems';
 
 /** The limit and the cooldown of wrong answers. A clue's empty fields are inherited from the hunt. */
@@ -16,7 +17,7 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
       {(typeof fallback === 'number' || limit.value === 'none') && (
         <Checkbox
           label={b.attempts.noLimit}
-          checked={limit.value === 'none'}
+          value={limit.value === 'none'}
           onChange={(none) => limit.set(none ? 'none' : undefined)}
         />
       )}

@@ -4,7 +4,7 @@ import { format, t } from '../../../i18n';
 import { b } from '../../../i18n/admin/build';
 import { Button } from '../../../ui/Button';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
-import { itemsOf, newId } from '../outline';
+import { itemsOf, newId } from '../items';
 import { DEFAULT_AREA_M, formatPoint, placeClue, pointsOf } from '../places';
 import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';

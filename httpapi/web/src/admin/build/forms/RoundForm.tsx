@@ -1,7 +1,7 @@
 import { b } from '../../../i18n/admin/build';
 import { Button } from '../../../ui/Button';
 import { asObject, type Value } from '../json';
-import { itemsOf, mapItems } from '../outline';
+import { itemsOf, mapItems } from '../items';
 import type { ItemFormProps } from './ClueForm';
 import { NumberField, Section, SelectField, TextField } from './fields';
 import { MarkdownField } from './media';

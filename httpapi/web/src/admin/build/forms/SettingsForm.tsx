@@ -3,8 +3,8 @@ import { useState } from 'preact/compat';
 import { format } from '../../../i18n';
 import { b } from '../../../i18n/admin/build';
 import { parseDuration } from '../../../i18n/format';
+import { defaultMap } from '../../data';
 import { asList, asObject, type Cursor, type Value } from '../json';
-import { STREET_MAP } from '../places';
 import { Attempts } from './Attempts';
 import * as f from './fields';
 import { MarkdownField, UploadButton } from './media';
@@ -114,13 +114,13 @@ const EDGES = ['west', 'south', 'east', 'north'] as const;
 
 function Background({ at }: { at: Cursor }) {
   const { tiles, pmtiles, image } = asObject(at.value);
-  const stored = image ? 'image' : pmtiles ? 'pmtiles' : tiles === STREET_MAP.tiles ? 'streets' : tiles ? 'tiles' : '';
+  const stored = image ? 'image' : pmtiles ? 'pmtiles' : tiles === defaultMap.tiles ? 'streets' : tiles ? 'tiles' : '';
   // A kind whose file or address is still missing cannot be told from the document.
   const [chosen, choose] = useState('');
   const kind = (stored || chosen) as keyof typeof words.backgrounds;
   function setKind(to: Value) {
     choose(to === 'streets' ? '' : ((to as string) ?? ''));
-    at.set(to === 'streets' ? STREET_MAP : undefined);
+    at.set(to === 'streets' ? defaultMap : undefined);
   }
   const map = at.optional;
   const bounds = map.at('bounds').view(

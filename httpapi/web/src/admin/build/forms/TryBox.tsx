@@ -1,16 +1,16 @@
 import { useRef, useState } from 'preact/compat';
-import { api, asApiError, body } from '../../../data/api';
+import { asApiError } from '../../../data/api';
 import type { Schemas } from '../../../data/model';
 import { format } from '../../../i18n';
 import { b } from '../../../i18n/admin/build';
-import { problemMessage } from '../../../player/errors';
 import { Button } from '../../../ui/Button';
 import { Callout } from '../../../ui/Callout';
 import { Field } from '../../../ui/Field';
 import { Form } from '../../../ui/Form';
 import { Markdown } from '../../../ui/Markdown';
+import { api, body, errorMessage } from '../../data';
 import { asList, asObject, type JsonObject } from '../json';
-import { idOf } from '../outline';
+import { idOf } from '../items';
 import type { Point } from '../places';
 import { PointField } from './place';
 
@@ -35,7 +35,7 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
     const guess = { document: { ...document, clues: [clue] }, clue: idOf(clue), answer: answer || undefined, position };
     const outcome = await body(api.POST('/v1/hunts:try', { body: guess as Schemas['NewTrial'] })).then(
       (trial) => ({ trial }),
-      (cause) => ({ error: problemMessage(asApiError(cause).code, b.trial.errors) }),
+      (cause) => ({ error: asApiError(cause).code === 'invalid' ? b.trial.invalid : errorMessage(cause) }),
     );
     if (request === latest.current) setResult({ clue, ...outcome });
   }

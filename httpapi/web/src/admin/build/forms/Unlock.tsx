@@ -1,7 +1,7 @@
 import { b } from '../../../i18n/admin/build';
 import { describe, kindOf, titles, type Kind } from '../conditions';
 import { asList, asObject, isObject, type Cursor, type Json, type JsonObject, type Value } from '../json';
-import { idOf, itemsOf, titleOf, type List } from '../outline';
+import { idOf, itemsOf, titleOf, type List } from '../items';
 import { Columns, DurationField, Items, NumberField, Section, SelectField, TimeField } from './fields';
 
 export function optionsOf(document: JsonObject, list: List): [string, string][] {

@@ -5,6 +5,7 @@ import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 
 import { b } from '../../../i18n/admin/build';
 import { parseDuration } from '../../../i18n/format';
 import { Button, IconButton } from '../../../ui/Button';
+import { Checkbox } from '../../ui';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
 import { GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
 
@@ -201,19 +202,10 @@ export function SelectField({ options, exact, ...frame }: FieldProps & { options
   );
 }
 
-export function Checkbox(props: { label: string; checked: boolean; onChange: (checked: boolean) => void }) {
-  return (
-    <label className="build-check">
-      <input type="checkbox" checked={props.checked} onChange={(e) => props.onChange(e.currentTarget.checked)} />
-      {props.label}
-    </label>
-  );
-}
-
 /** A checkbox that chooses between two values, of which one is usually absent. */
 export function Toggle({ at, label, on, off }: { at: Cursor; label: string; on?: Json; off?: Json }) {
   const checked = on === undefined ? !equal(at.value, off) : at.value !== undefined && !equal(at.value, off);
-  return <Checkbox label={label} checked={checked} onChange={(checked) => at.set(checked ? on : off)} />;
+  return <Checkbox label={label} value={checked} onChange={(checked) => at.set(checked ? on : off)} />;
 }
 
 /** Fields side by side, where they fit. */

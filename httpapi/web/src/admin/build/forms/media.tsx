@@ -1,18 +1,16 @@
 /** Fields that upload files. */
 
 import { ImagePlus, type LucideIcon } from 'lucide-preact';
-import { createContext, use, useRef, useState } from 'preact/compat';
+import { useRef, useState } from 'preact/compat';
 import { b } from '../../../i18n/admin/build';
 import { shrinkPhoto } from '../../../player/device/photo';
-import { useAction } from '../../../player/errors';
 import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
+import { useAction, useHunt } from '../../data';
+import { UserError } from '../../data/errors';
 import { asText } from '../json';
 import { uploadMedia } from '../upload';
 import { TextArea, type FieldProps } from './fields';
-
-/** The hunt that files are uploaded to. */
-export const HuntId = createContext('');
 
 interface Props {
   icon: LucideIcon;
@@ -26,10 +24,10 @@ interface Props {
 }
 
 export function UploadButton({ icon, label, accept, multiple, quiet, prepare, onUploaded }: Props) {
-  const hunt = use(HuntId);
+  const hunt = useHunt().id;
   const input = useRef<HTMLInputElement>(null);
   const [progress, setProgress] = useState({ name: '', fraction: 0 });
-  const action = useAction(b.uploads.errors);
+  const action = useAction();
 
   async function upload(files: File[]) {
     for (const file of files) {
@@ -78,7 +76,8 @@ export function UploadProgress({ name, fraction }: { name: string; fraction: num
 
 /** A photo is re-encoded, because its metadata could give away the place. Drawings are kept as they are. */
 async function preparePicture(file: File): Promise<Blob> {
-  return /^image\/(png|gif|svg\+xml)$/.test(file.type) ? file : shrinkPhoto(file);
+  if (/^image\/(png|gif|svg\+xml)$/.test(file.type)) return file;
+  return shrinkPhoto(file).catch(({ message }: Error) => Promise.reject(new UserError(message)));
 }
 
 /** Markdown, to which pictures can be added. */

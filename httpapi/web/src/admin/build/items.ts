@@ -5,8 +5,8 @@ import { asList, asObject, asText, equal, isObject, moved, type JsonObject, type
 
 export type List = 'clues' | 'rounds';
 
-/** What the form shows. Undefined is the hunt's settings. */
-export type Selection = { list: List; id: string } | undefined;
+/** What a form shows. */
+export type Selection = { list: List; id: string } | { list: 'settings'; id: '' };
 
 export const itemsOf = (document: JsonObject, list: List) => asList(document[list]).map(asObject);
 export const idOf = (item: JsonObject) => asText(item.id);
@@ -14,6 +14,13 @@ export const titleOf = (item: JsonObject) => asText(item.title) || idOf(item);
 
 export function indexOf(document: JsonObject, list: List, id: string): number {
   return itemsOf(document, list).findIndex((item) => idOf(item) === id);
+}
+
+/** Returns the item that the path of a problem is in. */
+export function subjectOf(document: JsonObject, path: string): Selection {
+  const [, list, index] = /^(clues|rounds)\[(\d+)\]/.exec(path) ?? [];
+  const item = list && itemsOf(document, list as List)[Number(index)];
+  return item ? { list: list as List, id: idOf(item) } : { list: 'settings', id: '' };
 }
 
 /** Returns a random id, so that two editors who each add a clue do not add the same one. */
