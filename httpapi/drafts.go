@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -52,7 +51,11 @@ func draftRoutes(templates fs.FS) []route {
 
 func postValidate(c *call) error {
 	return c.withBody(func(body []byte) error {
-		out, err := validate(body, strings.Contains(c.r.Header.Get("Content-Type"), "yaml"))
+		isYAML, err := c.hasYAML(body)
+		if err != nil {
+			return err
+		}
+		out, err := validate(body, isYAML)
 		if err != nil {
 			return err
 		}

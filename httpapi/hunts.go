@@ -20,15 +20,25 @@ type huntDocument struct{}
 // its input in the worst case.
 const maxYAMLBody = 2 << 20
 
-// withDocument is withBody for a hunt in JSON or YAML, and passes it on as JSON. Without a YAML
-// media type, a body is JSON if it begins with a brace.
+// hasYAML reports whether a hunt's body is YAML, and rejects one that is too large for that.
+// Without a YAML media type, a body is JSON if it begins with a brace.
+func (c *call) hasYAML(body []byte) (bool, error) {
+	if !strings.Contains(c.r.Header.Get("Content-Type"), "yaml") && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+		return false, nil
+	}
+	if len(body) > maxYAMLBody {
+		return true, fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create", maxYAMLBody)
+	}
+	return true, nil
+}
+
+// withDocument is withBody for a hunt in JSON or YAML, and passes it on as JSON.
 func (c *call) withDocument(use func([]byte) error) error {
 	return c.withBody(func(body []byte) error {
-		if !strings.Contains(c.r.Header.Get("Content-Type"), "yaml") && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+		if isYAML, err := c.hasYAML(body); err != nil {
+			return err
+		} else if !isYAML {
 			return use(body)
-		}
-		if len(body) > maxYAMLBody {
-			return fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create", maxYAMLBody)
 		}
 		doc, err := hunt.ParseYAML(body)
 		if err != nil {

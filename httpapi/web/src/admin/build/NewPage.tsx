@@ -158,8 +158,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   async function createFromArchive(file: File): Promise<string> {
     const report = (fraction: number) => setProgress({ name: file.name, fraction });
     const query = { id: id || undefined, results };
-    const { hunt } = await postFile<Schemas['ArchiveImport']>('/v1/archives', query, file, report);
-    return hunt.id;
+    return (await postFile<Schemas['ArchiveImport']>('/v1/archives', query, file, report)).hunt;
   }
   async function create() {
     try {

@@ -13,9 +13,9 @@ export function boundsOf({ bounds = [] }: Background = {}): L.LatLngBounds | und
 }
 
 /** Returns the layer of a hunt's background, if it has one. It rejects if a PMTiles archive cannot be read. */
-export async function backgroundLayer(map: Background): Promise<L.Layer | undefined> {
+export async function backgroundLayer(map: Background, urlOf: (id: string) => string = mediaUrl): Promise<L.Layer | undefined> {
   const bounds = boundsOf(map);
-  if (map.image && bounds) return L.imageOverlay(mediaUrl(map.image), bounds, { pane: 'tilePane' });
+  if (map.image && bounds) return L.imageOverlay(urlOf(map.image), bounds, { pane: 'tilePane' });
   // OpenStreetMap's servers reject requests without a referrer.
   if (map.tiles)
     return L.tileLayer(map.tiles, { maxZoom: MAX_ZOOM, maxNativeZoom: MAX_TILE_ZOOM, referrerPolicy: 'origin' });
@@ -23,7 +23,7 @@ export async function backgroundLayer(map: Background): Promise<L.Layer | undefi
 
   const { PMTiles, TileType, leafletRasterLayer } = await import('pmtiles');
   // A PMTiles object caches a failed request forever, so every attempt makes a new one.
-  const archive = new PMTiles(mediaUrl(map.pmtiles));
+  const archive = new PMTiles(urlOf(map.pmtiles));
   const { tileType, minZoom, maxZoom } = await archive.getHeader();
   if (tileType !== TileType.Mvt) {
     return leafletRasterLayer(archive, {
