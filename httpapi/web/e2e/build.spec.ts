@@ -1,0 +1,178 @@
+import type { Page } from '@playwright/test';
+import type { Schemas } from '../src/data/model';
+import type { Cluster } from './cluster';
+import { expect, test } from './fixtures';
+
+interface Stored {
+  title: string;
+  clues: { id: string; title: string; prompt?: string; points?: number; [field: string]: unknown }[];
+}
+
+async function stored(cluster: Cluster, hunt: string): Promise<Stored> {
+  return (await cluster.api<{ document: Stored }>('GET', `/hunts/${hunt}`)).document;
+}
+
+const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true });
+const field = (page: Page, name: string) => page.getByRole('textbox', { name, exact: true });
+const view = (page: Page, name: string) => page.getByRole('radio', { name, exact: true }).check();
+const section = (page: Page, name: string) => page.locator('summary', { hasText: name }).click();
+const pick = (page: Page, name: string) =>
+  page.getByRole('navigation', { name: 'Rounds and clues' }).getByRole('button', { name }).click();
+
+async function save(page: Page) {
+  await button(page, 'Save').click();
+  await expect(button(page, 'Saved')).toBeVisible();
+}
+
+test('a teacher builds five stations on the map, outdoors on a phone', async ({ cluster, organizer }) => {
+  const phone = await organizer('/new', { viewport: { width: 390, height: 844 }, hasTouch: true });
+  const { page } = phone;
+  await phone.moveTo(47.2, 8.5);
+  await button(page, /^Stations on a map/).click();
+  await field(page, 'Title').fill('Schoolyard Trail');
+  await button(page, 'Create hunt').click();
+  await button(page, 'Use my position').click();
+  await expect(page.getByText('Tap to add a station')).toBeVisible();
+
+  await button(page, 'Add where I am').click();
+  await expect(button(page, 'Pin of Station 1')).toBeVisible();
+  const map = page.getByRole('group', { name: 'Map of the stations' });
+  for (const [x, y] of [[60, 120], [300, 140], [70, 380]] as const) await map.tap({ position: { x, y } });
+  await page.getByLabel('Kind of new stations').selectOption('Question');
+  await map.tap({ position: { x: 280, y: 390 } });
+  await expect(button(page, /^Pin of/)).toHaveCount(5);
+
+  // The question has no answer yet. Its error leads to the field.
+  await button(page, 'Save').click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Station 5 › Answers' }).click();
+  await expect(field(page, 'Text')).toBeFocused();
+  await expect(field(page, 'Text')).toHaveAttribute('aria-invalid', 'true');
+  await field(page, 'Text').fill('Oak');
+  await field(page, 'Task').fill('Which **tree** is this?');
+
+  page.once('dialog', (warning) => void warning.accept());
+  await page.reload();
+  await expect(field(page, 'Text')).toHaveValue('Oak');
+  await section(page, 'Try an answer');
+  await field(page, 'Guess').fill('OAK!');
+  await button(page, 'Try').click();
+  await expect(page.getByText('Correct', { exact: true })).toBeVisible();
+  await phone.audit('build-phone-form');
+  await view(page, 'Preview');
+  await expect(page.getByRole('group', { name: 'What teams see' })).toContainText('Which tree is this?');
+  await save(page);
+
+  const { clues } = await stored(cluster, 'schoolyard-trail');
+  expect(clues).toHaveLength(5);
+  expect(clues[0]).toMatchObject({
+    location: { lat: 47.2, lon: 8.5 },
+    answers: [{ kind: 'geo', lat: 47.2, lon: 8.5 }, { kind: 'code', value: expect.any(String) }],
+  });
+  expect((await cluster.api<Schemas['Hunt']>('GET', '/hunts/schoolyard-trail')).state).toBe('draft');
+});
+
+test('a template comes with its files, and is edited on the map and as YAML', async ({ cluster, organizer }) => {
+  const desktop = await organizer('/new');
+  const { page } = desktop;
+  await button(page, /^City trail/).click();
+  await field(page, 'Name in links').fill('from-template');
+  await button(page, 'Create hunt').click();
+  await expect(page.locator('.leaflet-image-layer')).toHaveJSProperty('naturalWidth', 1000);
+
+  async function drag(selector: ReturnType<Page['locator']>, dx: number) {
+    const { x, y, width, height } = (await selector.boundingBox())!;
+    await page.mouse.move(x + width / 2, y + height / 2);
+    await page.mouse.down();
+    await page.mouse.move(x + width / 2 + dx, y + height / 2, { steps: 4 });
+    await page.mouse.up();
+  }
+  await pick(page, 'The end of the pier');
+  await drag(button(page, 'Pin of The end of the pier'), 30);
+  await drag(page.getByTitle('Drag to change the radius'), 20);
+  const chooser = page.waitForEvent('filechooser');
+  await section(page, 'Files');
+  await button(page, 'Add files').click();
+  await (await chooser).setFiles({ name: 'tides.txt', mimeType: 'text/plain', buffer: Buffer.from('High at noon') });
+  await expect(field(page, 'File name')).toHaveValue('tides.txt');
+  await desktop.audit('build-map');
+
+  await view(page, 'YAML');
+  const yaml = field(page, 'Hunt file');
+  await expect(yaml).toHaveValue(/tides\.txt/);
+  const text = await yaml.inputValue();
+  await yaml.fill(`${text}title: [`);
+  await expect(page.getByText('The YAML could not be read')).toBeVisible();
+  await yaml.fill(text.replace('- id: flags\n', '- id: flags\n    unlock: {all: [pier, ghost]}\n').replace('- id: pier\n', '- id: pier\n    unlock: flags\n'));
+  const line = text.split('\n').findIndex((line) => line.endsWith('- id: flags')) + 2;
+  await expect(button(page, new RegExp(`^Line ${line} .*there is no clue "ghost"`))).toBeVisible();
+  await view(page, 'Unlocks');
+  await expect(button(page, 'The end of the pier In a cycle')).toBeVisible();
+  await expect(button(page, 'ghost Does not exist')).toBeVisible();
+  await expect(button(page, 'The fountain Never unlocks')).toBeVisible();
+  await desktop.audit('build-graph');
+  await button(page, 'Undo').click();
+
+  await view(page, 'YAML');
+  await expect(yaml).toHaveValue(text);
+  await yaml.fill(text.replace('title: The end of the pier', 'title: The jetty\n    meta: {mine: 1}'));
+  await expect(field(page, 'Title')).toHaveValue('The jetty');
+  await field(page, 'Points').fill('35');
+  await save(page);
+  const pier = (await stored(cluster, 'from-template')).clues[2]!;
+  const [checkIn] = pier.answers as { lon: number; radius_m: number }[];
+  expect(pier).toMatchObject({ points: 35, meta: { mine: 1 }, location: { lon: checkIn!.lon }, files: [{ name: 'tides.txt' }] });
+  expect(checkIn!.lon).toBeGreaterThan(-2.0059);
+  expect(checkIn!.radius_m).toBeGreaterThan(30);
+});
+
+test('an import shows its notes before the hunt is created', async ({ cluster, organizer }) => {
+  const { page } = await organizer('/new');
+  const gpx = `<gpx version="1.1" xmlns="http://www.topografix.com/GPX/1/1"><wpt lat="47.2" lon="8.5"><name>Oak</name></wpt>
+    <trk><trkseg><trkpt lat="47.2" lon="8.5"/><trkpt lat="47.21" lon="8.5"/></trkseg></trk></gpx>`;
+  await page.locator('input[type=file]').setInputFiles({ name: 'walk.gpx', mimeType: 'text/xml', buffer: Buffer.from(gpx) });
+  await expect(page.getByRole('dialog').getByRole('listitem').filter({ hasText: /track/i })).toBeVisible();
+  await field(page, 'Title').fill('Imported walk');
+  await button(page, 'Create hunt').click();
+  await expect(button(page, 'Pin of Oak')).toBeVisible();
+  expect((await stored(cluster, 'imported-walk')).clues).toHaveLength(1);
+});
+
+test('two editors never overwrite each other', async ({ cluster, organizer }) => {
+  const clues = ['gate', 'well'].map((id) => ({ id, title: `The ${id}`, points: 10, answers: [id] }));
+  await cluster.api('POST', '/hunts', { id: 'shared', title: 'Shared', clues });
+  await cluster.addTeam('shared', { id: 'red', name: 'Red Foxes' });
+  await cluster.api('POST', '/hunts/shared/teams/red/submissions', { clue: 'gate', answer: 'portal' });
+  const second = await organizer('/h/shared/build?clue=gate', { name: 'bea' });
+  const [ann, bea] = [(await organizer('/h/shared/build?clue=gate', { name: 'ann' })).page, second.page];
+
+  // Different fields of one clue, and a change of state, which also makes a new version.
+  await field(ann, 'Task').fill('By Ann');
+  await field(bea, 'Points').fill('25');
+  await save(ann);
+  await cluster.api('POST', '/hunts/shared/state', { state: 'paused' });
+  await save(bea);
+  await expect(field(bea, 'Task')).toHaveValue('By Ann');
+  await expect(field(ann, 'Points')).toHaveValue('25');
+
+  await field(ann, 'Title').fill('Ann’s gate');
+  await field(ann, 'Points').fill('30');
+  await field(bea, 'Title').fill('Bea’s gate');
+  await field(bea, 'Points').fill('40');
+  await field(bea, 'Text').fill('portal');
+  await save(ann);
+  await button(bea, 'Save').click();
+  await expect(button(bea, 'Merge and save')).toBeDisabled();
+  expect((await stored(cluster, 'shared')).clues[0]).toMatchObject({ title: 'Ann’s gate', points: 30 });
+  await bea.getByRole('radio', { name: 'Theirs Ann’s gate' }).check();
+  await bea.getByRole('radio', { name: 'Yours 40' }).check();
+  await second.audit('build-conflict');
+  await button(bea, 'Merge and save').click();
+  await expect(button(bea, 'Saved')).toBeVisible();
+  expect((await stored(cluster, 'shared')).clues).toEqual([
+    { id: 'gate', title: 'Ann’s gate', prompt: 'By Ann', points: 40, answers: ['portal'] },
+    clues[1],
+  ]);
+
+  await button(bea, 'Preview rejudge').click();
+  await expect(bea.getByRole('dialog')).toContainText('Red Foxes');
+});
