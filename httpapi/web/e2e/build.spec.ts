@@ -37,7 +37,12 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
   await button(page, 'Add where I am').click();
   await expect(button(page, 'Pin of Station 1')).toBeVisible();
   const map = page.getByRole('group', { name: 'Map of the stations' });
-  for (const [x, y] of [[60, 120], [300, 140], [70, 380]] as const) await map.tap({ position: { x, y } });
+  for (const [x, y] of [
+    [60, 120],
+    [300, 140],
+    [70, 380],
+  ] as const)
+    await map.tap({ position: { x, y } });
   await page.getByLabel('Kind of new stations').selectOption('Question');
   await map.tap({ position: { x: 280, y: 390 } });
   await expect(button(page, /^Pin of/)).toHaveCount(5);
@@ -66,7 +71,10 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
   expect(clues).toHaveLength(5);
   expect(clues[0]).toMatchObject({
     location: { lat: 47.2, lon: 8.5 },
-    answers: [{ kind: 'geo', lat: 47.2, lon: 8.5 }, { kind: 'code', value: expect.any(String) }],
+    answers: [
+      { kind: 'geo', lat: 47.2, lon: 8.5 },
+      { kind: 'code', value: expect.any(String) },
+    ],
   });
   expect((await cluster.api<Schemas['Hunt']>('GET', '/hunts/schoolyard-trail')).state).toBe('draft');
 });
@@ -102,7 +110,11 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   const text = await yaml.inputValue();
   await yaml.fill(`${text}title: [`);
   await expect(page.getByText('The YAML could not be read')).toBeVisible();
-  await yaml.fill(text.replace('- id: flags\n', '- id: flags\n    unlock: {all: [pier, ghost]}\n').replace('- id: pier\n', '- id: pier\n    unlock: flags\n'));
+  await yaml.fill(
+    text
+      .replace('- id: flags\n', '- id: flags\n    unlock: {all: [pier, ghost]}\n')
+      .replace('- id: pier\n', '- id: pier\n    unlock: flags\n'),
+  );
   const line = text.split('\n').findIndex((line) => line.endsWith('- id: flags')) + 2;
   await expect(button(page, new RegExp(`^Line ${line} .*there is no clue "ghost"`))).toBeVisible();
   await view(page, 'Unlocks');
@@ -120,7 +132,12 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await save(page);
   const pier = (await stored(cluster, 'from-template')).clues[2]!;
   const [checkIn] = pier.answers as { lon: number; radius_m: number }[];
-  expect(pier).toMatchObject({ points: 35, meta: { mine: 1 }, location: { lon: checkIn!.lon }, files: [{ name: 'tides.txt' }] });
+  expect(pier).toMatchObject({
+    points: 35,
+    meta: { mine: 1 },
+    location: { lon: checkIn!.lon },
+    files: [{ name: 'tides.txt' }],
+  });
   expect(checkIn!.lon).toBeGreaterThan(-2.0059);
   expect(checkIn!.radius_m).toBeGreaterThan(30);
 });
@@ -129,7 +146,9 @@ test('an import shows its notes before the hunt is created', async ({ cluster, o
   const { page } = await organizer('/new');
   const gpx = `<gpx version="1.1" xmlns="http://www.topografix.com/GPX/1/1"><wpt lat="47.2" lon="8.5"><name>Oak</name></wpt>
     <trk><trkseg><trkpt lat="47.2" lon="8.5"/><trkpt lat="47.21" lon="8.5"/></trkseg></trk></gpx>`;
-  await page.locator('input[type=file]').setInputFiles({ name: 'walk.gpx', mimeType: 'text/xml', buffer: Buffer.from(gpx) });
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'walk.gpx', mimeType: 'text/xml', buffer: Buffer.from(gpx) });
   await expect(page.getByRole('dialog').getByRole('listitem').filter({ hasText: /track/i })).toBeVisible();
   await field(page, 'Title').fill('Imported walk');
   await button(page, 'Create hunt').click();

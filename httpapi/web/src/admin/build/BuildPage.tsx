@@ -66,7 +66,10 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
       // Some warnings depend on what teams have played, so only a save returns them.
       const warnings = result.warnings.filter(({ detail }) => !known.some((warning) => warning.detail === detail));
       const changed = await guessed(hunt, rematched(result.before, result.after));
-      setAfterSave(({ rejudge }) => ({ rejudge: [...new Set([...rejudge, ...changed])], warnings: warnings.map(({ detail }) => detail) }));
+      setAfterSave(({ rejudge }) => ({
+        rejudge: [...new Set([...rejudge, ...changed])],
+        warnings: warnings.map(({ detail }) => detail),
+      }));
     });
   useShortcuts(editor, () => dirty && !saving.busy && void save());
   useEffect(() => {
@@ -89,23 +92,45 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
   const actions = (
     <>
       {problems.length > 0 && (
-        <Button className={`build-count tone-${errors ? 'bad' : 'warn'}`} icon={errors ? CircleAlert : TriangleAlert} onClick={() => setListing(true)}>
+        <Button
+          className={`build-count tone-${errors ? 'bad' : 'warn'}`}
+          icon={errors ? CircleAlert : TriangleAlert}
+          onClick={() => setListing(true)}
+        >
           {errors ? b.problems.errors(errors) : b.problems.warnings(problems.length)}
         </Button>
       )}
-      <IconButton icon={Undo2} label={b.save.undo} disabled={state.undo.length === 0 || unparsed !== undefined} onClick={() => editor.undo()} />
+      <IconButton
+        icon={Undo2}
+        label={b.save.undo}
+        disabled={state.undo.length === 0 || unparsed !== undefined}
+        onClick={() => editor.undo()}
+      />
       <Button className="build-wide" icon={Printer} onClick={print}>
         {b.save.print}
       </Button>
       <Menu
         label={b.save.more}
         items={[
-          state.redo.length > 0 && unparsed === undefined && { label: b.save.redo, icon: Redo2, onSelect: () => editor.redo() },
+          state.redo.length > 0 &&
+            unparsed === undefined && { label: b.save.redo, icon: Redo2, onSelect: () => editor.redo() },
           { label: b.save.print, icon: Printer, onSelect: print },
-          dirty && { label: b.save.discard, icon: RotateCcw, danger: true, onSelect: () => (editor.discard(), void editor.refresh()) },
+          dirty && {
+            label: b.save.discard,
+            icon: RotateCcw,
+            danger: true,
+            onSelect: () => (editor.discard(), void editor.refresh()),
+          },
         ]}
       />
-      <Button className="build-save" variant="primary" icon={dirty ? undefined : Check} busy={saving.busy} disabled={!dirty} onClick={save}>
+      <Button
+        className="build-save"
+        variant="primary"
+        icon={dirty ? undefined : Check}
+        busy={saving.busy}
+        disabled={!dirty}
+        onClick={save}
+      >
         {dirty ? b.save.save : b.save.saved}
       </Button>
     </>
@@ -136,11 +161,18 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
             </Banner>
           )}
         </div>
-          <AllProblems value={problems}>
-            <Workspace {...state} {...{ hunt, editor, problems, navigation }} saved={!dirty} />
-          </AllProblems>
+        <AllProblems value={problems}>
+          <Workspace {...state} {...{ hunt, editor, problems, navigation }} saved={!dirty} />
+        </AllProblems>
       </Page>
-      {listing && <ProblemsDialog document={check?.document ?? document} problems={problems} onSelect={showProblem} onClose={() => setListing(false)} />}
+      {listing && (
+        <ProblemsDialog
+          document={check?.document ?? document}
+          problems={problems}
+          onSelect={showProblem}
+          onClose={() => setListing(false)}
+        />
+      )}
       {conflict && (
         <ConflictsDialog
           mine={document}

@@ -82,7 +82,15 @@ function ItemMenu({ editor, document, select, list, item }: ViewProps & { list: 
 }
 
 /** An id is changed when the field is left, because it must not pass through the id of another item. */
-function IdField({ at, taken, onRename }: { at: Cursor; taken: (id: string) => boolean; onRename: (id: string) => void }) {
+function IdField({
+  at,
+  taken,
+  onRename,
+}: {
+  at: Cursor;
+  taken: (id: string) => boolean;
+  onRename: (id: string) => void;
+}) {
   const [text, setText] = useState(at.text);
   const id = text.trim();
   const clash = id !== at.text && taken(id);

@@ -49,8 +49,18 @@ export default function NewPage() {
           <div className="build-sources">
             {templates.map(({ name, files, ...template }) => {
               const document = template.document as JsonObject;
-              const { title, help } = words.examples[name as keyof typeof words.examples] ?? { title: titleOf(document) };
-              return <SourceCard key={name} icon={icons[name] ?? Puzzle} title={title} help={help} onClick={() => setSource({ heading: title, document, files })} />;
+              const { title, help } = words.examples[name as keyof typeof words.examples] ?? {
+                title: titleOf(document),
+              };
+              return (
+                <SourceCard
+                  key={name}
+                  icon={icons[name] ?? Puzzle}
+                  title={title}
+                  help={help}
+                  onClick={() => setSource({ heading: title, document, files })}
+                />
+              );
             })}
           </div>
         )}
@@ -62,7 +72,17 @@ export default function NewPage() {
   );
 }
 
-function SourceCard({ icon: Icon, title, help, onClick }: { icon: LucideIcon; title: string; help?: string; onClick: () => void }) {
+function SourceCard({
+  icon: Icon,
+  title,
+  help,
+  onClick,
+}: {
+  icon: LucideIcon;
+  title: string;
+  help?: string;
+  onClick: () => void;
+}) {
   return (
     <button type="button" className="card build-source" onClick={onClick}>
       <span className="stone tone-accent">
@@ -84,10 +104,20 @@ async function readSource(file: File, onProgress: (fraction: number) => void): P
     const { document, errors } = await validate(await file.text());
     if ((document as JsonObject | undefined)?.clues) {
       if (errors.length === 0) return { heading, document: document as JsonObject };
-      throw new UserError(errors.slice(0, 3).map(({ line = 1, path, detail }) => words.invalid(line, path, detail)).join(' '));
+      throw new UserError(
+        errors
+          .slice(0, 3)
+          .map(({ line = 1, path, detail }) => words.invalid(line, path, detail))
+          .join(' '),
+      );
     }
   }
-  const { document, files, notes } = await postFile<Schemas['Import']>('/v1/imports', { name: file.name }, file, onProgress);
+  const { document, files, notes } = await postFile<Schemas['Import']>(
+    '/v1/imports',
+    { name: file.name },
+    file,
+    onProgress,
+  );
   return { heading, document: document as JsonObject, files, notes };
 }
 
@@ -102,7 +132,7 @@ function DropZone({ onRead }: { onRead: (source: Source) => void }) {
     report(0);
     void run(async () => onRead(await readSource(file, report)));
   }
-  function onDrag(event: DragEvent) {
+  function onDrag(event: DragEvent<HTMLElement>) {
     event.preventDefault();
     setOver(event.type === 'dragover');
     if (event.type === 'drop') read(event.dataTransfer?.files[0]);
@@ -173,18 +203,37 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   return (
     <FormDialog title={heading} wide={notes.length > 0} action={words.submit} onSubmit={create} onClose={onClose}>
       {!archive && <Field required label={b.form.title} value={title} onChange={setTitle} />}
-      <Field verbatim required={!archive} label={words.id} hint={archive ? words.archiveIdHelp : words.idHelp} value={id} onChange={setId} />
+      <Field
+        verbatim
+        required={!archive}
+        label={words.id}
+        hint={archive ? words.archiveIdHelp : words.idHelp}
+        value={id}
+        onChange={setId}
+      />
       {archive && <Checkbox label={words.results} hint={words.resultsHelp} value={results} onChange={setResults} />}
       {notes.length > 0 && (
         <Callout tone="warn" title={words.notes}>
           <ul className="build-import-notes" tabIndex={0}>
             {notes.map(({ item, detail }, i) => (
-              <li key={i}>{item ? <><strong>{item}:</strong> {detail}</> : sentence(detail)}</li>
+              <li key={i}>
+                {item ? (
+                  <>
+                    <strong>{item}:</strong> {detail}
+                  </>
+                ) : (
+                  sentence(detail)
+                )}
+              </li>
             ))}
           </ul>
         </Callout>
       )}
-      {!archive && <p className="muted">{clues > 0 && words.contents(clues, files.length)} {words.draft}</p>}
+      {!archive && (
+        <p className="muted">
+          {clues > 0 && words.contents(clues, files.length)} {words.draft}
+        </p>
+      )}
       {progress && <UploadProgress {...progress} />}
     </FormDialog>
   );

@@ -22,24 +22,40 @@ export function Outline({ editor, document, check, problems, selection, round, s
     tones.set(`${list} ${id}`, tone);
   }
   const count = itemsOf(document, 'clues').length;
-  const matches = (clue: JsonObject) => `${titleOf(clue)} ${idOf(clue)}`.toLowerCase().includes(query.trim().toLowerCase());
+  const matches = (clue: JsonObject) =>
+    `${titleOf(clue)} ${idOf(clue)}`.toLowerCase().includes(query.trim().toLowerCase());
 
   function add(list: List, item: JsonObject) {
     editor.edit((latest) => insert(latest, list, item));
     setQuery('');
     select({ list, id: idOf(item) }, { path: `${list}[${itemsOf(document, list).length}].title` });
   }
-  const addClue = () => add('clues', { id: newId('clue'), round, title: b.outline.newClue(count + 1), points: 10, answers: [''] });
-  const addRound = () => add('rounds', { id: newId('round'), title: b.outline.newRound(itemsOf(document, 'rounds').length + 1) });
+  const addClue = () =>
+    add('clues', { id: newId('clue'), round, title: b.outline.newClue(count + 1), points: 10, answers: [''] });
+  const addRound = () =>
+    add('rounds', { id: newId('round'), title: b.outline.newRound(itemsOf(document, 'rounds').length + 1) });
 
   function row(list: List, item: JsonObject, number?: number) {
     const [id, selected] = [idOf(item), selection?.list === list && selection.id === idOf(item)];
-    return <Row key={id} {...{ editor, list, id, number, selected, select }} title={titleOf(item)} points={asText(item.points)} tone={tones.get(`${list} ${id}`)} />;
+    return (
+      <Row
+        key={id}
+        {...{ editor, list, id, number, selected, select }}
+        title={titleOf(item)}
+        points={asText(item.points)}
+        tone={tones.get(`${list} ${id}`)}
+      />
+    );
   }
   let number = 0;
   return (
     <nav className="build-outline" aria-label={b.outline.label}>
-      <button type="button" className="build-row" aria-current={selection?.list === 'settings'} onClick={() => select({ list: 'settings', id: '' })}>
+      <button
+        type="button"
+        className="build-row"
+        aria-current={selection?.list === 'settings'}
+        onClick={() => select({ list: 'settings', id: '' })}
+      >
         <Settings2 />
         <strong className="grow">{b.settings.title}</strong>
         <Mark tone={tones.get('settings ')} />
@@ -89,12 +105,12 @@ interface RowProps {
 /** A clue can be dropped on another, or on a round. The form's menu does the same without a mouse. */
 const Row = memo(function Row({ editor, list, id, title, number, points, tone, selected, select }: RowProps) {
   const [over, setOver] = useState(false);
-  function onDragOver(event: DragEvent) {
+  function onDragOver(event: DragEvent<HTMLElement>) {
     if (!event.dataTransfer?.types.includes(DRAG_TYPE)) return;
     event.preventDefault();
     setOver(true);
   }
-  function onDrop(event: DragEvent) {
+  function onDrop(event: DragEvent<HTMLElement>) {
     event.preventDefault();
     setOver(false);
     const dragged = event.dataTransfer!.getData(DRAG_TYPE);

@@ -113,7 +113,14 @@ export function Workspace({ navigation, ...state }: Props) {
   const editing = wide ? !expanded : !Shown;
   // YAML that is not parsed yet would overwrite any other change.
   const locked = unparsed !== undefined;
-  const tabs = <Segmented label={b.views.label} options={offered.map((value) => ({ value, label: b.views[value] }))} value={view} onChange={show} />;
+  const tabs = (
+    <Segmented
+      label={b.views.label}
+      options={offered.map((value) => ({ value, label: b.views[value] }))}
+      value={view}
+      onChange={show}
+    />
+  );
   return (
     <div ref={root} className="build-workspace" data-expanded={expanded}>
       {!wide && tabs}

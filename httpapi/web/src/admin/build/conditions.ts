@@ -7,7 +7,19 @@ import { asList, asNumber, asObject, asText, isObject, type JsonObject, type Val
 import { idOf, itemsOf, titleOf, type List } from './items';
 
 /** The field that tells each kind from those after it. */
-const KINDS = ['solved', 'all', 'any', 'of', 'round', 'at_least', 'score', 'since', 'since_unlock', 'after', 'at'] as const;
+const KINDS = [
+  'solved',
+  'all',
+  'any',
+  'of',
+  'round',
+  'at_least',
+  'score',
+  'since',
+  'since_unlock',
+  'after',
+  'at',
+] as const;
 export type Kind = (typeof KINDS)[number];
 
 export function kindOf(condition: Value): Kind | undefined {

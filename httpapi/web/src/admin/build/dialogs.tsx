@@ -100,7 +100,12 @@ export function ConflictsDialog({ mine, theirs, conflicts, onResolve, onClose }:
             <legend>{where(conflict.path)}</legend>
             {(['mine', 'theirs'] as const).map((side) => (
               <label key={side}>
-                <input type="radio" name={key} checked={choices[key] === side} onChange={() => setChoices({ ...choices, [key]: side })} />
+                <input
+                  type="radio"
+                  name={key}
+                  checked={choices[key] === side}
+                  onChange={() => setChoices({ ...choices, [key]: side })}
+                />
                 <span className="grow">
                   <span className="eyebrow muted">{b.conflicts.sides[side]}</span>
                   <bdi>{show(conflict, side)}</bdi>

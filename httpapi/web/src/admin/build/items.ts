@@ -86,7 +86,9 @@ export function copyOf(clue: JsonObject, id: string, title: string): JsonObject 
   const fresh = (list: Value) =>
     list &&
     asList(list).map((answer) =>
-      isObject(answer) ? { ...answer, part_id: undefined, ...(answer.kind === 'code' && { value: undefined }) } : answer,
+      isObject(answer)
+        ? { ...answer, part_id: undefined, ...(answer.kind === 'code' && { value: undefined }) }
+        : answer,
     );
   return { ...clue, id, title, answers: fresh(clue.answers), nudges: fresh(clue.nudges) };
 }

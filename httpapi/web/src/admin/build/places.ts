@@ -70,7 +70,9 @@ export function circlesOf(clue: JsonObject): Circle[] {
   };
   const area = location.show === 'area' ? (pointOf(location.center) ?? pin) : undefined;
   return [
-    ...guessPaths(clue).flatMap((at) => circle('answer', pointOf(getIn(clue, at)), [...at, 'radius_m'], DEFAULT_RADIUS_M)),
+    ...guessPaths(clue).flatMap((at) =>
+      circle('answer', pointOf(getIn(clue, at)), [...at, 'radius_m'], DEFAULT_RADIUS_M),
+    ),
     ...circle('area', area, ['location', 'radius_m'], DEFAULT_AREA_M),
     ...circle('presence', pin, ['location', 'required_within_m']),
   ];

@@ -22,7 +22,11 @@ export function serverOf(hunt: string): Server {
       const options = { params, body: document as never, ...withTimeout(LONG_TIMEOUT) };
       const { data, response } = await api.PUT('/v1/hunts/{hunt}', options);
       refresh();
-      return { document: data!.document as JsonObject, etag: response.headers.get('ETag') ?? '', warnings: data!.warnings ?? [] };
+      return {
+        document: data!.document as JsonObject,
+        etag: response.headers.get('ETag') ?? '',
+        warnings: data!.warnings ?? [],
+      };
     },
   };
 }

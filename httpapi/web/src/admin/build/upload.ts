@@ -20,7 +20,8 @@ export function postFile<T>(path: string, query: Query, file: Blob, onProgress: 
       const { status, response } = request as { status: number; response: Problem | null };
       if (response && status < 300) resolve(response as T);
       else if (response?.type?.startsWith('urn:cairn:')) reject(new ApiError(response));
-      else if (status === 413) reject(new ApiError({ type: 'about:blank', title: 'Too large', status, code: 'too_large' }));
+      else if (status === 413)
+        reject(new ApiError({ type: 'about:blank', title: 'Too large', status, code: 'too_large' }));
       else reject(asApiError(undefined));
     };
     request.send(file);

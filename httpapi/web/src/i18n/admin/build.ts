@@ -14,7 +14,10 @@ export const b = {
     title: 'New hunt',
     back: 'Hunts',
     scratch: 'Start from scratch',
-    outdoors: { title: 'Stations on a map', help: 'Tap the map, or walk the route and add each station where you stand.' },
+    outdoors: {
+      title: 'Stations on a map',
+      help: 'Tap the map, or walk the route and add each station where you stand.',
+    },
     indoors: { title: 'Questions without a map', help: 'A quiz, a puzzle hunt, or QR codes hidden in a building.' },
     templates: 'Start from a template',
     examples: {
@@ -25,10 +28,12 @@ export const b = {
     },
     import: 'Import a file',
     drop: 'Drop a file here',
-    formats: 'GPX, KML, KMZ, GeoJSON, IOF XML, CSV, a CTFd export, zipped ctfcli challenges, or a hunt file or archive from Cairn.',
+    formats:
+      'GPX, KML, KMZ, GeoJSON, IOF XML, CSV, a CTFd export, zipped ctfcli challenges, or a hunt file or archive from Cairn.',
     choose: 'Choose a file',
     importing: (name: string) => `Import ${name}`,
-    invalid: (line: number, path: string | undefined, detail: string) => `Line ${line}${path ? `, ${path}` : ''}: ${detail}.`,
+    invalid: (line: number, path: string | undefined, detail: string) =>
+      `Line ${line}${path ? `, ${path}` : ''}: ${detail}.`,
     notes: 'Check these points after the import',
     contents: (n: number, files: number) =>
       `It has ${clues(n)}${files > 0 ? plural(files, { one: ' and # file', other: ' and # files' }) : ''}.`,
@@ -55,7 +60,8 @@ export const b = {
     more: 'More actions',
     print: 'Print station sheets',
     beforePrinting: 'Save first, so that the sheets have your changes and the new codes.',
-    rejudge: (n: number) => `You changed the answers of ${clues(n)} that teams have already tried. Their earlier guesses keep their verdicts until you rejudge them.`,
+    rejudge: (n: number) =>
+      `You changed the answers of ${clues(n)} that teams have already tried. Their earlier guesses keep their verdicts until you rejudge them.`,
     previewRejudge: 'Preview rejudge',
     dismiss: 'Dismiss',
   },
@@ -157,7 +163,8 @@ export const b = {
     title: 'Hunt settings',
     descriptionExample: 'What teams read before the start: the story, the rules, an emergency number.',
     schedule: 'Schedule',
-    scheduleSummary: (start: string, end: string) => [start && `From ${start}`, end && `until ${end}`].filter(Boolean).join(' ') || 'When you start it',
+    scheduleSummary: (start: string, end: string) =>
+      [start && `From ${start}`, end && `until ${end}`].filter(Boolean).join(' ') || 'When you start it',
     starts: 'Start',
     startsHelp: 'In your time zone. Without it, play begins when you start the hunt.',
     ends: 'End',
@@ -184,7 +191,8 @@ export const b = {
     maxTeams: 'Most teams',
     public: 'Anyone can see the description and the leaderboard',
     ranking: 'Ranking',
-    rankingHelp: 'Later criteria break ties. Without any, teams are ranked by points, and then by who reached them first.',
+    rankingHelp:
+      'Later criteria break ties. Without any, teams are ranked by points, and then by who reached them first.',
     criteria: {
       points: 'Most points',
       last_score: 'First to reach the score',
@@ -198,7 +206,13 @@ export const b = {
     rankBy: 'Rank by',
     map: 'Map background',
     background: 'Background',
-    backgrounds: { '': 'None', streets: 'Street map', tiles: 'Another tile server', image: 'A picture of a map', pmtiles: 'A PMTiles archive' },
+    backgrounds: {
+      '': 'None',
+      streets: 'Street map',
+      tiles: 'Another tile server',
+      image: 'A picture of a map',
+      pmtiles: 'A PMTiles archive',
+    },
     backgroundHelp: {
       '': undefined,
       streets: 'From OpenStreetMap, whose servers see which area players look at. They are not meant for large events.',
@@ -250,7 +264,12 @@ export const b = {
       regex: 'A text pattern',
       staff: 'Awarded by staff',
     },
-    require: { label: 'To solve the clue, a team needs', any: 'Any one of the answers', some: (n: number) => `${n} of the answers`, all: 'All of the answers' },
+    require: {
+      label: 'To solve the clue, a team needs',
+      any: 'Any one of the answers',
+      some: (n: number) => `${n} of the answers`,
+      all: 'All of the answers',
+    },
     text: 'Text',
     number: 'Number',
     tolerance: 'Plus or minus',
@@ -387,7 +406,12 @@ export const b = {
   scoring: {
     title: 'Scoring',
     value: 'As more teams solve it, its value',
-    kinds: { '': 'Stays the same', parabola: 'Falls slowly, then faster', linear: 'Falls in equal steps', values: 'Follows a list' },
+    kinds: {
+      '': 'Stays the same',
+      parabola: 'Falls slowly, then faster',
+      linear: 'Falls in equal steps',
+      values: 'Follows a list',
+    },
     minimum: 'Down to',
     decay: 'Solves until then',
     step: 'Points per solve',
@@ -411,7 +435,12 @@ export const b = {
     max: 'Longest wait',
   },
 
-  skip: { title: 'Skipping and closing', allow: 'Teams may give up this clue', allowed: 'Can be skipped', closes: 'Takes no guesses from' },
+  skip: {
+    title: 'Skipping and closing',
+    allow: 'Teams may give up this clue',
+    allowed: 'Can be skipped',
+    closes: 'Takes no guesses from',
+  },
 
   uploads: {
     files: 'Files',
@@ -449,7 +478,11 @@ export const b = {
     saveForTiles: 'The tiles of this server are shown once the hunt is saved.',
   },
 
-  preview: { label: 'What teams see', empty: 'Select a clue', emptyHelp: 'It appears here as teams see it on their phones.' },
+  preview: {
+    label: 'What teams see',
+    empty: 'Select a clue',
+    emptyHelp: 'It appears here as teams see it on their phones.',
+  },
 
   graph: {
     empty: 'All clues are open from the start',

@@ -140,7 +140,12 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
           value={!!answer.at('polygon').value}
           onChange={(polygon) => answer.update((value) => reshaped(asObject(value), polygon))}
         />
-        <NumberField at={answer.at('max_accuracy_m')} label={b.answers.accuracy} unit={b.units.meters} placeholder="50" />
+        <NumberField
+          at={answer.at('max_accuracy_m')}
+          label={b.answers.accuracy}
+          unit={b.units.meters}
+          placeholder="50"
+        />
       </>
     ),
   },

@@ -68,10 +68,18 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
       <f.Section title={b.nudges.title} of={of('nudges')} summary={count('nudges')}>
         <Nudges clue={clue} />
       </f.Section>
-      <Unlock document={document} at={clue.at('unlock')} always={clue.at('round').value ? b.unlock.withRound : b.unlock.always} />
+      <Unlock
+        document={document}
+        at={clue.at('unlock')}
+        always={clue.at('round').value ? b.unlock.withRound : b.unlock.always}
+      />
       <Scoring clue={clue} />
       <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
-      <f.Section title={b.skip.title} of={of('skip', 'closes_at')} summary={clue.at('skip').value ? b.skip.allowed : ''}>
+      <f.Section
+        title={b.skip.title}
+        of={of('skip', 'closes_at')}
+        summary={clue.at('skip').value ? b.skip.allowed : ''}
+      >
         <f.Toggle at={clue.at('skip')} label={b.skip.allow} on={{}} />
         <GroupProblems at={clue.at('skip')} />
         {clue.at('skip').value && <Price at={clue.at('skip')} />}
@@ -106,7 +114,8 @@ function Place({ clue }: { clue: Cursor }) {
   const point = location.value === undefined ? undefined : pointsOf(asObject(clue.value))[0];
   const show = location.at('show');
   // Only a search area may have a radius and a center.
-  const setShow = (to: Value) => location.update((old) => ({ ...asObject(old), show: to, radius_m: undefined, center: undefined }));
+  const setShow = (to: Value) =>
+    location.update((old) => ({ ...asObject(old), show: to, radius_m: undefined, center: undefined }));
   const place = (clue: JsonObject) => ({ ...clue, location: clue.location ?? {} });
   return (
     <f.Section title={b.place.title} of={[location]} summary={formatPoint(point) || b.place.none}>
@@ -153,10 +162,22 @@ function Scoring({ clue }: { clue: Cursor }) {
   }
   const summary = b.scoring.kinds[kind as keyof typeof b.scoring.kinds];
   return (
-    <f.Section title={b.scoring.title} of={[scoring, clue.at('first_solves')]} summary={kind ? summary : t.common.points(points)}>
+    <f.Section
+      title={b.scoring.title}
+      of={[scoring, clue.at('first_solves')]}
+      summary={kind ? summary : t.common.points(points)}
+    >
       <f.SelectField exact at={scoring.with(kind, setKind)} label={b.scoring.value} options={b.scoring.kinds} />
       {kind === 'values' && (
-        <f.ListField numbers at={scoring.at('values').view((v) => v, (v) => v ?? [])} label={b.scoring.values} hint={b.scoring.valuesHelp} />
+        <f.ListField
+          numbers
+          at={scoring.at('values').view(
+            (v) => v,
+            (v) => v ?? [],
+          )}
+          label={b.scoring.values}
+          hint={b.scoring.valuesHelp}
+        />
       )}
       {kind && kind !== 'values' && (
         <f.Columns>
@@ -164,7 +185,12 @@ function Scoring({ clue }: { clue: Cursor }) {
           <f.NumberField at={scoring.at('decay')} label={kind === 'linear' ? b.scoring.step : b.scoring.decay} />
         </f.Columns>
       )}
-      <f.ListField numbers at={clue.at('first_solves')} label={b.scoring.bonuses} placeholder={b.scoring.bonusesExample} />
+      <f.ListField
+        numbers
+        at={clue.at('first_solves')}
+        label={b.scoring.bonuses}
+        placeholder={b.scoring.bonusesExample}
+      />
     </f.Section>
   );
 }

@@ -11,7 +11,8 @@ import { Unlock } from './Unlock';
 export function RoundForm({ hunt, at: round, idField }: ItemFormProps) {
   const document = asObject(hunt.value);
   const order = round.at('order').text || (round.at('open').value === undefined ? '' : 'fixed');
-  const setOrder = (to: Value) => round.update((old) => ({ ...asObject(old), order: to, open: to && asObject(old).open }));
+  const setOrder = (to: Value) =>
+    round.update((old) => ({ ...asObject(old), order: to, open: to && asObject(old).open }));
   // The stored form has only `open` for a fixed order, which must outlast an emptied field.
   const open = round.view(
     (value) => value,
@@ -19,7 +20,9 @@ export function RoundForm({ hunt, at: round, idField }: ItemFormProps) {
   );
   const loose = itemsOf(document, 'clues').filter((clue) => clue.round === undefined).length;
   const adopt = () =>
-    hunt.update((value) => mapItems(asObject(value), 'clues', (clue) => ({ ...clue, round: clue.round ?? round.at('id').text })));
+    hunt.update((value) =>
+      mapItems(asObject(value), 'clues', (clue) => ({ ...clue, round: clue.round ?? round.at('id').text })),
+    );
   return (
     <>
       <div className="stack form build-basics">

@@ -73,12 +73,20 @@ function Clock({ hunt }: { hunt: Cursor }) {
   const summary = limit.text ? format.duration(parseDuration(limit.text)) : words.noLimit;
   return (
     <f.Section title={words.clock} of={[clock, finish]} summary={summary}>
-      <f.SelectField at={finish} label={words.finish} options={[['', b.form.none], ...optionsOf(asObject(hunt.value), 'clues')]} />
+      <f.SelectField
+        at={finish}
+        label={words.finish}
+        options={[['', b.form.none], ...optionsOf(asObject(hunt.value), 'clues')]}
+      />
       <f.Toggle at={clock} label={words.timed} on={{ start: 'team' }} />
       <GroupProblems at={clock} />
       {clock.value !== undefined && (
         <>
-          <f.SelectField at={clock.at('start').with(clock.at('start').text || 'hunt', clock.at('start').set)} label={words.start} options={words.starters} />
+          <f.SelectField
+            at={clock.at('start').with(clock.at('start').text || 'hunt', clock.at('start').set)}
+            label={words.start}
+            options={words.starters}
+          />
           <f.DurationField at={limit} label={words.limit} placeholder={words.noLimit} />
           <f.Toggle at={late} label={words.late} on={{ points: 1, per: '1m' }} />
           <GroupProblems at={late} />
@@ -103,7 +111,11 @@ function Ranking({ at }: { at: Cursor }) {
   return (
     <f.Section title={words.ranking} of={[at]} summary={summary}>
       <p className="muted small">{words.rankingHelp}</p>
-      <f.Items at={at} name={words.criterion} add={unused[0] ? { label: words.addCriterion, item: () => unused[0]! } : undefined}>
+      <f.Items
+        at={at}
+        name={words.criterion}
+        add={unused[0] ? { label: words.addCriterion, item: () => unused[0]! } : undefined}
+      >
         {(key) => <f.SelectField bare at={key} label={words.rankBy} options={names} />}
       </f.Items>
     </f.Section>
@@ -142,7 +154,9 @@ function Background({ at }: { at: Cursor }) {
         options={words.backgrounds}
         hint={words.backgroundHelp[kind]}
       />
-      {kind === 'tiles' && <f.TextField verbatim at={map.at('tiles')} label={words.tiles} placeholder={words.tilesExample} />}
+      {kind === 'tiles' && (
+        <f.TextField verbatim at={map.at('tiles')} label={words.tiles} placeholder={words.tilesExample} />
+      )}
       {(kind === 'image' || kind === 'pmtiles') && (
         <>
           <UploadButton

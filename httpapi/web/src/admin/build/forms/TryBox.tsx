@@ -44,13 +44,22 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
   return (
     <Form onSubmit={submit}>
       {located && <PointField path={['trial']} label={b.trial.position} point={point} onChange={setPoint} />}
-      <Field verbatim label={b.trial.guess} hint={located ? b.trial.checkInHelp : undefined} value={answer} onChange={setAnswer}>
+      <Field
+        verbatim
+        label={b.trial.guess}
+        hint={located ? b.trial.checkInHelp : undefined}
+        value={answer}
+        onChange={setAnswer}
+      >
         <Button type="submit">{b.trial.submit}</Button>
       </Field>
       <div role="status">
         {error && <Callout tone="bad">{error}</Callout>}
         {trial && (
-          <Callout tone={tones[trial.verdict as keyof typeof tones] ?? 'neutral'} title={b.trial.verdicts[trial.verdict]}>
+          <Callout
+            tone={tones[trial.verdict as keyof typeof tones] ?? 'neutral'}
+            title={b.trial.verdicts[trial.verdict]}
+          >
             {trial.distance_m !== undefined && b.trial.distance(format.distance(trial.distance_m))}
             {trial.reply && <Markdown text={trial.reply} />}
           </Callout>

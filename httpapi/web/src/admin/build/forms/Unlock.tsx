@@ -54,7 +54,9 @@ function Condition({ document, at, always }: Props & { always?: string }) {
       (value) => (value === '' ? undefined : value),
       (value) => value ?? '',
     );
-  const clue = (cursor: Cursor) => <SelectField at={cursor} label={b.unlock.clue} options={optionsOf(document, 'clues')} />;
+  const clue = (cursor: Cursor) => (
+    <SelectField at={cursor} label={b.unlock.clue} options={optionsOf(document, 'clues')} />
+  );
   const count = <NumberField at={field('at_least')} label={b.unlock.count} />;
   const delay = <DurationField at={field('after')} label={b.unlock.delay} />;
   const kindField = at.with(kind, (to) => at.set(converted({ document, at }, to as Kind)));

@@ -109,7 +109,7 @@ export function TextField({ codec = plain, unreadable, verbatim, attributes, pla
 }
 
 /** Anything but a number is kept as text, so that the server reports it. */
-function parseNumber(text: string): Value {
+function parseNumber(text: string): number | string | undefined {
   const trimmed = text.trim();
   return /^-?(\d+[.,]?\d*|[.,]\d+)$/.test(trimmed) ? Number(trimmed.replace(',', '.')) : trimmed || undefined;
 }

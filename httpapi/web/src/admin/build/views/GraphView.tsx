@@ -56,7 +56,9 @@ export default function GraphView({ document, check, problems, selection, select
   useLayoutEffect(() => {
     const element = canvas.current;
     if (!element || !arranged) return undefined;
-    const resize = new ResizeObserver(() => setFitted(Math.min(1, Math.max(MIN_FIT, element.offsetWidth / arranged.width))));
+    const resize = new ResizeObserver(() =>
+      setFitted(Math.min(1, Math.max(MIN_FIT, element.offsetWidth / arranged.width))),
+    );
     resize.observe(element);
     return () => resize.disconnect();
   }, [arranged]);
@@ -82,10 +84,23 @@ export default function GraphView({ document, check, problems, selection, select
       </div>
       <div ref={canvas} className="build-graph">
         <div style={{ width: `${width * scale}px`, height: `${height * scale}px` }}>
-          <div className="build-graph-plane" style={{ width: `${width}px`, height: `${height}px`, scale: String(scale) }}>
+          <div
+            className="build-graph-plane"
+            style={{ width: `${width}px`, height: `${height}px`, scale: String(scale) }}
+          >
             <svg width={width} height={height} aria-hidden="true">
               {['plain', 'fault'].map((name) => (
-                <marker key={name} id={`build-arrow-${name}`} className={name} viewBox="0 0 8 8" refX="7" refY="4" markerWidth="6" markerHeight="6" orient="auto">
+                <marker
+                  key={name}
+                  id={`build-arrow-${name}`}
+                  className={name}
+                  viewBox="0 0 8 8"
+                  refX="7"
+                  refY="4"
+                  markerWidth="6"
+                  markerHeight="6"
+                  orient="auto"
+                >
                   <path d="M0,0L8,4L0,8z" />
                 </marker>
               ))}
@@ -95,7 +110,11 @@ export default function GraphView({ document, check, problems, selection, select
                   className="build-edge"
                   data-optional={edge.optional}
                   data-fault={edge.fault}
-                  d={pathOf(arranged.points(edge), arranged.center(byKey.get(edge.from)!), arranged.center(byKey.get(edge.to)!))}
+                  d={pathOf(
+                    arranged.points(edge),
+                    arranged.center(byKey.get(edge.from)!),
+                    arranged.center(byKey.get(edge.to)!),
+                  )}
                   marker-end={`url(#build-arrow-${edge.fault ? 'fault' : 'plain'})`}
                 />
               ))}

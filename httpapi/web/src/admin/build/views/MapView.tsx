@@ -52,7 +52,13 @@ function backgroundOf(document: JsonObject): Background {
 
 function fit(map: L.Map, document: JsonObject) {
   const bounds = extentOf(document) ?? boundsOf(backgroundOf(document));
-  if (bounds) map.fitBounds(bounds, { animate: false, maxZoom: PLACE_ZOOM, paddingTopLeft: [50, 110], paddingBottomRight: [50, 60] });
+  if (bounds)
+    map.fitBounds(bounds, {
+      animate: false,
+      maxZoom: PLACE_ZOOM,
+      paddingTopLeft: [50, 110],
+      paddingBottomRight: [50, 60],
+    });
   else map.setView([25, 0], 1);
 }
 
@@ -96,7 +102,13 @@ function useBackground(map: L.Map | undefined, background: Background, saved: bo
     let removed = false;
     const fail = () => setFailed(b.map.noBackground);
     const loading = backgroundLayer(background, mediaUrl).then(
-      (layer) => (removed ? undefined : layer?.on('error tileerror', fail).on('tileload', () => setFailed(undefined)).addTo(map)),
+      (layer) =>
+        removed
+          ? undefined
+          : layer
+              ?.on('error tileerror', fail)
+              .on('tileload', () => setFailed(undefined))
+              .addTo(map),
       fail,
     );
     return () => {
@@ -207,8 +219,12 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
         )}
       </div>
       <div className="build-map-status row wrap small" role="status">
-        <span className="grow muted">{failed ?? (!close ? b.map.zoomIn : target ? b.map.tapToPlace(titleOf(target)) : b.map.tap)}</span>
-        {bare && <Button onClick={() => editor.edit((latest) => ({ ...latest, map: defaultMap }))}>{b.map.useStreets}</Button>}
+        <span className="grow muted">
+          {failed ?? (!close ? b.map.zoomIn : target ? b.map.tapToPlace(titleOf(target)) : b.map.tap)}
+        </span>
+        {bare && (
+          <Button onClick={() => editor.edit((latest) => ({ ...latest, map: defaultMap }))}>{b.map.useStreets}</Button>
+        )}
         {unplaced && close && (
           <Button icon={MapPin} onClick={() => setPlacing(target ? undefined : idOf(unplaced))}>
             {target ? t.common.cancel : b.map.place}

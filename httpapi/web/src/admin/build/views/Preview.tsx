@@ -62,7 +62,16 @@ function PreviewClue({ document, clue }: { document: JsonObject; clue: JsonObjec
   const game = useMemo(() => {
     const rounds = itemsOf(document, 'rounds').map((round) => ({ id: idOf(round), title: titleOf(round) }));
     const team = { id: 'preview' } as GameState['team'];
-    const state = { session: 'joined', hunt, team, player: '', clues: view ? [view] : [], rounds, timeline: [], notices: [] };
+    const state = {
+      session: 'joined',
+      hunt,
+      team,
+      player: '',
+      clues: view ? [view] : [],
+      rounds,
+      timeline: [],
+      notices: [],
+    };
     // The components are inert, so they call none of the operations.
     return { state: new Cell(state), outbox: new Cell({ entries: [], durable: true }) } as unknown as Game;
   }, [view, document.rounds]);

@@ -18,18 +18,27 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
     const start = lines.slice(0, line - 1).reduce((sum, { length }) => sum + length + 1, 0);
     area.current!.focus({ preventScroll: true });
     area.current!.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
-    area.current!.parentElement!.querySelector(`[data-line="${line}"]`)?.scrollIntoView({ block: 'center', inline: 'start' });
+    area
+      .current!.parentElement!.querySelector(`[data-line="${line}"]`)
+      ?.scrollIntoView({ block: 'center', inline: 'start' });
   }
   return (
     <div className="build-yaml-view">
       <div className="build-toolbar row">
         <p className="grow muted small">{b.yaml.help}</p>
-        <IconButton icon={Download} label={b.yaml.download} onClick={() => saveFile(`${hunt}.yaml`, new Blob([text]))} />
+        <IconButton
+          icon={Download}
+          label={b.yaml.download}
+          onClick={() => saveFile(`${hunt}.yaml`, new Blob([text]))}
+        />
       </div>
       <div className="build-yaml" dir="ltr">
         <div className="build-yaml-sheet">
           <pre aria-hidden="true">{lines.map((_, i) => i + 1).join('\n')}</pre>
-          {problems.map(({ line, tone }, i) => line && <mark key={i} className={`tone-${tone}`} data-line={line} style={{ '--line-number': line }} />)}
+          {problems.map(
+            ({ line, tone }, i) =>
+              line && <mark key={i} className={`tone-${tone}`} data-line={line} style={{ '--line-number': line }} />,
+          )}
           <textarea
             ref={area}
             aria-label={b.yaml.label}

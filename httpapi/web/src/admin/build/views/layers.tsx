@@ -144,7 +144,11 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
           (corners.length > MAX_HANDLES ? [] : corners).map((corner, i) => {
             const reshape = (to: places.Point, source: string) => {
               const changed = corners.map((old, j) => (j === i ? to : old));
-              onChange(id, (latest) => asObject(setIn(latest, path, places.withCorners(getIn(latest, path), changed))), source);
+              onChange(
+                id,
+                (latest) => asObject(setIn(latest, path, places.withCorners(getIn(latest, path), changed))),
+                source,
+              );
             };
             return (
               <Handle key={`${path} ${i}`} map={map} point={corner} raised onMove={reshape}>
