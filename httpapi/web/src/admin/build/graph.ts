@@ -1,6 +1,7 @@
 /** The graph of a draft's unlock conditions. The server decides what is a fault; this only finds where to mark it. */
 
 import { graphlib } from '@dagrejs/dagre';
+import { kindOf } from './conditions';
 import type { DocumentProblem } from './editor';
 import { asList, asNumber, asText, isObject, type JsonObject, type Value } from './json';
 import { groups, idOf, itemsOf, type List } from './items';
@@ -68,8 +69,8 @@ export function unlockGraph(document: JsonObject, errors: DocumentProblem[]) {
       const key = keyOf(list, id);
       if (!nodes.has(key)) nodes.set(key, { key, list, id, fault: 'unknown' });
       for (const from of members.get(key) ?? [key]) link(from, node.key, optional);
-      // The error at its condition is about the name.
-      if (!nodes.get(key)!.item) node.fault = undefined;
+      // If the name is the whole condition, the error there is about the name.
+      if (!nodes.get(key)!.item && kindOf(node.item?.unlock) === 'solved') node.fault = undefined;
     }
   }
 
