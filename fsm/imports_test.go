@@ -46,19 +46,20 @@ var allowedImports = map[string]string{
 	"store/storetest":     "",
 
 	// The game.
-	"cluster/game":          "cluster/admission cluster/engine cluster/game/picture cluster/hunt cluster/hunt/answer cluster/hunt/geo fsm/controller fsm/game fsm/partition",
+	"cluster/game":          "cluster/admission cluster/engine cluster/game/picture cluster/game/webhook cluster/hunt cluster/hunt/answer cluster/hunt/geo fsm/controller fsm/game fsm/partition",
 	"cluster/game/gametest": "cluster/engine fsm/controller fsm/game fsm/partition",
 	"cluster/hunt":          "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
 	"cluster/hunt/answer":   "cluster/hunt/geo fsm/game",
 	"cluster/hunt/geo":      "",
 	"cluster/hunt/zipfs":    "",
 	"cluster/game/picture":  "",
+	"cluster/game/webhook":  "cluster/engine fsm/controller fsm/game",
 	"cluster/yamldoc":       "",
 	"fsm/game":              "fsm/partition",
 
 	// Adapters, the command line and test support.
 	".":                       "httpapi/cli",
-	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/web store",
+	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/game/webhook cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",

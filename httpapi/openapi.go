@@ -63,6 +63,7 @@ var (
 		"media":      "Id of an uploaded file: the SHA-256 of its content, in hex.",
 		"judge":      "Id of a judge's token.",
 		"item":       "Id of an inbox item.",
+		"webhook":    "Id of a webhook.",
 		"adjustment": "Id of an adjustment.",
 		"partition":  "Number of a partition.",
 	}

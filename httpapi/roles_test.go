@@ -49,6 +49,9 @@ POST   /v1/hunts/maze/notices                           a    f     f    f    f  
 GET    /v1/hunts/maze/notices                           y    y     y    y    y        y    y      y     y
 GET    /v1/hunts/secret/notices                         n    n     n    n    n        n    y      y     n
 GET    /v1/hunts/maze/stats                             a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/webhooks                          a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/webhooks                          a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/webhooks/none                     a    f     f    f    f        n    n      n     f
 GET    /v1/hunts/maze/progress                          a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y     f
@@ -161,6 +164,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
 	"POST /v1/hunts/maze/erase":                 `{"photos":true}`,
 	"POST /v1/hunts/maze/notices":               `{"text":"Lunch"}`,
+	"POST /v1/hunts/maze/webhooks":              `{"url":"https://example.org/hook"}`,
 	"POST /v1/tokens":                           `{"role":"admin"}`,
 	"POST /v1/hunts/maze/submissions:batch":     batchLine("k", "red", "gate", "friend"),
 	"POST /v1/hunts/maze/teams:batch":           `{"id":"new","name":"New"}` + "\n",
@@ -234,7 +238,8 @@ func generic(path string) string {
 	path, _, _ = strings.Cut(path, "?")
 	p := strings.Split(path, "/")
 	params := map[string]string{
-		"hunts": "{hunt}", "media": "{media}", "teams": "{team}", "adjustments": "{adjustment}", "tokens": "{id}", "nodes": "{node}", "partitions": "{partition}",
+		"hunts": "{hunt}", "media": "{media}", "teams": "{team}", "adjustments": "{adjustment}", "tokens": "{id}",
+		"webhooks": "{webhook}", "nodes": "{node}", "partitions": "{partition}",
 		"judges": "{judge}", "inbox": "{item}",
 	}
 	for i := 1; i < len(p); i++ {

@@ -78,6 +78,7 @@ func routes(a *api) []route {
 	table = append(table, sessionRoutes(a)...)
 	table = append(table, clockRoutes()...)
 	table = append(table, mediaRoutes()...)
+	table = append(table, webhookRoutes()...)
 	table = append(table, draftRoutes(a.Templates)...)
 	table = append(table, discardRoutes()...)
 	table = append(table, archiveRoutes()...)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/game/webhook"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -16,8 +17,9 @@ import (
 
 // hooks implements engine.Hooks: the part of the service that runs next to a replica.
 type hooks struct {
-	catalog *Catalog
-	log     *slog.Logger
+	catalog  *Catalog
+	log      *slog.Logger
+	webhooks *webhook.Dispatcher
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.
 	installing sync.Map
@@ -151,8 +153,9 @@ const maintainTimeout = 3 * time.Second
 // Maintain finishes interrupted changes. Each partition's leader brings its
 // hunts up to the catalog's version, and the controller's leader removes the
 // tombstone of a deleted hunt once every partition has applied the deletion.
-// Whatever fails is retried by the next call.
+// Whatever fails is retried by the next call. It also starts the delivery of webhooks.
 func (k *hooks) Maintain(ctx context.Context) {
+	k.webhooks.Maintain(ctx)
 	st := k.catalog.meta.State()
 	for _, r := range k.catalog.engine.Replicas() {
 		if r.Leads() {

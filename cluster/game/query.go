@@ -32,6 +32,7 @@ const (
 	queryProgressScan
 	queryProgress
 	queryJoinCode
+	queryMilestones
 	queryTimeline
 	queryBlob
 	queryBlobOwners
@@ -60,6 +61,7 @@ var evaluators = map[queryKind]evaluator{
 	queryBetter:      evalBetter,
 	queryJoinCode:    evalJoinCode,
 	queryStats:       evalStats,
+	queryMilestones:  evalMilestones,
 	queryTimeline:    evalTimeline,
 	queryTails:       evalTails,
 	queryBlob:        evalBlob,

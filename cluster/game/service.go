@@ -30,10 +30,12 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/game/webhook"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -46,6 +48,8 @@ type Config struct {
 	Rejected func(reason string)
 	// PhotoQuota is the bytes that all teams of one hunt may upload. Zero means DefaultPhotoQuota.
 	PhotoQuota int64
+	// WebhookNetworks are those that webhooks may be sent to although they are not public.
+	WebhookNetworks []netip.Prefix
 }
 
 // Service is the game service of one node. It is safe for concurrent use.
@@ -90,6 +94,7 @@ func New(e engine.Engine, conf Config) *Service {
 		series:     newSeriesCache(),
 		clueReads:  make(chan struct{}, maxClueReads),
 	}
+	s.hooks.webhooks = &webhook.Dispatcher{Meta: s.meta, Source: s.Store.milestones, Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log}
 	s.hub = &hub{service: s, hunts: map[fsm.HuntRef]*watchedHunt{}}
 	return s
 }

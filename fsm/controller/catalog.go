@@ -128,6 +128,7 @@ func (t *tx) deleteHunt(c *DeleteHunt) Result {
 	t.hunts = t.hunts.without(old.ID)
 	t.byIncarnation = t.byIncarnation.without(old.Incarnation)
 	t.notices = t.notices.without(old.Incarnation)
+	t.removeWebhooksOf(old.Incarnation)
 	gone := *old
 	gone.Transitioned = c.Now
 	t.deleted = t.deleted.with(gone.Incarnation, &gone)

@@ -38,6 +38,9 @@ const (
 	kindMarkRecreated
 	kindReuseReplicas
 	kindAddNotice
+	kindAddWebhook
+	kindRemoveWebhook
+	kindSetWebhookProgress
 	kindEnd
 )
 
@@ -68,6 +71,10 @@ var blank = [kindEnd]func() Command{
 	kindMarkRecreated:     func() Command { return new(MarkRecreated) },
 	kindReuseReplicas:     func() Command { return new(ReuseReplicas) },
 	kindAddNotice:         func() Command { return new(AddNotice) },
+
+	kindAddWebhook:         func() Command { return new(AddWebhook) },
+	kindRemoveWebhook:      func() Command { return new(RemoveWebhook) },
+	kindSetWebhookProgress: func() Command { return new(SetWebhookProgress) },
 }
 
 // Encode returns the log entry for a command: a version byte, a kind byte and the fields in the

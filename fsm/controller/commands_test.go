@@ -179,7 +179,7 @@ func (r *random) memberCommand() Command {
 // command generates a command, using s so that many of them are valid.
 func (r *random) command(s *State) Command {
 	r.now += fsm.Time(r.n(3))
-	switch r.n(19) {
+	switch r.n(20) {
 	case 0:
 		return &AddMember{Now: r.now, Member: r.member(), Token: fmt.Sprint("t", r.n(8))}
 	case 1:
@@ -214,6 +214,11 @@ func (r *random) command(s *State) Command {
 		h, _ := s.Hunt(r.hunt())
 		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
 		return &AddNotice{ref, Notice{At: max(1, r.now-fsm.Time(r.n(20))), Key: fmt.Sprint("k", r.n(3)), Body: []byte{byte(r.n(2))}}}
+	case 18:
+		h, _ := s.Hunt(r.hunt())
+		id, data := fmt.Sprint("w", r.n(3)), []byte{byte(r.n(2))}
+		add := &AddWebhook{Webhook{id, h.Incarnation, data, data}}
+		return []Command{add, add, &RemoveWebhook{id}, &SetWebhookProgress{id, data}}[r.n(4)]
 	case 16:
 		return &CreateToken{Now: r.now, Token: r.token()}
 	default:

@@ -51,6 +51,9 @@ func goldenCommands() []Command {
 		&MarkRecreated{7, fsm.Replica{Node: "01NODE", Incarnation: 5}},
 		&ReuseReplicas{[]TargetChange{{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}, []ReusedReplica{{7, fsm.Replica{Node: "01NODE", Incarnation: 5}}}},
 		&AddNotice{fsm.HuntRef{ID: "h", Incarnation: 9}, Notice{now, "k1", []byte("body")}},
+		&AddWebhook{Webhook{"w1", 9, []byte("config"), []byte("progress")}},
+		&RemoveWebhook{"w1"},
+		&SetWebhookProgress{"w1", []byte("progress")},
 	}
 }
 
@@ -160,6 +163,7 @@ func goldenState(t testing.TB) *State {
 		&CreateHunt{3, "gone", hash, "draft"},
 		&CreateHunt{3, "here", hash, "open"},
 		&AddNotice{fsm.HuntRef{ID: "here", Incarnation: 2}, Notice{4, "k1", []byte("body")}},
+		&AddWebhook{Webhook{"w1", 2, []byte("config"), []byte("progress")}},
 		&DeleteHunt{4, "gone", 0},
 		&Recover{[]Recovery{{0, 3, fsm.Replica{Node: "n1", Incarnation: 7}}}},
 		&RegisterSnapshots{[]Snapshot{{0, fsm.Replica{Node: "n1", Incarnation: 8}, 10, 1, 11, 5}}},

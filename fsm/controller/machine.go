@@ -115,6 +115,12 @@ func (t *tx) apply(c Command) Result {
 		return t.forgetDeleted(c)
 	case *AddNotice:
 		return t.addNotice(c)
+	case *AddWebhook:
+		return t.addWebhook(c)
+	case *RemoveWebhook:
+		return t.removeWebhook(c)
+	case *SetWebhookProgress:
+		return t.setWebhookProgress(c)
 	case *CreateToken:
 		return t.createToken(c)
 	case *RevokeToken:

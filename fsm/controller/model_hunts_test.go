@@ -2,6 +2,7 @@ package controller
 
 import (
 	"crypto/sha256"
+	"maps"
 	"slices"
 
 	"cairn/fsm"
@@ -32,6 +33,12 @@ func (w *model) doHunt(c Command) fsm.Kind {
 		return w.deleteHunt(c)
 	case *AddNotice:
 		return w.addNotice(c)
+	case *AddWebhook:
+		return w.addWebhook(c.Webhook)
+	case *RemoveWebhook:
+		return w.changeWebhook(c.ID, func(Webhook) { delete(w.Webhooks, c.ID) })
+	case *SetWebhookProgress:
+		return w.changeWebhook(c.ID, func(old Webhook) { w.Webhooks[c.ID] = Webhook{c.ID, old.Hunt, old.Config, c.Progress} })
 	case *ForgetDeleted:
 		delete(w.Deleted, c.Incarnation)
 	}
@@ -138,6 +145,7 @@ func (w *model) deleteHunt(c *DeleteHunt) fsm.Kind {
 	w.Hunt = &was
 	delete(w.Hunts, c.Hunt)
 	delete(w.Notices, h.Incarnation)
+	maps.DeleteFunc(w.Webhooks, func(_ string, hook Webhook) bool { return hook.Hunt == h.Incarnation })
 	for id, token := range w.Tokens {
 		if token.Hunt == c.Hunt {
 			delete(w.Tokens, id)
@@ -211,6 +219,35 @@ func noticesOf(s *State) map[fsm.Incarnation][]Notice {
 	all := map[fsm.Incarnation][]Notice{}
 	for hunt := range s.notices.all() {
 		all[hunt] = s.Notices(hunt)
+	}
+	return all
+}
+
+func (w *model) addWebhook(hook Webhook) fsm.Kind {
+	for _, h := range w.Hunts {
+		if h.Incarnation == hook.Hunt {
+			if _, exists := w.Webhooks[hook.ID]; !exists {
+				w.Webhooks[hook.ID], w.Created = hook, true
+			}
+			return fine
+		}
+	}
+	return fsm.NotFound
+}
+
+func (w *model) changeWebhook(id string, change func(Webhook)) fsm.Kind {
+	old, ok := w.Webhooks[id]
+	if !ok {
+		return fsm.NotFound
+	}
+	change(old)
+	return fine
+}
+
+func webhooksOf(s *State) map[string]Webhook {
+	all := map[string]Webhook{}
+	for _, hook := range s.Webhooks() {
+		all[hook.ID] = hook
 	}
 	return all
 }

@@ -24,6 +24,7 @@ type model struct {
 	Documents  map[string]int // bytes uploaded, by content
 	Age        []string       // documents that no hunt refers to, oldest first
 	Notices    map[fsm.Incarnation][]Notice
+	Webhooks   map[string]Webhook
 	Tokens     map[string]Token
 	Register   map[fsm.PartitionID]Snapshot
 	Level      uint32
@@ -40,7 +41,8 @@ func newTwin(c *Bootstrap) *model {
 	w := &model{
 		Members: map[fsm.NodeID]Member{m.ID: m}, Table: map[fsm.PartitionID]Partition{}, Hunts: map[fsm.HuntID]Hunt{},
 		Deleted: map[fsm.Incarnation]Hunt{}, Documents: map[string]int{}, Tokens: map[string]Token{},
-		Register: map[fsm.PartitionID]Snapshot{}, Notices: map[fsm.Incarnation][]Notice{}, Level: 1, Replica: 2, Life: 1,
+		Register: map[fsm.PartitionID]Snapshot{}, Notices: map[fsm.Incarnation][]Notice{}, Webhooks: map[string]Webhook{},
+		Level: 1, Replica: 2, Life: 1,
 	}
 	for i, r := range fsm.SplitSlots(c.Partitions) {
 		w.Table[fsm.PartitionID(i)] = Partition{
@@ -61,7 +63,7 @@ func (w *model) clone() *model {
 	c := *w
 	c.Members, c.Table, c.Hunts, c.Deleted = maps.Clone(w.Members), maps.Clone(w.Table), maps.Clone(w.Hunts), maps.Clone(w.Deleted)
 	c.Documents, c.Age, c.Tokens, c.Register = maps.Clone(w.Documents), slices.Clone(w.Age), maps.Clone(w.Tokens), maps.Clone(w.Register)
-	c.Notices = maps.Clone(w.Notices)
+	c.Notices, c.Webhooks = maps.Clone(w.Notices), maps.Clone(w.Webhooks)
 	c.Incarnated, c.Hunt, c.Created = 0, nil, false
 	return &c
 }
@@ -441,6 +443,7 @@ func sameState(t rapid.TB, c Command, s *State, w *model) {
 		{"hunts", s.Hunts(), sortedValues(w.Hunts)},
 		{"deleted", s.Deleted(), sortedValues(w.Deleted)},
 		{"notices", noticesOf(s), w.Notices},
+		{"webhooks", webhooksOf(s), w.Webhooks},
 		{"tokens", s.Tokens(), sortedValues(w.Tokens)},
 		{"register", s.Snapshots(), sortedValues(w.Register)},
 		{"documents", documents, w.Documents},

@@ -36,7 +36,10 @@ const (
 	tagToken
 	tagSnapshot
 	tagNotices
-	tagEnd
+	tagWebhook
+	tagUnused
+
+	tagEnd uint8 = 255 // fixed, so that appending a tag leaves older snapshots valid
 )
 
 // WriteTo writes a snapshot of s, including documents, and returns the number of bytes written. It
@@ -73,6 +76,9 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	}
 	for _, l := range s.notices.all() {
 		r.record(tagNotices, l.fields)
+	}
+	for _, w := range s.webhooks.all() {
+		r.record(tagWebhook, w.fields)
 	}
 	r.record(tagEnd, func(*codec) {})
 	if err := buf.Flush(); err != nil {
@@ -165,7 +171,7 @@ func readState(r *bufio.Reader) (*State, error) {
 		if err != nil {
 			return nil, err
 		}
-		if tag < last || tag > tagEnd || (tag == tagCluster) != (last == 0) {
+		if tag < last || tag >= tagUnused && tag != tagEnd || (tag == tagCluster) != (last == 0) {
 			return nil, fmt.Errorf("%w: record of tag %d after one of tag %d", wire.ErrMalformed, tag, last)
 		}
 		if err := s.readBody(tag, wire.NewReader(body)); err != nil {
@@ -231,6 +237,8 @@ func (s *State) readBody(tag uint8, r *wire.Reader) error {
 		ordered = pushRecord(c, &s.snapshots, (*Snapshot).fields, func(e *Snapshot) fsm.PartitionID { return e.Partition })
 	case tagNotices:
 		ordered = pushRecord(c, &s.notices, (*noticeList).fields, func(l *noticeList) fsm.Incarnation { return l.hunt })
+	case tagWebhook:
+		ordered = pushRecord(c, &s.webhooks, (*Webhook).fields, func(w *Webhook) string { return w.ID })
 	}
 	if !ordered {
 		r.Fail("key out of order")

@@ -156,6 +156,6 @@ type Result struct {
 	Err         *fsm.Error
 	Incarnation uint64 // AddMember, RenewMember, Resume
 	Hunt        *Hunt  // CreateHunt, PutHunt, SetHuntState, DeleteHunt (the deleted hunt; nil once forgotten)
-	Created     bool   // CreateHunt, AddNotice
+	Created     bool   // CreateHunt, AddNotice, AddWebhook
 	Changed     bool   // whether the state changed
 }

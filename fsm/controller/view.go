@@ -38,6 +38,7 @@ import (
 //     Bootstrapper.
 //  14. A list of notices belongs to a hunt in the catalog, and has 1 to
 //     MaxNotices of them.
+//  15. A webhook belongs to a hunt in the catalog, and there are at most MaxWebhooks.
 type State struct {
 	version        uint64
 	tableVersion   uint64
@@ -65,6 +66,7 @@ type State struct {
 	documents     sorted[string, document] // by hash
 	held          int                      // derived from documents
 	notices       sorted[fsm.Incarnation, noticeList]
+	webhooks      sorted[string, Webhook]
 
 	tokens    sorted[string, Token]
 	byHash    sorted[string, Token] // derived from tokens

@@ -141,6 +141,7 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 		t.stored += len(stored.Key) + len(stored.Data) + bytesPerRecord
 	}
 	h.inbox.update(t)
+	t.indexMilestone(&rec)
 	h.move(before, h.standing(t))
 	return nil
 }

@@ -52,6 +52,8 @@ type team struct {
 
 	located uint32 // journal position, from 1, of the latest submission with a position
 
+	milestones []milestone
+
 	unknownCodes progress // the strikes of codes that belong to no unlocked clue
 
 	startsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own

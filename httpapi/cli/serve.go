@@ -223,6 +223,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.IntVar(&cfg.PhotoQuota, "photo-quota", DefaultPhotoQuota, "`GIB` of photos that all teams of one hunt may upload")
 	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "at most `N` client connections; also limited by the open file limit")
 	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "keep serving for this long after SIGTERM, with /readyz failing")
+	f.Var((*prefixes)(&cfg.WebhookNetworks), "webhook-allow", "let webhooks reach the private networks `CIDR[,CIDR...]`; set it on every node")
 	f.Var((*prefixes)(&cfg.Proxies), "proxy", "trust X-Forwarded-For and -Proto from proxies in `CIDR[,CIDR...]`")
 	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "at bootstrap, write the admin token to this new `FILE` and print no tokens")
 	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "at bootstrap, write the join token to this new `FILE` and print no tokens")

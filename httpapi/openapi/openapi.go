@@ -91,6 +91,7 @@ func Generate(api API) []byte {
 	for i := range api.Operations {
 		doc.AddOperation(g.operation(&api.Operations[i]))
 	}
+	doc.Webhooks = map[string]*huma.PathItem{"event": {Post: g.delivery()}}
 	for _, t := range tags {
 		if slices.ContainsFunc(api.Operations, func(op Operation) bool { return tagOf(op.Path) == t.name }) {
 			doc.Tags = append(doc.Tags, &huma.Tag{Name: t.name, Description: t.description})
@@ -145,6 +146,28 @@ func (g *generator) operation(op *Operation) *huma.Operation {
 		out.Responses[strconv.Itoa(status)] = g.problem(errors)
 	}
 	return out
+}
+
+// delivery describes the request that a webhook's receiver gets.
+func (g *generator) delivery() *huma.Operation {
+	op := &huma.Operation{
+		OperationID: "receiveEvent", Tags: []string{"Events"}, Summary: "Receive a solve, a finish or an inbox item",
+		Description: "Sent to the URL of each of the hunt's webhooks, in the format of [Standard Webhooks](https://www.standardwebhooks.com).",
+		Security:    []map[string][]string{},
+		RequestBody: &huma.RequestBody{Required: true, Content: g.content([]Body{{"application/json", rest.WebhookEvent{}}}, g.examples["receiveEvent"].Request)},
+		Responses: map[string]*huma.Response{
+			"2XX": {Description: "Confirms the event."},
+			"4XX": {Description: "Like every other response and a timeout, this has the event sent again, after at most a minute."},
+		},
+	}
+	for _, h := range [][2]string{
+		{"webhook-id", "Identifies the event. It is the same in every attempt, so ignore a request whose id you have handled."},
+		{"webhook-timestamp", "When the attempt was made, in seconds since 1970."},
+		{"webhook-signature", "`v1,` and the HMAC-SHA256 of the id, the timestamp and the body, joined by dots, in base64."},
+	} {
+		op.Parameters = append(op.Parameters, &huma.Param{Name: h[0], In: "header", Required: true, Description: h[1], Schema: &huma.Schema{Type: "string"}})
+	}
+	return op
 }
 
 // content describes alternative bodies. The example belongs to the first.

@@ -63,6 +63,8 @@ type Config struct {
 	Media s3.Config
 	// PhotoQuota is the GiB that all teams of one hunt may upload. Zero selects the default.
 	PhotoQuota int
+	// WebhookNetworks are those that webhooks may be sent to although they are not public.
+	WebhookNetworks []netip.Prefix
 
 	// ShutdownDelay is how long the node keeps serving, with /readyz failing, after it is asked
 	// to stop.

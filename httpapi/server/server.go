@@ -102,7 +102,9 @@ func serve(parent context.Context, conf Config, objects blobs.ObjectStore, obser
 	nodeConf.Restart = func() { fail(errRestart) }
 	var service *game.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
-		service = game.New(e, game.Config{Logger: log, Rejected: nodeConf.Events.Rejected, PhotoQuota: int64(conf.PhotoQuota) << 30})
+		service = game.New(e, game.Config{
+			Logger: log, Rejected: nodeConf.Events.Rejected, PhotoQuota: int64(conf.PhotoQuota) << 30, WebhookNetworks: conf.WebhookNetworks,
+		})
 		return service.Hooks()
 	}
 	node, err := cluster.Open(ctx, nodeConf, func(f membership.InitialTokens) error {

@@ -1,0 +1,143 @@
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+const (
+	sendTimeout = 15 * time.Second
+	maxResponse = 64 << 10 // bytes that are read, so that the connection can be reused
+)
+
+// Sender posts events to receivers. It is safe for concurrent use.
+type Sender struct {
+	allowed []netip.Prefix
+	client  *http.Client
+}
+
+// NewSender returns a sender that connects only to public addresses and to those in allowed.
+func NewSender(allowed []netip.Prefix) *Sender {
+	s := &Sender{allowed: allowed}
+	// The address is checked as it is dialed, because a name may resolve differently each time.
+	// For the same reason the client uses no proxy.
+	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
+		to, err := netip.ParseAddrPort(address)
+		if err != nil {
+			return err
+		}
+		return s.checkAddress(to.Addr())
+	}}
+	s.client = &http.Client{
+		Timeout: sendTimeout,
+		Transport: &http.Transport{
+			DialContext: dialer.DialContext, MaxIdleConnsPerHost: maxParallel, IdleConnTimeout: time.Minute,
+			MaxResponseHeaderBytes: maxResponse, DisableCompression: true,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	return s
+}
+
+var (
+	globalIPv6 = netip.MustParsePrefix("2000::/3")
+	// special lists the ranges of IANA's special-purpose registries (RFC 6890) that are not
+	// globally reachable or that embed another address, unless checkAddress covers them otherwise.
+	special = parsePrefixes("0.0.0.0/8 100.64.0.0/10 192.0.0.0/24 192.0.2.0/24 192.88.99.0/24 198.18.0.0/15 " +
+		"198.51.100.0/24 203.0.113.0/24 240.0.0.0/4 2001::/23 2001:db8::/32 2002::/16 3fff::/20")
+
+	errPrivate = errors.New("the address is not public; an operator can allow it with --webhook-allow")
+)
+
+func parsePrefixes(list string) (prefixes []netip.Prefix) {
+	for p := range strings.FieldsSeq(list) {
+		prefixes = append(prefixes, netip.MustParsePrefix(p))
+	}
+	return prefixes
+}
+
+func (s *Sender) checkAddress(a netip.Addr) error {
+	a = a.Unmap().WithZone("")
+	contains := func(p netip.Prefix) bool { return p.Contains(a) }
+	public := a.IsGlobalUnicast() && !a.IsPrivate() && (a.Is4() || globalIPv6.Contains(a)) && !slices.ContainsFunc(special, contains)
+	if public || slices.ContainsFunc(s.allowed, contains) {
+		return nil
+	}
+	return errPrivate
+}
+
+// CheckURL returns why events could never be sent to a URL, as far as that is known without
+// resolving its host.
+func (s *Sender) CheckURL(raw string) error {
+	u, err := url.Parse(raw)
+	switch {
+	case len(raw) > MaxURL:
+		return fmt.Errorf("has %d bytes; at most %d are allowed", len(raw), MaxURL)
+	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":
+		return errors.New("must begin with https:// or http:// and a host")
+	}
+	host := u.Hostname()
+	if strings.EqualFold(host, "localhost") {
+		host = "127.0.0.1"
+	}
+	if a, err := netip.ParseAddr(host); err == nil {
+		return s.checkAddress(a)
+	}
+	return nil
+}
+
+// send makes one attempt. Its error holds neither the URL's path nor the response's body.
+func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) error {
+	body, timestamp := e.body, strconv.FormatInt(now.Unix(), 10)
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.URL, bytes.NewReader(body))
+	if err != nil {
+		return errors.New("the URL is not valid")
+	}
+	mac := hmac.New(sha256.New, w.Key)
+	fmt.Fprintf(mac, "%s.%s.%s", e.id, timestamp, body)
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("User-Agent", "Cairn")
+	req.Header.Set("Webhook-Id", e.id)
+	req.Header.Set("Webhook-Timestamp", timestamp)
+	req.Header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+	resp, err := s.client.Do(req)
+	if err != nil {
+		return withoutAddresses(err)
+	}
+	defer resp.Body.Close()
+	_, _ = io.CopyN(io.Discard, resp.Body, maxResponse)
+	if resp.StatusCode/100 != 2 {
+		return fmt.Errorf("the receiver responded with status %d", resp.StatusCode)
+	}
+	return nil
+}
+
+// withoutAddresses returns the cause of a failed request. Organizers see it, and must not learn
+// the addresses of the node, its resolver or other hosts of its network.
+func withoutAddresses(err error) error {
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
+		return errors.New("the host name could not be resolved")
+	}
+	if e, ok := errors.AsType[*net.OpError](err); ok {
+		return e.Err
+	}
+	if e, ok := errors.AsType[*url.Error](err); ok {
+		return e.Err
+	}
+	return err
+}

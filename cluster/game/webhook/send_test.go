@@ -1,0 +1,76 @@
+package webhook
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+func TestCheckURL(t *testing.T) {
+	s := NewSender(parsePrefixes("10.1.0.0/16"))
+	for url := range strings.FieldsSeq("https://example.org/a?b http://8.8.8.8:81 https://[2606:4700::1]/ http://10.1.2.3") {
+		if err := s.CheckURL(url); err != nil {
+			t.Errorf("%s: %v", url, err)
+		}
+	}
+	for host := range strings.FieldsSeq(`localhost 127.0.0.1 0.0.0.0 10.2.0.1 172.16.0.1 192.168.1.1 169.254.169.254 100.64.0.1 224.0.0.1
+		255.255.255.255 [::1] [::] [fd00::1] [fe80::1%25eth0] [::ffff:10.2.0.1] [64:ff9b::a02:1] [2002:a02:1::]`) {
+		if err := s.CheckURL("http://" + host + "/"); !errors.Is(err, errPrivate) {
+			t.Errorf("%s: %v", host, err)
+		}
+	}
+	for _, url := range []string{"", "example.org", "ftp://example.org", "https:///a", "https://example.org/" + strings.Repeat("a", MaxURL)} {
+		if s.CheckURL(url) == nil {
+			t.Errorf("%.40s was accepted", url)
+		}
+	}
+}
+
+func TestSendChecksTheResolvedAddressAndFollowsNoRedirect(t *testing.T) {
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
+	}))
+	defer server.Close()
+	w := &Webhook{URL: strings.Replace(server.URL, "127.0.0.1", "localhost", 1) + "/private"}
+
+	if err := NewSender(nil).send(t.Context(), w, event{}, time.Now()); err != errPrivate || requests.Load() != 0 {
+		t.Errorf("error %v after %d requests", err, requests.Load())
+	}
+	allowed := NewSender(parsePrefixes("127.0.0.0/8 ::1/128"))
+	if err := allowed.send(t.Context(), w, event{}, time.Now()); err == nil || requests.Load() != 1 {
+		t.Errorf("error %v after %d requests", err, requests.Load())
+	}
+	server.Close()
+	if err := allowed.send(t.Context(), w, event{}, time.Now()); err == nil || strings.Contains(err.Error(), "private") {
+		t.Errorf("the error must not have the URL: %v", err)
+	}
+}
+
+func TestSplitPartitionsInheritTheCursor(t *testing.T) {
+	c := Cursors{{fsm.Range{Last: 99}, game.Cursor{At: 1}}, {fsm.Range{First: 100, Last: 199}, game.Cursor{At: 2}}}
+	for slots, want := range map[fsm.Range]fsm.Time{{Last: 49}: 1, {First: 50, Last: 99}: 1, {First: 100, Last: 199}: 2} {
+		if got := c.Of(slots).At; got != want {
+			t.Errorf("%v continues from %d, want %d", slots, got, want)
+		}
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(1)
+	f.Add(stored.Config, stored.Progress)
+	f.Fuzz(func(t *testing.T, config, progress []byte) {
+		stored.Config, stored.Progress = config, progress
+		if w, err := Decode(stored); err == nil && string(w.encode()) != string(progress) {
+			t.Errorf("progress %x encodes as %x", progress, w.encode())
+		}
+	})
+}

@@ -1,0 +1,83 @@
+// Package webhooktest provides a receiver of webhooks for tests.
+package webhooktest
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	standard "github.com/standard-webhooks/standard-webhooks/libraries/go"
+)
+
+// Receiver verifies each request with the reference library of Standard Webhooks, and keeps the
+// events that it confirms.
+type Receiver struct {
+	URL string
+
+	mu       sync.Mutex
+	verifier *standard.Webhook
+	status   int
+	bodies   map[string]string // by id
+	order    []string          // the bodies, as first confirmed
+	repeats  int
+}
+
+// Start returns a receiver on loopback, which stops with the test. It responds with 503 until it
+// has a secret.
+func Start(t *testing.T) *Receiver {
+	r := &Receiver{status: http.StatusServiceUnavailable, bodies: map[string]string{}}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		body, err := io.ReadAll(req.Body)
+		if err != nil {
+			return // the sender was stopped
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if w.WriteHeader(r.status); r.status != http.StatusOK {
+			return
+		}
+		if err := r.verifier.Verify(body, req.Header); err != nil {
+			t.Errorf("%v: %s", err, body)
+		}
+		id := req.Header.Get("Webhook-Id")
+		if first, repeated := r.bodies[id]; !repeated {
+			r.bodies[id], r.order = string(body), append(r.order, string(body))
+		} else if r.repeats++; first != string(body) {
+			t.Errorf("%s was %s, and is now %s", id, first, body)
+		}
+	}))
+	t.Cleanup(server.Close)
+	r.URL = server.URL + "/hook?key=private"
+	return r
+}
+
+// Accept makes the receiver confirm requests, which must be signed with the secret.
+func (r *Receiver) Accept(t *testing.T, secret string) {
+	verifier, err := standard.NewWebhook(secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.verifier, r.status = verifier, http.StatusOK
+}
+
+// Await returns the bodies of all distinct events once there are at least n, and the number of
+// requests that repeated one.
+func (r *Receiver) Await(t *testing.T, n int) (bodies []string, repeats int) {
+	t.Helper()
+	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+		r.mu.Lock()
+		bodies, repeats = slices.Clone(r.order), r.repeats
+		r.mu.Unlock()
+		if len(bodies) >= n {
+			return bodies, repeats
+		}
+	}
+	t.Fatalf("received %d events, want %d", len(bodies), n)
+	return nil, 0
+}

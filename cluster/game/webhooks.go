@@ -1,0 +1,124 @@
+package game
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/game/webhook"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// Webhooks manages a hunt's webhooks. Its operations need AccessOrganize and a fresh session.
+type Webhooks struct{ *Session }
+
+// Webhooks returns the session's operations on webhooks.
+func (s *Session) Webhooks() Webhooks { return Webhooks{s} }
+
+// Add subscribes a URL to the given types of event, or to all of them, once per idempotency key.
+func (s Webhooks) Add(ctx context.Context, key, url string, types []string) (w *webhook.Webhook, created bool, err error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return nil, false, err
+	}
+	if err := s.service.hooks.webhooks.Sender.CheckURL(url); err != nil {
+		return nil, false, invalid("url", err.Error())
+	}
+	if types == nil {
+		types = webhook.Types
+	}
+	types = slices.Compact(slices.Sorted(slices.Values(types)))
+	if len(types) == 0 || slices.ContainsFunc(types, func(t string) bool { return !slices.Contains(webhook.Types, t) }) {
+		return nil, false, invalid("events", "must be one or more of "+strings.Join(webhook.Types, ", ")+"; omit it for all")
+	}
+	id := sha256.Sum256(fmt.Append(nil, s.ref.Incarnation, " ", key))
+	w = &webhook.Webhook{ID: hex.EncodeToString(id[:8]), URL: url, Types: types, Key: make([]byte, 32), Created: s.service.meta.Now()}
+	rand.Read(w.Key)
+	res, err := s.service.meta.Propose(ctx, &controller.AddWebhook{Webhook: w.Stored(s.ref.Incarnation)})
+	if err != nil {
+		return nil, false, err
+	}
+	if w, err = s.get(w.ID); err != nil {
+		return nil, false, err
+	}
+	if w.URL != url || !slices.Equal(w.Types, types) {
+		return nil, false, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key was used for a different webhook; choose a new one")
+	}
+	return w, res.Created, nil
+}
+
+// List returns the hunt's webhooks, oldest first.
+func (s Webhooks) List() (list []webhook.Webhook, err error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return nil, err
+	}
+	for _, stored := range s.service.meta.State().Webhooks() {
+		if stored.Hunt == s.ref.Incarnation {
+			w, err := webhook.Decode(stored)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, *w)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b webhook.Webhook) int { return int(a.Created - b.Created) })
+	return list, nil
+}
+
+func (s Webhooks) get(id string) (*webhook.Webhook, error) {
+	list, err := s.List()
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(list, func(w webhook.Webhook) bool { return w.ID == id }); i >= 0 {
+		return &list[i], nil
+	}
+	return nil, fsm.Errorf(fsm.NotFound, "the hunt has no webhook %.64q", id)
+}
+
+// Remove ends a subscription. A request that is under way may still arrive.
+func (s Webhooks) Remove(ctx context.Context, id string) error {
+	if _, err := s.get(id); err != nil {
+		return err
+	}
+	_, err := s.service.meta.Propose(ctx, &controller.RemoveWebhook{ID: id})
+	return err
+}
+
+// milestones is the webhook.Source. It reads any replica, so that polling an idle hunt adds
+// nothing to the logs.
+func (s *Store) milestones(ctx context.Context, h fsm.HuntRef, after webhook.Cursors) ([]fsmgame.Milestones, error) {
+	query := newQuery(queryMilestones, h)
+	after.Write(query)
+	pages, _, err := fetchAll(ctx, s.engine, h, engine.Stale, query.B, fsmgame.Read[fsmgame.Milestones])
+	if err != nil {
+		return nil, err
+	}
+	ticked := false
+	for _, p := range pages {
+		if p.Waiting != "" {
+			tick := &fsmgame.Tick{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: p.Waiting}}
+			_, _, err := propose[fsmgame.Tick](ctx, s.engine, admission.Bulk, tick)
+			ticked = ticked || err == nil // otherwise the next poll tries again
+		}
+	}
+	if ticked {
+		pages, _, err = fetchAll(ctx, s.engine, h, engine.Default, query.B, fsmgame.Read[fsmgame.Milestones])
+	}
+	return pages, err
+}
+
+func evalMilestones(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	after := webhook.ReadCursors(r).Of(m.Machine().Info().Range)
+	fsmgame.Write(w, new(m.Milestones(h.ID, h.Incarnation, after, webhook.PageSize)))
+	return nil
+}

@@ -1,0 +1,132 @@
+package controller
+
+import (
+	"bytes"
+	"fmt"
+
+	"cairn/fsm"
+)
+
+// Limits of webhooks. Exceeding one is TooLarge.
+const (
+	MaxHuntWebhooks    = 10
+	MaxWebhooks        = 200       // of all hunts; each polls every partition
+	MaxWebhookConfig   = 4 << 10   // bytes
+	MaxWebhookProgress = 128 << 10 // bytes
+)
+
+// Webhook is a subscription to a hunt's events. It is removed with the hunt.
+type Webhook struct {
+	ID       string
+	Hunt     fsm.Incarnation
+	Config   []byte // opaque and immutable; it holds secrets
+	Progress []byte // opaque
+}
+
+func (w *Webhook) fields(c *codec) {
+	c.string(&w.ID)
+	c.incarnation(&w.Hunt)
+	c.bytes(&w.Config)
+	c.bytes(&w.Progress)
+}
+
+// Format prints the webhook without its configuration.
+func (w Webhook) Format(s fmt.State, _ rune) {
+	fmt.Fprintf(s, "webhook %q of incarnation %d", w.ID, w.Hunt)
+}
+
+// AddWebhook stores a webhook. If its ID exists, the command is a no-op.
+type AddWebhook struct{ Webhook Webhook }
+
+func (*AddWebhook) kind() kind        { return kindAddWebhook }
+func (a *AddWebhook) fields(c *codec) { a.Webhook.fields(c) }
+
+// RemoveWebhook removes a webhook, or returns NotFound.
+type RemoveWebhook struct{ ID string }
+
+func (*RemoveWebhook) kind() kind        { return kindRemoveWebhook }
+func (r *RemoveWebhook) fields(c *codec) { c.string(&r.ID) }
+
+// SetWebhookProgress replaces a webhook's Progress, or returns NotFound.
+type SetWebhookProgress struct {
+	ID       string
+	Progress []byte
+}
+
+func (*SetWebhookProgress) kind() kind { return kindSetWebhookProgress }
+
+func (p *SetWebhookProgress) fields(c *codec) {
+	c.string(&p.ID)
+	c.bytes(&p.Progress)
+}
+
+// Webhooks returns the webhooks of all hunts, ordered by ID. Their bytes must not be modified.
+func (s *State) Webhooks() []Webhook { return s.webhooks.values() }
+
+func (t *tx) addWebhook(c *AddWebhook) Result {
+	w, siblings := c.Webhook, 0
+	for _, other := range t.webhooks.all() {
+		if other.Hunt == w.Hunt {
+			siblings++
+		}
+	}
+	switch {
+	case !fsm.ValidID(w.ID):
+		return reject(fsm.Invalid, "invalid webhook id")
+	case len(w.Config) > MaxWebhookConfig || len(w.Progress) > MaxWebhookProgress:
+		return reject(fsm.TooLarge, "the webhook is too large")
+	case t.byIncarnation.get(w.Hunt) == nil:
+		return reject(fsm.NotFound, "the hunt has been deleted")
+	case t.webhooks.get(w.ID) != nil:
+		return Result{}
+	case siblings >= MaxHuntWebhooks:
+		return reject(fsm.TooLarge, "a hunt can have %d webhooks: delete one first", MaxHuntWebhooks)
+	case t.webhooks.len() >= MaxWebhooks:
+		return reject(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", MaxWebhooks)
+	}
+	w.Config, w.Progress = bytes.Clone(w.Config), bytes.Clone(w.Progress)
+	t.webhooks = t.webhooks.with(w.ID, &w)
+	return Result{Created: true, Changed: true}
+}
+
+func (t *tx) removeWebhook(c *RemoveWebhook) Result {
+	if t.webhooks.get(c.ID) == nil {
+		return reject(fsm.NotFound, "there is no webhook %.64q", c.ID)
+	}
+	t.webhooks = t.webhooks.without(c.ID)
+	return Result{Changed: true}
+}
+
+func (t *tx) setWebhookProgress(c *SetWebhookProgress) Result {
+	old := t.webhooks.get(c.ID)
+	switch {
+	case old == nil:
+		return reject(fsm.NotFound, "there is no webhook %.64q", c.ID)
+	case len(c.Progress) > MaxWebhookProgress:
+		return reject(fsm.TooLarge, "the webhook's progress is too large")
+	case bytes.Equal(old.Progress, c.Progress):
+		return Result{}
+	}
+	w := *old
+	w.Progress = bytes.Clone(c.Progress)
+	t.webhooks = t.webhooks.with(w.ID, &w)
+	return Result{Changed: true}
+}
+
+// removeWebhooksOf removes those of a deleted hunt.
+func (t *tx) removeWebhooksOf(hunt fsm.Incarnation) {
+	for id, w := range t.webhooks.all() {
+		if w.Hunt == hunt {
+			t.webhooks = t.webhooks.without(id)
+		}
+	}
+}
+
+func (s *State) checkWebhooks() error {
+	for id, w := range s.webhooks.all() {
+		if s.byIncarnation.get(w.Hunt) == nil || s.webhooks.len() > MaxWebhooks {
+			return broken(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, s.webhooks.len())
+		}
+	}
+	return nil
+}

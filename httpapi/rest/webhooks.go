@@ -1,0 +1,47 @@
+package rest
+
+import "cairn/fsm"
+
+// NewWebhook is a request to send a hunt's events to a URL.
+type NewWebhook struct {
+	URL    string   `json:"url"`                                                             // http or https, at a public address unless the operator allows others
+	Events []string `json:"events,omitempty" enum:"clue.solved,team.finished,inbox.created"` // the types to send; the default is all
+}
+
+// Webhook is a subscription to a hunt's events, with the state of its deliveries.
+type Webhook struct {
+	ID      string   `json:"id"`                                                    // identifies the webhook, to delete it
+	URL     string   `json:"url"`                                                   // where events are posted
+	Events  []string `json:"events" enum:"clue.solved,team.finished,inbox.created"` // the types that are sent
+	Secret  string   `json:"secret,omitempty"`                                      // the key of the signatures; present only when it is created
+	Created fsm.Time `json:"created_at"`                                            // earlier events are not sent
+
+	Delivered    uint64    `json:"delivered"`               // the number of requests that the receiver has confirmed
+	DeliveredAt  *fsm.Time `json:"delivered_at,omitempty"`  // when it confirmed the latest
+	Failure      string    `json:"failure,omitempty"`       // why the latest attempt failed; absent if it did not
+	FailingSince *fsm.Time `json:"failing_since,omitempty"` // when the first of the current failures happened
+}
+
+// Webhooks lists a hunt's webhooks.
+type Webhooks struct {
+	Webhooks []Webhook `json:"webhooks"` // oldest first
+}
+
+// WebhookEvent is the body that a webhook's receiver gets.
+type WebhookEvent struct {
+	Type      string      `json:"type" enum:"clue.solved,team.finished,inbox.created"` // what happened
+	Timestamp fsm.Time    `json:"timestamp"`                                           // when it was recorded
+	Data      WebhookData `json:"data"`                                                // the details
+}
+
+// WebhookData describes what happened to a team.
+type WebhookData struct {
+	Hunt     fsm.HuntID `json:"hunt"`                                 // the hunt's id
+	Team     fsm.TeamID `json:"team"`                                 // the team's id
+	TeamName string     `json:"team_name"`                            // the team's name when the event was sent
+	Test     bool       `json:"test"`                                 // it is a test team
+	Seq      uint32     `json:"seq"`                                  // the event's position in the team's timeline
+	Clue     fsm.ClueID `json:"clue,omitempty"`                       // the clue's id; absent for a general question
+	SolvedAt *fsm.Time  `json:"solved_at,omitempty"`                  // the time that counts; after a review or a rejudge, that of the guess
+	Kind     string     `json:"kind,omitempty" enum:"question,photo"` // for inbox.created: the kind of the item
+}
