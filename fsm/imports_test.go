@@ -46,16 +46,17 @@ var allowedImports = map[string]string{
 	"store/storetest":     "",
 
 	// The game.
-	"cluster/game":          "cluster/admission cluster/engine cluster/game/picture cluster/game/webhook cluster/hunt cluster/hunt/answer cluster/hunt/geo fsm/controller fsm/game fsm/partition",
-	"cluster/game/gametest": "cluster/engine fsm/controller fsm/game fsm/partition",
-	"cluster/hunt":          "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
-	"cluster/hunt/answer":   "cluster/hunt/geo fsm/game",
-	"cluster/hunt/geo":      "",
-	"cluster/hunt/zipfs":    "",
-	"cluster/game/picture":  "",
-	"cluster/game/webhook":  "cluster/engine fsm/controller fsm/game",
-	"cluster/yamldoc":       "",
-	"fsm/game":              "fsm/partition",
+	"cluster/game":                     "cluster/admission cluster/engine cluster/game/picture cluster/game/webhook cluster/hunt cluster/hunt/answer cluster/hunt/geo fsm/controller fsm/game fsm/partition",
+	"cluster/game/gametest":            "cluster/engine fsm/controller fsm/game fsm/partition",
+	"cluster/hunt":                     "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
+	"cluster/hunt/answer":              "cluster/hunt/geo fsm/game",
+	"cluster/hunt/geo":                 "",
+	"cluster/hunt/zipfs":               "",
+	"cluster/game/picture":             "",
+	"cluster/game/webhook":             "cluster/engine fsm/controller fsm/game",
+	"cluster/game/webhook/webhooktest": "",
+	"cluster/yamldoc":                  "",
+	"fsm/game":                         "fsm/partition",
 
 	// Adapters, the command line and test support.
 	".":                       "httpapi/cli",
