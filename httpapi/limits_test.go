@@ -57,7 +57,7 @@ func TestRateLimits(t *testing.T) {
 			}
 		}
 		for _, r := range []struct{ path, token string }{
-			{"/v1/hunts/maze/teams/red/clues", "cairn_t_guess"}, {"/v1/hunts/maze/leaderboard", ""}, {"/docs", ""}, {"/nothing", ""},
+			{"/v1/hunts/maze/teams/red/clues", "cairn_t_guess"}, {"/v1/hunts/maze/leaderboard", ""}, {"/openapi.json", ""}, {"/nothing", ""},
 		} {
 			if a := s.do(t, "GET", r.path, r.token, ""); a.status != 429 || !strings.HasPrefix(a.header.Get("RateLimit"), `"address";r=0`) {
 				t.Errorf("%s with %q from a spent address: %d %v", r.path, r.token, a.status, a.header)

@@ -216,23 +216,3 @@ func TestLongRequest(t *testing.T) {
 		t.Errorf("%d %s", resp.StatusCode, body)
 	}
 }
-
-// TestDocsAreSelfContained checks that the page loads nothing from other origins, and that its
-// policy forbids it.
-func TestDocsAreSelfContained(t *testing.T) {
-	s := newServer(t)
-	for path, media := range map[string]string{"/docs": "text/html", "/docs/docs.css": "text/css", "/docs/docs.js": "text/javascript"} {
-		a := s.must(t, nil, "GET", path, "", "")
-		if !strings.HasPrefix(a.header.Get("Content-Type"), media) || !strings.Contains(a.header.Get("Content-Security-Policy"), "default-src 'none'") {
-			t.Errorf("%s: %v", path, a.header)
-		}
-		if strings.Contains(a.body, "://") || strings.Contains(a.body, "<script>") {
-			t.Errorf("%s refers to something outside itself", path)
-		}
-	}
-	for _, path := range []string{"/docs/none.js", "/docs/index.html", "/docs/..%2fserver.go"} {
-		if a := s.do(t, "GET", path, "", ""); a.status != 404 {
-			t.Errorf("%s: %d", path, a.status)
-		}
-	}
-}

@@ -30,6 +30,7 @@ func pageRoutes(a *api) []route {
 		get("/admin", p.getConsole),
 		get("/admin/*", p.getConsole),
 		get("/admin/h/{hunt}/*", p.huntPage(web.Admin)),
+		get("/docs", func(c *call) error { return p.site.ServePage(c.w, c.r, web.Docs, web.Hunt{}) }),
 		get("/sw.js", func(c *call) error { return served(c, p.site.ServeWorker(c.w, c.r)) }),
 		get("/assets/{file}", func(c *call) error { return served(c, p.site.ServeAsset(c.w, c.r, chi.URLParam(c.r, "file"))) }),
 		get("/icons/{file}", func(c *call) error { return served(c, web.ServeIcon(c.w, c.r, chi.URLParam(c.r, "file"))) }),

@@ -130,7 +130,6 @@ GET    /readyz                                          y    y     y    y    y  
 GET    /metrics                                         y    y     y    y    y        y    y      y     y
 GET    /openapi.json                                    y    y     y    y    y        y    y      y     y
 GET    /hunt.schema.json                                y    y     y    y    y        y    y      y     y
-GET    /docs                                            y    y     y    y    y        y    y      y     y
 `
 
 // matrixBodies are the request bodies of the rows that need one.

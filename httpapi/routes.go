@@ -306,10 +306,5 @@ func publicRoutes(a *api) []route {
 			doc:    "An editor with the YAML language server uses it if the file begins with `# yaml-language-server: $schema=URL`.",
 			status: ok200, plain: "application/json", handle: getHuntSchema,
 		},
-		{
-			id: "getDocs", method: "GET", path: "/docs", access: open, summary: "Browse this document",
-			status: ok200, plain: "text/html", handle: a.getDocs,
-		},
-		{method: "GET", path: "/docs/{file}", access: open, status: ok200, hidden: true, handle: a.getDocsFile},
 	}
 }

@@ -29,9 +29,6 @@ func TestPathPrefix(t *testing.T) {
 		if s.must(t, &doc, "GET", sent+"/openapi.json", "", ""); doc.Servers[0].URL != "/games/cairn" {
 			t.Errorf("the servers are %v", doc.Servers)
 		}
-		if page := s.must(t, nil, "GET", sent+"/docs", "", "").body; strings.Contains(page, `="/`) {
-			t.Errorf("the documentation links outside the prefix:\n%s", page)
-		}
 		if a := s.do(t, "PUT", sent+"/v1/hunts", "", ""); a.status != 405 || a.header.Get("Allow") == "" {
 			t.Errorf("a wrong method: %d %v", a.status, a.header)
 		}

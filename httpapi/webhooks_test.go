@@ -54,6 +54,7 @@ func TestWebhookRetriesInOrder(t *testing.T) {
 	guess("b", "wrong")
 	guess("b", "x")
 	guess("b", "x")
+	s.must(t, nil, "POST", "/v1/hunts/h/teams/red/requests", red, `{"clue":"c","text":"Where?"}`)
 	guess("c", "x")
 	s.cluster.Game().Hooks().Maintain(t.Context())
 
@@ -62,8 +63,8 @@ func TestWebhookRetriesInOrder(t *testing.T) {
 		t.Errorf("while the receiver is down: %+v", failing)
 	}
 	receiver.Accept(t, hook.Secret)
-	s.awaitWebhook(t, "h", func(w rest.Webhook) bool { return w.Delivered == 3 && w.Failure == "" })
-	bodies, repeats := receiver.Await(t, 3)
+	s.awaitWebhook(t, "h", func(w rest.Webhook) bool { return w.Delivered == 4 && w.Failure == "" })
+	bodies, repeats := receiver.Await(t, 4)
 	var got []string
 	for _, body := range bodies {
 		var e rest.WebhookEvent
@@ -72,9 +73,9 @@ func TestWebhookRetriesInOrder(t *testing.T) {
 		if err := decoder.Decode(&e); err != nil {
 			t.Fatalf("%v: %s", err, body)
 		}
-		got = append(got, fmt.Sprint(e.Type, " ", e.Data.Hunt, " ", e.Data.TeamName, " ", e.Data.Clue, e.Data.Kind))
+		got = append(got, strings.TrimSpace(fmt.Sprintln(e.Type, e.Data.Hunt, e.Data.TeamName, e.Data.Clue, e.Data.Kind)))
 	}
-	want := []string{"clue.solved h Team red b", "clue.solved h Team red c", "team.finished h Team red c"}
+	want := []string{"clue.solved h Team red b", "inbox.created h Team red c question", "clue.solved h Team red c", "team.finished h Team red c"}
 	if !slices.Equal(got, want) || repeats != 0 {
 		t.Errorf("got %q and %d repeats, want %q", got, repeats, want)
 	}

@@ -76,7 +76,7 @@ type milestone struct {
 // in time is no milestone.
 func (t *team) indexMilestone(rec *record) {
 	seq := uint32(t.journal.Len())
-	if find[*solved](rec) != nil && find[*unsolved](rec) == nil {
+	if find[*solved](rec) != nil && find[*unsolved](rec) == nil || t.item(seq) != nil {
 		t.milestones = append(t.milestones, milestone{rec.at, seq})
 	}
 }
@@ -129,6 +129,9 @@ func (h *hunt) describeMilestone(k Cursor) Milestone {
 	t, _ := h.teams.Get(k.Team)
 	rec := mustDecode(t.journal.At(int(k.Seq - 1)))
 	m := Milestone{Cursor: k, Name: t.name, Test: t.kind == Test}
+	if it := t.item(k.Seq); it != nil {
+		m.Clue, m.Item = h.clueID(it.clue), it.kind.String()
+	}
 	if e := find[*solved](rec); e != nil {
 		m.Clue, m.SolvedAt = h.clueID(e.clue), rec.at-e.age
 		m.Finish = m.Clue == h.rules.Finish

@@ -174,7 +174,16 @@ func (g *generator) delivery() *huma.Operation {
 func (g *generator) content(bodies []Body, example json.RawMessage) map[string]*huma.MediaType {
 	content := map[string]*huma.MediaType{}
 	for i, b := range bodies {
-		content[b.Media] = &huma.MediaType{Schema: g.schemas.of(b.Value)}
+		schema := &huma.Schema{Type: "string"}
+		switch {
+		case b.Value != nil:
+			schema = g.schemas.of(b.Value)
+		case b.Media == "application/json":
+			schema = &huma.Schema{Type: "object", AdditionalProperties: true}
+		case !strings.HasPrefix(b.Media, "text/"):
+			schema.Format = "binary"
+		}
+		content[b.Media] = &huma.MediaType{Schema: schema}
 		if i == 0 && example != nil {
 			content[b.Media].Example = example
 		}

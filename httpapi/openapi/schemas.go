@@ -28,11 +28,9 @@ func newSchemas() *schemas {
 	return &schemas{registry, map[reflect.Type]bool{}}
 }
 
-// of returns the schema of a Body's Value.
+// of returns the schema of a Body's Value, which is not nil.
 func (s *schemas) of(value any) *huma.Schema {
 	switch value := value.(type) {
-	case nil:
-		return nil
 	case Document:
 		return &huma.Schema{Ref: schemaPrefix + "HuntDocument"}
 	case rest.BatchResult:

@@ -43,5 +43,6 @@ type WebhookData struct {
 	Seq      uint32     `json:"seq"`                                  // the event's position in the team's timeline
 	Clue     fsm.ClueID `json:"clue,omitempty"`                       // the clue's id; absent for a general question
 	SolvedAt *fsm.Time  `json:"solved_at,omitempty"`                  // the time that counts; after a review or a rejudge, that of the guess
+	Item     string     `json:"item,omitempty"`                       // for inbox.created: the item's id
 	Kind     string     `json:"kind,omitempty" enum:"question,photo"` // for inbox.created: the kind of the item
 }

@@ -22,6 +22,7 @@ const (
 	Player Entry = "player"
 	Board  Entry = "board"
 	Admin  Entry = "admin"
+	Docs   Entry = "docs"
 )
 
 func (e Entry) file() string { return string(e) + ".html" }
@@ -59,6 +60,8 @@ const defaultTileOrigin = "https://tile.openstreetmap.org"
 func setPolicies(h http.Header, entry Entry, tileOrigin string) {
 	sources, camera, geolocation := "img-src 'self'", "()", "()"
 	switch entry {
+	case Docs:
+		sources = "img-src 'self' data:" // the viewer's icons
 	case Admin:
 		// Uploads are previewed from blob: URLs, and a pin can be placed at the organizer's position.
 		sources = strings.TrimSpace("media-src 'self' blob:; img-src 'self' blob: data: " + defaultTileOrigin + " " + tileOrigin)
@@ -105,7 +108,7 @@ const notBuilt = `<!doctype html>
 <title>Cairn</title>
 <h1>This server was built without its web pages</h1>
 <p>To include them, install Node.js, run <code>make build</code> in Cairn's source directory, and restart the server
-with the new binary. The API works without them; its reference is at <code>/docs</code>.
+with the new binary. The API works without them; its description is at <code>/openapi.json</code>.
 `
 
 // ServePage responds with an entry point's page. The status is 501 if the pages are not built.

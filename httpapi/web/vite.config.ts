@@ -17,6 +17,7 @@ export default defineConfig({
         board: 'board.html',
         home: 'home.html',
         admin: 'admin.html',
+        docs: 'docs.html',
         sw: 'src/worker/sw.ts',
       },
       // The service worker needs a fixed URL. It is a classic script, so it must share no module with the pages.

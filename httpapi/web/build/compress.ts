@@ -1,4 +1,4 @@
-import { brotliCompressSync, gzipSync } from 'node:zlib';
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Plugin } from 'vite';
@@ -11,7 +11,9 @@ export function compress(): Plugin {
       for (const name of Object.keys(bundle).filter((name) => /\.(js|css|svg)$/.test(name))) {
         const file = join(dir, name);
         const content = readFileSync(file);
-        writeFileSync(`${file}.br`, brotliCompressSync(content));
+        // The best quality would take seconds for the API viewer, which is rarely loaded.
+        const params = { [constants.BROTLI_PARAM_QUALITY]: content.length > 1 << 20 ? 6 : 11 };
+        writeFileSync(`${file}.br`, brotliCompressSync(content, { params }));
         writeFileSync(`${file}.gz`, gzipSync(content, { level: 9 }));
       }
     },

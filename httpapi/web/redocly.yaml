@@ -1,0 +1,4 @@
+extends: [recommended-strict]
+apis:
+  cairn:
+    root: ../testdata/golden/api_openapi.json
