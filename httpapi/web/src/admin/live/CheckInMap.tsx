@@ -19,6 +19,8 @@ const t = live.map;
 const FIT_ZOOM = 17;
 /** Teams that are closer than this on the screen, in pixels, share a marker. */
 const GROUP_DISTANCE = 56;
+/** A team that is farther from every station than this, in meters, is left out of the initial view. */
+const NEAR_M = 3000;
 /** A check-in is old after this, in milliseconds. */
 const OLD = 30 * 60_000;
 /** With more stations than this, their titles would cover each other. */
@@ -58,11 +60,13 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
   const [selectedTeam, select] = useState<string>();
   const background = hunt.map?.tiles || hunt.map?.image || hunt.map?.pmtiles ? hunt.map : defaultMap;
 
-  // One phone that is far off must not shrink the course, so the first view has only the stations.
   function fit(map: L.Map, everything: boolean) {
     const places = stations.map(({ location }) => location!);
-    if (everything || places.length === 0) places.push(...placed.map(({ check_in }) => check_in));
-    const bounds = L.latLngBounds(places.map(({ lat, lon }) => [lat, lon]));
+    const toLatLng = ({ lat, lon }: (typeof places)[number]) => L.latLng(lat, lon);
+    const course = places.map(toLatLng);
+    const isNear = (at: L.LatLng) => course.length === 0 || course.some((station) => station.distanceTo(at) < NEAR_M);
+    const shown = placed.map(({ check_in }) => toLatLng(check_in)).filter((at) => everything || isNear(at));
+    const bounds = L.latLngBounds([...course, ...shown]);
     map.fitBounds(bounds, {
       animate: false,
       maxZoom: FIT_ZOOM,
@@ -132,7 +136,7 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
                 <button
                   type="button"
                   className="checkins-team"
-                  data-old={now - Date.parse(check_in.at) > OLD}
+                  data-old={group.some(({ clock, check_in }) => clock.state !== 'finished' && now - Date.parse(check_in.at) > OLD)}
                   aria-pressed={group === selected}
                   aria-label={`${label}, ${ago(check_in.at, now)}`}
                   onClick={() => select(group === selected ? undefined : team)}

@@ -9,7 +9,7 @@ import './grid.css';
 
 const t = live.grid;
 
-/** With more clues than this, cells are small and the titles are turned. */
+/** With more clues than this, cells are small. */
 const MAX_ROOMY = 12;
 
 const icons: Partial<Record<CellState, LucideIcon>> = {
@@ -62,7 +62,7 @@ export function Grid({ teams, clues, threshold, onSelect, hunt }: Props) {
   return (
     <div className="stack tight">
       <div className={compact ? 'matrix compact' : 'matrix'}>
-        <table role="grid" aria-label={t.label}>
+        <table role="grid" aria-label={t.label} style={{ '--columns': clues.length }}>
           <thead>
             <tr>
               <th scope="col">{t.team}</th>
