@@ -1,0 +1,189 @@
+package game
+
+import (
+	"cmp"
+	"sort"
+
+	"cairn/fsm"
+)
+
+// The feed lists the submissions of all teams, newest first. Each team's submissions are in the
+// order of time already, so a query merges the journals, and Apply maintains no index. The cost
+// is one step per team and query.
+
+// maxFeedRecords bounds the submissions that one query examines.
+const maxFeedRecords = 2048
+
+// FeedPosition is the position of a submission in the feed. It is the same in every partition table.
+type FeedPosition struct {
+	At   fsm.Time
+	Team fsm.TeamID
+	Seq  uint32 // in the team's journal, from 1
+}
+
+func (p *FeedPosition) code(c *codec) {
+	signed(c, &p.At)
+	text(c, &p.Team)
+	unsigned(c, &p.Seq)
+}
+
+// Compare is negative if p is older than other, which means later in the feed.
+func (p FeedPosition) Compare(other FeedPosition) int {
+	if p.At != other.At {
+		return cmp.Compare(p.At, other.At)
+	}
+	return cmp.Or(cmp.Compare(p.Team, other.Team), cmp.Compare(p.Seq, other.Seq))
+}
+
+// FeedQuery selects submissions. Zero fields select all.
+type FeedQuery struct {
+	Clue    fsm.ClueID
+	Team    fsm.TeamID
+	Verdict *Verdict
+	Since   fsm.Time      // inclusive
+	Before  *FeedPosition // exclusive
+}
+
+func (f *FeedQuery) code(c *codec) {
+	text(c, &f.Clue)
+	text(c, &f.Team)
+	optional(c, &f.Verdict, func(c *codec, v *Verdict) { v.code(c) })
+	signed(c, &f.Since)
+	optional(c, &f.Before, func(c *codec, p *FeedPosition) { p.code(c) })
+}
+
+// FeedRow is a submission in the feed.
+type FeedRow struct {
+	Position   FeedPosition
+	TeamName   string
+	Submission Submission
+}
+
+func (r *FeedRow) code(c *codec) {
+	r.Position.code(c)
+	text(c, &r.TeamName)
+	r.Submission.code(c)
+}
+
+// FeedPage is a range of the feed.
+type FeedPage struct {
+	Rows []FeedRow
+	// Next is the oldest position that was examined, or nil if there are no more submissions.
+	// Rows has every selected submission down to it.
+	Next *FeedPosition
+}
+
+func (p *FeedPage) code(c *codec) {
+	values(c, &p.Rows, maxFeedRecords)
+	optional(c, &p.Next, func(c *codec, p *FeedPosition) { p.code(c) })
+}
+
+// Feed returns at most limit of the submissions that f selects and whose answers satisfy keep. It
+// returns fewer if their texts are long, or if it has examined maxFeedRecords.
+func (q Reader) Feed(ref fsm.HuntRef, f FeedQuery, limit int, keep func(answer string) bool) (page FeedPage, err error) {
+	h := q.hunt(ref.ID, ref.Incarnation)
+	var heads feedHeads
+	if f.Team != "" {
+		_, t, err := q.lookup(ref.ID, ref.Incarnation, f.Team, 0)
+		if err != nil {
+			return page, err
+		}
+		heads.add(t, &f)
+	} else if h != nil {
+		h.teams.Scan(func(_ fsm.TeamID, t *team) bool { heads.add(t, &f); return true })
+	}
+	for i := len(heads)/2 - 1; i >= 0; i-- {
+		heads.sink(i)
+	}
+	var d guessDecoder
+	var last FeedPosition
+	for examined, size := 0, 0; ; examined++ {
+		head, ok := heads.next(&f)
+		if !ok {
+			return page, nil
+		}
+		if examined > 0 && (len(page.Rows) >= limit || size > maxPageText || examined == maxFeedRecords) {
+			page.Next = &last
+			return page, nil
+		}
+		last = head.FeedPosition
+		e, _ := d.decode(head.t, head.Seq)
+		if (f.Clue == "" || f.Clue == h.clueID(e.clue)) && (f.Verdict == nil || *f.Verdict == e.verdict) && keep(e.answer) {
+			stored := head.t.journal.At(int(head.Seq - 1))
+			s := h.submission(string(stored.Key), mustDecode(stored))
+			page.Rows, size = append(page.Rows, FeedRow{last, head.t.name, *s}), size+len(s.Answer)+len(s.Player)+len(s.Reply)
+		}
+	}
+}
+
+// feedHead is the newest submission of a team that a query has yet to examine. While Seq is
+// WholeTeam, At is only an upper bound: reading a journal is deferred until the team's turn.
+type feedHead struct {
+	FeedPosition
+	t *team
+}
+
+// feedHeads is a binary heap with the newest head first.
+type feedHeads []feedHead
+
+// add appends a team, unless it cannot have a selected submission.
+func (hs *feedHeads) add(t *team, f *FeedQuery) {
+	if len(t.answers) > 0 && t.lastEvent >= f.Since && (f.Verdict == nil || t.verdicts[*f.Verdict] > 0) {
+		*hs = append(*hs, feedHead{FeedPosition{t.lastEvent, t.id, WholeTeam}, t})
+	}
+}
+
+// next removes and returns the newest submission.
+func (hs *feedHeads) next(f *FeedQuery) (feedHead, bool) {
+	for len(*hs) > 0 {
+		head := (*hs)[0]
+		t, below := head.t, head.Seq-1
+		if head.Seq == WholeTeam {
+			below = t.recordsBefore(f.Before)
+		}
+		if seq := t.lastSubmission(below); seq != 0 && t.recordTime(seq) >= f.Since {
+			(*hs)[0].At, (*hs)[0].Seq = t.recordTime(seq), seq
+		} else {
+			(*hs)[0], *hs = (*hs)[len(*hs)-1], (*hs)[:len(*hs)-1]
+		}
+		if hs.sink(0); head.Seq != WholeTeam {
+			return head, true
+		}
+	}
+	return feedHead{}, false
+}
+
+func (hs feedHeads) sink(i int) {
+	for {
+		newest := i
+		for child := 2*i + 1; child <= 2*i+2 && child < len(hs); child++ {
+			if hs[child].Compare(hs[newest].FeedPosition) > 0 {
+				newest = child
+			}
+		}
+		if newest == i {
+			return
+		}
+		hs[i], hs[newest], i = hs[newest], hs[i], newest
+	}
+}
+
+// lastSubmission returns the greatest position up to seq that holds a submission, or 0.
+func (t *team) lastSubmission(seq uint32) uint32 {
+	for seq > 0 && !t.isSubmission(seq) {
+		seq--
+	}
+	return seq
+}
+
+// recordsBefore returns the length of the longest prefix of the journal whose submissions are all
+// older than p. Only submissions are compared, because other records may be out of order.
+func (t *team) recordsBefore(p *FeedPosition) uint32 {
+	if p == nil || t.lastEvent < p.At {
+		return uint32(len(t.answers))
+	}
+	return uint32(sort.Search(len(t.answers), func(i int) bool {
+		seq := t.lastSubmission(uint32(i + 1))
+		return seq != 0 && FeedPosition{t.recordTime(seq), t.id, seq}.Compare(*p) >= 0
+	}))
+}
