@@ -176,6 +176,8 @@ func restEvent(e *fsmgame.Entry) rest.Event {
 		out.Text, out.Media, out.Bonus = e.Text, e.Media, e.Value
 	case "question_dismissed", "photo_rejected":
 		out.Reason, out.Media = e.Text, e.Media
+	case "rejudged":
+		out.Before, out.After, out.Answer, out.GuessedAt = e.Before, e.Detail, e.Text, optionalTime(e.GuessedAt)
 	case "hint":
 		out.Hint = e.Detail
 	case "adjustment", "undo":

@@ -1,9 +1,18 @@
 package httpapi
 
 import (
+	"fmt"
+	"math"
 	"net/http"
+	"net/url"
+	"strings"
+	"time"
 
+	"cairn/cluster/game"
+	"cairn/cluster/game/guesses"
 	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/wire"
 	"cairn/httpapi/rest"
 )
 
@@ -33,20 +42,133 @@ func rejudgeRoutes() []route {
 			method: "GET", path: "/v1/hunts/{hunt}/wrong_answers", access: organize, id: "listWrongAnswers",
 			summary: "List the most common wrong answers",
 			doc: "Typed guesses are grouped as the clue's current answers normalize them. Those that the current version accepts " +
-				"or nudges are left out. The list may be a few seconds old unless `consistency` is `strong`.",
-			query: []string{"clue", "page_size", "consistency"}, out: rest.WrongAnswers{}, status: ok200, handle: getWrongAnswers,
+				"or nudges are left out. Unless `consistency` is `strong`, a node reuses its counts for a second, " +
+				"or in a large hunt for twenty times as long as counting took.",
+			query: []string{"clue", "page_size", "consistency"}, out: rest.WrongAnswers{}, status: ok200, fresh: true, handle: getWrongAnswers,
 		},
 	}
 }
 
 func postRejudge(c *call) error {
-	return c.write(http.StatusOK, rest.Rejudge{Changes: []rest.RejudgeChange{}, Done: true})
+	var in rest.NewRejudge
+	if err := c.decodeBody(&in); err != nil {
+		return err
+	}
+	r := game.Rejudge{Options: guesses.Options{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept}
+	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: fmt.Sprint(r.Options, r.Accept)}
+	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {
+		return err
+	}
+	step, err := c.session.Guesses().Rejudge(c.ctx, r)
+	if err != nil {
+		return err
+	}
+	out := rest.Rejudge{
+		Changes: convert(step.Changes, restRejudgeChange), Done: step.Done, HuntVersion: c.session.Version(),
+		Progress: rest.RejudgeProgress{Teams: step.Next.Teams, Total: max(step.Total, step.Next.Teams)},
+	}
+	if step.Done { // teams may have been added or deleted on the way
+		out.Progress.Total = step.Next.Teams
+	} else {
+		out.NextPageToken = rejudgeToken(l, out.HuntVersion, step.Next)
+	}
+	return c.write(http.StatusOK, out)
+}
+
+func rejudgeToken(l listing, version uint64, next guesses.Cursor) string {
+	var w wire.Writer
+	w.Uvarint(version)
+	w.String(string(next.After))
+	w.Uvarint(uint64(next.Teams))
+	return l.token(w.B)
+}
+
+func readRejudgeToken(l listing, token string, into *game.Rejudge) error {
+	r, err := l.position(token)
+	if err != nil || r == nil {
+		return err
+	}
+	into.Version = r.Uvarint()
+	into.From = guesses.Cursor{After: fsm.TeamID(r.String(fsm.MaxID)), Teams: r.Int(math.MaxInt32)}
+	if r.Done() != nil || into.Version == 0 {
+		return errCursor
+	}
+	return nil
+}
+
+func restRejudgeChange(c *fsmgame.ClueChange) rest.RejudgeChange {
+	return rest.RejudgeChange{
+		Team: c.Team, Name: c.Name, Clue: c.Clue, Before: c.Before.String(), After: c.After.String(),
+		At: optionalTime(c.At), Answer: c.Answer, Points: c.Points,
+	}
 }
 
 func getHuntSubmissions(c *call) error {
-	return c.write(http.StatusOK, rest.HuntSubmissions{Submissions: []rest.HuntSubmission{}})
+	q := c.r.URL.Query()
+	p, cons, err := pagedReadOf(q)
+	if err != nil {
+		return err
+	}
+	f, err := feedFilterOf(q)
+	if err != nil {
+		return err
+	}
+	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: fmt.Sprintf("%q %q %q %q %d", f.Clue, f.Team, q.Get("verdict"), f.Answer, f.Since)}
+	if r, err := l.position(p.token); err != nil {
+		return err
+	} else if r != nil {
+		if f.Before = new(fsmgame.Read[fsmgame.FeedPosition](r)); r.Done() != nil {
+			return errCursor
+		}
+	}
+	page, err := c.session.Guesses().Feed(c.ctx, f, p.size, cons)
+	if err != nil {
+		return err
+	}
+	out := rest.HuntSubmissions{Submissions: convert(page.Rows, func(row *fsmgame.FeedRow) rest.HuntSubmission {
+		return rest.HuntSubmission{Submission: restRecorded(&row.Submission), Team: row.Position.Team, TeamName: row.TeamName}
+	})}
+	if page.Next != nil {
+		var w wire.Writer
+		fsmgame.Write(&w, page.Next)
+		out.NextPageToken = l.token(w.B)
+	}
+	return c.writeRead(cons, &out)
+}
+
+func feedFilterOf(q url.Values) (f guesses.Filter, err error) {
+	f.Clue, f.Team, f.Answer = fsm.ClueID(q.Get("clue")), fsm.TeamID(q.Get("team")), q.Get("answer")
+	if name := q.Get("verdict"); name != "" {
+		var names []string
+		for v := range fsmgame.Verdict(fsmgame.Verdicts) {
+			if names = append(names, v.String()); v.String() == name {
+				f.Verdict = &v
+			}
+		}
+		if f.Verdict == nil {
+			return f, invalid("verdict", "must be one of "+strings.Join(names, ", "))
+		}
+	}
+	if since := q.Get("since"); since != "" {
+		t, err := time.Parse(time.RFC3339Nano, since)
+		if err != nil {
+			return f, invalid("since", "must be a time like 2026-05-01T12:00:00Z; in a URL, write + as %2B")
+		}
+		f.Since = fsm.TimeOf(t)
+	}
+	return f, nil
 }
 
 func getWrongAnswers(c *call) error {
-	return c.write(http.StatusOK, rest.WrongAnswers{WrongAnswers: []rest.WrongAnswer{}})
+	q := c.r.URL.Query()
+	p, cons, err := pagedReadOf(q)
+	if err != nil {
+		return err
+	}
+	counted, err := c.session.Guesses().WrongAnswers(c.ctx, fsm.ClueID(q.Get("clue")), cons == Strong)
+	if err != nil {
+		return err
+	}
+	list := convert(counted.List[:min(len(counted.List), p.size)], func(w *guesses.WrongAnswer) rest.WrongAnswer { return rest.WrongAnswer(*w) })
+	return c.write(http.StatusOK, rest.WrongAnswers{WrongAnswers: list, Approximate: counted.Approximate})
 }

@@ -131,3 +131,33 @@ func TestRepairRemovedClue(t *testing.T) {
 	h.wantClues("blue", "b")
 	h.wantBoard("1 red 10")
 }
+
+func TestRepairMissedAnswer(t *testing.T) {
+	const clues = `"clues":[{"id":"a","points":10,"answers":["color"],"hints":[{"id":"h","text":"US","cost":3}]},
+		{"id":"b","answers":["pear"],"unlock":"a"}]`
+	h := newTestHunt(t, clues, "red", "blue", "green")
+	missed := h.guess("red", "a", "Colour!")
+	h.guess("blue", "a", "color")
+	h.guess("green", "a", "hue")
+	h.post(nil, "/teams/red/hints", h.tokens["red"], `{"clue":"a","hint":"h"}`)
+
+	h.wantRejudge(`{"clue":"a","accept":"colour","dry_run":true}`, "red a unsolved solved Colour! 13")
+	h.wantBoard("1 blue 10", "2 red -3")
+	if s := h.guess("green", "a", "colour"); s.Verdict != "incorrect" {
+		t.Errorf("a dry run added the answer: %+v", s)
+	}
+
+	changes := h.wantRejudge(`{"clue":"a","accept":"colour"}`, "green a unsolved solved colour 10", "red a unsolved solved Colour! 13")
+	if at := changes[1].At; at == nil || *at != missed.At {
+		t.Errorf("the solve is at %v, the guess at %v", at, missed.At)
+	}
+	h.wantBoard("1 red 10", "2 blue 10", "3 green 10")
+	h.wantClues("red", "a", "b")
+	h.wantRejudge(`{"clue":"a","accept":"colour"}`)
+
+	h.edit(clues)
+	h.wantRejudge(`{}`)
+	h.wantRejudge(`{"revoke":true}`, "green a solved unsolved  -10", "red a solved unsolved  -13")
+	h.wantBoard("1 blue 10", "2 red -3")
+	h.wantClues("red", "a")
+}

@@ -60,13 +60,16 @@ func (a *api) getSubmissions(c *call) error {
 	if err != nil {
 		return err
 	}
-	out := rest.Submissions{Submissions: convert(rows, func(row *fsmgame.Submission) rest.Submission {
-		s := restSubmission(row)
-		s.Answer, s.Player, s.Position, s.Media = row.Answer, row.Player, restPosition(row.Position), row.Media
-		return s
-	})}
+	out := rest.Submissions{Submissions: convert(rows, restRecorded)}
 	if n := len(rows); n > 0 && rows[n-1].Number > 1 { // numbers have no gaps
 		out.NextPageToken = l.numberToken(rows[n-1].Number)
 	}
 	return c.writeRead(cons, &out)
+}
+
+// restRecorded is restSubmission plus what the team sent.
+func restRecorded(row *fsmgame.Submission) rest.Submission {
+	s := restSubmission(row)
+	s.Answer, s.Player, s.Position, s.Media = row.Answer, row.Player, restPosition(row.Position), row.Media
+	return s
 }

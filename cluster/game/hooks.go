@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/game/guesses"
 	"cairn/cluster/game/webhook"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -55,6 +56,9 @@ func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Co
 	}
 	if err := k.install(ctx, r, h); err != nil {
 		return nil, err
+	}
+	if _, ok := decoded.(*fsmgame.Rejudge); ok && cmd.Version < h.Version { // it would be Stale forever
+		return nil, guesses.ErrEdited
 	}
 	s, ok := decoded.(*fsmgame.Submit)
 	if !ok {

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cairn/cluster/game/guesses"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -42,6 +43,7 @@ const (
 	queryQuestions
 	queryInbox
 	queryItem
+	queryGuesses
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -71,6 +73,7 @@ var evaluators = map[queryKind]evaluator{
 	queryQuestions:   evalQuestions,
 	queryInbox:       evalInbox,
 	queryItem:        evalItem,
+	queryGuesses:     guesses.Evaluate,
 }
 
 func newQuery(kind queryKind, h fsm.HuntRef) *wire.Writer {

@@ -35,6 +35,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/game/guesses"
 	"cairn/cluster/game/webhook"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -70,6 +71,7 @@ type Service struct {
 	hub        *hub
 	clueReads  chan struct{} // semaphore; see maxClueReads
 
+	wrongAnswers guesses.Counts
 	computations atomic.Uint64 // see BoardComputations
 }
 

@@ -373,8 +373,7 @@ func (v *validator) shadowed(path string, c *Clue, guessable answer.Clue) {
 	guessable.Nudges = nil
 	accepts := answer.NewMatcher(&guessable)
 	for i, nudge := range c.Nudges {
-		isRange := nudge.Tolerance != "" || nudge.Center != nil // it may surround an answer
-		if g, ok := nudge.Example(); ok && !isRange && accepts.Match(g).Match == game.Correct {
+		if shadows(accepts, &nudge) {
 			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so the nudge would never be given", quote(nudge.Value))
 		}
 	}

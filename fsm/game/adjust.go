@@ -173,6 +173,7 @@ func (c change) valueIf(kind AdjustmentKind) int64 {
 type adjustment struct {
 	change
 	at     fsm.Time
+	seq    uint32 // position in the journal, from 1
 	undone bool
 	before []progress // for AdjustCooldownReset and AdjustUnsolve: the affected clues as they were
 }
@@ -208,7 +209,7 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 			return err
 		}
 	}
-	a, p := adjustment{change: e.change, at: at}, t.progress(e.clue)
+	a, p := adjustment{change: e.change, at: at, seq: uint32(t.journal.Len())}, t.progress(e.clue)
 	switch e.kind {
 	case AdjustSolve:
 	case AdjustPoints:

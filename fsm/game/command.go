@@ -58,6 +58,7 @@ var commands = []commandSpec{
 	{new: func() Command { return new(Ask) }, player: true},
 	{new: func() Command { return new(Claim) }},
 	{new: func() Command { return new(Decide) }},
+	{new: func() Command { return new(Rejudge) }},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })

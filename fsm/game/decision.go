@@ -232,7 +232,7 @@ func (e *decided) fold(h *hunt, t *team, at fsm.Time) error {
 		h.setProgress(t, t.withOutcome(t.progress(it.clue), it, e.outcome))
 	}
 	if e.bonus != 0 {
-		t.charges = append(t.charges, charge{at: t.earnedAt(it.seq), cost: -e.bonus})
+		t.charges = append(t.charges, charge{at: t.earnedAt(it.seq), cost: -e.bonus, clue: noClue})
 	}
 	it.outcome, it.decision, it.decidedAt = e.outcome, uint32(t.journal.Len()), at
 	if it.decisions++; e.outcome == ItemOpen {

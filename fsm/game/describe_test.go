@@ -31,6 +31,8 @@ func describe(r *outcome) string {
 		return describeAdjustment(r.Adjustment)
 	case r.Item != nil:
 		return describeItem(r.Item)
+	case r.Change != nil:
+		return describeChange(r.Change)
 	case r.Checkpoint:
 		return "checkpoint\n"
 	}
@@ -127,12 +129,14 @@ func (s *script) timeline(inc fsm.Incarnation, team fsm.TeamID, limit int) strin
 	for _, e := range entries {
 		fmt.Fprintf(b, "%d. %s %s", e.Seq, since(e.At), e.Type)
 		option(b, e.Adjustment != 0, " #%d", e.Adjustment)
+		option(b, e.Before != "", " %s to", e.Before)
 		option(b, e.Detail != "", " %s", e.Detail)
 		option(b, e.Clue != "", " clue=%s", e.Clue)
 		option(b, e.Text != "", " %q", e.Text)
 		option(b, e.Points != 0, " points=%+d score=%d", e.Points, e.Score)
 		option(b, e.Penalty != 0, " penalty=%v", e.Penalty)
 		option(b, e.LatePoints != 0, " late=%+d score=%d", e.LatePoints, e.Score)
+		option(b, e.GuessedAt != 0, " guessed=%s", since(e.GuessedAt))
 		option(b, e.ClaimedAt != 0, " claimed=%s", since(e.ClaimedAt))
 		b.WriteByte('\n')
 	}

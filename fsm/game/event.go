@@ -37,6 +37,7 @@ var events = []func() event{
 	func() event { return new(skipped) },
 	func() event { return new(asked) },
 	func() event { return new(decided) },
+	func() event { return new(rejudged) },
 }
 
 var eventIndex = indexTypes(events, func(create func() event) any { return create() })
@@ -53,9 +54,13 @@ type record struct {
 
 func newRecord(at fsm.Time, events ...event) record { return record{at: at, events: events} }
 
-func (rec *record) code(c *codec) {
+func (rec *record) codeHeader(c *codec) {
 	signed(c, &rec.at)
 	signed(c, &rec.score)
+}
+
+func (rec *record) code(c *codec) {
+	rec.codeHeader(c)
 	list(c, &rec.events, anyLength, codeEvent)
 	c.require(len(rec.events) > 0, "record without events")
 }

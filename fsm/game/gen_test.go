@@ -74,6 +74,8 @@ func (g *generator) next() (fsm.Time, operation) {
 		return now, &Tick{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team()}}
 	case n >= 765 && n < 780:
 		return now, g.inboxCommand(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}, uint32(g.pick(1+g.pick(30))))
+	case n < 262:
+		return now, g.rejudge(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}, state.version)
 	case n < 780:
 		return now, g.submit(hunt, inc, state.version, now)
 	case n < 900:

@@ -97,6 +97,8 @@ func goldenCommands(rules []byte) []timedOperation {
 	right.Match, right.Key, right.Answer, right.At = Correct, "k2", "yes", 0
 	wrong := right
 	wrong.Match, wrong.Key, wrong.Clue, wrong.Import = Wrong, "k3", "gate", true
+	rejudge := red("k1")
+	rejudge.Version = 2
 	const later = epoch + 2_000_000
 	return []timedOperation{
 		{epoch, partition.Init(7, fsm.Range{First: 0, Last: fsm.Slots - 1}, 5)},
@@ -111,6 +113,7 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &SkipClue{Envelope: red("k1"), Clue: "well", Player: "bob"}},
 		{later, &right},
 		{later, &wrong},
+		{later, &Rejudge{Envelope: rejudge, Clue: "start", Mark: Mark{8, later}, Right: []RightGuess{{5, 1}}, Revoke: true, Wrong: []uint32{8}}},
 		{later, &Adjust{Envelope: red("k1"), Kind: AdjustUnsolve, Clue: "start", Reason: "shared"}},
 		{later, &Adjust{Envelope: red("k2"), Kind: AdjustPoints, Value: -2, Reason: "late"}},
 		{later, &Undo{Envelope: red("k1"), ID: 1, Reason: "a mistake"}},
@@ -120,8 +123,8 @@ func goldenCommands(rules []byte) []timedOperation {
 		}},
 		{later, &PatchTeam{Envelope: red(""), Kind: new(Normal), Status: new(Active)}},
 		{later, &Ask{Envelope: red("k1"), Clue: "start", Text: "Which door?", Player: "ann"}},
-		{later, &Claim{Envelope: red("k1"), Item: 15, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
-		{later, &Decide{Envelope: red("k1"), Item: 15, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true}, Text: "The red one."}},
+		{later, &Claim{Envelope: red("k1"), Item: 16, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
+		{later, &Decide{Envelope: red("k1"), Item: 16, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true}, Text: "The red one."}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
 		{later + 2, partition.Checkpoint()},
 	}

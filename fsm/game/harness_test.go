@@ -61,6 +61,7 @@ type outcome struct {
 	Skip       *SkipResult
 	Adjustment *Adjustment
 	Item       *Item
+	Change     *ClueChange
 	Created    bool
 	Checkpoint bool
 }
@@ -88,6 +89,8 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Skip, err = Unmarshal[SkipResult](res.Body)
 		case *Ask, *Claim, *Decide:
 			o.Item, err = Unmarshal[Item](res.Body)
+		case *Rejudge:
+			o.Change, err = Unmarshal[ClueChange](res.Body)
 		case *Tick:
 		case *Adjust, *Undo:
 			o.Adjustment, err = Unmarshal[Adjustment](res.Body)

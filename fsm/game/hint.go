@@ -176,7 +176,7 @@ func (e *hintTaken) fold(h *hunt, t *team, at fsm.Time) error {
 		t.hints = map[hintKey]struct{}{}
 	}
 	t.hints[hintKey{e.clue, strings.Clone(e.hint)}] = struct{}{}
-	t.charge(at, e.cost, e.penalty)
+	t.charge(e.clue, at, e.cost, e.penalty)
 	return nil
 }
 

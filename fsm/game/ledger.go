@@ -52,6 +52,9 @@ func (l *ledger) apply(e event, at fsm.Time) {
 		if at := l.t.earnedAt(e.item); l.h.scoring.during(l.t, 0, at) && !hidden(at) {
 			l.score += e.bonus
 		}
+	case *rejudged:
+		refund, _ := e.refunded(&l.h.scoring, l.t, cmp.Or(l.cutoff, never))
+		l.score += refund
 	default:
 		l.score += e.points()
 	}

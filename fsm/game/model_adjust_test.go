@@ -95,6 +95,7 @@ func (t *modelTeam) record(e Entry) (points int64) {
 		}
 	}
 	e.Seq = uint32(len(t.timeline) + 1)
+	t.practiced[e.Seq] = t.Kind == Test
 	t.timeline, t.accounts = append(t.timeline, e), append(t.accounts, t.account())
 	return points
 }

@@ -20,9 +20,10 @@ type modelAccount struct {
 
 func (t *modelTeam) account() modelAccount {
 	a := modelAccount{maps.Clone(t.solved), slices.Concat(t.hints, t.bonuses), t.sum(AdjustPoints, ""), time.Duration(t.sum(AdjustTime, ""))}
-	for _, skip := range t.skips {
-		a.charges = append(a.charges, HintResult{At: skip.at, Cost: skip.Cost, Penalty: skip.Penalty})
+	for clue, skip := range t.skips {
+		a.charges = append(a.charges, HintResult{Clue: clue, At: skip.at, Cost: skip.Cost, Penalty: skip.Penalty})
 	}
+	a.charges = slices.DeleteFunc(a.charges, t.refunded)
 	return a
 }
 

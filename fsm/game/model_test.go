@@ -48,6 +48,7 @@ type modelTeam struct {
 	solved      map[fsm.ClueID]*modelSolve
 	strikes     []modelStrike
 	hints       []HintResult
+	modelRejudges
 	adjustments []*modelAdjustment
 	requests    map[string]modelRequest
 	timeline    []Entry             // without their effects
@@ -101,6 +102,8 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 	case *Ask, *Claim, *Decide:
 		e := op.Header()
 		return w.enter(e.Hunt, e.Incarnation, e.Team, func(h *modelHunt) outcome { return h.inboxCommand(w.now, op.(Command)) })
+	case *Rejudge:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.rejudge(w.now, c) })
 	case *Tick:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.tick(c) })
 	case *Adjust:
@@ -198,7 +201,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		Team: Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1, StartsAt: c.StartsAt, TimeLimit: c.TimeLimit},
 		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{},
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{}, codes: map[string]JoinCode{},
-		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{},
+		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
 	}
 	h.teams[c.Team].record(Entry{At: now, Type: "registered"})
 	view := h.issued(h.teams[c.Team], "create", c.JoinCode, now)

@@ -165,7 +165,7 @@ func (s *Scan) choose(h *hunt, t *team, seq uint32, d *guessDecoder) (g Recorded
 		return g, false
 	}
 	p := t.progress(e.clue)
-	g = RecordedGuess{Seq: seq, Clue: clue, Answer: e.answer, Position: e.position, Accepted: p.accepts(seq)}
+	g = RecordedGuess{Seq: seq, Clue: clue, Answer: e.answer, Position: e.position, Accepted: p.hasAccepted(seq)}
 	switch s.Purpose {
 	case ScanGains:
 		return g, !p.solved || at < p.solvedAt
@@ -175,10 +175,6 @@ func (s *Scan) choose(h *hunt, t *team, seq uint32, d *guessDecoder) (g Recorded
 	default:
 		return g, true
 	}
-}
-
-func (p progress) accepts(seq uint32) bool {
-	return slices.ContainsFunc(p.accepted, func(a acceptance) bool { return a.seq == seq })
 }
 
 // isSubmission reports whether the journal has a submission at a position, counting from 1.

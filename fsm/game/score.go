@@ -65,6 +65,9 @@ type charge struct {
 	at      fsm.Time
 	cost    int64
 	penalty fsm.Time // microseconds
+
+	clue     uint32 // of a hint or a skip, else noClue
+	refunded bool   // by a rejudge
 }
 
 // totals summarize the events of a team that count.
@@ -96,7 +99,7 @@ func (s *scoring) total(t *team, cutoff fsm.Time) totals {
 		sum.addSolve(&t.clues[i])
 	}
 	for _, c := range t.charges {
-		if c.at < cutoff && s.during(t, 0, c.at) {
+		if !c.refunded && c.at < cutoff && s.during(t, 0, c.at) {
 			sum.score, sum.penalty, sum.changedAt = sum.score-c.cost, sum.penalty+c.penalty, max(sum.changedAt, c.at)
 		}
 	}

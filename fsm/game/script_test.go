@@ -170,6 +170,8 @@ func (s *script) run(w words, below []string) string {
 		return s.apply(s.hintOrAdjustment(w, inc))
 	case "ask", "claim", "release", "answer", "accept", "reject", "reopen":
 		return s.apply(s.inboxCommand(w, inc))
+	case "rejudge":
+		return s.rejudge(w, inc, version)
 	case "sync":
 		return s.apply(&Tick{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team}})
 	case "checkpoint":

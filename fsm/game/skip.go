@@ -138,7 +138,7 @@ func (e *skipped) fold(h *hunt, t *team, at fsm.Time) error {
 	}
 	p.skipped, p.skippedAt = true, at
 	h.setProgress(t, p)
-	t.charge(at, e.cost, e.penalty)
+	t.charge(e.clue, at, e.cost, e.penalty)
 	return nil
 }
 
@@ -147,9 +147,9 @@ func (e *skipped) describe(h *hunt, _ *team, entry *Entry) {
 }
 
 // charge records the price of a hint or a skip.
-func (t *team) charge(at fsm.Time, cost int64, penalty time.Duration) {
+func (t *team) charge(clue uint32, at fsm.Time, cost int64, penalty time.Duration) {
 	if cost != 0 || penalty != 0 {
-		t.charges = append(t.charges, charge{at, cost, micros(penalty)})
+		t.charges = append(t.charges, charge{at: at, cost: cost, penalty: micros(penalty), clue: clue})
 	}
 }
 

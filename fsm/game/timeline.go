@@ -10,7 +10,7 @@ import (
 type Entry struct {
 	Seq        uint32 // position in the timeline, from 1
 	At         fsm.Time
-	Type       string // registered, updated, started, token_rotated, join_code_replaced, submission, hint, skip, adjustment or undo
+	Type       string // registered, updated, started, token_rotated, join_code_replaced, submission, hint, skip, adjustment, undo or rejudged
 	Detail     string // the verdict, the hint's id or the adjustment's kind
 	Clue       fsm.ClueID
 	Text       string // the abbreviated answer, or the organizer's reason
@@ -29,6 +29,10 @@ type Entry struct {
 	// concerns. The Type of a decision is question_answered, question_dismissed, question_reopened,
 	// photo_accepted, photo_rejected or photo_reopened, and its Value is the bonus.
 	Item string
+
+	// Of a rejudge, whose Detail is the clue's new state and whose Text is the decisive guess.
+	Before    string
+	GuessedAt fsm.Time
 }
 
 func (e *Entry) code(c *codec) {
@@ -48,6 +52,8 @@ func (e *Entry) code(c *codec) {
 	signed(c, &e.LatePoints)
 	signed(c, &e.ClaimedAt)
 	text(c, &e.Item)
+	text(c, &e.Before)
+	signed(c, &e.GuessedAt)
 }
 
 // Timeline returns the entries that follow position after, in the order in which

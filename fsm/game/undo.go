@@ -38,7 +38,7 @@ func (cmd *Undo) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	case a.undone:
 		return newRecord(now), nil
 	case a.kind == AdjustSolve && p.solvedBy != cmd.ID:
-		return record{}, fsm.Errorf(fsm.Conflict, "a later adjustment has already revoked this solve of clue %s", a.clueID(h))
+		return record{}, fsm.Errorf(fsm.Conflict, "a later adjustment or rejudge has already replaced this solve of clue %s", a.clueID(h))
 	case a.kind == AdjustSolve:
 		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
 	case a.kind == AdjustUnsolve && p.solved:

@@ -154,7 +154,7 @@ func (u *unlocks) scored(s *scoring, threshold int64) fsm.Time {
 func (s *scoring) changes(t *team) []scoreAt {
 	changes := []scoreAt{}
 	for _, c := range t.charges {
-		if s.during(t, 0, c.at) {
+		if !c.refunded && s.during(t, 0, c.at) {
 			changes = append(changes, scoreAt{c.at, -c.cost})
 		}
 	}

@@ -147,6 +147,8 @@ func timelineTable(events []rest.Event) *table {
 		switch {
 		case e.Verdict != "":
 			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt) + ": " + guessText(e.Answer, e.Media, nil)
+		case e.After != "":
+			detail = strings.TrimSuffix(rejudgeText(e.Before, e.After)+": "+e.Answer, ": ")
 		case e.Adjustment != "":
 			event, detail = event+" "+e.Adjustment, strings.TrimSpace(e.Kind+" "+valueText(e.Value))
 			if e.Reason != "" {

@@ -20,12 +20,12 @@ type textMatcher struct {
 	ranks    [looseList + 1]map[string]int // nil where the clue does not use it
 }
 
-func newTextMatcher(c *Clue) matcher { return &textMatcher{digestBy: digestNormalization(c.Answers)} }
+func newTextMatcher(c *Clue) matcher { return &textMatcher{digestBy: DigestNormalization(c.Answers)} }
 
-// digestNormalization returns the normalization under which wrong guesses are duplicates: that of
+// DigestNormalization returns the normalization under which wrong guesses are duplicates: that of
 // the most forgiving answer, unless it drops digits or signs that another answer needs. Beside a
 // Letters answer, "41 km" would otherwise be a free guess at "42 km" after "40 km".
-func digestNormalization(answers []Answer) Normalization {
+func DigestNormalization(answers []Answer) Normalization {
 	n := Exact
 	for i := range answers {
 		if a := &answers[i]; a.Kind == Text && a.Normalize.strictness() < n.strictness() {

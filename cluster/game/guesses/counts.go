@@ -1,0 +1,94 @@
+package guesses
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"cairn/fsm"
+)
+
+const (
+	// A count is reused for reuseFactor times as long as it took, and at least for minReuse.
+	// Polling therefore keeps a node counting for at most a twentieth of the time.
+	minReuse    = time.Second
+	reuseFactor = 19
+	// countTimeout bounds a count, which continues if its request ends.
+	countTimeout = 2 * time.Minute
+	// maxRunning bounds the counts in progress on a node; more are Overloaded.
+	maxRunning = 8
+	// maxCounts bounds the cached counts; further ones are not reused.
+	maxCounts = 64
+)
+
+// Counts caches counts of wrong answers. The zero value is ready to use. It is safe for
+// concurrent use.
+type Counts struct {
+	mu      sync.Mutex
+	cached  map[countKey]*count
+	running int
+}
+
+type countKey struct {
+	hunt    fsm.HuntRef
+	version uint64
+	clue    fsm.ClueID
+}
+
+type count struct {
+	done    chan struct{} // closed when answers and err are set
+	answers *WrongAnswers
+	err     error
+}
+
+// Get returns a recent result of s.CountWrongAnswers, which must not be modified. If fresh is
+// set, the count begins after the call.
+func (c *Counts) Get(ctx context.Context, s Source, clue fsm.ClueID, fresh bool) (*WrongAnswers, error) {
+	key := countKey{s.Hunt, s.Version, clue}
+	c.mu.Lock()
+	result := c.cached[key]
+	if result == nil || fresh {
+		if c.running == maxRunning {
+			c.mu.Unlock()
+			return nil, &fsm.Error{Kind: fsm.Overloaded, After: time.Second, Msg: "this node is counting the wrong answers of too many hunts or clues; try again"}
+		}
+		result, c.running = &count{done: make(chan struct{})}, c.running+1
+		if c.cached == nil {
+			c.cached = map[countKey]*count{}
+		}
+		if c.cached[key] != nil || len(c.cached) < maxCounts {
+			c.cached[key] = result
+		}
+		go c.run(context.WithoutCancel(ctx), s, key, result)
+	}
+	c.mu.Unlock()
+	select {
+	case <-result.done:
+		return result.answers, result.err
+	case <-ctx.Done():
+		return nil, &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "the wrong answers are still being counted; try again"}
+	}
+}
+
+func (c *Counts) run(ctx context.Context, s Source, key countKey, result *count) {
+	ctx, cancel := context.WithTimeout(ctx, countTimeout)
+	defer cancel()
+	began := time.Now()
+	result.answers, result.err = s.CountWrongAnswers(ctx, key.clue)
+	expire := func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.cached[key] == result {
+			delete(c.cached, key)
+		}
+	}
+	if result.err != nil {
+		expire()
+	} else {
+		time.AfterFunc(max(minReuse, reuseFactor*time.Since(began)), expire)
+	}
+	c.mu.Lock()
+	c.running--
+	c.mu.Unlock()
+	close(result.done)
+}

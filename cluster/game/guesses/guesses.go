@@ -1,0 +1,122 @@
+// Package guesses works on the recorded guesses of all teams of a hunt: it judges them
+// again, lists them by time, and counts the common wrong ones.
+//
+// Partitions only return bounded pages of guesses. Matching runs on the node that received
+// the request, so it never holds the lock of a state machine. Every cursor consists of team
+// ids and times, and is therefore valid on any node, after a failover, and for any
+// partition table.
+//
+// The package neither authorizes nor validates; package game does.
+package guesses
+
+import (
+	"context"
+	"sync"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/wire"
+)
+
+// Source is one version of a hunt, and the means to query its partitions.
+type Source struct {
+	Engine  engine.Engine
+	Hunt    fsm.HuntRef
+	Version uint64
+	Matcher *hunt.Matcher
+	// NewQuery starts a query that a partition passes to Evaluate.
+	NewQuery func() *wire.Writer
+}
+
+// Limits of a batch, over all partitions.
+const (
+	batchTeams   = 4_096
+	batchRecords = 128 << 10
+	// maxScans is the number of partitions that a batch reads at a time. A higher one takes
+	// processor time from players.
+	maxScans = 2
+)
+
+// batch is a range of team ids whose guesses are read together.
+type batch struct {
+	after, until fsm.TeamID // until is empty in the last batch
+	total        int        // teams of the hunt
+}
+
+// nextBatch returns the batch that follows a team. It ends where the first partition has used
+// its share of the limits, and always includes a team if one follows.
+func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
+	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
+	query := s.spanQuery(after, batchTeams/partitions, batchRecords/partitions)
+	b := batch{after: after}
+	var mu sync.Mutex
+	err := s.Engine.Scatter(ctx, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) error {
+		resp, _, err := read(query)
+		if err != nil {
+			return err
+		}
+		r := wire.NewReader(resp)
+		until, total := fsm.TeamID(r.String(fsm.MaxID)), int(r.Uvarint())
+		mu.Lock()
+		defer mu.Unlock()
+		if b.total += total; until != "" && (b.until == "" || until < b.until) {
+			b.until = until
+		}
+		return r.Done()
+	})
+	return b, err
+}
+
+// scan reads a batch, and calls each with the teams of every partition, concurrently.
+func (s Source) scan(ctx context.Context, b batch, scan fsmgame.Scan, each func(engine.ReadFunc, []fsmgame.TeamGuesses) error) error {
+	scan.Team, scan.After, scan.Until = b.after, fsmgame.WholeTeam, b.until
+	permits := make(chan struct{}, maxScans)
+	return s.Engine.Scatter(ctx, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) error {
+		permits <- struct{}{}
+		defer func() { <-permits }()
+		teams, err := s.readTeams(read, scan)
+		if err != nil {
+			return err
+		}
+		return each(read, teams)
+	})
+}
+
+// readTeams returns all pages of a scan of one partition, with one element per team.
+func (s Source) readTeams(read engine.ReadFunc, scan fsmgame.Scan) (teams []fsmgame.TeamGuesses, err error) {
+	for {
+		page, err := fetch[fsmgame.GuessPage](read, s.scanQuery(&scan))
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range page.Teams {
+			if n := len(teams) - 1; n >= 0 && teams[n].Team == t.Team {
+				teams[n].Guesses, teams[n].Mark = append(teams[n].Guesses, t.Guesses...), t.Mark
+			} else {
+				teams = append(teams, t)
+			}
+			scan.Team, scan.After = t.Team, t.Mark.Seq
+		}
+		if !page.More {
+			return teams, nil
+		}
+	}
+}
+
+// fetch runs a query and decodes its response.
+func fetch[T any, P fsmgame.Pointer[T]](read engine.ReadFunc, query []byte) (*T, error) {
+	resp, _, err := read(query)
+	if err != nil {
+		return nil, err
+	}
+	return fsmgame.Unmarshal[T, P](resp)
+}
+
+// match returns the outcome of a recorded guess under the source's version.
+func (s Source) match(g *fsmgame.RecordedGuess) fsmgame.Submit {
+	outcome := fsmgame.Submit{Clue: g.Clue, Answer: g.Answer, Position: g.Position}
+	s.Matcher.Match(&outcome)
+	return outcome
+}

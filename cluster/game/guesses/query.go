@@ -1,0 +1,121 @@
+package guesses
+
+import (
+	"math"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/wire"
+)
+
+// A query is the result of Source.NewQuery, followed by one of these kinds and its arguments.
+const (
+	querySpan uint8 = iota
+	queryScan
+	queryPreview
+	queryFeed
+)
+
+// Evaluate runs a query of this package on a partition. Malformed arguments are recorded in r.
+func Evaluate(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	switch kind := r.U8(); kind {
+	case querySpan:
+		return evalSpan(m, h, r, w)
+	case queryScan:
+		return evalScan(m, h, r, w)
+	case queryPreview:
+		return evalPreview(m, h, r, w)
+	case queryFeed:
+		return evalFeed(m, h, r, w)
+	default:
+		r.Fail("unknown query of guesses %d", kind)
+		return nil
+	}
+}
+
+func (s Source) query(kind uint8) *wire.Writer {
+	w := s.NewQuery()
+	w.U8(kind)
+	return w
+}
+
+func (s Source) spanQuery(after fsm.TeamID, teams, records int) []byte {
+	w := s.query(querySpan)
+	w.String(string(after))
+	w.Uvarint(uint64(teams))
+	w.Uvarint(uint64(records))
+	return w.B
+}
+
+func evalSpan(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	until, total := m.Span(h, fsm.TeamID(r.String(fsm.MaxID)), r.Int(batchTeams), r.Int(batchRecords))
+	w.String(string(until))
+	w.Uvarint(uint64(total))
+	return nil
+}
+
+func (s Source) scanQuery(scan *fsmgame.Scan) []byte {
+	w := s.query(queryScan)
+	w.Uvarint(s.Version)
+	fsmgame.Write(w, scan)
+	return w.B
+}
+
+func evalScan(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	version, scan := r.Uvarint(), fsmgame.Read[fsmgame.Scan](r)
+	if scan.Purpose != fsmgame.ScanWrong { // which does not depend on the partition's rules
+		if err := checkVersion(m, h, version); err != nil {
+			return err
+		}
+	}
+	fsmgame.Write(w, new(m.Guesses(h, scan)))
+	return nil
+}
+
+// checkVersion fails if the partition has the hunt in another version.
+func checkVersion(m fsmgame.Reader, h fsm.HuntRef, version uint64) error {
+	switch in, ok := m.Machine().Installed(h.ID); {
+	case !ok || in.Incarnation != h.Incarnation || in.Version == version:
+		return nil
+	case in.Version > version:
+		return ErrEdited
+	}
+	return &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "a partition has not installed the hunt's current version yet; try again"}
+}
+
+func (s Source) previewQuery(teams []fsmgame.TeamRejudges) []byte {
+	w := s.query(queryPreview)
+	w.Uvarint(s.Version)
+	fsmgame.WriteList(w, teams)
+	return w.B
+}
+
+func evalPreview(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	version, teams := r.Uvarint(), fsmgame.ReadList[fsmgame.TeamRejudges](r)
+	if err := checkVersion(m, h, version); err != nil {
+		return err
+	}
+	changes, err := m.PreviewRejudges(h, teams)
+	fsmgame.WriteList(w, changes)
+	return err
+}
+
+func (s Source) feedQuery(f *Filter, limit int) []byte {
+	w := s.query(queryFeed)
+	fsmgame.Write(w, &f.FeedQuery)
+	w.String(strings.ToLower(f.Answer))
+	w.Uvarint(uint64(limit))
+	return w.B
+}
+
+func evalFeed(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	query, text, limit := fsmgame.Read[fsmgame.FeedQuery](r), r.String(2*fsmgame.MaxAnswer), r.Int(math.MaxInt32)
+	if r.Err() != nil {
+		return nil
+	}
+	page, err := m.Feed(h, query, limit, func(answer string) bool { return text == "" || strings.Contains(strings.ToLower(answer), text) })
+	fsmgame.Write(w, &page)
+	return err
+}

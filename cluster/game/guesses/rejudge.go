@@ -1,0 +1,246 @@
+package guesses
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+const (
+	// maxChanges is the number of changes at which a step ends with the current team.
+	maxChanges = 2_000
+	// maxPreview is the number of guesses at which a preview query ends with the current team.
+	maxPreview = 256
+	// maxCommits bounds the teams whose changes are being committed at a time.
+	maxCommits = 64
+	// maxAttempts bounds how often a step is repeated because a team changed after it was read.
+	maxAttempts = 3
+)
+
+// ErrEdited ends a rejudge whose hunt has another version than at its first step.
+var ErrEdited = fsm.Errorf(fsm.Conflict, "the hunt was edited or changed its state during the rejudge; "+
+	"the changes so far remain: start again, without page_token, to judge all teams by the new version")
+
+// Options select what a rejudge does.
+type Options struct {
+	Clue   fsm.ClueID // empty for all clues
+	DryRun bool
+	Revoke bool // see fsmgame.Rejudge
+}
+
+// Cursor is the position of a rejudge. The zero Cursor precedes the first team.
+type Cursor struct {
+	After fsm.TeamID // the last team that was judged
+	Teams int        // the number of teams that were judged
+}
+
+// Step is the result of one call of Rejudge.
+type Step struct {
+	Changes []fsmgame.ClueChange // ordered by team
+	Next    Cursor
+	Done    bool
+	Total   int // teams of the hunt
+}
+
+// Rejudge judges the guesses of a bounded number of teams that follow the cursor. It keeps no
+// state: what it changes follows from the journals and the version, so after any failure the
+// same call, or a new rejudge, makes exactly the changes that are missing.
+//
+// If it fails after it has made changes, it returns them and the old cursor instead of the
+// error, because a retry could not report them. An error that persists is returned by that retry.
+func (s Source) Rejudge(ctx context.Context, o Options, from Cursor) (*Step, error) {
+	b, err := s.nextBatch(ctx, from.After)
+	if err != nil {
+		return nil, err
+	}
+	step := &Step{Next: from, Total: b.total}
+	for range maxAttempts {
+		if err = s.judgeBatch(ctx, o, b, step); !errors.Is(err, errTeamChanged) {
+			break
+		}
+	}
+	if err != nil && len(step.Changes) == 0 {
+		return nil, err
+	}
+	slices.SortStableFunc(step.Changes, func(a, b fsmgame.ClueChange) int { return cmp.Compare(a.Team, b.Team) })
+	return step, nil
+}
+
+// judgeBatch adds the changes of a batch to step, and advances its cursor unless it fails.
+func (s Source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) error {
+	plans, err := s.plan(ctx, o, b)
+	if err != nil {
+		return err
+	}
+	next, changes := b.until, 0
+	for i, p := range plans {
+		if changes += len(p.changes); changes >= maxChanges && i < len(plans)-1 {
+			plans, next = plans[:i+1], p.Team
+			break
+		}
+	}
+	if !o.DryRun {
+		err = s.commit(ctx, plans)
+	}
+	for _, p := range plans {
+		step.Changes = append(step.Changes, p.changes...)
+	}
+	if err == nil {
+		step.Next, step.Done = Cursor{After: next, Teams: step.Next.Teams + len(plans)}, next == ""
+	}
+	return err
+}
+
+// teamPlan holds the outcomes of a team's guesses and the changes that follow from them.
+type teamPlan struct {
+	fsmgame.TeamRejudges
+	changes []fsmgame.ClueChange
+}
+
+// plan returns a plan for each team of a batch, ordered by team.
+func (s Source) plan(ctx context.Context, o Options, b batch) (all []*teamPlan, err error) {
+	scan := fsmgame.Scan{Purpose: fsmgame.ScanGains, Clue: o.Clue}
+	if o.Revoke {
+		scan.Purpose = fsmgame.ScanAll
+	}
+	var mu sync.Mutex
+	err = s.scan(ctx, b, scan, func(read engine.ReadFunc, teams []fsmgame.TeamGuesses) error {
+		plans := make([]*teamPlan, len(teams))
+		for i := range teams {
+			plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
+		}
+		err := s.preview(read, plans)
+		mu.Lock()
+		defer mu.Unlock()
+		all = append(all, plans...)
+		return err
+	})
+	slices.SortFunc(all, func(a, b *teamPlan) int { return cmp.Compare(a.Team, b.Team) })
+	return all, err
+}
+
+// judge matches a team's guesses. It returns a command for each clue that may change.
+func (s Source) judge(t *fsmgame.TeamGuesses, o Options) fsmgame.TeamRejudges {
+	out := fsmgame.TeamRejudges{Team: t.Team}
+	for i := range t.Guesses {
+		g := &t.Guesses[i]
+		outcome := s.match(g)
+		right := outcome.Match == fsmgame.Correct
+		clue := cmp.Or(g.Clue, outcome.Target)
+		if !right && !(o.Revoke && g.Accepted) || o.Clue != "" && clue != o.Clue {
+			continue
+		}
+		cmd := out.Of(clue)
+		if cmd == nil {
+			out.Clues = append(out.Clues, fsmgame.Rejudge{Clue: clue, Revoke: o.Revoke, Mark: t.Mark})
+			cmd = &out.Clues[len(out.Clues)-1]
+		}
+		if right {
+			cmd.Right = append(cmd.Right, fsmgame.RightGuess{Seq: g.Seq, Part: outcome.Part})
+		} else if decidable(g, outcome.Match) {
+			cmd.Wrong = append(cmd.Wrong, g.Seq)
+		}
+	}
+	return out
+}
+
+// decidable reports whether a guess that does not match is known to be wrong. It is not if the
+// current version would have asked the team for a position, or for a more accurate one, or if its
+// position has been erased.
+func decidable(g *fsmgame.RecordedGuess, m fsmgame.Match) bool {
+	return m != fsmgame.PoorFix && (g.Position.Valid || m != fsmgame.NotThere && g.Answer != "")
+}
+
+// preview sets the changes of the plans of one partition.
+func (s Source) preview(read engine.ReadFunc, plans []*teamPlan) error {
+	for len(plans) > 0 {
+		var teams []fsmgame.TeamRejudges
+		byTeam := map[fsm.TeamID]*teamPlan{}
+		for size := 0; len(plans) > 0 && size < maxPreview; plans = plans[1:] {
+			p := plans[0]
+			for i := range p.Clues {
+				size += 1 + len(p.Clues[i].Right)
+			}
+			if len(p.Clues) > 0 {
+				teams, byTeam[p.Team] = append(teams, p.TeamRejudges), p
+			}
+		}
+		if len(teams) == 0 {
+			break
+		}
+		resp, _, err := read(s.previewQuery(teams))
+		if err != nil {
+			return asTeamChanged(err)
+		}
+		r := wire.NewReader(resp)
+		for _, c := range fsmgame.ReadList[fsmgame.ClueChange](r) {
+			if p := byTeam[c.Team]; p != nil && p.Of(c.Clue) != nil {
+				p.changes = append(p.changes, c)
+			}
+		}
+		if err := r.Done(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// commit replaces the predicted changes of each plan with those that were made.
+func (s Source) commit(ctx context.Context, plans []*teamPlan) error {
+	var group errgroup.Group
+	group.SetLimit(maxCommits)
+	for _, p := range plans {
+		predicted := p.changes
+		if p.changes = nil; len(predicted) == 0 {
+			continue
+		}
+		group.Go(func() error {
+			for _, c := range predicted { // in order: a solve may unlock the clue of a later change
+				made, err := s.propose(ctx, p.Team, *p.Of(c.Clue))
+				if err != nil {
+					return asTeamChanged(err)
+				}
+				if made.Changed {
+					p.changes = append(p.changes, *made)
+				}
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+// propose commits a command. The command is idempotent; its key only lets the engine retry
+// it through a failover and still return its change.
+func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd fsmgame.Rejudge) (*fsmgame.ClueChange, error) {
+	cmd.Envelope = partition.Envelope{
+		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(), Class: uint8(admission.Bulk),
+	}
+	res, err := s.Engine.Propose(ctx, fsmgame.Encode(&cmd))
+	if err != nil {
+		return nil, err
+	}
+	return fsmgame.Unmarshal[fsmgame.ClueChange](res.Body)
+}
+
+var errTeamChanged = fsm.Errorf(fsm.Unavailable, "a team kept changing while its guesses were judged; repeat the request")
+
+// asTeamChanged recognizes the errors for a team that has played, or was reset or deleted, since the scan.
+func asTeamChanged(err error) error {
+	if k := fsm.KindOf(err); k == fsm.PreconditionFailed || k == fsm.NotFound {
+		return errTeamChanged
+	}
+	return err
+}

@@ -1,0 +1,133 @@
+package guesses
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	fsmgame "cairn/fsm/game"
+)
+
+const (
+	// MaxWrongAnswers is the number of groups that a count returns.
+	MaxWrongAnswers = 1_000
+
+	// A count holds at most maxGroupBytes, at groupOverhead plus its answer per group.
+	maxGroupBytes = 16 << 20
+	groupOverhead = 128
+)
+
+// WrongAnswer is a group of wrong guesses that their clue treats as duplicates.
+type WrongAnswer struct {
+	Clue         fsm.ClueID
+	Answer       string // the shortest guess of the group, and the last in byte order among those
+	Teams, Count int
+}
+
+// WrongAnswers are the most common wrong answers, by the number of teams.
+type WrongAnswers struct {
+	List        []WrongAnswer
+	Approximate bool // rare groups were dropped while counting, so the counts are lower bounds
+}
+
+// CountWrongAnswers counts the typed guesses that were not accepted and that the source's version
+// neither accepts nor nudges. It reads all guesses of the hunt; see Counts. clue may be empty.
+func (s Source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongAnswers, error) {
+	c := counter{groups: map[groupKey]*group{}, limit: maxGroupBytes}
+	var mu sync.Mutex
+	count := func(_ engine.ReadFunc, teams []fsmgame.TeamGuesses) error {
+		mu.Lock()
+		defer mu.Unlock()
+		for _, t := range teams {
+			c.team++
+			for _, g := range t.Guesses {
+				if digest, wrong := s.Matcher.WrongAnswer(g.Clue, g.Answer); wrong {
+					c.add(groupKey{g.Clue, digest}, g.Answer)
+				}
+			}
+		}
+		return nil
+	}
+	for after := fsm.TeamID(""); ; {
+		b, err := s.nextBatch(ctx, after)
+		if err == nil {
+			err = s.scan(ctx, b, fsmgame.Scan{Purpose: fsmgame.ScanWrong, Clue: clue}, count)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if after = b.until; after == "" {
+			return c.top(MaxWrongAnswers), nil
+		}
+	}
+}
+
+type groupKey struct {
+	clue   fsm.ClueID
+	digest uint64
+}
+
+type group struct {
+	WrongAnswer
+	lastTeam int
+}
+
+// counter finds frequent items in bounded memory. Like Lossy Counting (Manku and Motwani, 2002),
+// it drops the rarest groups when it is full, so a group is lost only while it is rare.
+type counter struct {
+	groups      map[groupKey]*group
+	size, limit int // bytes
+	team        int // numbers the current team, from 1; each team's guesses are added together
+	dropped     bool
+}
+
+// add copies what it retains, because the strings are parts of a large response.
+func (c *counter) add(key groupKey, answer string) {
+	g := c.groups[key]
+	if g == nil {
+		if c.size >= c.limit {
+			c.prune()
+		}
+		key.clue = fsm.ClueID(strings.Clone(string(key.clue)))
+		g = &group{WrongAnswer: WrongAnswer{Clue: key.clue, Answer: strings.Clone(answer)}}
+		c.groups[key], c.size = g, c.size+groupOverhead+len(answer)
+	}
+	if len(answer) < len(g.Answer) || len(answer) == len(g.Answer) && answer > g.Answer {
+		c.size, g.Answer = c.size-len(g.Answer)+len(answer), strings.Clone(answer)
+	}
+	if g.Count++; g.lastTeam != c.team {
+		g.Teams, g.lastTeam = g.Teams+1, c.team
+	}
+}
+
+// prune drops the groups of the fewest teams until at most half of the limit is used.
+func (c *counter) prune() {
+	c.dropped = true
+	for rare := 1; c.size > c.limit/2; rare *= 2 {
+		for key, g := range c.groups {
+			if g.Teams <= rare {
+				delete(c.groups, key)
+				c.size -= groupOverhead + len(g.Answer)
+			}
+		}
+	}
+}
+
+func (c *counter) top(n int) *WrongAnswers {
+	groups := slices.SortedFunc(maps.Values(c.groups), func(a, b *group) int {
+		if order := cmp.Or(b.Teams-a.Teams, b.Count-a.Count); order != 0 {
+			return order
+		}
+		return cmp.Or(cmp.Compare(a.Clue, b.Clue), cmp.Compare(a.Answer, b.Answer))
+	})
+	out := &WrongAnswers{Approximate: c.dropped}
+	for _, g := range groups[:min(n, len(groups))] {
+		out.List = append(out.List, g.WrongAnswer)
+	}
+	return out
+}

@@ -1,0 +1,246 @@
+package game
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// The model of rejudging. It assigns a part to each guess that counts, and then plays the
+// guesses again in order.
+
+type modelRejudges struct {
+	rejudges  map[string]*ClueChange // by key
+	refunds   map[fsm.ClueID]modelRefund
+	practiced map[uint32]bool // the timeline's positions at which the team was a test team
+}
+
+// modelRefund covers the charges after a solve among the first entries of the timeline.
+type modelRefund struct {
+	solvedAt fsm.Time
+	entries  int
+}
+
+func newModelRejudges() modelRejudges {
+	return modelRejudges{map[string]*ClueChange{}, map[fsm.ClueID]modelRefund{}, map[uint32]bool{}}
+}
+
+// rejudge returns a command whose scan is almost always outdated; see modelTeam.scan.
+func (g *generator) rejudge(e partition.Envelope, version uint64) *Rejudge {
+	e.Version = version
+	return &Rejudge{Envelope: e, Clue: g.clue(), Mark: Mark{Seq: 1, At: g.now}, Revoke: g.one(2)}
+}
+
+// scan gives c a current Mark, and random outcomes for the team's guesses.
+func (t *modelTeam) scan(g *generator, c *Rejudge) {
+	n := len(t.timeline) - g.pick(2)*g.pick(min(len(t.timeline), 6))
+	c.Mark = Mark{uint32(n), t.timeline[n-1].At}
+	for _, e := range t.timeline[:n] {
+		switch {
+		case e.Type != "submission" || e.Media != "" || e.Clue != c.Clue && e.Clue != "":
+		case g.one(3):
+			c.Right = append(c.Right, RightGuess{e.Seq, uint32(g.pick(5))})
+		case c.Revoke && !g.one(4):
+			c.Wrong = append(c.Wrong, e.Seq)
+		}
+	}
+}
+
+// submissionAt returns the index in t.subs of the submission at a position of the timeline.
+func (t *modelTeam) submissionAt(seq uint32) int {
+	return len(slices.DeleteFunc(slices.Clone(t.timeline[:seq]), func(e Entry) bool { return e.Type != "submission" })) - 1
+}
+
+// counting returns the part of each guess that counts for a clue, by position.
+func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint32 {
+	rule, parts := &h.rules.Clues[clue], map[uint32]uint32{}
+	had := slices.DeleteFunc(t.guessesOf(c.Clue), func(g *modelGuess) bool { return g.pending })
+	for _, g := range had {
+		s := t.solved[c.Clue]
+		solves := s != nil && s.by == 0 && (s.At == t.timeline[g.seq-1].At || g.Media != "" && g.part == 0)
+		if !slices.Contains(c.Wrong, g.seq) && (solves || rule.Parts.Needed > 0) {
+			parts[g.seq] = g.part
+		}
+	}
+	for _, g := range c.Right {
+		s := t.subs[t.submissionAt(g.Seq)]
+		unsolvedLater := slices.ContainsFunc(t.timeline[g.Seq:], func(e Entry) bool {
+			return e.Type == "adjustment" && e.Detail == "unsolve" && e.Clue == c.Clue && !t.adjustments[e.Adjustment-1].Undone
+		})
+		locked := s.Clue == "" && h.unlockedAt(t, clue) > s.At
+		if !unsolvedLater && !locked && h.meets(rule.Closes, s.ClaimedAt, s.At) || slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
+			parts[g.Seq] = g.Part
+		}
+	}
+	return parts
+}
+
+// playAgain returns the guesses that would have been accepted, and the solve that they lead to.
+func (t *modelTeam) playAgain(rule *ClueRule, parts map[uint32]uint32) (guesses []*modelGuess, solve *modelSolve) {
+	missing := slices.Clone(rule.Parts.IDs)
+	for _, seq := range slices.Sorted(maps.Keys(parts)) {
+		part, i := parts[seq], t.submissionAt(seq)
+		whole := rule.Parts.Needed == 0 || t.subs[i].Media != "" && part == 0 && t.solved[rule.ID] != nil
+		if !whole && !slices.Contains(missing, part) {
+			continue
+		}
+		missing = slices.DeleteFunc(missing, func(id uint32) bool { return id == part })
+		s := t.subs[i]
+		solve = &modelSolve{At: s.At, practice: t.practiced[seq], claimed: s.ClaimedAt}
+		guesses = append(guesses, &modelGuess{Guess: Guess{s.Answer, s.Position, s.Media, s.Player}, clue: rule.ID, part: part, seq: seq, solve: *solve})
+		if whole || len(guesses) == int(rule.Parts.Needed) {
+			return guesses, solve
+		}
+	}
+	return guesses, nil
+}
+
+// grant returns the solve that staff granted and have not revoked since, or nil.
+func (t *modelTeam) grant(clue fsm.ClueID) *modelSolve {
+	grants, revocations := t.inEffect(AdjustSolve, clue), t.inEffect(AdjustUnsolve, clue)
+	if len(grants) == 0 || len(revocations) > 0 && revocations[len(revocations)-1].ID > grants[len(grants)-1].ID {
+		return nil
+	}
+	return &modelSolve{At: grants[len(grants)-1].At, practice: t.Kind == Test, by: grants[len(grants)-1].ID}
+}
+
+func (t *modelTeam) completion(rule *ClueRule) Completion {
+	if t.solved[rule.ID] != nil {
+		return CompletionSolved
+	}
+	return Completion(min(len(t.foundParts(rule)), 1))
+}
+
+func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
+	t := h.teams[c.Team]
+	if t != nil && t.rejudges[c.Key] != nil {
+		if t.rejudges[c.Key].Clue != c.Clue {
+			return rejected(fsm.KeyReused)
+		}
+		again := *t.rejudges[c.Key]
+		again.Name = t.Name
+		return outcome{Change: &again}
+	}
+	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
+	switch {
+	case c.Version != 0 && c.Version != h.version:
+		return rejected(fsm.Stale)
+	case t != nil && c.Version == 0:
+		return rejected(fsm.Invalid)
+	case t == nil || i < 0:
+		return rejected(fsm.NotFound)
+	case t.timeline[c.Mark.Seq-1].At != c.Mark.At:
+		return rejected(fsm.PreconditionFailed)
+	}
+	rule, old := &h.rules.Clues[i], t.solve(c.Clue)
+	guesses, solve := t.playAgain(rule, h.counting(t, c, i))
+	if grant := t.grant(c.Clue); grant != nil && (solve == nil || grant.At < solve.At) {
+		solve = grant
+	}
+	var parts []uint32
+	for _, g := range guesses {
+		parts = append(parts, g.part)
+	}
+	switch protected := old != nil && (old.by != 0 || !c.Revoke); {
+	case old != nil && solve != nil && old.At == solve.At,
+		protected && (solve == nil || solve.At > old.At),
+		protected && solve.by == 0 && old.Ranked && !t.valuedSolve(c.Clue, *solve, h.current()).Ranked,
+		old == nil && solve == nil && slices.Equal(slices.Sorted(slices.Values(parts)), slices.Sorted(slices.Values(t.foundParts(rule)))):
+		return outcome{Change: &ClueChange{}}
+	case c.Revoke && slices.ContainsFunc(t.timeline[c.Mark.Seq:], func(e Entry) bool {
+		return e.Clue == c.Clue && (e.Detail == "already_solved" || e.Detail == "duplicate")
+	}):
+		return rejected(fsm.PreconditionFailed)
+	}
+	return t.recordRejudge(now, c.Key, rule, guesses, solve)
+}
+
+func (t *modelTeam) recordRejudge(now fsm.Time, key string, rule *ClueRule, guesses []*modelGuess, solve *modelSolve) outcome {
+	change := &ClueChange{Changed: true, Team: t.ID, Name: t.Name, Clue: rule.ID, Before: t.completion(rule)}
+	replaced := t.guessesOf(rule.ID)
+	t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool { return !g.pending && g.Media == "" && slices.Contains(replaced, g) })
+	t.guesses = append(t.guesses, slices.DeleteFunc(slices.Clone(guesses), func(g *modelGuess) bool { return g.Media != "" })...)
+	slices.SortStableFunc(t.guesses, func(a, b *modelGuess) int { return int(a.seq) - int(b.seq) })
+	entry := Entry{At: now, Type: "rejudged", Clue: rule.ID, Before: change.Before.String()}
+	if n := len(guesses); n > 0 && (solve == nil || solve.by == 0) {
+		entry.Text, entry.GuessedAt = guesses[n-1].Answer, t.timeline[guesses[n-1].seq-1].At
+	}
+	change.Answer, change.At = entry.Text, entry.GuessedAt
+	delete(t.solved, rule.ID)
+	delete(t.refunds, rule.ID)
+	if solve != nil {
+		t.solved[rule.ID], change.At = solve, solve.At
+		t.refunds[rule.ID] = modelRefund{solve.At, len(t.timeline)}
+	}
+	change.After = t.completion(rule)
+	entry.Detail = change.After.String()
+	change.Points, t.correctedAt, t.rejudges[key] = t.record(entry), now, change
+	return outcome{Change: change}
+}
+
+// refunded reports whether the latest rejudge of a clue placed its solve before a hint or skip.
+func (t *modelTeam) refunded(c HintResult) bool {
+	refund := t.refunds[c.Clue]
+	return c.At > refund.solvedAt && slices.ContainsFunc(t.timeline[:refund.entries], func(e Entry) bool {
+		return e.Clue == c.Clue && (e.Type == "skip" && c.Hint == "" || e.Type == "hint" && e.Detail == c.Hint)
+	})
+}
+
+// TestModelRejudges mixes rejudges with random outcomes into long histories. Each must have the
+// effect that its preview showed, and none when it is repeated.
+func TestModelRejudges(t *testing.T) {
+	outcomes := map[string]int{}
+	for seed := range uint64(30) {
+		gen, m, naive := newGenerator(seeded(seed), 1, 2, 2_000, 30), newMachine(), &model{}
+		run := func(now fsm.Time, op operation) outcome {
+			got, want := applyAt(t, m, now, op), naive.apply(now, op)
+			if !same(got, want) {
+				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
+			}
+			return got
+		}
+		for n := 1; n <= 800; n++ {
+			if run(gen.next()); n%50 == 0 {
+				compareQueries(t, m, naive)
+			}
+			ref, id := fsm.HuntRef{ID: gen.hunts[0]}, gen.team()
+			h := naive.hunts[ref.ID]
+			if h == nil || h.teams[id] == nil || !gen.one(3) {
+				continue
+			}
+			ref.Incarnation = h.inc
+			c := gen.rejudge(partition.Envelope{Hunt: ref.ID, Incarnation: h.inc, Team: id, Key: fmt.Sprint("rejudge-", n)}, h.version)
+			h.teams[id].scan(gen, c)
+			preview, _ := m.PreviewRejudges(ref, []TeamRejudges{{id, []Rejudge{*c}}})
+			got := run(naive.now, c)
+			if got.Err != nil {
+				outcomes[got.Err.Kind.String()]++
+				continue
+			}
+			if got.Change.Changed != (len(preview) > 0) || len(preview) > 0 && !reflect.DeepEqual(preview[0], *got.Change) {
+				t.Fatalf("seed %d: the preview is %+v, but the change %+v", seed, preview, got.Change)
+			}
+			if c.Key += " again"; len(preview) == 1 {
+				outcomes[got.Change.Before.String()+" to "+got.Change.After.String()]++
+				if again := run(naive.now, c); again.Err != nil || again.Change.Changed {
+					t.Fatalf("seed %d: repeating %+v: %s", seed, c, describe(&again))
+				}
+			}
+		}
+		if err := m.Check(); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+	}
+	for _, before := range []string{"unsolved", "partial", "solved"} {
+		for _, after := range []string{"unsolved", "partial", "solved"} {
+			if name := before + " to " + after; outcomes[name] < 5 && name != "unsolved to unsolved" {
+				t.Errorf("the histories have only %d changes from %s", outcomes[name], name)
+			}
+		}
+	}
+}

@@ -1,0 +1,235 @@
+package game
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// rejudged is the event that replaces the accepted guesses of a clue. A change of the solve is
+// recorded in the unsolved and solved events that follow it.
+type rejudged struct {
+	clue          uint32
+	before, after Completion
+	accepted      []acceptance
+	guess         uint32 // journal position, from 1, of the guess that solves the clue or finds its latest part; or 0
+	charges       []refund
+	refund        int64 // their effect on the score under the rules of that time
+}
+
+// refund cancels a charge for a hint or a skip.
+type refund struct {
+	charge   uint32 // index in team.charges
+	reversed bool   // the charge applies again
+}
+
+func (e *rejudged) code(c *codec) {
+	unsigned(c, &e.clue)
+	e.before.code(c)
+	e.after.code(c)
+	list(c, &e.accepted, anyLength, func(c *codec, a *acceptance) {
+		unsigned(c, &a.seq)
+		unsigned(c, &a.part)
+	})
+	unsigned(c, &e.guess)
+	list(c, &e.charges, anyLength, func(c *codec, r *refund) {
+		unsigned(c, &r.charge)
+		boolean(c, &r.reversed)
+	})
+	signed(c, &e.refund)
+}
+
+func (e *rejudged) points() int64 { return e.refund }
+
+// refunded returns the changes of the score and of the time penalty that follow from the event's
+// refunds of the charges before a cutoff.
+func (e *rejudged) refunded(s *scoring, t *team, cutoff fsm.Time) (points int64, penalty fsm.Time) {
+	for _, r := range e.charges {
+		switch c := t.charges[r.charge]; {
+		case c.at >= cutoff || !s.during(t, 0, c.at):
+		case r.reversed:
+			points, penalty = points-c.cost, penalty+c.penalty
+		default:
+			points, penalty = points+c.cost, penalty-c.penalty
+		}
+	}
+	return points, penalty
+}
+
+func (e *rejudged) fold(h *hunt, t *team, at fsm.Time) error {
+	if err := cmp.Or(h.checkClues(e.clue), t.advance(at)); err != nil {
+		return err
+	}
+	p := t.progress(e.clue)
+	p.accepted = e.accepted
+	if slices.ContainsFunc(e.accepted, func(a acceptance) bool { return !t.isSubmission(a.seq) }) || e.guess != 0 && !p.hasAccepted(e.guess) {
+		return errors.New("the rejudge accepts a guess that does not exist")
+	}
+	for _, r := range e.charges {
+		if int64(r.charge) >= int64(len(t.charges)) || t.charges[r.charge].refunded != r.reversed {
+			return errors.New("the refund matches no charge")
+		}
+		t.charges[r.charge].refunded = !r.reversed
+	}
+	h.setProgress(t, p)
+	t.correctedAt = max(t.correctedAt, at)
+	return nil
+}
+
+func (e *rejudged) describe(h *hunt, t *team, entry *Entry) {
+	entry.Type, entry.Clue, entry.Before, entry.Detail = "rejudged", h.clueID(e.clue), e.before.String(), e.after.String()
+	entry.Text, entry.GuessedAt = e.decisiveGuess(t)
+	_, penalty := e.refunded(&h.scoring, t, never)
+	entry.Penalty = duration(penalty)
+}
+
+// decisiveGuess returns the abbreviated answer and the time of e.guess, or zeros.
+func (e *rejudged) decisiveGuess(t *team) (string, fsm.Time) {
+	if e.guess == 0 {
+		return "", 0
+	}
+	guess, at := new(guessDecoder).decode(t, e.guess)
+	return abbreviate(guess.answer), at
+}
+
+// ClueChange is the effect of a Rejudge.
+type ClueChange struct {
+	Changed       bool // otherwise the other fields are zero
+	Team          fsm.TeamID
+	Name          string
+	Clue          fsm.ClueID
+	Before, After Completion
+	At            fsm.Time // of the solve, or else of the latest part; zero if there is neither
+	Answer        string   // of the guess at that time, abbreviated
+	Points        int64    // change of the score, without dynamic values, bonuses and the late penalty
+}
+
+func (v *ClueChange) code(c *codec) {
+	boolean(c, &v.Changed)
+	text(c, &v.Team)
+	text(c, &v.Name)
+	text(c, &v.Clue)
+	v.Before.code(c)
+	v.After.code(c)
+	signed(c, &v.At)
+	text(c, &v.Answer)
+	signed(c, &v.Points)
+}
+
+func clueChange(h *hunt, t *team, rec *record) *ClueChange {
+	e := find[*rejudged](rec)
+	if e == nil {
+		return &ClueChange{}
+	}
+	v := &ClueChange{Changed: true, Team: t.id, Name: t.name, Clue: h.clueID(e.clue), Before: e.before, After: e.after, Points: rec.points()}
+	v.Answer, v.At = e.decisiveGuess(t)
+	if solve := find[*solved](rec); solve != nil {
+		v.At = rec.at - solve.age
+	}
+	return v
+}
+
+// TeamRejudges are the commands of one team, at most one per clue and without their envelopes.
+type TeamRejudges struct {
+	Team  fsm.TeamID
+	Clues []Rejudge
+}
+
+func (t *TeamRejudges) code(c *codec) {
+	text(c, &t.Team)
+	values(c, &t.Clues, MaxClues)
+}
+
+// Of returns the command of a clue, or nil.
+func (t *TeamRejudges) Of(clue fsm.ClueID) *Rejudge {
+	if i := slices.IndexFunc(t.Clues, func(cmd Rejudge) bool { return cmd.Clue == clue }); i >= 0 {
+		return &t.Clues[i]
+	}
+	return nil
+}
+
+// PreviewRejudges returns the changes that the commands would make. Sending the command of each
+// change, in this order, makes them, and leaves none that would have an effect.
+func (q Reader) PreviewRejudges(ref fsm.HuntRef, teams []TeamRejudges) (changes []ClueChange, err error) {
+	for _, each := range teams {
+		h, t, err := q.lookup(ref.ID, ref.Incarnation, each.Team, 0)
+		if err != nil {
+			return nil, err
+		}
+		list, rejected := previewTeam(h, t, each.Clues, q.m.LogTime())
+		if rejected != nil {
+			return nil, rejected
+		}
+		changes = append(changes, list...)
+	}
+	return changes, nil
+}
+
+// previewTeam applies the commands to copies of t. A solve can unlock a clue early enough for a
+// code that was sent without a clue, so the commands with such codes come last, and are evaluated
+// again after each change.
+func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []ClueChange, _ *fsm.Error) {
+	var independent, dependent []*Rejudge
+	for i := range cmds {
+		if err := cmds[i].validate(); err != nil {
+			return nil, err
+		}
+		if cmds[i].hasUnknownCode(t) {
+			dependent = append(dependent, &cmds[i])
+		} else {
+			independent = append(independent, &cmds[i])
+		}
+	}
+	order := slices.Concat(independent, dependent)
+	for i := 0; i < len(order); i++ {
+		r, err := order[i].review(h, t)
+		if err != nil {
+			return nil, err
+		}
+		rec := newRecord(now, r.events(now)...)
+		if len(rec.events) == 0 {
+			continue
+		}
+		changes = append(changes, *clueChange(h, t, &rec))
+		if len(changes) > 2*MaxClues {
+			return nil, fsm.Errorf(fsm.TooLarge, "the rejudge changes too much of team %s; rejudge one clue at a time", t.id)
+		}
+		if len(dependent) > 0 {
+			t, i = afterRejudge(h, t, &rec), min(i, len(independent)-1)
+		}
+	}
+	return changes, nil
+}
+
+func (cmd *Rejudge) hasUnknownCode(t *team) bool {
+	var d guessDecoder
+	return slices.ContainsFunc(cmd.Right, func(g RightGuess) bool {
+		if !t.isSubmission(g.Seq) {
+			return false
+		}
+		e, _ := d.decode(t, g.Seq)
+		return e.clue == noClue
+	})
+}
+
+// afterRejudge returns a copy of t with the solves, guesses and charges that rec leads to.
+func afterRejudge(h *hunt, t *team, rec *record) *team {
+	e, after := find[*rejudged](rec), *t
+	after.clues, after.charges = slices.Clone(t.clues), slices.Clone(t.charges)
+	for _, r := range e.charges {
+		after.charges[r.charge].refunded = !r.reversed
+	}
+	p := t.progress(e.clue)
+	p.accepted, p.solved, p.ranked, p.award = e.accepted, false, false, 0
+	if solve := find[*solved](rec); solve != nil {
+		p = solve.apply(&h.scoring, t, p, rec.at)
+	}
+	if i, found := t.search(e.clue); found {
+		after.clues[i] = p
+	} else {
+		after.clues = slices.Insert(after.clues, i, p)
+	}
+	return &after
+}

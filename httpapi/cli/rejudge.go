@@ -1,0 +1,184 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+func huntRejudge(a *app) *cobra.Command {
+	var in rest.NewRejudge
+	cmd := &cobra.Command{
+		Use:   "rejudge HUNT",
+		Short: "Judge past guesses again, by the hunt's current version",
+		Long: `Judge all recorded guesses again, after an answer was added or corrected. A team gets the
+solve at the time of its first guess that is now right, and a refund of the clue's hints
+that it bought later. Solves are taken away only with --revoke, and never those that staff
+granted. If the command is interrupted, repeat it: it makes the changes that are missing.
+
+To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
+		Example: `  cairn hunt rejudge lighthouse --clue tide-table --accept "low tide" --dry-run
+  cairn hunt update -f hunt.yaml && cairn hunt rejudge lighthouse`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			all, began := &rest.Rejudge{Changes: []rest.RejudgeChange{}}, time.Now()
+			status := newLive(newScreen(a.Stderr, a.Getenv))
+			err := c.Guesses().Rejudge(ctx, fsm.HuntID(args[0]), in, func(step *rest.Rejudge) {
+				step.Changes = append(all.Changes, step.Changes...)
+				all = step
+				status.status(func(columns int) string {
+					return bar(columns, step.Progress.Teams, step.Progress.Total, time.Since(began))
+				})
+			})
+			status.clear()
+			if err != nil && (in.DryRun || len(all.Changes) == 0) {
+				return err
+			}
+			return errors.Join(err, a.emit(view{all, func(p *page) { rejudgeReport(p, all, in.DryRun) }}))
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar((*string)(&in.Clue), "clue", "", "judge only this `CLUE`")
+	f.StringVar(&in.Accept, "accept", "", "first add this `TEXT` to the answers of --clue")
+	f.BoolVar(&in.DryRun, "dry-run", false, "show the changes without making them or adding the answer")
+	f.BoolVar(&in.Revoke, "revoke", false, "also take away solves whose guesses are no longer right")
+	return cmd
+}
+
+func rejudgeReport(p *page, r *rest.Rejudge, dryRun bool) {
+	teams := map[fsm.TeamID]bool{}
+	t := newTable("=TEAM", "NAME", "=CLUE", "=CHANGE", "@AT", "ANSWER", ">POINTS")
+	for _, c := range r.Changes {
+		teams[c.Team] = true
+		t.add(string(c.Team), c.Name, string(c.Clue), rejudgeText(c.Before, c.After), when(c.At), orDash(c.Answer), thousands(int(c.Points)))
+	}
+	if len(teams) > 0 {
+		p.table(t)
+	}
+	verb := "Changed"
+	if dryRun {
+		verb = "Dry run: would change"
+	}
+	p.printf("%s %s of %s, by version %d of the hunt.\n", verb, thousands(len(teams)), count(r.Progress.Total, "team"), r.HuntVersion)
+}
+
+// rejudgeText describes a change of a team's state of a clue.
+func rejudgeText(before, after string) string {
+	switch {
+	case before != after:
+		return before + " to " + after
+	case after == "solved":
+		return "solve moved"
+	}
+	return "parts changed"
+}
+
+func huntSubmissions(a *app) *cobra.Command {
+	var filter client.SubmissionFilter
+	var since string
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "submissions HUNT",
+		Short: "List the guesses of all teams, newest first",
+		Long:  "List the guesses of all teams, newest first, with the verdicts that the teams received.",
+		Example: `  cairn hunt submissions lighthouse --clue tide-table --verdict incorrect --since 15m
+  cairn hunt submissions lighthouse --limit 0 -o json > guesses.json`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) (err error) {
+			if filter.Since, err = parseSince(since); err != nil {
+				return err
+			}
+			all := &rest.HuntSubmissions{Submissions: []rest.HuntSubmission{}}
+			err = pages(func(token string) (string, error) {
+				size := maxPage
+				if limit > 0 {
+					size = min(size, limit-len(all.Submissions))
+				}
+				page, err := c.Guesses().Submissions(ctx, fsm.HuntID(args[0]), filter, client.Page{Size: size, Token: token})
+				if err != nil {
+					return "", err
+				}
+				if all.Submissions = append(all.Submissions, page.Submissions...); limit > 0 && len(all.Submissions) == limit {
+					return "", nil
+				}
+				return page.NextPageToken, nil
+			})
+			if err != nil {
+				return err
+			}
+			return a.emit(view{all, func(p *page) { p.table(feedTable(all.Submissions)) }})
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar((*string)(&filter.Clue), "clue", "", "only guesses at this `CLUE`")
+	f.StringVar((*string)(&filter.Team), "team", "", "only guesses of this `TEAM`")
+	f.StringVar(&filter.Verdict, "verdict", "", "only guesses with this `VERDICT`, such as correct or incorrect")
+	f.StringVar(&filter.Answer, "answer", "", "only answers that contain this `TEXT`, in any case")
+	f.StringVar(&since, "since", "", "only guesses since this `TIME`, or in the last period such as 15m")
+	f.IntVar(&limit, "limit", 100, "at most `N` guesses; 0 for all")
+	return cmd
+}
+
+// parseSince returns the zero time for an empty text.
+func parseSince(text string) (time.Time, error) {
+	if d, err := time.ParseDuration(text); err == nil && d > 0 {
+		return time.Now().Add(-d), nil
+	}
+	t, err := time.Parse(time.RFC3339Nano, text)
+	if err != nil && text != "" {
+		return t, usagef("--since must be a time like 2026-05-01T12:00:00Z, or a duration like 15m")
+	}
+	return t, nil
+}
+
+func feedTable(rows []rest.HuntSubmission) *table {
+	t := newTable("@AT", "=TEAM", "=CLUE", "=VERDICT", "ANSWER", "PLAYER")
+	for i := range rows {
+		s := &rows[i]
+		t.add(when(&s.At), string(s.Team), orDash(string(s.Clue)), strings.ReplaceAll(s.Verdict, "_", " "), guessText(s.Answer, s.Media, s.Position), orDash(s.Player))
+	}
+	return t.withoutEmpty("PLAYER")
+}
+
+func huntWrongAnswers(a *app) *cobra.Command {
+	var clue string
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "wrong-answers HUNT",
+		Short: "List the most common wrong answers",
+		Long: `List the wrong answers that the most teams have sent. Guesses that a clue does not tell
+apart are one row. If one should count, accept it with "cairn hunt rejudge --accept".`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			if limit < 1 || limit > maxPage {
+				return usagef("--limit must be from 1 to %d", maxPage)
+			}
+			list, err := c.Guesses().WrongAnswers(ctx, fsm.HuntID(args[0]), fsm.ClueID(clue), client.Page{Size: limit, Consistency: client.Strong})
+			if err != nil {
+				return err
+			}
+			return a.emit(view{list, func(p *page) {
+				t := newTable("=CLUE", "ANSWER", ">TEAMS", ">COUNT")
+				for _, w := range list.WrongAnswers {
+					t.add(string(w.Clue), w.Answer, thousands(w.Teams), thousands(w.Count))
+				}
+				if p.table(t); list.Approximate {
+					p.printf("There are too many different answers to count them all; the numbers are lower bounds.\n")
+				}
+			}})
+		}),
+	}
+	cmd.Flags().StringVar(&clue, "clue", "", "only answers to this `CLUE`")
+	cmd.Flags().IntVar(&limit, "limit", 20, "at most `N` answers")
+	return cmd
+}
