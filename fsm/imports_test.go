@@ -61,7 +61,7 @@ var allowedImports = map[string]string{
 
 	// Adapters, the command line and test support.
 	".":                       "httpapi/cli",
-	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/game/guesses cluster/game/webhook cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/web store",
+	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/game/guesses cluster/game/webhook cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/sheets httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",

@@ -44,6 +44,8 @@ var (
 		"team of a photo": {Description: "The team whose photo this is. It defaults to the team of the token. An organizer omits it for a file of the hunt.", Schema: text()},
 		"state inbox":     {Description: "open: the items that await a decision. closed: all others.", Schema: &huma.Schema{Type: "string", Enum: []any{"open", "closed"}, Default: "open"}},
 		"kind inbox":      {Description: "Only items of this kind.", Schema: text("question", "photo")},
+		"search":          {Description: "Only teams whose id, name or division contains this text, ignoring case.", Schema: text()},
+		"time_zone":       {Description: "The IANA time zone in which times are printed, such as Europe/Zurich. The default is UTC.", Schema: text()},
 		"verbose":         {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{

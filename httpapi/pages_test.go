@@ -15,9 +15,11 @@ func withPages(cfg *httpapi.Config) {
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
 		"manifest.json": `{"home.html": {"file": "assets/home-1.js"}, "board.html": {"file": "assets/board-1.js"},
+			"admin.html": {"file": "assets/admin-1.js"},
 			"player.html": {"file": "assets/player-1.js", "dynamicImports": ["map.ts"]},
 			"map.ts": {"file": "assets/map-1.js", "css": ["assets/map-1.css"], "imports": ["player.html"]}}`,
 		"home.html":             `<!--server--><script src="./assets/home-1.js"></script>`,
+		"admin.html":            `<!--server--><script src="./assets/admin-1.js"></script>`,
 		"board.html":            `<!--server--><script src="./assets/board-1.js"></script>`,
 		"player.html":           `<!--server--><script src="./assets/player-1.js"></script>`,
 		"assets/player-1.js":    "identity",
@@ -48,6 +50,9 @@ func TestPagesUnderPrefix(t *testing.T) {
 		"/games/h/city/join":        `<title>Tom &amp; &lt;Jerry&gt;</title>`,
 		"/games/h/city/c":           `content="assets/map-1.css assets/map-1.js assets/player-1.js"`,
 		"/games/h/city/clues/board": `href="/games/h/city/manifest.webmanifest"`,
+		"/games/admin":              `src="/games/assets/admin-1.js"`,
+		"/games/admin/cluster":      `src="/games/assets/admin-1.js"`,
+		"/games/admin/h/city":       `src="/games/assets/admin-1.js"`,
 		"/games/sw.js":              "worker",
 	} {
 		if a := s.must(t, nil, "GET", path, "", ""); !strings.Contains(a.body, want) {
@@ -153,6 +158,21 @@ func TestPagesNotBuilt(t *testing.T) {
 	for _, path := range []string{"/", "/h/city", "/h/city/board"} {
 		if a := s.do(t, "GET", path, "", ""); a.status != 501 || !strings.Contains(a.body, "make build") {
 			t.Errorf("%s: %d %s", path, a.status, a.body)
+		}
+	}
+}
+
+func TestConsolePolicy(t *testing.T) {
+	s := newServer(t, withPages)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, tiledHunt("vault", "false"))
+	for cookie, visible := range map[string]bool{"": false, "cairn_staff=" + apitest.Organizer: true} {
+		a := s.must(t, nil, "GET", "/admin/h/vault/build", "", "", "Cookie", cookie)
+		policy := a.header.Get("Content-Security-Policy")
+		if strings.Contains(policy, tileOrigin) != visible || strings.Contains(a.body, "Jerry") != visible {
+			t.Errorf("with the cookie %q, the page of a private hunt has the policy %s:\n%s", cookie, policy, a.body)
+		}
+		if !strings.Contains(policy, "https://tile.openstreetmap.org") || strings.Contains(policy, "unsafe") {
+			t.Errorf("policy: %s", policy)
 		}
 	}
 }

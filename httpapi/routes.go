@@ -79,6 +79,7 @@ func routes(a *api) []route {
 	table = append(table, clockRoutes()...)
 	table = append(table, mediaRoutes()...)
 	table = append(table, webhookRoutes()...)
+	table = append(table, sheetRoutes(a)...)
 	table = append(table, draftRoutes(a.Templates)...)
 	table = append(table, discardRoutes()...)
 	table = append(table, archiveRoutes()...)
@@ -165,7 +166,7 @@ func teamRoutes(a *api) []route {
 		},
 		{
 			id: "listTeams", method: "GET", path: "/v1/hunts/{hunt}/teams", access: organize, summary: "List teams by id",
-			query: pagedRead, out: rest.Teams{}, status: ok200, handle: a.getTeams,
+			query: append([]string{"search"}, pagedRead...), out: rest.Teams{}, status: ok200, handle: a.getTeams,
 		},
 		{
 			id: "getTeam", method: "GET", path: "/v1/hunts/{hunt}/teams/{team}", access: ownTeam, summary: "Get a team and its progress",

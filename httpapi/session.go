@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"strings"
 	"time"
@@ -43,7 +44,7 @@ func sessionRoutes(a *api) []route {
 			id: "signIn", method: "POST", path: "/v1/session", access: open, summary: "Sign a browser in by storing a token in a cookie",
 			doc:    "The cookie is HttpOnly and SameSite=Lax.",
 			errors: []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden},
-			in:     rest.NewSession{}, out: rest.WhoAmI{}, status: ok200, handle: a.postSession,
+			query:  read, in: rest.NewSession{}, out: rest.WhoAmI{}, status: ok200, handle: a.postSession,
 		},
 		{
 			id: "signOut", method: "DELETE", path: "/v1/session", access: open, summary: "Sign a browser out by deleting a cookie; the token stays valid",
@@ -106,7 +107,13 @@ func (a *api) postSession(c *call) error {
 		return err
 	}
 	token := strings.TrimSpace(in.Token)
-	who, err := a.verify(c.ctx, token, Default)
+	// The cookie grants nothing, since every request verifies its token. So an admin may sign in
+	// without a quorum, to read the node's own view of the cluster.
+	verify := func(ctx context.Context, token string) (*game.Principal, error) { return a.verify(ctx, token, Default) }
+	if c.consistency() == Stale && !game.IsTeamToken(token) {
+		verify = a.Cluster.AuthenticateStale
+	}
+	who, err := verify(c.ctx, token)
 	if err != nil {
 		return err
 	}
@@ -146,9 +153,10 @@ func cookieName(hunt fsm.HuntID) string {
 }
 
 // sessionCookies returns the names of the cookies that a request about the session itself means:
-// that of the hunt if one is given, else the staff cookie, or else all team cookies.
+// that of the hunt if one is given, else the staff cookie, or else, unless the request asks for
+// the staff session, all team cookies.
 func (c *call) sessionCookies(hunt fsm.HuntID) (names []string) {
-	if _, err := c.r.Cookie(staffCookie); hunt == "" && err != nil {
+	if _, err := c.r.Cookie(staffCookie); hunt == "" && err != nil && c.r.URL.Query().Get("session") != "staff" {
 		for _, cookie := range c.r.Cookies() {
 			if strings.HasPrefix(cookie.Name, teamCookiePrefix) && len(names) < maxSessionCookies {
 				names = append(names, cookie.Name)

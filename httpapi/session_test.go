@@ -207,6 +207,9 @@ func TestTeamSessionWithoutHunt(t *testing.T) {
 		t.Errorf("whoami: %+v", who)
 	}
 	s.do(t, "GET", "/v1/whoami?session=staff", "", "", "Cookie", cookie).is(t, 401, "the staff session of a player")
+	if c := s.must(t, nil, "DELETE", "/v1/session?session=staff", "", "", "Cookie", cookie).setCookie(t); c.Name != "cairn_staff" {
+		t.Errorf("signing out of the console deletes %s", c.Name)
+	}
 	for cookies, name := range map[string]string{cookie: "cairn_team_maze", cookie + "; cairn_staff=x": "cairn_staff"} {
 		a := s.must(t, nil, "DELETE", "/v1/session", "", "", "Cookie", cookies)
 		if c := a.setCookie(t); c.Name != name || c.MaxAge >= 0 || len(a.header.Values("Set-Cookie")) != 1 {

@@ -66,7 +66,7 @@ func (a *api) getTeams(c *call) error {
 	if err != nil {
 		return err
 	}
-	teams, err := c.session.Teams().List(c.ctx, fsm.TeamID(from), p.size+1, cons)
+	teams, err := c.session.Teams().Search(c.ctx, c.r.URL.Query().Get("search"), fsm.TeamID(from), p.size+1, cons)
 	if err != nil {
 		return err
 	}

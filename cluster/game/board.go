@@ -66,11 +66,15 @@ func (s *Store) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c 
 
 // List returns up to limit teams with ids greater than after, in order of id.
 func (s *Store) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
+	return s.searchTeams(ctx, h, "", after, limit, c)
+}
+
+func (s *Store) searchTeams(ctx context.Context, h fsm.HuntRef, search string, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
 	return paginate(limit, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
 		if last != nil {
 			after = last.ID
 		}
-		lists, age, err := fetchAll(ctx, s.engine, h, c, teamsQuery(h, after, limit), fsmgame.ReadList[fsmgame.Team])
+		lists, age, err := fetchAll(ctx, s.engine, h, c, teamsQuery(h, search, after, limit), fsmgame.ReadList[fsmgame.Team])
 		teams := slices.Concat(lists...)
 		slices.SortFunc(teams, func(a, b fsmgame.Team) int { return cmp.Compare(a.ID, b.ID) })
 		return teams[:min(limit, len(teams))], age, err

@@ -133,15 +133,16 @@ func evalGeneration(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, _ *wire.Wri
 	return m.CheckGeneration(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(1<<31)))
 }
 
-func teamsQuery(h fsm.HuntRef, after fsm.TeamID, limit int) []byte {
+func teamsQuery(h fsm.HuntRef, search string, after fsm.TeamID, limit int) []byte {
 	w := newQuery(queryTeams, h)
+	w.String(search)
 	w.String(string(after))
 	w.Uvarint(uint64(limit))
 	return w.B
 }
 
 func evalTeams(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	fsmgame.WriteList(w, m.Teams(h.ID, h.Incarnation, readTeamID(r), r.Int(MaxPage)))
+	fsmgame.WriteList(w, m.SearchTeams(h.ID, h.Incarnation, r.String(MaxSearch), readTeamID(r), r.Int(MaxPage)))
 	return nil
 }
 

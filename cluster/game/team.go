@@ -160,12 +160,23 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 	return &ClueList{Clues: clues, Rounds: roundProgress(s.hunt.Document, clues), NextChange: t.NextChange}, nil
 }
 
+// MaxSearch is the length of the longest text that Search accepts, in bytes.
+const MaxSearch = 256
+
 // List returns up to limit teams with ids greater than after. It needs AccessOrganize.
 func (s Teams) List(ctx context.Context, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, error) {
+	return s.Search(ctx, "", after, limit, c)
+}
+
+// Search is List for the teams whose id, name or division contains text, ignoring case.
+func (s Teams) Search(ctx context.Context, text string, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
-	teams, age, err := s.store.Teams(ctx, s.ref, after, limit, c)
+	if len(text) > MaxSearch {
+		return nil, fsm.Errorf(fsm.Invalid, "search: must be at most %d bytes", MaxSearch)
+	}
+	teams, age, err := s.store.searchTeams(ctx, s.ref, text, after, limit, c)
 	s.observe(age)
 	return teams, err
 }
@@ -231,4 +242,16 @@ func (s Play) Submissions(ctx context.Context, below uint32, limit int, c engine
 	list, age, err := s.store.Submissions(ctx, s.ref, s.req.Team, below, limit, c)
 	s.observe(age)
 	return list, err
+}
+
+// Find returns a team other than the request's. It needs AccessOrganize.
+func (s Teams) Find(ctx context.Context, id fsm.TeamID) (*fsmgame.Team, error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return nil, err
+	}
+	if !fsm.ValidID(string(id)) {
+		return nil, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a team", id)
+	}
+	t, _, err := s.store.Team(ctx, s.ref, id, engine.Default)
+	return t, err
 }

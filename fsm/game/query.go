@@ -1,6 +1,8 @@
 package game
 
 import (
+	"strings"
+
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -66,6 +68,14 @@ func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team
 // Teams returns at most limit teams whose ids are greater than after, ordered by
 // id and without their clues.
 func (q Reader) Teams(hunt fsm.HuntID, inc fsm.Incarnation, after fsm.TeamID, limit int) []Team {
+	return q.SearchTeams(hunt, inc, "", after, limit)
+}
+
+// SearchTeams is Teams for the teams whose id, name or division contains text, ignoring case.
+// It may visit every team of the hunt.
+func (q Reader) SearchTeams(hunt fsm.HuntID, inc fsm.Incarnation, text string, after fsm.TeamID, limit int) []Team {
+	text = strings.ToLower(text)
+	matches := func(field string) bool { return text == "" || strings.Contains(strings.ToLower(field), text) }
 	h := q.hunt(hunt, inc)
 	if h == nil || limit <= 0 {
 		return nil
@@ -73,7 +83,7 @@ func (q Reader) Teams(hunt fsm.HuntID, inc fsm.Incarnation, after fsm.TeamID, li
 	var out []Team
 	v := q.valuer(h)
 	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
-		if id != after {
+		if id != after && (matches(string(id)) || matches(t.name) || matches(t.division)) {
 			out = append(out, *h.view(t))
 			v.revise(&out[len(out)-1], t)
 		}

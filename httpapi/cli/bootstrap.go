@@ -7,11 +7,12 @@ import (
 )
 
 // Bootstrapped outputs the tokens of a new cluster, the only time they are known, followed by
-// the next commands to run. If AdminTokenFile or JoinTokenFile is set, tokens go to those
-// files only (new, mode 0600) and none to Stderr, which is often a log: a join token grants
-// as much as an admin token.
+// the console's link and the next commands to run. If AdminTokenFile or JoinTokenFile is set,
+// tokens go to those files only (new, mode 0600) and none to Stderr, which is often a log:
+// a join token grants as much as an admin token.
 func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error {
 	tokens := fmt.Sprintf("These tokens are shown only once:\n\n  admin token  %s\n  join token   %s   (reusable, valid for 24 hours)", admin, join)
+	console := "Open this link in a browser to run a hunt. It signs you in as the admin, so keep it secret:\n\n  " + signInLink(c.PlayerURL(web), admin)
 	if c.AdminTokenFile != "" || c.JoinTokenFile != "" {
 		var err error
 		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+shellQuote(c.Data)); err != nil {
@@ -21,6 +22,7 @@ func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error
 			return err
 		}
 		tokens = "No token is printed, because a token file was given."
+		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " + c.PlayerURL(web) + consolePath
 	}
 	if c.TLS.Enabled() { // the certificate is unlikely to name the node's address
 		web = c.PlayerURL(web)
@@ -30,16 +32,24 @@ func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error
 	_, err := fmt.Fprintf(c.Stderr, `
 Bootstrapped cluster %s. %s
 
-Next, from another shell or machine:
+%s
+
+To use the command line or add nodes, from another shell or machine:
 
   export CAIRN_ADDR=%s
   export CAIRN_TOKEN=%s
   cairn status
   CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR
 
-`, cluster, tokens, web, admin, join, peers)
+`, cluster, tokens, console, web, admin, join, peers)
 	return err
 }
+
+const consolePath = "/admin"
+
+// signInLink returns the link that signs a browser in to the console. The token is in the
+// fragment, which browsers do not send.
+func signInLink(site, token string) string { return site + consolePath + "#token=" + token }
 
 // storeToken writes a token to path and returns a shell expression that reads it. Without
 // a path the token is discarded, and the expression creates one with the given --role.

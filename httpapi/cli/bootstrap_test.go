@@ -18,6 +18,7 @@ func TestBootstrapPrintsNextSteps(t *testing.T) {
 	}
 	for _, want := range []string{
 		"\n  export CAIRN_ADDR=http://192.0.2.1:8080\n  export CAIRN_TOKEN=cairn_a_x\n",
+		"\n  http://192.0.2.1:8080/admin#token=cairn_a_x\n",
 		"\n  CAIRN_JOIN_TOKEN=cairn_j_x cairn join 192.0.2.1:7400 --data DIR\n",
 	} {
 		if !strings.Contains(out.String(), want) {
@@ -39,6 +40,9 @@ func TestBootstrapWithTokenFile(t *testing.T) {
 		c := ServeConfig{Config: server.Config{Stderr: &out}, AdminTokenFile: files[0], JoinTokenFile: files[1]}
 		if err := c.Bootstrapped("c", tokens[0], tokens[1], "h:8080", "h:7400"); err != nil {
 			t.Fatal(err)
+		}
+		if !strings.Contains(out.String(), "http://h:8080/admin\n") {
+			t.Errorf("%q: the console's address is missing:\n%s", files, &out)
 		}
 		for i, path := range files {
 			if strings.Contains(out.String(), tokens[i]) {

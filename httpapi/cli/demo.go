@@ -55,7 +55,8 @@ func demoCommand(a *app) *cobra.Command {
 		GroupID: groupNode,
 		Long: `Start a cluster of child processes in a temporary directory, and open a sample hunt in which
 simulated teams play. The command prints a link and a QR code to play along, the link of
-the big screen, and the admin token for use from another terminal.
+the big screen, a link that signs in to the console, and the admin token for use from
+another terminal.
 
 The nodes listen on loopback. A proxy at --listen gives browsers one address; by default,
 phones on the same private network can reach it.
@@ -133,7 +134,7 @@ func runDemo(ctx context.Context, a *app, flags demoFlags) error {
 	}
 	stations.Poster = nil
 	defer site.serve(cl, stations)()
-	if err := site.invite(a, h.ID, joinCode); err != nil {
+	if err := site.invite(a, h.ID, joinCode, cl.AdminToken()); err != nil {
 		return err
 	}
 	return playDemo(ctx, a, cl, c, doc, teams, flags)

@@ -82,8 +82,8 @@ func (s *demoSite) serve(cl *local.Cluster, stations *sheets.Set) (stop func()) 
 	return func() { server.Close() }
 }
 
-// invite prints the links that join the team with the given code.
-func (s *demoSite) invite(a *app, hunt fsm.HuntID, code string) error {
+// invite prints the links that join the team with the given code, and the console's link.
+func (s *demoSite) invite(a *app, hunt fsm.HuntID, code, adminToken string) error {
 	out, path := newScreen(a.Stderr, a.Getenv), "/h/"+string(hunt)
 	link := sheets.JoinLink(s.public+path, code)
 	qr, err := sheets.NewQR(link)
@@ -94,6 +94,7 @@ func (s *demoSite) invite(a *app, hunt fsm.HuntID, code string) error {
 	if s.public != s.local {
 		fmt.Fprintf(a.Stderr, "  %s  %s (the QR code)\n", out.bold("On a phone    "), link)
 	}
+	fmt.Fprintf(a.Stderr, "  %s  %s\n", out.bold("Console       "), signInLink(s.local, adminToken))
 	fmt.Fprintf(a.Stderr, "  %s  %s/board\n", out.bold("Big screen    "), s.local+path)
 	fmt.Fprintf(a.Stderr, "  %s  %s (scan or type their codes)\n\n", out.bold("Station sheets"), s.local+sheetsPath)
 	if s.public != s.local && strings.HasPrefix(s.public, "http://") {

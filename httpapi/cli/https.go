@@ -47,9 +47,9 @@ travel unencrypted. For HTTPS, restart with one of these:
   --public-url https://NAME       a proxy or tunnel that serves HTTPS in front of this node
 `
 
-// playerNotice says where players find the node, and what is missing for phones.
+// playerNotice says where organizers and players find the node, and what is missing for phones.
 func playerNotice(address string) string {
-	notice := fmt.Sprintf("\nPlayers open %s/\n", address)
+	notice := fmt.Sprintf("\nOrganizers open %s%s\nPlayers open %[1]s/\n", address, consolePath)
 	u, err := url.Parse(address)
 	if err != nil {
 		return notice

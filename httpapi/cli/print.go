@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -57,7 +56,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 			if err := flags.filter(set); err != nil {
 				return err
 			}
-			if warning := linkWarning(set.URL); warning != "" {
+			if warning := sheets.LinkWarning(set.URL); warning != "" {
 				fmt.Fprintf(a.Stderr, "Warning: the codes lead to %s, %s. Pass --url, or start the node with --public-url.\n", set.URL, warning)
 			}
 			return writeSheets(a, set, cmp.Or(flags.file, flags.defaultFile(args[0])))
@@ -96,9 +95,13 @@ func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base strin
 }
 
 func allTeams(ctx context.Context, c *client.Client, id fsm.HuntID) (*rest.Teams, error) {
+	return searchTeams(ctx, c, id, "")
+}
+
+func searchTeams(ctx context.Context, c *client.Client, id fsm.HuntID, search string) (*rest.Teams, error) {
 	all := &rest.Teams{Teams: []rest.Team{}}
 	return all, pages(func(token string) (string, error) {
-		page, err := c.Teams(ctx, id, client.Page{Size: maxPage, Token: token})
+		page, err := c.Teams(ctx, id, client.Page{Size: maxPage, Token: token, Search: search})
 		if err != nil {
 			return "", err
 		}
@@ -146,22 +149,6 @@ func selectByID[T any](items []T, ids []string, missing string, idOf func(T) str
 		}
 	}
 	return slices.DeleteFunc(items, func(item T) bool { return len(ids) > 0 && !slices.Contains(ids, idOf(item)) }), nil
-}
-
-// linkWarning says why phones will have trouble with a link, or returns "".
-func linkWarning(link string) string {
-	u, err := url.Parse(link)
-	if err != nil {
-		return ""
-	}
-	ip, _ := netip.ParseAddr(u.Hostname())
-	switch {
-	case u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified():
-		return "which phones cannot reach"
-	case u.Scheme == "http":
-		return "where phones allow no scanner, location or offline play, because it is not HTTPS"
-	}
-	return ""
 }
 
 func writeSheets(a *app, set *sheets.Set, file string) error {

@@ -13,19 +13,22 @@ import (
 )
 
 func teamList(a *app) *cobra.Command {
-	return &cobra.Command{
+	var search string
+	cmd := &cobra.Command{
 		Use:               "list HUNT",
 		Short:             "List a hunt's teams by id",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			all, err := allTeams(ctx, c, fsm.HuntID(args[0]))
+			all, err := searchTeams(ctx, c, fsm.HuntID(args[0]), search)
 			if err != nil {
 				return err
 			}
 			return a.emit(view{all, func(p *page) { teamsText(p, all.Teams, joinLinks(ctx, c, args[0])) }})
 		}),
 	}
+	cmd.Flags().StringVar(&search, "search", "", "list only teams whose id, name or division contains `TEXT`")
+	return cmd
 }
 
 func teamsText(p *page, teams []rest.Team, link func(code string) string) {

@@ -29,10 +29,15 @@ type Page struct {
 	Size        int
 	Token       string
 	Consistency Consistency
+	// Search, for a list of teams, selects those whose id, name or division contains it.
+	Search string
 }
 
 func (p Page) query() url.Values {
 	q := url.Values{}
+	if p.Search != "" {
+		q.Set("search", p.Search)
+	}
 	if p.Size > 0 {
 		q.Set("page_size", strconv.Itoa(p.Size))
 	}

@@ -9,6 +9,7 @@ import (
 	_ "embed"
 	"html/template"
 	"io"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ type Set struct {
 	Stations []Station
 	Cards    []Card
 	Poster   *Poster
+	Next     string // link to further cards; may be empty
 }
 
 // Station is one code of a clue.
@@ -49,6 +51,22 @@ func JoinLink(app, code string) string { return app + "/join#" + url.PathEscape(
 // StationLink returns the link that submits a station's code.
 func StationLink(app, code string) string { return app + "/c#" + url.PathEscape(code) }
 
+// LinkWarning says why phones will have trouble with a link, or returns "".
+func LinkWarning(link string) string {
+	u, err := url.Parse(link)
+	if err != nil {
+		return ""
+	}
+	ip, _ := netip.ParseAddr(u.Hostname())
+	switch {
+	case u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified():
+		return "which phones cannot reach"
+	case u.Scheme == "http":
+		return "where phones allow no scanner, location or offline play, because it is not HTTPS"
+	}
+	return ""
+}
+
 // cardsPerPage matches the grid of the style sheet.
 const cardsPerPage = 6
 
@@ -58,6 +76,7 @@ var source string
 var page = template.Must(template.New("sheets").Funcs(template.FuncMap{
 	"join":    JoinLink,
 	"station": StationLink,
+	"warning": LinkWarning,
 	"pages":   func(cards []Card) [][]Card { return slices.Collect(slices.Chunk(cards, cardsPerPage)) },
 	"short":   func(link string) string { return strings.TrimPrefix(link, "https://") },
 	"qr": func(width int, text string) (template.HTML, error) {

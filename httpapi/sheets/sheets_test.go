@@ -155,3 +155,17 @@ func TestTerminalCode(t *testing.T) {
 		}
 	}
 }
+
+func TestLinkWarning(t *testing.T) {
+	for link, want := range map[string]string{
+		"http://127.0.0.1:8080/h/x":    "cannot reach",
+		"https://localhost/h/x":        "cannot reach",
+		"http://[::1]:8080/h/x":        "cannot reach",
+		"http://192.168.1.9:8080/h/x":  "not HTTPS",
+		"https://hunt.example.org/h/x": "",
+	} {
+		if got := sheets.LinkWarning(link); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want %q", link, got, want)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package httpapi
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"time"
+	_ "time/tzdata" // a container may have no time zone database
+
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+	"cairn/httpapi/sheets"
+)
+
+// maxCards bounds the cards of one response: 50 printed pages. A card takes about 4 KiB.
+const maxCards = 300
+
+const sheetsDoc = "The page fits A4 and US Letter, and contains secret codes. Its QR codes lead to the node's public URL, " +
+	"or else to the address of this request."
+
+func sheetRoutes(a *api) []route {
+	return []route{
+		{
+			id: "printStations", method: "GET", path: "/v1/hunts/{hunt}/sheets/stations", access: organize,
+			summary: "Get a page to print, with a checklist and a sheet for each station code", doc: sheetsDoc,
+			query: []string{"clue"}, status: ok200, plain: "text/html", fresh: true, handle: a.getStationSheets,
+		},
+		{
+			id: "printCards", method: "GET", path: "/v1/hunts/{hunt}/sheets/cards", access: organize,
+			summary: "Get a page to print, with a card for each team",
+			doc: sheetsDoc + " It has at most 300 cards, and a link to the next ones. " +
+				"If teams register themselves, the first page without a filter also has a poster.",
+			query: []string{"team", "search", "time_zone", "page_token"}, status: ok200, plain: "text/html", fresh: true, handle: a.getCards,
+		},
+	}
+}
+
+func (a *api) getStationSheets(c *call) error {
+	set, err := a.newSheets(c, nil, time.UTC)
+	if err != nil {
+		return err
+	}
+	set.Poster = nil
+	if clue := c.r.URL.Query().Get("clue"); clue != "" {
+		set.Stations = slices.DeleteFunc(set.Stations, func(s sheets.Station) bool { return s.Clue != clue })
+	}
+	return writeSheets(c, set)
+}
+
+func (a *api) getCards(c *call) error {
+	q := c.r.URL.Query()
+	zone, err := time.LoadLocation(q.Get("time_zone"))
+	if err != nil {
+		return invalid("time_zone", "must be an IANA time zone, such as Europe/Zurich")
+	}
+	teams, next, err := cardTeams(c)
+	if err != nil {
+		return err
+	}
+	set, err := a.newSheets(c, teams, zone)
+	if err != nil {
+		return err
+	}
+	set.Stations = nil
+	if cmp.Or(q.Get("team"), q.Get("search"), q.Get("page_token")) != "" {
+		set.Poster = nil
+	}
+	if next != "" {
+		q.Set("page_token", next)
+		set.Next = "?" + q.Encode()
+	}
+	return writeSheets(c, set)
+}
+
+// cardTeams returns the teams that a request for cards selects, and the token of the next page.
+func cardTeams(c *call) (teams []rest.Team, next string, err error) {
+	q := c.r.URL.Query()
+	if id := fsm.TeamID(q.Get("team")); id != "" {
+		team, err := c.session.Teams().Find(c.ctx, id)
+		if err != nil {
+			return nil, "", err
+		}
+		return []rest.Team{restTeam(team)}, "", nil
+	}
+	l := listing{route: c.route.path, hunt: c.session.Ref()}
+	from, err := l.idPosition(q.Get("page_token"))
+	if err != nil {
+		return nil, "", err
+	}
+	page, err := c.session.Teams().Search(c.ctx, q.Get("search"), fsm.TeamID(from), maxCards+1, Default)
+	if len(page) > maxCards {
+		page, next = page[:maxCards], l.idToken(string(page[maxCards-1].ID))
+	}
+	return convert(page, restTeam), next, err
+}
+
+func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location) (*sheets.Set, error) {
+	h := a.restHunt(c.session.Hunts().Hunt())
+	scheme := "http://"
+	if a.site.secure(c.r) {
+		scheme = "https://"
+	}
+	return sheets.New(&h, teams, cmp.Or(h.URL, scheme+c.r.Host+"/h/"+string(h.ID)), zone)
+}
+
+func writeSheets(c *call, set *sheets.Set) error {
+	var page bytes.Buffer
+	if err := set.Write(&page); err != nil {
+		return err
+	}
+	if err := c.reserveResponse(page.Len()); err != nil {
+		return err
+	}
+	h := c.w.Header()
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
+	h.Set("Cache-Control", "no-store")
+	_, err := page.WriteTo(c.w)
+	return err
+}
