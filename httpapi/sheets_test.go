@@ -59,7 +59,7 @@ func TestSheets(t *testing.T) {
 		path       string
 		has, lacks []string
 	}{
-		{"stations", []string{"GATE-CODE", "POND-CODE", "which phones cannot reach"}, []string{"Night Owls", "Join the hunt"}},
+		{"stations", []string{"GATE-CODE", "POND-CODE", "lead to http://example.com/h/park, where phones"}, []string{"Night Owls", "Join the hunt"}},
 		{"stations?clue=pond", []string{"POND-CODE"}, []string{"GATE-CODE"}},
 		{"stations?clue=none", []string{"nothing to print"}, nil},
 		{"cards", []string{s.joinCode(t, "park", "b"), "Join the hunt", "08:00 UTC"}, []string{"GATE-CODE", "next cards"}},
