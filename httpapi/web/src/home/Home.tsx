@@ -66,6 +66,7 @@ export function Home() {
         )}
       </main>
       <footer className="small">
+        <a href={`${prefix}/admin`}>{t.home.console}</a>
         <a href={`${prefix}/docs`}>{t.home.api}</a>
       </footer>
     </div>

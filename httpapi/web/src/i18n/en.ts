@@ -489,6 +489,7 @@ export const en = {
     play: 'Play',
     open: 'Open',
     board: 'Big screen',
+    console: 'Organize a hunt',
     empty: 'No public hunts',
     emptyHelp: 'If you have a team card, scan its QR code with your camera.',
     unreachable: 'The server is not responding. Check your connection.',

@@ -1,5 +1,272 @@
-import { Page } from '../ui';
+import { Pause, Play } from 'lucide-preact';
+import { useLayoutEffect, useRef, useState } from 'preact/compat';
+import { serverClock } from '../../data/time';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/cluster';
+import { Button } from '../../ui/Button';
+import { Callout, Chip } from '../../ui/Callout';
+import { Segmented } from '../../ui/Segmented';
+import { api, body, errorMessage, useQuery, type Problem } from '../data';
+import { navigate, useRoute } from '../router';
+import { attempt, Loaded, Page, Panel, Stat, Stats, Table, toast, type Column } from '../ui';
+import {
+  changesBetween,
+  isUp,
+  namer,
+  nodeTones,
+  partitionTones,
+  stateOf,
+  type Change,
+  type Node,
+  type Partition,
+  type View,
+} from './changes';
+import './cluster.css';
+import { Matrix } from './Matrix';
+import { Tokens } from './Tokens';
+
+const POLL_INTERVAL = 1000;
+const MAX_CHANGES = 200;
+
+const byName = new Intl.Collator(undefined, { numeric: true });
+const preciseTime = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium' });
+
+/** A stale read is the controller's view if that is available, and otherwise the node's own. */
+async function readView(): Promise<View> {
+  const params = { query: { consistency: 'stale' } } as const;
+  const [cluster, { partitions }] = await Promise.all([
+    body(api.GET('/v1/cluster', { params })),
+    body(api.GET('/v1/cluster/partitions', { params })),
+  ]);
+  return { cluster, partitions };
+}
+
+type Logged = Change & { id: number; at: number };
+
+/** Returns the changes since the page was opened, newest first. */
+function useChanges(view?: View): Logged[] {
+  const [log, setLog] = useState<Logged[]>([]);
+  const previous = useRef(view);
+  useLayoutEffect(() => {
+    const changes = previous.current && view ? changesBetween(previous.current, view) : [];
+    previous.current = view;
+    const logged = changes.map((change, i) => ({ ...change, id: (log[0]?.id ?? 0) + i + 1, at: serverClock.now() }));
+    if (logged.length > 0) setLog([...logged.reverse(), ...log].slice(0, MAX_CHANGES));
+  }, [view]);
+  return log;
+}
 
 export default function ClusterPage() {
-  return <Page title="Cluster" />;
+  const tab = useRoute().rest[0] === 'tokens' ? 'tokens' : 'status';
+  const query = useQuery('', readView, { spacing: 0, interval: POLL_INTERVAL });
+  const log = useChanges(query.data);
+  const cluster = query.data?.cluster;
+  const tabs = (
+    <Segmented
+      label={text.view}
+      options={[
+        { value: 'status', label: text.status },
+        { value: 'tokens', label: text.tokens.title },
+      ]}
+      value={tab}
+      onChange={(to) => navigate(to === 'tokens' ? 'cluster/tokens' : 'cluster')}
+    />
+  );
+  return (
+    <Page
+      title={text.title}
+      subtitle={cluster && text.subtitle(cluster.id.slice(0, 8), cluster.version)}
+      actions={tabs}
+    >
+      {tab === 'tokens' ? (
+        <Tokens nodes={cluster?.nodes} />
+      ) : (
+        <Loaded query={query}>{(view) => <Status view={view} error={query.error} log={log} />}</Loaded>
+      )}
+    </Page>
+  );
+}
+
+function Status({ view, error, log }: { view: View; error?: Problem; log: Logged[] }) {
+  const { cluster, partitions } = view;
+  const name = namer(cluster.nodes);
+  const nodes = cluster.nodes
+    .filter(({ state }) => state !== 'left')
+    .sort((a, b) => byName.compare(name(a.id), name(b.id)));
+  const [up, tolerance] = [nodes.filter(isUp).length, cluster.failure_tolerance];
+  const healthy = partitions.filter(({ state }) => state === 'ok').length;
+  const lost = partitions.filter(({ state }) => state === 'quorum_lost').length;
+  const [showPartitions, setShowPartitions] = useState(false);
+  return (
+    <>
+      <Stats>
+        <Stat label={text.nodesUp} tone={up < nodes.length ? 'bad' : undefined}>
+          {up} <small>{text.of(nodes.length)}</small>
+        </Stat>
+        <Stat label={text.healthy} tone={lost > 0 ? 'bad' : healthy < partitions.length ? 'warn' : undefined}>
+          {healthy} <small>{text.of(partitions.length)}</small>
+        </Stat>
+        <Stat label={text.tolerance} tone={tolerance < 1 && nodes.length > 1 ? 'warn' : undefined}>
+          {Math.max(0, tolerance)}
+        </Stat>
+        <Stat label={text.controller} tone={cluster.controller_leader ? undefined : 'bad'}>
+          {cluster.controller_leader ? name(cluster.controller_leader) : text.none}
+        </Stat>
+      </Stats>
+      <div className="cluster-advice" role="status">
+        <Advice {...{ view, error, lost }} size={nodes.length} />
+      </div>
+      <div className="cluster-layout">
+        <Panel title={text.placement} hint={text.placementHint}>
+          <Matrix {...{ nodes, partitions, name }} />
+        </Panel>
+        <Panel flush title={text.changes.title} className="cluster-changes">
+          <div role="log" aria-label={text.changes.title} tabIndex={0}>
+            {log.length === 0 && <p className="muted">{text.changes.none}</p>}
+            {log.map(({ id, at, tone, message }) => (
+              <p key={id} className={`tone-${tone}`}>
+                <time className="muted numeric">{preciseTime.format(at)}</time> {message}
+              </p>
+            ))}
+          </div>
+        </Panel>
+      </div>
+      <Panel flush title={text.nodes} hint={text.nodesHint}>
+        <Nodes nodes={nodes} name={name} />
+      </Panel>
+      <Panel
+        flush
+        title={text.partitions}
+        actions={
+          <Button aria-expanded={showPartitions} onClick={() => setShowPartitions(!showPartitions)}>
+            {showPartitions ? text.hide : text.show}
+          </Button>
+        }
+      >
+        {showPartitions && <Partitions partitions={partitions} name={name} />}
+      </Panel>
+    </>
+  );
+}
+
+/** The most urgent thing that an operator should know, if there is one. */
+function Advice({ view, error, lost, size }: { view: View; error?: Problem; lost: number; size: number }) {
+  const { local, nodes } = view.cluster;
+  const words = text.advice;
+  if (error)
+    return (
+      <Callout tone="warn" title={words.stale}>
+        {errorMessage(error)}
+      </Callout>
+    );
+  if (local?.quorum_lost) {
+    return (
+      <Callout tone="bad" title={words.noQuorum}>
+        {words.noQuorumHelp(namer(nodes)(local.node), local.reachable_voters, local.voters)}
+      </Callout>
+    );
+  }
+  if (local)
+    return (
+      <Callout tone="warn" title={words.election}>
+        {words.electionHelp(namer(nodes)(local.node))}
+      </Callout>
+    );
+  if (lost > 0)
+    return (
+      <Callout tone="bad" title={words.lost(lost)}>
+        {words.lostHelp}
+      </Callout>
+    );
+  return size < 3 ? (
+    <Callout tone="info" title={words.small}>
+      {words.smallHelp}
+    </Callout>
+  ) : null;
+}
+
+function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string }) {
+  async function toggle({ id, duty }: Node) {
+    const post = (verb: 'drain' | 'undrain') =>
+      api.POST(`/v1/cluster/nodes/{node}/${verb}`, { params: { path: { node: id } } });
+    if (!(await attempt(() => post(duty ? 'undrain' : 'drain')))) return;
+    if (duty) toast(text.undrained(name(id)));
+    else toast(text.drained(name(id)), { undo: () => post('undrain') });
+  }
+  // The last heartbeat of a failed node is not its load.
+  const load = (header: string, read: (load: NonNullable<Node['load']>) => string, optional = true): Column<Node> => ({
+    header,
+    kind: 'number',
+    optional,
+    cell: (node) => (node.load && isUp(node) ? read(node.load) : '–'),
+  });
+  const columns: Column<Node>[] = [
+    {
+      header: text.columns.node,
+      cell: (node) => (
+        <>
+          <strong>{name(node.id)}</strong>
+          <span className="facts">{[node.address, node.zone].filter(Boolean).join(' · ')}</span>
+        </>
+      ),
+    },
+    {
+      header: text.columns.state,
+      cell: (node) => (
+        <>
+          <Chip tone={nodeTones[stateOf(node)]}>{text.nodeStates[stateOf(node)]}</Chip>{' '}
+          {node.slow && <Chip tone="warn">{text.slow}</Chip>}
+        </>
+      ),
+    },
+    { header: text.columns.controller, optional: true, cell: (node) => text.controllerRoles[node.controller] },
+    ...(new Set(nodes.map((node) => node.version)).size > 1
+      ? [{ header: text.columns.version, optional: true, cell: (node: Node) => node.version }]
+      : []),
+    load(text.columns.leading, ({ leading }) => format.number(leading)),
+    load(text.columns.replicas, ({ replicas }) => format.number(replicas)),
+    load(text.columns.cpu, ({ cpu }) => cpu.toFixed(2), false),
+    load(text.columns.queue, ({ queue_depth }) => format.number(queue_depth)),
+    load(text.columns.wait, ({ queue_wait_ms }) => text.milliseconds(format.number(Math.round(queue_wait_ms)))),
+    {
+      header: text.columns.actions,
+      kind: 'actions',
+      cell: (node) => {
+        const label = node.duty ? text.undrain : text.drain;
+        return (
+          nodes.length > 1 && (
+            <Button
+              icon={node.duty ? Play : Pause}
+              aria-label={`${label} ${name(node.id)}`}
+              onClick={() => toggle(node)}
+            >
+              <span className="optional">{label}</span>
+            </Button>
+          )
+        );
+      },
+    },
+  ];
+  return <Table label={text.nodes} columns={columns} rows={nodes} rowKey={(node) => node.id} />;
+}
+
+function Partitions({ partitions, name }: { partitions: Partition[]; name: (id: string) => string }) {
+  const names = (ids: string[]) => ids.map(name).sort(byName.compare).join(', ');
+  const columns: Column<Partition>[] = [
+    { header: text.columns.partition, cell: ({ id }) => <strong>{id}</strong> },
+    {
+      header: text.columns.state,
+      cell: ({ state }) => <Chip tone={partitionTones[state]}>{text.partitionStates[state]}</Chip>,
+    },
+    { header: text.columns.leader, cell: ({ leader }) => (leader ? name(leader) : text.none) },
+    { header: text.columns.replicas, cell: ({ replicas }) => names(replicas.map(({ node }) => node)) },
+    { header: text.columns.desired, optional: true, cell: ({ target }) => names(target) },
+    {
+      header: text.columns.applied,
+      kind: 'number',
+      optional: true,
+      cell: ({ replicas }) => format.number(Math.max(0, ...replicas.map(({ applied }) => applied))),
+    },
+  ];
+  return <Table label={text.partitions} columns={columns} rows={partitions} rowKey={({ id }) => id} />;
 }

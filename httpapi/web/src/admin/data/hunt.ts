@@ -17,6 +17,16 @@ export function useHunt(): Hunt {
   return use(CurrentHunt)!;
 }
 
+/** Returns all hunts that the user may see, without their documents. */
+export async function readHunts(): Promise<Hunt[]> {
+  const hunts: Hunt[] = [];
+  for (let token: string | undefined; ;) {
+    const page = await body(api.GET('/v1/hunts', { params: { query: { page_size: 1000, page_token: token } } }));
+    hunts.push(...page.hunts);
+    if (!(token = page.next_page_token)) return hunts;
+  }
+}
+
 /** Returns a hunt with the ETag of its version. */
 export async function readHunt(id: string): Promise<{ hunt: Hunt; etag: string }> {
   const { data, response } = await api.GET('/v1/hunts/{hunt}', { params: { path: { hunt: id } } });

@@ -21,6 +21,9 @@ export interface Session {
   error?: string;
 }
 
+/** With these parameters, a node verifies an admin's token without a quorum. */
+const stale = { query: { consistency: 'stale' } } as const;
+
 export const session = new Cell<Session>({ state: 'loading' });
 
 /** Returns the signed-in user. Pages are mounted only while there is one. */
@@ -36,7 +39,7 @@ export function tokenIn(pasted: string): string {
 export async function signIn(token: string): Promise<void> {
   // The server would store a team's token in the team's cookie, which changes the player app's session.
   if (token.startsWith('cairn_t_')) throw new UserError(text.signIn.teamToken);
-  await api.POST('/v1/session', { body: { token } }).catch((error: ApiError) => {
+  await api.POST('/v1/session', { params: stale, body: { token } }).catch((error: ApiError) => {
     throw error.transient ? error : new UserError(text.signIn.wrongToken);
   });
   const staff = await whoAmI();
@@ -52,10 +55,12 @@ export async function signOut(): Promise<void> {
 
 async function whoAmI(): Promise<Staff | undefined> {
   try {
-    return await body(api.GET('/v1/whoami'));
+    return await body(api.GET('/v1/whoami', { headers: { 'Cairn-Timeout': '3s' } }));
   } catch (error) {
     if (asApiError(error).code === 'unauthenticated') return undefined;
-    throw error;
+    // The Cluster page is needed most when there is no quorum. Only an admin may read what it shows.
+    await api.GET('/v1/cluster', { params: stale }).catch(() => Promise.reject(error));
+    return { role: 'admin' };
   }
 }
 

@@ -59,8 +59,8 @@ function Console() {
 function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): ReactNode {
   const { global, ofHunt } = sectionsOf(staff);
   if (!route.hunt) {
-    if (staff.hunt) return <Redirect to={`h/${staff.hunt}`} />;
-    if (route.page === 'new' && staff.role !== 'judge') return <pages.new />;
+    if (staff.role === 'judge') return <Redirect to={`h/${staff.hunt}`} />;
+    if (route.page === 'new') return <pages.new />;
     const section = global.find((name) => name === (route.page || 'hunts'));
     const Content = section ? pages[section] : NotFound;
     return <Content />;
@@ -78,14 +78,14 @@ function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): Reac
 }
 
 function NotFound() {
-  const { hunt } = useStaff();
+  const { role } = useStaff();
   return (
     <div className="empty-state">
       <Empty icon={SearchX} title={text.notFound}>
         {text.notFoundHelp}
       </Empty>
       <Link to="" className="button secondary">
-        {hunt ? text.toYourHunt : text.toHunts}
+        {role === 'judge' ? text.toYourHunt : text.toHunts}
       </Link>
     </div>
   );

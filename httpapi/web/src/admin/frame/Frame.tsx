@@ -11,7 +11,7 @@ import { Alert } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { Mark } from '../../ui/Mark';
 import { Segmented } from '../../ui/Segmented';
-import { useAction, useStaff, type Hunt } from '../data';
+import { api, body, useAction, useQuery, useStaff, type Hunt } from '../data';
 import { signOut } from '../data/session';
 import { Link, useRoute } from '../router';
 import { PhaseChip } from '../ui';
@@ -44,6 +44,7 @@ export function Frame({ hunt, connection, children }: Props) {
       <Link key={section} to={to} aria-current={section === current ? 'page' : undefined}>
         <Icon />
         {text.sections[section]}
+        {section === 'inbox' && hunt && <OpenItems hunt={hunt.id} />}
       </Link>
     );
   };
@@ -83,7 +84,7 @@ export function Frame({ hunt, connection, children }: Props) {
           onClick={() => setAccountOpen(true)}
         >
           <CircleUser />
-          <span className="on-desktop grow">{text.roles[staff.role]}</span>
+          <span className="on-desktop grow">{staff.name ?? text.roles[staff.role]}</span>
           {connection && (
             <span className={`on-desktop console-connection ${connection}`}>{text.connection[connection]}</span>
           )}
@@ -102,6 +103,19 @@ export function Frame({ hunt, connection, children }: Props) {
       </main>
       {accountOpen && <Account hunt={hunt} onClose={() => setAccountOpen(false)} />}
     </div>
+  );
+}
+
+function OpenItems({ hunt }: { hunt: string }) {
+  const params = { path: { hunt }, query: { page_size: 1 } };
+  const read = () => body(api.GET('/v1/hunts/{hunt}/inbox', { params }));
+  const open = useQuery(hunt, read, { on: ['inbox'], spacing: 1000 }).data?.open;
+  if (!open) return null;
+  return (
+    <span className="console-badge">
+      <span aria-hidden="true">{open > 99 ? '99+' : open}</span>
+      <span className="visually-hidden">{text.openItems(open)}</span>
+    </span>
   );
 }
 

@@ -14,9 +14,9 @@ export const icons = {
 export type Section = keyof typeof icons;
 
 /** Returns the sections that a user's role permits. The server enforces the permissions. */
-export function sectionsOf({ role, hunt }: Staff): { global: Section[]; ofHunt: Section[] } {
+export function sectionsOf({ role }: Staff): { global: Section[]; ofHunt: Section[] } {
   return {
-    global: hunt ? [] : role === 'admin' ? ['hunts', 'cluster'] : ['hunts'],
+    global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'cluster'] : ['hunts'],
     ofHunt: role === 'judge' ? ['inbox'] : ['build', 'teams', 'live', 'inbox', 'results'],
   };
 }

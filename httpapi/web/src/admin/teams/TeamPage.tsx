@@ -1,5 +1,193 @@
-import { Page } from '../ui';
+import { KeyRound, LogOut, MessageSquare, Pencil, RotateCcw, SearchX, SlidersHorizontal, Trash2 } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/teams';
+import { parseDuration } from '../../i18n/format';
+import { Button } from '../../ui/Button';
+import { Empty } from '../../ui/Empty';
+import { Segmented } from '../../ui/Segmented';
+import { api, body, useHunt, useNow, useQuery, type Team } from '../data';
+import { navigate, useRoute } from '../router';
+import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
+import { AdjustDialog, type Preset } from './AdjustDialog';
+import { EditDialog, MessageDialog, type TeamDialogProps } from './forms';
+import { Invitation } from './Invitation';
+import { clueTitle, followTeam, TeamChips } from './shared';
+import { TeamClues } from './TeamClues';
+import { Timeline } from './Timeline';
+
+type Destructive = 'code' | 'signOut' | 'reset' | 'delete';
 
 export default function TeamPage() {
-  return <Page title="Team" />;
+  const hunt = useHunt();
+  const id = useRoute().rest[0]!;
+  const params = { path: { hunt: hunt.id, team: id }, query: { rank: true } };
+  const query = useQuery(id, () => body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params })), followTeam(id));
+  const [view, setView] = useState<'timeline' | 'clues'>('timeline');
+  const [dialog, setDialog] = useState<'edit' | 'message' | Destructive | Preset>();
+  const back = { to: `h/${hunt.id}/teams`, label: text.title };
+
+  const [team, missing] = [query.data, query.error?.code === 'not_found'];
+  if (!team || missing) {
+    return (
+      <Page title={id} back={back}>
+        {missing ? (
+          <Empty icon={SearchX} title={text.missing}>
+            {text.missingHelp}
+          </Empty>
+        ) : (
+          <Loaded query={query}>{() => null}</Loaded>
+        )}
+      </Page>
+    );
+  }
+  const props = { team, onClose: () => setDialog(undefined) };
+  const actions = (
+    <>
+      <Button icon={MessageSquare} onClick={() => setDialog('message')}>
+        {text.message.open}
+      </Button>
+      <Button variant="primary" icon={SlidersHorizontal} onClick={() => setDialog({ kind: 'points' })}>
+        {text.adjust.open}
+      </Button>
+      <Menu
+        label={text.more}
+        items={[
+          { label: text.edit.title, icon: Pencil, onSelect: () => setDialog('edit') },
+          { label: text.confirm.code.action, icon: KeyRound, onSelect: () => setDialog('code') },
+          { label: text.confirm.signOut.action, icon: LogOut, onSelect: () => setDialog('signOut') },
+          { label: text.confirm.reset.action, icon: RotateCcw, danger: true, onSelect: () => setDialog('reset') },
+          { label: text.confirm.delete.action, icon: Trash2, danger: true, onSelect: () => setDialog('delete') },
+        ]}
+      />
+    </>
+  );
+  const subtitle = (team.division || team.kind === 'test' || team.status !== 'active') && (
+    <>
+      {team.division && <bdi>{team.division}</bdi>}
+      <TeamChips team={team} />
+    </>
+  );
+  return (
+    <Page title={team.name} subtitle={subtitle} back={back} actions={actions}>
+      <Figures team={team} />
+      <div className="team-layout">
+        <div className="stack">
+          <Segmented
+            label={text.view}
+            options={[
+              { value: 'timeline', label: text.timeline.title },
+              { value: 'clues', label: text.clues.title },
+            ]}
+            value={view}
+            onChange={setView}
+          />
+          {view === 'timeline' ? <Timeline team={team} /> : <TeamClues team={team} onAdjust={setDialog} />}
+        </div>
+        <div className="stack">
+          <Panel title={text.invite.title}>
+            <Invitation team={team} />
+          </Panel>
+          <Panel
+            title={text.details}
+            actions={
+              <Button icon={Pencil} onClick={() => setDialog('edit')}>
+                {text.edit.open}
+              </Button>
+            }
+          >
+            <Details team={team} />
+          </Panel>
+        </div>
+      </div>
+      {dialog === 'edit' ? (
+        <EditDialog {...props} />
+      ) : dialog === 'message' ? (
+        <MessageDialog {...props} />
+      ) : typeof dialog === 'object' ? (
+        <AdjustDialog preset={dialog} {...props} />
+      ) : (
+        dialog && <ConfirmDestructive what={dialog} {...props} />
+      )}
+    </Page>
+  );
+}
+
+function Figures({ team }: { team: Team }) {
+  const [hunt, now] = [useHunt(), useNow()];
+  const { state = 'waiting', deadline, remaining, elapsed } = team.clock ?? {};
+  const left = remaining ? parseDuration(remaining) : deadline ? Date.parse(deadline) - now : undefined;
+  let clock = { label: text.clock.title, value: text.clock.states[state] };
+  if (elapsed) clock = { label: text.clock.finishedIn, value: format.clock(parseDuration(elapsed)) };
+  else if (left !== undefined && (state === 'running' || state === 'paused' || state === 'late')) {
+    clock = { label: text.clock[state], value: format.clock(state === 'late' ? -left : left) };
+  }
+  return (
+    <Stats>
+      <Stat label={text.fields.score}>{format.number(team.score)}</Stat>
+      <Stat label={text.fields.rank}>
+        {team.rank ? format.number(team.rank) : '–'}{' '}
+        {team.division_rank && <small>{text.inDivision(format.number(team.division_rank))}</small>}
+      </Stat>
+      <Stat label={text.fields.solved}>
+        {format.number(team.solves)} <small>{text.of(format.number(hunt.document?.clues?.length ?? 0))}</small>
+      </Stat>
+      <Stat label={clock.label} tone={state === 'late' ? 'bad' : undefined}>
+        {clock.value}
+      </Stat>
+    </Stats>
+  );
+}
+
+function Details({ team }: { team: Team }) {
+  const hunt = useHunt();
+  const [start, limit] = [team.clock?.starts_at, team.time_limit ?? hunt.clock?.limit];
+  const rows = [
+    [text.fields.id, team.id],
+    [text.fields.status, text.statuses[team.status as keyof typeof text.statuses]],
+    [text.fields.start, start && format.time(start)],
+    [text.fields.limit, limit && format.duration(parseDuration(limit))],
+    [text.fields.penalty, team.penalty && format.signedDuration(parseDuration(team.penalty))],
+    [text.fields.route, team.route?.map((clue) => clueTitle(hunt, clue)).join(' → ')],
+    [text.fields.registered, format.time(team.created_at)],
+  ];
+  return (
+    <dl className="properties">
+      {rows.map(
+        ([label, value]) =>
+          value && (
+            <div key={label}>
+              <dt>{label}</dt>
+              <dd>{value}</dd>
+            </div>
+          ),
+      )}
+    </dl>
+  );
+}
+
+const destructivePaths = {
+  code: '/v1/hunts/{hunt}/teams/{team}/join_code',
+  signOut: '/v1/hunts/{hunt}/teams/{team}/token',
+  reset: '/v1/hunts/{hunt}/teams/{team}/reset',
+} as const;
+
+function ConfirmDestructive({ what, team, onClose }: TeamDialogProps & { what: Destructive }) {
+  const hunt = useHunt();
+  const words = text.confirm[what];
+  async function submit(key: string) {
+    const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
+    if (what === 'delete') {
+      await api.DELETE('/v1/hunts/{hunt}/teams/{team}', { params });
+      navigate(`h/${hunt.id}/teams`, { replace: true });
+    } else {
+      await api.POST(destructivePaths[what], { params });
+    }
+    toast(words.done);
+  }
+  return (
+    <ConfirmAction danger title={words.title(team.name)} action={words.action} onSubmit={submit} onClose={onClose}>
+      <p>{words.help}</p>
+    </ConfirmAction>
+  );
 }

@@ -1,5 +1,222 @@
-import { Page } from '../ui';
+import {
+  ChevronLeft,
+  ChevronRight,
+  ClipboardPaste,
+  IdCard,
+  MapPin,
+  Plus,
+  Printer,
+  QrCode,
+  SearchX,
+  Users,
+} from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/teams';
+import { Button, IconButton } from '../../ui/Button';
+import { Dialog } from '../../ui/Dialog';
+import { Empty } from '../../ui/Empty';
+import { api, body, useHunt, useQuery, type Team } from '../data';
+import { Link, navigate, useRoute } from '../router';
+import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } from '../ui';
+import { AddDialog } from './forms';
+import { Invitation } from './Invitation';
+import { PasteDialog } from './PasteDialog';
+import { openSheets, TeamChips } from './shared';
+
+const PAGE_SIZE = 50;
+const SEARCH_DELAY = 250;
+const byName = new Intl.Collator(undefined, { numeric: true });
 
 export default function TeamsPage() {
-  return <Page title="Teams" />;
+  const hunt = useHunt();
+  const search = useRoute().query.get('q') ?? '';
+  const [typed, setTyped] = useState(search);
+  /** The tokens of the pages up to the current one, without the first. */
+  const [paging, setPaging] = useState({ search, tokens: [] as string[] });
+  const [dialog, setDialog] = useState<'add' | 'paste'>();
+  const tokens = paging.search === search ? paging.tokens : [];
+
+  useEffect(() => {
+    const to = `h/${hunt.id}/teams${typed.trim() && `?q=${encodeURIComponent(typed.trim())}`}`;
+    const timer = typed.trim() === search ? undefined : setTimeout(navigate, SEARCH_DELAY, to, { replace: true });
+    return () => clearTimeout(timer);
+  }, [typed]);
+  useEffect(() => setTyped((old) => (old.trim() === search ? old : search)), [search]);
+
+  const query = { search: search || undefined, page_size: PAGE_SIZE, page_token: tokens.at(-1) };
+  const page = useQuery(
+    JSON.stringify(query),
+    async () => ({
+      search,
+      tokens,
+      ...(await body(api.GET('/v1/hunts/{hunt}/teams', { params: { path: { hunt: hunt.id }, query } }))),
+    }),
+    { on: ['leaderboard'], spacing: 1000, keep: true },
+  );
+  const none = page.data?.teams.length === 0 && !page.data.search && page.data.tokens.length === 0;
+  const close = () => setDialog(undefined);
+
+  const adding = (
+    <>
+      <Button icon={Plus} onClick={() => setDialog('add')}>
+        {text.add.open}
+      </Button>
+      <Button variant="primary" icon={ClipboardPaste} onClick={() => setDialog('paste')}>
+        {text.paste.open}
+      </Button>
+    </>
+  );
+  const printing = (
+    <Menu
+      label={text.print.open}
+      icon={Printer}
+      items={[
+        { label: text.print.cards, icon: IdCard, onSelect: () => openSheets(hunt, 'cards') },
+        !!search && { label: text.print.found, icon: IdCard, onSelect: () => openSheets(hunt, 'cards', { search }) },
+        { label: text.print.stations, icon: MapPin, onSelect: () => openSheets(hunt, 'stations') },
+      ]}
+    />
+  );
+  return (
+    <Page
+      title={text.title}
+      subtitle={text.registration[hunt.registration]}
+      actions={
+        <>
+          {printing}
+          {!none && adding}
+        </>
+      }
+    >
+      <AddressWarning hunt={hunt} />
+      <Loaded query={page}>
+        {({ teams, next_page_token: next, ...shown }) =>
+          none ? (
+            <div className="panel empty-state">
+              <Empty icon={Users} title={text.empty}>
+                {text.emptyHelp}
+              </Empty>
+              <div className="row wrap">{adding}</div>
+            </div>
+          ) : (
+            <>
+              <div className="row wrap teams-toolbar">
+                <SearchBox label={text.search} value={typed} onChange={setTyped} />
+                <Pager
+                  tokens={shown.tokens}
+                  count={teams.length}
+                  next={next}
+                  onChange={(to) => setPaging({ search, tokens: to })}
+                />
+              </div>
+              <TeamTable teams={teams} complete={!next && shown.tokens.length === 0} />
+            </>
+          )
+        }
+      </Loaded>
+      {dialog === 'add' && <AddDialog onClose={close} />}
+      {dialog === 'paste' && <PasteDialog onClose={close} />}
+    </Page>
+  );
+}
+
+interface PagerProps {
+  tokens: string[];
+  count: number;
+  next?: string;
+  onChange: (tokens: string[]) => void;
+}
+
+function Pager({ tokens, count, next, onChange }: PagerProps) {
+  const [first, single] = [tokens.length * PAGE_SIZE + 1, !next && tokens.length === 0];
+  return (
+    <div className="row">
+      <span className="muted numeric" role="status">
+        {single ? text.count(count) : text.range(format.number(first), format.number(first + count - 1))}
+      </span>
+      {!single && (
+        <>
+          <IconButton
+            icon={ChevronLeft}
+            label={text.previous}
+            disabled={tokens.length === 0}
+            onClick={() => onChange(tokens.slice(0, -1))}
+          />
+          <IconButton
+            icon={ChevronRight}
+            label={text.next}
+            disabled={!next}
+            onClick={() => onChange([...tokens, next!])}
+          />
+        </>
+      )}
+    </div>
+  );
+}
+
+/** The server sorts by id. A complete list is sorted by name, so that "Team 2" precedes "Team 10". */
+function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
+  const hunt = useHunt();
+  const [invited, setInvited] = useState<Team>();
+  const compare = (a: Team, b: Team) =>
+    byName.compare(a.division ?? '', b.division ?? '') || byName.compare(a.name, b.name);
+  const columns: (Column<Team> | false)[] = [
+    {
+      header: text.fields.team,
+      cell: (team) => (
+        <>
+          <Link to={`h/${hunt.id}/teams/${team.id}`} dir="auto" className="team-name">
+            {team.name}
+          </Link>{' '}
+          <TeamChips team={team} />
+        </>
+      ),
+    },
+    teams.some((team) => team.division) && { header: text.fields.division, cell: (team) => <bdi>{team.division}</bdi> },
+    teams.some((team) => team.starts_at) && {
+      header: text.fields.start,
+      optional: true,
+      cell: (team) => team.starts_at && format.time(team.starts_at),
+    },
+    {
+      header: text.fields.code,
+      optional: true,
+      cell: (team) => <span className="mono team-code">{team.join_code}</span>,
+    },
+    { header: text.fields.solved, kind: 'number', optional: true, cell: (team) => format.number(team.solves) },
+    { header: text.fields.score, kind: 'number', cell: (team) => format.number(team.score) },
+    {
+      header: text.invite.title,
+      kind: 'actions',
+      cell: (team) => (
+        <IconButton
+          variant="quiet"
+          icon={QrCode}
+          label={text.invite.show(team.name)}
+          onClick={() => setInvited(team)}
+        />
+      ),
+    },
+  ];
+  return (
+    <>
+      <Table
+        label={text.title}
+        columns={columns.filter((column) => column !== false)}
+        rows={complete ? [...teams].sort(compare) : teams}
+        rowKey={(team) => team.id}
+        empty={
+          <Empty icon={SearchX} title={text.noMatch}>
+            {text.noMatchHelp}
+          </Empty>
+        }
+      />
+      {invited && (
+        <Dialog title={invited.name} onClose={() => setInvited(undefined)}>
+          <Invitation team={invited} />
+        </Dialog>
+      )}
+    </>
+  );
 }

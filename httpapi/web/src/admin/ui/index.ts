@@ -2,6 +2,7 @@
 
 import './ui.css';
 
+export { AddressWarning } from './AddressWarning';
 export { ConfirmAction, FormDialog } from './dialogs';
 export { Checkbox, CopyButton, SearchBox, Select, TextArea } from './inputs';
 export { Loaded, Page, Panel, PhaseChip, Stat, Stats } from './layout';

@@ -33,6 +33,29 @@ export const text = {
   undone: 'Undone.',
   typeToConfirm: (phrase: string) => `Type ${phrase} to confirm`,
 
+  openItems: (n: number) => `, ${n} open`,
+
+  address: {
+    loopback: {
+      title: (host: string) => `Phones cannot reach ${host}.`,
+      help: 'Join links and printed QR codes contain this address, which works only on this computer.',
+    },
+    insecure: {
+      title: (host: string) => `At ${host}, phones have no scanner, location or offline play.`,
+      help: 'Browsers allow these only over HTTPS. Players can still type answers, and scan codes with their camera app.',
+    },
+    what: 'What to do',
+    network:
+      'To play on your Wi-Fi, open the console at the address that the server printed after “Organizers open”, and print from there.',
+    publicUrl: 'Restart the server with the address at which players reach it as its --public-url.',
+    https: 'For HTTPS, restart the server with one of these options before you print:',
+    flags: [
+      ['--acme-domain NAME', 'A free, automatic certificate. It needs a DNS name, and ports 80 and 443.'],
+      ['--public-url https://NAME', 'A tunnel or a proxy that serves HTTPS in front of the server.'],
+      ['--tls-cert FILE --tls-key FILE', 'A certificate that you already have.'],
+    ],
+  },
+
   account: {
     open: (role: string) => `${role}: account and settings`,
     scope: (role: string, hunt?: string) =>
@@ -53,7 +76,7 @@ export const text = {
     action: 'Sign in',
     where: 'Where do I get a token?',
     whereHelp: [
-      'If you started this server, it printed an admin token at its first start. The token begins with “cairn_”.',
+      'If you started this server, it printed a sign-in link at its first start. If that is lost, run “cairn token create --role admin --data DIR” on the server, with its data directory.',
       'Otherwise, ask an admin or the hunt’s organizer for a sign-in link.',
     ],
     wrongToken: 'That token is not valid here. It may be incomplete, expired or revoked.',

@@ -1,0 +1,195 @@
+import { Plus } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { QrCode } from '../../charts/QrCode';
+import { format } from '../../i18n';
+import { text as all } from '../../i18n/admin/cluster';
+import { Button } from '../../ui/Button';
+import { Callout, Chip } from '../../ui/Callout';
+import { Dialog } from '../../ui/Dialog';
+import { Field } from '../../ui/Field';
+import { Segmented } from '../../ui/Segmented';
+import { api, body, useQuery, type Schemas } from '../data';
+import { readHunts } from '../data/hunt';
+import { href } from '../router';
+import { ConfirmAction, CopyButton, FormDialog, Loaded, Panel, Select, Table, toast, type Column } from '../ui';
+import { addressProblem } from '../ui/AddressWarning';
+import { isUp, type Node } from './changes';
+
+const text = all.tokens;
+
+type Token = Schemas['Token'];
+type Created = Schemas['TokenCreated'];
+type Role = keyof typeof text.roles;
+
+const tones = { admin: 'accent', organizer: 'info', judge: 'good', join: 'neutral' } as const;
+
+async function readTokens(): Promise<Token[]> {
+  const tokens: Token[] = [];
+  for (let token: string | undefined; ;) {
+    const page = await body(api.GET('/v1/tokens', { params: { query: { page_size: 1000, page_token: token } } }));
+    tokens.push(...page.tokens);
+    if (!(token = page.next_page_token)) return tokens.sort((a, b) => b.created_at.localeCompare(a.created_at));
+  }
+}
+
+export function Tokens({ nodes = [] }: { nodes?: Node[] }) {
+  const query = useQuery('', readTokens);
+  const [creating, setCreating] = useState(false);
+  const [created, setCreated] = useState<Created>();
+  const [revoking, setRevoking] = useState<Token>();
+  const columns: Column<Token>[] = [
+    {
+      header: text.role,
+      cell: ({ role, name, id }) => (
+        <>
+          <Chip tone={tones[role as Role]}>{text.roles[role as Role]}</Chip> <bdi>{name}</bdi>
+          <span className="facts mono">{id}</span>
+        </>
+      ),
+    },
+    {
+      header: text.scope,
+      cell: ({ role, hunt, uses_left }) => hunt ?? (role === 'join' ? text.uses(uses_left) : text.allHunts),
+    },
+    { header: text.created, optional: true, cell: ({ created_at }) => format.time(created_at) },
+    {
+      header: text.expires,
+      optional: true,
+      cell: ({ expires_at }) => (expires_at ? format.time(expires_at) : text.never),
+    },
+    {
+      header: all.columns.actions,
+      kind: 'actions',
+      cell: (token) => (
+        <Button aria-label={text.revokeLabel(token.id)} onClick={() => setRevoking(token)}>
+          {text.revoke}
+        </Button>
+      ),
+    },
+  ];
+  async function revoke({ id }: Token) {
+    await api.DELETE('/v1/tokens/{id}', { params: { path: { id } } });
+    toast(text.revoked);
+  }
+  return (
+    <Panel
+      flush
+      title={text.title}
+      hint={text.hint}
+      actions={
+        <Button variant="primary" icon={Plus} onClick={() => setCreating(true)}>
+          {text.create}
+        </Button>
+      }
+    >
+      <Loaded query={query}>
+        {(tokens) => <Table label={text.title} columns={columns} rows={tokens} rowKey={({ id }) => id} />}
+      </Loaded>
+      {creating && <CreateDialog onCreated={setCreated} onClose={() => setCreating(false)} />}
+      {created && !creating && <Secret created={created} nodes={nodes} onClose={() => setCreated(undefined)} />}
+      {revoking && (
+        <ConfirmAction
+          danger
+          title={text.revokeTitle}
+          action={text.revoke}
+          onSubmit={() => revoke(revoking)}
+          onClose={() => setRevoking(undefined)}
+        >
+          <p>{revoking.role === 'join' ? text.revokeJoinHelp : text.revokeHelp}</p>
+          {revoking.role === 'admin' && <Callout tone="warn">{text.revokeAdminHelp}</Callout>}
+        </ConfirmAction>
+      )}
+    </Panel>
+  );
+}
+
+function CreateDialog({ onCreated, onClose }: { onCreated: (token: Created) => void; onClose: () => void }) {
+  const hunts = useQuery('', readHunts).data ?? [];
+  const [role, setRole] = useState<Role>('organizer');
+  const [hunt, setHunt] = useState('');
+  const [ttl, setTtl] = useState('720h');
+  const scoped = role === 'organizer' || role === 'judge';
+  const lifetimes = Object.entries(text.lifetimes).filter(([value]) => value || role !== 'join');
+
+  function choose(to: Role) {
+    setRole(to);
+    setTtl(to === 'join' ? '24h' : '720h');
+  }
+  async function submit() {
+    const token = { role, hunt: (scoped && hunt) || undefined, ttl: ttl || undefined };
+    onCreated(await body(api.POST('/v1/tokens', { body: token })));
+  }
+  return (
+    <FormDialog title={text.create} action={text.createAction} onSubmit={submit} onClose={onClose}>
+      <div className="stack tight">
+        <Segmented
+          label={text.role}
+          options={(['organizer', 'judge', 'admin', 'join'] as const).map((value) => ({
+            value,
+            label: text.roles[value],
+          }))}
+          value={role}
+          onChange={choose}
+        />
+        <p className="muted small">{text.roleHints[role]}</p>
+      </div>
+      {scoped && (
+        <Select
+          label={text.hunt}
+          required={role === 'judge'}
+          options={[
+            { value: '', label: role === 'judge' ? text.chooseHunt : text.allHunts },
+            ...hunts.map(({ id, title }) => ({ value: id, label: title })),
+          ]}
+          value={hunt}
+          onChange={setHunt}
+        />
+      )}
+      <Select
+        label={text.lifetime}
+        options={lifetimes.map(([value, label]) => ({ value, label }))}
+        value={ttl}
+        onChange={setTtl}
+      />
+    </FormDialog>
+  );
+}
+
+function Secret({ created, nodes, onClose }: { created: Created; nodes: Node[]; onClose: () => void }) {
+  const { role, hunt, token } = created;
+  const link = `${location.origin}${href(hunt ? `h/${hunt}` : '')}#token=${token}`;
+  const peers = nodes
+    .filter(isUp)
+    .slice(0, 3)
+    .map(({ address }) => address);
+  const values = [
+    role === 'join'
+      ? ([text.command, `CAIRN_JOIN_TOKEN=${token} cairn join ${peers.join() || 'ADDR'} --data DIR`] as const)
+      : ([text.link, link] as const),
+    [text.token, token] as const,
+  ];
+  const local = addressProblem(link) === 'loopback';
+  return (
+    <Dialog title={text.secretTitle[role as Role]} onClose={onClose}>
+      <Callout tone="warn">{text.shownOnce}</Callout>
+      {role !== 'join' && !local && <QrCode className="token-qr" text={link} label={text.qr} />}
+      {values.map(([label, value]) => (
+        <Field
+          key={label}
+          label={label}
+          className="mono"
+          hint={value === link && local ? text.localLink : undefined}
+          readOnly
+          value={value}
+          onChange={() => {}}
+          onFocus={(event) => event.currentTarget.select()}
+        >
+          <CopyButton compact label={text.copy(label)} value={value} />
+        </Field>
+      ))}
+      <div className="dialog-actions">
+        <Button onClick={onClose}>{text.done}</Button>
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,110 @@
+/** What differs between two views of the cluster. */
+
+import type { Schemas } from '../../data/model';
+import { text } from '../../i18n/admin/cluster';
+import type { Tone } from '../../ui/Callout';
+
+export type Node = Schemas['Node'];
+export type Partition = Schemas['Partition'];
+
+export interface View {
+  cluster: Schemas['Cluster'];
+  partitions: Partition[];
+}
+
+export interface Change {
+  tone: Tone;
+  message: string;
+}
+
+/** A node's state as one word. The API reports an admin state beside a failure, which takes precedence here. */
+export function stateOf({ state, duty }: Node): Node['state'] | 'leaving' {
+  return state === 'alive' || state === 'draining' ? (duty ?? state) : state;
+}
+
+export const isUp = (node: Node) => node.state === 'alive' || node.state === 'draining';
+
+export const nodeTones = {
+  alive: 'good',
+  suspect: 'warn',
+  down: 'bad',
+  unreachable: 'bad',
+  draining: 'info',
+  leaving: 'info',
+  left: 'neutral',
+} as const;
+
+export const partitionTones = { ok: 'good', repairing: 'info', degraded: 'warn', quorum_lost: 'bad' } as const;
+
+const MAX_RANGES = 8;
+
+/** Writes ascending ids as ranges, such as "0–3, 7". */
+export function ranges(ids: number[]): string {
+  const runs: number[][] = [];
+  for (const id of ids) {
+    if (runs.at(-1)?.at(-1) === id - 1) runs.at(-1)!.push(id);
+    else runs.push([id]);
+  }
+  const written = runs.map((run) => (run.length > 2 ? `${run[0]}–${run.at(-1)}` : run.join(', ')));
+  return written.slice(0, MAX_RANGES).join(', ') + (runs.length > MAX_RANGES ? ', …' : '');
+}
+
+/** Returns a function that names a node. Names default to the host name, so a repeated one gets a part of the id. */
+export function namer(nodes: Node[]): (id: string) => string {
+  const present = nodes.filter((node) => node.state !== 'left');
+  const repeated = (node: Node) => present.some(({ id, name }) => id !== node.id && name === node.name);
+  const names = new Map(
+    nodes.map((node) => [node.id, repeated(node) ? `${node.name} ${node.id.slice(0, 4)}` : node.name]),
+  );
+  return (id) => names.get(id) ?? id.slice(0, 8);
+}
+
+/** Returns the changes, causes first. Partitions to which the same happened share one entry. */
+export function changesBetween(before: View, after: View): Change[] {
+  const words = text.changes;
+  const name = namer([...before.cluster.nodes, ...after.cluster.nodes]);
+  const changes: Change[] = [];
+  for (const node of after.cluster.nodes) {
+    const [old, state] = [before.cluster.nodes.find(({ id }) => id === node.id), stateOf(node)];
+    if (!old) changes.push({ tone: 'good', message: words.joined(name(node.id)) });
+    else if (stateOf(old) !== state)
+      changes.push({ tone: nodeTones[state], message: words.node[state](name(node.id)) });
+  }
+  const controller = after.cluster.controller_leader;
+  if (controller !== before.cluster.controller_leader) {
+    changes.push(
+      controller
+        ? { tone: 'accent', message: words.controller(name(controller)) }
+        : { tone: 'bad', message: words.noController },
+    );
+  }
+
+  const groups = new Map<string, { tone: Tone; ids: number[] }>();
+  const previous = new Map(before.partitions.map((partition) => [partition.id, partition]));
+  for (const partition of after.partitions) {
+    const old = previous.get(partition.id);
+    for (const { tone, message } of old ? partitionChanges(old, partition, name) : []) {
+      if (!groups.has(message)) groups.set(message, { tone, ids: [] });
+      groups.get(message)!.ids.push(partition.id);
+    }
+  }
+  for (const [message, { tone, ids }] of groups) {
+    changes.push({ tone, message: words.partitions(ids.length, ranges(ids), message) });
+  }
+  return changes;
+}
+
+function* partitionChanges(old: Partition, now: Partition, name: (id: string) => string): Generator<Change> {
+  const words = text.changes;
+  const voters = ({ replicas }: Partition) => replicas.filter(({ role }) => role === 'voter').map(({ node }) => node);
+  if (now.leader && now.leader !== old.leader) {
+    yield { tone: 'accent', message: words.leader(name(now.leader), old.leader && name(old.leader)) };
+  }
+  for (const node of voters(now))
+    if (!voters(old).includes(node)) yield { tone: 'info', message: words.added(name(node)) };
+  for (const { node } of old.replicas) {
+    if (!now.replicas.some((replica) => replica.node === node))
+      yield { tone: 'neutral', message: words.removed(name(node)) };
+  }
+  if (now.state !== old.state) yield { tone: partitionTones[now.state], message: words.partition[now.state] };
+}

@@ -1,0 +1,117 @@
+import { useState } from 'preact/compat';
+import { text } from '../../i18n/admin/teams';
+import { Field } from '../../ui/Field';
+import { Segmented } from '../../ui/Segmented';
+import { api, body, useHunt, type Hunt, type Schemas, type Team } from '../data';
+import { FormDialog, Select, toast } from '../ui';
+import type { TeamDialogProps } from './forms';
+
+export type Kind = Schemas['NewAdjustment']['kind'];
+
+export interface Preset {
+  kind: Kind;
+  clue?: string;
+}
+
+const kinds: Kind[] = ['points', 'time', 'solve', 'unsolve', 'unlock', 'attempts', 'cooldown_reset'];
+
+/** Reports whether a kind of adjustment has an effect on a clue. A locked clue has no state. */
+export function applies(kind: Kind, clue?: Schemas['TeamClue']): boolean {
+  switch (kind) {
+    case 'solve':
+      return clue?.state !== 'solved';
+    case 'unsolve':
+      return clue?.state === 'solved' || clue?.state === 'pending' || (clue?.state === 'unlocked' && clue.attempts > 0);
+    case 'unlock':
+      return !clue;
+    case 'attempts':
+      return clue?.attempts_left !== undefined && clue.state !== 'solved';
+    case 'cooldown_reset':
+      return !!clue?.next_attempt_at;
+    default:
+      return false;
+  }
+}
+
+export function undoAdjustment(hunt: Hunt, team: Team, adjustment: string, key: string) {
+  const params = { path: { hunt: hunt.id, team: team.id, adjustment }, header: { 'Idempotency-Key': key } };
+  return api.DELETE('/v1/hunts/{hunt}/teams/{team}/adjustments/{adjustment}', { params });
+}
+
+export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { preset: Preset }) {
+  const hunt = useHunt();
+  const [{ kind, clue = '' }, setTarget] = useState(preset);
+  const [sign, setSign] = useState<'1' | '-1'>('1');
+  const [amount, setAmount] = useState('');
+  const [reason, setReason] = useState('');
+
+  const signed = kind === 'points' || kind === 'time';
+  const needsClue = !signed && kind !== 'cooldown_reset';
+  const states = new Map(team.clues?.map((state) => [state.id, state]));
+  const clues = (hunt.document?.clues ?? [])
+    .filter(({ id }) => id === clue || applies(kind, states.get(id)))
+    .map(({ id, title }) => ({ value: id, label: title || id }));
+
+  async function submit(key: string) {
+    const n = Number(amount) * (signed ? Number(sign) : 1);
+    const value = kind === 'time' ? `${Math.round(n * 60)}s` : signed || kind === 'attempts' ? n : undefined;
+    const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
+    const adjustment = { kind, clue: clue || undefined, value, reason };
+    const { id } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment }));
+    toast(text.adjust.done, { undo: (undoKey) => undoAdjustment(hunt, team, id, undoKey) });
+  }
+  const placeholder = !needsClue
+    ? text.adjust.allClues
+    : clues.length > 0
+      ? text.adjust.chooseClue
+      : text.adjust.noClue;
+  return (
+    <FormDialog
+      title={text.adjust.title(team.name)}
+      action={text.adjust.action}
+      disabled={needsClue && clues.length === 0}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <Select
+        label={text.adjust.kind}
+        hint={text.adjust.hints[kind]}
+        options={kinds.map((value) => ({ value, label: text.adjust.kinds[value] }))}
+        value={kind}
+        onChange={(to) => setTarget({ kind: to })}
+      />
+      {signed ? (
+        // A phone's numeric keyboard may have no minus sign.
+        <Segmented
+          label={text.adjust.direction}
+          options={[
+            { value: '1', label: text.adjust.plus[kind] },
+            { value: '-1', label: text.adjust.minus[kind] },
+          ]}
+          value={sign}
+          onChange={setSign}
+        />
+      ) : (
+        <Select
+          label={text.adjust.clue}
+          required={needsClue}
+          options={[{ value: '', label: placeholder }, ...clues]}
+          value={clue}
+          onChange={(to) => setTarget({ kind, clue: to })}
+        />
+      )}
+      {(signed || kind === 'attempts') && (
+        <Field
+          label={text.adjust.units[kind]}
+          type="number"
+          required
+          min={kind === 'time' ? 0.1 : 1}
+          step={kind === 'time' ? 'any' : 1}
+          value={amount}
+          onChange={setAmount}
+        />
+      )}
+      <Field label={text.adjust.reason} hint={text.adjust.reasonHint} required value={reason} onChange={setReason} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,128 @@
+import { Lock } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import type { Clue } from '../../data/model';
+import { format, t } from '../../i18n';
+import { text } from '../../i18n/admin/teams';
+import { Button } from '../../ui/Button';
+import { Callout, Chip } from '../../ui/Callout';
+import { Empty } from '../../ui/Empty';
+import { Markdown } from '../../ui/Markdown';
+import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
+import { Loaded, Panel } from '../ui';
+import { applies, type Kind, type Preset } from './AdjustDialog';
+import { followTeam } from './shared';
+
+interface Props {
+  team: Team;
+  onAdjust: (preset: Preset) => void;
+}
+
+const tones = { open: 'accent', pending: 'info', solved: 'good', skipped: 'neutral', closed: 'neutral' } as const;
+
+/** The clues that the team's own app gets, followed by those that it does not. */
+export function TeamClues({ team, onAdjust }: Props) {
+  const hunt = useHunt();
+  const params = { path: { hunt: hunt.id, team: team.id } };
+  const query = useQuery(
+    team.id,
+    () => body(api.GET('/v1/hunts/{hunt}/teams/{team}/clues', { params })),
+    followTeam(team.id),
+  );
+  return (
+    <Loaded query={query}>
+      {({ clues }) => {
+        const unlocked = new Set(clues.map(({ id }) => id));
+        const locked = (hunt.document?.clues ?? []).filter(({ id }) => !unlocked.has(id));
+        return (
+          <>
+            <Panel flush title={text.clues.title} hint={text.clues.hint}>
+              {clues.length === 0 && (
+                <Empty icon={Lock} title={text.clues.empty}>
+                  {text.clues.emptyHelp}
+                </Empty>
+              )}
+              {clues.map((clue) => (
+                <ClueItem key={clue.id} {...{ clue, team, onAdjust }} />
+              ))}
+            </Panel>
+            {locked.length > 0 && (
+              <Panel flush title={text.clues.locked} hint={text.clues.lockedHint}>
+                {locked.map(({ id, title = id }) => (
+                  <div key={id} className="row team-locked">
+                    <Lock className="muted" />
+                    <bdi className="grow">{title}</bdi>
+                    <Button
+                      aria-label={text.clues.unlock(title)}
+                      onClick={() => onAdjust({ kind: 'unlock', clue: id })}
+                    >
+                      {text.clues.actions.unlock}
+                    </Button>
+                  </div>
+                ))}
+              </Panel>
+            )}
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}
+
+function ClueItem({ clue, team, onAdjust }: Props & { clue: Clue }) {
+  const hunt = useHunt();
+  // A hunt may have 2,000 clues, so a prompt is rendered only while it is shown.
+  const [open, setOpen] = useState(false);
+  const state = team.clues?.find(({ id }) => id === clue.id);
+  const kinds = (['solve', 'unsolve', 'attempts', 'cooldown_reset'] satisfies Kind[]).filter((kind) =>
+    applies(kind, state),
+  );
+  const taken = clue.hints.filter((hint) => hint.taken);
+  const facts = [
+    t.common.points(clue.value ?? clue.points),
+    clue.solved_at && text.clues.solvedAt(format.time(clue.solved_at)),
+    clue.attempts > 0 && text.clues.attempts(clue.attempts),
+    clue.state === 'open' && clue.attempts_left !== undefined && text.clues.left(clue.attempts_left),
+    clue.next_attempt_at && text.clues.waits(format.time(clue.next_attempt_at)),
+    clue.hints.length > 0 && text.clues.hints(taken.length, clue.hints.length),
+  ];
+  return (
+    <details className="team-clue" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        <span className="grow">
+          <strong dir="auto">{clue.title}</strong>
+          <span className="facts">{facts.filter(Boolean).join(' · ')}</span>
+        </span>
+        <Chip tone={tones[clue.state]}>{text.clues.states[clue.state]}</Chip>
+      </summary>
+      {open && (
+        <div className="stack">
+          {clue.prompt && <Markdown text={clue.prompt} />}
+          {clue.choices && (
+            <ul>
+              {clue.choices.map((choice) => (
+                <li key={choice.id}>{choice.text}</li>
+              ))}
+            </ul>
+          )}
+          {clue.files?.map((file) => (
+            <a key={file.name} href={mediaUrl(hunt.id, file.media)} download={file.name}>
+              {file.name}
+            </a>
+          ))}
+          {taken.map((hint) => (
+            <Callout key={hint.id} tone="info" title={text.clues.takenHint}>
+              <Markdown text={hint.text ?? ''} />
+            </Callout>
+          ))}
+          <div className="row wrap">
+            {kinds.map((kind) => (
+              <Button key={kind} onClick={() => onAdjust({ kind, clue: clue.id })}>
+                {text.clues.actions[kind]}
+              </Button>
+            ))}
+          </div>
+        </div>
+      )}
+    </details>
+  );
+}

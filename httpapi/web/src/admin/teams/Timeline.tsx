@@ -1,0 +1,191 @@
+import {
+  Check,
+  Circle,
+  Flag,
+  Image,
+  KeyRound,
+  Lightbulb,
+  MessageCircleQuestion,
+  MessageSquare,
+  Pencil,
+  Scale,
+  SkipForward,
+  SlidersHorizontal,
+  Undo2,
+  UserPlus,
+  X,
+  type LucideIcon,
+} from 'lucide-preact';
+import { useState, type ReactNode } from 'preact/compat';
+import type { Notice, TeamEvent } from '../../data/model';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/teams';
+import { parseDuration } from '../../i18n/format';
+import { Button } from '../../ui/Button';
+import { Chip, type Tone } from '../../ui/Callout';
+import { Thumbnail } from '../../ui/Picture';
+import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
+import { attempt, Checkbox, Loaded, Panel, toast } from '../ui';
+import { undoAdjustment } from './AdjustDialog';
+import { clueTitle, followTeam } from './shared';
+
+const SHOWN_AT_ONCE = 100;
+
+/** Reads the whole timeline each time, because an edit of the hunt changes the points of past events. */
+async function readEvents(hunt: string, team: string): Promise<TeamEvent[]> {
+  const events: TeamEvent[] = [];
+  for (let token: string | undefined; ;) {
+    const params = { path: { hunt, team }, query: { page_size: 1000, page_token: token } };
+    const page = await body(api.GET('/v1/hunts/{hunt}/teams/{team}/timeline', { params }));
+    events.push(...page.events);
+    if (!(token = page.next_page_token)) return events;
+  }
+}
+
+const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
+  registered: [UserPlus, 'neutral'],
+  updated: [Pencil, 'neutral'],
+  started: [Flag, 'neutral'],
+  token_rotated: [KeyRound, 'neutral'],
+  join_code_replaced: [KeyRound, 'neutral'],
+  hint: [Lightbulb, 'warn'],
+  skip: [SkipForward, 'warn'],
+  adjustment: [SlidersHorizontal, 'accent'],
+  undo: [Undo2, 'accent'],
+  rejudged: [Scale, 'accent'],
+  question: [MessageCircleQuestion, 'info'],
+  correct: [Check, 'good'],
+  partial: [Check, 'info'],
+  pending: [Image, 'info'],
+  incorrect: [X, 'bad'],
+};
+
+function describe({ type, verdict, kind, value }: TeamEvent, clue: string): string {
+  type Sentences = Partial<Record<string, (clue: string, amount: string) => string>>;
+  const { events, verdicts, adjustments } = text.timeline as Record<'events' | 'verdicts' | 'adjustments', Sentences>;
+  const amount = typeof value === 'string' ? format.signedDuration(parseDuration(value)) : format.signed(Number(value));
+  if (type === 'submission') return (clue ? verdicts[verdict!]?.(clue, '') : undefined) ?? text.timeline.unknownCode;
+  if (type !== 'adjustment' && type !== 'undo') return events[type]?.(clue, '') ?? type;
+  const sentence = adjustments[kind!]?.(clue, amount) ?? type;
+  return type === 'undo' ? text.timeline.undid(sentence) : sentence;
+}
+
+const isWrong = ({ verdict = '', points, penalty }: TeamEvent) =>
+  ['incorrect', 'duplicate', 'nudge', 'already_solved'].includes(verdict) && points === 0 && !penalty;
+
+/** A team's events and the messages sent to it, newest first. */
+export function Timeline({ team }: { team: Team }) {
+  const hunt = useHunt();
+  const [withWrong, setWithWrong] = useState(true);
+  const [limit, setLimit] = useState(SHOWN_AT_ONCE);
+  const query = useQuery(team.id, () => readEvents(hunt.id, team.id), followTeam(team.id));
+  const params = { path: { hunt: hunt.id } };
+  const notices = useQuery('', () => body(api.GET('/v1/hunts/{hunt}/notices', { params })), { on: ['notice'] });
+  const messages = notices.data?.notices.filter(({ teams }) => teams?.includes(team.id)) ?? [];
+  return (
+    <Panel
+      flush
+      title={text.timeline.title}
+      actions={<Checkbox label={text.timeline.wrong} value={withWrong} onChange={setWithWrong} />}
+    >
+      <Loaded query={query}>
+        {(events) => {
+          const undone = new Set(events.filter(({ type }) => type === 'undo').map(({ adjustment }) => adjustment));
+          const items: (TeamEvent | Notice)[] = [
+            ...events.filter((event) => withWrong || !isWrong(event)),
+            ...messages,
+          ];
+          items.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).reverse();
+          return (
+            <>
+              <ol className="plain" aria-label={text.timeline.title}>
+                {items
+                  .slice(0, limit)
+                  .map((item) =>
+                    'seq' in item ? (
+                      <Event
+                        key={item.seq}
+                        team={team}
+                        event={item}
+                        undone={item.type === 'adjustment' && undone.has(item.adjustment)}
+                      />
+                    ) : (
+                      <Item
+                        key={`notice ${item.id}`}
+                        icon={MessageSquare}
+                        tone="info"
+                        at={item.at}
+                        title={text.timeline.message}
+                        quote={item.text}
+                      />
+                    ),
+                  )}
+              </ol>
+              {items.length > limit && (
+                <Button variant="quiet" className="team-earlier" onClick={() => setLimit(limit + SHOWN_AT_ONCE)}>
+                  {text.timeline.earlier(items.length - limit)}
+                </Button>
+              )}
+            </>
+          );
+        }}
+      </Loaded>
+    </Panel>
+  );
+}
+
+function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: boolean }) {
+  const hunt = useHunt();
+  const [icon, tone] = looks[event.type === 'submission' ? event.verdict! : event.type] ?? [Circle, 'neutral'];
+  const title = describe(event, clueTitle(hunt, event.clue));
+  const time = parseDuration(event.penalty);
+  async function undo() {
+    if (await attempt((key) => undoAdjustment(hunt, team, event.adjustment!, key))) toast(text.adjust.undone);
+  }
+  return (
+    <Item {...{ icon, tone, title }} at={event.at} player={event.player} quote={event.answer ?? event.reason}>
+      {event.media && <Thumbnail src={mediaUrl(hunt.id, event.media)} alt={title} />}
+      {undone && <Chip>{text.timeline.undone}</Chip>}
+      {event.type === 'adjustment' && !undone && (
+        <Button aria-label={text.timeline.undoLabel(title)} onClick={undo}>
+          {text.timeline.undo}
+        </Button>
+      )}
+      {(event.points !== 0 || time !== 0) && (
+        <strong className={`team-effect numeric tone-${event.points < 0 || time > 0 ? 'bad' : 'good'}`}>
+          {event.points !== 0 && <span>{format.signed(event.points)}</span>}
+          {time !== 0 && <span>{format.signedDuration(time)}</span>}
+        </strong>
+      )}
+    </Item>
+  );
+}
+
+interface ItemProps {
+  icon: LucideIcon;
+  tone: Tone;
+  title: string;
+  at: string;
+  player?: string;
+  quote?: string;
+  children?: ReactNode;
+}
+
+function Item({ icon: Icon, tone, title, at, player, quote, children }: ItemProps) {
+  return (
+    <li className="team-event">
+      <span className={`stone tone-${tone}`}>
+        <Icon />
+      </span>
+      <div className="grow">
+        {title}
+        <p className="facts">
+          <time dateTime={at}>{format.time(at)}</time>
+          {player && <bdi>{player}</bdi>}
+          {quote && <q dir="auto">{quote}</q>}
+        </p>
+      </div>
+      {children}
+    </li>
+  );
+}

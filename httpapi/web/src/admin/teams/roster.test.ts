@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest';
+import { entriesOf, parseLimit, parseRoster, parseStart, teamId } from './roster';
+
+const day = new Date(2030, 4, 1);
+const read = (text: string) => entriesOf(parseRoster(text), day);
+
+test.each([
+  ['a name on each line', 'Owls\r\n\r\nSalt, Pepper\n', ['Owls', 'Salt, Pepper']],
+  ['cells without a header', 'Owls\t5a\tAda\nFoxes\t\t\n', ['Owls|5a', 'Foxes']],
+  ['a header in any order', 'Class\tMembers\tTeam\n5a\tAda\tOwls', ['Owls|5a']],
+  ['commas under a header', '\ufeffname,division\n"Salt, ""Pepper""",5a', ['Salt, "Pepper"|5a']],
+  ['semicolons under a header', 'Team name;Group\nA, B;5a', ['A, B|5a']],
+  ['a line break in a cell', '"Night\nOwls"\t5a\nFoxes', ['Night Owls|5a', 'Foxes']],
+  ['quotes that are part of a name', '"A" Team\n"Unclosed\nFoxes', ['"A" Team', '"Unclosed', 'Foxes']],
+  ['nothing', ' \n\t\n', []],
+])('reads %s', (_, text, want) => {
+  expect(read(text).map(({ team }) => [team.name, team.division].filter(Boolean).join('|'))).toEqual(want);
+});
+
+test('reports problems by line', () => {
+  const entries = read('team\tname\tstart\tlimit\na\t"A\nA"\n\na\tB\nC!\tC\nd\t\t9:00\ne\tE\t25:00\nf\tF\t\tsoon\n');
+  expect(entries.map(({ line, problem }) => `${line} ${problem}`)).toEqual([
+    '2 undefined',
+    '5 repeated',
+    '6 bad_id',
+    '7 no_name',
+    '8 bad_start',
+    '9 bad_limit',
+  ]);
+});
+
+test('derives valid ids that differ if the names do', () => {
+  expect([teamId('Night Owls'), teamId('Team 1', '5a')]).toEqual(['night-owls', '5a-team-1']);
+  const names = ['Owls', 'Owls!', 'Öwls', '灯台', '灯', '🦉', '🦊', 'x'.repeat(199) + 'a', 'x'.repeat(199) + 'b'];
+  const ids = names.map((name) => teamId(name));
+  expect(new Set(ids).size).toBe(names.length);
+  for (const id of ids) expect(id).toMatch(/^[a-z0-9][a-z0-9._-]{0,63}$/);
+});
+
+test('reads starts and limits', () => {
+  expect(parseStart('9:05', day)).toBe(new Date(2030, 4, 1, 9, 5).toJSON());
+  expect(parseStart('12:30:10 AM', day)).toBe(new Date(2030, 4, 1, 0, 30, 10).toJSON());
+  expect(parseStart('2031-01-02 1:00 pm', day)).toBe(new Date(2031, 0, 2, 13).toJSON());
+  expect(parseStart('2031-01-02T10:00:00+02:00', day)).toBe('2031-01-02T08:00:00.000Z');
+  for (const bad of ['2031-02-30 10:00', '1/2/2031 10:00', '13:00 pm', '10'])
+    expect(parseStart(bad, day)).toBe(undefined);
+  expect(['90', '1:30', '1h 30m', '45 min', '0', '-5'].map(parseLimit)).toEqual([
+    '90m',
+    '1h30m0s',
+    '1h30m',
+    '45m',
+    undefined,
+    undefined,
+  ]);
+});

@@ -1,0 +1,135 @@
+/** Reads a list of teams that was pasted from a spreadsheet or typed. */
+
+import type { Schemas } from '../../data/model';
+
+export const fields = ['name', 'division', 'starts_at', 'time_limit', 'id', 'ignore'] as const;
+export type RosterField = (typeof fields)[number];
+
+export interface Roster {
+  /** The meaning of each column, by the header or by default. */
+  columns: RosterField[];
+  rows: { line: number; cells: string[] }[];
+}
+
+export interface Entry {
+  line: number;
+  cells: string[];
+  team: Schemas['NewTeam'] & { id: string };
+  problem?: 'no_name' | 'bad_id' | 'bad_start' | 'bad_limit' | 'repeated';
+}
+
+const headers: [RegExp, RosterField][] = [
+  [/^(team[ _]?)?names?$/, 'name'],
+  [/^(team[ _]?)?id$/, 'id'],
+  [/^(division|class|category|group)$/, 'division'],
+  [/^(start|starts_at|start[ _]time)$/, 'starts_at'],
+  [/^(time[ _])?limit$/, 'time_limit'],
+];
+
+/** Returns the columns that a row names, if it is a header. Beside "name", "team" is the id, as in the command line. */
+function headerOf(cells: string[]): RosterField[] | undefined {
+  const titles = cells.map((cell) => cell.toLowerCase());
+  const columns = titles.map((title) => headers.find(([pattern]) => pattern.test(title))?.[1] ?? 'ignore');
+  const team = titles.findIndex((title) => /^teams?$/.test(title));
+  if (team >= 0 && !columns.includes('name')) columns[team] = 'name';
+  else if (team >= 0 && !columns.includes('id')) columns[team] = 'id';
+  if (!columns.includes('name')) return undefined;
+  return columns.map((field, i) => (columns.indexOf(field) === i ? field : 'ignore'));
+}
+
+/** Splits text into rows that are not blank. Quotes are those of RFC 4180, but only around a whole cell. */
+function split(text: string, delimiter: string): Roster['rows'] {
+  const cell = new RegExp(`(?:"((?:[^"]|"")*)"|([^${delimiter}\\n]*))(${delimiter}|\\n|$)`, 'y');
+  const rows: Roster['rows'] = [];
+  for (let line = 1; cell.lastIndex < text.length;) {
+    const row = { line, cells: [] as string[] };
+    for (let end = delimiter; end === delimiter;) {
+      const [whole, quoted, bare = '', terminator = ''] = cell.exec(text)!;
+      row.cells.push((quoted?.replaceAll('""', '"') ?? bare).replace(/\s+/g, ' ').trim());
+      line += whole.split('\n').length - 1;
+      end = terminator;
+    }
+    while (row.cells.at(-1) === '') row.cells.pop();
+    if (row.cells.length > 0) rows.push(row);
+  }
+  return rows;
+}
+
+/** Spreadsheets separate cells with tabs. Names may contain commas, so those separate only under a header. */
+export function parseRoster(pasted: string): Roster {
+  const text = pasted.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n');
+  const first = /\S.*/.exec(text)?.[0] ?? '';
+  const named = (delimiter: string) => first.includes(delimiter) && headerOf(split(first, delimiter)[0]?.cells ?? []);
+  const rows = split(text, [',', ';'].find(named) ?? '\t');
+  const header = headerOf(rows[0]?.cells ?? []);
+  const known = header ?? ['name', 'division'];
+  const width = rows.reduce((most, { cells }) => Math.max(most, cells.length), 0);
+  return {
+    columns: Array.from({ length: width }, (_, i) => known[i] ?? 'ignore'),
+    rows: header ? rows.slice(1) : rows,
+  };
+}
+
+/** 64-bit FNV-1a, over code points. */
+function hash(text: string): string {
+  let h = 0xcbf29ce484222325n;
+  for (const character of text) h = BigInt.asUintN(64, (h ^ BigInt(character.codePointAt(0)!)) * 0x100000001b3n);
+  return h.toString(36).padStart(8, '0').slice(-8);
+}
+
+/**
+ * Returns a readable id that depends only on the name and the division, so that a list can be pasted twice. A hash tells
+ * apart names that differ in what an id cannot contain.
+ */
+export function teamId(name: string, division = ''): string {
+  const whole = `${division} ${name}`.trim().normalize('NFC').toLowerCase();
+  const words =
+    whole
+      .normalize('NFKD')
+      .replace(/[\p{M}'’]/gu, '')
+      .match(/[a-z0-9]+/g) ?? [];
+  const slug = words.join('-').slice(0, 48);
+  return slug.replaceAll('-', ' ') === whole ? slug : `${slug || 'team'}-${hash(whole)}`;
+}
+
+/** Reads "10:30" on the given day, or a date of ISO 8601 with a time. Without an offset, the time is local. */
+export function parseStart(text: string, day: Date): string | undefined {
+  const [, date, hour, minute, second = '0', half = '', zone] =
+    /^(\d{4}-\d\d-\d\d[T ])?(\d\d?):(\d\d)(?::(\d\d)(?:\.\d+)?)? ?([ap]m)?(Z|[+-]\d\d:\d\d)?$/i.exec(text) ?? [];
+  const h = half ? (Number(hour) % 12) + (/p/i.test(half) ? 12 : 0) : Number(hour);
+  if (!(Number(hour) <= (half ? 12 : 23)) || Number(minute) > 59 || Number(second) > 59) return undefined;
+  const pad = (n: number | string = 0) => String(n).padStart(2, '0');
+  const ymd = date?.slice(0, 10) ?? `${day.getFullYear()}-${pad(day.getMonth() + 1)}-${pad(day.getDate())}`;
+  // Date accepts February 30, and moves it to March.
+  if (new Date(ymd).toJSON()?.slice(0, 10) !== ymd) return undefined;
+  return new Date(`${ymd}T${pad(h)}:${minute}:${pad(second)}${zone?.toUpperCase() ?? ''}`).toJSON() ?? undefined;
+}
+
+/** Reads minutes, "1:30" as hours and minutes, or a duration of the API such as "1h30m". */
+export function parseLimit(text: string): string | undefined {
+  const compact = text.replaceAll(' ', '').replace(/min$/, 'm');
+  const [, hours, minutes, seconds = '0'] = /^(\d+):([0-5]\d)(?::([0-5]\d))?$/.exec(compact) ?? [];
+  if (!/[1-9]/.test(compact)) return undefined;
+  if (hours) return `${hours}h${minutes}m${seconds}s`;
+  if (/^\d+(\.\d+)?$/.test(compact)) return `${compact}m`;
+  return /^(\d+(\.\d+)?[hms])+$/.test(compact) ? compact : undefined;
+}
+
+/** Returns a team for each row. A start without a date is on the given day. */
+export function entriesOf({ columns, rows }: Roster, day: Date): Entry[] {
+  const ids = new Set<string>();
+  return rows.map(({ line, cells }, i) => {
+    const cell = (field: RosterField) => cells[columns.indexOf(field)] || undefined;
+    const [name = '', division, start, limit] = [cell('name'), cell('division'), cell('starts_at'), cell('time_limit')];
+    const id = cell('id') ?? teamId(name, division);
+    const times = { starts_at: start && parseStart(start, day), time_limit: limit && parseLimit(limit) };
+    const entry: Entry = { line, cells, team: { id, name, division, position: i + 1, ...times } };
+    if (!name) entry.problem = 'no_name';
+    else if (!/^[a-z0-9][a-z0-9._-]{0,63}$/.test(id)) entry.problem = 'bad_id';
+    else if (start && !times.starts_at) entry.problem = 'bad_start';
+    else if (limit && !times.time_limit) entry.problem = 'bad_limit';
+    else if (ids.has(id)) entry.problem = 'repeated';
+    ids.add(id);
+    return entry;
+  });
+}

@@ -1,0 +1,42 @@
+import { shareUrl } from '../../data/page';
+import type { Update } from '../../data/stream';
+import { text } from '../../i18n/admin/teams';
+import { Chip } from '../../ui/Callout';
+import { apiUrl, type Hunt, type Team } from '../data';
+import './teams.css';
+
+export function joinLink(hunt: Hunt, team: Team): string {
+  return `${shareUrl(hunt)}/join#${team.join_code}`;
+}
+
+/** Opens a page to print in a new tab. */
+export function openSheets(
+  hunt: Hunt,
+  kind: 'cards' | 'stations',
+  filter: { team?: string; search?: string } = {},
+): void {
+  const zone = kind === 'cards' ? Intl.DateTimeFormat().resolvedOptions().timeZone : undefined;
+  open(apiUrl(`/v1/hunts/${hunt.id}/sheets/${kind}`, { ...filter, time_zone: zone }), '_blank', 'noopener');
+}
+
+export function clueTitle(hunt: Hunt, id = ''): string {
+  return hunt.document?.clues?.find((clue) => clue.id === id)?.title || id;
+}
+
+/** What sets a team apart from those that compete. */
+export function TeamChips({ team }: { team: Team }) {
+  return (
+    <>
+      {team.kind === 'test' && <Chip tone="info">{text.testTeam}</Chip>}
+      {team.status === 'hidden' && <Chip>{text.statuses.hidden}</Chip>}
+      {team.status === 'disqualified' && <Chip tone="bad">{text.statuses.disqualified}</Chip>}
+    </>
+  );
+}
+
+/** The options of a query about one team. Organizers get no event for a hint or a skip, so it also polls. */
+export function followTeam(id: string) {
+  const on = (update: Update) =>
+    update.type === 'submission' || update.type === 'inbox' ? update.data.team === id : update.type !== 'leaderboard';
+  return { on, interval: 4000 };
+}

@@ -1,0 +1,27 @@
+export const text = {
+  title: 'Hunts',
+  create: 'New hunt',
+  createFirst: 'Create your first hunt',
+  welcome: 'Welcome to Cairn',
+  welcomeHelp: 'A trail around the school, a puzzle hunt or a capture-the-flag contest: each takes three steps.',
+  steps: [
+    { title: 'Build', help: 'Start from a template or a file. Write clues and place them on the map.' },
+    { title: 'Print', help: 'Paste a list of teams. Print their cards and the sheets for your stations.' },
+    { title: 'Run', help: 'Follow every team live, answer questions and reveal the results.' },
+  ],
+  search: 'Search hunts',
+  noMatch: 'No hunt matches',
+  more: 'Show more',
+  private: 'Private',
+  starts: (time: string) => `Starts ${time}`,
+  ends: (time: string) => `Ends ${time}`,
+  ended: (time: string) => `Ended ${time}`,
+  actions: (hunt: string) => `Actions for ${hunt}`,
+  delete: {
+    title: (hunt: string) => `Delete ${hunt}?`,
+    action: 'Delete hunt',
+    help: 'Its clues, files, teams and results are deleted, and its printed codes stop working. This cannot be undone.',
+    export: 'Export it first',
+    done: (hunt: string) => `Deleted ${hunt}.`,
+  },
+};
