@@ -8,7 +8,7 @@ import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Mark } from '../../ui/Mark';
-import { api, body, useNow, useQuery, useStaff, type Hunt } from '../data';
+import { api, useNow, useQuery, useStaff, type Hunt } from '../data';
 import { readHunts } from '../data/hunt';
 import { icons, sectionsOf } from '../frame/sections';
 import { Link, navigate } from '../router';
