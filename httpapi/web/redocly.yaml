@@ -1,4 +1,1 @@
 extends: [recommended-strict]
-apis:
-  cairn:
-    root: ../testdata/golden/api_openapi.json
