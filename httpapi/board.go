@@ -143,7 +143,7 @@ func (b *encodedBoard) encode(page *game.LeaderboardPage, list listing) []byte {
 	if page.Board.AsOf != 0 {
 		out = fmt.Appendf(out, `"as_of":%q,`, page.Board.AsOf)
 	}
-	out = append(out, `"frozen":false,`...)
+	out = fmt.Appendf(out, `"frozen":%t,`, page.Board.Frozen)
 	if len(page.Board.Divisions) > 0 {
 		out = append(appendJSON(append(out, `"divisions":`...), page.Board.Divisions), ',')
 	}

@@ -31,7 +31,7 @@ func eventRoutes(a *api) []route {
 		{
 			id: "streamEvents", method: "GET", path: hunt + "/events", access: readHunt,
 			summary: "Stream server-sent events: hunt, leaderboard, notice and reset; team for a team; submission for organizers; inbox for judges and organizers",
-			query:   []string{"last_event_id"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: a.getEvents,
+			query:   []string{"last_event_id", "view"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: withView(a.getEvents),
 			events: []any{rest.HuntEvent{}, rest.Leaderboard{}, rest.Notice{}, rest.Event{}, rest.SubmissionEvent{}, rest.InboxEvent{}},
 		},
 		{
@@ -45,8 +45,8 @@ func eventRoutes(a *api) []route {
 		},
 		{
 			id: "getLeaderboardHistory", method: "GET", path: hunt + "/leaderboard/history", access: readHunt, summary: "Get the leading teams' scores over time",
-			query: []string{"top", "division"}, headers: []string{"If-None-Match"},
-			out: rest.History{}, status: []int{http.StatusOK, http.StatusNotModified}, handle: getHistory,
+			query: []string{"top", "division", "view"}, headers: []string{"If-None-Match"},
+			out: rest.History{}, status: []int{http.StatusOK, http.StatusNotModified}, handle: withView(getHistory),
 		},
 	}
 }

@@ -200,7 +200,7 @@ func TestPartsAndPhotos(t *testing.T) {
 func TestClueListHasNoSecrets(t *testing.T) {
 	w, _ := goOutdoors(t)
 	body := w.must(t, nil, "GET", w.path+"/clues", w.token, "").body
-	for _, secret := range []string{"47.123456", "8.654321", `"radius_m":17`, "47.234567", "8.543219", "8642", "regex", "secret", "crimson", "acorn", "vault", `"value"`} {
+	for _, secret := range []string{"47.123456", "8.654321", `"radius_m":17`, "47.234567", "8.543219", "8642", "regex", "secret", "crimson", "acorn", "vault", `"value":"`, `"value":[`} {
 		if strings.Contains(body, secret) {
 			t.Errorf("the list contains %s: %s", secret, body)
 		}

@@ -37,7 +37,7 @@ func historyPages(h *game.History) []func() *boardPage {
 	pages := make([]func() *boardPage, len(h.Teams)+1)
 	for n := range pages {
 		pages[n] = sync.OnceValue(func() *boardPage {
-			out := rest.History{AsOf: optionalTime(h.AsOf), History: convert(h.Teams[:n], restTeamHistory)}
+			out := rest.History{AsOf: optionalTime(h.AsOf), Frozen: h.Frozen, History: convert(h.Teams[:n], restTeamHistory)}
 			p := newBoardPage(append(appendJSON(nil, out), '\n'))
 			if len(p.plain) >= minGzip {
 				p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })

@@ -27,6 +27,7 @@ var (
 		"since":           {Description: "Only submissions at or after this time.", Schema: &huma.Schema{Type: "string", Format: "date-time"}},
 		"division":        {Description: "Only teams of this division, ranked among themselves.", Schema: text()},
 		"paginate":        {Description: "false: return the whole leaderboard in one response, with every team exactly once. Pages are read at different times, and can miss a team that moves up in between.", Schema: &huma.Schema{Type: "boolean", Default: true}},
+		"view":            {Description: "public: during a freeze, give an organizer the frozen scores that everyone else gets.", Schema: text("public")},
 		"include":         {Description: "all: also rank the competing teams that have neither a solve nor a score.", Schema: text("all")},
 		"results":         {Description: "Whether to include the teams, their events and photos, and the pauses.", Schema: &huma.Schema{Type: "boolean"}},
 		"id":              {Description: "The id of the new hunt, instead of the one in the archive.", Schema: text()},

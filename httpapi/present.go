@@ -102,6 +102,7 @@ func restClue(c *game.ClueView) rest.Clue {
 		UnlockedAt: optionalTime(c.UnlockedAt), ClosesAt: optionalTime(c.ClosesAt), Skip: restSkipOffer(c.Skip),
 		Files:         convert(c.Files, restFile),
 		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint), Finish: c.Finish,
+		Value: c.Value, Solved: c.Solved, Bonus: c.Bonus, FirstSolves: c.FirstSolves,
 	}
 	describeGuesses(&out, c)
 	return out
@@ -129,6 +130,7 @@ func (a *api) restHunt(v *game.HuntView) rest.Hunt {
 		Registration: v.Registration, URL: a.site.huntURL(v.ID),
 		Map:        (*rest.Map)(v.Map),
 		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
+		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen,
 	}
 	if v.Warnings != nil {
 		out.Warnings = convert(v.Warnings, restProblem)
@@ -136,13 +138,13 @@ func (a *api) restHunt(v *game.HuntView) rest.Hunt {
 	return out
 }
 
-func restStats(s *fsmgame.Stats) rest.Stats {
+func restStats(s *game.Stats) rest.Stats {
 	out := rest.Stats{Teams: s.Teams, Submissions: map[string]int{}, Clues: make([]rest.ClueStats, len(s.Clues))}
 	for v, n := range s.Submissions {
 		out.Submissions[fsmgame.Verdict(v).String()] = n
 	}
 	for i, clue := range s.Clues {
-		out.Clues[i] = rest.ClueStats{ID: clue.ID, Solved: clue.Solved, Attempts: clue.Attempts}
+		out.Clues[i] = rest.ClueStats{ID: clue.ID, Value: s.Values[clue.ID], Solved: clue.Ranked, Attempts: clue.Attempts}
 		if clue.FirstSolve != 0 {
 			out.Clues[i].FirstSolve = &rest.FirstSolve{Team: clue.FirstTeam, At: clue.FirstSolve}
 		}

@@ -69,6 +69,7 @@ func routes(a *api) []route {
 	table = append(table, hintRoutes()...)
 	table = append(table, eventRoutes(a)...)
 	table = append(table, skipRoutes()...)
+	table = append(table, freezeRoutes(a)...)
 	table = append(table, judgeRoutes(a)...)
 	table = append(table, requestRoutes()...)
 	table = append(table, inboxRoutes()...)
@@ -136,7 +137,7 @@ func huntRoutes(a *api) []route {
 			id: "getLeaderboard", method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "Get the leaderboard",
 			doc:     "By default it is cached for a second, and lists the competing teams that have a solve or a score.",
 			headers: []string{"If-None-Match"}, status: []int{http.StatusOK, http.StatusNotModified},
-			query: append([]string{"division", "include", "paginate", "format"}, pagedRead...), out: rest.Leaderboard{}, plain: "text/csv", handle: a.getLeaderboard,
+			query: append([]string{"division", "include", "view", "paginate", "format"}, pagedRead...), out: rest.Leaderboard{}, plain: "text/csv", handle: withView(a.getLeaderboard),
 		},
 		{
 			id: "getStats", method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Get counts of teams, verdicts and solves",
@@ -170,7 +171,7 @@ func teamRoutes(a *api) []route {
 		},
 		{
 			id: "getTeam", method: "GET", path: "/v1/hunts/{hunt}/teams/{team}", access: ownTeam, summary: "Get a team and its progress",
-			query: []string{"rank", "consistency"}, out: rest.Team{}, status: ok200, handle: a.getTeam,
+			query: []string{"rank", "view", "consistency"}, out: rest.Team{}, status: ok200, handle: withView(a.getTeam),
 		},
 		{
 			id: "updateTeam", method: "PATCH", path: "/v1/hunts/{hunt}/teams/{team}", access: organize, summary: "Change a team",
@@ -186,7 +187,7 @@ func teamRoutes(a *api) []route {
 		{
 			id: "listClues", method: "GET", path: "/v1/hunts/{hunt}/teams/{team}/clues", access: ownTeam, summary: "List a team's unlocked clues",
 			doc:   "Locked clues are absent.",
-			query: read, out: rest.Clues{}, status: ok200, handle: a.getClues,
+			query: []string{"view", "consistency"}, out: rest.Clues{}, status: ok200, handle: withView(a.getClues),
 		},
 		{
 			id: "submitGuess", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/submissions", access: submit, summary: "Submit an answer, a code, a check-in or a photo",

@@ -127,6 +127,8 @@ type Session struct {
 	ref     fsm.HuntRef
 	hunt    *Hunt            // nil until it is needed: a team's submission does not load it
 	age     engine.Staleness // of the oldest read so far
+	public  bool             // see ViewAsPublic
+	values  *values          // of the latest read of scores
 }
 
 // Authorize opens a session. Its errors are, in order of precedence:

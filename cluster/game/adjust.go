@@ -44,7 +44,11 @@ func (s Teams) Timeline(ctx context.Context, after uint32, limit int, c engine.C
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}
-	entries, age, err := s.store.Timeline(ctx, s.ref, s.req.Team, after, limit, c)
+	store, err := s.valued(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	entries, age, err := store.Timeline(ctx, s.ref, s.req.Team, after, limit, c)
 	s.observe(age)
 	return entries, err
 }
@@ -68,6 +72,6 @@ func (s *Store) Timeline(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, af
 		if last != nil {
 			after = last.Seq
 		}
-		return fetch(s.teamReader(ctx, h, team, c), timelineQuery(h, team, after, limit), fsmgame.ReadList[fsmgame.Entry])
+		return fetch(s.teamReader(ctx, h, team, c), s.withValuation(timelineQuery(h, team, after, limit)), fsmgame.ReadList[fsmgame.Entry])
 	})
 }

@@ -26,10 +26,11 @@ type BoardQuery struct {
 
 // BoardPage is a page of a leaderboard with exact ranks.
 type BoardPage struct {
-	Rows  []fsmgame.Row
-	Ranks []int // parallel to Rows
-	AsOf  fsm.Time
-	More  bool // more rows follow
+	Rows    []fsmgame.Row
+	Ranks   []int // parallel to Rows
+	AsOf    fsm.Time
+	More    bool   // more rows follow
+	Version uint64 // the newest that a partition has installed
 
 	Divisions []string // of all competing teams; see fsmgame.FirstDivisions
 }
@@ -56,7 +57,7 @@ func fetchAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engi
 // Rank returns the rank of a leaderboard position: one plus the number of teams
 // that are strictly better.
 func (s *Store) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c engine.Consistency) (int, engine.Staleness, error) {
-	counts, age, err := fetchAll(ctx, s.engine, h, c, betterQuery(h, place), func(r *wire.Reader) int { return r.Int(1 << 31) })
+	counts, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(betterQuery(h, place)), func(r *wire.Reader) int { return r.Int(1 << 31) })
 	rank := 1
 	for _, n := range counts {
 		rank += n
@@ -74,7 +75,7 @@ func (s *Store) searchTeams(ctx context.Context, h fsm.HuntRef, search string, a
 		if last != nil {
 			after = last.ID
 		}
-		lists, age, err := fetchAll(ctx, s.engine, h, c, teamsQuery(h, search, after, limit), fsmgame.ReadList[fsmgame.Team])
+		lists, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(teamsQuery(h, search, after, limit)), fsmgame.ReadList[fsmgame.Team])
 		teams := slices.Concat(lists...)
 		slices.SortFunc(teams, func(a, b fsmgame.Team) int { return cmp.Compare(a.ID, b.ID) })
 		return teams[:min(limit, len(teams))], age, err
@@ -120,7 +121,7 @@ func oneVersion(pages []fsmgame.Page, oldest uint64) bool {
 
 // readPages reads each partition's page, with one extra row to detect a next page.
 func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
-	pages, age, err := fetchAll(ctx, s.engine, h, q.Consistency, boardQuery(h, q, q.Limit+1), fsmgame.ReadList[fsmgame.Page])
+	pages, age, err := fetchAll(ctx, s.engine, h, q.Consistency, s.withValuation(boardQuery(h, q, q.Limit+1)), fsmgame.ReadList[fsmgame.Page])
 	return slices.Concat(pages...), age, err
 }
 
@@ -131,7 +132,7 @@ func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]f
 		var pages []fsmgame.Page
 		var oldest engine.Staleness
 		for after := fsm.TeamID(""); ; {
-			scan, age, err := fetch(read, scanQuery(h, q, after), readScan)
+			scan, age, err := fetch(read, s.withValuation(scanQuery(h, q, after)), readScan)
 			if q.Division != "" {
 				scan.Rows = slices.DeleteFunc(scan.Rows, func(r fsmgame.Row) bool { return r.Division != q.Division })
 			}
@@ -150,6 +151,7 @@ func merge(pages []fsmgame.Page, after *fsmgame.Place, limit int) *BoardPage {
 	for _, p := range pages {
 		out.Rows = append(out.Rows, p.Rows...)
 		out.AsOf = max(out.AsOf, p.AsOf)
+		out.Version = max(out.Version, p.Version)
 		before += p.Before
 		better += p.Better
 		out.Divisions = append(out.Divisions, p.Divisions...)

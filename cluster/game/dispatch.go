@@ -1,6 +1,7 @@
 package game
 
 import (
+	"context"
 	"math"
 
 	"golang.org/x/sync/errgroup"
@@ -117,14 +118,11 @@ func (h *hub) planResync(c engine.Changes) map[*watchedHunt][]tailRequest {
 
 // deliver reads the tails and leaves them in the streams' mailboxes.
 func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) error {
-	tails, _, err := fetch(c.Read, tailsQuery(w.ref, requests), fsmgame.ReadList[fsmgame.Tail])
-	switch {
-	case fsm.KindOf(err) == fsm.NotFound && err != nil: // the hunt was deleted, which its streams learn from the catalog
+	tails, live, err := h.readTails(w, requests, c.Read)
+	if fsm.KindOf(err) == fsm.NotFound && err != nil { // the hunt was deleted, which its streams learn from the catalog
 		return nil
-	case err != nil:
+	} else if err != nil {
 		return err
-	case len(tails) != len(requests):
-		return wire.ErrMalformed
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -136,10 +134,41 @@ func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) 
 			}
 		}
 		for s := range w.staff {
-			s.mailbox.addSubmissions(id, tail.Entries)
+			s.mailbox.addSubmissions(id, live[i].Entries)
 		}
 	}
 	return nil
+}
+
+// readTails returns the tails at the values that teams see, and at those that organizers see.
+func (h *hub) readTails(w *watchedHunt, requests []tailRequest, read engine.ReadFunc) (public, live []fsmgame.Tail, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
+	defer cancel()
+	hunt, err := h.service.Store.load(ctx, w.ref)
+	if err != nil {
+		return nil, nil, err
+	}
+	readAt := func(cutoff fsm.Time) ([]fsmgame.Tail, error) {
+		store := h.service.Store
+		if hunt.summary.dynamic {
+			v, err := h.service.values.shared(ctx, hunt, cutoff, engine.Default)
+			if err != nil {
+				return nil, err
+			}
+			store = store.under(v.valuation)
+		}
+		tails, _, err := fetch(read, store.withValuation(tailsQuery(w.ref, requests)), fsmgame.ReadList[fsmgame.Tail])
+		if err == nil && len(tails) != len(requests) {
+			err = wire.ErrMalformed
+		}
+		return tails, err
+	}
+	cutoff := hunt.freeze().at(h.service.meta.Now()).cutoff
+	if public, err = readAt(cutoff); err != nil || cutoff == 0 || !hunt.summary.dynamic {
+		return public, public, err
+	}
+	live, err = readAt(0)
+	return public, live, err
 }
 
 func tailsQuery(h fsm.HuntRef, requests []tailRequest) []byte {

@@ -3,14 +3,13 @@ package game
 import (
 	"context"
 	"fmt"
-	"math"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
+	"cairn/fsm/wire"
 )
 
 // Limits of a History.
@@ -19,16 +18,11 @@ const (
 	MaxHistoryPoints = 200 // per team; a longer series is sampled evenly
 )
 
-// Limits of the cache of teams' series.
-const (
-	maxSeries      = 4096
-	maxSeriesBytes = 16 << 20
-)
-
 // History is an immutable snapshot of the leading teams' scores over time.
 type History struct {
-	AsOf  fsm.Time
-	Teams []TeamHistory // in the order of the leaderboard
+	AsOf   fsm.Time
+	Frozen bool
+	Teams  []TeamHistory // in the order of the leaderboard
 	rendered
 }
 
@@ -40,14 +34,12 @@ type TeamHistory struct {
 }
 
 // ScorePoint is a team's score from a point in time on.
-type ScorePoint struct {
-	At    fsm.Time
-	Score int64
-}
+type ScorePoint = fsmgame.ScorePoint
 
 type historyKey struct {
 	incarnation fsm.Incarnation
 	division    string
+	visibility
 }
 
 // History returns the score history of the first MaxHistoryTeams teams of a
@@ -58,16 +50,16 @@ func (s Standings) History(ctx context.Context, division string) (*History, erro
 		return nil, err
 	}
 	if len(page.Rows) == 0 { // a made-up division must not become a key of the cache
-		return &History{AsOf: page.Board.AsOf}, nil
+		return &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen}, nil
 	}
-	service, h := s.service, s.hunt // the fetch may outlive the session
-	f, _, err := service.histories.get(ctx, historyKey{h.Incarnation, division}, func(ctx context.Context) (*History, error) {
-		out := &History{AsOf: page.Board.AsOf, Teams: make([]TeamHistory, len(page.Rows))}
+	store, ref := s.store.under(page.Board.valuation), s.ref // the fetch may outlive the session
+	f, _, err := s.service.histories.get(ctx, historyKey{ref.Incarnation, division, page.Board.visibility}, func(ctx context.Context) (*History, error) {
+		out := &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen, Teams: make([]TeamHistory, len(page.Rows))}
 		var reads errgroup.Group
 		for i, row := range page.Rows {
 			reads.Go(func() error {
-				points, err := service.scores(ctx, h, row.Team)
-				out.Teams[i] = TeamHistory{Team: row.Team, Name: row.Name, Points: sample(points, MaxHistoryPoints)}
+				points, err := store.scores(ctx, ref, row.Team)
+				out.Teams[i] = TeamHistory{Team: row.Team, Name: row.Name, Points: points}
 				return err
 			})
 		}
@@ -79,70 +71,19 @@ func (s Standings) History(ctx context.Context, division string) (*History, erro
 	return f.value, nil
 }
 
-// seriesKey includes the version because an edit can change past late penalties.
-type seriesKey struct {
-	incarnation fsm.Incarnation
-	version     uint64
-	team        fsm.TeamID
+// scores returns the changes of a team's score.
+func (s *Store) scores(ctx context.Context, h fsm.HuntRef, team fsm.TeamID) ([]ScorePoint, error) {
+	w := newQuery(queryScores, h)
+	w.String(string(team))
+	points, _, err := fetch(s.teamReader(ctx, h, team, engine.Default), s.withValuation(w.B), fsmgame.ReadList[ScorePoint])
+	if err != nil && fsm.KindOf(err) != fsm.NotFound { // the team may have been deleted since the leaderboard was read
+		return nil, fmt.Errorf("read the scores of team %s: %w", team, err)
+	}
+	return points, nil
 }
 
-// series holds the changes of a team's score in its first entries. It is immutable.
-type series struct {
-	entries uint32
-	points  []ScorePoint
-}
-
-func newSeriesCache() *sizedLRU[seriesKey, series] {
-	return newSizedLRU[seriesKey](maxSeries, maxSeriesBytes, func(s series) int { return 16 * len(s.points) })
-}
-
-// scores returns the changes of a team's score. It reads only the entries that are
-// not cached, because a timeline can hold thousands of wrong guesses.
-func (s *Service) scores(ctx context.Context, h *Hunt, team fsm.TeamID) ([]ScorePoint, error) {
-	key := seriesKey{h.Incarnation, h.Version, team}
-	known, _ := s.series.get(key)
-	entries, _, err := s.Store.Timeline(ctx, h.Ref(), team, max(known.entries, 1)-1, math.MaxInt, engine.Default)
-	// The last cached entry is read again, because a new time limit changes past late penalties.
-	if err == nil && known.entries > 0 && (len(entries) == 0 || entries[0].Score != known.last().Score) {
-		known = series{}
-		entries, _, err = s.Store.Timeline(ctx, h.Ref(), team, 0, math.MaxInt, engine.Default)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the timeline of team %s: %w", team, err)
-	}
-	known = known.extend(entries)
-	s.series.put(key, known, func(series) bool { return false })
-	return known.points, nil
-}
-
-func (s series) last() (p ScorePoint) {
-	if n := len(s.points); n > 0 {
-		p = s.points[n-1]
-	}
-	return p
-}
-
-func (s series) extend(entries []fsmgame.Entry) series {
-	s.points = slices.Clip(s.points)
-	last := s.last()
-	for i := range entries {
-		e := &entries[i]
-		if s.entries = e.Seq; e.Score != last.Score {
-			last = ScorePoint{At: max(e.At, last.At), Score: e.Score} // an import may predate a change of the profile
-			s.points = append(s.points, last)
-		}
-	}
-	return s
-}
-
-// sample returns at most n evenly spaced points, including the first and the last.
-func sample(points []ScorePoint, n int) []ScorePoint {
-	if len(points) <= n {
-		return points
-	}
-	out := make([]ScorePoint, n)
-	for i := range out {
-		out[i] = points[i*(len(points)-1)/(n-1)]
-	}
-	return out
+func evalScores(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	points, err := m.Scores(h.ID, h.Incarnation, readTeamID(r), MaxHistoryPoints)
+	fsmgame.WriteList(w, points)
+	return err
 }

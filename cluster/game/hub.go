@@ -1,7 +1,9 @@
 package game
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -34,7 +36,7 @@ type hub struct {
 
 type streamSet map[*Stream]struct{}
 
-// watchedHunt is a hunt with open streams. hub.mu guards all but board.
+// watchedHunt is a hunt with open streams. hub.mu guards all but the boards.
 type watchedHunt struct {
 	ref        fsm.HuntRef
 	all, staff streamSet // staff are organizers
@@ -47,7 +49,9 @@ type watchedHunt struct {
 
 	outdated uint64        // leaderboards up to this number began before the last change
 	changed  chan struct{} // capacity 1
-	board    atomic.Pointer[LeaderboardPage]
+
+	// The boards are the same page, except during a freeze. Then live is nil without an organizer.
+	public, live atomic.Pointer[LeaderboardPage]
 }
 
 // watchedTeam is a team with open streams.
@@ -92,7 +96,9 @@ func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
 	}
 	s.hunt, w.all[s] = w, struct{}{}
 	if s.session.organizes() {
-		w.staff[s] = struct{}{}
+		if w.staff[s] = struct{}{}; w.live.Load() == nil {
+			h.boardChanged(w)
+		}
 	}
 	if s.session.judges() {
 		w.judges[s] = struct{}{}
@@ -187,23 +193,30 @@ func (h *hub) boardChanged(w *watchedHunt) {
 	}
 }
 
-// followBoard publishes the hunt's leaderboard after each change. It shares the
-// cache of Standings.Leaderboard, which limits it to one computation per second.
+// followBoard publishes the hunt's leaderboards after each change, and when a freeze begins or
+// ends. It shares the cache of Standings.Leaderboard, which limits it to one computation per second.
 func (h *hub) followBoard(ctx context.Context, w *watchedHunt) {
 	var published uint64
+	var due <-chan time.Time
 	for {
 		select {
 		case <-w.changed:
+		case <-due:
+			h.mu.Lock()
+			h.boardChanged(w)
+			h.mu.Unlock()
+			continue
 		case <-ctx.Done():
 			return
 		}
 		h.mu.Lock()
-		outdated := w.outdated
+		outdated, staff := w.outdated, len(w.staff) > 0
 		h.mu.Unlock()
 		for published <= outdated {
-			if b, err := h.service.boardAfter(ctx, w.ref, outdated); err == nil {
-				published = b.number
-				h.publish(ctx, w, b)
+			if number, next, err := h.refreshBoards(ctx, w, outdated, staff); err == nil {
+				if published, due = number, nil; next != fsm.Never {
+					due = time.After(next.Std().Sub(h.service.meta.Now().Std()))
+				}
 			} else if !sleep(ctx, recentAge) {
 				return
 			}
@@ -211,13 +224,62 @@ func (h *hub) followBoard(ctx context.Context, w *watchedHunt) {
 	}
 }
 
+var errOutdated = errors.New("the leaderboard was computed for an earlier freeze")
+
+// refreshBoards publishes leaderboards whose numbers are greater than outdated. It returns the
+// lower number, and when the freeze next begins or ends.
+func (h *hub) refreshBoards(ctx context.Context, w *watchedHunt, outdated uint64, staff bool) (number uint64, next fsm.Time, err error) {
+	short, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	hunt, err := h.service.Store.load(short, w.ref)
+	if err != nil {
+		return 0, 0, err
+	}
+	now := h.service.meta.Now()
+	public, err := h.service.boardAfter(short, hunt, hunt.freeze().at(now), outdated)
+	if err != nil {
+		return 0, 0, err
+	}
+	if public.version > hunt.Version { // this node's catalog may lack a freeze
+		if hunt, err = h.service.Store.FreshHunt(short, w.ref.ID); err != nil || hunt.freeze().at(now) != public.visibility {
+			return 0, 0, cmp.Or(err, errOutdated)
+		}
+	}
+	page := headOf(public)
+	livePage, number := page, public.number
+	if public.visibility.cutoff != 0 {
+		livePage = nil
+		if staff {
+			live, err := h.service.boardAfter(short, hunt, visibility{}, outdated)
+			if err != nil {
+				return 0, 0, err
+			}
+			livePage, number = headOf(live), min(number, live.number)
+		}
+		if last := w.public.Load(); last != nil && public.equal(last.Board) { // an event would show that a team has scored
+			page = last
+		}
+	}
+	w.live.Store(livePage)
+	h.wake(ctx, w, w.public.Swap(page) != page)
+	return number, hunt.freeze().next(now), nil
+}
+
 // streamRows is the length of the leaderboard in a stream.
 const streamRows = 10
 
-func (h *hub) publish(ctx context.Context, w *watchedHunt, b *Leaderboard) {
-	w.board.Store(&LeaderboardPage{Board: b, Rows: b.Rows()[:min(len(b.Rows()), streamRows)]})
+func headOf(b *Leaderboard) *LeaderboardPage {
+	return &LeaderboardPage{Board: b, Rows: b.Rows()[:min(len(b.Rows()), streamRows)]}
+}
+
+// wake wakes all streams of a hunt, or only those of organizers.
+func (h *hub) wake(ctx context.Context, w *watchedHunt, all bool) {
 	h.mu.Lock()
-	streams := slices.AppendSeq(make([]*Stream, 0, len(w.all)), maps.Keys(w.all))
+	set := w.staff
+	if all {
+		set = w.all
+	}
+	streams := slices.AppendSeq(make([]*Stream, 0, len(set)), maps.Keys(set))
 	h.mu.Unlock()
 	next := time.Now()
 	for batch := range slices.Chunk(streams, fanOutBatch) {
@@ -232,14 +294,8 @@ func (h *hub) publish(ctx context.Context, w *watchedHunt, b *Leaderboard) {
 }
 
 // boardAfter returns the head of a leaderboard whose number is greater than outdated.
-func (s *Service) boardAfter(ctx context.Context, ref fsm.HuntRef, outdated uint64) (*Leaderboard, error) {
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
-	h, err := s.Store.load(ctx, ref)
-	if err != nil {
-		return nil, err
-	}
-	key := boardKey{incarnation: ref.Incarnation, ranking: rankingOf(h.Document)}
+func (s *Service) boardAfter(ctx context.Context, h *Hunt, visible visibility, outdated uint64) (*Leaderboard, error) {
+	key := boardKey{incarnation: h.Incarnation, ranking: rankingOf(h.Document), visibility: visible}
 	for {
 		f, _, err := s.fetchBoard(ctx, h, key)
 		if err != nil {

@@ -2,6 +2,7 @@ package game
 
 import (
 	"context"
+	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -17,7 +18,7 @@ import (
 // within it does not need a scan of all teams.
 const topRows = 100
 
-// boardKey identifies a cached leaderboard. A hunt has at most eight, from which
+// boardKey identifies a cached leaderboard. A hunt has at most sixteen, from which
 // pages of every size, division and position are cut.
 type boardKey struct {
 	incarnation fsm.Incarnation
@@ -25,16 +26,22 @@ type boardKey struct {
 	whole       bool // all rows, rather than topRows
 	stale       bool
 	unlisted    bool // see BoardQuery
+	visibility
 }
 
 // Leaderboard is an immutable snapshot of a hunt's ranking.
 type Leaderboard struct {
-	AsOf      fsm.Time
-	Divisions []string
-	rows      map[string][]RankedRow // by division; "" has all
-	more      bool                   // the partitions have further rows
-	age       engine.Staleness
-	number    uint64 // of a cached leaderboard, in the order in which this node began to compute them
+	AsOf       fsm.Time
+	Frozen     bool
+	Divisions  []string
+	version    uint64 // see BoardPage
+	valuation  *fsmgame.Valuation
+	visibility visibility
+	index      func() map[fsm.TeamID]int // of each team in Rows; built on first use
+	rows       map[string][]RankedRow    // by division; "" has all
+	more       bool                      // the partitions have further rows
+	age        engine.Staleness
+	number     uint64 // of a cached leaderboard, in the order in which this node began to compute them
 	rendered
 }
 
@@ -59,6 +66,12 @@ type RankedRow struct {
 
 // Rows returns the rows of all divisions.
 func (b *Leaderboard) Rows() []RankedRow { return b.rows[""] }
+
+// equal reports whether two leaderboards look the same, and are of the same version of the hunt.
+func (b *Leaderboard) equal(o *Leaderboard) bool {
+	return b.AsOf == o.AsOf && b.visibility == o.visibility && b.version == o.version && b.more == o.more &&
+		slices.Equal(b.Divisions, o.Divisions) && slices.EqualFunc(b.Rows(), o.Rows(), func(x, y RankedRow) bool { return *x.Row == *y.Row })
+}
 
 // CacheResult says how a page relates to the leaderboard cache.
 type CacheResult uint8
@@ -102,7 +115,6 @@ func rankingOf(doc *hunt.Document) string {
 // an organizer's strong read bypasses the cache, and only an authenticated caller
 // may read strongly. It needs AccessRead.
 func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardPage, error) {
-	q.Version = s.hunt.Version
 	if q.Consistency == engine.Strong {
 		if s.req.Who == nil {
 			return nil, fsm.Errorf(fsm.Unauthenticated, "consistency=strong needs a token; without it the leaderboard is at most 1 s old")
@@ -110,8 +122,11 @@ func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardP
 		if err := s.checkToken(ctx, engine.Default); err != nil {
 			return nil, err
 		}
+		if err := s.refresh(ctx); err != nil {
+			return nil, err
+		}
 		if s.organizes() {
-			b, err := s.store.leaderboard(ctx, s.ref, q)
+			b, err := s.service.leaderboard(ctx, s.hunt, s.visibility(), q)
 			if err != nil {
 				return nil, err
 			}
@@ -141,7 +156,7 @@ func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardP
 // enough to trigger a read of all partitions.
 func (s Standings) cachedBoard(ctx context.Context, key boardKey, c engine.Consistency) (*Leaderboard, CacheResult, error) {
 	key.incarnation, key.ranking, key.stale = s.ref.Incarnation, rankingOf(s.hunt.Document), c == engine.Stale
-	if c == engine.Strong {
+	if key.visibility = s.visibility(); c == engine.Strong {
 		if err := s.service.boards.awaitExpiry(ctx, key); err != nil {
 			return nil, 0, err
 		}
@@ -149,6 +164,14 @@ func (s Standings) cachedBoard(ctx context.Context, key boardKey, c engine.Consi
 	f, hit, err := s.service.fetchBoard(ctx, s.hunt, key)
 	if err != nil {
 		return nil, 0, err
+	}
+	if f.value.version > s.hunt.Version && c != engine.Stale { // this node's catalog may lack a freeze
+		if err := s.refresh(ctx); err != nil {
+			return nil, 0, err
+		}
+		if key.visibility != s.visibility() {
+			return s.cachedBoard(ctx, key, c)
+		}
 	}
 	s.observe(f.value.age + engine.Staleness(time.Since(f.began).Truncate(time.Millisecond)))
 	if hit {
@@ -160,7 +183,7 @@ func (s Standings) cachedBoard(ctx context.Context, key boardKey, c engine.Consi
 // fetchBoard returns the leaderboard that is cached under key, and computes it if there is none.
 func (s *Service) fetchBoard(ctx context.Context, h *Hunt, key boardKey) (f *fetched[*Leaderboard], hit bool, err error) {
 	return s.boards.get(ctx, key, func(ctx context.Context) (*Leaderboard, error) {
-		q := BoardQuery{Version: h.Version, Unlisted: key.unlisted}
+		q := BoardQuery{Unlisted: key.unlisted}
 		if key.stale {
 			q.Consistency = engine.Stale
 		}
@@ -168,7 +191,7 @@ func (s *Service) fetchBoard(ctx context.Context, h *Hunt, key boardKey) (f *fet
 			q.Limit = topRows
 		}
 		number := s.computations.Add(1)
-		b, err := s.Store.leaderboard(ctx, h.Ref(), q)
+		b, err := s.leaderboard(ctx, h, key.visibility, q)
 		if err == nil {
 			b.number = number
 		}
@@ -179,13 +202,29 @@ func (s *Service) fetchBoard(ctx context.Context, h *Hunt, key boardKey) (f *fet
 // BoardComputations returns how many leaderboards have been computed for the cache.
 func (s *Service) BoardComputations() uint64 { return s.computations.Load() }
 
-// leaderboard reads a page from the partitions and ranks its rows within each division.
-func (s *Store) leaderboard(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*Leaderboard, error) {
-	page, age, err := s.Board(ctx, h, q)
+// leaderboard reads a page from the partitions, under values that it reads first, and ranks its
+// rows within each division. It sets q.Version.
+func (s *Service) leaderboard(ctx context.Context, h *Hunt, visible visibility, q BoardQuery) (*Leaderboard, error) {
+	valuation, err := s.values.valuation(ctx, h, visible.cutoff, q.Consistency)
 	if err != nil {
 		return nil, err
 	}
-	b := &Leaderboard{AsOf: page.AsOf, Divisions: page.Divisions, age: age, more: page.More, rows: map[string][]RankedRow{}}
+	q.Version = h.Version
+	page, age, err := s.Store.under(valuation).Board(ctx, h.Ref(), q)
+	if err != nil {
+		return nil, err
+	}
+	b := &Leaderboard{
+		AsOf: page.AsOf, Frozen: visible.frozen, Divisions: page.Divisions, version: page.Version, valuation: valuation,
+		visibility: visible, age: age, more: page.More, rows: map[string][]RankedRow{"": make([]RankedRow, 0, len(page.Rows))},
+	}
+	b.index = sync.OnceValue(func() map[fsm.TeamID]int {
+		index := make(map[fsm.TeamID]int, len(page.Rows))
+		for i := range page.Rows {
+			index[page.Rows[i].Team] = i
+		}
+		return index
+	})
 	for i := range page.Rows {
 		row := RankedRow{Row: &page.Rows[i], Rank: page.Ranks[i], Index: i}
 		b.rows[""] = append(b.rows[""], row)
@@ -214,27 +253,29 @@ func (s Standings) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consisten
 		if err != nil {
 			return 0, 0, err
 		}
-		if overall = rankAmong(b.Rows(), t); t.Division != "" {
-			division = rankAmong(b.rows[t.Division], t)
+		if overall = b.rank("", t); t.Division != "" {
+			division = b.rank(t.Division, t)
 		}
 	}
 	if s.organizes() {
 		var age engine.Staleness
-		overall, age, err = s.store.Rank(ctx, s.ref, fsmgame.Place{Key: t.Rank, Team: t.ID}, c)
+		overall, age, err = s.store.under(s.values.valuation).Rank(ctx, s.ref, fsmgame.Place{Key: t.Rank, Team: t.ID}, c)
 		s.observe(age)
 	}
 	return overall, division, err
 }
 
-func rankAmong(rows []RankedRow, t *fsmgame.Team) int {
-	rank := 1
-	for _, row := range rows {
-		if !row.Key.Less(t.Rank) {
-			break
-		}
-		if row.Team != t.ID { // the team may have scored since it was read
-			rank++
+// rank returns the rank of t among the other teams of a division.
+func (b *Leaderboard) rank(division string, t *fsmgame.Team) int {
+	key, ahead := t.Rank, 0
+	if i, listed := b.index()[t.ID]; listed {
+		switch own := b.Rows()[i]; {
+		case b.valuation != nil: // t was read under other values, so its key is not comparable
+			key = own.Key
+		case own.Key.Less(key) && (division == "" || division == own.Division): // the team has lost points since
+			ahead = 1
 		}
 	}
-	return rank
+	rows := b.rows[division]
+	return 1 + sort.Search(len(rows), func(i int) bool { return !rows[i].Key.Less(key) }) - ahead
 }

@@ -28,6 +28,9 @@ const (
 	querySubmissions
 	queryBoard
 	queryScan
+	querySolves
+	queryScores
+	queryValued // not a query, but a prefix: a valuation follows, and then the query
 	queryBetter
 	queryStats
 	queryProgressScan
@@ -59,6 +62,8 @@ var evaluators = map[queryKind]evaluator{
 	queryTeams:       evalTeams,
 	querySubmissions: evalSubmissions,
 	queryBoard:       evalBoard,
+	querySolves:      evalSolves,
+	queryScores:      evalScores,
 	queryScan:        evalScan,
 	queryBetter:      evalBetter,
 	queryJoinCode:    evalJoinCode,
@@ -88,7 +93,11 @@ func newQuery(kind queryKind, h fsm.HuntRef) *wire.Writer {
 // the caller's catalog is behind, and an empty leaderboard would be wrong.
 func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
 	r := wire.NewReader(query)
-	kind := queryKind(r.U8())
+	kind, reader := queryKind(r.U8()), fsmgame.Query(m)
+	if kind == queryValued {
+		reader = reader.Under(new(fsmgame.Read[fsmgame.Valuation](r)))
+		kind = queryKind(r.U8())
+	}
 	h := fsm.HuntRef{ID: fsm.HuntID(r.String(fsm.MaxID)), Incarnation: fsm.Incarnation(r.Uvarint())}
 	eval := evaluators[kind]
 	if eval == nil {
@@ -98,7 +107,7 @@ func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
 		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", h.ID)
 	}
 	var w wire.Writer
-	err := eval(fsmgame.Query(m), h, r, &w)
+	err := eval(reader, h, r, &w)
 	if malformed := r.Done(); malformed != nil {
 		return nil, malformed
 	}

@@ -65,7 +65,7 @@ type Service struct {
 	boards     *recent[boardKey, *Leaderboard]
 	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
 	histories  *recent[historyKey, *History]
-	series     *sizedLRU[seriesKey, series]
+	values     *valueCache
 	files      *recent[huntFile, []partition.Blob]
 	uploads    *uploads
 	hub        *hub
@@ -86,17 +86,17 @@ func New(e engine.Engine, conf Config) *Service {
 	}
 	catalog := &Catalog{engine: e, meta: e.Metadata(), cache: newHuntCache()}
 	s := &Service{
-		Store: &Store{catalog}, meta: catalog.meta, keys: e.Keyring(), log: conf.Logger,
+		Store: &Store{Catalog: catalog}, meta: catalog.meta, keys: e.Keyring(), log: conf.Logger,
 		hooks:      &hooks{catalog: catalog, log: conf.Logger},
 		boards:     newRecent[boardKey, *Leaderboard](conf.Rejected),
 		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](conf.Rejected),
 		histories:  newRecent[historyKey, *History](conf.Rejected),
 		files:      newRecent[huntFile, []partition.Blob](conf.Rejected),
 		uploads:    newUploads(conf),
-		series:     newSeriesCache(),
 		clueReads:  make(chan struct{}, maxClueReads),
 	}
 	s.hooks.webhooks = &webhook.Dispatcher{Meta: s.meta, Source: s.Store.milestones, Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log}
+	s.values = newValueCache(s.Store, conf)
 	s.hub = &hub{service: s, hunts: map[fsm.HuntRef]*watchedHunt{}}
 	return s
 }

@@ -15,7 +15,10 @@ import (
 // Store is a typed client of the engine: it encodes commands and queries, and merges
 // the partitions' responses. It neither authorizes nor hides anything, so adapters
 // use a Session instead.
-type Store struct{ *Catalog }
+type Store struct {
+	*Catalog
+	valuation *fsmgame.Valuation // of its reads of scores; see Session.valued
+}
 
 // Submission is an answer to be judged.
 type Submission struct {
@@ -87,7 +90,7 @@ func propose[T any, P fsmgame.Pointer[T]](ctx context.Context, e engine.Engine, 
 
 // Team returns a team with its clues.
 func (s *Store) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*fsmgame.Team, engine.Staleness, error) {
-	t, age, err := fetch(s.teamReader(ctx, h, team, c), teamQuery(h, team, s.meta.Now()), fsmgame.Read[fsmgame.Team])
+	t, age, err := fetch(s.teamReader(ctx, h, team, c), s.withValuation(teamQuery(h, team, s.meta.Now())), fsmgame.Read[fsmgame.Team])
 	return &t, age, err
 }
 

@@ -27,7 +27,7 @@ const (
 type Sink interface {
 	// Reset reports that events were omitted, so the client must read everything again.
 	Reset()
-	// Hunt reports the hunt's version, at the start and after a change.
+	// Hunt reports the hunt's version, at the start, after a change, and when a freeze begins or ends.
 	Hunt(version uint64, state string)
 	// Team reports the next entry in the timeline of the caller's team.
 	Team(*fsmgame.Entry)
@@ -61,6 +61,7 @@ type Stream struct {
 	notices noticeCursor
 	reset   bool             // a reset is due
 	version uint64           // the last one sent
+	frozen  bool             // likewise
 	board   *LeaderboardPage // likewise
 }
 
@@ -138,8 +139,12 @@ func (s *Stream) readTail(ctx context.Context, count uint32) (*fsmgame.Tail, err
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	ref, team := s.session.ref, s.session.player()
-	read := s.session.store.teamReader(ctx, ref, team, engine.Default)
-	tails, _, err := fetch(read, tailsQuery(ref, []tailRequest{{team, s.seq, count}}), fsmgame.ReadList[fsmgame.Tail])
+	store, err := s.session.valued(ctx, engine.Default)
+	if err != nil {
+		return nil, err
+	}
+	query := store.withValuation(tailsQuery(ref, []tailRequest{{team, s.seq, count}}))
+	tails, _, err := fetch(store.teamReader(ctx, ref, team, engine.Default), query, fsmgame.ReadList[fsmgame.Tail])
 	switch {
 	case err != nil:
 		return nil, err
@@ -188,7 +193,11 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 	for _, team := range d.inbox {
 		sink.Inbox(team)
 	}
-	if page := s.hunt.board.Load(); page != s.board {
+	board := &s.hunt.public
+	if s.session.exempt() {
+		board = &s.hunt.live
+	}
+	if page := board.Load(); page != nil && page != s.board {
 		s.board = page
 		sink.Leaderboard(page)
 	}
@@ -202,7 +211,7 @@ func (s *Stream) pollHunt(sink Sink) (err error) {
 	switch {
 	case !ok:
 		return errDeleted(s.session.ref.ID)
-	case entry.Version == s.version:
+	case entry.Version == s.version && s.frozen == s.session.frozen():
 		return nil
 	}
 	if s.session.hunt, err = s.session.store.cache.get(st, entry); err != nil {
@@ -211,7 +220,7 @@ func (s *Stream) pollHunt(sink Sink) (err error) {
 	if !s.session.visible() {
 		return hiddenHunt(entry.ID)
 	}
-	s.version = entry.Version
+	s.version, s.frozen = entry.Version, s.session.frozen()
 	sink.Hunt(entry.Version, entry.State)
 	return nil
 }

@@ -44,6 +44,11 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 		if s.hunt = h; h.Ref() != s.ref {
 			return nil, s.noTeam()
 		}
+		if h.summary.dynamic || s.visibility().cutoff != 0 || s.values.valuation != nil { // the valuation may have changed
+			if t, err = s.readInstalled(ctx, c); err != nil {
+				return nil, err
+			}
+		}
 	}
 	now := s.service.meta.Now()
 	if !begun(s.hunt, t, now) || s.barred(t) {
@@ -65,7 +70,11 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 
 // readInstalled reads the team, preferably under the session's version of the hunt or a later one.
 func (s *Session) readInstalled(ctx context.Context, c engine.Consistency) (*fsmgame.Team, error) {
-	t, age, err := s.store.Team(ctx, s.ref, s.req.Team, c)
+	store, err := s.valued(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	t, age, err := store.Team(ctx, s.ref, s.req.Team, c)
 	s.observe(age)
 	for n := 0; err == nil && n < installRetries && c != engine.Stale && t.Version < s.hunt.Version; n++ {
 		select {
@@ -73,7 +82,7 @@ func (s *Session) readInstalled(ctx context.Context, c engine.Consistency) (*fsm
 		case <-ctx.Done():
 			return t, nil
 		}
-		if newer, _, err := s.store.Team(ctx, s.ref, s.req.Team, c); err == nil {
+		if newer, _, err := store.Team(ctx, s.ref, s.req.Team, c); err == nil {
 			t = newer
 		}
 	}
@@ -104,21 +113,26 @@ func begun(h *Hunt, t *fsmgame.Team, now fsm.Time) bool {
 // ClueView is an unlocked clue: the team's progress and the text that it may see.
 type ClueView struct {
 	fsmgame.Clue
-	Round    string
-	Title    string
-	Prompt   string
-	Points   int64
-	Finish   bool   // solving it ends the team's play
-	Solution string // set once the hunt is closed
-	Hints    []HintView
-	Files    []hunt.File
-	Form     hunt.Form
-	Tags     []string
-	Meta     string // JSON; empty if the clue has none
+	Round       string
+	Title       string
+	Prompt      string
+	Points      int64   // the initial value
+	Value       int64   // the current one
+	Solved      int     // ranked solves of competing teams
+	Bonus       int64   // of this team
+	FirstSolves []int64 // the bonuses of all first solves
+	Finish      bool    // solving it ends the team's play
+	Solution    string  // set once the hunt is closed
+	Hints       []HintView
+	Files       []hunt.File
+	Form        hunt.Form
+	Tags        []string
+	Meta        string // JSON; empty if the clue has none
 }
 
 func clueView(doc *hunt.Document, c *hunt.Clue, progress fsmgame.Clue) ClueView {
 	v := ClueView{Clue: progress, Round: c.Round, Title: c.DisplayTitle(), Prompt: c.Prompt, Points: c.Points}
+	v.Value, v.FirstSolves = c.Points, c.FirstSolves
 	v.Hints = hintViews(c, progress.Hints)
 	v.Files, v.Form, v.Tags, v.Meta = c.Files, c.Form(), c.Tags, c.Meta
 	v.Finish = doc.Clock.Enabled && c.ID == doc.FinishClue
@@ -142,6 +156,11 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 	if s.barred(t) {
 		return nil, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
 	}
+	if !s.hunt.summary.dynamic { // otherwise Team has read the counts
+		if err := s.readValues(ctx, c, true); err != nil {
+			return nil, err
+		}
+	}
 	// The team's partition must have applied the closing too, or an answer could still count.
 	state, _ := hunt.ParseState(s.hunt.State)
 	closed := state == fsmgame.Closed && t.Version >= s.hunt.Version
@@ -152,6 +171,7 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 			continue
 		}
 		v := clueView(s.hunt.Document, d, progress)
+		s.values.apply(&v, d, t.ID)
 		if closed {
 			v.Solution = d.Solution
 		}
@@ -176,7 +196,11 @@ func (s Teams) Search(ctx context.Context, text string, after fsm.TeamID, limit 
 	if len(text) > MaxSearch {
 		return nil, fsm.Errorf(fsm.Invalid, "search: must be at most %d bytes", MaxSearch)
 	}
-	teams, age, err := s.store.searchTeams(ctx, s.ref, text, after, limit, c)
+	store, err := s.valued(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	teams, age, err := store.searchTeams(ctx, s.ref, text, after, limit, c)
 	s.observe(age)
 	return teams, err
 }
@@ -188,7 +212,11 @@ func (s Teams) PatchTeam(ctx context.Context, patch fsmgame.PatchTeam) (*fsmgame
 		return nil, err
 	}
 	patch.Envelope = s.envelope("")
-	return s.store.PatchTeam(ctx, &patch)
+	t, err := s.store.PatchTeam(ctx, &patch)
+	if err == nil {
+		s.revalue(ctx, t)
+	}
+	return t, err
 }
 
 func cleanPatch(p *fsmgame.PatchTeam) (err error) {
@@ -218,6 +246,7 @@ func (s Teams) RotateToken(ctx context.Context, key string) (*TeamWithToken, err
 	if err != nil {
 		return nil, err
 	}
+	s.revalue(ctx, t)
 	return s.service.withToken(ctx, s.ref, t, false)
 }
 

@@ -33,7 +33,7 @@ func (s *Session) applyDueChanges(ctx context.Context, t *fsmgame.Team) *fsmgame
 		return t
 	}
 	// The tick has reached a quorum, so a linearizable read costs a stale reader no availability.
-	if later, _, err := s.store.Team(ctx, s.ref, s.req.Team, engine.Default); err == nil {
+	if later, _, err := s.store.under(s.values.valuation).Team(ctx, s.ref, s.req.Team, engine.Default); err == nil {
 		return later
 	}
 	return t

@@ -45,6 +45,9 @@ type HuntView struct {
 	// Stable is false if the view can change without a new version, which happens
 	// when the hunt starts.
 	Stable bool
+	// FreezeAt is zero if no freeze is set. Otherwise Frozen can change without a new version.
+	FreezeAt fsm.Time
+	Frozen   bool
 
 	Map *hunt.Map // for the hunt's teams and organizers; not set in lists
 
@@ -58,16 +61,24 @@ type HuntView struct {
 // summary is a Summary with all rounds, plus the rounds that are unlocked at the start.
 type summary struct {
 	Summary
-	initial    []Round
-	finishClue fsm.ClueID
+	initial     []Round
+	finishClue  fsm.ClueID
+	freezeAt    fsm.Time
+	revealAtEnd bool
+	dynamic     bool // a clue has a dynamic value or bonuses
 }
 
 func summarize(d *hunt.Document) *summary {
-	return &summary{initial: roundsOf(d.InitialRounds()), finishClue: d.FinishClue, Summary: Summary{
+	s := &summary{initial: roundsOf(d.InitialRounds()), finishClue: d.FinishClue, Summary: Summary{
 		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
 		Registration: registrationOf(d), Clock: d.Clock,
 	}}
+	s.freezeAt, s.revealAtEnd = d.FreezeAt, d.RevealAtEnd
+	for i := range d.Clues {
+		s.dynamic = s.dynamic || d.Clues[i].Dynamic()
+	}
+	return s
 }
 
 func registrationOf(d *hunt.Document) string {
@@ -103,6 +114,8 @@ func (s Hunts) view(entry *controller.Hunt, sum *summary) HuntView {
 		HuntRef: fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
 		Version: entry.Version, State: entry.State, Summary: sum.Summary, Stable: true,
 	}
+	f := freezeOf(entry, sum)
+	v.FreezeAt, v.Frozen = f.from, f.at(s.service.meta.Now()).frozen
 	switch {
 	case s.req.Who.can(AccessOrganize, entry.ID, ""):
 		v.Reason, v.FinishClue = entry.Reason, sum.finishClue
@@ -266,12 +279,30 @@ func (s Hunts) DeleteHunt(ctx context.Context) error {
 	return s.store.DeleteHunt(ctx, s.ref.ID)
 }
 
+// Stats are a hunt's counters, with the current value of each clue that it still has.
+type Stats struct {
+	*fsmgame.Stats
+	Values map[fsm.ClueID]int64
+}
+
 // Stats returns the hunt's counters. It needs AccessOrganize.
-func (s Standings) Stats(ctx context.Context, c engine.Consistency) (*fsmgame.Stats, error) {
+func (s Standings) Stats(ctx context.Context, c engine.Consistency) (*Stats, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
 	stats, age, err := s.store.Stats(ctx, s.ref, c)
-	s.observe(age)
-	return stats, err
+	if s.observe(age); err != nil {
+		return nil, err
+	}
+	h, err := s.store.load(ctx, s.ref)
+	if err != nil {
+		return nil, err
+	}
+	values := map[fsm.ClueID]int64{}
+	for _, counts := range stats.Clues {
+		if clue := h.Document.Clue(counts.ID); clue != nil {
+			values[counts.ID] = clue.Value(counts.Ranked)
+		}
+	}
+	return &Stats{stats, values}, nil
 }

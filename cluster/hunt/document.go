@@ -47,6 +47,8 @@ type Document struct {
 	StartsAt         fsm.Time // zero: already started
 	EndsAt           fsm.Time // zero: never
 	UnrankedAfterEnd bool     // record late submissions as unranked instead of rejecting them
+	FreezeAt         fsm.Time // from then on only organizers see the effect of play; zero: never
+	RevealAtEnd      bool     // the freeze ends with the hunt
 	Ranking          []string // any of points, solves, finish, last_solve, last_score, elapsed; most significant first
 	FinishClue       fsm.ClueID
 	Map              *Map // nil: none
@@ -93,6 +95,9 @@ type Clue struct {
 	Attempts Attempts
 	ClosesAt fsm.Time       // zero: never
 	Skip     *game.SkipRule // nil: the clue cannot be skipped
+
+	Scoring     *Scoring // nil: the clue is always worth Points
+	FirstSolves []int64  // bonuses of the first teams to solve it
 
 	Require  int       // how many parts solve the clue: 0 for any answer, RequireAll, or at least 2
 	Choices  []Choice  // of its answers of kind choice

@@ -34,6 +34,10 @@ func (d *Document) JSON() []byte {
 		if d.UnrankedAfterEnd {
 			w.raw("after_end", `"unranked"`)
 		}
+		w.time("freeze_at", d.FreezeAt)
+		if d.RevealAtEnd {
+			w.raw("reveal", `"at_end"`)
+		}
 		if d.explicitRanking || !slices.Equal(d.Ranking, defaultRanking) {
 			w.texts("ranking", d.Ranking)
 		}
@@ -75,6 +79,8 @@ func (w *writer) clue(c *Clue) {
 		w.text("prompt", c.Prompt, "")
 		w.text("solution", c.Solution, "")
 		w.number("points", c.Points)
+		w.scoring(c.Scoring)
+		w.amounts("first_solves", c.FirstSolves)
 		w.location(c.Location)
 		elements(w, "choices", c.Choices, w.option)
 		w.require(c.Require)

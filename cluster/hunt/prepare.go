@@ -32,7 +32,7 @@ func (d *Document) Stored(before *Document) ([]byte, error) {
 	if err := d.checkStorable(); err != nil {
 		return nil, err
 	}
-	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 })
+	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 || c.Dynamic() })
 	startedWithoutPoints := before != nil && slices.Equal(before.Ranking, rankingWithoutPoints)
 	if !d.explicitRanking && (noPoints || startedWithoutPoints) {
 		d.Ranking = rankingWithoutPoints

@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,8 +54,8 @@ func (r *reader) document(n *node) *Document {
 		"starts_at":         r.time(&d.StartsAt),
 		"ends_at":           r.time(&d.EndsAt),
 		"after_end":         r.choice(&d.UnrankedAfterEnd, "reject", "unranked"),
-		"freeze_at":         nil,
-		"reveal":            nil,
+		"freeze_at":         r.time(&d.FreezeAt),
+		"reveal":            r.choice(&d.RevealAtEnd, "manual", "at_end"),
 		"ranking":           texts(r, &d.Ranking),
 		"finish_clue":       text(r, &d.FinishClue),
 		"clock":             r.clock(&d.Clock),
@@ -115,7 +116,13 @@ func (r *reader) clue(to *Clue, n *node, path string) {
 		"location":  r.location(&to.Location),
 		"tags":      texts(r, &to.Tags),
 		"meta":      r.meta(&to.Meta),
+
+		"scoring":      r.scoring(&to.Scoring),
+		"first_solves": r.amounts(&to.FirstSolves),
 	})
+	if s := to.Scoring; s != nil && len(s.Values) > 0 && n.child("points") == nil {
+		to.Points = s.Values[0]
+	}
 }
 
 func (r *reader) hint(to *Hint, n *node, path string) {
@@ -163,7 +170,7 @@ func (r *reader) condition(to *Condition, n *node, path string) {
 	})
 }
 
-// object reads an object with the known fields. A nil field is reserved for a later version.
+// object reads an object with the known fields.
 func (r *reader) object(n *node, path string, known map[string]field) {
 	if n.kind != objectNode {
 		r.wrongType(n, path, objectNode)
@@ -174,27 +181,13 @@ func (r *reader) object(n *node, path string, known map[string]field) {
 		read, ok := known[key]
 		switch {
 		case !ok:
-			r.problem(value, path, "unknown field %s; known fields: %s", quote(key), strings.Join(fields(known), ", "))
+			r.problem(value, path, "unknown field %s; known fields: %s", quote(key), strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		case slices.Contains(n.keys[:i], key):
 			r.problem(value, under(path, key), "is given twice")
-		case read == nil:
-			r.problem(value, under(path, key), "is %s; leave it out", notYet)
 		default:
 			read(value, under(path, key))
 		}
 	}
-}
-
-// fields returns the sorted names of the supported fields.
-func fields(known map[string]field) []string {
-	var names []string
-	for name, read := range known {
-		if read != nil {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
 }
 
 // list reads a list by calling element for each item. An invalid item keeps its index, so that the
@@ -281,9 +274,6 @@ func (r *reader) normalization(to *answer.Normalization) field {
 		*to = answer.Normalization(i)
 	}
 }
-
-// notYet describes a feature that the format reserves but does not implement.
-const notYet = "not supported by this version yet"
 
 func (r *reader) wrongType(n *node, path string, want nodeKind) {
 	switch {

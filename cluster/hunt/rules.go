@@ -76,6 +76,7 @@ func (c *compiler) clue(clue *Clue, defaults Attempts) game.ClueRule {
 		unlock = game.Cond{Op: game.All, Of: []game.Cond{round, unlock}}
 	}
 	rule := game.ClueRule{ID: clue.ID, Round: clue.Round, Points: clue.Points, Unlock: unlock, Closes: clue.ClosesAt, Skip: clue.Skip}
+	rule.MaxDecay, rule.Bonuses = clue.Points-clue.lowestValue(), uint32(len(clue.FirstSolves))
 	rule.Parts = clue.partsRule()
 	rule.Limit, rule.Cooldown = clue.Attempts.compile(defaults)
 	for _, h := range clue.Hints {

@@ -22,7 +22,7 @@ $defs:
       ends_at: {$ref: "#/$defs/Time", description: The default is never.}
       after_end: {type: string, enum: [reject, unranked], description: "Whether guesses after the end are rejected, which is the default, or judged without counting."}
       freeze_at: {$ref: "#/$defs/Time", description: "From then on, only organizers see the effect of play on the leaderboard."}
-      reveal: {type: string, enum: [at_end, manual], description: "Whether the freeze ends with the hunt, or when an organizer ends it."}
+      reveal: {type: string, enum: [at_end, manual], description: "Whether the freeze ends with the hunt, or when an organizer ends it, which is the default."}
       ranking:
         description: The criteria that order the leaderboard, most significant first. The default is points, then last_score.
         type: array
@@ -133,7 +133,7 @@ $defs:
       solution: {type: string, description: Markdown. Teams see it once the hunt is closed.}
       points: {type: integer, minimum: 0, maximum: 1000000, description: "The clue's value, or with scoring its initial value. An edit applies to past solves."}
       scoring: {$ref: "#/$defs/DocumentScoring", description: Makes the value fall as more teams solve the clue.}
-      first_solves: {type: array, items: {type: integer, minimum: 0}, description: "Bonuses for the first, second and further teams to solve it."}
+      first_solves: {type: array, maxItems: 100, items: {type: integer, minimum: 0}, description: "Bonuses for the first, second and further teams to solve it."}
       answers: {type: array, minItems: 1, maxItems: 1000, items: {$ref: "#/$defs/DocumentAnswer"}, description: The guesses that are correct.}
       nudges: {type: array, maxItems: 1000, items: {$ref: "#/$defs/DocumentAnswer"}, description: "Near misses, which get their reply and spend no attempt."}
       require:
@@ -186,7 +186,7 @@ $defs:
       curve: {type: string, enum: [parabola, linear], description: The curves of CTFd. It calls the parabola logarithmic.}
       minimum: {type: integer, minimum: 0, description: The value never falls below it.}
       decay: {type: integer, minimum: 0, description: "For a parabola, the further solves until the minimum. For linear, the points lost with each."}
-      values: {type: array, minItems: 1, items: {type: integer, minimum: 0}, description: "The value after one, two and more solves. The last holds from then on."}
+      values: {type: array, minItems: 1, maxItems: 10000, items: {type: integer, minimum: 0}, description: "The value after one, two and more solves. The last holds from then on."}
 
   DocumentHint:
     description: Help that a team can take once.

@@ -84,6 +84,7 @@ func (v *validator) top() {
 	v.attempts("attempts", &d.Attempts)
 	v.background(d.Map)
 	v.clock(&d.Clock)
+	v.bonuses(d)
 	if _, ok := ParseState(d.State); !ok {
 		v.problem("state", "must be one of %s", strings.Join(states[:], ", "))
 	}
@@ -121,6 +122,7 @@ func (v *validator) clue(path string, c *Clue, seen map[string]string) {
 	v.text(under(path, "prompt"), c.Prompt)
 	v.text(under(path, "solution"), c.Solution)
 	v.amount(under(path, "points"), c.Points, MaxPoints)
+	v.scoring(path, c)
 	v.attempts(under(path, "attempts"), &c.Attempts)
 	v.answers(path, c)
 	v.location(under(path, "location"), c.Location)

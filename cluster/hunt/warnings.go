@@ -16,6 +16,7 @@ func (d *Document) Warnings() Problems {
 	var w Problems
 	warnStrayField(&w, "description", d.Description)
 	d.warnClock(&w)
+	d.warnFreeze(&w)
 	for i := 0; i < len(d.Clues) && len(w) < maxProblems; i++ {
 		c, path := &d.Clues[i], at("clues", i)
 		warnStrayField(&w, under(path, "prompt"), c.Prompt)

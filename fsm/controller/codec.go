@@ -195,6 +195,7 @@ func (h *Hunt) fields(c *codec) {
 	c.time(&h.Created)
 	c.time(&h.Transitioned)
 	list(c, (*[]fsm.Pause)(&h.Pauses), (*codec).pause)
+	h.Freeze.fields(c)
 }
 
 func (k *Token) fields(c *codec) {

@@ -41,6 +41,7 @@ const (
 	kindAddWebhook
 	kindRemoveWebhook
 	kindSetWebhookProgress
+	kindSetFreeze
 	kindEnd
 )
 
@@ -57,6 +58,7 @@ var blank = [kindEnd]func() Command{
 	kindCreateHunt:        func() Command { return new(CreateHunt) },
 	kindPutHunt:           func() Command { return new(PutHunt) },
 	kindSetHuntState:      func() Command { return new(SetHuntState) },
+	kindSetFreeze:         func() Command { return new(SetFreeze) },
 	kindDeleteHunt:        func() Command { return new(DeleteHunt) },
 	kindForgetDeleted:     func() Command { return new(ForgetDeleted) },
 	kindCreateToken:       func() Command { return new(CreateToken) },

@@ -205,6 +205,10 @@ func (r *random) command(s *State) Command {
 	case 12:
 		return &PutHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), IfVersion: uint64(r.n(5))}
 	case 13:
+		if h, _ := s.Hunt(r.hunt()); r.n(3) == 0 {
+			ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
+			return &SetFreeze{Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3), Freeze: Freeze{Set: r.n(2) == 0, At: fsm.Time(r.n(2))}}
+		}
 		return &SetHuntState{Now: r.now, Hunt: r.hunt(), State: r.state(), Reason: "rain"}
 	case 14:
 		return &DeleteHunt{Now: r.now, Hunt: r.hunt(), Incarnation: fsm.Incarnation(r.n(12))}

@@ -37,6 +37,7 @@ func goldenCommands() []Command {
 		&CreateHunt{now, "h", hash, "open"},
 		&PutHunt{now, "h", 4, hash},
 		&SetHuntState{now, "h", "paused", "rain"},
+		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1}},
 		&DeleteHunt{now, "h", 9},
 		&ForgetDeleted{9},
 		&CreateToken{now, token},
@@ -120,7 +121,7 @@ func goldenResults() []Result {
 		{},
 		{Incarnation: 7, Changed: true},
 		{Err: &fsm.Error{Kind: fsm.Unavailable, Msg: "later", After: time.Second}},
-		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}}, Created: true, Changed: true},
+		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}, Freeze{true, 6, 7}}, Created: true, Changed: true},
 	}
 }
 

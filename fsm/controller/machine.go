@@ -109,6 +109,8 @@ func (t *tx) apply(c Command) Result {
 		return t.putHunt(c)
 	case *SetHuntState:
 		return t.setHuntState(c)
+	case *SetFreeze:
+		return t.setFreeze(c)
 	case *DeleteHunt:
 		return t.deleteHunt(c)
 	case *ForgetDeleted:

@@ -29,6 +29,18 @@ func (w *model) doHunt(c Command) fsm.Kind {
 			h.Version++
 		}
 		w.answer(h)
+	case *SetFreeze:
+		h, ok := w.Hunts[c.Hunt.ID]
+		switch {
+		case !ok || h.Incarnation != c.Hunt.Incarnation:
+			return fsm.NotFound
+		case h.Version != c.IfVersion:
+			return fsm.PreconditionFailed
+		case h.Freeze != c.Freeze:
+			h.Freeze = c.Freeze
+			h.Version++
+		}
+		w.answer(h)
 	case *DeleteHunt:
 		return w.deleteHunt(c)
 	case *AddNotice:

@@ -124,6 +124,7 @@ type Hunt struct {
 	Transitioned fsm.Time
 	// Pauses are the intervals from each change to paused until the hunt was next opened.
 	Pauses fsm.Pauses
+	Freeze Freeze
 }
 
 // Token is an admin, organizer, judge or join token. The secret is not stored.
@@ -155,7 +156,7 @@ type Snapshot struct {
 type Result struct {
 	Err         *fsm.Error
 	Incarnation uint64 // AddMember, RenewMember, Resume
-	Hunt        *Hunt  // CreateHunt, PutHunt, SetHuntState, DeleteHunt (the deleted hunt; nil once forgotten)
+	Hunt        *Hunt  // CreateHunt, PutHunt, SetHuntState, SetFreeze, DeleteHunt (the deleted hunt; nil once forgotten)
 	Created     bool   // CreateHunt, AddNotice, AddWebhook
 	Changed     bool   // whether the state changed
 }

@@ -31,6 +31,7 @@ func huntCommand(a *app) *cobra.Command {
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
 		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
+		huntFreeze(a), huntReveal(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a),
 		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntPrint(a),
 	))
@@ -85,17 +86,14 @@ someone else's edit.
 Teams keep the clues that they have unlocked, even if they have not played yet. To apply
 a stricter unlock condition or a new route to them, run "hunt draft" and "hunt open".
 
-Past submissions are not judged again:
+Changes of points, scoring, first_solves, starts_at and ends_at apply to past solves too:
+a solve counts if it lies within the new schedule, at the clue's new value. But:
 
-  - Solved clues keep the points that they awarded.
-  - A team must resubmit an answer that was wrong only under the old document. If it
-    has no attempts left, grant more with "cairn team adjust".
-  - A removed clue no longer counts toward unlock conditions, so lower their
-    thresholds or keep the clue.
-  - A clue with a changed ID is a new clue, which every team can solve again for points.
-  - With "after_end: unranked", solves after the end stay unranked if the end is
-    extended. Extend it in time, or pause the hunt.
-  - Moving the end earlier does not remove points that were awarded after it.`,
+  - Past guesses are not judged again. After you change an answer, run "hunt rejudge".
+  - Hints and skips keep the price that the team paid.
+  - A removed clue keeps its points, or its minimum if it was dynamic. To take them
+    back, set its points to 0 first.
+  - A clue with a changed ID is a new clue, which every team can solve again for points.`,
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -241,6 +239,9 @@ func huntText(p *page, h *rest.Hunt, etag string, stats *rest.Stats) {
 	if h.Clock != nil {
 		p.printf("clock    %s\n", huntClockText(h.Clock))
 	}
+	if h.FreezeAt != nil {
+		p.printf("board    %s\n", freezeText(h))
+	}
 	p.printf("ranking  %s\n", strings.Join(h.Ranking, ", "))
 	rounds := make([]string, 0, len(h.Rounds))
 	for _, r := range h.Rounds {
@@ -260,13 +261,13 @@ func huntText(p *page, h *rest.Hunt, etag string, stats *rest.Stats) {
 		}
 	}
 	p.printf("answers  %s\n\n", orDash(strings.Join(counts, ", ")))
-	t := newTable("CLUE", ">SOLVED", ">ATTEMPTS", "FIRST SOLVE")
+	t := newTable("CLUE", ">VALUE", ">SOLVED", ">ATTEMPTS", "FIRST SOLVE")
 	for _, c := range stats.Clues {
 		first := "-"
 		if f := c.FirstSolve; f != nil {
 			first = fmt.Sprintf("%s, %s", f.At.Std().Format(clockFormat), f.Team)
 		}
-		t.add(string(c.ID), thousands(c.Solved), thousands(c.Attempts), first)
+		t.add(string(c.ID), thousands(int(c.Value)), thousands(c.Solved), thousands(c.Attempts), first)
 	}
 	p.table(t)
 }

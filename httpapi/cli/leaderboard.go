@@ -29,8 +29,8 @@ func leaderboardCommand(a *app) *cobra.Command {
 			if limit < 0 {
 				return usagef("--limit must not be negative")
 			}
-			if history && (strong || which.All) {
-				return usagef("--history cannot be combined with --strong or --all")
+			if history && (strong || which.All || which.Public) {
+				return usagef("--history cannot be combined with --strong, --all or --public")
 			}
 			return a.show(ctx, watch, func(ctx context.Context) (view, error) {
 				if history {
@@ -52,6 +52,7 @@ func leaderboardCommand(a *app) *cobra.Command {
 	f.IntVarP(&limit, "limit", "n", 100, "at most `N` rows; 0: all")
 	f.BoolVar(&which.All, "all", false, "also show the teams without a solve or a score")
 	f.BoolVar(&history, "history", false, "show each change of the score of the first teams, at most 20")
+	f.BoolVar(&which.Public, "public", false, "during a freeze, show what everyone but organizers sees")
 	f.StringVar(&which.Division, "division", "", "only this `DIVISION`")
 	f.BoolVar(&strong, "strong", false, "include every acknowledged submission, bypassing the 1 s cache; requires a token")
 	watchFlag(cmd, &watch)

@@ -176,6 +176,7 @@ func (s Standings) Stats(ctx context.Context, hunt fsm.HuntID, cons Consistency)
 type Board struct {
 	Division string // only the teams of this division
 	All      bool   // also the teams without a solve or a score
+	Public   bool   // during a freeze, what everyone but organizers sees
 }
 
 func (b Board) in(q url.Values) url.Values {
@@ -184,6 +185,9 @@ func (b Board) in(q url.Values) url.Values {
 	}
 	if b.All {
 		q.Set("include", "all")
+	}
+	if b.Public {
+		q.Set("view", "public")
 	}
 	return q
 }

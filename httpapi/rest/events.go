@@ -50,6 +50,7 @@ type Notices struct {
 // History has the scores of the leading teams over time, in the order of the leaderboard.
 type History struct {
 	AsOf    *fsm.Time     `json:"as_of,omitempty"` // the time of the newest event counted
+	Frozen  bool          `json:"frozen"`          // play after the hunt's freeze_at is left out
 	History []TeamHistory `json:"history"`         // in the order of the leaderboard
 }
 

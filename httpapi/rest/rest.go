@@ -40,6 +40,8 @@ type Hunt struct {
 	Public      bool            `json:"public"`                // anyone may read this view and the leaderboard
 	StartsAt    *fsm.Time       `json:"starts_at,omitempty"`   // absent if the hunt has no scheduled start
 	EndsAt      *fsm.Time       `json:"ends_at,omitempty"`     // absent if the hunt has no scheduled end
+	FreezeAt    *fsm.Time       `json:"freeze_at,omitempty"`   // when the leaderboard is or was frozen; absent if no freeze is set, or an organizer has ended it
+	Frozen      bool            `json:"frozen"`                // only organizers see the effect of play since freeze_at
 	Ranking     []string        `json:"ranking"`               // the criteria that order the leaderboard, most significant first
 	Rounds      []Round         `json:"rounds"`                // the rounds that the caller may know of
 	Document    json.RawMessage `json:"document,omitempty"`    // for organizers: the whole hunt, with answers and generated codes
@@ -170,6 +172,10 @@ type Clue struct {
 	Prompt        string     `json:"prompt,omitempty"`          // Markdown
 	Solution      string     `json:"solution,omitempty"`        // Markdown; present once the hunt is closed
 	Points        int64      `json:"points"`                    // the clue's initial value
+	Value         int64      `json:"value"`                     // what it is worth now, to every team that has solved it
+	Solved        int        `json:"solved"`                    // the number of competing teams with a ranked solve; at most 2 s old, or as of the freeze
+	Bonus         int64      `json:"bonus,omitempty"`           // what this team has earned on top of value, as one of the first to solve it
+	FirstSolves   []int64    `json:"first_solves,omitempty"`    // the bonuses of the first, second and further teams to solve it
 	Attempts      uint32     `json:"attempts"`                  // incorrect answers so far
 	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`   // absent if attempts are unlimited
 	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`       // absent until the team has solved it
@@ -296,7 +302,8 @@ type Stats struct {
 // ClueStats are the counts of one clue.
 type ClueStats struct {
 	ID         fsm.ClueID  `json:"id"`                    // the clue's id
-	Solved     int         `json:"solved"`                // the number of teams that have solved it
+	Value      int64       `json:"value"`                 // what it is worth now; 0 if it has been removed from the hunt
+	Solved     int         `json:"solved"`                // the number of competing teams with a ranked solve
 	Attempts   int         `json:"attempts"`              // incorrect answers of all teams
 	FirstSolve *FirstSolve `json:"first_solve,omitempty"` // absent until there is a ranked solve
 }

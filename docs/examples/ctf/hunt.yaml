@@ -1,4 +1,5 @@
 # A small capture-the-flag contest. Teams register themselves with the code below.
+# The harder clues lose value with each solve, for every team that has solved them.
 id: first-ctf
 title: A First CTF
 description: Flags look like `flag{example}` and are case-sensitive. Do not attack the scoreboard.
@@ -36,6 +37,7 @@ clues:
     title: Who got in?
     tags: [forensics]
     points: 150
+    scoring: {curve: linear, minimum: 100, decay: 5}
     prompt: One client guessed a password. Submit its address as `flag{ADDRESS}`.
     files: [logins.txt]
     attempts: {limit: 2}
@@ -46,6 +48,8 @@ clues:
     title: A small modulus
     tags: [crypto]
     points: 300
+    scoring: {curve: parabola, minimum: 100, decay: 10}
+    first_solves: [30, 20, 10]
     prompt: The RSA modulus is 10403. Submit its prime factors, in any order, as `flag{P,Q}`.
     answers: [{kind: regex, value: 'flag\{(101, ?103|103, ?101)\}'}]
     solution: The factors are close to the square root, so Fermat's method finds 101 and 103 at once.
