@@ -46,7 +46,8 @@ var allowedImports = map[string]string{
 	"store/storetest":     "",
 
 	// The game.
-	"cluster/game":                     "cluster/admission cluster/engine cluster/game/guesses cluster/game/picture cluster/game/webhook cluster/hunt cluster/hunt/answer cluster/hunt/geo fsm/controller fsm/game fsm/partition",
+	"cluster/game":                     "cluster/admission cluster/engine cluster/game/archive cluster/game/guesses cluster/game/picture cluster/game/webhook cluster/hunt cluster/hunt/answer cluster/hunt/geo fsm/controller fsm/game fsm/partition",
+	"cluster/game/archive":             "cluster/hunt cluster/hunt/zipfs fsm/game fsm/partition",
 	"cluster/game/gametest":            "cluster/engine fsm/controller fsm/game fsm/partition",
 	"cluster/game/guesses":             "cluster/admission cluster/engine cluster/hunt fsm/game fsm/partition",
 	"cluster/hunt":                     "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
@@ -61,7 +62,7 @@ var allowedImports = map[string]string{
 
 	// Adapters, the command line and test support.
 	".":                       "httpapi/cli",
-	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/game/guesses cluster/game/webhook cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/sheets httpapi/web store",
+	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/game/archive cluster/game/guesses cluster/game/webhook cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/sheets httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",

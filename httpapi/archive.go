@@ -1,6 +1,15 @@
 package httpapi
 
 import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"time"
+
+	"cairn/cluster/game/archive"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -12,14 +21,14 @@ func archiveRoutes() []route {
 			doc: "The zip archive has the hunt file, with its answers, and the files that it refers to. With `results=true` it also has " +
 				"the teams, their events and photos, and the pauses, but no tokens or join codes. Teams are read one after another, " +
 				"so pause or close the hunt to get the results of one instant.",
-			query: []string{"results"}, plain: "application/zip", status: ok200, fresh: true, handle: pending,
+			query: []string{"results"}, plain: "application/zip", status: ok200, fresh: true, handle: exportHunt,
 		},
 		{
 			id: "importArchive", method: "POST", path: "/v1/archives", access: createHunt, summary: "Create a hunt from an archive",
 			doc: "The body is an archive from `exportHunt`. With `results=true`, its results are imported too, as by `importResults`. " +
 				"Repeating the request completes an interrupted one, and otherwise has no effect.",
 			errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge},
-			query:  []string{"results", "id"}, in: fileBody{}, out: rest.ArchiveImport{}, status: ok201, handle: pending,
+			query:  []string{"results", "id"}, in: fileBody{}, out: rest.ArchiveImport{}, status: ok201, handle: importArchive,
 		},
 		{
 			id: "importResults", method: "POST", path: "/v1/hunts/{hunt}/results", access: organize, summary: "Import the results of an archive",
@@ -27,9 +36,118 @@ func archiveRoutes() []route {
 				"not judged again, and with new tokens and join codes. A hunt without teams also takes the archive's state and pauses. " +
 				"Repeating the request completes an interrupted one. It is a conflict if a team exists with other events.",
 			errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge},
-			in:     fileBody{}, out: rest.ArchiveImport{}, status: ok200, fresh: true, handle: pending,
+			in:     fileBody{}, out: rest.ArchiveImport{}, status: ok200, fresh: true, handle: importResults,
 		},
 	}
 }
 
-func pending(c *call) error { return c.write(200, struct{}{}) }
+func exportHunt(c *call) error {
+	results, err := boolParam(c.r.URL.Query(), "results")
+	if err != nil {
+		return err
+	}
+	if err := c.acquireSlot(c.ctx, c.slots.archives); err != nil {
+		return err
+	}
+	// The buffer delays the headers, so that an early failure still gets an error response.
+	out := bufio.NewWriterSize(&attachment{call: c, name: string(c.session.Ref().ID) + ".zip"}, 64<<10)
+	newPace(c).extend(archiveTimeout)
+	if err := c.session.Archives().Export(c.r.Context(), out, results); err != nil {
+		return err
+	}
+	return out.Flush()
+}
+
+// attachment is the body of a response that is a zip file. Only a write has to make progress in
+// time; between two, the export waits for the cluster.
+type attachment struct {
+	call *call
+	name string
+}
+
+func (a *attachment) Write(p []byte) (int, error) {
+	if h := a.call.w.Header(); a.call.w.status == 0 {
+		h.Set("Content-Type", "application/zip")
+		h.Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
+	}
+	pace := newPace(a.call)
+	pace.extend(transferIdle)
+	defer pace.extend(archiveTimeout)
+	return a.call.w.Write(p)
+}
+
+// archiveTimeout bounds the import of an archive that has been received.
+const archiveTimeout = 2 * time.Hour
+
+func importArchive(c *call) error {
+	q := c.r.URL.Query()
+	results, err := boolParam(q, "results")
+	if err != nil {
+		return err
+	}
+	return c.withArchive(func(ctx context.Context, a *archive.Archive) error {
+		created, err := c.session.Archives().CreateHunt(ctx, a, fsm.HuntID(q.Get("id")))
+		if err != nil {
+			return err
+		}
+		return c.finishImport(ctx, a, rest.ArchiveImport{Created: created, Files: len(a.Media)}, results && a.Schedule != nil)
+	})
+}
+
+func importResults(c *call) error {
+	return c.withArchive(func(ctx context.Context, a *archive.Archive) error {
+		return c.finishImport(ctx, a, rest.ArchiveImport{}, true)
+	})
+}
+
+// finishImport imports the results if they are wanted, and responds.
+func (c *call) finishImport(ctx context.Context, a *archive.Archive, out rest.ArchiveImport, results bool) error {
+	out.Hunt, out.HasResults = c.session.Ref().ID, a.Schedule != nil
+	if results {
+		r, err := c.session.Archives().ImportResults(ctx, a)
+		if err != nil {
+			return err
+		}
+		out.Teams, out.Events, out.Replayed, out.Photos = r.Teams, r.Events, r.Replayed, r.Photos
+		c.log().Info("results imported", "hunt", out.Hunt, "teams", r.Teams, "events", r.Events, "replayed", r.Replayed)
+	}
+	if out.Created {
+		return c.write(http.StatusCreated, out)
+	}
+	return c.write(http.StatusOK, out)
+}
+
+// withArchive receives the request's body into a temporary file, because the directory of a zip
+// archive is at its end. The file has no name, so it does not survive the process.
+func (c *call) withArchive(use func(context.Context, *archive.Archive) error) error {
+	tooLarge := fsm.Errorf(fsm.TooLarge, "an archive may have at most %d GiB", archive.MaxSize>>30)
+	if c.r.ContentLength > archive.MaxSize {
+		return tooLarge
+	}
+	if err := c.acquireSlot(c.ctx, c.slots.archives); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp("", "cairn-archive-")
+	if err != nil {
+		return fmt.Errorf("create a file for the archive; set TMPDIR to a writable directory: %w", err)
+	}
+	if os.Remove(file.Name()) != nil { // some systems cannot remove an open file
+		defer os.Remove(file.Name())
+	}
+	defer file.Close()
+	body := &uploadBody{call: c, pace: newPace(c)}
+	size, err := io.Copy(file, io.LimitReader(body, archive.MaxSize+1))
+	if err != nil {
+		return err
+	} else if size > archive.MaxSize {
+		return tooLarge
+	}
+	a, err := archive.Open(file, size)
+	if err != nil {
+		return err
+	}
+	body.pace.extend(archiveTimeout + transferIdle)
+	ctx, cancel := context.WithTimeout(c.r.Context(), archiveTimeout)
+	defer cancel()
+	return use(ctx, a)
+}

@@ -110,7 +110,7 @@ POST   /v1/hunts/maze/teams/red/reset                   a    f     f    f    f  
 POST   /v1/hunts/maze/erase                             a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/export?results=true               a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/results                           a    f     f    f    f        y    y      y     f
-POST   /v1/archives                                     a    f     f    f    y        y    y      y     f
+POST   /v1/archives                                     a    f     f    f    f        y    y      y     f
 GET    /v1/whoami                                       a    y     y    y    y        y    y      y     y
 GET    /v1/routing                                      a    y     y    y    y        y    y      y     y
 GET    /v1/cluster                                      a    f     f    f    f        f    f      y     f
@@ -205,6 +205,8 @@ func TestRoles(t *testing.T) {
 	rows := strings.Split(strings.TrimSpace(matrix), "\n")
 	columns := strings.Fields(rows[0])
 	tried, w := map[string]bool{}, newWorld(t)
+	matrixBodies["POST /v1/archives"] = mazeArchive(t)
+	matrixBodies["POST /v1/hunts/maze/results"] = matrixBodies["POST /v1/archives"]
 	for _, row := range rows[1:] {
 		f := strings.Fields(row)
 		method, path := f[0], f[1]

@@ -21,6 +21,8 @@ const (
 	maxPhotoUploads = 1024
 	maxFileUploads  = 16
 	maxDownloads    = 4096
+	// maxArchives bounds the exports and imports of archives. An import holds a temporary file.
+	maxArchives = 4
 
 	// smallBody is the size from which a response counts as large.
 	smallBody = 16 << 10
@@ -73,6 +75,7 @@ func (p *pool) release() { <-p.held }
 type slots struct {
 	requests, anonymous, operators, streams, uploads, batches, responses *pool
 	photos, files, downloads, anonymousDownloads                         *pool // transfers of media
+	archives                                                             *pool
 
 	responseBytes atomic.Int64 // of the large responses being written
 }
@@ -97,6 +100,7 @@ func newSlots(cfg Config) *slots {
 
 		photos:             newPool("photo uploads", maxPhotoUploads, admission.MaxWait),
 		files:              newPool("file uploads", maxFileUploads, admission.MaxWait),
+		archives:           newPool("exports and imports of archives", maxArchives, admission.MaxWait),
 		downloads:          newPool("downloads", maxDownloads, admission.MaxWait),
 		anonymousDownloads: newPool("anonymous downloads", maxDownloads/anonymousDivisor, admission.MaxWait),
 	}

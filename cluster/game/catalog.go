@@ -143,10 +143,15 @@ func (c *Catalog) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason
 	if _, ok := hunt.ParseState(state); !ok {
 		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
 	}
+	return c.setHuntState(ctx, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
+}
+
+func (c *Catalog) setHuntState(ctx context.Context, cmd *controller.SetHuntState) (*Hunt, error) {
+	id := cmd.Hunt
 	if _, err := c.load(ctx, fsm.HuntRef{ID: id}); err != nil {
 		return nil, err
 	}
-	res, err := c.meta.Propose(ctx, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
+	res, err := c.meta.Propose(ctx, cmd)
 	if err != nil {
 		return nil, err
 	}

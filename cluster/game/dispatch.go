@@ -74,6 +74,16 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 				team.clues.invalidate()
 			}
 		}
+		if change.Tags&fsmgame.TagRewritten != 0 {
+			for s := range w.staff {
+				s.mailbox.omit()
+			}
+			if team != nil { // a request for no entries, from which its streams learn what they lack
+				requests[w] = append(requests[w], tailRequest{team: change.Team})
+			}
+			delete(index, key{w, change.Team})
+			continue
+		}
 		if team == nil && (len(w.staff) == 0 || change.Tags&fsmgame.TagSubmission == 0) {
 			continue
 		}

@@ -103,12 +103,12 @@ type ImportedTeam struct{ cmd *fsmgame.CreateTeam }
 func (t ImportedTeam) ID() fsm.TeamID { return t.cmd.Team }
 
 // PrepareTeam validates a team. Its idempotency key is derived from its id, so
-// that a later import finds it again; key is used only for a team without an id.
+// that a later import finds it again; key identifies this import of it.
 func (im *Import) PrepareTeam(ctx context.Context, t NewTeam, key string) (ImportedTeam, error) {
 	if err := t.clean(); err != nil {
 		return ImportedTeam{}, err
 	}
-	cmd, err := im.service.createCommand(ctx, im.ref, byImport, cmp.Or(string(t.ID), key), t)
+	cmd, err := im.service.createCommand(ctx, im.ref, byImport, cmp.Or(string(t.ID), key), key, t)
 	return ImportedTeam{cmd}, err
 }
 

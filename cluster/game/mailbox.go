@@ -28,6 +28,7 @@ type delivery struct {
 	entries []teamEntry
 	inbox   []fsm.TeamID // whose items have changed
 	length  uint32       // the team's timeline has at least this many entries
+	epoch   uint32       // of length and of a team's entries
 	exact   bool         // length comes from a linearizable read
 	omitted bool         // submissions or changes of the inbox are missing
 	err     error        // the stream must end
@@ -72,6 +73,9 @@ func (m *mailbox) addTail(t *fsmgame.Tail, exact bool) {
 	m.update(func(d *delivery) {
 		if t.Generation > m.generation {
 			d.err = errRevoked
+		}
+		if t.Epoch != d.epoch {
+			d.entries, d.epoch = nil, t.Epoch
 		}
 		d.length, d.exact = t.Len, exact
 		for i := 0; i < len(t.Entries) && len(d.entries) < maxTeamBacklog; i++ {

@@ -47,6 +47,7 @@ const (
 	queryInbox
 	queryItem
 	queryGuesses
+	queryExport
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -70,6 +71,7 @@ var evaluators = map[queryKind]evaluator{
 	queryStats:       evalStats,
 	queryMilestones:  evalMilestones,
 	queryTimeline:    evalTimeline,
+	queryExport:      evalExport,
 	queryTails:       evalTails,
 	queryBlob:        evalBlob,
 	queryBlobOwners:  evalBlobOwners,

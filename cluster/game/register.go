@@ -97,7 +97,7 @@ func (s Teams) Register(ctx context.Context, r Registration) (*TeamWithToken, er
 	if err := load(ctx); err != nil {
 		return nil, err
 	}
-	cmd, err := s.service.createCommand(ctx, s.ref, by, r.Key, r.NewTeam)
+	cmd, err := s.service.createCommand(ctx, s.ref, by, r.Key, r.Key, r.NewTeam)
 	if err != nil {
 		return nil, err
 	}
@@ -126,8 +126,9 @@ const (
 // createCommand returns the command for a validated team. A missing id is derived
 // from the creator, key and name, so that a retry reaches the same partition and
 // team. The hashes are keyed, because ids are public and must not allow offline
-// guessing of the key.
-func (s *Service) createCommand(ctx context.Context, h fsm.HuntRef, by, key string, t NewTeam) (*fsmgame.CreateTeam, error) {
+// guessing of the key. request identifies the request if the key does not; a team that
+// is deleted and imported again thus gets another join code.
+func (s *Service) createCommand(ctx context.Context, h fsm.HuntRef, by, key, request string, t NewTeam) (*fsmgame.CreateTeam, error) {
 	stored, err := s.digest(ctx, keyDigestLength, "key", by, key)
 	if err != nil {
 		return nil, err
@@ -144,7 +145,7 @@ func (s *Service) createCommand(ctx context.Context, h fsm.HuntRef, by, key stri
 		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division, Position: t.Position,
 		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit,
 	}
-	cmd.JoinCode, err = s.newJoinCode(ctx, "create", cmd.Envelope)
+	cmd.JoinCode, err = s.newJoinCode(ctx, "create "+request, cmd.Envelope)
 	return cmd, err
 }
 

@@ -13,7 +13,7 @@ import (
 func TestGeneratedTeamID(t *testing.T) {
 	s, _ := newTestService()
 	command := func(incarnation fsm.Incarnation, by, key, name string) *fsmgame.CreateTeam {
-		cmd, err := s.createCommand(t.Context(), fsm.HuntRef{ID: "h", Incarnation: incarnation}, by, key, NewTeam{Name: name})
+		cmd, err := s.createCommand(t.Context(), fsm.HuntRef{ID: "h", Incarnation: incarnation}, by, key, key, NewTeam{Name: name})
 		if err != nil {
 			t.Fatal(err)
 		}

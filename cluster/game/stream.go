@@ -54,6 +54,7 @@ type Stream struct {
 	team    *watchedTeam // nil unless the caller is a team of the hunt
 	mailbox mailbox
 
+	epoch   uint32    // of the timeline; see fsmgame.Tail
 	seq     uint32    // of the last timeline entry sent
 	length  uint32    // of the timeline, as far as is known
 	verify  bool      // the timeline may be shorter than seq, so it must be read
@@ -69,19 +70,28 @@ type Stream struct {
 // Called from a Sink, it includes the current event. Its form is
 // INCARNATION.SEQ.NOTICES, where NOTICES is the set of those sent as a bit mask in
 // base 36. A counter would not do, because a clue's notice may be sent out of order.
+// Once a team has been reset or deleted, -EPOCH follows the incarnation.
 func (s *Stream) Position() string {
-	return fmt.Sprintf("%d.%d.%s", s.session.ref.Incarnation, s.seq, s.notices.sent.Text(36))
+	return fmt.Sprintf("%s.%d.%s", s.timeline(), s.seq, s.notices.sent.Text(36))
+}
+
+// timeline identifies the sequence that seq is a position in.
+func (s *Stream) timeline() string {
+	id := strconv.FormatUint(uint64(s.session.ref.Incarnation), 10)
+	if s.epoch != 0 {
+		id += "-" + strconv.FormatUint(uint64(s.epoch), 10)
+	}
+	return id
 }
 
 // seek sets the position. A plain number is a position in the timeline before any
-// notice. It returns false if the position is malformed or of another hunt.
+// notice. It returns false if the position is malformed or of another timeline.
 func (s *Stream) seek(position string) bool {
-	incarnation := strconv.FormatUint(uint64(s.session.ref.Incarnation), 10)
 	parts := strings.Split(position, ".")
 	if len(parts) == 1 {
-		parts = []string{incarnation, position, "0"}
+		parts = []string{s.timeline(), position, "0"}
 	}
-	if len(parts) != 3 || parts[0] != incarnation || len(parts[2]) > controller.MaxNotices/5 {
+	if len(parts) != 3 || parts[0] != s.timeline() || len(parts[2]) > controller.MaxNotices/5 {
 		return false
 	}
 	seq, err := strconv.ParseUint(parts[1], 10, 32)
@@ -115,7 +125,7 @@ func (s *Stream) start(ctx context.Context, position string, subscribed <-chan s
 		if err != nil {
 			return err
 		}
-		s.length = tail.Len
+		s.epoch, s.length = tail.Epoch, tail.Len
 	}
 	staff := s.session.judges()
 	if staff {
@@ -234,6 +244,9 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 			sink.Team(e)
 		}
 	}
+	if d.length > 0 && d.epoch != s.epoch { // the team was reset, or the delivery is older than the stream
+		s.verify, d = true, &delivery{}
+	}
 	s.verify = s.verify || d.exact && d.length < s.seq
 	for _, e := range d.entries {
 		send(e.entry)
@@ -251,8 +264,8 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 		return err
 	}
 	s.verify = false
-	if s.length = tail.Len; tail.Len < s.seq { // an unsafe recovery has lost entries
-		s.seq = tail.Len
+	if s.length = tail.Len; tail.Len < s.seq || tail.Epoch != s.epoch { // an unsafe recovery or a reset has removed entries
+		s.epoch, s.seq = tail.Epoch, tail.Len
 		sink.Reset()
 	}
 	for i := range tail.Entries {

@@ -75,17 +75,22 @@ func (t *tx) setHuntState(c *SetHuntState) Result {
 		return rejected(errHuntState(c.State))
 	case !validText(c.Reason, MaxReason):
 		return reject(fsm.Invalid, "the reason must be text of at most %d bytes without control characters", MaxReason)
+	case !c.Pauses.Valid():
+		return reject(fsm.Invalid, "the pauses must be in order, and at most %d", fsm.MaxPauses)
 	}
 	old := t.hunts.get(c.Hunt)
 	if old == nil {
 		return rejected(errNoHunt(c.Hunt))
 	}
-	if old.State == c.State && (c.Reason == "" || c.Reason == old.Reason) {
-		return huntResult(old, false)
-	}
 	h := *old
+	if len(c.Pauses) > 0 {
+		h.Pauses = slices.Clone(c.Pauses)
+	}
 	if t.transition(&h, c.State, c.Now); !h.Pauses.Valid() {
 		return reject(fsm.Conflict, "a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
+	}
+	if old.State == c.State && (c.Reason == "" || c.Reason == old.Reason) && slices.Equal(h.Pauses, old.Pauses) {
+		return huntResult(old, false)
 	}
 	h.Reason = c.Reason
 	h.Version++

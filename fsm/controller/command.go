@@ -246,12 +246,13 @@ type PutHunt struct {
 }
 
 // SetHuntState sets a hunt's state and increments its version. It is a no-op if the state is the
-// same and Reason is empty or the same.
+// same, and Reason and Pauses are each empty or the same.
 type SetHuntState struct {
 	Now    fsm.Time
 	Hunt   fsm.HuntID
 	State  string
 	Reason string
+	Pauses fsm.Pauses // of an imported hunt; unless empty, they replace the recorded ones
 }
 
 // DeleteHunt removes a hunt from the catalog and revokes its organizer tokens. The incarnation

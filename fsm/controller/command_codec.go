@@ -3,6 +3,7 @@ package controller
 import (
 	"fmt"
 
+	"cairn/fsm"
 	"cairn/fsm/wire"
 )
 
@@ -252,6 +253,7 @@ func (h *SetHuntState) fields(c *codec) {
 	c.hunt(&h.Hunt)
 	c.string(&h.State)
 	c.string(&h.Reason)
+	list(c, (*[]fsm.Pause)(&h.Pauses), (*codec).pause)
 }
 
 func (h *DeleteHunt) fields(c *codec) {

@@ -23,6 +23,9 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 	if !slices.Equal(h.joinCodes.Items(), other.joinCodes.Items()) {
 		return fmt.Errorf("the index has %d join codes, and differs from the restored one", h.joinCodes.Len())
 	}
+	if !slices.Equal(h.deleted.Keys(), other.deleted.Keys()) || !reflect.DeepEqual(h.deleted.Values(), other.deleted.Values()) {
+		return fmt.Errorf("the deleted teams are %v, restored %v", h.deleted.Keys(), other.deleted.Keys())
+	}
 	other.rescore()
 	if err := h.verifyInbox(other); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -68,12 +69,17 @@ func (h *ruleset) startUnder(t *team, starts fsm.Time, teamStart bool) fsm.Time 
 	case starts != 0 && t.kind != Test:
 		return starts
 	}
-	return max(t.created, h.durable.opened)
+	return t.admitted(h)
+}
+
+// admitted returns when t was registered or last reset, or when the hunt left draft if that is later.
+func (t *team) admitted(h *ruleset) fsm.Time {
+	return max(t.created, t.resetAt, cmp.Or(t.opened, h.durable.opened))
 }
 
 // firstPlay returns when t could first play. It is later than start for a team that
 // registered late, and for a hunt that was a draft until then.
-func (h *ruleset) firstPlay(t *team) fsm.Time { return max(h.start(t), t.created, h.durable.opened) }
+func (h *ruleset) firstPlay(t *team) fsm.Time { return max(h.start(t), t.admitted(h)) }
 
 // duration converts microseconds to a Duration, saturating at about 292 years. A sum
 // of time penalties can exceed that, so sums are kept in microseconds.
@@ -128,7 +134,7 @@ func (h *ruleset) elapsed(t *team) fsm.Time {
 		return 0
 	}
 	if start == never { // an organizer granted the finish, or cleared the start
-		start = t.created
+		start = max(t.created, t.resetAt)
 	}
 	return h.rules.Pauses.Between(start, finish.solvedAt) + t.penalty
 }

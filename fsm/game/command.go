@@ -35,16 +35,16 @@ type unjournaled interface {
 
 // commandSpec is a row of the registry.
 type commandSpec struct {
-	new         func() Command
-	player      bool // allowed without an organizer's credentials; counts against the team's quota
-	optionalKey bool // allowed without an idempotency key
-	createsTeam bool // decide is called with a nil team if it does not exist
+	new          func() Command
+	player       bool // allowed without an organizer's credentials; counts against the team's quota
+	optionalKey  bool // allowed without an idempotency key
+	optionalTeam bool // decide is called with a nil team if it does not exist
 }
 
 // commands is the registry. A row's index plus partition.FirstGameKind is the
 // command's kind in the log, so rows are only ever appended.
 var commands = []commandSpec{
-	{new: func() Command { return new(CreateTeam) }, player: true, createsTeam: true},
+	{new: func() Command { return new(CreateTeam) }, player: true, optionalTeam: true},
 	{new: func() Command { return new(PatchTeam) }, optionalKey: true},
 	{new: func() Command { return new(RotateToken) }, optionalKey: true},
 	{new: func() Command { return new(Submit) }, player: true},
@@ -59,6 +59,10 @@ var commands = []commandSpec{
 	{new: func() Command { return new(Claim) }},
 	{new: func() Command { return new(Decide) }},
 	{new: func() Command { return new(Rejudge) }},
+	{new: func() Command { return new(DeleteTeam) }, optionalTeam: true},
+	{new: func() Command { return new(ResetTeam) }},
+	{new: func() Command { return new(Erase) }, optionalKey: true},
+	{new: func() Command { return new(ImportTeam) }, optionalKey: true, optionalTeam: true},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })
@@ -119,9 +123,19 @@ func Decode(c *partition.Command) (Command, error) {
 // Execute implements partition.Hunt.
 func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (partition.Result, error) {
 	return h.handle(c, func(cmd Command, t *team) (Value, *fsm.Error) {
+		if err := h.checkRetired(t, cmd); err != nil {
+			return nil, err
+		}
 		rec, err := cmd.decide(h, t, now)
 		if err != nil {
 			return nil, err
+		}
+		if rec.rewrite != nil {
+			if err := h.commitRewrite(tx, c, &rec); err != nil {
+				return nil, err
+			}
+			t, _ = h.teams.Get(c.Team)
+			return cmd.result(h, t, &rec), nil
 		}
 		tags := rec.tags()
 		if t != nil {
@@ -192,7 +206,7 @@ func (h *hunt) authorize(spec *commandSpec, cmd Command) (*team, *fsm.Error) {
 	if err := cmd.validate(); err != nil {
 		return nil, err
 	}
-	if spec.createsTeam {
+	if spec.optionalTeam {
 		t, _ := h.teams.Get(e.Team)
 		return t, nil
 	}

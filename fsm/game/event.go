@@ -38,6 +38,8 @@ var events = []func() event{
 	func() event { return new(asked) },
 	func() event { return new(decided) },
 	func() event { return new(rejudged) },
+	func() event { return new(deleted) },
+	func() event { return new(reset) },
 }
 
 var eventIndex = indexTypes(events, func(create func() event) any { return create() })
@@ -49,7 +51,8 @@ type record struct {
 	score  int64 // after the events, under the rules of that time; set by Execute for retries
 	events []event
 
-	replayed bool // read from the journal for a retry; not stored
+	replayed bool     // read from the journal for a retry; not stored
+	rewrite  *rewrite // set by a command that replaces the journal; not stored
 }
 
 func newRecord(at fsm.Time, events ...event) record { return record{at: at, events: events} }
@@ -119,9 +122,13 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 	if err := unmarshal(stored.Data, &rec); err != nil {
 		return err
 	}
+	if gone, ok := rec.events[0].(*deleted); ok && j.Len() == 1 && len(rec.events) == 1 {
+		h.deleted.Set(id, gone)
+		return nil
+	}
 	t, exists := h.teams.Get(id)
 	switch _, registers := rec.events[0].(*registered); {
-	case exists == registers:
+	case exists == registers || !exists && j.Len() > 1:
 		return errors.New("the first record, and no other, must register the team")
 	case rec.at > now:
 		return errTimeOrder

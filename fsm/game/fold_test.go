@@ -146,6 +146,14 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(*Tick) {}),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
 	arbitrary(func(*Start) {}),
+	arbitrary(func(*DeleteTeam) {}),
+	arbitrary(func(*ResetTeam) {}),
+	arbitrary(func(*Erase) {}),
+	rapid.Custom(func(t *rapid.T) Command { // FuzzImport covers the events
+		return &ImportTeam{Envelope: rapid.Make[partition.Envelope]().Draw(t, "envelope"), Excerpt: Excerpt{
+			Offset: rapid.Uint32().Draw(t, "offset"), Clues: rapid.Make[[]ExcerptClue]().Draw(t, "clues"),
+		}}
+	}),
 	arbitrary(func(c *Ask) { c.Clue = "" }),
 	arbitrary(func(c *Claim) { c.Item %= 8 }),
 	arbitrary(func(c *Decide) { c.Item, c.Action, c.Bonus = c.Item%8, c.Action%(ActionReopen+1), 0 }),
@@ -173,12 +181,22 @@ func arbitrary[T any, P interface {
 // golden files, which also seed the fuzzers, or from the random tests.
 func TestRegistriesAreCovered(t *testing.T) {
 	kinds, tags := map[partition.Kind]bool{kindOf(new(Tick)): true, kindOf(new(Claim)): true}, map[uint8]bool{} // these leave no record
-	team, _ := goldenMachine(t).hunt("h", 300).teams.Get("red")
-	for i := range team.journal.Len() {
-		stored := team.journal.At(i)
-		kinds[stored.Kind] = true
-		for _, e := range mustDecode(stored).events {
-			tags[eventIndex.of(e)] = true
+	h := goldenMachine(t).hunt("h", 300)
+	for _, team := range h.teams.Values() {
+		for i := range team.journal.Len() {
+			stored := team.journal.At(i)
+			kinds[stored.Kind] = true
+			for _, e := range mustDecode(stored).events {
+				tags[eventIndex.of(e)] = true
+			}
+		}
+	}
+	for _, tombstone := range h.deleted.Values() {
+		tags[eventIndex.of(tombstone)] = true
+	}
+	for _, c := range goldenCommands(nil) {
+		if _, rewrites := c.Command.(interface{ rewrites() }); rewrites {
+			kinds[encode(c.Command).Kind] = true
 		}
 	}
 	if len(kinds) != len(commands) || len(tags) != len(events) {
@@ -189,12 +207,12 @@ func TestRegistriesAreCovered(t *testing.T) {
 	}
 	gen, generated := newGenerator(seeded(1), 1, 5, 12, 1), map[partition.Kind]bool{}
 	for range 2_000 {
-		if _, op := gen.next(); encode(op).ForTeam() {
+		if _, op := gen.nextOrRewrite(); encode(op).ForTeam() {
 			generated[encode(op).Kind] = true
 		}
 	}
 	if len(generated) != len(commands) {
-		t.Errorf("the generator, and so the model, covers %d of %d commands", len(generated), len(commands))
+		t.Errorf("the generator, and so the model or TestRewrites, covers %d of %d commands", len(generated), len(commands))
 	}
 }
 

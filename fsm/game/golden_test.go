@@ -88,6 +88,9 @@ func goldenCommands(rules []byte) []timedOperation {
 	red := func(key string) partition.Envelope {
 		return partition.Envelope{Hunt: "h", Incarnation: 300, Team: "red", Key: key}
 	}
+	other := func(team fsm.TeamID, key string) partition.Envelope {
+		return partition.Envelope{Hunt: "h", Incarnation: 300, Team: team, Key: key}
+	}
 	nudge := Submit{
 		Envelope: red("k1"), Clue: "start", Match: Nudged, Digest: 0x0123456789abcdef, Answer: "almøst", Reply: "warm",
 		Player: "ann", At: epoch + 1, ClaimedAt: epoch,
@@ -125,6 +128,17 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &Ask{Envelope: red("k1"), Clue: "start", Text: "Which door?", Player: "ann"}},
 		{later, &Claim{Envelope: red("k1"), Item: 16, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
 		{later, &Decide{Envelope: red("k1"), Item: 16, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true}, Text: "The red one."}},
+		{later, &ImportTeam{Envelope: other("blue", ""), JoinCode: NewJoinCode("h", "blue", 3), Excerpt: Excerpt{
+			Clues: []ExcerptClue{{ID: "former", Removed: true, Points: 4}},
+			Records: []ExcerptRecord{
+				{Key: "make", At: epoch, Events: []Event{{&registered{name: "Blue", opened: epoch}}}},
+				{Key: "k1", At: epoch, Score: -1, Events: []Event{{&hintTaken{hint: "h1", cost: 1}}}},
+			},
+		}}},
+		{later, &Erase{Envelope: other("blue", ""), Photos: true, Positions: true, Typed: []fsm.ClueID{"start"}}},
+		{later, &ResetTeam{Envelope: other("blue", "again")}},
+		{later, &CreateTeam{Envelope: other("gray", "make"), Name: "Gray"}},
+		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
 		{later + 2, partition.Checkpoint()},
 	}

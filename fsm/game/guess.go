@@ -31,8 +31,12 @@ func (p *Position) code(c *codec) {
 		signed(c, &p.Lat)
 		signed(c, &p.Lon)
 		unsigned(c, &p.Accuracy)
-		c.require(p.Lat >= -90*Degree && p.Lat <= 90*Degree && p.Lon >= -180*Degree && p.Lon <= 180*Degree, "position out of range")
+		c.require(p.inRange(), "position out of range")
 	}
+}
+
+func (p *Position) inRange() bool {
+	return p.Lat >= -90*Degree && p.Lat <= 90*Degree && p.Lon >= -180*Degree && p.Lon <= 180*Degree
 }
 
 // details holds the fields of a submitted event that a text answer to a clue
@@ -45,7 +49,12 @@ type details struct {
 	found    uint32 // parts found, including this submission
 	needed   uint32 // 0 unless the clue has parts
 	implicit bool   // the request named no clue
+
+	erased      bool // Erase has removed a part of the guess, so it cannot be judged again
+	photoErased bool // that part includes media
 }
+
+func (d *details) isPhoto() bool { return d.media != "" || d.photoErased }
 
 func (d *details) code(c *codec) {
 	present := *d != details{}
@@ -59,6 +68,8 @@ func (d *details) code(c *codec) {
 	unsigned(c, &d.found)
 	unsigned(c, &d.needed)
 	boolean(c, &d.implicit)
+	boolean(c, &d.erased)
+	boolean(c, &d.photoErased)
 	c.require(*d != details{}, "empty details")
 }
 

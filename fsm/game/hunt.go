@@ -32,6 +32,7 @@ type hunt struct {
 	encoded []byte // of durable
 
 	teams    *btree.Map[fsm.TeamID, *team]
+	deleted  btree.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in teams
 	boards   boards
 	unlisted boards
 	tally    tally
@@ -79,9 +80,7 @@ func (s *huntState) code(c *codec) {
 
 // NewHunt is the partition.Game that implements these rules.
 func NewHunt(state []byte) (partition.Hunt, error) {
-	h := &hunt{ruleset: ruleset{number: map[fsm.ClueID]uint32{}}, teams: btree.NewMap[fsm.TeamID, *team](0)}
-	h.joinCodes = btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
-	h.inbox = newInbox()
+	h := emptyHunt()
 	if state != nil {
 		if err := unmarshal(state, stateOf{h}); err != nil {
 			return nil, err
@@ -99,6 +98,13 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 		}
 	}
 	return h, nil
+}
+
+func emptyHunt() *hunt {
+	h := &hunt{ruleset: ruleset{number: map[fsm.ClueID]uint32{}}, teams: btree.NewMap[fsm.TeamID, *team](0)}
+	h.joinCodes = btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
+	h.inbox = newInbox()
+	return h
 }
 
 // State implements partition.Hunt.

@@ -74,7 +74,7 @@ func (t *team) record(seq uint32) *record { return mustDecode(t.journal.At(int(s
 
 // needsReview reports whether the submission is a photo for the inbox.
 func (e *submitted) needsReview() bool {
-	return e.media != "" && (e.verdict == VerdictPending || e.verdict == VerdictCorrect || e.verdict == VerdictPartial)
+	return e.isPhoto() && (e.verdict == VerdictPending || e.verdict == VerdictCorrect || e.verdict == VerdictPartial)
 }
 
 func (t *team) itemState(it *item) ItemState {

@@ -34,7 +34,7 @@ func (t *team) quota(generation uint32) int {
 	return MaxHistory
 }
 
-func (t *team) restricted(generation uint32) bool { return t.public && generation == 1 }
+func (t *team) restricted(generation uint32) bool { return t.public && generation == t.firstGeneration }
 
 // CheckUploader returns an error unless a token of the given generation may upload photos for a
 // team, and whether the small quota of a self-registered team applies to it.

@@ -64,10 +64,15 @@ func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 	case cmd.Public && h.rules.over(now):
 		return record{}, ErrRegistrationOver
 	}
-	return newRecord(now, &registered{
+	predecessor, recreated := h.deleted.Get(cmd.Team)
+	rec := newRecord(now, &registered{
 		public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode,
-		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit, position: cmd.Position,
-	}), nil
+		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit, position: cmd.Position, predecessor: predecessor,
+	})
+	if recreated {
+		rec.rewrite = &rewrite{removeFiles: true} // an upload may have outlasted the deletion
+	}
+	return rec, nil
 }
 
 func (*CreateTeam) matches(*hunt, *record) bool { return true }
@@ -76,7 +81,7 @@ func (*CreateTeam) matches(*hunt, *record) bool { return true }
 // of the registration must not yield a valid token once that one is revoked.
 func (*CreateTeam) result(h *hunt, t *team, rec *record) Value {
 	view := h.issued(t, find[*registered](rec).joinCode, rec.at)
-	view.Generation = 1
+	view.Generation = t.firstGeneration
 	return view
 }
 
@@ -89,6 +94,9 @@ type registered struct {
 	joinCode  JoinCode
 	startsAt  fsm.Time
 	timeLimit time.Duration
+
+	predecessor *deleted // the tombstone that this team has replaced, or nil
+	opened      fsm.Time // see team
 }
 
 func (e *registered) code(c *codec) {
@@ -102,6 +110,8 @@ func (e *registered) code(c *codec) {
 	signed(c, &e.startsAt)
 	signed(c, &e.timeLimit)
 	c.require(checkOwnClock(e.startsAt, e.timeLimit) == nil, "invalid start or time limit")
+	optional(c, &e.predecessor, func(c *codec, gone *deleted) { gone.code(c) })
+	signed(c, &e.opened)
 }
 
 func (*registered) points() int64 { return 0 }
@@ -111,7 +121,9 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 		return errors.New("the team is already registered")
 	}
 	t.name, t.division = strings.Clone(e.name), strings.Clone(e.division)
-	t.kind, t.public, t.created, t.generation = e.kind, e.public, at, 1
+	t.kind, t.public, t.created, t.opened = e.kind, e.public, at, e.opened
+	gone := deref(e.predecessor)
+	t.lineage, t.generation, t.firstGeneration = gone.lineage, gone.generation+1, gone.generation+1
 	t.startsAt, t.timeLimit = e.startsAt, e.timeLimit
 	h.setJoinCode(t, e.joinCode)
 	t.position = e.position

@@ -27,7 +27,7 @@ type Rejudge struct {
 	Right []RightGuess // in ascending order
 
 	// With Revoke, the accepted guesses in Wrong no longer count, and a solve moves later or is
-	// removed unless the others support it. Solves that staff granted, and photos, remain.
+	// removed unless the others support it. Solves that staff granted, photos and erased guesses remain.
 	Revoke bool
 	Wrong  []uint32 // positions in the journal, in ascending order
 }
@@ -110,7 +110,7 @@ func (cmd *Rejudge) review(h *hunt, t *team) (*review, *fsm.Error) {
 		if g.Seq > cmd.Mark.Seq || !t.isSubmission(g.Seq) {
 			return nil, errOutdatedScan()
 		}
-		if e, _ := d.decode(t, g.Seq); e.media != "" || e.clue != h.numbers[i] && e.clue != noClue {
+		if e, _ := d.decode(t, g.Seq); e.isPhoto() || e.clue != h.numbers[i] && e.clue != noClue {
 			return nil, errOutdatedScan()
 		}
 	}
@@ -161,6 +161,7 @@ func (r *review) candidates() (list []acceptance) {
 	for _, a := range r.was.accepted {
 		_, right := slices.BinarySearchFunc(r.Right, a.seq, func(g RightGuess, seq uint32) int { return cmp.Compare(g.Seq, seq) })
 		_, wrong := slices.BinarySearch(r.Wrong, a.seq)
+		wrong = wrong && !r.isErased(a)
 		// A part of an earlier version does not solve a clue that now has no parts.
 		solving := r.was.solved && r.was.solvedBy == 0 && (r.t.recordTime(a.seq) == r.was.solvedAt || r.isWholePhoto(a))
 		if !right && !wrong && (solving || r.rule.Parts.Needed > 0) {
@@ -192,7 +193,12 @@ func (r *review) accepted() (list []acceptance, complete bool) {
 
 func (r *review) isPhoto(a acceptance) bool {
 	e, _ := new(guessDecoder).decode(r.t, a.seq)
-	return e.media != ""
+	return e.isPhoto()
+}
+
+func (r *review) isErased(a acceptance) bool {
+	e, _ := new(guessDecoder).decode(r.t, a.seq)
+	return e.erased
 }
 
 // isWholePhoto reports whether a is a photo that was accepted for the whole clue, not for a part.

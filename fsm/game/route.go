@@ -129,7 +129,7 @@ func (r *route) order(h *ruleset, t *team) []stop {
 // atRegistration returns the first spread version of r that applied to t.
 func (r *route) atRegistration(h *ruleset, t *team) *route {
 	for i := range h.durable.revisions {
-		if rev := &h.durable.revisions[i]; rev.until >= t.created {
+		if rev := &h.durable.revisions[i]; rev.until >= max(t.created, t.resetAt) {
 			if past := rev.route(r.Round); past != nil && past.Spread {
 				return past
 			}

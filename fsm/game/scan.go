@@ -161,7 +161,7 @@ func (q Reader) Guesses(ref fsm.HuntRef, s Scan) (page GuessPage) {
 func (s *Scan) choose(h *hunt, t *team, seq uint32, d *guessDecoder) (g RecordedGuess, ok bool) {
 	e, at := d.decode(t, seq)
 	clue := h.clueID(e.clue)
-	if e.media != "" || s.Clue != "" && clue != "" && clue != s.Clue {
+	if e.isPhoto() || s.Clue != "" && clue != "" && clue != s.Clue {
 		return g, false
 	}
 	p := t.progress(e.clue)

@@ -197,7 +197,7 @@ func (cmd *Submit) admit(h *hunt, t *team, clue fsm.ClueID, claimed, at, now fsm
 func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	e := find[*submitted](rec)
 	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.clueID(e.clue) == cmd.Clue)
-	return sameClue && e.answer == cmd.Answer && e.position == cmd.Position && e.media == cmd.Media
+	return sameClue && (e.erased || e.answer == cmd.Answer && e.position == cmd.Position && e.media == cmd.Media)
 }
 
 func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value { return h.submission(cmd.Key, rec) }

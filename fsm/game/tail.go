@@ -12,6 +12,8 @@ const (
 	// TagProgress marks a record that may change a leaderboard or a team's
 	// clues: any but a submission without consequences.
 	TagProgress
+	// TagRewritten marks the replacement of a journal, after which any of its records may differ.
+	TagRewritten
 	// TagInbox marks a change that may affect the inbox. Alone, it reports a claim, which has no record.
 	TagInbox
 )
@@ -28,13 +30,15 @@ func (rec *record) tags() (tags partition.Tags) {
 
 // Tail is a range of a team's timeline, with what a subscriber needs to continue.
 type Tail struct {
-	Generation uint32 // of the valid token; 0 if the team does not exist
+	Generation uint32 // of the valid token; 0 if the team has never existed
+	Epoch      uint32 // counts the deletions and resets of the team; each starts a new timeline
 	Len        uint32 // of the whole timeline
 	Entries    []Entry
 }
 
 func (t *Tail) code(c *codec) {
 	unsigned(c, &t.Generation)
+	unsigned(c, &t.Epoch)
 	unsigned(c, &t.Len)
 	values(c, &t.Entries, anyLength)
 }
@@ -43,11 +47,16 @@ func (t *Tail) code(c *codec) {
 func (q Reader) Tail(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int) (Tail, error) {
 	_, t, err := q.lookup(hunt, inc, id, 0)
 	if fsm.KindOf(err) == fsm.NotFound {
+		if h := q.hunt(hunt, inc); h != nil {
+			if gone, ok := h.deleted.Get(id); ok {
+				return Tail{Generation: gone.generation + 1, Epoch: gone.epoch}, nil
+			}
+		}
 		return Tail{}, nil
 	}
 	if err != nil {
 		return Tail{}, err
 	}
 	entries, err := q.Timeline(hunt, inc, id, after, limit)
-	return Tail{Generation: t.generation, Len: uint32(t.journal.Len()), Entries: entries}, err
+	return Tail{Generation: t.generation, Epoch: t.epoch, Len: uint32(t.journal.Len()), Entries: entries}, err
 }

@@ -44,6 +44,11 @@ type team struct {
 	public     bool   // self-registered
 	stored     int    // bytes of the records that count against the quota
 
+	lineage
+	firstGeneration uint32   // 1 unless a deleted team had the same id
+	resetAt         fsm.Time // of the latest ResetTeam
+	opened          fsm.Time // for an imported team, replaces huntState.opened
+
 	totals    // under the installed rules
 	lastEvent fsm.Time
 	clues     []progress // ordered by clue number
@@ -144,13 +149,18 @@ func (t *team) competes() bool { return t.generation > 0 && t.kind == Normal && 
 func (h *hunt) team(id fsm.TeamID, generation uint32) (*team, *fsm.Error) {
 	t, ok := h.teams.Get(id)
 	if !ok {
-		return nil, fsm.Errorf(fsm.NotFound, "there is no team %s", id)
+		if _, gone := h.deleted.Get(id); gone && generation != 0 {
+			return nil, fsm.Errorf(fsm.Unauthenticated, "team %s was deleted", id)
+		}
+		return nil, errNoTeam(id)
 	}
 	if generation != 0 && generation != t.generation {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "this token of team %s was revoked; use the latest one", id)
 	}
 	return t, nil
 }
+
+func errNoTeam(id fsm.TeamID) *fsm.Error { return fsm.Errorf(fsm.NotFound, "there is no team %s", id) }
 
 // Team is the current state of a team.
 type Team struct {

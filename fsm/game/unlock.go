@@ -52,7 +52,7 @@ func (u *unlocks) earliest(clue uint16) fsm.Time {
 
 // opens returns when a gate would open if it had always applied.
 func (u *unlocks) opens(g gateRef) fsm.Time {
-	at := max(u.holds(&g.cond, g), u.start(g), u.t.created, u.h.durable.opened)
+	at := max(u.holds(&g.cond, g), u.start(g), u.t.admitted(u.h))
 	if g.route == nil || at == never || at > g.revision.until {
 		return at
 	}

@@ -38,7 +38,7 @@ func (m *Machine) Check() error {
 
 func (h *hunt) checkKeys() error {
 	for _, t := range h.teams.Values() {
-		if err := t.journal.validate(); err != nil {
+		if err := t.journal.Validate(); err != nil {
 			return fmt.Errorf("team %s: %w", t.id, err)
 		}
 	}

@@ -84,8 +84,8 @@ func (j *Journal) append(kind Kind, key string, data []byte) {
 
 func hashKey(key string) uint32 { return uint32(xxhash.Sum64String(key)) }
 
-// validate checks invariant 3 of Machine, and that Restore would accept each record.
-func (j *Journal) validate() *fsm.Error {
+// Validate returns Invalid if j is empty, repeats a key, or has a record of a reserved kind.
+func (j *Journal) Validate() *fsm.Error {
 	type scopedKey struct {
 		kind Kind
 		key  string

@@ -37,7 +37,7 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	if err := tx.checkTeams(); err != nil {
 		return err
 	}
-	if err := j.validate(); err != nil {
+	if err := j.Validate(); err != nil {
 		return err
 	}
 	if tx.team.journal.Len() > 0 {

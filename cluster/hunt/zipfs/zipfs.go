@@ -11,6 +11,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 	"path"
 	"strings"
 
@@ -27,6 +28,10 @@ type Limits struct {
 
 const (
 	maxName = 1024 // bytes of a path
+
+	// bytesPerEntry is the average size of a directory entry up to which an archive may have
+	// Limits.Files of them.
+	bytesPerEntry = 256
 
 	// flagEncrypted is bit 0 of the general purpose flags (PKWARE APPNOTE, section 4.4.4).
 	flagEncrypted = 1
@@ -46,8 +51,12 @@ func Open(r io.ReaderAt, size int64, limits Limits) (fs.FS, error) {
 		Files: cmp.Or(limits.Files, 10_000), Depth: cmp.Or(limits.Depth, 16),
 		FileBytes: cmp.Or(limits.FileBytes, 256<<20), Bytes: cmp.Or(limits.Bytes, 1<<30),
 	}
-	z, err := zip.NewReader(r, size)
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+	directory := &meter{r, int64(limits.Files)*bytesPerEntry + 1<<20}
+	z, err := zip.NewReader(directory, size)
+	if directory.left < 0 {
+		return nil, fsm.Errorf(fsm.TooLarge, "the archive's directory is too large; at most %d entries are allowed", limits.Files)
+	}
+	if directory.left = unmetered; err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, fsm.Errorf(fsm.Invalid, "the file is not a zip archive, or it is incomplete: %v", err)
 	}
 	if len(z.File) > limits.Files {
@@ -68,6 +77,24 @@ func Open(r io.ReaderAt, size int64, limits Limits) (fs.FS, error) {
 		}
 	}
 	return z, nil
+}
+
+// meter limits the bytes that are read from an archive. archive/zip loads the whole directory,
+// which takes several times its size in memory, before its entries can be counted.
+type meter struct {
+	io.ReaderAt
+	left int64
+}
+
+const unmetered = math.MaxInt64
+
+func (m *meter) ReadAt(p []byte, offset int64) (int, error) {
+	if m.left != unmetered {
+		if m.left -= int64(len(p)); m.left < 0 {
+			return 0, io.ErrUnexpectedEOF
+		}
+	}
+	return m.ReaderAt.ReadAt(p, offset)
 }
 
 func check(f *zip.File, name string, limits Limits) error {

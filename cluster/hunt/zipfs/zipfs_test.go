@@ -103,3 +103,13 @@ func FuzzOpen(f *testing.F) {
 		})
 	})
 }
+
+func TestLargeDirectoryIsNotLoaded(t *testing.T) {
+	var files []*zip.FileHeader
+	for range 2000 {
+		files = append(files, file(strings.Repeat("a", 1000), 0))
+	}
+	if _, err := open(build(t, files...)); err == nil || !strings.Contains(err.Error(), "directory is too large") {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,298 @@
+package game
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Excerpt is a range of a team's journal, in a form that does not depend on its hunt or cluster.
+// It has no join codes, and its events name clues by their position in Clues.
+type Excerpt struct {
+	Offset  uint32 // the number of records that precede it
+	Clues   []ExcerptClue
+	Records []ExcerptRecord
+}
+
+// ExcerptClue is a clue that the events of an Excerpt name.
+type ExcerptClue struct {
+	ID      fsm.ClueID
+	Removed bool  // from the hunt
+	Points  int64 // what a solve of a removed clue is still worth
+}
+
+// ExcerptRecord holds the events of one command.
+type ExcerptRecord struct {
+	Key    string
+	At     fsm.Time
+	Score  int64 // as the response reported it
+	Events []Event
+}
+
+func (x *Excerpt) code(c *codec) {
+	unsigned(c, &x.Offset)
+	list(c, &x.Clues, MaxClueIDs, func(c *codec, clue *ExcerptClue) {
+		text(c, &clue.ID)
+		boolean(c, &clue.Removed)
+		signed(c, &clue.Points)
+	})
+	values(c, &x.Records, partition.MaxRecords)
+}
+
+func (r *ExcerptRecord) code(c *codec) {
+	text(c, &r.Key)
+	signed(c, &r.At)
+	signed(c, &r.Score)
+	list(c, &r.Events, MaxRecordEvents, func(c *codec, e *Event) { codeEvent(c, &e.event) })
+}
+
+// Size returns the bytes that r takes in a command.
+func (r *ExcerptRecord) Size() int { return len(marshal(r)) }
+
+// MaxRecordEvents limits the events of an imported record.
+const MaxRecordEvents = 8
+
+// number returns the position of a clue in x.Clues, and adds it if it is missing.
+func (x *Excerpt) number(id fsm.ClueID) uint32 {
+	i := slices.IndexFunc(x.Clues, func(c ExcerptClue) bool { return c.ID == id })
+	if i < 0 {
+		i, x.Clues = len(x.Clues), append(x.Clues, ExcerptClue{ID: id})
+	}
+	return uint32(i)
+}
+
+func (x *Excerpt) clueID(n uint32) fsm.ClueID {
+	if int64(n) >= int64(len(x.Clues)) {
+		return ""
+	}
+	return x.Clues[n].ID
+}
+
+// Export is a page of a team's journal.
+type Export struct {
+	Excerpt
+	Len   uint32           // of the whole journal
+	Epoch uint32           // pages of different epochs do not belong together
+	Files []partition.Blob // the team's photos; in the first page only
+}
+
+func (x *Export) code(c *codec) {
+	x.Excerpt.code(c)
+	unsigned(c, &x.Len)
+	unsigned(c, &x.Epoch)
+	list(c, &x.Files, anyLength, codeBlob)
+}
+
+// exportBytes is the size of the records after which a page of an export ends.
+const exportBytes = 128 << 10
+
+// Export returns the page of a team's journal that follows offset records.
+func (q Reader) Export(ref fsm.HuntRef, id fsm.TeamID, offset uint32) (*Export, error) {
+	h, t, err := q.lookup(ref.ID, ref.Incarnation, id, 0)
+	if err != nil {
+		return nil, err
+	}
+	x := &Export{Excerpt: Excerpt{Offset: offset}, Len: uint32(t.journal.Len()), Epoch: t.epoch}
+	if offset == 0 {
+		x.Files = q.m.BlobsOwnedBy(ref, id)
+	}
+	renumber := fields{clueID: h.dictionaryID, number: x.number}
+	for i, size := int(offset), 0; i < t.journal.Len() && size < exportBytes; i++ {
+		stored := t.journal.At(i)
+		rec := mustDecode(stored)
+		out := ExcerptRecord{Key: string(stored.Key), At: rec.at, Score: rec.score}
+		for _, e := range rec.events {
+			h.detach(t, e)
+			_ = renumber.of(e) // an import reports what is out of range
+			out.Events = append(out.Events, Event{e})
+		}
+		x.Records, size = append(x.Records, out), size+len(stored.Key)+len(stored.Data)
+	}
+	for i := range x.Clues {
+		clue := &x.Clues[i]
+		if _, present := h.index[clue.ID]; !present {
+			clue.Removed, clue.Points = true, h.durable.kept[h.number[clue.ID]]
+		}
+	}
+	return x, nil
+}
+
+func (h *hunt) dictionaryID(n uint32) fsm.ClueID {
+	if h.checkClues(n) != nil {
+		return ""
+	}
+	return h.durable.dict[n]
+}
+
+// detach clears the fields of an event that belong to this hunt; attach is its counterpart. A hunt
+// without a start begins when it is opened, so that time travels with the teams.
+func (h *hunt) detach(t *team, e event) {
+	var opened fsm.Time
+	if h.rules.State != Draft || t.lastEvent != 0 {
+		opened = t.admitted(&h.ruleset)
+	}
+	switch e := e.(type) {
+	case *registered:
+		e.joinCode, e.predecessor, e.opened = 0, nil, opened
+	case *tokenRotated:
+		*e = tokenRotated{}
+	case *joinCodeReplaced:
+		*e = joinCodeReplaced{}
+	case *reset:
+		*e = reset{opened: opened}
+	case *decided:
+		e.judge.Token = ""
+	}
+}
+
+// attach sets the fields that detach has cleared. t is nil for the first record.
+func (h *hunt) attach(t *team, e event, cmd *ImportTeam) {
+	switch e := e.(type) {
+	case *registered:
+		e.joinCode = cmd.JoinCode
+		e.predecessor, _ = h.deleted.Get(cmd.Team)
+	case *tokenRotated:
+		*e = tokenRotated{deref(t).generation + 1, cmd.JoinCode}
+	case *joinCodeReplaced:
+		e.joinCode = cmd.JoinCode
+	case *reset:
+		e.lineage = deref(t).lineage
+	}
+}
+
+// ImportTeam appends recorded events to a team's journal, without judging them; its result is a
+// Rewritten. The first record creates the team. Records that the journal already has are skipped, so
+// the command needs no key, and it is a Conflict if the journal has others in their place.
+//
+// The records are untrusted. They are Invalid unless their fields are in range, and a scratch copy
+// of the hunt can fold the whole journal.
+type ImportTeam struct {
+	partition.Envelope
+	rewriting
+	Excerpt
+	JoinCode JoinCode // for the records that issue one
+}
+
+func (cmd *ImportTeam) code(c *codec) {
+	cmd.Excerpt.code(c)
+	unsigned(c, &cmd.JoinCode)
+}
+
+func (cmd *ImportTeam) validate() *fsm.Error {
+	if !fsm.ValidID(string(cmd.Team)) {
+		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
+	}
+	for _, clue := range cmd.Clues {
+		if !fsm.ValidID(string(clue.ID)) || clue.Points < 0 || clue.Points > MaxPoints {
+			return fsm.Errorf(fsm.Invalid, "the id or the points of clue %.64q are not valid", clue.ID)
+		}
+	}
+	return cmd.JoinCode.validate(&cmd.Envelope)
+}
+
+func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	existing := cmp.Or(deref(t).journal, new(partition.Journal))
+	fresh, err := cmd.newRecords(existing)
+	if err != nil || len(fresh) == 0 {
+		return record{}, err
+	}
+	w := &rewrite{changed: len(fresh)}
+	if w.rules, err = withClues(&h.ruleset, cmd.Clues); err != nil {
+		return record{}, err
+	}
+	scratch := emptyHunt()
+	scratch.ruleset = *cmp.Or(w.rules, &h.ruleset)
+	scratch.rescore()
+	for i := range existing.Len() + len(fresh) {
+		var stored partition.Record
+		if i < existing.Len() {
+			stored = existing.At(i)
+		} else {
+			t, _ := scratch.teams.Get(cmd.Team)
+			stored, err = cmd.encode(h, &scratch.ruleset, t, &fresh[i-existing.Len()])
+		}
+		if err == nil {
+			err = w.keep(stored)
+		}
+		if err != nil {
+			return record{}, fsm.Errorf(err.Kind, "event %d of team %s: %s", i+1, cmd.Team, err.Msg)
+		}
+		if err := scratch.Fold(now, cmd.Team, &w.journal); err != nil {
+			return record{}, fsm.Errorf(fsm.Invalid, "event %d of team %s: %v", i+1, cmd.Team, err)
+		}
+	}
+	return record{rewrite: w}, w.journal.Validate()
+}
+
+// newRecords returns the records that follow the team's journal.
+func (cmd *ImportTeam) newRecords(j *partition.Journal) ([]ExcerptRecord, *fsm.Error) {
+	if int64(cmd.Offset) > int64(j.Len()) {
+		return nil, fsm.Errorf(fsm.Conflict, "team %s was deleted or reset during the import; repeat it", cmd.Team)
+	}
+	known := min(j.Len()-int(cmd.Offset), len(cmd.Records))
+	for i, r := range cmd.Records[:known] {
+		if stored := j.At(int(cmd.Offset) + i); !bytes.Equal(stored.Key, []byte(r.Key)) || mustDecode(stored).at != r.At {
+			return nil, fsm.Errorf(fsm.Conflict, "team %s exists with other events; delete it, or import into a new hunt", cmd.Team)
+		}
+	}
+	return cmd.Records[known:], nil
+}
+
+// encode validates a record, and returns it as the given rules store it.
+func (cmd *ImportTeam) encode(h *hunt, rules *ruleset, t *team, r *ExcerptRecord) (partition.Record, *fsm.Error) {
+	kind, err := r.kind()
+	if err != nil {
+		return partition.Record{}, err
+	}
+	rec := record{at: r.At, score: r.Score}
+	renumber := fields{clueID: cmd.clueID, number: func(id fsm.ClueID) uint32 { return rules.number[id] }}
+	for _, e := range r.Events {
+		if err := renumber.of(e.event); err != nil {
+			return partition.Record{}, err
+		}
+		if solve, ok := e.event.(*solved); r.At <= 0 || ok && solve.age >= r.At {
+			return partition.Record{}, fsm.Errorf(fsm.Invalid, "the time must be after 1970")
+		}
+		h.attach(t, e.event, cmd)
+		rec.events = append(rec.events, e.event)
+	}
+	return partition.Record{Kind: kind, Key: []byte(r.Key), Data: marshal(&rec)}, nil
+}
+
+// withClues returns a copy of h whose dictionary also has the removed clues of an excerpt, or nil if
+// it has them all. Imports may fill only half of the dictionary, so that they cannot prevent edits.
+func withClues(h *ruleset, clues []ExcerptClue) (*ruleset, *fsm.Error) {
+	var missing []ExcerptClue
+	for _, clue := range clues {
+		if _, known := h.number[clue.ID]; !known && !clue.Removed {
+			return nil, fsm.Errorf(fsm.Conflict, "the hunt has no clue %s; create it from the same archive", clue.ID)
+		} else if !known {
+			missing = append(missing, clue)
+		}
+	}
+	if len(missing) == 0 {
+		return nil, nil
+	}
+	if len(h.durable.dict)+len(missing) > MaxClueIDs/2 {
+		return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", MaxClueIDs/2)
+	}
+	next := *h
+	next.durable.dict, next.durable.kept, next.number = slices.Clone(h.durable.dict), slices.Clone(h.durable.kept), map[fsm.ClueID]uint32{}
+	for n, id := range h.durable.dict {
+		next.number[id] = uint32(n)
+	}
+	for _, clue := range missing {
+		if _, repeated := next.number[clue.ID]; !repeated {
+			id := fsm.ClueID(strings.Clone(string(clue.ID)))
+			next.number[id] = uint32(len(next.durable.dict))
+			next.durable.dict, next.durable.kept = append(next.durable.dict, id), append(next.durable.kept, clue.Points)
+		}
+	}
+	next.indexRules()
+	next.gates = indexGates(next.durable.revisions, next.compileGates(), len(next.durable.dict))
+	return &next, nil
+}

@@ -1,0 +1,105 @@
+package game
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// rewrite is the effect of a command that replaces its team's journal instead of appending to it.
+// The events of the command's record, if it has any, follow the new journal.
+type rewrite struct {
+	journal     partition.Journal
+	rules       *ruleset // replaces the hunt's if it is set; see ruleset.withClues
+	removeFiles bool     // of the team
+
+	changed int              // records that were erased or imported
+	removed []partition.Blob // set by commitRewrite
+}
+
+// keep appends a record to the new journal. It returns TooLarge if the journal is full.
+func (w *rewrite) keep(stored partition.Record) *fsm.Error {
+	return w.journal.Append(stored.Kind, string(stored.Key), stored.Data)
+}
+
+// commitRewrite applies rec.rewrite. A new journal without records leaves the old one in place.
+func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record) *fsm.Error {
+	w := rec.rewrite
+	if len(rec.events) > 0 {
+		if err := w.journal.Append(c.Kind, c.Key, marshal(rec)); err != nil {
+			return err
+		}
+		// The positions that identify the team's items will be used again.
+		h.claims = slices.DeleteFunc(h.claims, func(held claim) bool { return held.team == c.Team })
+	}
+	if w.rules != nil {
+		h.ruleset = *w.rules
+		h.encoded = marshal(&h.durable)
+		h.rescore()
+	}
+	if w.journal.Len() > 0 {
+		if err := tx.Replace(&w.journal, TagProgress|TagRewritten); err != nil {
+			return err
+		}
+	}
+	if w.removeFiles {
+		w.removed = tx.RemoveBlobs()
+	}
+	return nil
+}
+
+// Forget implements partition.Hunt.
+func (h *hunt) Forget(id fsm.TeamID) {
+	h.deleted.Delete(id)
+	t, ok := h.teams.Delete(id)
+	if !ok {
+		return
+	}
+	h.move(h.standing(t), standing{})
+	h.setJoinCode(t, 0)
+	h.inbox.remove(t)
+	if t.competes() {
+		h.countTeam(t, -1)
+	}
+	if t.changedAt == h.tally.newest {
+		h.tally.newest = 0
+		h.teams.Scan(func(_ fsm.TeamID, other *team) bool {
+			h.tally.newest = max(h.tally.newest, other.changedAt)
+			return h.tally.newest < t.changedAt
+		})
+	}
+}
+
+// Rewritten is the result of a command that replaces a journal.
+type Rewritten struct {
+	Records int // that were erased or imported
+	// Files are the references to photos that were removed. The caller should purge their content.
+	// The response to a retry has none.
+	Files []partition.Blob
+}
+
+func (r *Rewritten) code(c *codec) {
+	signed(c, &r.Records)
+	list(c, &r.Files, anyLength, codeBlob)
+}
+
+func codeBlob(c *codec, b *partition.Blob) {
+	if c.w != nil {
+		b.Append(c.w)
+	} else {
+		*b = partition.ReadBlob(c.r)
+	}
+}
+
+// rewriting implements the methods that are the same in all commands whose result is a Rewritten.
+type rewriting struct{}
+
+func (rewriting) matches(*hunt, *record) bool { return true }
+
+func (rewriting) result(_ *hunt, _ *team, rec *record) Value {
+	if rec.rewrite == nil {
+		return &Rewritten{}
+	}
+	return &Rewritten{Records: rec.rewrite.changed, Files: rec.rewrite.removed}
+}

@@ -1,0 +1,244 @@
+package game
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// The commands that replace journals are not compared with the model. Their effect is specified by
+// the state before them, so these tests compare the machine with itself.
+
+func (rewriting) rewrites() {}
+
+// nextOrRewrite is next, with some commands that replace a journal.
+func (g *generator) nextOrRewrite() (fsm.Time, operation) {
+	now, op := g.next()
+	if !encode(op).ForTeam() || !g.one(25) {
+		return now, op
+	}
+	e := partition.Envelope{Hunt: op.Header().Hunt, Incarnation: op.Header().Incarnation, Team: g.team(), Key: g.key()}
+	switch g.pick(6) {
+	case 0:
+		return now, &DeleteTeam{Envelope: e}
+	case 1:
+		return now, &ResetTeam{Envelope: e}
+	case 2:
+		e.Key = ""
+		record := ExcerptRecord{Key: "import", At: epoch, Events: []Event{{&registered{name: "Imported"}}}}
+		return now, &ImportTeam{Envelope: e, Excerpt: Excerpt{Records: []ExcerptRecord{record}}}
+	}
+	return now, &Erase{Envelope: e, Photos: g.one(2), Positions: g.one(2), Typed: []fsm.ClueID{g.clue()}}
+}
+
+// history is a random history of the hunt "hunt-0".
+type history struct {
+	*machine
+	gen *generator
+	ref fsm.HuntRef
+}
+
+func newHistory(seed uint64) *history {
+	return &history{machine: newMachine(), gen: newGenerator(seeded(seed), 1, 4, 400, 1_000)}
+}
+
+// next returns the next command. A deleted team is created again under a new key.
+func (h *history) next() (fsm.Time, operation) {
+	now, op := h.gen.nextOrRewrite()
+	if create, ok := op.(*CreateTeam); ok && h.gen.one(2) {
+		create.Key = h.gen.key()
+	}
+	in, _ := h.Installed("hunt-0")
+	h.ref = fsm.HuntRef{ID: "hunt-0", Incarnation: in.Incarnation}
+	if state := h.hunt(h.ref.ID, h.ref.Incarnation); state != nil && encode(op).ForTeam() && h.gen.one(10) {
+		if t, ok := state.teams.Get(op.Header().Team); ok {
+			op = h.staffCommand(t, state.version)
+		}
+	}
+	return now, op
+}
+
+// staffCommand returns a decision or a rejudge that fits a team, which random ones seldom do.
+func (h *history) staffCommand(t *team, version uint64) Command {
+	e := partition.Envelope{Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Version: version, Team: t.id, Key: h.gen.key()}
+	if n := len(t.items); n > 0 && h.gen.one(2) {
+		return h.gen.inboxCommand(e, t.items[n-1-h.gen.pick(min(n, 3))].seq)
+	}
+	last := uint32(t.journal.Len())
+	cmd := &Rejudge{Envelope: e, Clue: h.gen.clue(), Mark: Mark{last, t.recordTime(last)}, Revoke: h.gen.one(2)}
+	for _, scanned := range h.Guesses(h.ref, Scan{Clue: cmd.Clue, Team: t.id, Until: t.id}).Teams {
+		for _, g := range scanned.Guesses {
+			if h.gen.one(3) {
+				cmd.Right = append(cmd.Right, RightGuess{Seq: g.Seq})
+			} else if cmd.Revoke {
+				cmd.Wrong = append(cmd.Wrong, g.Seq)
+			}
+		}
+	}
+	return cmd
+}
+
+func (h *history) play(t testing.TB, commands int) *history {
+	for range commands {
+		now, op := h.next()
+		applyAt(t, h.machine, now, op)
+	}
+	h.next() // sets ref
+	return h
+}
+
+// results is what an erasure or an import must preserve.
+type results struct {
+	Listed, Unlisted []Row
+	AsOf             fsm.Time
+	Clues            map[fsm.ClueID]ClueStats
+	Submissions      [Verdicts]int
+	Scores           map[fsm.TeamID][]int64 // after each entry of the timeline
+}
+
+func resultsOf(m *machine, ref fsm.HuntRef) results {
+	board, stats := m.Board(ref.ID, ref.Incarnation, "", nil, 100), m.Stats(ref.ID, ref.Incarnation)
+	r := results{
+		Listed: board.Rows, Unlisted: m.Unlisted(ref.ID, ref.Incarnation, "", nil, 100).Rows, AsOf: board.AsOf,
+		Submissions: stats.Submissions, Clues: map[fsm.ClueID]ClueStats{}, Scores: map[fsm.TeamID][]int64{},
+	}
+	for _, clue := range stats.Clues {
+		r.Clues[clue.ID] = clue
+	}
+	for _, team := range m.Teams(ref.ID, ref.Incarnation, "", 100) {
+		entries, _ := m.Timeline(ref.ID, ref.Incarnation, team.ID, 0, partition.MaxRecords)
+		for _, e := range entries {
+			r.Scores[team.ID] = append(r.Scores[team.ID], e.Score)
+		}
+	}
+	return r
+}
+
+func TestRewrites(t *testing.T) {
+	seen := map[string]int{}
+	for seed := range uint64(15) {
+		h := newHistory(seed)
+		applied := map[fsm.TeamID][]Command{} // that left a record
+		for range 1_000 {
+			now, op := h.next()
+			id := op.Header().Team
+			before, old := results{}, teamOf(h, id)
+			switch op.(type) {
+			case *Erase, *ResetTeam, *DeleteTeam:
+				before = resultsOf(h.machine, h.ref)
+			}
+			if _, installs := op.(*partition.Command); applyAt(t, h.machine, now, op).Err != nil || installs || len(h.Changes()) == 0 {
+				continue
+			}
+			switch cmd := op.(type) {
+			case *Erase:
+				checkErased(t, h, cmd, before)
+			case *ResetTeam:
+				checkReset(t, h, old, before)
+				checkRetries(t, h, applied[id])
+			case *DeleteTeam:
+				checkDeleted(t, h, old, before)
+				checkRetries(t, h, applied[id])
+				applied[id] = nil
+			case *Claim, *ImportTeam, *PatchTeam:
+				continue
+			default:
+				applied[id] = append(applied[id], op.(Command))
+				continue
+			}
+			seen[reflect.TypeOf(op).String()]++
+			if err := h.Check(); err != nil {
+				t.Fatalf("seed %d, after %T: %v", seed, op, err)
+			}
+		}
+	}
+	for _, name := range []string{"*game.Erase", "*game.ResetTeam", "*game.DeleteTeam"} {
+		if seen[name] < 30 {
+			t.Errorf("the histories have only %d effective commands %s", seen[name], name)
+		}
+	}
+}
+
+// teamOf returns the view of a team, which is zero if it does not exist.
+func teamOf(h *history, id fsm.TeamID) Team {
+	view, _ := h.Team(h.ref.ID, h.ref.Incarnation, id)
+	return deref(view)
+}
+
+func checkErased(t *testing.T, h *history, cmd *Erase, before results) {
+	t.Helper()
+	if after := resultsOf(h.machine, h.ref); !reflect.DeepEqual(after, before) {
+		t.Fatalf("an erasure changed the results from\n%+v to\n%+v", before, after)
+	}
+	team, _ := h.hunt(h.ref.ID, h.ref.Incarnation).teams.Get(cmd.Team)
+	for i := range team.journal.Len() {
+		e := find[*submitted](mustDecode(team.journal.At(i)))
+		if e == nil {
+			continue
+		}
+		typed := h.hunt(h.ref.ID, h.ref.Incarnation).clueID(e.clue) == cmd.Typed[0]
+		if cmd.Photos && e.media != "" || cmd.Positions && (e.position.Valid || e.distance != 0 || typed && e.answer != "") || e.photoErased && e.digest != 0 {
+			t.Fatalf("%+v left %+v", cmd, e)
+		}
+	}
+}
+
+func checkReset(t *testing.T, h *history, old Team, before results) {
+	t.Helper()
+	got := teamOf(h, old.ID)
+	identity := func(v Team) Team {
+		return Team{
+			ID: v.ID, Name: v.Name, Kind: v.Kind, Status: v.Status, Division: v.Division, Meta: v.Meta,
+			JoinCode: v.JoinCode, Created: v.Created, Generation: v.Generation, TimeLimit: v.TimeLimit,
+		}
+	}
+	played := slices.ContainsFunc(got.Clues, func(c Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 || c.Skipped || c.Pending })
+	if !reflect.DeepEqual(identity(got), identity(old)) || played || got.Listed || got.Submitted != 0 || got.Penalty != 0 {
+		t.Fatalf("a reset changed %+v to %+v", old, got)
+	}
+	checkOthersUnchanged(t, h, old.ID, before)
+}
+
+func checkDeleted(t *testing.T, h *history, old Team, before results) {
+	t.Helper()
+	_, byCode := h.TeamByJoinCode(h.ref.ID, h.ref.Incarnation, old.JoinCode)
+	byToken := h.CheckGeneration(h.ref.ID, h.ref.Incarnation, old.ID, old.Generation)
+	if teamOf(h, old.ID).ID != "" || byCode == nil && old.JoinCode != 0 || fsm.KindOf(byToken) != fsm.Unauthenticated {
+		t.Fatalf("the deleted team is %+v; its code: %v; its token: %v", teamOf(h, old.ID), byCode, byToken)
+	}
+	checkOthersUnchanged(t, h, old.ID, before)
+}
+
+func checkOthersUnchanged(t *testing.T, h *history, id fsm.TeamID, before results) {
+	t.Helper()
+	others := slices.DeleteFunc(before.Listed, func(r Row) bool { return r.Team == id })
+	if got := resultsOf(h.machine, h.ref).Listed; !slices.Equal(got, others) {
+		t.Fatalf("the leaderboard is %+v, want %+v", got, others)
+	}
+}
+
+// checkRetries requires that no earlier command of a team takes effect again.
+func checkRetries(t *testing.T, h *history, applied []Command) {
+	t.Helper()
+	for _, cmd := range applied {
+		if submit, ok := cmd.(*Submit); ok { // as the leader would
+			again := *submit
+			again.Version, cmd = h.hunt(h.ref.ID, h.ref.Incarnation).version, &again
+		}
+		if applyAt(t, h.machine, h.LogTime(), cmd); len(h.Changes()) > 0 {
+			t.Fatalf("the retry of %T %+v took effect", cmd, cmd)
+		}
+	}
+}
+
+func TestResetRestartsTheClock(t *testing.T) {
+	m := populated(t, 1, 4)
+	const later = epoch + 1_000_000
+	applyAt(t, m, later, &ResetTeam{Envelope: to(benchTeam(0), "reset")})
+	if team, _ := m.Team("h", 1, benchTeam(0)); team.Clock.Start != later || team.Clues[0].UnlockedAt != later || team.Created != epoch {
+		t.Errorf("the team is %+v with the clock %+v", team, team.Clock)
+	}
+}
