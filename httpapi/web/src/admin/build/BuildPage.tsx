@@ -77,6 +77,10 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
     if (dirty) addEventListener('beforeunload', warn);
     return () => removeEventListener('beforeunload', warn);
   }, [dirty]);
+  useEffect(() => {
+    if (dirty) toast(b.save.restored);
+    return () => void (isDirty(editor.state.get()) && toast(b.save.left, { tone: 'bad' }));
+  }, []);
 
   function showProblem({ path }: Problem) {
     if (unparsed !== undefined) navigation.show('yaml');

@@ -17,6 +17,7 @@ import { sentence } from './forms/problems';
 import { asText, type JsonObject } from './json';
 import { itemsOf, newId, slug, titleOf } from './items';
 import { validate } from './server';
+import { forgetDraft } from './storage';
 import { isExport, postFile, uploadMedia } from './upload';
 
 const words = b.create;
@@ -192,7 +193,9 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   }
   async function create() {
     try {
-      navigate(`h/${await (archive ? createFromArchive(archive) : createFromDocument())}/build`);
+      const hunt = await (archive ? createFromArchive(archive) : createFromDocument());
+      forgetDraft(hunt); // of a deleted hunt with this id
+      navigate(`h/${hunt}/build`);
     } catch (cause) {
       throw asApiError(cause).code === 'conflict' ? new UserError(words.taken) : cause;
     } finally {

@@ -1,7 +1,18 @@
 /** The places of a clue: its location, and those of its answers and nudges. */
 
 import type { Point } from '../../player/geometry';
-import { asList, asNumber, asObject, getIn, isObject, type Json, type JsonObject, type Path, type Value } from './json';
+import {
+  asList,
+  asNumber,
+  asObject,
+  getIn,
+  isObject,
+  setIn,
+  type Json,
+  type JsonObject,
+  type Path,
+  type Value,
+} from './json';
 
 export type { Point };
 
@@ -111,10 +122,19 @@ export function movePoint(clue: JsonObject, from: Point, to: Point): JsonObject 
   return mapPoints(clue, (point) => (samePoint(point, from) ? to : point));
 }
 
-/** Moves a clue's pin, or gives it one. */
+/** Moves a clue's pin, or gives it one, which check-ins without a place then share. */
 export function placeClue(clue: JsonObject, to: Point): JsonObject {
   const from = pointsOf(clue)[0];
-  return from ? movePoint(clue, from, to) : { ...clue, location: { ...asObject(clue.location), ...to } };
+  if (from) return movePoint(clue, from, to);
+  const place = (answer: Json) =>
+    isObject(answer) && answer.kind === 'geo' && !answer.polygon ? { ...answer, ...to } : answer;
+  return { ...clue, location: { ...asObject(clue.location), ...to }, answers: asList(clue.answers).map(place) };
+}
+
+/** Sets the radius of a circle. A search area loses its center, which may no longer fit. */
+export function withRadius(clue: JsonObject, { kind, path }: Pick<Circle, 'kind' | 'path'>, radius: Value): JsonObject {
+  const changed = setIn(clue, path, radius);
+  return asObject(kind === 'area' ? setIn(changed, ['location', 'center'], undefined) : changed);
 }
 
 /** Returns the function that moves a group of points from one center to another, keeping distances in meters. */

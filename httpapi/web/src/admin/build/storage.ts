@@ -33,3 +33,9 @@ export function draftStorage(hunt: string): DraftStorage {
     },
   };
 }
+
+export function forgetDraft(hunt: string): void {
+  const storage = draftStorage(hunt);
+  storage.load();
+  storage.store(undefined);
+}

@@ -54,6 +54,8 @@ export const b = {
     merged: 'Saved, together with the changes of another editor.',
     behind: 'Another editor has saved changes. They will be merged with yours when you save.',
     volatile: 'This browser cannot keep your changes across a reload. Save often.',
+    restored: 'Your unsaved changes were restored.',
+    left: 'Your changes in Build are not saved, so teams do not see them yet.',
     undo: 'Undo',
     redo: 'Redo',
     discard: 'Discard unsaved changes',

@@ -5,7 +5,7 @@ import { b } from '../../../i18n/admin/build';
 import { Button } from '../../../ui/Button';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
 import { itemsOf, newId } from '../items';
-import { DEFAULT_AREA_M, formatPoint, placeClue, pointsOf } from '../places';
+import { DEFAULT_AREA_M, formatPoint, placeClue, pointsOf, withRadius } from '../places';
 import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';
 import * as f from './fields';
@@ -112,7 +112,9 @@ function Price({ at }: { at: Cursor }) {
 function Place({ clue }: { clue: Cursor }) {
   const location = clue.at('location');
   const point = location.value === undefined ? undefined : pointsOf(asObject(clue.value))[0];
-  const show = location.at('show');
+  const [show, radius] = [location.at('show'), location.at('radius_m')];
+  const setRadius = (to: Value, source?: string) =>
+    clue.update((value) => withRadius(asObject(value), { kind: 'area', path: ['location', 'radius_m'] }, to), source);
   // Only a search area may have a radius and a center.
   const setShow = (to: Value) =>
     location.update((old) => ({ ...asObject(old), show: to, radius_m: undefined, center: undefined }));
@@ -131,7 +133,7 @@ function Place({ clue }: { clue: Cursor }) {
           <f.SelectField at={show.with(show.value, setShow)} label={b.place.show} options={b.place.shows} />
           {show.value === 'area' && (
             <f.NumberField
-              at={location.at('radius_m')}
+              at={radius.with(radius.value, setRadius)}
               label={b.place.area}
               unit={b.units.meters}
               placeholder={String(DEFAULT_AREA_M)}

@@ -64,5 +64,6 @@ export function focusPath(root: HTMLElement, path: string): void {
     .sort((a, b) => own(b).length - own(a).length)[0];
   field?.closest('details')?.setAttribute('open', '');
   field?.focus({ preventScroll: true });
+  if (field instanceof HTMLInputElement) field.select();
   field?.scrollIntoView({ block: 'center' });
 }

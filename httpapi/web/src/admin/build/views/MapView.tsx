@@ -93,30 +93,25 @@ function useMap(hunt: string, document: JsonObject) {
 /** Shows the draft's background, and returns why it is missing. */
 function useBackground(map: L.Map | undefined, background: Background, saved: boolean): string | undefined {
   const mediaUrl = use(MediaUrl);
-  const [failed, setFailed] = useState<string>();
+  const [failed, setFailed] = useState(false);
+  // The policy of the page can only name the tile server of the saved hunt.
+  const allowed = allowTiles(background.tiles, saved);
   useEffect(() => {
-    // The policy of the page can only name the tile server of the saved hunt.
-    const allowed = allowTiles(background.tiles, saved);
-    setFailed(allowed ? undefined : b.map.saveForTiles);
+    setFailed(false);
     if (!map || !allowed) return undefined;
     let removed = false;
-    const fail = () => setFailed(b.map.noBackground);
+    const fail = () => setFailed(true);
+    const events = { error: fail, tileerror: fail, tileload: () => setFailed(false) };
     const loading = backgroundLayer(background, mediaUrl).then(
-      (layer) =>
-        removed
-          ? undefined
-          : layer
-              ?.on('error tileerror', fail)
-              .on('tileload', () => setFailed(undefined))
-              .addTo(map),
+      (layer) => (removed ? undefined : layer?.on(events).addTo(map)),
       fail,
     );
     return () => {
       removed = true;
       void loading.then((layer) => layer?.remove());
     };
-  }, [map, JSON.stringify(background), !!failed && saved]);
-  return failed;
+  }, [map, allowed, JSON.stringify(background)]);
+  return !allowed ? b.map.saveForTiles : failed ? b.map.noBackground : undefined;
 }
 
 export default function MapView({ hunt, editor, document, saved, clue: selected, round, select }: ViewProps) {

@@ -131,7 +131,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
           const east = { lat: circle.lat, lon: center.toBounds(2 * circle.radius).getEast() };
           const resize = (to: places.Point, source: string) => {
             const radius = Math.max(1, Math.round(center.distanceTo(toLatLng(to))));
-            onChange(id, (latest) => asObject(setIn(latest, circle.path, radius)), source);
+            onChange(id, (latest) => places.withRadius(latest, circle, radius), source);
           };
           return (
             <Handle key={circle.path.join()} map={map} point={east} raised onMove={resize}>
