@@ -208,7 +208,9 @@ func (v *validator) atLeast(path string, k, n int, there string) {
 }
 
 func (v *validator) known(path string, clue fsm.ClueID) {
-	if !v.clues[clue] {
+	if clue == "" {
+		v.problem(path, "names no clue")
+	} else if !v.clues[clue] {
 		v.problem(path, "there is no clue %s", quote(string(clue)))
 	}
 }

@@ -63,6 +63,7 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
       if (result.outcome === 'conflict') return setConflict(result);
       if (result.outcome === 'invalid') return setListing(true);
       if (result.merged) toast(b.save.merged);
+      else if (!result.before.clues && result.after.clues) toast(b.save.next);
       // Some warnings depend on what teams have played, so only a save returns them.
       const warnings = result.warnings.filter(({ detail }) => !known.some((warning) => warning.detail === detail));
       const changed = await guessed(hunt, rematched(result.before, result.after));

@@ -1,9 +1,9 @@
 /** The panes of the editor. A wide screen shows the outline, the form and a view; a narrow one shows one of them. */
 
-import { Maximize2, Minimize2, Pencil } from 'lucide-preact';
+import { Maximize2, Minimize2 } from 'lucide-preact';
 import { lazy, Suspense, useCallback, useEffect, useRef, useState, useSyncExternalStore } from 'preact/compat';
 import { b } from '../../i18n/admin/build';
-import { Button, IconButton } from '../../ui/Button';
+import { IconButton } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
 import { navigate, useRoute } from '../router';
@@ -12,7 +12,7 @@ import { focusPath, type Problem } from './forms/problems';
 import { Inspector } from './Inspector';
 import { asText, type JsonObject } from './json';
 import { Outline } from './Outline';
-import { idOf, itemsOf, titleOf, type Selection } from './items';
+import { idOf, itemsOf, type Selection } from './items';
 import { pointsOf } from './places';
 import YamlView from './views/YamlView';
 
@@ -152,11 +152,6 @@ export function Workspace({ navigation, ...state }: Props) {
               <Shown {...props} />
             </Suspense>
           </div>
-          {!wide && clue && view === 'map' && (
-            <Button className="build-open" icon={Pencil} onClick={() => select(selection)}>
-              {b.outline.edit(titleOf(clue))}
-            </Button>
-          )}
         </div>
       )}
     </div>

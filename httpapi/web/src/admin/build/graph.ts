@@ -29,7 +29,7 @@ const keyOf = (list: List, id: string) => `${list} ${id}`;
 
 /** Lists what a condition names. */
 function references(condition: Value, optional = false): { list: List; id: string; optional: boolean }[] {
-  if (typeof condition === 'string') return [{ list: 'clues', id: condition, optional }];
+  if (typeof condition === 'string') return condition ? [{ list: 'clues', id: condition, optional }] : [];
   if (!isObject(condition)) return [];
   const { solved, since, since_unlock, round, all, any, of } = condition;
   if (round !== undefined) return [{ list: 'rounds', id: asText(round), optional: true }];

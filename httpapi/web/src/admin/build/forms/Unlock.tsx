@@ -59,7 +59,10 @@ function Condition({ document, at, always }: Props & { always?: string }) {
   );
   const count = <NumberField at={field('at_least')} label={b.unlock.count} />;
   const delay = <DurationField at={field('after')} label={b.unlock.delay} />;
-  const kindField = at.with(kind, (to) => at.set(converted({ document, at }, to as Kind)));
+  // The problems of a bare clue are shown at the field that names it.
+  const kindField = (kind === 'solved' ? at.at('kind') : at).with(kind, (to) =>
+    at.set(converted({ document, at }, to as Kind)),
+  );
   return (
     <>
       <SelectField
@@ -69,7 +72,7 @@ function Condition({ document, at, always }: Props & { always?: string }) {
         label={always ? b.unlock.when : b.unlock.kind}
         options={{ ...(always && { '': always }), ...b.unlock.kinds }}
       />
-      {kind === 'solved' && clue(at.at('solved').with(isObject(at.value) ? at.value.solved : at.value, at.set))}
+      {kind === 'solved' && clue(at.with(isObject(at.value) ? at.value.solved : at.value, at.set))}
       {(kind === 'of' || kind === 'at_least') && count}
       {(kind === 'all' || kind === 'any' || kind === 'of') && (
         <Items at={at.at(kind)} name={b.unlock.name} add={{ label: b.unlock.add, item: () => '' }}>

@@ -11,37 +11,62 @@ import { unlockGraph, type GraphEdge, type GraphNode } from '../graph';
 import { titleOf } from '../items';
 import type { ViewProps } from '../Workspace';
 
-const NODE = { width: 168, height: 50 };
+/** A pane narrower than this, in pixels, has the graph from top to bottom. */
+const WIDE = 700;
 const MIN_FIT = 0.7;
 const ZOOM_STEP = 1.25;
 
 type Position = { x: number; y: number };
 
-/** Returns the centers of the nodes, from left to right in the order of play, and the points of the edges. */
-function arrange(nodes: GraphNode[], edges: GraphEdge[]) {
-  const graph = new graphlib.Graph().setGraph({ rankdir: 'LR', nodesep: 12, ranksep: 44, marginx: 16, marginy: 16 });
-  for (const { key } of nodes) graph.setNode(key, { ...NODE });
-  for (const { from, to } of edges) graph.setEdge(from, to, {});
+/** Lays the graph out in the order of play: downward if `tall`, and otherwise from left to right. */
+function arrange(nodes: GraphNode[], edges: GraphEdge[], tall: boolean) {
+  const size = tall ? { width: 108, height: 68 } : { width: 168, height: 56 };
+  // The layout is always from left to right. A tall one is transposed afterward.
+  const box = tall ? { width: size.height, height: size.width } : size;
+  const graph = new graphlib.Graph().setGraph({ rankdir: 'LR', nodesep: 8, ranksep: 40, marginx: 12, marginy: 12 });
+  for (const { key } of nodes) graph.setNode(key, { ...box });
+  // dagre places siblings in the reverse order of their edges.
+  for (const { from, to } of edges.toReversed()) graph.setEdge(from, to, {});
   layout(graph);
-  const { width = 0, height = 0 } = graph.graph() as { width?: number; height?: number };
-  return {
-    width,
-    height,
-    center: ({ key }: GraphNode) => graph.node(key) as Position,
-    points: ({ from, to }: GraphEdge) => (graph.edge(from, to) as { points: Position[] }).points,
-  };
+
+  const onScreen = ({ x, y }: Position) => (tall ? { x: y, y: x } : { x, y });
+  const write = (...points: Position[]) =>
+    points
+      .map(onScreen)
+      .map(({ x, y }) => `${x},${y}`)
+      .join(' ');
+  const center = (key: string) => graph.node(key) as Position;
+
+  /** An edge that leads forward is a smooth curve between the facing sides of its nodes. */
+  function path({ from, to }: GraphEdge): string {
+    const { points } = graph.edge(from, to) as { points: Position[] };
+    const [source, target] = [center(from), center(to)];
+    if (target.x <= source.x) return `M${write(...points)}`;
+    const start = { x: source.x + box.width / 2, y: source.y };
+    const stops = [...points.slice(2, -2), { x: target.x - box.width / 2, y: target.y }];
+    const curves = stops.map((stop, i) => {
+      const previous = stops[i - 1] ?? start;
+      const x = (previous.x + stop.x) / 2;
+      return `C${write({ x, y: previous.y }, { x, y: stop.y }, stop)}`;
+    });
+    return `M${write(start)}${curves.join('')}`;
+  }
+  const extent = graph.graph() as { width: number; height: number };
+  const { x: width, y: height } = onScreen({ x: extent.width, y: extent.height });
+  return { width, height, size, path, center: (key: string) => onScreen(center(key)) };
 }
 
-/** Returns a smooth path from the right side of one node to the left side of another, or along the points if it leads back. */
-function pathOf(points: Position[], from: Position, to: Position): string {
-  if (to.x <= from.x) return `M${points.map(({ x, y }) => `${x},${y}`).join('L')}`;
-  const [start, end] = [from.x + NODE.width / 2, to.x - NODE.width / 2];
-  const all = [{ x: start, y: from.y }, ...points.slice(2, -2), { x: end, y: to.y }];
-  const curves = all.slice(1).map(({ x, y }, i) => {
-    const middle = (all[i]!.x + x) / 2;
-    return `C${middle},${all[i]!.y} ${middle},${y} ${x},${y}`;
-  });
-  return `M${start},${from.y}${curves.join('')}`;
+/** Returns a ref, and the size of its element once that is known. */
+function useSize() {
+  const [element, ref] = useState<HTMLElement | null>(null);
+  const [size, setSize] = useState<{ width: number; height: number }>();
+  useLayoutEffect(() => {
+    if (!element) return undefined;
+    const resize = new ResizeObserver(() => setSize({ width: element.offsetWidth, height: element.offsetHeight }));
+    resize.observe(element);
+    return () => resize.disconnect();
+  }, [element]);
+  return [ref, size] as const;
 }
 
 export default function GraphView({ document, check, problems, selection, select }: ViewProps) {
@@ -49,21 +74,12 @@ export default function GraphView({ document, check, problems, selection, select
   const checked = check?.document ?? document;
   const { nodes, edges, independent } = useMemo(() => unlockGraph(checked, check?.errors ?? []), [checked, check]);
   const shape = [...nodes.map(({ key }) => key), ...edges.map(({ from, to }) => `${from}>${to}`)].join();
-  const arranged = useMemo(() => (nodes.length > 0 ? arrange(nodes, edges) : undefined), [shape]);
-  const canvas = useRef<HTMLDivElement>(null);
-  const [fitted, setFitted] = useState(1);
+  const [canvas, room] = useSize();
+  const tall = room && room.width < WIDE;
+  const arranged = useMemo(() => (room && nodes.length > 0 ? arrange(nodes, edges, !!tall) : undefined), [shape, tall]);
   const [zoom, setZoom] = useState(1);
-  useLayoutEffect(() => {
-    const element = canvas.current;
-    if (!element || !arranged) return undefined;
-    const resize = new ResizeObserver(() =>
-      setFitted(Math.min(1, Math.max(MIN_FIT, element.offsetWidth / arranged.width))),
-    );
-    resize.observe(element);
-    return () => resize.disconnect();
-  }, [arranged]);
 
-  if (!arranged) {
+  if (nodes.length === 0) {
     return (
       <Empty icon={Workflow} title={b.graph.empty}>
         {b.graph.emptyHelp}
@@ -71,10 +87,8 @@ export default function GraphView({ document, check, problems, selection, select
     );
   }
   const title = titles(checked);
-  const byKey = new Map(nodes.map((node) => [node.key, node]));
   const faults = problems.filter(({ path, tone }) => tone === 'bad' && /^\w+\[\d+\]\.(unlock|order)/.test(path));
-  const { width, height } = arranged;
-  const scale = fitted * zoom;
+  const scale = zoom * Math.min(1, Math.max(MIN_FIT, room && arranged ? room.width / arranged.width : 1));
   return (
     <div className="build-graph-view">
       <div className="build-toolbar row">
@@ -83,68 +97,7 @@ export default function GraphView({ document, check, problems, selection, select
         <IconButton icon={Minus} label={t.picture.zoomOut} onClick={() => setZoom(zoom / ZOOM_STEP)} />
       </div>
       <div ref={canvas} className="build-graph">
-        <div style={{ width: `${width * scale}px`, height: `${height * scale}px` }}>
-          <div
-            className="build-graph-plane"
-            style={{ width: `${width}px`, height: `${height}px`, scale: String(scale) }}
-          >
-            <svg width={width} height={height} aria-hidden="true">
-              {['plain', 'fault'].map((name) => (
-                <marker
-                  key={name}
-                  id={`build-arrow-${name}`}
-                  className={name}
-                  viewBox="0 0 8 8"
-                  refX="7"
-                  refY="4"
-                  markerWidth="6"
-                  markerHeight="6"
-                  orient="auto"
-                >
-                  <path d="M0,0L8,4L0,8z" />
-                </marker>
-              ))}
-              {edges.map((edge) => (
-                <path
-                  key={`${edge.from}>${edge.to}`}
-                  className="build-edge"
-                  data-optional={edge.optional}
-                  data-fault={edge.fault}
-                  d={pathOf(
-                    arranged.points(edge),
-                    arranged.center(byKey.get(edge.from)!),
-                    arranged.center(byKey.get(edge.to)!),
-                  )}
-                  marker-end={`url(#build-arrow-${edge.fault ? 'fault' : 'plain'})`}
-                />
-              ))}
-            </svg>
-            {nodes.map((node) => {
-              const { key, list, id, item, fault } = node;
-              const { x, y } = arranged.center(node);
-              const condition = describe(item?.unlock, title);
-              return (
-                <button
-                  key={key}
-                  type="button"
-                  className={`build-node ${list}`}
-                  style={{ left: `${x}px`, top: `${y}px`, width: `${NODE.width}px`, height: `${NODE.height}px` }}
-                  title={condition}
-                  data-fault={fault}
-                  disabled={!item}
-                  aria-pressed={selection?.list === list && selection.id === id}
-                  onClick={() => select({ list, id })}
-                >
-                  {fault ? <ProblemIcon tone="bad" /> : list === 'rounds' && <Layers />}
-                  <span className="grow">
-                    <strong>{item ? titleOf(item) : id || '?'}</strong>
-                    <small>{fault ? b.graph.faults[fault] : condition}</small>
-                  </span>
-                </button>
-              );
-            })}
-          </div>
-        </div>
+        {arranged && <Drawing {...{ nodes, edges, arranged, scale, title, selection, select }} />}
       </div>
       {(faults.length > 0 || independent.length > 0) && (
         <div className="build-notes-bar" role="group" aria-label={b.graph.notes} tabIndex={0}>
@@ -152,6 +105,85 @@ export default function GraphView({ document, check, problems, selection, select
           {independent.length > 0 && <p className="muted small">{b.graph.independent(independent.length)}</p>}
         </div>
       )}
+    </div>
+  );
+}
+
+interface DrawingProps extends Pick<ViewProps, 'selection' | 'select'> {
+  nodes: GraphNode[];
+  edges: GraphEdge[];
+  arranged: ReturnType<typeof arrange>;
+  scale: number;
+  title: ReturnType<typeof titles>;
+}
+
+function Drawing({ nodes, edges, arranged, scale, title, selection, select }: DrawingProps) {
+  const { width, height, size } = arranged;
+  const root = useRef<HTMLDivElement>(null);
+  // A large graph would otherwise open at an empty corner.
+  useLayoutEffect(() => {
+    const node =
+      root.current!.querySelector('[aria-pressed=true]') ??
+      root.current!.querySelector('[data-fault]:is(button)') ??
+      root.current!.querySelector('button');
+    node?.scrollIntoView({ block: 'nearest', inline: 'center' });
+  }, [selection?.id, size.width]);
+  return (
+    <div ref={root} style={{ width: `${width * scale}px`, height: `${height * scale}px` }}>
+      <div className="build-graph-plane" style={{ width: `${width}px`, height: `${height}px`, scale: String(scale) }}>
+        <svg width={width} height={height} aria-hidden="true">
+          {['plain', 'fault'].map((name) => (
+            <marker
+              key={name}
+              id={`build-arrow-${name}`}
+              className={name}
+              viewBox="0 0 8 8"
+              refX="7"
+              refY="4"
+              markerWidth="6"
+              markerHeight="6"
+              orient="auto"
+            >
+              <path d="M0,0L8,4L0,8z" />
+            </marker>
+          ))}
+          {edges.map((edge) => (
+            <path
+              key={`${edge.from}>${edge.to}`}
+              className="build-edge"
+              data-optional={edge.optional}
+              data-fault={edge.fault}
+              d={arranged.path(edge)}
+              marker-end={`url(#build-arrow-${edge.fault ? 'fault' : 'plain'})`}
+            />
+          ))}
+        </svg>
+        {nodes.map((node) => {
+          const { key, list, id, item, fault } = node;
+          const { x, y } = arranged.center(key);
+          const condition = describe(item?.unlock, title);
+          return (
+            <button
+              key={key}
+              type="button"
+              className={`build-node ${list}`}
+              style={{ left: `${x}px`, top: `${y}px`, width: `${size.width}px`, height: `${size.height}px` }}
+              title={condition}
+              data-fault={fault}
+              disabled={!item}
+              aria-pressed={selection?.list === list && selection.id === id}
+              onClick={() => select({ list, id })}
+            >
+              <span className="grow">
+                <strong>
+                  {fault ? <ProblemIcon tone="bad" /> : list === 'rounds' && <Layers />} {item ? titleOf(item) : id}
+                </strong>
+                <small>{fault ? b.graph.faults[fault] : condition}</small>
+              </span>
+            </button>
+          );
+        })}
+      </div>
     </div>
   );
 }

@@ -1,6 +1,6 @@
 import L from 'leaflet';
 import 'leaflet/dist/leaflet.css';
-import { Crosshair, LocateFixed, MapPin, MapPinPlus, Maximize, Minus, Move, Plus, Search } from 'lucide-preact';
+import { Crosshair, LocateFixed, MapPin, MapPinPlus, Maximize, Minus, Move, Pencil, Plus, Search } from 'lucide-preact';
 import { use, useCallback, useEffect, useRef, useState } from 'preact/compat';
 import { t } from '../../../i18n';
 import { b } from '../../../i18n/admin/build';
@@ -219,6 +219,16 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
         </span>
         {bare && (
           <Button onClick={() => editor.edit((latest) => ({ ...latest, map: defaultMap }))}>{b.map.useStreets}</Button>
+        )}
+        {selected && !unplaced && (
+          <Button
+            className="build-narrow"
+            icon={Pencil}
+            aria-label={b.map.editLabel(titleOf(selected))}
+            onClick={() => select({ list: 'clues', id: idOf(selected) })}
+          >
+            {b.map.edit}
+          </Button>
         )}
         {unplaced && close && (
           <Button icon={MapPin} onClick={() => setPlacing(target ? undefined : idOf(unplaced))}>
