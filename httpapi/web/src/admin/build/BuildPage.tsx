@@ -73,15 +73,7 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
       }));
     });
   useShortcuts(editor, () => dirty && !saving.busy && void save());
-  useEffect(() => {
-    const warn = (event: Event) => event.preventDefault();
-    if (dirty) addEventListener('beforeunload', warn);
-    return () => removeEventListener('beforeunload', warn);
-  }, [dirty]);
-  useEffect(() => {
-    if (dirty) toast(b.save.restored);
-    return () => void (isDirty(editor.state.get()) && toast(b.save.left, { tone: 'bad' }));
-  }, []);
+  useLeaveWarning(editor, dirty);
 
   function showProblem({ path }: Problem) {
     if (unparsed !== undefined) navigation.show('yaml');
@@ -206,6 +198,22 @@ function Banner({ text, children }: { text: string; children: ReactNode }) {
       </div>
     </Callout>
   );
+}
+
+/** Stores the draft before the page goes away, and warns that it is not saved. */
+function useLeaveWarning(editor: Editor, dirty: boolean) {
+  useEffect(() => {
+    const done = new AbortController();
+    // A phone may discard a hidden page without any further event.
+    document.addEventListener('visibilitychange', () => editor.flush(), { signal: done.signal });
+    addEventListener('pagehide', () => editor.flush(), { signal: done.signal });
+    if (dirty) addEventListener('beforeunload', (event) => event.preventDefault(), { signal: done.signal });
+    return () => done.abort();
+  }, [editor, dirty]);
+  useEffect(() => {
+    if (dirty) toast(b.save.restored);
+    return () => void (isDirty(editor.state.get()) && toast(b.save.left, { tone: 'bad' }));
+  }, [editor]);
 }
 
 /** Ctrl+S saves. Outside a text field, which has a history of its own, Ctrl+Z undoes and Ctrl+Shift+Z redoes. */

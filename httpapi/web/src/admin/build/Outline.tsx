@@ -1,5 +1,5 @@
 import { Layers, Plus, Settings2 } from 'lucide-preact';
-import { memo, useState, type DragEvent } from 'preact/compat';
+import { memo, useEffect, useRef, useState, type DragEvent } from 'preact/compat';
 import { b } from '../../i18n/admin/build';
 import { Button } from '../../ui/Button';
 import { SearchBox } from '../ui';
@@ -105,6 +105,8 @@ interface RowProps {
 /** A clue can be dropped on another, or on a round. The form's menu does the same without a mouse. */
 const Row = memo(function Row({ editor, list, id, title, number, points, tone, selected, select }: RowProps) {
   const [over, setOver] = useState(false);
+  const ref = useRef<HTMLButtonElement>(null);
+  useEffect(() => void (selected && ref.current?.scrollIntoView({ block: 'nearest' })), [selected]);
   function onDragOver(event: DragEvent<HTMLElement>) {
     if (!event.dataTransfer?.types.includes(DRAG_TYPE)) return;
     event.preventDefault();
@@ -119,6 +121,7 @@ const Row = memo(function Row({ editor, list, id, title, number, points, tone, s
   }
   return (
     <button
+      ref={ref}
       type="button"
       className={`build-row ${list}`}
       aria-current={selected}

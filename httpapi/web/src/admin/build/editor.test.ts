@@ -48,6 +48,7 @@ afterEach(() => void vi.useRealTimers());
 test('a draft outlasts a reload, and is merged with what was saved meanwhile', async () => {
   const { server, storage, open, editor } = await setUp();
   set(editor, { title: 'Mine' });
+  vi.advanceTimersByTime(1000);
   server.put({ freeze_at: 'noon' });
   expect(await (await open()).save()).toMatchObject({ outcome: 'saved', merged: true });
   expect(server.current.document).toMatchObject({ title: 'Mine', freeze_at: 'noon' });
@@ -115,6 +116,7 @@ test('only an editor without changes follows the server', async () => {
 test('YAML with a syntax error is kept and not saved, and fixed YAML is saved at once', async () => {
   const { server, open, editor: first } = await setUp();
   first.editYaml('{"id": "park", "title": "Typed"');
+  first.close();
   const editor = await open();
   expect(await editor.save()).toEqual({ outcome: 'invalid' });
   editor.editYaml(`${editor.state.get().unparsed}}`);

@@ -63,6 +63,8 @@ export type SaveResult =
 
 const CHECK_DELAY_MS = 400;
 const RECHECK_DELAY_MS = 5000;
+/** Storing a large draft at every keystroke would slow typing. */
+const STORE_DELAY_MS = 500;
 const MAX_UNDO = 100;
 /** How often one save merges with a newer version before it gives up. */
 const MAX_MERGES = 5;
@@ -74,6 +76,7 @@ export function isDirty({ base, document, unparsed }: Draft): boolean {
 export class Editor {
   readonly state: Cell<EditorState>;
   private timer?: ReturnType<typeof setTimeout>;
+  private storeTimer?: ReturnType<typeof setTimeout>;
   private closed = false;
   private saving = false;
   private lastSource?: string;
@@ -98,6 +101,18 @@ export class Editor {
   close(): void {
     this.closed = true;
     clearTimeout(this.timer);
+    this.flush();
+  }
+
+  /** Stores the latest changes now. Call it before the page may be discarded. */
+  flush(): void {
+    if (this.storeTimer === undefined) return;
+    clearTimeout(this.storeTimer);
+    this.storeTimer = undefined;
+    const { base, document, unparsed } = this.state.get();
+    const draft = { base, document, unparsed };
+    const volatile = !this.storage.store(isDirty(draft) ? draft : undefined);
+    if (volatile !== !!this.state.get().volatile) this.set({ volatile });
   }
 
   /** Changes the document. Consecutive changes with the same source are one step of the history. */
@@ -183,6 +198,7 @@ export class Editor {
     // The server fills in codes, and the organizer may have kept typing.
     const { document } = this.state.get();
     this.setDraft({ base: saved, document: merge(sent, document, saved.document).merged, behind: false });
+    this.flush();
     return { outcome: 'saved', before: base.document, after: saved.document, merged, warnings };
   }
 
@@ -227,10 +243,9 @@ export class Editor {
   }
 
   private setDraft(change: Partial<EditorState>): void {
-    const { base, document, unparsed } = { ...this.state.get(), ...change };
-    const draft = { base, document, unparsed };
     this.lastSource = undefined;
-    this.set({ ...change, volatile: !this.storage.store(isDirty(draft) ? draft : undefined) });
+    this.set(change);
+    this.storeTimer ??= setTimeout(() => this.flush(), STORE_DELAY_MS);
     this.checkAfter(CHECK_DELAY_MS);
   }
 

@@ -95,6 +95,13 @@ export function polygonsOf(clue: JsonObject): { corners: Point[]; path: Path }[]
     .filter(({ corners }) => corners.length > 0);
 }
 
+/** Returns where a clue is drawn: its first point, or the middle of its first polygon. */
+export function pinOf(clue: JsonObject): Point | undefined {
+  const corners = polygonsOf(clue)[0]?.corners;
+  const mean = (axis: keyof Point) => corners!.reduce((sum, corner) => sum + corner[axis], 0) / corners!.length;
+  return pointsOf(clue)[0] ?? (corners && { lat: mean('lat'), lon: mean('lon') });
+}
+
 /** Maps every point of a clue. A location that moves loses the center of its search area, which the server chooses. */
 export function mapPoints(clue: JsonObject, change: (point: Point) => Point): JsonObject {
   function place(value: Json): Json {

@@ -1,6 +1,6 @@
 import { graphlib, layout } from '@dagrejs/dagre';
 import { Layers, Minus, Plus, Workflow } from 'lucide-preact';
-import { useLayoutEffect, useMemo, useRef, useState } from 'preact/compat';
+import { memo, useLayoutEffect, useMemo, useRef, useState } from 'preact/compat';
 import { t } from '../../../i18n';
 import { b } from '../../../i18n/admin/build';
 import { IconButton } from '../../../ui/Button';
@@ -9,6 +9,7 @@ import { describe, titles } from '../conditions';
 import { Messages, ProblemIcon } from '../forms/problems';
 import { unlockGraph, type GraphEdge, type GraphNode } from '../graph';
 import { titleOf } from '../items';
+import type { JsonObject } from '../json';
 import type { ViewProps } from '../Workspace';
 
 /** A pane narrower than this, in pixels, has the graph from top to bottom. */
@@ -86,7 +87,6 @@ export default function GraphView({ document, check, problems, selection, select
       </Empty>
     );
   }
-  const title = titles(checked);
   const faults = problems.filter(({ path, tone }) => tone === 'bad' && /^\w+\[\d+\]\.(unlock|order)/.test(path));
   const scale = zoom * Math.min(1, Math.max(MIN_FIT, room && arranged ? room.width / arranged.width : 1));
   return (
@@ -97,7 +97,12 @@ export default function GraphView({ document, check, problems, selection, select
         <IconButton icon={Minus} label={t.picture.zoomOut} onClick={() => setZoom(zoom / ZOOM_STEP)} />
       </div>
       <div ref={canvas} className="build-graph">
-        {arranged && <Drawing {...{ nodes, edges, arranged, scale, title, selection, select }} />}
+        {arranged && (
+          <Drawing
+            {...{ nodes, edges, arranged, scale, checked, select }}
+            selected={`${selection?.list} ${selection?.id}`}
+          />
+        )}
       </div>
       {(faults.length > 0 || independent.length > 0) && (
         <div className="build-notes-bar" role="group" aria-label={b.graph.notes} tabIndex={0}>
@@ -109,15 +114,18 @@ export default function GraphView({ document, check, problems, selection, select
   );
 }
 
-interface DrawingProps extends Pick<ViewProps, 'selection' | 'select'> {
+interface DrawingProps extends Pick<ViewProps, 'select'> {
+  /** The key of a node. */
+  selected: string;
   nodes: GraphNode[];
   edges: GraphEdge[];
   arranged: ReturnType<typeof arrange>;
   scale: number;
-  title: ReturnType<typeof titles>;
+  checked: JsonObject;
 }
 
-function Drawing({ nodes, edges, arranged, scale, title, selection, select }: DrawingProps) {
+const Drawing = memo(function Drawing({ nodes, edges, arranged, scale, checked, selected, select }: DrawingProps) {
+  const title = titles(checked);
   const { width, height, size } = arranged;
   const root = useRef<HTMLDivElement>(null);
   // A large graph would otherwise open at an empty corner.
@@ -127,7 +135,7 @@ function Drawing({ nodes, edges, arranged, scale, title, selection, select }: Dr
       root.current!.querySelector('[data-fault]:is(button)') ??
       root.current!.querySelector('button');
     node?.scrollIntoView({ block: 'nearest', inline: 'center' });
-  }, [selection?.id, size.width]);
+  }, [selected, size.width]);
   return (
     <div ref={root} style={{ width: `${width * scale}px`, height: `${height * scale}px` }}>
       <div className="build-graph-plane" style={{ width: `${width}px`, height: `${height}px`, scale: String(scale) }}>
@@ -171,7 +179,7 @@ function Drawing({ nodes, edges, arranged, scale, title, selection, select }: Dr
               title={condition}
               data-fault={fault}
               disabled={!item}
-              aria-pressed={selection?.list === list && selection.id === id}
+              aria-pressed={key === selected}
               onClick={() => select({ list, id })}
             >
               <span className="grow">
@@ -186,4 +194,4 @@ function Drawing({ nodes, edges, arranged, scale, title, selection, select }: Dr
       </div>
     </div>
   );
-}
+});

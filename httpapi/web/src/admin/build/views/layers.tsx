@@ -73,7 +73,7 @@ interface Props {
 export const Station = memo(function Station({ map, clue, number, selected, labeled, onSelect, onChange }: Props) {
   const id = idOf(clue);
   const [points, circles, polygons] = [places.pointsOf(clue), places.circlesOf(clue), places.polygonsOf(clue)];
-  const pin = points[0] ?? polygons[0]?.corners[0];
+  const pin = places.pinOf(clue);
   useEffect(() => {
     const style = (kind: string) => ({ className: `build-shape ${kind}`, interactive: false });
     const shapes = L.layerGroup([
@@ -91,7 +91,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
       (latest) => {
         const from = places.pointsOf(latest)[i];
         if (from) return places.movePoint(latest, from, to);
-        return places.mapPoints(latest, places.translation(places.polygonsOf(latest)[0]?.corners[0] ?? to, to));
+        return places.mapPoints(latest, places.translation(places.pinOf(latest) ?? to, to));
       },
       source,
     );
