@@ -77,6 +77,11 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
     ],
   });
   expect((await cluster.api<Schemas['Hunt']>('GET', '/hunts/schoolyard-trail')).state).toBe('draft');
+
+  const sheets = phone.context.waitForEvent('page');
+  await button(page, 'More actions').click();
+  await page.getByRole('menuitem', { name: 'Print station sheets' }).click();
+  await expect((await sheets).locator('body')).toContainText((clues[0]!.answers as { value: string }[])[1]!.value);
 });
 
 test('a template comes with its files, and is edited on the map and as YAML', async ({ cluster, organizer }) => {

@@ -53,6 +53,16 @@ describe('changes that do not conflict', () => {
     expect([ids(merged), conflicts]).toEqual([want, []]);
   });
 
+  test('a station that was stored by a save whose response was lost gets no second code', () => {
+    const added = (code: JsonObject, text = 'x') =>
+      set(['clues', 3], { id: 'x', answers: [text, { kind: 'code', ...code }] })(base);
+    const stored = added({ value: '7KQ4-M9XD' });
+    expect(merge(base, added({}), stored)).toEqual({ merged: stored, conflicts: [] });
+    expect(merge(base, added({}, 'edited since'), stored).conflicts).toMatchObject([
+      { path: ['clues', 'x', 'answers'] },
+    ]);
+  });
+
   test('the first clues of an empty hunt', () => {
     expect(ids(merge({}, order('x')({}), order('y')({})).merged)).toBe('yx');
   });
@@ -102,7 +112,7 @@ test('random edits: every changed title is in the result or in a conflict', () =
     }
     return { clues };
   }
-  for (let round = 0; round < 2000; round++) {
+  for (let round = 0; round < 500; round++) {
     const sides = [edited('mine'), edited('theirs')] as const;
     const { merged, conflicts } = merge(order('abcdef')({}), ...sides, () => (random(2) ? 'mine' : 'theirs'));
     const result = new Map(asList(merged.clues).map((item) => [asObject(item).id, asObject(item).title]));

@@ -1,6 +1,6 @@
 /** The three-way merge of two edits of a hunt's document. */
 
-import { equal, isObject, type Json, type JsonObject, type Value } from './json';
+import { asObject, equal, isObject, type Json, type JsonObject, type Value } from './json';
 
 export type Side = 'mine' | 'theirs';
 
@@ -46,7 +46,10 @@ export function merge(
     const lists = [base ?? [], mine ?? [], theirs ?? []];
     if (areLists(lists)) {
       const [b, m, t] = lists.map(byId);
-      const list = b && m && t ? elements(path, b, m, t) : SETS.includes(field) && union(...lists);
+      if (m === undefined && equal(withCodes(lists[1], lists[2]), theirs)) return theirs;
+      // A clue without answers in the base was added by both sides, whose answers are then two versions of one list.
+      const isSet = SETS.includes(field) && (base !== undefined || field !== 'answers');
+      const list = b && m && t ? elements(path, b, m, t) : isSet && union(...lists);
       if (list) return list.length > 0 ? list : undefined;
     }
     return resolve(path, mine, theirs);
@@ -95,6 +98,18 @@ function interleave(first: string[], second: string[]): string[] {
     ids.splice(at, 0, id);
   });
   return ids;
+}
+
+/**
+ * Fills in the codes that the server generated. After a save whose response was lost, the other side is the editor's
+ * own draft with those codes.
+ */
+function withCodes(answers: Json[], stored: Json[]): Json[] {
+  return answers.map((answer, i) =>
+    isObject(answer) && answer.kind === 'code'
+      ? { ...answer, value: answer.value ?? asObject(stored[i]).value }
+      : answer,
+  );
 }
 
 /** Merges two lists if at least one side only appended, as accepting a missed answer does. */

@@ -174,6 +174,7 @@ export const b = {
     unranked: 'Judge answers after the end, without counting them',
     freeze: 'Freeze the leaderboard',
     freezeHelp: 'From then on, teams see no changes until you reveal the results.',
+    revealAtEnd: 'Reveal a frozen leaderboard when the hunt ends',
     clock: 'Clock and finish',
     finish: 'Finish clue',
     timed: 'Give each team a clock, which stops at the finish',

@@ -27,13 +27,14 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
       </div>
       <f.Section
         title={words.schedule}
-        of={of('starts_at', 'ends_at', 'after_end', 'freeze_at')}
+        of={of('starts_at', 'ends_at', 'after_end', 'freeze_at', 'reveal')}
         summary={words.scheduleSummary(times[0]!, times[1]!)}
       >
         <f.TimeField at={hunt.at('starts_at')} label={words.starts} hint={words.startsHelp} />
         <f.TimeField at={hunt.at('ends_at')} label={words.ends} hint={words.endsHelp} />
         <f.Toggle at={hunt.at('after_end')} label={words.unranked} on="unranked" />
         <f.TimeField at={hunt.at('freeze_at')} label={words.freeze} hint={words.freezeHelp} />
+        <f.Toggle at={hunt.at('reveal')} label={words.revealAtEnd} on="at_end" />
       </f.Section>
       <Clock hunt={hunt} />
       <f.Section
