@@ -20,6 +20,9 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
   const { list, id } = selection && selection.list !== 'settings' ? selection : { list: undefined, id: '' };
   const index = list ? items.indexOf(document, list, id) : -1;
   const item = list && items.itemsOf(document, list)[index];
+  // A new id must not mount the form again, which would take the focus from the next field.
+  const [firstIds] = useState(() => new Map<string, string>());
+  const firstId = firstIds.get(id) ?? id;
 
   function form() {
     if (!list || !item) return <SettingsForm hunt={hunt} />;
@@ -31,15 +34,16 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
       }, source),
     );
     function rename(to: string) {
+      firstIds.set(to, firstId);
       editor.edit((latest) => items.rename(latest, list!, id, to));
       select({ list: list!, id: to }, { stay: true });
     }
     const Form = list === 'clues' ? ClueForm : RoundForm;
     const taken = (to: string) => items.indexOf(document, list, to) >= 0;
-    return <Form hunt={hunt} at={at} idField={<IdField at={at.at('id')} taken={taken} onRename={rename} />} />;
+    return <Form hunt={hunt} at={at} idField={<IdField key={id} at={at.at('id')} taken={taken} onRename={rename} />} />;
   }
   return (
-    <section key={`${list} ${id}`} className="build-inspector" aria-labelledby={heading}>
+    <section key={`${list} ${firstId}`} className="build-inspector" aria-labelledby={heading}>
       <header className="build-toolbar row">
         <IconButton className="build-narrow" variant="quiet" icon={ArrowLeft} label={b.outline.back} onClick={onBack} />
         <h2 id={heading} className="grow">
