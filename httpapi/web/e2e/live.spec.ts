@@ -70,7 +70,10 @@ test('an organizer runs a hunt and helps the teams that are stuck', async ({ clu
     await page.keyboard.press('Escape');
     await expect(cell('Seals', /^Signal flags: Working/)).toBeVisible();
     await page.getByRole('radio', { name: 'Notices' }).check();
-    await expect(page.getByRole('main').getByRole('listitem')).toContainText([/Seals.*from the top/, /All teams.*Thunder/]);
+    await expect(page.getByRole('main').getByRole('listitem')).toContainText([
+      /Seals.*from the top/,
+      /All teams.*Thunder/,
+    ]);
   });
 
   await test.step('nudge a wrong answer', async () => {

@@ -136,7 +136,9 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
                 <button
                   type="button"
                   className="checkins-team"
-                  data-old={group.some(({ clock, check_in }) => clock.state !== 'finished' && now - Date.parse(check_in.at) > OLD)}
+                  data-old={group.some(
+                    ({ clock, check_in }) => clock.state !== 'finished' && now - Date.parse(check_in.at) > OLD,
+                  )}
                   aria-pressed={group === selected}
                   aria-label={`${label}, ${ago(check_in.at, now)}`}
                   onClick={() => select(group === selected ? undefined : team)}

@@ -84,7 +84,11 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                   <Menu
                     label={t.actions(answer)}
                     items={[
-                      { label: live.wrong.accept, icon: Check, onSelect: () => open({ kind: 'accept', clue, answer }) },
+                      byId.get(clue)?.single && {
+                        label: live.wrong.accept,
+                        icon: Check,
+                        onSelect: () => open({ kind: 'accept', clue, answer }),
+                      },
                       {
                         label: live.wrong.nudge,
                         icon: Lightbulb,

@@ -59,13 +59,15 @@ export function WrongAnswers() {
                   </div>
                   {byId.get(clue)?.typed && (
                     <div className="row">
-                      <Button
-                        icon={Check}
-                        aria-label={t.acceptLabel(answer)}
-                        onClick={() => open({ kind: 'accept', clue, answer })}
-                      >
-                        {t.accept}
-                      </Button>
+                      {byId.get(clue)?.single && (
+                        <Button
+                          icon={Check}
+                          aria-label={t.acceptLabel(answer)}
+                          onClick={() => open({ kind: 'accept', clue, answer })}
+                        >
+                          {t.accept}
+                        </Button>
+                      )}
                       <Button
                         icon={Lightbulb}
                         aria-label={t.nudgeLabel(answer)}

@@ -4,8 +4,10 @@ import { useHunt } from '../data';
 export interface ClueSummary {
   id: string;
   title: string;
-  /** Whether players type its answer, so that a wrong one can be accepted or nudged. */
+  /** Whether players type its answer, so that a wrong one can be nudged. */
   typed: boolean;
+  /** Whether any one answer solves it, so that a typed one can be accepted. */
+  single: boolean;
   location?: { lat: number; lon: number };
 }
 
@@ -15,12 +17,15 @@ const typedKinds = ['text', 'regex', 'number'];
 export function useClues() {
   const { id, version, document } = useHunt();
   return useMemo(() => {
-    const clues = (document?.clues ?? []).map(({ id, title, answers = [], location }): ClueSummary => ({
-      id,
-      title: title || id,
-      typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
-      location: location as ClueSummary['location'], // a stored location has both coordinates
-    }));
+    const clues = (document?.clues ?? []).map(
+      ({ id, title, answers = [], require = 'any', location }): ClueSummary => ({
+        id,
+        title: title || id,
+        typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
+        single: require === 'any' || require === 1,
+        location: location as ClueSummary['location'], // a stored location has both coordinates
+      }),
+    );
     const byId = new Map(clues.map((clue) => [clue.id, clue]));
     const options = clues.map(({ id, title }) => ({ value: id, label: title }));
     return { clues, byId, options, titleOf: (id: string) => byId.get(id)?.title ?? id };
