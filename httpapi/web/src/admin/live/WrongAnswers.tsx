@@ -58,7 +58,7 @@ export function WrongAnswers() {
                     </div>
                   </div>
                   {byId.get(clue)?.typed && (
-                    <div className="row">
+                    <div className="live-repairs row">
                       {byId.get(clue)?.single && (
                         <Button
                           icon={Check}

@@ -124,7 +124,7 @@ function Summary({ outcome: { total, counts } }: { outcome: Outcome }) {
   if (total === 0) return <Callout tone="neutral">{t.nothing}</Callout>;
   return (
     <Callout tone={counts.loss > 0 ? 'warn' : 'good'}>
-      {t.summary(counts.gain, counts.loss, counts.moved + counts.parts)}
+      {t.summary(counts.gain, counts.loss, counts.moved, counts.parts)}
     </Callout>
   );
 }

@@ -264,15 +264,16 @@ export const live = {
     progress: (done: number, total: number) => `${done.toLocaleString()} of ${teams(total)}`,
     preview: 'What would change',
     nothing: 'No team’s result would change.',
-    summary: (gains: number, losses: number, others: number) =>
+    summary: (gains: number, losses: number, moved: number, parts: number) =>
       [
         gains && plural(gains, { one: '# solve is granted', other: '# solves are granted' }),
         losses && plural(losses, { one: '# solve is taken away', other: '# solves are taken away' }),
-        others && plural(others, { one: '# other change', other: '# other changes' }),
+        moved && plural(moved, { one: '# solve gets another time', other: '# solves get another time' }),
+        parts && plural(parts, { one: '# partial result changes', other: '# partial results change' }),
       ]
         .filter(Boolean)
         .join(', '),
-    changes: { gain: 'Solved', loss: 'Taken away', moved: 'Time changes', parts: 'Parts change' },
+    changes: { gain: 'Solved', loss: 'Taken away', moved: 'New time', parts: 'Other parts' },
     more: (n: number) => `and ${n.toLocaleString()} more`,
     apply: 'Rejudge',
     acceptAndApply: 'Accept and rejudge',
