@@ -53,6 +53,7 @@ var allowedImports = map[string]string{
 	"cluster/hunt":                     "cluster/hunt/answer cluster/hunt/geo cluster/yamldoc fsm/game",
 	"cluster/hunt/answer":              "cluster/hunt/geo fsm/game",
 	"cluster/hunt/geo":                 "",
+	"cluster/hunt/importer":            "cluster/game/picture cluster/hunt cluster/hunt/answer cluster/hunt/geo cluster/hunt/zipfs cluster/yamldoc fsm/game",
 	"cluster/hunt/zipfs":               "",
 	"cluster/game/picture":             "",
 	"cluster/game/webhook":             "cluster/engine fsm/controller fsm/game",
@@ -62,12 +63,12 @@ var allowedImports = map[string]string{
 
 	// Adapters, the command line and test support.
 	".":                       "httpapi/cli",
-	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/game/archive cluster/game/guesses cluster/game/webhook cluster/hunt cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/sheets httpapi/web store",
+	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/game/archive cluster/game/guesses cluster/game/webhook cluster/hunt cluster/hunt/importer cluster/tracing fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/sheets httpapi/web store",
 	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",
 	"httpapi/certs/certstest": "",
-	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets",
+	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/hunt/importer cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets",
 	"httpapi/cli/huntfiles":   "cluster/game cluster/game/picture cluster/hunt httpapi/client",
 	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli/local":       "httpapi/client httpapi/rest",

@@ -38,6 +38,7 @@ var (
 		"last_event_id":   {Description: "Used if the header Last-Event-ID is absent.", Schema: text()},
 		"hunt":            {Description: "Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.", Schema: text()},
 		"rank":            {Description: "Whether to add the team's rank and division_rank.", Schema: &huma.Schema{Type: "boolean"}},
+		"course":          {Description: "Import only the course with this name from IOF course data.", Schema: text()},
 		"name":            {Description: "Name of the file, from which the hunt gets its id if the content has no title. The format is detected from the content.", Schema: text()},
 		"force":           {Description: "Must be true. Data that only this node has is lost.", Required: true, Schema: &huma.Schema{Type: "boolean"}},
 		"reason":          {Description: "The reason, which the team sees in its timeline.", Schema: text()},

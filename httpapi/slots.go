@@ -76,6 +76,7 @@ type slots struct {
 	requests, anonymous, operators, streams, uploads, batches, responses *pool
 	photos, files, downloads, anonymousDownloads                         *pool // transfers of media
 	archives                                                             *pool
+	imports                                                              *pool
 
 	responseBytes atomic.Int64 // of the large responses being written
 }
@@ -96,6 +97,7 @@ func newSlots(cfg Config) *slots {
 		operators: newPool("admin requests", maxOperatorRequests, admission.MaxWait),
 		uploads:   newPool("hunt uploads", cfg.MaxUploads, admission.MaxWait),
 		batches:   newPool("large batches", maxBatches, admission.MaxWait),
+		imports:   newPool("imports", maxImports, admission.MaxWait),
 		streams:   newPool("streams", cfg.MaxStreams, DefaultTimeout),
 
 		photos:             newPool("photo uploads", maxPhotoUploads, admission.MaxWait),

@@ -71,23 +71,34 @@ func (d *Document) ResolveMedia(resolve func(file string, use Use) (id string, e
 		}
 	})
 	d.eachMarkdown(func(path string, markdown *string) {
-		targets := map[string]string{}
-		for _, l := range linksIn(*markdown) {
-			if l.file == "" {
-				continue
-			}
-			if id, err := resolve(l.file, l.use); err != nil {
+		*markdown = ReplaceLinks(*markdown, func(file string, use Use) string {
+			id, err := resolve(file, use)
+			if err != nil {
 				problems.add(0, path, "%v", err)
-			} else if l.use == UseImage || targets[l.destination] == "" {
-				targets[l.destination] = "media:" + id + l.fragment
+				return ""
 			}
-		}
-		*markdown = destination.ReplaceAllStringFunc(*markdown, func(match string) string {
-			m := destination.FindStringSubmatch(match)
-			return m[1] + cmp.Or(targets[strings.Trim(m[2], "<>")], m[2])
+			return "media:" + id
 		})
 	})
 	return problems.err()
+}
+
+// ReplaceLinks replaces each relative path in the links and images of a Markdown text with the
+// destination that replace returns for it, unless that is empty.
+func ReplaceLinks(markdown string, replace func(file string, use Use) string) string {
+	targets := map[string]string{}
+	for _, l := range linksIn(markdown) {
+		if l.file == "" {
+			continue
+		}
+		if target := replace(l.file, l.use); target != "" && (l.use == UseImage || targets[l.destination] == "") {
+			targets[l.destination] = target + l.fragment
+		}
+	}
+	return destination.ReplaceAllStringFunc(markdown, func(match string) string {
+		m := destination.FindStringSubmatch(match)
+		return m[1] + cmp.Or(targets[strings.Trim(m[2], "<>")], m[2])
+	})
 }
 
 // destination matches what may be the destination of an inline link or of a link reference

@@ -33,7 +33,7 @@ func huntCommand(a *app) *cobra.Command {
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
 		huntFreeze(a), huntReveal(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a),
-		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntPrint(a),
+		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))
 }
 

@@ -6,7 +6,7 @@ type (
 	Standings struct{ client *Client }
 	// Events streams events, and sends and lists notices.
 	Events struct{ client *Client }
-	// Media uploads, downloads and deletes files.
+	// Media uploads, downloads, converts and deletes files.
 	Media struct{ client *Client }
 )
 

@@ -121,3 +121,17 @@ func (k *call) setTransferHeaders(req *http.Request) {
 		req.Header.Set("Range", fmt.Sprintf("bytes=%d-", k.download.received))
 	}
 }
+
+// Import converts a file of another format, or a zip archive, to a hunt. It stores nothing. name is
+// the file's name, and course selects one course of IOF course data; both may be empty.
+func (m Media) Import(ctx context.Context, name, course string, content io.ReaderAt, size int64) (*rest.Import, error) {
+	var out rest.Import
+	k := call{
+		method: http.MethodPost, path: path("imports"), query: url.Values{"name": {name}, "course": {course}},
+		file: io.NewSectionReader(content, 0, size), safe: true, out: &out,
+	}
+	if _, err := m.client.do(ctx, k); err != nil {
+		return nil, err
+	}
+	return &out, nil
+}

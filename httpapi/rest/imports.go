@@ -13,6 +13,9 @@ type Import struct {
 	// Files are the attachments and pictures of the source. Upload each as media of the hunt
 	// before saving a version of the document that refers to it.
 	Files []ImportFile `json:"files,omitempty"`
+	// Courses are the names of all courses, if the source is IOF course data with more than one.
+	// For a timed race, repeat the request with one of them as the parameter course.
+	Courses []string `json:"courses,omitempty"`
 	// Notes list everything that was left out or changed, and what should be checked.
 	Notes []ImportNote `json:"notes"`
 }
@@ -30,4 +33,6 @@ type ImportNote struct {
 	Item string `json:"item,omitempty"`
 	// Detail says what happened.
 	Detail string `json:"detail"`
+	// Items lists up to 2,000 items, if there are too many for Item to name them all.
+	Items []string `json:"items,omitempty"`
 }

@@ -14,6 +14,9 @@ import (
 	"math"
 	"path"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"cairn/fsm"
 )
@@ -64,6 +67,9 @@ func Open(r io.ReaderAt, size int64, limits Limits) (fs.FS, error) {
 	}
 	seen, total := map[string]bool{}, int64(0)
 	for _, f := range z.File {
+		if !utf8.ValidString(f.Name) { // the format's original encoding (APPNOTE, appendix D)
+			f.Name, _ = charmap.CodePage437.NewDecoder().String(f.Name)
+		}
 		name := path.Clean(strings.ReplaceAll(f.Name, `\`, "/"))
 		if err := check(f, name, limits); err != nil {
 			return nil, err
@@ -102,7 +108,7 @@ func check(f *zip.File, name string, limits Limits) error {
 	switch {
 	case len(name) > maxName:
 		return fsm.Errorf(fsm.TooLarge, "the archive has a path of more than %d bytes", maxName)
-	case !fs.ValidPath(strings.ToValidUTF8(name, "?")) || hasDrive:
+	case !fs.ValidPath(name) || hasDrive:
 		return fsm.Errorf(fsm.Invalid, "the path %q is outside the archive", f.Name)
 	case strings.Count(name, "/") >= limits.Depth:
 		return fsm.Errorf(fsm.TooLarge, "the path %q has more than %d elements", name, limits.Depth)

@@ -1,0 +1,182 @@
+package importer
+
+import (
+	"cmp"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+)
+
+// ctfdTables are the tables that are read. The others, which hold accounts, addresses, tokens and
+// results, are never opened.
+var ctfdTables = []string{"config", "challenges", "dynamic_challenge", "flags", "hints", "tags", "files", "solutions"}
+
+// ctfd converts an export of CTFd: a file db/TABLE.json for each table, and the directory uploads.
+func (b *builder) ctfd(root string, names []string) error {
+	tables := map[string][]*node{}
+	for _, name := range names {
+		table, isJSON := strings.CutSuffix(path.Base(name), ".json")
+		if !isJSON || path.Dir(name) != path.Join(root, "db") || table == "alembic_version" {
+			continue
+		}
+		if size, err := b.stat(name); err == nil && size == 0 { // an empty table
+			continue
+		}
+		if !slices.Contains(ctfdTables, table) {
+			b.notes.add("table "+table, "not imported; only challenges are, and never accounts, tokens or results")
+			continue
+		}
+		var err error
+		if tables[table], err = b.ctfdTable(name); err != nil {
+			return err
+		}
+	}
+	// Confining the source keeps a crafted location or link from attaching a table.
+	b.source, _ = fs.Sub(b.source, path.Join(root, "uploads")) // the path is valid
+	b.dir = "."
+	b.ctfdConfig(tables["config"])
+	b.ctfdChallenges(tables)
+	for _, table := range ctfdTables[2:] {
+		for _, row := range tables[table] {
+			if row.item != "" {
+				b.notes.unread(&node{children: []*node{{name: table, read: true, children: row.children}}}, row.item)
+			} else if location := row.str("location"); b.attached[location] == "" {
+				b.notes.add(cmp.Or(location[strings.LastIndex(location, "/")+1:], table+" "+row.str("id")), "not imported, because it belongs to no challenge")
+			}
+		}
+	}
+	return nil
+}
+
+func (b *builder) ctfdTable(name string) ([]*node, error) {
+	data, err := b.readFile(name)
+	if err != nil {
+		return nil, err
+	}
+	table, err := b.budget.decodeJSON(string(data))
+	if err != nil {
+		return nil, fsm.Errorf(fsm.KindOf(err), "%s: %v", name, err)
+	}
+	return table.get("results").values(), nil
+}
+
+// ctfdConfig reads the name and the schedule. Other settings may be passwords, so only their keys are reported.
+func (b *builder) ctfdConfig(rows []*node) {
+	config := &node{item: "settings"}
+	for _, row := range rows {
+		config.children = append(config.children, &node{name: row.str("key"), text: row.raw("value")})
+	}
+	config.ignore("ctf_version", "setup", "version_latest", "next_update_check", "dynamic_challenges_alembic_version")
+	b.doc.Title = config.str("ctf_name")
+	b.doc.Description = b.linkFiles("", "", b.uploadLinks(config.raw("ctf_description")))
+	at := func(key string) fsm.Time {
+		seconds, err := strconv.ParseUint(config.peek(key).str(), 10, 33)
+		if err != nil || seconds == 0 {
+			return 0
+		}
+		config.get(key)
+		b.notes.add("settings", "the schedule was imported; to run the event again, change starts_at, ends_at and freeze_at")
+		return fsm.TimeOf(time.Unix(int64(seconds), 0))
+	}
+	b.doc.StartsAt, b.doc.EndsAt, b.doc.FreezeAt = at("start"), at("end"), at("freeze")
+	b.notes.unread(config, "")
+}
+
+func (b *builder) ctfdChallenges(tables map[string][]*node) {
+	// rows returns a function that finds the rows of a table by a column, and attributes them to a clue.
+	rows := func(table, column string) func(*clue, string) []*node {
+		index := map[string][]*node{}
+		for _, row := range tables[table] {
+			index[row.str(column)] = append(index[row.str(column)], row)
+		}
+		delete(index, "")
+		return func(c *clue, id string) []*node {
+			found := index[id]
+			delete(index, id) // a repeated id must not multiply the work
+			for _, row := range found {
+				row.item = c.item
+				row.ignore("id")
+			}
+			return found
+		}
+	}
+	dynamic, flags, hints := rows("dynamic_challenge", "id"), rows("flags", "challenge_id"), rows("hints", "challenge_id")
+	tags, files, solutions := rows("tags", "challenge_id"), rows("files", "challenge_id"), rows("solutions", "challenge_id")
+	for _, n := range inDisplayOrder(tables["challenges"]) {
+		c := b.newClue(n, "", n.str("name"), "challenge "+n.str("id"))
+		c.key = n.str("id")
+		b.challenge(c, n, cmp.Or(dynamic(c, c.key)...))
+		c.Prompt = b.uploadLinks(c.Prompt)
+		for _, row := range flags(c, c.key) {
+			b.flag(c, row)
+		}
+		for _, row := range hints(c, c.key) {
+			row.ignore("type")
+			if b.embeddedJSON(row, "requirements").empty() {
+				row.ignore("requirements")
+			}
+			c.challengeHint(row)
+		}
+		for i := range c.Hints {
+			c.Hints[i].Text = b.uploadLinks(c.Hints[i].Text)
+		}
+		for _, row := range tags(c, c.key) {
+			c.Tags = append(c.Tags, oneLine(row.str("value")))
+		}
+		for _, row := range files(c, c.key) {
+			row.ignore("type", "sha1sum")
+			b.download(c, row.str("location"))
+		}
+		for _, row := range solutions(c, c.key) {
+			row.ignore("state")
+			c.Solution = paragraphs(c.Solution, b.linkFiles(c.item, c.ID, b.uploadLinks(row.raw("content"))))
+		}
+		c.prerequisites(b.embeddedJSON(n, "requirements"))
+		n.get("requirements")
+		b.addChallenge(c)
+		b.notes.unread(n, "")
+	}
+}
+
+// inDisplayOrder sorts challenges by their position, if they have one, and keeps the order of the others.
+func inDisplayOrder(challenges []*node) []*node {
+	positions := map[*node]uint64{}
+	for _, n := range challenges {
+		position, _ := strconv.ParseUint(n.str("position"), 10, 32)
+		positions[n] = position - 1 // 0 is last
+	}
+	slices.SortStableFunc(challenges, func(x, y *node) int { return cmp.Compare(positions[x], positions[y]) })
+	return challenges
+}
+
+// embeddedJSON returns a JSON column without marking it. An export from MariaDB has it as a string.
+func (b *builder) embeddedJSON(row *node, column string) *node {
+	n := row.peek(column)
+	if n.str() != "" {
+		if decoded, err := b.budget.decodeJSON(n.text); err == nil {
+			decoded.name = n.name
+			*n = *decoded
+		}
+	}
+	return n
+}
+
+// uploadLink matches a link or an image that refers to an upload, with the token that CTFd appends.
+var uploadLink = regexp.MustCompile(`(\]\(<?|src=["'])(https?://[^/\s]+)?/files/(\w+/[^\s"'()<>?]+)(?:\?token=[^\s"'()<>]*)?`)
+
+// uploadLinks makes links to uploads relative. It keeps those to other servers.
+func (b *builder) uploadLinks(markdown string) string {
+	return uploadLink.ReplaceAllStringFunc(markdown, func(link string) string {
+		m := uploadLink.FindStringSubmatch(link)
+		if _, err := b.stat(m[3]); err != nil && m[2] != "" {
+			return m[1] + m[2] + "/files/" + m[3]
+		}
+		return m[1] + m[3]
+	})
+}

@@ -1,0 +1,96 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// gpx converts GPX 1.0 and 1.1. Waypoints become clues, and each route a round in its order.
+func (b *builder) gpx(root *node) {
+	about := cmp.Or(root.get("metadata"), root)
+	about.ignore("bounds")
+	b.doc.Title = about.str("name")
+	b.doc.Description = b.linkFiles("", "", b.markdown("", about.str("desc")))
+
+	// Planners list a route's points as waypoints too, and only those have descriptions.
+	identity := func(n *node) [3]string { return [3]string{n.str("name"), n.str("lat"), n.str("lon")} }
+	routed, waypoints := map[[3]string]bool{}, map[[3]string]*node{}
+	for _, route := range root.all("rte") {
+		for _, point := range route.all("rtept") {
+			routed[identity(point)] = true
+		}
+	}
+	for i, point := range root.all("wpt") {
+		if id := identity(point); routed[id] && waypoints[id] == nil {
+			waypoints[id] = point
+		} else {
+			b.waypoint(point, "", fmt.Sprintf("waypoint %d", i+1))
+		}
+	}
+	for i, route := range root.all("rte") {
+		route.item = cmp.Or(route.str("name"), fmt.Sprintf("Route %d", i+1))
+		round := b.newRound(route.item)
+		round.Open, round.Description = 1, b.linkFiles(route.item, "", b.markdown(route.item, route.str("desc")))
+		for j, point := range route.all("rtept") {
+			if listed := waypoints[identity(point)]; listed != nil {
+				delete(waypoints, identity(point))
+				point.item = point.str("name")
+				point = listed
+			}
+			b.waypoint(point, round.ID, fmt.Sprintf("%s, point %d", clip(route.item, 60), j+1))
+		}
+	}
+	for i, track := range root.all("trk") {
+		track.ignored = true
+		b.notes.add(cmp.Or(track.str("name"), fmt.Sprintf("track %d", i+1)), "tracks were not imported; only waypoints and routes become clues")
+	}
+}
+
+func (b *builder) waypoint(n *node, round, fallback string) {
+	// gpsbabel writes the cache directly under wpt even in GPX 1.1.
+	cache := cmp.Or(n.get("cache"), n.get("extensions", "cache"))
+	c := b.newClue(n, n.str("name"), cmp.Or(cache.str("name"), n.str("name")), fallback)
+	c.Round = round
+	if cache != nil {
+		b.geocache(c, cache)
+	}
+	if c.Prompt == "" {
+		c.Prompt = paragraphs(b.markdown(c.item, n.str("desc")), b.markdown(c.item, n.str("cmt")))
+	}
+	if strings.HasPrefix(n.peek("type").str(), "Waypoint|") {
+		c.note("is an additional waypoint of a geocache, and its position is shown to teams; check that it should be")
+	}
+	for _, link := range n.all("link", "url") {
+		if target := cmp.Or(link.str("href"), link.str()); target != "" {
+			c.Prompt = paragraphs(c.Prompt, markdownLink(cmp.Or(link.str("text"), n.str("urlname"), target), target))
+		}
+	}
+	var p place
+	p.addPoint(c, n.str("lat"), n.str("lon"))
+	if proximity := n.peek("extensions").peek("WaypointExtension").peek("Proximity"); proximity != nil { // Garmin's alarm radius
+		p.radiusM, _ = number(n.str("extensions", "WaypointExtension", "Proximity"))
+	}
+	b.addPlace(c, p)
+}
+
+// geocache reads Groundspeak's extension, which other listing sites use too.
+func (b *builder) geocache(c *clue, cache *node) {
+	for _, text := range cache.all("short_description", "long_description") {
+		if strings.EqualFold(text.str("html"), "true") {
+			c.Prompt = paragraphs(c.Prompt, b.fromHTML(c.item, text.text))
+		} else {
+			c.Prompt = paragraphs(c.Prompt, b.markdown(c.item, text.text))
+		}
+	}
+	cache.get("encoded_hints").ignore("html")
+	c.hint(b.markdown(c.item, cache.str("encoded_hints")), 0) // plain text, despite its name
+	for _, tag := range [][2]string{{"", "type"}, {"", "container"}, {"difficulty ", "difficulty"}, {"terrain ", "terrain"}} {
+		if value := oneLine(cache.str(tag[1])); value != "" {
+			c.Tags = append(c.Tags, tag[0]+value)
+		}
+	}
+	if kind := cache.str("type"); kind != "" && !strings.HasPrefix(strings.ToLower(kind), "traditional") {
+		c.note("is not a traditional cache, so the check-in at its listed position may not be its goal")
+	}
+}

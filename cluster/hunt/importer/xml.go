@@ -1,0 +1,141 @@
+package importer
+
+import (
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/unicode"
+)
+
+var xmlEncoding = regexp.MustCompile(`^\s*<\?xml[^>]{0,100}encoding=["']([\w.:-]+)`)
+
+// decodeText converts a file to UTF-8, without a byte order mark.
+func (b *builder) decodeText(data []byte) string {
+	var from encoding.Encoding = unicode.UTF8BOM
+	if m := xmlEncoding.FindSubmatch(data); m != nil && !bytes.HasPrefix(bytes.ToLower(m[1]), []byte("utf")) {
+		if declared, err := htmlindex.Get(string(m[1])); err == nil {
+			from = declared
+		}
+	}
+	switch {
+	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")), bytes.HasPrefix(data, []byte("<\x00")):
+		from = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
+	case from != unicode.UTF8BOM || utf8.Valid(data):
+	case bytes.ContainsFunc(data, func(c rune) bool { return c >= utf8.RuneSelf && c != utf8.RuneError }):
+		b.notes.add("", "the text is not valid UTF-8, so some characters were replaced with �; check them, or save the file as UTF-8")
+	default:
+		from = charmap.Windows1252
+		b.notes.add("", "the text is not UTF-8, and was read as Windows-1252; if letters look wrong, save the file as UTF-8")
+	}
+	text, _ := from.NewDecoder().Bytes(data) // these decoders replace what they cannot read
+	return string(text)
+}
+
+// references matches a run of character references, or a CDATA section, in which they are text.
+var references = regexp.MustCompile(`(?s)<!\[CDATA\[.*?\]\]>|(?:&#(?:\d{1,8}|[xX][0-9a-fA-F]{1,8});)+`)
+
+// repairXML removes the characters that XML forbids, and joins references to surrogate pairs.
+// Geocaching listings have both, and encoding/xml stops at the former even if it is not strict.
+func (b *builder) repairXML(text string) string {
+	allowed := func(c rune) rune {
+		if c < ' ' && c != '\t' && c != '\n' && c != '\r' || c == 0xfffe || c == 0xffff {
+			b.notes.add("", "control characters, which XML forbids, were removed")
+			return -1
+		}
+		return c
+	}
+	return references.ReplaceAllStringFunc(strings.Map(allowed, text), func(run string) string {
+		if run[0] == '<' {
+			return run
+		}
+		var units []uint16
+		for ref := range strings.SplitSeq(strings.ToLower(run[2:len(run)-1]), ";&#") {
+			c, _ := strconv.ParseInt(ref, 10, 32)
+			if ref[0] == 'x' {
+				c, _ = strconv.ParseInt(ref[1:], 16, 32)
+			}
+			if utf16.IsSurrogate(rune(c)) {
+				units = append(units, uint16(c))
+			} else {
+				units = utf16.AppendRune(units, rune(c))
+			}
+		}
+		var out strings.Builder
+		_ = xml.EscapeText(&out, []byte(strings.Map(allowed, string(utf16.Decode(units)))))
+		return out.String()
+	})
+}
+
+// decodeXML returns the root element. Attributes become children, and namespaces are dropped,
+// because writers disagree about them. Entities of a DTD are not expanded.
+func (b *builder) decodeXML(text string) (*node, error) {
+	text = b.repairXML(text)
+	dec := xml.NewDecoder(strings.NewReader(text))
+	dec.Strict, dec.Entity = false, xml.HTMLEntity
+	dec.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // see decodeText
+	var top node
+	if err := b.xmlContent(dec, text, &top, 0); errors.As(err, new(*xml.SyntaxError)) || err == io.EOF && len(top.children) != 1 {
+		return nil, invalid("the XML is malformed: %v", strings.Replace(err.Error(), "EOF", "end of file, or not exactly one root element", 1))
+	} else if err != io.EOF {
+		return nil, asInvalid(err)
+	}
+	return top.children[0], nil
+}
+
+// xmlContent reads the content of n, up to its end tag. At the end of the input it returns io.EOF.
+func (b *builder) xmlContent(dec *xml.Decoder, source string, n *node, depth int) error {
+	var text []byte
+	for start, attributes := dec.InputOffset(), len(n.children); ; {
+		end := dec.InputOffset()
+		token, err := dec.Token()
+		if err != nil {
+			return err
+		}
+		switch t := token.(type) {
+		case xml.CharData:
+			text = append(text, t...)
+		case xml.StartElement:
+			child, err := b.xmlElement(t, n, depth)
+			if err == nil {
+				err = b.xmlContent(dec, source, child, depth+1)
+			}
+			if err != nil {
+				return err
+			}
+		case xml.EndElement:
+			n.text = string(text)
+			if (n.name == "description" || n.name == "desc") && len(n.children) > attributes { // HTML that was not escaped
+				n.text, n.children = source[start:end], nil
+			}
+			return nil
+		}
+	}
+}
+
+func (b *builder) xmlElement(start xml.StartElement, parent *node, depth int) (*node, error) {
+	n, err := b.budget.add(parent, start.Name.Local, depth)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range start.Attr {
+		if a.Name.Space == "xmlns" || a.Name.Local == "xmlns" || a.Name.Local == "schemaLocation" {
+			continue
+		}
+		attribute, err := b.budget.add(n, a.Name.Local, depth)
+		if err != nil {
+			return nil, err
+		}
+		attribute.text = a.Value
+	}
+	return n, nil
+}
