@@ -24,6 +24,8 @@ export class PlayerGame implements Game {
   private current?: { identity: string; outbox: Outbox; stop: AbortController };
   /** The key of each registration that was attempted, so that trying again cannot create a second team. */
   private readonly registrations = new Map<string, string>();
+  /** The last question that failed, with its key. */
+  private unsent?: { question: string; key: string };
   private keptMedia?: string;
 
   constructor(
@@ -114,6 +116,17 @@ export class PlayerGame implements Game {
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: { clue, player } })),
     );
 
+  ask = async (text: string, clue?: string) => {
+    const question = JSON.stringify([text, clue]);
+    if (this.unsent?.question !== question) this.unsent = { question, key: newKey() };
+    await this.act(
+      (params, player) =>
+        body(api.POST('/v1/hunts/{hunt}/teams/{team}/requests', { params, body: { clue, text, player } })),
+      this.unsent.key,
+    );
+    this.unsent = undefined;
+  };
+
   refresh = async () => {
     if (this.connection.get() !== 'live') this.stream.restart();
     await Promise.all([this.reload(), this.current?.outbox.flush({ cooldowns: true })]);
@@ -141,9 +154,10 @@ export class PlayerGame implements Game {
       params: { path: { hunt: string; team: string }; header: { 'Idempotency-Key': string } },
       player?: string,
     ) => Promise<T>,
+    key = newKey(),
   ): Promise<T> {
     const { team, player } = this.state.get();
-    const params = { path: { hunt: this.hunt, team: team?.id ?? '' }, header: { 'Idempotency-Key': newKey() } };
+    const params = { path: { hunt: this.hunt, team: team?.id ?? '' }, header: { 'Idempotency-Key': key } };
     try {
       const result = await this.persistently(() => send(params, player || undefined));
       await this.store.load('progress', 'timeline');

@@ -106,6 +106,8 @@ export interface Game {
   start(): Promise<void>;
   takeHint(clue: string, hint: string): Promise<TakenHint>;
   skip(clue: string): Promise<Skipped>;
+  /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
+  ask(text: string, clue?: string): Promise<void>;
 
   /** Reconnects, reloads the state and sends queued guesses now. It never rejects. */
   refresh(): Promise<void>;

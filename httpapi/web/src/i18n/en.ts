@@ -373,11 +373,30 @@ export const en = {
   messages: {
     title: 'Messages',
     empty: 'No messages',
-    emptyHelp: 'Announcements from the organizers appear here.',
+    emptyHelp: 'Announcements from the organizers, and their answers to your questions, appear here.',
     about: (clue: string) => `About “${clue}”`,
   },
 
+  questions: {
+    title: 'Your questions',
+    ask: 'Ask the organizers',
+    label: 'Your question',
+    about: (clue: string) => `Your question about “${clue}”`,
+    help: 'Other teams do not see it. The answer appears under Messages.',
+    send: 'Send question',
+    askedBy: (player?: string) => `${player ?? 'Your team'} asked`,
+    waiting: 'Waiting for an answer',
+    answer: 'The organizers answered',
+    dismissed: 'The organizers closed this question',
+    errors: {
+      conflict: 'Your team has several unanswered questions. Wait for an answer before you ask another.',
+      attempts_exhausted: 'Your team cannot send more questions. Talk to the organizers in person.',
+    },
+  },
+
   toast: {
+    answered: 'The organizers answered your question',
+    accepted: (clue: string) => `Your photo for “${clue}” was accepted`,
     solved: (clue: string, player?: string) => (player ? `${player} solved “${clue}”` : `“${clue}” is solved`),
     settled: (guess: string, verdict: string) => `${guess}: ${verdict}`,
     declined: (clue: string) => `Your photo for “${clue}” was not accepted`,
@@ -439,6 +458,10 @@ export const en = {
     },
     corrected: 'The organizers made a correction',
     declined: (clue: string) => `The organizers did not accept the photo for “${clue}”`,
+    accepted: (clue: string) => `The organizers accepted the photo for “${clue}”`,
+    reopened: (clue: string) => `The organizers are judging the photo for “${clue}” again`,
+    rejudged: (clue: string) => `The organizers judged your guesses for “${clue}” again`,
+    bonus: (points: string) => `Includes a bonus of ${points}`,
     undo: 'The organizers undid a correction',
     late: 'Played past the time limit',
     lateRate: (cost: string, per: string) => `${cost} for every ${per} or part of it`,

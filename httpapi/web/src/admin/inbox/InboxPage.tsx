@@ -1,5 +1,159 @@
-import { Page } from '../ui';
+import { CheckCheck, Inbox, Undo2, UserPlus } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
+import { text } from '../../i18n/admin/inbox';
+import { Button } from '../../ui/Button';
+import { Empty } from '../../ui/Empty';
+import { Segmented } from '../../ui/Segmented';
+import { useHunt, useNow, useQuery, useStaff, type Schemas } from '../data';
+import { attempt, Loaded, Page, Select } from '../ui';
+import './inbox.css';
+import { ItemView } from './ItemView';
+import { decide, fileUrl, foreignClaim, listItems, type Item, type Kind, type View } from './items';
+import { JudgesDialog } from './JudgesDialog';
+import { KeyButton } from './KeyButton';
+import { Queue } from './Queue';
+
+const PAGE_SIZE = 100;
+const MAX_PAGE_SIZE = 1000;
+
+const options = <T extends string>(labels: Record<T, string>) =>
+  (Object.keys(labels) as T[]).map((value) => ({ value, label: labels[value] }));
+
+/** The item on screen. It stays until the judge moves on, so that a key never hits an item that has just appeared. */
+interface Selection {
+  item: Item;
+  /** The judge chose it. Otherwise it is passed over if another judge claims it first. */
+  chosen: boolean;
+}
 
 export default function InboxPage() {
-  return <Page title="Inbox" />;
+  const hunt = useHunt().id;
+  const { role } = useStaff();
+  const [view, setView] = useState<View>('open');
+  const [kind, setKind] = useState<Kind>('all');
+  const [size, setSize] = useState(PAGE_SIZE);
+  const [selection, setSelection] = useState<Selection>();
+  const [last, setLast] = useState<Item>();
+  const [inviting, setInviting] = useState(false);
+  const list = useQuery(`${hunt} ${view} ${kind} ${size}`, () => listItems(hunt, view, kind, size), { on: ['inbox'] });
+
+  const filter =
+    <T,>(set: (value: T) => void) =>
+    (value: T) => {
+      set(value);
+      setSize(PAGE_SIZE);
+      setSelection(undefined);
+    };
+
+  function reopened(item: Item) {
+    setLast(undefined);
+    setView('open');
+    setSelection({ item, chosen: true });
+  }
+  const undo = () => attempt(async (key) => reopened(await decide(hunt, last!.id, { action: 'reopen' }, key)));
+
+  const invite = role !== 'judge' && (
+    <Button icon={UserPlus} onClick={() => setInviting(true)}>
+      {text.judges.title}
+    </Button>
+  );
+  return (
+    <Page title={text.title} subtitle={list.data && text.waiting(list.data.open)} actions={invite} wide>
+      <div className="inbox-toolbar">
+        <Segmented label={text.view} options={options(text.views)} value={view} onChange={filter(setView)} />
+        <Select compact label={text.kind} options={options(text.kinds)} value={kind} onChange={filter(setKind)} />
+        <div className="inbox-last" role="status">
+          {last && (
+            <>
+              <bdi>{text.decided[last.state as keyof typeof text.decided]?.(last.team_name)}</bdi>
+              <KeyButton shortcut="u" icon={Undo2} onClick={undo}>
+                {text.undo}
+              </KeyButton>
+            </>
+          )}
+        </div>
+      </div>
+      <Loaded query={list}>
+        {(page) => (
+          <Workspace
+            {...{ view, page, selection }}
+            onSelect={setSelection}
+            onDecided={(item) => (item.decision ? setLast(item) : reopened(item))}
+            onMore={size < MAX_PAGE_SIZE ? () => setSize(size + PAGE_SIZE) : undefined}
+          />
+        )}
+      </Loaded>
+      {inviting && <JudgesDialog onClose={() => setInviting(false)} />}
+    </Page>
+  );
+}
+
+interface WorkspaceProps {
+  view: View;
+  page: Schemas['Inbox'];
+  selection?: Selection;
+  onSelect: (selection?: Selection) => void;
+  onDecided: (item: Item) => void;
+  onMore?: () => void;
+}
+
+/** The queue and the item on screen. Without a selection, it takes the oldest item that is free. */
+function Workspace({ view, page, selection, onSelect, onDecided, onMore }: WorkspaceProps) {
+  const hunt = useHunt().id;
+  const now = useNow(5000);
+  const [skipped, setSkipped] = useState<string[]>([]);
+  // Items that are known to be taken or closed, although the list does not show it yet.
+  const [outdated, setOutdated] = useState({ page, ids: [] as string[] });
+  const unavailable = outdated.page === page ? outdated.ids : [];
+
+  const isFree = (item: Item) => ![...skipped, ...unavailable].includes(item.id) && !foreignClaim(item, now);
+  const next = page.inbox.find((item) => isFree(item) && item.id !== selection?.item.id);
+  useEffect(() => void (!selection && next && onSelect({ item: next, chosen: false })));
+  useEffect(() => void (next?.media && (new Image().src = fileUrl(hunt, next.id, next.media))), [next?.id]);
+
+  function leave(skip = false) {
+    const { id } = selection!.item;
+    if (skip) setSkipped([...skipped, id]);
+    else setOutdated({ page, ids: [...unavailable, id] });
+    onSelect(undefined);
+  }
+
+  if (page.inbox.length === 0 && !selection) {
+    return (
+      <div className="empty-state">
+        <Empty icon={Inbox} title={text.empty[view]}>
+          {text.emptyHelp[view]}
+        </Empty>
+      </div>
+    );
+  }
+  return (
+    <div className="inbox-layout">
+      {selection ? (
+        <ItemView
+          key={`${selection.item.id} ${selection.item.state}`}
+          listed={selection.item}
+          onNext={() => leave(true)}
+          onClaim={(held) => selection.chosen || (held ? onSelect({ ...selection, chosen: true }) : leave())}
+          onDecided={(item) => {
+            leave();
+            onDecided(item);
+          }}
+        />
+      ) : (
+        <div className="panel inbox-item empty-state">
+          {!next && (
+            <Empty icon={CheckCheck} title={text.allTaken}>
+              {text.allTakenHelp}
+            </Empty>
+          )}
+        </div>
+      )}
+      <Queue
+        {...{ view, page, onMore }}
+        current={selection?.item.id}
+        onSelect={(item) => onSelect({ item, chosen: true })}
+      />
+    </div>
+  );
 }

@@ -9,6 +9,7 @@ import { Title } from '../frame/Title';
 import { Answer } from '../guess/Answer';
 import { Guesses } from '../guess/Guesses';
 import { goBack } from '../router';
+import { ClueQuestions } from '../screens/Messages';
 import { usePlay } from '../usePlay';
 import { kindLabel, useSeenClues } from './ClueCard';
 import { Rounds } from './ClueList';
@@ -90,6 +91,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
       )}
       <Guesses clue={clue} />
       <Hints clue={clue} />
+      <ClueQuestions clue={clue} />
     </>
   );
 }

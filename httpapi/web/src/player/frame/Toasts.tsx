@@ -1,4 +1,4 @@
-import { CameraOff, Megaphone, Send, Sparkles, type LucideIcon } from 'lucide-preact';
+import { CameraOff, Megaphone, MessageCircleQuestion, Send, Sparkles, type LucideIcon } from 'lucide-preact';
 import { useEffect, useRef, useState } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { describeGuess, useEntries, verdictStyle } from '../guess/entries';
@@ -39,10 +39,14 @@ export function Toasts() {
   );
   useAdded(timeline.length, (index) => {
     const { clue, player, points, verdict, kind, type } = timeline[index]!;
-    if (kind === 'unsolve' && declinedBy(timeline, clue) === timeline[index]) {
+    if ((kind === 'unsolve' || type === 'photo_rejected') && declinedBy(timeline, clue) === timeline[index]) {
       show({ icon: CameraOff, text: t.toast.declined(titleOf(clue)), to: `clues/${clue}`, points });
     }
-    const solved = verdict === 'correct' || (type === 'adjustment' && kind === 'solve');
+    if (type === 'photo_accepted')
+      show({ icon: Sparkles, text: t.toast.accepted(titleOf(clue)), to: `clues/${clue}`, points });
+    if (type === 'question_answered') show({ icon: MessageCircleQuestion, text: t.toast.answered, to: 'messages' });
+    const solved =
+      verdict === 'correct' || (type === 'adjustment' && kind === 'solve') || (type === 'rejudged' && points > 0);
     // The screen that sent a code shows its verdict. The event can arrive before the response.
     const last = entries.at(-1);
     const ownCode = last && !last.guess.clue && (last.status === 'queued' || last.clue === clue);

@@ -1,6 +1,6 @@
 import { Hourglass, Lock, MapPin, SkipForward, Timer, UserCheck } from 'lucide-preact';
 import { Fragment, useEffect, useRef } from 'preact/compat';
-import { useNow, type Clue } from '../../data';
+import { useNow, type Clue, type TeamEvent } from '../../data';
 import { format, t } from '../../i18n';
 import { Callout, Chip } from '../../ui/Callout';
 import { Or } from '../../ui/Form';
@@ -34,7 +34,9 @@ export function Answer({ clue }: { clue: Clue }) {
     if (target !== clue.id) return true;
     if (solved) return result?.verdict === 'correct';
     if (clue.state !== 'open') return false;
-    return !result || !timeline.some((event) => event.clue === clue.id && event.adjustment && event.at > result.at);
+    const corrects = ({ type, adjustment }: TeamEvent) =>
+      adjustment || type === 'rejudged' || type.startsWith('photo_');
+    return !result || !timeline.some((event) => event.clue === clue.id && corrects(event) && event.at > result.at);
   }
   const current = entry && !sender.preparing && isCurrent(entry) ? entry : undefined;
 
@@ -57,12 +59,12 @@ export function Answer({ clue }: { clue: Clue }) {
 
 /** Says that the organizers declined the team's latest photo, and why. */
 function Declined({ clue }: { clue: Clue }) {
-  const adjustment = declinedBy(usePlay().timeline, clue.id);
-  if (!adjustment) return null;
+  const decision = declinedBy(usePlay().timeline, clue.id);
+  if (!decision) return null;
   return (
     <div className="declined" role="status">
       <Callout tone="bad" title={t.photo.declined}>
-        {adjustment.reason && <p dir="auto">{adjustment.reason}</p>}
+        {decision.reason && <p dir="auto">{decision.reason}</p>}
         <p>{t.photo.declinedHelp}</p>
       </Callout>
     </div>

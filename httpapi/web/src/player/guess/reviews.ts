@@ -1,4 +1,4 @@
-/** What became of the team's photos. A submission keeps its first verdict, and a review is a later adjustment. */
+/** What became of the team's photos. A submission keeps its first verdict, and a review is a later decision or adjustment. */
 
 import type { TeamEvent } from '../../data';
 
@@ -26,6 +26,12 @@ export function reviews(timeline: TeamEvent[]): Map<number, Review> {
       const replaced = verdict === 'partial' ? [] : waiting;
       decide(replaced, 'replaced');
       standing.set(clue, [...photos.filter((photo) => !replaced.includes(photo)), ...(media ? [event] : [])]);
+    } else if (type.startsWith('photo_')) {
+      const photo = timeline.filter((other) => other.type === 'submission' && other.item === event.item);
+      const others = photos.filter((other) => !photo.includes(other));
+      standing.set(clue, type === 'photo_rejected' ? others : [...others, ...photo]);
+      if (type === 'photo_reopened') photo.forEach(({ seq }) => result.delete(seq));
+      else decide(photo, type === 'photo_accepted' ? 'accepted' : 'declined');
     } else if (type === 'adjustment' && !undone.has(event.adjustment)) {
       if (kind === 'solve') decide(waiting, 'accepted');
       if (kind === 'unsolve') {
@@ -37,9 +43,11 @@ export function reviews(timeline: TeamEvent[]): Map<number, Review> {
   return result;
 }
 
-/** Returns the adjustment that declined the team's latest photo for a clue, if one did. */
+/** Returns the event that declined the team's latest photo for a clue, if one did. */
 export function declinedBy(timeline: TeamEvent[], clue?: string): TeamEvent | undefined {
-  const photo = timeline.findLast((event) => event.clue === clue && event.media && event.verdict !== 'duplicate');
+  const photo = timeline.findLast(
+    (event) => event.type === 'submission' && event.clue === clue && event.media && event.verdict !== 'duplicate',
+  );
   const review = photo && reviews(timeline).get(photo.seq);
   return review?.outcome === 'declined' ? review.by : undefined;
 }

@@ -1,5 +1,6 @@
 import { Megaphone } from 'lucide-preact';
-import { useEffect, useState } from 'preact/compat';
+import { useEffect, useState, type ReactNode } from 'preact/compat';
+import type { Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
@@ -8,45 +9,97 @@ import { Title } from '../frame/Title';
 import { Link } from '../router';
 import { useTeamValue } from '../storage';
 import { useClueTitle, usePlay } from '../usePlay';
+import { AskButton, Exchange } from './Ask';
+import { questions, type Question } from './questions';
+
+/** The time identifies a reply, because a reset of the team reuses positions in the timeline. */
+const replyIds = (list: Question[]) => list.flatMap(({ reply }) => (reply ? [reply.at] : []));
 
 /** Ids are kept, not the time of the last visit, because an old erratum appears when its clue unlocks. */
 export function useUnread() {
-  const ids = usePlay().notices.map(({ id }) => id);
+  const { notices, timeline } = usePlay();
   const [read, setRead] = useTeamValue<string[]>('read', []);
-  return { read, unread: ids.filter((id) => !read.includes(id)), markRead: () => setRead(ids) };
+  const ids = [...notices.map(({ id }) => id), ...replyIds(questions(timeline))];
+  return { read, unread: ids.filter((id) => !read.includes(id)), setRead };
 }
 
-export function Messages() {
-  const { notices } = usePlay();
-  const titleOf = useClueTitle();
-  const { read, unread, markRead } = useUnread();
+/** Marks messages as read. It returns a test of whether one was unread when the screen opened. */
+function useReading(ids: string[]): (id?: string) => boolean {
+  const { read, setRead } = useUnread();
   const [readBefore] = useState(read);
-  useEffect(() => void (unread.length > 0 && markRead()));
+  const unread = ids.filter((id) => !read.includes(id));
+  useEffect(() => void (unread.length > 0 && setRead([...read, ...unread])));
+  return (id) => id !== undefined && !readBefore.includes(id);
+}
+
+/** The organizers' notices and the team's questions, by their latest change. */
+export function Messages() {
+  const { notices, timeline } = usePlay();
+  const asked = questions(timeline);
+  const isNew = useReading([...notices.map(({ id }) => id), ...replyIds(asked)]);
+  const messages = [
+    ...notices.map(({ id, at, text, clue }) => ({
+      at,
+      card: (
+        <Message key={id} clue={clue}>
+          <p className="facts">
+            {isNew(id) && <Chip tone="accent">{t.clues.states.new}</Chip>}
+            <time dateTime={at}>{format.time(at)}</time>
+          </p>
+          <Markdown text={text} />
+        </Message>
+      ),
+    })),
+    ...asked.map(({ asked, reply }) => ({
+      at: (reply ?? asked).at,
+      card: (
+        <Message key={asked.item} clue={asked.clue}>
+          <Exchange asked={asked} reply={reply} isNew={isNew(reply?.at)} />
+        </Message>
+      ),
+    })),
+  ].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   return (
     <div className="page">
       <Title>{t.messages.title}</Title>
-      {notices.length === 0 ? (
+      <AskButton />
+      {messages.length === 0 ? (
         <Empty icon={Megaphone} title={t.messages.empty}>
           {t.messages.emptyHelp}
         </Empty>
       ) : (
-        <ol className="plain stack form">
-          {[...notices].reverse().map(({ id, at, text, clue }) => (
-            <li key={id} className="card stack tight">
-              <p className="facts">
-                {!readBefore.includes(id) && <Chip tone="accent">{t.clues.states.new}</Chip>}
-                <time dateTime={at}>{format.time(at)}</time>
-              </p>
-              <Markdown text={text} />
-              {clue && (
-                <Link to={`clues/${clue}`} className="button secondary">
-                  {t.messages.about(titleOf(clue))}
-                </Link>
-              )}
-            </li>
-          ))}
-        </ol>
+        <ol className="plain stack form">{messages.reverse().map(({ card }) => card)}</ol>
       )}
     </div>
+  );
+}
+
+function Message({ clue, children }: { clue?: string; children: ReactNode }) {
+  const titleOf = useClueTitle();
+  return (
+    <li className="card stack tight">
+      {children}
+      {clue && (
+        <Link to={`clues/${clue}`} className="button secondary">
+          {t.messages.about(titleOf(clue))}
+        </Link>
+      )}
+    </li>
+  );
+}
+
+/** The team's questions about a clue, and the way to ask one. Replies stay unread, since they may be off screen here. */
+export function ClueQuestions({ clue }: { clue: Clue }) {
+  const about = questions(usePlay().timeline).filter(({ asked }) => asked.clue === clue.id);
+  return (
+    <section className="stack tight">
+      {about.length > 0 && <h2>{t.questions.title}</h2>}
+      {about.map((question) => (
+        <div key={question.asked.item} className="card stack tight">
+          <Exchange {...question} />
+        </div>
+      ))}
+      <AskButton clue={clue} />
+    </section>
   );
 }

@@ -15,7 +15,9 @@ export function Timeline() {
   const items = timeline.flatMap((event) => {
     const title = titleOf(event.clue);
     const text = declined.has(event) ? t.timeline.declined(title) : describeEvent(event, title);
-    return text ? [<Item key={event.seq} {...event} text={text} note={event.reason ?? event.player} />] : [];
+    const bonus = (event.bonus ?? 0) > 0 ? t.timeline.bonus(t.common.points(event.bonus!)) : undefined;
+    const note = event.reason ?? event.text ?? bonus ?? event.player;
+    return text ? [<Item key={event.seq} {...event} text={text} note={note} />] : [];
   });
   const rate = hunt.clock?.late_penalty;
   if (clock.late_points && rate) {

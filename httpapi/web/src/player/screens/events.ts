@@ -16,6 +16,14 @@ export function describeEvent(event: TeamEvent, clue: string): string | undefine
       return words.skip(clue);
     case 'undo':
       return words.undo;
+    case 'photo_accepted':
+      return words.accepted(clue);
+    case 'photo_rejected':
+      return words.declined(clue);
+    case 'photo_reopened':
+      return words.reopened(clue);
+    case 'rejudged':
+      return words.rejudged(clue);
     case 'adjustment':
       return words.adjustments[event.kind as keyof typeof words.adjustments]?.(clue) ?? words.corrected;
     case 'submission':

@@ -1,0 +1,156 @@
+import { ArrowRight, Eye, ImageOff, RotateCcw } from 'lucide-preact';
+import { useCallback, useId, useState } from 'preact/compat';
+import { format, t } from '../../i18n';
+import { text } from '../../i18n/admin/inbox';
+import { Button } from '../../ui/Button';
+import { Alert, Callout, Chip } from '../../ui/Callout';
+import { MediaUrl } from '../../ui/MediaUrl';
+import { Lightbox } from '../../ui/Picture';
+import { refresh, useAction, useHunt, useNow, useQuery, useStaff } from '../data';
+import { Link } from '../router';
+import { attempt } from '../ui';
+import { PhotoForm, ReplyForm } from './forms';
+import { useClaim, usePresence } from './hooks';
+import { claim, decide, fileUrl, foreignClaim, readItem, type Decision, type Item } from './items';
+import { KeyButton } from './KeyButton';
+import { Age, subjectOf, tones } from './Queue';
+import { Reference } from './Reference';
+
+interface Props {
+  /** The item as the list had it. It is shown until its details arrive. */
+  listed: Item;
+  onClaim: (held: boolean) => void;
+  onDecided: (item: Item) => void;
+  onNext: () => void;
+}
+
+/** One item with its clue and controls. It holds the item's claim while the judge is present. */
+export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
+  const hunt = useHunt().id;
+  const organizer = useStaff().role !== 'judge';
+  const { id, team } = listed;
+  const detail = useQuery(id, () => readItem(hunt, id), {
+    on: (update) => update.type === 'inbox' && update.data.team === team,
+  });
+  const item = detail.data ?? listed;
+  const gone = detail.error?.code === 'not_found';
+  const open = item.state === 'open' && !gone;
+  const taken = foreignClaim(item, useNow(5000));
+  // The details can show another judge's claim before this one's request returns.
+  const [asked, setAsked] = useState(false);
+  useClaim(hunt, id, usePresence() && open && !(taken && asked), (held) => {
+    setAsked(true);
+    onClaim(held);
+  });
+
+  const action = useAction();
+  const [seen, setSeen] = useState(false);
+  async function send(decision: Decision) {
+    if (action.busy) return;
+    if (!(await action.run(async (key) => onDecided(await decide(hunt, id, decision, key))))) refresh();
+  }
+  const heading = useId();
+  return (
+    <section className="panel inbox-item" aria-labelledby={heading}>
+      <header className="inbox-heading">
+        <div className="grow">
+          <h2 id={heading}>
+            <bdi>{subjectOf(item)}</bdi>
+          </h2>
+          <p className="facts">
+            <bdi>{organizer ? <Link to={`h/${hunt}/teams/${team}`}>{item.team_name}</Link> : item.team_name}</bdi>
+            {item.player && <bdi>{item.player}</bdi>}
+            <Age at={item.at} />
+          </p>
+        </div>
+        {open && item.review === 'after' && <Chip tone="info">{text.counted}</Chip>}
+        <KeyButton shortcut="n" variant="quiet" icon={ArrowRight} onClick={onNext}>
+          {open ? text.skip : text.next}
+        </KeyButton>
+      </header>
+      <div className="inbox-main stack">
+        {item.media ? (
+          <Photo item={item} onShown={() => setSeen(true)} />
+        ) : (
+          <blockquote className="inbox-question" dir="auto">
+            {item.text}
+          </blockquote>
+        )}
+        {gone && <Callout tone="neutral">{text.gone}</Callout>}
+        {open && taken && (
+          <Callout tone="warn" icon={Eye} title={text.claimedBy(taken.judge)}>
+            {organizer && <Button onClick={() => attempt(() => claim(hunt, id, true))}>{text.takeOver}</Button>}
+          </Callout>
+        )}
+        {item.state !== 'open' && (
+          <Outcome
+            item={item}
+            onReopen={organizer || item.decision?.mine ? () => send({ action: 'reopen' }) : undefined}
+          />
+        )}
+        <Alert>{action.error}</Alert>
+        {open && item.kind === 'photo' && <PhotoForm disabled={!seen || !!taken} onSend={send} />}
+        {open && item.kind === 'question' && <ReplyForm disabled={!!taken} busy={action.busy} onSend={send} />}
+      </div>
+      <MediaUrl value={useCallback((media: string) => fileUrl(hunt, id, media), [hunt, id])}>
+        {detail.data && <Reference detail={detail.data} />}
+      </MediaUrl>
+    </section>
+  );
+}
+
+function Photo({ item, onShown }: { item: Item; onShown: () => void }) {
+  const src = fileUrl(useHunt().id, item.id, item.media!);
+  const alt = text.photoOf(item.team_name, subjectOf(item));
+  const [enlarged, setEnlarged] = useState(false);
+  const [failed, setFailed] = useState(false);
+  if (failed) {
+    return (
+      <Callout tone="neutral" icon={ImageOff}>
+        {text.photoMissing}
+      </Callout>
+    );
+  }
+  function fail() {
+    setFailed(true);
+    onShown();
+  }
+  return (
+    <>
+      <button
+        type="button"
+        className="inbox-photo"
+        aria-label={t.picture.enlarge(alt)}
+        onClick={() => setEnlarged(true)}
+      >
+        <img src={src} alt="" onLoad={onShown} onError={fail} />
+      </button>
+      {enlarged && <Lightbox src={src} alt={alt} onClose={() => setEnlarged(false)} />}
+    </>
+  );
+}
+
+function Outcome({ item: { state, decision }, onReopen }: { item: Item; onReopen?: () => void }) {
+  if (!decision) {
+    return (
+      <Callout tone="neutral" title={text.obsolete}>
+        {text.obsoleteHelp}
+      </Callout>
+    );
+  }
+  return (
+    <Callout tone={tones[state]} title={text.decidedBy(text.states[state], decision.judge, format.time(decision.at))}>
+      {decision.text && (
+        <p className="inbox-text" dir="auto">
+          {decision.text}
+        </p>
+      )}
+      {decision.bonus && <p>{text.bonusGiven(t.common.points(decision.bonus))}</p>}
+      {onReopen && (
+        <Button icon={RotateCcw} onClick={onReopen}>
+          {text.reopen}
+        </Button>
+      )}
+    </Callout>
+  );
+}

@@ -1,0 +1,86 @@
+import { Camera, Eye, MessageCircleQuestion } from 'lucide-preact';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/inbox';
+import { Button } from '../../ui/Button';
+import { Chip, type Tone } from '../../ui/Callout';
+import { useNow, type Schemas } from '../data';
+import { Panel } from '../ui';
+import { foreignClaim, type Item, type View } from './items';
+
+export const tones: Record<Item['state'], Tone> = {
+  open: 'neutral',
+  answered: 'info',
+  dismissed: 'neutral',
+  accepted: 'good',
+  rejected: 'bad',
+  obsolete: 'neutral',
+};
+
+export function subjectOf(item: Item): string {
+  return item.clue_title ?? item.clue ?? text.general;
+}
+
+/** How long ago something happened, to the minute. */
+export function Age({ at }: { at: string }) {
+  const minutes = Math.floor((useNow(5000) - Date.parse(at)) / 60_000);
+  return (
+    <time dateTime={at} title={format.time(at)}>
+      {minutes < 1 ? text.justNow : text.ago(format.duration(minutes * 60_000))}
+    </time>
+  );
+}
+
+interface Props {
+  view: View;
+  page: Schemas['Inbox'];
+  current?: string;
+  onSelect: (item: Item) => void;
+  onMore?: () => void;
+}
+
+export function Queue({ view, page, current, onSelect, onMore }: Props) {
+  const now = useNow(5000);
+  function select(item: Item) {
+    onSelect(item);
+    scrollTo(0, 0);
+  }
+  return (
+    <Panel title={text.queue[view]} className="inbox-queue" flush>
+      <ol className="plain">
+        {page.inbox.map((item) => {
+          const Icon = item.kind === 'photo' ? Camera : MessageCircleQuestion;
+          const claim = foreignClaim(item, now);
+          return (
+            <li key={item.id}>
+              <button type="button" aria-current={item.id === current} onClick={() => select(item)}>
+                <Icon />
+                <span className="inbox-summary">
+                  <strong>
+                    <bdi>{item.team_name}</bdi>
+                  </strong>
+                  <bdi className="muted small">{item.text ?? subjectOf(item)}</bdi>
+                </span>
+                <span className="inbox-status muted small">
+                  <Age at={item.decision?.at ?? item.at} />
+                  {claim && (
+                    <Chip tone="warn" icon={Eye}>
+                      <bdi>{claim.judge}</bdi>
+                    </Chip>
+                  )}
+                  {item.state !== 'open' && <Chip tone={tones[item.state]}>{text.states[item.state]}</Chip>}
+                </span>
+              </button>
+            </li>
+          );
+        })}
+      </ol>
+      {page.next_page_token && (
+        <p className="inbox-more muted small">
+          {view === 'open'
+            ? text.more(page.open - page.inbox.length)
+            : onMore && <Button onClick={onMore}>{text.showOlder}</Button>}
+        </p>
+      )}
+    </Panel>
+  );
+}

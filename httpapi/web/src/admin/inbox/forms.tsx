@@ -1,0 +1,88 @@
+import { Check, Send, X } from 'lucide-preact';
+import { useRef, useState } from 'preact/compat';
+import { text } from '../../i18n/admin/inbox';
+import { Button } from '../../ui/Button';
+import { Field } from '../../ui/Field';
+import { Form } from '../../ui/Form';
+import { TextArea } from '../ui';
+import { useKeys } from './hooks';
+import type { Decision } from './items';
+import { KeyButton } from './KeyButton';
+
+const MAX_MESSAGE = 1000;
+
+interface Props {
+  disabled: boolean;
+  onSend: (decision: Decision) => void;
+}
+
+export function PhotoForm({ disabled, onSend }: Props) {
+  const [note, setNote] = useState('');
+  const [bonus, setBonus] = useState('');
+  const message = note.trim() || undefined;
+  const accept = () => onSend({ action: 'accept', text: message, bonus: Number(bonus) || undefined });
+  const reject = (reason?: string) => onSend({ action: 'reject', reason });
+  return (
+    <>
+      <div className="inbox-verdicts">
+        <KeyButton shortcut="r" variant="danger" icon={X} disabled={disabled} onClick={() => reject(message)}>
+          {text.reject}
+        </KeyButton>
+        <KeyButton shortcut="a" variant="primary" icon={Check} disabled={disabled} onClick={accept}>
+          {text.accept}
+        </KeyButton>
+      </div>
+      <div className="inbox-reasons" role="group" aria-label={text.rejectAs}>
+        <span className="muted small">{text.rejectAs}</span>
+        {text.reasons.map((reason, i) => (
+          <KeyButton key={i} shortcut={String(i + 1)} title={reason} disabled={disabled} onClick={() => reject(reason)}>
+            {text.reasonLabels[i]}
+          </KeyButton>
+        ))}
+      </div>
+      <div className="inbox-extras">
+        <Field label={text.note} placeholder={text.optional} maxLength={MAX_MESSAGE} value={note} onChange={setNote} />
+        <Field
+          label={text.bonus}
+          type="number"
+          inputMode="numeric"
+          min={0}
+          placeholder="0"
+          value={bonus}
+          onChange={setBonus}
+        />
+      </div>
+    </>
+  );
+}
+
+export function ReplyForm({ disabled, busy, onSend }: Props & { busy: boolean }) {
+  const [reply, setReply] = useState('');
+  const form = useRef<HTMLDivElement>(null);
+  const ready = !disabled && reply.trim() !== '';
+  const send = () => ready && onSend({ action: 'answer', text: reply });
+  useKeys({ a: () => form.current?.querySelector('textarea')?.focus() });
+  return (
+    <div ref={form}>
+      <Form onSubmit={send}>
+        <TextArea
+          label={text.reply}
+          hint={text.replyHint}
+          rows={4}
+          maxLength={MAX_MESSAGE}
+          value={reply}
+          onChange={setReply}
+          onKeyDown={(event) => event.key === 'Enter' && (event.ctrlKey || event.metaKey) && send()}
+        />
+        <div className="row wrap">
+          <Button type="submit" variant="primary" icon={Send} busy={busy} disabled={!ready}>
+            {text.send}
+          </Button>
+          <Button variant="quiet" disabled={disabled} onClick={() => onSend({ action: 'reject' })}>
+            {text.dismiss}
+          </Button>
+        </div>
+      </Form>
+    </div>
+  );
+}

@@ -1,0 +1,50 @@
+/** The inbox's requests. */
+
+import { api, apiUrl, body, type Schemas } from '../data';
+
+export type Item = Schemas['InboxItem'];
+export type Detail = Schemas['InboxDetail'];
+export type View = 'open' | 'closed';
+export type Kind = Item['kind'] | 'all';
+
+export type Decision =
+  | { action: 'accept'; bonus?: number; text?: string }
+  | { action: 'reject'; reason?: string }
+  | { action: 'answer'; text: string }
+  | { action: 'reopen' };
+
+export function listItems(hunt: string, state: View, kind: Kind, size: number) {
+  const query = { state, kind: kind === 'all' ? undefined : kind, page_size: size };
+  return body(api.GET('/v1/hunts/{hunt}/inbox', { params: { path: { hunt }, query } }));
+}
+
+export function readItem(hunt: string, item: string): Promise<Detail> {
+  return body(api.GET('/v1/hunts/{hunt}/inbox/{item}', { params: { path: { hunt, item } } }));
+}
+
+export function claim(hunt: string, item: string, takeOver = false): Promise<Item> {
+  const options = { params: { path: { hunt, item } }, body: { take_over: takeOver } };
+  return body(api.POST('/v1/hunts/{hunt}/inbox/{item}/claim', options));
+}
+
+/** The request outlives the page, so that closing a tab frees its item. */
+export function release(hunt: string, item: string): Promise<Item> {
+  const options = { params: { path: { hunt, item } }, keepalive: true };
+  return body(api.POST('/v1/hunts/{hunt}/inbox/{item}/release', options));
+}
+
+export function decide(hunt: string, item: string, { action, ...fields }: Decision, key: string): Promise<Item> {
+  const params = { path: { hunt, item }, header: { 'Idempotency-Key': key } };
+  const path = `/v1/hunts/{hunt}/inbox/{item}/${action}` as '/v1/hunts/{hunt}/inbox/{item}/accept';
+  return body(api.POST(path, { params, body: action === 'reopen' ? undefined : (fields as never) }));
+}
+
+/** Returns the URL of an item's photo, or of a file that its clue links to. */
+export function fileUrl(hunt: string, item: string, media: string): string {
+  return apiUrl(`/v1/hunts/${hunt}/inbox/${item}/media/${media}`);
+}
+
+/** Returns another judge's claim on an item, unless it has expired. */
+export function foreignClaim({ claim }: Item, now: number): Item['claim'] {
+  return claim && !claim.mine && Date.parse(claim.expires_at) > now ? claim : undefined;
+}
