@@ -149,6 +149,8 @@ func timelineTable(events []rest.Event) *table {
 			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt) + ": " + guessText(e.Answer, e.Media, nil)
 		case e.After != "":
 			detail = strings.TrimSuffix(rejudgeText(e.Before, e.After)+": "+e.Answer, ": ")
+		case e.Item != "":
+			event, detail = event+" "+e.Item, oneLine(e.Text+e.Reason)
 		case e.Adjustment != "":
 			event, detail = event+" "+e.Adjustment, strings.TrimSpace(e.Kind+" "+valueText(e.Value))
 			if e.Reason != "" {

@@ -166,7 +166,7 @@ func commands(a *app) []*cobra.Command {
 		statusCommand(a), nodesCommand(a), partitionsCommand(a),
 		drainCommand(a), undrainCommand(a), leaveCommand(a), removeCommand(a), operatorCommand(a), tokenCommand(a),
 		huntCommand(a), mediaCommand(a), teamCommand(a), cluesCommand(a), hintCommand(a), skipCommand(a),
-		submitCommand(a), replayCommand(a), leaderboardCommand(a), noticeCommand(a), webhookCommand(a), eventsCommand(a),
+		submitCommand(a), replayCommand(a), leaderboardCommand(a), noticeCommand(a), inboxCommand(a), webhookCommand(a), eventsCommand(a),
 		benchCommand(a), dashboardsCommand(a), debugCommand(a), versionCommand(a),
 	}
 }

@@ -17,7 +17,7 @@ import (
 // eventAttempts keeps "cairn events" reconnecting through an outage of about a minute.
 const eventAttempts = 30
 
-var eventTypes = []string{rest.EventHunt, rest.EventLeaderboard, rest.EventNotice, rest.EventTeam, rest.EventSubmission, rest.EventReset}
+var eventTypes = []string{rest.EventHunt, rest.EventLeaderboard, rest.EventNotice, rest.EventTeam, rest.EventSubmission, rest.EventInbox, rest.EventReset}
 
 func eventsCommand(a *app) *cobra.Command {
 	var after string
@@ -29,7 +29,7 @@ func eventsCommand(a *app) *cobra.Command {
 		GroupID: groupHunt,
 		Long: `Print one line per event until interrupted: its type and its data, or with -o json an
 object with event, id and data. Everyone gets hunt, leaderboard and notice events. A team's
-token adds team (its timeline), and an organizer's adds submission. If a node fails, the
+token adds team (its timeline), and an organizer's adds submission and inbox. If a node fails, the
 command continues on another. A reset event reports that events were omitted.`,
 		Example: `  cairn events lighthouse --type submission -o json | jq 'select(.data.verdict == "correct")'
   cairn events lighthouse --type notice --count 1`,

@@ -2,8 +2,10 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,17 +16,17 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/client"
-	"cairn/httpapi/rest"
 )
 
 // photo is a picture that a team submitted to a clue.
 type photo struct {
-	ID      string     `json:"id"`
-	At      fsm.Time   `json:"at"`
-	Team    fsm.TeamID `json:"team"`
-	Clue    fsm.ClueID `json:"clue"`
-	Pending bool       `json:"pending"`        // it awaits review
-	File    string     `json:"file,omitempty"` // where it was saved
+	ID    string     `json:"id"`
+	At    fsm.Time   `json:"at"`
+	Team  fsm.TeamID `json:"team"`
+	Clue  fsm.ClueID `json:"clue"`
+	Item  string     `json:"item"`           // its id in the inbox
+	State string     `json:"state"`          // of that item
+	File  string     `json:"file,omitempty"` // where it was saved
 }
 
 func mediaPhotos(a *app) *cobra.Command {
@@ -33,27 +35,16 @@ func mediaPhotos(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "photos HUNT",
 		Short: "List or save the photos that teams have submitted",
-		Long: `List or save the photos that teams have submitted, by team and oldest first. It reads
-every team's timeline, so it is slow in a hunt with thousands of teams.
-
-Accept a pending photo with "cairn team adjust HUNT TEAM solve --clue CLUE --reason TEXT",
-or reject it with "unsolve". The team sees the reason.`,
+		Long: `List or save the photos that teams have submitted, by team and oldest first. "cairn inbox
+accept" and "cairn inbox reject" decide one by its ITEM.`,
 		Example:           "  cairn media photos spring --pending --save photos",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			hunt := fsm.HuntID(args[0])
-			teams, err := allTeams(ctx, c, hunt)
+			photos, err := listPhotos(ctx, c.Inbox(hunt), pending)
 			if err != nil {
 				return err
-			}
-			photos := []photo{}
-			for _, team := range teams.Teams {
-				submitted, err := teamPhotos(ctx, c, hunt, team.ID)
-				if err != nil {
-					return err
-				}
-				photos = append(photos, slices.DeleteFunc(submitted, func(p photo) bool { return pending && !p.Pending })...)
 			}
 			if dir != "" {
 				if err := a.savePhotos(ctx, c, hunt, photos, dir); err != nil {
@@ -68,36 +59,26 @@ or reject it with "unsolve". The team sees the reason.`,
 	return cmd
 }
 
-// teamPhotos returns a team's photos, oldest first.
-func teamPhotos(ctx context.Context, c *client.Client, hunt fsm.HuntID, team fsm.TeamID) ([]photo, error) {
-	var photos []photo
-	latest := map[fsm.ClueID]int{} // index of the last photo that was queued for review
-	err := pages(func(token string) (string, error) {
-		page, err := c.Timeline(ctx, hunt, team, client.Page{Size: maxPage, Token: token})
+// listPhotos returns the photos in the inbox by team, oldest first.
+func listPhotos(ctx context.Context, inbox client.Inbox, onlyPending bool) ([]photo, error) {
+	states := []string{"open", "closed"}
+	if onlyPending {
+		states = states[:1]
+	}
+	byItem := map[string]photo{} // one that is decided meanwhile is in both lists
+	for _, state := range states {
+		list, err := allItems(ctx, inbox, state, "photo")
 		if err != nil {
-			return "", err
+			return nil, err
 		}
-		for _, e := range page.Events {
-			if e.Media == "" || e.Verdict == "duplicate" {
-				continue
-			}
-			if e.Verdict == "pending" {
-				latest[e.Clue] = len(photos)
-			}
-			photos = append(photos, photo{ID: e.Media, At: e.At, Team: team, Clue: e.Clue})
+		for _, item := range list.Inbox {
+			byItem[item.ID] = photo{ID: item.Media, Item: item.ID, At: item.At, Team: item.Team, Clue: item.Clue, State: item.State}
 		}
-		return page.NextPageToken, nil
+	}
+	photos := slices.AppendSeq([]photo{}, maps.Values(byItem))
+	slices.SortFunc(photos, func(a, b photo) int {
+		return cmp.Or(cmp.Compare(a.Team, b.Team), cmp.Compare(a.At, b.At), cmp.Compare(a.Item, b.Item))
 	})
-	if err != nil || len(latest) == 0 {
-		return photos, err
-	}
-	t, err := c.Team(ctx, hunt, team, false, client.Default)
-	if err != nil {
-		return nil, err
-	}
-	for clue, i := range latest {
-		photos[i].Pending = slices.ContainsFunc(t.Clues, func(c rest.TeamClue) bool { return c.ID == clue && c.State == "pending" })
-	}
 	return photos, nil
 }
 
@@ -134,16 +115,13 @@ func photosText(p *page, photos []photo, saved bool) {
 	if saved {
 		last = "=FILE"
 	}
-	rows := newTable("AT", "=TEAM", "=CLUE", "REVIEW", last)
+	rows := newTable("AT", "=TEAM", "=CLUE", "=ITEM", "STATE", last)
 	for _, photo := range photos {
-		review, name := "-", photo.ID
-		if photo.Pending {
-			review = "pending"
-		}
+		name := photo.ID
 		if saved {
 			name = orDash(photo.File)
 		}
-		rows.add(when(&photo.At), string(photo.Team), string(photo.Clue), review, name)
+		rows.add(when(&photo.At), string(photo.Team), string(photo.Clue), photo.Item, photo.State, name)
 	}
 	p.table(rows)
 }

@@ -1,0 +1,198 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+func inboxCommand(a *app) *cobra.Command {
+	return a.online(group("inbox", "Answer questions and judge photos", groupHunt,
+		inboxList(a), inboxShow(a), inboxAnswer(a), inboxAccept(a), inboxReject(a), inboxReopen(a), inboxAsk(a)))
+}
+
+// allItems returns all pages of a list of the inbox.
+func allItems(ctx context.Context, inbox client.Inbox, state, kind string) (*rest.Inbox, error) {
+	all := &rest.Inbox{Inbox: []rest.InboxItem{}}
+	return all, pages(func(token string) (string, error) {
+		page, err := inbox.List(ctx, state, kind, client.Page{Size: maxPage, Token: token})
+		if err != nil {
+			return "", err
+		}
+		all.Inbox, all.Open = append(all.Inbox, page.Inbox...), page.Open
+		return page.NextPageToken, nil
+	})
+}
+
+func inboxList(a *app) *cobra.Command {
+	var state, kind string
+	cmd := &cobra.Command{
+		Use:   "list HUNT",
+		Short: "List the questions and photos that await a decision, oldest first",
+		Long: `List the questions and photos that await a decision, oldest first, or those that are
+closed, latest first. "cairn media photos --pending --save DIR" downloads the photos.`,
+		Example:           "  cairn inbox list lighthouse --kind question",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			all, err := allItems(ctx, c.Inbox(fsm.HuntID(args[0])), state, kind)
+			if err != nil {
+				return err
+			}
+			return a.emit(view{all, func(p *page) { p.table(itemTable(all.Inbox...)) }})
+		}),
+	}
+	cmd.Flags().StringVar(&state, "state", "open", "`STATE` of the items: open or closed")
+	cmd.Flags().StringVar(&kind, "kind", "", "only items of this `KIND`: question or photo")
+	return cmd
+}
+
+func itemTable(items ...rest.InboxItem) *table {
+	t := newTable("=ITEM", "@SENT", "KIND", "=CLUE", "STATE", "JUDGE", "QUESTION", "REPLY")
+	for _, item := range items {
+		state, judge, reply := item.State, "", ""
+		if item.Claim != nil {
+			state, judge = "claimed", item.Claim.Judge
+		} else if item.Decision != nil {
+			judge, reply = item.Decision.Judge, item.Decision.Text
+		}
+		t.add(item.ID, when(&item.At), item.Kind, orDash(string(item.Clue)), state, orDash(judge), oneLine(item.Text), oneLine(reply))
+	}
+	return t.withoutEmpty("QUESTION").withoutEmpty("REPLY")
+}
+
+// oneLine joins the lines of a text for a table's cell.
+func oneLine(text string) string { return orDash(strings.Join(strings.Fields(text), " ")) }
+
+func inboxShow(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:               "show HUNT ITEM",
+		Short:             "Show an item with its clue and the team's recent guesses",
+		Args:              cobra.ExactArgs(2),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			item, err := c.Inbox(fsm.HuntID(args[0])).Item(ctx, args[1])
+			if err != nil {
+				return err
+			}
+			return a.emit(view{item, func(p *page) {
+				p.table(itemTable(item.InboxItem))
+				ref := cmp.Or(item.Reference, &rest.InboxReference{})
+				for _, part := range [][2]string{{"Question", item.Text}, {"Photo", item.Media}, {"Prompt", ref.Prompt}, {"Solution", ref.Solution}} {
+					if part[1] != "" {
+						p.printf("\n%s:\n%s\n", part[0], part[1])
+					}
+				}
+				if len(item.Guesses) > 0 {
+					t := newTable("@AT", "=CLUE", "VERDICT", "GUESS")
+					for _, g := range item.Guesses {
+						t.add(when(&g.At), string(g.Clue), g.Verdict, guessText(g.Answer, g.Media, nil))
+					}
+					p.printf("\n")
+					p.table(t)
+				}
+			}})
+		}),
+	}
+}
+
+// decisionCommand completes a command whose arguments begin with HUNT ITEM.
+func decisionCommand(a *app, cmd *cobra.Command, decide func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error)) *cobra.Command {
+	var key string
+	var takeOver bool
+	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(strings.Count(cmd.Use, " ")), a.completeHunt
+	cmd.RunE = a.call(func(ctx context.Context, c *client.Client, args []string) error {
+		inbox := c.Inbox(fsm.HuntID(args[0]))
+		if takeOver {
+			if _, err := inbox.Release(ctx, args[1], rest.NewClaim{TakeOver: true}); err != nil {
+				return err
+			}
+		}
+		item, err := decide(ctx, inbox, args, key)
+		if err != nil {
+			return err
+		}
+		return a.emit(view{item, func(p *page) { p.table(itemTable(*item)) }})
+	})
+	cmd.Flags().StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
+	if cmd.Name() != "reopen" {
+		cmd.Flags().BoolVar(&takeOver, "take-over", false, "end another judge's claim first (organizers)")
+	}
+	return cmd
+}
+
+func inboxAnswer(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "answer HUNT ITEM TEXT", Short: "Answer a question",
+		Example: `  cairn inbox answer lighthouse red.12 "Look behind the anchor."`,
+	}
+	return decisionCommand(a, cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
+		return inbox.Answer(ctx, args[1], rest.NewReply{Text: args[2]}, key)
+	})
+}
+
+func inboxAccept(a *app) *cobra.Command {
+	var in rest.NewAcceptance
+	cmd := &cobra.Command{
+		Use: "accept HUNT ITEM", Short: "Accept a photo, which solves its clue at the time it was sent",
+		Example: `  cairn inbox accept lighthouse red.14 --bonus 5 --text "Great pose!"`,
+	}
+	cmd.Flags().Int64Var(&in.Bonus, "bonus", 0, "`POINTS` in addition to the clue's")
+	cmd.Flags().StringVar(&in.Text, "text", "", "a comment, which the team sees")
+	return decisionCommand(a, cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
+		return inbox.Accept(ctx, args[1], in, key)
+	})
+}
+
+func inboxReject(a *app) *cobra.Command {
+	var in rest.NewRejection
+	cmd := &cobra.Command{
+		Use: "reject HUNT ITEM", Short: "Reject a photo, or close a question without an answer",
+		Example: `  cairn inbox reject lighthouse red.14 --reason "The lighthouse is not in the picture."`,
+	}
+	cmd.Flags().StringVar(&in.Reason, "reason", "", "the `REASON`, which the team sees")
+	return decisionCommand(a, cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
+		return inbox.Reject(ctx, args[1], in, key)
+	})
+}
+
+func inboxReopen(a *app) *cobra.Command {
+	cmd := &cobra.Command{Use: "reopen HUNT ITEM", Short: "Reverse a decision and its effect on the score"}
+	return decisionCommand(a, cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
+		return inbox.Reopen(ctx, args[1], key)
+	})
+}
+
+func inboxAsk(a *app) *cobra.Command {
+	var teamFlag, clue, key string
+	cmd := &cobra.Command{
+		Use:               "ask HUNT TEXT",
+		Short:             "Send a team's question to the staff",
+		Long:              `Send a team's question to the staff. The reply appears in "cairn team timeline".`,
+		Example:           `  CAIRN_TOKEN=cairn_t_... cairn inbox ask lighthouse "Is the pier open?" --clue pier`,
+		Args:              cobra.ExactArgs(2),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			team, err := playingTeam(ctx, c, teamFlag)
+			if err != nil {
+				return err
+			}
+			q, err := c.Inbox(fsm.HuntID(args[0])).Ask(ctx, team, rest.NewRequest{Clue: fsm.ClueID(clue), Text: args[1]}, key)
+			if err != nil {
+				return err
+			}
+			return a.emit(view{q, func(p *page) { p.printf("%s\n", q.ID) }})
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&clue, "clue", "", "the `CLUE` that the question is about")
+	f.StringVar(&teamFlag, "team", "", "the `TEAM` that asks (organizers)")
+	f.StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
+	return cmd
+}
