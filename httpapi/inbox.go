@@ -121,7 +121,7 @@ func getRequests(c *call) error {
 
 func restRequest(v *fsmgame.Item) rest.Request {
 	return rest.Request{
-		ID: fsmgame.ItemID(v.Key.Team, v.Key.Seq), State: v.State.String(), Clue: v.Clue, Text: v.Text, Player: v.Player, At: v.At,
+		ID: v.ID(), State: v.State.String(), Clue: v.Clue, Text: v.Text, Player: v.Player, At: v.At,
 		Reply: v.Reply, RepliedAt: optionalTime(v.DecidedAt),
 	}
 }
@@ -175,7 +175,7 @@ func inboxQueryOf(state, kind string) (q fsmgame.InboxQuery, err error) {
 
 func restItem(v *game.Item) rest.InboxItem {
 	out := rest.InboxItem{
-		ID: fsmgame.ItemID(v.Key.Team, v.Key.Seq), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
+		ID: v.ID(), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
 		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media,
 	}
 	if v.Definition != nil {

@@ -153,3 +153,20 @@ func BenchmarkScanProgress(b *testing.B) {
 		}
 	}
 }
+
+// BenchmarkInbox reads a page of 100 items from a partition in which every team has an open question.
+func BenchmarkInbox(b *testing.B) {
+	for _, teams := range []int{1_000, 100_000} {
+		b.Run(fmt.Sprintf("teams=%d", teams), func(b *testing.B) {
+			m := populated(b, teams, 0)
+			for i := range teams {
+				applyOne(b, m, &Ask{Envelope: to(benchTeam(i), "k"), Text: "Where do we go from here?"})
+			}
+			for b.Loop() {
+				if page := m.Inbox(fsm.HuntRef{ID: "h", Incarnation: 1}, InboxQuery{Limit: 100}); page.Open != teams {
+					b.Fatalf("%d items are open", page.Open)
+				}
+			}
+		})
+	}
+}

@@ -173,7 +173,14 @@ func goldenValues(t testing.TB, m *machine) []Value {
 	if err != nil {
 		t.Fatal(err)
 	}
+	ref := fsm.HuntRef{ID: "h", Incarnation: 300}
+	inbox := m.Inbox(ref, InboxQuery{Closed: true, Limit: 1})
+	item, err := m.Item(ref, "red", inbox.Items[0].Key.Seq)
+	if err != nil {
+		t.Fatal(err)
+	}
 	return []Value{
+		&inbox, item, &InboxQuery{true, new(KindPhoto), &item.Key, 5},
 		&timeline[0], &HintResult{"start", "h1", 3, time.Minute, -3, epoch, true},
 		&Adjustment{1, AdjustTime, "start", 5, "late", epoch, -1, 2, true, true},
 		&SkipResult{"well", 2, time.Minute, -5, []fsm.ClueID{"mill"}, true},

@@ -25,6 +25,9 @@ type Item struct {
 	Bonus        int64
 }
 
+// ID returns the id of the item in the API.
+func (v *Item) ID() string { return ItemID(v.Key.Team, v.Key.Seq) }
+
 func (v *Item) code(c *codec) {
 	v.Key.code(c)
 	unsigned(c, &v.State)
