@@ -198,7 +198,7 @@ func TestInboxEvents(t *testing.T) {
 		organizer.expect("inbox red")
 		team.expect("team 2 Where?")
 
-		s.answer(t, "red", red, "gate", "foe")
+		s.answer(t, "red", red, "gate", "wrong")
 		judge.expect()
 		organizer.expect("submission red 3 incorrect")
 		team.expect("team 3 incorrect")

@@ -63,7 +63,7 @@ func (d *Document) warnClock(w *Problems) {
 	timed := c.Enabled || slices.Contains(d.Ranking, "elapsed") || slices.Contains(d.Ranking, "finish")
 	awaitsJudge := func(a answer.Answer) bool { return a.Kind == answer.Photo && !a.ReviewAfter }
 	if finish := d.Clue(d.FinishClue); timed && finish != nil && slices.ContainsFunc(finish.Answers, awaitsJudge) {
-		w.add(0, "finish_clue", "takes a photo that awaits a judge, so a team's time runs until it is accepted; set review: after")
+		w.add(0, "finish_clue", "takes a photo that awaits a judge, so a team can keep scoring until it is accepted; set review: after")
 	}
 }
 

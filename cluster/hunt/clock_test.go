@@ -65,7 +65,7 @@ func TestClockProblemsAndWarnings(t *testing.T) {
 func TestFinishPhotoWarning(t *testing.T) {
 	for review, want := range map[string]bool{"before": true, "after": false} {
 		d := mustParse(t, `{"id":"h","clock":{},"finish_clue":"a","clues":[{"id":"a","answers":[{"kind":"photo","review":"`+review+`"}]}]}`)
-		if got := fmt.Sprint(d.Warnings()); strings.Contains(got, "time runs until it is accepted") != want {
+		if got := fmt.Sprint(d.Warnings()); strings.Contains(got, "keep scoring until it is accepted") != want {
 			t.Errorf("review: %s: got the warnings %s", review, got)
 		}
 	}

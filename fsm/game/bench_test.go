@@ -6,6 +6,8 @@ import (
 	"io"
 	"runtime"
 	"testing"
+
+	"cairn/fsm"
 )
 
 // BenchmarkApply applies batches of new submissions, three wrong ones for each

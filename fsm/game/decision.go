@@ -135,6 +135,8 @@ func (h *hunt) photoEffects(t *team, it *item, outcome ItemState, now fsm.Time) 
 		solver = h.partsOf(it.clue).solvedBy(after)
 	} else if outcome == ItemAccepted { // the decision solves the whole clue
 		solver = it.seq
+	} else if before.solvedAt != it.at { // a rejudge has found an earlier guess that solves it
+		return nil
 	}
 	switch {
 	case len(after.accepted) > len(before.accepted) && solver != 0 && !before.solved:

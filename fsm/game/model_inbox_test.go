@@ -223,7 +223,7 @@ func (t *modelTeam) review(it *modelItem, rule *ClueRule) {
 	switch solve := t.solved[it.Clue]; {
 	case !counted && solver != nil && solve == nil && t.counts(it):
 		t.solved[it.Clue] = new(solver.solve)
-	case counted && solver == nil && solve != nil && solve.by == 0:
+	case counted && solver == nil && solve != nil && solve.by == 0 && (it.Counted || solve.At == it.At):
 		delete(t.solved, it.Clue)
 	}
 }

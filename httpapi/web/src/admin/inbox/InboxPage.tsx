@@ -52,26 +52,25 @@ export default function InboxPage() {
   }
   const undo = () => attempt(async (key) => reopened(await decide(hunt, last!.id, { action: 'reopen' }, key)));
 
+  const subtitle = (
+    <p className="inbox-subtitle">
+      {list.data && text.waiting(list.data.open)}
+      <bdi role="status">{last && text.decided[last.state as keyof typeof text.decided]?.(last.team_name)}</bdi>
+    </p>
+  );
   const invite = role !== 'judge' && (
     <Button icon={UserPlus} onClick={() => setInviting(true)}>
       {text.judges.title}
     </Button>
   );
   return (
-    <Page title={text.title} subtitle={list.data && text.waiting(list.data.open)} actions={invite} wide>
+    <Page title={text.title} subtitle={subtitle} actions={invite} wide>
       <div className="inbox-toolbar">
         <Segmented label={text.view} options={options(text.views)} value={view} onChange={filter(setView)} />
         <Select compact label={text.kind} options={options(text.kinds)} value={kind} onChange={filter(setKind)} />
-        <div className="inbox-last" role="status">
-          {last && (
-            <>
-              <bdi>{text.decided[last.state as keyof typeof text.decided]?.(last.team_name)}</bdi>
-              <KeyButton shortcut="u" icon={Undo2} onClick={undo}>
-                {text.undo}
-              </KeyButton>
-            </>
-          )}
-        </div>
+        <KeyButton shortcut="u" className="inbox-undo" icon={Undo2} disabled={!last} onClick={undo}>
+          {text.undo}
+        </KeyButton>
       </div>
       <Loaded query={list}>
         {(page) => (

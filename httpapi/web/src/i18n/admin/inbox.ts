@@ -7,7 +7,7 @@ export const text = {
   view: 'Show',
   views: { open: 'Waiting', closed: 'Done' },
   kind: 'Kind of item',
-  kinds: { all: 'Photos and questions', photo: 'Photos', question: 'Questions' },
+  kinds: { all: 'All', photo: 'Photos', question: 'Questions' },
   queue: { open: 'Waiting, oldest first', closed: 'Done, latest first' },
   more: (n: number) => `and ${format.number(n)} more`,
   showOlder: 'Show older',
