@@ -106,11 +106,15 @@ func (a *api) postSession(c *call) error {
 	if err := cmp.Or(a.site.checkOrigin(c.r), c.decodeBody(&in)); err != nil {
 		return err
 	}
+	cons, err := consistencyOf(c.r.URL.Query())
+	if err != nil {
+		return err
+	}
 	token := strings.TrimSpace(in.Token)
 	// The cookie grants nothing, since every request verifies its token. So an admin may sign in
 	// without a quorum, to read the node's own view of the cluster.
 	verify := func(ctx context.Context, token string) (*game.Principal, error) { return a.verify(ctx, token, Default) }
-	if c.consistency() == Stale && !game.IsTeamToken(token) {
+	if cons == Stale && !game.IsTeamToken(token) {
 		verify = a.Cluster.AuthenticateStale
 	}
 	who, err := verify(c.ctx, token)

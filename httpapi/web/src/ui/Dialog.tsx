@@ -9,12 +9,14 @@ interface Props {
   /** Fills the screen. Otherwise the dialog is a bottom sheet on phones. */
   full?: boolean;
   className?: string;
+  /** Ignores the backdrop, so that a stray click discards no input. */
+  persistent?: boolean;
   onClose: () => void;
   children: ReactNode;
 }
 
 /** A modal dialog that is open while it is mounted. Escape, Android's back gesture and the backdrop close it. */
-export function Dialog({ title, full, className = '', onClose, children }: Props) {
+export function Dialog({ title, full, className = '', persistent, onClose, children }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
   // A layout effect closes the dialog while it is still in the document, which restores the focus.
@@ -30,7 +32,7 @@ export function Dialog({ title, full, className = '', onClose, children }: Props
       className={`dialog ${full ? 'full' : className}`}
       aria-labelledby={id}
       onClose={(event) => event.target === ref.current && !event.currentTarget.open && onClose()}
-      onClick={(event) => event.target === ref.current && onClose()}
+      onClick={(event) => event.target === ref.current && !persistent && onClose()}
     >
       <div className="dialog-body stack">
         <div className="row">

@@ -50,7 +50,8 @@ function useChanges(view?: View): Logged[] {
   useLayoutEffect(() => {
     const changes = previous.current && view ? changesBetween(previous.current, view) : [];
     previous.current = view;
-    const logged = changes.map((change, i) => ({ ...change, id: (log[0]?.id ?? 0) + i + 1, at: serverClock.now() }));
+    const at = serverClock.now();
+    const logged = changes.map((change, i) => ({ ...change, id: (log[0]?.id ?? 0) + i + 1, at }));
     if (logged.length > 0) setLog([...logged.reverse(), ...log].slice(0, MAX_CHANGES));
   }, [view]);
   return log;
@@ -73,11 +74,7 @@ export default function ClusterPage() {
     />
   );
   return (
-    <Page
-      title={text.title}
-      subtitle={cluster && text.subtitle(cluster.id.slice(0, 8), cluster.version)}
-      actions={tabs}
-    >
+    <Page title={text.title} subtitle={cluster && text.subtitle(cluster.id, cluster.version)} actions={tabs}>
       {tab === 'tokens' ? (
         <Tokens nodes={cluster?.nodes} />
       ) : (
@@ -123,9 +120,9 @@ function Status({ view, error, log }: { view: View; error?: Problem; log: Logged
         <Panel flush title={text.changes.title} className="cluster-changes">
           <div role="log" aria-label={text.changes.title} tabIndex={0}>
             {log.length === 0 && <p className="muted">{text.changes.none}</p>}
-            {log.map(({ id, at, tone, message }) => (
+            {log.map(({ id, at, tone, message }, i) => (
               <p key={id} className={`tone-${tone}`}>
-                <time className="muted numeric">{preciseTime.format(at)}</time> {message}
+                {at !== log[i - 1]?.at && <time className="muted numeric">{preciseTime.format(at)}</time>} {message}
               </p>
             ))}
           </div>
@@ -234,7 +231,7 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
       cell: (node) => {
         const label = node.duty ? text.undrain : text.drain;
         return (
-          nodes.length > 1 && (
+          (node.duty || (isUp(node) && nodes.length > 1)) && (
             <Button
               icon={node.duty ? Play : Pause}
               aria-label={`${label} ${name(node.id)}`}

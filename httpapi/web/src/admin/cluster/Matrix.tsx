@@ -10,11 +10,12 @@ const MAX_TALL_ROWS = 12;
 const MAX_LABELS = 16;
 
 /** Returns what a node is to a partition, apart from leading it. */
-function markOf({ replicas, target }: Partition, node: Node): MarkKind {
+function markOf({ replicas, target, leader }: Partition, node: Node): MarkKind {
   const replica = replicas.find((r) => r.node === node.id);
   if (!isUp(node)) return 'failed';
   if (replica && !target.includes(node.id)) return 'outgoing';
-  return replica?.role === 'voter' && replica.caught_up ? 'follower' : 'incoming';
+  // Without a leader, there is nothing to catch up with.
+  return replica?.role === 'voter' && (replica.caught_up || !leader) ? 'follower' : 'incoming';
 }
 
 interface Props {
@@ -45,7 +46,7 @@ export function Matrix({ nodes, partitions, name }: Props) {
       />
     );
     const others = holders.map((node) => mark(node, node, markOf(partition, nodes[rows.get(node)!]!)));
-    return rows.has(leader) ? [...others, mark('leader', leader, 'leader')] : others;
+    return rows.has(leader) && isUp(nodes[rows.get(leader)!]!) ? [...others, mark('leader', leader, 'leader')] : others;
   }
   return (
     <>

@@ -170,7 +170,7 @@ function Secret({ created, nodes, onClose }: { created: Created; nodes: Node[]; 
   ];
   const local = addressProblem(link) === 'loopback';
   return (
-    <Dialog title={text.secretTitle[role as Role]} onClose={onClose}>
+    <Dialog persistent title={text.secretTitle[role as Role]} onClose={onClose}>
       <Callout tone="warn">{text.shownOnce}</Callout>
       {role !== 'join' && !local && <QrCode className="token-qr" text={link} label={text.qr} />}
       {values.map(([label, value]) => (

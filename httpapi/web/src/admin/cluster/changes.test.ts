@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { changesBetween, namer, ranges, type Node, type Partition, type View } from './changes';
+import { changesBetween, ranges, type Partition, type View } from './changes';
 
 /** Nodes are written as "a b:down". A partition is a string of its voters, the leader first. */
 function view(nodes: string, partitions: string[], state: Partition['state'] = 'ok'): View {
@@ -37,13 +37,7 @@ test('describes a failure and the repair', () => {
   ]);
 });
 
-test('abbreviates long lists and tells equal names apart', () => {
+test('abbreviates long lists', () => {
   expect(ranges([0, 1, 3, 4, 5, 9])).toBe('0, 1, 3–5, 9');
   expect(ranges(Array.from({ length: 100 }, (_, i) => 2 * i))).toBe('0, 2, 4, 6, 8, 10, 12, 14, …');
-  const name = namer([
-    { id: '12345', name: 'pc' },
-    { id: 'abcde', name: 'pc' },
-    { id: 'x', name: 'other' },
-  ] as Node[]);
-  expect(['12345', 'abcde', 'x'].map(name)).toEqual(['pc 1234', 'pc abcd', 'other']);
 });

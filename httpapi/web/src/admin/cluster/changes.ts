@@ -49,14 +49,10 @@ export function ranges(ids: number[]): string {
   return written.slice(0, MAX_RANGES).join(', ') + (runs.length > MAX_RANGES ? ', …' : '');
 }
 
-/** Returns a function that names a node. Names default to the host name, so a repeated one gets a part of the id. */
+/** Returns a function from a node's id to its name. */
 export function namer(nodes: Node[]): (id: string) => string {
-  const present = nodes.filter((node) => node.state !== 'left');
-  const repeated = (node: Node) => present.some(({ id, name }) => id !== node.id && name === node.name);
-  const names = new Map(
-    nodes.map((node) => [node.id, repeated(node) ? `${node.name} ${node.id.slice(0, 4)}` : node.name]),
-  );
-  return (id) => names.get(id) ?? id.slice(0, 8);
+  const names = new Map(nodes.map(({ id, name }) => [id, name]));
+  return (id) => names.get(id) ?? id;
 }
 
 /** Returns the changes, causes first. Partitions to which the same happened share one entry. */

@@ -13,7 +13,7 @@ import { Mark } from '../../ui/Mark';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useAction, useQuery, useStaff, type Hunt } from '../data';
 import { signOut } from '../data/session';
-import { Link, useRoute } from '../router';
+import { Link, navigate, useRoute } from '../router';
 import { PhaseChip } from '../ui';
 import './frame.css';
 import { icons, sectionsOf, type Section } from './sections';
@@ -156,6 +156,11 @@ function Account({ hunt, onClose }: { hunt?: Hunt; onClose: () => void }) {
         <div className="pair">
           <HuntLinks hunt={hunt} className="button secondary" />
         </div>
+      )}
+      {hunt && staff.role !== 'judge' && (
+        <Button icon={icons.hunts} onClick={() => (onClose(), navigate(''))}>
+          {text.toHunts}
+        </Button>
       )}
       <Alert>{error}</Alert>
       <div className="pair">

@@ -75,7 +75,7 @@ export function SignInAgain() {
     );
   }
   return (
-    <Dialog title={text.signIn.expired} onClose={() => setOpen(false)}>
+    <Dialog persistent title={text.signIn.expired} onClose={() => setOpen(false)}>
       <p>{text.signIn.expiredHelp}</p>
       <SignInForm />
     </Dialog>

@@ -16,12 +16,12 @@ export interface Preset {
 const kinds: Kind[] = ['points', 'time', 'solve', 'unsolve', 'unlock', 'attempts', 'cooldown_reset'];
 
 /** Reports whether a kind of adjustment has an effect on a clue. A locked clue has no state. */
-export function applies(kind: Kind, clue?: Schemas['TeamClue']): boolean {
+export function applies(kind: Kind, clue?: Schemas['TeamClue'], hasParts = false): boolean {
   switch (kind) {
     case 'solve':
       return clue?.state !== 'solved';
     case 'unsolve':
-      return clue?.state === 'solved' || clue?.state === 'pending' || (clue?.state === 'unlocked' && clue.attempts > 0);
+      return clue?.state === 'solved' || clue?.state === 'pending' || (clue?.state === 'unlocked' && hasParts);
     case 'unlock':
       return !clue;
     case 'attempts':
@@ -49,7 +49,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
   const needsClue = !signed && kind !== 'cooldown_reset';
   const states = new Map(team.clues?.map((state) => [state.id, state]));
   const clues = (hunt.document?.clues ?? [])
-    .filter(({ id }) => id === clue || applies(kind, states.get(id)))
+    .filter(({ id, require }) => id === clue || applies(kind, states.get(id), !!require && require !== 1))
     .map(({ id, title }) => ({ value: id, label: title || id }));
 
   async function submit(key: string) {

@@ -22,7 +22,7 @@ const tones = { open: 'accent', pending: 'info', solved: 'good', skipped: 'neutr
 /** The clues that the team's own app gets, followed by those that it does not. */
 export function TeamClues({ team, onAdjust }: Props) {
   const hunt = useHunt();
-  const params = { path: { hunt: hunt.id, team: team.id } };
+  const params = { path: { hunt: hunt.id, team: team.id }, query: { view: 'public' } } as const;
   const query = useQuery(
     team.id,
     () => body(api.GET('/v1/hunts/{hunt}/teams/{team}/clues', { params })),
@@ -74,7 +74,7 @@ function ClueItem({ clue, team, onAdjust }: Props & { clue: Clue }) {
   const [open, setOpen] = useState(false);
   const state = team.clues?.find(({ id }) => id === clue.id);
   const kinds = (['solve', 'unsolve', 'attempts', 'cooldown_reset'] satisfies Kind[]).filter((kind) =>
-    applies(kind, state),
+    applies(kind, state, !!clue.parts?.found),
   );
   const taken = clue.hints.filter((hint) => hint.taken);
   const facts = [

@@ -64,7 +64,7 @@ export default function TeamPage() {
   );
   const subtitle = (team.division || team.kind === 'test' || team.status !== 'active') && (
     <>
-      {team.division && <bdi>{team.division}</bdi>}
+      {team.division && <span>{text.division(team.division)}</span>}
       <TeamChips team={team} />
     </>
   );

@@ -54,17 +54,21 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   undo: [Undo2, 'accent'],
   rejudged: [Scale, 'accent'],
   question: [MessageCircleQuestion, 'info'],
+  question_answered: [MessageSquare, 'info'],
+  photo_accepted: [Check, 'good'],
+  photo_rejected: [X, 'bad'],
   correct: [Check, 'good'],
   partial: [Check, 'info'],
   pending: [Image, 'info'],
   incorrect: [X, 'bad'],
 };
 
-function describe({ type, verdict, kind, value }: TeamEvent, clue: string): string {
+function describe({ type, verdict, kind, value, after = 'solved' }: TeamEvent, clue: string): string {
   type Sentences = Partial<Record<string, (clue: string, amount: string) => string>>;
   const { events, verdicts, adjustments } = text.timeline as Record<'events' | 'verdicts' | 'adjustments', Sentences>;
   const amount = typeof value === 'string' ? format.signedDuration(parseDuration(value)) : format.signed(Number(value));
   if (type === 'submission') return (clue ? verdicts[verdict!]?.(clue, '') : undefined) ?? text.timeline.unknownCode;
+  if (type === 'rejudged') return text.timeline.rejudged[after](clue);
   if (type !== 'adjustment' && type !== 'undo') return events[type]?.(clue, '') ?? type;
   const sentence = adjustments[kind!]?.(clue, amount) ?? type;
   return type === 'undo' ? text.timeline.undid(sentence) : sentence;
@@ -143,7 +147,12 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
     if (await attempt((key) => undoAdjustment(hunt, team, event.adjustment!, key))) toast(text.adjust.undone);
   }
   return (
-    <Item {...{ icon, tone, title }} at={event.at} player={event.player} quote={event.answer ?? event.reason}>
+    <Item
+      {...{ icon, tone, title }}
+      at={event.at}
+      player={event.player}
+      quote={event.answer ?? event.text ?? event.reason}
+    >
       {event.media && <Thumbnail src={mediaUrl(hunt.id, event.media)} alt={title} />}
       {undone && <Chip>{text.timeline.undone}</Chip>}
       {event.type === 'adjustment' && !undone && (

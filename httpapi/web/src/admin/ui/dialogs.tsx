@@ -28,7 +28,7 @@ export function FormDialog({ title, action, danger, disabled, wide, onSubmit, on
   // A dialog would focus its close button.
   useLayoutEffect(() => content.current?.querySelector<HTMLElement>('input, textarea, select')?.focus(), []);
   return (
-    <Dialog title={title} className={wide ? 'wide' : ''} onClose={onClose}>
+    <Dialog persistent title={title} className={wide ? 'wide' : ''} onClose={onClose}>
       <Form onSubmit={async () => !busy && !disabled && (await run(onSubmit)) && onClose()}>
         <div ref={content} className="stack">
           {children}

@@ -5,7 +5,7 @@ const partitions = (n: number) => plural(n, { one: '# partition', other: '# part
 
 export const text = {
   title: 'Cluster',
-  subtitle: (id: string, version: string) => `Id ${id} · version ${version}`,
+  subtitle: (id: string, version: string) => `Version ${version} · ${id}`,
   view: 'View',
   status: 'Status',
   of: (total: number) => plural(total, { other: 'of #' }),

@@ -71,7 +71,7 @@ export const text = {
 
   signIn: {
     title: 'Organizer’s console',
-    intro: 'Build a hunt, add teams and follow them as they play.',
+    intro: 'Build a hunt, add teams and follow their play.',
     token: 'Token or sign-in link',
     action: 'Sign in',
     where: 'Where do I get a token?',

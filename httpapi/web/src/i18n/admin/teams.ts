@@ -25,7 +25,8 @@ export const text = {
   view: 'View',
   details: 'Details',
   of: (total: string) => `of ${total}`,
-  inDivision: (rank: string) => `${rank} in its division`,
+  inDivision: (rank: string) => `(${rank} in division)`,
+  division: (name: string) => `Division ${name}`,
   testTeam: 'Test team',
   statuses: { active: 'Active', hidden: 'Hidden', disqualified: 'Disqualified' },
 
@@ -75,7 +76,7 @@ export const text = {
     title: 'Joining',
     show: (team: string) => `Show the join code of ${team}`,
     qr: (team: string) => `QR code that joins ${team}`,
-    help: 'Each phone of the team scans or types this code.',
+    help: 'Scan or type it on every phone.',
     copy: 'Copy link',
   },
 
@@ -248,8 +249,18 @@ export const text = {
       join_code_replaced: () => 'Join code replaced',
       hint: (clue: string) => `Took a hint for “${clue}”`,
       skip: (clue: string) => `Skipped “${clue}”`,
-      rejudged: (clue: string) => `“${clue}” was rejudged`,
       question: (clue: string) => (clue ? `Asked about “${clue}”` : 'Asked a question'),
+      question_answered: () => 'Question answered',
+      question_dismissed: () => 'Question dismissed',
+      question_reopened: () => 'Question reopened',
+      photo_accepted: (clue: string) => `Photo for “${clue}” accepted`,
+      photo_rejected: (clue: string) => `Photo for “${clue}” rejected`,
+      photo_reopened: (clue: string) => `Photo for “${clue}” reopened`,
+    },
+    rejudged: {
+      solved: (clue: string) => `Rejudged: “${clue}” is solved`,
+      partial: (clue: string) => `Rejudged: “${clue}” is partly solved`,
+      unsolved: (clue: string) => `Rejudged: “${clue}” is not solved`,
     },
     verdicts: {
       correct: (clue: string) => `Solved “${clue}”`,

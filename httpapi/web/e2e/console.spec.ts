@@ -1,0 +1,176 @@
+import type { Schemas, Team } from '../src/data/model';
+import { expect, test } from './fixtures';
+
+const clues = [
+  { id: 'gate', title: 'The gate', points: 10, prompt: 'What is **open**?', answers: ['sesame'] },
+  { id: 'tower', title: 'The tower', points: 20, prompt: 'Count the steps.', answers: ['99'], unlock: 'gate' },
+];
+
+test('sign-in, roles, and a session that ends', async ({ cluster, device }) => {
+  for (const id of ['mine', 'theirs']) await cluster.api('POST', '/hunts', { id, title: `Hunt of ${id}`, clues });
+  const newToken = (role: string) => cluster.api<Schemas['TokenCreated']>('POST', '/tokens', { role, hunt: 'mine' });
+  const [first, second, judge] = [await newToken('organizer'), await newToken('organizer'), await newToken('judge')];
+  const phone = await device('staff');
+  const { page } = phone;
+  const button = (name: string) => page.getByRole('button', { name, exact: true });
+  const sections = page.getByRole('navigation', { name: 'Console' }).getByRole('link');
+  async function signIn(pasted: string) {
+    await page.getByLabel('Token or sign-in link').fill(pasted);
+    await page.keyboard.press('Enter');
+  }
+
+  await phone.open('/');
+  await page.getByRole('link', { name: 'Organize a hunt' }).click();
+  await signIn('cairn_o_wrong');
+  await expect(page.getByRole('alert')).toContainText('That token is not valid');
+  await phone.audit('console-sign-in');
+
+  await phone.open(`/admin#token=${first.token}`);
+  await expect(page.getByRole('heading', { level: 2 })).toHaveText(['Hunt of mine']);
+  expect(page.url()).toBe(`${cluster.url}/admin`);
+  await expect(sections).toHaveText(['Hunts']);
+  await expect(page.getByText('Phones cannot reach 127.0.0.1')).toBeVisible();
+  await phone.audit('console-hunts');
+  await phone.open('/admin/h/theirs/teams');
+  await expect(page.getByText('There is no such page')).toBeVisible();
+
+  await test.step('a revoked token loses no input', async () => {
+    await phone.open('/admin/h/mine/teams');
+    await button('Add a team').click();
+    await page.getByLabel('Name').fill('Owls');
+    await cluster.api('DELETE', `/tokens/${first.id}`);
+    // A node may trust its copy of a token for a few seconds. Returning to the tab checks the session.
+    await expect(async () => {
+      await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+      await expect(page.getByRole('heading', { name: 'Your session has ended' })).toBeVisible({ timeout: 1000 });
+    }).toPass();
+    await signIn(`${cluster.url}/admin#token=${second.token}`);
+    await button('Add').click();
+    await expect(page.getByRole('link', { name: 'Owls' })).toBeVisible();
+  });
+
+  await page.getByRole('button', { name: 'account and settings' }).click();
+  await button('Sign out').click();
+  await signIn(judge.token);
+  await expect(sections).toHaveText(['Inbox']);
+  await expect(page).toHaveURL(`${cluster.url}/admin/h/mine/inbox`);
+});
+
+test('teams are pasted, found, printed, adjusted and deleted', async ({ cluster, organizer }) => {
+  await cluster.api('POST', '/hunts', { id: 'school', title: 'School', clues });
+  const desktop = await organizer('/h/school/teams');
+  const { page } = desktop;
+  const button = (name: string) => page.getByRole('button', { name, exact: true });
+  const timeline = page.getByRole('list', { name: 'Timeline' }).getByRole('listitem');
+  const path = '/hunts/school/teams/5a-night-owls';
+  const score = async () => (await cluster.api<Team>('GET', path)).score;
+  async function choose(menu: string, item: string) {
+    await button(menu).click();
+    await page.getByRole('menuitem', { name: item }).click();
+  }
+
+  const list = ['Class\tTeam', '5a\tNight Owls', ...Array.from({ length: 59 }, (_, i) => `5b\tTeam ${i}`)].join('\n');
+  for (const outcome of ['Added 60 teams.', 'Added 0 teams. 60 teams existed already.']) {
+    await button('Paste a list').click();
+    await page.getByLabel('One team on each line').fill(`${list}\n5a\tNight Owls`);
+    await expect(button('Add 61 teams')).toBeDisabled();
+    await page.getByLabel('One team on each line').fill(list);
+    await button('Add 60 teams').click();
+    await expect(page.getByText(outcome)).toBeVisible();
+  }
+  await button('Next page').click();
+  await expect(page.getByText('51–60')).toBeVisible();
+  await page.getByRole('searchbox').fill('owl');
+  await expect(page.getByRole('table').getByRole('link')).toHaveText(['Night Owls']);
+  await desktop.audit('console-teams');
+
+  const opened = desktop.context.waitForEvent('page');
+  await choose('Print', 'Cards of the teams found');
+  const cards = await opened;
+  await expect(cards.locator('.card code')).toHaveText([(await cluster.api<Team>('GET', path)).join_code!]);
+  await cards.close();
+
+  await page.getByRole('link', { name: 'Night Owls' }).click();
+  await cluster.api('POST', `${path}/submissions`, { clue: 'gate', answer: 'barley' });
+  await expect(timeline.first()).toContainText('barley');
+  await button('Adjust').click();
+  await page.getByLabel('Deduct points').check();
+  await page.getByLabel('Points', { exact: true }).fill('7');
+  await page.getByLabel('Reason').fill('Ran across the road');
+  await button('Apply').click();
+  await expect.poll(score).toBe(-7);
+  await desktop.audit('console-team');
+  await button('Undo: Score adjusted').click();
+  await expect.poll(score).toBe(0);
+
+  await page.getByRole('radio', { name: 'What it sees' }).check();
+  await button('Unlock The tower').click();
+  await page.getByLabel('Reason').fill('The gate is closed');
+  await button('Apply').click();
+  await page.locator('summary', { hasText: 'The tower' }).click();
+  await expect(page.getByText('Count the steps.')).toBeVisible();
+
+  await button('Edit').click();
+  await page.getByLabel('Status').selectOption('Hidden');
+  await page.getByLabel('Time limit').fill('90');
+  await button('Save').click();
+  await expect.poll(() => cluster.api('GET', path)).toMatchObject({ status: 'hidden', time_limit: '1h30m0s' });
+  await page.locator('.snackbar', { hasText: 'Saved.' }).getByRole('button', { name: 'Undo' }).click();
+  await expect
+    .poll(() => cluster.api<Team>('GET', path).then((t) => [t.status, t.time_limit]))
+    .toEqual(['active', undefined]);
+
+  await choose('More actions', 'Reset team');
+  await button('Reset team').click();
+  await expect(button('Unlock The tower')).toBeVisible();
+  await choose('More actions', 'Delete team');
+  await button('Delete team').click();
+  await expect(page.getByRole('table').getByRole('link').first()).toHaveText('Team 0');
+
+  await page.getByRole('link', { name: 'Hunts' }).click();
+  await choose('Actions for School', 'Delete hunt');
+  await page.getByLabel('Type school to confirm').fill('school');
+  await button('Delete hunt').click();
+  await expect(page.getByText('Deleted School.')).toBeVisible();
+  await expect(cluster.api('GET', '/hunts/school')).rejects.toThrow('not_found');
+});
+
+test('an admin manages tokens, and watches the cluster fail', async ({ cluster, organizer }) => {
+  const desktop = await organizer('/cluster/tokens', { token: cluster.adminToken });
+  const { page } = desktop;
+  const button = (name: string) => page.getByRole('button', { name, exact: true });
+  const changes = page.getByRole('log');
+
+  await button('New token').click();
+  await button('Create').click();
+  const link = await page.getByLabel('Sign-in link', { exact: true }).inputValue();
+  const headers = { Authorization: `Bearer ${link.replace(`${cluster.url}/admin#token=`, '')}` };
+  const status = async () => (await fetch(`${cluster.url}/v1/whoami`, { headers })).status;
+  expect(await status()).toBe(200);
+  const { tokens } = await cluster.api<Schemas['Tokens']>('GET', '/tokens');
+  await button('Done').click();
+  await button(`Revoke ${tokens.sort((a, b) => b.created_at.localeCompare(a.created_at))[0]!.id}`).click();
+  await button('Revoke').click();
+  await expect.poll(status).toBe(401);
+
+  await page.getByRole('radio', { name: 'Status' }).click();
+  await button('Drain n2').click();
+  await expect(changes).toContainText('n2 is draining');
+  await expect(page.getByTitle(/on n2: Leader/)).toHaveCount(0);
+  await button('Undrain n2').click();
+  await expect(changes).toContainText('n2 is serving');
+
+  const [, n2, n3] = cluster.proxy.upstreams;
+  await cluster.kill(n3!);
+  await expect(page.getByTitle(/on n3: Unavailable/)).toHaveCount(2);
+  await expect(page.getByTitle(/: Leader/)).toHaveCount(2);
+  await desktop.audit('console-cluster');
+
+  await cluster.kill(n2!);
+  await expect(page.getByText('The cluster has no quorum')).toBeVisible();
+  await desktop.context.clearCookies();
+  await desktop.open(`/admin/cluster?again#token=${cluster.adminToken}`);
+  await expect(page.getByText('which reaches 1 of the controller’s 3 voters')).toBeVisible();
+  await cluster.heal();
+  await expect(changes).toContainText('leads the controller');
+});
