@@ -68,7 +68,7 @@ var allowedImports = map[string]string{
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",
 	"httpapi/certs/certstest": "",
-	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/hunt/importer cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets",
+	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/hunt/importer cluster/hunt/zipfs cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets",
 	"httpapi/cli/huntfiles":   "cluster/game cluster/game/picture cluster/hunt httpapi/client",
 	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli/local":       "httpapi/client httpapi/rest",

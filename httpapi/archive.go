@@ -33,7 +33,7 @@ func archiveRoutes() []route {
 		{
 			id: "importResults", method: "POST", path: "/v1/hunts/{hunt}/results", access: organize, summary: "Import the results of an archive",
 			doc: "The body is an archive from `exportHunt` with `results=true`. Its teams are created with their recorded events, which are " +
-				"not judged again, and with new tokens and join codes. A hunt without teams also takes the archive's state and pauses. " +
+				"not judged again, and with new tokens and join codes. A hunt without teams also takes the archive's state, pauses and freeze. " +
 				"Repeating the request completes an interrupted one. It is a conflict if a team exists with other events.",
 			errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 			in:     fileBody{}, out: rest.ArchiveImport{}, status: ok200, fresh: true, handle: importResults,

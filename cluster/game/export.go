@@ -47,6 +47,9 @@ func (s Archives) Export(ctx context.Context, out io.Writer, results bool) error
 	var schedule *archive.Schedule
 	if results {
 		schedule = &archive.Schedule{State: s.hunt.State, Pauses: s.hunt.Pauses}
+		if f := s.hunt.Freeze; f.Set && f.Replaces == s.hunt.Document.FreezeAt {
+			schedule.FreezeAt = &f.At
+		}
 	}
 	files, err := s.huntFiles(ctx)
 	if err != nil {

@@ -77,7 +77,9 @@ func (s Archives) restoreSchedule(ctx context.Context, want *archive.Schedule) e
 		return nil
 	}
 	cmd := &controller.SetHuntState{Now: s.service.meta.Now(), Hunt: s.ref.ID, State: want.State, Pauses: want.Pauses}
-	_, err = s.store.setHuntState(ctx, cmd)
+	if _, err = s.store.setHuntState(ctx, cmd); err == nil && want.FreezeAt != nil {
+		_, err = s.Hunts().setFreeze(ctx, func(freeze) fsm.Time { return *want.FreezeAt })
+	}
 	return err
 }
 

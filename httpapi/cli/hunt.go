@@ -33,21 +33,28 @@ func huntCommand(a *app) *cobra.Command {
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
 		huntFreeze(a), huntReveal(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a),
-		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
+		huntExport(a), huntErase(a), huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))
 }
 
 func huntCreate(a *app) *cobra.Command {
-	var file string
+	var file, id string
 	cmd := &cobra.Command{
 		Use:   "create -f FILE",
-		Short: "Create a hunt from a JSON or YAML file",
+		Short: "Create a hunt from a JSON or YAML file, or from an archive",
 		Long: `Create a hunt from a JSON or YAML file, and upload the files that it names. Repeating the
 command with the same document only uploads what is missing. A different document with
-the same ID is rejected; see "hunt update".`,
+the same ID is rejected; see "hunt update".
+
+FILE may also be an archive from "hunt export". "cairn replay" then imports its results.`,
 		Example: "  cairn hunt create -f hunt.yaml\n  cairn hunt create -f - < hunt.json",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
+			if isArchive(file) {
+				return createFromArchive(ctx, a, c, file, fsm.HuntID(id))
+			} else if id != "" {
+				return usagef("--id applies only to an archive; change the id in %s", file)
+			}
 			doc, files, err := readHunt(a, file)
 			if err != nil {
 				return err
@@ -69,6 +76,7 @@ the same ID is rejected; see "hunt update".`,
 		}),
 	}
 	fileFlag(cmd, &file)
+	cmd.Flags().StringVar(&id, "id", "", "give the hunt of an archive this `ID` instead of its own")
 	return cmd
 }
 

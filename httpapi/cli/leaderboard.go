@@ -14,6 +14,7 @@ import (
 
 func leaderboardCommand(a *app) *cobra.Command {
 	var limit int
+	var format string
 	var watch, strong, history bool
 	var which client.Board
 	cmd := &cobra.Command{
@@ -22,7 +23,8 @@ func leaderboardCommand(a *app) *cobra.Command {
 		Short:   "Show a hunt's leaderboard",
 		GroupID: groupHunt,
 		Example: `  cairn leaderboard lighthouse --limit 10 --watch
-  cairn leaderboard lighthouse --limit 0 -o json > final.json`,
+  cairn leaderboard lighthouse --limit 0 -o json > final.json
+  cairn leaderboard lighthouse --format csv > final.csv`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -32,13 +34,22 @@ func leaderboardCommand(a *app) *cobra.Command {
 			if history && (strong || which.All || which.Public) {
 				return usagef("--history cannot be combined with --strong, --all or --public")
 			}
+			cons := client.Default
+			if strong {
+				cons = client.Strong
+			}
+			switch {
+			case format == "":
+			case format != "csv" && format != "ctftime":
+				return usagef("--format must be csv or ctftime")
+			case history || watch:
+				return usagef("--format cannot be combined with --history or --watch")
+			default:
+				return c.Standings().WriteLeaderboard(ctx, fsm.HuntID(args[0]), which, cons, format, a.Stdout)
+			}
 			return a.show(ctx, watch, func(ctx context.Context) (view, error) {
 				if history {
 					return readHistory(ctx, c, fsm.HuntID(args[0]), which.Division, limit)
-				}
-				cons := client.Default
-				if strong {
-					cons = client.Strong
 				}
 				board, more, err := readBoard(ctx, c, fsm.HuntID(args[0]), which, limit, cons)
 				if err != nil {
@@ -55,6 +66,7 @@ func leaderboardCommand(a *app) *cobra.Command {
 	f.BoolVar(&which.Public, "public", false, "during a freeze, show what everyone but organizers sees")
 	f.StringVar(&which.Division, "division", "", "only this `DIVISION`")
 	f.BoolVar(&strong, "strong", false, "include every acknowledged submission, bypassing the 1 s cache; requires a token")
+	f.StringVar(&format, "format", "", "print all rows in this `FORMAT`: csv or ctftime")
 	watchFlag(cmd, &watch)
 	return a.online(cmd)
 }

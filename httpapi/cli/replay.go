@@ -31,7 +31,7 @@ type replayFlags struct {
 func replayCommand(a *app) *cobra.Command {
 	var flags replayFlags
 	cmd := &cobra.Command{
-		Use:     "replay HUNT FILE.ndjson[.gz]",
+		Use:     "replay HUNT FILE.ndjson[.gz]|ARCHIVE",
 		Short:   "Import many submissions, each exactly once",
 		GroupID: groupHunt,
 		Long: `Import submissions from a file with one JSON object per line, plain or gzipped, with the
@@ -42,6 +42,9 @@ lines are judged in file order, regardless of --workers.
 
 To resume an interrupted replay, run it again. Lines that were already counted are
 reported as replayed and change nothing.
+
+An archive from "hunt export --results" is imported with its teams, and its events keep
+their recorded outcomes and times instead of being judged. The flags do not apply to it.
 
 To preserve the order of each team's submissions, a file with an invalid line is
 rejected as a whole, and standard input is read only up to the first invalid line.
@@ -71,6 +74,9 @@ change nothing; with --allow hunt_over they do not fail the command either.`,
 }
 
 func runReplay(ctx context.Context, a *app, hunt fsm.HuntID, path string, flags replayFlags) error {
+	if isArchive(path) {
+		return replayArchive(ctx, a, hunt, path, flags)
+	}
 	pace, err := flags.pace()
 	if err != nil {
 		return err

@@ -18,7 +18,8 @@ import (
 
 func teamCommand(a *app) *cobra.Command {
 	return a.online(group("team", "Register, show and change teams", groupHunt, teamAdd(a), teamImport(a),
-		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a), teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a)))
+		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a), teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a),
+		teamReset(a), teamDelete(a)))
 }
 
 func teamAdd(a *app) *cobra.Command {

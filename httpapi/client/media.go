@@ -72,6 +72,8 @@ type download struct {
 	w        io.Writer
 	received int64
 	err      error // of w
+	// generated is set if another attempt may get other bytes, so that the download cannot be resumed.
+	generated bool
 }
 
 func (d *download) Write(p []byte) (n int, _ error) {
@@ -87,6 +89,9 @@ func (d *download) receive(addr string, resp *http.Response) (err error) {
 	}
 	if err == nil {
 		_, err = io.Copy(d, resp.Body)
+	}
+	if err != nil && d.err == nil && d.generated && d.received > 0 {
+		return fmt.Errorf("client: the response from %s was interrupted; try again: %w", addr, err)
 	}
 	if err != nil && d.err == nil {
 		return unreachable(addr, err)

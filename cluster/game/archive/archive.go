@@ -1,7 +1,7 @@
 // Package archive reads and writes the zip archives in which a hunt leaves and enters a cluster.
 // docs/archive-format.md specifies the format:
 //
-//	manifest.json        the format's version; with results, the hunt's state and pauses
+//	manifest.json        the format's version; with results, the hunt's state, pauses and freeze
 //	hunt.yaml            the hunt file
 //	media/ID.EXT         the files that it refers to
 //	events.ndjson        with results: one line per timeline entry, grouped by team
@@ -47,6 +47,8 @@ type manifest struct {
 type results struct {
 	State        string               `json:"state"`
 	Pauses       []pause              `json:"pauses"`
+	FreezeAt     fsm.Time             `json:"freeze_at,omitempty"`
+	Revealed     bool                 `json:"revealed,omitempty"`
 	RemovedClues map[fsm.ClueID]int64 `json:"removed_clues,omitempty"`
 }
 
@@ -59,4 +61,6 @@ type pause struct {
 type Schedule struct {
 	State  string // draft, open, paused or closed
 	Pauses fsm.Pauses
+	// FreezeAt, if not nil, overrides the hunt file's freeze_at. It is 0 after a reveal.
+	FreezeAt *fsm.Time
 }

@@ -118,6 +118,11 @@ func (a *Archive) readManifest() error {
 	for _, p := range m.Results.Pauses {
 		a.Schedule.Pauses = append(a.Schedule.Pauses, fsm.Pause{From: p.From, Until: cmp.Or(p.Until, fsm.Never)})
 	}
+	if r := m.Results; r.Revealed {
+		a.Schedule.FreezeAt = new(fsm.Time(0))
+	} else if r.FreezeAt > 0 {
+		a.Schedule.FreezeAt = &r.FreezeAt
+	}
 	if _, ok := hunt.ParseState(a.Schedule.State); !ok || !a.Schedule.Pauses.Valid() {
 		return invalid("%s: the state is unknown, or the pauses overlap or are more than %d", manifestName, fsm.MaxPauses)
 	}

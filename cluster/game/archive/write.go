@@ -40,6 +40,9 @@ func NewWriter(out io.Writer, now fsm.Time, doc *hunt.Document, schedule *Schedu
 		}
 		r.Pauses = append(r.Pauses, pause(p))
 	}
+	if at := schedule.FreezeAt; at != nil {
+		r.FreezeAt, r.Revealed = *at, *at == 0
+	}
 	w.manifest.Results = r
 	w.events, err = w.create(eventsName, zip.Deflate)
 	return w, err

@@ -61,7 +61,24 @@ func Resolve(doc *hunt.Document, dir fs.FS) (*Set, error) {
 		}
 		return f.id, nil
 	})
+	for ref := range doc.Media() {
+		if !listed[ref.ID] {
+			listed[ref.ID] = true
+			s.addUnpacked(ref.ID, doc)
+		}
+	}
 	return s, err
+}
+
+// addUnpacked adds a file that doc names by its id, if it is where an exported archive keeps it.
+func (s *Set) addUnpacked(id string, doc *hunt.Document) {
+	names, _ := fs.Glob(s.dir, "media/"+id+"*") // the pattern is valid
+	for _, name := range names {
+		if f := (file{path: name, use: hunt.UseDownload}); s.inspect(&f, doc) == nil && f.id == id {
+			s.files = append(s.files, f)
+			return
+		}
+	}
 }
 
 // inspect sets a file's id and size. Its errors continue a sentence about the file.
