@@ -42,6 +42,9 @@ func (b *builder) challengeFile(text, name string) error {
 	if err != nil {
 		return err
 	}
+	if n.peek("apiVersion") != nil { // kCTF uses the same file name
+		return invalid("the file is a Kubernetes resource, which deploys a challenge's server")
+	}
 	if n.str("name") == "" {
 		return invalid("the challenge has no name")
 	}
