@@ -74,7 +74,7 @@ export default function ClusterPage() {
     />
   );
   return (
-    <Page title={text.title} subtitle={cluster && text.subtitle(cluster.id, cluster.version)} actions={tabs}>
+    <Page title={text.title} subtitle={cluster && text.subtitle(cluster.version)} actions={tabs}>
       {tab === 'tokens' ? (
         <Tokens nodes={cluster?.nodes} />
       ) : (

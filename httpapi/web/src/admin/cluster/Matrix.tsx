@@ -75,6 +75,12 @@ export function Matrix({ nodes, partitions, name }: Props) {
               {column % step === 0 && id}
             </span>
           ))}
+          {nodes.map(
+            (node, row) =>
+              stateOf(node) !== 'alive' && (
+                <span key={node.id} className={`matrix-row tone-${nodeTones[stateOf(node)]}`} style={at(0, row)} />
+              ),
+          )}
           {partitions.flatMap(marks)}
         </div>
       </div>

@@ -43,7 +43,7 @@ export function Tokens({ nodes = [] }: { nodes?: Node[] }) {
       cell: ({ role, name, id }) => (
         <>
           <Chip tone={tones[role as Role]}>{text.roles[role as Role]}</Chip> <bdi>{name}</bdi>
-          <span className="facts mono">{id}</span>
+          <span className="facts mono token-id">{id}</span>
         </>
       ),
     },

@@ -5,7 +5,7 @@ const partitions = (n: number) => plural(n, { one: '# partition', other: '# part
 
 export const text = {
   title: 'Cluster',
-  subtitle: (id: string, version: string) => `Version ${version} · ${id}`,
+  subtitle: (version: string) => `Version ${version}`,
   view: 'View',
   status: 'Status',
   of: (total: number) => plural(total, { other: 'of #' }),
