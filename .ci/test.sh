@@ -22,6 +22,7 @@ report_skipped() {
 	.ci/deps.sh check
 	[ -d ../shared/data/gph2022 ] || echo "SKIPPED: THE REAL HUNT IS NOT TESTED, because ../shared/data/gph2022 is absent."
 	[ -d ../shared/data/rogaine2020 ] || echo "SKIPPED: THE REAL ROGAINE IS NOT TESTED, because ../shared/data/rogaine2020 is absent."
+	[ -d ../shared/data/fallctf2025 ] || echo "SKIPPED: THE REAL CTF IS NOT TESTED, because ../shared/data/fallctf2025 is absent."
 }
 
 fast() {

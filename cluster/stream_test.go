@@ -28,7 +28,7 @@ func (r *recorder) Team(e *fsmgame.Entry) {
 	r.update(func() { r.entries = append(r.entries, *e) })
 }
 func (r *recorder) Reset()                              { r.update(func() { r.resets++ }) }
-func (*recorder) Hunt(uint64, string)                   {}
+func (*recorder) Hunt(uint64, string, bool)             {}
 func (*recorder) Inbox(fsm.TeamID)                      {}
 func (*recorder) Submission(fsm.TeamID, *fsmgame.Entry) {}
 func (*recorder) Notice(*game.Notice)                   {}

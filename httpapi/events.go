@@ -184,8 +184,8 @@ func (w *eventWriter) Notice(n *game.Notice) { w.send(rest.EventNotice, restNoti
 
 func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }
 
-func (w *eventWriter) Hunt(version uint64, state string) {
-	w.send(rest.EventHunt, rest.HuntEvent{Version: version, State: state})
+func (w *eventWriter) Hunt(version uint64, state string, frozen bool) {
+	w.send(rest.EventHunt, rest.HuntEvent{Version: version, State: state, Frozen: frozen})
 }
 
 func (w *eventWriter) Submission(team fsm.TeamID, e *fsmgame.Entry) {

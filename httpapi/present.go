@@ -130,7 +130,7 @@ func (a *api) restHunt(v *game.HuntView) rest.Hunt {
 		Registration: v.Registration, URL: a.site.huntURL(v.ID),
 		Map:        (*rest.Map)(v.Map),
 		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
-		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen,
+		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,
 	}
 	if v.Warnings != nil {
 		out.Warnings = convert(v.Warnings, restProblem)

@@ -15,13 +15,13 @@ import (
 // testHunt is hunt "h" on a server, with the tokens of its teams.
 type testHunt struct {
 	*server
-	t      *testing.T
+	t      testing.TB
 	tokens map[string]string
 	keys   int
 }
 
 // newTestHunt creates hunt "h" from the fields of a document.
-func newTestHunt(t *testing.T, fields string, teams ...string) *testHunt {
+func newTestHunt(t testing.TB, fields string, teams ...string) *testHunt {
 	t.Helper()
 	h := &testHunt{server: newServer(t), t: t, tokens: map[string]string{}}
 	h.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h",`+fields+`}`)

@@ -160,7 +160,7 @@ func (h *hub) readTails(w *watchedHunt, requests []tailRequest, read engine.Read
 	}
 	readAt := func(cutoff fsm.Time) ([]fsmgame.Tail, error) {
 		store := h.service.Store
-		if hunt.summary.dynamic {
+		if hunt.summary.Dynamic {
 			v, err := h.service.values.shared(ctx, hunt, cutoff, engine.Default)
 			if err != nil {
 				return nil, err
@@ -174,7 +174,7 @@ func (h *hub) readTails(w *watchedHunt, requests []tailRequest, read engine.Read
 		return tails, err
 	}
 	cutoff := hunt.freeze().at(h.service.meta.Now()).cutoff
-	if public, err = readAt(cutoff); err != nil || cutoff == 0 || !hunt.summary.dynamic {
+	if public, err = readAt(cutoff); err != nil || cutoff == 0 || !hunt.summary.Dynamic {
 		return public, public, err
 	}
 	live, err = readAt(0)

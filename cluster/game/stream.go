@@ -28,7 +28,7 @@ type Sink interface {
 	// Reset reports that events were omitted, so the client must read everything again.
 	Reset()
 	// Hunt reports the hunt's version, at the start, after a change, and when a freeze begins or ends.
-	Hunt(version uint64, state string)
+	Hunt(version uint64, state string, frozen bool)
 	// Team reports the next entry in the timeline of the caller's team.
 	Team(*fsmgame.Entry)
 	// Submission reports any team's submission to an organizer.
@@ -231,7 +231,7 @@ func (s *Stream) pollHunt(sink Sink) (err error) {
 		return hiddenHunt(entry.ID)
 	}
 	s.version, s.frozen = entry.Version, s.session.frozen()
-	sink.Hunt(entry.Version, entry.State)
+	sink.Hunt(entry.Version, entry.State, s.frozen)
 	return nil
 }
 

@@ -44,7 +44,7 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 		if s.hunt = h; h.Ref() != s.ref {
 			return nil, s.noTeam()
 		}
-		if h.summary.dynamic || s.visibility().cutoff != 0 || s.values.valuation != nil { // the valuation may have changed
+		if h.summary.Dynamic || s.visibility().cutoff != 0 || s.values.valuation != nil { // the valuation may have changed
 			if t, err = s.readInstalled(ctx, c); err != nil {
 				return nil, err
 			}
@@ -156,7 +156,7 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 	if s.barred(t) {
 		return nil, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
 	}
-	if !s.hunt.summary.dynamic { // otherwise Team has read the counts
+	if !s.hunt.summary.Dynamic { // otherwise Team has read the counts
 		if err := s.readValues(ctx, c, true); err != nil {
 			return nil, err
 		}

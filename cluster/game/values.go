@@ -38,7 +38,7 @@ type values struct {
 // newValues applies a version of the hunt to the solves before a cutoff.
 func newValues(h *Hunt, cutoff fsm.Time, solves map[fsm.ClueID]fsmgame.ClueSolves) *values {
 	v := &values{solves: solves, version: h.Version}
-	if !h.summary.dynamic && cutoff == 0 {
+	if !h.summary.Dynamic && cutoff == 0 {
 		return v
 	}
 	v.valuation = &fsmgame.Valuation{Cutoff: cutoff}
@@ -124,7 +124,7 @@ func (c *valueCache) read(ctx context.Context, h *Hunt, cutoff fsm.Time, cons en
 
 // valuation returns a valuation from new counts, which it reads only if scores depend on them.
 func (c *valueCache) valuation(ctx context.Context, h *Hunt, cutoff fsm.Time, cons engine.Consistency) (*fsmgame.Valuation, error) {
-	if !h.summary.dynamic {
+	if !h.summary.Dynamic {
 		return newValues(h, cutoff, nil).valuation, nil
 	}
 	v, err := c.read(ctx, h, cutoff, cons)
@@ -160,7 +160,7 @@ func (c *valueCache) shared(ctx context.Context, h *Hunt, cutoff fsm.Time, cons 
 		return last.under(h, cutoff), nil
 	}
 	wait := countsWait
-	if h.summary.dynamic && time.Since(last.failed) > fetchTimeout {
+	if h.summary.Dynamic && time.Since(last.failed) > fetchTimeout {
 		wait = valuesWait
 	}
 	short, cancel := context.WithTimeout(ctx, wait)
@@ -191,7 +191,7 @@ func (s *Session) readValues(ctx context.Context, c engine.Consistency, counts b
 		return err
 	}
 	switch cutoff := s.visibility().cutoff; {
-	case !counts && !s.hunt.summary.dynamic:
+	case !counts && !s.hunt.summary.Dynamic:
 		s.values = newValues(s.hunt, cutoff, nil)
 	case c == engine.Strong && s.organizes():
 		s.values, err = s.service.values.read(ctx, s.hunt, cutoff, c)
@@ -212,7 +212,7 @@ func (s *Session) valued(ctx context.Context, c engine.Consistency) (*Store, err
 // revalue applies dynamic values to the score in a command's result. The command has taken
 // effect, so if that fails the score remains provisional.
 func (s *Session) revalue(ctx context.Context, t *fsmgame.Team) {
-	if t.Solves == 0 || s.load(ctx) != nil || !s.hunt.summary.dynamic {
+	if t.Solves == 0 || s.load(ctx) != nil || !s.hunt.summary.Dynamic {
 		return
 	}
 	if store, err := s.valued(ctx, engine.Default); err == nil {

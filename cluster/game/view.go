@@ -31,6 +31,7 @@ type Summary struct {
 	Rounds       []Round
 	Registration string // closed, open, or code: open with a registration code
 	Clock        fsmgame.ClockRule
+	Dynamic      bool // a clue has a dynamic value or bonuses
 }
 
 // Round is the visible part of a round.
@@ -65,7 +66,6 @@ type summary struct {
 	finishClue  fsm.ClueID
 	freezeAt    fsm.Time
 	revealAtEnd bool
-	dynamic     bool // a clue has a dynamic value or bonuses
 }
 
 func summarize(d *hunt.Document) *summary {
@@ -76,7 +76,7 @@ func summarize(d *hunt.Document) *summary {
 	}}
 	s.freezeAt, s.revealAtEnd = d.FreezeAt, d.RevealAtEnd
 	for i := range d.Clues {
-		s.dynamic = s.dynamic || d.Clues[i].Dynamic()
+		s.Dynamic = s.Dynamic || d.Clues[i].Dynamic()
 	}
 	return s
 }

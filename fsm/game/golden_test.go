@@ -185,6 +185,7 @@ func goldenValues(t testing.TB, m *machine) []Value {
 		&Adjustment{1, AdjustTime, "start", 5, "late", epoch, -1, 2, true, true},
 		&SkipResult{"well", 2, time.Minute, -5, []fsm.ClueID{"mill"}, true},
 		team, &list[0], new(m.Board("h", 300, "", nil, 10)), new(m.Stats("h", 300)), &Place{RankKey{-1, 2, 3, 4}, "red"},
+		&Valuation{epoch, []ClueValue{{"start", 7, []Bonus{{"red", 3}}}}}, &ClueSolves{"start", 2, []FirstSolve{{epoch, "red"}}}, &ScorePoint{epoch, -4},
 	}
 }
 

@@ -17,6 +17,7 @@ const (
 type HuntEvent struct {
 	Version uint64 `json:"version"`                               // read the hunt again if this is new
 	State   string `json:"state" enum:"draft,open,paused,closed"` // the hunt's state
+	Frozen  bool   `json:"frozen,omitempty"`                      // as in Hunt; it can change without a new version
 }
 
 // SubmissionEvent reports any team's submission to an organizer.

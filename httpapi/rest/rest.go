@@ -42,6 +42,7 @@ type Hunt struct {
 	EndsAt      *fsm.Time       `json:"ends_at,omitempty"`     // absent if the hunt has no scheduled end
 	FreezeAt    *fsm.Time       `json:"freeze_at,omitempty"`   // when the leaderboard is or was frozen; absent if no freeze is set, or an organizer has ended it
 	Frozen      bool            `json:"frozen"`                // only organizers see the effect of play since freeze_at
+	Dynamic     bool            `json:"dynamic,omitempty"`     // a clue has a dynamic value or bonuses, so a score can change when another team solves it
 	Ranking     []string        `json:"ranking"`               // the criteria that order the leaderboard, most significant first
 	Rounds      []Round         `json:"rounds"`                // the rounds that the caller may know of
 	Document    json.RawMessage `json:"document,omitempty"`    // for organizers: the whole hunt, with answers and generated codes

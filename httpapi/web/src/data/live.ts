@@ -14,8 +14,9 @@ export const pageLifetime = new AbortController().signal;
 
 let stream: EventStream | undefined;
 
+// These pages always ask for the public view: a projector that an organizer has signed in must not show frozen play.
 export function pageStream(): EventStream {
-  return (stream ??= new EventStream(huntId, pageLifetime));
+  return (stream ??= new EventStream(huntId, pageLifetime, '?view=public'));
 }
 
 export function useObservable<T>(observable: Observable<T>): T {
@@ -50,13 +51,13 @@ export function useNow(interval = 1000): number {
 
 const path = { hunt: huntId };
 
-function earlier(a: { as_of?: string }, b: { as_of?: string }): boolean {
-  return Date.parse(a.as_of ?? '1970') < Date.parse(b.as_of ?? '1970');
+function earlier(a: { as_of?: string; frozen: boolean }, b: typeof a): boolean {
+  return a.frozen === b.frozen && Date.parse(a.as_of ?? '1970') < Date.parse(b.as_of ?? '1970');
 }
 
 /** Returns the first rows of the leaderboard, including teams without a solve. */
 export function useLeaderboard({ division = '', size = 100 } = {}): Live<Leaderboard> {
-  const query = { include: 'all', division: division || undefined, page_size: size } as const;
+  const query = { include: 'all', division: division || undefined, page_size: size, view: 'public' } as const;
   return useQuery<Leaderboard>(`${size} ${division}`, {
     read: () => body(api.GET('/v1/hunts/{hunt}/leaderboard', { params: { path, query } })),
     changedBy: 'leaderboard',
@@ -67,7 +68,7 @@ export function useLeaderboard({ division = '', size = 100 } = {}): Live<Leaderb
 
 /** Returns the scores of the top ten over time. */
 export function useHistory(division = ''): Live<History> {
-  const query = { top: 10, division: division || undefined };
+  const query = { top: 10, division: division || undefined, view: 'public' } as const;
   return useQuery<History>(division, {
     read: () => body(api.GET('/v1/hunts/{hunt}/leaderboard/history', { params: { path, query } })),
     changedBy: 'leaderboard',

@@ -4,6 +4,7 @@
  */
 
 import { api, asApiError, baseUrl, body, SESSION_ERRORS, type ApiError } from './api';
+import { sleep } from './browser';
 import type { GameState, Hunt, TeamEvent } from './model';
 import { Cell } from './observable';
 import { loadSnapshot, saveSnapshot, teamIdentity } from './snapshot';
@@ -18,6 +19,9 @@ export const ALL_PARTS: Part[] = ['session', 'hunt', 'progress', 'timeline', 'no
 const TIMELINE_PAGE = 200;
 /** Milliseconds over which the reads of all phones are spread when a time passes, such as the start. */
 const SPREAD = 1000;
+
+/** The least time between two reads for the solves of other teams, in milliseconds. */
+export const VALUES_SPACING = 10_000;
 
 const EMPTY: GameState = { session: 'loading', player: '', clues: [], rounds: [], timeline: [], notices: [] };
 
@@ -35,12 +39,18 @@ function scheduledChanges({ hunt, team }: GameState, nextChangeAt?: string): num
   return times.filter((at) => at !== undefined).map(Date.parse);
 }
 
+function differs(event: { version: number; state: string; frozen?: boolean }, hunt?: Hunt): boolean {
+  return event.version !== hunt?.version || event.state !== hunt.state || !event.frozen !== !hunt.frozen;
+}
+
 export class GameStore {
   readonly state = new Cell(EMPTY);
   /** Why the last round of reads failed. */
   error?: ApiError;
   private readonly key: string;
   private readonly reader: Task;
+  /** Reads the values and the score, which the solves of other teams change in a dynamic hunt. */
+  private readonly values: Task;
   private readonly restored: Promise<void>;
   private stale = new Set<Part>();
   private failures = 0;
@@ -60,6 +70,12 @@ export class GameStore {
   ) {
     this.key = `${baseUrl} ${hunt}`;
     this.reader = new Task(() => this.round(), stopped);
+    this.values = new Task(async () => {
+      await sleep(SPREAD * Math.random(), stopped);
+      if (!stopped.aborted) await this.load('progress');
+      await sleep(VALUES_SPACING, stopped);
+      return undefined;
+    }, stopped);
     this.restored = loadSnapshot(this.key).then((snapshot) => {
       if (!snapshot) return;
       serverClock.restore(snapshot.clockOffset);
@@ -84,7 +100,9 @@ export class GameStore {
     } else if (update.type === 'team') {
       this.pushed.push(update.data);
       void this.load('progress');
-    } else if (update.type === 'hunt' && (update.data.version !== hunt?.version || update.data.state !== hunt.state)) {
+    } else if (update.type === 'leaderboard') {
+      if (hunt?.dynamic) void this.values.run();
+    } else if (update.type === 'hunt' && differs(update.data, hunt)) {
       void this.load('hunt', 'progress', 'timeline');
     }
   }
@@ -170,12 +188,15 @@ export class GameStore {
     const contiguous = same && !parts.has('timeline') && added.every((event, i) => event.seq === last + 1 + i);
     // A clue's notices become visible with the clue.
     const unlocked = list.clues.some(({ id }) => !old.clues.some((clue) => clue.id === id));
-    const [timeline, { notices }] = await Promise.all([
+    let [timeline, { notices }] = await Promise.all([
       contiguous
         ? { timeline: added.length ? [...old.timeline, ...added] : old.timeline, timelinePage: this.timelinePage }
         : this.readTimeline(path, same ? old.timeline : [], same ? this.timelinePage : undefined),
       parts.has('notices') || unlocked || !same ? body(api.GET('/v1/hunts/{hunt}/notices', { params: { path } })) : old,
     ]);
+    // An edit or a dynamic value changes the points of past events.
+    const stale = same && (hunt?.version !== old.hunt?.version || hunt?.dynamic);
+    if (stale && timeline.timeline.at(-1)?.score !== team?.score) timeline = await this.readTimeline(path, []);
     const { clues, rounds, next_change_at: nextChangeAt } = list;
     return { session: 'joined', player: old.player, hunt, team, clues, rounds, notices, nextChangeAt, ...timeline };
   }

@@ -58,6 +58,9 @@ export const en = {
   banner: {
     paused: 'The hunt is paused',
     pausedHelp: 'All clocks have stopped. Play continues when the organizers resume it.',
+    frozen: 'The leaderboard is frozen',
+    frozenHelp: 'Your solves still count. The organizers will reveal the final ranks.',
+    frozenValues: 'Your solves still count. Ranks, values and bonuses are final once the organizers reveal them.',
     late: 'Your time is up',
     lateHelp: (cost: string, per: string) => `You can play on, but every ${per} or part of it costs ${cost}.`,
     finished: 'Your team has finished',
@@ -150,6 +153,9 @@ export const en = {
     progress: (solved: number, total: number) => `${solved} of ${total} solved`,
     needed: (solved: number, needed: number) => `${solved} of ${needed} needed`,
     locked: (n: number) => plural(n, { one: '# more clue is still locked', other: '# more clues are still locked' }),
+    solveCount: (n: number) => (n === 0 ? 'No solves yet' : plural(n, { one: '# solve', other: '# solves' })),
+    bonus: (points: string) => `${points} bonus`,
+    nextBonus: (points: string) => `${points} for the next solve`,
     other: 'More clues',
     list: 'All clues',
     search: 'Find a clue',
@@ -221,6 +227,7 @@ export const en = {
   clue: {
     missing: 'This clue is not available',
     missingHelp: 'Your team has not unlocked it, or the organizers removed it.',
+    decayed: (initial: string) => `It started at ${initial}. Its value falls with more solves, for every team.`,
     erratum: 'Update from the organizers',
     files: 'Files',
     closesIn: (time: string) => `Closes in ${time}`,

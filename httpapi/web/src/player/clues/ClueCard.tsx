@@ -8,6 +8,7 @@ import {
   ListChecks,
   Lock,
   MapPin,
+  Medal,
   Puzzle,
   QrCode,
   SkipForward,
@@ -56,7 +57,7 @@ export function useSeenClues() {
 
 /** A list of links to clues. With a position, open clues show the way to their place. */
 export function ClueCards({ clues, position }: { clues: Clue[]; position?: Position }) {
-  const { timeline, clues: all, phase } = usePlay();
+  const { hunt, timeline, clues: all, phase } = usePlay();
   const [seen] = useSeenClues();
   const path = usePath();
   const solver = solvers(timeline);
@@ -70,6 +71,7 @@ export function ClueCards({ clues, position }: { clues: Clue[]; position?: Posit
     <ul className="plain clue-cards">
       {clues.map((clue) => {
         const { icon: Icon, tone } = clueStyle(clue);
+        const points = clue.value;
         const to = `clues/${clue.id}`;
         return (
           <li key={clue.id}>
@@ -92,11 +94,13 @@ export function ClueCards({ clues, position }: { clues: Clue[]; position?: Posit
                     !queued.has(clue.id) &&
                     declinedBy(timeline, clue.id) && <Chip tone="bad">{t.verdict.declined}</Chip>}
                   <Facts clue={clue} position={position} solver={solver.get(clue.id)} />
+                  {hunt.dynamic && <span>{t.clues.solveCount(clue.solved)}</span>}
+                  <Bonus clue={clue} />
                 </span>
               </span>
-              {clue.points > 0 && (
+              {points > 0 && (
                 <span className="clue-card-points">
-                  <strong>{format.number(clue.points)}</strong> {t.common.pointsUnit(clue.points)}
+                  <strong>{format.number(points)}</strong> {t.common.pointsUnit(points)}
                 </span>
               )}
             </Link>
@@ -104,6 +108,19 @@ export function ClueCards({ clues, position }: { clues: Clue[]; position?: Posit
         );
       })}
     </ul>
+  );
+}
+
+/** The bonus that the team has earned, or the one that the next solve earns. */
+export function Bonus({ clue }: { clue: Clue }) {
+  // During a freeze the count is old, so the bonus may be gone.
+  const { frozen } = usePlay().hunt;
+  const next = isOpen(clue) && !frozen ? clue.first_solves?.[clue.solved] : 0;
+  if (!clue.bonus && !next) return null;
+  return (
+    <Chip tone={clue.bonus ? 'good' : 'info'} icon={Medal}>
+      {clue.bonus ? t.clues.bonus(format.signed(clue.bonus)) : t.clues.nextBonus(format.signed(next!))}
+    </Chip>
   );
 }
 

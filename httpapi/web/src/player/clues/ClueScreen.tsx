@@ -11,7 +11,7 @@ import { Guesses } from '../guess/Guesses';
 import { goBack } from '../router';
 import { ClueQuestions } from '../screens/Messages';
 import { usePlay } from '../usePlay';
-import { kindLabel, useSeenClues } from './ClueCard';
+import { Bonus, kindLabel, useSeenClues } from './ClueCard';
 import { Rounds } from './ClueList';
 import { PlacePanel } from './Direction';
 import { Hints } from './Hints';
@@ -97,13 +97,16 @@ export function ClueBody({ clue }: { clue: Clue }) {
 }
 
 function Heading({ clue }: { clue: Clue }) {
-  const round = usePlay().rounds.find(({ id }) => id === clue.round);
+  const { hunt, rounds } = usePlay();
+  const round = rounds.find(({ id }) => id === clue.round);
   return (
     <header className="stack tight">
       {round && <p className="eyebrow muted">{round.title}</p>}
       <Title>{clue.title}</Title>
       <p className="row wrap">
-        {clue.points > 0 && <Chip tone="accent">{t.common.points(clue.points)}</Chip>}
+        {clue.value > 0 && <Chip tone="accent">{t.common.points(clue.value)}</Chip>}
+        <Bonus clue={clue} />
+        {hunt.dynamic && <Chip>{t.clues.solveCount(clue.solved)}</Chip>}
         <Chip>{kindLabel(clue)}</Chip>
         {clue.finish && (
           <Chip tone="info" icon={Flag}>
@@ -115,6 +118,7 @@ function Heading({ clue }: { clue: Clue }) {
           <Chip key={tag}>{tag}</Chip>
         ))}
       </p>
+      {clue.value < clue.points && <p className="muted">{t.clue.decayed(t.common.points(clue.points))}</p>}
     </header>
   );
 }

@@ -1,4 +1,4 @@
-import { Flag, Hourglass, Pause } from 'lucide-preact';
+import { Flag, Hourglass, Pause, Snowflake } from 'lucide-preact';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
@@ -8,7 +8,8 @@ import { usePlay } from '../usePlay';
 /** States of the hunt or the team that matter on every screen. */
 export function Banners() {
   const { hunt, team, clock, phase } = usePlay();
-  const onClue = usePath().startsWith('clues/');
+  const path = usePath();
+  const onClue = path.startsWith('clues/');
   const late = hunt.clock?.late_penalty;
   return (
     <div className="banners stack tight" aria-live="polite">
@@ -25,6 +26,11 @@ export function Banners() {
       {clock.state === 'late' && late && (
         <Callout tone="bad" icon={Hourglass} title={t.banner.late}>
           {t.banner.lateHelp(t.common.points(late.points), format.duration(parseDuration(late.per)))}
+        </Callout>
+      )}
+      {hunt.frozen && path === '' && (
+        <Callout tone="info" icon={Snowflake} title={t.banner.frozen}>
+          {hunt.dynamic ? t.banner.frozenValues : t.banner.frozenHelp}
         </Callout>
       )}
       {phase === 'ended' && onClue && (

@@ -107,7 +107,8 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
     [],
   );
   const solver = solvers(timeline).get(clue.id);
-  const points = result?.points ?? clue.points;
+  // A result has the initial value, or 0 if the solve does not count.
+  const points = result?.ranked === false ? 0 : clue.value + (clue.bonus ?? 0);
   const unlocked = clues.filter(({ id }) => result?.unlocked.includes(id));
   const answers = clue.accepted?.filter((guess) => guess.answer).map((guess) => describeGuess(guess, clue));
   return (

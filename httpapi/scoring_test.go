@@ -1,0 +1,343 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"cairn/fsm"
+	"cairn/httpapi/apitest"
+	"cairn/httpapi/rest"
+)
+
+const dynamicClues = `"clues":[
+	{"id":"a","scoring":{"values":[500,400,300,0]},"first_solves":[30,20],"answers":["apple"],"hints":[{"id":"h","text":"x","cost":7,"penalty":"1m"}]},
+	{"id":"b","points":100,"scoring":{"curve":"linear","minimum":80,"decay":15},"answers":["pear"],"skip":{"cost":3}},
+	{"id":"c","points":50,"answers":["plum"]}]`
+
+// expire lets the caches expire. It requires a synctest bubble.
+func expire() { time.Sleep(2 * time.Second) }
+
+func (h *testHunt) get(out any, path, token string) response {
+	h.t.Helper()
+	return h.must(h.t, out, "GET", "/v1/hunts/h"+path, token, "")
+}
+
+// wantValues compares a team's clues, as "id value solved bonus".
+func (h *testHunt) wantValues(team string, want ...string) {
+	h.t.Helper()
+	var clues rest.Clues
+	h.get(&clues, "/teams/"+team+"/clues?consistency=strong", h.tokens[team])
+	var got []string
+	for _, c := range clues.Clues {
+		got = append(got, fmt.Sprint(c.ID, " ", c.Value, " ", c.Solved, " ", c.Bonus))
+	}
+	if !slices.Equal(got, want) {
+		h.t.Errorf("%s sees %q, want %q", team, got, want)
+	}
+}
+
+// checkAgreement compares every view of the scores that a token can get with its whole leaderboard.
+func (h *testHunt) checkAgreement(token string) {
+	h.t.Helper()
+	expire()
+	var whole, top rest.Leaderboard
+	var history rest.History
+	h.get(&whole, "/leaderboard?paginate=false", token)
+	h.get(&top, "/leaderboard", token)
+	h.get(&history, "/leaderboard/history?top=20", token)
+	for _, query := range []string{"", "&consistency=strong"} {
+		var paged []rest.Row
+		for page := ""; ; {
+			var b rest.Leaderboard
+			h.get(&b, "/leaderboard?page_size=2&page_token="+page+query, token)
+			if paged, page = append(paged, b.Leaderboard...), b.NextPageToken; page == "" {
+				break
+			}
+		}
+		if rowsText(paged) != rowsText(whole.Leaderboard) || rowsText(top.Leaderboard) != rowsText(paged) {
+			h.t.Errorf("the pages%s are %s and the top is %s, want %s", query, rowsText(paged), rowsText(top.Leaderboard), rowsText(whole.Leaderboard))
+		}
+	}
+	for i, row := range whole.Leaderboard {
+		var team rest.Team
+		reader := h.tokens[string(row.Team)]
+		if token == apitest.Organizer {
+			reader = token
+		}
+		h.get(&team, "/teams/"+string(row.Team)+"?rank=true", reader)
+		points := append([]rest.ScorePoint{{}}, history.History[i].Points...)
+		if team.Rank != row.Rank || !whole.Frozen && team.Score != row.Score || points[len(points)-1].Score != row.Score {
+			h.t.Errorf("the row is %+v, but the team has rank %d, score %d and the history %v", row, team.Rank, team.Score, points)
+		}
+	}
+}
+
+func rowsText(rows []rest.Row) (text string) {
+	for _, r := range rows {
+		text += fmt.Sprint(r.Rank, " ", r.Team, " ", r.Score, "; ")
+	}
+	return text
+}
+
+func TestDynamicValues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newTestHunt(t, dynamicClues, "red", "blue", "green", "gray", "crew")
+		h.must(t, nil, "PATCH", "/v1/hunts/h/teams/crew", apitest.Organizer, `{"kind":"test"}`)
+		h.guess("crew", "a", "apple")
+		h.wantValues("crew", "a 500 0 0", "b 100 0 0", "c 50 0 0")
+		for _, team := range []string{"red", "blue", "green"} {
+			h.advance(time.Second)
+			h.guess(team, "a", "apple")
+			h.guess(team, "b", "pear")
+		}
+		h.wantBoard("1 red 410", "2 blue 400", "3 green 380")
+		h.wantValues("blue", "a 300 3 20", "b 80 3 0", "c 50 0 0")
+		h.checkAgreement(h.tokens["red"])
+
+		var stats rest.Stats
+		if h.get(&stats, "/stats", apitest.Organizer); stats.Clues[0].Value != 300 || stats.Clues[0].Solved != 3 || stats.Clues[2].Value != 50 {
+			t.Errorf("the statistics are %+v", stats.Clues)
+		}
+
+		var hidden rest.Team
+		h.must(t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"status":"hidden"}`)
+		h.wantBoard("1 blue 515", "2 green 505")
+		if h.must(t, &hidden, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"name":"Red"}`); hidden.Score != 485 {
+			t.Errorf("the hidden team has %d points, want the values without a bonus", hidden.Score)
+		}
+		h.must(t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"status":"active"}`)
+
+		h.edit(strings.Replace(dynamicClues, "[30,20]", "[0,0,5]", 1))
+		h.wantBoard("1 green 385", "2 red 380", "3 blue 380")
+		h.checkAgreement(apitest.Organizer)
+
+		h.edit(`"clues":[{"id":"a","scoring":{"values":[500,400,300,0]},"answers":["apple"]}]`) // b keeps its minimum
+		h.guess("gray", "a", "apple")
+		h.wantBoard("1 red 80", "2 blue 80", "3 green 80", "4 gray 0")
+	})
+}
+
+// TestValuesOutlastAnOutage checks that a team can read its clues while another partition is down.
+func TestValuesOutlastAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newTestHunt(t, dynamicClues, "red")
+		h.guess("red", "a", "apple")
+		h.wantValues("red", "a 500 1 30", "b 100 0 0", "c 50 0 0")
+		expire()
+		h.cluster.Fault = func(op string) error {
+			if op == "Scatter" {
+				return fsm.Errorf(fsm.Unavailable, "no leader")
+			}
+			return nil
+		}
+		var team rest.Team
+		if h.get(&team, "/teams/red", h.tokens["red"]); team.Score != 530 {
+			t.Errorf("the score is %d, want the last known one", team.Score)
+		}
+		if a := h.do(t, "GET", "/v1/hunts/h/teams/red?consistency=strong", h.tokens["red"], ""); a.status != 503 {
+			t.Errorf("a strong read: %d %s", a.status, a.body)
+		}
+		expire()
+	})
+}
+
+func TestFreezeAndReveal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newTestHunt(t, dynamicClues, "red", "blue")
+		wantPublic := func(frozen bool, want string) {
+			t.Helper()
+			expire()
+			var hunt rest.Hunt
+			var public, projector rest.Leaderboard
+			h.get(&hunt, "", "")
+			h.get(&public, "/leaderboard", "")
+			h.get(&projector, "/leaderboard?view=public&consistency=strong", apitest.Organizer)
+			if hunt.Frozen != frozen || public.Frozen != frozen || rowsText(public.Leaderboard) != want || rowsText(projector.Leaderboard) != want {
+				t.Errorf("got %+v and %+v, want frozen %t and %s", public, projector, frozen, want)
+			}
+		}
+		h.guess("red", "a", "apple")
+		h.advance(time.Minute)
+		h.post(nil, "/freeze", apitest.Organizer, "")
+		h.guess("blue", "a", "apple")
+		h.guess("blue", "b", "pear")
+		h.advance(time.Minute)
+		h.post(nil, "/freeze", apitest.Organizer, "") // does not move the freeze
+		h.edit(`"title":"Edited",` + dynamicClues)
+		wantPublic(true, "1 red 530; ")
+		h.wantBoard("1 blue 520", "2 red 430")
+		h.wantValues("blue", "a 500 1 0", "b 100 0 0", "c 50 0 0")
+		var blue rest.Team
+		if h.get(&blue, "/teams/blue?rank=true", h.tokens["blue"]); blue.Score != 600 || blue.Solves != 2 || blue.Rank != 0 {
+			t.Errorf("the team sees %+v, want its solves at the frozen values and no rank", blue)
+		}
+
+		h.post(nil, "/teams/red/adjustments", apitest.Organizer, `{"kind":"points","value":-30,"reason":"penalty"}`)
+		wantPublic(true, "1 red 500; ")
+		h.checkAgreement(h.tokens["red"])
+		h.post(nil, "/reveal", apitest.Organizer, "")
+		wantPublic(false, "1 blue 520; 2 red 400; ")
+
+		at := func(d time.Duration) string { return fmt.Sprintf("%q", fsm.TimeOf(h.cluster.Now().Std().Add(d))) }
+		scheduled := `"freeze_at":` + at(time.Hour) + `,"ends_at":` + at(2*time.Hour) + `,"reveal":"at_end",` + dynamicClues
+		h.edit(scheduled)
+		wantPublic(false, "1 blue 520; 2 red 400; ")
+		h.advance(time.Hour)
+		h.guess("red", "c", "plum")
+		wantPublic(true, "1 blue 520; 2 red 400; ")
+		h.advance(time.Hour)
+		wantPublic(false, "1 blue 520; 2 red 450; ")
+
+		manual := strings.Replace(scheduled, "at_end", "manual", 1)
+		h.edit(manual)
+		wantPublic(true, "1 blue 520; 2 red 400; ")
+		h.post(nil, "/reveal", apitest.Organizer, "")
+		h.edit(manual)
+		wantPublic(false, "1 blue 520; 2 red 450; ")
+	})
+}
+
+// play makes random moves, of which the rules may reject some. The watcher makes none.
+func (h *testHunt) play(t *rapid.T, teams *[]string) {
+	for range rapid.IntRange(0, 25).Draw(t, "moves") {
+		h.advance(time.Duration(rapid.IntRange(0, 3).Draw(t, "minutes")) * time.Minute)
+		if len(*teams) == 0 || rapid.IntRange(0, 7).Draw(t, "registers") == 0 {
+			var created rest.TeamCreated
+			h.keys++
+			body := fmt.Sprintf(`{"id":"t%d","name":"New","division":"d%d"}`, h.keys, rapid.IntRange(0, 3).Draw(t, "division"))
+			h.must(h.t, &created, "POST", "/v1/hunts/h/teams", apitest.Organizer, body)
+			*teams, h.tokens[string(created.Team.ID)] = append(*teams, string(created.Team.ID)), created.Token
+			h.post(nil, "/teams/"+string(created.Team.ID)+"/start", created.Token, "{}")
+		}
+		team := rapid.SampledFrom(*teams).Draw(t, "team")
+		path, body, _ := strings.Cut(rapid.SampledFrom([]string{
+			`submissions {"clue":"a","answer":"apple"}`, `submissions {"clue":"b","answer":"pear"}`, `submissions {"clue":"c","answer":"plum"}`,
+			`submissions {"clue":"a","answer":"no"}`, `hints {"clue":"a","hint":"h"}`, `skips {"clue":"b"}`,
+		}).Draw(t, "move"), " ")
+		h.keys++
+		h.do(h.t, "POST", "/v1/hunts/h/teams/"+team+"/"+path, h.tokens[team], body, "Idempotency-Key", fmt.Sprint("key-", h.keys))
+	}
+}
+
+// publicViews returns every response that shows the play of other teams to the watcher.
+func (h *testHunt) publicViews() (views []string) {
+	expire()
+	for _, path := range []string{
+		"", "/leaderboard", "/leaderboard?page_size=1", "/leaderboard?include=all", "/leaderboard?paginate=false&include=all",
+		"/leaderboard?division=d1", "/leaderboard?consistency=strong", "/leaderboard?consistency=stale", "/leaderboard?format=csv",
+		"/leaderboard?format=ctftime", "/leaderboard/history", "/leaderboard/history?division=d2",
+		"/teams/watcher?rank=true", "/teams/watcher/clues", "/teams/watcher/timeline",
+	} {
+		a := h.get(nil, path, h.tokens["watcher"])
+		views = append(views, path+" "+a.header.Get("ETag")+" "+a.body)
+	}
+	return views
+}
+
+// TestLaterPlayChangesNoByte also checks that a freeze preserves the leaderboard,
+// and that the reveal shows what organizers see.
+func TestLaterPlayChangesNoByte(t *testing.T) {
+	const settings = `"finish_clue":"c","clock":{"start":"team","limit":"10m","late_penalty":{"points":2,"per":"1m"}},`
+	rapid.Check(t, func(rt *rapid.T) {
+		rapid.SyncTest(rt, func(rt *rapid.T) {
+			clues := dynamicClues
+			if rapid.Bool().Draw(rt, "fixed") {
+				clues = strings.NewReplacer(`"scoring":{"values":[500,400,300,0]},"first_solves":[30,20]`, `"points":9`,
+					`"scoring":{"curve":"linear","minimum":80,"decay":15},`, "").Replace(clues)
+			}
+			ranking := rapid.SampledFrom([]string{`["points","last_score"]`, `["elapsed","solves"]`, `["points"]`}).Draw(rt, "ranking")
+			h := newTestHunt(propertyT{t, rt}, settings+`"ranking":`+ranking+`,`+clues, "watcher")
+			h.post(nil, "/teams/watcher/start", h.tokens["watcher"], "{}")
+			h.guess("watcher", "a", "apple")
+			var teams []string
+			h.play(rt, &teams)
+			live := h.get(nil, "/leaderboard?include=all&consistency=strong", apitest.Organizer).body
+
+			h.advance(11 * time.Minute) // the watcher's clock changes state once
+			h.post(nil, "/freeze", apitest.Organizer, "")
+			if got := h.get(nil, "/leaderboard?include=all", "").body; got != strings.Replace(live, `"frozen":false`, `"frozen":true`, 1) {
+				rt.Fatalf("the freeze changed the leaderboard from %s to %s", live, got)
+			}
+			before := h.publicViews()
+			h.play(rt, &teams)
+			for i, after := range h.publicViews() {
+				if after != before[i] {
+					rt.Fatalf("later play changed\n%s\nto\n%s", before[i], after)
+				}
+			}
+			h.checkAgreement(h.tokens["watcher"])
+
+			live = h.get(nil, "/leaderboard?consistency=strong", apitest.Organizer).body
+			h.post(nil, "/reveal", apitest.Organizer, "")
+			if expire(); h.get(nil, "/leaderboard", "").body != live {
+				rt.Fatalf("the reveal does not show %s", live)
+			}
+			expire()
+		})
+	})
+}
+
+// propertyT reports the failures of a test's helpers to rapid.
+type propertyT struct {
+	testing.TB
+	rt *rapid.T
+}
+
+func (p propertyT) Errorf(format string, args ...any) { p.rt.Errorf(format, args...) }
+func (p propertyT) Fatalf(format string, args ...any) { p.rt.Fatalf(format, args...) }
+
+// advance moves the cluster's clock, which is not that of the bubble, by at least a millisecond.
+func (s *server) advance(d time.Duration) {
+	usual, to := s.cluster.Clock, fsm.TimeOf(s.cluster.Now().Std().Add(max(d, time.Millisecond)))
+	s.cluster.Clock = func() fsm.Time { return to }
+	s.cluster.Tick()
+	s.cluster.Clock = usual
+}
+
+// TestFreezeSendsNoEvents checks that not even the arrival of an event shows later play.
+func TestFreezeSendsNoEvents(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
+		s.answer(t, "red", red, "gate", "friend")
+		freezeAt := fmt.Sprintf(`{"at":%q}`, fsm.TimeOf(s.cluster.Now().Std().Add(time.Minute)))
+		s.must(t, nil, "POST", "/v1/hunts/maze/freeze", apitest.Organizer, freezeAt)
+		spectator, rival := s.subscribe("", ""), s.subscribe(red, "")
+		wantLast := func(sub *subscriber, frozen bool, want string) {
+			t.Helper()
+			expire()
+			synctest.Wait()
+			if last := sub.boards[len(sub.boards)-1]; last.Frozen != frozen || rowsText(last.Leaderboard) != want {
+				t.Errorf("the last leaderboard is %+v, want frozen %t and %s", last, frozen, want)
+			}
+		}
+		wantLast(spectator, false, "1 red 10; ")
+		s.advance(time.Minute)
+		time.Sleep(time.Minute)
+		wantLast(spectator, true, "1 red 10; ")
+		spectator.expect("hunt open", "hunt open")
+
+		sent := len(spectator.boards) + len(rival.boards)
+		s.answer(t, "blue", blue, "gate", "friend")
+		organizer := s.subscribe(apitest.OfMaze, "")
+		wantLast(organizer, false, "1 red 10; 2 blue 10; ")
+		s.answer(t, "blue", blue, "core", "heart")
+		s.team(t, "maze", "late")
+		wantLast(organizer, false, "1 blue 30; 2 red 10; ")
+		if spectator.expect(); len(spectator.boards)+len(rival.boards) != sent {
+			t.Errorf("later play sent events: %+v and %+v", spectator.boards, rival.boards)
+		}
+
+		s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/adjustments", apitest.Organizer, `{"kind":"points","value":1,"reason":"x"}`, "Idempotency-Key", "k")
+		wantLast(spectator, true, "1 red 11; ")
+		s.must(t, nil, "POST", "/v1/hunts/maze/reveal", apitest.Organizer, "")
+		wantLast(rival, false, "1 blue 30; 2 red 11; ")
+		for _, sub := range []*subscriber{spectator, rival, organizer} {
+			sub.close()
+		}
+	})
+}
