@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join as joinPath } from 'node:path';
 import type { Locator, Page } from '@playwright/test';
@@ -35,7 +35,9 @@ async function print(control: Locator, parent: string): Promise<(text: string) =
   await tab.close();
   execFileSync('pdftoppm', ['-gray', '-r', '120', 'print.pdf', 'page'], { cwd: dir });
   const pages = readdirSync(dir).filter((name) => name.startsWith('page'));
-  const links = execFileSync('zbarimg', ['--quiet', '--raw', ...pages], { cwd: dir, stdio: 'pipe' }).toString();
+  // The exit status of zbarimg is ignored, because the checklist is a page without a code.
+  const { stdout: links, error } = spawnSync('zbarimg', ['--quiet', '--raw', ...pages], { cwd: dir, encoding: 'utf8' });
+  if (error) throw error;
   const plain = (text: string) => text.replace(/\W/g, '').toUpperCase();
   return (text) => {
     const printed = plain(texts.find((sheet) => sheet.includes(text)) ?? '');
