@@ -101,6 +101,12 @@ func TestProgressFollowsPlay(t *testing.T) {
 	if want := (rest.ProgressTotals{Teams: 3, Waiting: 1, Playing: 2, NotBack: 2}); report.Totals != want || !report.More {
 		t.Errorf("totals are %+v and more is %v, want %+v and true", report.Totals, report.More, want)
 	}
+
+	h.post("erase", `{"positions":true}`)
+	h.expect("?limit=2", "ant running 33m0s oak:skipped well:open",
+		"bee running 3m0s oak:solved well:solved view:open @station:oak:47.1,8.1")
+	h.post("teams/bee/reset", "")
+	h.expect("", "ant running 33m0s oak:skipped well:open", "bee ready", "cat ready")
 }
 
 func TestProgressListsTeamsThatAreNotBack(t *testing.T) {

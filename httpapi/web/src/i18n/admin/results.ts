@@ -73,7 +73,7 @@ export const results = {
     photos: 'All photos that teams have uploaded',
     photosHelp: 'Photos that still await a judge can no longer be seen.',
     positions: 'All positions',
-    positionsHelp: 'Check-ins leave the map, and can no longer be rejudged.',
+    positionsHelp: 'Check-ins can no longer be rejudged. The map then shows only the stations that teams solved.',
     warning: 'This cannot be undone',
     warningHelp: 'Backups and archives that you have exported keep their copies.',
     running: 'Teams that are still playing can send new ones.',
