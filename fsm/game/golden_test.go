@@ -184,6 +184,9 @@ func goldenValues(t testing.TB, m *machine) []Value {
 		&timeline[0], &HintResult{"start", "h1", 3, time.Minute, -3, epoch, true},
 		&Adjustment{1, AdjustTime, "start", 5, "late", epoch, -1, 2, true, true},
 		&SkipResult{"well", 2, time.Minute, -5, []fsm.ClueID{"mill"}, true},
+		&GuessPage{[]TeamGuesses{{"red", []RecordedGuess{{5, "start", "almost", Position{}, []fsm.ClueID{"start"}}}, Mark{8, epoch}}}, true},
+		&FeedPage{[]FeedRow{{FeedPosition{epoch, "red", 5}, "Red", list[0]}}, &FeedPosition{epoch, "red", 4}},
+		&ClueChange{true, "red", "Red", "start", CompletionPartial, CompletionSolved, epoch, "almost", 10},
 		team, &list[0], new(m.Board("h", 300, "", nil, 10)), new(m.Stats("h", 300)), &Place{RankKey{-1, 2, 3, 4}, "red"},
 		&Valuation{epoch, []ClueValue{{"start", 7, []Bonus{{"red", 3}}}}}, &ClueSolves{"start", 2, []FirstSolve{{epoch, "red"}}}, &ScorePoint{epoch, -4},
 	}

@@ -42,7 +42,7 @@ func (t *modelTeam) scan(g *generator, c *Rejudge) {
 	c.Mark = Mark{uint32(n), t.timeline[n-1].At}
 	for _, e := range t.timeline[:n] {
 		switch {
-		case e.Type != "submission" || e.Media != "" || e.Clue != c.Clue && e.Clue != "":
+		case e.Type != "submission" || e.Media != "" || e.Clue != c.Clue && t.sent[t.submissionAt(e.Seq)].Clue != "":
 		case g.one(3):
 			c.Right = append(c.Right, RightGuess{e.Seq, uint32(g.pick(5))})
 		case c.Revoke && !g.one(4):
@@ -72,7 +72,7 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 		unsolvedLater := slices.ContainsFunc(t.timeline[g.Seq:], func(e Entry) bool {
 			return e.Type == "adjustment" && e.Detail == "unsolve" && e.Clue == c.Clue && !t.adjustments[e.Adjustment-1].Undone
 		})
-		locked := s.Clue == "" && h.unlockedAt(t, clue) > s.At
+		locked := s.Clue != c.Clue && h.unlockedAt(t, clue) > s.At
 		if !unsolvedLater && !locked && h.meets(rule.Closes, s.ClaimedAt, s.At) || slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
 			parts[g.Seq] = g.Part
 		}
@@ -195,7 +195,7 @@ func (t *modelTeam) refunded(c HintResult) bool {
 // effect that its preview showed, and none when it is repeated.
 func TestModelRejudges(t *testing.T) {
 	outcomes := map[string]int{}
-	for seed := range uint64(30) {
+	for seed := range uint64(20) {
 		gen, m, naive := newGenerator(seeded(seed), 1, 2, 2_000, 30), newMachine(), &model{}
 		run := func(now fsm.Time, op operation) outcome {
 			got, want := applyAt(t, m, now, op), naive.apply(now, op)

@@ -110,7 +110,7 @@ func (cmd *Rejudge) review(h *hunt, t *team) (*review, *fsm.Error) {
 		if g.Seq > cmd.Mark.Seq || !t.isSubmission(g.Seq) {
 			return nil, errOutdatedScan()
 		}
-		if e, _ := d.decode(t, g.Seq); e.isPhoto() || e.clue != h.numbers[i] && e.clue != noClue {
+		if e, _ := d.decode(t, g.Seq); e.isPhoto() || e.clue != h.numbers[i] && !e.implicit {
 			return nil, errOutdatedScan()
 		}
 	}
@@ -153,7 +153,7 @@ func (r *review) candidates() (list []acceptance) {
 	unsolvedAt, _ := r.staffDecisions()
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || r.h.missed(r.rule.Closes, e.claimedAt, at) || e.clue == noClue && r.h.unlockedAt(r.t, r.i) > at
+		barred := g.Seq < unsolvedAt || r.h.missed(r.rule.Closes, e.claimedAt, at) || e.clue != r.was.clue && r.h.unlockedAt(r.t, r.i) > at
 		if !barred || r.was.hasAccepted(g.Seq) {
 			list = append(list, acceptance{g.Seq, g.Part})
 		}

@@ -176,7 +176,7 @@ func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []Clue
 		if err := cmds[i].validate(); err != nil {
 			return nil, err
 		}
-		if cmds[i].hasUnknownCode(t) {
+		if cmds[i].hasForeignCode(t, h.number[cmds[i].Clue]) {
 			dependent = append(dependent, &cmds[i])
 		} else {
 			independent = append(independent, &cmds[i])
@@ -203,14 +203,15 @@ func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []Clue
 	return changes, nil
 }
 
-func (cmd *Rejudge) hasUnknownCode(t *team) bool {
+// hasForeignCode reports whether a right guess was recorded for no clue, or for another one.
+func (cmd *Rejudge) hasForeignCode(t *team, clue uint32) bool {
 	var d guessDecoder
 	return slices.ContainsFunc(cmd.Right, func(g RightGuess) bool {
 		if !t.isSubmission(g.Seq) {
 			return false
 		}
 		e, _ := d.decode(t, g.Seq)
-		return e.clue == noClue
+		return e.clue != clue
 	})
 }
 

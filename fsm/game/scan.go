@@ -30,7 +30,7 @@ const (
 // Scan is a request for a page of guesses.
 type Scan struct {
 	Purpose ScanPurpose
-	Clue    fsm.ClueID // if set, only this clue's guesses and the codes that found no clue
+	Clue    fsm.ClueID // if set, only this clue's guesses and the codes that were sent without a clue
 	Team    fsm.TeamID // the first team
 	After   uint32     // records of that team to skip; see WholeTeam
 	Until   fsm.TeamID // the last team; empty for all
@@ -87,10 +87,12 @@ func (m *Mark) code(c *codec) {
 // RecordedGuess is the input of matching a submission again.
 type RecordedGuess struct {
 	Seq      uint32     // position in the journal, from 1
-	Clue     fsm.ClueID // empty for a code that found no clue
+	Clue     fsm.ClueID // empty for a code that was sent without a clue
 	Answer   string
 	Position Position
-	Accepted bool // it counts as the clue's solution or as a part of it
+	// AcceptedFor lists the clues that it solves, or is a part of. Removed clues are left out:
+	// their solves remain as they are.
+	AcceptedFor []fsm.ClueID
 }
 
 func (g *RecordedGuess) code(c *codec) {
@@ -98,7 +100,7 @@ func (g *RecordedGuess) code(c *codec) {
 	text(c, &g.Clue)
 	text(c, &g.Answer)
 	g.Position.code(c)
-	boolean(c, &g.Accepted)
+	list(c, &g.AcceptedFor, MaxClues, text)
 }
 
 // Span returns the team at which a scan that starts after the given one reaches either limit,
@@ -160,20 +162,36 @@ func (q Reader) Guesses(ref fsm.HuntRef, s Scan) (page GuessPage) {
 // choose returns the submission at a position of the journal if the scan includes it.
 func (s *Scan) choose(h *hunt, t *team, seq uint32, d *guessDecoder) (g RecordedGuess, ok bool) {
 	e, at := d.decode(t, seq)
-	clue := h.clueID(e.clue)
-	if e.isPhoto() || s.Clue != "" && clue != "" && clue != s.Clue {
+	g = RecordedGuess{Seq: seq, Answer: e.answer, Position: e.position}
+	if e.implicit { // it may be the code of any clue now, and a rejudge may have accepted it for any
+		for _, p := range t.clues {
+			g.addAcceptance(h, p)
+		}
+		return g, s.Purpose != ScanWrong
+	}
+	g.Clue = h.clueID(e.clue)
+	if e.isPhoto() || s.Clue != "" && g.Clue != s.Clue {
 		return g, false
 	}
 	p := t.progress(e.clue)
-	g = RecordedGuess{Seq: seq, Clue: clue, Answer: e.answer, Position: e.position, Accepted: p.hasAccepted(seq)}
+	g.addAcceptance(h, p)
 	switch s.Purpose {
 	case ScanGains:
 		return g, !p.solved || at < p.solvedAt
 	case ScanWrong:
 		wrong := e.verdict == VerdictIncorrect || e.verdict == VerdictDuplicate || e.verdict == VerdictNudge
-		return g, wrong && !g.Accepted && clue != "" && e.answer != ""
+		return g, wrong && g.AcceptedFor == nil && e.answer != ""
 	default:
 		return g, true
+	}
+}
+
+func (g *RecordedGuess) addAcceptance(h *hunt, p progress) {
+	if !p.hasAccepted(g.Seq) {
+		return
+	}
+	if _, exists := h.index[h.clueID(p.clue)]; exists {
+		g.AcceptedFor = append(g.AcceptedFor, h.clueID(p.clue))
 	}
 }
 

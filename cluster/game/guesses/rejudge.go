@@ -134,25 +134,29 @@ func (s Source) plan(ctx context.Context, o Options, b batch) (all []*teamPlan, 
 // judge matches a team's guesses. It returns a command for each clue that may change.
 func (s Source) judge(t *fsmgame.TeamGuesses, o Options) fsmgame.TeamRejudges {
 	out := fsmgame.TeamRejudges{Team: t.Team}
+	command := func(clue fsm.ClueID) *fsmgame.Rejudge {
+		if out.Of(clue) == nil {
+			out.Clues = append(out.Clues, fsmgame.Rejudge{Clue: clue, Revoke: o.Revoke, Mark: t.Mark})
+		}
+		return out.Of(clue)
+	}
 	for i := range t.Guesses {
 		g := &t.Guesses[i]
 		outcome := s.match(g)
-		right := outcome.Match == fsmgame.Correct
-		clue := cmp.Or(g.Clue, outcome.Target)
-		if !right && !(o.Revoke && g.Accepted) || o.Clue != "" && clue != o.Clue {
-			continue
-		}
-		cmd := out.Of(clue)
-		if cmd == nil {
-			out.Clues = append(out.Clues, fsmgame.Rejudge{Clue: clue, Revoke: o.Revoke, Mark: t.Mark})
-			cmd = &out.Clues[len(out.Clues)-1]
-		}
-		if right {
+		var rightFor fsm.ClueID
+		if outcome.Match == fsmgame.Correct {
+			rightFor = cmp.Or(g.Clue, outcome.Target)
+			cmd := command(rightFor)
 			cmd.Right = append(cmd.Right, fsmgame.RightGuess{Seq: g.Seq, Part: outcome.Part})
-		} else if decidable(g, outcome.Match) {
-			cmd.Wrong = append(cmd.Wrong, g.Seq)
+		}
+		for _, clue := range g.AcceptedFor {
+			if o.Revoke && clue != rightFor && decidable(g, outcome.Match) {
+				cmd := command(clue)
+				cmd.Wrong = append(cmd.Wrong, g.Seq)
+			}
 		}
 	}
+	out.Clues = slices.DeleteFunc(out.Clues, func(cmd fsmgame.Rejudge) bool { return o.Clue != "" && cmd.Clue != o.Clue })
 	return out
 }
 

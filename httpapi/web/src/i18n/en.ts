@@ -463,6 +463,12 @@ export const en = {
       solve: (clue: string) => `The organizers accepted “${clue}”`,
       unsolve: (clue: string) => `The organizers took back “${clue}”`,
     },
+    rejudged: {
+      solved: (clue: string) => `An earlier guess now solves “${clue}”`,
+      moved: (clue: string) => `Another of your guesses now counts as solving “${clue}”`,
+      revoked: (clue: string) => `Your guess no longer solves “${clue}”`,
+      parts: (clue: string) => `The organizers judged your guesses for “${clue}” again`,
+    },
     corrected: 'The organizers made a correction',
     declined: (clue: string) => `The organizers did not accept the photo for “${clue}”`,
     accepted: (clue: string) => `The organizers accepted the photo for “${clue}”`,

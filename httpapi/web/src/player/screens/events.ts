@@ -14,6 +14,10 @@ export function describeEvent(event: TeamEvent, clue: string): string | undefine
       return words.hint(clue);
     case 'skip':
       return words.skip(clue);
+    case 'rejudged':
+      if (event.after === event.before) return event.after === 'solved' ? words.rejudged.moved(clue) : words.rejudged.parts(clue);
+      if (event.after === 'solved') return words.rejudged.solved(clue);
+      return event.before === 'solved' ? words.rejudged.revoked(clue) : words.rejudged.parts(clue);
     case 'undo':
       return words.undo;
     case 'photo_accepted':
