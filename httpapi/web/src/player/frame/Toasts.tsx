@@ -38,15 +38,15 @@ export function Toasts() {
     },
   );
   useAdded(timeline.length, (index) => {
-    const { clue, player, points, verdict, kind, type } = timeline[index]!;
+    const { clue, player, points, verdict, kind, type, before, after } = timeline[index]!;
     if ((kind === 'unsolve' || type === 'photo_rejected') && declinedBy(timeline, clue) === timeline[index]) {
       show({ icon: CameraOff, text: t.toast.declined(titleOf(clue)), to: `clues/${clue}`, points });
     }
     if (type === 'photo_accepted')
       show({ icon: Sparkles, text: t.toast.accepted(titleOf(clue)), to: `clues/${clue}`, points });
     if (type === 'question_answered') show({ icon: MessageCircleQuestion, text: t.toast.answered, to: 'messages' });
-    const solved =
-      verdict === 'correct' || (type === 'adjustment' && kind === 'solve') || (type === 'rejudged' && points > 0);
+    const rejudged = after === 'solved' && before !== 'solved';
+    const solved = verdict === 'correct' || (type === 'adjustment' && kind === 'solve') || rejudged;
     // The screen that sent a code shows its verdict. The event can arrive before the response.
     const last = entries.at(-1);
     const ownCode = last && !last.guess.clue && (last.status === 'queued' || last.clue === clue);
