@@ -473,7 +473,6 @@ export const en = {
     declined: (clue: string) => `The organizers did not accept the photo for “${clue}”`,
     accepted: (clue: string) => `The organizers accepted the photo for “${clue}”`,
     reopened: (clue: string) => `The organizers are judging the photo for “${clue}” again`,
-    rejudged: (clue: string) => `The organizers judged your guesses for “${clue}” again`,
     bonus: (points: string) => `Includes a bonus of ${points}`,
     undo: 'The organizers undid a correction',
     late: 'Played past the time limit',

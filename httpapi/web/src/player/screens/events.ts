@@ -15,7 +15,8 @@ export function describeEvent(event: TeamEvent, clue: string): string | undefine
     case 'skip':
       return words.skip(clue);
     case 'rejudged':
-      if (event.after === event.before) return event.after === 'solved' ? words.rejudged.moved(clue) : words.rejudged.parts(clue);
+      if (event.after === event.before)
+        return event.after === 'solved' ? words.rejudged.moved(clue) : words.rejudged.parts(clue);
       if (event.after === 'solved') return words.rejudged.solved(clue);
       return event.before === 'solved' ? words.rejudged.revoked(clue) : words.rejudged.parts(clue);
     case 'undo':
@@ -26,8 +27,6 @@ export function describeEvent(event: TeamEvent, clue: string): string | undefine
       return words.declined(clue);
     case 'photo_reopened':
       return words.reopened(clue);
-    case 'rejudged':
-      return words.rejudged(clue);
     case 'adjustment':
       return words.adjustments[event.kind as keyof typeof words.adjustments]?.(clue) ?? words.corrected;
     case 'submission':
