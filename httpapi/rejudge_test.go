@@ -272,3 +272,12 @@ func TestRejudgeReachesTheTeam(t *testing.T) {
 		}
 	})
 }
+
+func TestRejudgeMovesTheFirstSolve(t *testing.T) {
+	h := newTestHunt(t, `"clues":[{"id":"a","points":100,"scoring":{"values":[100,80]},"first_solves":[5],"answers":["x"]}]`, "red", "blue")
+	h.guess("red", "a", "y")
+	h.guess("blue", "a", "x")
+	h.wantBoard("1 blue 105")
+	h.wantRejudge(`{"clue":"a","accept":"y"}`, "red a unsolved solved y 100")
+	h.wantBoard("1 red 85", "2 blue 80")
+}
