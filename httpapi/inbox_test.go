@@ -98,7 +98,7 @@ func TestQuestions(t *testing.T) {
 			t.Errorf("%s: %s", path, a.body)
 		}
 	}
-	for _, id := range []string{"red", "2", ".2", "red.", "red.1", "red.99999999999999999999", "ghost.2"} {
+	for _, id := range []string{"red", "2", ".2", "red.", "red.1", "red.02", "red.2-0", "red.2-1", "red.99999999999999999999", "ghost.2"} {
 		if a := h.do(t, "POST", "/v1/hunts/h/inbox/"+id+"/claim", ada, ""); a.code(t) != "not_found" {
 			t.Errorf("item %s: %s", id, a.body)
 		}
@@ -130,6 +130,49 @@ func TestConcurrentDecisions(t *testing.T) {
 		t.Errorf("the last event is %+v", e)
 	}
 	h.wantInbox("", 1, h.sendPhoto("red", "pose", 2)+" open")
+}
+
+// TestInboxFollowsResets: positions in a team's journal are reused after a reset or deletion, but
+// the ids of items and their claims are not.
+func TestInboxFollowsResets(t *testing.T) {
+	h := newTestHunt(t, photoClues, "red")
+	ada := h.judge(t, "h", "Ada").Secret
+	h.guess("red", "word", "coral")
+	old := h.sendPhoto("red", "pose", 1)
+	h.post(nil, "/inbox/"+old+"/claim", ada, "")
+	h.post(nil, "/teams/red/reset", apitest.Organizer, "")
+	h.wantInbox("", 0)
+
+	item := h.sendPhoto("red", "pose", 2)
+	if item != old+"-1" {
+		t.Errorf("item %s follows %s", item, old)
+	}
+	if a := h.do(t, "POST", "/v1/hunts/h/inbox/"+old+"/accept", ada, ""); a.status != 404 {
+		t.Errorf("accepting the discarded photo: %d %s", a.status, a.body)
+	}
+	h.post(nil, "/inbox/"+item+"/reject", apitest.Organizer, "")
+	h.wantInbox("", 1, h.sendPhoto("red", "pose", 3)+" open")
+	h.must(t, nil, "DELETE", "/v1/hunts/h/teams/red", apitest.Organizer, "")
+	h.wantInbox("", 0)
+	h.wantInbox("state=closed", 0)
+}
+
+// TestFreezeHidesBonus: the bonus of a photo that was sent during the freeze is hidden with its solve.
+func TestFreezeHidesBonus(t *testing.T) {
+	h := newTestHunt(t, photoClues, "red", "blue")
+	before := h.sendPhoto("red", "pose", 1)
+	h.guess("blue", "word", "kelp")
+	h.cluster.Tick()
+	h.post(nil, "/freeze", apitest.Organizer, "")
+	for _, item := range []string{before, h.sendPhoto("blue", "pose", 2)} {
+		h.post(nil, "/inbox/"+item+"/accept", apitest.Organizer, `{"bonus":5}`)
+	}
+	h.wantBoard("1 blue 16", "2 red 15")
+	var board rest.Leaderboard
+	h.must(t, &board, "GET", "/v1/hunts/h/leaderboard?consistency=strong", h.judge(t, "h", "Ada").Secret, "")
+	if rows := board.Leaderboard; !board.Frozen || len(rows) != 2 || rows[0].Score != 15 || rows[1].Score != 1 {
+		t.Errorf("a judge's leaderboard is %+v", board)
+	}
 }
 
 // TestLatePhoto: the time of the photo decides the late penalty, not the time of the decision.

@@ -75,7 +75,7 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 			}
 		}
 		if change.Tags&fsmgame.TagRewritten != 0 {
-			for s := range w.staff {
+			for s := range w.judges {
 				s.mailbox.omit()
 			}
 			if team != nil { // a request for no entries, from which its streams learn what they lack

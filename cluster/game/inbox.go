@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -28,17 +27,16 @@ type Inbox struct{ *Session }
 func (s *Session) Inbox() Inbox { return Inbox{s} }
 
 // selectItem authorizes a judge, and makes the item's team that of the request.
-func (s Inbox) selectItem(id string) (seq uint32, err error) {
+func (s Inbox) selectItem(id string) (ref fsmgame.ItemRef, err error) {
 	if err := s.require(AccessJudge); err != nil {
-		return 0, err
+		return ref, err
 	}
-	dot := strings.LastIndexByte(id, '.')
-	n, err := strconv.ParseUint(id[dot+1:], 10, 32)
-	if err != nil || dot < 0 || !fsm.ValidID(id[:dot]) {
-		return 0, fsm.Errorf(fsm.NotFound, "there is no inbox item %.80q", id)
+	team := id[:max(strings.LastIndexByte(id, '.'), 0)]
+	fmt.Sscanf(id[len(team):], ".%d-%d", &ref.Seq, &ref.Epoch) //nolint:errcheck // the epoch is optional, and the id is compared below
+	if s.req.Team = fsm.TeamID(team); !fsm.ValidID(team) || ref.ID(s.req.Team) != id {
+		return ref, fsm.Errorf(fsm.NotFound, "there is no inbox item %.80q", id)
 	}
-	s.req.Team = fsm.TeamID(id[:dot])
-	return uint32(n), nil
+	return ref, nil
 }
 
 // cleanMessage validates a plain text of several lines, and replaces it with its stored form.
@@ -143,14 +141,14 @@ type ItemDetail struct {
 
 // Item returns one item. It needs AccessJudge.
 func (s Inbox) Item(ctx context.Context, id string) (*ItemDetail, error) {
-	seq, err := s.selectItem(id)
+	ref, err := s.selectItem(id)
 	if err != nil {
 		return nil, err
 	}
 	w := newQuery(queryItem, s.ref)
 	w.Varint(int64(s.service.meta.Now()))
 	w.String(string(s.req.Team))
-	w.U32(seq)
+	fsmgame.Write(w, &ref)
 	v, _, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default), w.B, fsmgame.Read[fsmgame.ItemDetail])
 	if fsm.KindOf(err) == fsm.NotFound {
 		return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", id)
@@ -165,7 +163,7 @@ func (s Inbox) Item(ctx context.Context, id string) (*ItemDetail, error) {
 }
 
 func evalItem(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	v, err := m.At(fsm.Time(r.Varint())).Item(h, readTeamID(r), r.U32())
+	v, err := m.At(fsm.Time(r.Varint())).Item(h, readTeamID(r), fsmgame.Read[fsmgame.ItemRef](r))
 	if err == nil {
 		fsmgame.Write(w, v)
 	}

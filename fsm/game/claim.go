@@ -39,7 +39,7 @@ func (j *Judge) validate() *fsm.Error {
 // journals: judges may take and renew any number of them without using up a team's history.
 type claim struct {
 	team      fsm.TeamID
-	seq       uint32
+	item      ItemRef
 	decisions uint8 // of the item when it was claimed; any later decision ends the claim
 	judge     Judge
 	expires   fsm.Time
@@ -50,7 +50,7 @@ type claims []claim
 func (l *claims) code(c *codec) {
 	list(c, (*[]claim)(l), MaxClaims, func(c *codec, v *claim) {
 		text(c, &v.team)
-		unsigned(c, &v.seq)
+		v.item.code(c)
 		unsigned(c, &v.decisions)
 		v.judge.code(c)
 		signed(c, &v.expires)
@@ -63,14 +63,14 @@ func (h *hunt) inEffect(c *claim, now fsm.Time) bool {
 	if !ok || c.expires <= now {
 		return false
 	}
-	it := t.item(c.seq)
-	return it != nil && it.decisions == c.decisions && t.itemState(it) == ItemOpen
+	it := t.item(c.item.Seq)
+	return it != nil && c.item.Epoch == t.epoch && it.decisions == c.decisions && t.itemState(it) == ItemOpen
 }
 
 // claimOn returns the claim in effect on an item, or nil.
 func (h *hunt) claimOn(t *team, it *item, now fsm.Time) *claim {
 	for i := range h.claims {
-		if c := &h.claims[i]; c.seq == it.seq && c.team == t.id && h.inEffect(c, now) {
+		if c := &h.claims[i]; c.item.Seq == it.seq && c.team == t.id && h.inEffect(c, now) {
 			return c
 		}
 	}
@@ -97,14 +97,14 @@ func (h *hunt) checkAvailable(t *team, it *item, judge Judge, takeOver bool, now
 // item that the judge does not hold has no effect.
 type Claim struct {
 	partition.Envelope
-	Item     uint32
+	Item     ItemRef
 	Judge    Judge
 	Release  bool
 	TakeOver bool // ignore another judge's claim; for organizers only
 }
 
 func (cmd *Claim) code(c *codec) {
-	unsigned(c, &cmd.Item)
+	cmd.Item.code(c)
 	cmd.Judge.code(c)
 	boolean(c, &cmd.Release)
 	boolean(c, &cmd.TakeOver)
@@ -118,19 +118,16 @@ func (cmd *Claim) validate() *fsm.Error {
 }
 
 func (cmd *Claim) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	it := t.item(cmd.Item)
-	switch {
-	case it == nil:
-		return record{}, errNoItem(t, cmd.Item)
-	case cmd.Release:
-		return newRecord(now), nil
+	it, err := t.findItem(cmd.Item)
+	if err != nil || cmd.Release {
+		return newRecord(now), err
 	}
 	if err := h.checkAvailable(t, it, cmd.Judge, cmd.TakeOver, now); err != nil {
 		return record{}, err
 	}
 	all, own := 0, 0
 	for i := range h.claims {
-		if c := &h.claims[i]; (c.seq != it.seq || c.team != t.id) && h.inEffect(c, now) {
+		if c := &h.claims[i]; (c.item != cmd.Item || c.team != t.id) && h.inEffect(c, now) {
 			if all++; c.judge.Token == cmd.Judge.Token {
 				own++
 			}
@@ -144,18 +141,18 @@ func (cmd *Claim) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 
 // apply implements unjournaled. A renewal is not reported.
 func (cmd *Claim) apply(h *hunt, t *team, now fsm.Time) partition.Tags {
-	it := t.item(cmd.Item)
+	it := t.item(cmd.Item.Seq)
 	old := h.claimOn(t, it, now)
 	own := old != nil && old.judge.Token == cmd.Judge.Token
 	if cmd.Release && !own && (old == nil || !cmd.TakeOver) {
 		return 0
 	}
-	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool { return c.seq == it.seq && c.team == t.id || !h.inEffect(&c, now) })
+	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool { return c.item.Seq == it.seq && c.team == t.id || !h.inEffect(&c, now) })
 	if cmd.Release {
 		return TagInbox
 	}
 	judge := Judge{strings.Clone(cmd.Judge.Token), strings.Clone(cmd.Judge.Name), cmd.Judge.Organizer}
-	h.claims = append(h.claims, claim{team: t.id, seq: it.seq, decisions: it.decisions, judge: judge, expires: now + micros(ClaimTTL)})
+	h.claims = append(h.claims, claim{team: t.id, item: cmd.Item, decisions: it.decisions, judge: judge, expires: now + micros(ClaimTTL)})
 	if own {
 		return 0
 	}
@@ -165,5 +162,5 @@ func (cmd *Claim) apply(h *hunt, t *team, now fsm.Time) partition.Tags {
 func (*Claim) matches(*hunt, *record) bool { return false }
 
 func (cmd *Claim) result(h *hunt, t *team, rec *record) Value {
-	return h.viewItem(t, t.item(cmd.Item), rec.at)
+	return h.viewItem(t, t.item(cmd.Item.Seq), rec.at)
 }

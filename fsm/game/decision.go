@@ -32,7 +32,7 @@ const (
 // decisions, and an organizer all.
 type Decide struct {
 	partition.Envelope
-	Item   uint32
+	Item   ItemRef
 	Action Action
 	Judge  Judge
 	Text   string // shown to the team; required for ActionAnswer
@@ -40,7 +40,7 @@ type Decide struct {
 }
 
 func (cmd *Decide) code(c *codec) {
-	unsigned(c, &cmd.Item)
+	cmd.Item.code(c)
 	unsigned(c, &cmd.Action)
 	cmd.Judge.code(c)
 	text(c, &cmd.Text)
@@ -82,9 +82,9 @@ func (a Action) outcome(kind ItemKind) (ItemState, *fsm.Error) {
 }
 
 func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	it := t.item(cmd.Item)
-	if it == nil {
-		return record{}, errNoItem(t, cmd.Item)
+	it, err := t.findItem(cmd.Item)
+	if err != nil {
+		return record{}, err
 	}
 	outcome, err := cmd.Action.outcome(it.kind)
 	if err != nil {
@@ -194,12 +194,12 @@ func (cmd *Decide) matches(_ *hunt, rec *record) bool {
 	question, _ := cmd.Action.outcome(KindQuestion)
 	photo, _ := cmd.Action.outcome(KindPhoto)
 	sameAction := (cmd.Action == ActionReopen) == (e.outcome == ItemOpen) && (e.outcome == question || e.outcome == photo)
-	return sameAction && e.item == cmd.Item && e.judge.Token == cmd.Judge.Token && e.text == cmd.Text && max(e.bonus, 0) == cmd.Bonus
+	return sameAction && e.item == cmd.Item.Seq && e.judge.Token == cmd.Judge.Token && e.text == cmd.Text && max(e.bonus, 0) == cmd.Bonus
 }
 
 // result is the item as it is now, so a retry may find the decision reversed.
 func (cmd *Decide) result(h *hunt, t *team, rec *record) Value {
-	return h.viewItem(t, t.item(cmd.Item), rec.at)
+	return h.viewItem(t, t.item(cmd.Item.Seq), rec.at)
 }
 
 // decided is the event of a decision or of its reversal. A change of the clue's solve follows it.
@@ -253,7 +253,7 @@ func (t *team) earnedAt(photo uint32) fsm.Time {
 // describe omits the judge, whom only the staff see.
 func (e *decided) describe(h *hunt, t *team, entry *Entry) {
 	it := t.item(e.item)
-	entry.Item, entry.Clue, entry.Text, entry.Value = ItemID(t.id, e.item), h.clueID(it.clue), e.text, e.bonus
+	entry.Item, entry.Clue, entry.Text, entry.Value = t.itemID(e.item), h.clueID(it.clue), e.text, e.bonus
 	if entry.Type = it.kind.String() + "_" + e.outcome.String(); e.outcome == ItemOpen {
 		entry.Type = it.kind.String() + "_reopened"
 	}

@@ -243,6 +243,6 @@ func readEverything(m *machine, ref fsm.HuntRef, id fsm.TeamID) {
 	m.Milestones(ref.ID, ref.Incarnation, Cursor{}, 1_000)
 	m.Guesses(ref, Scan{})
 	for seq := range uint32(200) {
-		_, _ = m.Item(ref, id, seq)
+		_, _ = m.Item(ref, id, ItemRef{Seq: seq})
 	}
 }

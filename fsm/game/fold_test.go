@@ -155,8 +155,10 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 		}}
 	}),
 	arbitrary(func(c *Ask) { c.Clue = "" }),
-	arbitrary(func(c *Claim) { c.Item %= 8 }),
-	arbitrary(func(c *Decide) { c.Item, c.Action, c.Bonus = c.Item%8, c.Action%(ActionReopen+1), 0 }),
+	arbitrary(func(c *Claim) { c.Item = ItemRef{Seq: c.Item.Seq % 8} }),
+	arbitrary(func(c *Decide) {
+		c.Item, c.Action, c.Bonus = ItemRef{Seq: c.Item.Seq % 8}, c.Action%(ActionReopen+1), 0
+	}),
 	arbitrary(func(c *Rejudge) { c.Clue, c.Mark = "clue-1", Mark{1, epoch} }),
 }
 

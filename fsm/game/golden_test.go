@@ -126,8 +126,8 @@ func goldenCommands(rules []byte) []timedOperation {
 		}},
 		{later, &PatchTeam{Envelope: red(""), Kind: new(Normal), Status: new(Active)}},
 		{later, &Ask{Envelope: red("k1"), Clue: "start", Text: "Which door?", Player: "ann"}},
-		{later, &Claim{Envelope: red("k1"), Item: 16, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
-		{later, &Decide{Envelope: red("k1"), Item: 16, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true}, Text: "The red one."}},
+		{later, &Claim{Envelope: red("k1"), Item: ItemRef{Seq: 16}, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
+		{later, &Decide{Envelope: red("k1"), Item: ItemRef{Seq: 16}, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true}, Text: "The red one."}},
 		{later, &ImportTeam{Envelope: other("blue", ""), JoinCode: NewJoinCode("h", "blue", 3), Excerpt: Excerpt{
 			Clues: []ExcerptClue{{ID: "former", Removed: true, Points: 4}},
 			Records: []ExcerptRecord{
@@ -175,7 +175,7 @@ func goldenValues(t testing.TB, m *machine) []Value {
 	}
 	ref := fsm.HuntRef{ID: "h", Incarnation: 300}
 	inbox := m.Inbox(ref, InboxQuery{Closed: true, Limit: 1})
-	item, err := m.Item(ref, "red", inbox.Items[0].Key.Seq)
+	item, err := m.Item(ref, "red", ItemRef{Seq: inbox.Items[0].Key.Seq})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,10 +57,38 @@ type item struct {
 	indexed ItemKey // the item's entry in the hunt's inbox; zero if it has none
 }
 
-// ItemID returns the id of a team's item. It names the team, so that it leads to its partition.
-func ItemID(team fsm.TeamID, seq uint32) string { return fmt.Sprintf("%s.%d", team, seq) }
+// ItemRef names one of a team's items. A reset or deletion of the team reuses the positions in its
+// journal, so the epoch keeps a late decision from being applied to another item.
+type ItemRef struct {
+	Seq   uint32 // journal position, from 1, of the question or submission
+	Epoch uint32 // see Tail
+}
 
-// item returns the team's item with this number, or nil.
+func (r *ItemRef) code(c *codec) {
+	unsigned(c, &r.Seq)
+	unsigned(c, &r.Epoch)
+}
+
+// ID returns the item's id in the API: TEAM.SEQ, followed by -EPOCH unless that is 0. It names the
+// team, so that it leads to its partition.
+func (r ItemRef) ID(team fsm.TeamID) string {
+	if r.Epoch == 0 {
+		return fmt.Sprintf("%s.%d", team, r.Seq)
+	}
+	return fmt.Sprintf("%s.%d-%d", team, r.Seq, r.Epoch)
+}
+
+func (t *team) itemID(seq uint32) string { return ItemRef{seq, t.epoch}.ID(t.id) }
+
+// findItem returns NotFound unless the team has the item.
+func (t *team) findItem(r ItemRef) (*item, *fsm.Error) {
+	if it := t.item(r.Seq); it != nil && r.Epoch == t.epoch {
+		return it, nil
+	}
+	return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", r.ID(t.id))
+}
+
+// item returns the team's item at a journal position, or nil.
 func (t *team) item(seq uint32) *item {
 	i, ok := slices.BinarySearchFunc(t.items, seq, func(it item, seq uint32) int { return cmp.Compare(it.seq, seq) })
 	if !ok {

@@ -8,7 +8,8 @@ import (
 
 // Item is a question or a photo in the inbox.
 type Item struct {
-	Key      ItemKey // includes the team and the item's number
+	Key      ItemKey // includes the team and the item's position in its journal
+	Epoch    uint32  // see ItemRef
 	State    ItemState
 	TeamName string
 	Clue     fsm.ClueID // may be empty for a question
@@ -26,10 +27,11 @@ type Item struct {
 }
 
 // ID returns the id of the item in the API.
-func (v *Item) ID() string { return ItemID(v.Key.Team, v.Key.Seq) }
+func (v *Item) ID() string { return ItemRef{v.Key.Seq, v.Epoch}.ID(v.Key.Team) }
 
 func (v *Item) code(c *codec) {
 	v.Key.code(c)
+	unsigned(c, &v.Epoch)
 	unsigned(c, &v.State)
 	c.require(v.State <= ItemObsolete, "unknown item state")
 	text(c, &v.TeamName)
@@ -47,7 +49,7 @@ func (v *Item) code(c *codec) {
 }
 
 func (h *hunt) viewItem(t *team, it *item, now fsm.Time) *Item {
-	v := &Item{Key: it.indexed, State: t.itemState(it), TeamName: t.name, Clue: h.clueID(it.clue), At: it.at, Counted: it.counted}
+	v := &Item{Key: it.indexed, Epoch: t.epoch, State: t.itemState(it), TeamName: t.name, Clue: h.clueID(it.clue), At: it.at, Counted: it.counted}
 	switch e := t.record(it.seq).events[0].(type) {
 	case *asked:
 		v.Player, v.Text = e.player, e.text
@@ -169,14 +171,14 @@ func (v *ItemDetail) code(c *codec) {
 }
 
 // Item returns one of a team's items.
-func (q Reader) Item(ref fsm.HuntRef, id fsm.TeamID, seq uint32) (*ItemDetail, error) {
+func (q Reader) Item(ref fsm.HuntRef, id fsm.TeamID, r ItemRef) (*ItemDetail, error) {
 	h, t, err := q.lookup(ref.ID, ref.Incarnation, id, 0)
 	if err != nil {
 		return nil, err
 	}
-	it := t.item(seq)
-	if it == nil {
-		return nil, errNoItem(t, seq)
+	it, missing := t.findItem(r)
+	if missing != nil {
+		return nil, missing
 	}
 	v := &ItemDetail{Item: *h.viewItem(t, it, q.time()), Guesses: h.recentGuesses(t, it)}
 	if i, ok := h.index[v.Clue]; ok {
@@ -187,10 +189,6 @@ func (q Reader) Item(ref fsm.HuntRef, id fsm.TeamID, seq uint32) (*ItemDetail, e
 		}
 	}
 	return v, nil
-}
-
-func errNoItem(t *team, seq uint32) *fsm.Error {
-	return fsm.Errorf(fsm.NotFound, "team %s has no question or photo %d", t.id, seq)
 }
 
 func (h *hunt) recentGuesses(t *team, it *item) (guesses []Entry) {

@@ -36,6 +36,7 @@ type Milestone struct {
 	SolvedAt fsm.Time // zero unless it is a solve; earlier than At after a review or a rejudge
 	Finish   bool     // the solve is of the finish clue
 	Item     string   // the kind of the inbox item that it created, or ""
+	ItemID   string   // of that item
 }
 
 func (m *Milestone) code(c *codec) {
@@ -46,6 +47,7 @@ func (m *Milestone) code(c *codec) {
 	signed(c, &m.SolvedAt)
 	boolean(c, &m.Finish)
 	text(c, &m.Item)
+	text(c, &m.ItemID)
 }
 
 // Milestones is a page of a partition's milestones.
@@ -130,7 +132,7 @@ func (h *hunt) describeMilestone(k Cursor) Milestone {
 	rec := mustDecode(t.journal.At(int(k.Seq - 1)))
 	m := Milestone{Cursor: k, Name: t.name, Test: t.kind == Test}
 	if it := t.item(k.Seq); it != nil {
-		m.Clue, m.Item = h.clueID(it.clue), it.kind.String()
+		m.Clue, m.Item, m.ItemID = h.clueID(it.clue), it.kind.String(), t.itemID(it.seq)
 	}
 	if e := find[*solved](rec); e != nil {
 		m.Clue, m.SolvedAt = h.clueID(e.clue), rec.at-e.age

@@ -30,7 +30,7 @@ func (t *modelTeam) addPhoto(s *Submission) {
 		if s.Media != "" {
 			item := Item{Key: ItemKey{Kind: KindPhoto, Team: t.ID, Seq: seq}, Clue: s.Clue, At: s.At, Player: s.Player, Media: s.Media, Counted: !g.pending}
 			t.items = append(t.items, &modelItem{Item: item, guess: *g})
-			t.timeline[seq-1].Item = ItemID(t.ID, seq)
+			t.timeline[seq-1].Item = ItemRef{Seq: seq}.ID(t.ID)
 		}
 	}
 }
@@ -124,13 +124,13 @@ func (h *modelHunt) ask(t *modelTeam, now fsm.Time, c *Ask) (*modelItem, fsm.Kin
 		return nil, fsm.Conflict
 	}
 	seq := uint32(len(t.timeline) + 1)
-	t.record(Entry{At: now, Type: "question", Item: ItemID(t.ID, seq), Clue: c.Clue, Text: c.Text})
+	t.record(Entry{At: now, Type: "question", Item: ItemRef{Seq: seq}.ID(t.ID), Clue: c.Clue, Text: c.Text})
 	t.items = append(t.items, &modelItem{Item: Item{Key: ItemKey{Team: t.ID, Seq: seq}, Clue: c.Clue, At: now, Text: c.Text}})
 	return t.items[len(t.items)-1], 0
 }
 
 func (h *modelHunt) claimItem(t *modelTeam, now fsm.Time, c *Claim) (*modelItem, fsm.Kind) {
-	it := t.item(c.Item)
+	it := t.item(c.Item.Seq)
 	if it == nil {
 		return nil, fsm.NotFound
 	}
@@ -156,7 +156,7 @@ func (h *modelHunt) claimItem(t *modelTeam, now fsm.Time, c *Claim) (*modelItem,
 }
 
 func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, fsm.Kind) {
-	it := t.item(c.Item)
+	it := t.item(c.Item.Seq)
 	if it == nil {
 		return nil, fsm.NotFound
 	}
@@ -183,7 +183,7 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 		it.State = ItemRejected
 	}
 	it.Judge, it.ClaimedUntil, it.DecidedAt, it.Reply, it.Bonus = c.Judge, 0, now, c.Text, c.Bonus
-	entry := Entry{At: now, Type: fmt.Sprint(it.Key.Kind, "_", it.State), Item: ItemID(t.ID, c.Item), Clue: it.Clue, Text: c.Text, Media: it.Media}
+	entry := Entry{At: now, Type: fmt.Sprint(it.Key.Kind, "_", it.State), Item: c.Item.ID(t.ID), Clue: it.Clue, Text: c.Text, Media: it.Media}
 	if entry.Value = c.Bonus; reopens {
 		it.Judge, it.DecidedAt, it.Reply = Judge{}, 0, ""
 		entry.Type, entry.Value = fmt.Sprint(it.Key.Kind, "_reopened"), -v.Bonus
@@ -273,9 +273,9 @@ func (g *generator) inboxCommand(e partition.Envelope, item uint32) Command {
 	case 0:
 		return &Ask{Envelope: e, Text: "why", Clue: [...]fsm.ClueID{"", g.clue()}[g.pick(2)]}
 	case 1:
-		return &Claim{Envelope: e, Item: item, Judge: judge, Release: g.one(3), TakeOver: g.one(4)}
+		return &Claim{Envelope: e, Item: ItemRef{Seq: item}, Judge: judge, Release: g.one(3), TakeOver: g.one(4)}
 	}
-	c := &Decide{Envelope: e, Item: item, Judge: judge, Action: Action(min(g.pick(5), int(ActionReopen))), Text: "well"}
+	c := &Decide{Envelope: e, Item: ItemRef{Seq: item}, Judge: judge, Action: Action(min(g.pick(5), int(ActionReopen))), Text: "well"}
 	if c.Action == ActionAccept {
 		c.Bonus = int64(g.pick(3))
 	}

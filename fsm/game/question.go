@@ -111,5 +111,5 @@ func (e *asked) fold(h *hunt, t *team, at fsm.Time) error {
 }
 
 func (e *asked) describe(h *hunt, t *team, entry *Entry) {
-	entry.Type, entry.Item, entry.Clue, entry.Text, entry.Player = "question", ItemID(t.id, e.seq), h.clueID(e.clue), e.text, abbreviate(e.player)
+	entry.Type, entry.Item, entry.Clue, entry.Text, entry.Player = "question", t.itemID(e.seq), h.clueID(e.clue), e.text, abbreviate(e.player)
 }

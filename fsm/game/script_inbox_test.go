@@ -24,7 +24,7 @@ func (s *script) inboxCommand(w words, inc fsm.Incarnation) Command {
 		return &Ask{Envelope: e, Clue: fsm.ClueID(w.opt["clue"]), Text: w.opt["text"]}
 	}
 	name := cmp.Or(w.opt["by"], "ada")
-	item, judge := uint32(s.number(w.get(2))), Judge{Token: "token-" + name, Name: name, Organizer: name == "boss"}
+	item, judge := ItemRef{Seq: uint32(s.number(w.get(2)))}, Judge{Token: "token-" + name, Name: name, Organizer: name == "boss"}
 	action, decides := map[string]Action{"answer": ActionAnswer, "accept": ActionAccept, "reject": ActionReject, "reopen": ActionReopen}[w.at[0]]
 	if !decides {
 		return &Claim{Envelope: e, Item: item, Judge: judge, Release: w.at[0] == "release", TakeOver: w.opt["takeover"] != ""}

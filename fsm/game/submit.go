@@ -295,7 +295,7 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 
 func (e *submitted) describe(h *hunt, t *team, entry *Entry) {
 	if e.needsReview() {
-		entry.Item = ItemID(t.id, entry.Seq)
+		entry.Item = t.itemID(entry.Seq)
 	}
 	entry.Type, entry.Detail, entry.Clue = "submission", e.verdict.String(), h.clueID(e.clue)
 	entry.Text, entry.Player, entry.Media = abbreviate(e.answer), abbreviate(e.player), e.media

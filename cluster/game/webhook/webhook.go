@@ -162,7 +162,7 @@ func (w *Webhook) events(hunt fsm.HuntRef, m *game.Milestone) (events []event) {
 			data["clue"] = m.Clue
 		}
 		if t == Inbox {
-			data["kind"], data["item"] = m.Item, game.ItemID(m.Team, m.Seq)
+			data["kind"], data["item"] = m.Item, m.ItemID
 		} else {
 			data["solved_at"] = m.SolvedAt
 		}

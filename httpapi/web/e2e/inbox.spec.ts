@@ -4,7 +4,11 @@ import { button, chooseFile, createHunt, join, picture } from './player';
 
 const queue = (page: Page) => page.getByRole('region', { name: /, (oldest|latest) first/ }).getByRole('listitem');
 
-test('a team asks and sends photos, and an organizer and an invited judge decide', async ({ cluster, device, organizer }) => {
+test('a team asks and sends photos, and an organizer and an invited judge decide', async ({
+  cluster,
+  device,
+  organizer,
+}) => {
   const clues = [
     { id: 'pose', title: 'The pose', points: 5, solution: 'Everybody jumps.', answers: [{ kind: 'photo' }] },
     { id: 'word', title: 'The word', prompt: 'It grows in the sea.', answers: ['kelp'] },
@@ -70,7 +74,9 @@ test('a team asks and sends photos, and an organizer and an invited judge decide
     await expect(button(judge.page, 'Accept')).toBeEnabled();
     await expect(judge.page.getByRole('link', { name: 'Teams' })).toHaveCount(0);
     await judge.audit('inbox-phone');
-    const holder = async () => (await cluster.api<{ inbox: { claim?: { judge: string } }[] }>('GET', '/hunts/inbox/inbox')).inbox[0]?.claim?.judge;
+    const holder = async () =>
+      (await cluster.api<{ inbox: { claim?: { judge: string } }[] }>('GET', '/hunts/inbox/inbox')).inbox[0]?.claim
+        ?.judge;
     await expect.poll(holder).toBe('Ada');
     await desk.getByRole('radio', { name: 'Waiting' }).check();
     await queue(desk).filter({ hasText: 'Ada' }).click();
@@ -83,5 +89,16 @@ test('a team asks and sends photos, and an organizer and an invited judge decide
     await expect(desk.getByText('Accepted by Ada')).toBeVisible();
     await expect(player.getByRole('list', { name: 'Your team’s guesses' })).toContainText('Accepted');
     expect(await cluster.api('GET', '/hunts/inbox/teams/otters')).toMatchObject({ score: 7 });
+  });
+
+  await test.step('the app follows a reset and a deletion of its team', async () => {
+    await cluster.api('POST', '/hunts/inbox/teams/otters/reset');
+    await expect(player.getByText('The organizers reset your team')).toBeVisible();
+    await expect(player.getByRole('list', { name: 'Your team’s guesses' })).toBeHidden();
+    await expect(desk.getByText('This item no longer exists')).toBeVisible();
+    await phone.audit('team-reset');
+    await cluster.api('DELETE', '/hunts/inbox/teams/otters');
+    await expect(player.getByText('or removed the team')).toBeVisible();
+    await phone.audit('team-deleted');
   });
 });

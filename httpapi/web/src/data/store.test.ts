@@ -169,3 +169,12 @@ test("a tab does not store a state that is behind another tab's", () => {
   expect(isBehind(snapshot(6, 10, 30), snapshot(5, 15, 20))).toBe(false);
   expect(isBehind(snapshot(4, 25, 30), snapshot(5, 15, 20))).toBe(false);
 });
+
+test('a timeline that a reset has shortened is read from its start', async () => {
+  server.events = 5;
+  const store = await open();
+  server.events = 1;
+  store.apply({ type: 'reset' });
+  await store.load();
+  expect(seqs(store)).toEqual([1]);
+});

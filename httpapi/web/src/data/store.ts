@@ -209,12 +209,17 @@ export class GameStore {
 
   /** Reads the timeline from a page to its end. */
   private async readTimeline(path: { hunt: string; team: string }, timeline: TeamEvent[], timelinePage?: string) {
-    for (;;) {
+    for (let resumed = !!timelinePage; ; resumed = false) {
       const query = { page_size: TIMELINE_PAGE, page_token: timelinePage };
       const request = api.GET('/v1/hunts/{hunt}/teams/{team}/timeline', { params: { path, query } });
       // A token from before an upgrade of the server may be invalid.
       const page = await body(request).catch(timelinePage ? absentIf('invalid') : undefined);
-      const first = page?.events[0]?.seq ?? Infinity;
+      const { seq: first = Infinity, at } = page?.events[0] ?? {};
+      // The page began with a known event, unless a reset of the team has replaced the timeline.
+      if (resumed && !timeline.some((event) => event.seq === first && event.at === at)) {
+        timelinePage = undefined;
+        continue;
+      }
       timeline = [...timeline.filter((event) => event.seq < first), ...(page?.events ?? [])];
       if (page && !page.next_page_token) return { timeline, timelinePage };
       timelinePage = page?.next_page_token;

@@ -56,6 +56,8 @@ export const en = {
   },
 
   banner: {
+    reset: 'The organizers reset your team',
+    resetHelp: 'Your earlier progress was removed, and you start from the beginning.',
     paused: 'The hunt is paused',
     pausedHelp: 'All clocks have stopped. Play continues when the organizers resume it.',
     frozen: 'The leaderboard is frozen',
@@ -104,7 +106,8 @@ export const en = {
     stationKept: 'Your station code is saved',
     stationKeptHelp: 'Join your team in this browser to send it.',
     expired: 'You were signed out',
-    expiredHelp: (team: string) => `Enter the code of ${team} to continue. If the old code fails, ask the organizers.`,
+    expiredHelp: (team: string) =>
+      `Enter the code of ${team} to continue. If the old code fails, the organizers have replaced it or removed the team.`,
     expiredQueued: (n: number) =>
       plural(n, { one: '# saved guess will be sent then.', other: '# saved guesses will be sent then.' }),
     unreachable: 'The hunt cannot be reached',
@@ -450,6 +453,7 @@ export const en = {
     title: 'Timeline',
     empty: 'Solves, hints and penalties will be listed here.',
     started: 'Started the clock',
+    reset: 'The organizers reset your team',
     solved: (clue: string) => `Solved “${clue}”`,
     guess: (clue: string) => `Guess for “${clue}”`,
     hint: (clue: string) => `Took a hint for “${clue}”`,

@@ -1,4 +1,4 @@
-import { Flag, Hourglass, Pause, Snowflake } from 'lucide-preact';
+import { Flag, Hourglass, Pause, RotateCcw, Snowflake } from 'lucide-preact';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
@@ -7,7 +7,7 @@ import { usePlay } from '../usePlay';
 
 /** States of the hunt or the team that matter on every screen. */
 export function Banners() {
-  const { hunt, team, clock, phase } = usePlay();
+  const { hunt, team, clock, phase, timeline } = usePlay();
   const path = usePath();
   const onClue = path.startsWith('clues/');
   const late = hunt.clock?.late_penalty;
@@ -16,6 +16,11 @@ export function Banners() {
       {team.status === 'disqualified' && (
         <Callout tone="bad" title={t.banner.disqualified}>
           {t.banner.disqualifiedHelp}
+        </Callout>
+      )}
+      {timeline.at(-1)?.type === 'reset' && (
+        <Callout tone="info" icon={RotateCcw} title={t.banner.reset}>
+          {t.banner.resetHelp}
         </Callout>
       )}
       {phase === 'paused' && (

@@ -31,6 +31,7 @@ export function Answer({ clue }: { clue: Clue }) {
 
   /** A verdict is outdated once a teammate or an organizer has changed the clue's state. */
   function isCurrent({ result, clue: target }: ClueEntry): boolean {
+    if (result && timeline.some(({ type, at }) => type === 'reset' && at > result.at)) return false;
     if (target !== clue.id) return true;
     if (solved) return result?.verdict === 'correct';
     if (clue.state !== 'open') return false;

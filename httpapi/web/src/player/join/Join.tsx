@@ -50,7 +50,7 @@ export function Join() {
         {typeof step === 'object' && <ConfirmForm {...step} onJoined={leave} onCancel={leave} />}
         {step === 'code' && session === 'joined' && <Button onClick={leave}>{t.common.cancel}</Button>}
       </div>
-      {step === 'code' && session === 'anonymous' && hunt && hunt.registration !== 'closed' && (
+      {step === 'code' && session !== 'joined' && hunt && hunt.registration !== 'closed' && (
         <div className="card row wrap">
           <strong className="grow">{t.register.prompt}</strong>
           <Button onClick={() => setStep('register')}>{t.register.open}</Button>

@@ -10,6 +10,8 @@ export function describeEvent(event: TeamEvent, clue: string): string | undefine
   switch (event.type) {
     case 'started':
       return words.started;
+    case 'reset':
+      return words.reset;
     case 'hint':
       return words.hint(clue);
     case 'skip':
