@@ -117,8 +117,9 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await expect(page.getByText('The YAML could not be read')).toBeVisible();
   await yaml.fill(
     text
-      .replace('- id: flags\n', '- id: flags\n    unlock: {all: [pier, ghost]}\n')
-      .replace('- id: pier\n', '- id: pier\n    unlock: flags\n'),
+      .replace('- id: flags\n', '- id: flags\n    unlock: ghost\n')
+      .replace('- id: pier\n', '- id: pier\n    unlock: regatta\n')
+      .replace('- id: regatta\n', '- id: regatta\n    unlock: pier\n'),
   );
   const line = text.split('\n').findIndex((line) => line.endsWith('- id: flags')) + 2;
   await expect(button(page, new RegExp(`^Line ${line} .*there is no clue "ghost"`))).toBeVisible();
