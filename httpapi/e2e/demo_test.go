@@ -33,6 +33,9 @@ func TestDemo(t *testing.T) {
 			if err := d.finish(); err != nil || !strings.Contains(d.stdout.String(), "RANK") || !strings.Contains(d.stdout.String(), "counted once") {
 				t.Errorf("the demo ended with %v and\n%s%s", err, d.stdout.String(), d.stderr.String())
 			}
+			if !strings.Contains(d.stderr.String(), "/admin#token=cairn_a_") {
+				t.Errorf("the demo printed no link to the console:\n%s", d.stderr.String())
+			}
 			d.wantNothingLeft()
 		})
 	}

@@ -2,6 +2,7 @@ import { useEffect, useMemo, useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { text } from '../../i18n/admin/teams';
 import { parseDuration } from '../../i18n/format';
+import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Progress } from '../../ui/Progress';
 import { errorMessage, refresh, request, useHunt, UserError, type Schemas } from '../data';
@@ -11,6 +12,8 @@ import { entriesOf, fields, parseRoster, type Entry, type RosterField } from './
 /** Teams in one request. It stays far below the size that a proxy accepts, and lets the dialog show progress. */
 const CHUNK = 1000;
 const PREVIEW_ROWS = 50;
+/** A longer list, in characters, is kept out of the text area, whose layout would block the page. */
+const MAX_EDITABLE = 50_000;
 
 /** Sends teams, and returns one result for each. A team's id makes a repetition harmless. */
 async function send(hunt: string, entries: Entry[], signal: AbortSignal): Promise<Schemas['TeamLine'][]> {
@@ -66,6 +69,12 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
     setPasted(value);
     setRejected(new Map());
   }
+  function interceptLong(event: ClipboardEvent) {
+    const value = event.clipboardData?.getData('text/plain') ?? '';
+    if (value.length <= MAX_EDITABLE) return;
+    event.preventDefault();
+    edit(`${pasted && `${pasted}\n`}${value}`);
+  }
   const choose = (column: number, field: RosterField) =>
     setChosen(columns.map((other, i) => (i === column ? field : other === field ? 'ignore' : other)));
 
@@ -78,17 +87,27 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
       onSubmit={submit}
       onClose={onClose}
     >
-      <TextArea
-        label={text.paste.label}
-        hint={text.paste.hint}
-        placeholder={text.paste.example}
-        rows={6}
-        wrap="off"
-        spellcheck={false}
-        readOnly={sent !== undefined}
-        value={pasted}
-        onChange={edit}
-      />
+      {pasted.length > MAX_EDITABLE ? (
+        <div className="row">
+          <p className="grow">{text.paste.long}</p>
+          <Button disabled={sent !== undefined} onClick={() => edit('')}>
+            {text.paste.clear}
+          </Button>
+        </div>
+      ) : (
+        <TextArea
+          label={text.paste.label}
+          hint={text.paste.hint}
+          placeholder={text.paste.example}
+          rows={6}
+          wrap="off"
+          spellcheck={false}
+          readOnly={sent !== undefined}
+          value={pasted}
+          onChange={edit}
+          onPaste={interceptLong}
+        />
+      )}
       {entries.length > 0 && <Preview {...{ entries, columns, rejected, choose }} />}
       {invalid > 0 && <Callout tone="warn">{text.paste.invalid(invalid)}</Callout>}
       {sent !== undefined && entries.length > CHUNK && (

@@ -88,6 +88,8 @@ export const text = {
     label: 'One team on each line',
     hint: 'Type names, or copy cells from a spreadsheet. Further columns can hold a division, a start and a time limit.',
     example: 'Night Owls\nRed Foxes\nThe Compass Roses',
+    long: 'This list is too long to edit here. To correct it, clear it and paste it again.',
+    clear: 'Clear',
     preview: 'Preview',
     line: 'Line',
     column: (n: number) => `Meaning of column ${n}`,
