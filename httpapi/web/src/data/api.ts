@@ -84,9 +84,9 @@ export const api = createClient<paths>({
   ...withTimeout(REQUEST_TIMEOUT),
 });
 
-/** Returns the body of a successful response. */
-export async function body<T>(response: Promise<{ data?: T }>): Promise<T> {
-  return (await response).data as T;
+/** Returns the body of a successful response. It is JSON, even if the route can also respond with text. */
+export async function body<T>(response: Promise<{ data?: T }>): Promise<Exclude<T, string>> {
+  return (await response).data as Exclude<T, string>;
 }
 
 /** Returns a new idempotency key of 128 random bits. Unlike crypto.randomUUID, it needs no secure context. */

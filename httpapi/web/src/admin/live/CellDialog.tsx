@@ -41,7 +41,7 @@ export function CellDialog({ team, clue, cell, onClose }: Props) {
   return (
     <Dialog title={`${team.name} · ${clue.title}`} className="wide" onClose={onClose}>
       <p className="facts">
-        <strong className="matrix-cell named" data-state={state === 'locked' ? 'closed' : state}>
+        <strong className="team-grid-cell named" data-state={state === 'locked' ? 'closed' : state}>
           {name}
         </strong>
         {[

@@ -61,7 +61,7 @@ export function Grid({ teams, clues, threshold, onSelect, hunt }: Props) {
 
   return (
     <div className="stack tight">
-      <div className={compact ? 'matrix compact' : 'matrix'}>
+      <div className={compact ? 'team-grid compact' : 'team-grid'}>
         <table role="grid" aria-label={t.label} style={{ '--columns': clues.length }}>
           <thead>
             <tr>
@@ -103,11 +103,11 @@ const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt
   return (
     <tr>
       <th scope="row">
-        <div className="matrix-team">
+        <div className="team-grid-name">
           <Link to={`h/${hunt}/teams/${team.team}`} tabIndex={tabStop === 0 ? 0 : -1} title={team.name}>
             <bdi>{team.name}</bdi>
           </Link>
-          <span className="matrix-facts numeric">
+          <span className="team-grid-facts numeric">
             <TeamState team={team} threshold={threshold} />
             <span>{t.solvedOf(solved, clues.length)}</span>
             {flag && <span>{flag}</span>}
@@ -120,7 +120,7 @@ const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt
           <td key={clues[i]!.id}>
             <button
               type="button"
-              className="matrix-cell"
+              className="team-grid-cell"
               data-state={cell.state}
               tabIndex={tabStop === i + 1 ? 0 : -1}
               aria-label={label}
@@ -143,7 +143,7 @@ function TeamState({ team: { stuck, clock }, threshold }: { team: TeamProgress; 
   const [heat, label] = [heatOf(stuck, threshold), t.stuckFor(format.duration(parseDuration(stuck)))];
   return (
     <>
-      <span className="matrix-stuck" data-heat={heat} role="img" aria-label={label} title={label}>
+      <span className="team-grid-stuck" data-heat={heat} role="img" aria-label={label} title={label}>
         {heat === 'stuck' && <TriangleAlert />}
         {shortDuration(stuck)}
       </span>
@@ -191,10 +191,10 @@ export function describe({ state, progress }: Cell): string[] {
 function Legend({ compact }: { compact: boolean }) {
   const states: CellState[] = ['locked', 'untouched', 'fresh', 'slow', 'stuck', 'pending', 'solved', 'skipped'];
   return (
-    <ul className="matrix-legend plain small muted" aria-label={t.legend}>
+    <ul className="team-grid-legend plain small muted" aria-label={t.legend}>
       {states.map((state) => (
         <li key={state}>
-          <span className="matrix-cell" data-state={state}>
+          <span className="team-grid-cell" data-state={state}>
             <CellContent state={state} compact />
           </span>
           {t.states[state]}

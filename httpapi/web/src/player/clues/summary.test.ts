@@ -5,7 +5,18 @@ import { describeEvent } from '../screens/events';
 import { groupByRound, matches, placeOf } from './summary';
 
 function clue(id: string, fields: Partial<Clue> = {}): Clue {
-  return { id, title: id, points: 1, attempts: 0, hints: [], state: 'open', kinds: ['code'], ...fields };
+  return {
+    id,
+    title: id,
+    points: 1,
+    value: 1,
+    solved: 0,
+    attempts: 0,
+    hints: [],
+    state: 'open',
+    kinds: ['code'],
+    ...fields,
+  };
 }
 
 test('open clues and their rounds come first, and no clue is dropped', () => {
