@@ -22,6 +22,14 @@ func NewEvent(typ string) (Event, bool) {
 	return Event{}, false
 }
 
+// EventTypes returns the names of all types of events.
+func EventTypes() (types []string) {
+	for i := range archivedEvents {
+		types = append(types, archivedEvents[i].name)
+	}
+	return types
+}
+
 // Type returns the name of the event's type.
 func (e Event) Type() string { return archivedEvents[archivedIndex.of(e.event)].name }
 
