@@ -11,7 +11,7 @@ import (
 
 const (
 	// ClaimTTL is how long a claim lasts unless it is renewed.
-	ClaimTTL = 2 * time.Minute
+	ClaimTTL = 120 * time.Second
 	// MaxClaims limits the claims of one hunt in one partition, and MaxJudgeClaims those of one judge.
 	MaxClaims      = 1_024
 	MaxJudgeClaims = 64
