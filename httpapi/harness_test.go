@@ -65,7 +65,13 @@ func (s *server) do(t testing.TB, method, path, token, body string, headers ...s
 	}
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, r)
-	return response{w.Code, w.Header(), w.Body.String()}
+	a := response{w.Code, w.Header(), w.Body.String()}
+	if _, isTest := t.(*testing.T); isTest {
+		if err := theContract().check(method, path, a); err != nil {
+			t.Errorf("%s %s: %v", method, path, err)
+		}
+	}
+	return a
 }
 
 // must is do for a request that has to succeed; out, if not nil, is decoded.

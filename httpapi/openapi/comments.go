@@ -60,14 +60,9 @@ func (c comments) add(key string, groups ...*ast.CommentGroup) {
 // ofType returns the description of a struct type, or "".
 func (c comments) ofType(t reflect.Type) string { return describe(t, t.Name(), c[t.Name()]) }
 
-// ofField returns the description of a field of t, which may be promoted, or "".
-func (c comments) ofField(t reflect.Type, f reflect.StructField) string {
-	for _, i := range f.Index[:len(f.Index)-1] {
-		if t = t.Field(i).Type; t.Kind() == reflect.Pointer {
-			t = t.Elem()
-		}
-	}
-	return describe(t, f.Name, c[t.Name()+"."+f.Name])
+// ofField returns the description of a field of t, or "".
+func (c comments) ofField(t reflect.Type, name string) string {
+	return describe(t, name, c[t.Name()+"."+name])
 }
 
 var (

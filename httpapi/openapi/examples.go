@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 )
 
-// Example holds the bodies of one real exchange. An opaque body is a JSON string.
+// Example holds the bodies of one real exchange. Those that are not JSON are absent.
 type Example struct {
 	Request  json.RawMessage `json:"request,omitempty"`
 	Response json.RawMessage `json:"response,omitempty"`

@@ -154,7 +154,7 @@ func (g *generator) delivery() *huma.Operation {
 		OperationID: "receiveEvent", Tags: []string{"Events"}, Summary: "Receive a solve, a finish or an inbox item",
 		Description: "Sent to the URL of each of the hunt's webhooks, in the format of [Standard Webhooks](https://www.standardwebhooks.com).",
 		Security:    []map[string][]string{},
-		RequestBody: &huma.RequestBody{Required: true, Content: g.content([]Body{{"application/json", rest.WebhookEvent{}}}, g.examples["receiveEvent"].Request)},
+		RequestBody: &huma.RequestBody{Required: true, Content: g.content([]Body{{"application/json", rest.WebhookEvent{}}}, nil)},
 		Responses: map[string]*huma.Response{
 			"2XX": {Description: "Confirms the event."},
 			"4XX": {Description: "Like every other response and a timeout, this has the event sent again, after at most a minute."},

@@ -57,20 +57,7 @@ func (s *schemas) finish() {
 		if s.requests[t] {
 			schema.AdditionalProperties = false
 		}
-		for _, f := range reflect.VisibleFields(t) {
-			name := jsonName(f)
-			p := schema.Properties[name]
-			if p == nil {
-				continue
-			}
-			if f.Type == reflect.TypeFor[json.RawMessage]() && name == "document" {
-				*p = *s.of(Document{})
-			}
-			p.Description = comments.ofField(t, f)
-			for ; p != nil; p = p.Items {
-				p.Nullable = false // an empty list is [], and anything else is absent
-			}
-		}
+		s.describeFields(schema, t, comments)
 	}
 
 	var document struct {
@@ -84,6 +71,26 @@ func (s *schemas) finish() {
 			panic("openapi: two schemas are named " + name)
 		}
 		all[name] = &huma.Schema{Extensions: keywords}
+	}
+}
+
+// describeFields completes the properties that are fields of t, or of a type that t embeds.
+func (s *schemas) describeFields(schema *huma.Schema, t reflect.Type, c comments) {
+	for f := range t.Fields() {
+		if f.Anonymous {
+			s.describeFields(schema, f.Type, c)
+		}
+		p := schema.Properties[jsonName(f)]
+		if p == nil {
+			continue
+		}
+		if f.Type == reflect.TypeFor[json.RawMessage]() && jsonName(f) == "document" {
+			*p = *s.of(Document{})
+		}
+		p.Description = c.ofField(t, f.Name)
+		for ; p != nil; p = p.Items {
+			p.Nullable = false // an empty list is [], and anything else is absent
+		}
 	}
 }
 

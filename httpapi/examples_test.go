@@ -1,0 +1,170 @@
+package httpapi_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"cairn/httpapi"
+	"cairn/httpapi/apitest"
+	"cairn/httpapi/openapi"
+)
+
+const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking": ["points", "elapsed"], "finish_clue": "tower",
+	"clock": {"start": "team", "limit": "2h"}, "clues": [
+	{"id": "gate", "title": "The Gate", "prompt": "What is it made of?", "points": 10, "answers": ["iron"],
+	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}]},
+	{"id": "statue", "title": "Pose like the statue", "points": 20, "answers": [{"kind": "photo"}], "skip": {"cost": 5}},
+	{"id": "tower", "title": "The Tower", "points": 30, "unlock": "gate", "answers": [{"kind": "geo", "lat": 47.3717, "lon": 8.5423}]}]}`
+
+// examplePhoto is a PNG of one pixel. It is a constant, so that its id does not depend on the encoder.
+const examplePhoto = "\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\x00\x01\x00\x00\x00\x01\x08\x00\x00\x00\x00:~\x9bU" +
+	"\x00\x00\x00\nIDATx\x9cc`\x00\x00\x00\x02\x00\x01H\xaf\xa4q\x00\x00\x00\x00IEND\xaeB`\x82"
+
+// exampleScript is a day of a small hunt. Each line has a method, a path below /v1 and a body. H is
+// the hunt's path, and T that of team red. $NAME is the id in the response to the line that ends
+// with "> NAME". The first exchange of each operation is its example, unless its line begins with -.
+const exampleScript = `
+POST /cluster/checkpoint {"partitions": [0]}
+POST /imports?name=stations.csv title,lat,lon,points\nThe Tower,47.3717,8.5423,30
+GET /templates
+POST /hunts:validate {"id": "old-town", "clues": [{"id": "gate", "answers": ["iron"], "unlock": "bridge"}]}
+POST /hunts:try {"document": {"id": "old-town", "clues": [{"id": "gate", "answers": ["iron"]}]}, "clue": "gate", "answer": "Iron!"}
+POST /hunts:preview {"document": {"id": "old-town", "clues": [{"id": "gate", "answers": ["iron"]}]}, "clue": "gate"}
+POST /hunts $HUNT
+PUT H $HUNT
+GET H
+GET /hunts
+POST H/webhooks {"url": "https://example.org/hook", "events": ["clue.solved"]}
+GET H/webhooks
+POST H/teams {"id": "red", "name": "The Red Foxes", "division": "juniors"}
+POST H/teams:batch {"id": "blue", "name": "The Blue Jays"}
+POST T/token
+POST T/join_code
+POST H/join {"code": "$CODE", "player": "Ada"}
+POST /session {"token": "$TOKEN"}
+PATCH T {"name": "The Red Foxes", "meta": {"class": "7b"}, "reason": "Added the class"}
+POST T/start {"player": "Ada"}
+-POST H/teams/blue/start
+-POST T/submissions {"clue": "gate", "answer": "steel"}
+POST T/hints {"clue": "gate", "hint": "rust"}
+POST T/submissions {"clue": "gate", "answer": "Iron", "player": "Ada"}
+POST H/submissions:batch {"key": "paper-1", "team": "blue", "clue": "gate", "answer": "cast iron"}
+POST H/teams/blue/skips {"clue": "statue"}
+GET H/wrong_answers
+POST H/rejudge {"clue": "gate", "accept": "cast iron", "dry_run": true}
+POST H/judges {"name": "Grace", "ttl": "12h"}
+GET H/judges
+POST T/requests {"clue": "tower", "text": "Is the tower open today?"} > QUESTION
+POST H/media?team=red $PNG > MEDIA
+-POST T/submissions {"clue": "statue", "media": "$MEDIA"}
+GET H/inbox
+-GET H/inbox?kind=photo > PHOTO
+POST H/inbox/$QUESTION/claim {}
+POST H/inbox/$QUESTION/release {}
+POST H/inbox/$QUESTION/answer {"text": "Yes, until six."}
+GET T/requests
+GET H/inbox/$PHOTO
+POST H/inbox/$PHOTO/reject {"reason": "We cannot see the statue."}
+POST H/inbox/$PHOTO/reopen
+POST H/inbox/$PHOTO/accept {"bonus": 5, "text": "Very lifelike."}
+POST T/adjustments {"kind": "points", "value": 5, "reason": "Helped another team"} > ADJUSTMENT
+DELETE T/adjustments/$ADJUSTMENT
+POST H/notices {"text": "Lunch is at the **harbor** at noon."}
+GET H/notices
+GET T/clues
+GET H/progress
+-POST T/submissions {"clue": "tower", "position": {"lat": 47.3718, "lon": 8.5423, "accuracy_m": 8}}
+GET T?rank=true
+GET H/teams
+GET T/submissions?page_size=2
+GET H/submissions?page_size=2
+GET T/timeline?page_size=5
+GET H/leaderboard
+GET H/leaderboard/history
+GET H/stats
+POST H/state {"state": "paused", "reason": "Thunderstorm"}
+-GET H/export?results=true > ARCHIVE
+POST H/teams/blue/reset
+POST H/erase {"photos": true, "positions": true}
+DELETE H
+POST /archives $ARCHIVE
+POST H/results $ARCHIVE
+GET /whoami
+GET /routing
+GET /cluster
+GET /cluster/nodes
+GET /cluster/partitions
+GET /cluster/snapshots
+POST /cluster/partitions/0/transfer {"to": "n1"}
+POST /cluster/recover {"accept_loss": false}
+POST /cluster/nodes/n1/drain
+POST /cluster/nodes/n1/undrain
+POST /cluster/nodes/n1/leave
+DELETE /cluster/nodes/n1?force=true
+POST /tokens {"role": "organizer", "ttl": "720h"}
+GET /tokens
+`
+
+var (
+	exampleLine = regexp.MustCompile(`^(-?)(\w+) (\S+) ?(.*?)(?: ?> (\w+))?$`)
+	firstID     = regexp.MustCompile(`"id":"([^"]+)"`)
+	joinCode    = regexp.MustCompile(`"join_code":"([^"]+)"`)
+	secrets     = regexp.MustCompile(`(whsec_|cairn_[a-z]_)[^"]+`) // random, or too long to read
+)
+
+// TestExamples records the examples of the OpenAPI document. After -update, run TestBodies with
+// -update too, because the document embeds them.
+func TestExamples(t *testing.T) {
+	s := newServer(t, func(cfg *httpapi.Config) {
+		cfg.Templates = fstest.MapFS{"quiz/hunt.yaml": {Data: []byte("{id: quiz, title: A Quiz, clues: [{id: first, answers: [four]}]}")}}
+	})
+	examples, values := map[string]openapi.Example{}, map[string]string{"HUNT": exampleHunt, "PNG": examplePhoto, "TOKEN": apitest.Organizer}
+	for i, line := range strings.Split(strings.TrimSpace(exampleScript), "\n") {
+		m := exampleLine.FindStringSubmatch(line)
+		expand := func(s string) string { return os.Expand(s, func(name string) string { return values[name] }) }
+		path := regexp.MustCompile(`^H`).ReplaceAllString(regexp.MustCompile(`^T`).ReplaceAllString(m[3], "H/teams/red"), "/hunts/old-town")
+		path, body := "/v1"+expand(path), expand(strings.ReplaceAll(m[4], `\n`, "\n"))
+		a := s.must(t, nil, m[2], path, apitest.Admin, body, "If-Match", "*", "Idempotency-Key", fmt.Sprint("key-", i))
+		if values[m[5]] = a.body; json.Valid([]byte(a.body)) && m[5] != "" {
+			values[m[5]] = firstID.FindStringSubmatch(a.body)[1]
+		}
+		if code := joinCode.FindStringSubmatch(a.body); code != nil {
+			values["CODE"] = code[1]
+		}
+		id := theContract().find(m[2], path).ID
+		if _, recorded := examples[id]; !recorded && m[1] == "" {
+			examples[id] = openapi.Example{Request: exampleOf(body), Response: exampleOf(a.body)}
+		}
+	}
+	for _, op := range theContract().operations {
+		hasJSON := op.Responses["200"].Content["application/json"] != nil || op.Responses["201"].Content["application/json"] != nil
+		if hasJSON && strings.HasPrefix(op.path, "/v1/") && examples[op.ID].Response == nil {
+			t.Errorf("the script has no example of %s", op.ID)
+		}
+	}
+	got, err := json.MarshalIndent(examples, "", " ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const file = "openapi/examples.json"
+	if got = append(got, '\n'); *update {
+		err = os.WriteFile(file, got, 0o644)
+	}
+	if want, _ := os.ReadFile(file); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("%s differs from the API's responses; run with -update if that is meant (%v)", file, err)
+	}
+}
+
+// exampleOf returns a body without its secrets, or nil if it is not JSON.
+func exampleOf(body string) json.RawMessage {
+	if !json.Valid([]byte(body)) {
+		return nil
+	}
+	return json.RawMessage(secrets.ReplaceAllString(body, "${1}EXAMPLE"))
+}
