@@ -24,11 +24,11 @@ func (m *missedRevocation) Authenticate(context.Context, string) (*game.Principa
 }
 
 func (m *missedRevocation) Cluster(context.Context, engine.Consistency) (*rest.Cluster, error) {
-	return &rest.Cluster{Local: m.local}, nil
+	return &rest.Cluster{Nodes: []rest.Node{}, Local: m.local}, nil
 }
 
 func (m *missedRevocation) Partitions(context.Context, engine.Consistency) (*rest.Partitions, error) {
-	return &rest.Partitions{Local: m.local}, nil
+	return &rest.Partitions{Partitions: []rest.Partition{}, Local: m.local}, nil
 }
 
 // TestUnconfirmedToken checks that a token that only a stale copy accepts reads local views and nothing else.

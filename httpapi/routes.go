@@ -252,13 +252,14 @@ func clusterRoutes(a clusterAPI) []route {
 		{
 			id: "recoverPartitions", method: "POST", path: "/v1/cluster/recover", access: admin, summary: "Recover partitions that lost their quorum, accepting data loss",
 			doc:    "Without accept_loss, the response is the plan and nothing changes.",
-			errors: []fsm.Kind{fsm.Conflict},
+			errors: []fsm.Kind{fsm.NotFound, fsm.Conflict},
 			in:     rest.Recover{}, out: rest.Recoveries{}, status: ok200, handle: a.postRecover,
 		},
 		{
 			id: "checkConsistency", method: "POST", path: "/v1/cluster/checkpoint", access: admin, summary: "Check the consistency of partitions' replicas",
-			doc: "Each replica hashes its state at the same log index.",
-			in:  rest.NewCheckpoint{}, out: rest.Checkpoints{}, status: ok200, handle: a.postCheckpoint,
+			doc:    "Each replica hashes its state at the same log index.",
+			errors: []fsm.Kind{fsm.NotFound, fsm.Conflict},
+			in:     rest.NewCheckpoint{}, out: rest.Checkpoints{}, status: ok200, handle: a.postCheckpoint,
 		},
 		{
 			id: "listPartitions", method: "GET", path: "/v1/cluster/partitions", access: admin, summary: "List partitions with their actual and desired replicas",
