@@ -89,6 +89,8 @@ GET H/leaderboard
 GET H/leaderboard/history
 GET H/stats
 POST H/state {"state": "paused", "reason": "Thunderstorm"}
+POST H/freeze {}
+POST H/reveal
 -GET H/export?results=true > ARCHIVE
 POST H/teams/blue/reset
 POST H/erase {"photos": true, "positions": true}

@@ -85,6 +85,7 @@ func routes(a *api) []route {
 	table = append(table, discardRoutes()...)
 	table = append(table, archiveRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
+	table = append(table, tokenRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
 	table = append(table, pageRoutes(a)...)
 	if !a.HideMetrics {
@@ -206,10 +207,6 @@ func teamRoutes(a *api) []route {
 func clusterRoutes(a clusterAPI) []route {
 	return []route{
 		{
-			id: "whoAmI", method: "GET", path: "/v1/whoami", access: anyToken, summary: "Get the principal of the token",
-			query: []string{"hunt"}, out: rest.WhoAmI{}, status: ok200, handle: a.getWhoAmI,
-		},
-		{
 			id: "getRouting", method: "GET", path: "/v1/routing", access: anyToken, summary: "Get the leader of each partition",
 			doc: "Any node serves any request. Sending a team's requests to the leader of its partition saves one hop.",
 			out: rest.Routing{}, status: ok200, handle: a.getRouting,
@@ -268,6 +265,15 @@ func clusterRoutes(a clusterAPI) []route {
 		{
 			id: "listSnapshots", method: "GET", path: "/v1/cluster/snapshots", access: admin, summary: "List snapshots",
 			out: rest.Snapshots{}, status: ok200, handle: a.getSnapshots,
+		},
+	}
+}
+
+func tokenRoutes(a clusterAPI) []route {
+	return []route{
+		{
+			id: "whoAmI", method: "GET", path: "/v1/whoami", access: anyToken, summary: "Get the principal of the token",
+			query: []string{"hunt"}, out: rest.WhoAmI{}, status: ok200, handle: a.getWhoAmI,
 		},
 		{
 			id: "createToken", method: "POST", path: "/v1/tokens", access: admin, summary: "Create an admin, organizer or join token",
