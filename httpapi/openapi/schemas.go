@@ -84,8 +84,8 @@ func (s *schemas) describeFields(schema *huma.Schema, t reflect.Type, c comments
 		if p == nil {
 			continue
 		}
-		if f.Type == reflect.TypeFor[json.RawMessage]() && jsonName(f) == "document" {
-			*p = *s.of(Document{})
+		if name := f.Tag.Get("schema"); name != "" { // the type of raw JSON
+			*p = huma.Schema{Ref: schemaPrefix + name}
 		}
 		p.Description = c.ofField(t, f.Name)
 		for ; p != nil; p = p.Items {

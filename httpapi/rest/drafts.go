@@ -71,7 +71,7 @@ type Template struct {
 	// Name identifies the template, as in "cairn hunt init --example".
 	Name string `json:"name"`
 	// Document is the hunt. It refers to its files by their media ids.
-	Document json.RawMessage `json:"document"`
+	Document json.RawMessage `json:"document" schema:"HuntDocument"`
 	// Files must be uploaded to a hunt that is created from the document.
 	Files []ImportFile `json:"files"`
 }

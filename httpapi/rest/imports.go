@@ -7,7 +7,7 @@ type Import struct {
 	// Format is the format of the source: gpx, kml, geojson, iof, csv, ctfcli or ctfd.
 	Format string `json:"format"`
 	// Document is a valid hunt document. It refers to Files by their media ids.
-	Document json.RawMessage `json:"document"`
+	Document json.RawMessage `json:"document" schema:"HuntDocument"`
 	// YAML is the same document as a hunt file.
 	YAML string `json:"yaml"`
 	// Files are the attachments and pictures of the source. Upload each as media of the hunt

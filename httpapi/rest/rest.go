@@ -31,22 +31,22 @@ type FieldError struct {
 // Hunt is a hunt's public view. Rounds are those that every team has from the start,
 // and none before it. Organizers get all rounds, and Document.
 type Hunt struct {
-	ID          fsm.HuntID      `json:"id"`                    // chosen by the organizer
-	Title       string          `json:"title"`                 // the hunt's title, or else its id
-	Description string          `json:"description,omitempty"` // Markdown
-	State       string          `json:"state"`                 // set by organizers; while it is open, the schedule decides whether teams can play
-	Reason      string          `json:"reason,omitempty"`      // for organizers: why the state was last changed
-	Version     uint64          `json:"version"`               // increases with every edit and change of state
-	Public      bool            `json:"public"`                // anyone may read this view and the leaderboard
-	StartsAt    *fsm.Time       `json:"starts_at,omitempty"`   // absent if the hunt has no scheduled start
-	EndsAt      *fsm.Time       `json:"ends_at,omitempty"`     // absent if the hunt has no scheduled end
-	FreezeAt    *fsm.Time       `json:"freeze_at,omitempty"`   // when the leaderboard is or was frozen; absent if no freeze is set, or an organizer has ended it
-	Frozen      bool            `json:"frozen"`                // only organizers see the effect of play since freeze_at
-	Dynamic     bool            `json:"dynamic,omitempty"`     // a clue has a dynamic value or bonuses, so a score can change when another team solves it
-	Ranking     []string        `json:"ranking"`               // the criteria that order the leaderboard, most significant first
-	Rounds      []Round         `json:"rounds"`                // the rounds that the caller may know of
-	Document    json.RawMessage `json:"document,omitempty"`    // for organizers: the whole hunt, with answers and generated codes
-	Warnings    []FieldError    `json:"warnings,omitzero"`     // after a create or an update: at most 100 things that the author may not expect
+	ID          fsm.HuntID      `json:"id"`                                       // chosen by the organizer
+	Title       string          `json:"title"`                                    // the hunt's title, or else its id
+	Description string          `json:"description,omitempty"`                    // Markdown
+	State       string          `json:"state"`                                    // set by organizers; while it is open, the schedule decides whether teams can play
+	Reason      string          `json:"reason,omitempty"`                         // for organizers: why the state was last changed
+	Version     uint64          `json:"version"`                                  // increases with every edit and change of state
+	Public      bool            `json:"public"`                                   // anyone may read this view and the leaderboard
+	StartsAt    *fsm.Time       `json:"starts_at,omitempty"`                      // absent if the hunt has no scheduled start
+	EndsAt      *fsm.Time       `json:"ends_at,omitempty"`                        // absent if the hunt has no scheduled end
+	FreezeAt    *fsm.Time       `json:"freeze_at,omitempty"`                      // when the leaderboard is or was frozen; absent if no freeze is set, or an organizer has ended it
+	Frozen      bool            `json:"frozen"`                                   // only organizers see the effect of play since freeze_at
+	Dynamic     bool            `json:"dynamic,omitempty"`                        // a clue has a dynamic value or bonuses, so a score can change when another team solves it
+	Ranking     []string        `json:"ranking"`                                  // the criteria that order the leaderboard, most significant first
+	Rounds      []Round         `json:"rounds"`                                   // the rounds that the caller may know of
+	Document    json.RawMessage `json:"document,omitempty" schema:"HuntDocument"` // for organizers: the whole hunt, with answers and generated codes
+	Warnings    []FieldError    `json:"warnings,omitzero"`                        // after a create or an update: at most 100 things that the author may not expect
 
 	URL          string     `json:"url,omitempty"`                        // the address of the player app; present if the node has a public URL
 	Registration string     `json:"registration" enum:"closed,open,code"` // whether teams may register themselves; code means with a registration code
