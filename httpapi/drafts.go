@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"net/http"
 	"sync"
-	"time"
 
 	"cairn/cluster/game"
 	"cairn/cluster/hunt"
@@ -127,7 +126,7 @@ func postPreview(c *call) error {
 	if err != nil {
 		return err
 	}
-	view, err := game.Preview(draft, in.Clue, fsm.Time(time.Now().UnixMicro()))
+	view, err := c.session.Hunts().Preview(draft, in.Clue)
 	if err != nil {
 		return err
 	}

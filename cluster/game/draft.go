@@ -39,12 +39,13 @@ func Try(doc *hunt.Document, g Guess) (Trial, error) {
 }
 
 // Preview returns a clue of a draft as a team would see it if it unlocked the clue at now.
-func Preview(draft *hunt.Draft, id fsm.ClueID, now fsm.Time) (*ClueView, error) {
+func (s Hunts) Preview(draft *hunt.Draft, id fsm.ClueID) (*ClueView, error) {
 	doc, clue, err := draft.Preview(id)
 	if err != nil {
 		return nil, err
 	}
 	limit, parts := doc.Allowance(clue)
+	now := s.service.meta.Now()
 	progress := fsmgame.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
 	for _, h := range clue.Hints {
 		progress.Hints = append(progress.Hints, fsmgame.Hint{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, AvailableAt: now + fsm.Time(h.After.Microseconds())})
