@@ -38,7 +38,7 @@ func Try(doc *hunt.Document, g Guess) (Trial, error) {
 	return t, nil
 }
 
-// Preview returns a clue of a draft as a team would see it if it unlocked the clue at now.
+// Preview returns a clue of a draft as a team would see it if it unlocked the clue now.
 func (s Hunts) Preview(draft *hunt.Draft, id fsm.ClueID) (*ClueView, error) {
 	doc, clue, err := draft.Preview(id)
 	if err != nil {
