@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/game"
 	"cairn/fsm"
+	"cairn/httpapi/openapi"
 	"cairn/httpapi/rest"
 )
 
@@ -138,7 +139,8 @@ func huntRoutes(a *api) []route {
 			id: "getLeaderboard", method: "GET", path: "/v1/hunts/{hunt}/leaderboard", access: readHunt, summary: "Get the leaderboard",
 			doc:     "By default it is cached for a second, and lists the competing teams that have a solve or a score.",
 			headers: []string{"If-None-Match"}, status: []int{http.StatusOK, http.StatusNotModified},
-			query: append([]string{"division", "include", "view", "paginate", "format"}, pagedRead...), out: rest.Leaderboard{}, plain: "text/csv", handle: withView(a.getLeaderboard),
+			query: append([]string{"division", "include", "view", "paginate", "format"}, pagedRead...),
+			out:   openapi.OneOf{rest.Leaderboard{}, rest.CTFtimeFeed{}}, plain: "text/csv", handle: withView(a.getLeaderboard),
 		},
 		{
 			id: "getStats", method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Get counts of teams, verdicts and solves",

@@ -49,14 +49,14 @@ func firstLoad(t *testing.T, s *Site, coding string) int {
 // TestBuild checks what the server and the service worker assume of Vite's output.
 func TestBuild(t *testing.T) {
 	s := builtSite(t)
-	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true))
+	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true), s.assets(Docs, true))
 	files, _ := fs.Glob(s.files, "assets/*")
 	for _, name := range files {
 		if ext := path.Ext(name); ext != ".br" && ext != ".gz" && (mediaTypes[ext] == "" || !slices.Contains(listed, name)) {
 			t.Errorf("%s has an unknown type, or no page lists it for offline use", name)
 		}
 	}
-	for _, entry := range []Entry{Home, Player, Board, Admin} {
+	for _, entry := range []Entry{Home, Player, Board, Admin, Docs} {
 		page, _ := fs.ReadFile(s.files, entry.file())
 		if html := string(page); !strings.Contains(html, marker) || strings.Count(html, "<script") != strings.Count(html, `"></script>`) {
 			t.Errorf("%s lacks the marker, or has an inline script:\n%s", entry, html)

@@ -84,9 +84,12 @@ export const api = createClient<paths>({
   ...withTimeout(REQUEST_TIMEOUT),
 });
 
-/** Returns the body of a successful response. It is JSON, even if the route can also respond with text. */
-export async function body<T>(response: Promise<{ data?: T }>): Promise<Exclude<T, string>> {
-  return (await response).data as Exclude<T, string>;
+/** The bodies that a route has only for a `format` parameter. */
+type OtherFormat = string | { standings: unknown };
+
+/** Returns the body of a successful response, in the route's default format. */
+export async function body<T>(response: Promise<{ data?: T }>): Promise<Exclude<T, OtherFormat>> {
+  return (await response).data as Exclude<T, OtherFormat>;
 }
 
 /** Returns a new idempotency key of 128 random bits. Unlike crypto.randomUUID, it needs no secure context. */
