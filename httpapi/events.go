@@ -30,8 +30,19 @@ func eventRoutes(a *api) []route {
 	return []route{
 		{
 			id: "streamEvents", method: "GET", path: hunt + "/events", access: readHunt,
-			summary: "Stream server-sent events: hunt, leaderboard, notice and reset; team for a team; submission for organizers; inbox for judges and organizers",
-			query:   []string{"last_event_id", "view"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: withView(a.getEvents),
+			summary: "Stream server-sent events",
+			doc: `A comment is sent at once and every 15 s.
+
+| event | data | sent to |
+|---|---|---|
+| hunt | HuntEvent | everyone |
+| leaderboard | Leaderboard, with the top ten rows | everyone |
+| notice | Notice | its recipients |
+| reset | an empty object: events were omitted, so read everything again | everyone |
+| team | Event, for each entry of the timeline | the team |
+| submission | SubmissionEvent | organizers |
+| inbox | InboxEvent | judges and organizers |`,
+			query: []string{"last_event_id", "view"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: withView(a.getEvents),
 			events: []any{rest.HuntEvent{}, rest.Leaderboard{}, rest.Notice{}, rest.Event{}, rest.SubmissionEvent{}, rest.InboxEvent{}},
 		},
 		{

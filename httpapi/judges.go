@@ -15,7 +15,10 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func judgeRoutes(a *api) []route {
+// judgeAPI manages the tokens of a hunt's judges.
+type judgeAPI struct{ *api }
+
+func judgeRoutes(a judgeAPI) []route {
 	const judges = "/v1/hunts/{hunt}/judges"
 	return []route{
 		{
@@ -38,7 +41,7 @@ func judgeRoutes(a *api) []route {
 	}
 }
 
-func (a *api) postJudge(c *call) error {
+func (a judgeAPI) postJudge(c *call) error {
 	var in rest.NewJudge
 	if err := c.decodeBody(&in); err != nil {
 		return err
@@ -62,7 +65,7 @@ func (a *api) postJudge(c *call) error {
 }
 
 // judgeTokens returns the tokens of the hunt's judges by id, which is the order of their creation.
-func (a *api) judgeTokens(c *call) ([]controller.Token, error) {
+func (a judgeAPI) judgeTokens(c *call) ([]controller.Token, error) {
 	all, err := a.Cluster.ListTokens(c.ctx)
 	judges := slices.DeleteFunc(slices.Clone(all), func(t controller.Token) bool {
 		return t.Role != game.RoleJudge || t.Hunt != c.session.Ref().ID
@@ -71,7 +74,7 @@ func (a *api) judgeTokens(c *call) ([]controller.Token, error) {
 	return judges, err
 }
 
-func (a *api) getJudges(c *call) error {
+func (a judgeAPI) getJudges(c *call) error {
 	judges, err := a.judgeTokens(c)
 	if err != nil {
 		return err
@@ -79,7 +82,7 @@ func (a *api) getJudges(c *call) error {
 	return c.write(http.StatusOK, rest.Judges{Judges: convert(judges, restToken)})
 }
 
-func (a *api) deleteJudge(c *call) error {
+func (a judgeAPI) deleteJudge(c *call) error {
 	judges, err := a.judgeTokens(c)
 	if err != nil {
 		return err

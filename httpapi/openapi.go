@@ -71,7 +71,8 @@ var (
 		"adjustment": "Id of an adjustment.",
 		"partition":  "Number of a partition.",
 	}
-	pathParam = regexp.MustCompile(`\{(\w+)\}`)
+	pathExamples = map[string]any{"hunt": "old-town", "team": "red"} // those of the recorded examples
+	pathParam    = regexp.MustCompile(`\{(\w+)\}`)
 )
 
 func number(n float64) *float64 { return &n }
@@ -136,7 +137,7 @@ func (rt *route) params() (params []*huma.Param) {
 		params = append(params, &p)
 	}
 	for _, m := range pathParam.FindAllStringSubmatch(rt.path, -1) {
-		add(huma.Param{Required: true, Description: pathParams[m[1]], Schema: text()}, "path", m[1])
+		add(huma.Param{Required: true, Description: pathParams[m[1]], Schema: text(), Example: pathExamples[m[1]]}, "path", m[1])
 	}
 	for _, key := range rt.query {
 		add(queryParams[key], "query", key)

@@ -133,7 +133,11 @@ func (t *tx) deleteHunt(c *DeleteHunt) Result {
 	t.hunts = t.hunts.without(old.ID)
 	t.byIncarnation = t.byIncarnation.without(old.Incarnation)
 	t.notices = t.notices.without(old.Incarnation)
-	t.removeWebhooksOf(old.Incarnation)
+	for id, w := range t.webhooks.all() {
+		if w.Hunt == old.Incarnation {
+			t.webhooks = t.webhooks.without(id)
+		}
+	}
 	gone := *old
 	gone.Transitioned = c.Now
 	t.deleted = t.deleted.with(gone.Incarnation, &gone)

@@ -113,15 +113,6 @@ func (t *tx) setWebhookProgress(c *SetWebhookProgress) Result {
 	return Result{Changed: true}
 }
 
-// removeWebhooksOf removes those of a deleted hunt.
-func (t *tx) removeWebhooksOf(hunt fsm.Incarnation) {
-	for id, w := range t.webhooks.all() {
-		if w.Hunt == hunt {
-			t.webhooks = t.webhooks.without(id)
-		}
-	}
-}
-
 func (s *State) checkWebhooks() error {
 	for id, w := range s.webhooks.all() {
 		if s.byIncarnation.get(w.Hunt) == nil || s.webhooks.len() > MaxWebhooks {

@@ -207,11 +207,11 @@ func (g *generator) problem(errors []Error) *huma.Response {
 }
 
 func errorTable(errors []Error) string {
-	table := "\n| code | status | meaning |\n|---|---|---|\n"
+	table := "\n<details><summary>All error codes</summary>\n\n| code | status | meaning |\n|---|---|---|\n"
 	for _, e := range errors {
 		table += "| `" + e.Code + "` | " + strconv.Itoa(e.Status) + " | " + e.Help + " |\n"
 	}
-	return table
+	return table + "\n</details>\n"
 }
 
 func header(description string) *huma.Header {

@@ -30,7 +30,7 @@ type TakenHint struct {
 // NewAdjustment is an organizer's correction of a team. The kinds attempts, unlock,
 // solve and unsolve need a clue; cooldown_reset without one applies to all clues.
 // Value is an integer for points and attempts, a duration such as "-5m" for
-// time, and absent otherwise; see IntValue and DurationValue.
+// time, and absent otherwise.
 type NewAdjustment struct {
 	Kind   string          `json:"kind" enum:"points,time,attempts,cooldown_reset,unlock,solve,unsolve"` // what to change
 	Clue   fsm.ClueID      `json:"clue,omitempty"`                                                       // required by attempts, unlock, solve and unsolve; without it, cooldown_reset applies to all clues

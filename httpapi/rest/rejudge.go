@@ -85,7 +85,7 @@ type WrongAnswer struct {
 
 // WrongAnswers lists the most common wrong answers.
 type WrongAnswers struct {
-	// WrongAnswers are ordered by the number of teams, most first.
+	// Ordered by the number of teams, most first.
 	WrongAnswers []WrongAnswer `json:"wrong_answers"`
 	// Approximate is true if there were too many different answers to count them all.
 	// The counts are then lower bounds, and rare answers may be missing.

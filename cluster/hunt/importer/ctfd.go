@@ -17,8 +17,11 @@ import (
 // results, are never opened.
 var ctfdTables = []string{"config", "challenges", "dynamic_challenge", "flags", "hints", "tags", "files", "solutions"}
 
-// ctfd converts an export of CTFd: a file db/TABLE.json for each table, and the directory uploads.
-func (b *builder) ctfd(root string, names []string) error {
+// ctfdReader reads a CTFd export into a builder.
+type ctfdReader struct{ *builder }
+
+// read converts an export of CTFd: a file db/TABLE.json for each table, and the directory uploads.
+func (b ctfdReader) read(root string, names []string) error {
 	tables := map[string][]*node{}
 	for _, name := range names {
 		table, isJSON := strings.CutSuffix(path.Base(name), ".json")
@@ -54,7 +57,7 @@ func (b *builder) ctfd(root string, names []string) error {
 	return nil
 }
 
-func (b *builder) ctfdTable(name string) ([]*node, error) {
+func (b ctfdReader) ctfdTable(name string) ([]*node, error) {
 	data, err := b.readFile(name)
 	if err != nil {
 		return nil, err
@@ -67,7 +70,7 @@ func (b *builder) ctfdTable(name string) ([]*node, error) {
 }
 
 // ctfdConfig reads the name and the schedule. Other settings may be passwords, so only their keys are reported.
-func (b *builder) ctfdConfig(rows []*node) {
+func (b ctfdReader) ctfdConfig(rows []*node) {
 	config := &node{item: "settings"}
 	for _, row := range rows {
 		config.children = append(config.children, &node{name: row.str("key"), text: row.raw("value")})
@@ -88,7 +91,7 @@ func (b *builder) ctfdConfig(rows []*node) {
 	b.notes.unread(config, "")
 }
 
-func (b *builder) ctfdChallenges(tables map[string][]*node) {
+func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
 	// rows returns a function that finds the rows of a table by a column, and attributes them to a clue.
 	rows := func(table, column string) func(*clue, string) []*node {
 		index := map[string][]*node{}
@@ -156,7 +159,7 @@ func inDisplayOrder(challenges []*node) []*node {
 }
 
 // embeddedJSON returns a JSON column without marking it. An export from MariaDB has it as a string.
-func (b *builder) embeddedJSON(row *node, column string) *node {
+func (b ctfdReader) embeddedJSON(row *node, column string) *node {
 	n := row.peek(column)
 	if n.str() != "" {
 		if decoded, err := b.budget.decodeJSON(n.text); err == nil {
@@ -171,7 +174,7 @@ func (b *builder) embeddedJSON(row *node, column string) *node {
 var uploadLink = regexp.MustCompile(`(\]\(<?|src=["'])(https?://[^/\s]+)?/files/(\w+/[^\s"'()<>?]+)(?:\?token=[^\s"'()<>]*)?`)
 
 // uploadLinks makes links to uploads relative. It keeps those to other servers.
-func (b *builder) uploadLinks(markdown string) string {
+func (b ctfdReader) uploadLinks(markdown string) string {
 	return uploadLink.ReplaceAllStringFunc(markdown, func(link string) string {
 		m := uploadLink.FindStringSubmatch(link)
 		if _, err := b.stat(m[3]); err != nil && m[2] != "" {

@@ -6,8 +6,11 @@ import (
 	"strings"
 )
 
-// gpx converts GPX 1.0 and 1.1. Waypoints become clues, and each route a round in its order.
-func (b *builder) gpx(root *node) {
+// gpxReader reads GPX into a builder.
+type gpxReader struct{ *builder }
+
+// read converts GPX 1.0 and 1.1. Waypoints become clues, and each route a round in its order.
+func (b gpxReader) read(root *node) {
 	about := cmp.Or(root.get("metadata"), root)
 	about.ignore("bounds")
 	b.doc.Title = about.str("name")
@@ -47,7 +50,7 @@ func (b *builder) gpx(root *node) {
 	}
 }
 
-func (b *builder) waypoint(n *node, round, fallback string) {
+func (b gpxReader) waypoint(n *node, round, fallback string) {
 	// gpsbabel writes the cache directly under wpt even in GPX 1.1.
 	cache := cmp.Or(n.get("cache"), n.get("extensions", "cache"))
 	c := b.newClue(n, n.str("name"), cmp.Or(cache.str("name"), n.str("name")), fallback)
@@ -75,7 +78,7 @@ func (b *builder) waypoint(n *node, round, fallback string) {
 }
 
 // geocache reads Groundspeak's extension, which other listing sites use too.
-func (b *builder) geocache(c *clue, cache *node) {
+func (b gpxReader) geocache(c *clue, cache *node) {
 	for _, text := range cache.all("short_description", "long_description") {
 		if strings.EqualFold(text.str("html"), "true") {
 			c.Prompt = paragraphs(c.Prompt, b.fromHTML(c.item, text.text))

@@ -114,7 +114,7 @@ func (b *builder) tree(names []string) (format string, _ error) {
 		return "ctfcli", b.ctfcli(challenges)
 	}
 	if i := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix("/"+name, "/db/challenges.json") }); i >= 0 {
-		return "ctfd", b.ctfd(path.Dir(path.Dir(names[i])), names)
+		return "ctfd", ctfdReader{b}.read(path.Dir(path.Dir(names[i])), names)
 	}
 	if slices.Contains(names, "xl/workbook.xml") || slices.Contains(names, "content.xml") {
 		return "", invalid("the file is a spreadsheet or another office document; save it as CSV, and import that")
@@ -174,16 +174,16 @@ func (b *builder) xmlFile(text string) (format string, _ error) {
 	root.ignore("version", "creator")
 	switch root.name {
 	case "gpx":
-		b.gpx(root)
+		gpxReader{b}.read(root)
 		return "gpx", nil
 	case "kml":
-		b.kml(root, "")
+		kmlReader{b}.read(root, "")
 		return "kml", nil
 	case "Document", "Folder", "Placemark":
-		b.kml(&node{children: []*node{root}}, "")
+		kmlReader{b}.read(&node{children: []*node{root}}, "")
 		return "kml", nil
 	case "CourseData":
-		return "iof", b.iof(root)
+		return "iof", iofReader{b}.read(root)
 	}
 	return "", invalid("the file is XML with the root element %s; %s", quote(root.name), supported)
 }

@@ -25,9 +25,12 @@ type visit struct {
 	anyOrder bool
 }
 
-// iof converts the CourseData of the IOF Data Standard 3.0. One course becomes a timed hunt. A hunt
+// iofReader reads IOF XML into a builder.
+type iofReader struct{ *builder }
+
+// read converts the CourseData of the IOF Data Standard 3.0. One course becomes a timed hunt. A hunt
 // cannot assign courses to teams, so several become rounds that are all open.
-func (b *builder) iof(root *node) error {
+func (b iofReader) read(root *node) error {
 	if version := cmp.Or(root.str("iofVersion"), root.str("IOFVersion", "version")); version != "" && !strings.HasPrefix(version, "3") {
 		return invalid("the course data has version %s; export it as IOF XML 3.0", quote(version))
 	}
@@ -76,7 +79,7 @@ func iofCourses(root *node) (courses []course, controls []*node) {
 	return courses, controls
 }
 
-func (b *builder) selectCourse(courses []course) ([]course, error) {
+func (b iofReader) selectCourse(courses []course) ([]course, error) {
 	var names []string
 	selected := slices.IndexFunc(courses, func(c course) bool { return strings.EqualFold(c.item, b.options.Course) })
 	for i, c := range courses {
@@ -93,7 +96,7 @@ func (b *builder) selectCourse(courses []course) ([]course, error) {
 }
 
 // visits returns the course's start, controls and finish, and whether it is a score course.
-func (b *builder) visits(c course, purplePen bool) (visits []visit, score bool) {
+func (b iofReader) visits(c course, purplePen bool) (visits []visit, score bool) {
 	all := c.all("CourseControl")
 	// Purple Pen never writes randomOrder. It marks a score course by omitting its length.
 	score = purplePen && c.peek("Length") == nil || slices.ContainsFunc(all, func(n *node) bool { return n.peek("Score") != nil })
@@ -124,7 +127,7 @@ func (b *builder) visits(c course, purplePen bool) (visits []visit, score bool) 
 
 // course adds the clues of a course. A course in a fixed order is a route. In any other, each run
 // of controls in any order is unlocked by the visit before it.
-func (b *builder) course(c course, only, purplePen bool) {
+func (b iofReader) course(c course, only, purplePen bool) {
 	visits, score := b.visits(c, purplePen)
 	round := b.newRound(c.item)
 	if !slices.ContainsFunc(visits, func(v visit) bool { return v.anyOrder }) {
@@ -171,7 +174,7 @@ func (b *builder) course(c course, only, purplePen bool) {
 
 // addControl adds a clue that is solved at any of the controls. On a map that is not georeferenced
 // they have no position, and it is solved by a printed code.
-func (b *builder) addControl(c *clue, controls []*node) {
+func (b iofReader) addControl(c *clue, controls []*node) {
 	var p place
 	for _, n := range controls {
 		if n != nil {
@@ -188,7 +191,7 @@ func (b *builder) addControl(c *clue, controls []*node) {
 	b.addPlace(c, p)
 }
 
-func (b *builder) timeRace(finish *clue, score bool) {
+func (b iofReader) timeRace(finish *clue, score bool) {
 	b.doc.FinishClue, b.doc.Clock = finish.ID, game.ClockRule{Enabled: true, TeamStart: true}
 	b.doc.Ranking = []string{"elapsed", "solves"}
 	if score {

@@ -9,9 +9,12 @@ import (
 	"cairn/cluster/hunt/geo"
 )
 
-// kml converts the content of a kml, Document or Folder element. Placemarks become clues, and
+// kmlReader reads KML into a builder.
+type kmlReader struct{ *builder }
+
+// read converts the content of a kml, Document or Folder element. Placemarks become clues, and
 // folders rounds. A map with one layer has no folder.
-func (b *builder) kml(container *node, round string) {
+func (b kmlReader) read(container *node, round string) {
 	for _, n := range container.all("Document", "Folder", "Placemark", "NetworkLink", "GroundOverlay", "Style", "StyleMap", "Schema") {
 		switch n.name {
 		case "Placemark":
@@ -33,7 +36,7 @@ func (b *builder) kml(container *node, round string) {
 	}
 }
 
-func (b *builder) kmlFolder(n *node, round string) {
+func (b kmlReader) kmlFolder(n *node, round string) {
 	n.ignore("id", "open")
 	switch name := n.str("name"); {
 	case n.name == "Document" && b.doc.Title+b.doc.Description == "" && len(b.clues) == 0:
@@ -43,10 +46,10 @@ func (b *builder) kmlFolder(n *node, round string) {
 		r := b.newRound(name)
 		round, r.Description = r.ID, b.linkFiles(name, "", b.markdown(name, n.str("description")))
 	}
-	b.kml(n, round)
+	b.read(n, round)
 }
 
-func (b *builder) placemark(n *node, round string) {
+func (b kmlReader) placemark(n *node, round string) {
 	data := extendedData(n)
 	r := newRecord(data)
 	n.ignore("id", "styleUrl")

@@ -5,6 +5,7 @@ test('the API reference sends a request with a token', async ({ cluster, device 
   const desktop = await device('developer', { viewport: { width: 1280, height: 900 }, hasTouch: false });
   const { page } = desktop;
   await desktop.open('/docs');
+  await page.getByText('All error codes').click();
   await expect(page.getByRole('cell', { name: 'outcome_unknown' })).toBeVisible();
 
   await page.getByRole('button', { name: 'Authorize', exact: true }).click();
