@@ -94,8 +94,14 @@ func TestWrongAnswers(t *testing.T) {
 			}
 		}
 		for _, g := range [][3]string{
-			{"red", "a", "Pear!"}, {"red", "a", "PEAR"}, {"blue", "a", "pear"}, {"green", "a", "plum"}, {"green", "a", "apple"},
-			{"green", "a", "after the solve"}, {"red", "b", "f{X}"}, {"blue", "b", "F{x}"},
+			{"red", "a", "Pear!"},
+			{"red", "a", "PEAR"},
+			{"blue", "a", "pear"},
+			{"green", "a", "plum"},
+			{"green", "a", "apple"},
+			{"green", "a", "after the solve"},
+			{"red", "b", "f{X}"},
+			{"blue", "b", "F{x}"},
 		} {
 			h.guess(g[0], g[1], g[2])
 		}

@@ -45,20 +45,41 @@ var mutableClues = []struct {
 	variants [3]string
 	guesses  []string
 }{
-	{"text", [3]string{`"answers":["color"],"nudges":[{"value":"hue","reply":"Close."}]`, `"answers":["color","colour","hue"]`, `"answers":["tint"]`},
-		[]string{`"answer":"color"`, `"answer":"Colour"`, `"answer":"colour!"`, `"answer":"hue"`, `"answer":"tint"`}},
-	{"flag", [3]string{`"answers":["f{A}"]`, `"answers":[{"value":"f{A}","normalize":"case"}]`, `"answers":[{"kind":"regex","value":"f.b."}]`},
-		[]string{`"answer":"f{A}"`, `"answer":"F{a}"`, `"answer":"f{b}"`}},
-	{"number", [3]string{`"answers":[{"kind":"number","value":3}]`, `"answers":[{"kind":"number","value":3,"tolerance":0.5}]`, `"answers":[{"kind":"number","value":4}]`},
-		[]string{`"answer":"3"`, `"answer":"3,4"`, `"answer":"4.0"`}},
-	{"choice", [3]string{choiceAnswers + `"x"}]`, choiceAnswers + `"x"},{"kind":"choice","value":"y"}]`, choiceAnswers + `"z"}]`},
-		[]string{`"answer":"x"`, `"answer":"y"`, `"answer":"z"`}},
-	{"geo", [3]string{circleAnswer("geo", 50, 25), circleAnswer("geo", 50, 200), circleAnswer("geo", 50.01, 25)},
-		[]string{checkInAt(50), checkInAt(50.001), checkInAt(50.01)}},
-	{"coordinates", [3]string{circleAnswer("coordinates", 50, 25), circleAnswer("coordinates", 50, 200), circleAnswer("coordinates", 50.01, 25)},
-		[]string{`"answer":"50, 8"`, `"answer":"50.001, 8"`, `"answer":"50.01, 8"`}},
-	{"parts", [3]string{partAnswers(`"all"`, "red", "green", "blue"), partAnswers("2", "red", "green", "blue"), partAnswers(`"all"`, "green", "pink")},
-		[]string{`"answer":"red"`, `"answer":"green"`, `"answer":"blue"`, `"answer":"pink"`}},
+	{
+		"text",
+		[3]string{`"answers":["color"],"nudges":[{"value":"hue","reply":"Close."}]`, `"answers":["color","colour","hue"]`, `"answers":["tint"]`},
+		[]string{`"answer":"color"`, `"answer":"Colour"`, `"answer":"colour!"`, `"answer":"hue"`, `"answer":"tint"`},
+	},
+	{
+		"flag",
+		[3]string{`"answers":["f{A}"]`, `"answers":[{"value":"f{A}","normalize":"case"}]`, `"answers":[{"kind":"regex","value":"f.b."}]`},
+		[]string{`"answer":"f{A}"`, `"answer":"F{a}"`, `"answer":"f{b}"`},
+	},
+	{
+		"number",
+		[3]string{`"answers":[{"kind":"number","value":3}]`, `"answers":[{"kind":"number","value":3,"tolerance":0.5}]`, `"answers":[{"kind":"number","value":4}]`},
+		[]string{`"answer":"3"`, `"answer":"3,4"`, `"answer":"4.0"`},
+	},
+	{
+		"choice",
+		[3]string{choiceAnswers + `"x"}]`, choiceAnswers + `"x"},{"kind":"choice","value":"y"}]`, choiceAnswers + `"z"}]`},
+		[]string{`"answer":"x"`, `"answer":"y"`, `"answer":"z"`},
+	},
+	{
+		"geo",
+		[3]string{circleAnswer("geo", 50, 25), circleAnswer("geo", 50, 200), circleAnswer("geo", 50.01, 25)},
+		[]string{checkInAt(50), checkInAt(50.001), checkInAt(50.01)},
+	},
+	{
+		"coordinates",
+		[3]string{circleAnswer("coordinates", 50, 25), circleAnswer("coordinates", 50, 200), circleAnswer("coordinates", 50.01, 25)},
+		[]string{`"answer":"50, 8"`, `"answer":"50.001, 8"`, `"answer":"50.01, 8"`},
+	},
+	{
+		"parts",
+		[3]string{partAnswers(`"all"`, "red", "green", "blue"), partAnswers("2", "red", "green", "blue"), partAnswers(`"all"`, "green", "pink")},
+		[]string{`"answer":"red"`, `"answer":"green"`, `"answer":"blue"`, `"answer":"pink"`},
+	},
 	{"north", [3]string{codeAnswers("NORTH"), codeAnswers("NORTH", "SPARE"), codeAnswers("SUNNY")}, []string{`"answer":"north"`, `"answer":"spare"`, `"answer":"sunny"`}},
 	{"south", [3]string{codeAnswers("SUNNY"), codeAnswers("SUNNY"), codeAnswers("NORTH")}, []string{`"answer":"north"`, `"answer":"sunny"`}},
 }
