@@ -224,6 +224,27 @@ func TestLongHistoryIsImported(t *testing.T) {
 	}
 }
 
+func TestHuntTooLargeForYAMLIsArchived(t *testing.T) {
+	clues := make([]string, 40)
+	for i := range clues {
+		clues[i] = fmt.Sprintf(`{"id":"c%d","prompt":%q,"answers":["x"]}`, i, strings.Repeat("a", 60_000))
+	}
+	const org = apitest.Organizer
+	s, to := newServer(t), newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", org, `{"id":"big","clues":[`+strings.Join(clues, ",")+`]}`, "Cairn-Timeout", "60s")
+	want := s.must(t, nil, "GET", "/v1/hunts/big", org, "").body
+	to.must(t, nil, "POST", "/v1/archives", org, s.must(t, nil, "GET", "/v1/hunts/big/export", org, "").body)
+	if to.must(t, nil, "GET", "/v1/hunts/big", org, "").body != want {
+		t.Error("the imported hunt differs")
+	}
+}
+
+func TestArchiveSentAsHuntFile(t *testing.T) {
+	if a := newServer(t).do(t, "POST", "/v1/hunts", apitest.Organizer, mazeArchive(t)); !strings.Contains(a.body, "/v1/archives") {
+		t.Errorf("the response does not name the right route: %d %s", a.status, a.body)
+	}
+}
+
 func TestBadArchives(t *testing.T) {
 	good := unzip(t, mazeArchive(t))
 	registration, _, _ := strings.Cut(good["events.ndjson"], "\n")
@@ -231,6 +252,8 @@ func TestBadArchives(t *testing.T) {
 		{"manifest.json", `"version": 1`, `"version": 2`, "upgrade"},
 		{"manifest.json", `"open"`, `"ajar"`, "state is unknown"},
 		{"hunt.yaml", "clues:", "cloos:", "cloos"},
+		{"hunt.yaml", "\n", "\n" + strings.Repeat("#\n", 1<<20), "exceeds 2 MiB"},
+		{"hunt.json", "", maze, "both"},
 		{"../x", "", "x", "outside the archive"},
 		{"media/" + mediaID("one"), "", "another", "has been changed"},
 		{"photos/gray/" + mediaID("text"), "", "text", "not a photo"},

@@ -80,7 +80,7 @@ func validate(body []byte, isYAML bool) (*rest.Validation, error) {
 	} else {
 		out.Document, out.YAML = draft.JSON(), string(draft.YAML())
 	}
-	if !isYAML && len(errs)+len(warnings) > 0 && len(out.YAML) <= maxYAMLBody {
+	if !isYAML && len(errs)+len(warnings) > 0 && len(out.YAML) <= hunt.MaxRemoteYAML {
 		if written, err := hunt.ParseDraftYAML([]byte(out.YAML)); err == nil { // it may exceed a limit
 			errs, warnings = written.Locate(errs), written.Locate(warnings)
 		}

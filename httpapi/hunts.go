@@ -16,18 +16,14 @@ import (
 // parses it, more strictly than a Go type could express.
 type huntDocument struct{}
 
-// maxYAMLBody is lower than MaxHuntBody, because the YAML parser needs about 100 times the size of
-// its input in the worst case.
-const maxYAMLBody = 2 << 20
-
 // hasYAML reports whether a hunt's body is YAML, and rejects one that is too large for that.
 // Without a YAML media type, a body is JSON if it begins with a brace.
 func (c *call) hasYAML(body []byte) (bool, error) {
 	if !strings.Contains(c.r.Header.Get("Content-Type"), "yaml") && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
 		return false, nil
 	}
-	if len(body) > maxYAMLBody {
-		return true, fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create", maxYAMLBody)
+	if len(body) > hunt.MaxRemoteYAML {
+		return true, fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create", hunt.MaxRemoteYAML)
 	}
 	return true, nil
 }

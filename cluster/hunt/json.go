@@ -37,6 +37,9 @@ func parseTree(data []byte, syntax func([]byte) (*node, *Problem)) (*node, error
 	if len(data) > MaxDocument {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
 	}
+	if bytes.HasPrefix(data, []byte("PK\x03\x04")) {
+		return nil, Problems{{Detail: "is a zip archive, not a hunt file; pass an export to cairn hunt create -f or POST /v1/archives"}}.err()
+	}
 	if !utf8.Valid(data) {
 		return nil, Problems{{Detail: "is not valid UTF-8"}}.err()
 	}

@@ -11,6 +11,10 @@ import (
 	"cairn/cluster/yamldoc"
 )
 
+// MaxRemoteYAML limits the bytes of YAML that a server parses for a client. It is lower than
+// MaxDocument, because the parser needs about 100 times the size of its input in the worst case.
+const MaxRemoteYAML = 2 << 20
+
 // ParseYAML is Parse for YAML. The input must be a single document without anchors, aliases, merge
 // keys or tags, so that every value appears where it applies. A string that looks like a number,
 // true, false or null must be quoted.

@@ -47,17 +47,28 @@ func Open(r io.ReaderAt, size int64) (*Archive, error) {
 	if err := a.readManifest(); err != nil {
 		return nil, err
 	}
-	text, err := a.readFile(huntName, hunt.MaxDocument)
-	if err != nil {
-		return nil, err
-	}
-	if a.Document, err = hunt.ParseYAML(text); err != nil {
+	if a.Document, err = a.readDocument(); err != nil {
 		return nil, err
 	}
 	if err := fs.WalkDir(files, ".", a.addFile); err != nil {
 		return nil, invalid("cannot list the archive's files: %v", err)
 	}
 	return a, nil
+}
+
+func (a *Archive) readDocument() (*hunt.Document, error) {
+	name, limit, parse := yamlName, int64(hunt.MaxRemoteYAML), hunt.ParseYAML
+	if _, err := fs.Stat(a.files, jsonName); err == nil {
+		if _, err := fs.Stat(a.files, yamlName); err == nil {
+			return nil, invalid("the archive has both %s and %s; remove one", yamlName, jsonName)
+		}
+		name, limit, parse = jsonName, hunt.MaxDocument, hunt.Parse
+	}
+	text, err := a.readFile(name, limit)
+	if err != nil {
+		return nil, err
+	}
+	return parse(text)
 }
 
 func (a *Archive) readFile(name string, limit int64) ([]byte, error) {

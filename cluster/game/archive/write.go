@@ -26,9 +26,13 @@ type Writer struct {
 // NewWriter begins the archive of a hunt. If schedule is not nil, it is one with results.
 func NewWriter(out io.Writer, now fsm.Time, doc *hunt.Document, schedule *Schedule) (*Writer, error) {
 	w := &Writer{zip: zip.NewWriter(out), manifest: manifest{Format: format, Version: version, ExportedAt: now}}
-	file, err := w.create(huntName, zip.Deflate)
+	name, text := yamlName, doc.YAML()
+	if len(text) > hunt.MaxRemoteYAML {
+		name, text = jsonName, doc.JSON()
+	}
+	file, err := w.create(name, zip.Deflate)
 	if err == nil {
-		_, err = file.Write(doc.YAML())
+		_, err = file.Write(text)
 	}
 	if err != nil || schedule == nil {
 		return w, err

@@ -270,6 +270,7 @@ func TestRejected(t *testing.T) {
 		{strings.Repeat("<a>", MaxDepth+2), fsm.TooLarge, "nested"},
 		{strings.Repeat("[", MaxDepth+2) + strings.Repeat("]", MaxDepth+2), fsm.TooLarge, "nested"},
 		{"name: a\nflags: &a [*a]", fsm.TooLarge, "nested"},
+		{string(zipOf(t, txtar.File{Name: "challenge.yml", Data: []byte("name: a\n" + strings.Repeat("#\n", 1<<20))})), fsm.Invalid, "exceeds 2 MiB"},
 		{laughs, fsm.TooLarge, "values"},
 	} {
 		if _, err := read([]byte(tt.text), Options{}); err == nil || fsm.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.want) {
@@ -324,13 +325,24 @@ func FuzzRead(f *testing.F) {
 }
 
 // FuzzTree mutates the files of a tree, which FuzzRead cannot do through an archive's checksums.
+// Its input has the name of each file, a line feed, the content and a separator.
 func FuzzTree(f *testing.F) {
+	const separator = "\x1c"
 	for _, name := range []string{"ctfcli", "ctfd", "kmz"} {
 		files, _ := example(f, name)
-		f.Add(txtar.Format(&txtar.Archive{Files: files}))
+		tree := ""
+		for _, file := range files {
+			tree += file.Name + "\n" + string(file.Data) + separator
+		}
+		f.Add(tree)
 	}
-	f.Fuzz(func(t *testing.T, data []byte) {
-		files := slices.DeleteFunc(txtar.Parse(data).Files, func(f txtar.File) bool { return len(f.Name) > 1000 })
+	f.Fuzz(func(t *testing.T, tree string) {
+		var files []txtar.File
+		for file := range strings.SplitSeq(tree, separator) {
+			if name, content, ok := strings.Cut(file, "\n"); ok && len(name) <= 1000 && !strings.HasSuffix(name, "/") {
+				files = append(files, txtar.File{Name: name, Data: []byte(content)})
+			}
+		}
 		fuzzOne(t, zipOf(t, files...))
 	})
 }
