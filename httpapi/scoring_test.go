@@ -283,6 +283,40 @@ func TestLaterPlayChangesNoByte(t *testing.T) {
 	})
 }
 
+// TestCorrectionOfLaterPlayChangesNoByte: even a new as_of would show that the play took place.
+func TestCorrectionOfLaterPlayChangesNoByte(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const clues = `"clues":[{"id":"pose","points":10,"answers":[{"kind":"photo","review":"after"}]},{"id":"word","points":1,"answers":["kelp"]}]`
+		h := newTestHunt(t, clues, "watcher", "red", "blue")
+		h.guess("watcher", "word", "kelp")
+		h.advance(time.Minute)
+		h.post(nil, "/freeze", apitest.Organizer, "")
+		h.guess("red", "word", "coral")
+		h.guess("blue", "word", "kelp")
+		photo := h.sendPhoto("red", "pose", 1)
+		h.edit(strings.Replace(clues, `"kelp"`, `"kelp","coral"`, 1))
+		views := func() string {
+			expire()
+			return h.get(nil, "/leaderboard?include=all", "").body + h.get(nil, "/leaderboard/history", "").body
+		}
+		before := views()
+		correct := func(path, body string, visible bool) {
+			h.advance(time.Minute)
+			h.post(nil, path, apitest.Organizer, body)
+			if after := views(); (after != before) != visible {
+				t.Errorf("POST %s: the public views were\n%s\nand are\n%s", path, before, after)
+			}
+		}
+		const unsolve = `{"kind":"unsolve","clue":"word","reason":"r"}`
+		correct("/inbox/"+photo+"/reject", "", false)
+		correct("/rejudge", "{}", false)
+		correct("/teams/blue/adjustments", unsolve, false)
+		h.wantBoard("1 watcher 1", "2 red 1")
+		correct("/teams/watcher/adjustments", unsolve, true)
+		expire()
+	})
+}
+
 // propertyT reports the failures of a test's helpers to rapid.
 type propertyT struct {
 	testing.TB

@@ -74,7 +74,11 @@ func (e *rejudged) fold(h *hunt, t *team, at fsm.Time) error {
 		t.charges[r.charge].refunded = !r.reversed
 	}
 	h.setProgress(t, p)
-	t.correctedAt = max(t.correctedAt, at)
+	c := correction{at: at, playAt: at}
+	if e.guess != 0 {
+		c.playAt = t.recordTime(e.guess)
+	}
+	t.corrections = append(t.corrections, c)
 	return nil
 }
 

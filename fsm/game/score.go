@@ -70,6 +70,13 @@ type charge struct {
 	refunded bool   // by a rejudge
 }
 
+// correction is a revocation or a rejudge. A freeze that hides the play hides its correction too,
+// which would otherwise show that the play took place.
+type correction struct {
+	at     fsm.Time
+	playAt fsm.Time // of the solve or guess; 0 for a solve that an organizer granted
+}
+
 // totals summarize the events of a team that count.
 type totals struct {
 	score     int64    // before the late penalty
@@ -92,11 +99,16 @@ func (sum *totals) addSolve(p *progress) {
 	}
 }
 
-// total sums t's adjustments, its solves with their awards, and its charges before a cutoff.
+// total sums t's adjustments, its solves with their awards, and its charges and corrections before a cutoff.
 func (s *scoring) total(t *team, cutoff fsm.Time) totals {
 	sum := totals{score: t.adjustedPoints, penalty: t.adjustedTime, changedAt: t.correctedAt}
 	for i := range t.clues {
 		sum.addSolve(&t.clues[i])
+	}
+	for _, c := range t.corrections {
+		if c.playAt < cutoff {
+			sum.changedAt = max(sum.changedAt, c.at)
+		}
 	}
 	for _, c := range t.charges {
 		if !c.refunded && c.at < cutoff && s.during(t, 0, c.at) {

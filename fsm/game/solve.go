@@ -99,9 +99,13 @@ func (e *unsolved) fold(h *hunt, t *team, at fsm.Time) error {
 	if !p.solved {
 		return errors.New("the revocation matches no solve")
 	}
+	c := correction{at: at}
+	if p.solvedBy == 0 {
+		c.playAt = p.solvedAt
+	}
 	p.solved, p.practice, p.ranked, p.solvedAt, p.award, p.solvedBy = false, false, false, 0, 0, 0
 	h.setProgress(t, p)
-	t.correctedAt = max(t.correctedAt, at)
+	t.corrections = append(t.corrections, c)
 	return nil
 }
 

@@ -72,7 +72,8 @@ type team struct {
 
 	adjustedPoints int64    // sum of the adjustments in effect
 	adjustedTime   fsm.Time // likewise, in microseconds
-	correctedAt    fsm.Time // when an organizer last changed the points or the start, or revoked a solve
+	correctedAt    fsm.Time // when an organizer last changed the points or the start
+	corrections    []correction
 	changes        []uint32 // journal positions, from 0, of the records that can change the score
 }
 
