@@ -156,3 +156,15 @@ func TestErasureKeepsScoresAndSurvivesARejudge(t *testing.T) {
 	}
 	red.send(checkIn, "correct", "Idempotency-Key", "in")
 }
+
+func TestErasureCoversRemovedClues(t *testing.T) {
+	const word = `{"id":"word","answers":["kelp"]}`
+	h := newTestHunt(t, `"clues":[{"id":"cache","answers":[{"kind":"coordinates","lat":47.2,"lon":8.5}]},`+word+`]`, "red")
+	h.guess("red", "cache", "47.212345, 8.5")
+	h.guess("red", "word", "coral")
+	h.edit(`"clues":[` + word + `]`)
+	h.post(nil, "/erase", apitest.Organizer, `{"positions":true}`)
+	if feed := h.get(nil, "/submissions", apitest.Organizer).body; strings.Contains(feed, "47.212345") || !strings.Contains(feed, "coral") {
+		t.Errorf("after the erasure, the guesses are %s", feed)
+	}
+}

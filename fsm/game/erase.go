@@ -30,7 +30,7 @@ func (cmd *Erase) decide(h *hunt, t *team, _ fsm.Time) (record, *fsm.Error) {
 	for i := range t.journal.Len() {
 		stored := t.journal.At(i)
 		rec := mustDecode(stored)
-		if e := find[*submitted](rec); e != nil && cmd.erase(e, slices.Contains(cmd.Typed, h.clueID(e.clue))) {
+		if e := find[*submitted](rec); e != nil && cmd.erase(e, cmd.isTyped(h, h.clueID(e.clue))) {
 			stored.Data = marshal(rec)
 			w.changed++
 		}
@@ -42,6 +42,13 @@ func (cmd *Erase) decide(h *hunt, t *team, _ fsm.Time) (record, *fsm.Error) {
 		w.journal = partition.Journal{}
 	}
 	return record{rewrite: w}, nil
+}
+
+// isTyped reports whether the typed answers to a clue may be positions. Those to a removed clue
+// may, because its kind is no longer known.
+func (cmd *Erase) isTyped(h *hunt, clue fsm.ClueID) bool {
+	_, present := h.index[clue]
+	return clue != "" && !present || slices.Contains(cmd.Typed, clue)
 }
 
 // erase reports whether it has changed e. The digest goes with what it was computed from, because

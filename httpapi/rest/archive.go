@@ -7,7 +7,7 @@ type NewErasure struct {
 	// Photos erases every photo that a team has uploaded, whether or not it was submitted.
 	Photos bool `json:"photos,omitempty"`
 	// Positions erases the positions that were sent with guesses, their distances, and the
-	// text of guesses for clues that take typed coordinates.
+	// text of guesses for clues that take typed coordinates or have been removed.
 	Positions bool `json:"positions,omitempty"`
 	// PageToken continues an erasure. The other fields must be those of the first request.
 	PageToken string `json:"page_token,omitempty"`
