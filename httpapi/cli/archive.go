@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -91,8 +92,14 @@ func replaceFile(path string, write func(io.Writer) error) error {
 	return os.Rename(f.Name(), path)
 }
 
-// isArchive reports whether path is a regular file that starts like a zip archive.
-func isArchive(path string) bool {
+// isArchive reports whether path is a regular file, or "-" for standard input, that starts like a zip archive.
+func (a *app) isArchive(path string) bool {
+	if path == "-" {
+		in := bufio.NewReader(a.Stdin)
+		start, _ := in.Peek(4)
+		a.Stdin = in
+		return zipfs.HasSignature(start)
+	}
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 		return false
 	}
@@ -108,6 +115,17 @@ func isArchive(path string) bool {
 
 // sendArchive uploads an archive with a status line, and prints the result.
 func (a *app) sendArchive(path string, send func(*io.SectionReader) (*rest.ArchiveImport, error), text func(*page, *rest.ArchiveImport)) error {
+	if path == "-" { // a retry reads the archive again
+		dir, err := os.MkdirTemp("", "cairn-archive-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(dir)
+		path = filepath.Join(dir, "stdin.zip")
+		if err := replaceFile(path, func(w io.Writer) error { _, err := io.Copy(w, a.Stdin); return err }); err != nil {
+			return err
+		}
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return err

@@ -50,7 +50,7 @@ FILE may also be an archive from "hunt export". "cairn replay" then imports its 
 		Example: "  cairn hunt create -f hunt.yaml\n  cairn hunt create -f - < hunt.json",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			if isArchive(file) {
+			if a.isArchive(file) {
 				return createFromArchive(ctx, a, c, file, fsm.HuntID(id))
 			} else if id != "" {
 				return usagef("--id applies only to an archive; change the id in %s", file)

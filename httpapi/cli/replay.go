@@ -74,7 +74,7 @@ change nothing; with --allow hunt_over they do not fail the command either.`,
 }
 
 func runReplay(ctx context.Context, a *app, hunt fsm.HuntID, path string, flags replayFlags) error {
-	if isArchive(path) {
+	if a.isArchive(path) {
 		return replayArchive(ctx, a, hunt, path, flags)
 	}
 	pace, err := flags.pace()
