@@ -71,6 +71,10 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
       <div className="inbox-main stack">
         {item.media ? (
           <Photo item={item} onShown={() => setSeen(true)} />
+        ) : item.kind === 'photo' ? (
+          <Callout tone="neutral" icon={ImageOff}>
+            {text.photoErased}
+          </Callout>
         ) : (
           <blockquote className="inbox-question" dir="auto">
             {item.text}
@@ -89,7 +93,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
           />
         )}
         <Alert>{action.error}</Alert>
-        {open && item.kind === 'photo' && <PhotoForm disabled={!seen || !!taken} onSend={send} />}
+        {open && item.kind === 'photo' && <PhotoForm disabled={(!!item.media && !seen) || !!taken} onSend={send} />}
         {open && item.kind === 'question' && <ReplyForm disabled={!!taken} busy={action.busy} onSend={send} />}
       </div>
       <MediaUrl value={useCallback((media: string) => fileUrl(hunt, id, media), [hunt, id])}>
