@@ -123,7 +123,8 @@ func TestErasureKeepsScoresAndSurvivesARejudge(t *testing.T) {
 	red.send(checkIn, "correct", "Idempotency-Key", "in")
 	red.send(`{"clue":"oak","answer":"acorn",`+positionAt(47.234568, 8.543219, 5)+`}`, "correct")
 	red.must(t, nil, "POST", hunt+"/media", red.token, photo(1))
-	red.send(`{"clue":"pose","media":"`+mediaID(photo(1))+`"}`, "pending")
+	pose := `{"clue":"pose","media":"` + mediaID(photo(1)) + `"}`
+	red.send(pose, "pending", "Idempotency-Key", "pose")
 	red.must(t, nil, "POST", hunt+"/inbox/red.5/accept", apitest.Organizer, "{}")
 	for i := range 300 { // more than one step
 		red.team(t, "out", fmt.Sprint("idle-", i))
@@ -155,6 +156,8 @@ func TestErasureKeepsScoresAndSurvivesARejudge(t *testing.T) {
 		t.Errorf("a rejudge made the changes %+v; the leaderboard is %s, was %s", rejudge.Changes, board(), scores)
 	}
 	red.send(checkIn, "correct", "Idempotency-Key", "in")
+	red.send(pose, "pending", "Idempotency-Key", "pose")
+	red.wantStatus(t, http.StatusBadRequest, "POST", red.path+"/submissions", red.token, pose, "Idempotency-Key", "new")
 }
 
 func TestErasureCoversRemovedClues(t *testing.T) {

@@ -24,15 +24,29 @@ func parseMediaID(id string) (hash MediaHash, ok bool) {
 	return hash, err == nil
 }
 
-// CheckPicture returns Invalid unless id names a picture that the team has uploaded. The upload is
-// then durable.
-func (s *Store) CheckPicture(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, id string) error {
-	if hash, ok := parseMediaID(id); ok && team != "" {
-		if found, err := s.blobs(ctx, h, team, hash); len(found) > 0 || err != nil {
+// checkPicture returns Invalid unless a submission names a picture that its team has uploaded. The
+// upload is then durable. A retry needs none, because the picture may have been erased since.
+func (s *Store) checkPicture(ctx context.Context, in *Submission) error {
+	if hash, ok := parseMediaID(in.Media); ok && in.Team != "" {
+		if found, err := s.blobs(ctx, in.Hunt, in.Team, hash); len(found) > 0 || err != nil {
+			return err
+		}
+		w := newQuery(querySubmitted, in.Hunt)
+		w.String(string(in.Team))
+		w.U32(in.Generation)
+		w.String(in.Key)
+		if retry, _, err := fetch(s.teamReader(ctx, in.Hunt, in.Team, engine.Default), w.B, (*wire.Reader).Bool); retry || err != nil {
 			return err
 		}
 	}
 	return invalid("media", "is not the id of a picture that this team has uploaded; upload the picture first")
+}
+
+func evalSubmitted(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	e := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: readTeamID(r), Generation: r.U32(), Key: r.String(len(r.B))}
+	retry, err := m.IsRetry(&fsmgame.Submit{Envelope: e})
+	w.Bool(retry)
+	return err
 }
 
 // blobs returns an owner's reference to a file, or an empty list.

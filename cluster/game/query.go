@@ -48,6 +48,7 @@ const (
 	queryItem
 	queryGuesses
 	queryExport
+	querySubmitted
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -72,6 +73,7 @@ var evaluators = map[queryKind]evaluator{
 	queryMilestones:  evalMilestones,
 	queryTimeline:    evalTimeline,
 	queryExport:      evalExport,
+	querySubmitted:   evalSubmitted,
 	queryTails:       evalTails,
 	queryBlob:        evalBlob,
 	queryBlobOwners:  evalBlobOwners,

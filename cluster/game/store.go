@@ -43,7 +43,7 @@ type Submission struct {
 // often and through whichever node it is retried.
 func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
 	if in.Media != "" {
-		if err := s.CheckPicture(ctx, in.Hunt, in.Team, in.Media); err != nil {
+		if err := s.checkPicture(ctx, &in); err != nil {
 			return nil, err
 		}
 	}

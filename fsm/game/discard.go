@@ -80,6 +80,24 @@ func (h *hunt) checkRetired(t *team, cmd Command) *fsm.Error {
 	return nil
 }
 
+// IsRetry reports whether cmd's team has recorded its key, or has discarded that record. It
+// fails like cmd if the team does not exist or the token has been revoked.
+func (q Reader) IsRetry(cmd Command) (bool, error) {
+	e := cmd.Header()
+	h, t, err := q.lookup(e.Hunt, e.Incarnation, e.Team, e.Generation)
+	if err != nil {
+		return false, err
+	}
+	_, recorded := t.journal.Find(kindOf(cmd), e.Key)
+	return recorded || h.checkRetired(t, cmd) != nil, nil
+}
+
+// Deleted implements partition.Hunt.
+func (h *hunt) Deleted(id fsm.TeamID) bool {
+	_, found := h.deleted.Get(id)
+	return found
+}
+
 // DeleteTeam replaces a team's journal with a tombstone, and removes its photos; its result is a
 // Rewritten. A later team with the same id continues the generations of the tokens, and rejects the
 // retries of the registration and of the organizers' requests.

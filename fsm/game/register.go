@@ -70,7 +70,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit, position: cmd.Position, predecessor: predecessor,
 	})
 	if recreated {
-		rec.rewrite = &rewrite{removeFiles: true} // an upload may have outlasted the deletion
+		rec.rewrite = &rewrite{} // the record replaces the tombstone
 	}
 	return rec, nil
 }

@@ -34,6 +34,10 @@ type Hunt interface {
 	// been folded.
 	Forget(team fsm.TeamID)
 
+	// Deleted reports whether a team's journal only records that the team no
+	// longer exists. Such a team cannot own blobs.
+	Deleted(team fsm.TeamID) bool
+
 	// State returns what a snapshot must hold besides the rules and the
 	// journals, at most MaxState bytes. A change of the result must not modify a
 	// slice that was returned earlier.

@@ -225,6 +225,8 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		return Result{Err: fsm.Errorf(fsm.Stale, "hunt %s is not installed yet", c.Hunt)}, nil
 	case len(c.Key) > MaxKey:
 		return Result{Err: fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", MaxKey)}, nil
+	case c.Kind == KindAddBlob && h.state.Deleted(c.Team): // during its upload
+		return Result{Err: fsm.Errorf(fsm.NotFound, "team %s has been deleted", c.Team)}, nil
 	case !c.ForTeam():
 		return h.blobs.apply(c), nil
 	}
