@@ -279,17 +279,22 @@ func (w *faultWorld) ask(ctx context.Context, i int, call func(context.Context, 
 	return err
 }
 
-func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (out simtest.Result, err error) {
+// inFlight marks the start of a request for awaitInFlight, and returns the function that marks its end.
+func (w *faultWorld) inFlight() (end func()) {
 	w.mu.Lock()
+	defer w.mu.Unlock()
 	w.busy++
 	close(w.begins)
 	w.begins = make(chan struct{})
-	w.mu.Unlock()
-	defer func() {
+	return func() {
 		w.mu.Lock()
+		defer w.mu.Unlock()
 		w.busy--
-		w.mu.Unlock()
-	}()
+	}
+}
+
+func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (out simtest.Result, err error) {
+	defer w.inFlight()()
 	began := time.Now()
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		s, err := n.Submit(ctx, Submission{Hunt: w.hunt, Team: team, Clue: clue, Answer: answer, Key: key})

@@ -49,6 +49,8 @@ var (
 		"new-key":          {"", "TestLostResponse", ""},
 		"hasty-change":     {"", "TestPausedEverywhere", ""},
 		"hasty-revocation": {"", "TestRevokedEverywhere", ""},
+		"reset-forgets":    {"", "TestRepairsUnderFaults", ""},
+		"keeps-erased":     {"", "TestErasureReachesTheDisks", ""},
 	}
 	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition", "early-ack": "partition,crash",
@@ -66,7 +68,7 @@ func TestMutants(t *testing.T) {
 		t.Skip("this is a mutant")
 	}
 	b := buildMutants(t)
-	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower"
+	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder|TestErasureReachesTheDisks"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

@@ -147,6 +147,20 @@ var Mutants = []Mutant{
 		}},
 	},
 	{
+		"reset-forgets", "a retry is applied again after its team was reset or deleted",
+		[]Change{{"fsm/game/discard.go", `len(retired) == 0 || e.Key == "" {`, `len(retired) == 0 || e.Key == "" || mutant.On("reset-forgets") {`}},
+	},
+	{
+		"keeps-erased", "snapshots keep a journal that was replaced by a shorter one",
+		[]Change{{
+			"fsm/partition/tx.go", "	tx.team.log = tx.team.journal.log\n",
+			`	if len(tx.team.journal.log) > len(tx.team.log) || !mutant.On("keeps-erased") {
+		tx.team.log = tx.team.journal.log
+	}
+`,
+		}},
+	},
+	{
 		"verify-leader", "a default read uses VerifyLeader instead of a read barrier",
 		[]Change{{
 			"cluster/raftgroup/queue.go", "	r, err := q.Start(ctx, nil)\n",
