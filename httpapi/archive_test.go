@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -117,6 +118,9 @@ func (p festivalPlay) step() {
 	}
 }
 
+// itemEpoch matches an item's id with the count of its team's resets and deletions, which archives omit.
+var itemEpoch = regexp.MustCompile(`("item":"t\d\.\d+)-\d+"`)
+
 // standings returns everything that an import must reproduce.
 func standings(t *testing.T, s *server) (out []string) {
 	time.Sleep(2 * time.Second) // for the cache
@@ -127,7 +131,7 @@ func standings(t *testing.T, s *server) (out []string) {
 	}
 	for i := range 6 {
 		if a := s.do(t, "GET", fmt.Sprintf("/v1/hunts/fest/teams/t%d/timeline?page_size=1000", i), apitest.Organizer, ""); a.status == http.StatusOK {
-			out = append(out, a.body)
+			out = append(out, itemEpoch.ReplaceAllString(a.body, `$1"`))
 		}
 	}
 	return out
