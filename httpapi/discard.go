@@ -26,7 +26,8 @@ func discardRoutes() []route {
 		},
 		{
 			id: "eraseHunt", method: "POST", path: "/v1/hunts/{hunt}/erase", access: organize, summary: "Erase the teams' photos or positions",
-			doc: "They are gone from the API and the media store at once, and from logs and snapshots at the next compaction. Scores do " +
+			doc: "They are gone from the API and the media store at once. Positions and the ids of photos remain in the nodes' logs and " +
+				"snapshots until later writes have replaced those, which an idle cluster never does. Scores do " +
 				"not change. One request works for at most half of its timeout; repeat it with `page_token` until `done` is true.",
 			errors: []fsm.Kind{fsm.Invalid}, in: rest.NewErasure{}, out: rest.Erasure{}, status: ok200, fresh: true, handle: eraseHunt,
 		},

@@ -184,6 +184,9 @@ func (rt *route) errorKinds() []fsm.Kind {
 	if rt.method != http.MethodGet {
 		all = append(all, fsm.TooLarge, fsm.OutcomeUnknown)
 	}
+	if strings.Contains(rt.path, "{team}/") && slices.Equal(rt.headers, keyed) { // a key from before a reset
+		all = append(all, fsm.Conflict)
+	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }

@@ -70,8 +70,9 @@ func huntErase(a *app) *cobra.Command {
 		Use:   "erase HUNT [--photos] [--positions] --yes",
 		Short: "Erase the teams' photos or positions",
 		Long: `Erase the photos that teams have uploaded, or the positions that they have sent. These
-are gone from the API and the media store at once, and from logs and snapshots at the next
-compaction. Backups and exports are not changed, and neither are scores.
+are gone from the API and the media store at once. Positions and the ids of photos remain in
+the nodes' logs and snapshots until later writes have replaced those, which an idle cluster
+never does. Backups and exports are not changed, and neither are scores.
 
 Close the hunt first: what teams send after the erasure is kept.`,
 		Example:           "  cairn hunt erase spring --photos --positions --yes",
