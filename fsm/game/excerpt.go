@@ -207,6 +207,7 @@ func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 	scratch := emptyHunt()
 	scratch.ruleset = *cmp.Or(w.rules, &h.ruleset)
 	scratch.rescore()
+	work := 0
 	for i := range existing.Len() + len(fresh) {
 		var stored partition.Record
 		if i < existing.Len() {
@@ -224,8 +225,27 @@ func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 		if err := scratch.Fold(now, cmd.Team, &w.journal); err != nil {
 			return record{}, fsm.Errorf(fsm.Invalid, "event %d of team %s: %v", i+1, cmd.Team, err)
 		}
+		t, _ := scratch.teams.Get(cmd.Team)
+		if work += t.foldCost(); work > maxImportWork {
+			return record{}, fsm.Errorf(fsm.TooLarge, "event %d of team %s: the team has too many hints, corrections, questions or photos", i+1, cmd.Team)
+		}
 	}
 	return record{rewrite: w}, w.journal.Validate()
+}
+
+// maxImportWork limits the sum of foldCost over an imported journal. Each ImportTeam folds the whole
+// journal, in quadratic time at worst, and delays the other hunts of the partition meanwhile. The limit
+// admits a team with 2,000 solves and 1,000 photos spread evenly over 10,000 guesses.
+const maxImportWork = 1 << 26
+
+// foldCost estimates the number of list elements that folding one more record of t visits.
+func (t *team) foldCost() int {
+	const itemCost = 8 // of deriving an item's state, in addition to the search of the accepted guesses
+	accepted := 0
+	for i := range t.clues {
+		accepted = max(accepted, len(t.clues[i].accepted))
+	}
+	return len(t.clues) + len(t.charges) + len(t.adjustments) + len(t.corrections) + accepted + len(t.items)*(itemCost+accepted)
 }
 
 // newRecords returns the records that follow the team's journal.

@@ -150,6 +150,20 @@ func FuzzImport(f *testing.F) {
 	})
 }
 
+func TestImportLimitsItsWork(t *testing.T) {
+	h := newHistory(3).play(t, 600)
+	for questions, wantErr := range map[int]bool{1_000: false, 5_000: true} {
+		cmd := &ImportTeam{Envelope: partition.Envelope{Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Team: "team-0"}}
+		cmd.Records = []ExcerptRecord{{At: epoch, Events: []Event{{&registered{name: "Imported"}}}}}
+		for i := range questions {
+			cmd.Records = append(cmd.Records, ExcerptRecord{At: epoch, Events: []Event{{&asked{seq: uint32(i + 2), clue: noClue, text: "?"}}}})
+		}
+		if err := applyAt(t, h.emptyCopy(t), h.LogTime(), cmd).Err; (err != nil) != wantErr || wantErr && err.Kind != fsm.TooLarge {
+			t.Errorf("%d questions: %v", questions, err)
+		}
+	}
+}
+
 // TestImportOfMutatedEvents changes fields and moves events, which reaches further than changing bytes.
 func TestImportOfMutatedEvents(t *testing.T) {
 	accepted := 0
