@@ -50,6 +50,9 @@ func rejudgeRoutes() []route {
 }
 
 func postRejudge(c *call) error {
+	if c.r.URL.Query().Has("dry_run") { // ignoring it would turn a preview into a change
+		return invalid("dry_run", "belongs in the body, not in the URL")
+	}
 	var in rest.NewRejudge
 	if err := c.decodeBody(&in); err != nil {
 		return err

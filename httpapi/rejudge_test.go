@@ -202,6 +202,7 @@ func TestAccept(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d", body, r.status, r.body, want)
 		}
 	}
+	h.wantStatus(t, 400, "POST", "/v1/hunts/h/rejudge?dry_run=true", apitest.Organizer, `{"clue":"flag","accept":"f{b}"}`)
 	h.wantRejudge(`{"clue":"flag","accept":"f{b}"}`, "red flag unsolved solved f{b} 0")
 	if v := h.rejudge(`{"clue":"flag","accept":" f{b}"}`).HuntVersion; v != 2 {
 		t.Errorf("accepting an answer again led to version %d", v)
