@@ -50,7 +50,7 @@ var (
 		"hasty-change":     {"", "TestPausedEverywhere", ""},
 		"hasty-revocation": {"", "TestRevokedEverywhere", ""},
 		"reset-forgets":    {"", "TestRepairsUnderFaults", ""},
-		"keeps-erased":     {"", "TestErasureReachesTheDisks", ""},
+		"keeps-erased":     {"", "TestRepairsUnderFaults", ""},
 	}
 	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition", "early-ack": "partition,crash",
@@ -68,7 +68,7 @@ func TestMutants(t *testing.T) {
 		t.Skip("this is a mutant")
 	}
 	b := buildMutants(t)
-	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder|TestErasureReachesTheDisks"
+	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}
