@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -88,14 +89,22 @@ func writeTo(t *testing.T, path string, data []byte) string {
 	return path
 }
 
+var portsTried atomic.Int32
+
+// unusedAddr returns an address for a process that is not started yet. Its port is below the
+// ephemeral range, where an outgoing connection could take it in the meantime.
 func unusedAddr(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	const first, ports = 20_000, 10_000
+	for range 100 {
+		port := first + (100*os.Getpid()+int(portsTried.Add(1)))%ports
+		if l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)); err == nil {
+			defer l.Close()
+			return l.Addr().String()
+		}
 	}
-	defer l.Close()
-	return l.Addr().String()
+	t.Fatal("found no free port")
+	return ""
 }
 
 func TestHTTPSWithFiles(t *testing.T) {
