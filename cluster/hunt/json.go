@@ -55,7 +55,8 @@ func decode(root *node, validate func(*Document) Problems) (*Document, error) {
 	d := r.document(root)
 	if root.kind == objectNode {
 		for _, p := range validate(d) {
-			if !r.explains(p.Path) {
+			// An invalid part of a condition counts as satisfied, so it is not the cause of a cycle.
+			if !r.explains(p.Path) || strings.HasPrefix(p.Detail, cycleDetail) {
 				r.problems.add(root.lineOf(p.Path), p.Path, "%s", p.Detail)
 			}
 		}

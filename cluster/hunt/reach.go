@@ -60,6 +60,8 @@ func (d *Document) validateReach(p *Problems) {
 	}
 }
 
+const cycleDetail = "has a dependency cycle: "
+
 // shownCycle is the maximum number of clues listed for a cycle.
 const shownCycle = 12
 
@@ -90,7 +92,7 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 		if route != "" {
 			cycle += fmt.Sprintf("; on the route of round %s, a clue needs those before it", route)
 		}
-		p.add(0, under(at("clues", first), "unlock"), "has a dependency cycle: %s", cycle)
+		p.add(0, under(at("clues", first), "unlock"), "%s%s", cycleDetail, cycle)
 	}
 	return inCycle
 }

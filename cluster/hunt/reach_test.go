@@ -32,6 +32,7 @@ func TestUnlockProblems(t *testing.T) {
 		want string // empty: the hunt is valid
 	}{
 		"cycle through since":    {trail("", "a, unlock: {after: 1m, since: b}", "b, unlock: {after: 1m, since_unlock: a}"), "a needs b needs a"},
+		"cycle beside an error":  {trail("", "a, unlock: {all: [b, z]}", "b, unlock: a"), "a needs b needs a"},
 		"cycle with a way out":   {trail("", "a, unlock: {any: [{after: 1m, since_unlock: b}, {after: 1h}]}", "b, unlock: a"), ""},
 		"unknown since":          {trail("", "a, unlock: {after: 1m, since: z}"), `unlock.since: there is no clue "z"`},
 		"since without after":    {trail("", "a", "b, unlock: {since: a}"), `{"after":DURATION,"since":CLUE}`},
