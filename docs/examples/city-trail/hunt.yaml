@@ -5,8 +5,7 @@ title: The Keeper of Gull Island
 description: |
   ![A red and white lighthouse on a rock](lighthouse.svg)
 
-  The lighthouse keeper is missing, and the lamp must be lit by dusk. Follow her trail from the
-  harbor through the town to Gull Point.
+  The lighthouse keeper is missing, and the lamp must be lit by dusk. Follow her trail from the harbor through the town to Gull Point.
 
   Every phone of your team sees the same game. Without signal, keep playing: answers are sent later.
 ranking: [points, elapsed]

@@ -4,6 +4,7 @@ id: park-score
 title: One Hour in Greenwich Park
 description: |
   Visit as many controls as you can. Distant ones are worth more.
+
   Check in at the **finish** within an hour: each minute beyond that costs 2 points.
 ranking: [points, elapsed]
 finish_clue: finish

@@ -162,6 +162,42 @@ test('an import shows its notes before the hunt is created', async ({ cluster, o
   expect((await stored(cluster, 'imported-walk')).clues).toHaveLength(1);
 });
 
+test('one course of an IOF file becomes a timed race', async ({ cluster, organizer }) => {
+  const { page } = await organizer('/new');
+  const control = (id: string, i: number) => `<Control><Id>${id}</Id><Position lat="47.2${i}" lng="8.5"/></Control>`;
+  const visit = (type: string, id: string) => `<CourseControl type="${type}"><Control>${id}</Control></CourseControl>`;
+  const course = (name: string, ...ids: string[]) =>
+    `<Course><Name>${name}</Name>${visit('Start', 'S')}${ids.map((id) => visit('Control', id)).join('')}${visit('Finish', 'F')}</Course>`;
+  const xml = `<CourseData xmlns="http://www.orienteering.org/datastandard/3.0" iofVersion="3.0"><RaceCourseData>
+    ${['S', '31', '32', 'F'].map(control).join('')}${course('Short', '31')}${course('Long', '31', '32')}
+    </RaceCourseData></CourseData>`;
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'park.xml', mimeType: 'text/xml', buffer: Buffer.from(xml) });
+  await field(page, 'Title').fill('Park race');
+  const courses = page.getByRole('combobox', { name: 'Course' });
+  await expect(courses.getByRole('option')).toHaveText([/^All courses/, 'Short', 'Long']);
+  await courses.selectOption('Short');
+  await expect(page.getByText('It has 3 clues.')).toBeVisible();
+  await expect(courses).toHaveValue('Short');
+  await button(page, 'Create hunt').click();
+  await page.waitForURL(/park-race\/build/);
+  expect(await stored(cluster, 'park-race')).toMatchObject({ finish_clue: expect.any(String), clues: { length: 3 } });
+});
+
+test('signing out discards unsaved answers', async ({ cluster, organizer }) => {
+  await cluster.api('POST', '/hunts', { id: 'quiz', clues: [{ id: 'door', answers: ['sesame'] }] });
+  const { page } = await organizer('/h/quiz/build?clue=door&view=edit');
+  const storage = () => page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
+  await field(page, 'Text').fill('mellon');
+  await expect.poll(storage).toContain('mellon');
+  await page.getByRole('button', { name: 'account and settings' }).click();
+  await expect(page.getByText('Signing out discards your unsaved changes to quiz.')).toBeVisible();
+  await button(page, 'Sign out').click();
+  await expect(page.getByLabel('Token or sign-in link')).toBeVisible();
+  await expect.poll(storage).not.toMatch(/mellon|sesame/);
+});
+
 test('two editors never overwrite each other', async ({ cluster, organizer }) => {
   const clues = ['gate', 'well'].map((id) => ({ id, title: `The ${id}`, points: 10, answers: [id] }));
   await cluster.api('POST', '/hunts', { id: 'shared', title: 'Shared', clues });

@@ -104,16 +104,16 @@ test('a team asks and sends photos, and an organizer and an invited judge decide
 });
 
 test('a photo that was erased while it waited can still be decided', async ({ cluster, device, organizer }) => {
-  const code = await createHunt(cluster, { id: 'erased', clues: [{ id: 'pose', answers: [{ kind: 'photo' }] }] });
+  const clues = [{ id: 'pose', title: 'The pose', answers: [{ kind: 'photo' }] }];
   const phone = await device('team');
-  await join(phone, 'erased', code);
-  await phone.open('/h/erased/clues/pose');
-  await chooseFile(phone.page, 'Choose a picture', await picture(phone.page, 'image/jpeg', 100, 100));
+  await join(phone, 'erased', await createHunt(cluster, { id: 'erased', clues }));
+  await phone.page.getByRole('link', { name: 'The pose' }).click();
+  await chooseFile(phone.page, 'Choose a picture', await picture(phone.page, 'image/jpeg', 300, 200));
   await button(phone.page, 'Send photo').click();
   await expect.poll(() => cluster.api('GET', '/hunts/erased/inbox')).toMatchObject({ open: 1 });
   await cluster.api('POST', '/hunts/erased/erase', { photos: true });
 
-  const { page } = await organizer('/h/erased/inbox');
+  const { page } = await organizer('/h/erased/inbox', { viewport: { width: 390, height: 844 } });
   await expect(page.getByText('The photo has been erased.')).toBeVisible();
   await button(page, 'Reject').click();
   await expect(page.getByText('The inbox is empty')).toBeVisible();

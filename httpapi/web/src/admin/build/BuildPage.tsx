@@ -7,6 +7,7 @@ import { b } from '../../i18n/admin/build';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { api, apiUrl, body, updates, useAction, useHunt } from '../data';
+import { session } from '../data/session';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Loaded, Menu, Page, toast } from '../ui';
 import './build.css';
@@ -212,7 +213,10 @@ function useLeaveWarning(editor: Editor, dirty: boolean) {
   }, [editor, dirty]);
   useEffect(() => {
     if (dirty) toast(b.save.restored);
-    return () => void (isDirty(editor.state.get()) && toast(b.save.left, { tone: 'bad' }));
+    return () => {
+      // Signing out discards the draft.
+      if (isDirty(editor.state.get()) && session.get().staff) toast(b.save.left, { tone: 'bad' });
+    };
   }, [editor]);
 }
 

@@ -10,7 +10,7 @@ import { api, body, defaultMap, useAction, useQuery } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import { UserError } from '../data/errors';
 import { navigate } from '../router';
-import { Checkbox, FormDialog, Loaded, Page } from '../ui';
+import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
 import './build.css';
 import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
@@ -29,6 +29,8 @@ interface Source {
   files?: Schemas['ImportFile'][];
   notes?: Schemas['ImportNote'][];
   archive?: File;
+  /** For IOF data with several courses. The chosen one is empty if the document has all of them. */
+  courses?: { file: File; names: string[]; chosen: string };
 }
 
 const icons: Record<string, LucideIcon | undefined> = { 'city-trail': Footprints, 'score-event': Timer, ctf: Flag };
@@ -113,13 +115,19 @@ async function readSource(file: File, onProgress: (fraction: number) => void): P
       );
     }
   }
-  const { document, files, notes } = await postFile<Schemas['Import']>(
-    '/v1/imports',
-    { name: file.name },
-    file,
-    onProgress,
-  );
-  return { heading, document: document as JsonObject, files, notes };
+  return importFile(file, '', onProgress);
+}
+
+async function importFile(file: File, course: string, onProgress: (fraction: number) => void): Promise<Source> {
+  const query = { name: file.name, course: course || undefined };
+  const { document, files, notes, courses } = await postFile<Schemas['Import']>('/v1/imports', query, file, onProgress);
+  return {
+    heading: words.importing(file.name),
+    document: document as JsonObject,
+    files,
+    notes,
+    courses: courses && { file, names: courses, chosen: course },
+  };
 }
 
 function DropZone({ onRead }: { onRead: (source: Source) => void }) {
@@ -165,8 +173,10 @@ function DropZone({ onRead }: { onRead: (source: Source) => void }) {
 const decode = (base64: string) => new Blob([Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))]);
 
 function CreateDialog({ source, onClose }: { source: Source; onClose: () => void }) {
-  const { heading, document = {}, files = [], notes = [], archive } = source;
-  const [title, setTitle] = useState(asText(document.title));
+  const [{ heading, document = {}, files = [], notes = [], archive, courses }, setSource] = useState(source);
+  const reimport = useAction();
+  const [typedTitle, setTitle] = useState<string>();
+  const title = typedTitle ?? asText(document.title);
   const [typedId, setId] = useState<string>();
   const [fallbackId] = useState(() => newId('hunt'));
   const [results, setResults] = useState(false);
@@ -204,7 +214,23 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   }
   const clues = itemsOf(document, 'clues').length;
   return (
-    <FormDialog title={heading} wide={notes.length > 0} action={words.submit} onSubmit={create} onClose={onClose}>
+    <FormDialog
+      title={heading}
+      wide={notes.length > 0 || !!courses}
+      action={words.submit}
+      disabled={reimport.busy}
+      onSubmit={create}
+      onClose={onClose}
+    >
+      {courses && (
+        <Select
+          label={words.course}
+          options={['', ...courses.names].map((value) => ({ value, label: value || words.allCourses }))}
+          value={courses.chosen}
+          onChange={(course) => reimport.run(async () => setSource(await importFile(courses.file, course, () => {})))}
+        />
+      )}
+      <Alert>{reimport.error}</Alert>
       {!archive && <Field required label={b.form.title} value={title} onChange={setTitle} />}
       <Field
         verbatim

@@ -7,10 +7,11 @@ import { huntPath, prefix } from '../../data/page';
 import { format } from '../../i18n';
 import { text } from '../../i18n/admin/frame';
 import { Button } from '../../ui/Button';
-import { Alert } from '../../ui/Callout';
+import { Alert, Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { Mark } from '../../ui/Mark';
 import { Segmented } from '../../ui/Segmented';
+import { forgetAllDrafts, huntsWithDrafts } from '../build/storage';
 import { api, body, useAction, useQuery, useStaff, type Hunt } from '../data';
 import { signOut } from '../data/session';
 import { Link, navigate, useRoute } from '../router';
@@ -139,6 +140,7 @@ function HuntLinks({ hunt, className }: { hunt: Hunt; className?: string }) {
 function Account({ hunt, onClose }: { hunt?: Hunt; onClose: () => void }) {
   const staff = useStaff();
   const { busy, error, run } = useAction();
+  const drafts = huntsWithDrafts();
   const themes = (['system', 'light', 'dark'] as const).map((value) => ({ value, label: text.account.themes[value] }));
   return (
     <Dialog title={text.roles[staff.role]} onClose={onClose}>
@@ -162,13 +164,14 @@ function Account({ hunt, onClose }: { hunt?: Hunt; onClose: () => void }) {
           {text.toHunts}
         </Button>
       )}
+      {drafts.length > 0 && <Callout tone="warn">{text.account.unsaved(drafts.join(', '))}</Callout>}
       <Alert>{error}</Alert>
       <div className="pair">
         <a className="button secondary" href={`${prefix}/docs`} target="_blank">
           <BookOpen />
           {text.account.api}
         </a>
-        <Button icon={LogOut} busy={busy} onClick={() => run(signOut)}>
+        <Button icon={LogOut} busy={busy} onClick={() => run(() => signOut().then(forgetAllDrafts))}>
           {text.account.signOut}
         </Button>
       </div>

@@ -69,7 +69,7 @@ export default function InboxPage() {
         <Segmented label={text.view} options={options(text.views)} value={view} onChange={filter(setView)} />
         <Select compact label={text.kind} options={options(text.kinds)} value={kind} onChange={filter(setKind)} />
         <KeyButton shortcut="u" className="inbox-undo" icon={Undo2} disabled={!last} onClick={undo}>
-          {text.undo}
+          <span>{text.undo}</span>
         </KeyButton>
       </div>
       <Loaded query={list}>
@@ -119,7 +119,7 @@ function Workspace({ view, page, selection, onSelect, onDecided, onMore }: Works
 
   if (page.inbox.length === 0 && !selection) {
     return (
-      <div className="empty-state">
+      <div className="panel empty-state">
         <Empty icon={Inbox} title={text.empty[view]}>
           {text.emptyHelp[view]}
         </Empty>

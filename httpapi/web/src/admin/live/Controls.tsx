@@ -30,11 +30,17 @@ export function Controls({ totals }: { totals?: Totals }) {
     setResuming(false);
   }
 
+  // During play it takes the place of Freeze, so that End does not move under the pointer.
+  const results = (
+    <Link to={`h/${hunt.id}/results`} className={phase === 'over' ? 'button primary' : 'button secondary'}>
+      <Trophy /> {hunt.frozen ? live.freeze.reveal : live.results}
+    </Link>
+  );
   return (
     <section className="live-controls" data-phase={phase} aria-label={t.label}>
       <div className="live-controls-state brand">
         <Clock {...{ hunt, phase, now }} />
-        {totals && totals.teams > 0 && <Counts totals={totals} />}
+        {totals && totals.teams > 0 && <Counts totals={totals} ended={phase === 'over'} />}
       </div>
       <div className="live-controls-actions">
         {!started && (
@@ -62,16 +68,13 @@ export function Controls({ totals }: { totals?: Totals }) {
             {live.freeze.action}
           </Button>
         )}
+        {hunt.frozen && phase !== 'over' && results}
         {started && hunt.state !== 'closed' && (
           <Button icon={phase === 'over' ? Eye : Flag} onClick={() => setOpen('end')}>
             {phase === 'over' ? live.end.showSolutions : live.end.action}
           </Button>
         )}
-        {(hunt.frozen || phase === 'over') && (
-          <Link to={`h/${hunt.id}/results`} className={phase === 'over' ? 'button primary' : 'button secondary'}>
-            <Trophy /> {hunt.frozen ? live.freeze.reveal : live.results}
-          </Link>
-        )}
+        {phase === 'over' && results}
         {hunt.freeze_at && (hunt.frozen || Date.parse(hunt.freeze_at) > now) && (
           <p className="live-controls-freeze row small" role="status">
             <Snowflake /> {(hunt.frozen ? t.frozenSince : t.freezesAt)(format.time(hunt.freeze_at))}
@@ -109,13 +112,14 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
   );
 }
 
-function Counts({ totals }: { totals: Totals }) {
+/** After the end, the clocks of a hunt that allows unranked play still count as running. */
+function Counts({ totals, ended }: { totals: Totals; ended: boolean }) {
   const states = (['waiting', 'playing', 'late', 'finished', 'over'] as const).filter((state) => totals[state] > 0);
   return (
     <dl className="live-controls-counts">
       {states.map((state) => (
         <div key={state}>
-          <dt className="muted small">{t.totals[state]}</dt>
+          <dt className="muted small">{ended && state === 'playing' ? t.played : t.totals[state]}</dt>
           <dd className="numeric">{format.number(totals[state])}</dd>
         </div>
       ))}

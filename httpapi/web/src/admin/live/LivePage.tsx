@@ -1,4 +1,4 @@
-import { Megaphone, Smartphone, Tv } from 'lucide-preact';
+import { Megaphone, MonitorPlay, Smartphone } from 'lucide-preact';
 import { lazy, Suspense, useState } from 'preact/compat';
 import { huntPath } from '../../data/page';
 import { live as t } from '../../i18n/admin/live';
@@ -41,7 +41,7 @@ export default function LivePage() {
       actions={
         <>
           <a className="button quiet live-link" href={`${huntPath(hunt.id)}/board`} target="_blank">
-            <Tv /> <span>{t.bigScreen}</span>
+            <MonitorPlay /> <span>{t.bigScreen}</span>
           </a>
           <a className="button quiet live-link" href={huntPath(hunt.id)} target="_blank">
             <Smartphone /> <span>{t.playerApp}</span>

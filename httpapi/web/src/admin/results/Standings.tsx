@@ -113,6 +113,7 @@ export function Standings({ division, setDivision }: { division: string; setDivi
                 </Empty>
               }
             />
+            {!next_page_token && leaderboard.length > 0 && <p className="standings-more muted small">{t.noneHelp}</p>}
             {next_page_token && (
               <div className="standings-more">
                 {size < MAX_ROWS ? (

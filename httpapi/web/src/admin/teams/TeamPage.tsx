@@ -1,5 +1,6 @@
 import { KeyRound, LogOut, MessageSquare, Pencil, RotateCcw, SearchX, SlidersHorizontal, Trash2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
+import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
 import { text } from '../../i18n/admin/teams';
 import { parseDuration } from '../../i18n/format';
@@ -115,7 +116,9 @@ export default function TeamPage() {
 
 function Figures({ team }: { team: Team }) {
   const [hunt, now] = [useHunt(), useNow()];
-  const { state = 'waiting', deadline, remaining, elapsed } = team.clock ?? {};
+  const { state: own = 'waiting', deadline, remaining, elapsed } = team.clock ?? {};
+  // A hunt that allows unranked play keeps the clock running after its end.
+  const state = own === 'running' && !deadline && phaseOf(hunt, now) === 'over' ? 'over' : own;
   const left = remaining ? parseDuration(remaining) : deadline ? Date.parse(deadline) - now : undefined;
   let clock = { label: text.clock.title, value: text.clock.states[state] };
   if (elapsed) clock = { label: text.clock.finishedIn, value: format.clock(parseDuration(elapsed)) };

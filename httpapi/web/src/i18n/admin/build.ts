@@ -34,6 +34,8 @@ export const b = {
     importing: (name: string) => `Import ${name}`,
     invalid: (line: number, path: string | undefined, detail: string) =>
       `Line ${line}${path ? `, ${path}` : ''}: ${detail}.`,
+    course: 'Course',
+    allCourses: 'All courses, as rounds',
     notes: 'Check these points after the import',
     contents: (n: number, files: number) =>
       `It has ${clues(n)}${files > 0 ? plural(files, { one: ' and # file', other: ' and # files' }) : ''}.`,
@@ -220,14 +222,15 @@ export const b = {
       '': undefined,
       streets: 'From OpenStreetMap, whose servers see which area players look at. They are not meant for large events.',
       tiles: 'The server sees which area players look at. Mind its terms of use.',
-      image: 'North must be up. Give the degrees of its four edges. Phones keep it offline.',
+      image:
+        'North must be up. Look up its top left and bottom right corners in a map application, and enter their coordinates below. Phones keep it offline.',
       pmtiles: 'Served by Cairn, so no other server is involved.',
     },
     tiles: 'Address of the tiles',
     tilesExample: 'https://tiles.example.org/{z}/{x}/{y}.png',
     uploadFile: 'Upload the file',
     replaceFile: 'Replace the file',
-    edges: { west: 'West', south: 'South', east: 'East', north: 'North' },
+    edges: { north: 'Top (latitude)', west: 'Left (longitude)', south: 'Bottom (latitude)', east: 'Right (longitude)' },
     attribution: 'Attribution',
   },
 

@@ -16,8 +16,8 @@ export const text = {
   playerApp: 'Player app',
   bigScreen: 'Big screen',
   roles: { admin: 'Admin', organizer: 'Organizer', judge: 'Judge', team: 'Team' },
-  phase: { draft: 'Draft', upcoming: 'Upcoming', running: 'In progress', paused: 'Paused', over: 'Finished' },
-  connection: { connecting: 'Connecting', live: 'Live', polling: 'Polling', offline: 'Offline' },
+  phase: { draft: 'Draft', upcoming: 'Upcoming', running: 'In progress', paused: 'Paused', over: 'Ended' },
+  connection: { connecting: 'Connecting', live: 'Online', polling: 'Polling', offline: 'Offline' },
   offline: 'The server is unreachable. What you see may be out of date.',
 
   notLoaded: 'This could not be loaded',
@@ -67,6 +67,7 @@ export const text = {
     themes: { system: 'Automatic', light: 'Light', dark: 'Dark' },
     api: 'API reference',
     signOut: 'Sign out',
+    unsaved: (hunts: string) => `Signing out discards your unsaved changes to ${hunts}.`,
   },
 
   signIn: {
@@ -76,7 +77,7 @@ export const text = {
     action: 'Sign in',
     where: 'Where do I get a token?',
     whereHelp: [
-      'If you started this server, it printed a sign-in link at its first start. If that is lost, run “cairn token create --role admin --data DIR” on the server, with its data directory.',
+      'If you started this server, it printed a sign-in link at its first start, or wrote the token to its --admin-token-file. If that is lost, run “cairn token create --role admin --data DIR” on the server, with its data directory.',
       'Otherwise, ask an admin or the hunt’s organizer for a sign-in link.',
     ],
     wrongToken: 'That token is not valid here. It may be incomplete, expired or revoked.',

@@ -21,12 +21,13 @@ export const live = {
     draftHelp: 'Teams can join, but they see no clues',
     startsAt: (time: string) => `Starts ${time}`,
     endsAt: (time: string) => `Ends ${time}`,
-    endedAt: (time: string) => `Ended ${time}`,
+    endedAt: (time: string) => `Play ended ${time}`,
     noEnd: 'No end is scheduled',
     limit: (duration: string) => `Each team has ${duration}`,
     closed: 'Teams can see the solutions',
     frozenSince: (time: string) => `Leaderboard frozen since ${time}`,
     freezesAt: (time: string) => `Leaderboard freezes at ${time}`,
+    played: 'played',
     totals: { waiting: 'waiting', playing: 'playing', late: 'late', finished: 'finished', over: 'out of time' },
   },
 
@@ -193,7 +194,7 @@ export const live = {
       duplicate: 'Repeated',
       already_solved: 'Already solved',
       partial: 'Part found',
-      pending: 'For a judge',
+      pending: 'Sent to a judge',
     },
   },
 

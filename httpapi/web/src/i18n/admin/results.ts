@@ -19,7 +19,7 @@ export const results = {
     rank: 'Rank',
     team: 'Team',
     score: 'Score',
-    solves: 'Solves',
+    solves: 'Solved',
     elapsed: 'Time',
     entered: 'New',
     sinceFreeze: 'Since freeze',

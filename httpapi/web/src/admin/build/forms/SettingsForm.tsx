@@ -124,6 +124,8 @@ function Ranking({ at }: { at: Cursor }) {
 }
 
 const EDGES = ['west', 'south', 'east', 'north'] as const;
+/** Two corners, each in the order in which map applications show coordinates. */
+const CORNERS = ['north', 'west', 'south', 'east'] as const;
 
 function Background({ at }: { at: Cursor }) {
   const { tiles, pmtiles, image } = asObject(at.value);
@@ -172,8 +174,13 @@ function Background({ at }: { at: Cursor }) {
       {kind === 'image' && (
         <>
           <f.Columns>
-            {EDGES.map((name, i) => (
-              <f.NumberField key={name} at={edge(i)} label={words.edges[name]} attributes={{ inputMode: 'text' }} />
+            {CORNERS.map((name) => (
+              <f.NumberField
+                key={name}
+                at={edge(EDGES.indexOf(name))}
+                label={words.edges[name]}
+                attributes={{ inputMode: 'text' }}
+              />
             ))}
           </f.Columns>
           <GroupProblems at={bounds} />
