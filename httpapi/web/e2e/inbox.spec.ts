@@ -104,17 +104,44 @@ test('a team asks and sends photos, and an organizer and an invited judge decide
 });
 
 test('a photo that was erased while it waited can still be decided', async ({ cluster, device, organizer }) => {
-  const clues = [{ id: 'pose', title: 'The pose', answers: [{ kind: 'photo' }] }];
+  const code = await createHunt(cluster, { id: 'erased', clues: [{ id: 'pose', answers: [{ kind: 'photo' }] }] });
   const phone = await device('team');
-  await join(phone, 'erased', await createHunt(cluster, { id: 'erased', clues }));
-  await phone.page.getByRole('link', { name: 'The pose' }).click();
-  await chooseFile(phone.page, 'Choose a picture', await picture(phone.page, 'image/jpeg', 300, 200));
+  await join(phone, 'erased', code);
+  await phone.open('/h/erased/clues/pose');
+  await chooseFile(phone.page, 'Choose a picture', await picture(phone.page, 'image/jpeg', 100, 100));
   await button(phone.page, 'Send photo').click();
   await expect.poll(() => cluster.api('GET', '/hunts/erased/inbox')).toMatchObject({ open: 1 });
   await cluster.api('POST', '/hunts/erased/erase', { photos: true });
 
-  const { page } = await organizer('/h/erased/inbox', { viewport: { width: 390, height: 844 } });
+  const { page } = await organizer('/h/erased/inbox');
   await expect(page.getByText('The photo has been erased.')).toBeVisible();
   await button(page, 'Reject').click();
   await expect(page.getByText('The inbox is empty')).toBeVisible();
+});
+
+test('a decided item is not shown again by a list that was read before the decision', async ({
+  cluster,
+  organizer,
+}) => {
+  await createHunt(cluster, { id: 'late', clues: [{ id: 'word', answers: ['kelp'] }] });
+  const ask = (text: string) => cluster.api('POST', '/hunts/late/teams/otters/requests', { text });
+  await ask('First?');
+  await ask('Second?');
+  const { page } = await organizer('/h/late/inbox');
+  await expect(page.getByRole('blockquote')).toHaveText('First?');
+
+  // From here on, the list is the one that was read now.
+  await ask('Third?');
+  const json = await cluster.api<{ inbox: object[] }>('GET', '/hunts/late/inbox');
+  const inbox = json.inbox.map((item) => ({ ...item, claim: undefined }));
+  let reads = 0;
+  await page.route(/\/inbox\?.*state=open/, (route) => route.fulfill({ json: { inbox, open: 100 + reads++ } }));
+  await button(page, 'Close without an answer').click();
+  await expect(page.getByRole('blockquote')).toHaveText('Second?');
+  const before = reads;
+  await ask('Fourth?');
+  await expect.poll(() => reads).toBeGreaterThan(before);
+  await expect(page.getByText(/^1\d\d waiting/)).toBeVisible();
+  await button(page, 'Close without an answer').click();
+  await expect(page.getByRole('blockquote')).toHaveText('Third?');
 });

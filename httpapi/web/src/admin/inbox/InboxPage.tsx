@@ -104,8 +104,12 @@ function Workspace({ view, page, selection, onSelect, onDecided, onMore }: Works
   // Items that are known to be taken or closed, although the list does not show it yet.
   const [outdated, setOutdated] = useState({ page, ids: [] as string[] });
   const unavailable = outdated.page === page ? outdated.ids : [];
+  // A list that was read before a decision can arrive after it, so a decided item is passed over until a list omits it.
+  const [decided, setDecided] = useState<string[]>([]);
+  useEffect(() => setDecided((ids) => ids.filter((id) => page.inbox.some((item) => item.id === id))), [page]);
 
-  const isFree = (item: Item) => ![...skipped, ...unavailable].includes(item.id) && !foreignClaim(item, now);
+  const isFree = (item: Item) =>
+    ![...skipped, ...unavailable, ...decided].includes(item.id) && !foreignClaim(item, now);
   const next = page.inbox.find((item) => isFree(item) && item.id !== selection?.item.id);
   useEffect(() => void (!selection && next && onSelect({ item: next, chosen: false })));
   useEffect(() => void (next?.media && (new Image().src = fileUrl(hunt, next.id, next.media))), [next?.id]);
@@ -136,6 +140,7 @@ function Workspace({ view, page, selection, onSelect, onDecided, onMore }: Works
           onClaim={(held) => selection.chosen || (held ? onSelect({ ...selection, chosen: true }) : leave())}
           onDecided={(item) => {
             leave();
+            setDecided((ids) => (item.decision ? [...ids, item.id] : ids.filter((id) => id !== item.id)));
             onDecided(item);
           }}
         />

@@ -34,7 +34,6 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
   });
   const item = detail.data ?? listed;
   const gone = detail.error?.code === 'not_found';
-  const erased = item.kind === 'photo' && !item.media;
   const open = item.state === 'open' && !gone;
   const taken = foreignClaim(item, useNow(5000));
   // The details can show another judge's claim before this one's request returns.
@@ -72,7 +71,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
       <div className="inbox-main stack">
         {item.media ? (
           <Photo item={item} onShown={() => setSeen(true)} />
-        ) : erased ? (
+        ) : item.kind === 'photo' ? (
           <Callout tone="neutral" icon={ImageOff}>
             {text.photoErased}
           </Callout>
@@ -94,7 +93,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
           />
         )}
         <Alert>{action.error}</Alert>
-        {open && item.kind === 'photo' && <PhotoForm disabled={!(seen || erased) || !!taken} onSend={send} />}
+        {open && item.kind === 'photo' && <PhotoForm disabled={(!!item.media && !seen) || !!taken} onSend={send} />}
         {open && item.kind === 'question' && <ReplyForm disabled={!!taken} busy={action.busy} onSend={send} />}
       </div>
       <MediaUrl value={useCallback((media: string) => fileUrl(hunt, id, media), [hunt, id])}>

@@ -25,7 +25,6 @@ export const text = {
   photoOf: (team: string, clue: string) => `Photo from ${team} for “${clue}”`,
   photoErased: 'The photo has been erased.',
   photoMissing: 'The photo could not be loaded. It may have been erased.',
-  photoErased: 'The photo has been erased.',
   ago: (duration: string) => `${duration} ago`,
   justNow: 'just now',
   counted: 'Counts already',
