@@ -75,7 +75,8 @@ export const results = {
     positions: 'All positions',
     positionsHelp: 'Check-ins can no longer be rejudged. The map then shows only the stations that teams solved.',
     warning: 'This cannot be undone',
-    warningHelp: 'Backups and archives that you have exported keep their copies. Positions can remain in the servers’ log files.',
+    warningHelp:
+      'Backups and archives that you have exported keep their copies. Positions can remain in the servers’ log files.',
     running: 'Teams that are still playing can send new ones.',
     action: 'Erase permanently',
     progress: (teams: number) => plural(teams, { one: '# team done…', other: '# teams done…' }),
