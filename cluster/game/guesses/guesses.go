@@ -34,9 +34,9 @@ type Source struct {
 const (
 	batchTeams   = 4_096
 	batchRecords = 128 << 10
-	// maxScans is the number of partitions that a batch reads at a time. A higher one takes
-	// processor time from players.
-	maxScans = 2
+	// maxScans is the number of partitions that a batch reads at a time. On two cores, a second
+	// one shortens a dry run by a third but can quadruple the players' p99 latency.
+	maxScans = 1
 )
 
 // batch is a range of team ids whose guesses are read together.
@@ -69,7 +69,7 @@ func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) 
 	return b, err
 }
 
-// scan reads a batch, and calls each with the teams of every partition, concurrently.
+// scan reads a batch, and calls each with the teams of every partition.
 func (s Source) scan(ctx context.Context, b batch, scan fsmgame.Scan, each func(engine.ReadFunc, []fsmgame.TeamGuesses) error) error {
 	scan.Team, scan.After, scan.Until = b.after, fsmgame.WholeTeam, b.until
 	permits := make(chan struct{}, maxScans)
