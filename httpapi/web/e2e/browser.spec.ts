@@ -11,7 +11,8 @@ test('the app is installable, and its tabs share one stream', async ({ cluster, 
   const devtools = await laptop.context.newCDPSession(laptop.page);
   expect(await devtools.send('Page.getInstallabilityErrors')).toEqual({ installabilityErrors: [] });
 
-  const streams = () => cluster.proxy.log.filter(({ request }) => request.endsWith('/hunts/tabs/events')).length;
+  const streams = () => cluster.proxy.log.filter(({ request }) => request.includes('/hunts/tabs/events')).length;
+  await expect.poll(streams).toBeGreaterThan(0);
   const before = streams();
   const second = await laptop.context.newPage();
   await second.goto(`${cluster.url}/h/tabs/clues/gate`);
