@@ -25,7 +25,7 @@ func TestReadme(t *testing.T) {
 		t.Skip("SKIPPED: the tour runs a cluster, and -short was given")
 	}
 	parallel(t)
-	readme, err := os.ReadFile("../../README.md")
+	readme, err := os.ReadFile("../../docs/tour.md")
 	if err != nil {
 		t.Fatal(err)
 	}
