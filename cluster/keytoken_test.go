@@ -16,7 +16,7 @@ func TestKeyToken(t *testing.T) {
 		s, other := newSimOf(t, 2, 1), newSimOf(t, 1, 1)
 		defer s.close()
 		defer other.close()
-		token, err := auth.KeyToken(s.nodes[0].data, time.Now())
+		token, err := auth.KeyToken(s.nodes[0].data, nil, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,14 +35,14 @@ func TestKeyToken(t *testing.T) {
 		forged := []byte(token)
 		forged[len("cairn_k_")+2] ^= 1
 		refused(s.nodes[0].node, string(forged), "with a forged expiry")
-		later, err := auth.KeyToken(s.nodes[0].data, time.Now().Add(time.Hour))
+		later, err := auth.KeyToken(s.nodes[0].data, nil, time.Now().Add(time.Hour))
 		if err != nil {
 			t.Fatal(err)
 		}
 		refused(s.nodes[0].node, later, "postdated")
 		time.Sleep(auth.KeyTokenTTL)
 		refused(s.nodes[0].node, token, "expired")
-		if _, err := auth.KeyToken(t.TempDir(), time.Now()); err == nil {
+		if _, err := auth.KeyToken(t.TempDir(), nil, time.Now()); err == nil {
 			t.Error("a token was made from an empty directory")
 		}
 	})

@@ -36,6 +36,9 @@ const (
 type Options struct {
 	// Existing makes Open return ErrForeign instead of creating a data directory.
 	Existing bool
+	// Keys encrypt the small files; see ReadKeyFile. Unless Existing is set, Open rewrites those
+	// that are in the clear or encrypted with another key than the first.
+	Keys Keys
 	// Logger receives rare events such as corruption and quarantine. Nil disables logging.
 	Logger *slog.Logger
 	// OnFatal terminates the process after an I/O error and must not return; a test may end the
@@ -116,11 +119,15 @@ type Dir struct {
 // Open opens the data directory at path. Unless Options.Existing is set, it initializes a missing
 // or empty directory with mode 0700. It returns ErrLocked if another process has the directory
 // open, ErrForeign if it holds other data or another format, and ErrCorrupt if VERSION is corrupt.
+// It returns ErrKey, and writes nothing, if the directory is encrypted with none of Options.Keys.
 func Open(path string, o Options) (*Dir, error) {
 	if o.Existing {
 		if _, err := os.Stat(filepath.Join(path, versionFile)); err != nil {
 			return nil, fmt.Errorf("%w: %s contains no node data: %w", ErrForeign, path, err)
 		}
+	}
+	if _, err := o.Keys.outdated(path); errors.Is(err, ErrKey) {
+		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	o = o.withDefaults()
 	on := disk{o.FS}
@@ -136,6 +143,11 @@ func Open(path string, o Options) (*Dir, error) {
 	}
 	d := &Dir{path: path, opts: o, disk: on, lock: lock, snapshots: map[string]*Snapshots{}, ended: make(chan struct{})}
 	d.watch = startWatchdog(d.opts.HungAfter, d.fail)
+	if len(o.Keys) > 0 && !o.Existing {
+		if err := d.reencrypt(); err != nil {
+			return nil, errors.Join(fmt.Errorf("encrypt the data directory %s: %w", path, err), d.Close())
+		}
+	}
 	return d, nil
 }
 

@@ -63,7 +63,7 @@ func readSealed(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if info.Size() > MaxFile+int64(sealSize) {
+	if info.Size() > int64(MaxFile+encryptedOverhead+sealSize) {
 		return nil, corruptf("file "+filepath.Base(path), "it has %d bytes", info.Size())
 	}
 	var sealed []byte
@@ -98,7 +98,7 @@ func (d *Dir) ReadFile(name string) ([]byte, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
-	data, err := readSealed(filepath.Join(d.path, filesDir, name))
+	data, _, err := d.opts.Keys.read(d.path, name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrCorrupt) {
 		d.fail(fmt.Errorf("read %s: %w", name, err))
 	}
@@ -107,15 +107,16 @@ func (d *Dir) ReadFile(name string) ([]byte, error) {
 
 // ReadFile is Dir.ReadFile for a directory that another process may have open. That is safe
 // because small files are replaced atomically.
-func ReadFile(dir, name string) ([]byte, error) {
+func ReadFile(dir string, keys Keys, name string) ([]byte, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
-	return readSealed(filepath.Join(dir, filesDir, name))
+	data, _, err := keys.read(dir, name)
+	return data, err
 }
 
 // WriteFile atomically and durably replaces a small file of at most MaxFile bytes. If the disk is
-// full, it returns an error and keeps the old content.
+// full, it returns an error and keeps the old content. With Options.Keys, the file is encrypted.
 func (d *Dir) WriteFile(name string, data []byte) error {
 	if err := checkName(name); err != nil {
 		return err
@@ -127,7 +128,7 @@ func (d *Dir) WriteFile(name string, data []byte) error {
 	defer d.filesMu.Unlock()
 	defer d.watch.end(d.watch.begin(opFileWrite))
 	path := filepath.Join(d.path, filesDir, name)
-	err := d.disk.writeSynced(path+tempSuffix, seal(name, data))
+	err := d.disk.writeSynced(path+tempSuffix, seal(name, d.opts.Keys.encrypt(name, data)))
 	if IsDiskFull(err) {
 		return errors.Join(fmt.Errorf("write %s: %w", name, err), d.disk.Remove(path+tempSuffix))
 	}

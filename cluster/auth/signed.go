@@ -90,8 +90,8 @@ func keyMAC(id *identity.Identity, payload []byte) []byte {
 // KeyToken returns a short-lived admin token, signed with the cluster key in the data directory
 // dir, whose node may be running. It restores access after all tokens were lost. It grants no
 // new privilege, because the cluster key suffices to create a member.
-func KeyToken(dir string, now time.Time) (string, error) {
-	raw, err := store.ReadFile(dir, identity.File)
+func KeyToken(dir string, keys store.Keys, now time.Time) (string, error) {
+	raw, err := store.ReadFile(dir, keys, identity.File)
 	if err != nil {
 		return "", fmt.Errorf("read the cluster key: %w", err)
 	}

@@ -37,8 +37,8 @@ type Config struct {
 	// Serve, RecoverController and KeyToken default to the functions of package server. Tests
 	// replace them.
 	Serve             func(ctx context.Context, cfg ServeConfig) error
-	RecoverController func(ctx context.Context, data string, accept bool) (*server.ControllerCopy, error)
-	KeyToken          func(data string) (string, error)
+	RecoverController func(ctx context.Context, data server.DataDir, accept bool) (*server.ControllerCopy, error)
+	KeyToken          func(data server.DataDir) (string, error)
 }
 
 // CLI runs command lines.
@@ -90,7 +90,7 @@ type app struct {
 	addrs  []string
 	token  string
 	caCert string
-	data   string // a data directory from which to derive the token
+	data   server.DataDir // a data directory from which to derive the token
 	output string
 	config string
 	// redraws is set while the output is redrawn in place, when nothing else may be printed.

@@ -34,7 +34,7 @@ func (a *app) online(cmd *cobra.Command) *cobra.Command {
 
 // connect returns a client of the cluster at --addr.
 func (a *app) connect() (*client.Client, error) {
-	if a.data != "" {
+	if a.data.Path != "" {
 		var err error
 		if a.token, err = a.KeyToken(a.data); err != nil {
 			return nil, &usageError{fmt.Errorf("--data: %w", err)}

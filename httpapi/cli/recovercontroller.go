@@ -11,7 +11,7 @@ import (
 
 // raftRecoverCommand performs an unsafe recovery of a controller that has lost its quorum.
 func raftRecoverCommand(a *app) *cobra.Command {
-	var data string
+	var data server.DataDir
 	var accept bool
 	cmd := &cobra.Command{
 		Use:   "recover --data DIR",
@@ -39,10 +39,10 @@ new one, so if this node is lost before then, run the command on one of them.`,
 		Example: "  cairn operator raft recover --data /var/lib/cairn\n  cairn operator raft recover --data /var/lib/cairn --accept-loss",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if data == "" {
+			if data.Path == "" {
 				return usagef("--data DIR is required: the stopped node's data directory")
 			}
-			if _, err := os.Stat(data); err != nil {
+			if _, err := os.Stat(data.Path); err != nil {
 				return &usageError{fmt.Errorf("--data: %w", err)}
 			}
 			c, err := a.RecoverController(cmd.Context(), data, accept)
@@ -53,7 +53,8 @@ new one, so if this node is lost before then, run the command on one of them.`,
 			return a.emit(view{c, func(p *page) { p.table(voterTable(c.Voters)) }})
 		},
 	}
-	cmd.Flags().StringVar(&data, "data", "", "the stopped node's `DIR`")
+	cmd.Flags().StringVar(&data.Path, "data", "", "the stopped node's `DIR`")
+	keyFileFlag(cmd.Flags(), &data.KeyFile)
 	cmd.Flags().BoolVar(&accept, "accept-loss", false, "perform the recovery, losing entries that only other copies have")
 	return cmd
 }

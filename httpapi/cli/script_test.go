@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 			os.Exit(New(Config{
 				Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv,
 				Version: "v0.0.0-test", Serve: printConfig, RecoverController: aloneOfThree,
-				KeyToken: func(data string) (string, error) { return "cairn_k_of_" + data, nil },
+				KeyToken: func(data server.DataDir) (string, error) { return "cairn_k_of_" + data.Path, nil },
 			}).Run(ctx, os.Args[1:]))
 		},
 	})
@@ -48,9 +48,9 @@ func printConfig(_ context.Context, cfg ServeConfig) error {
 }
 
 // aloneOfThree is a fake RecoverController whose other two voters are unreachable.
-func aloneOfThree(_ context.Context, data string, accept bool) (*server.ControllerCopy, error) {
+func aloneOfThree(_ context.Context, data server.DataDir, accept bool) (*server.ControllerCopy, error) {
 	return &server.ControllerCopy{
-		Cluster: "01C", Node: "01A", Index: 815, Term: 7, Members: 3, Partitions: 16, Hunts: 1, Interrupted: data == "begun", Saved: data == "aside", Done: accept,
+		Cluster: "01C", Node: "01A", Index: 815, Term: 7, Members: 3, Partitions: 16, Hunts: 1, Interrupted: data.Path == "begun", Saved: data.Path == "aside", Done: accept,
 		Voters: []server.ControllerVoter{
 			{Node: "01A", Name: "n1", Address: "10.0.0.1:7400", State: "self"},
 			{Node: "01B", Name: "n2", Address: "10.0.0.2:7400", State: "unreachable"},

@@ -193,6 +193,7 @@ simply starts. A directory of another cluster is rejected.`,
 // nodeFlags declares the flags that serve and join share.
 func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.StringVar(&cfg.Data, "data", "", "data `DIR`; created if it does not exist")
+	keyFileFlag(f, &cfg.KeyFile)
 	f.StringVar(&cfg.HTTP, "http", ":8080", "listen `HOST:PORT` for clients")
 	tlsFlags(f, &cfg.TLS)
 	f.StringVar(&cfg.Cluster, "cluster", ":7400", "listen `HOST:PORT` for other nodes")

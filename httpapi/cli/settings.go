@@ -16,14 +16,14 @@ import (
 // maxSettingsFile bounds a --config file, in bytes.
 const maxSettingsFile = 1 << 20
 
-// settingName annotates a flag whose setting has a different name. The --token of "cairn join" is
+// settingName annotates a flag with the name of its setting. The --token of "cairn join" is
 // a join token; reading it from CAIRN_TOKEN could send an organizer's token to an untrusted
 // address.
 const settingName = "cairn_setting"
 
 // ownSettings annotates a long-running command whose own flags are settings. For other commands
-// only the shared flags (--addr, --token) are, so that a variable meant for a node cannot name a
-// team or remove a node.
+// only the shared flags (--addr, --token) and those with a settingName are, so that a variable
+// meant for a node cannot name a team or remove a node.
 const ownSettings = "cairn_own_settings"
 
 // applySettings fills the settings that are not on the command line from the environment, or else
@@ -67,7 +67,7 @@ func applySettings(cmd *cobra.Command, getenv func(string) string) error {
 // isSetting reports whether a flag of cmd can be set by the environment or the --config file.
 func isSetting(cmd *cobra.Command, f *pflag.Flag) bool {
 	_, all := cmd.Annotations[ownSettings]
-	return f.Name != "help" && f.Name != "config" && (all || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil)
+	return f.Name != "help" && f.Name != "config" && (all || f.Annotations[settingName] != nil || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil)
 }
 
 func settingOf(f *pflag.Flag) string {

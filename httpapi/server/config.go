@@ -8,6 +8,7 @@ import (
 
 	"cairn/httpapi"
 	"cairn/httpapi/traces"
+	"cairn/store"
 	"cairn/store/blob/s3"
 )
 
@@ -15,6 +16,8 @@ import (
 type Config struct {
 	// Data is the data directory. It is created if it does not exist.
 	Data string
+	// KeyFile, if set, holds the key that encrypts the node's identity; see store.ReadKeyFile.
+	KeyFile string
 	// HTTP and Cluster are the listen addresses for clients and peers, as host:port. Port 0
 	// selects a free port, and an empty host listens on all interfaces.
 	HTTP, Cluster string
@@ -71,6 +74,9 @@ type Config struct {
 	ShutdownDelay time.Duration
 	// Connections limits the open client connections.
 	Connections int
+
+	// keys are those of KeyFile, which is read once because it may be a pipe.
+	keys store.Keys
 
 	// Templates holds the templates of new hunts; see httpapi.Config.
 	Templates fs.FS

@@ -35,8 +35,8 @@ type ControllerVoter struct {
 
 // RecoverController describes the controller replica in a stopped node's data directory. With
 // accept, it also makes that replica the controller's only voter, which can lose committed entries.
-func RecoverController(ctx context.Context, data string, accept bool) (*ControllerCopy, error) {
-	dir, err := store.Open(data, store.Options{Existing: true, OnFatal: func(error) {}})
+func RecoverController(ctx context.Context, data DataDir, accept bool) (*ControllerCopy, error) {
+	dir, err := data.Open(store.Options{Existing: true, OnFatal: func(error) {}})
 	if err != nil {
 		return nil, err
 	}
@@ -68,4 +68,10 @@ func RecoverController(ctx context.Context, data string, accept bool) (*Controll
 }
 
 // KeyToken returns a short-lived admin token derived from the key in a node's data directory.
-func KeyToken(data string) (string, error) { return auth.KeyToken(data, time.Now()) }
+func KeyToken(data DataDir) (string, error) {
+	keys, err := store.ReadKeyFile(data.KeyFile, data.Path)
+	if err != nil {
+		return "", err
+	}
+	return auth.KeyToken(data.Path, keys, time.Now())
+}

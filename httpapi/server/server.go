@@ -60,6 +60,9 @@ func Run(ctx context.Context, conf Config, observer Observer) error {
 	if err != nil {
 		return err
 	}
+	if conf.keys, err = store.ReadKeyFile(conf.KeyFile, conf.Data); err != nil {
+		return err
+	}
 	for {
 		switch err := serve(ctx, conf, objects, observer); {
 		case !errors.Is(err, errRestart):
@@ -80,7 +83,7 @@ func serve(parent context.Context, conf Config, objects blobs.ObjectStore, obser
 	registry := prometheus.NewRegistry()
 	metrics := httpapi.NewNodeMetrics(registry, conf.Version)
 
-	dir, err := store.Open(conf.Data, store.Options{Logger: log, OnFatal: fatal, Metrics: metrics.Store, SnapshotsOf: replica.SnapshotsOf})
+	dir, err := store.Open(conf.Data, store.Options{Keys: conf.keys, Logger: log, OnFatal: fatal, Metrics: metrics.Store, SnapshotsOf: replica.SnapshotsOf})
 	if err != nil {
 		return err
 	}
