@@ -37,6 +37,7 @@ var allowedImports = map[string]string{
 	"fsm/partition":       "",
 	"fsm/wire":            "",
 	"store":               "store/blob store/boltcheck store/journal",
+	"store/backup":        "",
 	"store/blob":          "store/journal",
 	"store/blob/s3":       "",
 	"store/boltcheck":     "",

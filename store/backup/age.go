@@ -1,0 +1,77 @@
+package backup
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"filippo.io/age"
+)
+
+// Recipient is a public key to which an archive is encrypted.
+type Recipient = age.Recipient
+
+// Identity is a private key that decrypts an archive.
+type Identity = age.Identity
+
+// MaxRecipients is the most keys to which an archive is encrypted.
+const MaxRecipients = 32
+
+const agePrefix = "age-encryption.org/"
+
+// ParseRecipients parses public keys as age-keygen prints them ("age1..."). An error does not
+// quote the key, in case it is a private one.
+func ParseRecipients(keys []string) ([]Recipient, error) {
+	if len(keys) > MaxRecipients {
+		return nil, fmt.Errorf("a backup can have at most %d recipients", MaxRecipients)
+	}
+	var recipients []Recipient
+	for i, key := range keys {
+		parsed, err := age.ParseRecipients(strings.NewReader(key))
+		if err != nil || len(parsed) != 1 {
+			return nil, fmt.Errorf("recipient %d is not an age public key: use the age1... value that age-keygen prints", i+1)
+		}
+		recipients = append(recipients, parsed[0])
+	}
+	return recipients, nil
+}
+
+// ReadIdentities reads private keys from files as age-keygen writes them.
+func ReadIdentities(paths []string) ([]Identity, error) {
+	var identities []Identity
+	for _, path := range paths {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, fmt.Errorf("read an identity: %w", err)
+		}
+		parsed, err := age.ParseIdentities(f)
+		f.Close()
+		if err != nil {
+			return nil, fmt.Errorf("%s is not an age identity file: use the file that age-keygen wrote", path)
+		}
+		identities = append(identities, parsed...)
+	}
+	return identities, nil
+}
+
+// decrypt replaces the input by its plaintext, if it is encrypted.
+func (r *Reader) decrypt(identities []Identity) error {
+	start, _ := r.in.Peek(len(agePrefix)) // the next read reports a short input
+	if r.Encrypted = string(start) == agePrefix; !r.Encrypted {
+		return nil
+	}
+	if len(identities) == 0 {
+		return fmt.Errorf("%w, and no identity was given", ErrEncrypted)
+	}
+	plain, err := age.Decrypt(r.in, identities...)
+	if _, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
+		return fmt.Errorf("%w for another identity, or its header is corrupt", ErrEncrypted)
+	}
+	if err != nil {
+		return r.fail(err)
+	}
+	r.in = bufio.NewReader(plain)
+	return nil
+}

@@ -1,0 +1,194 @@
+package backup
+
+import (
+	"bufio"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+	"strings"
+)
+
+// Reader reads an archive, section by section. It returns no byte that has not passed its checksum,
+// but only io.EOF from Next proves that the archive is complete. It is not safe for concurrent use.
+type Reader struct {
+	Manifest  Manifest
+	Encrypted bool
+
+	source *sourceReader
+	in     *bufio.Reader // decrypted
+	offset int64         // in the decrypted stream
+	crc    uint32
+	valid  validator
+
+	buf        []byte // the current frame
+	unread     []byte // of buf
+	sectionErr error  // how the current section ended; nil within a section
+	err        error  // ends the archive
+}
+
+// sourceReader records an error of the source, which must not be reported as corruption.
+type sourceReader struct {
+	r   io.Reader
+	err error
+}
+
+func (s *sourceReader) Read(p []byte) (int, error) {
+	n, err := s.r.Read(p)
+	if err != nil && err != io.EOF {
+		s.err = err
+	}
+	return n, err
+}
+
+// NewReader reads the manifest of a plain or encrypted archive. Like all methods, it returns
+// ErrCorrupt for an invalid archive, and the source's error if that fails. It returns ErrEncrypted
+// if no identity fits.
+func NewReader(source io.Reader, identities ...Identity) (*Reader, error) {
+	r := &Reader{source: &sourceReader{r: source}, buf: make([]byte, frameHeader+maxPayload+crc32.Size), sectionErr: io.EOF}
+	r.in = bufio.NewReaderSize(r.source, 64<<10)
+	if err := r.decrypt(identities); err != nil {
+		return nil, err
+	}
+	start := r.buf[:len(magic)]
+	if err := r.read(start); err != nil {
+		return nil, err
+	}
+	switch {
+	case !strings.HasPrefix(string(start), magicPrefix):
+		return nil, r.fail(errors.New("the file does not start like a Cairn backup"))
+	case string(start) != magic:
+		return nil, r.fail(fmt.Errorf("its format is %q, which this build cannot read: try a newer one", start))
+	}
+	r.crc = crc32.Checksum(start, castagnoli)
+	_, payload, err := r.frame(frameManifest)
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(payload, &r.Manifest); err != nil {
+		return nil, r.fail(fmt.Errorf("decode the manifest: %w", err))
+	}
+	return r, nil
+}
+
+// Next skips and verifies what is left of the current section, and returns the next one. It returns
+// io.EOF at the end of a valid archive.
+func (r *Reader) Next() (Section, error) {
+	for r.sectionErr == nil {
+		r.sectionErr = r.fill()
+	}
+	r.unread = nil
+	typ, payload, err := r.frame(frameSection, frameEnd)
+	if err != nil {
+		return Section{}, err
+	}
+	if typ == frameEnd {
+		return Section{}, r.end()
+	}
+	s, err := decodeSection(payload)
+	if err == nil {
+		err = r.valid.begin(s)
+	}
+	if err != nil {
+		return Section{}, r.fail(err)
+	}
+	r.sectionErr = nil
+	return s, nil
+}
+
+// Read reads the content of the current section. It ends with io.EOF if the section is complete, and
+// with ErrAbandoned if what was read must be discarded. Later calls return the same error.
+func (r *Reader) Read(p []byte) (int, error) {
+	for len(r.unread) == 0 {
+		if r.sectionErr != nil {
+			return 0, r.sectionErr
+		}
+		r.sectionErr = r.fill()
+	}
+	n := copy(p, r.unread)
+	r.unread = r.unread[n:]
+	return n, nil
+}
+
+// fill reads the section's next frame.
+func (r *Reader) fill() error {
+	typ, payload, err := r.frame(frameData, frameComplete, frameAbandoned)
+	switch {
+	case err != nil:
+		return err
+	case typ == frameAbandoned:
+		return ErrAbandoned
+	case typ == frameComplete:
+		if err = r.valid.complete(); err == nil {
+			return io.EOF
+		}
+	default:
+		if err = r.valid.data(payload); err == nil {
+			r.unread = payload
+			return nil
+		}
+	}
+	return r.fail(fmt.Errorf("%v: %w", r.valid.section, err))
+}
+
+func (r *Reader) end() error {
+	if err := r.valid.end(); err != nil {
+		return r.fail(err)
+	}
+	switch _, err := r.in.ReadByte(); {
+	case err == nil:
+		return r.fail(errors.New("data follows the end of the archive"))
+	case err != io.EOF:
+		return r.fail(err)
+	}
+	r.err = io.EOF
+	return r.err
+}
+
+// frame reads a frame of one of the given types. The payload is valid until the next call.
+func (r *Reader) frame(types ...byte) (typ byte, payload []byte, err error) {
+	at := r.offset
+	if err := r.read(r.buf[:frameHeader]); err != nil {
+		return 0, nil, err
+	}
+	typ, length := r.buf[0], binary.BigEndian.Uint32(r.buf[1:])
+	hasPayload := typ == frameManifest || typ == frameSection || typ == frameData
+	if !slices.Contains(types, typ) || length > maxPayload || hasPayload != (length > 0) {
+		return 0, nil, r.fail(fmt.Errorf("the frame at byte %d has an invalid type or length", at))
+	}
+	end := frameHeader + length
+	if err := r.read(r.buf[frameHeader : end+crc32.Size]); err != nil {
+		return 0, nil, err
+	}
+	if r.crc = crc32.Update(r.crc, castagnoli, r.buf[:end]); r.crc != binary.BigEndian.Uint32(r.buf[end:]) {
+		return 0, nil, r.fail(fmt.Errorf("the frame at byte %d fails its checksum", at))
+	}
+	return typ, r.buf[frameHeader:end], nil
+}
+
+func (r *Reader) read(p []byte) error {
+	if r.err != nil {
+		return r.err
+	}
+	n, err := io.ReadFull(r.in, p)
+	r.offset += int64(n)
+	switch {
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return r.fail(fmt.Errorf("it is truncated after %d bytes", r.offset))
+	case err != nil:
+		return r.fail(err)
+	}
+	return nil
+}
+
+// fail ends the archive. The cause is not wrapped, so that corruption never matches io.EOF.
+func (r *Reader) fail(cause error) error {
+	r.err = fmt.Errorf("%w: %v", ErrCorrupt, cause)
+	if r.source.err != nil {
+		r.err = fmt.Errorf("read the backup: %w", r.source.err)
+	}
+	return r.err
+}
