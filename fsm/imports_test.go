@@ -36,14 +36,15 @@ var allowedImports = map[string]string{
 	"fsm/controller":      "",
 	"fsm/partition":       "",
 	"fsm/wire":            "",
-	"store":               "store/blob store/boltcheck store/journal",
+	"store":               "store/blob store/boltcheck store/journal store/osfs",
 	"store/backup":        "",
-	"store/blob":          "store/journal",
+	"store/blob":          "store/journal store/osfs",
 	"store/blob/s3":       "",
 	"store/boltcheck":     "",
 	"store/crashfs":       "store store/journal",
-	"store/journal":       "",
+	"store/journal":       "store/osfs",
 	"store/lazyfs":        "",
+	"store/osfs":          "",
 	"store/storetest":     "",
 
 	// The game.

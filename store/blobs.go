@@ -3,8 +3,7 @@ package store
 import (
 	"fmt"
 	"path/filepath"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 
 	"cairn/store/blob"
 )
@@ -35,5 +34,5 @@ func (d *Dir) checkBlobSpace() error {
 	if err != nil || free >= blobHeadroom*d.headroom() {
 		return err
 	}
-	return fmt.Errorf("the remaining %d MiB of disk space are reserved for logs and snapshots: %w", free>>20, unix.ENOSPC)
+	return fmt.Errorf("the remaining %d MiB of disk space are reserved for logs and snapshots: %w", free>>20, syscall.ENOSPC)
 }

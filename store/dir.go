@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"cairn/store/osfs"
 )
 
 // Format is the version of the directory layout and file formats. Open rejects any other.
@@ -96,7 +96,7 @@ type Dir struct {
 	path  string
 	opts  Options
 	disk  disk
-	lock  lock
+	lock  osfs.Lock
 	watch *watchdog
 	dead  atomic.Bool   // OnFatal was called
 	ended chan struct{} // closed when OnFatal returns or ends its goroutine (tests only)
@@ -151,37 +151,19 @@ func Open(path string, o Options) (*Dir, error) {
 	return d, nil
 }
 
-// lock is an exclusive lock on a data directory. The file records the holder's PID. The directory
-// itself is locked too, because an operator who sees a lock error may delete the file.
-type lock struct{ dir, file *os.File }
-
-func (l lock) Close() error { return errors.Join(l.file.Close(), l.dir.Close()) }
-
-// lockDir acquires the directory's lock. The kernel releases it when the process exits.
-func lockDir(path string) (l lock, err error) {
-	if l.dir, err = os.Open(path); err != nil {
-		return l, fmt.Errorf("lock the data directory: %w", err)
-	}
-	if l.file, err = os.OpenFile(filepath.Join(path, lockFile), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return l, errors.Join(fmt.Errorf("lock the data directory: %w", err), l.dir.Close())
-	}
-	for _, f := range []*os.File{l.file, l.dir} {
-		err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil {
-			continue
-		}
-		defer l.Close()
-		if !errors.Is(err, unix.EWOULDBLOCK) {
-			return l, fmt.Errorf("lock the data directory %s: %w", path, err)
-		}
-		holder := make([]byte, 20)
-		n, _ := l.file.Read(holder) // only for the message
-		return l, fmt.Errorf("%w: process %s has %s open; stop it, or use another directory",
-			ErrLocked, cmp.Or(strings.TrimSpace(string(holder[:n])), "(unknown)"), path)
+// lockDir acquires the directory's lock, and records the holder's PID in the lock file.
+func lockDir(path string) (osfs.Lock, error) {
+	l, err := osfs.TryLock(path, lockFile)
+	if errors.Is(err, osfs.ErrLocked) {
+		holder, _ := os.ReadFile(filepath.Join(path, lockFile)) // only for the message
+		return l, fmt.Errorf("%w: process %.20s has %s open; stop it, or use another directory",
+			ErrLocked, cmp.Or(strings.TrimSpace(string(holder)), "(unknown)"), path)
+	} else if err != nil {
+		return l, fmt.Errorf("lock the data directory %s: %w", path, err)
 	}
 	// The PID matters only while this process runs, so it is not synced and errors are ignored.
-	_ = l.file.Truncate(0)
-	_, _ = l.file.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
+	_ = l.File.Truncate(0)
+	_, _ = l.File.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
 	return l, nil
 }
 
@@ -239,7 +221,7 @@ func (d disk) initialize(path string) error {
 	if err := checkEmpty(path); err != nil {
 		return err
 	}
-	if err := os.Chmod(path, 0o700); err != nil { // it will hold private keys
+	if err := osfs.MakePrivate(path); err != nil { // it will hold private keys
 		return err
 	}
 	for _, sub := range subdirectories {

@@ -3,7 +3,8 @@ package store
 import (
 	"errors"
 	"fmt"
-	"syscall"
+
+	"cairn/store/osfs"
 )
 
 // ErrCorrupt reports that data on disk differs from what was written. The affected object must not
@@ -24,7 +25,7 @@ func corruptf(what, format string, args ...any) error {
 // unreadable converts EIO into ErrCorrupt. Disks have their own checksums, so most corruption
 // shows up as a read error.
 func unreadable(what string, err error) error {
-	if errors.Is(err, syscall.EIO) {
+	if osfs.IsIOError(err) {
 		return fmt.Errorf("%s is %w: it cannot be read: %w", what, ErrCorrupt, err)
 	}
 	return err
@@ -34,7 +35,7 @@ func unreadable(what string, err error) error {
 // during a path failover, and reporting that as corruption would discard good data.
 func retryRead(read func() error) error {
 	err := read()
-	if errors.Is(err, syscall.EIO) {
+	if osfs.IsIOError(err) {
 		return read()
 	}
 	return err

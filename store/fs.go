@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cairn/store/journal"
+	"cairn/store/osfs"
 )
 
 // FS is the file system through which a data directory is modified; see journal.FS. Only LOCK,
@@ -26,7 +27,7 @@ var _ FS = OS{}
 
 func (OS) Mkdir(name string, perm fs.FileMode) error    { return os.Mkdir(name, perm) }
 func (OS) MkdirAll(name string, perm fs.FileMode) error { return os.MkdirAll(name, perm) }
-func (OS) RemoveAll(name string) error                  { return os.RemoveAll(name) }
+func (OS) RemoveAll(name string) error                  { return osfs.RemoveAll(name) }
 
 // disk builds atomic operations on top of an FS.
 type disk struct{ FS }

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
+
+	"cairn/store/osfs"
 )
 
 // The readable entries of a corrupt log may be the last copy in the cluster. They are saved next
@@ -158,7 +160,7 @@ func (d *Dir) Salvage(group uint32) (*Salvage, error) {
 		return nil, err
 	}
 	r := &Salvage{Snapshots: s, group: group, entries: map[uint64]span{}}
-	r.f, err = os.Open(filepath.Join(s.path, entriesFile))
+	r.f, err = osfs.Open(filepath.Join(s.path, entriesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, nil
 	}

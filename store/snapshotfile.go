@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/raft"
+
+	"cairn/store/osfs"
 )
 
 const (
@@ -129,7 +131,7 @@ func openSnapshot(dir, id string) (f *os.File, meta *raft.SnapshotMeta, content 
 	if _, _, ok := parseSnapshotID(id + snapshotSuffix); !ok {
 		return nil, nil, 0, fmt.Errorf("store: invalid snapshot ID %q: %w", id, fs.ErrNotExist)
 	}
-	f, err = os.Open(filepath.Join(dir, id+snapshotSuffix))
+	f, err = osfs.Open(filepath.Join(dir, id+snapshotSuffix))
 	if err != nil {
 		return nil, nil, 0, err
 	}

@@ -2,14 +2,13 @@ package store
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 
 	"cairn/store/journal"
+	"cairn/store/osfs"
 )
 
 // A full disk is not fatal in itself: the write is abandoned and existing data is intact. Only a
@@ -17,8 +16,8 @@ import (
 // therefore leave headroom for the logs. Identical nodes hold the same partitions and fill up at
 // the same time, and the headroom keeps them running until an operator can react.
 
-// IsDiskFull reports whether err is ENOSPC or EDQUOT.
-func IsDiskFull(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
+// IsDiskFull reports whether err was caused by a full disk or an exhausted quota.
+func IsDiskFull(err error) bool { return osfs.IsDiskFull(err) }
 
 const (
 	// reserveFile is a placeholder that is deleted when a full disk prevents writing a small file
@@ -57,13 +56,7 @@ func (d *Dir) writeCritical(path string, data []byte) error {
 }
 
 // Free returns the bytes available to this process on the directory's file system.
-func (d *Dir) Free() (uint64, error) {
-	var disk unix.Statfs_t
-	if err := unix.Statfs(d.path, &disk); err != nil {
-		return 0, err
-	}
-	return disk.Bavail * uint64(disk.Bsize), nil
-}
+func (d *Dir) Free() (uint64, error) { return osfs.Free(d.path) }
 
 // LowOnSpace reports whether free space is below the logs' headroom, or barely above what was too
 // little for the last snapshot that failed.
@@ -101,5 +94,5 @@ func (s *Snapshots) requireFree(least, written uint64) error {
 		return err
 	}
 	s.dir.short.Store(free + written)
-	return fmt.Errorf("the remaining %d MiB of disk space are reserved for the logs: %w", free>>20, unix.ENOSPC)
+	return fmt.Errorf("the remaining %d MiB of disk space are reserved for the logs: %w", free>>20, syscall.ENOSPC)
 }

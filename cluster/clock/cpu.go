@@ -1,9 +1,6 @@
 package clock
 
-import (
-	"syscall"
-	"time"
-)
+import "time"
 
 // CPUMeter measures the CPU usage of this process. The zero value is ready to use.
 type CPUMeter struct {
@@ -13,12 +10,12 @@ type CPUMeter struct {
 
 // Read returns the mean number of cores used since the previous call, or 0 on the first call.
 func (m *CPUMeter) Read() float64 {
-	var all syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &all); err != nil {
+	used, err := cpuTime()
+	if err != nil {
 		return 0
 	}
 	last := *m
-	m.at, m.used = time.Now(), time.Duration(all.Utime.Nano()+all.Stime.Nano())
+	m.at, m.used = time.Now(), used
 	span := m.at.Sub(last.at)
 	if last.at.IsZero() || span <= 0 {
 		return 0

@@ -3,15 +3,14 @@ package replica
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/rpc"
+	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -75,7 +74,7 @@ func (l *Leadership) replaceIfExited(node fsm.NodeID) {
 func (l *Leadership) refusesConnections(node fsm.NodeID) bool {
 	for range probeAttempts {
 		err := l.router.Ping(l.ctx, node)
-		if errors.Is(err, syscall.ECONNREFUSED) {
+		if transport.IsRefused(err) {
 			return true
 		}
 		if err == nil || !sleep(l.ctx, probeInterval) {

@@ -25,7 +25,7 @@ func newScreen(w io.Writer, getenv func(string) string) *screen {
 	s := &screen{w: w}
 	if f, ok := w.(*os.File); ok && getenv("TERM") != "dumb" {
 		s.fd = int(f.Fd())
-		s.tty = term.IsTerminal(s.fd)
+		s.tty = term.IsTerminal(s.fd) && enableEscapes(f)
 		s.color = s.tty && getenv("NO_COLOR") == ""
 	}
 	return s

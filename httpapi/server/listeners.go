@@ -8,10 +8,10 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/sys/unix"
 
 	"cairn/cluster"
 	"cairn/httpapi"
@@ -38,7 +38,7 @@ func openListeners(conf Config, registry prometheus.Registerer, log *slog.Logger
 
 // explainListen adds the remedy to the error for a privileged port.
 func explainListen(err error) error {
-	if errors.Is(err, unix.EACCES) {
+	if errors.Is(err, syscall.EACCES) {
 		return fmt.Errorf("%w; to use ports below 1024, run: sudo setcap cap_net_bind_service=+ep PATH/TO/cairn", err)
 	}
 	return err
@@ -64,11 +64,7 @@ func apiServer(conf Config, api httpapi.Config) (*http.Server, *httpapi.Conns) {
 
 // connectionLimit caps the configured limit at three quarters of the open file limit.
 func connectionLimit(configured int) int {
-	var files unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &files); err != nil {
-		return configured
-	}
-	return max(1, int(min(uint64(configured), uint64(files.Cur)/4*3)))
+	return max(1, int(min(uint64(configured), openFileLimit()/4*3)))
 }
 
 func serveClients(api *http.Server, l net.Listener, fail context.CancelCauseFunc) {

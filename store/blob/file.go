@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/store/journal"
+	"cairn/store/osfs"
 )
 
 const (
@@ -170,7 +171,7 @@ func (s *Store) Open(hash Hash, size int64) (*Reader, error) {
 	s.mu.Unlock()
 	r := &Reader{store: s, entry: e, hash: hash}
 	var err error
-	if r.file, err = os.Open(s.path(hash)); err == nil {
+	if r.file, err = osfs.Open(s.path(hash)); err == nil {
 		return r, nil
 	}
 	if errors.Is(err, fs.ErrNotExist) {

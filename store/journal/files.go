@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"cairn/store/osfs"
 )
 
 const (
@@ -179,7 +181,7 @@ func checkTransient(gaps []gap) error {
 func readWhole(f File, size int64, gaps *[]gap) ([]byte, error) {
 	b := make([]byte, size)
 	n, err := io.ReadFull(io.NewSectionReader(f, 0, size), b)
-	if errors.Is(err, syscall.EIO) {
+	if osfs.IsIOError(err) {
 		n, err = readPages(f, b, gaps)
 	}
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
@@ -195,11 +197,11 @@ func readPages(f File, b []byte, gaps *[]gap) (n int, err error) {
 		some, err := 0, error(syscall.EIO)
 		if bad < maxUnreadable {
 			some, err = f.ReadAt(page, int64(n))
-			if errors.Is(err, syscall.EIO) {
+			if osfs.IsIOError(err) {
 				last = int64(n)
 			}
 		}
-		if errors.Is(err, syscall.EIO) {
+		if osfs.IsIOError(err) {
 			copy(page, bytes.Repeat([]byte{0xff}, len(page)))
 			some, err = len(page), nil
 			bad++

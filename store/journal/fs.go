@@ -1,10 +1,10 @@
 package journal
 
 import (
-	"errors"
 	"io"
 	"io/fs"
-	"os"
+
+	"cairn/store/osfs"
 )
 
 // FS is the file system through which the journal writes. Some reads go directly to the operating
@@ -35,20 +35,13 @@ type OS struct{}
 var _ FS = OS{}
 
 func (OS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	f, err := os.OpenFile(name, flag, perm)
+	f, err := osfs.OpenFile(name, flag, perm)
 	if err != nil {
 		return nil, err // avoid a non-nil File holding a nil pointer
 	}
 	return f, nil
 }
 
-func (OS) Rename(from, to string) error { return os.Rename(from, to) }
-func (OS) Remove(name string) error     { return os.Remove(name) }
-
-func (OS) SyncDir(name string) error {
-	d, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
+func (OS) Rename(from, to string) error { return osfs.Rename(from, to) }
+func (OS) Remove(name string) error     { return osfs.Remove(name) }
+func (OS) SyncDir(name string) error    { return osfs.SyncDir(name) }

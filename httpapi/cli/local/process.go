@@ -1,13 +1,11 @@
 package local
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"runtime"
 	"strings"
-	"syscall"
 	"time"
 )
 
@@ -117,24 +115,10 @@ func (p *process) state() string {
 	return "exit status 0"
 }
 
-// kill ends the whole process group at once.
-func (p *process) kill() { p.signal(syscall.SIGKILL) }
-
 // stop asks the process to end, and kills it if it has not within grace.
 func (p *process) stop(grace time.Duration) {
-	p.signal(syscall.SIGTERM)
+	p.terminate()
 	timer := time.AfterFunc(grace, p.kill)
 	<-p.done
 	timer.Stop()
-}
-
-// signal sends sig to the child's process group. It does nothing after the child has been reaped,
-// because the ID may have been reused.
-func (p *process) signal(sig syscall.Signal) {
-	if p.exited() {
-		return
-	}
-	if err := syscall.Kill(-p.pid(), sig); errors.Is(err, syscall.ESRCH) {
-		p.cmd.Process.Signal(sig) // the group does not exist yet
-	}
 }
