@@ -15,28 +15,31 @@ type ID uint8
 
 // Method IDs. Append new ones at the end. Each method is declared by the package that handles it.
 const (
-	IDPropose     = ID(raftgroup.KindEnd) + iota // commit a controller command
-	IDReadIndex                                  // obtain a read index of the controller's log
-	IDCommands                                   // commit a batch of partition commands
-	IDQuery                                      // read from a partition
-	IDConfig                                     // read a partition's Raft configuration
-	IDHeartbeat                                  // send a heartbeat to the controller's leader
-	IDClusterView                                // read the latest heartbeats of all nodes
-	IDRenew                                      // obtain a new incarnation for a controller replica
-	IDApplied                                    // wait until a controller entry is applied
-	IDPing                                       // check that a process responds, and its fitness to lead
-	IDNominate                                   // ask a replica to campaign
-	IDCheckpoint                                 // commit a consistency checkpoint
-	IDStateHash                                  // read a replica's state hash at a checkpoint
-	IDMembers                                    // exchange addresses and member lists
-	IDStatus                                     // read a node's status directly
-	IDChanges                                    // wait for the changes of a partition
-	IDBlobRead                                   // read a chunk of a file
-	IDBlobStore                                  // make a file durable on a node
-	IDBlobCommit                                 // store an upload and commit its reference
-	IDBlobCatchUp                                // fetch the files that a replica lacks
-	IDShared                                     // read the value that a node offers to the other members
-	IDBlobPurge                                  // delete files whose references were removed
+	IDPropose         = ID(raftgroup.KindEnd) + iota // commit a controller command
+	IDReadIndex                                      // obtain a read index of the controller's log
+	IDCommands                                       // commit a batch of partition commands
+	IDQuery                                          // read from a partition
+	IDConfig                                         // read a partition's Raft configuration
+	IDHeartbeat                                      // send a heartbeat to the controller's leader
+	IDClusterView                                    // read the latest heartbeats of all nodes
+	IDRenew                                          // obtain a new incarnation for a controller replica
+	IDApplied                                        // wait until a controller entry is applied
+	IDPing                                           // check that a process responds, and its fitness to lead
+	IDNominate                                       // ask a replica to campaign
+	IDCheckpoint                                     // commit a consistency checkpoint
+	IDStateHash                                      // read a replica's state hash at a checkpoint
+	IDMembers                                        // exchange addresses and member lists
+	IDStatus                                         // read a node's status directly
+	IDChanges                                        // wait for the changes of a partition
+	IDBlobRead                                       // read a chunk of a file
+	IDBlobStore                                      // make a file durable on a node
+	IDBlobCommit                                     // store an upload and commit its reference
+	IDBlobCatchUp                                    // fetch the files that a replica lacks
+	IDShared                                         // read the value that a node offers to the other members
+	IDBlobPurge                                      // delete files whose references were removed
+	IDBackup                                         // stream a backup from the controller's leader
+	IDBackupPartition                                // stream a partition's state from its leader
+	IDBackupReference                                // check whether a partition still refers to a file
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

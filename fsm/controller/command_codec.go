@@ -43,6 +43,8 @@ const (
 	kindRemoveWebhook
 	kindSetWebhookProgress
 	kindSetFreeze
+	kindRecordBackup
+	kindRecordBackupFailure
 	kindEnd
 )
 
@@ -78,6 +80,9 @@ var blank = [kindEnd]func() Command{
 	kindAddWebhook:         func() Command { return new(AddWebhook) },
 	kindRemoveWebhook:      func() Command { return new(RemoveWebhook) },
 	kindSetWebhookProgress: func() Command { return new(SetWebhookProgress) },
+
+	kindRecordBackup:        func() Command { return new(RecordBackup) },
+	kindRecordBackupFailure: func() Command { return new(RecordBackupFailure) },
 }
 
 // Encode returns the log entry for a command: a version byte, a kind byte and the fields in the

@@ -1,6 +1,6 @@
 // Package controller is the state machine of the controller group, which includes every node. It
-// holds the members, the partition table, the hunt catalog, tokens, the snapshot registry and the
-// cluster settings.
+// holds the members, the partition table, the hunt catalog, tokens, the snapshot registry, the
+// backup catalog and the cluster settings.
 //
 // A [Machine] applies log entries, each an encoded [Command], and publishes an immutable [State]
 // after every change. Readers query the State without locks:

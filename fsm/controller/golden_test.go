@@ -54,6 +54,8 @@ func goldenCommands() []Command {
 		&AddNotice{fsm.HuntRef{ID: "h", Incarnation: 9}, Notice{now, "k1", []byte("body")}},
 		&AddWebhook{Webhook{"w1", 9, []byte("config"), []byte("progress")}},
 		&RemoveWebhook{"w1"},
+		&RecordBackup{Backup{"b1", now, now + 1, "01NODE", "s3://b/p", 4096, hash, true, 3, 1, []BackupPartition{{7, 1000, 2}}}},
+		&RecordBackupFailure{BackupFailure{now, "01NODE", "disk full"}},
 		&SetWebhookProgress{"w1", []byte("progress")},
 	}
 }
@@ -166,6 +168,8 @@ func goldenState(t testing.TB) *State {
 		&AddNotice{fsm.HuntRef{ID: "here", Incarnation: 2}, Notice{4, "k1", []byte("body")}},
 		&AddWebhook{Webhook{"w1", 2, []byte("config"), []byte("progress")}},
 		&DeleteHunt{4, "gone", 0},
+		&RecordBackup{Backup{"b1", 4, 5, "n0", "/backups", 4096, hash, true, 3, 1, []BackupPartition{{0, 10, 1}}}},
+		&RecordBackupFailure{BackupFailure{6, "n0", "disk full"}},
 		&Recover{[]Recovery{{0, 3, fsm.Replica{Node: "n1", Incarnation: 7}}}},
 		&RegisterSnapshots{[]Snapshot{{0, fsm.Replica{Node: "n1", Incarnation: 8}, 10, 1, 11, 5}}},
 	} {

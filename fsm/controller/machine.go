@@ -67,6 +67,9 @@ func errLevel(level uint32) error {
 // write through a slice or pointer. A rejected tx is discarded, which makes every command atomic.
 type tx struct{ State }
 
+// applier is a command that changes state with a type of its own, and has its handler next to it.
+type applier interface{ apply(*tx) Result }
+
 func (t *tx) apply(c Command) Result {
 	if c, ok := c.(*Bootstrap); ok {
 		return t.bootstrap(c)
@@ -75,6 +78,8 @@ func (t *tx) apply(c Command) Result {
 		return reject(fsm.Unavailable, "the cluster is not bootstrapped yet: retry later")
 	}
 	switch c := c.(type) {
+	case applier:
+		return c.apply(t)
 	case *AddMember:
 		return t.addMember(c)
 	case *RemoveMember:

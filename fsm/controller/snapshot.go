@@ -37,6 +37,7 @@ const (
 	tagSnapshot
 	tagNotices
 	tagWebhook
+	tagBackups
 	tagUnused
 
 	tagEnd uint8 = 255 // fixed, so that appending a tag leaves older snapshots valid
@@ -79,6 +80,9 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	}
 	for _, w := range s.webhooks.all() {
 		r.record(tagWebhook, w.fields)
+	}
+	if !s.backups.empty() {
+		r.record(tagBackups, s.backups.fields)
 	}
 	r.record(tagEnd, func(*codec) {})
 	if err := buf.Flush(); err != nil {
@@ -239,6 +243,11 @@ func (s *State) readBody(tag uint8, r *wire.Reader) error {
 		ordered = pushRecord(c, &s.notices, (*noticeList).fields, func(l *noticeList) fsm.Incarnation { return l.hunt })
 	case tagWebhook:
 		ordered = pushRecord(c, &s.webhooks, (*Webhook).fields, func(w *Webhook) string { return w.ID })
+	case tagBackups:
+		ordered = s.backups.empty()
+		if s.backups.fields(c); s.backups.empty() {
+			r.Fail("an empty backup catalog")
+		}
 	}
 	if !ordered {
 		r.Fail("key out of order")

@@ -39,6 +39,7 @@ import (
 //  14. A list of notices belongs to a hunt in the catalog, and has 1 to
 //     MaxNotices of them.
 //  15. A webhook belongs to a hunt in the catalog, and there are at most MaxWebhooks.
+//  16. The backup catalog has at most MaxBackups entries, all valid.
 type State struct {
 	version        uint64
 	tableVersion   uint64
@@ -71,6 +72,7 @@ type State struct {
 	tokens    sorted[string, Token]
 	byHash    sorted[string, Token] // derived from tokens
 	snapshots sorted[fsm.PartitionID, Snapshot]
+	backups   Backups
 }
 
 // Bootstrapped reports whether Bootstrap was applied. Until then the state is empty.

@@ -1,0 +1,154 @@
+package controller
+
+import (
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Limits of the backup catalog.
+const (
+	MaxBackups    = 100     // entries; see RecordBackup for the eviction
+	MaxBackupText = 1 << 10 // bytes in a destination or in the cause of a failure
+)
+
+// Backup is a catalog entry: an archive that was written completely.
+type Backup struct {
+	ID string
+	// Started is the time before which all acknowledged writes are in the archive.
+	Started, Finished fsm.Time
+	Node              fsm.NodeID // the controller's leader that wrote it
+	// Destination is the directory or bucket of a scheduled backup. It is empty for one that was
+	// sent to a client.
+	Destination string
+	Size        int64    // of the archive, in bytes
+	Hash        [32]byte // SHA-256 of the archive, after encryption
+	Encrypted   bool
+	Files       int // uploaded files in the archive
+	Lost        int // referenced files of which there was no copy
+	Partitions  []BackupPartition
+}
+
+// BackupPartition is the position in a partition's log up to which a backup has all entries.
+type BackupPartition struct {
+	ID          fsm.PartitionID
+	Index, Term uint64
+}
+
+// BackupFailure describes a scheduled backup that failed.
+type BackupFailure struct {
+	At    fsm.Time
+	Node  fsm.NodeID
+	Cause string
+}
+
+// Backups is the backup catalog. It is shared and must not be modified.
+type Backups struct {
+	Entries     []Backup // in the order in which they were recorded
+	Failures    uint64   // of scheduled backups
+	LastFailure BackupFailure
+}
+
+// Backups returns the backup catalog.
+func (s *State) Backups() Backups { return s.backups }
+
+// Last returns the most recently recorded backup that matches.
+func (b Backups) Last(match func(*Backup) bool) (Backup, bool) {
+	for i := range slices.Backward(b.Entries) {
+		if match(&b.Entries[i]) {
+			return b.Entries[i], true
+		}
+	}
+	return Backup{}, false
+}
+
+// RecordBackup adds a backup to the catalog. If its ID exists, the command is a no-op. Beyond
+// MaxBackups the oldest entry is evicted, but never the last scheduled one without lost files,
+// because retention must continue to recognize that archive.
+type RecordBackup struct{ Backup Backup }
+
+func (*RecordBackup) kind() kind           { return kindRecordBackup }
+func (r *RecordBackup) fields(c *codec)    { r.Backup.fields(c) }
+func (r *RecordBackup) apply(t *tx) Result { return t.backups.record(r.Backup) }
+
+// RecordBackupFailure counts a failed scheduled backup. Repeating the last one is a no-op.
+type RecordBackupFailure struct{ Failure BackupFailure }
+
+func (*RecordBackupFailure) kind() kind           { return kindRecordBackupFailure }
+func (r *RecordBackupFailure) fields(c *codec)    { r.Failure.fields(c) }
+func (r *RecordBackupFailure) apply(t *tx) Result { return t.backups.recordFailure(r.Failure) }
+
+func (b *Backups) record(e Backup) Result {
+	if !e.valid() {
+		return reject(fsm.Invalid, "the backup has an invalid id, node, time, size or destination")
+	}
+	if _, ok := b.Last(func(old *Backup) bool { return old.ID == e.ID }); ok {
+		return Result{}
+	}
+	b.Entries = append(slices.Clone(b.Entries), e)
+	if len(b.Entries) > MaxBackups {
+		evicted := 0
+		if kept, _ := b.Last(func(e *Backup) bool { return e.Destination != "" && e.Lost == 0 }); kept.ID == b.Entries[0].ID {
+			evicted = 1
+		}
+		b.Entries = slices.Delete(b.Entries, evicted, evicted+1)
+	}
+	return Result{Changed: true}
+}
+
+func (b *Backups) recordFailure(f BackupFailure) Result {
+	switch {
+	case f.At <= 0 || !validName(string(f.Node)) || !validText(f.Cause, MaxBackupText):
+		return reject(fsm.Invalid, "the failure has an invalid time, node or cause")
+	case f == b.LastFailure:
+		return Result{}
+	}
+	b.Failures, b.LastFailure = b.Failures+1, f
+	return Result{Changed: true}
+}
+
+func (e *Backup) valid() bool {
+	return validName(e.ID) && validName(string(e.Node)) && e.Started > 0 && e.Size > 0 && e.Files >= 0 && e.Lost >= 0 &&
+		validText(e.Destination, MaxBackupText) && len(e.Partitions) <= MaxPartitions
+}
+
+func (b Backups) empty() bool { return len(b.Entries) == 0 && b.Failures == 0 }
+
+func (b Backups) check() error {
+	for i := range b.Entries {
+		if e := &b.Entries[i]; !e.valid() || i >= MaxBackups {
+			return broken(16, "backup %.64q, one of %d", e.ID, len(b.Entries))
+		}
+	}
+	return nil
+}
+
+func (b *Backups) fields(c *codec) {
+	list(c, &b.Entries, func(c *codec, e *Backup) { e.fields(c) })
+	c.uint64(&b.Failures)
+	b.LastFailure.fields(c)
+}
+
+func (e *Backup) fields(c *codec) {
+	c.string(&e.ID)
+	c.time(&e.Started)
+	c.time(&e.Finished)
+	c.node(&e.Node)
+	c.string(&e.Destination)
+	c.int64(&e.Size)
+	c.hash(&e.Hash)
+	c.bool(&e.Encrypted)
+	c.int(&e.Files)
+	c.int(&e.Lost)
+	list(c, &e.Partitions, func(c *codec, p *BackupPartition) {
+		c.partition(&p.ID)
+		c.uint64(&p.Index)
+		c.uint64(&p.Term)
+	})
+}
+
+func (f *BackupFailure) fields(c *codec) {
+	c.time(&f.At)
+	c.node(&f.Node)
+	c.string(&f.Cause)
+}

@@ -1,0 +1,67 @@
+package controller
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"cairn/fsm"
+)
+
+func TestBackupCatalog(t *testing.T) {
+	m := bootstrapped(t)
+	record := func(id, destination string, lost int) Result {
+		return apply(t, m, &RecordBackup{Backup{ID: id, Started: 1, Node: "n0", Size: 1, Destination: destination, Lost: lost}})
+	}
+	record("older", "/backups", 0)
+	record("complete", "/backups", 0)
+	before := m.State()
+	if res := record("complete", "/elsewhere", 0); res.Changed || res.Err != nil {
+		t.Errorf("a repeated id: %s", describe(res))
+	}
+	for i := range MaxBackups {
+		record(fmt.Sprint("incomplete", i), "/backups", 1)
+		record(fmt.Sprint("download", i), "", 0)
+	}
+	entries := m.State().Backups().Entries
+	if len(entries) != MaxBackups || entries[0].ID != "complete" || entries[1].ID != "download50" {
+		t.Errorf("%d entries, starting with %s and %s", len(entries), entries[0].ID, entries[1].ID)
+	}
+	record("repaired", "/backups", 0)
+	if first := m.State().Backups().Entries[0].ID; first != "download50" {
+		t.Errorf("after another complete backup, the first entry is %s", first)
+	}
+	if old := before.Backups().Entries; len(old) != 2 || old[0].ID != "older" {
+		t.Errorf("a published state changed: %+v", old)
+	}
+
+	for _, at := range []fsm.Time{1, 2, 2} {
+		apply(t, m, &RecordBackupFailure{BackupFailure{at, "n0", "disk full"}})
+	}
+	catalog := m.State().Backups()
+	if catalog.Failures != 2 || catalog.LastFailure.At != 2 {
+		t.Errorf("%d failures, the last is %+v", catalog.Failures, catalog.LastFailure)
+	}
+	restored, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))
+	if err != nil || !reflect.DeepEqual(restored.State().Backups(), catalog) {
+		t.Errorf("the restored catalog differs: %v", err)
+	}
+}
+
+func TestBackupCatalogRejects(t *testing.T) {
+	m := bootstrapped(t)
+	for _, c := range []Command{
+		&RecordBackup{Backup{ID: "../b", Started: 1, Node: "n0", Size: 1}},
+		&RecordBackup{Backup{ID: "b", Node: "n0", Size: 1}},
+		&RecordBackup{Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Destination: strings.Repeat("d", MaxBackupText+1)}},
+		&RecordBackup{Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Partitions: make([]BackupPartition, MaxPartitions+1)}},
+		&RecordBackupFailure{BackupFailure{1, "n0", "two\nlines"}},
+		&RecordBackupFailure{BackupFailure{0, "n0", "no time"}},
+	} {
+		if res := apply(t, m, c); res.Err == nil || res.Err.Kind != fsm.Invalid {
+			t.Errorf("%.80v: %s", c, describe(res))
+		}
+	}
+}
