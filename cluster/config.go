@@ -65,6 +65,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Fatal is called with an unrecoverable error and must end the process.
 	Fatal func(error)
+	// Waiting, if set, receives what Open is waiting for, in words that anyone may read.
+	Waiting func(reason string)
 	// Left, if set, is called once when this node is no longer a member.
 	Left func()
 	// Restart is called at most once, when the node must be closed and opened again because its
@@ -96,6 +98,9 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
+	}
+	if c.Waiting == nil {
+		c.Waiting = func(string) {}
 	}
 	if c.Left == nil {
 		c.Left = func() {}

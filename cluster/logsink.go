@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"io"
 	"sync"
 	"time"
@@ -23,14 +22,15 @@ const (
 	sinkFlushTimeout = time.Second
 )
 
-// NewLogSink returns a sink that passes each line to w in one Write. The caller must close it.
-func NewLogSink(w io.Writer) *LogSink {
+// NewLogSink returns a sink that passes each line to w in one Write. Between two writes it calls
+// report with the number of dropped lines, if there are any. The caller must close it.
+func NewLogSink(w io.Writer, report func(dropped int)) *LogSink {
 	s := &LogSink{lines: make(chan []byte, sinkLines), done: make(chan struct{})}
-	go s.run(w)
+	go s.run(w, report)
 	return s
 }
 
-func (s *LogSink) run(w io.Writer) {
+func (s *LogSink) run(w io.Writer, report func(dropped int)) {
 	defer close(s.done)
 	for line := range s.lines {
 		w.Write(line)
@@ -39,7 +39,7 @@ func (s *LogSink) run(w io.Writer) {
 		s.dropped = 0
 		s.mu.Unlock()
 		if dropped > 0 {
-			fmt.Fprintf(w, "(%d log lines were dropped because the log's reader is too slow)\n", dropped)
+			report(dropped)
 		}
 	}
 }

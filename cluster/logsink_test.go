@@ -12,7 +12,7 @@ import (
 func TestLogSink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b strings.Builder
-		s := NewLogSink(&b)
+		s := NewLogSink(&b, nil)
 		for range 3 {
 			io.WriteString(s, "line\n")
 		}
@@ -22,7 +22,7 @@ func TestLogSink(t *testing.T) {
 			t.Errorf("written: %q", b.String())
 		}
 		read, stuck := io.Pipe()
-		s = NewLogSink(stuck)
+		s = NewLogSink(stuck, nil)
 		io.WriteString(s, "line\n")
 		s.Close()
 		read.Close() // unblocks the sink's goroutine

@@ -21,7 +21,7 @@ func (a *api) authorize(c *call) error {
 		if c.route.exempt {
 			return nil
 		}
-		return a.limits.count(c, nil)
+		return a.limits.Load().count(c, nil)
 	}
 	header := c.r.Header.Get("Authorization")
 	scheme, token, _ := strings.Cut(header, " ")
@@ -42,7 +42,7 @@ func (a *api) authorize(c *call) error {
 // sends its cookies unasked, so invalid ones are ignored where no token is needed.
 func (a *api) authorizeCookies(c *call, tokens []string) error {
 	if err := a.site.checkOrigin(c.r); err != nil {
-		return cmp.Or(a.limits.count(c, nil), err)
+		return cmp.Or(a.limits.Load().count(c, nil), err)
 	}
 	c.w.private = true
 	var forbidden error
@@ -75,7 +75,7 @@ func (a *api) dropCookie(c *call) error {
 // openSession applies the rate limit to a request whose authentication ended with authErr, and
 // opens its session.
 func (a *api) openSession(c *call, authErr error) (err error) {
-	if err := cmp.Or(a.limits.count(c, authErr), authErr); err != nil {
+	if err := cmp.Or(a.limits.Load().count(c, authErr), authErr); err != nil {
 		return err
 	}
 	c.team = fsm.TeamID(chi.URLParam(c.r, "team"))

@@ -66,7 +66,7 @@ func eventRoutes(a *api) []route {
 // before the response begins has its usual status. Afterwards the stream just ends, and the
 // client learns the reason when it reconnects.
 func (a *api) getEvents(c *call) error {
-	release, err := a.events.admit(c, a.limits.network(c))
+	release, err := a.events.admit(c, a.limits.Load().network(c))
 	if err != nil {
 		return err
 	}

@@ -83,7 +83,7 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 	c.ctx, cancel = context.WithTimeout(c.ctx, pageLookupTimeout)
 	defer cancel()
 
-	if p.api.limits.count(c, nil) != nil {
+	if p.api.limits.Load().count(c, nil) != nil {
 		return hunt, nil
 	}
 	var principals []*game.Principal

@@ -9,13 +9,13 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func (a *api) getLive(c *call) error  { return writeChecks(c, a.Cluster.Live()) }
-func (a *api) getReady(c *call) error { return writeChecks(c, a.Cluster.Ready()) }
+func (a *api) getLive(c *call) error  { return writeChecks(c.w, c.r, a.Cluster.Live()) }
+func (a *api) getReady(c *call) error { return writeChecks(c.w, c.r, a.Cluster.Ready()) }
 
 // writeChecks responds with 200 if all checks pass, and otherwise with 503. Failed checks are
 // always listed, the others only with ?verbose.
-func writeChecks(c *call, checks []rest.Check) error {
-	_, verbose := c.r.URL.Query()["verbose"]
+func writeChecks(w http.ResponseWriter, r *http.Request, checks []rest.Check) error {
+	_, verbose := r.URL.Query()["verbose"]
 	var b strings.Builder
 	failed := 0
 	for _, k := range checks {
@@ -34,9 +34,9 @@ func writeChecks(c *call, checks []rest.Check) error {
 	} else {
 		b.WriteString("ok\n")
 	}
-	c.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	c.w.WriteHeader(status)
-	_, err := c.w.Write([]byte(b.String()))
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.WriteHeader(status)
+	_, err := w.Write([]byte(b.String()))
 	return err
 }
 

@@ -55,7 +55,7 @@ type rateLimits struct {
 	team, staff, address, registrations *ratePolicy            // nil: unlimited
 	joins, joinGroups                   *admission.RateLimiter // nil: unlimited
 
-	proxies  []netip.Prefix
+	conf     Limits
 	rejected func(reason string)
 }
 
@@ -69,7 +69,7 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 		team: perSecond("team", l.Team), staff: perSecond("staff", l.Staff), address: perSecond("address", l.Address),
 		registrations: newRatePolicy("register", l.Register*minutes, RegisterWindow,
 			fmt.Sprintf("this address registered more than %d teams per minute over %d minutes; retry later, or ask the organizers to create the team", l.Register, minutes)),
-		proxies: l.Proxies, rejected: rejected,
+		conf: l, rejected: rejected,
 	}
 	if l.Join > 0 {
 		limits.joins = admission.NewRateLimiter(l.Join*minutes, RegisterWindow)
@@ -109,7 +109,7 @@ func (l *rateLimits) register(c *call) (refund func(), err error) {
 }
 
 func (l *rateLimits) network(c *call) string {
-	return network(clientAddr(c.r.RemoteAddr, c.r.Header["X-Forwarded-For"], l.proxies))
+	return network(clientAddr(c.r.RemoteAddr, c.r.Header["X-Forwarded-For"], l.conf.Proxies))
 }
 
 func (l *rateLimits) take(c *call, p *ratePolicy, principal string) error {

@@ -8,7 +8,9 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -94,6 +96,8 @@ type Config struct {
 	Tracer trace.TracerProvider
 	// HideMetrics omits /metrics, for a node that serves it at another address.
 	HideMetrics bool
+	// SeparateAdmin restricts /metrics and the routes for admins to Handler.Admin.
+	SeparateAdmin bool
 }
 
 // WithDefaults returns c with its zero fields set to their defaults.
@@ -156,7 +160,7 @@ type api struct {
 	metrics  *metrics
 	game     *game.Service
 	encoding chan struct{} // semaphore; see encodeHunt
-	limits   *rateLimits
+	limits   atomic.Pointer[rateLimits]
 	events   *eventStreams
 	site     *site
 	openAPI  func() []byte // generates the document on first use
@@ -177,8 +181,24 @@ func (a *api) handle(c *call) error {
 	return err
 }
 
-// New returns the handler of all routes. It panics if cfg is not valid.
-func New(cfg Config) http.Handler {
+// Handler serves the API.
+type Handler struct {
+	// Handler serves the client port, and Admin all routes. See Config.SeparateAdmin.
+	http.Handler
+	Admin http.Handler
+
+	api *api
+}
+
+// SetLimits replaces the rate limits. If they differ, every principal starts with a full quota.
+func (h *Handler) SetLimits(l Limits) {
+	if old := h.api.limits.Load(); old == nil || !reflect.DeepEqual(old.conf, l) {
+		h.api.limits.Store(newRateLimits(l, h.api.Rejected))
+	}
+}
+
+// New returns the API's handler. It panics if cfg is not valid.
+func New(cfg Config) *Handler {
 	cfg = cfg.WithDefaults()
 	if err := cfg.Validate(); err != nil {
 		panic(err)
@@ -187,7 +207,6 @@ func New(cfg Config) http.Handler {
 		Config:   cfg,
 		game:     cfg.Cluster.Game(),
 		encoding: make(chan struct{}, 1),
-		limits:   newRateLimits(cfg.Limits, cfg.Rejected),
 		site:     newSite(cfg.Site, cfg.Limits.Proxies),
 		scrape:   Metrics(cfg.Registry),
 	}
@@ -196,6 +215,31 @@ func New(cfg Config) http.Handler {
 	a.metrics = newMetrics(cfg.Registry, table)
 	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version, a.site.prefix) })
 	p := newPipeline(cfg, a.metrics)
+	all := a.router(p, table)
+	h := &Handler{Handler: all, Admin: all, api: a}
+	h.SetLimits(cfg.Limits)
+	if cfg.SeparateAdmin {
+		h.Handler = a.router(p, withoutAdmin(table))
+	}
+	return h
+}
+
+// withoutAdmin returns a table without /metrics, whose routes for admins reject every request.
+func withoutAdmin(table []route) (public []route) {
+	for _, rt := range table {
+		if rt.access == admin {
+			rt = route{method: rt.method, path: rt.path, access: open, handle: func(*call) error { return errAdminElsewhere }}
+		}
+		if rt.path != "/metrics" {
+			public = append(public, rt)
+		}
+	}
+	return public
+}
+
+var errAdminElsewhere = fsm.Errorf(fsm.Forbidden, "this node serves the administration of the cluster only at its --admin address; use that address")
+
+func (a *api) router(p *pipeline, table []route) http.Handler {
 	r := chi.NewRouter()
 	r.Use(middleware.GetHead)
 	for i := range table {

@@ -73,7 +73,7 @@ func (a *api) postJoin(c *call) error {
 		return err
 	}
 	var joined *game.TeamWithToken
-	err = a.limits.join(c, code, func() (err error) {
+	err = a.limits.Load().join(c, code, func() (err error) {
 		joined, err = c.session.Teams().Join(c.ctx, code, in.Player)
 		return err
 	})

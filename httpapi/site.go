@@ -107,9 +107,7 @@ func (s *site) huntURL(id fsm.HuntID) string {
 
 // wrap adds the removal of the prefix and CORS to h.
 func (s *site) wrap(h http.Handler) http.Handler {
-	if s.prefix != "" {
-		h = s.stripPrefix(h)
-	}
+	h = s.stripPrefix(h)
 	options := cors.Options{
 		AllowedOrigins: s.corsOrigins, AllowCredentials: true, MaxAge: 7200, // Chromium's limit, in seconds
 		AllowedMethods: []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"},
@@ -131,7 +129,13 @@ func (s *site) wrap(h http.Handler) http.Handler {
 	return cors.New(options).Handler(h)
 }
 
+// StripPrefix makes h serve its paths under the public URL's prefix too.
+func (s Site) StripPrefix(h http.Handler) http.Handler { return newSite(s, nil).stripPrefix(h) }
+
 func (s *site) stripPrefix(h http.Handler) http.Handler {
+	if s.prefix == "" {
+		return h
+	}
 	stripped := http.StripPrefix(s.prefix, h)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {

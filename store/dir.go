@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -248,7 +249,18 @@ func checkFormat(version string) error {
 	return nil
 }
 
-// checkEmpty rejects a directory that contains anything but lost+found and the leftovers of an
+// Empty reports whether Open would initialize a new data directory at path.
+func Empty(path string) bool {
+	err := checkEmpty(path)
+	return err == nil || errors.Is(err, fs.ErrNotExist)
+}
+
+// stray reports whether a file was probably created by a file system, a desktop or a provisioning tool.
+func stray(name string) bool {
+	return strings.HasPrefix(name, ".") || slices.Contains([]string{"lost+found", "desktop.ini", "Thumbs.db"}, name)
+}
+
+// checkEmpty rejects a directory that contains anything but stray files and the leftovers of an
 // interrupted first Open.
 func checkEmpty(path string) error {
 	entries, err := os.ReadDir(path)
@@ -256,8 +268,11 @@ func checkEmpty(path string) error {
 		return err
 	}
 	for _, e := range entries {
+		if stray(e.Name()) {
+			continue
+		}
 		switch e.Name() {
-		case lockFile, versionFile + tempSuffix, "lost+found":
+		case lockFile, versionFile + tempSuffix:
 		case filesDir, snapshotsDir, quarantineDir:
 			if inside, err := os.ReadDir(filepath.Join(path, e.Name())); err != nil || len(inside) > 0 {
 				return errors.Join(err, fmt.Errorf("%w: it contains files in %s/ but no %s; use an empty directory, or restore the file", ErrForeign, e.Name(), versionFile))

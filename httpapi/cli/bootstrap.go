@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"strings"
+
+	"cairn/httpapi/server"
 )
 
 // Bootstrapped outputs the tokens of a new cluster, the only time they are known, followed by
@@ -13,7 +15,7 @@ import (
 func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error {
 	tokens := fmt.Sprintf("These tokens are shown only once:\n\n  admin token  %s\n  join token   %s   (reusable, valid for 24 hours)", admin, join)
 	console := "Open this link in a browser to run a hunt. It signs you in as the admin, so keep it secret:\n\n  " + signInLink(c.PlayerURL(web), admin)
-	if c.AdminTokenFile != "" || c.JoinTokenFile != "" {
+	if c.AdminTokenFile != "" || c.JoinTokenFile != "" || c.LogFormat == server.LogJSON {
 		var err error
 		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+shellQuote(c.Data)); err != nil {
 			return err
@@ -21,15 +23,10 @@ func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error
 		if join, err = storeToken(c.JoinTokenFile, join, "join"); err != nil {
 			return err
 		}
-		tokens = "No token is printed, because a token file was given."
+		tokens = "No token is printed, because a token file or --log-format json was given."
 		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " + c.PlayerURL(web) + consolePath
 	}
-	if c.TLS.Enabled() { // the certificate is unlikely to name the node's address
-		web = c.PlayerURL(web)
-	} else {
-		web = "http://" + web
-	}
-	_, err := fmt.Fprintf(c.Stderr, `
+	return c.announce(fmt.Sprintf(`
 Bootstrapped cluster %s. %s
 
 %s
@@ -41,8 +38,7 @@ To use the command line or add nodes, from another shell or machine:
   cairn status
   CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR
 
-`, cluster, tokens, console, web, admin, join, peers)
-	return err
+`, cluster, tokens, console, c.AdminURL(web), admin, join, peers))
 }
 
 const consolePath = "/admin"

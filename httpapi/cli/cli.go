@@ -12,10 +12,12 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -42,7 +44,10 @@ type Config struct {
 }
 
 // CLI runs command lines.
-type CLI struct{ cfg Config }
+type CLI struct {
+	cfg    Config
+	reload atomic.Pointer[func() bool] // set by a running node
+}
 
 // New returns a CLI, with defaults for the unset fields of cfg.
 func New(cfg Config) *CLI {
@@ -58,13 +63,13 @@ func New(cfg Config) *CLI {
 	if cfg.KeyToken == nil {
 		cfg.KeyToken = server.KeyToken
 	}
-	return &CLI{cfg}
+	return &CLI{cfg: cfg}
 }
 
 // Run executes one command line (without the program's name) and returns the
 // exit code (see exit.go). It prints the error, if any, on stderr.
 func (c *CLI) Run(ctx context.Context, args []string) int {
-	a := &app{Config: c.cfg}
+	a := &app{Config: c.cfg, args: args, reload: &c.reload}
 	a.Stdin = &input{ctx: ctx, from: a.Stdin}
 	root := a.root()
 	entered := a.watchEntry(root)
@@ -72,6 +77,9 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return exitOK
+	}
+	if _, ok := errors.AsType[loggedError](err); ok {
+		return exitCode(err)
 	}
 	if !*entered {
 		err = &usageError{err}
@@ -87,6 +95,8 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 // connection to the cluster, and the output. Commands are functions of it.
 type app struct {
 	Config
+	args   []string                     // the command line
+	reload *atomic.Pointer[func() bool] // see CLI.Reload
 	addrs  []string
 	token  string
 	caCert string
@@ -118,10 +128,12 @@ even if a node fails.
   cairn hunt init ./trail             start a hunt of your own from an example
   cairn serve --data ./n1             bootstrap a cluster of one node
   cairn join HOST:7400 --data ./n2    add a node to it`,
+		Version:           a.Version,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		PersistentPreRunE: a.loadSettings,
 	}
+	root.SetVersionTemplate(versionLine("{{.Version}}"))
 	root.SetIn(a.Stdin)
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
@@ -141,6 +153,7 @@ even if a node fails.
 		root.AddCommand(cmd)
 	}
 	explainArguments(root)
+	listVariables(root)
 	return root
 }
 
@@ -162,7 +175,7 @@ func explainArguments(cmd *cobra.Command) {
 
 func commands(a *app) []*cobra.Command {
 	return []*cobra.Command{
-		serveCommand(a), joinCommand(a), demoCommand(a),
+		serveCommand(a), joinCommand(a), readyCommand(a), demoCommand(a),
 		statusCommand(a), nodesCommand(a), partitionsCommand(a),
 		drainCommand(a), undrainCommand(a), leaveCommand(a), removeCommand(a), operatorCommand(a), tokenCommand(a),
 		huntCommand(a), mediaCommand(a), teamCommand(a), cluesCommand(a), hintCommand(a), skipCommand(a),

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"strings"
 	"time"
 
@@ -72,7 +71,7 @@ func (c ServeConfig) Validate() error {
 	if c.Data == "" {
 		return errors.New("--data DIR is required: the directory for the node's durable state")
 	}
-	for _, a := range []struct{ flag, addr string }{{"--http", c.HTTP}, {"--cluster", c.Cluster}, {"--advertise", c.Advertise}, {"--debug", c.Debug}, {"--metrics", c.Metrics}, {"--redirect-http", c.TLS.Redirect}} {
+	for _, a := range []struct{ flag, addr string }{{"--http", c.HTTP}, {"--cluster", c.Cluster}, {"--advertise", c.Advertise}, {"--debug", c.Debug}, {"--admin", c.Admin}, {"--metrics", c.Metrics}, {"--redirect-http", c.TLS.Redirect}} {
 		if a.addr == "" {
 			continue
 		}
@@ -88,6 +87,35 @@ func (c ServeConfig) Validate() error {
 			return fmt.Errorf("%q is not the HOST:PORT of a member's --cluster address", addr)
 		}
 	}
+	if err := cmp.Or(c.validateRates(), c.TLS.Validate(), c.Site.Validate()); err != nil {
+		return err
+	}
+	if err := c.ValidateMedia(); err != nil {
+		return err
+	}
+	if err := c.Traces.Validate(); err != nil {
+		return fmt.Errorf("--traces: %w", err)
+	}
+	switch {
+	case len(c.Name) > maxNodeName || strings.ContainsFunc(c.Name, notGraphic):
+		return fmt.Errorf("--name must be at most %d bytes, without whitespace or control characters", maxNodeName)
+	case c.Partitions < 0 || c.Partitions > maxPartitions:
+		return fmt.Errorf("--partitions must be 1 to %d; 2 to 4 per expected machine is recommended", maxPartitions)
+	case c.LogFormat != server.LogText && c.LogFormat != server.LogJSON:
+		return errors.New("--log-format must be text or json")
+	case c.Connections < 1:
+		return errors.New("--connections must be at least 1")
+	case c.ShutdownDelay < 0:
+		return errors.New("--shutdown-delay must not be negative")
+	case c.NodeTimeout != 0 && c.NodeTimeout < minNodeTimeout:
+		return fmt.Errorf("--node-timeout must be at least %v, or short pauses mark nodes as down", minNodeTimeout)
+	case c.ReassignAfter < 0:
+		return errors.New("--reassign-after must not be negative")
+	}
+	return nil
+}
+
+func (c ServeConfig) validateRates() error {
 	for _, r := range []struct {
 		flag string
 		rate int
@@ -102,36 +130,13 @@ func (c ServeConfig) Validate() error {
 			return fmt.Errorf("%s must be 0 (no limit) to %d", r.flag, maxRate)
 		}
 	}
-	if err := cmp.Or(c.TLS.Validate(), c.Site.Validate()); err != nil {
-		return err
-	}
-	if err := c.ValidateMedia(); err != nil {
-		return err
-	}
-	if err := c.Traces.Validate(); err != nil {
-		return fmt.Errorf("--traces: %w", err)
-	}
-	switch {
-	case len(c.Name) > maxNodeName || strings.ContainsFunc(c.Name, notGraphic):
-		return fmt.Errorf("--name must be at most %d bytes, without whitespace or control characters", maxNodeName)
-	case c.Partitions < 0 || c.Partitions > maxPartitions:
-		return fmt.Errorf("--partitions must be 1 to %d; 2 to 4 per expected machine is recommended", maxPartitions)
-	case c.Connections < 1:
-		return errors.New("--connections must be at least 1")
-	case c.ShutdownDelay < 0:
-		return errors.New("--shutdown-delay must not be negative")
-	case c.NodeTimeout != 0 && c.NodeTimeout < minNodeTimeout:
-		return fmt.Errorf("--node-timeout must be at least %v, or short pauses mark nodes as down", minNodeTimeout)
-	case c.ReassignAfter < 0:
-		return errors.New("--reassign-after must not be negative")
-	}
 	return nil
 }
 
 // Ready prints the address for players, and atomically writes the bound addresses to ReadyFile,
 // if it is set.
 func (c ServeConfig) Ready(httpAddr, clusterAddr, debugAddr string) error {
-	fmt.Fprint(c.Stderr, playerNotice(c.PlayerURL(httpAddr)))
+	_ = c.announce(playerNotice(c.PlayerURL(httpAddr))) // the node is useful without a log
 	if c.ReadyFile == "" {
 		return nil
 	}
@@ -155,7 +160,8 @@ on stderr. With --admin-token-file or --join-token-file it prints neither. With 
 existing data directory, it rejoins its cluster.
 
 The first SIGTERM or Ctrl-C transfers leaderships and shuts down. A second one kills the
-process, which does not lose data either.`,
+process, which does not lose data either. SIGHUP reloads the log level and the rate limits
+from --config.`,
 		Example: `  cairn serve --data ./n1
   cairn serve --data ./n1 --acme-domain hunt.example.org
   cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400 --partitions 32
@@ -198,24 +204,22 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	tlsFlags(f, &cfg.TLS)
 	f.StringVar(&cfg.Cluster, "cluster", ":7400", "listen `HOST:PORT` for other nodes")
 	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which other nodes reach --cluster")
-	f.StringVar(&cfg.Metrics, "metrics", "", "serve /metrics at `HOST:PORT` instead of on the client port")
+	f.StringVar(&cfg.Admin, "admin", "", "serve /metrics and the administration of the cluster at `HOST:PORT` instead of on the client port")
+	f.StringVar(&cfg.Metrics, "metrics", "", "serve /metrics alone at `HOST:PORT`, and on no other port")
 	f.StringVar(&cfg.Traces.Collector, "traces", "", "export traces to the OpenTelemetry collector at `URL`, such as http://localhost:4318")
 	f.Float64Var(&cfg.Traces.Share, "traces-share", DefaultTracesShare, "`FRACTION` of requests to sample, 0 to 1, in addition to those sampled by the client")
-	f.StringVar(&cfg.Traces.Headers, "traces-headers", "", "headers `NAME=VALUE[,...]` to send to the collector (CAIRN_TRACES_HEADERS)")
+	f.StringVar(&cfg.Traces.Headers, "traces-headers", "", "headers `NAME=VALUE[,...]` to send to the collector")
 	f.StringVar(&cfg.Debug, "debug", "", "listen `HOST:PORT` for profiles (pprof); loopback only (default: none)")
 	f.StringVar(&cfg.Name, "name", "", "node `NAME` (default: the previous name, or the host name)")
 	f.StringVar(&cfg.Zone, "zone", "", "the node's `ZONE`; replicas are spread across zones (default: the previous zone)")
-	f.StringVar(&cfg.JoinToken, "token", "", "join `TOKEN` (prefer CAIRN_JOIN_TOKEN, which \"ps\" does not show, or join-token in --config)")
+	f.StringVar(&cfg.JoinToken, "token", "", "join `TOKEN` (prefer the variable, which \"ps\" does not show, or join-token in --config)")
 	f.SetAnnotation("token", settingName, []string{"join-token"})
 	f.StringVar(&cfg.ExpectCluster, "expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
 	f.IntVar(&cfg.Partitions, "partitions", DefaultPartitions, "`N` partitions; fixed at bootstrap")
 	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "time without heartbeats after which a node is down; fixed at bootstrap")
 	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter, "downtime after which a node's replicas are moved; fixed at bootstrap")
-	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "limit each team to `N` requests per second; 0 disables")
-	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate, "limit each organizer or admin token to `N` requests per second; 0 disables")
-	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate, "limit each address to `N` anonymous requests per second; 0 disables")
-	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate, "limit each address to `N` self-registrations per minute; 0 disables")
-	f.IntVar(&cfg.JoinRate, "join-code-rate", DefaultJoinRate, "limit each address to `N` wrong join codes per minute; 0 disables")
+	reloadableFlags(f, cfg)
+	f.StringVar(&cfg.LogFormat, "log-format", server.LogText, "`FORMAT` of the log on stderr: text or json")
 	f.StringVar(&cfg.Site.PublicURL, "public-url", "", "`URL` at which players reach the cluster; its path is the prefix behind a proxy")
 	f.StringSliceVar(&cfg.Site.CORS, "cors", nil, "let pages of `ORIGIN[,ORIGIN...]` call the API; * admits any origin, without cookies")
 	f.StringVar(&cfg.Media.URL, "media", "", "keep uploaded files in `s3://BUCKET[/PREFIX]` instead of on the replicas; the same on all nodes")
@@ -267,7 +271,7 @@ func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 	if err := cfg.Validate(); err != nil {
 		return &usageError{err}
 	}
-	if files, _ := os.ReadDir(cfg.Data); len(files) == 0 && len(cfg.Join) == 0 && cfg.JoinToken != "" {
+	if len(cfg.Join) == 0 && cfg.JoinToken != "" && server.Empty(cfg.Data) {
 		return usagef("a join token is set and the data directory is empty: name a member with --join, or unset --token and CAIRN_JOIN_TOKEN to start a new cluster")
 	}
 	f := cmd.Flags()
@@ -287,5 +291,5 @@ func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 		return usagef("--reassign-after must be at least %v, or every restart moves the node's replicas", minReassignAfter)
 	}
 	cfg.Version, cfg.Stderr, cfg.Templates = a.Version, a.Stderr, a.Examples
-	return a.Serve(cmd.Context(), cfg)
+	return runNode(a, cmd, cfg)
 }

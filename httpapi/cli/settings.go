@@ -67,7 +67,7 @@ func applySettings(cmd *cobra.Command, getenv func(string) string) error {
 // isSetting reports whether a flag of cmd can be set by the environment or the --config file.
 func isSetting(cmd *cobra.Command, f *pflag.Flag) bool {
 	_, all := cmd.Annotations[ownSettings]
-	return f.Name != "help" && f.Name != "config" && (all || f.Annotations[settingName] != nil || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil)
+	return f.Name != "help" && f.Name != "version" && f.Name != "config" && (all || f.Annotations[settingName] != nil || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil)
 }
 
 func settingOf(f *pflag.Flag) string {
@@ -79,6 +79,20 @@ func settingOf(f *pflag.Flag) string {
 
 func envName(setting string) string {
 	return "CAIRN_" + strings.ToUpper(strings.ReplaceAll(setting, "-", "_"))
+}
+
+// listVariables makes --help show the environment variable of each setting.
+func listVariables(root *cobra.Command) {
+	help := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		cmd.InheritedFlags() // merges them into cmd.Flags
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if isSetting(cmd, f) || f.Name == "config" {
+				f.Usage += " [$" + envName(settingOf(f)) + "]"
+			}
+		})
+		help(cmd, args)
+	})
 }
 
 // knownSettings returns the settings of all commands, because they can share one file.

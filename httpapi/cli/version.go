@@ -22,10 +22,14 @@ func versionCommand(a *app) *cobra.Command {
 			if a.output == "json" {
 				return a.json(v)
 			}
-			_, err := fmt.Fprintf(a.Stdout, "cairn %s (%s %s/%s)\n", v.Version, v.Go, runtime.GOOS, runtime.GOARCH)
+			_, err := fmt.Fprint(a.Stdout, versionLine(a.Version))
 			return err
 		},
 	}
+}
+
+func versionLine(version string) string {
+	return fmt.Sprintf("cairn %s (%s %s/%s)\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
 // buildVersion returns the module version if the build has one, and otherwise "devel" with the

@@ -3,6 +3,7 @@ package server
 import (
 	"io"
 	"io/fs"
+	"log/slog"
 	"net/netip"
 	"time"
 
@@ -28,6 +29,9 @@ type Config struct {
 	Advertise string
 	// Debug is the loopback address of the debug port. Empty disables it.
 	Debug string
+	// Admin, if set, is the only address that serves the routes for admins, and /metrics unless
+	// Metrics is set. It serves all other routes too.
+	Admin string
 	// Metrics, if set, is the address that serves /metrics in place of HTTP.
 	Metrics string
 	// Traces configures request tracing. An empty Collector disables it.
@@ -82,6 +86,12 @@ type Config struct {
 	Templates fs.FS
 	// Version is the version of the binary.
 	Version string
+	// LogLevel is the lowest level that is logged, and LogFormat is LogText or LogJSON.
+	LogLevel  slog.Level
+	LogFormat string
+	// Reload delivers configurations whose log level and rate limits replace the current ones. It
+	// may be nil.
+	Reload <-chan Config `json:"-"`
 	// Stderr receives the log.
 	Stderr io.Writer
 }

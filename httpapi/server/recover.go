@@ -75,3 +75,6 @@ func KeyToken(data DataDir) (string, error) {
 	}
 	return auth.KeyToken(data.Path, keys, time.Now())
 }
+
+// Empty reports whether the data directory is missing or holds no data.
+func Empty(data string) bool { return store.Empty(data) }

@@ -14,29 +14,24 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
-	"os"
+	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
+	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/cluster"
-	"cairn/cluster/blobs"
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
 	"cairn/cluster/membership"
 	"cairn/cluster/replica"
 	"cairn/httpapi"
-	"cairn/httpapi/debug"
 	"cairn/httpapi/traces"
 	"cairn/store"
 )
-
-// exitFatal is the exit code after an unrecoverable error (EX_SOFTWARE).
-const exitFatal = 70
 
 // errRestart is the cause when a node must be closed and reopened from its data directory.
 var errRestart = errors.New("the node must restart")
@@ -63,8 +58,14 @@ func Run(ctx context.Context, conf Config, observer Observer) error {
 	if conf.keys, err = store.ReadKeyFile(conf.KeyFile, conf.Data); err != nil {
 		return err
 	}
+	p := &process{observer: observer, objects: objects, log: newLogger(conf), limits: conf.limits()}
+	defer p.log.sink.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go p.applyReloads(ctx, conf.Reload)
+	context.AfterFunc(ctx, func() { p.notify(daemon.SdNotifyStopping) })
 	for {
-		switch err := serve(ctx, conf, objects, observer); {
+		switch err := p.serve(ctx, conf); {
 		case !errors.Is(err, errRestart):
 			return err
 		case ctx.Err() != nil:
@@ -74,12 +75,10 @@ func Run(ctx context.Context, conf Config, observer Observer) error {
 }
 
 // serve runs the node once. It returns errRestart if the node must be reopened.
-func serve(parent context.Context, conf Config, objects blobs.ObjectStore, observer Observer) error {
-	logs, recent, log := newLogger(conf.Stderr)
-	defer logs.Close()
+func (p *process) serve(parent context.Context, conf Config) error {
+	log, fatal := p.log.Logger, p.log.fatal
 	ctx, fail := context.WithCancelCause(parent)
 	defer fail(nil)
-	fatal := exitOnFatal(log, logs)
 	registry := prometheus.NewRegistry()
 	metrics := httpapi.NewNodeMetrics(registry, conf.Version)
 
@@ -88,19 +87,24 @@ func serve(parent context.Context, conf Config, objects blobs.ObjectStore, obser
 		return err
 	}
 	defer dir.Close()
-	web, peers, err := openListeners(conf, registry, log)
+	web, err := openPorts(conf, registry, p.log, fail)
 	if err != nil {
 		return err
 	}
-	defer web.Close()
-	nodeConf := nodeConfig(conf, dir, web, peers)
+	defer web.close()
+	peers, err := listen(conf.Cluster, "other nodes")
+	if err != nil {
+		return err
+	}
+	nodeConf := nodeConfig(conf, dir, web.clientAddr, peers)
+	nodeConf.Waiting = func(reason string) { web.startup.SetReason(reason); p.notify("STATUS=" + reason) }
 	nodeConf.Logger, nodeConf.Fatal, nodeConf.Events = log, fatal, metrics.Events
 	tracer, stopTraces, err := startTracing(conf, nodeConf.Advertise, log)
 	if err != nil {
 		return err
 	}
 	defer stopTraces()
-	nodeConf.Tracer, nodeConf.Objects = tracer, objects
+	nodeConf.Tracer, nodeConf.Objects = tracer, p.objects
 	nodeConf.Left = func() { fail(context.Canceled) } // a clean shutdown
 	nodeConf.Restart = func() { fail(errRestart) }
 	var service *game.Service
@@ -111,38 +115,51 @@ func serve(parent context.Context, conf Config, objects blobs.ObjectStore, obser
 		return service.Hooks()
 	}
 	node, err := cluster.Open(ctx, nodeConf, func(f membership.InitialTokens) error {
-		return observer.Bootstrapped(f.Cluster, f.AdminToken, f.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
+		return p.observer.Bootstrapped(f.Cluster, f.AdminToken, f.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
 	})
 	if err != nil {
 		return err
 	}
 	defer node.Close()
 	metrics.Watch(node)
-
-	api, conns := apiServer(conf, httpapi.Config{
-		Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry, Rejected: metrics.Events.Rejected, Tracer: tracer,
-	})
-	if err := web.start(node, dir, api.Handler); err != nil {
-		return err
-	}
-	defer web.stop() // before the node closes
-	go serveClients(api, web, fail)
-	debugAddr, stopAux, err := serveAuxiliary(conf, recent, registry)
+	stopRenewal, err := web.renewCertificate(node, dir)
 	if err != nil {
 		return err
 	}
-	defer stopAux()
-	log.Info("serving", "cluster", node.Cluster(), "node", node.ID(), "name", node.Name(), "http", web.Addr(), "peers", peers.Addr())
-	if err := observer.Ready(web.Addr().String(), peers.Addr().String(), debugAddr); err != nil {
+	defer stopRenewal() // before the node closes
+	api := httpapi.Config{Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry, Rejected: metrics.Events.Rejected, Tracer: tracer}
+	if err := p.publish(node, web, api, peers.Addr()); err != nil {
 		return err
 	}
 	<-ctx.Done()
-	log.Info("stopping")
 	if parent.Err() == nil { // the node left or failed, so it cannot keep serving
 		conf.ShutdownDelay = 0
 	}
-	shutdown(api, conns, node, conf.ShutdownDelay)
+	p.shutdown(node, web, conf.ShutdownDelay)
 	return failure(ctx)
+}
+
+// publish starts to serve the API of an open node, and reports that.
+func (p *process) publish(node *cluster.Node, web *ports, conf httpapi.Config, peers net.Addr) error {
+	api := p.newAPI(web.apiConfig(conf))
+	web.client.Set(api)
+	web.admin.Set(api.Admin)
+	p.log.Info("serving", "cluster", node.Cluster(), "node", node.ID(), "name", node.Name(), "http", web.clientAddr.String(), "peers", peers.String())
+	if err := p.observer.Ready(web.clientAddr.String(), peers.String(), web.debugAddr); err != nil {
+		return err
+	}
+	p.notify(daemon.SdNotifyReady, "STATUS=serving as "+node.Name()+" in cluster "+node.Cluster())
+	return nil
+}
+
+// shutdown transfers leaderships, keeps serving for delay so that load balancers see /readyz
+// fail, and then closes the API's ports.
+func (p *process) shutdown(node *cluster.Node, web *ports, delay time.Duration) {
+	p.log.Info("stopping")
+	web.conns.Leave()
+	node.BeginShutdown()
+	time.Sleep(delay)
+	web.shutdown()
 }
 
 // failure returns the cause of ctx, or nil for a clean shutdown.
@@ -153,21 +170,12 @@ func failure(ctx context.Context) error {
 	return nil
 }
 
-// exitOnFatal returns the handler of unrecoverable errors. It flushes the log and exits.
-func exitOnFatal(log *slog.Logger, sink *cluster.LogSink) func(error) {
-	return func(err error) {
-		log.Error("fatal error, exiting", "err", err)
-		sink.Close()
-		os.Exit(exitFatal)
-	}
-}
-
 // nodeConfig returns the node's configuration, with the ports that were actually bound.
-func nodeConfig(conf Config, dir *store.Dir, web, peers net.Listener) cluster.Config {
+func nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers net.Listener) cluster.Config {
 	advertise := advertised(conf.Advertise, peers.Addr(), externalIP())
 	host, _, _ := net.SplitHostPort(advertise)
 	return cluster.Config{
-		Dir: dir, Listener: peers, Advertise: advertise, HTTP: advertised("", web.Addr(), host),
+		Dir: dir, Listener: peers, Advertise: advertise, HTTP: advertised("", web, host),
 		Name: conf.Name, Zone: conf.Zone, Version: conf.Version,
 		Join: conf.Join, JoinToken: conf.JoinToken, ExpectCluster: conf.ExpectCluster,
 		Partitions: conf.Partitions, NodeTimeout: conf.NodeTimeout, ReassignAfter: conf.ReassignAfter,
@@ -181,14 +189,4 @@ func startTracing(conf Config, address string, log *slog.Logger) (trace.TracerPr
 		return nil, func() {}, nil
 	}
 	return traces.Start(conf.Traces, cmp.Or(conf.Name, address), conf.Version, log)
-}
-
-// newLogger returns the log sink, the buffer of recent records for the debug port, and a logger
-// that writes to both. It also becomes the default logger, which net/http uses.
-func newLogger(w io.Writer) (*cluster.LogSink, *debug.Log, *slog.Logger) {
-	sink := cluster.NewLogSink(w) // Raft must never block on a slow terminal
-	recent := debug.NewLog()
-	log := slog.New(recent.Handler(slog.NewTextHandler(sink, nil)))
-	slog.SetDefault(log)
-	return sink, recent, log
 }

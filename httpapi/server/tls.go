@@ -13,16 +13,12 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"cairn/cluster"
 	"cairn/cluster/auth"
 	"cairn/httpapi"
 	"cairn/httpapi/certs"
+	"cairn/httpapi/debug"
 )
-
-// maxRedirectConns limits the open connections of the redirect port.
-const maxRedirectConns = 1024
 
 // TLS configures HTTPS on the client port. The zero value serves plain HTTP.
 type TLS struct {
@@ -72,43 +68,26 @@ func (t TLS) Validate() error {
 	return nil
 }
 
-// clientPort is the listener for clients. It is opened before the node, so that a wrong
-// certificate file or an occupied port is reported before a cluster is bootstrapped or joined.
-type clientPort struct {
-	net.Listener // speaks TLS after start, if that is enabled
+// adminTLS reports whether the administration port serves HTTPS.
+func (c Config) adminTLS() bool { return c.TLS.Enabled() && !debug.Loopback(c.Admin) }
 
-	conf     Config
-	store    *certs.Store
-	files    *certs.Files // nil unless the certificate comes from files
-	redirect net.Listener // nil without a redirect port
-	stop     func()       // ends what start began
+func (p *ports) loadCertificate() (err error) {
+	if p.conf.TLS.CertFile != "" {
+		p.files, err = certs.OpenFiles(p.store, p.conf.TLS.CertFile, p.conf.TLS.KeyFile)
+	}
+	return err
 }
 
-func openClientPort(conf Config, registry prometheus.Registerer, log *slog.Logger) (p *clientPort, err error) {
-	p = &clientPort{conf: conf, store: certs.NewStore(registry, log), stop: func() {}}
-	if conf.TLS.CertFile != "" {
-		if p.files, err = certs.OpenFiles(p.store, conf.TLS.CertFile, conf.TLS.KeyFile); err != nil {
-			return nil, err
-		}
+// plainHandler handles plain HTTP for the TLS port at addr, whose handler is api.
+func plainHandler(site httpapi.Site, addr net.Addr, api http.Handler) *http.ServeMux {
+	_, port, _ := net.SplitHostPort(addr.String())
+	plain := http.NewServeMux()
+	plain.Handle("/", httpapi.RedirectToHTTPS(site, port))
+	// These carry no secrets, and monitoring reaches a node by an address that its certificate lacks.
+	for _, path := range []string{"/livez", "/readyz", "/metrics"} {
+		plain.Handle("GET "+path, api)
 	}
-	if p.Listener, err = net.Listen("tcp", conf.HTTP); err != nil {
-		return nil, fmt.Errorf("listen for clients: %w", explainListen(err))
-	}
-	if conf.TLS.Redirect != "" {
-		if p.redirect, err = net.Listen("tcp", conf.TLS.Redirect); err != nil {
-			p.Close()
-			return nil, fmt.Errorf("listen for plain HTTP (--redirect-http): %w", explainListen(err))
-		}
-	}
-	return p, nil
-}
-
-// Close closes the port and the redirect port.
-func (p *clientPort) Close() error {
-	if p.redirect != nil {
-		p.redirect.Close()
-	}
-	return p.Listener.Close()
+	return plain
 }
 
 // member adapts a node to certs.Cluster.
@@ -118,39 +97,24 @@ type member struct {
 	*auth.Service
 }
 
-// start switches the port to TLS, keeps its certificate current and serves the redirect port.
-// Without TLS it does nothing.
-func (p *clientPort) start(node *cluster.Node, disk certs.Disk, api http.Handler) error {
+// renewCertificate keeps the TLS certificate current until stop is called. Without TLS it does nothing.
+func (p *ports) renewCertificate(node *cluster.Node, disk certs.Disk) (stop func(), err error) {
 	if !p.conf.TLS.Enabled() {
-		return nil
-	}
-	_, port, _ := net.SplitHostPort(p.Addr().String())
-	plain := http.NewServeMux()
-	plain.Handle("/", httpapi.RedirectToHTTPS(p.conf.Site, port))
-	// These carry no secrets, and monitoring reaches a node by an address that its certificate lacks.
-	for _, path := range []string{"/livez", "/readyz", "/metrics"} {
-		plain.Handle("GET "+path, api)
+		return func() {}, nil
 	}
 	renew := p.files.Run
 	if p.files == nil {
 		acme, err := certs.OpenACME(p.conf.TLS.ACME, p.store, member{node, node.Exchange(), node.Auth()}, disk)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		plain.HandleFunc("GET "+certs.ChallengePath, acme.ServeChallenge)
+		p.plain.HandleFunc("GET "+certs.ChallengePath, acme.ServeChallenge)
 		renew = acme.Run
 	}
 	var running sync.WaitGroup
 	ctx, cancel := context.WithCancel(context.Background())
 	running.Go(func() { renew(ctx) })
-	redirects := httpapi.Server(p.conf.TLS.Redirect, plain)
-	if p.redirect != nil {
-		httpapi.NewConns(prometheus.NewRegistry(), maxRedirectConns).Bound(redirects)
-		running.Go(func() { _ = redirects.Serve(p.redirect) }) // it returns when it is closed
-	}
-	p.stop = func() { cancel(); redirects.Close(); running.Wait() }
-	p.Listener = httpapi.ListenTLS(p.Listener, p.store.GetCertificate, plain)
-	return nil
+	return func() { cancel(); running.Wait() }, nil
 }
 
 // httpLog receives the messages of net/http. Any host can cause a failed handshake, so those are
@@ -185,4 +149,21 @@ func (c Config) PlayerURL(addr string) string {
 		host = externalIP()
 	}
 	return c.Scheme() + "://" + net.JoinHostPort(host, port)
+}
+
+// AdminURL returns the address for the command line of a node whose client port is advertised as addr.
+func (c Config) AdminURL(addr string) string {
+	host, port, _ := net.SplitHostPort(c.Admin)
+	switch ip := net.ParseIP(host); {
+	case c.Admin == "" && c.TLS.Enabled(): // the certificate is unlikely to name the node's address
+		return c.PlayerURL(addr)
+	case c.Admin == "":
+		return "http://" + addr
+	case c.adminTLS():
+		u, _ := url.Parse(c.PlayerURL(addr)) // validated
+		return "https://" + net.JoinHostPort(u.Hostname(), port)
+	case host == "" || ip.IsUnspecified():
+		host, _, _ = net.SplitHostPort(addr)
+	}
+	return "http://" + net.JoinHostPort(host, port)
 }

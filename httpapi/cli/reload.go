@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"golang.org/x/term"
+
+	"cairn/httpapi/server"
+)
+
+// reloadableFlags declares the flags of a node that take effect on SIGHUP.
+func reloadableFlags(f *pflag.FlagSet, cfg *ServeConfig) {
+	f.Var((*logLevel)(&cfg.LogLevel), "log-level", "log records of `LEVEL` and above: debug, info, warn or error")
+	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "limit each team to `N` requests per second; 0 disables")
+	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate, "limit each organizer or admin token to `N` requests per second; 0 disables")
+	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate, "limit each address to `N` anonymous requests per second; 0 disables")
+	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate, "limit each address to `N` self-registrations per minute; 0 disables")
+	f.IntVar(&cfg.JoinRate, "join-code-rate", DefaultJoinRate, "limit each address to `N` wrong join codes per minute; 0 disables")
+}
+
+// logLevel is a flag value.
+type logLevel slog.Level
+
+func (l *logLevel) Type() string   { return "level" }
+func (l *logLevel) String() string { return strings.ToLower(slog.Level(*l).String()) }
+
+func (l *logLevel) Set(name string) error {
+	if (*slog.Level)(l).UnmarshalText([]byte(name)) != nil {
+		return errors.New("must be debug, info, warn or error")
+	}
+	return nil
+}
+
+// Reload makes the node that c is running read its settings again. It reports false if c runs no node,
+// or if the node's terminal has closed; SIGHUP then has its usual meaning, and should end the command.
+func (c *CLI) Reload() bool {
+	reload := c.reload.Load()
+	return reload != nil && (*reload)()
+}
+
+// runNode runs the node of cmd, with reloads enabled.
+func runNode(a *app, cmd *cobra.Command, cfg ServeConfig) error {
+	ctx, cancel := context.WithCancel(cmd.Context())
+	defer cancel()
+	reloads := make(chan server.Config)
+	cfg.Reload = reloads
+	hadTerminal := onTerminal(a.Stderr)
+	reload := func() bool {
+		if hadTerminal && !onTerminal(a.Stderr) {
+			return false
+		}
+		next, ignored, err := readAgain(a, cmd, cfg)
+		if err != nil {
+			slog.Error("keeping the previous settings", "err", err)
+			return true
+		}
+		if len(ignored) > 0 {
+			slog.Warn("some changed settings take effect only at the next start", "settings", strings.Join(ignored, ","))
+		}
+		select {
+		case reloads <- next.Config:
+		case <-ctx.Done():
+		}
+		return true
+	}
+	a.reload.Store(&reload)
+	err := a.Serve(ctx, cfg)
+	if err != nil && cfg.LogFormat == server.LogJSON {
+		cfg.logger().Error("the node failed", "err", err)
+		return loggedError{err}
+	}
+	return err
+}
+
+// loggedError is an error that has been written to the log, so it only determines the exit code.
+type loggedError struct{ error }
+
+func (e loggedError) Unwrap() error { return e.error }
+
+func onTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// readAgain parses the command line and the settings of the running command anew. It returns cfg with
+// the reloadable settings replaced, and the names of the other settings that differ.
+func readAgain(a *app, running *cobra.Command, cfg ServeConfig) (next ServeConfig, ignored []string, err error) {
+	cmd, args, err := (&app{Config: a.Config}).root().Find(a.args)
+	if err != nil {
+		return cfg, nil, err
+	}
+	if err := cmd.ParseFlags(args); err != nil {
+		return cfg, nil, err
+	}
+	if err := applySettings(cmd, a.Getenv); err != nil {
+		return cfg, nil, err
+	}
+	var reloadable pflag.FlagSet
+	reloadableFlags(&reloadable, &cfg)
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if value := f.Value.String(); reloadable.Lookup(f.Name) != nil {
+			err = errors.Join(err, reloadable.Set(f.Name, value))
+		} else if value != running.Flag(f.Name).Value.String() {
+			ignored = append(ignored, settingOf(f))
+		}
+	})
+	return cfg, ignored, errors.Join(err, cfg.validateRates())
+}
+
+// logger returns a logger in the node's format, for what the command itself reports.
+func (c ServeConfig) logger() *slog.Logger { return slog.New(c.LogHandler(c.Stderr, nil)) }
+
+// announce prints a message for the operator. In a JSON log it is one record.
+func (c ServeConfig) announce(text string) error {
+	if c.LogFormat == server.LogJSON {
+		c.logger().Info(strings.TrimSpace(text))
+		return nil
+	}
+	_, err := fmt.Fprint(c.Stderr, text)
+	return err
+}
