@@ -7,6 +7,7 @@ ARGS ?=
 TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
+.PHONY: docs screenshots
 .PHONY: help web node build run demo test test-full race lint deps bench sim seeds jepsen jepsen-short fuzz clean
 
 help: ## list the targets
@@ -86,6 +87,13 @@ jepsen: ## inject each fault into real processes and check the histories (TIME=5
 
 jepsen-short: ## one short run with mixed faults, as in "make test-full"
 	NEMESIS= SEED="$(SEED)" TIME= $(GO) test -count 1 -v -run 'TestFaults$$' ./httpapi/faulttest
+
+docs: ## regenerate docs/reference, and check the links and commands of all documents
+	$(GO) test -p 1 ./httpapi/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
+	$(GO) test ./httpapi/doctest -update
+
+screenshots: build ## retake the pictures in docs/images (needs Chromium)
+	$(NPM) run screenshots
 
 fuzz: ## fuzz every decoder (FUZZTIME=10s each)
 	.ci/fuzz.sh $(FUZZTIME)

@@ -2,12 +2,12 @@
 # Installs the system packages that some tests need: iptables for network partitions, fuse3 for
 # a file system that drops unsynced writes, prometheus (with promtool), wrk, nginx, chromium,
 # zbar-tools and poppler-utils to scan printed sheets, geographiclib-tools to check distances,
-# and SeaweedFS as an S3 server.
+# jq for the API guide, and SeaweedFS as an S3 server.
 # Tests whose package is missing are skipped. Because go test reports skips only with -v,
 # "deps.sh check" prints what will be skipped, and installs nothing.
 set -euo pipefail
 
-packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium geographiclib-tools)
+packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium geographiclib-tools jq)
 
 missing=()
 for p in "${packages[@]}"; do

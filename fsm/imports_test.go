@@ -79,6 +79,7 @@ var allowedImports = map[string]string{
 	"httpapi/client":          "httpapi/rest",
 	"httpapi/dashboards":      "",
 	"httpapi/debug":           "",
+	"httpapi/doctest":         "",
 	"httpapi/e2e":             "",
 	"httpapi/faulttest":       "",
 	"httpapi/faulttest/netns": "",

@@ -14,10 +14,10 @@ import (
 
 // Exit codes. Scripts depend on them, so their meaning never changes.
 const (
-	exitOK          = 0
+	exitOK          = 0 // success
 	exitFailed      = 1 // any other failure; retrying does not help
 	exitUsage       = 2 // invalid command line; nothing was attempted
-	exitNotFound    = 3
+	exitNotFound    = 3 // the resource does not exist
 	exitRejected    = 4 // not permitted, or in conflict with the current state
 	exitUnavailable = 5 // not applied; safe to retry later
 	exitUnknown     = 6 // may have been applied; retry with the same key

@@ -29,15 +29,20 @@ func (gauged) Gauges() cluster.Gauges {
 	return g
 }
 
-// nodeExports returns the metrics of a node that has just started.
-func nodeExports(t *testing.T) exports {
-	t.Helper()
+// nodeRegistry returns the registry of a node that has just started.
+func nodeRegistry() *prometheus.Registry {
 	reg := prometheus.NewRegistry()
 	httpapi.NewNodeMetrics(reg, "test").Watch(gauged{})
 	httpapi.New(httpapi.Config{Cluster: apitest.New(), Registry: reg})
 	httpapi.NewConns(reg, 1)
 	certs.NewStore(reg, nil)
-	families, err := reg.Gather()
+	return reg
+}
+
+// nodeExports returns the metrics of a node that has just started.
+func nodeExports(t *testing.T) exports {
+	t.Helper()
+	families, err := nodeRegistry().Gather()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // exitFatal is the exit code after an unrecoverable error (EX_SOFTWARE).
-const exitFatal = 70
+const exitFatal = 70 // a node stopped after an unrecoverable error, such as a disk failure
 
 // Formats of the log.
 const (

@@ -1,0 +1,134 @@
+package doctest
+
+import (
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func readFile(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(Root, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// TestLinks checks that relative links and their anchors resolve, and that every document and
+// picture in docs is linked from another document.
+func TestLinks(t *testing.T) {
+	docs := Load(t)
+	byPath := map[string]*Document{}
+	for _, d := range docs {
+		byPath[d.Path] = d
+	}
+	linked := map[string]bool{}
+	for _, d := range docs {
+		for _, l := range d.Links {
+			u, err := url.Parse(l.Target)
+			if err != nil {
+				t.Errorf("%s: %v", d.At(l.Line), err)
+			}
+			if err != nil || u.IsAbs() {
+				continue
+			}
+			target := d.Path
+			if u.Path != "" {
+				target = path.Join(path.Dir(d.Path), u.Path)
+				linked[target] = true
+			}
+			if _, err := os.Stat(filepath.Join(Root, target)); err != nil {
+				t.Errorf("%s: %s does not exist", d.At(l.Line), target)
+			} else if to := byPath[target]; u.Fragment != "" && (to == nil || !to.Anchors[u.Fragment]) {
+				t.Errorf("%s: %s has no heading #%s", d.At(l.Line), target, u.Fragment)
+			}
+		}
+	}
+	files, _ := filepath.Glob(Root + "/docs/images/*") // the pattern is valid
+	for _, d := range docs {
+		files = append(files, d.Path)
+	}
+	for _, file := range files {
+		if file = strings.TrimPrefix(file, Root+"/"); strings.HasPrefix(file, "docs/") && !linked[file] {
+			t.Errorf("no document links to %s; the index is docs/README.md", file)
+		}
+	}
+}
+
+// TestShellBlocks checks that no command of a guide is exempt from being run without a reason.
+func TestShellBlocks(t *testing.T) {
+	for _, d := range Load(t) {
+		for _, b := range d.Blocks {
+			first, _, _ := strings.Cut(b.Text, "\n")
+			switch {
+			case slices.Contains([]string{"bash", "shell", "console"}, b.Language), b.Language == "" && Commands(b.Text, "cairn", nil) != nil:
+				t.Errorf("%s: give this block the language sh, so that the tests run it", d.At(b.Line))
+			case strings.HasPrefix(first, NotRun) && len(strings.Fields(first[len(NotRun):])) < 3:
+				t.Errorf("%s: say why the block cannot be run", d.At(b.Line))
+			}
+		}
+	}
+}
+
+var (
+	makeCommand = regexp.MustCompile(`(?m)^make ([a-z][a-z-]*)`)
+	// Metrics have at least two parts after the prefix, or a plural. Tokens, such as cairn_t_..., have neither.
+	metricName = regexp.MustCompile(`\bcairn_[a-z]{2,}(?:_[a-z_]+|s\b)|\bCairn[A-Z][a-z]\w+`)
+	histogram  = regexp.MustCompile(`_(bucket|sum|count)$`)
+)
+
+// TestNames checks that the make targets, metrics and alerts that documents name exist.
+func TestNames(t *testing.T) {
+	makefile, metrics := readFile(t, "Makefile"), readFile(t, "docs/reference/metrics.md")
+	for _, d := range Load(t) {
+		for _, code := range slices.Concat(d.Blocks, d.Spans) {
+			for _, m := range makeCommand.FindAllStringSubmatch(code.Text, -1) {
+				if !strings.Contains(makefile, "\n"+m[1]+":") {
+					t.Errorf("%s: the Makefile has no target %s", d.At(code.Line), m[1])
+				}
+			}
+			for _, name := range metricName.FindAllString(code.Text, -1) {
+				isPrefix := strings.HasSuffix(name, "_") && strings.Contains(metrics, "`"+name)
+				if !isPrefix && !strings.Contains(metrics, Spans(name)) && !strings.Contains(metrics, Spans(histogram.ReplaceAllString(name, ""))) {
+					t.Errorf("%s: %s is not in docs/reference/metrics.md; if it is new, run \"make docs\"", d.At(code.Line), name)
+				}
+			}
+		}
+	}
+}
+
+var (
+	directModule  = regexp.MustCompile(`(?m)^\t(\S+) v\S+$`)
+	dependencyRow = regexp.MustCompile(`(?m)^\| ([^|]+) \| .+ \|$`)
+)
+
+// TestDependencies checks that docs/dependencies.md lists exactly the direct requirements of go.mod.
+// A row names modules by the ends of their paths, separated by commas.
+func TestDependencies(t *testing.T) {
+	var modules, names []string
+	for _, m := range directModule.FindAllStringSubmatch(readFile(t, "go.mod"), -1) {
+		modules = append(modules, m[1])
+	}
+	for _, row := range dependencyRow.FindAllStringSubmatch(readFile(t, "docs/dependencies.md"), -1) {
+		if row[1] != "module" {
+			names = append(names, strings.Split(strings.TrimPrefix(row[1], "tests: "), ", ")...)
+		}
+	}
+	matches := func(module, name string) bool { return strings.HasSuffix("/"+module, "/"+name) }
+	for _, module := range modules {
+		if !slices.ContainsFunc(names, func(name string) bool { return matches(module, name) }) {
+			t.Errorf("docs/dependencies.md gives no reason for %s", module)
+		}
+	}
+	for _, name := range names {
+		if !slices.ContainsFunc(modules, func(module string) bool { return matches(module, name) }) {
+			t.Errorf("docs/dependencies.md lists %s, which go.mod does not require directly", name)
+		}
+	}
+}
