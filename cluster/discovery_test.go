@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
+	"cairn/cluster/identity"
 	"cairn/cluster/membership"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
@@ -50,20 +51,9 @@ func TestAllowList(t *testing.T) {
 		s := newSimOf(t, 4, 1)
 		defer s.close()
 		n := s.nodes[0].node
-		member, removed := s.nodes[1].node.id.Credentials(), s.nodes[3].node.id.Credentials()
-		keys, err := n.auth.Secrets(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		ca, err := transport.LoadAuthority(n.id.CA, keys.CAKey)
-		if err != nil {
-			t.Fatal(err)
-		}
-		id, key, pub, _ := membership.NewNodeKey()
-		outsider := transport.Credentials{Cluster: n.id.Cluster, Node: id, CA: n.id.CA, Key: key}
-		if outsider.Cert, err = ca.Issue(pub, n.id.Cluster, id); err != nil {
-			t.Fatal(err)
-		}
+		member, removed := credentials(t, s.nodes[1].node.id), credentials(t, s.nodes[3].node.id)
+		id, key, _, _ := identity.NewNodeKey()
+		outsider := credentials(t, &identity.Identity{Node: id, Key: key, Keys: n.id.Keys})
 		s.remove(3, 0)
 		check := func(when string, current bool) {
 			if err := s.callAs(member, 0); err != nil {
@@ -236,4 +226,14 @@ func TestLostJoins(t *testing.T) {
 			})
 		})
 	})
+}
+
+// credentials issues a certificate for an identity.
+func credentials(t *testing.T, id *identity.Identity) transport.Credentials {
+	t.Helper()
+	c, err := id.Credentials(time.Now().Add(time.Hour))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
 }

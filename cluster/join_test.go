@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/identity"
 	"cairn/cluster/membership"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
@@ -52,13 +53,13 @@ func TestJoinAuthorization(t *testing.T) {
 			return err
 		}
 		defer s.net.listen("first").Close()
-		first, firstKey, _, _ := membership.NewNodeKey()
+		first, firstKey, _, _ := identity.NewNodeKey()
 		for range 2 { // the second time as after a lost response
 			if err := join(once, first, firstKey, "first"); err != nil {
 				t.Fatal(err)
 			}
 		}
-		id, key, _, _ := membership.NewNodeKey()
+		id, key, _, _ := identity.NewNodeKey()
 		for _, tt := range []struct {
 			name, token string
 			id          fsm.NodeID

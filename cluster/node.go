@@ -20,6 +20,7 @@ import (
 	"cairn/cluster/membership"
 	"cairn/cluster/meta"
 	"cairn/cluster/replica"
+	"cairn/cluster/rotation"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -50,6 +51,8 @@ type Node struct {
 	engine      *nodeEngine
 	hooks       engine.Hooks
 	auth        *auth.Service
+	certs       *rotation.Certificates
+	rotation    *rotation.Service
 	membership  *membership.Service
 	heartbeats  *heartbeat.Sender
 	coordinator *coordinator.Coordinator
@@ -119,7 +122,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.leadership.Start()
 	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit, n.blobs.Guard)
 	for _, loop := range []func(context.Context){
-		n.meta.Run, n.followController, n.membership.Discover, reconciler.Run,
+		n.meta.Run, n.followController, n.membership.Discover, n.rotation.Run, reconciler.Run,
 		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.blobs.Run,
 	} {
 		n.running.Go(func() { loop(n.ctx) })
@@ -163,6 +166,9 @@ func (n *Node) Name() string { return n.conf.Name }
 
 // Auth returns the node's token service.
 func (n *Node) Auth() *auth.Service { return n.auth }
+
+// Keys returns the service that rotates the cluster's keys.
+func (n *Node) Keys() *rotation.Service { return n.rotation }
 
 // Admin returns the service for the operator's commands.
 func (n *Node) Admin() *admin.Service { return n.admin }

@@ -21,6 +21,7 @@ import (
 	"cairn/cluster/meta"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/replica"
+	"cairn/cluster/rotation"
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -45,8 +46,9 @@ func (n *Node) build() error {
 // buildDataPlane creates the transport, the router, the controller group and the replica set, none of
 // them started. The transport is created first, so its callbacks look up their targets when called.
 func (n *Node) buildDataPlane() (err error) {
-	n.link, err = transport.New(transport.Config{
-		Credentials: n.id.Credentials(), Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.Resolve,
+	n.certs = rotation.NewCertificates(n.id, n.clock, n.book.Allows, n.log)
+	n.link, err = n.certs.NewLink(transport.Config{
+		Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.Resolve,
 		ProbeKinds: []uint8{uint8(rpc.IDPing)},
 		Handle: func(ctx context.Context, from fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error) {
 			return n.router.Serve(ctx, from, method, group, body)
@@ -89,6 +91,7 @@ func (n *Node) buildDataPlane() (err error) {
 func (n *Node) buildControlPlane() {
 	n.auth = auth.New(n.id, n.meta, n.clock, n.log)
 	n.membership = membership.New(n.membershipConfig(), membership.Components{Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth})
+	n.rotation = rotation.New(n.certs, n.meta, n.router)
 	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar, Advertise: n.conf.Advertise, Log: n.log,
 	})

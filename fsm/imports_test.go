@@ -11,7 +11,7 @@ import (
 // import. Every package outside store may also import fsm and fsm/wire.
 var allowedImports = map[string]string{
 	// The engine.
-	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/blobs cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
+	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/blobs cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rotation cluster/rpc cluster/transport fsm/controller fsm/partition store",
 	"cluster/admin":       "cluster/clock cluster/health cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
 	"cluster/admission":   "cluster/tracing",
 	"cluster/auth":        "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller store",
@@ -60,6 +60,7 @@ var allowedImports = map[string]string{
 	"cluster/game/picture":             "",
 	"cluster/game/webhook":             "cluster/engine fsm/controller fsm/game",
 	"cluster/game/webhook/webhooktest": "",
+	"cluster/rotation":                 "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller",
 	"cluster/yamldoc":                  "",
 	"fsm/game":                         "fsm/partition",
 

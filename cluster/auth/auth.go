@@ -15,7 +15,6 @@ import (
 	"context"
 	"log/slog"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"cairn/cluster/clock"
@@ -54,11 +53,10 @@ type Principal struct {
 
 // Service is one node's token service. It is safe for concurrent use.
 type Service struct {
-	id      *identity.Identity
-	meta    *meta.Group
-	clock   *clock.Clock
-	log     *slog.Logger
-	secrets atomic.Pointer[identity.Secrets]
+	id    *identity.Identity
+	meta  *meta.Group
+	clock *clock.Clock
+	log   *slog.Logger
 }
 
 // New returns a Service.
@@ -150,19 +148,7 @@ func (s *Service) findHunt(ctx context.Context, id fsm.HuntID) (fsm.HuntRef, err
 	return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, nil
 }
 
-// Secrets returns the cluster's secrets, which it decrypts on first use.
-func (s *Service) Secrets(ctx context.Context) (*identity.Secrets, error) {
-	if keys := s.secrets.Load(); keys != nil {
-		return keys, nil
-	}
-	st, err := s.meta.Table(ctx)
-	if err != nil {
-		return nil, err
-	}
-	keys, err := identity.OpenSecrets(s.id.ClusterKey, s.id.Cluster, st.Secrets())
-	if err != nil {
-		return nil, err
-	}
-	s.secrets.Store(keys)
-	return keys, nil
+// Secrets returns the cluster's current secrets. It does not block and never fails.
+func (s *Service) Secrets(context.Context) (*identity.Secrets, error) {
+	return s.id.Keys.Load().Active().Secrets, nil
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +21,8 @@ import (
 //
 //	varint   expiry
 //	16 bytes truncated HMAC-SHA-256 of keyPurpose, the cluster id and the above, under the cluster key
+//
+// Only the latest cluster key counts, so a rotation excludes a removed node from its first step.
 const (
 	keyPrefix  = "cairn_k_"
 	keyPurpose = "cairn/key token/1/"
@@ -31,7 +34,7 @@ const (
 
 var (
 	errSignature = fsm.Errorf(fsm.Unauthenticated, "invalid signature")
-	errKeyToken  = fsm.Errorf(fsm.Unauthenticated, "the token is not signed with this cluster's key: check that the data directory belongs to this cluster")
+	errKeyToken  = fsm.Errorf(fsm.Unauthenticated, "the token is not signed with this cluster's key: check that the data directory belongs to a current member")
 )
 
 func mac(key [32]byte, message []byte) []byte {
@@ -48,29 +51,20 @@ func splitMAC(signed []byte) (message, sum []byte, ok bool) {
 	return signed[:len(signed)-macBytes], signed[len(signed)-macBytes:], true
 }
 
-// Sign returns a one-byte key id, the payload, and 16 bytes of the HMAC-SHA-256 of both under the
-// cluster's newest signing key. It is deterministic.
-func (s *Service) Sign(ctx context.Context, payload []byte) ([]byte, error) {
-	keys, err := s.Secrets(ctx)
-	if err != nil {
-		return nil, err
-	}
-	kid := len(keys.TeamKeys) - 1
-	message := append([]byte{uint8(kid)}, payload...)
-	return append(message, mac(keys.TeamKeys[kid], message)...), nil
+// Sign returns the payload and 16 bytes of its HMAC-SHA-256 under the key for team tokens. It is
+// deterministic until a rotation replaces that key. No key id is needed: at most two keys are valid.
+func (s *Service) Sign(_ context.Context, payload []byte) ([]byte, error) {
+	return slices.Concat(payload, mac(s.id.Keys.Load().Active().Secrets.TeamKey, payload)), nil
 }
 
 // Verify returns the payload of a result of Sign on any member, or Unauthenticated.
-func (s *Service) Verify(ctx context.Context, signed []byte) ([]byte, error) {
-	keys, err := s.Secrets(ctx)
-	if err != nil {
-		return nil, err
-	}
-	message, sum, ok := splitMAC(signed)
-	if !ok || len(message) == 0 || int(message[0]) >= len(keys.TeamKeys) || !hmac.Equal(sum, mac(keys.TeamKeys[message[0]], message)) {
+func (s *Service) Verify(_ context.Context, signed []byte) ([]byte, error) {
+	payload, sum, ok := splitMAC(signed)
+	signs := func(g *identity.Generation) bool { return hmac.Equal(sum, mac(g.Secrets.TeamKey, payload)) }
+	if !ok || !slices.ContainsFunc(s.id.Keys.Load().Accepted(), signs) {
 		return nil, errSignature
 	}
-	return message[1:], nil
+	return payload, nil
 }
 
 // KeyedHash returns 16 bytes of the HMAC-SHA-256 of message. All members return
@@ -83,8 +77,8 @@ func (s *Service) KeyedHash(ctx context.Context, message []byte) ([]byte, error)
 	return mac(keys.HashKey, message), nil
 }
 
-func keyMAC(id *identity.Identity, payload []byte) []byte {
-	return mac(id.ClusterKey, append([]byte(keyPurpose+id.Cluster), payload...))
+func keyMAC(g *identity.Generation, payload []byte) []byte {
+	return mac(g.ClusterKey, append([]byte(keyPurpose+g.Authority.Cluster()), payload...))
 }
 
 // KeyToken returns a short-lived admin token, signed with the cluster key in the data directory
@@ -99,15 +93,22 @@ func KeyToken(dir string, keys store.Keys, now time.Time) (string, error) {
 	if err := json.Unmarshal(raw, &id); err != nil || id.Cluster == "" {
 		return "", fmt.Errorf("%s does not belong to a cluster yet", dir)
 	}
+	if raw, err = store.ReadFile(dir, keys, identity.KeysFile); err != nil {
+		return "", fmt.Errorf("read the cluster key: %w", err)
+	}
+	held, err := identity.ParseKeys(id.Cluster, raw)
+	if err != nil {
+		return "", err
+	}
 	var w wire.Writer
 	w.Varint(int64(fsm.TimeOf(now.Add(KeyTokenTTL))))
-	return keyPrefix + base64.RawURLEncoding.EncodeToString(append(w.B, keyMAC(&id, w.B)...)), nil
+	return keyPrefix + base64.RawURLEncoding.EncodeToString(append(w.B, keyMAC(held.Latest, w.B)...)), nil
 }
 
 func (s *Service) authenticateKey(token string) (*Principal, error) {
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(strings.TrimPrefix(token, keyPrefix))
 	payload, sum, ok := splitMAC(raw)
-	if err != nil || !ok || !hmac.Equal(sum, keyMAC(s.id, payload)) {
+	if err != nil || !ok || !hmac.Equal(sum, keyMAC(s.id.Keys.Load().Latest, payload)) {
 		return nil, errKeyToken
 	}
 	r := wire.NewReader(payload)

@@ -68,11 +68,7 @@ func (s *Service) Generate(role string, hunt fsm.HuntID, ttl time.Duration, uses
 
 // joinTokenText embeds the CA's fingerprint, with which a joining node authenticates the cluster.
 func (s *Service) joinTokenText(id string) (string, error) {
-	fingerprint, err := transport.Fingerprint(s.id.CA)
-	if err != nil {
-		return "", err
-	}
-	return transport.NewJoinToken(id, fingerprint)
+	return transport.NewJoinToken(id, s.id.Keys.Load().Active().Authority.Fingerprint())
 }
 
 // CreateToken generates and stores a token. Its text cannot be retrieved later. It returns

@@ -1,7 +1,7 @@
-// Package identity holds what a node needs before it can reach the cluster: its identity and
-// keys, the member list with addresses, and the format of the cluster's sealed secrets.
+// Package identity holds what a node needs before it can reach the cluster: its identity, the
+// cluster's keys, and the member list with addresses.
 //
-// The identity and the member list are files in the data directory, outside every Raft log. The
+// All three are files in the data directory, outside every Raft log. The
 // identity is the only data of a node that cannot be restored from other members.
 package identity
 
@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -26,10 +27,10 @@ type Identity struct {
 	Cluster     string     `json:"cluster"`
 	Node        fsm.NodeID `json:"node"`
 	Incarnation uint64     `json:"incarnation"` // of the controller replica
-	CA          []byte     `json:"ca"`          // PEM
-	Cert        []byte     `json:"cert"`        // PEM
 	Key         []byte     `json:"key"`         // PKCS #8
-	ClusterKey  [32]byte   `json:"cluster_key"` // opens the sealed Secrets
+	// Keys are stored in a file of their own, because they change while the node runs. They are nil
+	// until Cluster is set.
+	Keys *Keyring `json:"-"`
 	// Name and Zone are those of the last start.
 	Name string `json:"name,omitempty"`
 	Zone string `json:"zone,omitempty"`
@@ -70,7 +71,7 @@ func Load(d *store.Dir) (*Identity, error) {
 	if id.Cluster == "" {
 		return &id, ErrNotFound
 	}
-	return &id, nil
+	return &id, id.loadKeys(d)
 }
 
 // Save writes the identity atomically and durably.
@@ -82,9 +83,17 @@ func (id *Identity) Save(d *store.Dir) error {
 	return d.WriteFile(File, raw)
 }
 
-// Credentials returns the node's credentials for mutual TLS.
-func (id *Identity) Credentials() transport.Credentials {
-	return transport.Credentials{Cluster: id.Cluster, Node: id.Node, CA: id.CA, Cert: id.Cert, Key: id.Key}
+// Credentials issues a certificate for this node under its current keys.
+func (id *Identity) Credentials(expires time.Time) (transport.Credentials, error) {
+	keys := id.Keys.Load()
+	active := keys.Active()
+	c, err := active.Authority.Credentials(id.Node, id.Key, expires)
+	for _, g := range keys.Accepted() {
+		if g != active {
+			c.OtherCA = g.Authority.CertPEM()
+		}
+	}
+	return c, err
 }
 
 // Replica returns the name of the node's controller replica.

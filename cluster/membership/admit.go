@@ -11,7 +11,6 @@ import (
 
 	"cairn/cluster/clock"
 	"cairn/cluster/identity"
-	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -45,19 +44,11 @@ func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.Publ
 	if err != nil {
 		return nil, err
 	}
-	keys, err := s.auth.Secrets(ctx)
-	if err != nil {
+	// A rotation that began before the admission has no envelope for the new member.
+	if err := s.id.Keys.Adopt(s.meta.State().Keys()); err != nil {
 		return nil, err
 	}
-	id := s.id
-	ca, err := transport.LoadAuthority(id.CA, keys.CAKey)
-	if err != nil {
-		return nil, err
-	}
-	resp := joinResponse{Cluster: id.Cluster, Incarnation: res.Incarnation, CA: id.CA, ClusterKey: id.ClusterKey, Members: identity.MemberListOf(s.meta.State())}
-	if resp.Cert, err = ca.Issue(pub, id.Cluster, req.Member.ID); err != nil {
-		return nil, err
-	}
+	resp := joinResponse{Cluster: s.id.Cluster, Incarnation: res.Incarnation, Keys: s.id.Keys.Load().Export(), Members: identity.MemberListOf(s.meta.State())}
 	s.UpdateMembers(s.meta.State()) // the new node connects next
 	s.conf.Log.Info("a node joined", "member", req.Member.ID, "name", req.Member.Name, "address", req.Member.Address)
 	return json.Marshal(resp)
@@ -67,7 +58,7 @@ func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.Publ
 // it now. It must precede every action on the request, including dialing the joiner.
 // AddMember checks the token again, because joins may race for its last use.
 func (s *Service) authorizeJoin(ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest) (controller.Token, error) {
-	if !ownsID(pub, req.Member.ID) {
+	if !identity.OwnsID(pub, req.Member.ID) {
 		return controller.Token{}, fsm.Errorf(fsm.Forbidden, "node id %.80q does not belong to the key of the joining node", req.Member.ID)
 	}
 	if err := s.meta.ReadIndex(ctx); err != nil { // the last use may have been spent on another node

@@ -145,6 +145,9 @@ func (s *Service) rejoin(ctx context.Context) error {
 			err = fmt.Errorf("the member at %s belongs to a superseded history", addr)
 			continue
 		}
+		if err := s.id.SetKeys(s.conf.Dir, resp.Keys); err != nil {
+			return err
+		}
 		s.setMembers(resp.Members, true)
 		s.meta.Supersede(fsm.Replica{Node: s.id.Node, Incarnation: resp.Incarnation}, "")
 		return nil

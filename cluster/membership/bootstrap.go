@@ -2,45 +2,21 @@ package membership
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
-
-	"github.com/oklog/ulid/v2"
 
 	"cairn/cluster/auth"
 	"cairn/cluster/identity"
-	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
 
-// secretsFile holds the sealed secrets from the creation of the identity until the Bootstrap
-// command is committed.
-const secretsFile = "bootstrap"
-
 // newCluster creates the identity of a cluster's initial node, and the cluster's keys.
 func (c *Config) newCluster() (*identity.Identity, error) {
-	node, key, pub, err := NewNodeKey()
+	id, err := identity.NewCluster(c.Dir, identity.NewAppSecrets())
 	if err != nil {
 		return nil, err
 	}
-	id := &identity.Identity{Cluster: ulid.Make().String(), Node: node, Incarnation: 1, Name: c.Name, Zone: c.Zone, Bootstrapping: true}
-	rand.Read(id.ClusterKey[:])
-	ca, err := transport.NewAuthority(id.Cluster)
-	if err != nil {
-		return nil, err
-	}
-	id.CA, id.Key = ca.CertPEM(), key
-	if id.Cert, err = ca.Issue(pub, id.Cluster, id.Node); err != nil {
-		return nil, err
-	}
-	sealed, err := identity.NewSecrets(ca).Seal(id.ClusterKey, id.Cluster)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.Dir.WriteFile(secretsFile, sealed); err != nil { // before the identity, which depends on it
-		return nil, err
-	}
+	id.Name, id.Zone, id.Bootstrapping = c.Name, c.Zone, true
 	return id, id.Save(c.Dir)
 }
 
@@ -98,13 +74,10 @@ func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens [
 		}
 		return nil
 	}
-	sealed, err := s.conf.Dir.ReadFile(secretsFile)
-	if err != nil {
-		return err
-	}
-	_, err = s.meta.Propose(ctx, &controller.Bootstrap{
+	keys := s.id.Keys.Load().Public.Latest
+	_, err := s.meta.Propose(ctx, &controller.Bootstrap{
 		Cluster: s.id.Cluster, Now: s.conf.Clock.Time(), Member: s.Self(),
-		Partitions: b.Partitions, Settings: b.Settings, CA: s.id.CA, Secrets: sealed, Tokens: tokens,
+		Partitions: b.Partitions, Settings: b.Settings, CA: keys.CA, Secrets: keys.Secrets, Tokens: tokens,
 	})
 	return err
 }

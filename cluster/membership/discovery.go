@@ -155,13 +155,12 @@ func (s *Service) ProbeAddresses(ctx context.Context, hints ...string) error {
 
 // identify returns the node of this cluster that responds at an address, or "".
 func (s *Service) identify(ctx context.Context, addr string) fsm.NodeID {
-	fingerprint, err := transport.Fingerprint(s.id.CA)
-	if err != nil || addr == "" {
+	if addr == "" {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
-	id, _ := transport.Identify(ctx, s.conf.Dial, addr, fingerprint)
+	id, _ := transport.Identify(ctx, s.conf.Dial, addr, s.id.Cluster, identity.OwnsID)
 	return id
 }
 

@@ -64,24 +64,17 @@ func hostName() string {
 	return cmp.Or(name, "node")
 }
 
-// checkCluster fails if the join token, or the nodes at the join addresses, belong to another
-// cluster than the data directory. No node has to respond: this one may be the first to restart.
+// checkCluster fails if the nodes at the join addresses belong to another cluster than the data
+// directory. No node has to respond: this one may be the first to restart. A join token that
+// names another CA proves nothing, because it may precede a rotation.
 func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error {
-	own, err := transport.Fingerprint(id.CA)
-	if err != nil {
-		return err
-	}
 	if c.JoinToken != "" && len(c.Join) > 0 {
 		_, fingerprint, err := transport.ParseJoinToken(c.JoinToken)
-		if err != nil {
+		if err != nil || fingerprint == id.Keys.Load().Active().Authority.Fingerprint() {
 			return err
 		}
-		if own != fingerprint {
-			return fmt.Errorf("this data directory belongs to cluster %s, and the token to another: use an empty directory to join that one", id.Cluster)
-		}
-		return nil
 	}
-	if foreign := c.foreignAddresses(ctx, own); len(foreign) > 0 {
+	if foreign := c.foreignAddresses(ctx, id.Cluster); len(foreign) > 0 {
 		return fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: use an empty directory and a join token to join that one",
 			id.Cluster, strings.Join(foreign, ", "))
 	}
@@ -90,7 +83,7 @@ func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error 
 
 // foreignAddresses probes the join addresses concurrently, and returns those that belong to
 // another cluster. It returns nil if any belongs to this one.
-func (c *Config) foreignAddresses(ctx context.Context, fingerprint string) (addrs []string) {
+func (c *Config) foreignAddresses(ctx context.Context, cluster string) (addrs []string) {
 	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
 	errs := make([]error, len(c.Join))
@@ -101,7 +94,7 @@ func (c *Config) foreignAddresses(ctx context.Context, fingerprint string) (addr
 			continue
 		}
 		wg.Go(func() {
-			if _, errs[i] = transport.Identify(ctx, c.Dial, addr, fingerprint); errs[i] == nil {
+			if _, errs[i] = transport.Identify(ctx, c.Dial, addr, cluster, identity.OwnsID); errs[i] == nil {
 				cancel()
 			}
 		})

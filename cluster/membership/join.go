@@ -2,17 +2,12 @@ package membership
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/sha256"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/oklog/ulid/v2"
 
 	"cairn/cluster/identity"
 	"cairn/cluster/rpc"
@@ -32,9 +27,7 @@ type JoinRequest struct {
 type joinResponse struct {
 	Cluster     string              `json:"cluster"`
 	Incarnation uint64              `json:"incarnation"`
-	CA          []byte              `json:"ca"`
-	Cert        []byte              `json:"cert"`
-	ClusterKey  [32]byte            `json:"cluster_key"`
+	Keys        identity.KeyBundle  `json:"keys"`
 	Members     identity.MemberList `json:"members"`
 }
 
@@ -98,7 +91,7 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 // response is for the same member.
 func (c *Config) savePending(id *identity.Identity) (*identity.Identity, error) {
 	if id == nil {
-		node, key, _, err := NewNodeKey()
+		node, key, _, err := identity.NewNodeKey()
 		if err != nil {
 			return nil, err
 		}
@@ -129,38 +122,11 @@ func (c *Config) completeJoin(id *identity.Identity, raw []byte) error {
 		return err
 	}
 	id.Cluster, id.Incarnation = resp.Cluster, resp.Incarnation
-	id.CA, id.Cert, id.ClusterKey = resp.CA, resp.Cert, resp.ClusterKey
+	if err := id.SetKeys(c.Dir, resp.Keys); err != nil {
+		return err
+	}
 	if _, err := c.Book.Update(resp.Members, true); err != nil {
 		return err
 	}
 	return id.Save(c.Dir)
-}
-
-// NewNodeKey generates a key pair and the node id derived from it. key is in PKCS #8 form.
-func NewNodeKey() (id fsm.NodeID, key []byte, pub *ecdsa.PublicKey, err error) {
-	if key, pub, err = transport.NewKey(); err != nil {
-		return "", nil, nil, err
-	}
-	der, err := x509.MarshalPKIXPublicKey(pub)
-	return nodeIDOf(der, ulid.Now()), key, pub, err
-}
-
-// nodeIDOf returns a ULID whose random part is a digest of a PKIX public key. Only the holder
-// of the key can therefore repeat a join under that id.
-func nodeIDOf(public []byte, ms uint64) fsm.NodeID {
-	var id ulid.ULID
-	_ = id.SetTime(ms) // fails in the year 10889
-	sum := sha256.Sum256(public)
-	copy(id[6:], sum[:])
-	return fsm.NodeID(id.String())
-}
-
-// ownsID reports whether a node id was derived from the public key.
-func ownsID(pub *ecdsa.PublicKey, id fsm.NodeID) bool {
-	der, err := x509.MarshalPKIXPublicKey(pub)
-	if err != nil {
-		return false
-	}
-	u, err := ulid.ParseStrict(string(id))
-	return err == nil && nodeIDOf(der, u.Time()) == id
 }

@@ -57,6 +57,7 @@ type Config struct {
 func (c *Config) member(id *identity.Identity) controller.Member {
 	return controller.Member{
 		ID: id.Node, Name: id.Name, Zone: id.Zone, Address: c.Advertise, HTTP: c.HTTP, Version: c.Version, Level: controller.FeatureLevel,
+		PublicKey: id.PublicKey(),
 	}
 }
 

@@ -33,7 +33,11 @@ func TestUpdateName(t *testing.T) {
 		{[2]string{"n2", "x"}, [2]string{"n3", ""}, [2]string{"n3", "x"}},
 		{[2]string{"n2", "x"}, [2]string{"", "y"}, [2]string{"n2", "y"}},
 	} {
-		id := &identity.Identity{Cluster: "c", Node: "n", Name: tt.stored[0], Zone: tt.stored[1]}
+		id, err := identity.NewCluster(dir, identity.NewAppSecrets())
+		if err != nil {
+			t.Fatal(err)
+		}
+		id.Name, id.Zone = tt.stored[0], tt.stored[1]
 		if err := id.Save(dir); err != nil {
 			t.Fatal(err)
 		}

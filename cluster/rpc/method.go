@@ -40,6 +40,7 @@ const (
 	IDBackup                                         // stream a backup from the controller's leader
 	IDBackupPartition                                // stream a partition's state from its leader
 	IDBackupReference                                // check whether a partition still refers to a file
+	IDKeys                                           // read the generation of keys that a node holds
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

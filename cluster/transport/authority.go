@@ -18,13 +18,11 @@ import (
 	"cairn/fsm"
 )
 
-// Certificates are valid from the Unix epoch and never expire (RFC 5280, 4.1.2.5). Expiry would
-// add no protection: the member list excludes removed nodes, and an attacker with a node's key
-// also has the cluster key, which can issue new certificates. It would only stop all nodes on the
-// same day, or any node with a wrong clock.
+// Every certificate is valid from the Unix epoch, so a clock that is behind rejects none. A CA's
+// certificate never expires (RFC 5280, 4.1.2.5): it is replaced by a rotation.
 var (
 	notBefore = time.Unix(0, 0).UTC()
-	notAfter  = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+	never     = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 )
 
 // maxName is the maximum length of a cluster or node id, in bytes.
@@ -38,8 +36,8 @@ const fingerprintBytes = 20
 // word.
 var text = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
-// Authority is a cluster's certificate authority. It is created at bootstrap, and its key is
-// stored encrypted (see [Seal]).
+// Authority is a cluster's certificate authority. It is created at bootstrap or by a rotation, and
+// its key is stored encrypted (see [Seal]).
 type Authority struct {
 	cluster string
 	cert    *x509.Certificate
@@ -62,7 +60,7 @@ func NewAuthority(cluster string) (*Authority, error) {
 		Subject:               pkix.Name{CommonName: "cairn cluster " + cluster},
 		URIs:                  []*url.URL{authorityURI(cluster)},
 		NotBefore:             notBefore,
-		NotAfter:              notAfter,
+		NotAfter:              never,
 		KeyUsage:              x509.KeyUsageCertSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
@@ -114,10 +112,10 @@ func (a *Authority) Cluster() string { return a.cluster }
 func (a *Authority) Fingerprint() string { return fingerprint(a.cert) }
 
 // Issue returns a PEM certificate for a node. It has the single URI name
-// cairn://<cluster>/node/<id>, is valid for client and server authentication, and never expires.
+// cairn://<cluster>/node/<id>, is valid for client and server authentication until notAfter.
 // The node supplies only its public key, which must be ECDSA P-256 (see [NewKey]). Bad arguments
 // yield Invalid.
-func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID) ([]byte, error) {
+func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID, notAfter time.Time) ([]byte, error) {
 	if cluster != a.cluster {
 		return nil, fsm.Errorf(fsm.Invalid, "the CA of cluster %s cannot issue certificates for cluster %s", a.cluster, cluster)
 	}
@@ -141,6 +139,16 @@ func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID)
 		return nil, fmt.Errorf("sign the certificate of node %s: %w", node, err)
 	}
 	return encodePEM(der), nil
+}
+
+// Credentials issues a certificate for a node's private key (see [NewKey]).
+func (a *Authority) Credentials(node fsm.NodeID, key []byte, notAfter time.Time) (Credentials, error) {
+	private, err := parseKey(key)
+	if err != nil {
+		return Credentials{}, fsm.Errorf(fsm.Invalid, "cannot parse the node key: %v", err)
+	}
+	cert, err := a.Issue(private.Public(), a.cluster, node, notAfter)
+	return Credentials{Cluster: a.cluster, Node: node, CA: a.CertPEM(), Cert: cert, Key: key}, err
 }
 
 // NewKey generates a node's key pair. It returns the private key in PKCS #8 DER form for

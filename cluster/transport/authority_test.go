@@ -23,7 +23,7 @@ func TestIssue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cert := must(parseCert(must(ca.Issue(pub, testCluster, "01JNODE"))))
+	cert := must(parseCert(must(ca.Issue(pub, testCluster, "01JNODE", never))))
 	if got, want := cert.URIs[0].String(), "cairn://01JCLUSTER/node/01JNODE"; got != want || len(cert.URIs) != 1 {
 		t.Errorf("names %v, want only %s", cert.URIs, want)
 	}
@@ -54,7 +54,7 @@ func TestIssueRejects(t *testing.T) {
 		{"another algorithm", ed25519.PublicKey(make([]byte, 32)), testCluster, "n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if _, err := ca.Issue(tt.key, tt.cluster, tt.node); fsm.KindOf(err) != fsm.Invalid {
+			if _, err := ca.Issue(tt.key, tt.cluster, tt.node, never); fsm.KindOf(err) != fsm.Invalid {
 				t.Errorf("got %v, want Invalid", err)
 			}
 		})
@@ -157,7 +157,7 @@ func TestCredentialsValidate(t *testing.T) {
 	}
 	for name, change := range map[string]func(*x509.Certificate){
 		"unchanged": func(*x509.Certificate) {}, // positive control
-		// Validity dates are ignored.
+		// Only peers check the dates.
 		"expired":       func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) },
 		"not yet valid": func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Minute) },
 	} {

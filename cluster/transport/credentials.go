@@ -5,7 +5,9 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"slices"
+	"time"
 
 	"cairn/fsm"
 )
@@ -15,13 +17,15 @@ import (
 const (
 	protoNode = "cairn/1"
 	protoJoin = "cairn-join/1"
+	protoKeys = "cairn-keys/1"
 )
 
 // Credentials authenticate a node as a member of its cluster.
 type Credentials struct {
 	Cluster string     // the cluster's id
 	Node    fsm.NodeID // this node's id
-	CA      []byte     // the CA's certificate, PEM
+	CA      []byte     // the certificate of the CA that issued Cert, PEM
+	OtherCA []byte     // a second CA whose certificates are accepted during a rotation, PEM; may be nil
 	Cert    []byte     // this node's certificate, PEM
 	Key     []byte     // this node's private key, PKCS #8 DER
 }
@@ -41,6 +45,9 @@ type identity struct {
 	leaf    *x509.Certificate
 	ca      *x509.Certificate
 	key     *ecdsa.PrivateKey
+
+	now  func() time.Time // see Config.Now
+	owns Ownership
 }
 
 func (c Credentials) identity() (*identity, error) {
@@ -64,8 +71,11 @@ func (c Credentials) identity() (*identity, error) {
 	} else if cluster != c.Cluster {
 		return nil, fsm.Errorf(fsm.Forbidden, "the CA belongs to cluster %s, not %s", cluster, c.Cluster)
 	}
-	id := &identity{cluster: c.Cluster, node: c.Node, roots: x509.NewCertPool(), leaf: leaf, ca: ca, key: key}
+	id := &identity{cluster: c.Cluster, node: c.Node, roots: x509.NewCertPool(), leaf: leaf, ca: ca, key: key, now: time.Now, owns: ownsAny}
 	id.roots.AddCert(ca)
+	if c.OtherCA != nil && !id.roots.AppendCertsFromPEM(c.OtherCA) {
+		return nil, fsm.Errorf(fsm.Invalid, "cannot parse the second CA certificate")
+	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if node, err := id.verify(leaf, usage); err != nil {
 			return nil, err
@@ -77,32 +87,48 @@ func (c Credentials) identity() (*identity, error) {
 }
 
 // verify returns the node that a certificate identifies. The certificate must be signed directly
-// by the CA. Validity dates are ignored, because nothing renews certificates and clocks may be
-// wrong. Removed nodes are excluded by Config.Member.
+// by an accepted CA. Its expiry is not checked.
 func (id *identity) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage) (fsm.NodeID, error) {
-	valid := leaf.NotBefore
-	if id.ca.NotBefore.After(valid) {
-		valid = id.ca.NotBefore
-	}
-	_, err := leaf.Verify(x509.VerifyOptions{
-		Roots:       id.roots,
-		KeyUsages:   []x509.ExtKeyUsage{usage},
-		CurrentTime: valid,
-	})
+	_, err := leaf.Verify(x509.VerifyOptions{Roots: id.roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: leaf.NotBefore})
 	if err != nil {
-		return "", fsm.Errorf(fsm.Forbidden, "certificate verification failed: %v", err)
+		return "", fmt.Errorf("%w: %w", errUntrusted, fsm.Errorf(fsm.Forbidden, "%v", err))
 	}
 	return nodeOf(leaf, id.cluster)
 }
 
-// verifyPeer returns the node at the other end of a completed handshake, in the role given by
-// usage. Both directions authenticate their peer here.
-func (id *identity) verifyPeer(cs tls.ConnectionState, usage x509.ExtKeyUsage) (fsm.NodeID, error) {
-	// crypto/tls accepts a handshake without ALPN.
-	if cs.Version != tls.VersionTLS13 || cs.NegotiatedProtocol != protoNode || len(cs.PeerCertificates) == 0 {
-		return "", fsm.Errorf(fsm.Forbidden, "the peer must use %s over TLS 1.3 with a certificate", protoNode)
+// Ownership reports whether a node id belongs to a public key.
+type Ownership func(*ecdsa.PublicKey, fsm.NodeID) bool
+
+func ownsAny(*ecdsa.PublicKey, fsm.NodeID) bool { return true }
+
+// owner returns the node that a certificate names, if that id belongs to the certificate's key.
+func owner(leaf *x509.Certificate, cluster string, owns Ownership) (fsm.NodeID, error) {
+	node, err := nodeOf(leaf, cluster)
+	if err != nil {
+		return "", err
 	}
-	return id.verify(cs.PeerCertificates[0], usage)
+	if pub, ok := leaf.PublicKey.(*ecdsa.PublicKey); !ok || !owns(pub, node) {
+		return "", fsm.Errorf(fsm.Forbidden, "the certificate names node %s, but is not for that node's key", node)
+	}
+	return node, nil
+}
+
+// verifyPeer returns the node at the other end of a completed handshake, in the role given by
+// usage. Both directions authenticate their peer here. Removed nodes are excluded by Config.Member.
+func (id *identity) verifyPeer(cs tls.ConnectionState, proto string, usage x509.ExtKeyUsage) (fsm.NodeID, error) {
+	// crypto/tls accepts a handshake without ALPN.
+	if cs.Version != tls.VersionTLS13 || cs.NegotiatedProtocol != proto || len(cs.PeerCertificates) == 0 {
+		return "", fsm.Errorf(fsm.Forbidden, "the peer must use %s over TLS 1.3 with a certificate", proto)
+	}
+	leaf := cs.PeerCertificates[0]
+	node, err := owner(leaf, id.cluster, id.owns)
+	if err != nil || proto == protoKeys {
+		return node, err
+	}
+	if id.now().After(leaf.NotAfter) {
+		return "", fmt.Errorf("%w: %w", errUntrusted, fsm.Errorf(fsm.Forbidden, "it expired at %s by this node's clock", fsm.TimeOf(leaf.NotAfter)))
+	}
+	return id.verify(leaf, usage)
 }
 
 // baseTLS returns the settings common to all configurations. Session tickets are disabled: a
@@ -118,14 +144,14 @@ func baseTLS(proto string) *tls.Config {
 }
 
 // clientTLS returns a configuration that accepts only the given node as the server.
-func (id *identity) clientTLS(node fsm.NodeID) *tls.Config {
-	conf := baseTLS(protoNode)
+func (id *identity) clientTLS(proto string, node fsm.NodeID) *tls.Config {
+	conf := baseTLS(proto)
 	conf.Certificates = []tls.Certificate{{Certificate: [][]byte{id.leaf.Raw}, PrivateKey: id.key}}
 	// crypto/tls cannot match URI names against an address, so VerifyConnection does all
 	// verification.
 	conf.InsecureSkipVerify = true
 	conf.VerifyConnection = func(cs tls.ConnectionState) error {
-		got, err := id.verifyPeer(cs, x509.ExtKeyUsageServerAuth)
+		got, err := id.verifyPeer(cs, proto, x509.ExtKeyUsageServerAuth)
 		if err == nil && got != node {
 			err = fsm.Errorf(fsm.Forbidden, "found node %s at the address of node %s", got, node)
 		}
@@ -134,19 +160,21 @@ func (id *identity) clientTLS(node fsm.NodeID) *tls.Config {
 	return conf
 }
 
+// mutualTLS returns a server's configuration that requires a node's certificate.
+func (id *identity) mutualTLS(proto string) *tls.Config {
+	conf := baseTLS(proto)
+	conf.Certificates = []tls.Certificate{{Certificate: [][]byte{id.leaf.Raw}, PrivateKey: id.key}}
+	conf.ClientAuth = tls.RequireAnyClientCert // VerifyConnection does all verification here too
+	conf.VerifyConnection = func(cs tls.ConnectionState) error {
+		_, err := id.verifyPeer(cs, proto, x509.ExtKeyUsageClientAuth)
+		return err
+	}
+	return conf
+}
+
 // serverTLS returns the listener's configuration. A client that offers only the join protocol may
 // present any certificate or none. All other clients need a certificate of this cluster.
 func (id *identity) serverTLS() *tls.Config {
-	mutual := baseTLS(protoNode)
-	mutual.Certificates = []tls.Certificate{{Certificate: [][]byte{id.leaf.Raw}, PrivateKey: id.key}}
-	// VerifyConnection does all verification here too, because crypto/tls would enforce validity
-	// dates.
-	mutual.ClientAuth = tls.RequireAnyClientCert
-	mutual.VerifyConnection = func(cs tls.ConnectionState) error {
-		_, err := id.verifyPeer(cs, x509.ExtKeyUsageClientAuth)
-		return err
-	}
-
 	join := baseTLS(protoJoin)
 	// Send the CA certificate too: the joining node knows only its fingerprint.
 	join.Certificates = []tls.Certificate{{Certificate: [][]byte{id.leaf.Raw, id.ca.Raw}, PrivateKey: id.key}}
@@ -160,7 +188,10 @@ func (id *identity) serverTLS() *tls.Config {
 			if slices.Equal(hello.SupportedProtos, []string{protoJoin}) {
 				return join, nil
 			}
-			return mutual, nil
+			if slices.Equal(hello.SupportedProtos, []string{protoKeys}) {
+				return id.mutualTLS(protoKeys), nil
+			}
+			return id.mutualTLS(protoNode), nil
 		},
 	}
 }
@@ -172,19 +203,20 @@ func selfSigned(keyDER []byte) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, fsm.Errorf(fsm.Invalid, "this node's key cannot be read: %v", err)
 	}
-	template := &x509.Certificate{NotBefore: notBefore, NotAfter: notAfter}
+	template := &x509.Certificate{NotBefore: notBefore, NotAfter: never}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
 }
 
 // joinTLS returns the configuration of a node that has no cluster certificate yet. It accepts a
-// server whose certificate is signed by the CA with the given fingerprint.
+// server whose certificate is signed by the CA with the given fingerprint. It ignores the expiry,
+// so that a joining node with a wrong clock receives the member's explanation.
 func joinTLS(caFingerprint string, own ...tls.Certificate) *tls.Config {
 	conf := baseTLS(protoJoin)
 	conf.Certificates = own
 	conf.InsecureSkipVerify = true // the CA is known by its fingerprint only; see VerifyConnection
 	conf.VerifyConnection = func(cs tls.ConnectionState) error {
-		foreign := fsm.Errorf(fsm.Forbidden, "the node does not belong to the cluster that the token is for: check the address and the token")
+		foreign := fsm.Errorf(fsm.Forbidden, "the node does not belong to the cluster that the token is for, or the cluster's keys were rotated since: check the address, and create a new token")
 		if cs.Version != tls.VersionTLS13 || cs.NegotiatedProtocol != protoJoin || len(cs.PeerCertificates) != 2 {
 			return foreign
 		}

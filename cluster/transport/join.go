@@ -147,21 +147,18 @@ func roundTrip(ctx context.Context, tc *tls.Conn, h header, req []byte) ([]byte,
 	return body, nil
 }
 
-// Identify returns the id of the node at addr. It returns Forbidden if the node does not belong to
-// the cluster whose CA has the fingerprint, and ErrUnsent if it is unreachable.
-func Identify(ctx context.Context, dial Dialer, addr, fingerprint string) (fsm.NodeID, error) {
-	tc, err := dialTLS(ctx, dial, addr, joinTLS(fingerprint))
+// Identify returns the id of the node at addr, which proves only that it owns that id. It returns
+// Forbidden if the node names another cluster, and ErrUnsent if it is unreachable. The CA is not
+// checked, because either side may have missed a rotation.
+func Identify(ctx context.Context, dial Dialer, addr, cluster string, owns Ownership) (fsm.NodeID, error) {
+	conf := baseTLS(protoJoin)
+	conf.InsecureSkipVerify = true
+	tc, err := dialTLS(ctx, dial, addr, conf)
 	if err != nil {
 		return "", err
 	}
 	defer tc.Close() // a clean close, so that the server sees no truncation
-
-	certs := tc.ConnectionState().PeerCertificates // verified by the handshake
-	cluster, err := clusterOf(certs[1])
-	if err != nil {
-		return "", err
-	}
-	return nodeOf(certs[0], cluster)
+	return owner(tc.ConnectionState().PeerCertificates[0], cluster, owns)
 }
 
 // dialTLS dials addr and completes the TLS handshake.

@@ -150,11 +150,10 @@ func TestJoinForeignIsForbidden(t *testing.T) {
 	if fsm.KindOf(err) != fsm.Forbidden || !errors.Is(err, ErrUnsent) {
 		t.Errorf("got %v, want Forbidden and ErrUnsent", err)
 	}
-	other := newRig(t, newTCPNet()).ca.Fingerprint()
-	if _, err := Identify(within(t, time.Second), r.net.dial, "b", other); fsm.KindOf(err) != fsm.Forbidden {
+	if _, err := Identify(within(t, time.Second), r.net.dial, "b", "other", ownsAny); fsm.KindOf(err) != fsm.Forbidden {
 		t.Errorf("a node of another cluster: got %v, want Forbidden", err)
 	}
-	if id, err := Identify(within(t, time.Second), r.net.dial, "b", r.ca.Fingerprint()); err != nil || id != "b" {
+	if id, err := Identify(within(t, time.Second), r.net.dial, "b", testCluster, ownsAny); err != nil || id != "b" {
 		t.Errorf("a node of the same cluster: %q, %v", id, err)
 	}
 	for err = range rejected { // the last connection was a probe, which must be reported as io.EOF so that it is not logged

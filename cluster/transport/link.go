@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/fsm"
@@ -63,6 +64,13 @@ type Config struct {
 	// Forbidden as ErrNotMember and NotFound as ErrUnlisted. It must not block or return nil. A
 	// nil Reject always returns Forbidden.
 	Reject func(fsm.NodeID) error
+	// OwnsID binds node ids to keys, so that the CA's key does not suffice to impersonate a node.
+	// Nil accepts any id in a valid certificate.
+	OwnsID Ownership
+	// Exchanger resolves rejections of certificates. It requires OwnsID. Nil disables it.
+	Exchanger Exchanger
+	// Now is the clock by which peers' certificates expire. Nil means time.Now.
+	Now func() time.Time
 	// ProbeKinds are the kinds of liveness probes. They may exceed the limit on calls in flight,
 	// so that they get through a saturated connection.
 	ProbeKinds []uint8
@@ -77,6 +85,12 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Member == nil {
 		c.Member = func(fsm.NodeID) bool { return true }
+	}
+	if c.OwnsID == nil {
+		c.OwnsID, c.Exchanger = ownsAny, nil
+	}
+	if c.Now == nil {
+		c.Now = time.Now
 	}
 	if c.Reject == nil {
 		c.Reject = func(fsm.NodeID) error { return errNotMember }
@@ -142,11 +156,10 @@ func resolves(ctx context.Context, addr string) bool {
 
 // Link is a node's endpoint for communication with all other nodes. It is safe for concurrent use.
 type Link struct {
-	conf      Config
-	id        *identity
-	serverTLS *tls.Config
-	conns     *registry
-	joins     *joinLimiter
+	conf  Config
+	id    atomic.Pointer[identity]
+	conns *registry
+	joins *joinLimiter
 
 	ctx    context.Context // parent of all handler and dial contexts; canceled by Close
 	cancel context.CancelFunc
@@ -172,20 +185,23 @@ func New(conf Config) (*Link, error) {
 	if err := conf.Validate(); err != nil {
 		return nil, err
 	}
-	id, err := conf.Credentials.identity()
-	if err != nil {
+	l := &Link{conf: conf, conns: newRegistry(), joins: newJoinLimiter(time.Now()), peers: map[fsm.NodeID]*peer{}}
+	if err := l.SetCredentials(conf.Credentials); err != nil {
 		return nil, err
-	}
-	l := &Link{
-		conf:      conf,
-		id:        id,
-		serverTLS: id.serverTLS(),
-		conns:     newRegistry(),
-		joins:     newJoinLimiter(time.Now()),
-		peers:     map[fsm.NodeID]*peer{},
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l, nil
+}
+
+// SetCredentials replaces the credentials for new connections. Open ones are not affected.
+func (l *Link) SetCredentials(c Credentials) error {
+	id, err := c.identity()
+	if err != nil {
+		return err
+	}
+	id.now, id.owns = l.conf.Now, l.conf.OwnsID
+	l.id.Store(id)
+	return nil
 }
 
 // Serve accepts connections until Close, and then returns nil. Accept errors, such as too many
@@ -285,7 +301,21 @@ func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint
 // MaxJoinResponse bytes. The peer must have node's certificate but need not be a Member, so that a
 // stale member list can be refreshed.
 func (l *Link) CallAt(ctx context.Context, node fsm.NodeID, addr string, kind uint8, body []byte) ([]byte, error) {
-	tc, err := dialTLS(ctx, l.conf.Dial, addr, l.id.clientTLS(node))
+	tc, err := l.dialReady(ctx, addr, l.id.Load().clientTLS(protoNode, node))
+	if err != nil {
+		if err = l.reconcile(ctx, node, addr, err); err == nil {
+			tc, err = l.dialReady(ctx, addr, l.id.Load().clientTLS(protoNode, node))
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return roundTrip(ctx, tc, header{typ: typeRequest, kind: kind}, body)
+}
+
+// dialReady opens a connection for a single request. Its errors wrap ErrUnsent.
+func (l *Link) dialReady(ctx context.Context, addr string, conf *tls.Config) (*tls.Conn, error) {
+	tc, err := dialTLS(ctx, l.conf.Dial, addr, conf)
 	if err != nil {
 		return nil, err
 	}
@@ -294,7 +324,7 @@ func (l *Link) CallAt(ctx context.Context, node fsm.NodeID, addr string, kind ui
 		tc.NetConn().Close()
 		return nil, unsent(preferCtxErr(ctx, err))
 	}
-	return roundTrip(ctx, tc, header{typ: typeRequest, kind: kind}, body)
+	return tc, nil
 }
 
 // peer returns the dialing state of a node. State is created only for nodes that resolve, which

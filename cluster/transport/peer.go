@@ -145,6 +145,17 @@ func (l *Link) open(ctx context.Context, node fsm.NodeID) (*tls.Conn, *tracked, 
 	if !ok {
 		return nil, nil, errNoAddress
 	}
+	tc, t, err := l.openAt(ctx, node, addr)
+	if err == nil {
+		return tc, t, nil
+	}
+	if err := l.reconcile(ctx, node, addr, err); err != nil {
+		return nil, nil, err
+	}
+	return l.openAt(ctx, node, addr)
+}
+
+func (l *Link) openAt(ctx context.Context, node fsm.NodeID, addr string) (*tls.Conn, *tracked, error) {
 	raw, err := l.conf.Dial(ctx, addr)
 	if err != nil {
 		return nil, nil, fmt.Errorf("dial node %s at %s: %w", node, addr, err)
@@ -169,7 +180,7 @@ func (l *Link) clientHandshake(ctx context.Context, raw net.Conn, node fsm.NodeI
 		return nil, errNotMember
 	}
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
-	tc := tls.Client(&strictEOFConn{Conn: raw}, l.id.clientTLS(node))
+	tc := tls.Client(&strictEOFConn{Conn: raw}, l.id.Load().clientTLS(protoNode, node))
 	err := tc.Handshake()
 	if err == nil {
 		err = awaitReady(tc)

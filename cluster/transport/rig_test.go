@@ -144,7 +144,7 @@ func (r *rig) creds(node fsm.NodeID) Credentials {
 	if err != nil {
 		r.tb.Fatal(err)
 	}
-	cert := must(r.ca.Issue(pub, r.ca.Cluster(), node))
+	cert := must(r.ca.Issue(pub, r.ca.Cluster(), node, never))
 	return Credentials{Cluster: r.ca.Cluster(), Node: node, CA: r.ca.CertPEM(), Cert: cert, Key: key}
 }
 

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -32,7 +33,8 @@ func (l *Link) accept(raw net.Conn) {
 	}
 	defer l.conns.remove(t)
 	raw.SetDeadline(time.Now().Add(handshakeTimeout))
-	tc := tls.Server(&strictEOFConn{Conn: raw}, l.serverTLS)
+	id := l.id.Load()
+	tc := tls.Server(&strictEOFConn{Conn: raw}, id.serverTLS())
 	if err := tc.Handshake(); err != nil {
 		l.conf.Events.Rejected(remote, fmt.Errorf("handshake: %w", err))
 		return
@@ -43,9 +45,17 @@ func (l *Link) accept(raw net.Conn) {
 		return
 	}
 	// The handshake has verified this certificate.
-	from, err := nodeOf(cs.PeerCertificates[0], l.id.cluster)
-	if err == nil {
-		err = l.admit(t, tc, from)
+	from, err := nodeOf(cs.PeerCertificates[0], id.cluster)
+	switch {
+	case err != nil:
+	case cs.NegotiatedProtocol == protoNode:
+		err = l.admit(t, tc, from, id)
+	case l.conf.Exchanger != nil:
+		if err = l.serveExchange(tc, from); err == nil {
+			return
+		}
+	default:
+		err = errUntrusted
 	}
 	if err != nil {
 		l.conf.Events.Rejected(remote, err)
@@ -57,17 +67,27 @@ func (l *Link) accept(raw net.Conn) {
 
 // admit sends the ready frame to an authenticated peer, or an error frame with the reason for
 // rejecting it.
-func (l *Link) admit(t *tracked, tc *tls.Conn, from fsm.NodeID) error {
+func (l *Link) admit(t *tracked, tc *tls.Conn, from fsm.NodeID, verifiedBy *identity) error {
 	err := l.conns.identify(t, from)
 	// Checked after the connection is registered under the node; see Drop.
 	if err == nil && !l.conf.Member(from) {
 		err = l.conf.Reject(from)
 	}
-	if err != nil {
-		tc.Write(appendFrame(nil, header{typ: typeError}, encodeError(err)))
-		return err
+	if id := l.id.Load(); err == nil && id != verifiedBy { // the CA may have been retired during the handshake
+		if _, err := id.verifyPeer(tc.ConnectionState(), protoNode, x509.ExtKeyUsageClientAuth); err != nil {
+			return err
+		}
 	}
-	_, err = tc.Write(appendFrame(nil, header{typ: typeReady}, nil))
+	return sendReady(tc, err)
+}
+
+// sendReady sends the ready frame, or sends and returns the rejection if there is one.
+func sendReady(tc *tls.Conn, rejection error) error {
+	if rejection != nil {
+		tc.Write(appendFrame(nil, header{typ: typeError}, encodeError(rejection)))
+		return rejection
+	}
+	_, err := tc.Write(appendFrame(nil, header{typ: typeReady}, nil))
 	return err
 }
 

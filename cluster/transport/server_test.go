@@ -17,7 +17,7 @@ func member(t *testing.T, r *rig) *tls.Conn {
 	t.Helper()
 	raw := must(r.net.dial(t.Context(), "b"))
 	t.Cleanup(func() { raw.Close() })
-	tc := tls.Client(raw, must(r.creds("a").identity()).clientTLS("b"))
+	tc := tls.Client(raw, must(r.creds("a").identity()).clientTLS(protoNode, "b"))
 	if err := tc.Handshake(); err != nil {
 		t.Fatal(err)
 	}

@@ -255,7 +255,7 @@ func TestSlowReader(t *testing.T) {
 		id := must(r.creds("a").identity())
 		raw := must(r.net.dial(t.Context(), "b"))
 		defer raw.Close()
-		tc := tls.Client(raw, id.clientTLS("b"))
+		tc := tls.Client(raw, id.clientTLS(protoNode, "b"))
 		if err := tc.Handshake(); err != nil {
 			t.Fatal(err)
 		}

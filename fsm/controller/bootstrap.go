@@ -20,7 +20,7 @@ func (t *tx) bootstrap(c *Bootstrap) Result {
 
 	t.cluster, t.created, t.settings = c.Cluster, c.Now, c.Settings
 	t.slotVersion, t.level = fsm.SlotVersion, m.Level
-	t.ca, t.secrets = bytes.Clone(c.CA), bytes.Clone(c.Secrets)
+	t.keys = InitialKeys(c.Now, bytes.Clone(c.CA), bytes.Clone(c.Secrets))
 	t.members = t.members.with(m.ID, &m)
 	for i, r := range fsm.SplitSlots(c.Partitions) {
 		t.partitions = append(t.partitions, Partition{

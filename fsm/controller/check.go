@@ -51,7 +51,7 @@ func (s *State) checkEmpty() error {
 	rows := s.members.len() + len(s.partitions) + s.hunts.len() + s.deleted.len() + s.documents.len() + s.tokens.len() + s.snapshots.len() + s.notices.len() + s.webhooks.len()
 	bare := State{nextReplica: 1, nextHunt: 1}
 	if rows > 0 || !s.backups.empty() || s.version != 0 || s.level != 0 || s.slotVersion != 0 || s.created != 0 || s.settings != bare.settings ||
-		len(s.ca)+len(s.secrets) > 0 || s.nextReplica != bare.nextReplica || s.nextHunt != bare.nextHunt ||
+		s.keys.Compare(Keys{}) != 0 || s.nextReplica != bare.nextReplica || s.nextHunt != bare.nextHunt ||
 		s.tableVersion|s.membersVersion|s.catalogVersion != 0 {
 		return broken(1, "the state is not empty before bootstrap")
 	}

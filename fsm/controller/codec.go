@@ -171,6 +171,7 @@ func (m *Member) fields(c *codec) {
 	c.time(&m.Since)
 	c.uint64(&m.Incarnation)
 	c.time(&m.Joined)
+	c.hash(&m.PublicKey)
 }
 
 func (p *Partition) fields(c *codec) {

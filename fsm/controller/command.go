@@ -40,7 +40,7 @@ type Command interface {
 type Bootstrap struct {
 	Cluster    string // ULID
 	Now        fsm.Time
-	Member     Member // ID, Name, Address, HTTP, Zone, Version and Level (0 means 1); Apply sets the rest
+	Member     Member // ID, Name, Address, HTTP, Zone, Version, PublicKey and Level (0 means 1); Apply sets the rest
 	Partitions int
 	Settings   Settings
 	CA         []byte // PEM certificate

@@ -45,6 +45,8 @@ const (
 	kindSetFreeze
 	kindRecordBackup
 	kindRecordBackupFailure
+	kindBeginRotation
+	kindSetKeys
 	kindEnd
 )
 
@@ -83,6 +85,9 @@ var blank = [kindEnd]func() Command{
 
 	kindRecordBackup:        func() Command { return new(RecordBackup) },
 	kindRecordBackupFailure: func() Command { return new(RecordBackupFailure) },
+
+	kindBeginRotation: func() Command { return new(BeginRotation) },
+	kindSetKeys:       func() Command { return new(SetKeys) },
 }
 
 // Encode returns the log entry for a command: a version byte, a kind byte and the fields in the

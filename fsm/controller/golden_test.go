@@ -22,8 +22,9 @@ func goldenCommands() []Command {
 	hash := [32]byte{0: 0xab, 31: 0xcd}
 	member := Member{
 		ID: "01NODE", Name: "north", Address: "10.0.0.1:7400", HTTP: "10.0.0.1:8080", Zone: "z", Version: "v1",
-		Level: 1, State: Down, Since: now, AdminState: Draining, Incarnation: 300, Joined: now - 1,
+		Level: 1, State: Down, Since: now, AdminState: Draining, Incarnation: 300, Joined: now - 1, PublicKey: hash,
 	}
+	generation := Generation{2, now, []byte("ca"), []byte("sealed"), true, []Envelope{{"01NODE", []byte("key")}}}
 	token := Token{ID: "k1", Role: "organizer", Hunt: "h", Hash: hash, Created: now, Expires: now + 1, Uses: 2, Limited: true}
 	return []Command{
 		&Bootstrap{"01CLUSTER", now, member, 16, Settings{5_000_000, 30_000_000}, []byte("ca"), []byte("sealed"), []Token{token}},
@@ -54,6 +55,8 @@ func goldenCommands() []Command {
 		&AddNotice{fsm.HuntRef{ID: "h", Incarnation: 9}, Notice{now, "k1", []byte("body")}},
 		&AddWebhook{Webhook{"w1", 9, []byte("config"), []byte("progress")}},
 		&RemoveWebhook{"w1"},
+		&BeginRotation{generation},
+		&SetKeys{Keys{Switching, generation, &Generation{Number: 1}}},
 		&RecordBackup{Backup{"b1", now, now + 1, "01NODE", "s3://b/p", 4096, hash, true, 3, 1, []BackupPartition{{7, 1000, 2}}}},
 		&RecordBackupFailure{BackupFailure{now, "01NODE", "disk full"}},
 		&SetWebhookProgress{"w1", []byte("progress")},

@@ -46,6 +46,7 @@ func (t *tx) addMember(c *AddMember) Result {
 // updateMember stores the fields that a member reports about itself and keeps the rest.
 func (t *tx) updateMember(old, m *Member) Result {
 	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = old.State, old.Since, old.Joined, old.Incarnation, old.AdminState
+	m.PublicKey = old.PublicKey
 	if *m == *old {
 		return Result{Incarnation: m.Incarnation}
 	}

@@ -136,8 +136,7 @@ func (s *State) fields(c *codec) {
 	c.uint32(&s.slotVersion)
 	c.uint32(&s.level)
 	c.settings(&s.settings)
-	c.bytes(&s.ca)
-	c.bytes(&s.secrets)
+	s.keys.fields(c)
 	c.uint64(&s.nextReplica)
 	c.incarnation(&s.nextHunt)
 }

@@ -58,6 +58,7 @@ type Member struct {
 	AdminState  AdminState
 	Incarnation uint64 // of its controller replica
 	Joined      fsm.Time
+	PublicKey   [32]byte // for the envelopes of a rotation; fixed at admission
 }
 
 // Partition is one row of the partition table. The table holds the desired replicas; a group's

@@ -27,6 +27,9 @@ func (t *tx) createToken(c *CreateToken) Result {
 	if t.byHash.get(string(k.Hash[:])) != nil {
 		return reject(fsm.Conflict, "another token has the same secret: create a new one")
 	}
+	if k.Role == "join" && t.keys.Rotating() { // it would name a CA that is about to be retired, or one not yet in use
+		return reject(fsm.Conflict, "the cluster's keys are being rotated: create the join token when that is complete")
+	}
 	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil {
 		return rejected(errNoHunt(k.Hunt)) // the token would be valid for a later hunt with this ID
 	}

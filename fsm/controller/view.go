@@ -8,7 +8,7 @@ import (
 
 // State is the immutable state after some log entry. Any goroutine may read it without locks, for
 // any length of time, while Apply builds the next one. Returned lists belong to the caller, but
-// the slices and pointers inside them, and documents, CA and Secrets, are shared and must not be
+// the slices and pointers inside them, and documents and keys, are shared and must not be
 // modified.
 //
 // Invariants, verified by check:
@@ -51,8 +51,7 @@ type State struct {
 	slotVersion uint32
 	level       uint32
 	settings    Settings
-	ca          []byte
-	secrets     []byte
+	keys        Keys
 
 	nextReplica uint64          // next replica incarnation to allocate
 	nextHunt    fsm.Incarnation // next hunt incarnation to allocate
@@ -84,11 +83,8 @@ func (s *State) Cluster() string { return s.cluster }
 // Created returns the time of the bootstrap.
 func (s *State) Created() fsm.Time { return s.created }
 
-// CA returns the cluster's CA certificate in PEM format.
-func (s *State) CA() []byte { return s.ca }
-
-// Secrets returns the secrets from Bootstrap, sealed with the cluster key.
-func (s *State) Secrets() []byte { return s.secrets }
+// Keys returns the cluster's CA certificates and sealed secrets.
+func (s *State) Keys() Keys { return s.keys }
 
 // Settings returns the cluster's settings.
 func (s *State) Settings() Settings { return s.settings }

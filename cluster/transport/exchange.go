@@ -1,0 +1,88 @@
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"cairn/fsm"
+)
+
+// Exchanger repairs the credentials of two members that reject each other's certificates, because
+// one has missed a rotation of the CA or has a wrong clock. After a handshake that failed for such
+// a reason, the Link exchanges one message in each direction with the peer, and dials again.
+//
+// In the exchange a peer proves only that it owns its id (see Config.OwnsID). The accepting side
+// requires a Member. The dialing side does too, except in CallAt.
+type Exchanger interface {
+	// Offer returns the message for a node, of at most MaxJoinResponse bytes.
+	Offer(to fsm.NodeID) []byte
+	// Accept handles a node's message, and may call SetCredentials.
+	Accept(from fsm.NodeID, offer []byte)
+}
+
+// errUntrusted marks the rejection of a certificate that an Exchanger may resolve.
+var errUntrusted = errors.New("the certificate is not trusted")
+
+// isUntrusted reports whether either side of a handshake rejected the other's certificate.
+// crypto/tls reports the peer's alert as a net.OpError.
+func isUntrusted(err error) bool {
+	alert, ok := errors.AsType[*net.OpError](err)
+	return ok && alert.Op == "remote error" || errors.Is(err, errUntrusted)
+}
+
+// reconcile runs an exchange with the node at addr if that may resolve cause, the error of a
+// handshake. It returns nil if the caller should dial again.
+func (l *Link) reconcile(ctx context.Context, node fsm.NodeID, addr string, cause error) error {
+	if l.conf.Exchanger == nil || !isUntrusted(cause) {
+		return cause
+	}
+	err := l.exchange(ctx, node, addr)
+	if err == nil || errors.Is(err, ErrNotMember) || errors.Is(err, ErrUnlisted) {
+		return err
+	}
+	return fmt.Errorf("%w (the exchange of keys failed: %v)", cause, err)
+}
+
+func (l *Link) exchange(ctx context.Context, node fsm.NodeID, addr string) error {
+	tc, err := l.dialReady(ctx, addr, l.id.Load().clientTLS(protoKeys, node))
+	if err != nil {
+		return err
+	}
+	offer, err := roundTrip(ctx, tc, header{typ: typeRequest}, l.conf.Exchanger.Offer(node))
+	if err == nil {
+		l.conf.Exchanger.Accept(node, offer)
+	}
+	return err
+}
+
+// serveExchange serves one exchange. The connection continues to count as unauthenticated, because
+// any host can create an id that it owns.
+func (l *Link) serveExchange(tc *tls.Conn, from fsm.NodeID) error {
+	defer tc.Close()
+	tc.SetDeadline(time.Now().Add(handshakeTimeout))
+	var rejection error
+	if !l.conf.Member(from) {
+		rejection = l.conf.Reject(from)
+	}
+	if err := sendReady(tc, rejection); err != nil {
+		return err
+	}
+	h, err := readHeader(tc, MaxJoinResponse)
+	if err != nil {
+		return err
+	}
+	if h.typ != typeRequest {
+		return fmt.Errorf("%w: expected an offer of keys, got type %d", errFrame, h.typ)
+	}
+	offer, err := readBody(tc, h)
+	if err != nil {
+		return err
+	}
+	l.conf.Exchanger.Accept(from, offer)
+	_, err = tc.Write(appendFrame(nil, header{typ: typeResponse}, l.conf.Exchanger.Offer(from)))
+	return err
+}

@@ -1,0 +1,204 @@
+package controller
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+
+	"cairn/fsm"
+)
+
+// MaxEnvelope is the size limit of Envelope.Sealed in bytes. Two generations with envelopes for
+// MaxMembers members fit in one entry.
+const MaxEnvelope = 80
+
+// Generation is one set of cluster keys. It holds no secret in the clear.
+type Generation struct {
+	Number     uint64 // 1 at bootstrap
+	Created    fsm.Time
+	CA         []byte     // PEM certificate
+	Secrets    []byte     // sealed with the generation's cluster key
+	TeamTokens bool       // the key that signs team tokens differs from the previous generation's
+	Envelopes  []Envelope // sorted by node; members that join later receive the cluster key when they join
+}
+
+// Envelope is a cluster key, sealed to one member's public key.
+type Envelope struct {
+	Node   fsm.NodeID
+	Sealed []byte
+}
+
+// Phase is the progress of a key rotation. Members enter a phase at different times, so the nodes
+// of two consecutive phases must accept each other. Values are persisted.
+type Phase uint8
+
+const (
+	Distributing Phase = iota + 1 // members use the previous generation and accept both
+	Switching                     // members use the latest generation and accept both
+	Complete                      // members use and accept only the latest generation
+)
+
+// String returns the name used in the API.
+func (p Phase) String() string {
+	if p < Distributing || p > Complete {
+		return fmt.Sprintf("phase %d", uint8(p))
+	}
+	return [...]string{"distributing", "switching", "complete"}[p-1]
+}
+
+// Keys are the generations that the cluster accepts.
+type Keys struct {
+	Phase    Phase
+	Latest   Generation
+	Previous *Generation // nil exactly if Phase is Complete
+}
+
+// InitialKeys returns the keys of a new cluster.
+func InitialKeys(now fsm.Time, ca, secrets []byte) Keys {
+	return Keys{Phase: Complete, Latest: Generation{Number: 1, Created: now, CA: ca, Secrets: secrets}}
+}
+
+// Rotating reports whether a rotation is in progress.
+func (k Keys) Rotating() bool { return k.Previous != nil }
+
+// Advance returns the keys of the next phase. k must be Rotating.
+func (k Keys) Advance() Keys {
+	if k.Phase++; k.Phase == Complete {
+		k.Previous = nil
+	}
+	return k
+}
+
+// Compare orders keys by generation and phase. The CA breaks a tie, which is possible only between
+// two histories of the controller.
+func (k Keys) Compare(o Keys) int {
+	return cmp.Or(cmp.Compare(k.Latest.Number, o.Latest.Number), cmp.Compare(k.Phase, o.Phase), bytes.Compare(k.Latest.CA, o.Latest.CA))
+}
+
+// Validate checks the structure and the limits.
+func (k Keys) Validate() *fsm.Error {
+	if k.Phase < Distributing || k.Phase > Complete || k.Rotating() == (k.Phase == Complete) {
+		return fsm.Errorf(fsm.Invalid, "the keys are inconsistent with their phase (%s)", k.Phase)
+	}
+	if k.Rotating() {
+		if err := k.Previous.validate(); err != nil {
+			return err
+		}
+	}
+	return k.Latest.validate()
+}
+
+func (g *Generation) validate() *fsm.Error {
+	if len(g.CA) > MaxSecret || len(g.Secrets) > MaxSecret || len(g.Envelopes) > MaxMembers {
+		return fsm.Errorf(fsm.TooLarge, "a generation of keys is limited to %d envelopes, and its CA certificate and sealed secrets to %d bytes each", MaxMembers, MaxSecret)
+	}
+	for i, e := range g.Envelopes {
+		if !validName(string(e.Node)) || len(e.Sealed) > MaxEnvelope || i > 0 && e.Node <= g.Envelopes[i-1].Node {
+			return fsm.Errorf(fsm.Invalid, "envelopes must be sorted by node and at most %d bytes each", MaxEnvelope)
+		}
+	}
+	return nil
+}
+
+// clone returns a copy that shares no memory with g.
+func (g Generation) clone() Generation {
+	envelopes := g.Envelopes
+	g.CA, g.Secrets, g.Envelopes = bytes.Clone(g.CA), bytes.Clone(g.Secrets), nil
+	for _, e := range envelopes {
+		g.Envelopes = append(g.Envelopes, Envelope{e.Node, bytes.Clone(e.Sealed)})
+	}
+	return g
+}
+
+// Format prints the number without the sealed keys.
+func (g Generation) Format(s fmt.State, _ rune) { fmt.Fprintf(s, "generation %d", g.Number) }
+
+// BeginRotation starts the rotation to a new generation and revokes all join tokens, which name
+// the previous CA. A retry is a no-op.
+//
+// It returns Conflict during another rotation, or while a member is leaving, because that member
+// would receive the new keys. It returns PreconditionFailed unless the generation has the next
+// number and one envelope for each current member.
+type BeginRotation struct{ Next Generation }
+
+// SetKeys replaces the keys with later ones (see [Keys.Compare]), and is otherwise a no-op. It
+// advances a rotation, and records one again that an unsafe recovery has lost.
+type SetKeys struct{ Keys Keys }
+
+func (c *BeginRotation) apply(t *tx) Result {
+	old := t.keys.Latest
+	switch {
+	case c.Next.Created <= 0:
+		return rejected(errNoTime)
+	case c.Next.Number == old.Number && bytes.Equal(c.Next.CA, old.CA):
+		return Result{}
+	case t.keys.Rotating():
+		return reject(fsm.Conflict, "the rotation to generation %d is in progress: wait until it is complete", old.Number)
+	}
+	n, matches := 0, c.Next.Number == old.Number+1
+	for id, m := range t.members.all() {
+		if m.State == Left {
+			continue
+		}
+		if m.AdminState == Leaving {
+			return reject(fsm.Conflict, "node %s is being removed and would receive the new keys: wait until it has left", m.Name)
+		}
+		matches = matches && n < len(c.Next.Envelopes) && c.Next.Envelopes[n].Node == id
+		n++
+	}
+	if !matches || n != len(c.Next.Envelopes) {
+		return reject(fsm.PreconditionFailed, "the members or the keys changed while the rotation was prepared: try again")
+	}
+	return (&SetKeys{Keys{Phase: Distributing, Latest: c.Next, Previous: &old}}).apply(t)
+}
+
+func (c *SetKeys) apply(t *tx) Result {
+	k := c.Keys
+	if err := k.Validate(); err != nil {
+		return rejected(err)
+	}
+	if k.Compare(t.keys) <= 0 {
+		return Result{}
+	}
+	if !bytes.Equal(k.Latest.CA, t.keys.Latest.CA) {
+		for _, token := range t.tokens.all() {
+			if token.Role == "join" {
+				t.dropToken(token)
+			}
+		}
+	}
+	k.Latest = k.Latest.clone()
+	if k.Rotating() {
+		k.Previous = new(k.Previous.clone())
+	}
+	t.keys = k
+	return Result{Changed: true}
+}
+
+func (*BeginRotation) kind() kind { return kindBeginRotation }
+func (*SetKeys) kind() kind       { return kindSetKeys }
+
+func (b *BeginRotation) fields(c *codec) { b.Next.fields(c) }
+func (s *SetKeys) fields(c *codec)       { s.Keys.fields(c) }
+
+func (k *Keys) fields(c *codec) {
+	c.u8((*uint8)(&k.Phase))
+	k.Latest.fields(c)
+	if c.w != nil && k.Previous == nil { // optional would store through the pointer
+		c.w.Bool(false)
+		return
+	}
+	optional(c, &k.Previous, func(c *codec, g *Generation) { g.fields(c) })
+}
+
+func (g *Generation) fields(c *codec) {
+	c.uint64(&g.Number)
+	c.time(&g.Created)
+	c.bytes(&g.CA)
+	c.bytes(&g.Secrets)
+	c.bool(&g.TeamTokens)
+	list(c, &g.Envelopes, func(c *codec, e *Envelope) {
+		c.node(&e.Node)
+		c.bytes(&e.Sealed)
+	})
+}
