@@ -23,6 +23,8 @@ type Events struct {
 	Forwarded func(result string)
 	// LeaderChanged reports that this node gained or lost the leadership of a group.
 	LeaderChanged func(group string, leads bool)
+	// Elected reports that this node gained the leadership of a group other than by a transfer.
+	Elected func(group string)
 	// SnapshotTook reports how long it took to write a snapshot of a group.
 	SnapshotTook func(group string, took time.Duration)
 	// Unresponsive reports a call to a member that failed to connect or timed out.
@@ -58,6 +60,9 @@ func (e Events) withDefaults() Events {
 	}
 	if e.LeaderChanged == nil {
 		e.LeaderChanged = func(string, bool) {}
+	}
+	if e.Elected == nil {
+		e.Elected = func(string) {}
 	}
 	if e.SnapshotTook == nil {
 		e.SnapshotTook = func(string, time.Duration) {}

@@ -123,6 +123,7 @@ func (n *Node) raftConfig(name string) raftgroup.Config {
 			n.log.Info("leadership changed", "group", name, "leads", leads, "term", term)
 			n.conf.Events.LeaderChanged(name, leads)
 		},
+		OnElected:  func() { n.conf.Events.Elected(name) },
 		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(name, d) },
 	}
 }

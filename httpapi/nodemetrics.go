@@ -19,7 +19,7 @@ type NodeMetrics struct {
 	Store  store.Metrics
 
 	reg     *prometheus.Registry
-	changes *prometheus.CounterVec
+	byGroup []*prometheus.CounterVec
 }
 
 // fsyncs are the histogram buckets of log syncs, in seconds: 50 us to 1.6 s.
@@ -27,9 +27,9 @@ var fsyncs = prometheus.ExponentialBuckets(50e-6, 2, 16)
 
 // NewNodeMetrics registers the node, Go runtime, process and build metrics.
 func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
-	m := &NodeMetrics{reg: reg, changes: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cairn_raft_leader_changes_total", Help: "Times this node gained or lost the leadership of a group.",
-	}, []string{"group"})}
+	m := &NodeMetrics{reg: reg}
+	changes := m.groupCounter("cairn_raft_leader_changes_total", "Times this node gained or lost the leadership of a group.")
+	elections := m.groupCounter("cairn_raft_elections_total", "Times this node gained the leadership of a group other than by a transfer from the previous leader.")
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
 		c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
 		reg.MustRegister(c)
@@ -67,7 +67,8 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 		Admitted:      func(waited time.Duration) { admitted.Observe(waited.Seconds()) },
 		Rejected:      func(reason string) { rejected.WithLabelValues(reason).Inc() },
 		Forwarded:     func(result string) { forwards.WithLabelValues(result).Inc() },
-		LeaderChanged: func(group string, _ bool) { m.changes.WithLabelValues(group).Inc() },
+		LeaderChanged: func(group string, _ bool) { changes.WithLabelValues(group).Inc() },
+		Elected:       func(group string) { elections.WithLabelValues(group).Inc() },
 		SnapshotTook:  func(_ string, took time.Duration) { snapshots.Observe(took.Seconds()) },
 		Unresponsive:  unresponsive.Inc,
 		Reassigned:    func(reason string) { reassigned.WithLabelValues(reason).Inc() },
@@ -97,19 +98,26 @@ func goVersion() string {
 // Gauged is a source of gauges, such as a [cluster.Node].
 type Gauged interface{ Gauges() cluster.Gauges }
 
+// groupCounter returns a counter by Raft group, which the collector of Watch exports.
+func (m *NodeMetrics) groupCounter(name, help string) *prometheus.CounterVec {
+	c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{"group"})
+	m.byGroup = append(m.byGroup, c)
+	return c
+}
+
 // Watch registers the gauges of n.
 func (m *NodeMetrics) Watch(n Gauged) {
-	m.reg.MustRegister(&nodeCollector{node: n, changes: m.changes})
+	m.reg.MustRegister(&nodeCollector{node: n, byGroup: m.byGroup})
 }
 
 // controllerGroup is the controller's value of the group label.
 const controllerGroup = "controller"
 
-// nodeCollector collects a node's gauges. It also collects the leader changes, because only the
+// nodeCollector collects a node's gauges. It also collects the counters by group, because only the
 // node knows its groups, and a series must exist at 0 for rate() to show its first increment.
 type nodeCollector struct {
 	node    Gauged
-	changes *prometheus.CounterVec
+	byGroup []*prometheus.CounterVec
 }
 
 func desc(name, help string, labels ...string) *prometheus.Desc {
@@ -149,7 +157,9 @@ func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	} {
 		ch <- d
 	}
-	c.changes.Describe(ch)
+	for _, counter := range c.byGroup {
+		counter.Describe(ch)
+	}
 }
 
 func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
@@ -166,11 +176,15 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 		gauge(descLeads, leads, r.Partition)
 		gauge(descApplied, float64(r.Applied), r.Partition)
 		gauge(descContact, r.Contact.Seconds(), r.Group)
-		c.changes.WithLabelValues(r.Group)
 	}
 	gauge(descContact, g.ControllerContact.Seconds(), controllerGroup)
-	c.changes.WithLabelValues(controllerGroup)
-	c.changes.Collect(ch)
+	for _, counter := range c.byGroup {
+		for _, r := range g.Replicas {
+			counter.WithLabelValues(r.Group)
+		}
+		counter.WithLabelValues(controllerGroup)
+		counter.Collect(ch)
+	}
 	gauge(descParts, float64(g.Partitions))
 	gauge(descTable, float64(g.TableVersion))
 	gauge(descClock, g.ClockOffset.Seconds())

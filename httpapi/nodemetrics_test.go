@@ -44,6 +44,7 @@ var atStart = map[string]bool{
 	"cairn_partition_leader partition=0,1":                                        false,
 	"cairn_partition_applied_index partition=0,1":                                 false,
 	"cairn_partitions": false,
+	"cairn_raft_elections_total group=controller,p0000,p0001":                    true,
 	"cairn_raft_leader_changes_total group=controller,p0000,p0001":               true,
 	"cairn_raft_last_contact_seconds group=controller,p0000,p0001":               false,
 	"cairn_log_fsync_duration_seconds":                                           true,

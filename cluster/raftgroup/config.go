@@ -50,6 +50,8 @@ type Config struct {
 	// OnLeader is called when this replica gains or loses leadership. term is the term in which it
 	// leads, or 0 if it no longer does. Calls are serialized and must return quickly.
 	OnLeader func(leading bool, term uint64)
+	// OnElected is called when this replica gains leadership other than by a transfer.
+	OnElected func()
 	// OnSuperseded, if set, is called for every message that a peer addresses to a later
 	// incarnation of this replica. It must return quickly.
 	OnSuperseded func(as fsm.Replica, by fsm.NodeID)

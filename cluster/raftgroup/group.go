@@ -209,6 +209,9 @@ func (g *Group) leadershipChanged(leads bool) {
 			g.trans.peers.recordAppend(g.Commit(), fsm.TimeOf(g.conf.Now().Add(-age)), g.trans.now().Add(-age))
 		}
 	}
+	if at := g.trans.transferAt.Swap(nil); leads && g.conf.OnElected != nil && (at == nil || g.trans.now().Sub(*at) > transferTimeout) {
+		g.conf.OnElected()
+	}
 	if g.conf.OnLeader != nil {
 		g.conf.OnLeader(leads, g.leaderTerm())
 	}

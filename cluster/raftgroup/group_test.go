@@ -103,6 +103,34 @@ func TestSecondCampaign(t *testing.T) {
 	})
 }
 
+// TestTransferIsNoElection checks that OnElected reports only the leaderships that follow a failure.
+func TestTransferIsNoElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		all := w.three(t)
+		defer closeAll(t, all)
+		elections := func() int32 {
+			synctest.Wait()
+			return all[0].elections.Load() + all[1].elections.Load() + all[2].elections.Load()
+		}
+		for i := range 6 {
+			from, to := all[i%3], all[(i+1)%3]
+			until(t, func() bool { return from.group.TransferTo(to.group.Replica()) == nil })
+			until(t, to.group.Leads)
+		}
+		if n := elections(); n != 1 {
+			t.Errorf("%d elections after the bootstrap and six transfers, want 1", n)
+		}
+		until(t, func() bool { return all[1].group.Last() == all[0].group.Last() })
+		w.isolate(all[0].node, true)
+		all[1].group.Campaign(all[0].group.Term(), all[0].group.Replica())
+		until(t, func() bool { return leaderOf(all, all[0]) != nil })
+		if n := elections(); n != 2 {
+			t.Errorf("%d elections after a failure, want 2", n)
+		}
+	})
+}
+
 // TestNonVoterDoesNotCampaign checks that Campaign on a non-voter does not depose the leader.
 func TestNonVoterDoesNotCampaign(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -66,6 +66,7 @@ type Transport struct {
 	committedPrefix func() (index, term uint64) // see Group.committedPrefix
 	termOf          func(index uint64) uint64   // see asyncLog.termOf
 	ownCommit       atomic.Pointer[committed]   // a committed entry from the newest term in which this leader committed one
+	transferAt      atomic.Pointer[time.Time]   // when a leader last transferred its leadership to this replica
 	rpcs            chan raft.RPC
 	ctx             context.Context
 	stop            context.CancelFunc
@@ -321,6 +322,9 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 	}
 	if err := t.validate(from, e, r.Done()); err != nil {
 		return nil, err
+	}
+	if kind == KindTimeoutNow {
+		t.transferAt.Store(new(t.now()))
 	}
 	var resp any
 	var err error

@@ -240,6 +240,8 @@ type member struct {
 	logs  *raft.InmemCommitTrackingStore // supports commit tracking, which Open must not use
 	disk  *slowLog                       // wraps logs
 	snaps *raft.InmemSnapshotStore
+
+	elections atomic.Int32 // calls of OnElected
 }
 
 // start opens a replica with the given storage.
@@ -254,7 +256,7 @@ func (w *world) startAs(t *testing.T, m *member, name fsm.Replica) {
 	m.group, err = Open(Config{
 		ID: 1, Name: "g", Replica: name, Machine: m.sums,
 		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent, SnapshotSlots: w.sends,
-		Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) },
+		Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) }, OnElected: func() { m.elections.Add(1) },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -304,9 +304,10 @@ tests:
     interval: 15s
     input_series:
       - {series: 'up{job="cairn",instance="a"}', values: 1x160}
-      # A rolling restart moves each leadership a few times.
-      - {series: 'cairn_raft_leader_changes_total{job="cairn",instance="a",group="p0000"}', values: 0x20 2x20 4x40 4+1x80}
-      - {series: 'cairn_raft_leader_changes_total{job="cairn",instance="b",group="p0001"}', values: 0x20 3x140}
+      # Single failures, and any number of transfers, are ignored.
+      - {series: 'cairn_raft_elections_total{job="cairn",instance="a",group="p0000"}', values: 0x20 1x20 2x40 2+0.5x80}
+      - {series: 'cairn_raft_elections_total{job="cairn",instance="b",group="p0001"}', values: 0x160}
+      - {series: 'cairn_raft_leader_changes_total{job="cairn",instance="b",group="p0001"}', values: 0+2x160}
     promql_expr_test:
       - {expr: *firing, eval_time: 20m}
       - {expr: *firing, eval_time: 25m}

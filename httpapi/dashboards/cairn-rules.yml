@@ -1,5 +1,5 @@
 # Recording rules and alerts for Cairn. Every node serves GET /metrics on its client
-# address. Configure Prometheus with
+# address, or on that of --admin or --metrics. Configure Prometheus with
 #
 #   rule_files: [cairn-rules.yml]
 #   scrape_configs:
@@ -9,7 +9,7 @@
 #
 # and test this file with "promtool test rules cairn-rules-test.yml". A critical alert
 # affects players now or at the next failure, and should page. A warning can wait for
-# working hours. An info alert needs no action.
+# working hours. An info alert needs no action. docs/runbooks.md has a section for each.
 groups:
   - name: cairn-recording
     rules:
@@ -140,13 +140,14 @@ groups:
             unreachable. Start the nodes that CairnNodeDown names, and do not restart any other. Only if their disks are
             lost, see "cairn operator raft recover --help".
       - alert: CairnLeadersUnstable
-        expr: sum by (job, group) (increase(cairn_raft_leader_changes_total[15m])) > 10
+        # Transfers, by which Cairn balances and drains nodes, are not elections.
+        expr: sum by (job, group) (increase(cairn_raft_elections_total[15m])) > 5
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The leader of {{ $labels.group }} changes frequently"
+          summary: "{{ $labels.group }} of {{ $labels.job }} loses its leader frequently"
           description: >-
-            Each change interrupts the affected teams for a second or more. The usual cause is a node that stalls because of
+            Each election interrupts the affected teams for a second or more. The usual cause is a node that stalls because of
             a slow disk, swapping or packet loss. Compare the disk and process panels of the nodes, and drain the outlier.
       - alert: CairnReplicaCutOff
         expr: max by (job, instance) (cairn_raft_last_contact_seconds) > 15

@@ -100,6 +100,29 @@ func TestRules(t *testing.T) {
 	}
 }
 
+// TestRunbooks checks that the alerts and the sections of the runbooks correspond.
+func TestRunbooks(t *testing.T) {
+	text, err := os.ReadFile("../../docs/runbooks.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sections := map[string]string{}
+	for _, section := range strings.Split(string(text), "\n## ")[1:] {
+		name, body, _ := strings.Cut(section, "\n\n")
+		sections[name] = strings.ToLower(body)
+	}
+	all, _ := rules(t)
+	for _, r := range all {
+		if severity := r.Labels["severity"]; r.Alert != "" && !strings.HasPrefix(sections[r.Alert], severity+".") {
+			t.Errorf("docs/runbooks.md needs a section %s that begins with its severity, %s", r.Alert, severity)
+		}
+		delete(sections, r.Alert)
+	}
+	for name := range sections {
+		t.Errorf("docs/runbooks.md has a section %s, which is no alert", name)
+	}
+}
+
 // TestAlertsAreTested checks that every alert has a promtool test with its name, with a firing and
 // an inactive case.
 func TestAlertsAreTested(t *testing.T) {

@@ -87,6 +87,7 @@ func (x exports) add(name string, labels ...string) map[string]map[string]bool {
 var (
 	selector = regexp.MustCompile(`\b(up|ALERTS|(?:cairn|go|process)_\w+|cairn:[\w:]+)\b(?:\{([^}]*)\})?`)
 	matcher  = regexp.MustCompile(`(\w+)\s*(=~|!~|!=|=)\s*"([^"]*)"`)
+	whole    = regexp.MustCompile(`^\d+$`)
 	grouping = regexp.MustCompile(`\b(by|on) \(([^)]*)\)`)
 )
 
@@ -107,6 +108,9 @@ func (x exports) problems(expr string) (out []string) {
 			values, known := labels[l[1]]
 			if !known {
 				out = append(out, name+" has no label "+l[1])
+			}
+			if (l[1] == "quantile" || l[1] == "le") && whole.MatchString(l[3]) {
+				out = append(out, fmt.Sprintf("Prometheus 3 stores %s=%q as %q", l[1], l[3], l[3]+".0"))
 			}
 			if !known || slices.Contains(open, l[1]) {
 				continue
@@ -187,7 +191,7 @@ func TestProblems(t *testing.T) {
 		`cairn:test:rate5m{verdict=~"correct|nudge",job="$job"} > 0`:                                         "",
 		`histogram_quantile(0.9, sum by (le) (rate(cairn_submission_duration_seconds_bucket[$__interval])))`: "",
 		`rate(cairn_http_request_duration_seconds_count{code=~"4..|503",method!="GET"}[1m])`:                 "",
-		`go_gc_duration_seconds{quantile="1"} + cairn_raft_leader_changes_total{group="p0007"}`:              "",
+		`go_gc_duration_seconds{quantile="0.5"} + cairn_raft_leader_changes_total{group="p0007"}`:            "",
 		`cairn_submissions{verdict="correct"}`:                                                               "unknown metric cairn_submissions",
 		`rate(cairn_batch_size[5m])`:                                                                         "unknown metric cairn_batch_size",
 		`cairn:nothing:sum > 1`:                                                                              "unknown metric cairn:nothing:sum",
@@ -195,6 +199,7 @@ func TestProblems(t *testing.T) {
 		`cairn_submissions_total{verdict=~"correct|wrong"}`:                                                  `cairn_submissions_total has no verdict="wrong"`,
 		`cairn:test:rate5m{verdict!="wrong"}`:                                                                `cairn:test:rate5m has no verdict="wrong"`,
 		`cairn_http_request_duration_seconds_count{code="OK"}`:                                               `cairn_http_request_duration_seconds_count has no code="OK"`,
+		`go_gc_duration_seconds{quantile="1"}`:                                                               `Prometheus 3 stores quantile="1" as "1.0"`,
 		`go_gc_duration_seconds{quantile="0.9"}`:                                                             `go_gc_duration_seconds has no quantile="0.9"`,
 		`sum by (state) (cairn_table_version)`:                                                               "no metric in the expression has the label state",
 	} {

@@ -117,6 +117,7 @@ func TestPrometheus(t *testing.T) {
 		}
 		return err
 	})
+	eventually(t, scrapedWithin, "the elections are counted", func() error { return p.is(`sum(increase(cairn_raft_elections_total[10m])) > bool 0`, "1") })
 	gone := strings.TrimPrefix(c.URLs()[victim], "http://")
 	if err := p.is(fmt.Sprintf(`count(ALERTS{alertname="CairnNodeDown",instance=%q,severity="warning"})`, gone), "1"); err != nil {
 		t.Error(err)
