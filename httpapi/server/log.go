@@ -9,8 +9,7 @@ import (
 	"cairn/httpapi/debug"
 )
 
-// exitFatal is the exit code after an unrecoverable error (EX_SOFTWARE).
-const exitFatal = 70 // a node stopped after an unrecoverable error, such as a disk failure
+const exitFatal = 70 // a node had an unrecoverable error, such as a failed fsync (EX_SOFTWARE) // a node stopped after an unrecoverable error, such as a disk failure
 
 // Formats of the log.
 const (
