@@ -1,0 +1,207 @@
+// Package bootstrap elects the one node, among identical nodes with empty data directories, that
+// creates their cluster. docs/membership.md has the safety argument.
+//
+// There is one kind of message: a node polls its peers for their [Status]. [Election] is the pure
+// protocol, and [Poller] finds the peers. The caller makes each change of [State] durable before
+// it publishes the next Status.
+package bootstrap
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Limits of the number of expected nodes. A single node could not tell a first start from the
+// loss of its disk while the others are unreachable.
+const (
+	MinExpect = 2
+	MaxExpect = 64
+)
+
+// Vote is a promise to support one candidacy and no other until that has ended.
+type Vote struct {
+	Node fsm.NodeID `json:"node"`
+	Name string     `json:"name"`
+	// Round numbers the node's candidacies from 1. It is 0 if the node is a member of a cluster.
+	Round uint64 `json:"round"`
+}
+
+// State is the durable state of an Election.
+type State struct {
+	Round uint64 `json:"round"`         // of this node's last candidacy
+	Vote  Vote   `json:"vote,omitzero"` // zero if the node is free to vote
+}
+
+// Status is what a node reports about itself.
+type Status struct {
+	Node    fsm.NodeID `json:"node"`
+	Name    string     `json:"name"`
+	Address string     `json:"address"`
+	Cluster string     `json:"cluster,omitempty"` // empty unless the node is a member
+	Expect  int        `json:"expect,omitempty"`  // 0 if the node only joins
+	Vote    Vote       `json:"vote,omitzero"`
+}
+
+func (s Status) member() bool    { return s.Cluster != "" }
+func (s Status) candidate() bool { return s.Vote.Node == s.Node }
+
+// ends reports whether the status shows that a vote is no longer needed: the candidate has
+// withdrawn, or has lost its disk.
+func (s Status) ends(v Vote) bool {
+	if s.Node == v.Node {
+		return !s.member() && s.Vote != v
+	}
+	return !s.member() && s.Name == v.Name
+}
+
+// Peer is a response to a poll.
+type Peer struct {
+	Status
+	At string // the address that was dialed
+}
+
+// View is the result of one poll. Polls must not overlap, so that a later view never shows an
+// earlier state of a node.
+type View struct {
+	// Peers may include this node, and a node more than once.
+	Peers []Peer
+	// Silent has an error for each listed address that gave no status.
+	Silent []error
+}
+
+// Decision is the result of a view. At most one of Bootstrap and Join is set.
+type Decision struct {
+	// Bootstrap means that this node is elected. It must never report its Status again, unless it
+	// fails before its cluster's identity is durable.
+	Bootstrap bool
+	// Join lists members of the cluster to join.
+	Join []Peer
+	// Reason says what the node is waiting for otherwise.
+	Reason string
+}
+
+// Election is one node's part in the election.
+//
+// Invariants:
+//
+//  1. A vote is given up only when its candidacy has ended, or for a cluster that exists.
+//  2. A candidacy that has ended never resumes.
+//  3. A candidate is elected only if a quorum held votes for it at one instant.
+type Election struct {
+	Self  Status // without Vote
+	State State
+
+	supporters []fsm.NodeID // the peers that voted for this candidacy in the previous view
+}
+
+// Status returns what this node reports.
+func (e *Election) Status() Status {
+	s := e.Self
+	s.Vote = e.State.Vote
+	return s
+}
+
+// Step advances the election by one view.
+func (e *Election) Step(v View) Decision {
+	previous := e.supporters
+	e.supporters = nil
+	peers := e.others(v.Peers)
+	if members := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return !p.member() }); len(members) > 0 {
+		return e.join(members)
+	}
+	if reason := e.ambiguity(peers); reason != "" {
+		return Decision{Reason: reason}
+	}
+	if slices.ContainsFunc(peers, func(p Peer) bool { return p.ends(e.State.Vote) }) {
+		e.State.Vote = Vote{}
+	}
+	if e.Self.Expect == 0 {
+		return Decision{Reason: "waiting for a member of the cluster to respond"}
+	}
+	// With complete views, the majority makes any number of nodes safe.
+	quorum := max(e.Self.Expect, (1+len(peers)+len(v.Silent))/2+1)
+	voters := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.Expect != e.Self.Expect })
+	e.vote(voters, quorum)
+	confirmed := 1
+	for _, p := range voters {
+		if e.Status().candidate() && p.Vote == e.State.Vote {
+			// The responses of one poll are not simultaneous. A vote in two polls was held between them.
+			if e.supporters = append(e.supporters, p.Node); slices.Contains(previous, p.Node) {
+				confirmed++
+			}
+		}
+	}
+	if confirmed >= quorum {
+		return Decision{Bootstrap: true}
+	}
+	return Decision{Reason: e.reason(len(peers), len(voters), quorum)}
+}
+
+// others returns the peers without this node and without repetitions, in the order of their ids.
+func (e *Election) others(all []Peer) []Peer {
+	same := func(a, b Status) bool { return a.Node == b.Node && a.Name == b.Name && a.Address == b.Address && a.Cluster == b.Cluster }
+	peers := slices.DeleteFunc(slices.Clone(all), func(p Peer) bool { return same(p.Status, e.Self) })
+	slices.SortStableFunc(peers, func(a, b Peer) int { return cmp.Compare(a.Node, b.Node) })
+	return slices.CompactFunc(peers, func(a, b Peer) bool { return same(a.Status, b.Status) })
+}
+
+// join votes for a member, so that this node elects no other even if the cluster becomes unreachable.
+func (e *Election) join(members []Peer) Decision {
+	first := members[0]
+	if !slices.ContainsFunc(members, func(m Peer) bool { return m.Node == e.State.Vote.Node && e.State.Vote.Round == 0 }) {
+		e.State.Vote = Vote{Node: first.Node, Name: first.Name}
+	}
+	if i := slices.IndexFunc(members, func(m Peer) bool { return m.Cluster != first.Cluster }); i >= 0 {
+		return Decision{Reason: fmt.Sprintf("%s and %s belong to different clusters: list the nodes of only one in --join", first.Name, members[i].Name)}
+	}
+	return Decision{Join: members}
+}
+
+// ambiguity describes two nodes that cannot be distinguished, or returns "".
+func (e *Election) ambiguity(peers []Peer) string {
+	ids, names := map[fsm.NodeID]string{e.Self.Node: e.Self.Name}, map[string]bool{e.Self.Name: true}
+	for _, p := range peers {
+		if other, ok := ids[p.Node]; ok {
+			return fmt.Sprintf("%s and %s have copies of one data directory: stop one and empty its directory", other, p.Name)
+		}
+		if names[p.Name] {
+			return fmt.Sprintf("two nodes have the name %q: give each its own with --name", p.Name)
+		}
+		ids[p.Node], names[p.Name] = p.Name, true
+	}
+	return ""
+}
+
+// vote casts a vote if this node is free to. A candidate withdraws in favor of one with a lower
+// id, so that split votes converge.
+func (e *Election) vote(voters []Peer, quorum int) {
+	free := e.State.Vote == Vote{}
+	i := slices.IndexFunc(voters, Peer.candidate)
+	switch {
+	case i >= 0 && (free || e.Status().candidate() && voters[i].Node < e.Self.Node):
+		e.State.Vote = voters[i].Vote
+	case free && 1+len(voters) >= quorum:
+		e.State.Round++
+		e.State.Vote = Vote{Node: e.Self.Node, Name: e.Self.Name, Round: e.State.Round}
+	}
+}
+
+func (e *Election) reason(peers, voters, quorum int) string {
+	vote := e.State.Vote
+	switch {
+	case vote.Node != "" && vote.Round == 0:
+		return fmt.Sprintf("waiting for a member of the cluster to respond; %s was one", vote.Name)
+	case 1+voters < quorum && voters < peers:
+		return fmt.Sprintf("waiting for peers: found %d of %d nodes, and %d with another --bootstrap-expect", 1+voters, quorum, peers-voters)
+	case 1+voters < quorum && quorum > e.Self.Expect:
+		return fmt.Sprintf("waiting for peers: found %d of %d nodes, a majority of the addresses in --join", 1+voters, quorum)
+	case 1+voters < quorum:
+		return fmt.Sprintf("waiting for peers: found %d of %d nodes", 1+voters, quorum)
+	case vote.Node == e.Self.Node:
+		return fmt.Sprintf("waiting for votes to bootstrap the cluster: %d of %d", 1+len(e.supporters), quorum)
+	}
+	return fmt.Sprintf("waiting for %s to bootstrap the cluster", vote.Name)
+}
