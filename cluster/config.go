@@ -1,7 +1,10 @@
 package cluster
 
 import (
+	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"time"
@@ -9,7 +12,9 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/blobs"
+	"cairn/cluster/bootstrap"
 	"cairn/cluster/engine"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
@@ -37,6 +42,15 @@ type Config struct {
 	// them, a node with an empty data directory bootstraps a new cluster.
 	Join      []string
 	JoinToken string
+	// Resolve expands a name in Join to all its addresses. Nil means DNS, or no expansion if Dial is set.
+	Resolve bootstrap.Resolver
+	// Secret, if set, is shared by the nodes and takes the place of JoinToken. It is never stored or sent.
+	Secret string
+	// BootstrapExpect, if set, lets that many nodes with empty directories, found through Join,
+	// bootstrap one cluster. It requires Secret.
+	BootstrapExpect int
+	// InitialAdminToken, if set, is the admin token of a cluster that this node bootstraps.
+	InitialAdminToken string
 	// ExpectCluster, if set, makes Open fail unless the data directory belongs to this cluster.
 	ExpectCluster string
 	// Partitions, NodeTimeout and ReassignAfter apply when a cluster is bootstrapped; zero selects
@@ -93,6 +107,12 @@ func (c Config) WithDefaults() Config {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+	if c.Resolve == nil {
+		c.Resolve = bootstrap.ResolveDNS
+		if c.Dial != nil {
+			c.Resolve = func(_ context.Context, addr string) ([]string, error) { return []string{addr}, nil }
+		}
+	}
 	if c.Dial == nil {
 		c.Dial = transport.DialTCP
 	}
@@ -123,5 +143,27 @@ func (c Config) Validate() error {
 	case c.Advertise == "" || c.HTTP == "":
 		return errors.New("cluster: Advertise and HTTP must be set")
 	}
-	return c.Timing.Validate()
+	return cmp.Or(c.ValidateBootstrap(), c.Timing.Validate())
+}
+
+// minSecret is the minimum length of Config.Secret, in bytes. A host that impersonates a peer
+// receives a proof against which it can test guesses.
+const minSecret = 32
+
+// ValidateBootstrap checks the fields with which identical nodes form a cluster. Its errors name
+// flags, and quote no secret.
+func (c Config) ValidateBootstrap() error {
+	switch expect := c.BootstrapExpect; {
+	case c.Secret != "" && len(c.Secret) < minSecret:
+		return fmt.Errorf("the shared secret must have at least %d random characters; generate one with: openssl rand -hex 32", minSecret)
+	case expect != 0 && (expect < bootstrap.MinExpect || expect > bootstrap.MaxExpect):
+		return fmt.Errorf("--bootstrap-expect must be %d to %d, and is usually 3; a single node needs neither it nor --join", bootstrap.MinExpect, bootstrap.MaxExpect)
+	case expect != 0 && len(c.Join) == 0:
+		return errors.New("--bootstrap-expect needs --join with the addresses of the nodes, or a DNS name for them")
+	case expect != 0 && c.Secret == "":
+		return errors.New("--bootstrap-expect needs a secret that the nodes share: set --secret-file or CAIRN_SECRET")
+	case c.InitialAdminToken != "":
+		return auth.CheckAdminToken(c.InitialAdminToken)
+	}
+	return nil
 }

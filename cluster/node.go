@@ -63,7 +63,8 @@ type Node struct {
 }
 
 // Open starts a node. On an empty data directory it joins the cluster at Config.Join, retrying until
-// ctx ends, or bootstraps a new one. Otherwise it resumes as the member that it was.
+// ctx ends, or bootstraps a new one: alone without Config.Join, or if its peers elect it. Otherwise
+// it resumes as the member that it was.
 //
 // A new cluster's tokens are passed to deliver. If that fails, or the process exits before it returns,
 // the next start creates and delivers new tokens.
@@ -71,6 +72,9 @@ func Open(ctx context.Context, conf Config, deliver func(membership.InitialToken
 	conf = conf.WithDefaults()
 	if err := conf.Validate(); err != nil {
 		return nil, err
+	}
+	if conf.Secret != "" { // the port is served before the node has an identity
+		conf.Listener = transport.Share(conf.Listener)
 	}
 	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())

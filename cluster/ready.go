@@ -37,11 +37,12 @@ func check(name string, ok bool, detail string) Check {
 // balancer at once. That covers elections, partitions without a quorum, replicas that are being added
 // to replace a failed node's, and the loss of the controller's quorum while partitions still work.
 func (n *Node) Ready() []Check {
-	c := n.servingChecks()
+	c, incomplete := n.servingChecks(), n.membership.Incomplete()
 	return []Check{
 		c.controller,
 		check("table", n.meta.Synced(), "the current partition table has not been received"),
 		n.checkReplicas(c.controllerDown),
+		check("members", incomplete == nil, fmt.Sprint(incomplete)),
 		n.disk.check(n.conf.Dir),
 		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
 		c.calls, n.checkClock(), c.duty, c.stopping,

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cairn/cluster/rpc"
+	"cairn/cluster/transport"
 	"cairn/fsm/controller"
 )
 
@@ -72,6 +73,11 @@ func (n *Node) warnIgnoredSettings(st *controller.State) {
 	}
 	if p := n.conf.Partitions; p != 0 && p != len(st.Partitions()) {
 		warn("--partitions", p, len(st.Partitions()))
+	}
+	if token := n.conf.InitialAdminToken; token != "" {
+		if _, ok := st.TokenByHash(transport.HashToken(token)); !ok {
+			n.log.Warn("the initial admin token is not valid: the cluster was bootstrapped with another one, or it was revoked")
+		}
 	}
 	for flag, pair := range map[string][2]time.Duration{
 		"--node-timeout":   {n.conf.NodeTimeout, time.Duration(st.Settings().NodeTimeout) * time.Microsecond},

@@ -59,6 +59,9 @@ func (n *Node) buildDataPlane() (err error) {
 		Join: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
 			return n.membership.HandleJoin(ctx, remote, pub, req)
 		},
+		Secret: transport.SecretServer{Secret: n.conf.Secret, Handle: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
+			return n.membership.HandleSecret(ctx, remote, pub, req)
+		}},
 		Reject: func(id fsm.NodeID) error { return n.membership.RejectPeer(id) },
 		Member: n.book.Allows, Events: transportEvents(n.log, func(node fsm.NodeID) { n.leadership.Disconnected(node) }),
 	})
@@ -90,7 +93,10 @@ func (n *Node) buildDataPlane() (err error) {
 // buildControlPlane creates the components that run on top of the controller group and the replicas.
 func (n *Node) buildControlPlane() {
 	n.auth = auth.New(n.id, n.meta, n.clock, n.log)
-	n.membership = membership.New(n.membershipConfig(), membership.Components{Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth})
+	n.membership = membership.New(n.membershipConfig(), membership.Components{
+		Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth,
+		CheckRemovable: func(ctx context.Context, id fsm.NodeID) error { return n.admin.CheckRemovable(ctx, id) },
+	})
 	n.rotation = rotation.New(n.certs, n.meta, n.router)
 	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar, Advertise: n.conf.Advertise, Log: n.log,
@@ -107,10 +113,12 @@ func (n *Node) buildControlPlane() {
 
 func (n *Node) membershipConfig() membership.Config {
 	c := n.conf
+	shared, _ := c.Listener.(*transport.SharedListener) // see Open
 	return membership.Config{
 		Dir: c.Dir, Book: n.book, Clock: n.clock, Dial: c.Dial, Log: n.log,
 		Name: c.Name, Zone: c.Zone, Advertise: c.Advertise, HTTP: c.HTTP, Version: c.Version,
-		Join: c.Join, JoinToken: c.JoinToken, ExpectCluster: c.ExpectCluster,
+		Join: c.Join, JoinToken: c.JoinToken, ExpectCluster: c.ExpectCluster, Resolve: c.Resolve, Waiting: c.Waiting,
+		Secret: c.Secret, Listener: shared, BootstrapExpect: c.BootstrapExpect, InitialAdminToken: c.InitialAdminToken,
 	}
 }
 

@@ -11,18 +11,19 @@ import (
 // import. Every package outside store may also import fsm and fsm/wire.
 var allowedImports = map[string]string{
 	// The engine.
-	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/blobs cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rotation cluster/rpc cluster/transport fsm/controller fsm/partition store",
+	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/blobs cluster/bootstrap cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rotation cluster/rpc cluster/transport fsm/controller fsm/partition store",
 	"cluster/admin":       "cluster/clock cluster/health cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store",
 	"cluster/admission":   "cluster/tracing",
 	"cluster/auth":        "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller store",
 	"cluster/blobs":       "cluster/clock cluster/engine cluster/meta cluster/raftgroup cluster/replica cluster/rpc fsm/controller fsm/partition store store/blob",
+	"cluster/bootstrap":   "",
 	"cluster/clock":       "",
 	"cluster/coordinator": "cluster/clock cluster/health cluster/heartbeat cluster/meta cluster/placement cluster/replica cluster/rpc fsm/controller",
 	"cluster/engine":      "fsm/controller fsm/partition",
 	"cluster/health":      "",
 	"cluster/heartbeat":   "cluster/clock cluster/health cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/rpc cluster/transport fsm/controller store",
 	"cluster/identity":    "cluster/transport fsm/controller store",
-	"cluster/membership":  "cluster/auth cluster/clock cluster/heartbeat cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller store",
+	"cluster/membership":  "cluster/auth cluster/bootstrap cluster/clock cluster/heartbeat cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller store",
 	"cluster/meta":        "cluster/identity cluster/raftgroup cluster/rpc fsm/controller store",
 	"cluster/placement":   "fsm/controller",
 	"cluster/raftgroup":   "cluster/clock cluster/tracing fsm/partition",

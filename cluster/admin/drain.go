@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -91,12 +92,27 @@ func (s *Service) Leave(ctx context.Context, id fsm.NodeID) error {
 // the cluster. Remove returns Conflict if the node is not down, or if a partition would have no
 // quorum; such a partition needs an unsafe recovery.
 func (s *Service) Remove(ctx context.Context, id fsm.NodeID) error {
-	return s.decommission(ctx, id, func(_ *View, m NodeView) error {
-		if m.Status != StatusDown {
-			return fsm.Errorf(fsm.Conflict, "node %s is %s: let it leave, or stop it first and wait until it is down", m.Name, m.Status)
-		}
-		return nil
-	})
+	return s.decommission(ctx, id, checkDown)
+}
+
+func checkDown(_ *View, m NodeView) error {
+	if m.Status != StatusDown {
+		return fsm.Errorf(fsm.Conflict, "node %s is %s: let it leave, or stop it first and wait until it is down", m.Name, m.Status)
+	}
+	return nil
+}
+
+// CheckRemovable returns the error that Remove would return now. It changes nothing.
+func (s *Service) CheckRemovable(ctx context.Context, id fsm.NodeID) error {
+	v, err := s.View(ctx)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(v.Nodes, func(m NodeView) bool { return m.ID == id })
+	if i < 0 {
+		return fsm.Errorf(fsm.NotFound, "there is no node %s", id)
+	}
+	return cmp.Or(checkDown(v, v.Nodes[i]), v.CheckQuorumsWithout(id))
 }
 
 // decommission sets a member to Leaving if check and the quorums allow it. It does nothing for

@@ -142,7 +142,9 @@ func (e *Election) Step(v View) Decision {
 
 // others returns the peers without this node and without repetitions, in the order of their ids.
 func (e *Election) others(all []Peer) []Peer {
-	same := func(a, b Status) bool { return a.Node == b.Node && a.Name == b.Name && a.Address == b.Address && a.Cluster == b.Cluster }
+	same := func(a, b Status) bool {
+		return a.Node == b.Node && a.Name == b.Name && a.Address == b.Address && a.Cluster == b.Cluster
+	}
 	peers := slices.DeleteFunc(slices.Clone(all), func(p Peer) bool { return same(p.Status, e.Self) })
 	slices.SortStableFunc(peers, func(a, b Peer) int { return cmp.Compare(a.Node, b.Node) })
 	return slices.CompactFunc(peers, func(a, b Peer) bool { return same(a.Status, b.Status) })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/ecdsa"
 	"encoding/json"
+	"log/slog"
 	"net"
 	"net/netip"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"cairn/cluster/clock"
 	"cairn/cluster/identity"
+	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -25,22 +27,36 @@ const (
 // HandleJoin admits a node to the cluster. It is the transport's join handler: remote is the
 // peer's address, and pub the key that it presented.
 func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.PublicKey, raw []byte) ([]byte, error) {
-	if !s.meta.State().Bootstrapped() {
-		return nil, fsm.Errorf(fsm.Unavailable, "this node is starting; try again")
-	}
 	var req JoinRequest
 	if err := json.Unmarshal(raw, &req); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "malformed join request")
 	}
-	token, err := s.authorizeJoin(ctx, pub, &req)
+	return s.admit(ctx, remote, pub, &req, false)
+}
+
+// admit adds a node to the cluster, and returns the join response. proved means that the node has
+// proved the shared secret, and needs no token.
+func (s *Service) admit(ctx context.Context, remote string, pub *ecdsa.PublicKey, req *JoinRequest, proved bool) ([]byte, error) {
+	if !s.meta.State().Bootstrapped() {
+		return nil, fsm.Errorf(fsm.Unavailable, "this node is starting; try again")
+	}
+	var replaces fsm.NodeID
+	token, err := s.authorizeJoin(ctx, pub, req, proved)
 	if err == nil {
-		err = s.CheckJoiner(ctx, remote, &req)
+		err = s.CheckJoiner(ctx, remote, req)
+	}
+	if err == nil {
+		replaces, err = s.predecessor(ctx, req.Member)
 	}
 	if err != nil {
-		s.conf.Log.Warn("rejected a join", "remote", remote, "err", err)
+		level := slog.LevelWarn
+		if proved || fsm.KindOf(err) == fsm.Unavailable { // the node logs it, and retries several times a second
+			level = slog.LevelDebug
+		}
+		s.conf.Log.Log(ctx, level, "rejected a join", "remote", remote, "err", err)
 		return nil, err
 	}
-	res, err := s.meta.Propose(ctx, &controller.AddMember{Now: s.conf.Clock.Time(), Member: req.Member, Token: token.ID})
+	res, err := s.meta.Propose(ctx, &controller.AdmitMember{Now: s.conf.Clock.Time(), Member: req.Member, Token: token.ID, Replaces: replaces})
 	if err != nil {
 		return nil, err
 	}
@@ -51,18 +67,26 @@ func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.Publ
 	resp := joinResponse{Cluster: s.id.Cluster, Incarnation: res.Incarnation, Keys: s.id.Keys.Load().Export(), Members: identity.MemberListOf(s.meta.State())}
 	s.UpdateMembers(s.meta.State()) // the new node connects next
 	s.conf.Log.Info("a node joined", "member", req.Member.ID, "name", req.Member.Name, "address", req.Member.Address)
+	if replaces != "" {
+		s.conf.Log.Warn("the new node replaces a member of the same name that is down", "member", req.Member.ID, "replaced", replaces)
+	}
 	return json.Marshal(resp)
 }
 
 // authorizeJoin checks that the joiner owns the id it claims and that its token admits
 // it now. It must precede every action on the request, including dialing the joiner.
-// AddMember checks the token again, because joins may race for its last use.
-func (s *Service) authorizeJoin(ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest) (controller.Token, error) {
+// AdmitMember checks the token again, because joins may race for its last use.
+func (s *Service) authorizeJoin(ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest, proved bool) (controller.Token, error) {
 	if !identity.OwnsID(pub, req.Member.ID) {
 		return controller.Token{}, fsm.Errorf(fsm.Forbidden, "node id %.80q does not belong to the key of the joining node", req.Member.ID)
 	}
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout) // the joining node would time out without a reason
+	defer cancel()
 	if err := s.meta.ReadIndex(ctx); err != nil { // the last use may have been spent on another node
-		return controller.Token{}, err
+		return controller.Token{}, fsm.Errorf(fsm.Unavailable, "member %s cannot admit nodes: %s", s.id.Name, s.meta.DescribeOutage())
+	}
+	if proved {
+		return controller.Token{}, nil
 	}
 	t, err := s.auth.Lookup(ctx, req.Token)
 	if err != nil {

@@ -41,7 +41,7 @@ type Bootstrap struct {
 // Bootstrap commits the cluster's first entry, starts the partitions and delivers the tokens.
 // It must be called at every start while the identity's Bootstrapping is set.
 func (s *Service) Bootstrap(ctx context.Context, b Bootstrap) error {
-	admin, adminText, err := s.auth.Generate(auth.RoleAdmin, "", 0, 0)
+	admin, adminText, err := s.auth.InitialAdmin(s.conf.InitialAdminToken)
 	if err != nil {
 		return err
 	}
@@ -68,6 +68,9 @@ func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens [
 	}
 	if s.meta.State().Bootstrapped() { // but it did not deliver its tokens
 		for _, t := range tokens {
+			if _, ok := s.meta.State().TokenByHash(t.Hash); ok { // a supplied one
+				continue
+			}
 			if _, err := s.meta.Propose(ctx, &controller.CreateToken{Now: s.conf.Clock.Time(), Token: t}); err != nil {
 				return err
 			}

@@ -118,7 +118,8 @@ func (s *Service) ProbeAddresses(ctx context.Context, hints ...string) error {
 		id   fsm.NodeID
 		from string
 	}
-	book, addrs := s.conf.Book, slices.Concat(s.conf.Join, hints)
+	book, listed := s.conf.Book, s.conf.joinAddresses(ctx)
+	addrs := slices.Concat(listed, hints)
 	moves, errs := make([]move, len(addrs)), make([]error, len(addrs))
 	var wg sync.WaitGroup
 	for i, addr := range addrs {
@@ -127,7 +128,7 @@ func (s *Service) ProbeAddresses(ctx context.Context, hints ...string) error {
 			if id == "" || id == s.id.Node || book.List().Left[id] {
 				return
 			}
-			if i < len(s.conf.Join) && !book.Allows(id) {
+			if i < len(listed) && !book.Allows(id) {
 				errs[i] = s.refreshAt(ctx, id, addr)
 			}
 			known, _ := book.Resolve(id)

@@ -28,10 +28,12 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 		switch {
 		case c.ExpectCluster != "":
 			return nil, fmt.Errorf("%w, but cluster %s is expected: check the directory's path", err, c.ExpectCluster)
+		case len(c.Join) > 0 && c.Secret != "":
+			return c.joinOrBootstrap(ctx, id)
 		case len(c.Join) > 0:
 			return c.join(ctx, id)
 		case id != nil:
-			return nil, errors.New("this data directory has an unfinished join: start the node with a member's address and a join token, or use an empty directory")
+			return nil, errors.New("this data directory has an unfinished join: start the node with --join and a join token or the secret, or use an empty directory")
 		case c.JoinToken != "":
 			return nil, fmt.Errorf("%w, and a join token is set: name a member with --join, or unset the token to start a new cluster", err)
 		}

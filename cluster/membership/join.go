@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
-	"time"
 
 	"cairn/cluster/identity"
 	"cairn/cluster/rpc"
@@ -31,14 +31,11 @@ type joinResponse struct {
 	Members     identity.MemberList `json:"members"`
 }
 
-// joinLogInterval limits the warnings per address. A node retries a wrong one several times a second.
-const joinLogInterval = 10 * time.Second
-
 // join tries the join addresses in turn until one admits this node, the rejection is final, or
 // ctx ends. pending is the identity that an earlier start tried to join with, or nil.
 func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identity.Identity, error) {
 	if c.JoinToken == "" {
-		return nil, fsm.Errorf(fsm.Unauthenticated, "joining a cluster requires a join token")
+		return nil, fsm.Errorf(fsm.Unauthenticated, "joining a cluster requires a join token or the shared secret")
 	}
 	_, fingerprint, err := transport.ParseJoinToken(c.JoinToken)
 	if err != nil {
@@ -48,14 +45,15 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 	if err != nil {
 		return nil, err
 	}
-	foreign := map[string]error{}    // addresses of other clusters
-	logged := map[string]time.Time{} // by address
+	foreign := map[string]error{} // addresses of other clusters
+	progress := progress{conf: c}
 	for attempt := 0; ; attempt++ {
 		addr := c.Join[attempt%len(c.Join)]
 		if foreign[addr] != nil {
 			continue
 		}
-		raw, err := c.requestJoin(ctx, id, addr, fingerprint)
+		hosts, _ := c.resolve(ctx, addr)
+		raw, err := c.requestJoin(ctx, id, hosts[rand.N(len(hosts))], fingerprint)
 		if err == nil {
 			return id, c.completeJoin(id, raw)
 		}
@@ -77,10 +75,7 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 		case fsm.Unauthenticated, fsm.Invalid: // every member would return the same
 			return nil, err
 		}
-		if time.Since(logged[addr]) >= joinLogInterval {
-			logged[addr] = time.Now()
-			c.Log.Warn("failed to join; retrying", "err", err)
-		}
+		progress.report("waiting to " + err.Error())
 		if !rpc.Backoff(ctx, 4+attempt) {
 			return nil, errors.Join(append(slices.Collect(maps.Values(foreign)), err)...)
 		}
@@ -101,8 +96,12 @@ func (c *Config) savePending(id *identity.Identity) (*identity.Identity, error) 
 	return id, id.Save(c.Dir)
 }
 
+func (c *Config) joinRequest(id *identity.Identity, token string) *JoinRequest {
+	return &JoinRequest{Token: token, Member: c.member(id), Clock: fsm.TimeOf(c.Clock.Wall())}
+}
+
 func (c *Config) requestJoin(ctx context.Context, id *identity.Identity, addr, fingerprint string) ([]byte, error) {
-	req, err := json.Marshal(JoinRequest{Token: c.JoinToken, Member: c.member(id), Clock: fsm.TimeOf(c.Clock.Wall())})
+	req, err := json.Marshal(c.joinRequest(id, c.JoinToken))
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,7 @@
 // the rest, and admits other nodes. Three rules hold throughout:
 //
 //   - The identity is durable before it is used, so every step can be repeated after a crash.
-//   - A node id is derived from the node's key, and a join needs that key and a valid token.
+//   - A node id is derived from the node's key, and a join needs that key and a token or the secret.
 //     A certificate alone does not readmit a node, because a removed node still has one.
 //   - A single rejection never stops a node, because it may come from a stale leader. Only
 //     rejections by all responding members for [RejectionTimeout] do.
@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
+	"cairn/cluster/bootstrap"
 	"cairn/cluster/clock"
 	"cairn/cluster/identity"
 	"cairn/cluster/meta"
@@ -49,6 +50,17 @@ type Config struct {
 	// Join lists members' addresses. If it is empty, a new node bootstraps a cluster.
 	Join      []string
 	JoinToken string
+	// Resolve expands the names in Join.
+	Resolve bootstrap.Resolver
+	// Secret, if set, admits nodes in place of a join token. With it, Listener is served while this
+	// node has no cluster, and BootstrapExpect nodes elect one of them to bootstrap it.
+	Secret          string
+	Listener        *transport.SharedListener
+	BootstrapExpect int
+	// InitialAdminToken, if set, is the admin token of a cluster that this node bootstraps.
+	InitialAdminToken string
+	// Waiting receives what Establish is waiting for.
+	Waiting func(reason string)
 	// ExpectCluster, if set, rejects an empty directory and any other cluster's.
 	ExpectCluster string
 }
@@ -59,6 +71,21 @@ func (c *Config) member(id *identity.Identity) controller.Member {
 		ID: id.Node, Name: id.Name, Zone: id.Zone, Address: c.Advertise, HTTP: c.HTTP, Version: c.Version, Level: controller.FeatureLevel,
 		PublicKey: id.PublicKey(),
 	}
+}
+
+// resolve returns the addresses that a join address stands for. A name that does not resolve is
+// returned as it is, because the dialer may know its last address.
+func (c *Config) resolve(ctx context.Context, addr string) ([]string, error) {
+	if addrs, _ := c.Resolve.ResolveAll(ctx, []string{addr}); len(addrs) > 0 {
+		return addrs, nil
+	}
+	return []string{addr}, nil
+}
+
+// joinAddresses resolves all join addresses.
+func (c *Config) joinAddresses(ctx context.Context) []string {
+	addrs, _ := bootstrap.Resolver(c.resolve).ResolveAll(ctx, c.Join)
+	return addrs
 }
 
 // Link is the part of the transport that is used besides the router.
@@ -76,6 +103,8 @@ type Components struct {
 	Router   *rpc.Router
 	Meta     *meta.Group
 	Auth     *auth.Service
+	// CheckRemovable returns an error unless a member is down and no quorum depends on it.
+	CheckRemovable func(context.Context, fsm.NodeID) error
 }
 
 // Service manages the membership of a node that has an identity.
@@ -87,13 +116,15 @@ type Service struct {
 	meta   *meta.Group
 	auth   *auth.Service
 
+	checkRemovable func(context.Context, fsm.NodeID) error
+
 	sawUnlisted atomic.Bool           // a node outside the member list was rejected since the last refresh
 	refreshErr  atomic.Pointer[error] // the errors of the last refresh; nil if none was needed
 }
 
 // New returns a Service and registers its RPC handlers.
 func New(conf Config, c Components) *Service {
-	s := &Service{conf: conf, id: c.Identity, link: c.Link, router: c.Router, meta: c.Meta, auth: c.Auth}
+	s := &Service{conf: conf, id: c.Identity, link: c.Link, router: c.Router, meta: c.Meta, auth: c.Auth, checkRemovable: c.CheckRemovable}
 	membersMethod.Handle(c.Router, s.serveMembers)
 	renewMethod.Handle(c.Router, s.serveRenew)
 	return s

@@ -188,6 +188,9 @@ func (id *identity) serverTLS() *tls.Config {
 			if slices.Equal(hello.SupportedProtos, []string{protoJoin}) {
 				return join, nil
 			}
+			if slices.Equal(hello.SupportedProtos, []string{protoSecret}) {
+				return secretTLS(join.Certificates[0]), nil
+			}
 			if slices.Equal(hello.SupportedProtos, []string{protoKeys}) {
 				return id.mutualTLS(protoKeys), nil
 			}

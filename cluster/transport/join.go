@@ -82,14 +82,7 @@ func (l *Link) serveJoin(tc *tls.Conn, remote string) {
 // handleJoin reads the request before applying any limit. Closing a connection with unread data
 // resets it, and the client would not see the reason.
 func (l *Link) handleJoin(tc *tls.Conn, remote string) ([]byte, error) {
-	h, err := readHeader(tc, MaxJoinRequest)
-	if err != nil {
-		return nil, err
-	}
-	if h.typ != typeRequest {
-		return nil, fmt.Errorf("%w: expected a join request, got type %d", errFrame, h.typ)
-	}
-	req, err := readBody(tc, h)
+	req, err := readRequest(tc, MaxJoinRequest)
 	if err != nil {
 		return nil, err
 	}

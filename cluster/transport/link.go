@@ -56,6 +56,8 @@ type Config struct {
 	HandleStream StreamHandler
 	// Join serves join requests. Nil rejects them.
 	Join JoinHandler
+	// Secret serves the nodes that prove the shared secret. The zero value rejects them.
+	Secret SecretServer
 	// Member reports whether connections to and from a node are allowed. It is called for every
 	// new connection and must not block. Nil allows every certificate of the cluster. Call Drop
 	// when the result for a node becomes false.

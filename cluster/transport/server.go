@@ -44,6 +44,12 @@ func (l *Link) accept(raw net.Conn) {
 		l.serveJoin(tc, remote)
 		return
 	}
+	if cs.NegotiatedProtocol == protoSecret {
+		if err := l.conf.Secret.serveConn(l.ctx, tc, remote); err != nil {
+			l.conf.Events.Rejected(remote, err)
+		}
+		return
+	}
 	// The handshake has verified this certificate.
 	from, err := nodeOf(cs.PeerCertificates[0], id.cluster)
 	switch {

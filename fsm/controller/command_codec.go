@@ -47,6 +47,7 @@ const (
 	kindRecordBackupFailure
 	kindBeginRotation
 	kindSetKeys
+	kindAdmitMember
 	kindEnd
 )
 
@@ -54,6 +55,7 @@ const (
 var blank = [kindEnd]func() Command{
 	kindBootstrap:         func() Command { return new(Bootstrap) },
 	kindAddMember:         func() Command { return new(AddMember) },
+	kindAdmitMember:       func() Command { return new(AdmitMember) },
 	kindRemoveMember:      func() Command { return new(RemoveMember) },
 	kindRenewMember:       func() Command { return new(RenewMember) },
 	kindNodeDown:          func() Command { return new(NodeDown) },

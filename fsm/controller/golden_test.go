@@ -29,6 +29,7 @@ func goldenCommands() []Command {
 	return []Command{
 		&Bootstrap{"01CLUSTER", now, member, 16, Settings{5_000_000, 30_000_000}, []byte("ca"), []byte("sealed"), []Token{token}},
 		&AddMember{now, member, "k1"},
+		&AdmitMember{now, member, "k1", "02NODE"},
 		&RemoveMember{now, "01NODE"},
 		&RenewMember{now, "01NODE"},
 		&NodeDown{now, []fsm.NodeID{"01NODE", "02NODE"}},

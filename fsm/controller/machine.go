@@ -81,7 +81,7 @@ func (t *tx) apply(c Command) Result {
 	case applier:
 		return c.apply(t)
 	case *AddMember:
-		return t.addMember(c)
+		return t.addMember(c, false)
 	case *RemoveMember:
 		return t.removeMember(c)
 	case *RenewMember:

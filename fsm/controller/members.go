@@ -2,7 +2,8 @@ package controller
 
 import "cairn/fsm"
 
-func (t *tx) addMember(c *AddMember) Result {
+// addMember requires no token for a new member if proved is set.
+func (t *tx) addMember(c *AddMember, proved bool) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
@@ -18,12 +19,13 @@ func (t *tx) addMember(c *AddMember) Result {
 	if old != nil && old.State == Left {
 		return reject(fsm.Conflict, "node %s has left the cluster: wipe its data directory and join again as a new node", m.ID)
 	}
-	for id, other := range t.members.all() {
-		if id != m.ID && other.State != Left && other.Name == m.Name {
-			return reject(fsm.Conflict, "the name %q is taken by node %s: choose another name, then remove that node if it is permanently lost", m.Name, id)
-		}
+	if old != nil && old.Name == ReplacedName(m.Name, m.ID) { // it has returned, and must be able to hand over its replicas
+		m.Name = old.Name
 	}
-	if old == nil || c.Token != "" {
+	if err := checkNameFree(&t.State, &m); err != nil {
+		return rejected(err)
+	}
+	if old == nil && !proved || c.Token != "" {
 		if err := t.CheckJoinToken(c.Token, m.ID, c.Now); err != nil {
 			return rejected(err)
 		}
@@ -31,9 +33,10 @@ func (t *tx) addMember(c *AddMember) Result {
 	if old != nil {
 		return t.updateMember(old, &m)
 	}
-	if k := *t.tokens.get(c.Token); k.Limited {
-		k.Uses--
-		t.putToken(&k)
+	if k := t.tokens.get(c.Token); k != nil && k.Limited {
+		used := *k
+		used.Uses--
+		t.putToken(&used)
 	}
 	if err := t.makeRoomForMember(); err != nil {
 		return rejected(err)

@@ -15,7 +15,7 @@ import (
 func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error {
 	tokens := fmt.Sprintf("These tokens are shown only once:\n\n  admin token  %s\n  join token   %s   (reusable, valid for 24 hours)", admin, join)
 	console := "Open this link in a browser to run a hunt. It signs you in as the admin, so keep it secret:\n\n  " + signInLink(c.PlayerURL(web), admin)
-	if c.AdminTokenFile != "" || c.JoinTokenFile != "" || c.LogFormat == server.LogJSON {
+	if c.AdminTokenFile != "" || c.JoinTokenFile != "" || c.LogFormat == server.LogJSON || c.InitialAdminToken != "" {
 		var err error
 		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+shellQuote(c.Data)); err != nil {
 			return err
@@ -24,6 +24,9 @@ func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error
 			return err
 		}
 		tokens = "No token is printed, because a token file or --log-format json was given."
+		if c.InitialAdminToken != "" {
+			tokens, admin = "Its admin token is the one that was supplied. No token is printed.", "YOUR_ADMIN_TOKEN"
+		}
 		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " + c.PlayerURL(web) + consolePath
 	}
 	return c.announce(fmt.Sprintf(`

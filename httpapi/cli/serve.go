@@ -62,6 +62,8 @@ type ServeConfig struct {
 	// AdminTokenFile and JoinTokenFile are created, with mode 0600, for the tokens of a new
 	// cluster. If both are empty, the tokens are printed on Stderr.
 	AdminTokenFile, JoinTokenFile string
+	// SecretFile and InitialAdminTokenFile are read into Secret and InitialAdminToken.
+	SecretFile, InitialAdminTokenFile string
 	// ReadyFile, if set, receives the bound addresses once the node is serving.
 	ReadyFile string
 }
@@ -159,18 +161,22 @@ one node and prints the admin token and a join token (reusable, valid for 24 hou
 on stderr. With --admin-token-file or --join-token-file it prints neither. With an
 existing data directory, it rejoins its cluster.
 
+Nodes with the same --bootstrap-expect, --join and secret form one cluster, in any order.
+A node that returns with an empty directory replaces the member that had its name.
+
 The first SIGTERM or Ctrl-C transfers leaderships and shuts down. A second one kills the
 process, which does not lose data either. SIGHUP reloads the log level and the rate limits
 from --config.`,
 		Example: `  cairn serve --data ./n1
   cairn serve --data ./n1 --acme-domain hunt.example.org
   cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400 --partitions 32
+  cairn serve --data /var/lib/cairn --bootstrap-expect 3 --join cairn.example.com:7400 --secret-file /etc/cairn/secret
   CAIRN_JOIN_TOKEN=cairn_j_... cairn serve --data ./n2 --join cairn-1.example.com:7400`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runServe(a, cmd, cfg) },
 	}
 	nodeFlags(cmd.Flags(), &cfg)
-	cmd.Flags().StringSliceVar(&cfg.Join, "join", nil, "cluster `ADDR[,ADDR...]` of members to join through")
+	cmd.Flags().StringSliceVar(&cfg.Join, "join", nil, "cluster `ADDR[,ADDR...]` of members to join through; a DNS name stands for all its addresses")
 	return cmd
 }
 
@@ -214,6 +220,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.StringVar(&cfg.Zone, "zone", "", "the node's `ZONE`; replicas are spread across zones (default: the previous zone)")
 	f.StringVar(&cfg.JoinToken, "token", "", "join `TOKEN` (prefer the variable, which \"ps\" does not show, or join-token in --config)")
 	f.SetAnnotation("token", settingName, []string{"join-token"})
+	secretFlags(f, cfg)
 	f.StringVar(&cfg.ExpectCluster, "expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
 	f.IntVar(&cfg.Partitions, "partitions", DefaultPartitions, "`N` partitions; fixed at bootstrap")
 	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "time without heartbeats after which a node is down; fixed at bootstrap")
@@ -268,7 +275,7 @@ func (p *prefixes) Set(list string) error {
 func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 	cfg.JoinToken = strings.TrimSpace(cfg.JoinToken) // a token from a file ends with a newline
 	cfg.applyACMEDefaults(cmd.Flags())
-	if err := cfg.Validate(); err != nil {
+	if err := cmp.Or(cfg.Validate(), cfg.readSecrets(a.Getenv)); err != nil {
 		return &usageError{err}
 	}
 	if len(cfg.Join) == 0 && cfg.JoinToken != "" && server.Empty(cfg.Data) {

@@ -45,6 +45,10 @@ type Config struct {
 	Join []string
 	// JoinToken is required to join, but not to restart a member.
 	JoinToken string
+	// Secret, BootstrapExpect and InitialAdminToken let identical nodes form a cluster; see cluster.Config.
+	Secret            string `json:"-"`
+	BootstrapExpect   int
+	InitialAdminToken string `json:"-"`
 	// ExpectCluster, if set, is the ID of the cluster that Data must already belong to.
 	ExpectCluster string
 

@@ -178,8 +178,14 @@ func nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers net.Listener) c
 		Dir: dir, Listener: peers, Advertise: advertise, HTTP: advertised("", web, host),
 		Name: conf.Name, Zone: conf.Zone, Version: conf.Version,
 		Join: conf.Join, JoinToken: conf.JoinToken, ExpectCluster: conf.ExpectCluster,
+		Secret: conf.Secret, BootstrapExpect: conf.BootstrapExpect, InitialAdminToken: conf.InitialAdminToken,
 		Partitions: conf.Partitions, NodeTimeout: conf.NodeTimeout, ReassignAfter: conf.ReassignAfter,
 	}
+}
+
+// ValidateBootstrap checks the fields with which identical nodes form a cluster.
+func ValidateBootstrap(c Config) error {
+	return cluster.Config{Join: c.Join, Secret: c.Secret, BootstrapExpect: c.BootstrapExpect, InitialAdminToken: c.InitialAdminToken}.ValidateBootstrap()
 }
 
 // startTracing returns the tracer provider and a function that stops it. The provider is nil if
