@@ -92,7 +92,7 @@ docs: ## regenerate docs/reference, and check the links and commands of all docu
 	$(GO) test -p 1 ./httpapi/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
 	$(GO) test ./httpapi/doctest -update
 
-screenshots: build ## retake the pictures in docs/images (needs Chromium)
+screenshots: build ## retake the pictures in docs/images (needs Chromium, openssl, zip and unzip)
 	$(NPM) run screenshots
 
 fuzz: ## fuzz every decoder (FUZZTIME=10s each)

@@ -35,7 +35,7 @@ func TestGuides(t *testing.T) {
 			t.Run(strings.ReplaceAll(strings.TrimPrefix(d.Path, "docs/"), "/", "-"), func(t *testing.T) { runGuide(t, d) })
 		}
 	}
-	for _, guide := range []string{"docs/api.md", "docs/terminal.md", "docs/tour.md"} {
+	for _, guide := range []string{"docs/api.md", "docs/first-hunt.md", "docs/terminal.md", "docs/tour.md"} {
 		if !slices.Contains(ran, guide) {
 			t.Errorf("%s has no shell block to run", guide)
 		}

@@ -10,7 +10,7 @@ export const LAN_HOST = 'lan.test';
 
 const FRAME = { width: 640, height: 480 };
 
-function findChromium(): string {
+export function findChromium(): string {
   const directories = (process.env.PATH ?? '').split(delimiter);
   const candidates = ['chromium', 'chromium-browser'].flatMap((name) => directories.map((dir) => join(dir, name)));
   const found = process.env.CHROMIUM ?? candidates.find(existsSync);
