@@ -37,6 +37,9 @@ const (
 type Options struct {
 	// Existing makes Open return ErrForeign instead of creating a data directory.
 	Existing bool
+	// Restore opens a directory that CheckRestorable accepts, and discards what an earlier restore
+	// has left. Until FinishRestore, any Open without this option returns ErrIncomplete.
+	Restore bool
 	// Keys encrypt the small files; see ReadKeyFile. Unless Existing is set, Open rewrites those
 	// that are in the clear or encrypted with another key than the first.
 	Keys Keys
@@ -127,7 +130,7 @@ func Open(path string, o Options) (*Dir, error) {
 			return nil, fmt.Errorf("%w: %s contains no node data: %w", ErrForeign, path, err)
 		}
 	}
-	if _, err := o.Keys.outdated(path); errors.Is(err, ErrKey) {
+	if _, err := o.Keys.outdated(path); errors.Is(err, ErrKey) && !o.Restore {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	o = o.withDefaults()
@@ -139,7 +142,10 @@ func Open(path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := on.prepare(path); err != nil {
+	if err = on.prepareRestore(path, o.Restore); err == nil {
+		err = on.prepare(path)
+	}
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the data directory %s: %w", path, err), lock.Close())
 	}
 	d := &Dir{path: path, opts: o, disk: on, lock: lock, snapshots: map[string]*Snapshots{}, ended: make(chan struct{})}
@@ -219,7 +225,7 @@ var subdirectories = []string{filesDir, snapshotsDir, quarantineDir}
 // initialize turns an empty directory into a data directory. VERSION is written last, so its
 // presence implies that everything else exists.
 func (d disk) initialize(path string) error {
-	if err := checkEmpty(path); err != nil {
+	if err := checkEmpty(path, restoringFile); err != nil {
 		return err
 	}
 	if err := osfs.MakePrivate(path); err != nil { // it will hold private keys
@@ -260,15 +266,15 @@ func stray(name string) bool {
 	return strings.HasPrefix(name, ".") || slices.Contains([]string{"lost+found", "desktop.ini", "Thumbs.db"}, name)
 }
 
-// checkEmpty rejects a directory that contains anything but stray files and the leftovers of an
-// interrupted first Open.
-func checkEmpty(path string) error {
+// checkEmpty rejects a directory that contains anything but stray files, the allowed names and the
+// leftovers of an interrupted first Open.
+func checkEmpty(path string, allowed ...string) error {
 	entries, err := os.ReadDir(path)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
-		if stray(e.Name()) {
+		if stray(e.Name()) || slices.Contains(allowed, e.Name()) {
 			continue
 		}
 		switch e.Name() {

@@ -51,6 +51,9 @@ const (
 	SkipPerSecond = 1 << 12
 )
 
+// SkipAt returns how far a recovery or a restore at the given time advances the counters.
+func SkipAt(now time.Time) uint64 { return MinSkip + SkipPerSecond*uint64(max(0, now.Unix())) }
+
 // probeTimeout is how long another voter has to accept a connection.
 const probeTimeout = 2 * time.Second
 
@@ -293,5 +296,5 @@ func (o *Offline) writeSnapshot(now time.Time) error {
 // node has seen for itself, which may come from a history that the replica does not contain.
 func (o *Offline) skip(now time.Time) uint64 {
 	seen, next := max(o.id.Incarnation, o.id.Renew), o.machine.State().NextReplica()
-	return max(MinSkip+SkipPerSecond*uint64(max(0, now.Unix())), MinSkip+seen-min(seen, next))
+	return max(SkipAt(now), MinSkip+seen-min(seen, next))
 }

@@ -143,7 +143,7 @@ func (s *Service) createCommand(ctx context.Context, h fsm.HuntRef, by, key, req
 	cmd := &fsmgame.CreateTeam{
 		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: t.ID, Key: stored},
 		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division, Position: t.Position,
-		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit,
+		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, MinGeneration: s.minGeneration(),
 	}
 	cmd.JoinCode, err = s.newJoinCode(ctx, "create "+request, cmd.Envelope)
 	return cmd, err

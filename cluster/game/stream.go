@@ -70,7 +70,8 @@ type Stream struct {
 // Called from a Sink, it includes the current event. Its form is
 // INCARNATION.SEQ.NOTICES, where NOTICES is the set of those sent as a bit mask in
 // base 36. A counter would not do, because a clue's notice may be sent out of order.
-// Once a team has been reset or deleted, -EPOCH follows the incarnation.
+// Once a team has been reset or deleted, -EPOCH follows the incarnation. In a restored
+// cluster rTIME follows too, because the old one may have used the same numbers for other events.
 func (s *Stream) Position() string {
 	return fmt.Sprintf("%s.%d.%s", s.timeline(), s.seq, s.notices.sent.Text(36))
 }
@@ -80,6 +81,9 @@ func (s *Stream) timeline() string {
 	id := strconv.FormatUint(uint64(s.session.ref.Incarnation), 10)
 	if s.epoch != 0 {
 		id += "-" + strconv.FormatUint(uint64(s.epoch), 10)
+	}
+	if at := s.session.service.restoredAt(); at != 0 {
+		id += "r" + strconv.FormatInt(at, 36)
 	}
 	return id
 }

@@ -242,7 +242,7 @@ func (s Teams) RotateToken(ctx context.Context, key string) (*TeamWithToken, err
 	if err != nil {
 		return nil, err
 	}
-	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{Envelope: s.envelope(key), JoinCode: code})
+	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{Envelope: s.envelope(key), JoinCode: code, MinGeneration: s.service.minGeneration()})
 	if err != nil {
 		return nil, err
 	}

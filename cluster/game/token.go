@@ -24,6 +24,13 @@ const teamTokenPrefix = "cairn_t_"
 
 var errInvalidTeamToken = fsm.Errorf(fsm.Unauthenticated, "the team token is not valid; ask the organizer for a new one")
 
+// restoredAt returns when this cluster was restored from a backup, in Unix seconds, or 0.
+func (s *Service) restoredAt() int64 { return int64(s.meta.State().Backups().Origin.Restored) / 1e6 }
+
+// minGeneration returns the lowest generation for a new token. It grows with the time of a restore
+// faster than organizers rotate a team's token, and stays below 2^31 until the year 2242.
+func (s *Service) minGeneration() uint32 { return uint32(s.restoredAt() / 4) }
+
 // IsTeamToken reports whether a token is one for AuthenticateTeam.
 func IsTeamToken(token string) bool { return strings.HasPrefix(token, teamTokenPrefix) }
 

@@ -25,6 +25,8 @@ type InitialTokens struct {
 	Cluster    string
 	AdminToken string
 	JoinToken  string
+	// Restored is set if the cluster was restored from a backup, whose admin tokens also work.
+	Restored bool
 }
 
 // Bootstrap describes a new cluster.
@@ -55,7 +57,8 @@ func (s *Service) Bootstrap(ctx context.Context, b Bootstrap) error {
 	if err := s.bootstrapPartitions(ctx, b); err != nil {
 		return fmt.Errorf("bootstrap the partitions: %w", err)
 	}
-	if err := b.Deliver(InitialTokens{Cluster: s.id.Cluster, AdminToken: adminText, JoinToken: joinText}); err != nil {
+	restored := s.meta.State().Backups().Origin != controller.Origin{}
+	if err := b.Deliver(InitialTokens{Cluster: s.id.Cluster, AdminToken: adminText, JoinToken: joinText, Restored: restored}); err != nil {
 		return err
 	}
 	s.id.Bootstrapping = false
@@ -66,7 +69,11 @@ func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens [
 	if err := s.meta.ReadIndex(ctx); err != nil { // an earlier start may have committed the entry
 		return err
 	}
-	if s.meta.State().Bootstrapped() { // but it did not deliver its tokens
+	if s.meta.State().Bootstrapped() { // but it did not deliver its tokens, or the cluster was restored
+		// A restore does not know this node's address, which the first node to join will need.
+		if _, err := s.meta.Propose(ctx, s.announcement()); err != nil {
+			return err
+		}
 		for _, t := range tokens {
 			if _, ok := s.meta.State().TokenByHash(t.Hash); ok { // a supplied one
 				continue

@@ -53,7 +53,7 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 
 // updateName persists a changed name or zone.
 func (c *Config) updateName(id *identity.Identity) error {
-	name, zone := cmp.Or(c.Name, id.Name), cmp.Or(c.Zone, id.Zone)
+	name, zone := cmp.Or(c.Name, id.Name, hostName()), cmp.Or(c.Zone, id.Zone) // a restore leaves no name
 	if id.Name == name && id.Zone == zone {
 		return nil
 	}

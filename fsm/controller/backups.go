@@ -47,6 +47,7 @@ type Backups struct {
 	Entries     []Backup // in the order in which they were recorded
 	Failures    uint64   // of scheduled backups
 	LastFailure BackupFailure
+	Origin      Origin
 }
 
 // Backups returns the backup catalog.
@@ -112,7 +113,7 @@ func (e *Backup) valid() bool {
 		validText(e.Destination, MaxBackupText) && len(e.Partitions) <= MaxPartitions
 }
 
-func (b Backups) empty() bool { return len(b.Entries) == 0 && b.Failures == 0 }
+func (b Backups) empty() bool { return len(b.Entries) == 0 && b.Failures == 0 && b.Origin == Origin{} }
 
 func (b Backups) check() error {
 	for i := range b.Entries {
@@ -127,6 +128,7 @@ func (b *Backups) fields(c *codec) {
 	list(c, &b.Entries, func(c *codec, e *Backup) { e.fields(c) })
 	c.uint64(&b.Failures)
 	b.LastFailure.fields(c)
+	b.Origin.fields(c)
 }
 
 func (e *Backup) fields(c *codec) {

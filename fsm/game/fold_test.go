@@ -55,7 +55,7 @@ func TestFoldRejectsContradictions(t *testing.T) {
 		{"matches no adjustment", only(10, &undone{id: 1})},
 		{"must register", only(10, &registered{})},
 		{"unknown team kind", only(10, &patched{kind: new(Test + 1)})},
-		{"not consecutive", only(10, &tokenRotated{generation: 3})},
+		{"do not increase", only(10, &tokenRotated{generation: 1})},
 	} {
 		m, err := partition.Restore(func(state []byte) (partition.Hunt, error) {
 			h, err := NewHunt(state)

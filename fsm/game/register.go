@@ -31,6 +31,10 @@ type CreateTeam struct {
 
 	StartsAt  fsm.Time      // overrides the hunt's clock unless it is 0
 	TimeLimit time.Duration // likewise
+
+	// MinGeneration is the lowest generation that the team's token may have. A restored cluster
+	// sets it, so that no token that the old cluster issued after the backup becomes valid.
+	MinGeneration uint32
 }
 
 func (cmd *CreateTeam) code(c *codec) {
@@ -42,6 +46,7 @@ func (cmd *CreateTeam) code(c *codec) {
 	unsigned(c, &cmd.JoinCode)
 	signed(c, &cmd.StartsAt)
 	signed(c, &cmd.TimeLimit)
+	unsigned(c, &cmd.MinGeneration)
 }
 
 func (cmd *CreateTeam) validate() *fsm.Error {
@@ -65,6 +70,9 @@ func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 		return record{}, ErrRegistrationOver
 	}
 	predecessor, recreated := h.deleted.Get(cmd.Team)
+	if gone := deref(predecessor); gone.generation+1 < cmd.MinGeneration {
+		predecessor = &deleted{cmd.MinGeneration - 1, gone.lineage}
+	}
 	rec := newRecord(now, &registered{
 		public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode,
 		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit, position: cmd.Position, predecessor: predecessor,
@@ -95,7 +103,7 @@ type registered struct {
 	startsAt  fsm.Time
 	timeLimit time.Duration
 
-	predecessor *deleted // the tombstone that this team has replaced, or nil
+	predecessor *deleted // the tombstone that this team has replaced, or nil; MinGeneration may raise or create it
 	opened      fsm.Time // see team
 }
 
@@ -135,20 +143,24 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 
 func (*registered) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "registered" }
 
-// RotateToken revokes a team's tokens by incrementing its generation, and replaces
+// RotateToken revokes a team's tokens by raising its generation, and replaces
 // its join code; its result is a Team.
 // A retry reports the generation that the first attempt issued.
 type RotateToken struct {
 	partition.Envelope
-	JoinCode JoinCode
+	JoinCode      JoinCode
+	MinGeneration uint32 // see CreateTeam
 }
 
-func (cmd *RotateToken) code(c *codec) { unsigned(c, &cmd.JoinCode) }
+func (cmd *RotateToken) code(c *codec) {
+	unsigned(c, &cmd.JoinCode)
+	unsigned(c, &cmd.MinGeneration)
+}
 
 func (cmd *RotateToken) validate() *fsm.Error { return cmd.JoinCode.validate(&cmd.Envelope) }
 
 func (cmd *RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	return newRecord(now, &tokenRotated{generation: t.generation + 1, joinCode: cmd.JoinCode}), nil
+	return newRecord(now, &tokenRotated{generation: max(t.generation+1, cmd.MinGeneration), joinCode: cmd.JoinCode}), nil
 }
 
 func (*RotateToken) matches(*hunt, *record) bool { return true }
@@ -173,9 +185,10 @@ func (e *tokenRotated) code(c *codec) {
 func (*tokenRotated) points() int64 { return 0 }
 
 func (e *tokenRotated) fold(h *hunt, t *team, _ fsm.Time) error {
-	if t.generation++; t.generation != e.generation {
-		return errors.New("token generations are not consecutive")
+	if e.generation <= t.generation {
+		return errors.New("token generations do not increase")
 	}
+	t.generation = e.generation
 	h.setJoinCode(t, e.joinCode)
 	return nil
 }

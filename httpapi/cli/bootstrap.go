@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 
@@ -13,6 +15,26 @@ import (
 // tokens go to those files only (new, mode 0600) and none to Stderr, which is often a log:
 // a join token grants as much as an admin token.
 func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error {
+	return c.outputTokens("Bootstrapped cluster "+cluster+".", admin, join, web, peers)
+}
+
+// Restored is Bootstrapped for a restored cluster, which often has the old one's flags and token
+// files. The admin token in such a file is part of the backup, and is kept. The join token is useless,
+// and is replaced.
+func (c ServeConfig) Restored(cluster, admin, join, web, peers string) error {
+	heading := "Started the restored cluster " + cluster + ". The admin tokens in the backup still work."
+	if _, err := os.Stat(c.AdminTokenFile); err == nil {
+		heading, admin = heading+" "+c.AdminTokenFile+" was left as it is.", ""
+	}
+	if c.JoinTokenFile != "" {
+		if err := os.Remove(c.JoinTokenFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("replace the old cluster's join token: %w", err)
+		}
+	}
+	return c.outputTokens(heading, admin, join, web, peers)
+}
+
+func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error {
 	tokens := fmt.Sprintf("These tokens are shown only once:\n\n  admin token  %s\n  join token   %s   (reusable, valid for 24 hours)", admin, join)
 	console := "Open this link in a browser to run a hunt. It signs you in as the admin, so keep it secret:\n\n  " + signInLink(c.PlayerURL(web), admin)
 	if c.AdminTokenFile != "" || c.JoinTokenFile != "" || c.LogFormat == server.LogJSON || c.InitialAdminToken != "" {
@@ -30,7 +52,7 @@ func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error
 		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " + c.PlayerURL(web) + consolePath
 	}
 	return c.announce(fmt.Sprintf(`
-Bootstrapped cluster %s. %s
+%s %s
 
 %s
 
@@ -41,7 +63,7 @@ To use the command line or add nodes, from another shell or machine:
   cairn status
   CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR
 
-`, cluster, tokens, console, c.AdminURL(web), admin, join, peers))
+`, heading, tokens, console, c.AdminURL(web), admin, join, peers))
 }
 
 const consolePath = "/admin"
@@ -56,7 +78,11 @@ func storeToken(path, token, role string) (string, error) {
 	if path == "" {
 		return `"$(cairn token create --role ` + role + ` -o json | jq -r .token)"`, nil
 	}
-	return `"$(cat ` + shellQuote(path) + `)"`, writeToken(path, token)
+	read := `"$(cat ` + shellQuote(path) + `)"`
+	if token == "" { // the file has one already
+		return read, nil
+	}
+	return read, writeToken(path, token)
 }
 
 func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

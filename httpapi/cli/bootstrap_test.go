@@ -54,3 +54,20 @@ func TestBootstrapWithTokenFile(t *testing.T) {
 		}
 	}
 }
+
+// TestRestoredWithOldTokenFiles starts a restored node with the flags of the old cluster's first node.
+func TestRestoredWithOldTokenFiles(t *testing.T) {
+	var out bytes.Buffer
+	dir := t.TempDir()
+	c := ServeConfig{Config: server.Config{Stderr: &out}, AdminTokenFile: filepath.Join(dir, "a"), JoinTokenFile: filepath.Join(dir, "j")}
+	for _, suffix := range []string{"old", "new"} { // the first call finds no files
+		if err := c.Restored("c", "cairn_a_"+suffix, "cairn_j_"+suffix, "192.0.2.1:8080", "192.0.2.1:7400"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	admin, _ := os.ReadFile(c.AdminTokenFile)
+	join, _ := os.ReadFile(c.JoinTokenFile)
+	if string(admin) != "cairn_a_old\n" || string(join) != "cairn_j_new\n" || strings.Contains(out.String(), "cairn_") {
+		t.Errorf("the files hold %q and %q, and the output is:\n%s", admin, join, &out)
+	}
+}

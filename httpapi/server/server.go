@@ -36,11 +36,13 @@ import (
 // errRestart is the cause when a node must be closed and reopened from its data directory.
 var errRestart = errors.New("the node must restart")
 
-// Observer is notified of a node's startup. An error from either method stops the node.
+// Observer is notified of a node's startup. An error from any method stops the node.
 type Observer interface {
 	// Bootstrapped is called when the node creates a new cluster. The tokens cannot be
 	// retrieved later. The addresses are the advertised ones.
 	Bootstrapped(cluster, adminToken, joinToken, httpAddr, clusterAddr string) error
+	// Restored is called instead if the new cluster was restored from a backup.
+	Restored(cluster, adminToken, joinToken, httpAddr, clusterAddr string) error
 	// Ready is called with the bound addresses each time the node starts serving. debugAddr is
 	// empty if there is no debug port.
 	Ready(httpAddr, clusterAddr, debugAddr string) error
@@ -115,7 +117,11 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		return service.Hooks()
 	}
 	node, err := cluster.Open(ctx, nodeConf, func(f membership.InitialTokens) error {
-		return p.observer.Bootstrapped(f.Cluster, f.AdminToken, f.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
+		notify := p.observer.Bootstrapped
+		if f.Restored {
+			notify = p.observer.Restored
+		}
+		return notify(f.Cluster, f.AdminToken, f.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
 	})
 	if err != nil {
 		return err

@@ -1,0 +1,284 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"cairn/cluster/auth"
+	"cairn/cluster/identity"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store/backup"
+	"cairn/store/blob"
+)
+
+// Source is an archive, and what is needed to read it.
+type Source struct {
+	Archive    io.Reader // Restore needs an io.Seeker too
+	Identities []backup.Identity
+	Game       partition.Game
+}
+
+// Summary describes what a restore of an archive yields.
+type Summary struct {
+	backup.Manifest
+	Encrypted  bool   `json:"encrypted"`
+	Partitions int    `json:"partitions"`
+	Hunts      []Hunt `json:"hunts"`
+	Tokens     int    `json:"tokens"` // of admins, organizers and judges
+	Webhooks   int    `json:"webhooks"`
+	Files      int    `json:"files"` // distinct ones that the hunts refer to
+	FileBytes  int64  `json:"file_bytes"`
+	// MissingFiles are the hashes of those that were deleted during the backup, or had been lost.
+	// Inspect does not determine them.
+	MissingFiles []string `json:"missing_files,omitempty"`
+}
+
+// Hunt is a hunt in a Summary.
+type Hunt struct {
+	ID     fsm.HuntID `json:"id"`
+	State  string     `json:"state"`
+	Teams  int        `json:"teams"`
+	Events int        `json:"events"` // records in the teams' journals
+	Files  int        `json:"files"`  // references
+}
+
+// Inspect describes an archive. It reads only as far as the controller's state, so it does not
+// prove that the archive can be restored.
+func Inspect(ctx context.Context, s Source) (*Summary, error) {
+	c, err := read(ctx, s, describe)
+	if err != nil {
+		return nil, err
+	}
+	return c.summary(), nil
+}
+
+// Verify reads a whole archive, and returns an error unless it can be restored: every checksum
+// matches, every state loads, the partitions cover all slots, and every file that they refer to is
+// present or recorded as missing. It holds one partition in memory at a time.
+func Verify(ctx context.Context, s Source) (*Summary, error) {
+	c, err := read(ctx, s, verify)
+	if err != nil {
+		return nil, err
+	}
+	return c.summary(), nil
+}
+
+// depth says how much of an archive is read and kept.
+type depth int
+
+const (
+	describe depth = iota // up to the controller's state
+	verify                // everything
+	load                  // everything, and the partitions' states are kept
+)
+
+// contents is what an archive holds, except for the content of files.
+type contents struct {
+	source Source
+	depth  depth
+
+	manifest   backup.Manifest
+	encrypted  bool
+	controller *controller.State
+	secrets    identity.AppSecrets
+	partitions map[fsm.Range]archivedPartition
+	present    map[blob.Hash]int64 // the sizes of the files in the archive
+	missing    map[blob.Hash]bool
+	needed     map[blob.Hash]int64 // the sizes of the files that the catalog's hunts refer to
+}
+
+type archivedPartition struct {
+	id    fsm.PartitionID
+	hunts []partition.HuntContents
+	state *partition.Frozen // only at depth load
+}
+
+func read(ctx context.Context, s Source, d depth) (*contents, error) {
+	r, err := s.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := &contents{
+		source: s, depth: d, manifest: r.Manifest, encrypted: r.Encrypted,
+		partitions: map[fsm.Range]archivedPartition{}, present: map[blob.Hash]int64{}, missing: map[blob.Hash]bool{}, needed: map[blob.Hash]int64{},
+	}
+	for d != describe || c.controller == nil {
+		section, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err == nil {
+			err = c.readSection(section, r)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if err := c.check(); err != nil {
+		return nil, fmt.Errorf("the backup cannot be restored: %w", err)
+	}
+	return c, nil
+}
+
+func (s Source) open(ctx context.Context) (*backup.Reader, error) {
+	return backup.NewReader(contextReader{ctx, s.Archive}, s.Identities...)
+}
+
+// contextReader fails once its context has ended.
+type contextReader struct {
+	ctx context.Context
+	r   io.Reader
+}
+
+func (c contextReader) Read(p []byte) (int, error) {
+	if err := c.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return c.r.Read(p)
+}
+
+// readSection decodes a section and records it, unless it was abandoned.
+func (c *contents) readSection(s backup.Section, r io.Reader) error {
+	record, invalid := c.decode(s, r)
+	switch _, err := io.Copy(io.Discard, r); { // a decoder's error may be the result of this one
+	case errors.Is(err, backup.ErrAbandoned):
+		return nil
+	case err != nil:
+		return err
+	case invalid != nil:
+		return fmt.Errorf("the backup cannot be restored: %v does not load in this build; it was written by version %.64q: %w", s, c.manifest.Version, invalid)
+	}
+	record()
+	return nil
+}
+
+// decode returns a function that adds a section to c.
+func (c *contents) decode(s backup.Section, r io.Reader) (record func(), err error) {
+	switch s.Kind {
+	case backup.Partition:
+		slots := fsm.Range{First: fsm.Slot(s.FirstSlot), Last: fsm.Slot(s.LastSlot)}
+		p, err := c.decodePartition(fsm.PartitionID(s.Partition), slots, r)
+		return func() { c.partitions[slots] = p }, err
+	case backup.Controller:
+		m, err := controller.Restore(r)
+		return func() { c.controller = m.State() }, err
+	case backup.Secrets:
+		raw, _ := io.ReadAll(r) // the caller reports the error
+		secrets, err := identity.ParseAppSecrets(raw)
+		return func() { c.secrets = secrets }, err
+	case backup.File:
+		return func() { c.present[s.Hash] = s.Size }, nil
+	}
+	return func() { c.missing[s.Hash] = true }, nil
+}
+
+func (c *contents) decodePartition(id fsm.PartitionID, slots fsm.Range, r io.Reader) (archivedPartition, error) {
+	p := archivedPartition{id: id}
+	if _, repeated := c.partitions[slots]; repeated {
+		return p, errors.New("an earlier section has the same slots")
+	}
+	m, err := partition.Restore(c.source.Game, r)
+	if err != nil {
+		return p, err
+	}
+	if info := m.Info(); !info.Initialized || info.Partition != id || info.Range != slots {
+		return p, errors.New("the snapshot is of another partition")
+	}
+	if p.hunts = m.Contents(); c.depth == load {
+		p.state = m.Freeze()
+	}
+	return p, nil
+}
+
+// current reports whether the catalog has a hunt. A partition may hold others, because its snapshot
+// is older than the controller's.
+func (c *contents) current(h fsm.HuntRef) bool {
+	entry, ok := c.controller.Hunt(h.ID)
+	return ok && entry.Incarnation == h.Incarnation
+}
+
+// check verifies that the sections fit together, and determines the files that are needed.
+func (c *contents) check() error {
+	st := c.controller
+	switch {
+	case !st.Bootstrapped() || st.Cluster() != c.manifest.Cluster:
+		return fmt.Errorf("the controller's state is not of cluster %.64q", c.manifest.Cluster)
+	case st.SlotVersion() != fsm.SlotVersion:
+		return fmt.Errorf("it uses slot function %d, and this build %d", st.SlotVersion(), fsm.SlotVersion)
+	}
+	matched := 0
+	for _, row := range st.Partitions() { // they cover every slot once
+		p, ok := c.partitions[row.Range]
+		if !ok && !row.Bootstrapped { // it was being recreated empty
+			continue
+		}
+		if !ok || p.id != row.ID {
+			return fmt.Errorf("it lacks partition %d (slots %d to %d)", row.ID, row.Range.First, row.Range.Last)
+		}
+		matched++
+		for _, h := range p.hunts {
+			if err := c.checkFiles(h); err != nil {
+				return err
+			}
+		}
+	}
+	if matched != len(c.partitions) {
+		return errors.New("it has partitions whose slots overlap")
+	}
+	return nil
+}
+
+func (c *contents) checkFiles(h partition.HuntContents) error {
+	if !c.current(h.Hunt) {
+		return nil
+	}
+	for _, b := range h.Blobs {
+		c.needed[b.Hash] = b.Size
+		if size, ok := c.present[b.Hash]; c.depth != describe && (ok && size != b.Size || !ok && !c.missing[b.Hash]) {
+			return fmt.Errorf("it lacks file %x of hunt %s", b.Hash, h.Hunt.ID)
+		}
+	}
+	return nil
+}
+
+func (c *contents) summary() *Summary {
+	st := c.controller
+	s := &Summary{
+		Manifest: c.manifest, Encrypted: c.encrypted, Partitions: len(st.Partitions()),
+		Hunts: []Hunt{}, Webhooks: len(st.Webhooks()), Files: len(c.needed),
+	}
+	hunts := map[fsm.HuntRef]*Hunt{}
+	for _, h := range st.Hunts() {
+		hunts[fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}] = &Hunt{ID: h.ID, State: h.State}
+	}
+	for _, p := range c.partitions {
+		for _, part := range p.hunts {
+			if h := hunts[part.Hunt]; h != nil {
+				h.Teams, h.Events, h.Files = h.Teams+part.Teams, h.Events+part.Records, h.Files+len(part.Blobs)
+			}
+		}
+	}
+	for _, h := range hunts {
+		s.Hunts = append(s.Hunts, *h)
+	}
+	slices.SortFunc(s.Hunts, func(a, b Hunt) int { return cmp.Compare(a.ID, b.ID) })
+	for _, t := range st.Tokens() {
+		if t.Role != auth.RoleJoin {
+			s.Tokens++
+		}
+	}
+	for hash, size := range c.needed {
+		s.FileBytes += size
+		if _, ok := c.present[hash]; !ok && c.depth != describe {
+			s.MissingFiles = append(s.MissingFiles, fmt.Sprintf("%x", hash))
+		}
+	}
+	slices.Sort(s.MissingFiles)
+	return s
+}

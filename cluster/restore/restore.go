@@ -1,0 +1,197 @@
+// Package restore reads backups offline, and turns one into the first node of a new cluster.
+//
+// A restore does not continue the old cluster's Raft logs. It writes one snapshot per group at
+// index 1, with the new node as the only voter, so two clusters' terms and snapshots never meet.
+// The cluster's id, CA and cluster key are new, so neither cluster can connect to the other.
+//
+// Invariants:
+//
+//  1. Nothing is written until the whole archive has been verified.
+//  2. From the first write until after the last, the directory is marked as incomplete. No node
+//     starts on it, and another restore begins by clearing it.
+//  3. Only the hunts in the controller's catalog are restored. That state is the newest in an
+//     archive, so nothing remains of a hunt that was deleted during the backup.
+//  4. No reference names an object of the old cluster. Files are restored to the node's disk.
+//  5. Hunt incarnations and versions skip what the old cluster can have assigned after the backup.
+//     The application does the same for its own numbers, based on controller.Origin.
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"time"
+
+	"cairn/cluster/admin"
+	"cairn/cluster/identity"
+	"cairn/cluster/meta"
+	"cairn/cluster/raftgroup"
+	"cairn/cluster/replica"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store"
+	"cairn/store/backup"
+	"cairn/store/blob"
+)
+
+// Target says where and how an archive is restored.
+type Target struct {
+	Path  string // of the data directory
+	Store store.Options
+	Now   time.Time
+	// KeepWebhooks lets the new cluster deliver to the old one's receivers. Otherwise the
+	// webhooks are deleted.
+	KeepWebhooks bool
+	// Verified, if not nil, is called before the first write.
+	Verified func()
+}
+
+// Result describes a completed restore.
+type Result struct {
+	Backup       *Summary `json:"backup"`
+	Cluster      string   `json:"cluster"` // the new id
+	WebhooksKept bool     `json:"webhooks_kept"`
+}
+
+// placeholder is the name and address of the new node until it starts and announces its own.
+const placeholder = "restored"
+
+// Restore verifies an archive, and then writes the data directory of a new cluster's first node.
+// Like that node, it holds all partitions in memory. It reads the archive again for its files.
+//
+// It returns store.ErrForeign if the directory has other data than that of an unfinished restore.
+// After any error or crash it can be repeated.
+func Restore(ctx context.Context, s Source, t Target) (*Result, error) {
+	archive, ok := s.Archive.(io.Seeker)
+	if !ok {
+		return nil, errors.New("a restore must be able to read the archive twice")
+	}
+	if err := store.CheckRestorable(t.Path); err != nil { // early, because verification is slow
+		return nil, err
+	}
+	c, err := read(ctx, s, load)
+	if err != nil {
+		return nil, err
+	}
+	if t.Verified != nil {
+		t.Verified()
+	}
+	if _, err := archive.Seek(0, io.SeekStart); err != nil {
+		return nil, err
+	}
+	t.Store.Restore = true
+	dir, err := store.Open(t.Path, t.Store)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	cluster, err := c.write(ctx, dir, t)
+	if err != nil {
+		return nil, fmt.Errorf("the restore into %s did not finish, and can be repeated: %w", t.Path, err)
+	}
+	return &Result{Backup: c.summary(), Cluster: cluster, WebhooksKept: t.KeepWebhooks}, nil
+}
+
+// write fills the directory, and returns the new cluster's id.
+func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster string, err error) {
+	id, err := identity.NewCluster(dir, c.secrets)
+	if err != nil {
+		return "", err
+	}
+	st, err := controller.FromBackup(c.controller, controller.NewCluster{
+		Cluster: id.Cluster, Keys: id.Keys.Load().Public, Skip: admin.SkipAt(t.Now), KeepWebhooks: t.KeepWebhooks,
+		Member: controller.Member{ID: id.Node, Name: placeholder, Address: placeholder, Level: controller.FeatureLevel, PublicKey: id.PublicKey()},
+		Origin: controller.Origin{Cluster: c.manifest.Cluster, Backup: c.manifest.ID, Started: fsm.TimeOf(c.manifest.Started), Restored: fsm.TimeOf(t.Now)},
+	})
+	if err != nil {
+		return "", err
+	}
+	self, _ := st.Member(id.Node)
+	id.Incarnation, id.Bootstrapping = self.Incarnation, true // the first start delivers a join token
+	if err := writeController(dir, id.Replica(), st); err != nil {
+		return "", fmt.Errorf("write the controller's state: %w", err)
+	}
+	if err := c.writePartitions(ctx, dir, st); err != nil {
+		return "", err
+	}
+	if err := c.writeFiles(ctx, dir); err != nil {
+		return "", fmt.Errorf("restore the files: %w", err)
+	}
+	if err := id.Save(dir); err != nil {
+		return "", err
+	}
+	return id.Cluster, dir.FinishRestore()
+}
+
+func writeController(dir *store.Dir, as fsm.Replica, st *controller.State) error {
+	_, snaps, err := meta.OpenStorage(dir, as)
+	if err != nil {
+		return err
+	}
+	return raftgroup.Seed(snaps, as, st)
+}
+
+func (c *contents) writePartitions(ctx context.Context, dir *store.Dir, st *controller.State) error {
+	for _, row := range st.Partitions() {
+		var state *partition.Frozen
+		if p, ok := c.partitions[row.Range]; ok {
+			state = p.state.ForNewCluster(c.current)
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := replica.Seed(dir, row, state); err != nil {
+			return fmt.Errorf("write partition %d: %w", row.ID, err)
+		}
+	}
+	return nil
+}
+
+// writeFiles reads the archive again and stores the files that are needed. The reader checks their
+// hashes, so an archive that has changed in the meantime cannot supply other content.
+func (c *contents) writeFiles(ctx context.Context, dir *store.Dir) error {
+	pending := maps.Clone(c.needed)
+	maps.DeleteFunc(pending, func(hash blob.Hash, _ int64) bool {
+		_, present := c.present[hash]
+		return !present
+	})
+	if len(pending) == 0 {
+		return nil
+	}
+	files, _, err := dir.OpenBlobs(1, func(blob.Hash, error) {}) // the cache is not used
+	if err != nil {
+		return err
+	}
+	r, err := c.source.open(ctx)
+	for err == nil && len(pending) > 0 {
+		var s backup.Section
+		s, err = r.Next()
+		if _, wanted := pending[s.Hash]; err != nil || !wanted || s.Kind != backup.File {
+			continue
+		}
+		if err = writeFile(files, r); err == nil {
+			delete(pending, s.Hash)
+		} else if errors.Is(err, backup.ErrAbandoned) {
+			err = nil
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return errors.New("the archive has changed since it was verified")
+	}
+	return err
+}
+
+func writeFile(to *blob.Store, content io.Reader) error {
+	w, err := to.Create()
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	if _, err := io.Copy(w, content); err != nil {
+		return err
+	}
+	return w.Commit()
+}

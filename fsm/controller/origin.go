@@ -1,0 +1,83 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Origin says from which backup a cluster was restored. It is zero if the cluster was bootstrapped.
+type Origin struct {
+	Cluster  string   // that took the backup
+	Backup   string   // its id
+	Started  fsm.Time // see Backup.Started
+	Restored fsm.Time
+}
+
+func (o *Origin) fields(c *codec) {
+	c.string(&o.Cluster)
+	c.string(&o.Backup)
+	c.time(&o.Started)
+	c.time(&o.Restored)
+}
+
+// NewCluster describes the cluster that a backup is restored into.
+type NewCluster struct {
+	Cluster string
+	Keys    Keys
+	Member  Member // the only one
+	Origin  Origin
+	// Skip is as in Resume: the old cluster may have continued after the backup, and clients may
+	// hold the incarnations and versions that it assigned.
+	Skip         uint64
+	KeepWebhooks bool
+}
+
+// FromBackup returns the first state of a new cluster that continues from a backup's state. All
+// partitions are bootstrapped, with one replica on c.Member.
+//
+// What belongs to the old cluster is dropped: members, keys, join tokens, and the catalogs of
+// snapshots and backups. So are the remains of deleted hunts, which the caller must also remove from
+// the partitions. Everything else is kept.
+func FromBackup(old *State, c NewCluster) (*State, error) {
+	switch {
+	case !old.Bootstrapped():
+		return nil, fsm.Errorf(fsm.Invalid, "the controller's state is empty")
+	case !validName(c.Cluster) || c.Cluster == old.cluster:
+		return nil, fsm.Errorf(fsm.Invalid, "a restored cluster needs a new id, not %.80q", c.Cluster)
+	}
+	t, now, m := &tx{State: *old}, c.Origin.Restored, c.Member
+	t.cluster, t.created, t.keys = c.Cluster, now, c.Keys
+	t.backups, t.snapshots = Backups{Origin: c.Origin}, sorted[fsm.PartitionID, Snapshot]{}
+	m.State, m.Since, m.Joined, m.AdminState = Alive, now, now, Serving
+	t.members = sorted[fsm.NodeID, Member]{}.with(m.ID, &m)
+	t.partitions = slices.Clone(t.partitions)
+	for i, p := range t.partitions {
+		t.partitions[i] = Partition{
+			ID: p.ID, Range: p.Range, Epoch: p.Epoch, Preferred: m.ID, Bootstrapped: true,
+			Target: []TargetReplica{{fsm.Replica{Node: m.ID, Incarnation: t.replica()}, true}},
+		}
+	}
+	for _, k := range t.tokens.all() {
+		if k.Role == "join" { // it names the old CA
+			t.dropToken(k)
+		}
+	}
+	t.deleted = sorted[fsm.Incarnation, Hunt]{}
+	for hash, d := range t.documents.all() {
+		if d.refs == 0 {
+			t.documents = t.documents.without(hash)
+		}
+	}
+	if !c.KeepWebhooks {
+		t.webhooks = sorted[string, Webhook]{}
+	}
+	if res := t.resume(&Resume{Now: now, Node: m.ID, Skip: c.Skip}); res.Err != nil {
+		return nil, res.Err
+	}
+	if err := t.check(); err != nil {
+		return nil, fmt.Errorf("the restored state is invalid: %w", err)
+	}
+	return &t.State, nil
+}
