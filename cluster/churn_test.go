@@ -170,9 +170,9 @@ func (c *churn) injectFault() {
 		c.note("drain")
 		n := c.nodeAt(up[c.rng.IntN(len(up))])
 		ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
-		_ = n.admin.Drain(ctx, n.ID(), true) // the controller may have no leader
+		_ = n.admin.Drain(ctx, noAct, n.ID(), true) // the controller may have no leader
 		time.Sleep(time.Duration(c.rng.IntN(20)) * time.Second)
-		_ = n.admin.Drain(ctx, n.ID(), false)
+		_ = n.admin.Drain(ctx, noAct, n.ID(), false)
 		cancel()
 	}
 	c.stopLeftNodes()
@@ -189,7 +189,7 @@ func (c *churn) depart(up []int) {
 	i := up[1+c.rng.IntN(len(up)-1)]
 	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
 	defer cancel()
-	if n := c.nodeAt(i); n.admin.Leave(ctx, n.ID()) == nil {
+	if n := c.nodeAt(i); n.admin.Leave(ctx, noAct, n.ID()) == nil {
 		c.note("leave")
 	}
 }

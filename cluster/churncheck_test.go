@@ -184,7 +184,7 @@ func (c *churn) isHealthy() bool {
 			continue
 		}
 		if m.AdminState == controller.Draining {
-			_ = c.live(0).admin.Drain(c.t.Context(), m.ID, false)
+			_ = c.live(0).admin.Drain(c.t.Context(), noAct, m.ID, false)
 		}
 		if members++; m.Status != "alive" {
 			return false

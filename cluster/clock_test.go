@@ -107,7 +107,7 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 	cut, other := (lead+1)%3, (lead+2)%3
 	w.nodes[cut].skew.Store(int64(own))
 	time.Sleep(30 * time.Second)
-	tok, text, err := w.nodeAt(other).auth.CreateToken(t.Context(), "admin", "", 0, 0)
+	tok, text, err := w.nodeAt(other).auth.CreateToken(t.Context(), noAct, "admin", "", 0, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 			w.net.refuse(w.nodes[cut].name, w.nodes[i].name, true)
 		}
 	}
-	if err := w.nodeAt(other).auth.RevokeToken(t.Context(), tok.ID); err != nil {
+	if err := w.nodeAt(other).auth.RevokeToken(t.Context(), noAct, tok.ID); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)

@@ -138,7 +138,7 @@ func TestLastCopyIsKept(t *testing.T) {
 		}
 		var plan []admin.Recovery
 		s.until("the partition can be recovered", func() bool { plan, _ = s.plan(); return len(plan) == 1 && plan[0].Damaged })
-		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
 		s.settle()
 		s.remembered(h, 8)
 	})
@@ -324,7 +324,7 @@ func TestTokens(t *testing.T) {
 		if p, err := s.live(1).auth.Authenticate(ctx, s.tokens.AdminToken); err != nil || p.Role != "admin" {
 			t.Fatalf("%+v, %v", p, err)
 		}
-		_, organizer, err := s.live(2).auth.CreateToken(ctx, "organizer", "h", 0, 0)
+		_, organizer, err := s.live(2).auth.CreateToken(ctx, noAct, "organizer", "h", 0, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -372,7 +372,7 @@ func revoke(t *testing.T, s *sim, ctx context.Context, text string) {
 			id = token.ID
 		}
 	}
-	if err := s.live(1).auth.RevokeToken(ctx, id); err != nil {
+	if err := s.live(1).auth.RevokeToken(ctx, noAct, id); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 3 {
@@ -380,7 +380,7 @@ func revoke(t *testing.T, s *sim, ctx context.Context, text string) {
 			t.Errorf("node %d honors a revoked token: %v", i, err)
 		}
 	}
-	if err := s.live(1).auth.RevokeToken(ctx, id); fsm.KindOf(err) != fsm.NotFound {
+	if err := s.live(1).auth.RevokeToken(ctx, noAct, id); fsm.KindOf(err) != fsm.NotFound {
 		t.Errorf("revoked again: %v", err)
 	}
 }

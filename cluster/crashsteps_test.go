@@ -74,7 +74,7 @@ func crashAt(t *testing.T, at int, party string) string {
 		}
 		return s.leads(rpc.ControllerGroup)
 	})
-	s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, s.nodes[source].id) })
+	s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, noAct, s.nodes[source].id) })
 	s.until("the node has left", func() bool {
 		select {
 		case i := <-trip.gone:

@@ -24,7 +24,7 @@ func TestRemovedComesBack(t *testing.T) {
 		id := s.nodes[3].node.ID()
 		s.crash(3)
 		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
-		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
+		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, noAct, id) })
 		s.until("it is removed", func() bool { return s.member(3).State == controller.Left })
 		s.until("its heartbeat is dropped", func() bool {
 			_, reported := s.nodes[s.controllerLeader()].node.coordinator.Heartbeats()[id]
@@ -67,7 +67,7 @@ func TestLeaveBeforeCopied(t *testing.T) {
 		s.start(1)
 		fresh := s.nodes[1].node
 		time.Sleep(2 * time.Second)
-		s.do("leave", func(ctx context.Context) error { return old.node.admin.Leave(ctx, old.id) })
+		s.do("leave", func(ctx context.Context) error { return old.node.admin.Leave(ctx, noAct, old.id) })
 		s.until("the new node leads the controller, and the old one has no target", func() bool {
 			return fresh.meta.Raft().Leads() && !hasTarget(fresh.meta.State(), old.id)
 		})
@@ -100,7 +100,7 @@ func TestLeaveAndStopAll(t *testing.T) {
 		defer s.close()
 		time.Sleep(10 * time.Second)
 		leaves := s.nodes[2]
-		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, leaves.id) })
+		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, noAct, leaves.id) })
 		for len(leaves.node.replicas.All()) > 0 {
 			time.Sleep(time.Millisecond)
 		}
@@ -150,8 +150,8 @@ func TestLeaveDuringTransfers(t *testing.T) {
 			if !moment() {
 				t.Fatal("no transfer was observed in progress: this test shows nothing")
 			}
-			s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, id) })
-			s.do("stay", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, id, false) })
+			s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, noAct, id) })
+			s.do("stay", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, noAct, id, false) })
 		}
 	})
 }
@@ -174,7 +174,7 @@ func TestLeaveWithAVote(t *testing.T) {
 			t.Fatalf("the voters are %v: this test shows nothing", voters)
 		}
 		before := len(log.String())
-		s.do("leave", func(ctx context.Context) error { return s.live(lead).admin.Leave(ctx, leaves.id) })
+		s.do("leave", func(ctx context.Context) error { return s.live(lead).admin.Leave(ctx, noAct, leaves.id) })
 		s.until("it has left and has no vote", func() bool {
 			return s.member(s.number(leaves.id)).State == controller.Left && !slices.Contains(s.controllers(), leaves.id)
 		})
@@ -184,7 +184,7 @@ func TestLeaveWithAVote(t *testing.T) {
 		if first, _, _ := strings.Cut(steps, "\n"); !strings.HasPrefix(first, "remove replica="+string(leaves.id)) {
 			t.Errorf("the first configuration change is %q, want the removal of %s", first, leaves.id)
 		}
-		s.do("drain", func(ctx context.Context) error { return s.live(lead).admin.Drain(ctx, s.nodes[lead].id, true) })
+		s.do("drain", func(ctx context.Context) error { return s.live(lead).admin.Drain(ctx, noAct, s.nodes[lead].id, true) })
 	})
 }
 

@@ -39,7 +39,7 @@ func (s *sim) remove(i, via int) {
 	s.until("the node is removed", func() bool {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 		defer cancel()
-		_ = n.admin.Remove(ctx, id) // rejected until the node counts as down
+		_ = n.admin.Remove(ctx, noAct, id) // rejected until the node counts as down
 		return n.book.List().Left[id]
 	})
 }

@@ -21,7 +21,7 @@ func TestTransferHolds(t *testing.T) {
 		time.Sleep(time.Minute)
 		for p := range fsm.PartitionID(6) {
 			for _, sn := range s.nodes {
-				s.do("transfer", func(ctx context.Context) error { return s.live(0).admin.Transfer(ctx, p, sn.id) })
+				s.do("transfer", func(ctx context.Context) error { return s.live(0).admin.Transfer(ctx, noAct, p, sn.id) })
 			}
 			last := s.nodes[len(s.nodes)-1].id
 			time.Sleep(10 * time.Second)
@@ -41,11 +41,11 @@ func TestTransferWhileBalancing(t *testing.T) {
 		time.Sleep(time.Minute)
 		for p := range fsm.PartitionID(16) {
 			n := s.live(0)
-			s.do("drain", func(ctx context.Context) error { return n.admin.Drain(ctx, s.nodes[2].id, true) })
+			s.do("drain", func(ctx context.Context) error { return n.admin.Drain(ctx, noAct, s.nodes[2].id, true) })
 			time.Sleep(10 * time.Second)
-			s.do("undrain", func(ctx context.Context) error { return n.admin.Drain(ctx, s.nodes[2].id, false) })
+			s.do("undrain", func(ctx context.Context) error { return n.admin.Drain(ctx, noAct, s.nodes[2].id, false) })
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second) // clients retry when the outcome is unknown
-			if err := n.admin.Transfer(ctx, p, s.nodes[int(p)%2].id); err != nil {
+			if err := n.admin.Transfer(ctx, noAct, p, s.nodes[int(p)%2].id); err != nil {
 				t.Error(err)
 			}
 			cancel()
@@ -73,9 +73,9 @@ func TestLeaveNeedsCapacity(t *testing.T) {
 		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
 		s.whole(3, 3)
 		time.Sleep(time.Minute)
-		leave := func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, s.nodes[2].id) }
+		leave := func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, noAct, s.nodes[2].id) }
 		s.refusedFor("start n3, or join", leave)
-		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, s.nodes[3].id) })
+		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, noAct, s.nodes[3].id) })
 		s.until("the dead one is gone", func() bool { return s.member(3).State == controller.Left })
 		s.do("leave", leave)
 		s.until("it has left", func() bool { return s.nodes[2].left.Load() })
@@ -98,7 +98,7 @@ func TestDrainSoleVoter(t *testing.T) {
 		if s.member(1).Leading > 0 {
 			lead = 1
 		}
-		s.refusedFor("the only voter", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, s.nodes[lead].id, true) })
+		s.refusedFor("the only voter", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, noAct, s.nodes[lead].id, true) })
 	})
 }
 
@@ -106,8 +106,8 @@ func TestDrainSoleVoter(t *testing.T) {
 // and its request must fail.
 func TestNotAllAtOnce(t *testing.T) {
 	for name, change := range map[string]func(context.Context, *Node) error{
-		"drain": func(ctx context.Context, n *Node) error { return n.admin.Drain(ctx, n.ID(), true) },
-		"leave": func(ctx context.Context, n *Node) error { return n.admin.Leave(ctx, n.ID()) },
+		"drain": func(ctx context.Context, n *Node) error { return n.admin.Drain(ctx, noAct, n.ID(), true) },
+		"leave": func(ctx context.Context, n *Node) error { return n.admin.Leave(ctx, noAct, n.ID()) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

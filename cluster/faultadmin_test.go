@@ -144,7 +144,7 @@ func (w *faultWorld) CountTeams(ctx context.Context, i int, id fsm.HuntID) (team
 
 func (w *faultWorld) CreateToken(ctx context.Context, i int, hunt fsm.HuntID) (id, token string, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		t, text, err := n.auth.CreateToken(ctx, "organizer", hunt, 0, 0)
+		t, text, err := n.auth.CreateToken(ctx, noAct, "organizer", hunt, 0, 0)
 		id, token = t.ID, text
 		return err
 	})
@@ -152,7 +152,7 @@ func (w *faultWorld) CreateToken(ctx context.Context, i int, hunt fsm.HuntID) (i
 }
 
 func (w *faultWorld) RevokeToken(ctx context.Context, i int, id string) error {
-	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.auth.RevokeToken(ctx, id) })
+	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.auth.RevokeToken(ctx, noAct, id) })
 }
 
 func (w *faultWorld) ListTeams(ctx context.Context, i int, _ fsm.HuntID, token string) error {

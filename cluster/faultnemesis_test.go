@@ -257,7 +257,7 @@ func (w *faultWorld) leave(rng *rand.Rand) string {
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, 10*time.Second)
 	defer cancel()
-	if err := l.node.admin.Leave(ctx, l.node.ID()); err != nil {
+	if err := l.node.admin.Leave(ctx, noAct, l.node.ID()); err != nil {
 		return ""
 	}
 	return fmt.Sprint("node ", i)
@@ -286,7 +286,7 @@ func (w *faultWorld) drain(rng *rand.Rand) string {
 	set := func(on bool) {
 		ctx, cancel := context.WithTimeout(l.ctx, 10*time.Second)
 		defer cancel()
-		_ = l.node.admin.Drain(ctx, l.node.ID(), on) // heal undrains any node that this misses
+		_ = l.node.admin.Drain(ctx, noAct, l.node.ID(), on) // heal undrains any node that this misses
 	}
 	set(true)
 	w.linger(rng, 0, 15*time.Second)

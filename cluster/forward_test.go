@@ -188,7 +188,7 @@ func (s *sim) apart() (lead, control int) {
 	control = s.leads(rpc.ControllerGroup)
 	s.until("the controller's leader does not lead the partition", func() bool {
 		if lead = s.leads(rpc.GroupOf(0)); lead == control {
-			_ = s.nodes[lead].node.admin.Transfer(s.t.Context(), 0, s.nodes[(lead+1)%3].id)
+			_ = s.nodes[lead].node.admin.Transfer(s.t.Context(), noAct, 0, s.nodes[(lead+1)%3].id)
 		}
 		return lead != control
 	})

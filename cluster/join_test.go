@@ -35,7 +35,7 @@ func TestJoinAuthorization(t *testing.T) {
 		defer s.net.listen("target").Close()
 		n, victim := s.nodes[0].node, s.nodes[1].node.id
 		token := func(ttl time.Duration, uses uint32) string {
-			_, text, err := n.auth.CreateToken(t.Context(), "join", "", ttl, uses)
+			_, text, err := n.auth.CreateToken(t.Context(), noAct, "join", "", ttl, uses)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -102,7 +102,7 @@ func TestAuthenticateStale(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		create := func(role string, ttl time.Duration) (id, text string) {
-			token, text, err := s.live(0).auth.CreateToken(t.Context(), role, "", ttl, 0)
+			token, text, err := s.live(0).auth.CreateToken(t.Context(), noAct, role, "", ttl, 0)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -114,7 +114,7 @@ func TestAuthenticateStale(t *testing.T) {
 		if err := s.live(0).meta.Raft().Snapshot(); err != nil { // a restart restores the token from it
 			t.Fatal(err)
 		}
-		if err := s.live(0).auth.RevokeToken(t.Context(), id); err != nil {
+		if err := s.live(0).auth.RevokeToken(t.Context(), noAct, id); err != nil {
 			t.Fatal(err)
 		}
 		s.crash(1)

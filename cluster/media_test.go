@@ -162,7 +162,7 @@ func TestDecommissionWaitsForFiles(t *testing.T) {
 		s.create(1)
 		unblock := s.blockBlobs(1)
 		photos := s.photos(1, 2)
-		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, s.nodes[2].id) })
+		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, noAct, s.nodes[2].id) })
 		if time.Sleep(30 * time.Second); !s.votes(2) {
 			t.Fatal("the node has left a photo with a single copy")
 		}

@@ -157,7 +157,9 @@ func TestLeave(t *testing.T) {
 					return n.meta.Raft().Leads()
 				})
 			}
-			s.do("leave", func(ctx context.Context) error { return s.live(left+1).admin.Leave(ctx, s.nodes[left].node.ID()) })
+			s.do("leave", func(ctx context.Context) error {
+				return s.live(left+1).admin.Leave(ctx, noAct, s.nodes[left].node.ID())
+			})
 			s.until(s.nodes[left].name+" detects that it has left", s.nodes[left].left.Load)
 			if err := s.nodes[left].node.Close(); err != nil {
 				t.Error(err)
@@ -169,7 +171,7 @@ func TestLeave(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		if err := s.live(0).admin.Leave(ctx, s.live(0).ID()); fsm.KindOf(err) != fsm.Conflict {
+		if err := s.live(0).admin.Leave(ctx, noAct, s.live(0).ID()); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("the last node may leave: %v", err)
 		}
 	})
@@ -182,7 +184,7 @@ func TestDrain(t *testing.T) {
 		defer s.close()
 		id := s.nodes[1].node.ID()
 		s.until("it leads something", func() bool { return s.member(1).Leading > 0 })
-		s.do("drain", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, id, true) })
+		s.do("drain", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, noAct, id, true) })
 		s.until("it leads nothing", func() bool {
 			m := s.member(1)
 			return m.HasHeartbeat && m.Leading == 0 && m.Replicas == simPartitions && m.Status == "draining"
@@ -196,7 +198,7 @@ func TestDrain(t *testing.T) {
 				t.Errorf("check %s: %v", c.Name, c)
 			}
 		}
-		s.do("undrain", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, id, false) })
+		s.do("undrain", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, noAct, id, false) })
 		s.until("it leads again", func() bool { return s.member(1).Leading > 0 })
 	})
 }
@@ -210,7 +212,9 @@ func TestDrainController(t *testing.T) {
 			return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node.meta.Raft().Leads() })
 		}
 		old := leads()
-		s.do("drain", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, s.nodes[old].node.ID(), true) })
+		s.do("drain", func(ctx context.Context) error {
+			return s.live(0).admin.Drain(ctx, noAct, s.nodes[old].node.ID(), true)
+		})
 		s.until("another one leads the controller", func() bool { i := leads(); return i >= 0 && i != old })
 		time.Sleep(time.Minute)
 		if leads() == old {
@@ -227,20 +231,20 @@ func TestQuorumChecks(t *testing.T) {
 		defer s.close()
 		id := func(i int) fsm.NodeID { return s.nodes[i].node.ID() }
 		ctx := t.Context()
-		if err := s.live(0).admin.Remove(ctx, id(1)); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "leave") {
+		if err := s.live(0).admin.Remove(ctx, noAct, id(1)); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "leave") {
 			t.Errorf("removing a live node: %v", err)
 		}
 		dead := id(2)
 		s.crash(2)
 		s.until("it is down", func() bool { return s.member(2).State == controller.Down })
-		if err := s.live(0).admin.Leave(ctx, dead); fsm.KindOf(err) != fsm.Conflict {
+		if err := s.live(0).admin.Leave(ctx, noAct, dead); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("a dead node leaves: %v", err)
 		}
-		err := s.live(0).admin.Leave(ctx, id(1))
+		err := s.live(0).admin.Leave(ctx, noAct, id(1))
 		if fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "partitions 0, 1, 2 and 3") {
 			t.Errorf("leaving while another node is down: %v", err)
 		}
-		if err := s.live(0).admin.Remove(ctx, dead); err != nil {
+		if err := s.live(0).admin.Remove(ctx, noAct, dead); err != nil {
 			t.Errorf("removing the dead node: %v", err)
 		}
 		s.until("it is gone", func() bool { return s.member(2).State == controller.Left })
@@ -257,7 +261,7 @@ func TestRemoveSkipsDelay(t *testing.T) {
 		s.crash(3)
 		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
 		start := time.Now()
-		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, dead) })
+		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, noAct, dead) })
 		s.whole(3, 3)
 		s.until("it is gone", func() bool { return s.member(3).State == controller.Left })
 		if took := time.Since(start); took > DefaultReassignAfter {

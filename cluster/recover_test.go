@@ -104,7 +104,7 @@ func TestRecover(t *testing.T) {
 				t.Errorf("the plan has %+v", r)
 			}
 		}
-		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
 		s.remembered(h, 12)
 		s.whole(3, gone...)
 		if _, err := s.plan(lost...); fsm.KindOf(err) != fsm.Conflict {
@@ -208,7 +208,7 @@ func TestRecoverPartially(t *testing.T) {
 			t.Fatalf("without partition %d the plan is %+v, %v", gone.ID, plan, err)
 		}
 		s.net.isolate(s.nodes[silent].name, false)
-		s.do("recover", func(ctx context.Context) error { return s.nodes[lead].node.admin.Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.nodes[lead].node.admin.Recover(ctx, noAct, plan) })
 	})
 }
 
@@ -375,7 +375,7 @@ func TestFencedOnFullDisk(t *testing.T) {
 		s.played(h, 12)
 		time.Sleep(5 * time.Second)
 		gone, lost, plan := s.losePlanned()
-		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
 		s.whole(3, gone...)
 		s.net.divide([]string{s.nodes[gone[0]].name, s.nodes[gone[1]].name}, true)
 		for _, i := range gone {

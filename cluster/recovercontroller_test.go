@@ -79,11 +79,11 @@ func TestControllerSurvivor(t *testing.T) {
 		if err != nil || len(plan) != simPartitions {
 			t.Fatalf("every partition is lost; the plan is %+v, %v", plan, err)
 		}
-		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
 		s.remembered(h, 12)
 		for _, i := range []int{1, 2} {
 			id := s.member(i).ID
-			s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
+			s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, noAct, id) })
 		}
 		for i := 3; i < 5; i++ {
 			s.nodes = append(s.nodes, &simNode{name: fmt.Sprintf("n%d", i), data: filepath.Join(t.TempDir(), "data")})

@@ -115,7 +115,7 @@ func TestRecreate(t *testing.T) {
 				t.Errorf("the plan has %+v", r)
 			}
 		}
-		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
+		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
 		lost := 0
 		check := func() {
 			t.Helper()

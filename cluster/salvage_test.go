@@ -101,7 +101,7 @@ func salvage(t *testing.T, nodes int) {
 		plan, _ = s.plan()
 		return len(plan) == 1 && plan[0].Partition == corrupted && plan[0].Damaged && plan[0].RecreateOn == ""
 	})
-	s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
+	s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
 	s.settle()
 	if now := s.nodes[0].node.replicas.Get(corrupted).Raft().Term(); now <= term {
 		t.Errorf("the partition continues in term %d after term %d, so new entries would appear older", now, term)
@@ -170,7 +170,7 @@ func refoundRotten(t *testing.T, nodes int) {
 		plan, _ = s.plan()
 		return len(plan) == 1 && plan[0].Partition == corrupted && plan[0].RecreateOn != ""
 	})
-	s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, plan) })
+	s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
 	s.settle()
 	for i := range teams {
 		sub, err := s.submit(i, h, team(i), "a", "yes", "k")

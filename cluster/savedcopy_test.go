@@ -60,7 +60,7 @@ func TestSurvivorIsLost(t *testing.T) {
 		s.remembered(h, 12)
 		s.until("the first survivor is marked down", func() bool { return s.member(survivor).Status == "down" })
 		id := s.member(survivor).ID
-		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, id) })
+		s.do("remove", func(ctx context.Context) error { return s.live(0).admin.Remove(ctx, noAct, id) })
 		s.whole(3, survivor)
 		s.remembered(h, 12)
 		for i := range survivor {

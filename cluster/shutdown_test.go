@@ -133,7 +133,7 @@ func TestLeaveToSlowNode(t *testing.T) {
 				slow.leadership.Bar("test")
 			}
 		}()
-		s.do("leave", func(ctx context.Context) error { return slow.admin.Leave(ctx, s.nodes[0].id) })
+		s.do("leave", func(ctx context.Context) error { return slow.admin.Leave(ctx, noAct, s.nodes[0].id) })
 		s.until("it has left", s.nodes[0].left.Load)
 	})
 }

@@ -207,7 +207,7 @@ func TestLostPartition(t *testing.T) {
 			if sn.node == nil {
 				continue
 			}
-			err := sn.node.admin.Leave(t.Context(), sn.id)
+			err := sn.node.admin.Leave(t.Context(), noAct, sn.id)
 			if holds[s.nodes[i].id] && (fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "partitions recover")) {
 				t.Errorf("leaving with the last copy of a partition: %v", err)
 			}
@@ -229,7 +229,7 @@ func TestNoOtherLeader(t *testing.T) {
 		if s.member(1).Leading > 0 {
 			lead = 1
 		}
-		drain := func(i int) error { return s.live(0).admin.Drain(t.Context(), s.nodes[i].id, true) }
+		drain := func(i int) error { return s.live(0).admin.Drain(t.Context(), noAct, s.nodes[i].id, true) }
 		if err := drain(lead); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "only voter") {
 			t.Errorf("draining the only voter: %v", err)
 		}
@@ -242,7 +242,7 @@ func TestNoOtherLeader(t *testing.T) {
 		if err := drain(2); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no other node") {
 			t.Errorf("draining the last one that serves: %v", err)
 		}
-		if err := s.live(2).admin.Transfer(t.Context(), 0, s.nodes[0].id); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "draining") {
+		if err := s.live(2).admin.Transfer(t.Context(), noAct, 0, s.nodes[0].id); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "draining") {
 			t.Errorf("a drained node takes over: %v", err)
 		}
 	})

@@ -88,7 +88,7 @@ func TestDamagedMajorityIsLost(t *testing.T) {
 		s.nodes = append(s.nodes, &simNode{name: "n3", data: scratch(t) + "/data"})
 		s.start(3)
 		time.Sleep(time.Minute)
-		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, s.nodes[3].id) })
+		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, noAct, s.nodes[3].id) })
 		s.until("a node without replicas leaves", func() bool { return s.nodes[3].left.Load() })
 	})
 }

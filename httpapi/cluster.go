@@ -7,12 +7,14 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
 )
 
 // Cluster is the node that the handlers serve. Every method honors its context's
-// deadline, and every error is an *fsm.Error or wraps one.
+// deadline, and every error is an *fsm.Error or wraps one. A method that takes an
+// act describes it, and records it in the audit log together with its change.
 type Cluster interface {
 	// Game returns the game service. It is called once.
 	Game() *game.Service
@@ -39,9 +41,9 @@ type Tokens interface {
 	// AuthenticateStale is Authenticate, but may accept an admin token whose revocation this
 	// node has missed. Its result authorizes local views of the cluster and nothing else.
 	AuthenticateStale(ctx context.Context, token string) (*game.Principal, error)
-	CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error)
-	CreateJudge(ctx context.Context, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error)
-	RevokeToken(ctx context.Context, id string) error
+	CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error)
+	CreateJudge(ctx context.Context, act audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error)
+	RevokeToken(ctx context.Context, act audit.Act, id string) error
 	ListTokens(ctx context.Context) ([]controller.Token, error)
 }
 
@@ -55,16 +57,16 @@ type Operator interface {
 	Snapshots(ctx context.Context) (*rest.Snapshots, error)
 	// Drain, Undrain, Leave and Remove set the admin state of a node, named by its id, a prefix of
 	// its id or its name. They return the node immediately; the change proceeds in the background.
-	Drain(ctx context.Context, node string) (*rest.Node, error)
-	Undrain(ctx context.Context, node string) (*rest.Node, error)
-	Leave(ctx context.Context, node string) (*rest.Node, error)
-	Remove(ctx context.Context, node string) (*rest.Node, error)
+	Drain(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
+	Undrain(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
+	Leave(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
+	Remove(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
 	// Transfer transfers a partition's leadership to a voter and waits until it leads.
-	Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest.Partition, error)
+	Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to string) (*rest.Partition, error)
 	// Recover performs unsafe recovery of the named partitions without a quorum, or of all of
 	// them: each continues from a surviving replica, or is recreated empty. Unless accept is set,
 	// it only returns the plan.
-	Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error)
+	Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error)
 	// Checkpoint compares the replicas of the named partitions, or of all, at one index of each
 	// partition's log.
 	Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*rest.Checkpoints, error)

@@ -57,7 +57,7 @@ func (a judgeAPI) postJudge(c *call) error {
 	if err != nil {
 		return err
 	}
-	t, secret, err := a.Cluster.CreateJudge(c.ctx, c.session.Ref().ID, name, ttl)
+	t, secret, err := a.Cluster.CreateJudge(c.ctx, c.session.Act(), c.session.Ref().ID, name, ttl)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (a judgeAPI) deleteJudge(c *call) error {
 	if !slices.ContainsFunc(judges, func(t controller.Token) bool { return t.ID == id }) {
 		return fsm.Errorf(fsm.NotFound, "the hunt has no judge %.64q", id)
 	}
-	if err := a.Cluster.RevokeToken(c.ctx, id); err != nil {
+	if err := a.Cluster.RevokeToken(c.ctx, c.session.Act(), id); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)

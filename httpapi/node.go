@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/game"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
 )
@@ -38,17 +39,19 @@ func (n Node) AuthenticateStale(ctx context.Context, token string) (*game.Princi
 }
 
 // CreateToken implements Tokens.
-func (n Node) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
-	return n.Auth().CreateToken(ctx, role, hunt, ttl, uses)
+func (n Node) CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+	return n.Auth().CreateToken(ctx, act, role, hunt, ttl, uses)
 }
 
 // CreateJudge implements Tokens.
-func (n Node) CreateJudge(ctx context.Context, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
-	return n.Auth().CreateJudge(ctx, hunt, name, ttl)
+func (n Node) CreateJudge(ctx context.Context, act audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
+	return n.Auth().CreateJudge(ctx, act, hunt, name, ttl)
 }
 
 // RevokeToken implements Tokens.
-func (n Node) RevokeToken(ctx context.Context, id string) error { return n.Auth().RevokeToken(ctx, id) }
+func (n Node) RevokeToken(ctx context.Context, act audit.Act, id string) error {
+	return n.Auth().RevokeToken(ctx, act, id)
+}
 
 // ListTokens implements Tokens.
 func (n Node) ListTokens(ctx context.Context) ([]controller.Token, error) {
@@ -59,7 +62,7 @@ func gamePrincipal(p *auth.Principal, err error) (*game.Principal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &game.Principal{Role: p.Role, Hunt: p.Hunt, Expires: p.Expires, Token: p.Token, Name: p.Name}, nil
+	return &game.Principal{Role: p.Role, Hunt: p.Hunt, Expires: p.Expires, Token: p.Token, Name: p.Name, Node: p.Node}, nil
 }
 
 // Routing implements Operator.
@@ -126,20 +129,20 @@ func restNode(m clusteradmin.NodeView) rest.Node {
 }
 
 // Drain, Undrain, Leave and Remove implement Operator.
-func (n Node) Drain(ctx context.Context, node string) (*rest.Node, error) {
-	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Drain(ctx, id, true) })
+func (n Node) Drain(ctx context.Context, act audit.Act, node string) (*rest.Node, error) {
+	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Drain(ctx, act, id, true) })
 }
 
-func (n Node) Undrain(ctx context.Context, node string) (*rest.Node, error) {
-	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Drain(ctx, id, false) })
+func (n Node) Undrain(ctx context.Context, act audit.Act, node string) (*rest.Node, error) {
+	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Drain(ctx, act, id, false) })
 }
 
-func (n Node) Leave(ctx context.Context, node string) (*rest.Node, error) {
-	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Leave(ctx, id) })
+func (n Node) Leave(ctx context.Context, act audit.Act, node string) (*rest.Node, error) {
+	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Leave(ctx, act, id) })
 }
 
-func (n Node) Remove(ctx context.Context, node string) (*rest.Node, error) {
-	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Remove(ctx, id) })
+func (n Node) Remove(ctx context.Context, act audit.Act, node string) (*rest.Node, error) {
+	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Remove(ctx, act, id) })
 }
 
 func (n Node) change(ctx context.Context, node string, do func(fsm.NodeID) error) (*rest.Node, error) {
@@ -170,12 +173,12 @@ func appliedButUnread(err error) error {
 }
 
 // Transfer implements Operator.
-func (n Node) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest.Partition, error) {
+func (n Node) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to string) (*rest.Partition, error) {
 	m, err := n.Admin().Find(ctx, to)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.Admin().Transfer(ctx, p, m.ID); err != nil {
+	if err := n.Admin().Transfer(ctx, act, p, m.ID); err != nil {
 		return nil, err
 	}
 	v, err := n.Admin().View(ctx)
@@ -187,7 +190,7 @@ func (n Node) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest
 }
 
 // Recover implements Operator.
-func (n Node) Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
+func (n Node) Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
 	plan, err := n.Admin().PlanRecovery(ctx, partitions)
 	if err == nil && accept && len(partitions) == 0 {
 		plan, err = withoutEmpty(plan)
@@ -207,7 +210,7 @@ func (n Node) Recover(ctx context.Context, partitions []fsm.PartitionID, accept 
 	if !accept {
 		return out, nil
 	}
-	return out, n.Admin().Recover(ctx, plan)
+	return out, n.Admin().Recover(ctx, act, plan)
 }
 
 // withoutEmpty removes the partitions that would be recreated empty. Their nodes may still return,

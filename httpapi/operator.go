@@ -13,6 +13,7 @@ import (
 
 	"cairn/cluster/game"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
 )
@@ -81,14 +82,14 @@ func (a clusterAPI) writeView(c *call, body any, local *rest.LocalView) error {
 }
 
 // change applies a method of Operator to the path's node and responds with the result.
-func change(c *call, do func(context.Context, string) (*rest.Node, error)) error {
+func change(c *call, do func(context.Context, audit.Act, string) (*rest.Node, error)) error {
 	node := chi.URLParam(c.r, "node")
 	if c.r.URL.RawPath != "" { // the parameter is still escaped; a name may contain a slash
 		if name, err := url.PathUnescape(node); err == nil {
 			node = name
 		}
 	}
-	out, err := do(c.ctx, node)
+	out, err := do(c.ctx, c.session.Act(), node)
 	if err != nil {
 		return err
 	}
@@ -118,7 +119,7 @@ func (a clusterAPI) postTransfer(c *call) error {
 	if in.To == "" {
 		return fsm.Errorf(fsm.Invalid, "to must name a node")
 	}
-	out, err := a.Cluster.Transfer(c.ctx, fsm.PartitionID(id), in.To)
+	out, err := a.Cluster.Transfer(c.ctx, c.session.Act(), fsm.PartitionID(id), in.To)
 	if err != nil {
 		return err
 	}
@@ -130,7 +131,7 @@ func (a clusterAPI) postRecover(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	out, err := a.Cluster.Recover(c.ctx, in.Partitions, in.AcceptLoss)
+	out, err := a.Cluster.Recover(c.ctx, c.session.Act(), in.Partitions, in.AcceptLoss)
 	if err != nil {
 		return err
 	}
@@ -158,7 +159,7 @@ func (a clusterAPI) postToken(c *call) error {
 	if err != nil {
 		return err
 	}
-	t, secret, err := a.Cluster.CreateToken(c.ctx, in.Role, in.Hunt, ttl, in.Uses)
+	t, secret, err := a.Cluster.CreateToken(c.ctx, c.session.Act(), in.Role, in.Hunt, ttl, in.Uses)
 	if err != nil {
 		return err
 	}
@@ -225,7 +226,7 @@ func (a clusterAPI) getTokens(c *call) error {
 }
 
 func (a clusterAPI) deleteToken(c *call) error {
-	if err := a.Cluster.RevokeToken(c.ctx, chi.URLParam(c.r, "id")); err != nil {
+	if err := a.Cluster.RevokeToken(c.ctx, c.session.Act(), chi.URLParam(c.r, "id")); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)

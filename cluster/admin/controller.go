@@ -10,11 +10,13 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/identity"
 	"cairn/cluster/meta"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/transport"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/store"
 )
@@ -263,7 +265,9 @@ func (o *Offline) recover(now time.Time) error {
 // writeSnapshot writes the first snapshot of the new history. It persists the new incarnation
 // first; from then on the node does not start until the recovery is complete.
 func (o *Offline) writeSnapshot(now time.Time) error {
-	out, err := o.machine.Apply(0, controller.Encode(&controller.Resume{Now: fsm.TimeOf(now), Node: o.id.Node, Skip: o.skip(now)}))
+	act := auth.NewAct(fsm.TimeOf(now), audit.Actor{Role: audit.RoleOffline, Node: o.id.Node}).Describe("cluster.recover_controller", "", "")
+	resume := &controller.Resume{Now: fsm.TimeOf(now), Node: o.id.Node, Skip: o.skip(now)}
+	out, err := o.machine.Apply(0, controller.Encode(&controller.Audited{Act: act, Command: resume}))
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/placement"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -20,9 +21,9 @@ const quorumGrace = 2 * time.Second
 
 // Drain moves all leaderships off a node and keeps them off. With on false it returns the node
 // to service, which also cancels a decommission. It returns Conflict if no other node can lead.
-func (s *Service) Drain(ctx context.Context, id fsm.NodeID, on bool) error {
+func (s *Service) Drain(ctx context.Context, act audit.Act, id fsm.NodeID, on bool) error {
 	if !on {
-		return s.setAdminState(ctx, id, controller.Serving)
+		return s.setAdminState(ctx, act, "node.undrain", id, controller.Serving)
 	}
 	switch m, _ := s.meta.State().Member(id); m.AdminState {
 	case controller.Leaving:
@@ -37,15 +38,16 @@ func (s *Service) Drain(ctx context.Context, id fsm.NodeID, on bool) error {
 	if err := v.checkDrain(id); err != nil {
 		return err
 	}
-	return s.setAdminState(ctx, id, controller.Draining)
+	return s.setAdminState(ctx, act, "node.drain", id, controller.Draining)
 }
 
 // setAdminState commits a member's admin state, and reverts it with Conflict if no other live
 // member does more work. Concurrent requests for all nodes each pass validation, but the last
 // one in the log sees the others.
-func (s *Service) setAdminState(ctx context.Context, id fsm.NodeID, state controller.AdminState) error {
+func (s *Service) setAdminState(ctx context.Context, act audit.Act, action string, id fsm.NodeID, state controller.AdminState) error {
 	before, _ := s.meta.State().Member(id)
-	_, err := s.meta.Propose(ctx, &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state})
+	act = act.Describe(action, "node/"+string(id), before.Name)
+	_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state}})
 	if err != nil || state == controller.Serving || slices.ContainsFunc(s.meta.State().Members(), func(m controller.Member) bool {
 		return m.ID != id && m.State == controller.Alive && m.AdminState < state
 	}) {
@@ -53,7 +55,8 @@ func (s *Service) setAdminState(ctx context.Context, id fsm.NodeID, state contro
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.AttemptTimeout) // the caller's deadline may be near
 	defer cancel()
-	if _, err := s.meta.Propose(ctx, &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: before.AdminState}); err != nil {
+	revert := &controller.Audited{Act: act.FollowUp("node.revert"), Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: before.AdminState}}
+	if _, err := s.meta.Propose(ctx, revert); err != nil {
 		return err
 	}
 	return fsm.Errorf(fsm.Conflict, "all nodes were set to %s concurrently, so node %s stays %s: retry one node at a time", state, before.Name, before.AdminState)
@@ -79,8 +82,8 @@ func (v *View) checkDrain(id fsm.NodeID) error {
 // Leave starts to decommission a live node. Once its replicas have moved, it is removed from
 // the cluster and its process exits. Leave returns Conflict if the node is down, or if a
 // partition would lose its quorum.
-func (s *Service) Leave(ctx context.Context, id fsm.NodeID) error {
-	return s.decommission(ctx, id, func(v *View, m NodeView) error {
+func (s *Service) Leave(ctx context.Context, act audit.Act, id fsm.NodeID) error {
+	return s.decommission(ctx, act, "node.leave", id, func(v *View, m NodeView) error {
 		if m.Status == StatusDown {
 			return fsm.Errorf(fsm.Conflict, "node %s is down: start it, or remove it with force", m.Name)
 		}
@@ -91,8 +94,8 @@ func (s *Service) Leave(ctx context.Context, id fsm.NodeID) error {
 // Remove starts to decommission a dead node. Once its replicas are replaced, it is removed from
 // the cluster. Remove returns Conflict if the node is not down, or if a partition would have no
 // quorum; such a partition needs an unsafe recovery.
-func (s *Service) Remove(ctx context.Context, id fsm.NodeID) error {
-	return s.decommission(ctx, id, checkDown)
+func (s *Service) Remove(ctx context.Context, act audit.Act, id fsm.NodeID) error {
+	return s.decommission(ctx, act, "node.remove", id, checkDown)
 }
 
 func checkDown(_ *View, m NodeView) error {
@@ -117,7 +120,7 @@ func (s *Service) CheckRemovable(ctx context.Context, id fsm.NodeID) error {
 
 // decommission sets a member to Leaving if check and the quorums allow it. It does nothing for
 // a member that has left.
-func (s *Service) decommission(ctx context.Context, id fsm.NodeID, check func(*View, NodeView) error) error {
+func (s *Service) decommission(ctx context.Context, act audit.Act, action string, id fsm.NodeID, check func(*View, NodeView) error) error {
 	for deadline := time.Now().Add(quorumGrace); ; {
 		v, err := s.View(ctx)
 		if err != nil {
@@ -134,7 +137,7 @@ func (s *Service) decommission(ctx context.Context, id fsm.NodeID, check func(*V
 			return err
 		}
 		if err = v.CheckQuorumsWithout(id); err == nil {
-			return s.setAdminState(ctx, id, controller.Leaving)
+			return s.setAdminState(ctx, act, action, id, controller.Leaving)
 		}
 		if time.Now().After(deadline) || !rpc.Backoff(ctx, 10) {
 			return err

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/heartbeat"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -210,11 +211,12 @@ func planRecreation(row controller.Partition, members []controller.Member, table
 
 // Recover executes a plan and waits until its partitions have leaders. It returns Conflict if a
 // partition has changed since the plan was made, and OutcomeUnknown if ctx ends while it waits.
-func (s *Service) Recover(ctx context.Context, plan []Recovery) error {
+func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) error {
 	if len(plan) == 0 {
 		return nil
 	}
 	adopt, recreate := &controller.Recover{}, &controller.Recreate{}
+	var adopted, recreated []string
 	for _, r := range plan {
 		if r.RecreateOn != "" {
 			s.log.Warn("recreating a partition that has no surviving data", "partition", r.Partition, "on", r.RecreateOn, "fenced", fmt.Sprint(r.Fenced))
@@ -223,17 +225,21 @@ func (s *Service) Recover(ctx context.Context, plan []Recovery) error {
 		}
 		if from := cmp.Or(r.Empty, r.Survivor); !from.IsZero() {
 			adopt.Partitions = append(adopt.Partitions, controller.Recovery{Partition: r.Partition, Epoch: r.Epoch, Survivor: from})
+			adopted = append(adopted, fmt.Sprint(r.Partition))
 		} else {
 			recreate.Partitions = append(recreate.Partitions, controller.Recreation{Partition: r.Partition, Epoch: r.Epoch, Node: r.RecreateOn})
+			recreated = append(recreated, fmt.Sprint(r.Partition))
 		}
 	}
 	if len(adopt.Partitions) > 0 {
-		if _, err := s.meta.Propose(ctx, adopt); err != nil {
+		act := act.Describe("partition.recover", "", partitionList(adopted))
+		if _, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: adopt}); err != nil {
 			return err
 		}
 	}
 	if len(recreate.Partitions) > 0 {
-		if _, err := s.meta.Propose(ctx, recreate); err != nil {
+		act := act.Describe("", "", partitionList(recreated)).FollowUp("partition.recreate")
+		if _, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: recreate}); err != nil {
 			return err
 		}
 	}

@@ -2,22 +2,26 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"math"
 
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
 // Transfer makes a voter the preferred leader of a partition and waits until it leads. Later
 // rebalancing or a failure may move the leadership again. It returns Conflict if the node is not
 // a voter or not fit to lead, and OutcomeUnknown if it does not lead when ctx ends.
-func (s *Service) Transfer(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) error {
+func (s *Service) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to fsm.NodeID) error {
 	if err := s.CheckCanLead(ctx, to); err != nil {
 		return err
 	}
+	m, _ := s.meta.State().Member(to)
+	act = act.Describe("partition.transfer", fmt.Sprint("partition/", p), "to "+m.Name)
 	for attempt := 0; ; attempt++ {
-		if err := s.setPreferred(ctx, p, to); err != nil {
+		if err := s.setPreferred(ctx, act, p, to); err != nil {
 			return err
 		}
 		// Rebalancing in progress, for example after an undrain, may override the choice at once.
@@ -45,7 +49,7 @@ func (s *Service) CheckCanLead(ctx context.Context, id fsm.NodeID) error {
 	return nil
 }
 
-func (s *Service) setPreferred(ctx context.Context, p fsm.PartitionID, to fsm.NodeID) error {
+func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.PartitionID, to fsm.NodeID) error {
 	for attempt := 0; ; attempt++ {
 		row, ok := s.meta.State().Partition(p)
 		if !ok {
@@ -62,7 +66,7 @@ func (s *Service) setPreferred(ctx context.Context, p fsm.PartitionID, to fsm.No
 		if swap, ok := chooseSwap(s.meta.State(), row, to); ok && s.CheckCanLead(ctx, row.Preferred) == nil {
 			changes = append(changes, swap)
 		}
-		_, err := s.meta.Propose(ctx, &controller.SetTargets{Changes: changes})
+		_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.SetTargets{Changes: changes}})
 		if err == nil || fsm.KindOf(err) != fsm.Conflict || !rpc.Backoff(ctx, attempt) { // Conflict: the row has changed
 			return err
 		}

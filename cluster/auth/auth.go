@@ -47,6 +47,7 @@ type Principal struct {
 	Role    string      // RoleAdmin, RoleOrganizer or RoleJudge
 	Token   string      // id of the stored token; empty for a key token
 	Name    string      // of a judge
+	Node    fsm.NodeID  // of a key token: the node that its creator named as the source of the key
 	Hunt    fsm.HuntRef // zero if the token is not restricted to one hunt
 	Expires fsm.Time    // 0 means never
 }

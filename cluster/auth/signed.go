@@ -13,6 +13,7 @@ import (
 
 	"cairn/cluster/identity"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/wire"
 	"cairn/store"
 )
@@ -20,6 +21,7 @@ import (
 // A key token is keyPrefix followed by the base64url encoding of
 //
 //	varint   expiry
+//	string   id of the node from whose data directory it was made
 //	16 bytes truncated HMAC-SHA-256 of keyPurpose, the cluster id and the above, under the cluster key
 //
 // Only the latest cluster key counts, so a rotation excludes a removed node from its first step.
@@ -102,6 +104,7 @@ func KeyToken(dir string, keys store.Keys, now time.Time) (string, error) {
 	}
 	var w wire.Writer
 	w.Varint(int64(fsm.TimeOf(now.Add(KeyTokenTTL))))
+	w.String(string(id.Node))
 	return keyPrefix + base64.RawURLEncoding.EncodeToString(append(w.B, keyMAC(held.Latest, w.B)...)), nil
 }
 
@@ -112,7 +115,7 @@ func (s *Service) authenticateKey(token string) (*Principal, error) {
 		return nil, errKeyToken
 	}
 	r := wire.NewReader(payload)
-	expires := fsm.Time(r.Varint())
+	expires, node := fsm.Time(r.Varint()), fsm.NodeID(r.String(controller.MaxName))
 	if r.Done() != nil {
 		return nil, errKeyToken
 	}
@@ -120,5 +123,5 @@ func (s *Service) authenticateKey(token string) (*Principal, error) {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "the token is expired or postdated by this node's clock: create it on the node's machine and use it immediately")
 	}
 	s.log.Warn("admin access granted to a token signed with the cluster key")
-	return &Principal{Role: RoleAdmin, Expires: expires}, nil
+	return &Principal{Role: RoleAdmin, Node: node, Expires: expires}, nil
 }

@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -73,31 +74,32 @@ func (s *Service) joinTokenText(id string) (string, error) {
 
 // CreateToken generates and stores a token. Its text cannot be retrieved later. It returns
 // NotFound if the hunt does not exist.
-func (s *Service) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+func (s *Service) CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
 	t, text, err := s.Generate(role, hunt, ttl, uses)
 	if err != nil {
 		return t, "", err
 	}
-	return s.store(ctx, t, text)
+	return s.store(ctx, act, t, text)
 }
 
 // CreateJudge is CreateToken for a judge, whose token has a name.
-func (s *Service) CreateJudge(ctx context.Context, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
+func (s *Service) CreateJudge(ctx context.Context, act audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
 	t, text, err := s.Generate(RoleJudge, hunt, ttl, 0)
 	if err != nil {
 		return t, "", err
 	}
 	t.Name = name
-	return s.store(ctx, t, text)
+	return s.store(ctx, act, t, text)
 }
 
-func (s *Service) store(ctx context.Context, t controller.Token, text string) (controller.Token, string, error) {
+func (s *Service) store(ctx context.Context, act audit.Act, t controller.Token, text string) (controller.Token, string, error) {
 	if t.Hunt != "" {
 		if _, err := s.findHunt(ctx, t.Hunt); err != nil {
 			return t, "", err
 		}
 	}
-	if _, err := s.meta.Propose(ctx, &controller.CreateToken{Now: s.clock.Time(), Token: t}); err != nil {
+	cmd := &controller.Audited{Act: tokenAct(act, "token.create", t), Command: &controller.CreateToken{Now: s.clock.Time(), Token: t}}
+	if _, err := s.meta.Propose(ctx, cmd); err != nil {
 		// An attempt whose response was lost may have stored it.
 		if stored, ok := s.meta.State().Token(t.ID); !ok || stored.Hash != t.Hash {
 			return t, "", err
@@ -117,13 +119,15 @@ func (s *Service) ListTokens(ctx context.Context) ([]controller.Token, error) {
 // RevokeToken deletes a stored token. Once it returns nil, no node accepts the token, with the
 // exception described at [Service.AuthenticateStale]. It returns OutcomeUnknown if ctx ends
 // before every member has confirmed the revocation or the lease has passed.
-func (s *Service) RevokeToken(ctx context.Context, id string) error {
+func (s *Service) RevokeToken(ctx context.Context, act audit.Act, id string) error {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return err
 	}
-	_, existed := s.meta.State().Token(id)
+	t, existed := s.meta.State().Token(id)
+	t.ID = id
+	cmd := &controller.Audited{Act: tokenAct(act, "token.revoke", t), Command: &controller.RevokeToken{Now: s.clock.Time(), ID: id}}
 	// If the token existed, NotFound comes from a retry after a lost response.
-	if _, err := s.meta.Propose(ctx, &controller.RevokeToken{Now: s.clock.Time(), ID: id}); err != nil && !(existed && fsm.KindOf(err) == fsm.NotFound) {
+	if _, err := s.meta.Propose(ctx, cmd); err != nil && !(existed && fsm.KindOf(err) == fsm.NotFound) {
 		return err
 	}
 	committed := time.Now()

@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 	"cairn/store"
@@ -46,7 +47,11 @@ func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, err
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(minCommitTime+time.Duration(b.Size/minCommitRate)*time.Second, maxCommitTime))
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
-	if b, err = s.commit(ctx, commitRequest{Hunt: u.Hunt, Blob: b, Quota: u.Quota, Store: s.storeName()}); err != nil || b.Location == "" {
+	req := commitRequest{Hunt: u.Hunt, Blob: b, Quota: u.Quota, Store: s.storeName()}
+	if u.Act != nil {
+		req.Act = u.Act(b)
+	}
+	if b, err = s.commit(ctx, req); err != nil || b.Location == "" {
 		return b, err
 	}
 	return b, s.checkObject(ctx, b)
@@ -71,7 +76,8 @@ type commitRequest struct {
 	Hunt  fsm.HuntRef
 	Blob  partition.Blob
 	Quota partition.BlobUsage
-	Store string // the caller's storeName
+	Store string     // the caller's storeName
+	Act   *audit.Act `json:",omitempty"`
 }
 
 // commitResponse has either the reference, or the reason why the content could not be stored. The
@@ -156,7 +162,7 @@ func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32
 		}
 		return fail("too few nodes are reachable and have disk space", err)
 	}
-	if resp.Blob, err = addReference(ctx, r, req.Hunt, b, req.Quota); err != nil || resp.Blob.Location != "" {
+	if resp.Blob, err = addReference(ctx, r, req, b); err != nil || resp.Blob.Location != "" {
 		return resp, err
 	}
 	// The voters may have changed before the reference was committed, when Guard could not see it.
@@ -166,8 +172,10 @@ func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32
 	return resp, nil
 }
 
-func addReference(ctx context.Context, r *replica.Replica, h fsm.HuntRef, b partition.Blob, quota partition.BlobUsage) (partition.Blob, error) {
-	res, err := r.Execute(ctx, partition.AddBlob(h, b, quota))
+func addReference(ctx context.Context, r *replica.Replica, req commitRequest, b partition.Blob) (partition.Blob, error) {
+	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
+	cmd.Act = req.Act
+	res, err := r.Execute(ctx, cmd)
 	if err != nil {
 		return b, err
 	}

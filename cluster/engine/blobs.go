@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/partition"
 )
 
@@ -30,4 +31,6 @@ type Upload struct {
 	Type  string              // stored with the reference
 	Quota partition.BlobUsage // of the owner
 	Write func(io.Writer) error
+	// Act returns the partition.Envelope.Act of the reference, once Write has returned. It may be nil.
+	Act func(partition.Blob) *audit.Act
 }

@@ -24,11 +24,12 @@ type Principal struct {
 	Role       string
 	Hunt       fsm.HuntRef // zero for an admin, or an organizer of all hunts
 	Team       fsm.TeamID
-	Generation uint32   // of a team's token
-	Player     string   // the name that a team's player joined with, if any
-	Expires    fsm.Time // 0 means never
-	Token      string   // id of a stored token
-	Name       string   // of a judge
+	Generation uint32     // of a team's token
+	Player     string     // the name that a team's player joined with, if any
+	Expires    fsm.Time   // 0 means never
+	Token      string     // id of a stored token
+	Name       string     // of a judge
+	Node       fsm.NodeID // of a key token: the node whose data directory it was made from
 }
 
 // Access is the permission that an operation needs. An admin has all of them.

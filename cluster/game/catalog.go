@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -22,6 +23,7 @@ type Catalog struct {
 	engine engine.Engine
 	meta   engine.Metadata
 	cache  *huntCache
+	act    audit.Act // see as
 }
 
 // Hunt returns a hunt from this node's copy of the catalog, which may lag.
@@ -151,7 +153,7 @@ func (c *Catalog) setHuntState(ctx context.Context, cmd *controller.SetHuntState
 	if _, err := c.load(ctx, fsm.HuntRef{ID: id}); err != nil {
 		return nil, err
 	}
-	res, err := c.meta.Propose(ctx, cmd)
+	res, err := c.commit(ctx, id, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +188,7 @@ func (c *Catalog) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
 		return err
 	}
 	// The incarnation keeps a retry from deleting a newer hunt with the same id.
-	res, err := c.meta.Propose(ctx, &controller.DeleteHunt{Now: c.meta.Now(), Hunt: id, Incarnation: h.Incarnation})
+	res, err := c.commit(ctx, id, &controller.DeleteHunt{Now: c.meta.Now(), Hunt: id, Incarnation: h.Incarnation})
 	if err != nil || res.Hunt == nil { // nil: every partition has confirmed an earlier attempt
 		return err
 	}
@@ -214,7 +216,7 @@ func (c *Catalog) store(ctx context.Context, id fsm.HuntID, doc []byte, command 
 	if err != nil {
 		return controller.Result{}, err
 	}
-	res, rejection := c.meta.Propose(ctx, command(hash))
+	res, rejection := c.commit(ctx, id, command(hash))
 	if k := fsm.KindOf(rejection); rejection == nil || k != fsm.Conflict && k != fsm.PreconditionFailed || c.meta.ReadIndex(ctx) != nil {
 		return res, rejection
 	}
@@ -223,7 +225,7 @@ func (c *Catalog) store(ctx context.Context, id fsm.HuntID, doc []byte, command 
 	if current, err := c.cache.document(st, entry); err != nil || entry.Hash == hash || !bytes.Equal(current, doc) {
 		return res, rejection
 	}
-	return c.meta.Propose(ctx, command(entry.Hash))
+	return c.commit(ctx, id, command(entry.Hash))
 }
 
 // upload stores a document in the catalog, in idempotent chunks, and returns its hash.

@@ -100,9 +100,10 @@ func (s Hunts) Erase(ctx context.Context, e *Erasure) error {
 	)
 	workers.SetLimit(bulkWorkers)
 	typed := cluesWithPositions(s.hunt.Document)
+	act := s.bulkAct("hunt.erase", details(flag(e.Photos, "photos"), flag(e.Positions, "positions")))
 	for i := range teams {
 		cmd := &fsmgame.Erase{Photos: e.Photos, Positions: e.Positions, Typed: typed}
-		cmd.Hunt, cmd.Incarnation, cmd.Team = s.ref.ID, s.ref.Incarnation, teams[i].ID
+		cmd.Hunt, cmd.Incarnation, cmd.Team, cmd.Act = s.ref.ID, s.ref.Incarnation, teams[i].ID, act
 		workers.Go(func() error {
 			result, _, err := propose[fsmgame.Rewritten](ctx, s.store.engine, admission.Bulk, cmd)
 			if err != nil {

@@ -205,10 +205,13 @@ func (s Media) Delete(ctx context.Context, id string) error {
 	if s.hunt.media()[id].audience != audienceNone {
 		return fsm.Errorf(fsm.Conflict, "the hunt refers to this file; remove it from the hunt first")
 	}
+	act := s.Act().Describe("media.delete", "media/"+id, "")
 	for removed := false; ; removed = true {
 		found, err := s.store.findBlobs(ctx, s.ref, hash)
 		for i := 0; err == nil && i < len(found); i++ {
-			_, err = s.store.engine.Propose(ctx, partition.RemoveBlob(s.ref, found[i].Owner, hash))
+			cmd := partition.RemoveBlob(s.ref, found[i].Owner, hash)
+			cmd.Act = &act
+			_, err = s.store.engine.Propose(ctx, cmd)
 		}
 		switch {
 		case unconfirmed(err) && (removed || len(found) > 0):

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/game/archive"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -46,6 +47,13 @@ func (s Archives) Export(ctx context.Context, out io.Writer, results bool) error
 	}
 	var schedule *archive.Schedule
 	if results {
+		record := &controller.Audited{Act: s.Act().Describe("hunt.export", "", "with results")}
+		if err := step(ctx, func(ctx context.Context) error {
+			_, err := s.service.meta.Propose(ctx, record)
+			return err
+		}); err != nil {
+			return err
+		}
 		schedule = &archive.Schedule{State: s.hunt.State, Pauses: s.hunt.Pauses}
 		if f := s.hunt.Freeze; f.Set && f.Replaces == s.hunt.Document.FreezeAt {
 			schedule.FreezeAt = &f.At

@@ -113,10 +113,14 @@ func (s Hunts) setFreeze(ctx context.Context, choose func(current freeze) fsm.Ti
 		}
 		h := s.hunt
 		set := controller.Freeze{Set: true, At: choose(h.freeze()), Replaces: h.Document.FreezeAt}
+		action, detail := "hunt.reveal", labeled("at", set.At)
+		if set.At != 0 {
+			action = "hunt.freeze"
+		}
 		if set.At == set.Replaces {
 			set = controller.Freeze{}
 		}
-		res, err := s.service.meta.Propose(ctx, &controller.SetFreeze{Hunt: s.ref, IfVersion: h.Version, Freeze: set})
+		res, err := s.commit(ctx, action, "", detail, &controller.SetFreeze{Hunt: s.ref, IfVersion: h.Version, Freeze: set})
 		if err != nil && fsm.KindOf(err) == fsm.PreconditionFailed {
 			if backoff(ctx, attempt) {
 				continue

@@ -41,7 +41,9 @@ func (s Guesses) Rejudge(ctx context.Context, r Rejudge) (*guesses.Step, error) 
 	if err != nil {
 		return nil, err
 	}
-	return s.source(matcher).Rejudge(ctx, r.Options, r.From)
+	source := s.source(matcher)
+	source.Act = s.bulkAct("hunt.rejudge", details(labeled("clue", r.Clue), flag(r.Revoke, "revoke")))
+	return source.Rejudge(ctx, r.Options, r.From)
 }
 
 // accept returns the matcher of the hunt with the request's answer.
@@ -64,7 +66,7 @@ func (s Guesses) accept(ctx context.Context, r Rejudge) (*hunt.Matcher, error) {
 	case r.DryRun: // the answer changes no rule of the partitions
 		return hunt.NewMatcher(doc), nil
 	}
-	h, err := s.store.PutHunt(ctx, s.ref.ID, s.hunt.Version, doc.JSON())
+	h, err := s.store.as(s.Act()).PutHunt(ctx, s.ref.ID, s.hunt.Version, doc.JSON())
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
 		return nil, fsm.Errorf(fsm.Conflict, "the hunt was edited at the same time, and the answer was not added; repeat the request")
 	}

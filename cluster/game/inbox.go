@@ -211,6 +211,7 @@ func (s Inbox) Claim(ctx context.Context, id string, cmd fsmgame.Claim) (item *I
 	}
 	// A claim is not recorded, so its key is never replayed. It only lets the router retry.
 	cmd.Envelope, cmd.Judge = s.envelope("claim"), s.judge()
+	cmd.Act = nil // a lease that consoles renew is not an act
 	return s.execute(ctx, &cmd)
 }
 

@@ -98,7 +98,8 @@ func (s Events) SendNotice(ctx context.Context, key string, n Notice) (sent *Not
 			return nil, false, err
 		}
 	}
-	res, err := meta.Propose(ctx, &controller.AddNotice{Hunt: s.ref, Notice: controller.Notice{At: meta.Now(), Key: key, Body: n.encode()}})
+	detail := details(labeled("clue", n.Clue), labeled("teams", len(n.Teams)))
+	res, err := s.commit(ctx, "notice.send", "", detail, &controller.AddNotice{Hunt: s.ref, Notice: controller.Notice{At: meta.Now(), Key: key, Body: n.encode()}})
 	if err != nil {
 		return nil, false, err
 	}

@@ -49,6 +49,7 @@ const (
 	queryGuesses
 	queryExport
 	querySubmitted
+	queryAudit
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -81,6 +82,7 @@ var evaluators = map[queryKind]evaluator{
 	queryPhotoUsage:  evalPhotoUsage,
 	queryQuestions:   evalQuestions,
 	queryInbox:       evalInbox,
+	queryAudit:       evalAudit,
 	queryItem:        evalItem,
 	queryGuesses:     guesses.Evaluate,
 }

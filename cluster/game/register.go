@@ -102,6 +102,7 @@ func (s Teams) Register(ctx context.Context, r Registration) (*TeamWithToken, er
 		return nil, err
 	}
 	if by == byOrganizer {
+		cmd.Act = s.teamAct()
 		return s.service.createTeam(ctx, s.ref, admission.Player, cmd)
 	}
 	return (&selfRegistration{s.Session, r, cmd}).run(ctx)

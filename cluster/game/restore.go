@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/game/archive"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
 )
@@ -77,7 +78,7 @@ func (s Archives) restoreSchedule(ctx context.Context, want *archive.Schedule) e
 		return nil
 	}
 	cmd := &controller.SetHuntState{Now: s.service.meta.Now(), Hunt: s.ref.ID, State: want.State, Pauses: want.Pauses}
-	if _, err = s.store.setHuntState(ctx, cmd); err == nil && want.FreezeAt != nil {
+	if _, err = s.store.as(s.Act()).setHuntState(ctx, cmd); err == nil && want.FreezeAt != nil {
 		_, err = s.Hunts().setFreeze(ctx, func(freeze) fsm.Time { return *want.FreezeAt })
 	}
 	return err
@@ -89,11 +90,12 @@ func (s Archives) importTeams(ctx context.Context, a *archive.Archive) (*Restore
 		added atomic.Int64
 	)
 	nonce := rand.Text() // makes the join codes differ from those of any earlier import
+	act := s.bulkAct("import.results", "")
 	workers, ctx := errgroup.WithContext(ctx)
 	workers.SetLimit(bulkWorkers)
 	err := a.Events(func(b *archive.Batch) error {
 		send := func() error {
-			n, err := s.importBatch(ctx, b, nonce)
+			n, err := s.importBatch(ctx, act, b, nonce)
 			added.Add(int64(n))
 			return err
 		}
@@ -110,9 +112,9 @@ func (s Archives) importTeams(ctx context.Context, a *archive.Archive) (*Restore
 }
 
 // importBatch returns the number of records that were new.
-func (s Archives) importBatch(ctx context.Context, b *archive.Batch, nonce string) (added int, _ error) {
+func (s Archives) importBatch(ctx context.Context, act *audit.Act, b *archive.Batch, nonce string) (added int, _ error) {
 	cmd := &fsmgame.ImportTeam{Excerpt: b.Excerpt}
-	cmd.Hunt, cmd.Incarnation, cmd.Team = s.ref.ID, s.ref.Incarnation, b.Team
+	cmd.Hunt, cmd.Incarnation, cmd.Team, cmd.Act = s.ref.ID, s.ref.Incarnation, b.Team, act
 	err := step(ctx, func(ctx context.Context) (err error) {
 		if cmd.JoinCode, err = s.service.newJoinCode(ctx, "import "+nonce, cmd.Envelope); err != nil {
 			return err
@@ -155,7 +157,7 @@ func (s Archives) upload(ctx context.Context, a *archive.Archive, f archive.File
 		return err
 	}
 	defer content.Close()
-	b, err := s.Media().Upload(ctx, Upload{Team: f.Team, Size: -1, Body: content})
+	b, err := s.Media().Upload(ctx, Upload{Team: f.Team, Size: -1, Body: content, bulk: s.bulkAct("import.media", "")})
 	if err == nil && b.Hash != hash {
 		return fsm.Errorf(fsm.Invalid, "the file has been changed: its id is now %s", hex.EncodeToString(b.Hash[:]))
 	}

@@ -71,6 +71,7 @@ type Service struct {
 	hub        *hub
 	clueReads  chan struct{} // semaphore; see maxClueReads
 
+	bulk         bulkActs
 	wrongAnswers guesses.Counts
 	computations atomic.Uint64 // see BoardComputations
 }

@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -37,6 +38,8 @@ type Submission struct {
 	Media     string
 	ClaimedAt fsm.Time
 	NoFinish  bool
+
+	Act *audit.Act // nil for a player
 }
 
 // Submit judges and records an answer. It is recorded once per key, however
@@ -48,7 +51,7 @@ func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission,
 		}
 	}
 	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
-		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key},
+		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key, Act: in.Act},
 		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,
 		Position: in.Position, Media: in.Media, ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
 	})
@@ -74,10 +77,13 @@ func (s *Store) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsm
 	return team, err
 }
 
-// propose commits a command and decodes its result.
+// propose commits a command and decodes its result. It describes the command's act if the caller has not.
 func propose[T any, P fsmgame.Pointer[T]](ctx context.Context, e engine.Engine, class admission.Class, cmd fsmgame.Command) (result *T, replayed bool, err error) {
 	encoded := fsmgame.Encode(cmd)
 	encoded.Class = uint8(class)
+	if act := encoded.Act; act != nil && act.Action == "" {
+		encoded.Act = new(describe(*act, cmd))
+	}
 	res, err := e.Propose(ctx, encoded)
 	if err != nil {
 		return nil, false, err

@@ -108,6 +108,6 @@ func (s Play) Submit(ctx context.Context, key string, g Guess) (*fsmgame.Submiss
 		return nil, err
 	}
 	in := g.submission(s.ref, s.req.Team, key)
-	in.Generation = s.generation()
+	in.Generation, in.Act = s.generation(), s.teamAct()
 	return s.store.Submit(ctx, in)
 }

@@ -260,7 +260,7 @@ func (s *Session) generation() uint32 {
 
 // envelope returns the envelope of a command for the request's team.
 func (s *Session) envelope(key string) partition.Envelope {
-	return partition.Envelope{Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Generation: s.generation(), Key: key}
+	return partition.Envelope{Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Generation: s.generation(), Key: key, Act: s.teamAct()}
 }
 
 // Submissions returns a page of the team's history; see Store.Submissions. It needs AccessTeam.

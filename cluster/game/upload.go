@@ -4,7 +4,9 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"sync"
 	"sync/atomic"
@@ -14,6 +16,7 @@ import (
 	"cairn/cluster/game/picture"
 	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -77,6 +80,19 @@ type Upload struct {
 	Team fsm.TeamID
 	Size int64 // announced by the client; negative if unknown
 	Body io.Reader
+
+	bulk *audit.Act // of the import that the file belongs to, if any
+}
+
+// act returns the engine.Upload.Act of u. The act is dated when the file has been received.
+func (s Media) act(u Upload) func(partition.Blob) *audit.Act {
+	return func(b partition.Blob) *audit.Act {
+		act := s.teamAct()
+		if act == nil || u.bulk != nil {
+			return u.bulk
+		}
+		return new(act.Describe("media.upload", "media/"+hex.EncodeToString(b.Hash[:]), details(labeled("team", b.Owner), b.Type, fmt.Sprint(b.Size, " bytes"))))
+	}
 }
 
 // Upload stores a file and returns once it is durable. Repeating it has no effect. A photo is
@@ -94,7 +110,7 @@ func (s Media) Upload(ctx context.Context, u Upload) (partition.Blob, error) {
 		return partition.Blob{}, err
 	}
 	return s.store.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
-		Hunt: s.ref, Type: mediaType, Quota: fileQuota,
+		Hunt: s.ref, Type: mediaType, Quota: fileQuota, Act: s.act(u),
 		Write: func(w io.Writer) error { _, err := io.Copy(w, body); return err },
 	})
 }
@@ -122,7 +138,7 @@ func (s Media) uploadPhoto(ctx context.Context, u Upload) (b partition.Blob, err
 		return b, fsm.Errorf(fsm.Invalid, "the file is not a photo; send a JPEG, PNG or WebP picture")
 	}
 	b, err = s.store.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
-		Hunt: s.ref, Owner: s.req.Team, Type: mediaType, Quota: quota,
+		Hunt: s.ref, Owner: s.req.Team, Type: mediaType, Quota: quota, Act: s.act(u),
 		Write: func(w io.Writer) error {
 			err := picture.Strip(w, body, mediaType)
 			if err == nil {

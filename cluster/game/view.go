@@ -209,7 +209,7 @@ func (s Hunts) CreateHunt(ctx context.Context, document []byte) (view *HuntView,
 	if s.ref.ID = doc.ID; !s.organizes() {
 		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", s.req.Who.Hunt.ID)
 	}
-	h, created, err := s.store.CreateHunt(ctx, slices.Clone(document))
+	h, created, err := s.store.as(s.Act()).CreateHunt(ctx, slices.Clone(document))
 	if err != nil {
 		return nil, false, err
 	}
@@ -238,7 +238,7 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (
 	} else if current.Ref() != s.ref {
 		return nil, fsm.Errorf(fsm.PreconditionFailed, "hunt %s was deleted and recreated during the request", s.ref.ID)
 	}
-	h, err := s.store.PutHunt(ctx, s.ref.ID, ifVersion, slices.Clone(document))
+	h, err := s.store.as(s.Act()).PutHunt(ctx, s.ref.ID, ifVersion, slices.Clone(document))
 	if err != nil {
 		return nil, err
 	}
@@ -264,7 +264,7 @@ func (s Hunts) SetHuntState(ctx context.Context, state, reason string) (*HuntVie
 	if err := checkReason(reason); err != nil {
 		return nil, err
 	}
-	h, err := s.store.SetHuntState(ctx, s.ref.ID, state, reason)
+	h, err := s.store.as(s.Act()).SetHuntState(ctx, s.ref.ID, state, reason)
 	if err != nil {
 		return nil, err
 	}
@@ -276,7 +276,7 @@ func (s Hunts) DeleteHunt(ctx context.Context) error {
 	if err := s.require(AccessOrganize); err != nil {
 		return err
 	}
-	return s.store.DeleteHunt(ctx, s.ref.ID)
+	return s.store.as(s.Act()).DeleteHunt(ctx, s.ref.ID)
 }
 
 // Stats are a hunt's counters, with the current value of each clue that it still has.

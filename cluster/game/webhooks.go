@@ -43,7 +43,7 @@ func (s Webhooks) Add(ctx context.Context, key, url string, types []string) (w *
 	id := sha256.Sum256(fmt.Append(nil, s.ref.Incarnation, " ", key))
 	w = &webhook.Webhook{ID: hex.EncodeToString(id[:8]), URL: url, Types: types, Key: make([]byte, 32), Created: s.service.meta.Now()}
 	rand.Read(w.Key)
-	res, err := s.service.meta.Propose(ctx, &controller.AddWebhook{Webhook: w.Stored(s.ref.Incarnation)})
+	res, err := s.commit(ctx, "webhook.create", "webhook/"+w.ID, details(types...), &controller.AddWebhook{Webhook: w.Stored(s.ref.Incarnation)})
 	if err != nil {
 		return nil, false, err
 	}
@@ -90,7 +90,7 @@ func (s Webhooks) Remove(ctx context.Context, id string) error {
 	if _, err := s.get(id); err != nil {
 		return err
 	}
-	_, err := s.service.meta.Propose(ctx, &controller.RemoveWebhook{ID: id})
+	_, err := s.commit(ctx, "webhook.delete", "webhook/"+id, "", &controller.RemoveWebhook{ID: id})
 	return err
 }
 

@@ -10,10 +10,12 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/clock"
 	"cairn/cluster/identity"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -56,7 +58,7 @@ func (s *Service) admit(ctx context.Context, remote string, pub *ecdsa.PublicKey
 		s.conf.Log.Log(ctx, level, "rejected a join", "remote", remote, "err", err)
 		return nil, err
 	}
-	res, err := s.meta.Propose(ctx, &controller.AdmitMember{Now: s.conf.Clock.Time(), Member: req.Member, Token: token.ID, Replaces: replaces})
+	res, err := s.meta.Propose(ctx, audited(&controller.AdmitMember{Now: s.conf.Clock.Time(), Member: req.Member, Token: token.ID, Replaces: replaces}))
 	if err != nil {
 		return nil, err
 	}
@@ -142,4 +144,15 @@ func isOtherHost(addr string) bool {
 		n, ok := a.(*net.IPNet)
 		return ok && n.IP.Equal(ip.Addr().Unmap().AsSlice())
 	})
+}
+
+// audited adds its audit record to a join. The record has no token if the node proved the shared secret.
+func audited(join *controller.AdmitMember) *controller.Audited {
+	m := join.Member
+	detail := m.Name + " at " + m.Address
+	if join.Replaces != "" {
+		detail += ", replaces " + string(join.Replaces)
+	}
+	act := auth.NewAct(join.Now, audit.Actor{Role: audit.RoleNode, Token: join.Token, Node: m.ID})
+	return &controller.Audited{Act: act.Describe("node.join", "node/"+string(m.ID), detail), Command: join}
 }

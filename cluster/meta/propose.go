@@ -36,7 +36,7 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position, res controller.Result, err error) {
 	entry := controller.Encode(cmd)
 	once := false
-	switch cmd.(type) {
+	switch controller.Unwrap(cmd).(type) {
 	case *controller.SetHuntState, *controller.SetAdminState: // a retry could undo a later change
 		once = true
 	}
@@ -99,7 +99,7 @@ func (g *Group) servePropose(_ context.Context, from fsm.NodeID, _ uint32, entry
 		return nil, g.NotLeader()
 	}
 	cmd, _ := controller.Decode(entry) // proposeEntry reports the error
-	if add, ok := cmd.(*controller.AddMember); ok && add.Token == "" && add.Member.ID != from {
+	if add, ok := controller.Unwrap(cmd).(*controller.AddMember); ok && add.Token == "" && add.Member.ID != from {
 		return nil, fsm.Errorf(fsm.Forbidden, "node %s cannot announce node %.80q", from, add.Member.ID)
 	}
 	index, res, err := g.proposeEntry(bytes.Clone(entry)) // the log retains it

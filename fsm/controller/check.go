@@ -48,7 +48,7 @@ func broken(invariant int, format string, args ...any) error {
 }
 
 func (s *State) checkEmpty() error {
-	rows := s.members.len() + len(s.partitions) + s.hunts.len() + s.deleted.len() + s.documents.len() + s.tokens.len() + s.snapshots.len() + s.notices.len() + s.webhooks.len()
+	rows := s.members.len() + len(s.partitions) + s.hunts.len() + s.deleted.len() + s.documents.len() + s.tokens.len() + s.snapshots.len() + s.notices.len() + s.webhooks.len() + s.audit.Len()
 	bare := State{nextReplica: 1, nextHunt: 1}
 	if rows > 0 || !s.backups.empty() || s.version != 0 || s.level != 0 || s.slotVersion != 0 || s.created != 0 || s.settings != bare.settings ||
 		s.keys.Compare(Keys{}) != 0 || s.nextReplica != bare.nextReplica || s.nextHunt != bare.nextHunt ||

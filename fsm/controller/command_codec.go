@@ -48,6 +48,7 @@ const (
 	kindBeginRotation
 	kindSetKeys
 	kindAdmitMember
+	kindAudited
 	kindEnd
 )
 
@@ -83,6 +84,7 @@ var blank = [kindEnd]func() Command{
 
 	kindAddWebhook:         func() Command { return new(AddWebhook) },
 	kindRemoveWebhook:      func() Command { return new(RemoveWebhook) },
+	kindAudited:            func() Command { return new(Audited) },
 	kindSetWebhookProgress: func() Command { return new(SetWebhookProgress) },
 
 	kindRecordBackup:        func() Command { return new(RecordBackup) },

@@ -13,8 +13,14 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/wire"
 )
+
+var goldenAct = audit.Act{
+	Key: audit.Key{At: 4, ID: "01ACT"}, Actor: audit.Actor{Role: "judge", Token: "k1", Name: "Ada", Node: "01NODE"},
+	Action: "hunt.delete", Hunt: fsm.HuntRef{ID: "gone", Incarnation: 1}, Target: "team/red", Detail: "detail",
+}
 
 // goldenCommands are one command of every kind with every field set.
 func goldenCommands() []Command {
@@ -58,6 +64,8 @@ func goldenCommands() []Command {
 		&RemoveWebhook{"w1"},
 		&BeginRotation{generation},
 		&SetKeys{Keys{Switching, generation, &Generation{Number: 1}}},
+		&Audited{goldenAct, &RemoveWebhook{"w1"}},
+		&Audited{goldenAct, nil},
 		&RecordBackup{Backup{"b1", now, now + 1, "01NODE", "s3://b/p", 4096, hash, true, 3, 1, []BackupPartition{{7, 1000, 2}}}},
 		&RecordBackupFailure{BackupFailure{now, "01NODE", "disk full"}},
 		&SetWebhookProgress{"w1", []byte("progress")},
@@ -171,7 +179,7 @@ func goldenState(t testing.TB) *State {
 		&CreateHunt{3, "here", hash, "open"},
 		&AddNotice{fsm.HuntRef{ID: "here", Incarnation: 2}, Notice{4, "k1", []byte("body")}},
 		&AddWebhook{Webhook{"w1", 2, []byte("config"), []byte("progress")}},
-		&DeleteHunt{4, "gone", 0},
+		&Audited{goldenAct, &DeleteHunt{4, "gone", 0}},
 		&RecordBackup{Backup{"b1", 4, 5, "n0", "/backups", 4096, hash, true, 3, 1, []BackupPartition{{0, 10, 1}}}},
 		&RecordBackupFailure{BackupFailure{6, "n0", "disk full"}},
 		&Recover{[]Recovery{{0, 3, fsm.Replica{Node: "n1", Incarnation: 7}}}},

@@ -71,13 +71,12 @@ type tx struct{ State }
 type applier interface{ apply(*tx) Result }
 
 func (t *tx) apply(c Command) Result {
-	if c, ok := c.(*Bootstrap); ok {
-		return t.bootstrap(c)
-	}
-	if !t.Bootstrapped() {
+	if _, first := Unwrap(c).(*Bootstrap); !first && !t.Bootstrapped() {
 		return reject(fsm.Unavailable, "the cluster is not bootstrapped yet: retry later")
 	}
 	switch c := c.(type) {
+	case *Bootstrap:
+		return t.bootstrap(c)
 	case applier:
 		return c.apply(t)
 	case *AddMember:

@@ -10,6 +10,7 @@ import (
 	"io"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/wire"
 )
 
@@ -20,8 +21,8 @@ import (
 // checksum.
 const (
 	snapshotHeader = "cairn controller snapshot 1\n"
-	recordHeader   = 5        // bytes of tag and length
-	maxRecord      = maxField // largest body: a document and its metadata
+	recordHeader   = 5                               // bytes of tag and length
+	maxRecord      = max(maxField, audit.MaxEncoded) // largest body: a document and its metadata, or the audit log
 	snapshotBuffer = 64 << 10
 )
 
@@ -38,6 +39,7 @@ const (
 	tagNotices
 	tagWebhook
 	tagBackups
+	tagAudit
 	tagUnused
 
 	tagEnd uint8 = 255 // fixed, so that appending a tag leaves older snapshots valid
@@ -83,6 +85,9 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	}
 	if !s.backups.empty() {
 		r.record(tagBackups, s.backups.fields)
+	}
+	if s.audit.Len() > 0 {
+		r.record(tagAudit, s.auditFields)
 	}
 	r.record(tagEnd, func(*codec) {})
 	if err := buf.Flush(); err != nil {
@@ -240,6 +245,8 @@ func (s *State) readBody(tag uint8, r *wire.Reader) error {
 		ordered = pushRecord(c, &s.snapshots, (*Snapshot).fields, func(e *Snapshot) fsm.PartitionID { return e.Partition })
 	case tagNotices:
 		ordered = pushRecord(c, &s.notices, (*noticeList).fields, func(l *noticeList) fsm.Incarnation { return l.hunt })
+	case tagAudit:
+		s.auditFields(c)
 	case tagWebhook:
 		ordered = pushRecord(c, &s.webhooks, (*Webhook).fields, func(w *Webhook) string { return w.ID })
 	case tagBackups:

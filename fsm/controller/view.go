@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 )
 
 // State is the immutable state after some log entry. Any goroutine may read it without locks, for
@@ -71,7 +72,9 @@ type State struct {
 	tokens    sorted[string, Token]
 	byHash    sorted[string, Token] // derived from tokens
 	snapshots sorted[fsm.PartitionID, Snapshot]
-	backups   Backups
+
+	audit   audit.Log
+	backups Backups
 }
 
 // Bootstrapped reports whether Bootstrap was applied. Until then the state is empty.

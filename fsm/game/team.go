@@ -27,6 +27,12 @@ const (
 	Disqualified
 )
 
+// Name returns the name of a valid kind.
+func (k TeamKind) Name() string { return teamKindNames[k] }
+
+// Name returns the name of a valid status.
+func (s TeamStatus) Name() string { return teamStatusNames[s] }
+
 // team is the fold of a team's journal.
 type team struct {
 	id      fsm.TeamID

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/wire"
 )
 
@@ -34,6 +35,9 @@ const (
 	KindAddBlob
 	KindRemoveBlob
 
+	// prefixAct is not a kind. In the place of one, it announces an Envelope.Act.
+	prefixAct Kind = FirstGameKind - 1
+
 	// FirstGameKind and all greater values belong to the game.
 	FirstGameKind Kind = 16
 )
@@ -48,6 +52,8 @@ type Envelope struct {
 	Generation  uint32 // of the team's token; 0 for an organizer
 	Key         string // idempotency key, scoped by team and kind; empty disables deduplication
 	Class       uint8  // an admission.Class; it never affects the result
+	// Act is added to the audit log if a game or blob command changes something. It is nil for players.
+	Act *audit.Act
 }
 
 // Header returns e. It gives generic code access to an embedded envelope.
@@ -99,8 +105,13 @@ func DeleteHunt(hunt fsm.HuntID, inc fsm.Incarnation) *Command {
 func Checkpoint() *Command { return &Command{Kind: KindCheckpoint} }
 
 // append encodes c as kind u8, hunt string, incarnation, version uvarint, team
-// string, generation uvarint, key string, class u8, body bytes.
+// string, generation uvarint, key string, class u8, body bytes. If c has an
+// act, prefixAct and the act come first, so that other commands do not pay for it.
 func (c *Command) append(w *wire.Writer) {
+	if c.Act != nil {
+		w.U8(uint8(prefixAct))
+		c.Act.Append(w)
+	}
 	w.U8(uint8(c.Kind))
 	w.String(string(c.Hunt))
 	w.Uvarint(uint64(c.Incarnation))
@@ -138,6 +149,9 @@ func (r *reader) str() string {
 
 func (r *reader) command() Command {
 	c := Command{Kind: Kind(r.U8())}
+	if c.Kind == prefixAct {
+		c.Act, c.Kind = new(audit.ReadAct(&r.Reader)), Kind(r.U8())
+	}
 	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindRemoveBlob) {
 		r.Fail("unknown command kind %d", c.Kind)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/wire"
 )
 
@@ -28,6 +29,7 @@ type Machine struct {
 	info  Info
 	now   fsm.Time // log time
 	hunts *btree.Map[fsm.HuntID, *hunt]
+	audit audit.Log // outlives hunts and teams
 
 	changes []Change // of the last entry; not part of the state
 	tx      Tx       // of the current command; reused to save an allocation
@@ -228,7 +230,10 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	case c.Kind == KindAddBlob && h.state.Deleted(c.Team): // during its upload
 		return Result{Err: fsm.Errorf(fsm.NotFound, "team %s has been deleted", c.Team)}, nil
 	case !c.ForTeam():
-		return h.blobs.apply(c), nil
+		before := h.blobs.refs.Len()
+		res := h.blobs.apply(c)
+		m.record(c, h.blobs.refs.Len() != before)
+		return res, nil
 	}
 	t, exists := h.teams.Get(c.Team)
 	if !exists {
@@ -244,9 +249,20 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	}
 	m.tx = Tx{m: m, hunt: h, team: t, cmd: c}
 	res, fatal := h.state.Execute(m.now, c, &m.tx)
+	m.record(c, m.tx.changed)
 	m.tx = Tx{}
 	return res, fatal
 }
+
+// record adds the command's act, if it has one, to the audit log.
+func (m *Machine) record(c *Command, changed bool) {
+	if c.Act != nil && changed {
+		m.audit.Add(*c.Act, m.now)
+	}
+}
+
+// Audit returns a page of the partition's audit log.
+func (m *Machine) Audit(q *audit.Query) audit.Page { return m.audit.List(q) }
 
 // owns reports whether a team's slot is in the range. No partition owns an
 // overlong id.

@@ -12,6 +12,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/wire"
 )
 
@@ -48,6 +49,9 @@ func (s *snapshotReader) restore() error {
 		if err := s.hunt(); err != nil {
 			return fmt.Errorf("hunt %d of %d: %w", i+1, hunts, err)
 		}
+	}
+	if err := s.audit(); err != nil {
+		return fmt.Errorf("audit log: %w", err)
 	}
 	if _, err := s.in.ReadByte(); !errors.Is(err, io.EOF) {
 		return fmt.Errorf("%w: trailing data (%v)", wire.ErrMalformed, err)
@@ -88,6 +92,15 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 		r.Fail("state without a valid slot range")
 	}
 	return hunts, r.Done()
+}
+
+func (s *snapshotReader) audit() error {
+	r, err := s.frame(audit.MaxEncoded)
+	if err != nil {
+		return err
+	}
+	s.m.audit = audit.ReadLog(r)
+	return r.Done()
 }
 
 func (s *snapshotReader) hunt() error {

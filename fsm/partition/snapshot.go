@@ -9,6 +9,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/wire"
 )
 
@@ -21,6 +22,7 @@ import (
 //	        version uvarint, rules, state bytes, teams, blobs uvarint
 //	team    id string, journal bytes
 //	blob    see Blob.Append
+//	audit   see audit.Log.Append; the last frame
 //
 // Hunts are ordered by id, and each is followed by its teams in the order of
 // their ids and by its blobs in the order of hash and owner, so equal states have
@@ -41,6 +43,7 @@ type Frozen struct {
 	info  Info
 	now   fsm.Time
 	hunts []frozenHunt
+	audit audit.Log
 }
 
 type frozenHunt struct {
@@ -55,6 +58,7 @@ type frozenHunt struct {
 // Freeze returns the current state. It takes constant time per hunt.
 func (m *Machine) Freeze() *Frozen {
 	f := m.view()
+	f.audit = m.audit.Clone()
 	for i := range f.hunts {
 		if h := &f.hunts[i]; h.teams != nil {
 			h.teams, h.blobs = h.teams.Copy(), h.blobs.Copy()
@@ -65,7 +69,7 @@ func (m *Machine) Freeze() *Frozen {
 
 // view is like Freeze, but modifies nothing and is valid only until the next Apply.
 func (m *Machine) view() *Frozen {
-	f := &Frozen{info: m.info, now: m.now, hunts: make([]frozenHunt, 0, m.hunts.Len())}
+	f := &Frozen{info: m.info, now: m.now, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules, teams: h.teams}
 		if h.state != nil {
@@ -103,6 +107,8 @@ func (f *Frozen) WriteTo(w io.Writer) (int64, error) {
 	for i := range f.hunts {
 		s.hunt(&f.hunts[i])
 	}
+	f.audit.Append(&s.w)
+	s.frame(nil)
 	if s.err == nil {
 		s.err = s.out.Flush()
 	}

@@ -13,6 +13,8 @@ type Tx struct {
 	hunt *hunt
 	team team
 	cmd  *Command
+
+	changed bool
 }
 
 // Append adds a record with the command's kind and key to the team's journal, and folds it. It may
@@ -58,6 +60,7 @@ func (tx *Tx) RemoveBlobs() []Blob {
 	owned := tx.hunt.blobs.ownedBy(tx.team.id)
 	for _, b := range owned {
 		tx.hunt.blobs.remove(b)
+		tx.changed = true
 	}
 	return owned
 }
@@ -85,5 +88,6 @@ func (tx *Tx) commit(tags Tags) {
 // Notify reports a Change of the team to subscribers. Append and Replace call it.
 func (tx *Tx) Notify(tags Tags) {
 	t, c := &tx.team, tx.cmd
+	tx.changed = true
 	tx.m.changes = append(tx.m.changes, Change{fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, t.id, uint32(t.journal.Len()), tags})
 }

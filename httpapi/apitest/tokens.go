@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
@@ -37,7 +38,7 @@ func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*game.Pr
 }
 
 // CreateToken implements httpapi.Tokens.
-func (c *Cluster) CreateToken(ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+func (c *Cluster) CreateToken(ctx context.Context, _ audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
 	if err := c.Begin(ctx, "CreateToken"); err != nil {
 		return controller.Token{}, "", err
 	}
@@ -59,8 +60,8 @@ func (c *Cluster) CreateToken(ctx context.Context, role string, hunt fsm.HuntID,
 }
 
 // CreateJudge implements httpapi.Tokens.
-func (c *Cluster) CreateJudge(ctx context.Context, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
-	t, secret, err := c.CreateToken(ctx, "judge", hunt, ttl, 0)
+func (c *Cluster) CreateJudge(ctx context.Context, _ audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
+	t, secret, err := c.CreateToken(ctx, audit.Act{}, "judge", hunt, ttl, 0)
 	if err == nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -71,7 +72,7 @@ func (c *Cluster) CreateJudge(ctx context.Context, hunt fsm.HuntID, name string,
 }
 
 // RevokeToken implements httpapi.Tokens.
-func (c *Cluster) RevokeToken(ctx context.Context, id string) error {
+func (c *Cluster) RevokeToken(ctx context.Context, _ audit.Act, id string) error {
 	if err := c.Begin(ctx, "RevokeToken"); err != nil {
 		return err
 	}
@@ -136,23 +137,23 @@ func (c *Cluster) node(ctx context.Context, method, node string) (*rest.Node, er
 
 // Drain, Undrain, Leave, Remove and Transfer implement httpapi.Operator: they
 // change nothing, but respond as if they had.
-func (c *Cluster) Drain(ctx context.Context, node string) (*rest.Node, error) {
+func (c *Cluster) Drain(ctx context.Context, _ audit.Act, node string) (*rest.Node, error) {
 	return c.node(ctx, "Drain", node)
 }
 
-func (c *Cluster) Undrain(ctx context.Context, node string) (*rest.Node, error) {
+func (c *Cluster) Undrain(ctx context.Context, _ audit.Act, node string) (*rest.Node, error) {
 	return c.node(ctx, "Undrain", node)
 }
 
-func (c *Cluster) Leave(ctx context.Context, node string) (*rest.Node, error) {
+func (c *Cluster) Leave(ctx context.Context, _ audit.Act, node string) (*rest.Node, error) {
 	return c.node(ctx, "Leave", node)
 }
 
-func (c *Cluster) Remove(ctx context.Context, node string) (*rest.Node, error) {
+func (c *Cluster) Remove(ctx context.Context, _ audit.Act, node string) (*rest.Node, error) {
 	return c.node(ctx, "Remove", node)
 }
 
-func (c *Cluster) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*rest.Partition, error) {
+func (c *Cluster) Transfer(ctx context.Context, _ audit.Act, p fsm.PartitionID, to string) (*rest.Partition, error) {
 	if _, err := c.node(ctx, "Transfer", to); err != nil {
 		return nil, err
 	}
@@ -167,7 +168,7 @@ func (c *Cluster) Transfer(ctx context.Context, p fsm.PartitionID, to string) (*
 }
 
 // Recover implements httpapi.Operator: there is nothing to recover.
-func (c *Cluster) Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
+func (c *Cluster) Recover(ctx context.Context, _ audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
 	if len(partitions) > 0 {
 		return nil, fsm.Errorf(fsm.Conflict, "partition %d has a leader; nothing needs to be given up", partitions[0])
 	}

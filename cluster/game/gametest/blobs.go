@@ -27,7 +27,11 @@ func (s blobs) Put(ctx context.Context, u engine.Upload) (partition.Blob, error)
 		return b, err
 	}
 	s.e.blobs.Store(b.Hash, content.Bytes())
-	_, err := s.e.lead(ctx, partition.AddBlob(u.Hunt, b, u.Quota))
+	cmd := partition.AddBlob(u.Hunt, b, u.Quota)
+	if u.Act != nil {
+		cmd.Act = u.Act(b)
+	}
+	_, err := s.e.lead(ctx, cmd)
 	return b, err
 }
 

@@ -276,7 +276,7 @@ func (m metadata) ReadIndex(ctx context.Context) error {
 }
 
 func (m metadata) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
-	if err := m.e.Begin(ctx, typeName(cmd)); err != nil {
+	if err := m.e.Begin(ctx, typeName(controller.Unwrap(cmd))); err != nil {
 		return controller.Result{}, err
 	}
 	return m.e.applyController(cmd)

@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/wire"
 )
@@ -26,6 +27,7 @@ type Source struct {
 	Hunt    fsm.HuntRef
 	Version uint64
 	Matcher *hunt.Matcher
+	Act     *audit.Act // that the changes of a rejudge are recorded as
 	// NewQuery starts a query that a partition passes to Evaluate.
 	NewQuery func() *wire.Writer
 }

@@ -230,7 +230,7 @@ func (s Source) commit(ctx context.Context, plans []*teamPlan) error {
 // it through a failover and still return its change.
 func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd fsmgame.Rejudge) (*fsmgame.ClueChange, error) {
 	cmd.Envelope = partition.Envelope{
-		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(), Class: uint8(admission.Bulk),
+		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(), Class: uint8(admission.Bulk), Act: s.Act,
 	}
 	res, err := s.Engine.Propose(ctx, fsmgame.Encode(&cmd))
 	if err != nil {

@@ -1,0 +1,139 @@
+// Package audit is the replicated log of administrative acts.
+//
+// An [Act] is part of the command that it describes. The state machine that applies the command
+// adds the act to its own [Log] if, and only if, the command changed something. A record is thus
+// atomic with its change, and a retry that has no effect adds none. The controller and every
+// partition have a log each, and a reader combines their pages with [Merge].
+//
+// A reader always asks all logs, so a record need not stay with its team: when a partition is
+// split, either half may keep the whole log.
+package audit
+
+import (
+	"cmp"
+	"math"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+// Roles of actors that hold no staff token. All other roles are those of tokens.
+const (
+	// RoleNode is a node that joins, or that acts on a schedule.
+	RoleNode = "node"
+	// RoleOffline is a command that was run on the data directory of a stopped node.
+	RoleOffline = "offline"
+)
+
+// Limits in bytes. A Log truncates longer fields, so that no act fails because of its record.
+const (
+	MaxField  = 100
+	MaxDetail = 200
+)
+
+// Actor is the origin of an act.
+type Actor struct {
+	Role  string
+	Token string     // id of a stored token
+	Name  string     // of that token, if it has one
+	Node  fsm.NodeID // without a stored token: the node that acted, or whose key signed the token
+}
+
+// Key identifies an act and orders all acts by time.
+type Key struct {
+	At fsm.Time // when a node accepted the request
+	ID string   // unique; it also orders the acts that one node accepts at the same time
+}
+
+// Compare returns -1 if k is older than o, and 0 if they are equal.
+func (k Key) Compare(o Key) int { return cmp.Or(cmp.Compare(k.At, o.At), cmp.Compare(k.ID, o.ID)) }
+
+// Act describes an administrative act. Records outlive their hunts and teams and cannot be
+// erased, so an act must hold no secret, answer, position or other text that a user typed.
+//
+// An act without an ID is not recorded.
+type Act struct {
+	Key
+	Actor  Actor
+	Action string      // NOUN.VERB, such as hunt.create
+	Hunt   fsm.HuntRef // zero for an act on the cluster
+	Target string      // KIND/ID, such as team/red; empty if it is the hunt, the cluster or many teams
+	Detail string
+}
+
+// Describe returns a copy of a with the given action, target and detail.
+func (a Act) Describe(action, target, detail string) Act {
+	a.Action, a.Target, a.Detail = action, target, detail
+	return a
+}
+
+// FollowUp returns a second act of the same request, which is listed directly after a.
+func (a Act) FollowUp(action string) Act {
+	if a.Action = action; a.ID != "" {
+		a.ID += "+"
+	}
+	return a
+}
+
+// Append encodes a as time varint; id, role, token, name, node, action, hunt string; incarnation
+// uvarint; target, detail string.
+func (a *Act) Append(w *wire.Writer) {
+	w.Varint(int64(a.At))
+	for _, s := range [...]string{a.ID, a.Actor.Role, a.Actor.Token, a.Actor.Name, string(a.Actor.Node), a.Action, string(a.Hunt.ID)} {
+		w.String(s)
+	}
+	w.Uvarint(uint64(a.Hunt.Incarnation))
+	w.String(a.Target)
+	w.String(a.Detail)
+}
+
+// ReadAct decodes whatever Append wrote. It enforces no limits, because a log entry that cannot be
+// decoded stops the replicas.
+func ReadAct(r *wire.Reader) Act {
+	return Act{
+		Key:    Key{At: fsm.Time(r.Varint()), ID: text(r)},
+		Actor:  Actor{Role: text(r), Token: text(r), Name: text(r), Node: fsm.NodeID(text(r))},
+		Action: text(r), Hunt: readHunt(r), Target: text(r), Detail: text(r),
+	}
+}
+
+func text(r *wire.Reader) string { return r.String(math.MaxInt32) }
+
+func readHunt(r *wire.Reader) fsm.HuntRef {
+	return fsm.HuntRef{ID: fsm.HuntID(text(r)), Incarnation: fsm.Incarnation(r.Uvarint())}
+}
+
+// truncated returns a with every field within its limit.
+func (a Act) truncated() Act {
+	for _, s := range [...]*string{&a.ID, &a.Actor.Role, &a.Actor.Token, &a.Actor.Name, (*string)(&a.Actor.Node), &a.Action, (*string)(&a.Hunt.ID), &a.Target} {
+		truncate(s, MaxField)
+	}
+	truncate(&a.Detail, MaxDetail)
+	return a
+}
+
+func truncate(s *string, limit int) {
+	if len(*s) > limit {
+		*s = strings.Clone(strings.ToValidUTF8((*s)[:limit], ""))
+	}
+}
+
+// Record is an act that was applied.
+type Record struct {
+	Act
+	// Count is the number of commands that carried the act and changed something. It exceeds 1
+	// only for bulk work, such as an import.
+	Count uint64
+	Last  fsm.Time // when the last of them was applied; at least At
+}
+
+func (rec *Record) append(w *wire.Writer) {
+	rec.Act.Append(w)
+	w.Uvarint(rec.Count)
+	w.Varint(int64(rec.Last))
+}
+
+func readRecord(r *wire.Reader) Record {
+	return Record{Act: ReadAct(r), Count: r.Uvarint(), Last: fsm.Time(r.Varint())}
+}

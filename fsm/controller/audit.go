@@ -1,0 +1,77 @@
+package controller
+
+import "cairn/fsm/audit"
+
+// Audited applies a command, and records Act in the audit log if the command changed the state.
+// Without a command it only records the act, which is how an act that changes nothing here, such
+// as a download, is recorded before it begins. An act is recorded once, however many entries
+// carry it. Apply sets the incarnation of Act.Hunt.
+type Audited struct {
+	Act     audit.Act
+	Command Command // may be nil; not another Audited
+}
+
+// Unwrap returns the command inside c if c is an Audited that has one, and otherwise c.
+func Unwrap(c Command) Command {
+	if a, ok := c.(*Audited); ok && a.Command != nil {
+		return a.Command
+	}
+	return c
+}
+
+// Audit returns a page of the audit log of s.
+func Audit(s *State, q *audit.Query) audit.Page { return s.audit.List(q) }
+
+func (*Audited) kind() kind { return kindAudited }
+
+func (a *Audited) fields(c *codec) {
+	var k kind // 0 for no command
+	if c.w != nil {
+		if a.Act.Append(c.w); a.Command != nil {
+			k = a.Command.kind()
+		}
+		c.w.U8(uint8(k))
+	} else {
+		a.Act = audit.ReadAct(c.r)
+		switch k = kind(c.r.U8()); {
+		case k >= kindEnd || k == kindAudited:
+			c.r.Fail("kind %d cannot be audited by this build", k)
+		case k != 0:
+			a.Command = blank[k]()
+		}
+	}
+	if a.Command != nil {
+		a.Command.fields(c)
+	}
+}
+
+func (a *Audited) apply(t *tx) (res Result) {
+	if a.Command != nil {
+		if res = t.apply(a.Command); res.Err != nil || !res.Changed {
+			return res
+		}
+	}
+	act := a.Act
+	if act.ID == "" || t.audit.Has(act) {
+		return res
+	}
+	if h := t.hunts.get(act.Hunt.ID); h != nil && (res.Hunt != nil || act.Hunt.Incarnation == 0) {
+		act.Hunt.Incarnation = h.Incarnation
+	}
+	t.audit = t.audit.Clone()
+	t.audit.Add(act, act.At)
+	res.Changed = true
+	return res
+}
+
+// auditFields visits the audit log.
+func (s *State) auditFields(c *codec) {
+	if c.w != nil {
+		s.audit.Append(c.w)
+		return
+	}
+	repeated := s.audit.Len() > 0
+	if s.audit = audit.ReadLog(c.r); repeated || s.audit.Len() == 0 {
+		c.r.Fail("the audit log is empty or repeated")
+	}
+}
