@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"cairn/cluster/auth"
+	"cairn/cluster/backup"
 	"cairn/cluster/blobs"
 	"cairn/cluster/bootstrap"
 	"cairn/cluster/engine"
@@ -65,6 +66,8 @@ type Config struct {
 	// Objects, if set, stores uploaded files in place of the partitions' replicas. It must be the
 	// same store on all nodes.
 	Objects blobs.ObjectStore
+	// Backups is the schedule of backups. The zero value disables it.
+	Backups backup.Schedule
 
 	// Timing holds Raft's timeouts. Zero means raftgroup.DefaultTiming.
 	Timing raftgroup.Timing

@@ -33,9 +33,10 @@ var nemeses = map[string][]nemesis{
 		{"silence", (*faultWorld).blackhole},
 		{"silence", func(w *faultWorld, rng *rand.Rand) string { return w.split(rng, shapes) }},
 	},
-	"delay": {{"delay", (*faultWorld).delayLinks}},
-	"disk":  {{"slow disk", (*faultWorld).slowDisks}},
-	"clock": {{"clock", (*faultWorld).skewClocks}},
+	"delay":  {{"delay", (*faultWorld).delayLinks}},
+	"disk":   {{"slow disk", (*faultWorld).slowDisks}},
+	"clock":  {{"clock", (*faultWorld).skewClocks}},
+	"backup": {{"backup", (*faultWorld).backup}},
 	"members": {
 		{"join", (*faultWorld).join}, {"leave", (*faultWorld).leave}, {"drain", (*faultWorld).drain},
 	},

@@ -139,6 +139,9 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	s.play.Audit(audit, w, w.log, w.running())
 	played, _ := w.log.Ops() // an error is reported below
 	s.play.AuditMedia(audit, w, w.log, w.running(), played)
+	if slices.Contains(s.kinds, "backup") {
+		w.auditBackup()
+	}
 	stop()
 	observers.Wait()
 	ops, err := w.log.Ops()

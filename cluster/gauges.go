@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/admin"
 	"cairn/cluster/admission"
+	"cairn/cluster/backup"
 	"cairn/cluster/blobs"
 	"cairn/cluster/health"
 	"cairn/fsm/controller"
@@ -27,6 +28,7 @@ type Gauges struct {
 	Heartbeats, Lost  uint64         // heartbeats with and without a response since startup
 	Admission         admission.Stats
 	Blobs             blobs.Stats
+	Backups           backup.Stats
 	CutOff            int    // members whose circuit breaker is open
 	Free              uint64 // bytes available on the data directory's disk; 0 if unknown
 }
@@ -53,7 +55,7 @@ func (n *Node) Gauges() Gauges {
 	g.Writes = n.link.Writes()
 	g.Heartbeats, g.Lost = n.heartbeats.Counts()
 	g.Admission, g.CutOff = n.scheduler.Stats(), n.router.Breakers().Count()
-	g.Blobs = n.blobs.Stats()
+	g.Blobs, g.Backups = n.blobs.Stats(), n.backups.Stats()
 	g.Free, _ = n.conf.Dir.Free()
 	for _, s := range NodeStates {
 		g.Nodes[s] = 0

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
+	"cairn/cluster/backup"
 	"cairn/cluster/blobs"
 	"cairn/cluster/clock"
 	"cairn/cluster/coordinator"
@@ -57,6 +58,7 @@ type Node struct {
 	heartbeats  *heartbeat.Sender
 	coordinator *coordinator.Coordinator
 	admin       *admin.Service
+	backups     *backup.Service
 	exchange    *Exchange
 
 	disk diskProbe
@@ -127,7 +129,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit, n.blobs.Guard)
 	for _, loop := range []func(context.Context){
 		n.meta.Run, n.followController, n.membership.Discover, n.rotation.Run, reconciler.Run,
-		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.blobs.Run,
+		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.blobs.Run, n.backups.Run,
 	} {
 		n.running.Go(func() { loop(n.ctx) })
 	}
@@ -176,6 +178,9 @@ func (n *Node) Keys() *rotation.Service { return n.rotation }
 
 // Admin returns the service for the operator's commands.
 func (n *Node) Admin() *admin.Service { return n.admin }
+
+// Backups returns the service that takes backups.
+func (n *Node) Backups() *backup.Service { return n.backups }
 
 // BeginShutdown fails the readiness check, transfers all leadership away and declines more. The node
 // still routes requests. It may be called more than once.

@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
+	"cairn/cluster/backup"
 	"cairn/cluster/blobs"
 	"cairn/cluster/coordinator"
 	"cairn/cluster/heartbeat"
@@ -54,7 +55,11 @@ func (n *Node) buildDataPlane() (err error) {
 			return n.router.Serve(ctx, from, method, group, body)
 		},
 		HandleStream: func(from fsm.NodeID, kind uint8, group uint32, c net.Conn) {
-			n.replicas.ServeStream(from, kind, group, c)
+			if id := rpc.ID(kind); id == rpc.IDBackup || id == rpc.IDBackupPartition {
+				n.backups.ServeStream(id, group, c)
+			} else {
+				n.replicas.ServeStream(from, kind, group, c)
+			}
 		},
 		Join: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
 			return n.membership.HandleJoin(ctx, remote, pub, req)
@@ -108,6 +113,10 @@ func (n *Node) buildControlPlane() {
 	})
 	n.admin = admin.New(admin.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas, Diverged: n.conf.Events.Diverged, Log: n.log,
+	})
+	n.backups = backup.New(n.ctx, backup.Config{
+		Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs, Clock: n.clock, Auth: n.auth,
+		Version: n.conf.Version, Schedule: n.conf.Backups, Log: n.log,
 	})
 }
 

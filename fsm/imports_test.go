@@ -11,10 +11,11 @@ import (
 // import. Every package outside store may also import fsm and fsm/wire.
 var allowedImports = map[string]string{
 	// The engine.
-	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/blobs cluster/bootstrap cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rotation cluster/rpc cluster/transport fsm/controller fsm/partition store",
+	"cluster":             "cluster/admin cluster/admission cluster/auth cluster/backup cluster/blobs cluster/bootstrap cluster/clock cluster/coordinator cluster/engine cluster/health cluster/heartbeat cluster/identity cluster/membership cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rotation cluster/rpc cluster/transport fsm/controller fsm/partition store",
 	"cluster/admin":       "cluster/auth cluster/clock cluster/health cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/audit fsm/controller fsm/partition store",
 	"cluster/admission":   "cluster/tracing",
 	"cluster/auth":        "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/audit fsm/controller store",
+	"cluster/backup":      "cluster/auth cluster/blobs cluster/clock cluster/meta cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store/backup store/osfs",
 	"cluster/blobs":       "cluster/clock cluster/engine cluster/meta cluster/raftgroup cluster/replica cluster/rpc fsm/audit fsm/controller fsm/partition store store/blob",
 	"cluster/bootstrap":   "",
 	"cluster/clock":       "",
@@ -30,7 +31,7 @@ var allowedImports = map[string]string{
 	"cluster/replica":     "cluster/clock cluster/engine cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/rpc cluster/tracing cluster/transport fsm/controller fsm/partition store",
 	"cluster/rpc":         "cluster/admission cluster/raftgroup cluster/rpc/breaker cluster/tracing cluster/transport",
 	"cluster/rpc/breaker": "",
-	"cluster/simtest":     "",
+	"cluster/simtest":     "store/backup",
 	"cluster/tracing":     "",
 	"cluster/transport":   "cluster/clock",
 	"fsm":                 "",
@@ -69,12 +70,12 @@ var allowedImports = map[string]string{
 
 	// Adapters, the command line and test support.
 	".":                       "httpapi/cli",
-	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/engine cluster/game cluster/game/archive cluster/game/guesses cluster/game/webhook cluster/hunt cluster/hunt/importer cluster/tracing fsm/audit fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/sheets httpapi/web store",
-	"httpapi/apitest":         "cluster/engine cluster/game cluster/game/gametest fsm/audit fsm/controller fsm/partition httpapi/rest",
+	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/backup cluster/engine cluster/game cluster/game/archive cluster/game/guesses cluster/game/webhook cluster/hunt cluster/hunt/importer cluster/tracing fsm/audit fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/sheets httpapi/web store",
+	"httpapi/apitest":         "cluster/backup cluster/engine cluster/game cluster/game/gametest fsm/audit fsm/controller fsm/partition httpapi/rest",
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",
 	"httpapi/certs/certstest": "",
-	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/hunt/importer cluster/hunt/zipfs cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets",
+	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/hunt/importer cluster/hunt/zipfs cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets store/backup store/osfs",
 	"httpapi/cli/huntfiles":   "cluster/game cluster/game/picture cluster/hunt httpapi/client",
 	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli/local":       "httpapi/client httpapi/rest",
@@ -90,7 +91,7 @@ var allowedImports = map[string]string{
 	"httpapi/faulttest/relay": "httpapi/faulttest/netns",
 	"httpapi/openapi":         "cluster/hunt httpapi/rest",
 	"httpapi/rest":            "",
-	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/blobs cluster/engine cluster/game cluster/membership cluster/replica cluster/restore cluster/transport fsm/game httpapi httpapi/certs httpapi/debug httpapi/traces store store/backup store/blob/s3",
+	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/backup cluster/blobs cluster/engine cluster/game cluster/membership cluster/replica cluster/restore cluster/transport fsm/controller fsm/game httpapi httpapi/certs httpapi/debug httpapi/traces store store/backup store/blob/s3",
 	"httpapi/sheets":          "httpapi/rest",
 	"httpapi/traces":          "",
 	"httpapi/web":             "",

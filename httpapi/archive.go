@@ -50,7 +50,7 @@ func exportHunt(c *call) error {
 		return err
 	}
 	// The buffer delays the headers, so that an early failure still gets an error response.
-	out := bufio.NewWriterSize(&attachment{call: c, name: string(c.session.Ref().ID) + ".zip"}, 64<<10)
+	out := bufio.NewWriterSize(&attachment{call: c, media: "application/zip", name: string(c.session.Ref().ID) + ".zip"}, 64<<10)
 	newPace(c).extend(archiveTimeout)
 	if err := c.session.Archives().Export(c.r.Context(), out, results); err != nil {
 		return err
@@ -58,16 +58,16 @@ func exportHunt(c *call) error {
 	return out.Flush()
 }
 
-// attachment is the body of a response that is a zip file. Only a write has to make progress in
+// attachment is the body of a response that is a generated file. Only a write has to make progress in
 // time; between two, the export waits for the cluster.
 type attachment struct {
-	call *call
-	name string
+	call        *call
+	name, media string
 }
 
 func (a *attachment) Write(p []byte) (int, error) {
 	if h := a.call.w.Header(); a.call.w.status == 0 {
-		h.Set("Content-Type", "application/zip")
+		h.Set("Content-Type", a.media)
 		h.Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
 	}
 	pace := newPace(a.call)

@@ -20,6 +20,7 @@ type Cluster interface {
 	Game() *game.Service
 	Tokens
 	Operator
+	Backups
 }
 
 // Consistency is the guarantee that a read asks for.

@@ -103,6 +103,8 @@ GET /cluster
 GET /cluster/nodes
 GET /cluster/partitions
 GET /cluster/snapshots
+POST /cluster/backups {"recipients": []}
+GET /cluster/backups
 POST /cluster/partitions/0/transfer {"to": "n1"}
 POST /cluster/recover {"accept_loss": false}
 POST /cluster/nodes/n1/drain

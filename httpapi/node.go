@@ -100,7 +100,7 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 	out := &rest.Cluster{
 		ID: v.State.Cluster(), FeatureLevel: v.State.Level(), ControllerLeader: v.Leader, Nodes: []rest.Node{},
 		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: len(v.State.Hunts()),
-		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local),
+		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local), LastBackup: lastBackup(v.State),
 	}
 	for _, m := range v.Nodes {
 		if m.ID == n.ID() {

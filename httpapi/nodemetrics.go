@@ -147,6 +147,12 @@ var (
 	descMediaMissing = desc("cairn_media_missing_files", "Files of this node's replicas that it failed to fetch.")
 	descMediaCorrupt = desc("cairn_media_corrupt_files_total", "Corrupt copies of uploaded files found on this node.")
 	descMediaFetched = desc("cairn_media_fetched_bytes_total", "Bytes of uploaded files copied from a node or from the object store.")
+
+	descBackupTime     = desc("cairn_backup_last_success_timestamp_seconds", "Unix time at which the last complete backup began; 0 if there is none.")
+	descBackupEvery    = desc("cairn_backup_interval_seconds", "Time between scheduled backups, as set on this node; 0 without a schedule.")
+	descBackupFailures = desc("cairn_backup_failures_total", "Failed backups of the cluster. All nodes report the same count.")
+	descBackupSize     = desc("cairn_backup_size_bytes", "Size of the last complete backup.")
+	descBackupLost     = desc("cairn_backup_lost_files", "Uploaded files that the last complete backup lacks because the cluster had no copy.")
 )
 
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
@@ -154,6 +160,7 @@ func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock,
 		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched,
+		descBackupTime, descBackupEvery, descBackupFailures, descBackupSize, descBackupLost,
 	} {
 		ch <- d
 	}
@@ -201,6 +208,11 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(descMediaMissing, float64(g.Blobs.Missing))
 	count(descMediaCorrupt, uint64(g.Blobs.Corrupt))
 	count(descMediaFetched, uint64(g.Blobs.Fetched))
+	gauge(descBackupTime, float64(g.Backups.Last.Started)/1e6)
+	gauge(descBackupEvery, g.Backups.Every.Seconds())
+	gauge(descBackupSize, float64(g.Backups.Last.Size))
+	gauge(descBackupLost, float64(g.Backups.Last.Lost))
+	count(descBackupFailures, g.Backups.Failures)
 	count(descSent, g.Messages)
 	count(descWrites, g.Writes)
 	count(descBytes, g.Bytes)

@@ -161,6 +161,7 @@ func (rt *route) responseHeaders() (names []string) {
 		"Cairn-Staleness": slices.Contains(rt.query, "consistency"),
 		"Location":        rt.access == register || rt.access == createHunt && rt.status[0] == http.StatusCreated,
 		"Set-Cookie":      rt.access == open && rt.method != http.MethodGet,
+		"Cairn-Backup-Id": rt.in != nil && rt.plain == backupMedia,
 	} {
 		if present {
 			names = append(names, name)

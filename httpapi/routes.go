@@ -86,6 +86,7 @@ func routes(a *api) []route {
 	table = append(table, discardRoutes()...)
 	table = append(table, archiveRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
+	table = append(table, backupRoutes(a.Cluster)...)
 	table = append(table, tokenRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, publicRoutes(a)...)
 	table = append(table, pageRoutes(a)...)

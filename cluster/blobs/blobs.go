@@ -119,22 +119,29 @@ func (s *Service) open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (
 	if r, err := s.openLocal(b.Hash, b.Size); err == nil {
 		return r, nil
 	}
-	var sources []source
-	if b.Location == "" {
-		sources = s.fetcher.peers(b, s.likelyHolders(s.conf.Meta.State().PartitionOf(fsm.SlotOf(hunt, b.Owner))))
-	} else if key, err := s.objectKey(b.Location); err != nil {
+	sources, err := s.sources(b, s.likelyHolders(s.conf.Meta.State().PartitionOf(fsm.SlotOf(hunt, b.Owner))))
+	if err != nil {
 		return nil, err
-	} else {
-		sources = []source{func(ctx context.Context, w io.Writer) error { return s.conf.Objects.Get(ctx, key, w) }}
 	}
-	err := s.fetcher.fetch(ctx, s.cache, b, sources)
-	if err == nil {
+	if err = s.fetcher.fetch(ctx, s.cache, b, sources); err == nil {
 		return s.cache.Open(b.Hash, b.Size)
 	}
 	if ctx.Err() == nil {
 		s.conf.Log.Warn("cannot fetch a file for a download", "hunt", hunt, "hash", hex.EncodeToString(b.Hash[:]), "err", err)
 	}
 	return nil, fsm.Errorf(fsm.Unavailable, "this node could not get a copy of the file; try again")
+}
+
+// sources returns the object store if the file is there, and otherwise the given nodes.
+func (s *Service) sources(b partition.Blob, nodes []fsm.NodeID) ([]source, error) {
+	if b.Location == "" {
+		return s.fetcher.peers(b, nodes), nil
+	}
+	key, err := s.objectKey(b.Location)
+	if err != nil {
+		return nil, err
+	}
+	return []source{func(ctx context.Context, w io.Writer) error { return s.conf.Objects.Get(ctx, key, w) }}, nil
 }
 
 func (s *Service) openLocal(hash blob.Hash, size int64) (*blob.Reader, error) {

@@ -45,7 +45,10 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 }
 
 // Freeze returns an immutable copy of the state for a snapshot.
-func (p *Machine) Freeze() io.WriterTo {
+func (p *Machine) Freeze() io.WriterTo { return p.Frozen() }
+
+// Frozen is Freeze with the concrete type.
+func (p *Machine) Frozen() *partition.Frozen {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.m.Freeze()

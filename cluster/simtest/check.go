@@ -22,6 +22,7 @@ var checkers = []struct {
 	{"versions", plain(checkVersions)},
 	{"hashes", plain(checkHashes)},
 	{"media", plain(checkMedia)},
+	{"backups", plain(checkBackups)},
 	{"responses", plain(checkResponses)},
 }
 

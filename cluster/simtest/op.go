@@ -31,6 +31,7 @@ const (
 	Upload     Kind = "upload"     // of a photo: Team, Key (its id)
 	Download   Kind = "download"   // of an acknowledged photo: Team, Key -> Answer (the id of the content)
 	FinalFile  Kind = "finalfile"  // audit of a photo, like Download
+	Backup     Kind = "backup"     // -> Holds
 	Fault      Kind = "fault"      // an injected fault: Text; Return is its end
 )
 
@@ -75,6 +76,7 @@ type Op struct {
 	Table    *Table        `json:"table,omitempty"`
 	Results  []Result      `json:"results,omitempty"` // oldest first
 	Hashes   []Hash        `json:"hashes,omitempty"`
+	Holds    []string      `json:"holds,omitempty"` // keys of submissions and ids of files
 }
 
 // Result is a recorded submission, as returned to its team.

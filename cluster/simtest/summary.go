@@ -70,7 +70,7 @@ func Summarize(ops []Op) (s Summary) {
 }
 
 // Workloads lists the kinds of client calls made during faults.
-var Workloads = []Kind{Submit, ChangeTeam, ReadTeam, StaleRead, ReadBoard, ReadHunt, Edit, AdminTask, Upload, Download}
+var Workloads = []Kind{Submit, ChangeTeam, ReadTeam, StaleRead, ReadBoard, ReadHunt, Edit, AdminTask, Upload, Download, Backup}
 
 // Tally counts the outcomes of one kind of call.
 type Tally struct {

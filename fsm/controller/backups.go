@@ -35,8 +35,9 @@ type BackupPartition struct {
 	Index, Term uint64
 }
 
-// BackupFailure describes a scheduled backup that failed.
+// BackupFailure describes a backup that failed.
 type BackupFailure struct {
+	ID    string
 	At    fsm.Time
 	Node  fsm.NodeID
 	Cause string
@@ -45,13 +46,21 @@ type BackupFailure struct {
 // Backups is the backup catalog. It is shared and must not be modified.
 type Backups struct {
 	Entries     []Backup // in the order in which they were recorded
-	Failures    uint64   // of scheduled backups
+	Failures    uint64
 	LastFailure BackupFailure
 	Origin      Origin
 }
 
 // Backups returns the backup catalog.
 func (s *State) Backups() Backups { return s.backups }
+
+// ForBackup returns s without the cluster's keys, which a restored cluster does not need and a
+// backup must not hold, even sealed.
+func ForBackup(s *State) *State {
+	stripped := *s
+	stripped.keys = Keys{}
+	return &stripped
+}
 
 // Last returns the most recently recorded backup that matches.
 func (b Backups) Last(match func(*Backup) bool) (Backup, bool) {
@@ -72,7 +81,7 @@ func (*RecordBackup) kind() kind           { return kindRecordBackup }
 func (r *RecordBackup) fields(c *codec)    { r.Backup.fields(c) }
 func (r *RecordBackup) apply(t *tx) Result { return t.backups.record(r.Backup) }
 
-// RecordBackupFailure counts a failed scheduled backup. Repeating the last one is a no-op.
+// RecordBackupFailure counts a failed backup. Repeating the last one is a no-op.
 type RecordBackupFailure struct{ Failure BackupFailure }
 
 func (*RecordBackupFailure) kind() kind           { return kindRecordBackupFailure }
@@ -99,8 +108,8 @@ func (b *Backups) record(e Backup) Result {
 
 func (b *Backups) recordFailure(f BackupFailure) Result {
 	switch {
-	case f.At <= 0 || !validName(string(f.Node)) || !validText(f.Cause, MaxBackupText):
-		return reject(fsm.Invalid, "the failure has an invalid time, node or cause")
+	case !validName(f.ID) || f.At <= 0 || !validName(string(f.Node)) || !ValidBackupText(f.Cause):
+		return reject(fsm.Invalid, "the failure has an invalid id, time, node or cause")
 	case f == b.LastFailure:
 		return Result{}
 	}
@@ -108,9 +117,12 @@ func (b *Backups) recordFailure(f BackupFailure) Result {
 	return Result{Changed: true}
 }
 
+// ValidBackupText reports whether s can be a destination or the cause of a failure.
+func ValidBackupText(s string) bool { return validText(s, MaxBackupText) }
+
 func (e *Backup) valid() bool {
 	return validName(e.ID) && validName(string(e.Node)) && e.Started > 0 && e.Size > 0 && e.Files >= 0 && e.Lost >= 0 &&
-		validText(e.Destination, MaxBackupText) && len(e.Partitions) <= MaxPartitions
+		ValidBackupText(e.Destination) && len(e.Partitions) <= MaxPartitions
 }
 
 func (b Backups) empty() bool { return len(b.Entries) == 0 && b.Failures == 0 && b.Origin == Origin{} }
@@ -150,6 +162,7 @@ func (e *Backup) fields(c *codec) {
 }
 
 func (f *BackupFailure) fields(c *codec) {
+	c.string(&f.ID)
 	c.time(&f.At)
 	c.node(&f.Node)
 	c.string(&f.Cause)

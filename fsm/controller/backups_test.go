@@ -38,7 +38,7 @@ func TestBackupCatalog(t *testing.T) {
 	}
 
 	for _, at := range []fsm.Time{1, 2, 2} {
-		apply(t, m, &RecordBackupFailure{BackupFailure{at, "n0", "disk full"}})
+		apply(t, m, &RecordBackupFailure{BackupFailure{"b2", at, "n0", "disk full"}})
 	}
 	catalog := m.State().Backups()
 	if catalog.Failures != 2 || catalog.LastFailure.At != 2 {
@@ -50,6 +50,14 @@ func TestBackupCatalog(t *testing.T) {
 	}
 }
 
+func TestForBackup(t *testing.T) {
+	s := goldenState(t)
+	sealed, snapshot := s.keys.Latest.Secrets, snapshotOf(t, ForBackup(s))
+	if _, err := Restore(bytes.NewReader(snapshot)); err != nil || bytes.Contains(snapshot, sealed) || len(s.keys.Latest.Secrets) == 0 {
+		t.Errorf("the snapshot has the sealed secrets, the state has lost them, or: %v", err)
+	}
+}
+
 func TestBackupCatalogRejects(t *testing.T) {
 	m := bootstrapped(t)
 	for _, c := range []Command{
@@ -57,8 +65,8 @@ func TestBackupCatalogRejects(t *testing.T) {
 		&RecordBackup{Backup{ID: "b", Node: "n0", Size: 1}},
 		&RecordBackup{Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Destination: strings.Repeat("d", MaxBackupText+1)}},
 		&RecordBackup{Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Partitions: make([]BackupPartition, MaxPartitions+1)}},
-		&RecordBackupFailure{BackupFailure{1, "n0", "two\nlines"}},
-		&RecordBackupFailure{BackupFailure{0, "n0", "no time"}},
+		&RecordBackupFailure{BackupFailure{"b2", 1, "n0", "two\nlines"}},
+		&RecordBackupFailure{BackupFailure{"b2", 0, "n0", "no time"}},
 	} {
 		if res := apply(t, m, c); res.Err == nil || res.Err.Kind != fsm.Invalid {
 			t.Errorf("%.80v: %s", c, describe(res))

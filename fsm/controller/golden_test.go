@@ -67,7 +67,7 @@ func goldenCommands() []Command {
 		&Audited{goldenAct, &RemoveWebhook{"w1"}},
 		&Audited{goldenAct, nil},
 		&RecordBackup{Backup{"b1", now, now + 1, "01NODE", "s3://b/p", 4096, hash, true, 3, 1, []BackupPartition{{7, 1000, 2}}}},
-		&RecordBackupFailure{BackupFailure{now, "01NODE", "disk full"}},
+		&RecordBackupFailure{BackupFailure{"b2", now, "01NODE", "disk full"}},
 		&SetWebhookProgress{"w1", []byte("progress")},
 	}
 }
@@ -181,7 +181,7 @@ func goldenState(t testing.TB) *State {
 		&AddWebhook{Webhook{"w1", 2, []byte("config"), []byte("progress")}},
 		&Audited{goldenAct, &DeleteHunt{4, "gone", 0}},
 		&RecordBackup{Backup{"b1", 4, 5, "n0", "/backups", 4096, hash, true, 3, 1, []BackupPartition{{0, 10, 1}}}},
-		&RecordBackupFailure{BackupFailure{6, "n0", "disk full"}},
+		&RecordBackupFailure{BackupFailure{"b2", 6, "n0", "disk full"}},
 		&Recover{[]Recovery{{0, 3, fsm.Replica{Node: "n1", Incarnation: 7}}}},
 		&RegisterSnapshots{[]Snapshot{{0, fsm.Replica{Node: "n1", Incarnation: 8}, 10, 1, 11, 5}}},
 	} {

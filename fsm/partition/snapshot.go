@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"io"
+	"iter"
 
 	"github.com/tidwall/btree"
 
@@ -79,6 +80,24 @@ func (m *Machine) view() *Frozen {
 		return true
 	})
 	return f
+}
+
+// Info returns the partition's identity.
+func (f *Frozen) Info() Info { return f.info }
+
+// Blobs yields the references of all hunts.
+func (f *Frozen) Blobs() iter.Seq2[fsm.HuntRef, Blob] {
+	return func(yield func(fsm.HuntRef, Blob) bool) {
+		more := true
+		for i := 0; more && i < len(f.hunts); i++ {
+			if h := &f.hunts[i]; h.blobs != nil {
+				h.blobs.Scan(func(b Blob) bool {
+					more = yield(fsm.HuntRef{ID: h.id, Incarnation: h.incarnation}, b)
+					return more
+				})
+			}
+		}
+	}
 }
 
 // Hash returns the SHA-256 of the machine's snapshot.

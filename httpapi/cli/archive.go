@@ -81,6 +81,11 @@ func replaceFile(path string, write func(io.Writer) error) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return usagef("%s is not a regular file; for standard output, use -f -", path)
 	}
+	return replaceFileWith(path, func(f *os.File) error { return write(f) })
+}
+
+// replaceFileWith is replaceFile for a caller that also reads the new file.
+func replaceFileWith(path string, write func(*os.File) error) error {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
 	if err != nil {
 		return err

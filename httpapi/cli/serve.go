@@ -92,7 +92,7 @@ func (c ServeConfig) Validate() error {
 	if err := cmp.Or(c.validateRates(), c.TLS.Validate(), c.Site.Validate()); err != nil {
 		return err
 	}
-	if err := c.ValidateMedia(); err != nil {
+	if err := cmp.Or(c.ValidateMedia(), c.ValidateBackups()); err != nil {
 		return err
 	}
 	if err := c.Traces.Validate(); err != nil {
@@ -232,6 +232,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.StringVar(&cfg.Media.URL, "media", "", "keep uploaded files in `s3://BUCKET[/PREFIX]` instead of on the replicas; the same on all nodes")
 	f.StringVar(&cfg.Media.Endpoint, "media-endpoint", "", "`URL` of the S3 server (default: AWS_ENDPOINT_URL, or Amazon S3)")
 	f.StringVar(&cfg.Media.Region, "media-region", "", "`REGION` of the bucket (default: AWS_REGION, or ask the server)")
+	backupFlags(f, &cfg.Backups)
 	f.IntVar(&cfg.PhotoQuota, "photo-quota", DefaultPhotoQuota, "`GIB` of photos that all teams of one hunt may upload")
 	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "at most `N` client connections; also limited by the open file limit")
 	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "keep serving for this long after SIGTERM, with /readyz failing")

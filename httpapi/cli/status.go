@@ -179,7 +179,7 @@ func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
 		controller = "led by " + leader
 	}
 	p.printf("\ncontroller  %s, table version %d\n", controller, c.TableVersion)
-	p.printf("hunts       %d\n\n", c.Hunts)
+	p.printf("hunts       %d\nlast backup %s\n\n", c.Hunts, lastBackupText(c.LastBackup))
 	if c.Local == nil { // otherwise localViewError includes the advice
 		for _, w := range warnings(c, states, alive, members) {
 			p.printf("Warning: %s\n\n", w)

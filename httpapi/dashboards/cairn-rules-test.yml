@@ -658,6 +658,44 @@ tests:
         eval_time: 40m
         exp_samples: [{labels: '{alertname="CairnMediaMissing",severity="warning"}', value: 1}]
 
+  - name: CairnBackupTooOld # backups at 1 h and 5 h; node b has a stale catalog and no schedule
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x360}
+      - {series: 'cairn_backup_interval_seconds{job="cairn",instance="a"}', values: 3600x360}
+      - {series: 'cairn_backup_interval_seconds{job="cairn",instance="b"}', values: 0x360}
+      - {series: 'cairn_backup_last_success_timestamp_seconds{job="cairn",instance="a"}', values: 0x59 3600x239 18000x60}
+      - {series: 'cairn_backup_last_success_timestamp_seconds{job="cairn",instance="b"}', values: 0x360}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3h10m}
+      - expr: *firing
+        eval_time: 3h20m
+        exp_samples: [{labels: '{alertname="CairnBackupTooOld",severity="warning"}', value: 1}]
+      - {expr: *firing, eval_time: 5h5m}
+
+  - name: CairnBackupTooOld without any backup # silent until a schedule is set, at 3 h
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x240}
+      - {series: 'cairn_backup_interval_seconds{job="cairn",instance="a"}', values: 0x179 3600x60}
+      - {series: 'cairn_backup_last_success_timestamp_seconds{job="cairn",instance="a"}', values: 0x240}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2h55m}
+      - expr: *firing
+        eval_time: 3h20m
+        exp_samples: [{labels: '{alertname="CairnBackupTooOld",severity="warning"}', value: 1}]
+
+  - name: CairnBackupIncomplete
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x60}
+      - {series: 'cairn_backup_lost_files{job="cairn",instance="a"}', values: 0x19 2x40}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 15m}
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="CairnBackupIncomplete",severity="warning"}', value: 1}]
+
   - name: CairnDrainForgotten
     interval: 1m
     input_series:

@@ -354,6 +354,24 @@ groups:
           description: >-
             These files have fewer copies than their partitions have replicas. Check the node's disk space and its connection
             to its peers. If every replica reports a file as missing, it is lost and players cannot download it; upload it again.
+      - alert: CairnBackupTooOld
+        expr: time() - max by (job) (cairn_backup_last_success_timestamp_seconds) > 2 * (max by (job) (cairn_backup_interval_seconds) > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has had no backup for two intervals of its schedule"
+          description: >-
+            If the cluster's disks are lost now, so is everything since the last backup. "cairn backup list" shows the cause of
+            the last failure. If there is none, check that every node has --backup-to: only the controller's leader takes backups.
+      - alert: CairnBackupIncomplete
+        expr: min by (job) (cairn_backup_lost_files) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of {{ $labels.job }} lacks {{ $value }} uploaded files"
+          description: >-
+            The cluster has no copy of these files. The log of the controller's leader names them. Start the nodes that are
+            down, check --media, or upload the files again.
       - alert: CairnDrainForgotten
         expr: max by (job) (cairn_nodes{state="draining"}) > 0
         for: 4h

@@ -220,6 +220,7 @@ func header(description string) *huma.Header {
 
 var (
 	responseHeaders = map[string]*huma.Header{
+		"Cairn-Backup-Id":  header("The backup's id in the catalog."),
 		"Cairn-Staleness":  header("With consistency=stale: a duration that bounds the age of the state that was read."),
 		"Content-Range":    header("In a 206 response: the bytes that the body holds, and the file's size."),
 		"ETag":             header("Identifies this version, for If-Match and If-None-Match."),

@@ -56,7 +56,8 @@ type Cluster struct {
 	// FailureTolerance is how many more nodes, whichever they are, can fail before the controller
 	// or a partition loses its quorum.
 	FailureTolerance int        `json:"failure_tolerance"`
-	Local            *LocalView `json:"local,omitempty"` // present if the node responded from its own view
+	Local            *LocalView `json:"local,omitempty"`       // present if the node responded from its own view
+	LastBackup       *Backup    `json:"last_backup,omitempty"` // the newest entry of the catalog of backups
 }
 
 // LocalView marks a response to ?consistency=stale that a node built without the controller's

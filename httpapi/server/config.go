@@ -72,6 +72,8 @@ type Config struct {
 
 	// Media names the object store for uploaded files. With an empty URL, the replicas hold them.
 	Media s3.Config
+	// Backups configures scheduled backups.
+	Backups Backups
 	// PhotoQuota is the GiB that all teams of one hunt may upload. Zero selects the default.
 	PhotoQuota int
 	// WebhookNetworks are those that webhooks may be sent to although they are not public.

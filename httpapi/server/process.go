@@ -7,6 +7,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"cairn/cluster/backup"
 	"cairn/cluster/blobs"
 	"cairn/httpapi"
 )
@@ -15,6 +16,7 @@ import (
 type process struct {
 	observer Observer
 	objects  blobs.ObjectStore
+	backups  backup.Schedule
 	log      *logger
 
 	mu     sync.Mutex

@@ -60,7 +60,11 @@ func Run(ctx context.Context, conf Config, observer Observer) error {
 	if conf.keys, err = store.ReadKeyFile(conf.KeyFile, conf.Data); err != nil {
 		return err
 	}
-	p := &process{observer: observer, objects: objects, log: newLogger(conf), limits: conf.limits()}
+	backups, err := conf.Backups.open(ctx)
+	if err != nil {
+		return err
+	}
+	p := &process{observer: observer, objects: objects, backups: backups, log: newLogger(conf), limits: conf.limits()}
 	defer p.log.sink.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -106,7 +110,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		return err
 	}
 	defer stopTraces()
-	nodeConf.Tracer, nodeConf.Objects = tracer, p.objects
+	nodeConf.Tracer, nodeConf.Objects, nodeConf.Backups = tracer, p.objects, p.backups
 	nodeConf.Left = func() { fail(context.Canceled) } // a clean shutdown
 	nodeConf.Restart = func() { fail(errRestart) }
 	var service *game.Service

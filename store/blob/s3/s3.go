@@ -119,6 +119,17 @@ func (s *Store) Put(ctx context.Context, key string, content io.Reader, size int
 	return err
 }
 
+// partSize is the size of the parts of an Upload, of which S3 allows 10,000.
+const partSize = 32 << 20
+
+// Upload stores an object of unknown size, up to 312 GiB. It holds one part in memory. The object
+// appears only if content is read to its end, and the server has verified each part's checksum.
+func (s *Store) Upload(ctx context.Context, key string, content io.Reader) error {
+	opts := minio.PutObjectOptions{ContentType: "application/octet-stream", PartSize: partSize, SendContentMd5: true}
+	_, err := s.client.PutObject(ctx, s.bucket, s.prefix+key, content, -1, opts)
+	return err
+}
+
 // Stat returns fs.ErrNotExist if there is no such object.
 func (s *Store) Stat(ctx context.Context, key string) error {
 	_, err := s.client.StatObject(ctx, s.bucket, s.prefix+key, minio.StatObjectOptions{})

@@ -1,0 +1,217 @@
+// Package backup takes backups of a running cluster, on request and on a schedule. The archive format
+// is that of package store/backup.
+//
+//	client or        any node          the controller's leader        each partition's leader
+//	destination <--- Create <--stream-- partitions, in slot order <--stream-- barrier, Freeze
+//	                    |               the controller's state
+//	                    v               the referenced files <--------------- replicas or object store
+//	                 catalog
+//
+// A partition's state is frozen after a read barrier, so it has every write that was acknowledged
+// before the backup began. Raft's own snapshots are not used: they are written to disk first, and a
+// restarted leader can refuse to take one.
+//
+// Invariants:
+//  1. The partitions of an archive cover every slot exactly once.
+//  2. The controller's state is later than that of every partition, so it has every hunt version
+//     that they refer to, unless the hunt was deleted in between.
+//  3. A referenced file is marked as missing only if every live member, or the object store, denies
+//     having it. Any other failure to read it fails the backup.
+//  4. The catalog records a backup only after its destination has accepted the last byte.
+//  5. A leader writes one backup at a time. If it loses the leadership it finishes that one, which
+//     stays correct, because a leader that changes often would otherwise complete none.
+package backup
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+	"time"
+	"unicode"
+
+	"cairn/cluster/auth"
+	"cairn/cluster/blobs"
+	"cairn/cluster/clock"
+	"cairn/cluster/meta"
+	"cairn/cluster/replica"
+	"cairn/cluster/rpc"
+	"cairn/cluster/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	format "cairn/store/backup"
+)
+
+const (
+	// retryTimeout bounds the search for a leader, and the retries for one file. It is below the
+	// 60 s that proxies allow between two writes of a response.
+	retryTimeout = 45 * time.Second
+	// queueTimeout is how long a backup waits for the one in progress.
+	queueTimeout = 20 * time.Second
+	// failureTimeout bounds the recording of a failure.
+	failureTimeout = 5 * time.Second
+)
+
+// Config configures a Service. All fields but Schedule are required.
+type Config struct {
+	Link     *transport.Link
+	Router   *rpc.Router
+	Meta     *meta.Group
+	Replicas *replica.Set
+	Blobs    *blobs.Service
+	Clock    *clock.Clock
+	Auth     *auth.Service
+	// Version identifies the build.
+	Version  string
+	Schedule Schedule
+	Log      *slog.Logger
+}
+
+// Service is one node's part in backups. It is safe for concurrent use.
+type Service struct {
+	conf    Config
+	ctx     context.Context
+	writing chan struct{} // semaphore of capacity 1
+}
+
+// New returns a Service and registers its methods. Its streams end with ctx.
+func New(ctx context.Context, conf Config) *Service {
+	s := &Service{conf: conf, ctx: ctx, writing: make(chan struct{}, 1)}
+	referenceMethod.Handle(conf.Router, s.serveReference)
+	return s
+}
+
+// Request asks for a backup.
+type Request struct {
+	// Recipients are age public keys. Without any, the archive is not encrypted.
+	Recipients []string
+	// Accepted, if set, is called with the backup's ID before the first byte is written.
+	Accepted func(id string)
+}
+
+// Create writes a backup to w and returns its catalog entry. After an error, w may have received a
+// part of an archive. The error is that of w, or:
+//   - Invalid: a recipient is malformed.
+//   - Overloaded: another backup was in progress for queueTimeout.
+//   - Unavailable: a partition, a file or the controller was unavailable for retryTimeout, the
+//     leader failed, or w was slower than minRate.
+func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (controller.Backup, error) {
+	if _, err := format.ParseRecipients(req.Recipients); err != nil {
+		return controller.Backup{}, fsm.Errorf(fsm.Invalid, "%v", err)
+	}
+	id := s.newID()
+	began := false
+	entry, err := s.receive(ctx, archiveRequest{id, req.Recipients}, func(archive io.Reader) error {
+		if began = true; req.Accepted != nil {
+			req.Accepted(id)
+		}
+		_, err := io.Copy(w, archive)
+		return err
+	})
+	if err == nil {
+		return entry, s.record(ctx, entry)
+	}
+	if began && ctx.Err() == nil { // a response that has begun cannot carry the cause to the client
+		s.recordFailure(ctx, id, err)
+	}
+	return entry, err
+}
+
+// Catalog returns the catalog, with every backup that was completed before the call.
+func (s *Service) Catalog(ctx context.Context) (controller.Backups, error) {
+	err := s.conf.Meta.ReadIndex(ctx)
+	return s.conf.Meta.State().Backups(), err
+}
+
+// idLayout makes IDs sort by time. It has no colon, which Windows forbids in file names.
+const idLayout = "20060102T150405Z"
+
+func (s *Service) newID() string {
+	return s.conf.Clock.Now().UTC().Format(idLayout) + "-" + strings.ToLower(rand.Text()[:6])
+}
+
+// receive requests an archive from the controller's leader and passes it to store, which must read
+// it to its end. The reader returns io.EOF only for a complete archive.
+func (s *Service) receive(ctx context.Context, req archiveRequest, store func(io.Reader) error) (entry controller.Backup, err error) {
+	in, err := s.openStream(ctx, rpc.IDBackup, rpc.ControllerGroup, req, &struct{}{})
+	if err != nil {
+		return entry, err
+	}
+	defer in.close()
+	if err := in.receiveWith(store); err != nil {
+		return entry, err
+	}
+	err = in.receiveJSON(&entry)
+	return entry, err
+}
+
+func (s *Service) record(ctx context.Context, entry controller.Backup) error {
+	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
+	defer cancel()
+	if _, err := s.conf.Meta.Propose(ctx, &controller.RecordBackup{Backup: entry}); err != nil {
+		return fmt.Errorf("record the backup in the catalog: %w", err)
+	}
+	return nil
+}
+
+func (s *Service) recordFailure(ctx context.Context, id string, cause error) {
+	text := strings.Join(strings.FieldsFunc(cause.Error(), unicode.IsControl), " ")
+	text = strings.ToValidUTF8(text[:min(len(text), controller.MaxBackupText)], "")
+	ctx, cancel := context.WithTimeout(ctx, failureTimeout)
+	defer cancel()
+	failure := controller.BackupFailure{ID: id, At: s.conf.Clock.Time(), Node: s.conf.Router.Self(), Cause: text}
+	if _, err := s.conf.Meta.Propose(ctx, &controller.RecordBackupFailure{Failure: failure}); err != nil {
+		s.conf.Log.Warn("cannot record the failure of a backup", "err", err)
+	}
+}
+
+// archiveRequest starts a stream to the controller's leader. The response has three parts: an empty
+// object once the backup begins, the archive, and its controller.Backup.
+type archiveRequest struct {
+	ID         string
+	Recipients []string
+}
+
+func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequest) error {
+	if !s.conf.Meta.Raft().Leads() {
+		return s.conf.Meta.NotLeader()
+	}
+	select {
+	case s.writing <- struct{}{}:
+		defer func() { <-s.writing }()
+	case <-time.After(queueTimeout):
+		return &fsm.Error{Kind: fsm.Overloaded, Msg: "another backup is in progress; try again when it has finished", After: time.Second}
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	j := &job{Service: s, files: fileSet{}, mu: newMutex(), entry: controller.Backup{
+		ID: req.ID, Started: s.conf.Clock.Time(), Node: s.conf.Router.Self(), Encrypted: len(req.Recipients) > 0,
+	}}
+	if err := s.conf.Meta.ReadIndex(ctx); err != nil {
+		return err
+	}
+	if err := out.sendJSON(struct{}{}); err != nil {
+		return err
+	}
+	hash := sha256.New()
+	err := out.sendWith(func(w io.Writer) error {
+		return j.write(ctx, io.MultiWriter(w, hash, counter{&j.entry.Size}), req.Recipients)
+	})
+	if err != nil {
+		s.conf.Log.Warn("backup aborted", "backup", req.ID, "err", err)
+		return err
+	}
+	j.entry.Hash, j.entry.Finished = [sha256.Size]byte(hash.Sum(nil)), s.conf.Clock.Time()
+	s.conf.Log.Info("backup written", "backup", req.ID, "bytes", j.entry.Size, "files", j.entry.Files, "lost_files", j.entry.Lost)
+	return out.sendJSON(j.entry)
+}
+
+type counter struct{ n *int64 }
+
+func (c counter) Write(p []byte) (int, error) {
+	*c.n += int64(len(p))
+	return len(p), nil
+}

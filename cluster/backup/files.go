@@ -1,0 +1,131 @@
+package backup
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/rpc"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+	format "cairn/store/backup"
+)
+
+const (
+	// fileWorkers is the number of files that are fetched at a time.
+	fileWorkers = 4
+	// maxLostLogged is the number of lost files that one backup names in the log.
+	maxLostLogged = 100
+)
+
+// reference is a hunt's reference to a file.
+type reference struct {
+	Hunt fsm.HuntRef
+	partition.Blob
+}
+
+// fileSet holds references by the hash of their content. It is the only part of a backup's memory
+// that grows with the data, by about 250 bytes per reference.
+type fileSet map[[sha256.Size]byte][]reference
+
+func (j *job) addFiles(parent context.Context) error {
+	workers, ctx := errgroup.WithContext(parent)
+	workers.SetLimit(fileWorkers)
+	for hash, refs := range j.files {
+		if ctx.Err() != nil {
+			break
+		}
+		workers.Go(func() error {
+			if err := retry(ctx, func() error { return j.addFile(ctx, refs) }); err != nil {
+				return fmt.Errorf("back up file %x of hunt %s: %w", hash, refs[0].Hunt.ID, err)
+			}
+			return nil
+		})
+	}
+	if err := workers.Wait(); err != nil {
+		return err
+	}
+	return parent.Err()
+}
+
+// addFile adds the content of references with the same hash, which may name different locations.
+func (j *job) addFile(ctx context.Context, refs []reference) error {
+	for _, ref := range refs {
+		content, err := j.conf.Blobs.Export(ctx, ref.Hunt.ID, ref.Blob)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return err
+		}
+		defer content.Close()
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		err = j.archive.Add(format.Section{Kind: format.File, Hash: ref.Hash, Size: ref.Size}, func(w io.Writer) error {
+			_, err := io.Copy(w, io.NewSectionReader(content, 0, ref.Size))
+			return err
+		})
+		if errors.Is(err, format.ErrAbandoned) { // a corrupt copy is not opened again
+			return fsm.Errorf(fsm.Unavailable, "%v", err)
+		} else if err == nil {
+			j.entry.Files++
+		}
+		return err
+	}
+	return j.addMissing(ctx, refs)
+}
+
+// addMissing marks a file as missing. It is lost if it still has a reference, and otherwise was
+// deleted after the backup began.
+func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
+	defer cancel()
+	ref, lost := refs[0], false
+	for i := 0; i < len(refs) && !lost; i++ {
+		ref = refs[i]
+		group := rpc.GroupOf(j.conf.Meta.State().PartitionOf(fsm.SlotOf(ref.Hunt.ID, ref.Owner)))
+		if lost, err = referenceMethod.CallLeader(ctx, j.conf.Router, group, ref); err != nil {
+			return fsm.Errorf(fsm.Unavailable, "check whether it was deleted: %v", err)
+		}
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if lost {
+		if j.entry.Lost++; j.entry.Lost <= maxLostLogged {
+			j.conf.Log.Error("a file is lost, and the backup lacks it; upload it again or delete it",
+				"backup", j.entry.ID, "hunt", ref.Hunt.ID, "team", ref.Owner, "hash", hex.EncodeToString(ref.Hash[:]))
+		}
+	}
+	return j.archive.Add(format.Section{Kind: format.MissingFile, Hash: ref.Hash, Size: ref.Size}, nil)
+}
+
+// referenceMethod reports whether a partition still has a reference.
+var referenceMethod = rpc.Method[reference, bool]{ID: rpc.IDBackupReference, Request: rpc.JSON[reference](), Response: rpc.JSON[bool]()}
+
+func (s *Service) serveReference(ctx context.Context, _ fsm.NodeID, group uint32, ref reference) (exists bool, _ error) {
+	r, err := s.conf.Replicas.ServingGroup(group)
+	if err == nil {
+		err = r.Queue().Read(ctx)
+	}
+	if err == nil {
+		r.View(func(m *partition.Machine) { _, exists = m.Blob(ref.Hunt, ref.Owner, ref.Hash) })
+	}
+	return exists, err
+}
+
+// retry repeats f while it returns Unavailable, for at most retryTimeout.
+func retry(ctx context.Context, f func() error) error {
+	deadline := time.Now().Add(retryTimeout)
+	for attempt := 0; ; attempt++ {
+		err := f()
+		if err == nil || fsm.KindOf(err) != fsm.Unavailable || time.Now().After(deadline) || !rpc.Backoff(ctx, attempt) {
+			return err
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package backup
+
+import (
+	"context"
+	"io"
+
+	"cairn/fsm/controller"
+	format "cairn/store/backup"
+)
+
+// job writes one archive on the controller's leader.
+type job struct {
+	*Service
+	files fileSet // referenced by the partitions written so far
+
+	mu      mutex // guards the rest while files are added
+	entry   controller.Backup
+	archive *format.Writer
+}
+
+// write writes the files last, because they take longest, and the states should be close in time.
+func (j *job) write(ctx context.Context, w io.Writer, keys []string) error {
+	recipients, err := format.ParseRecipients(keys)
+	if err != nil {
+		return err
+	}
+	st := j.conf.Meta.State()
+	manifest := format.Manifest{ID: j.entry.ID, Cluster: st.Cluster(), Version: j.conf.Version, Started: j.entry.Started.Std()}
+	if j.archive, err = format.NewWriter(w, manifest, recipients...); err != nil {
+		return err
+	}
+	for _, row := range st.Partitions() {
+		if err := j.addPartition(ctx, row); err != nil {
+			return err
+		}
+	}
+	if err := j.addController(ctx); err != nil {
+		return err
+	}
+	if err := j.addFiles(ctx); err != nil {
+		return err
+	}
+	return j.archive.Close()
+}
+
+func (j *job) addController(ctx context.Context) error {
+	if err := retry(ctx, func() error { return j.conf.Meta.ReadIndex(ctx) }); err != nil {
+		return err
+	}
+	err := j.archive.Add(format.Section{Kind: format.Controller}, func(w io.Writer) error {
+		_, err := controller.ForBackup(j.conf.Meta.State()).WriteTo(w)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	secrets, err := j.conf.Auth.Secrets(ctx)
+	if err != nil {
+		return err
+	}
+	return j.archive.Add(format.Section{Kind: format.Secrets}, func(w io.Writer) error {
+		_, err := w.Write(secrets.Backup())
+		return err
+	})
+}

@@ -1,0 +1,184 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"regexp"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+const (
+	// checkInterval is how often the leader checks whether a backup is due.
+	checkInterval = time.Second
+	// firstRetry is the delay after a failed backup. It doubles up to Schedule.Every.
+	firstRetry = 10 * time.Second
+	// destinationTimeout is how long a destination may make no progress.
+	destinationTimeout = 5 * time.Minute
+)
+
+// Destination is a directory, or a prefix in a bucket.
+type Destination interface {
+	// URL identifies the destination in the catalog. It contains no secret.
+	URL() string
+	// Upload stores content under a name, durably and atomically. It stores nothing if reading fails.
+	Upload(ctx context.Context, name string, content io.Reader) error
+	// List yields the names that have the prefix and are greater than after, in ascending order.
+	List(ctx context.Context, prefix, after string) iter.Seq2[string, error]
+	// Delete deletes a name, if it exists.
+	Delete(ctx context.Context, name string) error
+}
+
+// Schedule configures periodic backups. The zero value disables them. Only the schedule of the
+// controller's leader has an effect, so it should be the same on all nodes.
+type Schedule struct {
+	To Destination
+	// Every is the time between the starts of two backups.
+	Every time.Duration
+	// Keep is the number of this cluster's archives that retention leaves in To, at least 1.
+	Keep int
+	// Recipients are age public keys. Without any, archives are not encrypted.
+	Recipients []string
+}
+
+// Run takes the scheduled backups while this node leads the controller, until ctx ends. The catalog
+// says when the next one is due, so the schedule continues across restarts and leader changes.
+func (s *Service) Run(ctx context.Context) {
+	if s.conf.Schedule.To == nil {
+		return
+	}
+	var delay time.Duration // after the last failure
+	var retryAt time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.conf.Clock.Tick(checkInterval):
+		}
+		// The second check sees what the previous leader has recorded.
+		if time.Now().Before(retryAt) || !s.due() || s.conf.Meta.ReadIndex(ctx) != nil || !s.due() {
+			continue
+		}
+		id := s.newID()
+		switch err := s.takeScheduled(ctx, id); {
+		case err == nil:
+			delay = 0
+		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Overloaded:
+			delay = min(max(2*delay, firstRetry), s.conf.Schedule.Every)
+			retryAt = time.Now().Add(delay)
+			s.conf.Log.Error("the scheduled backup failed", "to", s.conf.Schedule.To.URL(), "retry_in", delay, "err", err)
+			s.recordFailure(ctx, id, err)
+		}
+	}
+}
+
+func (s *Service) due() bool {
+	st := s.conf.Meta.State()
+	if !s.conf.Meta.Raft().Leads() || !s.conf.Meta.Synced() || !st.Bootstrapped() {
+		return false
+	}
+	url := s.conf.Schedule.To.URL()
+	last, ok := st.Backups().Last(func(b *controller.Backup) bool { return b.Destination == url })
+	// The absolute value keeps an entry from a clock that was ahead from suspending the schedule.
+	return !ok || s.conf.Clock.Now().Sub(last.Started.Std()).Abs() >= s.conf.Schedule.Every
+}
+
+func (s *Service) takeScheduled(ctx context.Context, id string) error {
+	schedule, req := s.conf.Schedule, archiveRequest{id, s.conf.Schedule.Recipients}
+	name := FileName(s.conf.Meta.State().Cluster(), req.ID, len(req.Recipients) > 0)
+	entry, err := s.receive(ctx, req, func(archive io.Reader) error {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		timer := time.AfterFunc(destinationTimeout, cancel)
+		defer timer.Stop()
+		if err := schedule.To.Upload(ctx, name, watchedReader{archive, timer}); err != nil {
+			return fmt.Errorf("store %s: %w", name, err)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	entry.Destination = schedule.To.URL()
+	if err := s.record(ctx, entry); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
+	defer cancel()
+	if err := prune(ctx, schedule, s.conf.Meta.State().Cluster(), s.conf.Meta.State().Backups(), entry.ID); err != nil {
+		return fmt.Errorf("backup %s is complete, but older ones cannot be deleted: %w", entry.ID, err)
+	}
+	return nil
+}
+
+// watchedReader runs a timer between reads.
+type watchedReader struct {
+	r     io.Reader
+	timer *time.Timer
+}
+
+func (w watchedReader) Read(p []byte) (int, error) {
+	w.timer.Stop()
+	defer w.timer.Reset(destinationTimeout)
+	return w.r.Read(p)
+}
+
+// FileName returns the name of a scheduled backup in its destination.
+func FileName(cluster, id string, encrypted bool) string {
+	name := namePrefix(cluster) + id + ".backup"
+	if encrypted {
+		name += ".age"
+	}
+	return name
+}
+
+func namePrefix(cluster string) string { return "cairn-" + cluster + "-" }
+
+// nameSuffix matches what follows namePrefix in a FileName, and captures the ID.
+var nameSuffix = regexp.MustCompile(`^(\d{8}T\d{6}Z-[a-z2-7]{6})\.backup(\.age)?$`)
+
+// prune deletes the cluster's oldest archives beyond Schedule.Keep. It deletes neither the one just
+// written, which a clock that was set back makes look old, nor the last one without lost files.
+// It lists the destination, because the catalog is bounded and a directory differs between nodes.
+func prune(ctx context.Context, schedule Schedule, cluster string, catalog controller.Backups, written string) error {
+	complete, _ := catalog.Last(func(b *controller.Backup) bool { return b.Destination == schedule.To.URL() && b.Lost == 0 })
+	var older []string
+	for name, err := range schedule.To.List(ctx, namePrefix(cluster), "") {
+		if err != nil {
+			return err
+		}
+		if m := nameSuffix.FindStringSubmatch(strings.TrimPrefix(name, namePrefix(cluster))); m != nil && m[1] != written {
+			older = append(older, name)
+		}
+	}
+	var errs []error
+	for _, name := range older[:max(0, len(older)-(schedule.Keep-1))] {
+		if name != FileName(cluster, complete.ID, complete.Encrypted) {
+			errs = append(errs, schedule.To.Delete(ctx, name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// Stats describes the backups of the cluster, according to this node's copy of the catalog.
+type Stats struct {
+	Every    time.Duration     // of this node's schedule; zero without one
+	Last     controller.Backup // zero if there is none
+	Failures uint64
+}
+
+// Stats returns the current values.
+func (s *Service) Stats() Stats {
+	catalog := s.conf.Meta.State().Backups()
+	stats := Stats{Every: s.conf.Schedule.Every, Failures: catalog.Failures}
+	if n := len(catalog.Entries); n > 0 {
+		stats.Last = catalog.Entries[n-1]
+	}
+	return stats
+}

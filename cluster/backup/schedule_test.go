@@ -1,0 +1,99 @@
+package backup
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"cairn/fsm/controller"
+)
+
+func names(t *testing.T, d Directory) (all []string) {
+	t.Helper()
+	entries, err := os.ReadDir(string(d))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		all = append(all, e.Name())
+	}
+	return all
+}
+
+func TestPrune(t *testing.T) {
+	id := func(day rune) string { return "2026010" + string(day) + "T000000Z-abcdef" }
+	foreign := []string{
+		"notes.txt", FileName("OTHER", id('0'), false), FileName("C", id('0'), false) + ".copy", "cairn-C-before-the-final.backup", "old-" + FileName("C", id('0'), true),
+	}
+	for name, tt := range map[string]struct {
+		keep              int
+		written, complete rune // the last backup, and the last one without lost files
+		want              string
+	}{
+		"the newest":            {2, '5', '5', "45"},
+		"only the last":         {1, '5', '5', "5"},
+		"fewer than the limit":  {9, '5', '5', "12345"},
+		"after files were lost": {2, '5', '2', "245"},
+		"a clock set back":      {2, '1', '1', "15"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d, present, want := Directory(t.TempDir()), slices.Clone(foreign), slices.Clone(foreign)
+			for _, day := range "12345" {
+				present = append(present, FileName("C", id(day), day == '2'))
+			}
+			for _, day := range tt.want {
+				want = append(want, FileName("C", id(day), day == '2'))
+			}
+			for _, name := range present {
+				if err := os.WriteFile(filepath.Join(string(d), name), nil, 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			catalog := controller.Backups{Entries: []controller.Backup{
+				{ID: id(tt.complete), Destination: d.URL(), Encrypted: tt.complete == '2'}, {ID: id('3'), Destination: d.URL(), Lost: 1}, {ID: "downloaded"},
+			}}
+			if err := prune(t.Context(), Schedule{To: d, Keep: tt.keep}, "C", catalog, id(tt.written)); err != nil {
+				t.Fatal(err)
+			}
+			if slices.Sort(want); !slices.Equal(names(t, d), want) {
+				t.Errorf("the directory has %q, not %q", names(t, d), want)
+			}
+		})
+	}
+}
+
+func TestDirectory(t *testing.T) {
+	d, err := OpenDirectory(filepath.Join(t.TempDir(), "new", "backups"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, age := range map[string]time.Duration{"crashed": 2 * partialAge, "active": 0} {
+		path, written := filepath.Join(string(d), partialPrefix+name), time.Now().Add(-age)
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chtimes(path, written, written)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := d.Upload(t.Context(), "broken", io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errBroken))); !errors.Is(err, errBroken) {
+		t.Errorf("an upload of a broken stream: %v", err)
+	}
+	if err := d.Upload(t.Context(), "whole", strings.NewReader("content")); err != nil {
+		t.Fatal(err)
+	}
+	if got := names(t, d); !slices.Equal(got, []string{partialPrefix + "active", "whole"}) {
+		t.Errorf("the directory has %q", got)
+	}
+	file := filepath.Join(string(d), "whole")
+	if info, err := os.Stat(file); err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
+		t.Errorf("the file: %v, %v", info, err)
+	}
+	if _, err := OpenDirectory(file); err == nil {
+		t.Error("a file was opened as a directory")
+	}
+}

@@ -1,0 +1,92 @@
+package backup
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/fsm"
+)
+
+// replay is a connection that delivers fixed bytes, and records what is written.
+type replay struct {
+	net.Conn
+	buf *bytes.Buffer
+}
+
+func (r replay) Read(p []byte) (int, error)     { return r.buf.Read(p) }
+func (r replay) Write(p []byte) (int, error)    { return r.buf.Write(p) }
+func (replay) SetReadDeadline(time.Time) error  { return nil }
+func (replay) SetWriteDeadline(time.Time) error { return nil }
+
+func receivePart(in *receiver) (content []byte, err error) {
+	err = in.receiveWith(func(r io.Reader) (err error) {
+		content, err = io.ReadAll(r)
+		return err
+	})
+	return content, err
+}
+
+// response returns the frames of one part, a keepalive and an error.
+func response(content []byte) []byte {
+	var buf bytes.Buffer
+	out := newSender(replay{buf: &buf})
+	_ = out.sendWith(func(w io.Writer) error { _, err := w.Write(content); return err })
+	_ = out.frame(frameData, nil, false)
+	out.sendError(fsm.NotLeaderError("n1"))
+	return buf.Bytes()
+}
+
+func FuzzStream(f *testing.F) {
+	f.Add([]byte("content"), 9)
+	f.Add(response([]byte("content")), 0)
+	f.Add(make([]byte, bufferSize+1), bufferSize+frameHeader)
+	f.Fuzz(func(t *testing.T, content []byte, cut int) {
+		for in := newReceiver(replay{buf: bytes.NewBuffer(content)}); ; { // arbitrary input ends in an error
+			if _, err := receivePart(in); err != nil {
+				break
+			}
+		}
+		frames := response(content)
+		cut = min(max(cut, 0), len(frames)-1)
+		for _, length := range []int{len(frames), cut} {
+			in := newReceiver(replay{buf: bytes.NewBuffer(frames[:length])})
+			got, err := receivePart(in)
+			if err == nil {
+				if !bytes.Equal(got, content) {
+					t.Fatalf("%d of %d bytes yield a part of %d bytes, not %d", length, len(frames), len(got), len(content))
+				}
+				_, err = receivePart(in)
+			}
+			if whole := length == len(frames); whole && fsm.AsError(err).Leader != "n1" || !whole && !errors.Is(err, errBroken) {
+				t.Fatalf("%d of %d bytes end with %v", length, len(frames), err)
+			}
+		}
+	})
+}
+
+func TestSlowReceiver(t *testing.T) {
+	for rate, want := range map[int64]error{minRate / 2: errStalled, 2 * minRate: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			near, far := net.Pipe()
+			defer near.Close()
+			go func() {
+				for {
+					time.Sleep(time.Second)
+					if _, err := io.CopyN(io.Discard, far, rate); err != nil {
+						return
+					}
+				}
+			}()
+			if _, err := newSender(near).Write(make([]byte, 200*minRate)); !errors.Is(err, want) {
+				t.Errorf("at %d bytes per second: %v", rate, err)
+			}
+			near.Close()
+			time.Sleep(time.Second)
+		})
+	}
+}

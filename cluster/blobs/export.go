@@ -1,0 +1,43 @@
+package blobs
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store/blob"
+)
+
+// Export opens a file for a backup. Unlike Open, it tells a file that is gone from one that cannot be
+// read now. It returns fs.ErrNotExist if every live member, or the object store, denies having an
+// intact copy, or if the file is in an object store that this node is not configured with. Any
+// other error is Unavailable.
+func (s *Service) Export(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (*blob.Reader, error) {
+	r, err := s.openLocal(b.Hash, b.Size)
+	if err == nil {
+		return r, nil
+	}
+	// Waiting for a member that is down would make one lost file prevent all backups.
+	live := slices.DeleteFunc(s.likelyHolders(s.conf.Meta.State().PartitionOf(fsm.SlotOf(hunt, b.Owner))), func(id fsm.NodeID) bool {
+		m, _ := s.conf.Meta.State().Member(id)
+		return m.State != controller.Alive && id != s.conf.Router.Self()
+	})
+	sources, err := s.sources(b, live)
+	if err != nil {
+		return nil, fs.ErrNotExist
+	}
+	if err = s.fetcher.fetch(ctx, s.cache, b, sources); errors.Is(err, errLost) {
+		return nil, fs.ErrNotExist
+	}
+	if err == nil {
+		r, err = s.cache.Open(b.Hash, b.Size)
+	}
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Unavailable, "fetch the file: %v", err)
+	}
+	return r, nil
+}

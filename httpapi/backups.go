@@ -1,0 +1,100 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/hex"
+	"io"
+	"slices"
+
+	"cairn/cluster/backup"
+	"cairn/fsm/controller"
+	"cairn/httpapi/rest"
+)
+
+const backupMedia = "application/octet-stream"
+
+// Backups takes and lists backups.
+type Backups interface {
+	// CreateBackup writes a backup to w, as [backup.Service.Create] does.
+	CreateBackup(ctx context.Context, req backup.Request, w io.Writer) error
+	ListBackups(ctx context.Context) (*rest.Backups, error)
+}
+
+func backupRoutes(b Backups) []route {
+	return []route{
+		{
+			id: "createBackup", method: "POST", path: "/v1/cluster/backups", access: admin, summary: "Take a backup and download it",
+			doc: "The archive has everything that was acknowledged before the request, including the keys that sign tokens, so it is " +
+				"a secret unless it is encrypted. A failure after the first byte aborts the response. The download is complete if " +
+				"`listBackups` has the id from the header `" + rest.BackupIDHeader + "` with the same SHA-256. While another backup is " +
+				"in progress, the request waits for 20 s and is then rejected as overloaded. Read at least 128 KiB per second.",
+			in: rest.NewBackup{}, optionalBody: true, plain: backupMedia, status: ok200,
+			handle: func(c *call) error { return createBackup(c, b) },
+		},
+		{
+			id: "listBackups", method: "GET", path: "/v1/cluster/backups", access: admin, summary: "List backups",
+			out: rest.Backups{}, status: ok200, handle: func(c *call) error { return view(c, b.ListBackups) },
+		},
+	}
+}
+
+func createBackup(c *call, b Backups) error {
+	var in rest.NewBackup
+	if err := c.decodeOptionalBody(&in); err != nil {
+		return err
+	}
+	out := &attachment{call: c, media: backupMedia}
+	newPace(c).extend(archiveTimeout)
+	return b.CreateBackup(c.r.Context(), backup.Request{Recipients: in.Recipients, Accepted: func(id string) {
+		out.name = "cairn-" + id + ".backup"
+		c.w.Header().Set(rest.BackupIDHeader, id)
+		c.w.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file
+	}}, out)
+}
+
+// CreateBackup implements Backups.
+func (n Node) CreateBackup(ctx context.Context, req backup.Request, w io.Writer) error {
+	_, err := n.Backups().Create(ctx, req, w)
+	return err
+}
+
+// ListBackups implements Backups.
+func (n Node) ListBackups(ctx context.Context) (*rest.Backups, error) {
+	catalog, err := n.Backups().Catalog(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out := &rest.Backups{Backups: []rest.Backup{}, Failures: catalog.Failures}
+	for _, b := range slices.Backward(catalog.Entries) {
+		row := restBackup(n.Node.Cluster(), b)
+		for _, p := range b.Partitions {
+			row.Partitions = append(row.Partitions, rest.BackupPartition(p))
+		}
+		out.Backups = append(out.Backups, *row)
+	}
+	if catalog.Failures > 0 {
+		out.LastFailure = new(rest.BackupFailure(catalog.LastFailure))
+	}
+	return out, nil
+}
+
+// lastBackup returns nil if the catalog is empty.
+func lastBackup(st *controller.State) *rest.Backup {
+	entries := st.Backups().Entries
+	if len(entries) == 0 {
+		return nil
+	}
+	return restBackup(st.Cluster(), entries[len(entries)-1])
+}
+
+// restBackup omits the partitions.
+func restBackup(cluster string, b controller.Backup) *rest.Backup {
+	out := &rest.Backup{
+		ID: b.ID, Started: b.Started, Finished: b.Finished, Node: b.Node, Size: b.Size, SHA256: hex.EncodeToString(b.Hash[:]),
+		Encrypted: b.Encrypted, Files: b.Files, LostFiles: b.Lost,
+	}
+	if b.Destination != "" {
+		out.Location = b.Destination + "/" + backup.FileName(cluster, b.ID, b.Encrypted)
+	}
+	return out
+}

@@ -1,0 +1,82 @@
+package client
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"net/http"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+// backupIdle is how long a backup may deliver nothing before its node is considered dead.
+const backupIdle = 3 * time.Minute
+
+// ErrBackupInterrupted means that a backup ended early or was damaged in transit. Another attempt
+// may succeed, but must start with an empty destination.
+var ErrBackupInterrupted error = fsm.Errorf(fsm.Unavailable, "the backup was interrupted")
+
+// Backups takes and lists backups. It needs an admin token.
+type Backups struct{ client *Client }
+
+// Backups returns the client's operations on backups.
+func (c *Client) Backups() Backups { return Backups{c} }
+
+// List returns the catalog of backups.
+func (b Backups) List(ctx context.Context) (out *rest.Backups, err error) {
+	_, err = b.client.do(ctx, call{method: http.MethodGet, path: path("cluster", "backups"), safe: true, out: &out})
+	return out, err
+}
+
+// Create takes a backup, writes it to w, and checks it against the catalog, because a proxy may hide
+// an aborted response. It retries only until the first byte has been written.
+func (b Backups) Create(ctx context.Context, in rest.NewBackup, w io.Writer) (*rest.Backup, error) {
+	transfer, cancel := context.WithCancel(ctx)
+	defer cancel()
+	sum := &idleHash{sha256.New(), time.AfterFunc(backupIdle, cancel)}
+	defer sum.timer.Stop()
+	body := &download{w: io.MultiWriter(w, sum), generated: true}
+	r, err := b.client.do(transfer, call{method: http.MethodPost, path: path("cluster", "backups"), body: in, safe: true, download: body})
+	switch {
+	case body.err != nil:
+		return nil, body.err
+	case err != nil && transfer.Err() != nil && ctx.Err() == nil:
+		b.client.preferred.Add(1)
+		return nil, fmt.Errorf("%w: nothing arrived for %v", ErrBackupInterrupted, backupIdle)
+	case err != nil && (body.received == 0 || ctx.Err() != nil):
+		return nil, err
+	}
+	catalog, listErr := b.List(ctx)
+	if listErr != nil {
+		return nil, fmt.Errorf("%w: cannot read the catalog: %w", ErrBackupInterrupted, listErr)
+	}
+	id := r.header.Get(rest.BackupIDHeader)
+	for _, entry := range catalog.Backups {
+		if entry.ID == id && entry.SHA256 == hex.EncodeToString(sum.Sum(nil)) {
+			return &entry, nil
+		}
+	}
+	if f := catalog.LastFailure; f != nil && f.ID == id {
+		err = errors.New(f.Cause)
+	} else if err == nil {
+		err = errors.New("the catalog has no backup with the checksum of what arrived")
+	}
+	return nil, fmt.Errorf("%w: %v", ErrBackupInterrupted, err)
+}
+
+// idleHash restarts a timer at each write.
+type idleHash struct {
+	hash.Hash
+	timer *time.Timer
+}
+
+func (h *idleHash) Write(p []byte) (int, error) {
+	h.timer.Reset(backupIdle)
+	return h.Hash.Write(p)
+}

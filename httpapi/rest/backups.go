@@ -1,0 +1,52 @@
+package rest
+
+import "cairn/fsm"
+
+// BackupIDHeader is the response header that has the id of the backup in the body.
+const BackupIDHeader = "Cairn-Backup-Id"
+
+// NewBackup asks for a backup.
+type NewBackup struct {
+	// Recipients are up to 32 age public keys (age1...), each of which can decrypt the archive.
+	// Without any, it is not encrypted.
+	Recipients []string `json:"recipients,omitempty"`
+}
+
+// Backup describes an archive that was written completely.
+type Backup struct {
+	ID       string     `json:"id"`          // also in the archive's manifest
+	Started  fsm.Time   `json:"started_at"`  // the archive has everything that was acknowledged before this
+	Finished fsm.Time   `json:"finished_at"` // when its last byte was written
+	Node     fsm.NodeID `json:"node"`        // the id of the controller's leader that wrote it
+	// Location is the path on that node, or the s3:// URL, of a scheduled backup. Retention may have
+	// deleted it since. It is absent for a backup that was sent to a client.
+	Location   string            `json:"location,omitempty"`
+	Size       int64             `json:"size"`                 // bytes
+	SHA256     string            `json:"sha256"`               // of the archive after encryption, in hex
+	Encrypted  bool              `json:"encrypted"`            // whether it has recipients
+	Files      int               `json:"files"`                // the number of uploaded files in it
+	LostFiles  int               `json:"lost_files"`           // the number of files that it lacks because the cluster had no copy
+	Partitions []BackupPartition `json:"partitions,omitempty"` // absent from the cluster's status
+}
+
+// BackupPartition says how much of a partition's log a backup has.
+type BackupPartition struct {
+	ID    fsm.PartitionID `json:"id"`    // the partition's number
+	Index uint64          `json:"index"` // the backup has all log entries up to this one
+	Term  uint64          `json:"term"`  // the Raft term of that entry
+}
+
+// BackupFailure describes a backup that failed.
+type BackupFailure struct {
+	ID    string     `json:"id"`        // of the backup
+	At    fsm.Time   `json:"failed_at"` // when it failed
+	Node  fsm.NodeID `json:"node"`      // the id of the node that reported the failure
+	Cause string     `json:"cause"`     // the error
+}
+
+// Backups is the catalog of backups.
+type Backups struct {
+	Backups     []Backup       `json:"backups"`                // up to 100, the newest first
+	Failures    uint64         `json:"failures"`               // the number of failed backups since the cluster was created
+	LastFailure *BackupFailure `json:"last_failure,omitempty"` // the latest of them
+}
