@@ -9,6 +9,7 @@ TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 .DEFAULT_GOAL := help
 .PHONY: docs screenshots
 .PHONY: help web node build run demo test test-full race lint deps bench sim seeds jepsen jepsen-short fuzz clean
+.PHONY: release test-deploy
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -59,13 +60,17 @@ race: ## run both tiers with the race detector
 	$(GO) test -race -timeout 40m $(OTHERS)
 	$(GO) test -race -count 1 -timeout 40m -p 1 $(PROCESSES)
 
-lint: web ## check formatting, vet, staticcheck and the repository layout
+lint: web ## check formatting, vet, staticcheck, the Windows and macOS builds and the repository layout
 	@out="$$($(TOOL) gofumpt -l -extra $$(git ls-files -- '*.go'))"; \
 	  if [ -n "$$out" ]; then echo "gofumpt would change:"; echo "$$out"; exit 1; fi
 	$(NPM) run check
 	$(GO) vet ./...
+	for os in windows/amd64 darwin/arm64; do CGO_ENABLED=0 GOOS=$${os%/*} GOARCH=$${os#*/} $(GO) build -trimpath -o /dev/null . || exit; done
 	$(TOOL) staticcheck ./...
 	$(GO) test -count 1 -run "Tidy|TopLevel|Import" ./fsm
+
+release: ## build archives for six platforms in bin/release; a snapshot unless HEAD is tagged (needs goreleaser, syft)
+	goreleaser release --clean $$(git describe --tags --exact-match >/dev/null 2>&1 || echo --snapshot) $(ARGS)
 
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh

@@ -32,9 +32,15 @@ func versionLine(version string) string {
 	return fmt.Sprintf("cairn %s (%s %s/%s)\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
-// buildVersion returns the module version if the build has one, and otherwise "devel" with the
-// commit, if known. "+dirty" marks uncommitted changes.
+// release is set by the linker in release builds and container images.
+var release string
+
+// buildVersion returns the release or module version if the build has one, and otherwise "devel"
+// with the commit, if known. "+dirty" marks uncommitted changes.
 func buildVersion() string {
+	if release != "" {
+		return release
+	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "devel"

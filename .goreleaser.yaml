@@ -1,0 +1,50 @@
+# Release builds. "make release" runs this; see docs/deploy/README.md.
+version: 2
+project_name: cairn
+dist: bin/release
+
+before:
+  hooks:
+    - make web # the binaries embed the pages
+    - .ci/licenses.sh bin/THIRD-PARTY-LICENSES
+
+builds:
+  - goos: [linux, darwin, windows]
+    goarch: [amd64, arm64]
+    env: [CGO_ENABLED=0]
+    flags: [-trimpath]
+    ldflags: ["-s -w -X cairn/httpapi/cli.release={{ .Version }}"]
+    mod_timestamp: "{{ .CommitTimestamp }}"
+
+archives:
+  - formats: [tar.gz]
+    format_overrides:
+      - {goos: windows, formats: [zip]}
+    wrap_in_directory: true
+    files:
+      - LICENSE
+      - README.md
+      - {src: bin/THIRD-PARTY-LICENSES, strip_parent: true}
+      - docs/*.md
+      - docs/deploy/{README.md,cairn.service,cairn.yaml,Caddyfile,nginx.conf,kubernetes.yaml}
+
+sboms:
+  - id: binaries
+    artifacts: archive
+  # A scan of a binary finds its Go modules, but not the npm packages in the embedded pages.
+  - id: pages
+    artifacts: any
+    documents: ["{{ .ProjectName }}_{{ .Version }}_pages.sbom.json"]
+    args: ["file:../../httpapi/web/package-lock.json", --output, "spdx-json=$document"]
+
+checksum:
+  name_template: "{{ .ProjectName }}_{{ .Version }}_checksums.txt"
+
+snapshot:
+  version_template: "{{ .Version }}-snapshot.{{ .ShortCommit }}"
+
+# docs/CHANGELOG.md is written by hand, and publishing is a separate step.
+changelog:
+  disable: true
+release:
+  disable: true
