@@ -51,6 +51,10 @@ test: web ## fast tier: vet, type check, unit and simulation tests, and smoke te
 test-full: web ## the tests that "make test" omits: mutants, long simulations, process, fault and browser tests
 	@GO=$(GO) .ci/test.sh full
 
+test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API server, and the Windows binary under Wine
+	CAIRN_LONG=1 $(GO) test -count 1 -v -run 'TestProxies' ./httpapi/e2e
+	for check in systemd compose kubernetes windows; do .ci/deploy/$$check.sh || exit; done
+
 # Process tests use the whole machine, so they run one package at a time. They are never
 # cached, because go test does not track the binary that they build.
 PROCESSES = ./httpapi/e2e ./httpapi/faulttest

@@ -18,35 +18,31 @@ import (
 	"testing"
 )
 
-// nginxConfig has the settings that docs/operations.md recommends. Like nginx by default, it
-// replaces the Host header.
-const nginxConfig = `daemon off; master_process off; pid nginx.pid; error_log stderr;
+// nginxMain is a main configuration that keeps all files in the prefix directory.
+const nginxMain = `daemon off; master_process off; pid nginx.pid; error_log stderr;
 events {}
 http {
 	access_log off;
 	client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
-	server {
-		listen %s;
-		location /cairn/ {
-			proxy_pass %s;
-			proxy_http_version 1.1;
-			proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
-			client_max_body_size 512m;
-		}
+	%s
+}`
+
+// nginxPrefix has the settings that docs/operations.md recommends. Like nginx by default, it
+// replaces the Host header.
+const nginxPrefix = `server {
+	listen %s;
+	location /cairn/ {
+		proxy_pass %s;
+		proxy_http_version 1.1;
+		proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+		client_max_body_size 512m;
 	}
 }`
 
 func startNginx(t *testing.T, addr, upstream string) {
 	t.Helper()
-	program, err := exec.LookPath("nginx")
-	if err != nil {
-		program, err = exec.LookPath("/usr/sbin/nginx")
-	}
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because nginx is not installed. To install it: make deps\n\n", t.Name())
-		t.Skip("nginx is not installed")
-	}
-	config := writeTo(t, filepath.Join(t.TempDir(), "nginx.conf"), fmt.Appendf(nil, nginxConfig, addr, upstream))
+	program := needProgram(t, "nginx")
+	config := writeTo(t, filepath.Join(t.TempDir(), "nginx.conf"), fmt.Appendf(nil, nginxMain, fmt.Sprintf(nginxPrefix, addr, upstream)))
 	cmd := exec.CommandContext(t.Context(), program, "-e", "stderr", "-p", filepath.Dir(config), "-c", config)
 	cmd.Stderr = t.Output()
 	if err := cmd.Start(); err != nil {

@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# Builds the Dockerfile with Podman and runs compose.yaml on it, in a network namespace of its own.
+# No registry is used: the images of Node.js, Go and Caddy are replaced by this machine's programs.
+if [ "$(id -u)" -eq 0 ] && [ -z "${ISOLATED:-}" ]; then
+	(cd "$(dirname "$0")/../.." && go mod download && make -s web) || exit # fills the caches
+	ISOLATED=1 exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0"
+fi
+. "$(dirname "$0")/common.sh"
+need podman crun docker-compose caddy /usr/lib/podman/netavark /usr/lib/podman/aardvark-dns ip curl
+[ "$(id -u)" -eq 0 ] || skip "needs root"
+ip link set lo up
+mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /var/lib
+export CONTAINERS_CONF=$dir/containers.conf CONTAINERS_STORAGE_CONF=$dir/storage.conf DOCKER_HOST=unix:///run/podman.sock BUILDAH_ISOLATION=chroot
+cat >"$CONTAINERS_CONF" <<END
+containers = {cgroups = "disabled", log_driver = "k8s-file"}
+engine = {runtime = "crun", cgroup_manager = "cgroupfs", events_logger = "file", lock_type = "file", helper_binaries_dir = ["/usr/lib/podman"], conmon_path = ["$(command -v conmon)"]}
+END
+printf '[storage]\ndriver = "overlay"\ngraphroot = "/var/lib/containers"\nrunroot = "/run/containers"\n' >"$CONTAINERS_STORAGE_CONF"
+diagnose() { compose logs --tail 20; }
+compose() { docker-compose -f docs/deploy/compose.yaml --project-directory "$dir/project" "$@"; }
+
+# The builders' images are empty but for the mounts below.
+mkdir -p "$dir"/base/{etc/ssl/certs,tmp,usr/bin} "$dir"/caddy/{data,config}
+for link in bin lib lib64; do ln -s "usr/$link" "$dir/base/$link"; done
+cp /etc/ssl/certs/ca-certificates.crt "$dir/base/etc/ssl/certs"
+node=$(dirname "$(dirname "$(realpath "$(command -v node)")")")
+for image in $(awk '/^FROM .* AS / { print $3 }' docs/deploy/Dockerfile); do
+	tar -C "$dir/base" -c . | podman import -q -c ENV=PATH=/go/bin:/node/bin:/usr/bin -c ENV=HOME=/tmp -c ENV=GOPROXY=off \
+		-c ENV=GOCACHE=/cache/build -c ENV=GOMODCACHE=/cache/mod -c ENV=npm_config_cache=/cache/npm -c ENV=npm_config_offline=true \
+		-c "ENV=npm_config_registry=$(npm config get registry)" - "docker.io/library/$image"
+done
+cp "$(command -v caddy)" "$dir/caddy"
+tar -C "$dir/caddy" -c . | podman import -q -c ENV=XDG_DATA_HOME=/data -c ENV=XDG_CONFIG_HOME=/config \
+	-c 'CMD=["/caddy","run","--config","/etc/caddy/Caddyfile"]' - docker.io/library/caddy:2
+
+podman build --format docker --pull=never --network host -f docs/deploy/Dockerfile --build-arg VERSION=1.2.3 -t docker.io/library/cairn \
+	-v /usr:/usr:ro -v "$node:/node:ro" -v "$(go env GOROOT):/go:ro" -v "$(go env GOCACHE):/cache/build" \
+	-v "$(go env GOMODCACHE):/cache/mod" -v "$(npm config get cache):/cache/npm" .
+
+mkdir "$dir/project" && cp docs/deploy/Caddyfile "$dir/project"
+create_secrets "$dir/project/secrets"
+podman system service --time 0 "$DOCKER_HOST" 2>"$dir/podman.log" &
+pids+=($!)
+await compose ls
+compose up --detach --no-build
+for i in 1 2 3; do await podman healthcheck run "cairn-cairn-$i-1"; done
+
+podman cp cairn-cairn-1-1:/usr/local/bin/cairn "$dir"
+await podman cp cairn-caddy-1:/data/caddy/pki/authorities/local/root.crt "$dir"
+CAIRN_TOKEN=$(cat "$dir/project/secrets/admin-token")
+export CAIRN_TOKEN CAIRN_ADDR=https://localhost CAIRN_CA_CERT=$dir/root.crt PATH=$dir:$PATH
+cairn --version | grep -F 'cairn 1.2.3 '
+cairn ready --wait 2m
+curl -sSf --noproxy '*' --cacert "$CAIRN_CA_CERT" -o /dev/null https://localhost/admin # the pages are embedded
+cairn hunt create -f "$dir/hunt.json"
+cairn team add park red
+cairn hunt export park -f "$dir/park.zip"
+cairn hunt create -f "$dir/park.zip" --id copy # needs /tmp
+cairn backup create "$dir/backup" --addr http://127.0.0.1:8081
+
+# New containers may get other addresses.
+compose down
+compose up --detach --no-build
+for i in 1 2 3; do await podman healthcheck run "cairn-cairn-$i-1"; done
+cairn ready --wait 2m
+cairn submit park gate iron --team red
+compose down --volumes
+pass
