@@ -30,6 +30,20 @@ await() {
 	done
 }
 
+# Starts a command as process 1 of new namespaces, in a cgroup below the caller's. $! is its parent.
+isolate() {
+	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	cgroup=$(findmnt -n -f -t cgroup2 -o TARGET) || skip "needs cgroup2"
+	cgroup=$cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/cairn-test-$$
+	mkdir "$cgroup"
+	cleanup() { await find "$cgroup" -depth -type d -delete; }
+	(
+		echo $BASHPID >"$cgroup/cgroup.procs"
+		exec unshare --pid --kill-child --mount-proc --net --uts --ipc --cgroup "$@"
+	) &
+	pids+=($!)
+}
+
 # Creates the secrets as docs/deploy/README.md does.
 create_secrets() {
 	mkdir -p -m 700 "$1"

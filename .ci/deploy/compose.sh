@@ -1,21 +1,27 @@
 #!/usr/bin/env bash
 # Builds the Dockerfile with Podman and runs compose.yaml on it, in a network namespace of its own.
 # No registry is used: the images of Node.js, Go and Caddy are replaced by this machine's programs.
-if [ "$(id -u)" -eq 0 ] && [ -z "${ISOLATED:-}" ]; then
-	(cd "$(dirname "$0")/../.." && go mod download && make -s web) || exit # fills the caches
-	ISOLATED=1 exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0"
-fi
 . "$(dirname "$0")/common.sh"
 need podman crun docker-compose caddy /usr/lib/podman/netavark /usr/lib/podman/aardvark-dns ip curl
-[ "$(id -u)" -eq 0 ] || skip "needs root"
+if [ $$ -ne 1 ]; then
+	diagnose() { :; }
+	go mod download && make -s web >/dev/null # the build uses their caches
+	isolate .ci/deploy/compose.sh
+	wait $!
+	exit
+fi
+mount -t sysfs sysfs /sys && mount -t cgroup2 cgroup2 /sys/fs/cgroup
 ip link set lo up
 mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /var/lib
-export CONTAINERS_CONF=$dir/containers.conf CONTAINERS_STORAGE_CONF=$dir/storage.conf DOCKER_HOST=unix:///run/podman.sock BUILDAH_ISOLATION=chroot
+export CONTAINERS_CONF=$dir/containers.conf CONTAINERS_STORAGE_CONF=$dir/storage.conf DOCKER_HOST=unix:///run/podman.sock
 cat >"$CONTAINERS_CONF" <<END
-containers = {cgroups = "disabled", log_driver = "k8s-file"}
+containers = {cgroups = "disabled", pids_limit = 0, log_driver = "k8s-file", default_ulimits = ["nofile=$(ulimit -Hn):$(ulimit -Hn)", "nproc=4096:4096"]}
 engine = {runtime = "crun", cgroup_manager = "cgroupfs", events_logger = "file", lock_type = "file", helper_binaries_dir = ["/usr/lib/podman"], conmon_path = ["$(command -v conmon)"]}
 END
 printf '[storage]\ndriver = "overlay"\ngraphroot = "/var/lib/containers"\nrunroot = "/run/containers"\n' >"$CONTAINERS_STORAGE_CONF"
+mkdir -p "$dir/.config/containers"
+echo '{"default": [{"type": "insecureAcceptAnything"}]}' >"$dir/.config/containers/policy.json" # all images are local
+podman() { HOME=$dir PODMAN_IGNORE_CGROUPSV1_WARNING=1 command podman "$@"; }
 diagnose() { compose logs --tail 20; }
 compose() { docker-compose -f docs/deploy/compose.yaml --project-directory "$dir/project" "$@"; }
 
@@ -29,11 +35,11 @@ for image in $(awk '/^FROM .* AS / { print $3 }' docs/deploy/Dockerfile); do
 		-c ENV=GOCACHE=/cache/build -c ENV=GOMODCACHE=/cache/mod -c ENV=npm_config_cache=/cache/npm -c ENV=npm_config_offline=true \
 		-c "ENV=npm_config_registry=$(npm config get registry)" - "docker.io/library/$image"
 done
-cp "$(command -v caddy)" "$dir/caddy"
+cp "$(command -v caddy)" "$dir/caddy" && ldd "$dir/caddy/caddy" | grep -o '/[^ ]*' | xargs -r cp -L --parents -t "$dir/caddy" || true # unless static
 tar -C "$dir/caddy" -c . | podman import -q -c ENV=XDG_DATA_HOME=/data -c ENV=XDG_CONFIG_HOME=/config \
 	-c 'CMD=["/caddy","run","--config","/etc/caddy/Caddyfile"]' - docker.io/library/caddy:2
 
-podman build --format docker --pull=never --network host -f docs/deploy/Dockerfile --build-arg VERSION=1.2.3 -t docker.io/library/cairn \
+podman build --runtime-flag cgroup-manager=disabled --format docker --pull=never --network host -f docs/deploy/Dockerfile --build-arg VERSION=1.2.3 -t docker.io/library/cairn \
 	-v /usr:/usr:ro -v "$node:/node:ro" -v "$(go env GOROOT):/go:ro" -v "$(go env GOCACHE):/cache/build" \
 	-v "$(go env GOMODCACHE):/cache/mod" -v "$(npm config get cache):/cache/npm" .
 

@@ -4,12 +4,8 @@
 . "$(dirname "$0")/common.sh"
 need /lib/systemd/systemd unshare nsenter ip openssl
 [ "$(id -u)" -eq 0 ] || skip "needs root"
-cgroup=$(findmnt -n -f -t cgroup2 -o TARGET) || skip "needs cgroup2"
-cgroup=$cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/cairn-test-$$
-mkdir "$cgroup"
 root=$dir/root
 diagnose() { tail -n 20 "$root"/log/*; }
-cleanup() { await find "$cgroup" -depth -type d -delete; }
 
 mkdir -p "$root"/{usr,proc,sys,dev,run,tmp,var/tmp,var/lib,log,local/bin,units/cairn.service.d,etc/cairn}
 chmod 1777 "$root"/{tmp,var/tmp}
@@ -50,11 +46,7 @@ boot() {
 	pivot_root . log && umount -l /log && mount --make-rshared /
 	exec env -i container=test SYSTEMD_UNIT_PATH=/units /lib/systemd/systemd --unit=basic.target
 }
-(
-	echo $BASHPID >"$cgroup/cgroup.procs"
-	exec unshare --pid --kill-child --mount --net --uts --ipc --cgroup bash -ec "$(declare -f boot); boot $root"
-) &
-pids+=($!)
+isolate bash -ec "$(declare -f boot); boot $root"
 await pgrep -x -P $! systemd
 init=$(pgrep -P $!)
 inside() {

@@ -21,8 +21,6 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  ulimits:
-    nofile: 65536
   # "on-failure" would not start the node after a reboot. Stop a node that has left the cluster.
   restart: unless-stopped
   stop_grace_period: 60s
