@@ -3,18 +3,23 @@
 # a file system that drops unsynced writes, prometheus (with promtool), wrk, nginx, chromium,
 # zbar-tools and poppler-utils to scan printed sheets, geographiclib-tools to check distances,
 # jq for the API guide, and SeaweedFS as an S3 server.
+# Caddy, Compose and systemd-analyze check the files in docs/deploy.
 # Tests whose package is missing are skipped. Because go test reports skips only with -v,
 # "deps.sh check" prints what will be skipped, and installs nothing.
 set -euo pipefail
 
-packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium geographiclib-tools jq)
+packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium geographiclib-tools jq systemd)
+# From conda-forge, as program:package. Debian has no S3 server, and its Caddy and Compose are too old.
+programs=(weed:seaweedfs caddy:caddy docker-compose:docker-compose)
 
 missing=()
 for p in "${packages[@]}"; do
 	dpkg-query -W -f '${Status}' "$p" 2>/dev/null | grep -q 'ok installed' || missing+=("$p")
 done
 if [ "${1:-}" = check ]; then
-	command -v weed >/dev/null || echo "SKIPPED: the test of --media, which needs SeaweedFS. Install it with: make deps"
+	for p in "${programs[@]}"; do
+		command -v "${p%:*}" >/dev/null || echo "SKIPPED: tests that need ${p#*:}. Install it with: make deps"
+	done
 	command -v dpkg-query >/dev/null || missing=("possibly some of ${packages[*]}")
 	[ ${#missing[@]} -eq 0 ] || echo "SKIPPED: tests that need ${missing[*]}. Install them with: make deps"
 	unshare --map-root-user --net true 2>/dev/null || [ "$(id -u)" -eq 0 ] ||
@@ -22,17 +27,19 @@ if [ "${1:-}" = check ]; then
 	exit 0
 fi
 
-# Debian has no S3 server, so SeaweedFS comes from conda-forge.
-if command -v weed >/dev/null; then
-	echo "Already installed: SeaweedFS"
-elif ! command -v micromamba >/dev/null; then
-	echo "SKIPPED: SeaweedFS needs micromamba. Install that as the Mamba documentation describes and run this again, or put a SeaweedFS release's weed on the PATH." >&2
-elif [ "$(id -u)" -ne 0 ]; then
-	echo "SKIPPED: installing SeaweedFS requires root. Run: sudo $0" >&2
-else
-	micromamba create -q -y -p /opt/seaweedfs -c conda-forge seaweedfs
-	ln -sf /opt/seaweedfs/bin/weed /usr/local/bin/weed
-fi
+for p in "${programs[@]}"; do
+	program=${p%:*} package=${p#*:}
+	if command -v "$program" >/dev/null; then
+		echo "Already installed: $package"
+	elif ! command -v micromamba >/dev/null; then
+		echo "SKIPPED: $package needs micromamba. Install that as the Mamba documentation describes and run this again, or put $program on the PATH." >&2
+	elif [ "$(id -u)" -ne 0 ]; then
+		echo "SKIPPED: installing $package requires root. Run: sudo $0" >&2
+	else
+		micromamba create -q -y -p "/opt/$package" -c conda-forge "$package"
+		ln -sf "/opt/$package/bin/$program" "/usr/local/bin/$program"
+	fi
+done
 
 if [ ${#missing[@]} -eq 0 ]; then
 	echo "Already installed: ${packages[*]}"
