@@ -26,6 +26,9 @@ archives:
       - README.md
       - {src: bin/THIRD-PARTY-LICENSES, strip_parent: true}
       - docs/*.md
+      - docs/examples
+      - docs/images
+      - docs/reference
       - docs/deploy/{README.md,cairn.service,cairn.yaml,Caddyfile,nginx.conf,kubernetes.yaml}
 
 sboms:

@@ -17,7 +17,8 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 COPY --from=pages /src/httpapi/web/dist httpapi/web/dist
-ARG TARGETARCH VERSION
+ARG TARGETARCH
+ARG VERSION
 RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -ldflags "-s -w -X cairn/httpapi/cli.release=$VERSION" -o /out/cairn . \
     && mkdir /out/empty
 
