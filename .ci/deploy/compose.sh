@@ -35,7 +35,8 @@ for image in $(awk '/^FROM .* AS / { print $3 }' docs/deploy/Dockerfile); do
 		-c ENV=GOCACHE=/cache/build -c ENV=GOMODCACHE=/cache/mod -c ENV=npm_config_cache=/cache/npm -c ENV=npm_config_offline=true \
 		-c "ENV=npm_config_registry=$(npm config get registry)" - "docker.io/library/$image"
 done
-cp "$(command -v caddy)" "$dir/caddy" && ldd "$dir/caddy/caddy" | grep -o '/[^ ]*' | xargs -r cp -L --parents -t "$dir/caddy" || true # unless static
+cp "$(command -v caddy)" "$dir/caddy"
+ldd /bin/sh | grep -o '/[^ ]*' | xargs cp -L --parents -t "$dir/caddy" # the dynamic loader
 tar -C "$dir/caddy" -c . | podman import -q -c ENV=XDG_DATA_HOME=/data -c ENV=XDG_CONFIG_HOME=/config \
 	-c 'CMD=["/caddy","run","--config","/etc/caddy/Caddyfile"]' - docker.io/library/caddy:2
 
