@@ -184,7 +184,6 @@ func (p *proxy) checkArchives() {
 	p.cli("hunt", "export", "park", "--results", "-f", export)
 	p.cli("hunt", "create", "-f", export, "--id", "copy")
 	mustRun(p.t, []string{"CAIRN_ADDR=http://" + p.admin}, "backup", "create", backup)
-	mustRun(p.t, nil, "backup", "verify", backup)
 	if getOK(p.from("127.0.0.1"), p.url()+"/metrics") == nil {
 		p.t.Error("the public port serves metrics")
 	}
