@@ -17,10 +17,13 @@ import (
 
 	"filippo.io/age"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/backup"
+	"cairn/cluster/restore"
 	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -48,6 +51,9 @@ func (s *sim) backUp(i int, to *interruptedBuffer) (controller.Backup, *simtest.
 	}
 	archive, err := simtest.ReadArchive(to.content)
 	if err != nil {
+		s.t.Fatal(err)
+	}
+	if _, err := restore.Verify(s.t.Context(), restore.Source{Archive: bytes.NewReader(to.content), Game: s.nodes[i].node.hooks.NewHunt}); err != nil {
 		s.t.Fatal(err)
 	}
 	if entry.Size != int64(len(to.content)) || entry.Hash != sha256.Sum256(to.content) || entry.Files != len(archive.Files) ||
@@ -110,7 +116,13 @@ func TestBackupThroughEveryNode(t *testing.T) {
 
 		identity, _ := age.GenerateX25519Identity()
 		var encrypted bytes.Buffer
-		entry, err := s.live(1).Backups().Create(t.Context(), backup.Request{Recipients: []string{identity.Recipient().String()}}, &encrypted)
+		req := backup.Request{Act: auth.NewAct(1, audit.Actor{Role: auth.RoleAdmin}), Recipients: []string{identity.Recipient().String()}}
+		req.Accepted = func(id string) {
+			if log := fmt.Sprint(controller.Audit(s.live(1).meta.State(), &audit.Query{Limit: 100})); !strings.Contains(log, "backup/"+id) {
+				t.Errorf("before the first byte, the audit log is %s", log)
+			}
+		}
+		entry, err := s.live(1).Backups().Create(t.Context(), req, &encrypted)
 		if err != nil || !entry.Encrypted || bytes.Contains(encrypted.Bytes(), []byte("xxxxxxxx")) {
 			t.Fatalf("an encrypted backup: %+v, %v", entry, err)
 		}

@@ -15,7 +15,7 @@ var allowedImports = map[string]string{
 	"cluster/admin":       "cluster/auth cluster/clock cluster/health cluster/heartbeat cluster/identity cluster/meta cluster/placement cluster/raftgroup cluster/replica cluster/rpc cluster/transport fsm/audit fsm/controller fsm/partition store",
 	"cluster/admission":   "cluster/tracing",
 	"cluster/auth":        "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/audit fsm/controller store",
-	"cluster/backup":      "cluster/auth cluster/blobs cluster/clock cluster/meta cluster/replica cluster/rpc cluster/transport fsm/controller fsm/partition store/backup store/osfs",
+	"cluster/backup":      "cluster/auth cluster/blobs cluster/clock cluster/meta cluster/replica cluster/rpc cluster/transport fsm/audit fsm/controller fsm/partition store/backup store/osfs",
 	"cluster/blobs":       "cluster/clock cluster/engine cluster/meta cluster/raftgroup cluster/replica cluster/rpc fsm/audit fsm/controller fsm/partition store store/blob",
 	"cluster/bootstrap":   "",
 	"cluster/clock":       "",

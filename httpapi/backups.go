@@ -45,7 +45,7 @@ func createBackup(c *call, b Backups) error {
 	}
 	out := &attachment{call: c, media: backupMedia}
 	newPace(c).extend(archiveTimeout)
-	return b.CreateBackup(c.r.Context(), backup.Request{Recipients: in.Recipients, Accepted: func(id string) {
+	return b.CreateBackup(c.r.Context(), backup.Request{Act: c.session.Act(), Recipients: in.Recipients, Accepted: func(id string) {
 		out.name = "cairn-" + id + ".backup"
 		c.w.Header().Set(rest.BackupIDHeader, id)
 		c.w.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file

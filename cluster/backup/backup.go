@@ -41,6 +41,7 @@ import (
 	"cairn/cluster/rpc"
 	"cairn/cluster/transport"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	format "cairn/store/backup"
 )
@@ -86,6 +87,8 @@ func New(ctx context.Context, conf Config) *Service {
 
 // Request asks for a backup.
 type Request struct {
+	// Act is recorded in the audit log before the first byte is written.
+	Act audit.Act
 	// Recipients are age public keys. Without any, the archive is not encrypted.
 	Recipients []string
 	// Accepted, if set, is called with the backup's ID before the first byte is written.
@@ -105,6 +108,13 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 	id := s.newID()
 	began := false
 	entry, err := s.receive(ctx, archiveRequest{id, req.Recipients}, func(archive io.Reader) error {
+		act := req.Act.Describe("backup.create", "backup/"+id, fmt.Sprintf("encrypted to %d recipients", len(req.Recipients)))
+		if len(req.Recipients) == 0 {
+			act.Detail = "not encrypted"
+		}
+		if err := s.propose(ctx, &controller.Audited{Act: act}); err != nil {
+			return err
+		}
 		if began = true; req.Accepted != nil {
 			req.Accepted(id)
 		}
@@ -112,7 +122,7 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 		return err
 	})
 	if err == nil {
-		return entry, s.record(ctx, entry)
+		return entry, s.propose(ctx, &controller.RecordBackup{Backup: entry})
 	}
 	if began && ctx.Err() == nil { // a response that has begun cannot carry the cause to the client
 		s.recordFailure(ctx, id, err)
@@ -148,11 +158,11 @@ func (s *Service) receive(ctx context.Context, req archiveRequest, store func(io
 	return entry, err
 }
 
-func (s *Service) record(ctx context.Context, entry controller.Backup) error {
+func (s *Service) propose(ctx context.Context, cmd controller.Command) error {
 	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
-	if _, err := s.conf.Meta.Propose(ctx, &controller.RecordBackup{Backup: entry}); err != nil {
-		return fmt.Errorf("record the backup in the catalog: %w", err)
+	if _, err := s.conf.Meta.Propose(ctx, cmd); err != nil {
+		return fmt.Errorf("record the backup in the controller: %w", err)
 	}
 	return nil
 }
@@ -163,7 +173,7 @@ func (s *Service) recordFailure(ctx context.Context, id string, cause error) {
 	ctx, cancel := context.WithTimeout(ctx, failureTimeout)
 	defer cancel()
 	failure := controller.BackupFailure{ID: id, At: s.conf.Clock.Time(), Node: s.conf.Router.Self(), Cause: text}
-	if _, err := s.conf.Meta.Propose(ctx, &controller.RecordBackupFailure{Failure: failure}); err != nil {
+	if err := s.propose(ctx, &controller.RecordBackupFailure{Failure: failure}); err != nil {
 		s.conf.Log.Warn("cannot record the failure of a backup", "err", err)
 	}
 }

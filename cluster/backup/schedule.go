@@ -106,7 +106,7 @@ func (s *Service) takeScheduled(ctx context.Context, id string) error {
 		return err
 	}
 	entry.Destination = schedule.To.URL()
-	if err := s.record(ctx, entry); err != nil {
+	if err := s.propose(ctx, &controller.RecordBackup{Backup: entry}); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, destinationTimeout)

@@ -45,7 +45,8 @@ func newRoot() *cobra.Command {
 	f.StringVar(&o.plot, "plot", "", "also draw the results into this SVG `FILE`")
 	root.AddCommand(
 		throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o),
-		eventsCommand(&o), rejudgeCommand(&o), scoringCommand(&o), failureCommand(&o), soakCommand(&o), plotCommand(&o), baselineCommand(),
+		eventsCommand(&o), rejudgeCommand(&o), backupCommand(&o), scoringCommand(&o),
+		failureCommand(&o), soakCommand(&o), plotCommand(&o), baselineCommand(),
 	)
 	return root
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
-	"slices"
 	"strconv"
 	"time"
 
@@ -68,40 +66,27 @@ func (p *rejudge) run(ctx context.Context) (*table, error) {
 	}
 	players.Rate, players.Concurrency = playerShare*capacity, quietClients
 
-	t := newTable(chart{x: "operation", panels: [][]string{{"seconds"}}}, "operation", "seconds", "time/import", "players_p99_ms", "p99/baseline")
-	var imported float64
-	timed := func(name string, f func() error) error {
-		progress("Timing: %s ...", name)
-		began := time.Now()
-		if err := f(); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		seconds := time.Since(began).Seconds()
-		if imported == 0 {
-			imported = seconds
-		}
-		t.add(name, seconds, seconds/imported, math.NaN(), math.NaN())
-		return nil
-	}
+	t := newImportTable()
 	guesses, hunt := b.client.Guesses(), players.Hunt
-	if err := timed("import", func() error { return p.importGuesses(ctx, b.client, players) }); err != nil {
-		return t, err
+	if err := t.time("import", func() error { return p.importGuesses(ctx, b.client, players) }); err != nil {
+		return t.table, err
 	}
-	if err := timed("dry run", func() error { return p.accept(ctx, guesses, hunt, true) }); err != nil {
-		return t, err
+	dryRun := func() error { return p.accept(ctx, guesses, hunt, true) }
+	if err := t.time("dry run", dryRun); err != nil {
+		return t.table, err
 	}
-	if err := p.comparePlayers(ctx, b, players, t); err != nil {
-		return t, err
+	if err := t.comparePlayers(ctx, b, players, p.turns, "players during dry runs", dryRun); err != nil {
+		return t.table, err
 	}
 	feed := func(f client.SubmissionFilter) func() error {
 		return func() error { _, err := guesses.Submissions(ctx, hunt, f, client.Page{}); return err }
 	}
 	count := func() error { _, err := guesses.WrongAnswers(ctx, hunt, "", client.Page{}); return err }
-	return t, errors.Join(
-		timed("feed, first page", feed(client.SubmissionFilter{})),
-		timed("feed, no match", feed(client.SubmissionFilter{Answer: "absent"})),
-		timed("wrong answers", count), timed("wrong answers again", count),
-		timed("rejudge", func() error { return p.accept(ctx, guesses, hunt, false) }),
+	return t.table, errors.Join(
+		t.time("feed, first page", feed(client.SubmissionFilter{})),
+		t.time("feed, no match", feed(client.SubmissionFilter{Answer: "absent"})),
+		t.time("wrong answers", count), t.time("wrong answers again", count),
+		t.time("rejudge", func() error { return p.accept(ctx, guesses, hunt, false) }),
 	)
 }
 
@@ -142,29 +127,6 @@ func (p *rejudge) accept(ctx context.Context, g client.Guesses, hunt fsm.HuntID,
 	err := g.Rejudge(ctx, hunt, rest.NewRejudge{Clue: load.Clue, Accept: missedAnswer, DryRun: dryRun}, func(step *rest.Rejudge) { changes += len(step.Changes) })
 	if want := (p.teams + missedEvery - 1) / missedEvery; err == nil && changes != want {
 		return fmt.Errorf("%d changes, expected %d", changes, want)
-	}
-	return err
-}
-
-// comparePlayers adds the players' latency with and without dry runs to t.
-func (p *rejudge) comparePlayers(ctx context.Context, b *testbed, players load.Config, t *table) error {
-	dryRuns := func(ctx context.Context, done <-chan struct{}, _ int) (*load.Result, error) {
-		for {
-			select {
-			case <-done:
-				return nil, nil
-			default:
-			}
-			if err := p.accept(ctx, b.client.Guesses(), players.Hunt, true); err != nil {
-				return nil, err
-			}
-		}
-	}
-	c := newComparisonTable()
-	err := b.compare(ctx, c, players, p.turns, disturbance{name: "players alone", baseline: true}, disturbance{name: "players during dry runs", run: dryRuns})
-	p99, ratio := slices.Index(c.columns, "p99_ms"), slices.Index(c.columns, "p99/baseline")
-	for _, row := range c.rows {
-		t.add(row[0], nil, nil, row[p99], row[ratio])
 	}
 	return err
 }
