@@ -37,6 +37,7 @@ var nemeses = map[string][]nemesis{
 	"disk":   {{"slow disk", (*faultWorld).slowDisks}},
 	"clock":  {{"clock", (*faultWorld).skewClocks}},
 	"backup": {{"backup", (*faultWorld).backup}},
+	"keys":   {{"rotate keys", (*faultWorld).rotateKeys}},
 	"members": {
 		{"join", (*faultWorld).join}, {"leave", (*faultWorld).leave}, {"drain", (*faultWorld).drain},
 	},
@@ -239,7 +240,7 @@ func (w *faultWorld) join(rng *rand.Rand) string {
 	if i < 0 || w.alive(0) == nil {
 		return ""
 	}
-	if !w.start(i) {
+	if w.renewJoinToken(); !w.start(i) {
 		return fmt.Sprintf("node %d did not find the cluster", i)
 	}
 	return fmt.Sprint("node ", i)

@@ -134,6 +134,7 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	faults.Wait()
 	w.heal()
 	playing.Wait()
+	w.auditKeys()
 	audit, end := context.WithTimeout(ctx, 2*time.Minute)
 	defer end()
 	s.play.Audit(audit, w, w.log, w.running())

@@ -36,6 +36,8 @@ type faultWorld struct {
 	stretch  time.Duration // multiplier of fault durations
 	reassign time.Duration // see Config.ReassignAfter
 
+	joinToken atomic.Pointer[string] // replaces the initial one after a rotation
+
 	lives  []*life       // by node; nil if stopped. Guarded by mu, like nodes
 	born   int           // processes started so far
 	begins chan struct{} // closed when the next submission starts; see awaitInFlight
@@ -142,6 +144,9 @@ func (w *faultWorld) tune(sn *simNode, c *Config) {
 	c.ReassignAfter, c.Trailing = w.reassign, w.trailing
 	c.Events.SnapshotTook = func(string, time.Duration) { w.snaps.Add(1) }
 	c.Fatal = w.onFatal(sn, "fatal")
+	if token := w.joinToken.Load(); token != nil && c.JoinToken != "" {
+		c.JoinToken = *token
+	}
 	if os.Getenv("CAIRN_SEED") == "" { // log only when a single seed runs
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -161,6 +166,7 @@ func (w *faultWorld) start(i int) bool {
 	sn.used.Store(true)
 	n, dir, err := w.open(i, sn)
 	if err != nil {
+		w.renewJoinToken() // for the next attempt
 		return false
 	}
 	w.adopt(i, n, dir)

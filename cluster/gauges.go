@@ -26,6 +26,7 @@ type Gauges struct {
 	Messages, Bytes   uint64         // sent to other nodes since startup
 	Writes            uint64         // socket writes since startup
 	Heartbeats, Lost  uint64         // heartbeats with and without a response since startup
+	Certificate       time.Time      // expiry of the node's certificate
 	Admission         admission.Stats
 	Blobs             blobs.Stats
 	Backups           backup.Stats
@@ -52,7 +53,7 @@ func (n *Node) Gauges() Gauges {
 	}
 	g.ClockOffset, _ = n.heartbeats.ClockOffset()
 	g.Messages, g.Bytes = n.link.Sent()
-	g.Writes = n.link.Writes()
+	g.Writes, g.Certificate = n.link.Writes(), n.certs.Expires()
 	g.Heartbeats, g.Lost = n.heartbeats.Counts()
 	g.Admission, g.CutOff = n.scheduler.Stats(), n.router.Breakers().Count()
 	g.Blobs, g.Backups = n.blobs.Stats(), n.backups.Stats()

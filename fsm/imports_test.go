@@ -64,7 +64,7 @@ var allowedImports = map[string]string{
 	"cluster/game/webhook":             "cluster/engine fsm/controller fsm/game",
 	"cluster/game/webhook/webhooktest": "",
 	"cluster/restore":                  "cluster/admin cluster/auth cluster/identity cluster/meta cluster/raftgroup cluster/replica fsm/controller fsm/partition store store/backup store/blob",
-	"cluster/rotation":                 "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller",
+	"cluster/rotation":                 "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/audit fsm/controller",
 	"cluster/yamldoc":                  "",
 	"fsm/game":                         "fsm/partition",
 

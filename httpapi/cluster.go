@@ -19,6 +19,7 @@ type Cluster interface {
 	// Game returns the game service. It is called once.
 	Game() *game.Service
 	Tokens
+	KeyRotator
 	Operator
 	Backups
 }

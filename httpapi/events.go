@@ -88,8 +88,12 @@ func (a *api) getEvents(c *call) error {
 		return nil
 	}
 	w, request := &eventWriter{stream: stream}, c.id
-	if c.principal != nil && c.principal.Role != game.RoleTeam { // the stream checks a team's token itself
-		w.allowed = a.stillValid(c.token)
+	switch token := c.token; {
+	case c.principal == nil:
+	case c.principal.Role == game.RoleTeam: // the stream itself ends when the team's token is revoked
+		w.signed = func(ctx context.Context) error { return a.game.CheckTeamSignature(ctx, token) }
+	default:
+		w.allowed = a.stillValid(token)
 	}
 	a.serveEventBody(c, func(ctx context.Context, conn eventConn) {
 		defer release()
@@ -111,6 +115,7 @@ type eventWriter struct {
 	conn    eventConn
 	stream  *game.Stream
 	allowed func(context.Context) error // checks an organizer's token; nil for other callers
+	signed  func(context.Context) error // checks a team's token, without blocking; nil for other callers
 	pending *bytes.Buffer               // nil if there is nothing to flush, so that an idle stream holds none
 	err     error                       // of the first failed write
 }
@@ -141,6 +146,11 @@ func (w *eventWriter) run(ctx context.Context) error {
 }
 
 func (w *eventWriter) poll(ctx context.Context) error {
+	if w.signed != nil {
+		if err := w.signed(ctx); err != nil {
+			return err
+		}
+	}
 	if w.allowed != nil {
 		ctx, cancel := context.WithTimeout(ctx, DefaultTimeout)
 		defer cancel()

@@ -126,6 +126,10 @@ func TestEventStreamsEnd(t *testing.T) {
 		{"team token", "t", "revoked", 401, func(t *testing.T, s *server) {
 			s.must(t, nil, "POST", teamsPath+"/red/token", apitest.Organizer, "")
 		}},
+		{"team key rotated", "t", "revoked", 401, func(_ *testing.T, s *server) {
+			s.cluster.Secret = "rotated"
+			time.Sleep(15 * time.Second) // an idle stream checks at its next comment
+		}},
 		{"organizer token", "o", "revoked", 401, func(t *testing.T, s *server) {
 			s.must(t, nil, "DELETE", "/v1/tokens/tk-maze", apitest.Admin, "")
 			s.answer(t, "blue", apitest.Organizer, "gate", "a secret")

@@ -101,6 +101,8 @@ GET /whoami
 GET /routing
 GET /cluster
 GET /cluster/nodes
+POST /cluster/keys/rotate {"team_tokens": false}
+GET /cluster/keys
 GET /cluster/partitions
 GET /cluster/snapshots
 POST /cluster/backups {"recipients": []}

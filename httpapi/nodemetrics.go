@@ -144,6 +144,7 @@ var (
 	descClock   = desc("cairn_clock_offset_seconds", "Offset of this node's clock from the controller leader's; positive if ahead.")
 
 	descMedia        = desc("cairn_media_bytes", "Bytes of uploaded files on this node: those of its replicas, and cached ones.", "store")
+	descCertificate  = desc("cairn_node_certificate_expiry_timestamp_seconds", "Unix time at which the certificate of this node's cluster port expires.")
 	descMediaMissing = desc("cairn_media_missing_files", "Files of this node's replicas that it failed to fetch.")
 	descMediaCorrupt = desc("cairn_media_corrupt_files_total", "Corrupt copies of uploaded files found on this node.")
 	descMediaFetched = desc("cairn_media_fetched_bytes_total", "Bytes of uploaded files copied from a node or from the object store.")
@@ -158,7 +159,7 @@ var (
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock,
-		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree,
+		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree, descCertificate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched,
 		descBackupTime, descBackupEvery, descBackupFailures, descBackupSize, descBackupLost,
 	} {
@@ -215,6 +216,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	count(descBackupFailures, g.Backups.Failures)
 	count(descSent, g.Messages)
 	count(descWrites, g.Writes)
+	gauge(descCertificate, float64(g.Certificate.Unix()))
 	count(descBytes, g.Bytes)
 	count(descBeats, g.Heartbeats, "answered")
 	count(descBeats, g.Lost, "lost")

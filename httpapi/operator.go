@@ -190,7 +190,7 @@ func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 }
 
 func restToken(t *controller.Token) rest.Token {
-	out := rest.Token{ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: optionalTime(t.Expires)}
+	out := rest.Token{ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: optionalTime(t.Expires), FromKey: t.FromKey}
 	if t.Limited {
 		uses := t.Uses
 		out.UsesLeft = &uses

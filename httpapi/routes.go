@@ -88,6 +88,7 @@ func routes(a *api) []route {
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, backupRoutes(a.Cluster)...)
 	table = append(table, tokenRoutes(clusterAPI{a.Cluster})...)
+	table = append(table, keyRoutes(a.Cluster)...)
 	table = append(table, publicRoutes(a)...)
 	table = append(table, pageRoutes(a)...)
 	if !a.HideMetrics {

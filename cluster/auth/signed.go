@@ -79,6 +79,12 @@ func (s *Service) KeyedHash(ctx context.Context, message []byte) ([]byte, error)
 	return mac(keys.HashKey, message), nil
 }
 
+// DeriveKey returns 16 secret bytes for a purpose. All members return the same value, until a
+// rotation replaces the cluster key.
+func (s *Service) DeriveKey(purpose string) []byte {
+	return mac(s.id.Keys.Load().Active().ClusterKey, []byte("cairn/derived key/1/"+purpose))
+}
+
 func keyMAC(g *identity.Generation, payload []byte) []byte {
 	return mac(g.ClusterKey, append([]byte(keyPurpose+g.Authority.Cluster()), payload...))
 }

@@ -98,6 +98,7 @@ func (s *Service) store(ctx context.Context, act audit.Act, t controller.Token, 
 			return t, "", err
 		}
 	}
+	t.FromKey = s.fromKey(act.Actor)
 	cmd := &controller.Audited{Act: tokenAct(act, "token.create", t), Command: &controller.CreateToken{Now: s.clock.Time(), Token: t}}
 	if _, err := s.meta.Propose(ctx, cmd); err != nil {
 		// An attempt whose response was lost may have stored it.
@@ -106,6 +107,16 @@ func (s *Service) store(ctx context.Context, act audit.Act, t controller.Token, 
 		}
 	}
 	return t, text, nil
+}
+
+// fromKey reports whether an actor's authority may stem from a key token. That includes a token
+// that was revoked during its request, whose origin is no longer known.
+func (s *Service) fromKey(by audit.Actor) bool {
+	if by.Token == "" {
+		return by.Role == RoleAdmin
+	}
+	parent, ok := s.meta.State().Token(by.Token)
+	return !ok || parent.FromKey
 }
 
 // ListTokens returns the stored tokens. The read is linearizable.

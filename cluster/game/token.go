@@ -54,17 +54,30 @@ func (s *Service) signToken(ctx context.Context, p *Principal) (string, error) {
 	return teamTokenPrefix + base64.RawURLEncoding.EncodeToString(signed), nil
 }
 
-// AuthenticateTeam verifies a team's token. It returns Unauthenticated if the token
-// is forged or its hunt has been deleted. It does not check the generation.
-func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principal, error) {
+// verifyToken returns the payload of a team's token.
+func (s *Service) verifyToken(ctx context.Context, token string) ([]byte, error) {
 	signed, err := base64.RawURLEncoding.Strict().DecodeString(strings.TrimPrefix(token, teamTokenPrefix))
 	if err != nil {
 		return nil, errInvalidTeamToken
 	}
 	payload, err := s.keys.Verify(ctx, signed)
-	if fsm.KindOf(err) == fsm.Unauthenticated {
+	if err != nil && fsm.KindOf(err) == fsm.Unauthenticated {
 		return nil, errInvalidTeamToken
-	} else if err != nil {
+	}
+	return payload, err
+}
+
+// CheckTeamSignature returns Unauthenticated once a rotation has retired the key of a team's token.
+func (s *Service) CheckTeamSignature(ctx context.Context, token string) error {
+	_, err := s.verifyToken(ctx, token)
+	return err
+}
+
+// AuthenticateTeam verifies a team's token. It returns Unauthenticated if the token
+// is forged or its hunt has been deleted. It does not check the generation.
+func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principal, error) {
+	payload, err := s.verifyToken(ctx, token)
+	if err != nil {
 		return nil, err
 	}
 	r := wire.NewReader(payload)

@@ -4,12 +4,14 @@ package rotation
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"cairn/cluster/meta"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -48,16 +50,16 @@ type Begun struct {
 // Begin commits the first step of a rotation. The controller's leader, whichever node that is,
 // completes it. With teamTokens, it also replaces the key that signs team tokens. The errors are
 // those of [controller.BeginRotation].
-func (s *Service) Begin(ctx context.Context, teamTokens bool) (b Begun, err error) {
+func (s *Service) Begin(ctx context.Context, act audit.Act, teamTokens bool) (b Begun, err error) {
 	for range maxAttempts {
-		if b, err = s.begin(ctx, teamTokens); err == nil || fsm.KindOf(err) != fsm.PreconditionFailed {
+		if b, err = s.begin(ctx, act, teamTokens); err == nil || fsm.KindOf(err) != fsm.PreconditionFailed {
 			return b, err
 		}
 	}
 	return b, fsm.Errorf(fsm.Conflict, "%v", err)
 }
 
-func (s *Service) begin(ctx context.Context, teamTokens bool) (b Begun, err error) {
+func (s *Service) begin(ctx context.Context, act audit.Act, teamTokens bool) (b Begun, err error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return b, err
 	}
@@ -73,7 +75,12 @@ func (s *Service) begin(ctx context.Context, teamTokens bool) (b Begun, err erro
 	if err != nil {
 		return b, err
 	}
-	if _, err := s.meta.Propose(ctx, &controller.BeginRotation{Next: next}); err != nil {
+	detail := fmt.Sprint("generation ", next.Number)
+	if teamTokens {
+		detail += ", with team tokens"
+	}
+	cmd := &controller.Audited{Act: act.Describe("keys.rotate", "", detail), Command: &controller.BeginRotation{Next: next}}
+	if _, err := s.meta.Propose(ctx, cmd); err != nil {
 		return b, err
 	}
 	b.Generation = next.Number

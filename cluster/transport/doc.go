@@ -4,8 +4,9 @@
 //	                            │
 //	Call, Stream ──> Link ── TLS 1.3, mutual, "cairn/1" ──> Link ──> Handler, StreamHandler
 //	Join ──────────────── TLS 1.3, "cairn-join/1" ────────> Link ──> JoinHandler
+//	Exchanger ─────────── TLS 1.3, "cairn-keys/1" ────────> Link ──> Exchanger
 //
-// A cluster has one [Authority], created at bootstrap. A node's certificate names the cluster and
+// A cluster has one [Authority], or two during a rotation. A node's certificate names the cluster and
 // the node. A [Link] accepts a peer that has a certificate of its cluster and passes
 // Config.Member, and when it dials it also checks the node id.
 //
@@ -49,7 +50,8 @@
 // [cairn/fsm/wire], with a message of at most 4,096 bytes; see encodeError.
 //
 // The join protocol is one request frame (at most 16 KiB, with id, kind, group and deadline 0) and
-// one response or error frame (at most 1 MiB).
+// one response or error frame (at most 1 MiB). An exchange is a ready or error frame, and then one
+// request and one response of at most 1 MiB each.
 //
 // An invalid frame closes its connection. An incompatible change needs a new ALPN protocol name,
 // such as "cairn/2".

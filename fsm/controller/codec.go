@@ -209,6 +209,7 @@ func (k *Token) fields(c *codec) {
 	c.uint32(&k.Uses)
 	c.bool(&k.Limited)
 	c.string(&k.Name)
+	c.bool(&k.FromKey)
 }
 
 func (s *Snapshot) fields(c *codec) {

@@ -31,7 +31,7 @@ func goldenCommands() []Command {
 		Level: 1, State: Down, Since: now, AdminState: Draining, Incarnation: 300, Joined: now - 1, PublicKey: hash,
 	}
 	generation := Generation{2, now, []byte("ca"), []byte("sealed"), true, []Envelope{{"01NODE", []byte("key")}}}
-	token := Token{ID: "k1", Role: "organizer", Hunt: "h", Hash: hash, Created: now, Expires: now + 1, Uses: 2, Limited: true}
+	token := Token{ID: "k1", Role: "organizer", Hunt: "h", Hash: hash, Created: now, Expires: now + 1, Uses: 2, Limited: true, FromKey: true}
 	return []Command{
 		&Bootstrap{"01CLUSTER", now, member, 16, Settings{5_000_000, 30_000_000}, []byte("ca"), []byte("sealed"), []Token{token}},
 		&AddMember{now, member, "k1"},

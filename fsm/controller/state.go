@@ -139,6 +139,7 @@ type Token struct {
 	Expires fsm.Time // zero means never
 	Uses    uint32   // remaining uses, if Limited
 	Limited bool     // only join tokens can be limited
+	FromKey bool     // created with a key token, or with a token that has this set
 }
 
 // Snapshot is a registry entry: a partition's latest hunt-state snapshot and the replica that

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"net/http"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"cairn/fsm"
@@ -32,8 +31,8 @@ type ACMEConfig struct {
 // Cluster is what ACME needs from its node.
 type Cluster interface {
 	ID() fsm.NodeID
-	// KeyedHash returns 16 bytes that are the same on every member and unknown to clients.
-	KeyedHash(ctx context.Context, message []byte) ([]byte, error)
+	// DeriveKey returns 16 bytes that are the same on every member, and change with a rotation of its keys.
+	DeriveKey(purpose string) []byte
 	// Share replaces the value that other members read with Shared.
 	Share(value []byte)
 	// Shared returns the values of the other members that respond.
@@ -75,8 +74,7 @@ type ACME struct {
 	disk    Disk
 	http    *http.Client
 
-	account atomic.Pointer[account]
-	state   state // used only by Run
+	state state // used only by Run
 }
 
 // state is what a node stores and shares with the other members.

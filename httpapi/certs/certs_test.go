@@ -91,7 +91,7 @@ type fakeNode struct {
 func (*fakeNode) ID() fsm.NodeID { return "m" }
 func (*fakeNode) Share([]byte)   {}
 
-func (*fakeNode) KeyedHash(context.Context, []byte) ([]byte, error) { return make([]byte, 16), nil }
+func (*fakeNode) DeriveKey(string) []byte { return make([]byte, 16) }
 
 func (n *fakeNode) Shared(context.Context) map[fsm.NodeID][]byte {
 	out := map[fsm.NodeID][]byte{}

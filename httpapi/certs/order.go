@@ -20,8 +20,6 @@ import (
 	"time"
 
 	"golang.org/x/crypto/acme"
-
-	"cairn/fsm/wire"
 )
 
 // ChallengePath is the prefix of the paths that ServeChallenge handles.
@@ -38,26 +36,15 @@ type account struct {
 	thumbprint string
 }
 
-// deriveAccount returns the same account on every member.
-func (a *ACME) deriveAccount(ctx context.Context) (*account, error) {
-	if known := a.account.Load(); known != nil {
-		return known, nil
-	}
-	var w wire.Writer
-	w.String("acme account key")
-	seed, err := a.cluster.KeyedHash(ctx, w.B)
-	if err != nil {
-		return nil, fmt.Errorf("derive the account key: %w", err)
-	}
+// deriveAccount returns the same account on every member. A rotation of the cluster's keys replaces
+// it, because ServeChallenge would otherwise validate a removed node's orders forever.
+func (a *ACME) deriveAccount() (*account, error) {
+	seed := a.cluster.DeriveKey("acme account key")
 	// P-256 has 128 bits of security, like the seed. One hash in 2^32 is not a valid key.
 	for scalar := sha256.Sum256(seed); ; scalar = sha256.Sum256(scalar[:]) {
 		if key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar[:]); err == nil {
 			thumbprint, err := acme.JWKThumbprint(key.Public())
-			if err != nil {
-				return nil, err
-			}
-			a.account.Store(&account{key, thumbprint})
-			return a.account.Load(), nil
+			return &account{key, thumbprint}, err
 		}
 	}
 }
@@ -73,11 +60,9 @@ func (a *ACME) ServeChallenge(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), 5*time.Second)
-	defer cancel()
-	acct, err := a.deriveAccount(ctx)
+	acct, err := a.deriveAccount()
 	if err != nil {
-		http.Error(w, "this node is not ready", http.StatusServiceUnavailable)
+		http.Error(w, "cannot derive the account key", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -122,7 +107,7 @@ func (a *ACME) order(ctx context.Context) (string, error) {
 
 // register returns a client of the cluster's account, which it creates if necessary.
 func (a *ACME) register(ctx context.Context) (*acme.Client, error) {
-	acct, err := a.deriveAccount(ctx)
+	acct, err := a.deriveAccount()
 	if err != nil {
 		return nil, err
 	}

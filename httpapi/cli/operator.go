@@ -16,7 +16,8 @@ import (
 // operatorCommand groups the rarely needed administrative commands.
 func operatorCommand(a *app) *cobra.Command {
 	raft := group("raft", "Inspect and manage the Raft groups", "", listPeersCommand(a), transferCommand(a), raftRecoverCommand(a))
-	return a.online(group("operator", "Inspect Raft groups, check replicas and transfer leadership", groupCluster, raft, transferCommand(a), checkpointCommand(a)))
+	return a.online(group("operator", "Inspect Raft groups, check replicas, transfer leadership and rotate keys", groupCluster,
+		raft, transferCommand(a), checkpointCommand(a), keysCommand(a), rotateKeysCommand(a)))
 }
 
 // peer is a member of a group, as list-peers shows it.

@@ -646,6 +646,18 @@ tests:
         eval_time: 22m
         exp_samples: [{labels: '{alertname="CairnFilesRunOut",severity="warning"}', value: 1}]
 
+  - name: CairnNodeCertificateExpiring # a has 14 days left at 30 min; b has 30 days
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x60}
+      - {series: 'cairn_node_certificate_expiry_timestamp_seconds{job="cairn",instance="a"}', values: 1211400x60}
+      - {series: 'cairn_node_certificate_expiry_timestamp_seconds{job="cairn",instance="b"}', values: 2592000x60}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 40m}
+      - expr: *firing
+        eval_time: 50m
+        exp_samples: [{labels: '{alertname="CairnNodeCertificateExpiring",severity="warning"}', value: 1}]
+
   - name: CairnMediaMissing
     interval: 1m
     input_series:

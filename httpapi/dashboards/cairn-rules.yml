@@ -345,6 +345,15 @@ groups:
           description: >-
             The node is at its connection limit and no connection is idle, so players cannot connect. Send some of them to
             other nodes, or raise --connections and the file descriptor limit (LimitNOFILE= in its unit).
+      - alert: CairnNodeCertificateExpiring
+        expr: cairn_node_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The node certificate of {{ $labels.instance }} expires in less than 14 days"
+          description: >-
+            A node renews its certificate daily, for 30 days. This node's clock is weeks behind, or its log says why the
+            renewal fails.
       - alert: CairnMediaMissing
         expr: max by (job, instance) (cairn_media_missing_files) > 0
         for: 15m

@@ -229,6 +229,9 @@ func (r *rig) check(p *plan, w simtest.Workload) *row {
 	}
 	row.Healed = time.Since(begun).Round(100 * time.Millisecond).String()
 	r.logf("healthy after %s", row.Healed)
+	if err := r.awaitKeys(); err != nil {
+		report("keys", "%v", err)
+	}
 	r.audit(p, w, timeout)
 	for _, f := range r.streams.check(timeout) {
 		report("events", "%s", f)

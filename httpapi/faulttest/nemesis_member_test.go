@@ -68,6 +68,7 @@ func churn(r *rig, rng *rand.Rand) (string, func(), error) {
 
 // join starts a node with an empty data directory.
 func (r *rig) join(ctx context.Context, target int) error {
+	r.renewJoinToken()
 	if target == r.Nodes() {
 		_, err := r.Add(ctx)
 		return err

@@ -367,7 +367,8 @@ type Token struct {
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"` // absent if the token does not expire
 	UsesLeft  *uint32    `json:"uses_left,omitempty"`  // absent if its uses are unlimited
 
-	Name string `json:"name,omitempty"` // the name of a judge
+	Name    string `json:"name,omitempty"`     // the name of a judge
+	FromKey bool   `json:"from_key,omitempty"` // created with a node's data directory, directly or through other tokens
 }
 
 // TokenCreated is the response to NewToken. The secret cannot be retrieved later.

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/fsm"
@@ -62,8 +63,8 @@ type Cluster struct {
 	cfg        Config
 	spawner    *spawner // for helpers, and for nodes without Place.Enter
 	adminToken string
-	joinToken  string
-	joinAddr   string // cluster address of the initial node
+	joinToken  atomic.Value // string
+	joinAddr   string       // cluster address of the initial node
 
 	mu      sync.Mutex
 	nodes   []*node // append-only
@@ -163,9 +164,11 @@ func (c *Cluster) start(ctx context.Context) error {
 	if c.adminToken, err = readToken(c.adminTokenFile()); err != nil {
 		return err
 	}
-	if c.joinToken, err = readToken(c.joinTokenFile()); err != nil {
+	join, err := readToken(c.joinTokenFile())
+	if err != nil {
 		return err
 	}
+	c.SetJoinToken(join)
 	c.joinAddr = c.node(0).ready.Cluster
 	errs := make([]error, c.Nodes())
 	var wg sync.WaitGroup
@@ -179,8 +182,14 @@ func (c *Cluster) start(ctx context.Context) error {
 // AdminToken returns the admin token created at bootstrap.
 func (c *Cluster) AdminToken() string { return c.adminToken }
 
-// JoinToken returns the join token created at bootstrap.
-func (c *Cluster) JoinToken() string { return c.joinToken }
+// JoinToken returns the token with which nodes join.
+func (c *Cluster) JoinToken() string {
+	token, _ := c.joinToken.Load().(string)
+	return token
+}
+
+// SetJoinToken replaces the token with which nodes join, which a key rotation revokes.
+func (c *Cluster) SetJoinToken(token string) { c.joinToken.Store(token) }
 
 // Nodes is the number of nodes, running or not.
 func (c *Cluster) Nodes() int { return len(c.all()) }

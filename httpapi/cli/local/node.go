@@ -103,7 +103,7 @@ func (c *Cluster) launch(n *node) error {
 	}
 	env := n.place.Env
 	if !n.initial { // not an argument, because those are visible to all users
-		env = append([]string{"CAIRN_JOIN_TOKEN=" + c.joinToken}, env...)
+		env = append([]string{"CAIRN_JOIN_TOKEN=" + c.JoinToken()}, env...)
 	}
 	proc, err := n.spawner.start(n.binary, c.args(n, n.readyFile()), env, n.dir+".log")
 	if err != nil {
