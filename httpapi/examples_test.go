@@ -88,6 +88,7 @@ GET T/timeline?page_size=5
 GET H/leaderboard
 GET H/leaderboard/history
 GET H/stats
+GET /audit?hunt=old-town&action=team&page_size=3
 POST H/state {"state": "paused", "reason": "Thunderstorm"}
 POST H/freeze {}
 POST H/reveal
@@ -121,17 +122,18 @@ var (
 	exampleLine = regexp.MustCompile(`^(-?)(\w+) (\S+) ?(.*?)(?: ?> (\w+))?$`)
 	firstID     = regexp.MustCompile(`"id":"([^"]+)"`)
 	joinCode    = regexp.MustCompile(`"join_code":"([^"]+)"`)
+	actID       = regexp.MustCompile(`"id":"\w{26}","at"`)
 	secrets     = regexp.MustCompile(`(whsec_|cairn_[a-z]_)[^"]+`) // random, or too long to read
 )
 
-// TestExamples records the examples of the OpenAPI document. After -update, run TestBodies with
-// -update too, because the document embeds them.
-func TestExamples(t *testing.T) {
+// runScript runs a script like exampleScript on a new server, and calls each after every line, with
+// the id of its operation.
+func runScript(t *testing.T, script string, each func(s *server, line, id, body string, a response)) {
 	s := newServer(t, func(cfg *httpapi.Config) {
 		cfg.Templates = fstest.MapFS{"quiz/hunt.yaml": {Data: []byte("{id: quiz, title: A Quiz, clues: [{id: first, answers: [four]}]}")}}
 	})
-	examples, values := map[string]openapi.Example{}, map[string]string{"HUNT": exampleHunt, "PNG": examplePhoto, "TOKEN": apitest.Organizer}
-	for i, line := range strings.Split(strings.TrimSpace(exampleScript), "\n") {
+	values := map[string]string{"HUNT": exampleHunt, "PNG": examplePhoto, "TOKEN": apitest.Organizer}
+	for i, line := range strings.Split(strings.TrimSpace(script), "\n") {
 		m := exampleLine.FindStringSubmatch(line)
 		expand := func(s string) string { return os.Expand(s, func(name string) string { return values[name] }) }
 		path := regexp.MustCompile(`^H`).ReplaceAllString(regexp.MustCompile(`^T`).ReplaceAllString(m[3], "H/teams/red"), "/hunts/old-town")
@@ -143,11 +145,19 @@ func TestExamples(t *testing.T) {
 		if code := joinCode.FindStringSubmatch(a.body); code != nil {
 			values["CODE"] = code[1]
 		}
-		id := theContract().find(m[2], path).ID
-		if _, recorded := examples[id]; !recorded && m[1] == "" {
+		each(s, line, theContract().find(m[2], path).ID, body, a)
+	}
+}
+
+// TestExamples records the examples of the OpenAPI document. After -update, run TestBodies with
+// -update too, because the document embeds them.
+func TestExamples(t *testing.T) {
+	examples := map[string]openapi.Example{}
+	runScript(t, exampleScript, func(_ *server, line, id, body string, a response) {
+		if _, recorded := examples[id]; !recorded && line[0] != '-' {
 			examples[id] = openapi.Example{Request: exampleOf(body), Response: exampleOf(a.body)}
 		}
-	}
+	})
 	for _, op := range theContract().operations {
 		hasJSON := op.Responses["200"].Content["application/json"] != nil || op.Responses["201"].Content["application/json"] != nil
 		if hasJSON && strings.HasPrefix(op.path, "/v1/") && examples[op.ID].Response == nil {
@@ -172,5 +182,6 @@ func exampleOf(body string) json.RawMessage {
 	if !json.Valid([]byte(body)) {
 		return nil
 	}
+	body = actID.ReplaceAllString(body, `"id":"01JEXAMPLE0000000000000000","at"`)
 	return json.RawMessage(secrets.ReplaceAllString(body, "${1}EXAMPLE"))
 }

@@ -48,6 +48,11 @@ var (
 		"kind inbox":      {Description: "Only items of this kind.", Schema: text("question", "photo")},
 		"search":          {Description: "Only teams whose id, name or division contains this text, ignoring case.", Schema: text()},
 		"time_zone":       {Description: "The IANA time zone in which times are printed, such as Europe/Zurich. The default is UTC.", Schema: text()},
+		"hunt audit":      {Description: "Only acts on hunts that have or had this id.", Schema: text()},
+		"since audit":     {Description: "Only acts at or after this time.", Schema: &huma.Schema{Type: "string", Format: "date-time"}},
+		"action":          {Description: "Only this action, such as team.adjust, or all actions of one noun, such as team.", Schema: text()},
+		"target":          {Description: "Only acts on this target, such as team/red.", Schema: text()},
+		"actor":           {Description: "Only acts of this role, or of the token or node with this id.", Schema: text()},
 		"verbose":         {Description: "List all checks.", Schema: text()},
 	}
 	headerParams = map[string]huma.Param{

@@ -152,14 +152,20 @@ func feedFilterOf(q url.Values) (f guesses.Filter, err error) {
 			return f, invalid("verdict", "must be one of "+strings.Join(names, ", "))
 		}
 	}
-	if since := q.Get("since"); since != "" {
-		t, err := time.Parse(time.RFC3339Nano, since)
-		if err != nil {
-			return f, invalid("since", "must be a time like 2026-05-01T12:00:00Z; in a URL, write + as %2B")
-		}
-		f.Since = fsm.TimeOf(t)
+	f.Since, err = sinceOf(q)
+	return f, err
+}
+
+// sinceOf reads the parameter since. It returns 0 if that is absent.
+func sinceOf(q url.Values) (fsm.Time, error) {
+	if q.Get("since") == "" {
+		return 0, nil
 	}
-	return f, nil
+	t, err := time.Parse(time.RFC3339Nano, q.Get("since"))
+	if err != nil {
+		return 0, invalid("since", "must be a time like 2026-05-01T12:00:00Z; in a URL, write + as %2B")
+	}
+	return fsm.TimeOf(t), nil
 }
 
 func getWrongAnswers(c *call) error {

@@ -85,6 +85,7 @@ func routes(a *api) []route {
 	table = append(table, draftRoutes(a.Templates)...)
 	table = append(table, discardRoutes()...)
 	table = append(table, archiveRoutes()...)
+	table = append(table, auditRoutes()...)
 	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
 	table = append(table, backupRoutes(a.Cluster)...)
 	table = append(table, tokenRoutes(clusterAPI{a.Cluster})...)

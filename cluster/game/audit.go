@@ -24,10 +24,11 @@ func (s *Session) Act() audit.Act {
 	if who == nil || who.isTeam() {
 		return audit.Act{}
 	}
-	return audit.Act{
-		Key:   audit.Key{At: s.service.meta.Now(), ID: ulid.Make().String()},
-		Actor: audit.Actor{Role: who.Role, Token: who.Token, Name: who.Name, Node: who.Node}, Hunt: s.ref,
-	}
+	return audit.Act{Key: audit.Key{At: s.service.meta.Now(), ID: ulid.Make().String()}, Actor: who.actor(), Hunt: s.ref}
+}
+
+func (p *Principal) actor() audit.Actor {
+	return audit.Actor{Role: p.Role, Token: p.Token, Name: p.Name, Node: p.Node}
 }
 
 // teamAct returns the act for the envelope of a command, which propose describes. It is nil for a player.
@@ -153,13 +154,15 @@ func flag(set bool, name string) string {
 }
 
 const (
-	// bulkPause is the pause between requests after which the same bulk work is a new act.
+	// Bulk work becomes a new act after a pause of bulkPause, and at the latest after bulkSpan, so
+	// that a late change cannot hide in an old record.
 	bulkPause = fsm.Time(time.Minute / time.Microsecond)
+	bulkSpan  = 10 * bulkPause
 	// maxBulkActs bounds the acts in progress that a node remembers. A forgotten one gets a second record.
 	maxBulkActs = 1024
 )
 
-// bulkActs lets the requests of one import, erasure or rejudge share an act, and so one record.
+// bulkActs lets the commands and requests of one import, erasure or rejudge share an act, and so one record.
 type bulkActs struct {
 	mu     sync.Mutex
 	recent map[audit.Act]bulkAct // by the act without its key
@@ -170,22 +173,20 @@ type bulkAct struct {
 	used fsm.Time
 }
 
-// bulkAct returns the act for all commands of a request that changes many teams.
+// bulkAct returns the act for commands that are part of work on many teams. It is safe for concurrent use.
 func (s *Session) bulkAct(action, detail string) *audit.Act {
-	act := s.Act().Describe(action, "", detail)
-	work := act
-	work.Key = audit.Key{}
+	work, now := audit.Act{Actor: s.req.Who.actor(), Action: action, Hunt: s.ref, Detail: detail}, s.service.meta.Now()
 	b := &s.service.bulk
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	entry, ok := b.recent[work]
-	if !ok || act.At-entry.used > bulkPause {
-		entry.act = &act
+	if !ok || now-entry.used > bulkPause || now-entry.act.At > bulkSpan {
+		entry.act = new(s.Act().Describe(action, "", detail))
 	}
 	if b.recent == nil || !ok && len(b.recent) >= maxBulkActs {
 		b.recent = map[audit.Act]bulkAct{}
 	}
-	b.recent[work] = bulkAct{entry.act, act.At}
+	b.recent[work] = bulkAct{entry.act, now}
 	return entry.act
 }
 

@@ -18,8 +18,7 @@ import (
 type Import struct {
 	service *Service
 	ref     fsm.HuntRef
-	// teams and submissions return the act that all such lines share.
-	teams, submissions func() *audit.Act
+	act     func(action, detail string) *audit.Act // Session.bulkAct
 	// recreated memoizes Catalog.checkRecreated.
 	recreated func() error
 
@@ -32,10 +31,8 @@ func (s Play) Import(ctx context.Context) (*Import, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
-	im := &Import{service: s.service, ref: s.ref, pending: map[fsm.TeamID]string{}}
+	im := &Import{service: s.service, ref: s.ref, act: s.bulkAct, pending: map[fsm.TeamID]string{}}
 	im.recreated = sync.OnceValue(func() error { return s.store.checkRecreated(context.WithoutCancel(ctx), im.ref) })
-	im.teams = sync.OnceValue(func() *audit.Act { return s.bulkAct("import.teams", "") })
-	im.submissions = sync.OnceValue(func() *audit.Act { return s.bulkAct("import.submissions", "") })
 	return im, nil
 }
 
@@ -68,7 +65,7 @@ func (l *ImportedSubmission) Validate() error {
 // with a timestamp fails with Unavailable while an earlier line of its team awaits a retry.
 func (im *Import) Submit(ctx context.Context, l *ImportedSubmission) (*fsmgame.Submission, error) {
 	in := l.submission(im.ref, l.Team, l.Key)
-	in.Import, in.Class, in.Act = true, admission.Bulk, im.submissions()
+	in.Import, in.Class, in.Act = true, admission.Bulk, im.act("import.submissions", "")
 	if l.At != nil {
 		in.At = *l.At
 		im.mu.Lock()
@@ -120,7 +117,7 @@ func (im *Import) PrepareTeam(ctx context.Context, t NewTeam, key string) (Impor
 // CreateTeam creates a team. If an earlier import created it, the result is the
 // team's current state and token: the original token may have been revoked.
 func (im *Import) CreateTeam(ctx context.Context, t ImportedTeam) (*TeamWithToken, error) {
-	t.cmd.Act = im.teams()
+	t.cmd.Act = im.act("import.teams", "")
 	out, err := im.service.createTeam(ctx, im.ref, admission.Bulk, t.cmd)
 	if err != nil || out.New {
 		return out, err

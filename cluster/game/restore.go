@@ -15,7 +15,6 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/game/archive"
 	"cairn/fsm"
-	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
 )
@@ -90,12 +89,11 @@ func (s Archives) importTeams(ctx context.Context, a *archive.Archive) (*Restore
 		added atomic.Int64
 	)
 	nonce := rand.Text() // makes the join codes differ from those of any earlier import
-	act := s.bulkAct("import.results", "")
 	workers, ctx := errgroup.WithContext(ctx)
 	workers.SetLimit(bulkWorkers)
 	err := a.Events(func(b *archive.Batch) error {
 		send := func() error {
-			n, err := s.importBatch(ctx, act, b, nonce)
+			n, err := s.importBatch(ctx, b, nonce)
 			added.Add(int64(n))
 			return err
 		}
@@ -112,9 +110,9 @@ func (s Archives) importTeams(ctx context.Context, a *archive.Archive) (*Restore
 }
 
 // importBatch returns the number of records that were new.
-func (s Archives) importBatch(ctx context.Context, act *audit.Act, b *archive.Batch, nonce string) (added int, _ error) {
+func (s Archives) importBatch(ctx context.Context, b *archive.Batch, nonce string) (added int, _ error) {
 	cmd := &fsmgame.ImportTeam{Excerpt: b.Excerpt}
-	cmd.Hunt, cmd.Incarnation, cmd.Team, cmd.Act = s.ref.ID, s.ref.Incarnation, b.Team, act
+	cmd.Hunt, cmd.Incarnation, cmd.Team, cmd.Act = s.ref.ID, s.ref.Incarnation, b.Team, s.bulkAct("import.results", "")
 	err := step(ctx, func(ctx context.Context) (err error) {
 		if cmd.JoinCode, err = s.service.newJoinCode(ctx, "import "+nonce, cmd.Envelope); err != nil {
 			return err

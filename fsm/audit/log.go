@@ -51,7 +51,7 @@ func (s streamID) pool() int {
 type stream struct {
 	streamID
 	len     int
-	dropped fsm.Time // the latest Record.Last that it lost
+	dropped fsm.Time // the time of the latest record that it lost
 }
 
 // position is the place of a record in its stream.
@@ -166,7 +166,7 @@ func (l *Log) dropOldest(s stream) {
 	l.positions.Delete(p)
 	l.records.Delete(rec)
 	l.pools[s.pool()]--
-	if s.len, s.dropped = s.len-1, max(s.dropped, rec.Last); s.len > 0 {
+	if s.len, s.dropped = s.len-1, max(s.dropped, rec.At); s.len > 0 {
 		l.streams.Set(s)
 		return
 	}

@@ -19,7 +19,7 @@ type Query struct {
 	Action    string      // an action, or its noun
 	Target    string
 	Actor     string   // a role, or the id of a token or node
-	Since     fsm.Time // selects the acts whose last change was not before it
+	Since     fsm.Time // selects acts from this time on
 	Before    Key      // selects older acts
 	Limit     int      // 1 to MaxPage
 }
@@ -32,7 +32,7 @@ func (q *Query) covers(h fsm.HuntRef) bool {
 func (q *Query) matches(rec *Record) bool {
 	noun, _, _ := strings.Cut(rec.Action, ".")
 	anyOf := func(want string, values ...string) bool { return want == "" || slices.Contains(values, want) }
-	return q.covers(rec.Hunt) && rec.Last >= q.Since && anyOf(q.Action, rec.Action, noun) && anyOf(q.Target, rec.Target) &&
+	return q.covers(rec.Hunt) && anyOf(q.Action, rec.Action, noun) && anyOf(q.Target, rec.Target) &&
 		anyOf(q.Actor, rec.Actor.Role, rec.Actor.Token, string(rec.Actor.Node))
 }
 
@@ -54,6 +54,9 @@ func (l *Log) List(q *Query) (p Page) {
 		from.At = math.MaxInt64
 	}
 	l.records.Descend(&from, func(rec *Record) bool {
+		if rec.At < q.Since {
+			return false
+		}
 		if rec.Key != q.Before && q.matches(rec) {
 			p.Records = append(p.Records, *rec)
 		}

@@ -21,6 +21,9 @@ func (c *Cluster) CreateBackup(ctx context.Context, req backup.Request, w io.Wri
 	if err := c.Begin(ctx, "CreateBackup"); err != nil {
 		return err
 	}
+	if err := c.Record(ctx, req.Act, "backup.create"); err != nil {
+		return err
+	}
 	req.Accepted(BackupID)
 	_, err := io.WriteString(w, BackupContent)
 	return err

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
 	"cairn/cluster/game/gametest"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -58,3 +59,9 @@ func (c *Cluster) Game() *game.Service { return c.game }
 
 // Serving implements httpapi.Cluster. It fails if Fault does.
 func (c *Cluster) Serving() error { return c.Begin(context.Background(), "Serving") }
+
+// Record adds an act to the audit log, as the service that a stub stands for would.
+func (c *Cluster) Record(ctx context.Context, act audit.Act, action string) error {
+	_, err := c.Metadata().Propose(ctx, &controller.Audited{Act: act.Describe(action, "", "")})
+	return err
+}

@@ -38,7 +38,7 @@ func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*game.Pr
 }
 
 // CreateToken implements httpapi.Tokens.
-func (c *Cluster) CreateToken(ctx context.Context, _ audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+func (c *Cluster) CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
 	if err := c.Begin(ctx, "CreateToken"); err != nil {
 		return controller.Token{}, "", err
 	}
@@ -56,12 +56,12 @@ func (c *Cluster) CreateToken(ctx context.Context, _ audit.Act, role string, hun
 	}
 	secret := fmt.Sprintf("cairn_%c_%04d", role[0], n)
 	c.tokens[secret] = t
-	return t, secret, nil
+	return t, secret, c.Record(ctx, act, "token.create")
 }
 
 // CreateJudge implements httpapi.Tokens.
-func (c *Cluster) CreateJudge(ctx context.Context, _ audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
-	t, secret, err := c.CreateToken(ctx, audit.Act{}, "judge", hunt, ttl, 0)
+func (c *Cluster) CreateJudge(ctx context.Context, act audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
+	t, secret, err := c.CreateToken(ctx, act, "judge", hunt, ttl, 0)
 	if err == nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -72,7 +72,7 @@ func (c *Cluster) CreateJudge(ctx context.Context, _ audit.Act, hunt fsm.HuntID,
 }
 
 // RevokeToken implements httpapi.Tokens.
-func (c *Cluster) RevokeToken(ctx context.Context, _ audit.Act, id string) error {
+func (c *Cluster) RevokeToken(ctx context.Context, act audit.Act, id string) error {
 	if err := c.Begin(ctx, "RevokeToken"); err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (c *Cluster) RevokeToken(ctx context.Context, _ audit.Act, id string) error
 	for secret, t := range c.tokens {
 		if t.ID == id {
 			delete(c.tokens, secret)
-			return nil
+			return c.Record(ctx, act, "token.revoke")
 		}
 	}
 	return fsm.Errorf(fsm.NotFound, "there is no token %s", id)
@@ -123,38 +123,38 @@ func (c *Cluster) Cluster(ctx context.Context, _ engine.Consistency) (*rest.Clus
 }
 
 // node returns the only node, as it would be after the named method.
-func (c *Cluster) node(ctx context.Context, method, node string) (*rest.Node, error) {
+func (c *Cluster) node(ctx context.Context, act audit.Act, action, method, node string) (*rest.Node, error) {
 	cl, err := c.Cluster(ctx, engine.Default)
 	if err := errors.Join(err, c.Begin(ctx, method)); err != nil {
 		return nil, err
 	}
 	if n := cl.Nodes[0]; node == n.Name || node == string(n.ID) {
 		n.Duty = map[string]string{"Drain": "draining", "Leave": "leaving", "Remove": "leaving"}[method]
-		return &n, nil
+		return &n, c.Record(ctx, act, action)
 	}
 	return nil, fsm.Errorf(fsm.NotFound, "there is no node %q", node)
 }
 
 // Drain, Undrain, Leave, Remove and Transfer implement httpapi.Operator: they
 // change nothing, but respond as if they had.
-func (c *Cluster) Drain(ctx context.Context, _ audit.Act, node string) (*rest.Node, error) {
-	return c.node(ctx, "Drain", node)
+func (c *Cluster) Drain(ctx context.Context, act audit.Act, node string) (*rest.Node, error) {
+	return c.node(ctx, act, "node.drain", "Drain", node)
 }
 
-func (c *Cluster) Undrain(ctx context.Context, _ audit.Act, node string) (*rest.Node, error) {
-	return c.node(ctx, "Undrain", node)
+func (c *Cluster) Undrain(ctx context.Context, act audit.Act, node string) (*rest.Node, error) {
+	return c.node(ctx, act, "node.undrain", "Undrain", node)
 }
 
-func (c *Cluster) Leave(ctx context.Context, _ audit.Act, node string) (*rest.Node, error) {
-	return c.node(ctx, "Leave", node)
+func (c *Cluster) Leave(ctx context.Context, act audit.Act, node string) (*rest.Node, error) {
+	return c.node(ctx, act, "node.leave", "Leave", node)
 }
 
-func (c *Cluster) Remove(ctx context.Context, _ audit.Act, node string) (*rest.Node, error) {
-	return c.node(ctx, "Remove", node)
+func (c *Cluster) Remove(ctx context.Context, act audit.Act, node string) (*rest.Node, error) {
+	return c.node(ctx, act, "node.remove", "Remove", node)
 }
 
-func (c *Cluster) Transfer(ctx context.Context, _ audit.Act, p fsm.PartitionID, to string) (*rest.Partition, error) {
-	if _, err := c.node(ctx, "Transfer", to); err != nil {
+func (c *Cluster) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to string) (*rest.Partition, error) {
+	if _, err := c.node(ctx, act, "partition.transfer", "Transfer", to); err != nil {
 		return nil, err
 	}
 	parts, err := c.Partitions(ctx, engine.Default)
@@ -168,9 +168,14 @@ func (c *Cluster) Transfer(ctx context.Context, _ audit.Act, p fsm.PartitionID, 
 }
 
 // Recover implements httpapi.Operator: there is nothing to recover.
-func (c *Cluster) Recover(ctx context.Context, _ audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
+func (c *Cluster) Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
 	if len(partitions) > 0 {
 		return nil, fsm.Errorf(fsm.Conflict, "partition %d has a leader; nothing needs to be given up", partitions[0])
+	}
+	if accept {
+		if err := c.Record(ctx, act, "partition.recover"); err != nil {
+			return nil, err
+		}
 	}
 	return &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}, c.Begin(ctx, "Recover")
 }

@@ -1,0 +1,173 @@
+package audit
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"pgregory.net/rapid"
+
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+func act(at int, role, token string, hunt int) Act {
+	a := Act{Key: Key{fsm.Time(at), fmt.Sprint("id", at)}, Actor: Actor{Role: role, Token: token}, Action: "team.update"}
+	if hunt != 0 {
+		a.Hunt = fsm.HuntRef{ID: fsm.HuntID(fmt.Sprint("h", hunt)), Incarnation: fsm.Incarnation(hunt)}
+	}
+	return a
+}
+
+func encode(l *Log) []byte {
+	var w wire.Writer
+	l.Append(&w)
+	return w.B
+}
+
+// restore checks that l survives its encoding, and returns the decoded copy.
+func restore(t rapid.TB, l *Log) Log {
+	t.Helper()
+	r := wire.NewReader(encode(l))
+	back := ReadLog(r)
+	if r.Done() != nil || !bytes.Equal(encode(&back), encode(l)) {
+		t.Fatalf("the log does not survive its encoding: %v", r.Err())
+	}
+	return back
+}
+
+func list(l *Log, q Query) Page {
+	q.Limit = 2 * MaxPool
+	return l.List(&q)
+}
+
+// TestPagesMatchAModel spreads acts over several logs, and reads them in merged pages.
+func TestPagesMatchAModel(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		logs, model := make([]Log, 3), map[Key]Record{}
+		for now := range fsm.Time(rapid.IntRange(0, 60).Draw(t, "commands")) {
+			n := rapid.IntRange(1, 30).Draw(t, "act")
+			a := act(n, "admin", "k", n%3)
+			a.At /= 2 // ties
+			l := &logs[rapid.IntRange(0, 2).Draw(t, "log")]
+			frozen, before := l.Clone(), encode(l)
+			if l.Add(a, now); !bytes.Equal(encode(&frozen), before) {
+				t.Fatal("Add changed a clone")
+			}
+			*l = restore(t, l)
+			model[a.Key] = Record{a, model[a.Key].Count + 1, max(a.At, now)}
+		}
+		q := Query{HuntsOnly: rapid.Bool().Draw(t, "hunts"), Since: fsm.Time(rapid.IntRange(0, 15).Draw(t, "since")), Limit: rapid.IntRange(1, 9).Draw(t, "limit")}
+		var got, want []Record
+		for _, rec := range model {
+			if rec.At >= q.Since && (!q.HuntsOnly || rec.Hunt.ID != "") {
+				want = append(want, rec)
+			}
+		}
+		slices.SortFunc(want, func(a, b Record) int { return b.Compare(a.Key) })
+		for {
+			page := Merge([]Page{logs[0].List(&q), logs[1].List(&q), logs[2].List(&q)}, q.Limit)
+			if got = append(got, page.Records...); len(page.Records) < q.Limit {
+				break
+			}
+			q.Before = got[len(got)-1].Key
+		}
+		if !slices.Equal(got, want) {
+			t.Fatalf("got %v, want %v", got, want)
+		}
+	})
+}
+
+func TestRepeatedActsDisplaceOnlyTheirOwnStream(t *testing.T) {
+	var l Log
+	others := []Act{act(1, "admin", "a", 1), act(2, "organizer", "colleague", 1), act(3, "organizer", "flood", 2), act(4, "judge", "j", 2)}
+	for _, a := range others {
+		l.Add(a, a.At)
+	}
+	const last = 3 * MaxPool
+	for at := 10; at <= last; at++ {
+		l.Add(act(at, "organizer", "flood", 1), 0)
+		l.Add(act(last+at, "judge", fmt.Sprint("judge", at), 1), 0) // an organizer can create judges
+	}
+	l = restore(t, &l)
+	if l.Len() != len(others)+2*MaxStream || slices.ContainsFunc(others, func(a Act) bool { return !l.Has(a) }) {
+		t.Errorf("%d records remain, or another stream lost one", l.Len())
+	}
+	const dropped = 2*last - MaxStream
+	for _, tt := range []struct {
+		q    Query
+		want fsm.Time
+	}{{Query{}, dropped}, {Query{Hunt: fsm.HuntRef{ID: "h1"}}, dropped}, {Query{Hunt: fsm.HuntRef{ID: "h2"}}, 0}, {Query{Since: dropped + 1}, 0}} {
+		if got := list(&l, tt.q).Dropped; got != tt.want {
+			t.Errorf("%+v: dropped until %d, want %d", tt.q, got, tt.want)
+		}
+	}
+}
+
+func TestAFullPoolTrimsItsLongestStream(t *testing.T) {
+	var l Log
+	admin, quiet := act(1, "admin", "a", 1), act(2, "organizer", "quiet", 1)
+	l.Add(admin, 0)
+	l.Add(quiet, 0)
+	for at := 10; at < 2*MaxPool; at++ {
+		l.Add(act(at, "organizer", "all", 2+at%20), 0)
+	}
+	if l = restore(t, &l); l.Len() != MaxPool+1 || !l.Has(admin) || !l.Has(quiet) || list(&l, Query{Hunt: quiet.Hunt}).Dropped != 0 {
+		t.Errorf("%d records remain, or a short stream lost one", l.Len())
+	}
+}
+
+func TestAStreamThatLosesItsLastRecordIsStillReported(t *testing.T) {
+	var l Log
+	for at := 1; at <= MaxPool+2; at++ {
+		l.Add(act(at, "organizer", "all", at), 0)
+	}
+	l = restore(t, &l)
+	if p := list(&l, Query{Hunt: fsm.HuntRef{ID: "h2"}}); len(p.Records) > 0 || p.Dropped != 2 || l.Len() != MaxPool {
+		t.Errorf("%+v of %d records", p, l.Len())
+	}
+}
+
+func TestLongFieldsAreTruncated(t *testing.T) {
+	var l Log
+	long := "x" + strings.Repeat("é", 1000)
+	a := Act{Key{1, long}, Actor{long, long, long, fsm.NodeID(long)}, long, fsm.HuntRef{ID: fsm.HuntID(long), Incarnation: 1 << 63}, long, long}
+	l.Add(a, 1<<62)
+	l.Add(Act{Action: "without an id"}, 1)
+	l = restore(t, &l)
+	if l.Len() != 1 || !l.Has(a) || !utf8.ValidString(list(&l, Query{}).Records[0].Detail) || 2*MaxPool*len(encode(&l)) > MaxEncoded {
+		t.Errorf("%d records in %d bytes", l.Len(), len(encode(&l)))
+	}
+}
+
+// FuzzDecode checks that each decoder accepts only what its encoder writes.
+func FuzzDecode(f *testing.F) {
+	var l Log
+	l.Add(act(1, "admin", "a", 0), 2)
+	l.Add(act(2, "judge", "j", 1), 2)
+	var query, page wire.Writer
+	(&Query{Hunt: fsm.HuntRef{ID: "h"}, Before: Key{1, "a"}, Limit: 5}).Append(&query)
+	list(&l, Query{}).Append(&page)
+	for _, seed := range [][]byte{encode(&l), query.B, page.B} {
+		f.Add(seed)
+	}
+	type value interface{ Append(*wire.Writer) }
+	f.Fuzz(func(t *testing.T, b []byte) {
+		for _, read := range []func(*wire.Reader) value{
+			func(r *wire.Reader) value { return new(ReadLog(r)) },
+			func(r *wire.Reader) value { return ReadQuery(r) },
+			func(r *wire.Reader) value { return ReadPage(r) },
+		} {
+			var w wire.Writer
+			r := wire.NewReader(b)
+			v := read(r)
+			if v.Append(&w); r.Done() == nil && !bytes.Equal(w.B, b) {
+				t.Errorf("%v: %x comes back as %x", reflect.TypeOf(v), b, w.B)
+			}
+		}
+	})
+}
