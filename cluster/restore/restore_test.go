@@ -87,7 +87,8 @@ func sampleController(t testing.TB) *controller.State {
 }
 
 // sample returns the sections of a cluster whose hunt has one team, with a photo in an object store.
-func sample(t testing.TB) (sections []section) {
+// play may apply further entries to each partition.
+func sample(t testing.TB, play ...func(*partition.Machine)) (sections []section) {
 	doc, err := hunt.Parse([]byte(`{"id":"h","clues":[{"id":"a","answers":["yes"]}]}`))
 	must(t, err)
 	rules, err := doc.Rules(game.Open)
@@ -102,6 +103,9 @@ func sample(t testing.TB) (sections []section) {
 		m := partition.New(game.NewHunt)
 		_, err := m.Apply(b.Bytes()) // the partition that does not own the team rejects its commands
 		must(t, err)
+		for _, f := range play {
+			f(m)
+		}
 		sections = append(sections, section{
 			Section: backup.Section{Kind: backup.Partition, Partition: uint16(row.ID), FirstSlot: uint16(row.Range.First), LastSlot: uint16(row.Range.Last)},
 			content: snapshot(t, m.Freeze()),
