@@ -25,11 +25,13 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
+	"cairn/cluster/auth"
 	"cairn/cluster/identity"
 	"cairn/cluster/meta"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/replica"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 	"cairn/store"
@@ -101,10 +103,13 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 	if err != nil {
 		return "", err
 	}
+	now := fsm.TimeOf(t.Now)
+	act := auth.NewAct(now, audit.Actor{Role: audit.RoleOffline, Node: id.Node})
 	st, err := controller.FromBackup(c.controller, controller.NewCluster{
 		Cluster: id.Cluster, Keys: id.Keys.Load().Public, Skip: admin.SkipAt(t.Now), KeepWebhooks: t.KeepWebhooks,
 		Member: controller.Member{ID: id.Node, Name: placeholder, Address: placeholder, Level: controller.FeatureLevel, PublicKey: id.PublicKey()},
-		Origin: controller.Origin{Cluster: c.manifest.Cluster, Backup: c.manifest.ID, Started: fsm.TimeOf(c.manifest.Started), Restored: fsm.TimeOf(t.Now)},
+		Origin: controller.Origin{Cluster: c.manifest.Cluster, Backup: c.manifest.ID, Started: fsm.TimeOf(c.manifest.Started), Restored: now},
+		Act:    act.Describe("backup.restore", "backup/"+c.manifest.ID, "from cluster "+c.manifest.Cluster),
 	})
 	if err != nil {
 		return "", err

@@ -24,6 +24,7 @@ import (
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/replica"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -196,6 +197,9 @@ func TestRestore(t *testing.T) {
 		st := requireRestored(t, to.Path)
 		if st.Cluster() != r.Cluster || r.Cluster == "old" || len(st.Members()) != 1 || st.Members()[0].ID == "n1" || st.Backups().Origin.Backup != "b1" {
 			t.Errorf("cluster %s with %v, from %+v", st.Cluster(), st.Members(), st.Backups().Origin)
+		}
+		if acts := controller.Audit(st, &audit.Query{Limit: 10}).Records; len(acts) != 1 || acts[0].Action != "backup.restore" {
+			t.Errorf("the audit log is %+v", acts)
 		}
 		if tokens := st.Tokens(); len(tokens) != 1 || tokens[0].ID != "admin" || keep != (len(st.Webhooks()) == 1) {
 			t.Errorf("KeepWebhooks %v: %d webhooks and the tokens %v", keep, len(st.Webhooks()), tokens)

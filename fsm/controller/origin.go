@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 )
 
 // Origin says from which backup a cluster was restored. It is zero if the cluster was bootstrapped.
@@ -28,6 +29,7 @@ type NewCluster struct {
 	Keys    Keys
 	Member  Member // the only one
 	Origin  Origin
+	Act     audit.Act // continues the old cluster's audit log
 	// Skip is as in Resume: the old cluster may have continued after the backup, and clients may
 	// hold the incarnations and versions that it assigned.
 	Skip         uint64
@@ -73,7 +75,7 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	if !c.KeepWebhooks {
 		t.webhooks = sorted[string, Webhook]{}
 	}
-	if res := t.resume(&Resume{Now: now, Node: m.ID, Skip: c.Skip}); res.Err != nil {
+	if res := t.apply(&Audited{c.Act, &Resume{Now: now, Node: m.ID, Skip: c.Skip}}); res.Err != nil {
 		return nil, res.Err
 	}
 	if err := t.check(); err != nil {
