@@ -143,6 +143,7 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	if slices.Contains(s.kinds, "backup") {
 		w.auditBackup()
 	}
+	w.auditRestores(s.play, played)
 	stop()
 	observers.Wait()
 	ops, err := w.log.Ops()

@@ -44,6 +44,8 @@ type faultWorld struct {
 	busy   int           // submissions in flight
 	caught int           // submissions that were in flight at a crash
 	dates  bool          // correct clocks have always been a majority, so timestamps are checked
+
+	archives []takenBackup // see backUpForRestore
 }
 
 // life is one run of a node's process.

@@ -162,12 +162,16 @@ func (s *sim) crash(i int) {
 }
 
 func (s *sim) close() {
+	s.stopNodes()
+	s.net.close()
+}
+
+func (s *sim) stopNodes() {
 	for i, sn := range s.nodes {
 		if sn.node != nil {
 			s.crash(i)
 		}
 	}
-	s.net.close()
 }
 
 // settle waits until every partition matches its target.

@@ -63,8 +63,13 @@ var allowedImports = map[string]string{
 	"cluster/game/picture":             "",
 	"cluster/game/webhook":             "cluster/engine fsm/controller fsm/game",
 	"cluster/game/webhook/webhooktest": "",
+<<<<<<< HEAD
 	"cluster/restore":                  "cluster/admin cluster/auth cluster/identity cluster/meta cluster/raftgroup cluster/replica fsm/controller fsm/partition store store/backup store/blob",
 	"cluster/rotation":                 "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/audit fsm/controller",
+=======
+	"cluster/restore":                  "cluster/admin cluster/auth cluster/identity cluster/meta cluster/raftgroup cluster/replica fsm/audit fsm/controller fsm/partition store store/backup store/blob",
+	"cluster/rotation":                 "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller",
+>>>>>>> d4d2d472 (Add backup inspect, verify and restore, and restores as a nemesis of both fault suites)
 	"cluster/yamldoc":                  "",
 	"fsm/game":                         "fsm/partition",
 
@@ -75,7 +80,7 @@ var allowedImports = map[string]string{
 	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",
 	"httpapi/certs/certstest": "",
-	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/hunt/importer cluster/hunt/zipfs cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets store/backup store/osfs",
+	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/hunt/importer cluster/hunt/zipfs cluster/restore cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets store/backup store/osfs",
 	"httpapi/cli/huntfiles":   "cluster/game cluster/game/picture cluster/hunt httpapi/client",
 	"httpapi/cli/load":        "httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/cli/local":       "httpapi/client httpapi/rest",

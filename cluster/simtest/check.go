@@ -23,6 +23,7 @@ var checkers = []struct {
 	{"hashes", plain(checkHashes)},
 	{"media", plain(checkMedia)},
 	{"backups", plain(checkBackups)},
+	{"restores", plain(checkRestores)},
 	{"responses", plain(checkResponses)},
 }
 

@@ -33,6 +33,11 @@ const (
 	FinalFile  Kind = "finalfile"  // audit of a photo, like Download
 	Backup     Kind = "backup"     // -> Holds
 	Fault      Kind = "fault"      // an injected fault: Text; Return is its end
+
+	Restore      Kind = "restore"      // a backup that was restored: Backup; Call and Return are those of taking it
+	RestoredTeam Kind = "restoredteam" // audit of a restored team: Backup, Team -> Results, Timeline, Result (of a retry)
+	RestoredFile Kind = "restoredfile" // audit of a restored photo, like Download
+	RestoredHunt Kind = "restoredhunt" // audit of the restored hunt, like ReadHunt
 )
 
 // Outcome is what a client knows after a call.
@@ -65,6 +70,7 @@ type Op struct {
 	Number      int        `json:"number,omitempty"`       // see Document
 	BaseVersion uint64     `json:"base_version,omitempty"` // the version that an Edit replaces
 	Request     *Request   `json:"request,omitempty"`
+	Backup      string     `json:"backup,omitempty"` // its id
 
 	Effect   *Effect       `json:"effect,omitempty"`
 	Timeline []Entry       `json:"timeline,omitempty"` // oldest first

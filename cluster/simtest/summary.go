@@ -33,7 +33,7 @@ func Summarize(ops []Op) (s Summary) {
 		case Fault:
 			s.Faults++
 			continue
-		case History, FinalBoard, Hashes, ReadTable:
+		case History, FinalBoard, Hashes, ReadTable, Restore, RestoredTeam, RestoredFile, RestoredHunt:
 			continue
 		}
 		s.Ops++

@@ -75,7 +75,7 @@ func bars(ops []Op, end time.Duration) (out []bar, peak int) {
 	out = make([]bar, timelineBars)
 	for i := range ops {
 		op := &ops[i]
-		if slices.Contains([]Kind{Fault, ReadTable, History, FinalBoard, FinalFile, Hashes}, op.Kind) {
+		if slices.Contains([]Kind{Fault, ReadTable, History, FinalBoard, FinalFile, Hashes}, op.Kind) || op.Backup != "" {
 			continue
 		}
 		b := &out[min(int(int64(op.Return)*timelineBars/int64(end)), timelineBars-1)]

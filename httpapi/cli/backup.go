@@ -42,7 +42,8 @@ func backupFlags(f *pflag.FlagSet, b *server.Backups) {
 }
 
 func backupCommand(a *app) *cobra.Command {
-	return group("backup", "Take, check and restore backups of the cluster", groupCluster, a.online(backupCreate(a)), a.online(backupList(a)))
+	return group("backup", "Take, check and restore backups of the cluster", groupCluster,
+		a.online(backupCreate(a)), a.online(backupList(a)), backupInspect(a), backupVerify(a), backupRestore(a))
 }
 
 func backupCreate(a *app) *cobra.Command {

@@ -56,9 +56,15 @@ func start(t *testing.T, nodes int, flags ...string) *cluster {
 // launch is like start, but also runs under -short.
 func launch(t *testing.T, nodes int, flags ...string) *cluster {
 	t.Helper()
+	return launchIn(t, t.TempDir(), nodes, flags...)
+}
+
+// launchIn is like launch, with a directory in which the first node may have data already.
+func launchIn(t *testing.T, dir string, nodes int, flags ...string) *cluster {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), startWithin)
 	defer cancel()
-	c := &cluster{t: t, dir: t.TempDir(), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	c := &cluster{t: t, dir: dir, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
 	var err error
 	c.Cluster, err = local.Start(ctx, local.Config{Binary: binary, Dir: c.dir, Nodes: nodes, Flags: flags})
 	if err != nil {

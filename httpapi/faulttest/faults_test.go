@@ -269,6 +269,7 @@ func (r *rig) audit(p *plan, w simtest.Workload, within time.Duration) {
 	w.Audit(ctx, c, r.log, r.wanted())
 	played, _ := r.histories() // check reports an error
 	w.AuditMedia(ctx, c, r.log, r.wanted(), played)
+	r.auditRestores(ctx, w, played)
 	r.logf("audit complete")
 }
 

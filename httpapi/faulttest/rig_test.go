@@ -58,6 +58,7 @@ type rig struct {
 	meter       leaderMeter
 	links       links
 	streams     *streams
+	archives    archives
 	disks       []*disk // empty without disk faults
 
 	discardFiles bool // the run passed, so its files can be deleted
