@@ -33,19 +33,12 @@ var nemeses = map[string][]nemesis{
 		{"silence", (*faultWorld).blackhole},
 		{"silence", func(w *faultWorld, rng *rand.Rand) string { return w.split(rng, shapes) }},
 	},
-<<<<<<< HEAD
-	"delay":  {{"delay", (*faultWorld).delayLinks}},
-	"disk":   {{"slow disk", (*faultWorld).slowDisks}},
-	"clock":  {{"clock", (*faultWorld).skewClocks}},
-	"backup": {{"backup", (*faultWorld).backup}},
-	"keys":   {{"rotate keys", (*faultWorld).rotateKeys}},
-=======
 	"delay":   {{"delay", (*faultWorld).delayLinks}},
 	"disk":    {{"slow disk", (*faultWorld).slowDisks}},
 	"clock":   {{"clock", (*faultWorld).skewClocks}},
 	"backup":  {{"backup", (*faultWorld).backup}},
+	"keys":    {{"rotate keys", (*faultWorld).rotateKeys}},
 	"restore": {{"restore", (*faultWorld).backUpForRestore}},
->>>>>>> d4d2d472 (Add backup inspect, verify and restore, and restores as a nemesis of both fault suites)
 	"members": {
 		{"join", (*faultWorld).join}, {"leave", (*faultWorld).leave}, {"drain", (*faultWorld).drain},
 	},

@@ -63,13 +63,8 @@ var allowedImports = map[string]string{
 	"cluster/game/picture":             "",
 	"cluster/game/webhook":             "cluster/engine fsm/controller fsm/game",
 	"cluster/game/webhook/webhooktest": "",
-<<<<<<< HEAD
-	"cluster/restore":                  "cluster/admin cluster/auth cluster/identity cluster/meta cluster/raftgroup cluster/replica fsm/controller fsm/partition store store/backup store/blob",
-	"cluster/rotation":                 "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/audit fsm/controller",
-=======
 	"cluster/restore":                  "cluster/admin cluster/auth cluster/identity cluster/meta cluster/raftgroup cluster/replica fsm/audit fsm/controller fsm/partition store store/backup store/blob",
-	"cluster/rotation":                 "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/controller",
->>>>>>> d4d2d472 (Add backup inspect, verify and restore, and restores as a nemesis of both fault suites)
+	"cluster/rotation":                 "cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/audit fsm/controller",
 	"cluster/yamldoc":                  "",
 	"fsm/game":                         "fsm/partition",
 
