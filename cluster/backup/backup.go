@@ -50,6 +50,10 @@ const (
 	// retryTimeout bounds the search for a leader, and the retries for one file. It is below the
 	// 60 s that proxies allow between two writes of a response.
 	retryTimeout = 45 * time.Second
+	// maxRate, in bytes per second, leaves processor time and network to players. After a pause, a
+	// backup may catch up on maxBurst.
+	maxRate  = 32 << 20
+	maxBurst = 10 * time.Millisecond
 	// queueTimeout is how long a backup waits for the one in progress.
 	queueTimeout = 20 * time.Second
 	// failureTimeout bounds the recording of a failure.
@@ -208,7 +212,7 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 	}
 	hash := sha256.New()
 	err := out.sendWith(func(w io.Writer) error {
-		return j.write(ctx, io.MultiWriter(w, hash, counter{&j.entry.Size}), req.Recipients)
+		return j.write(ctx, io.MultiWriter(w, hash, &throttle{total: &j.entry.Size}), req.Recipients)
 	})
 	if err != nil {
 		s.conf.Log.Warn("backup aborted", "backup", req.ID, "err", err)
@@ -219,9 +223,19 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 	return out.sendJSON(j.entry)
 }
 
-type counter struct{ n *int64 }
+// throttle counts the bytes of an archive, and limits them to maxRate. Every earlier stage is a
+// stream, and so slows down with it.
+type throttle struct {
+	total *int64
+	next  time.Time // when the bytes so far are within the limit
+}
 
-func (c counter) Write(p []byte) (int, error) {
-	*c.n += int64(len(p))
+func (t *throttle) Write(p []byte) (int, error) {
+	*t.total += int64(len(p))
+	if earliest := time.Now().Add(-maxBurst); t.next.Before(earliest) {
+		t.next = earliest
+	}
+	t.next = t.next.Add(time.Duration(len(p)) * time.Second / maxRate)
+	time.Sleep(time.Until(t.next))
 	return len(p), nil
 }

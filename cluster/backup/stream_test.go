@@ -90,3 +90,23 @@ func TestSlowReceiver(t *testing.T) {
 		})
 	}
 }
+
+func TestThrottle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var total int64
+		w := &throttle{total: &total}
+		for range 2 { // the pause must not allow a burst
+			began := time.Now()
+			for range maxRate / bufferSize {
+				w.Write(make([]byte, bufferSize))
+			}
+			if took := time.Since(began); took != time.Second-maxBurst {
+				t.Errorf("the bytes of one second took %v", took)
+			}
+			time.Sleep(time.Minute)
+		}
+		if total != 2*maxRate {
+			t.Errorf("counted %d bytes", total)
+		}
+	})
+}
