@@ -15,7 +15,6 @@ import (
 	"cairn/cluster/clock"
 	"cairn/cluster/hunt"
 	"cairn/cluster/replica"
-	"cairn/cluster/rpc"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -459,49 +458,4 @@ func documentOf(t *testing.T, info *HuntInfo) int {
 		return -1
 	}
 	return simtest.NumberOf(doc.Title)
-}
-
-// controllerHash is the partition number under which the controller's hashes are reported.
-const controllerHash = -1
-
-// hashTries is how often replicas are compared before a difference is reported, since one may lag
-// briefly.
-const hashTries = 100
-
-// Hashes returns the replicas' state hashes, retrying while they differ.
-func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []simtest.Hash, err error) {
-	for try := range hashTries {
-		out = w.hashes()
-		if same(out) || !rpc.Backoff(ctx, try) {
-			break
-		}
-	}
-	return out, ctx.Err()
-}
-
-func (w *faultWorld) hashes() (out []simtest.Hash) {
-	for _, i := range w.running() {
-		n := w.nodeAt(i)
-		sum := n.meta.State().Hash()
-		out = append(out, simtest.Hash{Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
-		for _, r := range n.replicas.All() {
-			var sum [32]byte
-			r.View(func(m *partition.Machine) { sum = m.Hash() })
-			out = append(out, simtest.Hash{Partition: int(r.ID()), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
-		}
-	}
-	return out
-}
-
-func same(hashes []simtest.Hash) bool {
-	first := map[int]string{}
-	for _, h := range hashes {
-		if first[h.Partition] == "" {
-			first[h.Partition] = h.Sum
-		}
-		if first[h.Partition] != h.Sum {
-			return false
-		}
-	}
-	return true
 }
