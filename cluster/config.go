@@ -45,7 +45,7 @@ type Config struct {
 	JoinToken string
 	// Resolve expands a name in Join to all its addresses. Nil means DNS, or no expansion if Dial is set.
 	Resolve bootstrap.Resolver
-	// Secret, if set, is shared by the nodes and takes the place of JoinToken. It is never stored or sent.
+	// Secret, if set, is shared by the nodes, and admits those without a JoinToken. It is never stored or sent.
 	Secret string
 	// BootstrapExpect, if set, lets that many nodes with empty directories, found through Join,
 	// bootstrap one cluster. It requires Secret.

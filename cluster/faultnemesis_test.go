@@ -42,6 +42,7 @@ var nemeses = map[string][]nemesis{
 	"members": {
 		{"join", (*faultWorld).join}, {"leave", (*faultWorld).leave}, {"drain", (*faultWorld).drain},
 	},
+	"replace": {{"empty disk", (*faultWorld).replaceDisk}},
 	"leaders": {
 		{"transfer", (*faultWorld).transfer},
 		{"election", (*faultWorld).election},

@@ -143,6 +143,7 @@ func (w *faultWorld) onFatal(sn *simNode, what string) func(error) {
 
 func (w *faultWorld) tune(sn *simNode, c *Config) {
 	c.ReassignAfter, c.Trailing = w.reassign, w.trailing
+	w.useSecret(sn, c)
 	c.Events.SnapshotTook = func(string, time.Duration) { w.snaps.Add(1) }
 	c.Fatal = w.onFatal(sn, "fatal")
 	if token := w.joinToken.Load(); token != nil && c.JoinToken != "" {

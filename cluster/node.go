@@ -75,7 +75,7 @@ func Open(ctx context.Context, conf Config, deliver func(membership.InitialToken
 	if err := conf.Validate(); err != nil {
 		return nil, err
 	}
-	if conf.Secret != "" { // the port is served before the node has an identity
+	if len(conf.Join) > 0 { // the port is served before the node has an identity
 		conf.Listener = transport.Share(conf.Listener)
 	}
 	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase)}
@@ -129,7 +129,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit, n.blobs.Guard)
 	for _, loop := range []func(context.Context){
 		n.meta.Run, n.followController, n.membership.Discover, n.rotation.Run, reconciler.Run,
-		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.blobs.Run, n.backups.Run,
+		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.awaitCopy, n.blobs.Run, n.backups.Run,
 	} {
 		n.running.Go(func() { loop(n.ctx) })
 	}
@@ -158,6 +158,13 @@ func (n *Node) awaitRemoval(ctx context.Context) {
 		n.log.Info("this node has left the cluster or was removed; the machine can join again with an empty data directory")
 		n.leadership.SetDraining(true)
 		n.conf.Left()
+	}
+}
+
+// awaitCopy ends the process if a copy of this node has been running for longer.
+func (n *Node) awaitCopy(ctx context.Context) {
+	if err := n.membership.AwaitCopy(ctx); err != nil {
+		n.conf.Fatal(err)
 	}
 }
 

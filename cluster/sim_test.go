@@ -54,10 +54,11 @@ type simNode struct {
 
 	*machine // set in a faultWorld
 
-	called string      // member name; defaults to name
-	via    string      // node to join through; defaults to the first
-	bare   bool        // start without a join token
-	fatal  func(error) // Config.Fatal; nil fails the test
+	called   string      // member name; defaults to name
+	via      string      // node to join through; defaults to the first
+	replaced bool        // it has lost its disk
+	bare     bool        // start without a join token
+	fatal    func(error) // Config.Fatal; nil fails the test
 }
 
 const simPartitions = 4

@@ -231,7 +231,7 @@ func probe(ctx context.Context, dial transport.Dialer, address string) bool {
 		return false
 	}
 	conn.Close()
-	return true
+	return !transport.IsWaiting(ctx, dial, address) // a voter that has returned with an empty disk
 }
 
 // recover replaces the replica by a snapshot and an empty log under a new incarnation.

@@ -25,12 +25,39 @@ func (c *Coordinator) finishDecommissions(st *controller.State) {
 		if m.ID == c.conf.Router.Self() {
 			continue // this node transfers its leadership, and the next leader removes it
 		}
+		if m.Replaced() && !c.rebuiltWithout(st, m.ID) {
+			continue // its successor becomes ready when it leaves, and then the next disk may be replaced
+		}
 		if err := c.commit(&controller.RemoveMember{Now: c.conf.Clock.Time(), Node: m.ID}); err != nil {
 			c.conf.Log.Warn("failed to remove a decommissioned node; retrying", "member", m.Name, "err", err)
 			continue
 		}
 		c.conf.Log.Info("node left the cluster", "member", m.Name)
 	}
+}
+
+// rebuiltWithout reports whether every group that has a leader has its full number of voters,
+// without a node that holds no partition replica.
+func (c *Coordinator) rebuiltWithout(st *controller.State, id fsm.NodeID) bool {
+	conf, err := c.conf.Meta.Raft().Configuration()
+	voters := 0
+	for _, s := range conf.Servers {
+		if s.Voter && s.Replica.Node == id {
+			return false
+		}
+		if s.Voter {
+			voters++
+		}
+	}
+	if err != nil || !conf.Committed || voters%2 == 0 {
+		return false
+	}
+	leaders := c.Heartbeats().Leaders()
+	return !slices.ContainsFunc(st.Partitions(), func(row controller.Partition) bool {
+		leader, ok := leaders[row.ID]
+		voters := slices.DeleteFunc(slices.Clone(leader.Members), func(m heartbeat.Member) bool { return !m.Voter })
+		return ok && len(voters) < len(heartbeat.TargetVoters(row))
+	})
 }
 
 // replicaHolders returns the nodes that may hold a replica: those that report one, and the

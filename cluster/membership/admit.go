@@ -40,7 +40,7 @@ func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.Publ
 // proved the shared secret, and needs no token.
 func (s *Service) admit(ctx context.Context, remote string, pub *ecdsa.PublicKey, req *JoinRequest, proved bool) ([]byte, error) {
 	if !s.meta.State().Bootstrapped() {
-		return nil, fsm.Errorf(fsm.Unavailable, "this node is starting; try again")
+		return nil, fsm.Errorf(fsm.Unavailable, "member %s is starting: %s", s.id.Name, s.meta.DescribeOutage())
 	}
 	var replaces fsm.NodeID
 	token, err := s.authorizeJoin(ctx, pub, req, proved)

@@ -13,23 +13,6 @@ import (
 	"cairn/fsm/controller"
 )
 
-// CheckNotRunning fails if the data directory is a copy whose node runs at its previous address:
-// the two processes would vote twice under one name. It must be called before this node accepts
-// connections, so that any response comes from another process.
-func (s *Service) CheckNotRunning(ctx context.Context) error {
-	self := s.id.Node
-	previous, known := s.conf.Book.Resolve(self)
-	if !known || previous == s.conf.Advertise {
-		return nil
-	}
-	defer s.link.Drop(self) // the previous address may lead to this process
-	if s.router.Ping(ctx, self) != nil {
-		return nil
-	}
-	return fmt.Errorf("node %s is already running at %s, and this data directory is a copy of its own: stop that process and never start it again, "+
-		"or join as a new node with an empty directory", self, previous)
-}
-
 // Announce commits this node's current name, addresses and version. It is the first step after a
 // restart, because peers cannot reach a node that has moved until then.
 //
@@ -106,9 +89,9 @@ func (s *Service) handleRejection(ctx context.Context, rejection error) error {
 	case s.id.Bootstrapping || ctx.Err() != nil:
 		return nil
 	case fsm.KindOf(rejection) != fsm.NotFound:
-		return fmt.Errorf("the cluster rejects this node: %w", rejection)
+		return permanent(fmt.Errorf("the cluster rejects this node: %w", rejection))
 	case s.conf.JoinToken == "":
-		return fmt.Errorf("%w (%w)", errUnknownNode, rejection)
+		return permanent(fmt.Errorf("%w (%w)", errUnknownNode, rejection))
 	}
 	if err := s.rejoin(ctx); err != nil {
 		return fmt.Errorf("%w (rejoining with the given token failed: %w)", errUnknownNode, err)

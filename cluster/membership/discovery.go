@@ -96,6 +96,11 @@ func (s *Service) refresh(ctx context.Context) error {
 		})
 	}
 	wg.Wait()
+	own := make([]string, len(lists))
+	for i, l := range lists {
+		own[i] = l.Address[s.id.Node]
+	}
+	s.reportedAt.Store(&own)
 	// Another member may have learned the new address of one that did not respond.
 	var hints []string
 	for i, id := range peers {
@@ -180,15 +185,17 @@ func (s *Service) refreshAt(ctx context.Context, id fsm.NodeID, addr string) err
 	return err
 }
 
-// serveMembers records the address of the authenticated caller and returns the member list.
+// serveMembers records the address of the authenticated caller. It returns the member list from
+// before that, in which the caller finds the address of a copy of itself.
 func (s *Service) serveMembers(_ context.Context, from fsm.NodeID, _ uint32, address []byte) (identity.MemberList, error) {
 	if len(address) == 0 || len(address) > controller.MaxAddress {
 		return identity.MemberList{}, fsm.Errorf(fsm.Invalid, "a node's address must be 1 to %d bytes", controller.MaxAddress)
 	}
-	if known, _ := s.conf.Book.Resolve(from); known != string(address) {
+	list := s.conf.Book.List()
+	if list.Address[from] != string(address) {
 		s.learnAddresses(map[fsm.NodeID]string{from: string(address)})
 	}
-	return s.conf.Book.List(), nil
+	return list, nil
 }
 
 func (s *Service) learnAddresses(moved map[fsm.NodeID]string) {

@@ -28,7 +28,7 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 		switch {
 		case c.ExpectCluster != "":
 			return nil, fmt.Errorf("%w, but cluster %s is expected: check the directory's path", err, c.ExpectCluster)
-		case len(c.Join) > 0 && c.Secret != "":
+		case len(c.Join) > 0 && c.Secret != "" && (c.JoinToken == "" || c.BootstrapExpect > 0):
 			return c.joinOrBootstrap(ctx, id)
 		case len(c.Join) > 0:
 			return c.join(ctx, id)
@@ -43,7 +43,7 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 		return nil, err
 	}
 	if c.ExpectCluster != "" && id.Cluster != c.ExpectCluster {
-		return nil, fmt.Errorf("this data directory belongs to cluster %s, but %s is expected", id.Cluster, c.ExpectCluster)
+		return nil, permanent(fmt.Errorf("this data directory belongs to cluster %s, but %s is expected", id.Cluster, c.ExpectCluster))
 	}
 	if err := c.checkCluster(ctx, id); err != nil {
 		return nil, err
@@ -77,8 +77,8 @@ func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error 
 		}
 	}
 	if foreign := c.foreignAddresses(ctx, id.Cluster); len(foreign) > 0 {
-		return fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: use an empty directory and a join token to join that one",
-			id.Cluster, strings.Join(foreign, ", "))
+		return permanent(fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: use an empty directory to join that one",
+			id.Cluster, strings.Join(foreign, ", ")))
 	}
 	return nil
 }
@@ -86,11 +86,12 @@ func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error 
 // foreignAddresses probes the join addresses concurrently, and returns those that belong to
 // another cluster. It returns nil if any belongs to this one.
 func (c *Config) foreignAddresses(ctx context.Context, cluster string) (addrs []string) {
+	listed := c.joinAddresses(ctx)
 	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
-	errs := make([]error, len(c.Join))
+	errs := make([]error, len(listed))
 	var wg sync.WaitGroup
-	for i, addr := range c.Join {
+	for i, addr := range listed {
 		if addr == c.Advertise { // this node does not accept connections yet
 			errs[i] = transport.ErrUnsent
 			continue
@@ -107,7 +108,7 @@ func (c *Config) foreignAddresses(ctx context.Context, cluster string) (addrs []
 			return nil
 		}
 		if fsm.KindOf(err) == fsm.Forbidden {
-			addrs = append(addrs, c.Join[i])
+			addrs = append(addrs, listed[i])
 		}
 	}
 	return addrs

@@ -2,6 +2,7 @@ package membership
 
 import (
 	"context"
+	"crypto/ecdsa"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -45,6 +46,7 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 	if err != nil {
 		return nil, err
 	}
+	defer c.listen(id, func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) { return nil, errStarting })()
 	foreign := map[string]error{} // addresses of other clusters
 	progress := progress{conf: c}
 	for attempt := 0; ; attempt++ {

@@ -14,6 +14,7 @@ package membership
 
 import (
 	"context"
+	"crypto/rand"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -52,10 +53,11 @@ type Config struct {
 	JoinToken string
 	// Resolve expands the names in Join.
 	Resolve bootstrap.Resolver
-	// Secret, if set, admits nodes in place of a join token. With it, Listener is served while this
-	// node has no cluster, and BootstrapExpect nodes elect one of them to bootstrap it.
+	// Listener, if set, is served while this node waits to join.
+	Listener *transport.SharedListener
+	// Secret, if set, admits nodes in place of a join token. With it, BootstrapExpect nodes that find
+	// no cluster elect one of them to bootstrap it.
 	Secret          string
-	Listener        *transport.SharedListener
 	BootstrapExpect int
 	// InitialAdminToken, if set, is the admin token of a cluster that this node bootstraps.
 	InitialAdminToken string
@@ -120,12 +122,20 @@ type Service struct {
 
 	sawUnlisted atomic.Bool           // a node outside the member list was rejected since the last refresh
 	refreshErr  atomic.Pointer[error] // the errors of the last refresh; nil if none was needed
+
+	process     process
+	reportedAt  atomic.Pointer[[]string] // this node's addresses in the members' lists, at the last refresh
+	outrankedBy atomic.Pointer[process]  // a copy of this node that started earlier
+	reannounce  atomic.Bool              // a copy that started later was running
 }
 
 // New returns a Service and registers its RPC handlers.
 func New(conf Config, c Components) *Service {
 	s := &Service{conf: conf, id: c.Identity, link: c.Link, router: c.Router, meta: c.Meta, auth: c.Auth, checkRemovable: c.CheckRemovable}
 	membersMethod.Handle(c.Router, s.serveMembers)
+	s.process = process{Nonce: rand.Text(), Started: conf.Clock.Wall().UnixNano(), Address: conf.Advertise}
+	addressMethod.Handle(c.Router, s.serveAddress)
+	processMethod.Handle(c.Router, s.serveProcess)
 	renewMethod.Handle(c.Router, s.serveRenew)
 	return s
 }

@@ -8,12 +8,9 @@ import (
 	"cairn/cluster/transport"
 )
 
-// A node retries several times a second. It logs an unchanged reason every progressInterval, and
-// a changed one at most every minProgressInterval.
-const (
-	progressInterval    = 10 * time.Second
-	minProgressInterval = time.Second
-)
+// progressInterval is the time between two log records of a waiting node, which retries several
+// times a second. The first few changes of the reason are logged sooner.
+const progressInterval = 10 * time.Second
 
 // progress reports what a node that has no cluster yet is waiting for.
 type progress struct {
@@ -21,6 +18,7 @@ type progress struct {
 	reason   string
 	logged   string
 	loggedAt time.Time
+	delay    time.Duration // before a changed reason is logged
 }
 
 // report publishes and logs the reason. failures are those of individual addresses, and are only logged.
@@ -32,10 +30,10 @@ func (p *progress) report(reason string, failures ...error) {
 		p.reason = reason
 		p.conf.Waiting(reason)
 	}
-	if age := time.Since(p.loggedAt); age < minProgressInterval || reason == p.logged && age < progressInterval {
+	if age := time.Since(p.loggedAt); age < p.delay || reason == p.logged && age < progressInterval {
 		return
 	}
-	p.logged, p.loggedAt = reason, time.Now()
+	p.logged, p.loggedAt, p.delay = reason, time.Now(), min(2*p.delay+time.Second, progressInterval)
 	attrs := []any{"reason", reason}
 	if len(failures) > 0 {
 		attrs = append(attrs, "err", errors.Join(failures...))

@@ -32,12 +32,13 @@ func (s *Service) predecessor(ctx context.Context, joiner controller.Member) (fs
 	return m.ID, nil
 }
 
-// Incomplete returns an error until the cluster has had the expected number of nodes, and while the
-// member that this node replaces has not left. Until then the cluster has fewer copies of its data
+// Incomplete returns an error until a new cluster has had the expected number of nodes, and until the
+// member that this node replaces has left. Until then the cluster has fewer copies of its data
 // than this node's presence suggests.
 func (s *Service) Incomplete() error {
-	members := s.meta.State().Members() // including those that left
-	if len(members) < s.conf.BootstrapExpect {
+	st := s.meta.State()
+	members := st.Members() // including those that left
+	if restored := st.Backups().Origin != (controller.Origin{}); !restored && len(members) < s.conf.BootstrapExpect {
 		return fmt.Errorf("%d of %d expected nodes have joined", len(members), s.conf.BootstrapExpect)
 	}
 	for _, m := range members {

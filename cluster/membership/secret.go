@@ -52,6 +52,31 @@ func (s *Service) HandleSecret(ctx context.Context, remote string, pub *ecdsa.Pu
 	return s.admit(ctx, remote, pub, req.Join, true)
 }
 
+var errStarting = fsm.Errorf(fsm.Unavailable, "the node is starting")
+
+// listen serves the node port until stop is called. Every waiting node must: members keep dialing
+// the node that had its address, and would fill the port's backlog.
+func (c *Config) listen(id *identity.Identity, handle transport.JoinHandler) (stop func()) {
+	if c.Listener == nil {
+		return func() {}
+	}
+	var loggedAt atomic.Int64 // in Unix nanoseconds
+	rejected := func(remote string, err error) {
+		if last, now := loggedAt.Load(), time.Now().UnixNano(); now-last >= int64(progressInterval) && loggedAt.CompareAndSwap(last, now) {
+			c.Log.Warn("connection rejected", "remote", remote, "err", err)
+		}
+	}
+	var serving sync.WaitGroup
+	ctx, cancel := context.WithCancel(context.Background())
+	server, key := transport.SecretServer{Secret: c.Secret, Handle: handle}, id.Key
+	serving.Go(func() {
+		if err := server.Serve(ctx, c.Listener, key, rejected); err != nil {
+			c.Log.Error("the node port failed", "err", err)
+		}
+	})
+	return func() { cancel(); serving.Wait() }
+}
+
 // newcomer is a node with the shared secret and no cluster.
 type newcomer struct {
 	conf     *Config
@@ -60,8 +85,6 @@ type newcomer struct {
 	poller   bootstrap.Poller
 	status   atomic.Pointer[bootstrap.Status] // durable; nil once this node is elected
 	progress progress
-
-	rejectedAt atomic.Int64 // when a wrong secret was last logged, in Unix nanoseconds
 }
 
 // joinOrBootstrap polls the peers until a member admits this node, or it is elected to bootstrap
@@ -93,14 +116,8 @@ func (c *Config) joinOrBootstrap(ctx context.Context, pending *identity.Identity
 // errStaleID means that an earlier start may have been admitted, and then removed without ever running.
 var errStaleID = errors.New("the node needs a new id")
 
-func (n *newcomer) run(parent context.Context, resumed bool) (*identity.Identity, error) {
-	var serving sync.WaitGroup
-	defer serving.Wait()
-	ctx, cancel := context.WithCancelCause(parent)
-	defer cancel(nil)
-	serving.Go(func() {
-		cancel(transport.SecretServer{Secret: n.conf.Secret, Handle: n.serve}.Serve(ctx, n.conf.Listener, n.id.Key, n.logRejection))
-	})
+func (n *newcomer) run(ctx context.Context, resumed bool) (*identity.Identity, error) {
+	defer n.conf.listen(n.id, n.serve)()
 	for {
 		view := n.poller.Poll(ctx)
 		d, err := n.step(view)
@@ -127,7 +144,7 @@ func (n *newcomer) run(parent context.Context, resumed bool) (*identity.Identity
 		select {
 		case <-time.After(pollInterval/2 + rand.N(pollInterval)):
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%s: %w", n.progress.reason, context.Cause(ctx))
+			return nil, fmt.Errorf("%s: %w", n.progress.reason, ctx.Err())
 		}
 	}
 }
@@ -162,17 +179,10 @@ func (n *newcomer) serve(_ context.Context, _ string, _ *ecdsa.PublicKey, raw []
 	}
 	status := n.status.Load()
 	if status == nil || req.Join != nil {
-		return nil, fsm.Errorf(fsm.Unavailable, "the node is starting")
+		return nil, errStarting
 	}
 	n.poller.Remember(req.Address)
 	return json.Marshal(status)
-}
-
-func (n *newcomer) logRejection(remote string, err error) {
-	last, now := n.rejectedAt.Load(), time.Now().UnixNano()
-	if now-last >= int64(progressInterval) && n.rejectedAt.CompareAndSwap(last, now) {
-		n.conf.Log.Warn("connection rejected", "remote", remote, "err", err)
-	}
 }
 
 func (n *newcomer) call(ctx context.Context, addr string, join *JoinRequest) ([]byte, error) {

@@ -41,6 +41,8 @@ const (
 	IDBackupPartition                                // stream a partition's state from its leader
 	IDBackupReference                                // check whether a partition still refers to a file
 	IDKeys                                           // read the generation of keys that a node holds
+	IDAddress                                        // read the address that a member has for the caller
+	IDProcess                                        // compare two processes that run as the same node
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

@@ -217,3 +217,14 @@ func (s SecretServer) Serve(ctx context.Context, l *SharedListener, key []byte, 
 		})
 	}
 }
+
+// IsWaiting reports whether the node at addr belongs to no cluster yet, which its lack of a CA shows.
+// The result is not authenticated.
+func IsWaiting(ctx context.Context, dial Dialer, addr string) bool {
+	tc, err := dialTLS(ctx, dial, addr, secretTLS(tls.Certificate{}))
+	if err != nil {
+		return false
+	}
+	defer tc.NetConn().Close()
+	return len(tc.ConnectionState().PeerCertificates) == 1
+}

@@ -1,6 +1,10 @@
 package controller
 
-import "cairn/fsm"
+import (
+	"strings"
+
+	"cairn/fsm"
+)
 
 // AdmitMember is AddMember with two additions. An empty Token means that the proposer has verified
 // the node's proof of the shared secret. And the node may take the name of a member that is down,
@@ -47,6 +51,9 @@ func ReplacedName(name string, id fsm.NodeID) string {
 	}
 	return name + suffix
 }
+
+// Replaced reports whether another node has taken the member's name.
+func (m *Member) Replaced() bool { return strings.HasSuffix(m.Name, "~"+string(m.ID)) }
 
 // checkNameFree returns Conflict if another current member has m's name.
 func checkNameFree(s *State, m *Member) *fsm.Error {

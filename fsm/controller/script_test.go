@@ -241,6 +241,8 @@ func (s *script) command(l line) Command {
 		}
 	case "add":
 		return &AddMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"]}
+	case "admit":
+		return &AdmitMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"], Replaces: fsm.NodeID(l.opts["replaces"])}
 	case "remove":
 		return &RemoveMember{Now: s.now, Node: node}
 	case "renew":

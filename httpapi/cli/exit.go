@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/dashboards"
+	"cairn/httpapi/server"
 )
 
 // Exit codes. Scripts depend on them, so their meaning never changes.
@@ -71,10 +73,7 @@ func exitCode(err error) int {
 	if _, ok := errors.AsType[*usageError](err); ok {
 		return exitUsage
 	}
-	if code := exitByKind[fsm.KindOf(err)]; code != 0 {
-		return code
-	}
-	return exitFailed
+	return cmp.Or(server.ExitCode(err), exitByKind[fsm.KindOf(err)], exitFailed)
 }
 
 // advice returns a hint to print after an error, or "" if the error needs none.

@@ -16,6 +16,7 @@ import (
 var memberNemeses = []nemesis{
 	{name: "drain", counter: "drained", inject: drain},
 	{name: "churn", counter: "joined", spare: true, inject: churn},
+	{name: "replace", counter: "replaced", inject: replaceDisk},
 	{name: "mixed", needs: older, counter: "programs changed", inject: changeProgram},
 }
 
@@ -73,6 +74,14 @@ func (r *rig) join(ctx context.Context, target int) error {
 		_, err := r.Add(ctx)
 		return err
 	}
+	if err := r.wipe(target); err != nil {
+		return err
+	}
+	return r.Restart(ctx, target)
+}
+
+// wipe empties the data directory of a stopped node.
+func (r *rig) wipe(target int) error {
 	old, err := filepath.Glob(filepath.Join(r.Data(target), "*"))
 	if err != nil {
 		return err
@@ -82,7 +91,7 @@ func (r *rig) join(ctx context.Context, target int) error {
 			return err
 		}
 	}
-	return r.Restart(ctx, target)
+	return nil
 }
 
 // leave decommissions a node, whose process must exit with status 0.
@@ -139,4 +148,38 @@ func changeProgram(r *rig, rng *rand.Rand) (string, func(), error) {
 		return fmt.Sprintf("%s runs %s program", r.Name(i), what), func() {}, nil
 	}
 	return "", nil, errors.New("no node may change its program")
+}
+
+// replaceDisk kills a node and starts it with an empty data directory, under its name and at its
+// address. It requires full replication, because a group cannot survive the loss of two disks. The
+// first node is spared, since the others join through it.
+func replaceDisk(r *rig, rng *rand.Rand) (string, func(), error) {
+	up := r.wanted()
+	members := len(slices.DeleteFunc(slices.Clone(r.nodes), func(m *member) bool { return m.out }))
+	if len(up) < members || r.healthy() != nil {
+		return drain(r, rng)
+	}
+	victim := up[1+rng.IntN(len(up)-1)]
+	r.down(victim)
+	r.corrupted = &corruptNode{node: victim} // no other node may lose data meanwhile
+	err := r.wipe(victim)
+	r.up(victim)
+	if err != nil {
+		return "", nil, err
+	}
+	_ = r.poll(joinWithin, func() error { // the next fault may corrupt one of its files
+		_, err := os.Stat(filepath.Join(r.Data(victim), "files", "identity"))
+		return err
+	})
+	return "empty disk on " + r.Name(victim), func() {
+		err := r.poll(joinWithin, func() error {
+			_, err := r.admin(1, victim).Ready(r.ctx)
+			return err
+		})
+		if err != nil { // another fault may be in the way; the cluster must be healthy in the end
+			r.logf("%s has not replaced its former self yet: %v", r.Name(victim), err)
+			return
+		}
+		r.count.add("replaced", 1)
+	}, nil
 }

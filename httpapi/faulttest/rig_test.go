@@ -28,6 +28,7 @@ import (
 const (
 	nodes      = 5
 	partitions = 8
+	secret     = "the shared secret of the nodes under test"
 	// startWithin bounds the bootstrap, and healWithin the recovery after the last fault.
 	startWithin = 2 * time.Minute
 	healWithin  = 2 * time.Minute
@@ -144,7 +145,10 @@ func (r *rig) setUpNetwork(most int, p *plan) {
 	}
 	r.links.network, r.clusterInfo.URLs = r.network, r.clusterInfo.URLs[:most]
 	for i := range r.places {
-		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i), simtest.MutantVariable+"="+p.mutant)
+		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i), simtest.MutantVariable+"="+p.mutant, "CAIRN_SECRET="+secret)
+		if i > 0 { // they join by the secret, which outlasts a rotation
+			r.places[i].Env = append(r.places[i].Env, "CAIRN_BOOTSTRAP_EXPECT=3")
+		}
 	}
 }
 

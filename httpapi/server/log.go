@@ -1,15 +1,31 @@
 package server
 
 import (
+	"cmp"
+	"errors"
 	"io"
 	"log/slog"
 	"os"
 
 	"cairn/cluster"
+	"cairn/cluster/membership"
 	"cairn/httpapi/debug"
+	"cairn/store"
 )
 
-const exitFatal = 70 // a node had an unrecoverable error, such as a failed fsync (EX_SOFTWARE) // a node stopped after an unrecoverable error, such as a disk failure
+// Exit codes of a node.
+const (
+	exitFatal     = 70 // a node had an unrecoverable error, such as a failed fsync (EX_SOFTWARE)
+	exitPermanent = 78 // a node must not be restarted: a copy of it is running, its directory is another cluster's or partly restored, or the cluster rejects it (EX_CONFIG)
+)
+
+// ExitCode returns the exit code for an error of Run, or 0 if the error has none of its own.
+func ExitCode(err error) int {
+	if membership.IsPermanent(err) || errors.Is(err, store.ErrIncomplete) {
+		return exitPermanent
+	}
+	return 0
+}
 
 // Formats of the log.
 const (
@@ -52,5 +68,5 @@ func newLogger(conf Config) *logger {
 func (l *logger) fatal(err error) {
 	l.Error("fatal error, exiting", "err", err)
 	l.sink.Close()
-	os.Exit(exitFatal)
+	os.Exit(cmp.Or(ExitCode(err), exitFatal))
 }

@@ -127,6 +127,9 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		}
 		return notify(f.Cluster, f.AdminToken, f.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
 	})
+	if errors.Is(err, context.Canceled) && parent.Err() != nil { // stopped while it waited for its peers
+		return nil
+	}
 	if err != nil {
 		return err
 	}
