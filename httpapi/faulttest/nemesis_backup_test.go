@@ -14,10 +14,14 @@ import (
 
 var backupNemeses = []nemesis{{name: "backup", counter: "backups", inject: backUp}}
 
+// backupGrace is how long after its fault the nemesis waits for a first complete backup.
+const backupGrace = 10 * time.Second
+
 // backUp takes one backup after another through random nodes, and kills a leader meanwhile. The
 // checker "backups" compares them with the history.
 func backUp(r *rig, rng *rand.Rand) (string, func(), error) {
 	own, through := rand.New(rand.NewPCG(rng.Uint64(), 0)), r.wanted()
+	first, completed := context.WithCancel(r.ctx)
 	stop := r.during(func(ctx context.Context) {
 		for ctx.Err() == nil {
 			node := through[own.IntN(len(through))]
@@ -27,6 +31,7 @@ func backUp(r *rig, rng *rand.Rand) (string, func(), error) {
 			})
 			if err == nil {
 				r.count.add("backups", 1)
+				completed()
 			} else {
 				wait(ctx, pollEvery)
 			}
@@ -34,5 +39,9 @@ func backUp(r *rig, rng *rand.Rand) (string, func(), error) {
 	})
 	wait(r.ctx, between(rng, 0, time.Second))
 	what, restart, err := kill(oneOf(leading, controlling))(r, rng)
-	return "backups, and " + what, func() { restart(); stop() }, err
+	return "backups, and " + what, func() {
+		restart()
+		wait(first, backupGrace)
+		stop()
+	}, err
 }
