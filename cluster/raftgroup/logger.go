@@ -2,6 +2,7 @@ package raftgroup
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log"
 	"log/slog"
@@ -37,9 +38,15 @@ func (r *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	case level == hclog.Warn && !isExpected(msg):
 		to = slog.LevelInfo
 	}
-	if r.l.Enabled(context.Background(), to) {
-		r.l.Log(context.Background(), to, "raft: "+msg, args...)
+	if !r.l.Enabled(context.Background(), to) {
+		return
 	}
+	for i, arg := range args {
+		if f, ok := arg.(hclog.Format); ok && len(f) > 0 { // a format string and its arguments
+			args[i] = fmt.Sprintf(fmt.Sprint(f[0]), f[1:]...)
+		}
+	}
+	r.l.Log(context.Background(), to, "raft: "+msg, args...)
 }
 
 // expected lists the library's messages about peers and votes that are normal during a restart.
