@@ -59,8 +59,7 @@ func Load(d *store.Dir) (*Identity, error) {
 	case errors.Is(err, os.ErrNotExist):
 		return nil, ErrNotFound
 	case errors.Is(err, store.ErrCorrupt):
-		return nil, fmt.Errorf("%w: this node has lost its identity. In a cluster of three or more nodes its data is replicated: "+
-			"move the data directory away and join again with an empty one. In a smaller cluster keep it: it may be the only complete copy", err)
+		return nil, errLost(err)
 	case err != nil:
 		return nil, err
 	}
@@ -72,6 +71,12 @@ func Load(d *store.Dir) (*Identity, error) {
 		return &id, ErrNotFound
 	}
 	return &id, id.loadKeys(d)
+}
+
+// errLost explains the loss of a file without which a node cannot act as a member.
+func errLost(cause error) error {
+	return fmt.Errorf("%w: this node has lost its identity. In a cluster of three or more nodes its data is replicated: "+
+		"move the data directory away and join again with an empty one. In a smaller cluster keep it: it may be the only complete copy", cause)
 }
 
 // Save writes the identity atomically and durably.

@@ -2,7 +2,9 @@ package identity
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -95,7 +97,9 @@ func ParseKeys(cluster string, raw []byte) (*Keys, error) {
 
 func (id *Identity) loadKeys(d *store.Dir) error {
 	raw, err := d.ReadFile(KeysFile)
-	if err != nil {
+	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, os.ErrNotExist) {
+		return errLost(err)
+	} else if err != nil {
 		return fmt.Errorf("read the cluster's keys: %w", err)
 	}
 	k, err := ParseKeys(id.Cluster, raw)

@@ -42,7 +42,10 @@ func TestRotationUnderLoad(t *testing.T) {
 // TestRotationAfterTheft follows the procedure for a stolen data directory, while another member is
 // down.
 func TestRotationAfterTheft(t *testing.T) {
-	c := start(t, 4)
+	c := start(t, 3)
+	if _, err := c.Add(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	doc := quiz("theft", 1)
 	c.open(doc, 1)
 	team, _, err := c.admin().CreateTeam(t.Context(), doc.id(), rest.NewTeam{ID: "red", Name: "Red"}, "red")
@@ -70,7 +73,6 @@ func TestRotationAfterTheft(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c.settle()
 	c.Kill(2)
 	var result struct {
 		Keys   rest.Keys
