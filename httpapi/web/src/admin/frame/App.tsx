@@ -20,6 +20,7 @@ const pages: Record<Section | 'new' | 'team', ComponentType> = {
   hunts: lazy(() => import('../hunts/HuntsPage')),
   new: lazy(() => import('../build/NewPage')),
   cluster: lazy(() => import('../cluster/ClusterPage')),
+  audit: lazy(() => import('../audit/AuditPage')),
   build: lazy(() => import('../build/BuildPage')),
   teams: lazy(() => import('../teams/TeamsPage')),
   team: lazy(() => import('../teams/TeamPage')),

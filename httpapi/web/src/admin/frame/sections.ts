@@ -1,9 +1,10 @@
-import { Compass, Inbox, PencilRuler, Radio, Server, Trophy, Users } from 'lucide-preact';
+import { Compass, Inbox, PencilRuler, Radio, ScrollText, Server, Trophy, Users } from 'lucide-preact';
 import type { Staff } from '../data/session';
 
 export const icons = {
   hunts: Compass,
   cluster: Server,
+  audit: ScrollText,
   build: PencilRuler,
   teams: Users,
   live: Radio,
@@ -16,7 +17,7 @@ export type Section = keyof typeof icons;
 /** Returns the sections that a user's role permits. The server enforces the permissions. */
 export function sectionsOf({ role }: Staff): { global: Section[]; ofHunt: Section[] } {
   return {
-    global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'cluster'] : ['hunts'],
+    global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'cluster', 'audit'] : ['hunts', 'audit'],
     ofHunt: role === 'judge' ? ['inbox'] : ['build', 'teams', 'live', 'inbox', 'results'],
   };
 }

@@ -7,6 +7,7 @@ export const text = {
   sections: {
     hunts: 'Hunts',
     cluster: 'Cluster',
+    audit: 'Audit log',
     build: 'Build',
     teams: 'Teams',
     live: 'Live',

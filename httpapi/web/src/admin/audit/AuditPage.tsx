@@ -1,0 +1,112 @@
+import { ChevronLeft, ChevronRight, ScrollText } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/audit';
+import { IconButton } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { Empty } from '../../ui/Empty';
+import { api, body, useQuery, useStaff, type Schemas } from '../data';
+import { readHunts } from '../data/hunt';
+import { Loaded, Page, Select, Table, type Column } from '../ui';
+import './audit.css';
+
+type AuditRecord = Schemas['AuditRecord'];
+
+const PAGE_SIZE = 50;
+
+const columns: Column<AuditRecord>[] = [
+  { header: text.columns.time, cell: ({ at }) => <time dateTime={at}>{format.time(at)}</time> },
+  {
+    header: text.columns.act,
+    cell: ({ action, hunt, target, detail, count }) => (
+      <>
+        <strong>{action}</strong>
+        <span className="facts">
+          {[hunt, target, detail, count > 1 && text.changes(format.number(count))].map(
+            (fact) => fact && <bdi>{fact}</bdi>,
+          )}
+        </span>
+      </>
+    ),
+  },
+  {
+    header: text.columns.actor,
+    cell: ({ actor: { role, name, token, node } }) => (
+      <>
+        {text.roles[role]} <bdi>{name ?? (role === 'admin' && !token && text.clusterKey)}</bdi>
+        <span className="facts mono">{node ?? token}</span>
+      </>
+    ),
+  },
+];
+
+export default function AuditPage() {
+  const staff = useStaff();
+  const hunts = useQuery('', readHunts).data ?? [];
+  /** The filters, and the tokens of the pages up to the current one, without the first. */
+  const [view, setView] = useState({ hunt: '', action: '', tokens: [] as string[] });
+  const { hunt, action, tokens } = view;
+  const query = {
+    hunt: hunt || undefined,
+    action: action || undefined,
+    page_size: PAGE_SIZE,
+    page_token: tokens.at(-1),
+  };
+  const page = useQuery(JSON.stringify(query), () => body(api.GET('/v1/audit', { params: { query } })));
+  const next = page.data?.next_page_token;
+  const subjects = { ...text.subjects, ...(staff.role === 'admin' && text.clusterSubjects) };
+  return (
+    <Page title={text.title} subtitle={text.subtitle}>
+      <div className="row wrap audit-toolbar">
+        <div className="row">
+          {!staff.hunt && (
+            <Select
+              compact
+              label={text.hunt}
+              options={[{ value: '', label: text.allHunts }, ...hunts.map(({ id }) => ({ value: id, label: id }))]}
+              value={hunt}
+              onChange={(hunt) => setView({ hunt, action, tokens: [] })}
+            />
+          )}
+          <Select
+            compact
+            label={text.subject}
+            options={Object.entries(subjects).map(([value, label]) => ({ value, label }))}
+            value={action}
+            onChange={(action) => setView({ hunt, action, tokens: [] })}
+          />
+        </div>
+        <div className="row">
+          <IconButton
+            icon={ChevronLeft}
+            label={text.newer}
+            disabled={tokens.length === 0}
+            onClick={() => setView({ ...view, tokens: tokens.slice(0, -1) })}
+          />
+          <IconButton
+            icon={ChevronRight}
+            label={text.older}
+            disabled={!next}
+            onClick={() => setView({ ...view, tokens: [...tokens, next!] })}
+          />
+        </div>
+      </div>
+      <Loaded query={page}>
+        {({ records, dropped_until }) => (
+          <>
+            {dropped_until && <Callout tone="warn">{text.dropped(format.time(dropped_until))}</Callout>}
+            <div className="panel flush audit-log">
+              <Table
+                label={text.title}
+                columns={columns}
+                rows={records}
+                rowKey={({ id }) => id}
+                empty={<Empty icon={ScrollText} title={text.empty} />}
+              />
+            </div>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
