@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/identity"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -78,7 +79,8 @@ func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens [
 			if _, ok := s.meta.State().TokenByHash(t.Hash); ok { // a supplied one
 				continue
 			}
-			if _, err := s.meta.Propose(ctx, &controller.CreateToken{Now: s.conf.Clock.Time(), Token: t}); err != nil {
+			act := auth.NewAct(s.conf.Clock.Time(), audit.Actor{Role: audit.RoleNode, Node: s.id.Node}).Describe("token.create", "token/"+t.ID, t.Role)
+			if _, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.CreateToken{Now: act.At, Token: t}}); err != nil {
 				return err
 			}
 		}

@@ -171,3 +171,19 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// BenchmarkImportedLine is what its act adds to the decoding and application of one line of an import.
+func BenchmarkImportedLine(b *testing.B) {
+	const ulid = "01JEXAMPLE0000000000000000"
+	a := Act{Key: Key{1 << 50, ulid}, Actor: Actor{Role: "organizer", Token: ulid}, Action: "import.submissions", Hunt: fsm.HuntRef{ID: "lighthouse", Incarnation: 1}}
+	var (
+		l Log
+		w wire.Writer
+	)
+	a.Append(&w)
+	b.ReportAllocs()
+	for b.Loop() {
+		l.Add(ReadAct(wire.NewReader(w.B)), a.At)
+	}
+	b.ReportMetric(float64(len(w.B)), "bytes")
+}

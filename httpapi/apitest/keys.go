@@ -18,6 +18,9 @@ func (c *Cluster) KeyStatus(ctx context.Context) (*rest.Keys, error) {
 }
 
 // RotateKeys implements httpapi.KeyRotator. It changes nothing.
-func (c *Cluster) RotateKeys(ctx context.Context, _ audit.Act, _ bool) (*rest.Rotation, error) {
-	return &rest.Rotation{Generation: 2, RevokedJoinTokens: []string{}}, c.Begin(ctx, "RotateKeys")
+func (c *Cluster) RotateKeys(ctx context.Context, act audit.Act, _ bool) (*rest.Rotation, error) {
+	if err := c.Begin(ctx, "RotateKeys"); err != nil {
+		return nil, err
+	}
+	return &rest.Rotation{Generation: 2, RevokedJoinTokens: []string{}}, c.Record(ctx, act, "keys.rotate")
 }
