@@ -88,7 +88,7 @@ GET T/timeline?page_size=5
 GET H/leaderboard
 GET H/leaderboard/history
 GET H/stats
-GET /audit?hunt=old-town&action=team&page_size=3
+GET /audit?hunt=old-town&action=inbox
 POST H/state {"state": "paused", "reason": "Thunderstorm"}
 POST H/freeze {}
 POST H/reveal
