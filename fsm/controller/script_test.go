@@ -137,6 +137,9 @@ func (s *script) run(l line) string {
 		return ""
 	case "show":
 		return show(st, l.word(0))
+	case "admit":
+		c := &AdmitMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"], Replaces: fsm.NodeID(l.opts["replaces"])}
+		return "admit " + l.word(0) + ": " + s.apply(c)
 	case "upload": // a whole document in one chunk
 		data := scriptDocument(l.word(0))
 		return "upload " + l.word(0) + ": " + s.apply(&PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data})
@@ -241,8 +244,6 @@ func (s *script) command(l line) Command {
 		}
 	case "add":
 		return &AddMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"]}
-	case "admit":
-		return &AdmitMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"], Replaces: fsm.NodeID(l.opts["replaces"])}
 	case "remove":
 		return &RemoveMember{Now: s.now, Node: node}
 	case "renew":
