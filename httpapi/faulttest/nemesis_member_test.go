@@ -159,6 +159,7 @@ func replaceDisk(r *rig, rng *rand.Rand) (string, func(), error) {
 	if len(up) < members || r.healthy() != nil {
 		return drain(r, rng)
 	}
+	r.renewJoinToken()
 	victim := up[1+rng.IntN(len(up)-1)]
 	r.down(victim)
 	r.corrupted = &corruptNode{node: victim} // no other node may lose data meanwhile
