@@ -16,6 +16,7 @@ import (
 	"context"
 	"time"
 
+	"cairn/cluster/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -95,7 +96,7 @@ type Engine interface {
 	Blobs() Blobs
 }
 
-// Keyring signs and hashes with secrets that all members share and no client knows.
+// Keyring signs, hashes and encrypts with secrets that all members share and no client knows.
 type Keyring interface {
 	// Sign returns the payload with a signature. It is deterministic.
 	Sign(ctx context.Context, payload []byte) ([]byte, error)
@@ -103,6 +104,8 @@ type Keyring interface {
 	Verify(ctx context.Context, signed []byte) ([]byte, error)
 	// KeyedHash returns 16 bytes of a keyed hash of the message.
 	KeyedHash(ctx context.Context, message []byte) ([]byte, error)
+	// Cipher encrypts secrets that are stored in replicated state. Its key never changes.
+	Cipher() *atrest.Cipher
 }
 
 // Metadata reads and changes the controller's state.

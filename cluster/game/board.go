@@ -78,7 +78,11 @@ func (s *Store) searchTeams(ctx context.Context, h fsm.HuntRef, search string, a
 		lists, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(teamsQuery(h, search, after, limit)), fsmgame.ReadList[fsmgame.Team])
 		teams := slices.Concat(lists...)
 		slices.SortFunc(teams, func(a, b fsmgame.Team) int { return cmp.Compare(a.ID, b.ID) })
-		return teams[:min(limit, len(teams))], age, err
+		teams = teams[:min(limit, len(teams))]
+		for i := range teams {
+			s.decryptJoinCode(&teams[i])
+		}
+		return teams, age, err
 	})
 }
 

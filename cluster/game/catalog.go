@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 
+	"cairn/cluster/atrest"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
@@ -22,6 +23,7 @@ import (
 type Catalog struct {
 	engine engine.Engine
 	meta   engine.Metadata
+	cipher *atrest.Cipher
 	cache  *huntCache
 	act    audit.Act // see as
 }
@@ -208,7 +210,7 @@ func unconfirmed(err error) bool {
 
 // store uploads a document and proposes the command that refers to it by hash.
 //
-// The hash covers the deflated bytes, which differ between Go releases. To keep
+// The hash depends on the deflated bytes, which differ between Go releases. To keep
 // a retry through another node idempotent, a rejected command is proposed again
 // with the hunt's current hash if that denotes the same document.
 func (c *Catalog) store(ctx context.Context, id fsm.HuntID, doc []byte, command func(hash [32]byte) controller.Command) (controller.Result, error) {
@@ -230,7 +232,7 @@ func (c *Catalog) store(ctx context.Context, id fsm.HuntID, doc []byte, command 
 
 // upload stores a document in the catalog, in idempotent chunks, and returns its hash.
 func (c *Catalog) upload(ctx context.Context, raw []byte) ([32]byte, error) {
-	stored, err := deflate(raw)
+	stored, err := sealDocument(c.cipher, raw)
 	if err != nil {
 		return [32]byte{}, err
 	}

@@ -1,16 +1,14 @@
 package game
 
 import (
-	"bytes"
-	"compress/flate"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"sync"
 
 	"golang.org/x/sync/singleflight"
 
+	"cairn/cluster/atrest"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -47,6 +45,7 @@ const (
 // huntCache holds the newest compiled version of recently used hunts. Every
 // submission needs one, and compiling takes milliseconds.
 type huntCache struct {
+	cipher    *atrest.Cipher
 	lru       *sizedLRU[fsm.Incarnation, *Hunt]
 	compiling singleflight.Group // after an edit, all players need the new version at once
 
@@ -56,9 +55,10 @@ type huntCache struct {
 	parsing   chan struct{}                 // semaphore: documents are large, so lists parse one at a time
 }
 
-func newHuntCache() *huntCache {
+func newHuntCache(cipher *atrest.Cipher) *huntCache {
 	size := func(h *Hunt) int { return len(h.JSON) }
 	return &huntCache{
+		cipher:    cipher,
 		lru:       newSizedLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size),
 		summaries: newSizedLRU[[32]byte](maxSummaries, maxSummaryBytes, (*summary).size),
 		parsing:   make(chan struct{}, 1),
@@ -143,7 +143,7 @@ func (c *huntCache) document(st *controller.State, entry controller.Hunt) ([]byt
 	if !ok {
 		return nil, errors.New("the document is not in the catalog")
 	}
-	return inflate(stored)
+	return OpenDocument(c.cipher, stored)
 }
 
 func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
@@ -162,28 +162,4 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	rules.Pauses = entry.Pauses
 	media := sync.OnceValue(func() map[string]mediaUse { return indexMedia(doc) })
 	return &Hunt{Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), media: media, matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
-}
-
-// maxInflated is the size limit, in bytes, of a document that is read from the catalog.
-const maxInflated = 20 << 20
-
-func deflate(raw []byte) ([]byte, error) {
-	var out bytes.Buffer
-	w, err := flate.NewWriter(&out, flate.BestSpeed)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := w.Write(raw); err != nil {
-		return nil, err
-	}
-	err = w.Close()
-	return out.Bytes(), err
-}
-
-func inflate(stored []byte) ([]byte, error) {
-	raw, err := io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(stored)), maxInflated+1))
-	if err == nil && len(raw) > maxInflated {
-		err = fmt.Errorf("the document exceeds %d bytes", maxInflated)
-	}
-	return raw, err
 }

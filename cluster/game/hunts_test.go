@@ -35,7 +35,7 @@ func createHunts(t *testing.T, s *Service, n int) {
 			t.Fatal(err)
 		}
 	}
-	s.Store.cache = newHuntCache()
+	s.Store.cache = newHuntCache(s.Store.cipher)
 }
 
 func listHunts(ctx context.Context, s *Service, limit int) ([]HuntView, error) {
@@ -95,7 +95,7 @@ func TestCacheIsBounded(t *testing.T) {
 	for _, tt := range []struct{ size, want int }{
 		{1 << 10, maxCachedHunts}, {16 << 20, maxCachedHuntBytes / (16 << 20)}, {maxCachedHuntBytes + 1, 1},
 	} {
-		cache, document := newHuntCache(), make([]byte, tt.size)
+		cache, document := newHuntCache(nil), make([]byte, tt.size)
 		for i := range uint64(4 * maxCachedHunts) {
 			entry := controller.Hunt{Incarnation: fsm.Incarnation(i/2 + 1), Version: i%2 + 1}
 			cache.put(&Hunt{Hunt: entry, JSON: document})

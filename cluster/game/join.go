@@ -15,9 +15,8 @@ import (
 // errJoinCode is the error for a wrong code and for a missing hunt alike.
 var errJoinCode = fsm.Errorf(fsm.NotFound, "no team of this hunt has this join code; check the code and the link, or ask the organizers")
 
-// newJoinCode returns the code that a command issues. The secret bits are a keyed
-// hash of the command's identity, so clients cannot predict them. The team's
-// journal stores the code, so it does not depend on the cluster's key afterwards.
+// newJoinCode returns the code that a command issues, encrypted. The secret bits are
+// a keyed hash of the command's identity, so clients cannot predict them.
 func (s *Service) newJoinCode(ctx context.Context, command string, e partition.Envelope) (fsmgame.JoinCode, error) {
 	var w wire.Writer
 	w.String("join code")
@@ -29,7 +28,19 @@ func (s *Service) newJoinCode(ctx context.Context, command string, e partition.E
 	if err != nil {
 		return 0, err
 	}
-	return fsmgame.NewJoinCode(e.Hunt, e.Team, binary.BigEndian.Uint64(sum)), nil
+	return s.Store.encryptJoinCode(fsmgame.NewJoinCode(e.Hunt, e.Team, binary.BigEndian.Uint64(sum))), nil
+}
+
+// encryptJoinCode returns the form in which partitions store a code. It has the same slot.
+func (s *Store) encryptJoinCode(code fsmgame.JoinCode) fsmgame.JoinCode {
+	return fsmgame.JoinCode(s.cipher.EncryptCode(uint64(code)))
+}
+
+// decryptJoinCode must be applied to every team that a partition returns.
+func (s *Store) decryptJoinCode(t *fsmgame.Team) {
+	if t != nil && t.JoinCode != 0 {
+		t.JoinCode = fsmgame.JoinCode(s.cipher.DecryptCode(uint64(t.JoinCode)))
+	}
 }
 
 // ParseJoinCode reads a code as a player typed it. The error is Invalid.
@@ -98,14 +109,14 @@ func (s Teams) ReplaceJoinCode(ctx context.Context, key string) (t *fsmgame.Team
 	if cmd.JoinCode, err = s.service.newJoinCode(ctx, "replace", cmd.Envelope); err != nil {
 		return nil, err
 	}
-	t, _, err = propose[fsmgame.Team](ctx, s.store.engine, admission.Operator, cmd)
+	t, _, err = s.store.proposeTeam(ctx, admission.Operator, cmd)
 	return t, err
 }
 
 // TeamByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
 func (s *Store) TeamByJoinCode(ctx context.Context, h fsm.HuntRef, code fsmgame.JoinCode) (fsm.TeamID, error) {
 	w := newQuery(queryJoinCode, h)
-	w.U64(uint64(code))
+	w.U64(uint64(s.encryptJoinCode(code)))
 	id, _, err := fetch(func(query []byte) ([]byte, engine.Staleness, error) {
 		return s.engine.Read(ctx, engine.Key{Hunt: h.ID, Slot: new(code.Slot())}, engine.Default, query)
 	}, w.B, readTeamID)

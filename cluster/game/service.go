@@ -85,7 +85,8 @@ func New(e engine.Engine, conf Config) *Service {
 	if conf.Rejected == nil {
 		conf.Rejected = func(string) {}
 	}
-	catalog := &Catalog{engine: e, meta: e.Metadata(), cache: newHuntCache()}
+	cipher := e.Keyring().Cipher()
+	catalog := &Catalog{engine: e, meta: e.Metadata(), cipher: cipher, cache: newHuntCache(cipher)}
 	s := &Service{
 		Store: &Store{Catalog: catalog}, meta: catalog.meta, keys: e.Keyring(), log: conf.Logger,
 		hooks:      &hooks{catalog: catalog, log: conf.Logger},
@@ -96,7 +97,7 @@ func New(e engine.Engine, conf Config) *Service {
 		uploads:    newUploads(conf),
 		clueReads:  make(chan struct{}, maxClueReads),
 	}
-	s.hooks.webhooks = &webhook.Dispatcher{Meta: s.meta, Source: s.Store.milestones, Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log}
+	s.hooks.webhooks = &webhook.Dispatcher{Meta: s.meta, Cipher: cipher, Source: s.Store.milestones, Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log}
 	s.values = newValueCache(s.Store, conf)
 	s.hub = &hub{service: s, hunts: map[fsm.HuntRef]*watchedHunt{}}
 	return s

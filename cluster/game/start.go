@@ -31,6 +31,6 @@ func (s Play) Start(ctx context.Context, key, player string) (*fsmgame.Team, err
 
 // Start records the start of a team's clock.
 func (s *Store) Start(ctx context.Context, cmd *fsmgame.Start) (*fsmgame.Team, error) {
-	t, _, err := propose[fsmgame.Team](ctx, s.engine, admission.Player, cmd)
+	t, _, err := s.proposeTeam(ctx, admission.Player, cmd)
 	return t, err
 }

@@ -60,21 +60,28 @@ func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission,
 
 // CreateTeam creates a team. A retry with the same key returns that team, with created false.
 func (s *Store) CreateTeam(ctx context.Context, class admission.Class, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error) {
-	team, replayed, err := propose[fsmgame.Team](ctx, s.engine, class, cmd)
+	team, replayed, err := s.proposeTeam(ctx, class, cmd)
 	return team, err == nil && !replayed, err
 }
 
 // PatchTeam changes a team.
 func (s *Store) PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error) {
-	team, _, err := propose[fsmgame.Team](ctx, s.engine, admission.Operator, cmd)
+	team, _, err := s.proposeTeam(ctx, admission.Operator, cmd)
 	return team, err
 }
 
 // RotateToken revokes a team's tokens by advancing its generation. The command
 // needs a key, so that a retry after a lost response does not rotate again.
 func (s *Store) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error) {
-	team, _, err := propose[fsmgame.Team](ctx, s.engine, admission.Operator, cmd)
+	team, _, err := s.proposeTeam(ctx, admission.Operator, cmd)
 	return team, err
+}
+
+// proposeTeam commits a command whose result is its team.
+func (s *Store) proposeTeam(ctx context.Context, class admission.Class, cmd fsmgame.Command) (team *fsmgame.Team, replayed bool, err error) {
+	team, replayed, err = propose[fsmgame.Team](ctx, s.engine, class, cmd)
+	s.decryptJoinCode(team)
+	return team, replayed, err
 }
 
 // propose commits a command and decodes its result. It describes the command's act if the caller has not.
@@ -97,6 +104,7 @@ func propose[T any, P fsmgame.Pointer[T]](ctx context.Context, e engine.Engine, 
 // Team returns a team with its clues.
 func (s *Store) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*fsmgame.Team, engine.Staleness, error) {
 	t, age, err := fetch(s.teamReader(ctx, h, team, c), s.withValuation(teamQuery(h, team, s.meta.Now())), fsmgame.Read[fsmgame.Team])
+	s.decryptJoinCode(&t)
 	return &t, age, err
 }
 

@@ -43,7 +43,7 @@ func (s Webhooks) Add(ctx context.Context, key, url string, types []string) (w *
 	id := sha256.Sum256(fmt.Append(nil, s.ref.Incarnation, " ", key))
 	w = &webhook.Webhook{ID: hex.EncodeToString(id[:8]), URL: url, Types: types, Key: make([]byte, 32), Created: s.service.meta.Now()}
 	rand.Read(w.Key)
-	res, err := s.commit(ctx, "webhook.create", "webhook/"+w.ID, details(types...), &controller.AddWebhook{Webhook: w.Stored(s.ref.Incarnation)})
+	res, err := s.commit(ctx, "webhook.create", "webhook/"+w.ID, details(types...), &controller.AddWebhook{Webhook: w.Stored(s.store.cipher, s.ref.Incarnation)})
 	if err != nil {
 		return nil, false, err
 	}
@@ -63,7 +63,7 @@ func (s Webhooks) List() (list []webhook.Webhook, err error) {
 	}
 	for _, stored := range s.service.meta.State().Webhooks() {
 		if stored.Hunt == s.ref.Incarnation {
-			w, err := webhook.Decode(stored)
+			w, err := webhook.Decode(s.store.cipher, stored)
 			if err != nil {
 				return nil, err
 			}

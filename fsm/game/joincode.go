@@ -8,7 +8,8 @@ import (
 )
 
 // JoinCode lets a player join a team. It has 60 bits: the team's slot, which
-// locates its partition, followed by 44 secret bits. Zero means no code.
+// locates its partition, followed by 44 secret bits. Zero means no code. The
+// caller encrypts the secret bits, so the state holds no usable code.
 type JoinCode uint64
 
 const (

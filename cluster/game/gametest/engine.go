@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/atrest"
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -291,6 +292,8 @@ func (k keyring) mac(message []byte) []byte {
 	h.Write(message)
 	return h.Sum(nil)[:macSize]
 }
+
+func (k keyring) Cipher() *atrest.Cipher { return atrest.New(sha256.Sum256([]byte(k.e.Secret))) }
 
 func (k keyring) KeyedHash(_ context.Context, message []byte) ([]byte, error) {
 	return k.mac(message), nil

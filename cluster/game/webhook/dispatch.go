@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/atrest"
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -37,6 +38,7 @@ type Source func(ctx context.Context, hunt fsm.HuntRef, after Cursors) ([]game.M
 // Dispatcher delivers all webhooks while this node leads the controller.
 type Dispatcher struct {
 	Meta   engine.Metadata
+	Cipher *atrest.Cipher
 	Source Source
 	Sender *Sender
 	Log    *slog.Logger
@@ -56,7 +58,7 @@ func (d *Dispatcher) Maintain(ctx context.Context) {
 		}
 		go func() {
 			defer d.running.Delete(stored.ID)
-			if w, err := Decode(stored); err != nil {
+			if w, err := Decode(d.Cipher, stored); err != nil {
 				d.Log.Error("cannot deliver a webhook", "err", err)
 			} else {
 				d.run(ctx, w)

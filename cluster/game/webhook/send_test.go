@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/atrest"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
@@ -65,11 +66,13 @@ func TestSplitPartitionsInheritTheCursor(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(1)
-	f.Add(stored.Config, stored.Progress)
+	c := atrest.New([32]byte{})
+	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(c, 1)
+	config, _ := c.Open(configPurpose, stored.Config)
+	f.Add(config, stored.Progress)
 	f.Fuzz(func(t *testing.T, config, progress []byte) {
-		stored.Config, stored.Progress = config, progress
-		if w, err := Decode(stored); err == nil && string(w.encode()) != string(progress) {
+		stored.Config, stored.Progress = c.Seal(configPurpose, config), progress
+		if w, err := Decode(c, stored); err == nil && string(w.encode()) != string(progress) {
 			t.Errorf("progress %x encodes as %x", progress, w.encode())
 		}
 	})

@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cairn/cluster/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -100,8 +101,12 @@ func ReadCursors(r *wire.Reader) (c Cursors) {
 	return c
 }
 
-// Stored returns a new webhook in the controller's form. It will deliver the events after w.Created.
-func (w *Webhook) Stored(hunt fsm.Incarnation) controller.Webhook {
+// configPurpose separates the encryption of webhooks from that of other values.
+const configPurpose = "webhook"
+
+// Stored returns a new webhook in the controller's form, with its URL and key encrypted. It will
+// deliver the events after w.Created.
+func (w *Webhook) Stored(c *atrest.Cipher, hunt fsm.Incarnation) controller.Webhook {
 	var config wire.Writer
 	config.String(w.URL)
 	config.Bytes(w.Key)
@@ -111,7 +116,7 @@ func (w *Webhook) Stored(hunt fsm.Incarnation) controller.Webhook {
 		config.String(t)
 	}
 	progress := Progress{Cursors: Cursors{{fsm.Range{Last: fsm.Slots - 1}, game.Cursor{At: w.Created}}}}
-	return controller.Webhook{ID: w.ID, Hunt: hunt, Config: config.B, Progress: progress.encode()}
+	return controller.Webhook{ID: w.ID, Hunt: hunt, Config: c.Seal(configPurpose, config.B), Progress: progress.encode()}
 }
 
 func (p *Progress) encode() []byte {
@@ -125,9 +130,13 @@ func (p *Progress) encode() []byte {
 }
 
 // Decode is the inverse of Stored.
-func Decode(stored controller.Webhook) (*Webhook, error) {
+func Decode(c *atrest.Cipher, stored controller.Webhook) (*Webhook, error) {
 	const limit = controller.MaxWebhookConfig
-	config, progress := wire.NewReader(stored.Config), wire.NewReader(stored.Progress)
+	plaintext, err := c.Open(configPurpose, stored.Config)
+	if err != nil {
+		return nil, fmt.Errorf("decrypt webhook %s: %w", stored.ID, err)
+	}
+	config, progress := wire.NewReader(plaintext), wire.NewReader(stored.Progress)
 	w := &Webhook{ID: stored.ID, URL: config.String(limit), Key: config.Bytes(limit), Created: fsm.Time(config.Varint())}
 	for range config.Count(limit) {
 		w.Types = append(w.Types, config.String(limit))
