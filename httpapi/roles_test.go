@@ -1,10 +1,8 @@
 package httpapi_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 
@@ -22,7 +20,9 @@ const lake = `{"id": "lake", "clues": [{"id": "one", "points": 1, "answers": ["x
 //	f  403: has a token, and not for this
 //	n  404: it is not there, or is a private hunt
 //
-// The fixture is rebuilt after every successful write, so rows may delete things.
+// The fixture is rebuilt after every successful write, so rows may delete things. A word in
+// capitals is the id of a file; see matrixFiles. TestRoles derives the other cases from each row:
+// cookies, other sites, private hunts and tokens that are not valid.
 const matrix = `
                                                         none other own  peer otherorg org  orgall admin judge
 POST   /v1/hunts                                        a    f     f    f    f        y    y      y     f
@@ -103,6 +103,13 @@ POST   /v1/session                                      y    y     y    y    y  
 DELETE /v1/session                                      y    y     y    y    y        y    y      y     y
 POST   /v1/hunts/maze/media                             a    f     y    y    f        y    y      y     f
 POST   /v1/hunts/maze/media?team=red                    a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/media/COVER                       y    y     y    y    y        y    y      y     y
+GET    /v1/hunts/maze/media/PROMPT                      n    n     y    y    n        y    y      y     n
+GET    /v1/hunts/maze/media/HINT                        n    n     n    n    n        y    y      y     n
+GET    /v1/hunts/maze/media/SOLUTION                    n    n     n    n    n        y    y      y     n
+GET    /v1/hunts/maze/media/LOCKED                      n    n     n    n    n        y    y      y     n
+GET    /v1/hunts/maze/media/UNUSED                      n    n     n    n    n        y    y      y     n
+GET    /v1/hunts/lake/media/PHOTO                       n    n     n    n    n        n    n      n     n
 GET    /v1/hunts/maze/media/PHOTO                       n    n     y    n    n        y    y      y     y
 DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y     f
@@ -140,6 +147,18 @@ GET    /readyz                                          y    y     y    y    y  
 GET    /metrics                                         y    y     y    y    y        y    y      y     y
 GET    /openapi.json                                    y    y     y    y    y        y    y      y     y
 GET    /hunt.schema.json                                y    y     y    y    y        y    y      y     y
+GET    /                                                y    y     y    y    y        y    y      y     y
+GET    /h/maze                                          y    y     y    y    y        y    y      y     y
+GET    /h/maze/clues                                    y    y     y    y    y        y    y      y     y
+GET    /h/maze/board                                    y    y     y    y    y        y    y      y     y
+GET    /h/maze/manifest.webmanifest                     y    y     y    y    y        y    y      y     y
+GET    /admin                                           y    y     y    y    y        y    y      y     y
+GET    /admin/cluster                                   y    y     y    y    y        y    y      y     y
+GET    /admin/h/maze/teams                              y    y     y    y    y        y    y      y     y
+GET    /docs                                            y    y     y    y    y        y    y      y     y
+GET    /sw.js                                           y    y     y    y    y        y    y      y     y
+GET    /assets/player-1.js                              y    y     y    y    y        y    y      y     y
+GET    /icons/64.png                                    y    y     y    y    y        y    y      y     y
 `
 
 // matrixBodies are the request bodies of the rows that need one.
@@ -177,100 +196,6 @@ var matrixBodies = map[string]string{
 	"POST /v1/tokens":                           `{"role":"admin"}`,
 	"POST /v1/hunts/maze/submissions:batch":     batchLine("k", "red", "gate", "friend"),
 	"POST /v1/hunts/maze/teams:batch":           `{"id":"new","name":"New"}` + "\n",
-}
-
-type world struct {
-	*server
-	tokens map[string]string // by column
-}
-
-func newWorld(t *testing.T) *world {
-	s := newServer(t)
-	red, blue := s.withMaze(t)
-	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, secret)
-	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, lake)
-	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/adjustments", apitest.Organizer, `{"kind":"points","value":1,"reason":"to undo"}`)
-	s.must(t, nil, "POST", "/v1/hunts/maze/media", red, photo(1))
-	fish := s.team(t, "lake", "fish")
-	var ofLake, judge struct {
-		Token string `json:"token"`
-	}
-	s.must(t, &ofLake, "POST", "/v1/tokens", apitest.Admin, `{"role":"organizer","hunt":"lake"}`)
-	s.must(t, &judge, "POST", "/v1/hunts/maze/judges", apitest.OfMaze, `{"name":"Ada"}`)
-	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/requests", blue, `{"text":"Which way?"}`)
-	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/requests", blue, `{"text":"And then?"}`)
-	s.must(t, nil, "POST", "/v1/hunts/maze/inbox/blue.3/reject", judge.Token, "")
-	return &world{s, map[string]string{
-		"none": "", "other": fish, "own": red, "peer": blue, "judge": judge.Token,
-		"otherorg": ofLake.Token, "org": apitest.OfMaze, "orgall": apitest.Organizer, "admin": apitest.Admin,
-	}}
-}
-
-// TestRoles tries every route with every kind of caller.
-func TestRoles(t *testing.T) {
-	rows := strings.Split(strings.TrimSpace(matrix), "\n")
-	columns := strings.Fields(rows[0])
-	tried, w := map[string]bool{}, newWorld(t)
-	matrixBodies["POST /v1/archives"] = mazeArchive(t)
-	matrixBodies["POST /v1/hunts/maze/results"] = matrixBodies["POST /v1/archives"]
-	for _, row := range rows[1:] {
-		f := strings.Fields(row)
-		method, path := f[0], f[1]
-		tried[strings.Replace(method, "HEAD", "GET", 1)+" "+generic(path)] = true // a GET of a stream would not return
-		for i, want := range f[2:] {
-			a := w.do(t, method, strings.Replace(path, "PHOTO", mediaID(photo(1)), 1), w.tokens[columns[i]], matrixBodies[method+" "+path], "If-Match", "*")
-			if got := letter(a.status); got != want {
-				t.Errorf("%s %s as %s: %d, want %s: %s", method, path, columns[i], a.status, want, a.body)
-			}
-			if a.status == http.StatusUnauthorized && a.header.Get("WWW-Authenticate") == "" {
-				t.Errorf("%s %s: a 401 without WWW-Authenticate", method, path)
-			}
-			if method != "GET" && a.status < 300 {
-				w = newWorld(t)
-			}
-		}
-	}
-	// No route may be added without its row.
-	var doc struct {
-		Paths map[string]map[string]json.RawMessage `json:"paths"`
-	}
-	newServer(t).must(t, &doc, "GET", "/openapi.json", "", "")
-	for path, item := range doc.Paths {
-		for method := range item {
-			if row := strings.ToUpper(method) + " " + path; !tried[row] {
-				t.Errorf("the matrix has no row for %s", row)
-			}
-		}
-	}
-}
-
-// generic is the pattern of a row's path.
-func generic(path string) string {
-	path, _, _ = strings.Cut(path, "?")
-	p := strings.Split(path, "/")
-	params := map[string]string{
-		"hunts": "{hunt}", "media": "{media}", "teams": "{team}", "adjustments": "{adjustment}", "tokens": "{id}",
-		"webhooks": "{webhook}", "nodes": "{node}", "partitions": "{partition}",
-		"judges": "{judge}", "inbox": "{item}",
-	}
-	for i := 1; i < len(p); i++ {
-		p[i] = cmp.Or(params[p[i-1]], p[i])
-	}
-	return strings.Join(p, "/")
-}
-
-func letter(status int) string {
-	switch {
-	case status < 300:
-		return "y"
-	case status == 401:
-		return "a"
-	case status == 403:
-		return "f"
-	case status == 404:
-		return "n"
-	}
-	return fmt.Sprint(status)
 }
 
 // TestRevokedTokens checks that a rotated or forged token, or one of a deleted incarnation, is
@@ -320,7 +245,7 @@ func TestRevokedTokens(t *testing.T) {
 
 // TestPublicViewHidesTheDocument: only organizers see what they wrote.
 func TestPublicViewHidesTheDocument(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, true)
 	for column, token := range w.tokens {
 		a := w.must(t, nil, "GET", "/v1/hunts/maze", token, "")
 		organizer := column == "org" || column == "orgall" || column == "admin"

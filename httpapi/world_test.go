@@ -1,0 +1,137 @@
+package httpapi_test
+
+import (
+	"context"
+	"maps"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"cairn/cluster"
+	"cairn/cluster/engine"
+	"cairn/cluster/game"
+	"cairn/cluster/membership"
+	"cairn/httpapi"
+	"cairn/httpapi/apitest"
+	"cairn/store"
+)
+
+// matrixFiles are the contents of the files that the matrix names: those of the hunt's description,
+// an unlocked clue, its hint and solution, a locked clue, no clue, and red's photo.
+var matrixFiles = map[string]string{
+	"COVER": "cover", "PROMPT": "prompt", "HINT": "hint", "SOLUTION": "solution", "LOCKED": "locked", "UNUSED": "unused", "PHOTO": photo(1),
+}
+
+// withFileIDs replaces the names of matrixFiles with their ids.
+func withFileIDs(text string) string {
+	for name, content := range matrixFiles {
+		text = strings.ReplaceAll(text, name, mediaID(content))
+	}
+	return text
+}
+
+// illustratedMaze returns maze with files, a locked prompt, and the given visibility.
+func illustratedMaze(public bool) string {
+	doc := strings.NewReplacer(
+		"Find the way out.", "![](media:COVER)", "Who goes there?", "![](media:PROMPT)",
+		"Be nice.", "![](media:HINT)", "A friend.", "![](media:SOLUTION)",
+		`"id": "core",`, `"id": "core", "prompt": "The minotaur ![](media:LOCKED)",`,
+	).Replace(maze)
+	if !public {
+		doc = strings.Replace(doc, "{", `{"public": false,`, 1)
+	}
+	return withFileIDs(doc)
+}
+
+// world is the fixture of the matrix.
+type world struct {
+	*server
+	tokens map[string]string // by column
+}
+
+func newWorld(t testing.TB, public bool) *world { return populate(t, newServer(t, withPages), public) }
+
+func populate(t testing.TB, s *server, public bool) *world {
+	t = struct{ testing.TB }{t} // skips the check of each response against its schema, which is slow
+	s.createIllustratedMaze(t, public)
+	red, blue := s.team(t, "maze", "red"), s.team(t, "maze", "blue")
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, secret)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, lake)
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/adjustments", apitest.Organizer, `{"kind":"points","value":1,"reason":"to undo"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/media", red, matrixFiles["PHOTO"])
+	fish := s.team(t, "lake", "fish")
+	var ofLake, judge struct{ Token string }
+	s.must(t, &ofLake, "POST", "/v1/tokens", apitest.Admin, `{"role":"organizer","hunt":"lake"}`)
+	s.must(t, &judge, "POST", "/v1/hunts/maze/judges", apitest.OfMaze, `{"name":"Ada"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/requests", blue, `{"text":"Which way?"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/requests", blue, `{"text":"And then?"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/inbox/blue.3/reject", judge.Token, "")
+	return &world{s, map[string]string{
+		"none": "", "other": fish, "own": red, "peer": blue, "judge": judge.Token,
+		"otherorg": ofLake.Token, "org": apitest.OfMaze, "orgall": apitest.Organizer, "admin": apitest.Admin,
+	}}
+}
+
+func (s *server) createIllustratedMaze(t testing.TB, public bool) {
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, illustratedMaze(public))
+	for name, content := range matrixFiles {
+		if name != "PHOTO" {
+			s.must(t, nil, "POST", "/v1/hunts/maze/media", apitest.Organizer, content)
+		}
+	}
+}
+
+// bodiesOf returns matrixBodies, with those that must equal the world's document.
+func bodiesOf(t testing.TB, public bool) map[string]string {
+	s := newServer(t)
+	s.createIllustratedMaze(t, public)
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/gray/submissions", s.team(t, "maze", "gray"), `{"clue":"gate","answer":"friend"}`)
+	archive := s.must(t, nil, "GET", "/v1/hunts/maze/export?results=true", apitest.Organizer, "").body
+	bodies := maps.Clone(matrixBodies)
+	bodies["POST /v1/hunts"], bodies["POST /v1/archives"], bodies["POST /v1/hunts/maze/results"] = illustratedMaze(public), archive, archive
+	return bodies
+}
+
+// realNode is a cluster of one node that also accepts the fixed tokens of package apitest.
+type realNode struct {
+	httpapi.Node
+	admin string
+}
+
+func (n realNode) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
+	if token == apitest.Admin || token == apitest.Organizer || token == apitest.OfMaze {
+		token = n.admin
+	}
+	return n.Node.Authenticate(ctx, token)
+}
+
+// newRealServer is newServer with the real token service in place of a stub.
+func newRealServer(t *testing.T) *server {
+	t.Helper()
+	dir, err := store.Open(t.TempDir(), store.Options{NoSync: true, HungAfter: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { dir.Close() })
+	peers, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var n realNode
+	n.Node.Node, err = cluster.Open(t.Context(), cluster.Config{
+		Dir: dir, Listener: peers, Advertise: peers.Addr().String(), HTTP: "127.0.0.1:1", Name: "n1", Partitions: 1,
+		Fatal: func(err error) { t.Error(err) },
+		Attach: func(e engine.Engine) engine.Hooks {
+			n.Service = game.New(e, game.Config{})
+			return n.Service.Hooks()
+		},
+	}, func(tokens membership.InitialTokens) error { n.admin = tokens.AdminToken; return nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { n.Close() })
+	cfg := httpapi.Config{Cluster: n, Version: "test"}
+	withPages(&cfg)
+	return &server{Handler: httpapi.New(cfg)}
+}
