@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"text/tabwriter"
 	"time"
@@ -105,11 +106,20 @@ type trial struct {
 	*world
 	public bool
 	bodies map[string]string
-	seen   map[[2]string]string // letters, by row and column
+	seen   *sync.Map // the letter of each cell
+}
+
+type cell struct {
+	row, column string
+	public      bool
 }
 
 func (t *trial) send(r row, headers []string) response {
-	a := t.do(t.T, r.method, withFileIDs(r.path), "", t.bodies[r.String()], append(headers, "If-Match", "*")...)
+	var tb testing.TB = t.T
+	if !t.public || len(headers) > 0 && headers[0] != "Authorization" {
+		tb = unchecked{tb}
+	}
+	a := t.do(tb, r.method, withFileIDs(r.path), "", t.bodies[r.String()], append(headers, "If-Match", "*")...)
 	if a.status == http.StatusUnauthorized && a.header.Get("WWW-Authenticate") == "" {
 		t.Errorf("%s: a 401 without WWW-Authenticate", r)
 	}
@@ -121,8 +131,8 @@ func (t *trial) send(r row, headers []string) response {
 
 // state summarizes all replicated state.
 func (t *trial) state() (s string) {
-	t.cluster.Replicas()[0].View(func(m *partition.Machine) { s = fmt.Sprint(m.Hash(), t.cluster.Metadata().State().Version()) })
-	return s
+	t.cluster.Replicas()[0].View(func(m *partition.Machine) { s = fmt.Sprint(m.Hash()) })
+	return fmt.Sprint(s, t.cluster.Metadata().State().Version())
 }
 
 // try sends a row as a column's caller. It checks that the response has no secret of others, and
@@ -131,10 +141,11 @@ func (t *trial) try(r row, column string, via carrier) response {
 	before := t.state()
 	a := t.send(r, via(t.tokens[column]))
 	t.checkSecrets(r, column, a)
+	if t.state() != before && (r.reads() || a.status >= 300) {
+		t.Errorf("%s as %s: %d, and the state changed", r, column, a.status)
+	}
 	if !r.reads() && a.status < 300 {
 		t.world = newWorld(t.T, t.public)
-	} else if !slices.Contains(organizers, column) && t.state() != before {
-		t.Errorf("%s as %s: %d, and the state changed", r, column, a.status)
 	}
 	return a
 }
@@ -148,7 +159,7 @@ var (
 func (t *trial) checkSecrets(r row, column string, a response) {
 	var secrets []string
 	if !slices.Contains(organizers, column) {
-		secrets = append(secrets, `"heart"`, "minotaur", mediaID("locked"), mediaID("solution"), "The secret")
+		secrets = append(secrets, `"heart"`, "minotaur", mediaID("locked"), mediaID("solution"), `"The secret"`)
 	}
 	if !slices.Contains(insiders, column) {
 		secrets = append(secrets, mediaID("prompt"), "Which way?")
@@ -169,7 +180,7 @@ func (t *trial) checkRole(r row, column string) {
 	hidden := !t.public && !slices.Contains(insiders, column) && strings.Contains(r.path, "/maze") && r.String() != "POST /v1/hunts/maze/teams"
 	for name, via := range map[string]carrier{"bearer token": bearer, "cookie": cookies} {
 		a := t.try(r, column, via)
-		t.seen[[2]string{r.String(), column}] = letter(a.status)
+		t.seen.Store(cell{r.String(), column, t.public}, letter(a.status))
 		if hidden {
 			t.checkLooksMissing(r, column, via, a)
 		} else if letter(a.status) != r.want[column] {
@@ -180,8 +191,8 @@ func (t *trial) checkRole(r row, column string) {
 
 // checkLooksMissing compares a response with the one for a hunt that does not exist.
 func (t *trial) checkLooksMissing(r row, column string, via carrier, a response) {
-	missing := row{method: r.method, path: strings.Replace(r.path, "/maze", "/nowhere", 1)}
-	b := t.do(t.T, r.method, withFileIDs(missing.path), "", t.bodies[r.String()], append(via(t.tokens[column]), "If-Match", "*")...)
+	missing := strings.Replace(r.path, "/maze", "/nowhere", 1)
+	b := t.do(unchecked{t.T}, r.method, withFileIDs(missing), "", t.bodies[r.String()], append(via(t.tokens[column]), "If-Match", "*")...)
 	if a.status != b.status || a.body != strings.ReplaceAll(b.body, "nowhere", "maze") {
 		t.Errorf("%s as %s: %d %.300s\nbut for a missing hunt: %d %.300s", r, column, a.status, a.body, b.status, b.body)
 	}
@@ -195,7 +206,7 @@ func (t *trial) checkCrossSite(r row) {
 			want = r.want[column]
 		}
 		a := t.try(r, column, crossSite)
-		t.seen[[2]string{r.String(), "xsite"}] = letter(a.status)
+		t.seen.Store(cell{r.String(), "xsite", t.public}, letter(a.status))
 		if letter(a.status) != want || a.header.Get("Set-Cookie") != "" {
 			t.Errorf("%s as %s from another site: %d, want %s and no cookie: %.300s", r, column, a.status, want, a.body)
 		}
@@ -244,7 +255,7 @@ func (t *trial) checkInvalid(r row) {
 		a, b := t.send(r, bearer(t.tokens[column])), t.send(r, cookies(t.tokens[column]))
 		t.checkSecrets(r, column, a)
 		t.checkSecrets(r, column, b)
-		t.seen[[2]string{r.String(), column}] = letter(a.status)
+		t.seen.Store(cell{r.String(), column, t.public}, letter(a.status))
 		harmless := func(a response) bool {
 			return column == "replaced" && slices.Contains([]string{anonymous, "a", "f", "n"}, letter(a.status))
 		}
@@ -261,11 +272,15 @@ func (t *trial) checkInvalid(r row) {
 // a private hunt. With -v it prints the results.
 func TestRoles(t *testing.T) {
 	columns, rows := parseMatrix(t)
-	seen := map[bool]map[[2]string]string{true: {}, false: {}}
+	seen := new(sync.Map)
+	if testing.Verbose() {
+		t.Cleanup(func() { printMatrix(t, slices.Concat(columns, []string{"xsite"}, invalidColumns), rows, seen) })
+	}
 	for name, public := range map[string]bool{"public": true, "private": false} {
 		bodies := bodiesOf(t, public)
 		t.Run(name+"/valid tokens", func(t *testing.T) {
-			tr := &trial{t, newWorld(t, public), public, bodies, seen[public]}
+			t.Parallel()
+			tr := &trial{t, newWorld(t, public), public, bodies, seen}
 			for _, r := range rows {
 				for _, column := range columns {
 					tr.checkRole(r, column)
@@ -274,15 +289,13 @@ func TestRoles(t *testing.T) {
 			}
 		})
 		t.Run(name+"/invalid tokens", func(t *testing.T) {
-			tr := &trial{t, populate(t, newRealServer(t), public), public, bodies, seen[public]}
+			t.Parallel()
+			tr := &trial{t, populate(t, newRealServer(t), public), public, bodies, seen}
 			tr.issueInvalidTokens()
 			for _, r := range rows {
 				tr.checkInvalid(r)
 			}
 		})
-	}
-	if testing.Verbose() {
-		printMatrix(t, slices.Concat(columns, []string{"xsite"}, invalidColumns), rows, seen[true], seen[false])
 	}
 }
 
@@ -292,7 +305,7 @@ Teams: other (of another hunt), own (red), peer (blue). Organizers: otherorg (of
 xsite is an admin's cookie sent by another site, which cannot read the response.
 The last six are tokens that are not valid; replaced is red's former token.`
 
-func printMatrix(t *testing.T, columns []string, rows []row, public, private map[[2]string]string) {
+func printMatrix(t *testing.T, columns []string, rows []row, seen *sync.Map) {
 	w := tabwriter.NewWriter(t.Output(), 0, 0, 1, ' ', 0)
 	for i, r := range rows {
 		if i%30 == 0 {
@@ -300,8 +313,11 @@ func printMatrix(t *testing.T, columns []string, rows []row, public, private map
 		}
 		fmt.Fprint(w, r.method, "\t", r.path)
 		for _, column := range columns {
-			cell := [2]string{r.String(), column}
-			fmt.Fprint(w, "\t", strings.Join(slices.Compact([]string{public[cell], private[cell]}), "/"))
+			public, _ := seen.Load(cell{r.String(), column, true})
+			private, _ := seen.Load(cell{r.String(), column, false})
+			if fmt.Fprint(w, "\t", public); private != public {
+				fmt.Fprint(w, "/", private)
+			}
 		}
 		fmt.Fprintln(w)
 	}

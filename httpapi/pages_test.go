@@ -15,7 +15,7 @@ func withPages(cfg *httpapi.Config) {
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
 		"manifest.json": `{"home.html": {"file": "assets/home-1.js"}, "board.html": {"file": "assets/board-1.js"},
-			"admin.html": {"file": "assets/admin-1.js"},
+			"admin.html": {"file": "assets/admin-1.js"}, "docs.html": {"file": "assets/docs-1.js"},
 			"player.html": {"file": "assets/player-1.js", "dynamicImports": ["map.ts"]},
 			"map.ts": {"file": "assets/map-1.js", "css": ["assets/map-1.css"], "imports": ["player.html"]}}`,
 		"home.html":             `<!--server--><script src="./assets/home-1.js"></script>`,
@@ -25,6 +25,7 @@ func withPages(cfg *httpapi.Config) {
 		"assets/player-1.js":    "identity",
 		"assets/player-1.js.br": "br",
 		"assets/player-1.js.gz": "gzip",
+		"docs.html":             `<!--server--><script src="./assets/docs-1.js"></script>`,
 		"sw.js":                 "worker",
 	} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
 	"cairn/cluster/membership"
+	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/store"
@@ -50,10 +51,18 @@ type world struct {
 	tokens map[string]string // by column
 }
 
-func newWorld(t testing.TB, public bool) *world { return populate(t, newServer(t, withPages), public) }
+// unchecked makes server.do skip the comparison of a response with its schema, which is slow.
+type unchecked struct{ testing.TB }
+
+func newWorld(t testing.TB, public bool) *world {
+	s := newServer(t, withPages)
+	// The clock stands still, so that a rejected command leaves the state as it is.
+	s.cluster.Clock = func() fsm.Time { return apitest.Start + fsm.Time(time.Hour.Microseconds()) }
+	return populate(t, s, public)
+}
 
 func populate(t testing.TB, s *server, public bool) *world {
-	t = struct{ testing.TB }{t} // skips the check of each response against its schema, which is slow
+	t = unchecked{t}
 	s.createIllustratedMaze(t, public)
 	red, blue := s.team(t, "maze", "red"), s.team(t, "maze", "blue")
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, secret)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/atrest"
 	"cairn/cluster/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -83,6 +84,11 @@ func (s *Service) KeyedHash(ctx context.Context, message []byte) ([]byte, error)
 // rotation replaces the cluster key.
 func (s *Service) DeriveKey(purpose string) []byte {
 	return mac(s.id.Keys.Load().Active().ClusterKey, []byte("cairn/derived key/1/"+purpose))
+}
+
+// Cipher returns the cipher of the cluster's document key, which never changes.
+func (s *Service) Cipher() *atrest.Cipher {
+	return atrest.New(s.id.Keys.Load().Active().Secrets.DocumentKey)
 }
 
 func keyMAC(g *identity.Generation, payload []byte) []byte {

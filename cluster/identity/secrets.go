@@ -18,7 +18,7 @@ type AppSecrets struct {
 	TeamKey [32]byte `json:"team_key"`
 	// HashKey derives join codes, printed codes and other values that must never change.
 	HashKey [32]byte `json:"hash_key"`
-	// DocumentKey encrypts hunt documents. It is never replaced.
+	// DocumentKey encrypts hunt documents, webhooks and join codes. It is never replaced.
 	DocumentKey [32]byte `json:"document_key"`
 }
 
