@@ -8,7 +8,7 @@ TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
 .PHONY: docs screenshots
-.PHONY: help web node build run demo test test-full race lint deps bench sim seeds jepsen jepsen-short fuzz clean
+.PHONY: help web node build run demo test test-full security race lint deps bench sim seeds jepsen jepsen-short fuzz clean
 .PHONY: release test-deploy
 
 help: ## list the targets
@@ -54,6 +54,9 @@ test-full: web ## the tests that "make test" omits: mutants, long simulations, p
 test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API server, and the Windows binary under Wine
 	CAIRN_LONG=1 $(GO) test -count 1 -v -run 'TestProxies' ./httpapi/e2e
 	for check in systemd compose kubernetes windows; do .ci/deploy/$$check.sh || exit; done
+
+security: web ## run the attacks of docs/security.md, and print the matrix of routes and roles
+	@GO=$(GO) .ci/security.sh
 
 # Process tests use the whole machine, so they run one package at a time. They are never
 # cached, because go test does not track the binary that they build.

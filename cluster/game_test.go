@@ -57,8 +57,9 @@ func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
 	w, _ := flate.NewWriter(&deflated, level)
 	w.Write(document)
 	w.Close()
-	hash := sha256.Sum256(deflated.Bytes())
-	chunk := &controller.PutChunk{Hash: hash, Total: deflated.Len(), Data: deflated.Bytes()}
+	sealed := n.auth.Cipher().Seal("hunt document", deflated.Bytes())
+	hash := sha256.Sum256(sealed)
+	chunk := &controller.PutChunk{Hash: hash, Total: len(sealed), Data: sealed}
 	if _, err := n.meta.Propose(t.Context(), chunk); err != nil {
 		t.Fatal(err)
 	}

@@ -201,3 +201,23 @@ func TestStolenDisk(t *testing.T) {
 		}
 	})
 }
+
+// TestStolenBackup checks that an unencrypted backup holds the application's keys, and no key or
+// token that gives access as an admin or a node.
+func TestStolenBackup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		secrets, dir := s.storeSecrets(), t.TempDir()
+		var archive interruptedBuffer
+		s.backUp(0, &archive)
+		if err := os.WriteFile(filepath.Join(dir, "backup"), archive.content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		secrets["sealed keys"] = [][]byte{s.live(0).id.Keys.Load().Public.Latest.Secrets}
+		want := []string{"document key", "hash key", "stored join code", "team key"}
+		if got := secrets.in(t, dir); !slices.Equal(got, want) {
+			t.Errorf("the backup reveals %q, want %q", got, want)
+		}
+	})
+}
