@@ -213,7 +213,7 @@ const MaxSkip = 1 << 52
 // partition that is being recreated returns Conflict; see MarkRecreated.
 type MarkBootstrapped struct{ Partitions []fsm.PartitionID }
 
-// PutChunk stores one chunk of a document (deflated JSON) under the SHA-256 of the whole document.
+// PutChunk stores one chunk of a document (deflated, encrypted) under the SHA-256 of the whole document.
 // Chunks must arrive in order. A repeated chunk is a no-op; a gap returns Unavailable, and the
 // upload must restart. If the completed document does not match Hash, the upload is discarded and
 // the result is Invalid, with Changed set if earlier chunks were stored. Beyond MaxUploads,

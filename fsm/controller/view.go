@@ -156,7 +156,7 @@ func (s *State) Hunts() []Hunt { return s.hunts.values() }
 // Transitioned field is the time of deletion.
 func (s *State) Deleted() []Hunt { return s.deleted.values() }
 
-// Document returns a complete document, deflated.
+// Document returns a complete document, deflated and encrypted.
 func (s *State) Document(hash [32]byte) ([]byte, bool) {
 	d := s.documents.get(string(hash[:]))
 	if d == nil || !d.complete() {
