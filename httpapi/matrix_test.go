@@ -145,7 +145,7 @@ func (t *trial) try(r row, column string, via carrier) response {
 		t.Errorf("%s as %s: %d, and the state changed", r, column, a.status)
 	}
 	if !r.reads() && a.status < 300 {
-		t.world = newWorld(t.T, t.public)
+		t.world = newMatrixWorld(t.T, t.public)
 	}
 	return a
 }
@@ -280,7 +280,7 @@ func TestRoles(t *testing.T) {
 		bodies := bodiesOf(t, public)
 		t.Run(name+"/valid tokens", func(t *testing.T) {
 			t.Parallel()
-			tr := &trial{t, newWorld(t, public), public, bodies, seen}
+			tr := &trial{t, newMatrixWorld(t, public), public, bodies, seen}
 			for _, r := range rows {
 				for _, column := range columns {
 					tr.checkRole(r, column)

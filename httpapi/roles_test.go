@@ -245,7 +245,7 @@ func TestRevokedTokens(t *testing.T) {
 
 // TestPublicViewHidesTheDocument: only organizers see what they wrote.
 func TestPublicViewHidesTheDocument(t *testing.T) {
-	w := newWorld(t, true)
+	w := newWorld(t)
 	for column, token := range w.tokens {
 		a := w.must(t, nil, "GET", "/v1/hunts/maze", token, "")
 		organizer := column == "org" || column == "orgall" || column == "admin"

@@ -54,7 +54,9 @@ type world struct {
 // unchecked makes server.do skip the comparison of a response with its schema, which is slow.
 type unchecked struct{ testing.TB }
 
-func newWorld(t testing.TB, public bool) *world {
+func newWorld(t testing.TB) *world { return populate(t, newServer(t), true) }
+
+func newMatrixWorld(t testing.TB, public bool) *world {
 	s := newServer(t, withPages)
 	// The clock stands still, so that a rejected command leaves the state as it is.
 	s.cluster.Clock = func() fsm.Time { return apitest.Start + fsm.Time(time.Hour.Microseconds()) }
