@@ -141,10 +141,11 @@ func (t *trial) try(r row, column string, via carrier) response {
 	before := t.state()
 	a := t.send(r, via(t.tokens[column]))
 	t.checkSecrets(r, column, a)
-	if t.state() != before && (r.reads() || a.status >= 300) {
-		t.Errorf("%s as %s: %d, and the state changed", r, column, a.status)
-	}
-	if !r.reads() && a.status < 300 {
+	audited := strings.HasSuffix(r.path, "/export?results=true") // the only read that adds an audit record
+	if t.state() != before {
+		if r.reads() && !audited || a.status >= 300 {
+			t.Errorf("%s as %s: %d, and the state changed", r, column, a.status)
+		}
 		t.world = newMatrixWorld(t.T, t.public)
 	}
 	return a

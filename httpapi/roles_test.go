@@ -20,7 +20,7 @@ const lake = `{"id": "lake", "clues": [{"id": "one", "points": 1, "answers": ["x
 //	f  403: has a token, and not for this
 //	n  404: it is not there, or is a private hunt
 //
-// The fixture is rebuilt after every successful write, so rows may delete things. A word in
+// The fixture is rebuilt after every change, so rows may delete things. A word in
 // capitals is the id of a file; see matrixFiles. TestRoles derives the other cases from each row:
 // cookies, other sites, private hunts and tokens that are not valid.
 const matrix = `

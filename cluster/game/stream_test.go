@@ -13,8 +13,9 @@ func FuzzPosition(f *testing.F) {
 	for _, seed := range []string{"0", "7.10.zz", "7.11.0", "8.1.1", "7.1.-1", ".."} {
 		f.Add(seed)
 	}
+	service, _ := newTestService()
 	f.Fuzz(func(t *testing.T, position string) {
-		session := Events{&Session{ref: fsm.HuntRef{ID: "h", Incarnation: 7}}}
+		session := Events{&Session{service: service, ref: fsm.HuntRef{ID: "h", Incarnation: 7}}}
 		s, again := &Stream{session: session, length: 10}, &Stream{session: session, length: 10}
 		if !s.seek(position) {
 			return

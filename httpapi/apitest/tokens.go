@@ -154,15 +154,15 @@ func (c *Cluster) Remove(ctx context.Context, act audit.Act, node string) (*rest
 }
 
 func (c *Cluster) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to string) (*rest.Partition, error) {
-	if _, err := c.node(ctx, act, "partition.transfer", "Transfer", to); err != nil {
-		return nil, err
-	}
 	parts, err := c.Partitions(ctx, engine.Default)
 	if err != nil {
 		return nil, err
 	}
 	if int(p) >= len(parts.Partitions) {
 		return nil, fsm.Errorf(fsm.NotFound, "there is no partition %d", p)
+	}
+	if _, err := c.node(ctx, act, "partition.transfer", "Transfer", to); err != nil {
+		return nil, err
 	}
 	return &parts.Partitions[p], nil
 }
