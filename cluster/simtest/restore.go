@@ -32,7 +32,7 @@ func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, l
 			}
 			if sent := last[op.Team]; err == nil && sent != nil {
 				op.Result = new(Result)
-				*op.Result, err = cluster.Submit(ctx, 0, op.Team, sent.Clue, sent.Answer, sent.Key)
+				*op.Result, err = cluster.Submit(ctx, 0, op.Team, sentClue(sent), sent.Answer, sent.Key)
 			}
 			return err
 		})
