@@ -26,37 +26,43 @@ type trial struct {
 // under which random seeds can kill them.
 var (
 	directed = map[string]trial{
-		"no-fsync":         {"", "TestPowerCutOfAll", ""},
-		"fast-heartbeats":  {"raftgroup", "TestHeartbeatsDoNotLoseEntries", ""},
-		"disk-later":       {"raftgroup", "TestReplicatesDuringLocalWrite", ""},
-		"rash-removal":     {"raftgroup", "TestConfigurationCommitted", ""},
-		"one-copy":         {"", "TestUploadNeedsAMajority", ""},
-		"no-file-catch-up": {"", "TestPhotosOutliveTheirReplicas", ""},
-		"unsynced-file":    {"", "TestPhotoSurvivesPowerCutOfAll", ""},
-		"dedup-off":        {"", "TestKeyOutlives", ""},
-		"stale-as-strong":  {"", "TestReadBehindEntryUnderWay", ""},
-		"no-catch-up":      {"", "TestNewcomerCatchesUpFirst", ""},
-		"early-ack":        {"", "TestIsolatedLeaderDoesNotAcknowledge", ""},
-		"answers-deposed":  {"", "TestIsolatedLeaderDoesNotAcknowledge", ""},
-		"apply-order":      {"", "TestPowerCutOfAll", ""},
-		"snapshot-forgets": {"", "TestKeyOutlives", ""},
-		"verify-leader":    {"", "TestReadBehindEntryUnderWay", ""},
-		"read-under-way":   {"", "TestReadBehindEntryUnderWay", ""},
-		"name-again":       {"", "TestWipedReplica", ""},
-		"nominate-anyone":  {"raftgroup", "TestNonVoterDoesNotCampaign", ""},
-		"time-back":        {"", "TestSkewedLeaders", ""},
-		"any-version":      {"", "TestLaggingCatalog", ""},
-		"new-key":          {"", "TestLostResponse", ""},
-		"hasty-change":     {"", "TestPausedEverywhere", ""},
-		"hasty-revocation": {"", "TestRevokedEverywhere", ""},
-		"reset-forgets":    {"", "TestRepairsUnderFaults", ""},
-		"keeps-erased":     {"", "TestRepairsUnderFaults", ""},
+		"no-fsync":          {"", "TestPowerCutOfAll", ""},
+		"fast-heartbeats":   {"raftgroup", "TestHeartbeatsDoNotLoseEntries", ""},
+		"disk-later":        {"raftgroup", "TestReplicatesDuringLocalWrite", ""},
+		"rash-removal":      {"raftgroup", "TestConfigurationCommitted", ""},
+		"one-copy":          {"", "TestUploadNeedsAMajority", ""},
+		"no-file-catch-up":  {"", "TestPhotosOutliveTheirReplicas", ""},
+		"unsynced-file":     {"", "TestPhotoSurvivesPowerCutOfAll", ""},
+		"dedup-off":         {"", "TestKeyOutlives", ""},
+		"stale-as-strong":   {"", "TestReadBehindEntryUnderWay", ""},
+		"no-catch-up":       {"", "TestNewcomerCatchesUpFirst", ""},
+		"early-ack":         {"", "TestIsolatedLeaderDoesNotAcknowledge", ""},
+		"answers-deposed":   {"", "TestIsolatedLeaderDoesNotAcknowledge", ""},
+		"apply-order":       {"", "TestPowerCutOfAll", ""},
+		"snapshot-forgets":  {"", "TestKeyOutlives", ""},
+		"verify-leader":     {"", "TestReadBehindEntryUnderWay", ""},
+		"read-under-way":    {"", "TestReadBehindEntryUnderWay", ""},
+		"name-again":        {"", "TestWipedReplica", ""},
+		"nominate-anyone":   {"raftgroup", "TestNonVoterDoesNotCampaign", ""},
+		"time-back":         {"", "TestSkewedLeaders", ""},
+		"any-version":       {"", "TestLaggingCatalog", ""},
+		"new-key":           {"", "TestLostResponse", ""},
+		"hasty-change":      {"", "TestPausedEverywhere", ""},
+		"hasty-revocation":  {"", "TestRevokedEverywhere", ""},
+		"reset-forgets":     {"", "TestRepairsUnderFaults", ""},
+		"keeps-erased":      {"", "TestRepairsUnderFaults", ""},
+		"backup-no-barrier": {"", "TestBackupThroughDeposedLeader", ""},
+		"backup-no-files":   {"", "TestBackupThroughEveryNode", ""},
+		"restore-no-skip":   {"", "TestRestoreReusesNoNumber", ""},
+		"no-key-exchange":   {"", "TestMemberMissesRotations", ""},
+		"no-replacement":    {"", "TestReplaceEveryDisk", ""},
 	}
 	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition", "early-ack": "partition,crash",
 		"answers-deposed": "leaders,partition", "apply-order": "leaders", "snapshot-forgets": "leaders,power",
 		"verify-leader": "leaders", "read-under-way": "leaders", "time-back": "clock,leaders",
 		"any-version": "leaders", "new-key": "delay,partition", "hasty-change": "leaders", "hasty-revocation": "silence",
+		"backup-no-files": "backup", "restore-no-skip": "restore", "no-key-exchange": "keys", "no-replacement": "replace",
 	}
 )
 
@@ -68,7 +74,8 @@ func TestMutants(t *testing.T) {
 		t.Skip("this is a mutant")
 	}
 	b := buildMutants(t)
-	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder"
+	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
+		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

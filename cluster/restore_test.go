@@ -141,6 +141,13 @@ func TestRestoreReusesNoNumber(t *testing.T) {
 
 		r := old.restored(archive, 1)
 		defer r.stopNodes()
+		r.do("read the hunt", func(ctx context.Context) error {
+			info, err := r.live(0).FreshHunt(ctx, h.ID)
+			if err == nil && info.Version <= oldEdited.Version {
+				t.Errorf("the restored hunt has version %d, and the old cluster reached %d", info.Version, oldEdited.Version)
+			}
+			return err
+		})
 		tokens, edited, created := proceed(r, "new")
 		if edited.Version <= oldEdited.Version || created.Incarnation <= oldCreated.Incarnation {
 			t.Errorf("version %d and incarnation %d, after the old cluster's %d and %d", edited.Version, created.Incarnation, oldEdited.Version, oldCreated.Incarnation)

@@ -248,6 +248,32 @@ var Mutants = []Mutant{
 `,
 		}},
 	},
+	{
+		"backup-no-barrier", "a backup copies a partition without a read barrier",
+		[]Change{{
+			"cluster/backup/partition.go", "	if err := r.Queue().Read(barrier); err != nil {\n",
+			"	if mutant.On(\"backup-no-barrier\") {\n	} else if err := r.Queue().Read(barrier); err != nil {\n",
+		}},
+	},
+	{
+		"backup-no-files", "a backup omits the uploaded files",
+		[]Change{{"cluster/backup/files.go", "		if ctx.Err() != nil {\n			break\n", "		if ctx.Err() != nil || mutant.On(\"backup-no-files\") {\n			break\n"}},
+	},
+	{
+		"restore-no-skip", "a restored cluster reuses the numbers that the old one issued after the backup",
+		[]Change{{
+			"fsm/controller/origin.go", "	if res := t.apply(&Audited{c.Act, &Resume{",
+			"	if mutant.On(\"restore-no-skip\") {\n		c.Skip = 1\n	}\n	if res := t.apply(&Audited{c.Act, &Resume{",
+		}},
+	},
+	{
+		"no-key-exchange", "a member that missed a rotation does not obtain the new keys from its peers",
+		[]Change{{"cluster/rotation/certificates.go", "	if c.isMember(to) {\n", "	if c.isMember(to) && !mutant.On(\"no-key-exchange\") {\n"}},
+	},
+	{
+		"no-replacement", "a node with an empty disk does not replace the member of its name",
+		[]Change{{"cluster/membership/replace.go", "	if i < 0 {\n", "	if i < 0 || mutant.On(\"no-replacement\") {\n"}},
+	},
 }
 
 const mutantFast = `package raftgroup
