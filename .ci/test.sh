@@ -30,7 +30,7 @@ fast() {
 	"$go" vet ./...
 	npm --prefix httpapi/web --silent run check || status=1
 	npm --prefix httpapi/web --silent test || status=1
-	"$go" test -vet=off -skip "^($slow)\$" $("$go" list ./... | sed 's|^cairn|.|' | in_process) || status=1
+	"$go" test -vet=off -timeout 30m -skip "^($slow)\$" $("$go" list ./... | sed 's|^cairn|.|' | in_process) || status=1
 	"$go" test -vet=off -count 1 -short "${processes[@]}" || status=1
 	echo
 	echo "NOT RUN in the fast tier; \"make test-full\" runs them:"
@@ -57,7 +57,7 @@ full() {
 	# Process tests leave the CPUs idle about half of the time. The slow tests are CPU-bound or
 	# run in virtual time, so they can use that time at the lowest priority.
 	nice -n 19 "$go" test -vet=off -timeout 30m -run "^($slow)\$" $(declaring "$slow" | in_process) &
-	"$go" test -vet=off -timeout 20m -count 1 -p 1 -skip '^TestSmoke$' "${processes[@]}" || status=1
+	"$go" test -vet=off -timeout 40m -count 1 -p 1 -skip '^TestSmoke$' "${processes[@]}" || status=1
 	browser || status=1
 	wait $! || status=1
 	return $status

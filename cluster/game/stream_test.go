@@ -27,7 +27,8 @@ func FuzzPosition(f *testing.F) {
 }
 
 func TestPositionFitsAllNotices(t *testing.T) {
-	s := &Stream{session: Events{&Session{}}}
+	service, _ := newTestService()
+	s := &Stream{session: Events{&Session{service: service}}}
 	s.notices.sent.SetBit(&s.notices.sent, controller.MaxNotices-1, 1)
 	if !s.seek(s.Position()) {
 		t.Errorf("%s is rejected", s.Position())

@@ -1,7 +1,7 @@
 package controller
 
 import (
-	"strings"
+	"bytes"
 
 	"cairn/fsm"
 )
@@ -53,7 +53,7 @@ func ReplacedName(name string, id fsm.NodeID) string {
 }
 
 // Replaced reports whether another node has taken the member's name.
-func (m *Member) Replaced() bool { return strings.HasSuffix(m.Name, "~"+string(m.ID)) }
+func (m *Member) Replaced() bool { return bytes.HasSuffix([]byte(m.Name), []byte("~"+m.ID)) }
 
 // checkNameFree returns Conflict if another current member has m's name.
 func checkNameFree(s *State, m *Member) *fsm.Error {
