@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,6 +45,43 @@ func TestKeyToken(t *testing.T) {
 		refused(s.nodes[0].node, token, "expired")
 		if _, err := auth.KeyToken(t.TempDir(), nil, time.Now()); err == nil {
 			t.Error("a token was made from an empty directory")
+		}
+	})
+}
+
+// TestKeyTokenOnSkippedMember presents a key token from before a rotation to a member that is cut
+// off, and so still has the old keys.
+func TestKeyTokenOnSkippedMember(t *testing.T) {
+	runKeySim(t, 3, nil, func(t *testing.T, s keySim) {
+		token, err := auth.KeyToken(s.nodes[0].data, nil, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		lead := s.controllerLeader()
+		late := (lead + 1) % 3
+		isolate := func(on bool) {
+			for _, other := range []int{lead, (lead + 2) % 3} {
+				s.net.refuse(s.nodes[other].name, s.nodes[late].name, on)
+				s.net.refuse(s.nodes[late].name, s.nodes[other].name, on)
+			}
+		}
+		isolate(true)
+		if _, err := s.begin(lead, false); err != nil {
+			t.Fatal(err)
+		}
+		s.until("the rotation is complete", func() bool { return s.held(lead).Latest.Number == 2 && !s.held(lead).Rotating() })
+		if s.held(late).Latest.Number != 1 {
+			t.Fatal("the member has the new keys")
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		service := s.nodes[late].node.auth
+		if _, err := service.AuthenticateStale(ctx, token); err != nil {
+			t.Errorf("the member's own view is not available: %v", err)
+		}
+		time.AfterFunc(time.Second, func() { isolate(false) })
+		if _, err := service.Authenticate(ctx, token); err == nil || fsm.KindOf(err) != fsm.Unauthenticated {
+			t.Errorf("got %v, want Unauthenticated", err)
 		}
 	})
 }

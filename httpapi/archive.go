@@ -142,6 +142,9 @@ func (c *call) withArchive(use func(context.Context, *archive.Archive) error) er
 	} else if size > archive.MaxSize {
 		return tooLarge
 	}
+	if err := c.reauthenticate(); err != nil {
+		return err
+	}
 	a, err := archive.Open(file, size)
 	if err != nil {
 		return err

@@ -64,7 +64,7 @@ func (a *api) authorizeCookies(c *call, tokens []string) error {
 
 // dropCookie opens an anonymous session for a request whose cookie is not valid.
 func (a *api) dropCookie(c *call) error {
-	c.token, c.principal, c.cookie = "", nil, false
+	c.token, c.tokens, c.principal, c.cookie = "", nil, nil, false
 	err := a.openSession(c, nil)
 	if err != nil && fsm.KindOf(err) == fsm.Unauthenticated {
 		return errSessionEnded
@@ -88,15 +88,29 @@ func (a *api) openSession(c *call, authErr error) (err error) {
 
 // authenticate sets the request's token and principal.
 func (a *api) authenticate(c *call, token string) (err error) {
-	c.token = token
+	c.token, c.tokens = token, nil
 	switch {
 	case game.IsTeamToken(token):
 		c.principal, err = a.game.AuthenticateTeam(c.ctx, token)
 	case c.route.localView && c.consistency() == Stale:
 		c.principal, err = a.Cluster.AuthenticateStale(c.ctx, token)
 	default:
-		c.principal, err = a.Cluster.Authenticate(c.ctx, token)
+		if c.principal, err = a.Cluster.Authenticate(c.ctx, token); err == nil {
+			c.tokens = a.Cluster
+		}
 	}
+	return err
+}
+
+// reauthenticate verifies a staff token again once the body has arrived. A client could otherwise
+// delay the body until after a revocation or a key rotation, and then create another token.
+func (c *call) reauthenticate() error {
+	if c.tokens == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(c.r.Context(), DefaultTimeout) // an upload outlasts c.ctx
+	defer cancel()
+	_, err := c.tokens.Authenticate(ctx, c.token)
 	return err
 }
 

@@ -65,6 +65,9 @@ func (c *call) withBody(use func([]byte) error) error {
 		}
 		return err
 	}
+	if err := c.reauthenticate(); err != nil {
+		return err
+	}
 	return use(buf.Bytes())
 }
 

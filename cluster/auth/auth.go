@@ -70,6 +70,9 @@ func New(id *identity.Identity, m *meta.Group, c *clock.Clock, log *slog.Logger)
 func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, error) {
 	switch {
 	case strings.HasPrefix(token, keyPrefix):
+		if err := s.syncKeys(ctx); err != nil {
+			return nil, err
+		}
 		return s.authenticateKey(token)
 	case !hasRolePrefix(token):
 		return nil, fsm.Errorf(fsm.Unauthenticated, "malformed token: Cairn's tokens begin with cairn_")
@@ -96,12 +99,15 @@ func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, e
 
 // AuthenticateStale is Authenticate for requests that are served without a quorum, and for no
 // others. It accepts an unexpired admin token from the local state regardless of its age, so a
-// token revoked after this node lost contact passes. Callers must also call Authenticate
-// unless their response turns out to be built from local state.
+// token revoked after this node lost contact passes, as does a key token from before a rotation.
+// Callers must also call Authenticate unless their response turns out to be built from local state.
 //
 // A node that has not synced since it started accepts no stored token this way: its state is a
 // snapshot, which may hold tokens that were revoked long ago.
 func (s *Service) AuthenticateStale(ctx context.Context, token string) (*Principal, error) {
+	if strings.HasPrefix(token, keyPrefix) {
+		return s.authenticateKey(token)
+	}
 	t, ok := s.meta.State().TokenByHash(transport.HashToken(token))
 	if ok && t.Role == RoleAdmin && !s.expired(t) && s.meta.Synced() {
 		return &Principal{Role: t.Role, Expires: t.Expires}, nil

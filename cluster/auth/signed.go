@@ -120,6 +120,19 @@ func KeyToken(dir string, keys store.Keys, now time.Time) (string, error) {
 	return keyPrefix + base64.RawURLEncoding.EncodeToString(append(w.B, keyMAC(held.Latest, w.B)...)), nil
 }
 
+// syncKeys obtains the controller's current keys. A rotation does not wait for a member that is cut
+// off, which would otherwise accept a removed node's key token and act on it once it is reconnected.
+func (s *Service) syncKeys(ctx context.Context) error {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return err
+	}
+	if err := s.id.Keys.Adopt(s.meta.State().Keys()); err != nil {
+		return fsm.Errorf(fsm.Unavailable, "this node cannot verify the token: %v", err)
+	}
+	return nil
+}
+
+// authenticateKey verifies a key token with the keys that this node holds.
 func (s *Service) authenticateKey(token string) (*Principal, error) {
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(strings.TrimPrefix(token, keyPrefix))
 	payload, sum, ok := splitMAC(raw)
