@@ -79,7 +79,8 @@ func debugBundle(a *app) *cobra.Command {
 		Short: "Collect diagnostics for a bug report into an archive",
 		Long: `Collect the cluster's status and each node's metrics and health checks into a .tar.gz
 archive. On a node's machine it can also collect profiles, metrics and recent logs from
-the debug port, a listing of the data directory, and the tail of a log file.
+the debug port, a listing of the data directory, and the tail of a log file. If the nodes
+run with --admin, list each one's admin address in --addr to get its metrics.
 
 The archive contains no tokens, answers or player names: tokens are redacted, and no
 data file is read. It does contain node names and addresses and, with --log or --debug,
@@ -172,6 +173,11 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 			return err
 		}
 	}
+	return b.nodes(ctx, c, nodes)
+}
+
+// nodes adds each node's metrics and health checks. nodes is nil if the members are not known.
+func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes) error {
 	bases := map[string]string{} // base URLs by directory in the archive
 	if nodes != nil {
 		for _, n := range nodes.Nodes {
@@ -198,6 +204,16 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 	}
 	for _, p := range pages {
 		if err := b.add(ctx, p.name, p.get); err != nil {
+			return err
+		}
+	}
+	if nodes == nil || slices.ContainsFunc(b.Pieces, func(name string) bool { return path.Base(name) == "metrics.txt" }) {
+		return nil
+	}
+	// With --admin, the metrics are not at the addresses that members advertise.
+	for i, addr := range c.Addrs {
+		name := fmt.Sprintf("admin/%d/metrics.txt", i+1)
+		if err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return get(ctx, c.HTTP, addr+"/metrics") }); err != nil {
 			return err
 		}
 	}

@@ -187,6 +187,10 @@ func TestAdminPort(t *testing.T) {
 			t.Errorf("cairn ready: %+v", r)
 		}
 	}
+	bundle := runCommand(t, nil, "debug", "bundle", "--addr", "http://"+s.admin, "--token", token, "--to", filepath.Join(s.dir, "bundle"), "-o", "json")
+	if _, collected, _ := strings.Cut(bundle.stdout, `"pieces"`); !strings.Contains(collected, "admin/1/metrics.txt") {
+		t.Errorf("the debug bundle has no metrics: %+v", bundle)
+	}
 	if want := "CAIRN_ADDR=http://" + s.admin; !strings.Contains(s.log(), want) {
 		t.Errorf("the first start does not print %s:\n%s", want, s.log())
 	}
