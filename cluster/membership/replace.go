@@ -38,7 +38,7 @@ func (s *Service) predecessor(ctx context.Context, joiner controller.Member) (fs
 func (s *Service) Incomplete() error {
 	st := s.meta.State()
 	members := st.Members() // including those that left
-	if restored := st.Backups().Origin != (controller.Origin{}); !restored && len(members) < s.conf.BootstrapExpect {
+	if restored := st.Backups().Origin != (controller.Origin{}); st.Bootstrapped() && !restored && len(members) < s.conf.BootstrapExpect {
 		return fmt.Errorf("%d of %d expected nodes have joined", len(members), s.conf.BootstrapExpect)
 	}
 	for _, m := range members {
