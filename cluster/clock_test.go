@@ -239,6 +239,36 @@ func wrongClockAfterRestart(t *testing.T, wrong int, off time.Duration) {
 	}
 }
 
+// TestLeaderClockJumpsDuringStart sets the clock of the controller's leader while another node makes
+// its first comparisons. That node must not conclude that its own clock is wrong.
+func TestLeaderClockJumpsDuringStart(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		const step = 50 * time.Millisecond
+		for round := range 20 { // each start shifts a node's heartbeats at random
+			jump, lead := time.Duration(round%5)*2*step, s.controllerLeader()
+			starting := (lead + 1 + round%2) % 3
+			s.die(s.rng, []int{starting}, false)
+			s.revive(starting)
+			c := s.nodeAt(starting).clock
+			for elapsed := time.Duration(0); elapsed < 4*time.Second; elapsed += step {
+				switch elapsed - jump {
+				case 0:
+					s.nodes[lead].skew.Store(int64(time.Hour))
+				case 6 * step:
+					s.nodes[lead].skew.Store(0)
+				}
+				if off := time.Until(c.Now()); c.Settled() && off.Abs() > clock.MaxSkew {
+					t.Fatalf("after a jump %v into the start, the clock is settled and off by %v", jump, off)
+				}
+				time.Sleep(step)
+			}
+			if !c.Settled() {
+				t.Fatalf("after a jump %v into the start, the clock does not settle", jump)
+			}
+		}
+	})
+}
+
 // TestClockCorrected sets a wrong clock right when too few nodes are left for a comparison. The
 // node must stop subtracting the old offset.
 func TestClockCorrected(t *testing.T) {

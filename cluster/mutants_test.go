@@ -45,6 +45,7 @@ var (
 		"name-again":        {"", "TestWipedReplica", ""},
 		"nominate-anyone":   {"raftgroup", "TestNonVoterDoesNotCampaign", ""},
 		"time-back":         {"", "TestSkewedLeaders", ""},
+		"first-offset":      {"", "TestLeaderClockJumpsDuringStart", ""},
 		"any-version":       {"", "TestLaggingCatalog", ""},
 		"new-key":           {"", "TestLostResponse", ""},
 		"hasty-change":      {"", "TestPausedEverywhere", ""},
@@ -75,7 +76,7 @@ func TestMutants(t *testing.T) {
 	}
 	b := buildMutants(t)
 	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
-		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk"
+		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

@@ -26,6 +26,10 @@ const (
 	// jumpDelay is how long a jump is ignored: enough to detect a wrong clock (one heartbeat),
 	// confirm it (three) and transfer leadership.
 	jumpDelay = 15 * time.Second
+	// confirmations is how many consecutive comparisons must repeat a nonzero offset before it
+	// settles the clock. Members measure against the leader's clock at different times, so when
+	// that one is set, a correct clock can appear wrong for two heartbeats.
+	confirmations = 3
 )
 
 // Clock is a wall clock that filters jumps and corrects a known offset. It is safe for
@@ -43,6 +47,7 @@ type Clock struct {
 	offset   time.Duration // wall clock minus the members' clocks; 0 within MaxSkew
 	drift    time.Duration // wall clock minus monotonic time at the last reading
 	compared bool          // a comparison has completed, or is known to be impossible
+	repeated int           // consecutive comparisons that confirmed offset, until compared is set
 	settling time.Time     // when StartSettling was called
 }
 
@@ -98,14 +103,21 @@ func (c *Clock) Wall() time.Time { return c.wall() }
 // share their wakeups.
 func (c *Clock) Tick(d time.Duration) <-chan time.Time { return time.After(Next(d, c.phase)) }
 
-// Correct records how far the wall clock is ahead of the members' clocks, and settles the clock.
+// Correct records how far the wall clock is ahead of the members' clocks. An offset of zero settles
+// the clock, and any other does once it is confirmed.
 func (c *Clock) Correct(offset time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.offset = offset; !c.compared { // nothing depends on earlier readings, so step at once
-		c.lastAt, c.last, c.jump = time.Now(), c.wall().Round(0).Add(-offset), 0
+	previous := c.offset
+	if c.offset = offset; c.compared {
+		return
 	}
-	c.compared = true
+	// Nothing depends on earlier readings, so step at once.
+	c.lastAt, c.last, c.jump = time.Now(), c.wall().Round(0).Add(-offset), 0
+	if c.repeated++; (offset - previous).Abs() > MaxSkew {
+		c.repeated = 0
+	}
+	c.compared = offset == 0 || c.repeated >= confirmations
 }
 
 // Settle accepts the wall clock as it is, when there are too few members for a comparison.

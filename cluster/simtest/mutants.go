@@ -218,6 +218,10 @@ var Mutants = []Mutant{
 		}},
 	},
 	{
+		"first-offset", "a starting node settles its clock on a single comparison",
+		[]Change{{"cluster/clock/clock.go", "c.repeated >= confirmations\n", "c.repeated >= confirmations || mutant.On(\"first-offset\")\n"}},
+	},
+	{
 		"any-version", "a submission matched under one version of the hunt is applied under another",
 		[]Change{{"fsm/partition/machine.go", "c.Version != h.version {", `c.Version != h.version && !mutant.On("any-version") {`}},
 	},
