@@ -15,11 +15,14 @@ import { questions, type Question } from './questions';
 /** The time identifies a reply, because a reset of the team reuses positions in the timeline. */
 const replyIds = (list: Question[]) => list.flatMap(({ reply }) => (reply ? [reply.at] : []));
 
+/** The time is included, because a cluster that was restored from a backup reuses the numbers of notices. */
+const noticeId = ({ id, at }: { id: string; at: string }) => `${id} ${at}`;
+
 /** Ids are kept, not the time of the last visit, because an old erratum appears when its clue unlocks. */
 export function useUnread() {
   const { notices, timeline } = usePlay();
   const [read, setRead] = useTeamValue<string[]>('read', []);
-  const ids = [...notices.map(({ id }) => id), ...replyIds(questions(timeline))];
+  const ids = [...notices.map(noticeId), ...replyIds(questions(timeline))];
   return { read, unread: ids.filter((id) => !read.includes(id)), setRead };
 }
 
@@ -36,14 +39,14 @@ function useReading(ids: string[]): (id?: string) => boolean {
 export function Messages() {
   const { notices, timeline } = usePlay();
   const asked = questions(timeline);
-  const isNew = useReading([...notices.map(({ id }) => id), ...replyIds(asked)]);
+  const isNew = useReading([...notices.map(noticeId), ...replyIds(asked)]);
   const messages = [
     ...notices.map(({ id, at, text, clue }) => ({
       at,
       card: (
         <Message key={id} clue={clue}>
           <p className="facts">
-            {isNew(id) && <Chip tone="accent">{t.clues.states.new}</Chip>}
+            {isNew(noticeId({ id, at })) && <Chip tone="accent">{t.clues.states.new}</Chip>}
             <time dateTime={at}>{format.time(at)}</time>
           </p>
           <Markdown text={text} />
