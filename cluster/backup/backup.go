@@ -113,8 +113,11 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 	began := false
 	entry, err := s.receive(ctx, archiveRequest{id, req.Recipients}, func(archive io.Reader) error {
 		act := req.Act.Describe("backup.create", "backup/"+id, fmt.Sprintf("encrypted to %d recipients", len(req.Recipients)))
-		if len(req.Recipients) == 0 {
+		switch len(req.Recipients) {
+		case 0:
 			act.Detail = "not encrypted"
+		case 1:
+			act.Detail = "encrypted to 1 recipient"
 		}
 		if err := s.propose(ctx, &controller.Audited{Act: act}); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -55,9 +56,9 @@ func backupCreate(a *app) *cobra.Command {
 was acknowledged before the command began. Players are not interrupted.
 
 The archive holds the answers and the keys that sign tokens, so it is a secret unless it
-is encrypted with --recipient. FILE gets mode 0600, and is replaced only by a complete
-archive that has been read back. An interrupted backup starts again by itself, unless
-FILE is - for standard output.
+is encrypted with --recipient. FILE gets mode 0600. If it exists it must be a backup, and
+is replaced only by a complete archive that has been read back. An interrupted backup
+starts again by itself, unless FILE is - for standard output.
 
 If the cluster has lost uploaded files, the archive is written without them, and the
 exit code is 1.`,
@@ -101,8 +102,8 @@ func createBackup(ctx context.Context, a *app, c *client.Client, in rest.NewBack
 		}
 		return c.Backups().Create(ctx, in, progress("Backing up", a.Stdout))
 	}
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, usagef("%s is not a regular file; for standard output, use -", path)
+	if err := checkBackupPath(path); err != nil {
+		return nil, err
 	}
 	for attempt := 1; ; attempt++ {
 		err = replaceFileWith(path, func(f *os.File) (err error) {
@@ -119,6 +120,32 @@ func createBackup(ctx context.Context, a *app, c *client.Client, in rest.NewBack
 		}
 		line.printf("Starting again: %v", err)
 	}
+}
+
+// checkBackupPath checks that a backup may be written to path. It may replace only an empty file or
+// another backup, because the age key is usually in the same directory and has a similar name.
+func checkBackupPath(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		if _, err := os.Stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
+			return usagef("the directory %s does not exist", filepath.Dir(path))
+		}
+		return nil // any other error recurs when the file is created
+	case !info.Mode().IsRegular():
+		return usagef("%s is not a regular file: name a file, or - for standard output", path)
+	case info.Size() == 0:
+		return nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if !backup.HasSignature(f) {
+		return usagef("%s exists and is not a backup: use another name, or delete it", path)
+	}
+	return nil
 }
 
 // checkBackup compares an archive with its catalog entry, and unless it is encrypted, reads all

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -52,6 +53,9 @@ func (in *backupInput) read(path, verb string, use func(restore.Source) error) e
 	in.begin(verb)
 	counter := &countingWriter{Writer: io.Discard, progress: func(n int64) { in.progress(n, 0) }}
 	archive := io.TeeReader(in.app.Stdin, counter)
+	if strings.HasPrefix(path, "s3://") {
+		return usagef("%s is not a local file: download it first, for example with \"aws s3 cp\"", path)
+	}
 	if path != "-" {
 		f, err := os.Open(path)
 		if err != nil {
@@ -208,6 +212,9 @@ starts on the directory until it has been run again.`,
 
 func restoreText(p *page, r *restore.Result, data server.DataDir) {
 	p.printf("Restored %s, as of %s, into the new cluster %s.\n", backupContents(r.Backup), backupTime(r.Backup), r.Cluster)
+	if len(r.Backup.Hunts) == 0 {
+		p.printf("Warning: this backup of cluster %s has no hunts. Nodes that restart with empty directories form a new cluster\nand back it up, so look for a backup of an earlier cluster.\n", r.Backup.Cluster)
+	}
 	switch n := r.Backup.Webhooks; {
 	case n > 0 && r.WebhooksKept:
 		p.printf("Kept %s. Deliveries continue when the node starts.\n", count(n, "webhook"))
@@ -218,5 +225,5 @@ func restoreText(p *page, r *restore.Result, data server.DataDir) {
 	if data.KeyFile != "" {
 		flags += " --key-file " + shellQuote(data.KeyFile)
 	}
-	p.printf("\nStart this node, and then let the others join it with empty directories:\n\n  cairn serve %s\n", flags)
+	p.printf("\nStart this node, adding its usual flags or --config:\n\n  cairn serve %s\n\nOnce it runs, let the other nodes join it with empty directories.\n", flags)
 }

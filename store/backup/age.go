@@ -43,6 +43,9 @@ func ReadIdentities(paths []string) ([]Identity, error) {
 	var identities []Identity
 	for _, path := range paths {
 		f, err := os.Open(path)
+		if err != nil && strings.HasPrefix(path, "AGE-SECRET-KEY-") { // the error would quote the key
+			return nil, errors.New("name the file that holds the private key, not the key itself")
+		}
 		if err != nil {
 			return nil, fmt.Errorf("read an identity: %w", err)
 		}

@@ -74,6 +74,12 @@ func NewReader(source io.Reader, identities ...Identity) (*Reader, error) {
 	return r, nil
 }
 
+// HasSignature reports whether r starts like a plain or an encrypted archive.
+func HasSignature(r io.Reader) bool {
+	start, _ := bufio.NewReader(r).Peek(max(len(magicPrefix), len(agePrefix))) // a shorter input is compared as it is
+	return strings.HasPrefix(string(start), magicPrefix) || strings.HasPrefix(string(start), agePrefix)
+}
+
 // Next skips and verifies what is left of the current section, and returns the next one. It returns
 // io.EOF at the end of a valid archive.
 func (r *Reader) Next() (Section, error) {
