@@ -21,6 +21,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/game"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
 )
 
@@ -237,7 +238,7 @@ func withoutAdmin(table []route) (public []route) {
 	return public
 }
 
-var errAdminElsewhere = fsm.Errorf(fsm.Forbidden, "this node serves the administration of the cluster only at its --admin address; use that address")
+var errAdminElsewhere = fsm.Errorf(fsm.Forbidden, rest.DetailAdminElsewhere)
 
 func (a *api) router(p *pipeline, table []route) http.Handler {
 	r := chi.NewRouter()

@@ -152,7 +152,7 @@ func (k Keys) decrypt(name string, stored []byte) (data []byte, current bool, er
 			return data, i == 0, nil
 		}
 	}
-	return nil, false, fmt.Errorf("%w with a key that is not in the key file; to change the key, put the new one on the first line and keep the old one on the second", ErrKey)
+	return nil, false, fmt.Errorf("%w with a key that is not in the key file: name the right file with --key-file, or, to change the key, put the new one on the first line and keep the old one on the second", ErrKey)
 }
 
 // read returns the content of a small file of the data directory dir; see decrypt.

@@ -77,7 +77,8 @@ func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error 
 		}
 	}
 	if foreign := c.foreignAddresses(ctx, id.Cluster); len(foreign) > 0 {
-		return permanent(fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: use an empty directory to join that one",
+		return permanent(fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: "+
+			"if this directory was restored from a backup, stop those nodes and start this one first; to join their cluster instead, use an empty directory",
 			id.Cluster, strings.Join(foreign, ", ")))
 	}
 	return nil

@@ -52,6 +52,7 @@ func (s *Service) AwaitRemoval(ctx context.Context, empty func() bool) bool {
 			rejectedSince = time.Time{}
 		case rejectedSince.IsZero():
 			rejectedSince = time.Now()
+			s.conf.Log.Warn("the other members report that this node was removed; it will stop unless one accepts it", "after", RejectionTimeout)
 		case time.Since(rejectedSince) >= RejectionTimeout:
 			return true
 		}

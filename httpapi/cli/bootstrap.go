@@ -47,9 +47,13 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 		}
 		tokens = "No token is printed, because a token file or --log-format json was given."
 		if c.InitialAdminToken != "" {
-			tokens, admin = "Its admin token is the one that was supplied. No token is printed.", "YOUR_ADMIN_TOKEN"
+			tokens, admin = "Use the admin token that was supplied. No token is printed.", "YOUR_ADMIN_TOKEN"
 		}
 		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " + c.PlayerURL(web) + consolePath
+	}
+	addNode := fmt.Sprintf("CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR", join, peers)
+	if c.Secret != "" {
+		addNode = fmt.Sprintf("cairn serve --join %s --secret-file FILE --data DIR", peers)
 	}
 	return c.announce(fmt.Sprintf(`
 %s %s
@@ -61,9 +65,9 @@ To use the command line or add nodes, from another shell or machine:
   export CAIRN_ADDR=%s
   export CAIRN_TOKEN=%s
   cairn status
-  CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR
+  %s
 
-`, heading, tokens, console, c.AdminURL(web), admin, join, peers))
+`, heading, tokens, console, c.AdminURL(web), admin, addNode))
 }
 
 const consolePath = "/admin"

@@ -4,10 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 
 	"cairn/fsm"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // TestExitCodes pins the exit code of every error kind.
@@ -60,5 +64,17 @@ func TestUnreachable(t *testing.T) {
 	err = c.DeleteHunt(t.Context(), "h")
 	if code := exitCode(err); code != exitUnavailable {
 		t.Errorf("%v exits %d, want %d", err, code, exitUnavailable)
+	}
+}
+
+// TestAdviceWhileStarting checks that a node that waits for its peers is not taken for one that has
+// lost its quorum, whose advice leads to an unsafe recovery.
+func TestAdviceWhileStarting(t *testing.T) {
+	status := &cobra.Command{Use: "status"}
+	if got := advice(status, fsm.Errorf(fsm.Unavailable, "no leader")); got != quorumAdvice {
+		t.Errorf("without a quorum: %q", got)
+	}
+	if got := advice(status, fsm.Errorf(fsm.Unavailable, rest.DetailStarting+"found 2 of 3 nodes")); !strings.Contains(got, "cairn ready") {
+		t.Errorf("while starting: %q", got)
 	}
 }

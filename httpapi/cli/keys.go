@@ -58,7 +58,7 @@ func printKeys(p *page, keys *rest.Keys) {
 	}
 	p.table(t)
 	for _, n := range keys.Exposed {
-		p.printf("\nThe data directory of %s (removed %s) has these keys, and gives admin access.\n", n.Name, when(&n.Removed))
+		p.printf("\nThe data directory of %s (removed %s) has these keys. It gives admin access, unless a --key-file protects it.\n", n.Name, when(&n.Removed))
 	}
 	if len(keys.Exposed) > 0 {
 		p.printf("Unless it was erased, run \"cairn operator rotate-keys\".\n")

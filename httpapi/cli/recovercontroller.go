@@ -28,7 +28,7 @@ the highest last entry. Then, on that node only:
   cairn operator raft recover --data DIR --accept-loss
   start the node, and then the other remaining nodes
   cairn partitions recover --accept-loss    (once "cairn nodes" shows the lost nodes as down)
-  cairn remove --node N --force             (for each lost node)
+  cairn remove --node N --force             (for each lost node that no node of the same name replaces)
 
 Remove a node only if it can never start again: a majority of removed nodes that come
 back would run as a separate cluster.

@@ -187,6 +187,9 @@ func TestAdminPort(t *testing.T) {
 			t.Errorf("cairn ready: %+v", r)
 		}
 	}
+	if r := runCommand(t, nil, "status", "--addr", s.http, "--token", token); !strings.Contains(r.stderr, "Give that address with --addr") {
+		t.Errorf("cairn status on the client port: %+v", r)
+	}
 	bundle := runCommand(t, nil, "debug", "bundle", "--addr", "http://"+s.admin, "--token", token, "--to", filepath.Join(s.dir, "bundle"), "-o", "json")
 	if _, collected, _ := strings.Cut(bundle.stdout, `"pieces"`); !strings.Contains(collected, "admin/1/metrics.txt") {
 		t.Errorf("the debug bundle has no metrics: %+v", bundle)
