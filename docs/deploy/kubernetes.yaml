@@ -96,7 +96,7 @@ spec:
             - --data=/var/lib/cairn/data
             - --name=$(POD)
             - --advertise=$(POD).cairn-peers.$(NAMESPACE).svc:7400
-            # This stays 3 when the StatefulSet grows.
+            # Remove this before the StatefulSet grows.
             - --bootstrap-expect=3
             - --join=cairn-peers.$(NAMESPACE).svc:7400
             - --cluster=:7400
