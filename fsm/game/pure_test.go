@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,7 +17,7 @@ func TestPure(t *testing.T) {
 		"bufio": true, "bytes": true, "compress/flate": true, "crypto/sha256": true, "encoding/binary": true,
 		"errors": true, "fmt": true, "io": true, "math": true, "reflect": true, "slices": true, "sort": true,
 		"strings": true, "time": true, "cmp": true, "iter": true,
-		"cairn/fsm": true, "cairn/fsm/wire": true, "cairn/fsm/partition": true,
+		"cairn/fsm": true, "cairn/fsm/wire": true, "cairn/fsm/partition": true, "cairn/fsm/audit": true,
 		"github.com/tidwall/btree": true, "github.com/cespare/xxhash/v2": true,
 	}
 	onlyOf := map[string]map[string]bool{
@@ -31,8 +32,12 @@ func TestPure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	log, err := filepath.Glob("../audit/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
 	files := 0
-	for _, path := range append(paths, engine...) {
+	for _, path := range slices.Concat(paths, engine, log) {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}

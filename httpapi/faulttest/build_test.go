@@ -117,7 +117,7 @@ func askedForOld() bool {
 }
 
 // untagged is the older commit to use until there is a release tag.
-const untagged = "f92059710661f702654bc283c503ef85f1ed7289"
+const untagged = "bc97917de7f672dd7c59798dc78f63442c524114"
 
 // oldCommit returns CAIRN_OLD_COMMIT, or else the newest release tag before this commit, or else untagged.
 // It returns "" if the repository has none of them.
