@@ -168,6 +168,7 @@ func (w *faultWorld) start(i int) bool {
 	sn.used.Store(true)
 	n, dir, err := w.open(i, sn)
 	if err != nil {
+		w.t.Logf("%s did not start: %v", sn.name, err)
 		w.renewJoinToken() // for the next attempt
 		return false
 	}
@@ -220,6 +221,10 @@ func (w *faultWorld) die(rng *rand.Rand, which []int, power bool) {
 	var all sync.WaitGroup
 	for _, b := range victims {
 		all.Go(func() {
+			// Stopping can take seconds. A snapshot of the controller in that time would be undone
+			// by Restore, but not the compaction of its log, which bypasses the simulated disk.
+			b.n.cancel()
+			b.n.meta.Close()
 			b.n.stop()
 			if err := b.d.Close(); err != nil {
 				w.t.Errorf("%s: close: %v", b.sn.name, err)
