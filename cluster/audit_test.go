@@ -99,7 +99,9 @@ func TestAuditSurvivesCrashes(t *testing.T) {
 			s.start(round)
 			s.settle()
 			for i := range teams {
-				s.staff(i, "h", team(i), func(ctx context.Context, session *game.Session) error { return addPoint(ctx, session, fmt.Sprint(round)) })
+				s.staff(i, "h", team(i), func(ctx context.Context, session *game.Session) error {
+					return addPoint(ctx, session, fmt.Sprint(round))
+				})
 			}
 		}
 		s.staff(0, "h", "", func(ctx context.Context, session *game.Session) error {
@@ -192,7 +194,9 @@ func TestAuditOfARecovery(t *testing.T) {
 		defer s.close()
 		s.whole(3)
 		_, _, plan := s.losePlanned()
-		s.staff(0, "", "", func(ctx context.Context, session *game.Session) error { return s.live(0).admin.Recover(ctx, session.Act(), plan) })
+		s.staff(0, "", "", func(ctx context.Context, session *game.Session) error {
+			return s.live(0).admin.Recover(ctx, session.Act(), plan)
+		})
 		s.wantActs(map[string]int{"partition.recover": 1})
 	})
 }
