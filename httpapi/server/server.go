@@ -69,7 +69,6 @@ func Run(ctx context.Context, conf Config, observer Observer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go p.applyReloads(ctx, conf.Reload)
-	context.AfterFunc(ctx, func() { p.notify(daemon.SdNotifyStopping) })
 	for {
 		switch err := p.serve(ctx, conf); {
 		case !errors.Is(err, errRestart):
@@ -145,6 +144,9 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		return err
 	}
 	<-ctx.Done()
+	if !errors.Is(context.Cause(ctx), errRestart) {
+		p.notify(daemon.SdNotifyStopping)
+	}
 	if parent.Err() == nil { // the node left or failed, so it cannot keep serving
 		conf.ShutdownDelay = 0
 	}
