@@ -95,6 +95,7 @@ func TestPrometheus(t *testing.T) {
 		})
 	}
 	sent := c.playForPrometheus()
+	c.mustCLI("backup", "create", filepath.Join(dir, "backup")) // for its panels
 	for verdict, n := range sent {
 		expr := fmt.Sprintf("sum(cairn_submissions_total{verdict=%q})", verdict)
 		eventually(t, scrapedWithin, "what was submitted is counted", func() error { return p.is(expr, fmt.Sprint(n)) })

@@ -144,13 +144,10 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		return err
 	}
 	<-ctx.Done()
-	if !errors.Is(context.Cause(ctx), errRestart) {
-		p.notify(daemon.SdNotifyStopping)
-	}
 	if parent.Err() == nil { // the node left or failed, so it cannot keep serving
 		conf.ShutdownDelay = 0
 	}
-	p.shutdown(node, web, conf.ShutdownDelay)
+	p.shutdown(node, web, conf.ShutdownDelay, context.Cause(ctx))
 	return failure(ctx)
 }
 
@@ -169,8 +166,11 @@ func (p *process) publish(node *cluster.Node, web *ports, conf httpapi.Config, p
 
 // shutdown transfers leaderships, keeps serving for delay so that load balancers see /readyz
 // fail, and then closes the API's ports.
-func (p *process) shutdown(node *cluster.Node, web *ports, delay time.Duration) {
+func (p *process) shutdown(node *cluster.Node, web *ports, delay time.Duration, cause error) {
 	p.log.Info("stopping")
+	if !errors.Is(cause, errRestart) {
+		p.notify(daemon.SdNotifyStopping)
+	}
 	web.conns.Leave()
 	node.BeginShutdown()
 	time.Sleep(delay)
