@@ -207,10 +207,13 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 			return err
 		}
 	}
-	if nodes == nil || slices.ContainsFunc(b.Pieces, func(name string) bool { return path.Base(name) == "metrics.txt" }) {
+	has := func(base string) bool {
+		return slices.ContainsFunc(b.Pieces, func(name string) bool { return path.Base(name) == base })
+	}
+	if nodes == nil || has("metrics.txt") || !has("livez.txt") {
 		return nil
 	}
-	// With --admin, the metrics are not at the addresses that members advertise.
+	// The nodes respond but have no metrics at the addresses that they advertise, as with --admin.
 	for i, addr := range c.Addrs {
 		name := fmt.Sprintf("admin/%d/metrics.txt", i+1)
 		if err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return get(ctx, c.HTTP, addr+"/metrics") }); err != nil {
