@@ -73,6 +73,13 @@ type Engine interface {
 	// Propose commits a command on the partition that owns its team. A rejection
 	// by the state machine is returned as the error.
 	Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error)
+	// ProposeAll is Propose for many commands, which may belong to different partitions. It
+	// returns one result per command, with every failure in Result.Err. The commands must have
+	// the same hunt and class, and are not atomic.
+	//
+	// The commands of a team are applied in order. Once one of them has failed with
+	// OutcomeUnknown, Unavailable or Overloaded, the later ones fail with Unavailable.
+	ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result
 	// Broadcast commits an idempotent command on every partition, bypassing
 	// admission control. After an error, some partitions may have applied it.
 	Broadcast(ctx context.Context, cmd *partition.Command) error
