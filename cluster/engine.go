@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"cairn/cluster/meta"
 	"cairn/cluster/replica"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
 
@@ -26,7 +26,7 @@ type nodeEngine struct {
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
-	p, err := e.partitionOf(ctx, engine.Key{Hunt: cmd.Hunt, Team: cmd.Team})
+	p, err := e.partitionOf(ctx, fsm.SlotOf(cmd.Hunt, cmd.Team))
 	if err != nil {
 		return res, err
 	}
@@ -38,19 +38,20 @@ func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res p
 }
 
 func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) error {
-	return e.eachPartition(ctx, func(p fsm.PartitionID) error {
-		_, err := e.client.Propose(ctx, p, cmd)
-		return err
-	})
+	return e.client.Broadcast(ctx, cmd)
 }
 
 func (e *nodeEngine) Read(ctx context.Context, key engine.Key, c engine.Consistency, query []byte) (resp []byte, age engine.Staleness, err error) {
-	p, err := e.partitionOf(ctx, key)
+	slot := fsm.SlotOf(key.Hunt, key.Team)
+	if key.Slot != nil {
+		slot = *key.Slot
+	}
+	p, err := e.partitionOf(ctx, slot)
 	if err != nil {
 		return nil, 0, err
 	}
 	err = e.scheduler.Do(ctx, admission.Request{Class: readClass(c), Hunt: key.Hunt, Team: key.Team, Partition: p}, func() (err error) {
-		resp, age, err = e.client.Read(ctx, p, c, query)
+		resp, age, err = e.client.Read(ctx, slot, c, query)
 		return err
 	})
 	return resp, age, err
@@ -58,8 +59,10 @@ func (e *nodeEngine) Read(ctx context.Context, key engine.Key, c engine.Consiste
 
 func (e *nodeEngine) Scatter(ctx context.Context, hunt fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error) error {
 	return e.scheduler.Do(ctx, admission.Request{Class: readClass(c), Hunt: hunt, Partition: admission.AllPartitions}, func() error {
-		return e.eachPartition(ctx, func(p fsm.PartitionID) error {
-			return each(func(query []byte) ([]byte, engine.Staleness, error) { return e.client.Read(ctx, p, c, query) })
+		return e.client.Cover(ctx, func(row controller.Partition) error {
+			return each(func(query []byte) ([]byte, engine.Staleness, error) {
+				return e.client.ReadPartition(ctx, row, c, query)
+			})
 		})
 	})
 }
@@ -83,22 +86,6 @@ func readClass(c engine.Consistency) admission.Class {
 	return admission.Player
 }
 
-// eachPartition calls f concurrently for every partition and returns the first error.
-func (e *nodeEngine) eachPartition(ctx context.Context, f func(p fsm.PartitionID) error) error {
-	st, err := e.metadata.Table(ctx)
-	if err != nil {
-		return err
-	}
-	rows := st.Partitions()
-	errs := make([]error, len(rows))
-	var wg sync.WaitGroup
-	for i, row := range rows {
-		wg.Go(func() { errs[i] = f(row.ID) })
-	}
-	wg.Wait()
-	return cmp.Or(errs...)
-}
-
 func (e *nodeEngine) Replicas() (out []engine.Replica) {
 	for _, r := range e.replicas.All() {
 		out = append(out, r)
@@ -112,16 +99,10 @@ func (e *nodeEngine) Keyring() engine.Keyring { return e.keyring }
 
 func (e *nodeEngine) Blobs() engine.Blobs { return e.blobs }
 
-// partitionOf returns the partition that owns a key.
-func (e *nodeEngine) partitionOf(ctx context.Context, key engine.Key) (fsm.PartitionID, error) {
+// partitionOf returns the partition that a request is admitted for. It may move on to another one.
+func (e *nodeEngine) partitionOf(ctx context.Context, slot fsm.Slot) (fsm.PartitionID, error) {
 	st, err := e.metadata.Table(ctx)
-	if err != nil {
-		return 0, err
-	}
-	if key.Slot != nil {
-		return st.PartitionOf(*key.Slot), nil
-	}
-	return st.PartitionOf(fsm.SlotOf(key.Hunt, key.Team)), nil
+	return st.PartitionOf(slot), err
 }
 
 // metadata implements engine.Metadata.

@@ -150,7 +150,7 @@ func TestStoppedNodeWithManyCalls(t *testing.T) {
 		start := time.Now()
 		var all sync.WaitGroup
 		led := func(i int) bool {
-			p, err := from.engine.partitionOf(t.Context(), engine.Key{Hunt: h.ID, Team: team(i)})
+			p, err := from.engine.partitionOf(t.Context(), fsm.SlotOf(h.ID, team(i)))
 			return err == nil && from.replicas.Group(rpc.GroupOf(p)).Leader().Node == s.nodes[stopped].id
 		}
 		asked := 0

@@ -40,6 +40,7 @@ const (
 	SkipNotAvailable                 // the clue cannot be skipped, or not before Error.At
 	ClueClosed                       // the clue has closed, or the team has skipped it
 	WouldFinish                      // the code would end the team's play, which the request forbids
+	Moved                            // the partition does not own the slot; find the one that does (internal to the cluster)
 	kindEnd
 )
 
@@ -52,7 +53,7 @@ var codes = [kindEnd]string{
 	"precondition_required", "too_large", "key_reused", "cooldown", "rate_limited", "overloaded",
 	"unavailable", "outcome_unknown", "stale", "not_leader", "hint_not_available",
 	"poor_fix", "not_there",
-	"skip_not_available", "clue_closed", "would_finish",
+	"skip_not_available", "clue_closed", "would_finish", "moved",
 }
 
 // String returns the stable error code used in the API.
@@ -62,6 +63,10 @@ func (k Kind) String() string {
 	}
 	return codes[k]
 }
+
+// Redirects reports whether k is one of the kinds with which nodes redirect each other. Clients see them
+// as Unavailable.
+func (k Kind) Redirects() bool { return k == Stale || k == NotLeader || k == Moved }
 
 // KindByCode is the inverse of Kind.String; an unknown code is Internal.
 func KindByCode(code string) Kind {

@@ -160,7 +160,7 @@ func TestEveryKindHasAResponse(t *testing.T) {
 			}
 		}
 		switch kind {
-		case fsm.Stale, fsm.NotLeader:
+		case fsm.Stale, fsm.NotLeader, fsm.Moved:
 			if p.Code != "unavailable" {
 				t.Errorf("%s left the cluster as %s", kind, p.Code)
 			}

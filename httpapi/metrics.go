@@ -133,7 +133,7 @@ func outcomeOf(err error) string {
 		return outcomeInternal
 	case fsm.OutcomeUnknown:
 		return outcomeUnknown
-	case fsm.Unavailable, fsm.Overloaded, fsm.Stale, fsm.NotLeader:
+	case fsm.Unavailable, fsm.Overloaded, fsm.Stale, fsm.NotLeader, fsm.Moved:
 		return outcomeUnavailable
 	}
 	return outcomeRefused

@@ -93,7 +93,7 @@ func openAPI(table []route, version, prefix string) []byte {
 		}
 	}
 	for kind := range fsm.Kind(fsm.Kinds) {
-		if kind != fsm.Stale && kind != fsm.NotLeader { // see problem
+		if !kind.Redirects() { // see problem
 			doc.Errors = append(doc.Errors, describeError(kind))
 		}
 	}

@@ -52,6 +52,7 @@ var kinds = [fsm.Kinds]struct {
 	fsm.OutcomeUnknown:       {http.StatusGatewayTimeout, "Outcome unknown; retry with the same key", false},
 	fsm.Stale:                {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
 	fsm.NotLeader:            {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
+	fsm.Moved:                {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
 }
 
 // invalidError lists the invalid fields of a request.
@@ -87,7 +88,7 @@ func problem(err error) *rest.Problem {
 	switch e, ok := errors.AsType[*fsm.Error](err); {
 	case kind == fsm.Internal:
 		detail = "internal error; the node's log has details under this request's id"
-	case kind == fsm.Stale || kind == fsm.NotLeader:
+	case kind.Redirects():
 		kind, detail = fsm.Unavailable, "the partition is changing its leader or configuration; retry"
 	case ok:
 		detail, after, at = e.Msg, e.After, e.At
@@ -150,7 +151,7 @@ func (c *call) writeError(err error) {
 	}
 	p := c.problem(err)
 	switch fsm.KindOf(err) {
-	case fsm.Overloaded, fsm.RateLimited, fsm.Unavailable, fsm.NotLeader, fsm.Stale:
+	case fsm.Overloaded, fsm.RateLimited, fsm.Unavailable, fsm.NotLeader, fsm.Stale, fsm.Moved:
 		if c.r.Header.Get(keyHeader) != "" { // the key was not looked up
 			p.Detail += "; retry with the same Idempotency-Key, because an earlier attempt may have been applied"
 		}

@@ -30,7 +30,7 @@ func (c *Coordinator) plan(st *controller.State, now time.Time) {
 	if len(changes) == 0 {
 		changes = placement.Plan(v)
 	}
-	c.commitTargets(st, table, changes)
+	c.commitTargets(st, table, slices.DeleteFunc(changes, func(ch placement.Change) bool { return rows[ch.Partition].Splitting() }))
 }
 
 // publishLost sets the list of partitions without a quorum that heartbeat responses carry.
@@ -130,7 +130,7 @@ func renewals(rows []controller.Partition, table heartbeat.Table) (changes []pla
 		}
 	}
 	for _, row := range rows {
-		if !row.Bootstrapped {
+		if !row.Bootstrapped || row.Splitting() {
 			continue
 		}
 		change := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}

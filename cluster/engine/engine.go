@@ -80,13 +80,17 @@ type Engine interface {
 	// The commands of a team are applied in order. Once one of them has failed with
 	// OutcomeUnknown, Unavailable or Overloaded, the later ones fail with Unavailable.
 	ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result
-	// Broadcast commits an idempotent command on every partition, bypassing
+	// Broadcast commits an InstallHunt or a DeleteHunt on every partition, bypassing
 	// admission control. After an error, some partitions may have applied it.
 	Broadcast(ctx context.Context, cmd *partition.Command) error
 	// Read runs a query on the partition that owns the key.
 	Read(ctx context.Context, key Key, c Consistency, query []byte) ([]byte, Staleness, error)
 	// Scatter calls each concurrently, once per partition, and returns the first
 	// error. All of its reads are admitted together, as one request of the hunt.
+	//
+	// A read fails with Moved if the partition has split. each must return that error
+	// and keep nothing that it has read; it is then called for each of the new
+	// partitions. So the calls that succeed cover every slot exactly once.
 	Scatter(ctx context.Context, hunt fsm.HuntID, c Consistency, each func(ReadFunc) error) error
 	// Subscribe passes the changes of all partitions to handle, until ctx ends. Calls
 	// are sequential for each partition and concurrent otherwise. If handle fails, the

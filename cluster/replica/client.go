@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/identity"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
 
@@ -24,13 +25,17 @@ func NewClient(s *Set) *Client {
 	return &Client{s, s.conf.Router, rpc.NewForwarder(s.ctx, s.conf.Router, partition.ReadResult, s.conf.Rejected)}
 }
 
-// Propose commits a command through a partition's leader. The error is the state machine's
-// rejection, or one of [rpc.Router.Route].
+// Propose commits a command through a partition's leader. A command for a team follows it to
+// another partition. The error is the state machine's rejection, or one of [rpc.Router.Route].
 func (c *Client) Propose(ctx context.Context, p fsm.PartitionID, cmd *partition.Command) (res partition.Result, err error) {
 	group := rpc.GroupOf(p)
 	var body []byte // encoded only if the command is forwarded
 	err = c.router.Route(ctx, group, rpc.Call{
 		Once: cmd.ForTeam() && cmd.Key == "",
+		Relocate: func(ctx context.Context, from uint32) uint32 {
+			group = c.Relocate(ctx, fsm.SlotOf(cmd.Hunt, cmd.Team), from)
+			return group
+		},
 		Local: func(ctx context.Context) error {
 			r, err := c.set.ServingGroup(group)
 			if err != nil {
@@ -55,10 +60,25 @@ func (c *Client) Propose(ctx context.Context, p fsm.PartitionID, cmd *partition.
 	return res, err
 }
 
-// Read evaluates a query on a partition's leader. A stale read first tries the local replica, then
-// one other replica. The error is never OutcomeUnknown.
-func (c *Client) Read(ctx context.Context, p fsm.PartitionID, consistency engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
-	group, req := rpc.GroupOf(p), queryRequest{consistency == engine.Stale, query}
+// Read evaluates a query on the partition that owns a slot. The error is never OutcomeUnknown.
+func (c *Client) Read(ctx context.Context, slot fsm.Slot, consistency engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
+	req := queryRequest{slots: fsm.Range{First: slot, Last: slot}, body: query}
+	for group := rpc.GroupOf(c.Locate(slot).ID); ctx.Err() == nil; group = c.Relocate(ctx, slot, group) {
+		if resp, age, err := c.read(ctx, group, consistency, req); fsm.KindOf(err) != fsm.Moved {
+			return resp, age, err
+		}
+	}
+	return nil, 0, errSplitting
+}
+
+// ReadPartition is like Read, but returns Moved unless the partition has exactly the row's slots.
+func (c *Client) ReadPartition(ctx context.Context, row controller.Partition, consistency engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
+	return c.read(ctx, rpc.GroupOf(row.ID), consistency, queryRequest{slots: row.Range, exact: true, body: query})
+}
+
+// read calls a partition's leader. A stale read first tries the local replica, then one other replica.
+func (c *Client) read(ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest) ([]byte, engine.Staleness, error) {
+	req.stale = consistency == engine.Stale
 	if consistency == engine.Stale {
 		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {
 			return resp.body, resp.age, nil

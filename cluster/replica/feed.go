@@ -173,7 +173,7 @@ func (c *Client) Subscribe(ctx context.Context, row controller.Partition, handle
 			return
 		}
 		read := func(query []byte) ([]byte, engine.Staleness, error) {
-			resp, err := queryMethod.CallNode(ctx, c.router, leader, group, queryRequest{stale: true, body: query})
+			resp, err := queryMethod.CallNode(ctx, c.router, leader, group, queryRequest{stale: true, slots: row.Range, exact: true, body: query})
 			return resp.body, resp.age, err
 		}
 		if cursor = b.end; err != nil || b.gap || len(b.changes) > 0 {

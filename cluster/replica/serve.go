@@ -63,7 +63,13 @@ func (s *Set) serveConfig(ctx context.Context, _ fsm.NodeID, group uint32, _ str
 
 type queryRequest struct {
 	stale bool
+	slots fsm.Range // that the partition must own
+	exact bool      // and it must own no others
 	body  []byte
+}
+
+func (q *queryRequest) fits(owned fsm.Range) bool {
+	return owned == q.slots || !q.exact && owned.Contains(q.slots.First) && owned.Contains(q.slots.Last)
 }
 
 type queryResponse struct {
@@ -74,8 +80,15 @@ type queryResponse struct {
 var queryMethod = rpc.Method[queryRequest, queryResponse]{
 	ID: rpc.IDQuery,
 	Request: rpc.Wire(
-		func(w *wire.Writer, q queryRequest) { w.Bool(q.stale); w.Bytes(q.body) },
-		func(r *wire.Reader) queryRequest { return queryRequest{r.Bool(), r.Bytes(transport.MaxBody)} },
+		func(w *wire.Writer, q queryRequest) {
+			w.Bool(q.stale)
+			partition.AppendRange(w, q.slots)
+			w.Bool(q.exact)
+			w.Bytes(q.body)
+		},
+		func(r *wire.Reader) queryRequest {
+			return queryRequest{r.Bool(), partition.ReadRange(r), r.Bool(), r.Bytes(transport.MaxBody)}
+		},
 	),
 	Response: rpc.Wire(
 		func(w *wire.Writer, q queryResponse) { w.Varint(time.Duration(q.age).Microseconds()); w.Bytes(q.body) },
@@ -103,6 +116,10 @@ func (s *Set) serveQuery(ctx context.Context, _ fsm.NodeID, group uint32, req qu
 		}
 		r.reads.Add(1)
 	}
-	r.View(func(m *partition.Machine) { resp.body, err = r.hooks.Query(m, req.body) })
+	r.View(func(m *partition.Machine) {
+		if err = errMoved; req.fits(m.Info().Range) {
+			resp.body, err = r.hooks.Query(m, req.body)
+		}
+	})
 	return resp, err
 }

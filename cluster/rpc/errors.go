@@ -26,7 +26,7 @@ func ReadError(err error) error {
 // conclusive reports whether a rejection also proves that no earlier attempt was applied. It does
 // not if it precedes deduplication, or if an earlier attempt may have caused it.
 func conclusive(k fsm.Kind) bool {
-	return k != fsm.Unauthenticated && k != fsm.PreconditionFailed && k != fsm.Internal
+	return k != fsm.Unauthenticated && k != fsm.PreconditionFailed && k != fsm.Internal && k != fsm.Moved
 }
 
 // Inconclusive returns a state machine's rejection if it says nothing about earlier attempts, and

@@ -107,6 +107,10 @@ type Call struct {
 	Remote func(ctx context.Context, to fsm.NodeID) error
 	// Once marks a request that is not idempotent. It is not retried after an unknown outcome.
 	Once bool
+	// Relocate, if set, returns the group to try after the group from has rejected the request as
+	// Moved. It may block for a bounded time. If it is nil, Route returns the rejection, whatever
+	// earlier attempts did; that is correct only for reads.
+	Relocate func(ctx context.Context, from uint32) uint32
 }
 
 // Route runs a call on the leader of a group, retrying until there is a definite result. If ctx ends
@@ -132,6 +136,13 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) error {
 			r.SetHint(group, "")
 			if c.Once {
 				return fsm.Errorf(fsm.OutcomeUnknown, "the leader did not report the outcome; check whether the change was applied before repeating it")
+			}
+		case kind == fsm.Moved && c.Relocate == nil:
+			return err
+		case kind == fsm.Moved:
+			if next := c.Relocate(ctx, group); next != group && ctx.Err() == nil {
+				group, s, attempt = next, search{}, -1
+				continue
 			}
 		case errors.Is(err, transport.ErrUnsent), kind == fsm.Unavailable, maybeApplied && kind == fsm.Overloaded:
 			r.SetHint(group, "")

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -66,19 +67,27 @@ func (s *State) checkVersions() error {
 }
 
 func (s *State) checkTable() error {
-	next := 0
 	for i := range s.partitions {
 		p := &s.partitions[i]
-		if int(p.ID) != i || int(p.Range.First) != next || p.Range.Last < p.Range.First || p.Epoch == 0 {
-			return broken(3, "partition %d at index %d has slots %d..%d (want start %d) and epoch %d", p.ID, i, p.Range.First, p.Range.Last, next, p.Epoch)
+		if int(p.ID) != i || p.Range.Last < p.Range.First || p.Epoch == 0 {
+			return broken(3, "partition %d at index %d has slots %d..%d and epoch %d", p.ID, i, p.Range.First, p.Range.Last, p.Epoch)
 		}
 		if s.slots[p.Range.First] != p.ID || s.slots[p.Range.Last] != p.ID {
 			return broken(3, "slots disagree with partition %d", p.ID)
 		}
-		next = int(p.Range.Last) + 1
+		if p.Seed != (Seed{}) && (!p.Splitting() || p.Seed.Parent >= p.ID || p.Base != 0 || !p.Bootstrapped) {
+			return broken(17, "partition %d has base %d and seed %v", p.ID, p.Base, p.Seed)
+		}
 		if err := s.checkTarget(p); err != nil {
 			return err
 		}
+	}
+	next := 0
+	for _, p := range slices.SortedFunc(slices.Values(s.partitions), func(a, b Partition) int { return cmp.Compare(a.Range.First, b.Range.First) }) {
+		if int(p.Range.First) != next {
+			return broken(3, "partition %d has slots %d..%d (want start %d)", p.ID, p.Range.First, p.Range.Last, next)
+		}
+		next = int(p.Range.Last) + 1
 	}
 	if next != fsm.Slots || len(s.partitions) > MaxPartitions {
 		return broken(3, "%d partitions cover %d slots", len(s.partitions), next)

@@ -183,6 +183,7 @@ func (p *Partition) fields(c *codec) {
 	c.bool(&p.Bootstrapped)
 	c.uint64(&p.Base)
 	c.replica(&p.Adopt)
+	p.Seed.fields(c)
 }
 
 func (h *Hunt) fields(c *codec) {

@@ -49,6 +49,9 @@ const (
 	kindSetKeys
 	kindAdmitMember
 	kindAudited
+	kindPublishSplit
+	kindFinishSplit
+	kindRestorePartition
 	kindEnd
 )
 
@@ -92,6 +95,10 @@ var blank = [kindEnd]func() Command{
 
 	kindBeginRotation: func() Command { return new(BeginRotation) },
 	kindSetKeys:       func() Command { return new(SetKeys) },
+
+	kindPublishSplit:     func() Command { return new(PublishSplit) },
+	kindFinishSplit:      func() Command { return new(FinishSplit) },
+	kindRestorePartition: func() Command { return new(RestorePartition) },
 }
 
 // Encode returns the log entry for a command: a version byte, a kind byte and the fields in the

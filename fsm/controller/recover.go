@@ -30,7 +30,7 @@ func (t *tx) recover(c *Recover) Result {
 		if _, err := t.currentMember(r.Survivor.Node); err != nil {
 			return reject(err.Kind, "partition %d: %s", r.Partition, err.Msg)
 		}
-		row.Base, row.Adopt = t.replica(), r.Survivor
+		row.Base, row.Adopt, row.Seed = t.replica(), r.Survivor, Seed{}
 		row.Target = []TargetReplica{{Replica: row.Adopter(), Voter: true}}
 		row.Preferred = r.Survivor.Node
 		row.Epoch++
@@ -62,7 +62,7 @@ func (t *tx) recreate(c *Recreate) Result {
 		if err := t.checkRecreate(row, r.Node); err != nil {
 			return rejected(err)
 		}
-		row.Base, row.Adopt, row.Bootstrapped = t.replica(), fsm.Replica{Node: r.Node}, false
+		row.Base, row.Adopt, row.Bootstrapped, row.Seed = t.replica(), fsm.Replica{Node: r.Node}, false, Seed{}
 		row.Target = []TargetReplica{{Replica: row.Bootstrapper(), Voter: true}}
 		row.Preferred = r.Node
 		row.Epoch++

@@ -76,6 +76,7 @@ type Partition struct {
 	// Adopt.Incarnation is zero.
 	Base  uint64
 	Adopt fsm.Replica
+	Seed  Seed // zero unless the partition is Splitting
 }
 
 // Adopter returns the replica that adopts the data of Adopt. It is zero if the partition was never

@@ -41,6 +41,9 @@ func (t *tx) setTargets(changes []TargetChange, kept []ReusedReplica) Result {
 		if row.Base > 0 && !row.Bootstrapped {
 			return reject(fsm.Conflict, "partition %d is being recreated", ch.Partition)
 		}
+		if row.Splitting() {
+			return reject(fsm.Conflict, "partition %d has not finished the split that created it", ch.Partition)
+		}
 		if err := t.validTarget(ch); err != nil {
 			return rejected(err)
 		}

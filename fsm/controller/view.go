@@ -16,8 +16,8 @@ import (
 //  1. Before Bootstrap the state is empty.
 //  2. Every change increments version. The table, members and catalog versions
 //     equal the version of their last change.
-//  3. Partition i is at index i, the ranges cover every slot once and in order,
-//     and slots matches them.
+//  3. Partition i is at index i, the ranges cover every slot once, and
+//     slots matches them.
 //  4. A target has 1 to MaxReplicas replicas, strictly sorted by node, all on
 //     current members. The preferred leader is one of its voters.
 //  5. Replica incarnations are distinct across members and targets, and below
@@ -41,6 +41,7 @@ import (
 //     MaxNotices of them.
 //  15. A webhook belongs to a hunt in the catalog, and there are at most MaxWebhooks.
 //  16. The backup catalog has at most MaxBackups entries, all valid.
+//  17. A Splitting partition is bootstrapped, was never recovered, and follows its parent.
 type State struct {
 	version        uint64
 	tableVersion   uint64
@@ -129,7 +130,7 @@ func (s *State) Partition(id fsm.PartitionID) (Partition, bool) {
 	return s.partitions[id], true
 }
 
-// Partitions returns the table.
+// Partitions returns the table in the order of ids, which is not that of slots.
 func (s *State) Partitions() []Partition { return slices.Clone(s.partitions) }
 
 // PartitionOf returns the partition that owns slot. It is a single array lookup because every
@@ -139,6 +140,15 @@ func (s *State) PartitionOf(slot fsm.Slot) fsm.PartitionID {
 		return 0
 	}
 	return s.slots[slot]
+}
+
+// Covering returns the rows that own any of the slots, in the order of their ranges.
+func (s *State) Covering(slots fsm.Range) (rows []Partition) {
+	for next := int(slots.First); s.slots != nil && next <= int(slots.Last); {
+		row := s.partitions[s.slots[next]]
+		rows, next = append(rows, row), int(row.Range.Last)+1
+	}
+	return rows
 }
 
 // Hunt returns a hunt of the catalog.

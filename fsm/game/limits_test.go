@@ -30,8 +30,8 @@ func TestFieldLimits(t *testing.T) {
 		{func(c *Submit) { c.Reply = long(MaxReply + 1) }, fsm.TooLarge},
 		{func(c *Submit) { c.Player = long(MaxName + 1) }, fsm.TooLarge},
 		{func(c *Submit) { c.Clue = fsm.ClueID(long(9_000)) }, fsm.ClueLocked},
-		{func(c *Submit) { c.Team = fsm.TeamID(long(9_000)) }, fsm.Unavailable},
-		{func(c *Submit) { c.Hunt = fsm.HuntID(long(9_000)) }, fsm.Unavailable},
+		{func(c *Submit) { c.Team = fsm.TeamID(long(9_000)) }, fsm.Moved},
+		{func(c *Submit) { c.Hunt = fsm.HuntID(long(9_000)) }, fsm.Moved},
 	} {
 		c := benchSubmit(0, 0)
 		tc.change(c)

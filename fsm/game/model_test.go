@@ -170,7 +170,7 @@ func (w *model) delete(c *partition.Command) outcome {
 
 func (w *model) enter(hunt fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, do func(*modelHunt) outcome) outcome {
 	if slot := fsm.SlotOf(hunt, team); slot < w.bounds.First || slot > w.bounds.Last {
-		return rejected(fsm.Unavailable)
+		return rejected(fsm.Moved)
 	}
 	h := w.hunt(hunt)
 	if inc <= h.deleted || inc < h.inc {

@@ -239,8 +239,8 @@ func (m *Machine) BlobOwners(hash [sha256.Size]byte) iter.Seq[BlobOwner] {
 // TeamBlobUsage returns the storage used by all of a hunt's teams in this partition.
 func (m *Machine) TeamBlobUsage(h fsm.HuntRef) BlobUsage { return m.blobsOf(h).owned }
 
-// Blobs returns the references of all hunts. It takes constant time per hunt and, like Freeze,
-// needs exclusive access. The result is unaffected by later entries.
+// Blobs returns the references of all hunts, including Outgoing ones. It takes constant time per hunt
+// and, like Freeze, needs exclusive access. The result is unaffected by later entries.
 func (m *Machine) Blobs() iter.Seq[Blob] {
 	var trees []*btree.BTreeG[Blob]
 	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
@@ -249,6 +249,11 @@ func (m *Machine) Blobs() iter.Seq[Blob] {
 		}
 		return true
 	})
+	for i := 0; m.outgoing != nil && i < len(m.outgoing.frozen.hunts); i++ {
+		if refs := m.outgoing.frozen.hunts[i].blobs; refs != nil {
+			trees = append(trees, refs)
+		}
+	}
 	return func(yield func(Blob) bool) {
 		more := true
 		for i := 0; more && i < len(trees); i++ {

@@ -21,6 +21,14 @@ func (m *Machine) Check() error {
 	if restored.Hash() != m.Hash() {
 		return fmt.Errorf("the snapshot restores to a different state")
 	}
+	if restored.Size() != m.Size() {
+		return fmt.Errorf("the size is %v, but %v after a restore", m.Size(), restored.Size())
+	}
+	if m.outgoing != nil && m.outgoing.live != nil {
+		if err := m.outgoing.live.Check(); err != nil {
+			return fmt.Errorf("outgoing state: %w", err)
+		}
+	}
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		if h.incarnation == 0 {
 			return true

@@ -34,6 +34,8 @@ const (
 	KindCheckpoint
 	KindAddBlob
 	KindRemoveBlob
+	KindSplit
+	KindFinishSplit
 
 	// prefixAct is not a kind. In the place of one, it announces an Envelope.Act.
 	prefixAct Kind = FirstGameKind - 1
@@ -152,7 +154,7 @@ func (r *reader) command() Command {
 	if c.Kind == prefixAct {
 		c.Act, c.Kind = new(audit.ReadAct(&r.Reader)), Kind(r.U8())
 	}
-	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindRemoveBlob) {
+	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindFinishSplit) {
 		r.Fail("unknown command kind %d", c.Kind)
 	}
 	c.Hunt, c.Incarnation, c.Version = fsm.HuntID(r.str()), fsm.Incarnation(r.Uvarint()), r.Uvarint()
@@ -181,6 +183,9 @@ type Result struct {
 	// Checkpoint asks the caller of Apply to freeze the machine after this entry
 	// and to hash the frozen state, so that Apply does not wait for the hash.
 	Checkpoint bool
+
+	// Slots is the range for which an InstallHunt or a DeleteHunt took effect.
+	Slots fsm.Range
 }
 
 // AppendResult encodes r for another node. The encoding is never stored.
@@ -196,6 +201,7 @@ func AppendResult(w *wire.Writer, r *Result) {
 	w.Bytes(r.Body)
 	w.Bool(r.Replayed)
 	w.Bool(r.Checkpoint)
+	AppendRange(w, r.Slots)
 }
 
 // ReadResult decodes what AppendResult wrote; Body aliases r's input. An error
@@ -208,6 +214,6 @@ func ReadResult(r *wire.Reader) Result {
 			Leader: fsm.NodeID(r.String(anyLength)),
 		}
 	}
-	out.Body, out.Replayed, out.Checkpoint = readBody(r), r.Bool(), r.Bool()
+	out.Body, out.Replayed, out.Checkpoint, out.Slots = readBody(r), r.Bool(), r.Bool(), ReadRange(r)
 	return out
 }

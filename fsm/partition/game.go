@@ -34,6 +34,11 @@ type Hunt interface {
 	// been folded.
 	Forget(team fsm.TeamID)
 
+	// Split removes the teams for which moves returns true, and returns a state that
+	// has only them. Both equal what Restore would build from their journals and their
+	// State, and they share no memory that either modifies later.
+	Split(moves func(fsm.TeamID) bool) Hunt
+
 	// Deleted reports whether a team's journal only records that the team no
 	// longer exists. Such a team cannot own blobs.
 	Deleted(team fsm.TeamID) bool

@@ -24,12 +24,15 @@ import (
 //  3. A journal is not empty, and has at most one record per kind and key.
 //  4. The game's state equals the fold of the journals under the installed rules.
 //  5. Memory that a Frozen reads is never written again.
+//  6. The slots of an outgoing state follow the partition's, and it has no outgoing state of its own.
 type Machine struct {
 	game  Game
 	info  Info
 	now   fsm.Time // log time
 	hunts *btree.Map[fsm.HuntID, *hunt]
 	audit audit.Log // outlives hunts and teams
+
+	outgoing *outgoing // nil unless a split is unfinished
 
 	changes []Change // of the last entry; not part of the state
 	tx      Tx       // of the current command; reused to save an allocation
@@ -45,15 +48,14 @@ type Info struct {
 
 func (i Info) append(w *wire.Writer) {
 	w.Uvarint(uint64(i.Partition))
-	w.Uvarint(uint64(i.Range.First))
-	w.Uvarint(uint64(i.Range.Last))
+	AppendRange(w, i.Range)
 	w.Uvarint(i.Epoch)
 }
 
 func readInfo(r *wire.Reader) Info {
 	return Info{
 		Partition: fsm.PartitionID(r.Int(math.MaxUint16)),
-		Range:     fsm.Range{First: fsm.Slot(r.Int(fsm.Slots - 1)), Last: fsm.Slot(r.Int(fsm.Slots - 1))},
+		Range:     ReadRange(r),
 		Epoch:     r.Uvarint(),
 	}
 }
@@ -65,6 +67,7 @@ type hunt struct {
 	version     uint64
 	rules       []byte
 	teams       *btree.Map[fsm.TeamID, team]
+	bytes       int64 // of all journals
 	state       Hunt
 	blobs       *blobs
 }
@@ -113,11 +116,16 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 	case c.Kind == KindInit:
 		res.Err = m.init(c)
 	case !m.info.Initialized:
-		res.Err = wrongPartition()
+		res.Err = errUninitialized()
 	case c.Kind == KindInstallHunt:
 		res.Err, fatal = m.install(c)
+		res.Slots = m.info.Range
 	case c.Kind == KindDeleteHunt:
-		res.Err = m.delete(c)
+		res.Err, res.Slots = m.delete(c), m.info.Range
+	case c.Kind == KindSplit:
+		res.Err = m.split(c)
+	case c.Kind == KindFinishSplit:
+		res.Err = m.finishSplit(c)
 	case c.Kind == KindCheckpoint:
 		res.Checkpoint = true
 	default:
@@ -126,13 +134,12 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 	return res, fatal
 }
 
-// wrongPartition asks for a retry after the caller's partition table has had time
-// to catch up.
+func errUninitialized() *fsm.Error {
+	return &fsm.Error{Kind: fsm.Unavailable, After: 100 * time.Millisecond, Msg: "the partition is not initialized yet; the request was not applied"}
+}
+
 func wrongPartition() *fsm.Error {
-	return &fsm.Error{
-		Kind: fsm.Unavailable, After: 100 * time.Millisecond,
-		Msg: "the request reached the wrong partition and was not applied; retry it",
-	}
+	return fsm.Errorf(fsm.Moved, "the request reached the wrong partition and was not applied; retry it")
 }
 
 func (m *Machine) init(c *Command) *fsm.Error {
@@ -271,7 +278,7 @@ func (m *Machine) owns(hunt fsm.HuntID, team fsm.TeamID) bool {
 		m.info.Range.Contains(fsm.SlotOf(hunt, team))
 }
 
-// CheckOwner returns Unavailable if the team belongs to another partition.
+// CheckOwner returns Moved if the team belongs to another partition.
 func (m *Machine) CheckOwner(hunt fsm.HuntID, team fsm.TeamID) error {
 	if !m.owns(hunt, team) {
 		return wrongPartition()
@@ -279,7 +286,7 @@ func (m *Machine) CheckOwner(hunt fsm.HuntID, team fsm.TeamID) error {
 	return nil
 }
 
-// CheckSlot returns Unavailable if the slot belongs to another partition.
+// CheckSlot returns Moved if the slot belongs to another partition.
 func (m *Machine) CheckSlot(s fsm.Slot) error {
 	if !m.info.Initialized || !m.info.Range.Contains(s) {
 		return wrongPartition()

@@ -38,6 +38,7 @@ func (*echo) Execute(_ fsm.Time, c *Command, tx *Tx) (Result, error) {
 func (*echo) Replay(_ *Command, rec Record) (Result, error) { return Result{Body: rec.Data}, nil }
 func (*echo) Fold(fsm.Time, fsm.TeamID, *Journal) error     { return nil }
 func (*echo) Forget(fsm.TeamID)                             {}
+func (e *echo) Split(func(fsm.TeamID) bool) Hunt            { return &echo{e.rules} }
 func (*echo) Deleted(fsm.TeamID) bool                       { return false }
 func (e *echo) State() []byte                               { return e.rules }
 func (*echo) Verify(Hunt) error                             { return nil }

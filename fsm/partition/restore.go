@@ -41,6 +41,42 @@ func (s *snapshotReader) restore() error {
 	if string(magic) != snapshotMagic {
 		return fmt.Errorf("%w: magic string is %q, want %q", wire.ErrMalformed, magic, snapshotMagic)
 	}
+	if err := s.state(); err != nil {
+		return err
+	}
+	if _, err := s.in.Peek(1); err == nil {
+		if err := s.outgoing(); err != nil {
+			return fmt.Errorf("outgoing state: %w", err)
+		}
+	}
+	if _, err := s.in.ReadByte(); !errors.Is(err, io.EOF) {
+		return fmt.Errorf("%w: trailing data (%v)", wire.ErrMalformed, err)
+	}
+	return nil
+}
+
+func (s *snapshotReader) outgoing() error {
+	r, err := s.frame(maxHeaderFrame)
+	if err != nil {
+		return err
+	}
+	split, child := r.U64(), &snapshotReader{in: s.in, m: New(s.m.game)}
+	if err := r.Done(); err != nil {
+		return err
+	}
+	if err := child.state(); err != nil {
+		return err
+	}
+	want := s.m.info
+	want.Range = fsm.Range{First: want.Range.Last + 1, Last: child.m.info.Range.Last}
+	if child.m.info != want || want.Range.First == 0 {
+		return fmt.Errorf("%w: it does not continue the partition's slots", wire.ErrMalformed)
+	}
+	s.m.outgoing = &outgoing{split: split, frozen: child.m.Freeze(), live: child.m}
+	return nil
+}
+
+func (s *snapshotReader) state() error {
 	hunts, err := s.header()
 	if err != nil {
 		return fmt.Errorf("header: %w", err)
@@ -52,9 +88,6 @@ func (s *snapshotReader) restore() error {
 	}
 	if err := s.audit(); err != nil {
 		return fmt.Errorf("audit log: %w", err)
-	}
-	if _, err := s.in.ReadByte(); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("%w: trailing data (%v)", wire.ErrMalformed, err)
 	}
 	return nil
 }
@@ -207,6 +240,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 		}
 	}
 	t.log = t.journal.log
+	h.bytes += int64(len(t.log))
 	h.teams.Set(t.id, t)
 	return nil
 }

@@ -23,7 +23,8 @@ import (
 //	        version uvarint, rules, state bytes, teams, blobs uvarint
 //	team    id string, journal bytes
 //	blob    see Blob.Append
-//	audit   see audit.Log.Append; the last frame
+//	audit   see audit.Log.Append
+//	split   id u64; only during a split, and followed by the frames of the outgoing state
 //
 // Hunts are ordered by id, and each is followed by its teams in the order of
 // their ids and by its blobs in the order of hash and owner, so equal states have
@@ -45,6 +46,9 @@ type Frozen struct {
 	now   fsm.Time
 	hunts []frozenHunt
 	audit audit.Log
+
+	split    uint64
+	outgoing *Frozen // nil unless a split is unfinished
 }
 
 type frozenHunt struct {
@@ -71,6 +75,9 @@ func (m *Machine) Freeze() *Frozen {
 // view is like Freeze, but modifies nothing and is valid only until the next Apply.
 func (m *Machine) view() *Frozen {
 	f := &Frozen{info: m.info, now: m.now, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
+	if m.outgoing != nil {
+		f.split, f.outgoing = m.outgoing.split, m.outgoing.frozen
+	}
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules, teams: h.teams}
 		if h.state != nil {
@@ -85,7 +92,7 @@ func (m *Machine) view() *Frozen {
 // Info returns the partition's identity.
 func (f *Frozen) Info() Info { return f.info }
 
-// Blobs yields the references of all hunts.
+// Blobs yields the references of all hunts, without those of Outgoing.
 func (f *Frozen) Blobs() iter.Seq2[fsm.HuntRef, Blob] {
 	return func(yield func(fsm.HuntRef, Blob) bool) {
 		more := true
@@ -118,16 +125,12 @@ func (f *Frozen) Hash() (sum [sha256.Size]byte) {
 func (f *Frozen) WriteTo(w io.Writer) (int64, error) {
 	s := &snapshotWriter{out: bufio.NewWriterSize(w, 64<<10)}
 	s.write([]byte(snapshotMagic))
-	s.w.Bool(f.info.Initialized)
-	f.info.append(&s.w)
-	s.w.Varint(int64(f.now))
-	s.w.Uvarint(uint64(len(f.hunts)))
-	s.frame(nil)
-	for i := range f.hunts {
-		s.hunt(&f.hunts[i])
+	s.state(f)
+	if f.outgoing != nil {
+		s.w.U64(f.split)
+		s.frame(nil)
+		s.state(f.outgoing)
 	}
-	f.audit.Append(&s.w)
-	s.frame(nil)
 	if s.err == nil {
 		s.err = s.out.Flush()
 	}
@@ -156,6 +159,19 @@ func (s *snapshotWriter) frame(tail []byte) {
 	s.write(s.w.B)
 	s.write(tail)
 	s.w.B = s.w.B[:0]
+}
+
+func (s *snapshotWriter) state(f *Frozen) {
+	s.w.Bool(f.info.Initialized)
+	f.info.append(&s.w)
+	s.w.Varint(int64(f.now))
+	s.w.Uvarint(uint64(len(f.hunts)))
+	s.frame(nil)
+	for i := range f.hunts {
+		s.hunt(&f.hunts[i])
+	}
+	f.audit.Append(&s.w)
+	s.frame(nil)
 }
 
 func (s *snapshotWriter) hunt(h *frozenHunt) {

@@ -80,6 +80,7 @@ func (tx *Tx) fold() {
 }
 
 func (tx *Tx) commit(tags Tags) {
+	tx.hunt.bytes += int64(len(tx.team.journal.log) - len(tx.team.log))
 	tx.team.log = tx.team.journal.log
 	tx.hunt.teams.Set(tx.team.id, tx.team)
 	tx.Notify(tags)

@@ -26,7 +26,7 @@ func TestExitCodes(t *testing.T) {
 		fsm.SkipNotAvailable: 4, fsm.ClueClosed: 4, fsm.WouldFinish: 4,
 		fsm.Overloaded: 5, fsm.Unavailable: 5,
 		fsm.OutcomeUnknown: 6,
-		fsm.Stale:          1, fsm.NotLeader: 1, // never leave the cluster
+		fsm.Stale:          1, fsm.NotLeader: 1, fsm.Moved: 1, // never leave the cluster
 	}
 	for k := range fsm.Kinds {
 		kind := fsm.Kind(k)

@@ -1,0 +1,173 @@
+package partition
+
+import (
+	"math"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+// A split moves the upper slots of a partition, the parent, to a new one, the child. Between Split
+// and FinishSplit the parent no longer owns those slots, but keeps their state, unchanged, as part
+// of its own. Every replica of the parent can therefore seed a replica of the child, even if it
+// received the parent as a snapshot, and the data is always on a majority of one of the two groups.
+
+// Outgoing describes the slots that a partition has given up and still keeps the state of.
+type Outgoing struct {
+	Split uint64 // the id of the split
+	Slots fsm.Range
+}
+
+// outgoing is the state of a child.
+type outgoing struct {
+	split  uint64
+	frozen *Frozen
+	live   *Machine // equal to frozen, or nil once Child has returned it; not part of the state
+}
+
+// Split returns the command that gives up the slots from at upward. The id distinguishes it from
+// other splits of the same slots, which an unsafe recovery can cause. The command is a Conflict
+// unless the partition owns exactly slots and has no Outgoing, and Invalid if a part would be empty.
+//
+// The parent keeps the audit log. Applying the command takes time in proportion to the teams.
+func Split(id uint64, slots fsm.Range, at fsm.Slot) *Command {
+	var w wire.Writer
+	w.U64(id)
+	AppendRange(&w, slots)
+	w.Uvarint(uint64(at))
+	return &Command{Kind: KindSplit, Body: w.B}
+}
+
+// FinishSplit returns the command that discards the state that a split has kept. It changes nothing
+// if that is the state of another split.
+func FinishSplit(id uint64) *Command {
+	var w wire.Writer
+	w.U64(id)
+	return &Command{Kind: KindFinishSplit, Body: w.B}
+}
+
+// AppendRange encodes a range as first, last uvarint.
+func AppendRange(w *wire.Writer, r fsm.Range) {
+	w.Uvarint(uint64(r.First))
+	w.Uvarint(uint64(r.Last))
+}
+
+// ReadRange decodes what AppendRange wrote. The range may be empty.
+func ReadRange(r *wire.Reader) fsm.Range {
+	return fsm.Range{First: fsm.Slot(r.Int(math.MaxUint16)), Last: fsm.Slot(r.Int(math.MaxUint16))}
+}
+
+func (m *Machine) split(c *Command) *fsm.Error {
+	r := wire.NewReader(c.Body)
+	id, slots, at := r.U64(), ReadRange(r), fsm.Slot(r.Int(math.MaxUint16))
+	switch owned := m.info.Range; {
+	case r.Done() != nil || at <= slots.First || at > slots.Last:
+		return fsm.Errorf(fsm.Invalid, "cannot split slots %d to %d at %d", slots.First, slots.Last, at)
+	case slots != owned:
+		return fsm.Errorf(fsm.Conflict, "partition %d has slots %d to %d, not %d to %d", m.info.Partition, owned.First, owned.Last, slots.First, slots.Last)
+	case m.outgoing != nil:
+		return fsm.Errorf(fsm.Conflict, "partition %d has not finished its previous split", m.info.Partition)
+	}
+	child := New(m.game)
+	child.info, child.now = m.info, m.now
+	child.info.Range.First, m.info.Range.Last = at, at-1
+	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
+		child.hunts.Load(id, h.split(func(team fsm.TeamID) bool { return fsm.SlotOf(id, team) >= at }))
+		return true
+	})
+	m.outgoing = &outgoing{split: id, frozen: child.Freeze(), live: child}
+	return nil
+}
+
+// split moves teams and their blobs to a copy of h.
+func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
+	child := *h
+	if h.incarnation == 0 {
+		return &child
+	}
+	teams, refs := h.teams, h.blobs.refs
+	for _, half := range []*hunt{h, &child} {
+		half.teams, half.blobs, half.bytes = btree.NewMap[fsm.TeamID, team](0), newBlobs(), 0
+	}
+	owner := func(id fsm.TeamID) *hunt {
+		if moves(id) {
+			return &child
+		}
+		return h
+	}
+	teams.Scan(func(id fsm.TeamID, t team) bool {
+		half := owner(id)
+		half.teams.Load(id, t)
+		half.bytes += int64(len(t.log))
+		return true
+	})
+	refs.Scan(func(b Blob) bool {
+		owner(b.Owner).blobs.add(b)
+		return true
+	})
+	child.state = h.state.Split(moves)
+	return &child
+}
+
+func (m *Machine) finishSplit(c *Command) *fsm.Error {
+	r := wire.NewReader(c.Body)
+	id := r.U64()
+	if r.Done() != nil {
+		return fsm.Errorf(fsm.Invalid, "malformed id of a split")
+	}
+	if m.outgoing != nil && m.outgoing.split == id {
+		m.outgoing = nil
+	}
+	return nil
+}
+
+// Outgoing reports whether the partition is between Split and FinishSplit.
+func (m *Machine) Outgoing() (Outgoing, bool) {
+	if m.outgoing == nil {
+		return Outgoing{}, false
+	}
+	return Outgoing{m.outgoing.split, m.outgoing.frozen.info.Range}, true
+}
+
+// Child returns the first state of the partition p that a split creates, or nil unless that split
+// is the Outgoing one. The first call also returns a machine in that state, which spares the caller
+// a Restore. Child needs exclusive access.
+func (m *Machine) Child(split uint64, p fsm.PartitionID) (*Frozen, *Machine) {
+	if m.outgoing == nil || m.outgoing.split != split {
+		return nil, nil
+	}
+	live := m.outgoing.live
+	if m.outgoing.live = nil; live != nil {
+		live.info.Partition = p
+	}
+	return m.outgoing.frozen.As(p), live
+}
+
+// Outgoing returns the state that an unfinished split has kept, or nil. Its Info names the parent.
+func (f *Frozen) Outgoing() *Frozen { return f.outgoing }
+
+// As returns f as the state of partition p, without Outgoing.
+func (f *Frozen) As(p fsm.PartitionID) *Frozen {
+	out := *f
+	out.info.Partition, out.split, out.outgoing = p, 0, nil
+	return &out
+}
+
+// Size is the amount of state in a partition, without Outgoing.
+type Size struct {
+	Teams int   // including deleted ones
+	Bytes int64 // of their journals
+}
+
+// Size takes constant time per hunt.
+func (m *Machine) Size() (s Size) {
+	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
+		if h.incarnation != 0 {
+			s = Size{s.Teams + h.teams.Len(), s.Bytes + h.bytes}
+		}
+		return true
+	})
+	return s
+}
