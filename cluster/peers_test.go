@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/rpc"
 	"cairn/cluster/rpc/breaker"
+	"cairn/fsm"
 )
 
 // TestStoppedNode freezes a node with its connections open. Requests in flight must complete as
