@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/engine"
 	"cairn/cluster/rpc"
 	"cairn/cluster/rpc/breaker"
 	"cairn/fsm"
@@ -160,7 +159,7 @@ func TestStoppedNodeWithManyCalls(t *testing.T) {
 		}
 		// The calls bypass admission, which would keep them below the transport's limit.
 		call := rpc.Call{Method: rpc.IDConfig, Local: func(context.Context) error { return nil }, Decode: func([]byte) error { return nil }}
-		p, _ := from.engine.partitionOf(t.Context(), engine.Key{Hunt: h.ID, Team: team(asked)})
+		p, _ := from.engine.partitionOf(t.Context(), fsm.SlotOf(h.ID, team(asked)))
 		for range 5000 {
 			all.Go(func() {
 				if err := from.router.Route(t.Context(), rpc.GroupOf(p), call); err != nil {

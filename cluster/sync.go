@@ -26,6 +26,7 @@ func (n *Node) followController(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-n.meta.Changed():
+		case <-n.replicas.Split():
 		case <-n.clock.Tick(syncInterval):
 		}
 		n.meta.RestartIfStuck()

@@ -41,6 +41,11 @@ type Config struct {
 	// ClockValid reports whether Now can be trusted. Until it can, a Queue rejects commands,
 	// because a partition's time never moves back. Nil means always.
 	ClockValid func() bool
+	// Campaign starts an election at once, which is not reported to OnElected. One voter of a new
+	// group sets it.
+	Campaign bool
+	// SnapshotDue, if set, reports whether to take a snapshot although the log has not grown enough.
+	SnapshotDue func() bool
 	// Phase shifts when heartbeats leave, see clock.Next.
 	Phase time.Duration
 	// Logger receives the library's log messages.

@@ -92,7 +92,12 @@ func Open(c Config) (*Group, error) {
 	g.running.Add(2)
 	go g.watch(ctx, seen)
 	go g.snapshotLoop(ctx)
-	g.campaignIfOnlyVoter()
+	if c.Campaign {
+		g.trans.transferAt.Store(new(g.trans.now()))
+		g.running.Go(g.trans.campaign)
+	} else {
+		g.campaignIfOnlyVoter()
+	}
 	return g, nil
 }
 

@@ -8,14 +8,18 @@ import (
 	"cairn/fsm"
 )
 
-// Seed writes the first snapshot of a new group, whose only voter is as. The store must be empty.
-// Followers receive the snapshot like any other, because the log begins after it.
+// Seed writes the first snapshot of a new group. The store must be empty, and all voters that are
+// seeded must get the same arguments. Other replicas receive the snapshot like any other, because
+// the log begins after it.
 //
 // Raft's Restore would need a running leader, and can succeed although it reports a timeout.
-func Seed(snaps raft.SnapshotStore, as fsm.Replica, state io.WriterTo) error {
+func Seed(snaps raft.SnapshotStore, state io.WriterTo, voters ...fsm.Replica) error {
 	const index, term = 1, 1
-	self := raft.Server{ID: raft.ServerID(as.String()), Address: raft.ServerAddress(as.String())}
-	sink, err := snaps.Create(raft.SnapshotVersionMax, index, term, raft.Configuration{Servers: []raft.Server{self}}, index, &Transport{})
+	var conf raft.Configuration
+	for _, v := range voters {
+		conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(v.String()), Address: raft.ServerAddress(v.String())})
+	}
+	sink, err := snaps.Create(raft.SnapshotVersionMax, index, term, conf, index, &Transport{})
 	if err != nil {
 		return err
 	}

@@ -37,6 +37,8 @@ const (
 	snapshotIdle    = 30 * time.Second // without progress on a snapshot stream
 	restoreTimeout  = 2 * time.Minute  // for a follower to restore a snapshot; occupies a snapshot slot
 	unreachableWait = 30 * time.Second // how long an append is retried while its peer is unreachable
+	voteRetryMin    = 2 * time.Millisecond
+	voteRetryFor    = time.Second
 	redialMin       = 20 * time.Millisecond
 	redialMax       = 200 * time.Millisecond
 )
@@ -268,11 +270,21 @@ func (t *Transport) awaitBeat(term uint64, to string) {
 	}
 }
 
+// RequestVote retries briefly after NotFound, because the voters of a new group open their replicas
+// at slightly different times, and the next election would be seconds later.
 func (t *Transport) RequestVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse) error {
 	var w wire.Writer
 	t.envelope(to).append(&w)
 	appendVote(&w, q)
+	start := t.now()
 	r, e, err := t.call(to, KindVote, voteTimeout, w.B)
+	for ; fsm.KindOf(err) == fsm.NotFound && t.now().Sub(start) < voteRetryFor; r, e, err = t.call(to, KindVote, voteTimeout, w.B) {
+		select {
+		case <-time.After(voteRetryMin + t.now().Sub(start)/8):
+		case <-t.ctx.Done():
+			return t.ctx.Err()
+		}
+	}
 	if err != nil {
 		return err
 	}

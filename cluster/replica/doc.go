@@ -4,7 +4,7 @@
 //	Replica     one Raft group: proposes commands and evaluates queries
 //	Set         the node's replicas and their storage: open, create, drop, adopt, salvage
 //	Manager     makes the Set match the partition table
-//	Reconciler  moves the configuration of each group led here toward its target
+//	Reconciler  moves the configuration of each group led here toward its target, and completes splits
 //	Leadership  transfers leadership away, and speeds up elections after a failure
 //
 // Commands and queries are opaque; the application takes part through [engine.Hooks].

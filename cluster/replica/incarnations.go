@@ -56,6 +56,21 @@ func (u *incarnations) claim(p fsm.PartitionID, name fsm.Replica) error {
 	return u.save(p, name.Incarnation)
 }
 
+// used reports whether claim would fail.
+func (u *incarnations) used(p fsm.PartitionID, name fsm.Replica) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.lost || name.Incarnation <= u.highest[p]
+}
+
+// ensure records the name of a replica that is about to run, unless it counts as used already.
+func (u *incarnations) ensure(p fsm.PartitionID, name fsm.Replica) error {
+	if u.used(p, name) {
+		return nil
+	}
+	return u.record(p, name)
+}
+
 // record is claim without the check, for a name that is safe to use again.
 func (u *incarnations) record(p fsm.PartitionID, name fsm.Replica) error {
 	u.mu.Lock()

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"cairn/cluster/heartbeat"
 	"cairn/fsm"
@@ -22,6 +23,10 @@ type Machine struct {
 	rate   heartbeat.RateMeter // applied commands
 	hashes *hasher             // nil for a machine that is not part of a running replica
 	feed   feed
+
+	restored *partition.Machine // if set, the first Restore uses it in place of the snapshot
+	split    chan<- struct{}    // signaled when the state gets an outgoing part; may be nil
+	shrunk   atomic.Bool        // an outgoing part was discarded since the last snapshot
 }
 
 // NewMachine returns an empty machine.
@@ -31,6 +36,7 @@ func NewMachine(game partition.Game) *Machine { return &Machine{game: game, m: p
 func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	defer p.observeSplit(p.m.Outgoing())
 	results, err := p.m.Apply(entry)
 	if err == nil {
 		p.feed.add(p.m.Changes())
@@ -44,8 +50,31 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	return results, err
 }
 
+// observeSplit reacts to a change of the outgoing state, given the previous one. It requires p.mu.
+func (p *Machine) observeSplit(before partition.Outgoing, had bool) {
+	switch now, has := p.m.Outgoing(); {
+	case has && now != before:
+		select {
+		case p.split <- struct{}{}:
+		default:
+		}
+	case had && !has:
+		p.shrunk.Store(true)
+	}
+}
+
+// child calls partition.Machine.Child.
+func (p *Machine) child(split uint64, id fsm.PartitionID) (*partition.Frozen, *partition.Machine) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.m.Child(split, id)
+}
+
 // Freeze returns an immutable copy of the state for a snapshot.
-func (p *Machine) Freeze() io.WriterTo { return p.Frozen() }
+func (p *Machine) Freeze() io.WriterTo {
+	p.shrunk.Store(false)
+	return p.Frozen()
+}
 
 // Frozen is Freeze with the concrete type.
 func (p *Machine) Frozen() *partition.Frozen {
@@ -62,13 +91,16 @@ func (p *Machine) Blobs() iter.Seq[partition.Blob] {
 }
 
 // Restore replaces the state with a snapshot.
-func (p *Machine) Restore(r io.Reader) error {
-	m, err := partition.Restore(p.game, r)
-	if err != nil {
-		return err
+func (p *Machine) Restore(r io.Reader) (err error) {
+	m := p.restored
+	if p.restored = nil; m == nil {
+		if m, err = partition.Restore(p.game, r); err != nil {
+			return err
+		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	defer p.observeSplit(p.m.Outgoing())
 	p.m = m
 	p.feed.reset()
 	return nil

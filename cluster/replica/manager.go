@@ -44,9 +44,11 @@ func (m *Manager) Sync(ctx context.Context, st *controller.State) {
 		}
 	}
 	m.DropFenced(st)
+	m.startMissing(ctx, st, desired, true) // first, because their teams are waiting
 	for p, name := range m.set.Damaged() {
-		row, _ := st.Partition(p)
+		row, listed := st.Partition(p)
 		switch {
+		case !listed: // see Replica.restoreRow
 		case name == row.Adopt:
 			m.adopt(row)
 		case m.retained(p, row, name):
@@ -71,9 +73,14 @@ func (m *Manager) Sync(ctx context.Context, st *controller.State) {
 			m.recreate(ctx, row)
 		}
 	}
+	m.startMissing(ctx, st, desired, false)
+}
+
+// startMissing starts the desired replicas of either the Splitting partitions or all others.
+func (m *Manager) startMissing(ctx context.Context, st *controller.State, desired map[fsm.PartitionID]fsm.Replica, splitting bool) {
 	for _, p := range slices.Sorted(maps.Keys(desired)) {
-		if ctx.Err() == nil && m.set.Get(p) == nil && m.set.Damaged()[p].IsZero() { // shutdown also empties the set
-			row, _ := st.Partition(p)
+		row, _ := st.Partition(p)
+		if row.Splitting() == splitting && ctx.Err() == nil && m.set.Get(p) == nil && m.set.Damaged()[p].IsZero() { // shutdown also empties the set
 			m.start(row, desired[p])
 		}
 	}
@@ -142,6 +149,10 @@ func (m *Manager) leaderConfig(ctx context.Context, p fsm.PartitionID, timeout t
 func (m *Manager) start(row controller.Partition, name fsm.Replica) {
 	if name == row.Adopter() {
 		m.adopt(row) // must not start empty
+		return
+	}
+	if row.Splitting() {
+		m.seed(row, name)
 		return
 	}
 	m.log.Info("starting a replica", "partition", row.ID, "replica", name)

@@ -62,17 +62,19 @@ func (rc *Reconciler) Run(ctx context.Context) {
 			return
 		case <-rc.set.conf.Clock.Tick(ReconcileInterval):
 		}
+		synced := rc.meta.Synced() // an old table may name replicas that no longer exist
 		st := rc.meta.State()
 		if rc.leadership.Draining() || !st.Bootstrapped() {
 			continue
 		}
 		var wg sync.WaitGroup
 		wg.Go(func() { rc.reconcileController(ctx, st) })
-		for _, row := range st.Partitions() {
-			if !rc.meta.Synced() {
-				break // an old table may name replicas that no longer exist
-			}
-			if r := rc.set.Get(row.ID); r != nil && r.group.Leads() && row.Bootstrapped {
+		for _, r := range rc.set.All() {
+			switch row, listed := st.Partition(r.id); {
+			case !synced || !r.group.Leads():
+			case !listed:
+				wg.Go(func() { r.restoreRow(ctx) })
+			case row.Bootstrapped:
 				wg.Go(func() { rc.reconcilePartition(ctx, r, row) })
 			}
 		}
@@ -81,6 +83,15 @@ func (rc *Reconciler) Run(ctx context.Context) {
 }
 
 func (rc *Reconciler) reconcilePartition(ctx context.Context, r *Replica, row controller.Partition) {
+	select {
+	case r.reconfiguring <- struct{}{}:
+		defer func() { <-r.reconfiguring }()
+	default:
+		return
+	}
+	if r.continueSplit(ctx) {
+		return
+	}
 	desired := make([]placement.DesiredReplica, len(row.Target))
 	for i, t := range row.Target {
 		desired[i] = placement.DesiredReplica{Replica: t.Replica, Voter: t.Voter}

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -25,6 +26,11 @@ type Replica struct {
 	machine *Machine
 	reads   heartbeat.RateMeter // linearizable reads served
 
+	opened time.Time
+	// reconfiguring is a lock that keeps splits and changes of the configuration apart.
+	reconfiguring chan struct{}
+
+	log    *slog.Logger
 	meta   *meta.Group
 	hooks  engine.Hooks
 	tracer trace.TracerProvider

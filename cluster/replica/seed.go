@@ -1,8 +1,13 @@
 package replica
 
 import (
+	"errors"
+	"io/fs"
+	"time"
+
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/rpc"
+	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 	"cairn/store"
@@ -37,5 +42,64 @@ func Seed(dir *store.Dir, row controller.Partition, state *partition.Frozen) err
 	if err != nil {
 		return err
 	}
-	return raftgroup.Seed(snaps, name, state)
+	return raftgroup.Seed(snaps, state, name)
+}
+
+// seed starts this node's replica of a Splitting partition from the outgoing state of its parent.
+// If the local parent does not have that state yet, seed does nothing: were a majority to start
+// empty, the group could never elect a leader.
+func (m *Manager) seed(row controller.Partition, name fsm.Replica) {
+	parent := m.set.Get(row.Seed.Parent)
+	if parent == nil {
+		return
+	}
+	began := time.Now()
+	state, live := parent.machine.child(row.Seed.Split, row.ID)
+	if state == nil {
+		return
+	}
+	if err := m.set.createSeeded(row, name, state, live); err != nil {
+		m.log.Error("cannot seed a replica of a new partition; will retry", "partition", row.ID, "err", err)
+		return
+	}
+	m.log.Info("split: seeded a replica of the new partition", "partition", row.ID, "replica", name, "took", time.Since(began))
+}
+
+// createSeeded is Create for a replica that begins with a state. live, if not nil, is a machine in
+// that state.
+//
+// The name is recorded only once the data is in place. In the order of Create, a power failure on
+// all nodes could use up the names of a majority before any of them has the data.
+func (s *Set) createSeeded(row controller.Partition, name fsm.Replica, state *partition.Frozen, live *partition.Machine) error {
+	p, dir := row.ID, s.conf.Dir
+	if s.incarnations.used(p, name) {
+		s.markDamaged(p, name, errUsed)
+		return errUsed
+	}
+	if err := dir.DropSnapshots(Name(p)); err != nil { // of an attempt that failed
+		return err
+	}
+	snaps, err := dir.Snapshots(Name(p))
+	if err != nil {
+		return err
+	}
+	var voters []fsm.Replica
+	for _, t := range row.Target {
+		voters = append(voters, t.Replica)
+	}
+	if err := raftgroup.Seed(snaps, state, voters...); err != nil {
+		return err
+	}
+	logs, err := dir.Logs()
+	if err != nil {
+		return err
+	}
+	log, err := logs.Open(rpc.GroupOf(p), name.String()) // left by an attempt that failed
+	if errors.Is(err, fs.ErrNotExist) {
+		log, err = logs.Create(rpc.GroupOf(p), name.String())
+	}
+	if err != nil {
+		return err
+	}
+	return s.run(p, name, log, snaps, startup{restored: live, campaign: row.Preferred == s.self})
 }

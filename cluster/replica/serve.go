@@ -30,6 +30,7 @@ func (s *Set) register() {
 	queryMethod.Handle(router, s.serveQuery)
 	changesMethod.Handle(router, s.serveChanges)
 	configMethod.Handle(router, s.serveConfig)
+	splitMethod.Handle(router, s.serveSplit)
 }
 
 // ServeStream receives a snapshot from a leader. It is the transport's stream handler.

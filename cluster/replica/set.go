@@ -64,6 +64,7 @@ type Set struct {
 	hooks        engine.Hooks // set by Open
 	pacer        *raftgroup.Pacer
 	incarnations *incarnations
+	split        chan struct{} // see Split
 
 	// Stopped replicas whose state may be intact only in memory, and when to retry saving the
 	// state of a fenced replica. Only the Manager's goroutine uses them.
@@ -88,6 +89,7 @@ func NewSet(ctx context.Context, conf Config) (*Set, error) {
 	s := &Set{
 		Limits: Limits{make(chan struct{}, maxSnapshotSends), make(chan struct{}, maxHashing)},
 		conf:   conf, ctx: ctx, self: conf.Identity.Node, log: conf.Logger, pacer: raftgroup.NewPacer(), incarnations: inc,
+		split:   make(chan struct{}, 1),
 		unsaved: map[fsm.PartitionID]*Replica{}, retryAt: map[fsm.PartitionID]time.Time{},
 		open: map[fsm.PartitionID]*Replica{}, damaged: map[fsm.PartitionID]fsm.Replica{},
 		salvageable: map[fsm.PartitionID]heartbeat.Replica{}, recovering: map[fsm.PartitionID]bool{},
@@ -95,6 +97,10 @@ func NewSet(ctx context.Context, conf Config) (*Set, error) {
 	s.register()
 	return s, nil
 }
+
+// Split receives a value after a replica has applied a split, from which the Manager can now seed the
+// child. Notifications are coalesced, and there must be only one receiver.
+func (s *Set) Split() <-chan struct{} { return s.split }
 
 // Get returns the open replica of a partition, or nil.
 func (s *Set) Get(p fsm.PartitionID) *Replica {

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/partition"
 	"cairn/store"
 )
 
@@ -159,9 +161,23 @@ func (s *Set) start(p fsm.PartitionID, name fsm.Replica, create bool) error {
 	if err != nil {
 		return err
 	}
+	return s.run(p, name, log, snaps, startup{})
+}
+
+// startup holds what speeds up the start of a partition that a split has created.
+type startup struct {
+	restored *partition.Machine // in the state of the newest snapshot; may be nil
+	campaign bool
+}
+
+func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snaps *store.Snapshots, up startup) error {
+	if err := s.incarnations.ensure(p, name); err != nil {
+		return err
+	}
 	m := NewMachine(s.hooks.NewHunt)
-	m.opened, m.hashes = s.conf.Clock.Time(), newHasher(s.Limits.Hashes)
+	m.opened, m.hashes, m.restored, m.split = s.conf.Clock.Time(), newHasher(s.Limits.Hashes), up.restored, s.split
 	conf := s.conf.Raft(Name(p))
+	conf.Campaign, conf.SnapshotDue = up.campaign, m.shrunk.Load
 	conf.ID, conf.Name, conf.Replica, conf.Machine = rpc.GroupOf(p), Name(p), name, m
 	conf.Logs, conf.Stable, conf.Snapshots = log, log, snaps
 	conf.SnapshotSlots, conf.ClockValid = s.Limits.SnapshotSends, s.conf.Clock.Settled
@@ -171,7 +187,10 @@ func (s *Set) start(p fsm.PartitionID, name fsm.Replica, create bool) error {
 		return err
 	}
 	queue := raftgroup.NewQueue(group, s.pacer, raftgroup.QueueEvents{Committed: s.conf.Committed, Rejected: s.conf.Rejected})
-	r := &Replica{id: p, group: group, queue: queue, machine: m, meta: s.conf.Meta, hooks: s.hooks, tracer: s.conf.Tracer}
+	r := &Replica{
+		id: p, group: group, queue: queue, machine: m, opened: time.Now(), reconfiguring: make(chan struct{}, 1),
+		log: s.log, meta: s.conf.Meta, hooks: s.hooks, tracer: s.conf.Tracer,
+	}
 	s.mu.Lock()
 	closed := s.closed
 	if !closed {

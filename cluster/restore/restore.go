@@ -136,7 +136,7 @@ func writeController(dir *store.Dir, as fsm.Replica, st *controller.State) error
 	if err != nil {
 		return err
 	}
-	return raftgroup.Seed(snaps, as, st)
+	return raftgroup.Seed(snaps, st, as)
 }
 
 func (c *contents) writePartitions(ctx context.Context, dir *store.Dir, st *controller.State) error {

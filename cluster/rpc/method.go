@@ -43,6 +43,7 @@ const (
 	IDKeys                                           // read the generation of keys that a node holds
 	IDAddress                                        // read the address that a member has for the caller
 	IDProcess                                        // compare two processes that run as the same node
+	IDSplit                                          // split a partition
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.
