@@ -239,7 +239,9 @@ func forwardBatch(t *testing.T, leader *Node, commands ...*partition.Command) (r
 	var w wire.Writer
 	w.Uvarint(uint64(len(commands)))
 	for _, c := range commands {
-		w.Bytes(partition.EncodeCommand(c))
+		var b partition.Batch
+		b.Add(0, c)
+		w.Bytes(b.Bytes())
 	}
 	w.Bytes(nil) // no trace contexts
 	ctx, cancel := context.WithTimeout(t.Context(), rpc.AttemptTimeout)

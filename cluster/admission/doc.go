@@ -20,7 +20,8 @@
 // permits as are still free (the dynamic threshold of Choudhury and Hahne, 1998). One
 // busy lane thus gets half of the limit and n busy lanes get 1/(n+1) each, so partitions
 // without a leader cannot take all permits, and no failure detection is needed. The same
-// rule keeps an import from starving players, and the reverse.
+// rule keeps an import from starving players, and the reverse. A request with a slice of
+// commands takes one permit for every CommandsPerPermit of them.
 //
 // Within a lane, requests wait in a fair queue: round robin over hunts, then over the
 // teams of a hunt, then first in, first out. A request that has waited for MaxWait is

@@ -71,7 +71,7 @@ func (s *simulation) run(n int, class Class, hunt fsm.HuntID, think time.Duratio
 	end := s.start.Add(warmup + measured)
 	for i := range n {
 		s.clients.Go(func() {
-			r := Request{class, hunt, fsm.TeamID(fmt.Sprint(i)), fsm.PartitionID(i % partitions)}
+			r := Request{Class: class, Hunt: hunt, Team: fsm.TeamID(fmt.Sprint(i)), Partition: fsm.PartitionID(i % partitions)}
 			for time.Sleep(think * time.Duration(i) / time.Duration(n)); time.Now().Before(end); {
 				err := s.Do(context.Background(), r, func() error { return s.commit(r.Partition) })
 				pause := think

@@ -18,7 +18,7 @@ type Class uint8
 const (
 	// Player is an interactive write or linearizable read.
 	Player Class = iota
-	// Bulk is one item of an import. It waits until its context ends, which applies
+	// Bulk is a part of an import. It waits until its context ends, which applies
 	// backpressure to the sender. The caller must bound the number of such requests.
 	Bulk
 	// StaleRead is a read that does not wait for the log. Its latency does not affect
@@ -42,6 +42,12 @@ const (
 	// OperatorReserve is the lowest cap of an Operator lane. Other lanes have a lowest
 	// cap of one.
 	OperatorReserve = 8
+	// CommandsPerPermit is how many commands of one request count as one permit. They cost
+	// far less than as many requests.
+	CommandsPerPermit = 16
+	// MaxBulk is the highest cap of a Bulk lane. It allows one full batch to be prepared
+	// while another is committed, and leaves most of a partition's queue to players.
+	MaxBulk = 2048 / CommandsPerPermit
 )
 
 // Reasons passed to Config.Rejected.
@@ -57,7 +63,11 @@ type Request struct {
 	Hunt      fsm.HuntID
 	Team      fsm.TeamID
 	Partition fsm.PartitionID
+	Commands  int // 0 counts as 1
 }
+
+// permits returns how much of the concurrency limit the request takes.
+func (r Request) permits() int { return max((r.Commands+CommandsPerPermit-1)/CommandsPerPermit, 1) }
 
 // Config configures a Scheduler. The callbacks may be nil and must not block.
 type Config struct {
@@ -96,9 +106,10 @@ type lane struct {
 
 // waiter is a queued request.
 type waiter struct {
-	lane   *lane
-	leaf   *fairQueue // nil once it has left the queue
-	result chan error // receives nil for a permit, or the rejection
+	lane    *lane
+	permits int
+	leaf    *fairQueue // nil once it has left the queue
+	result  chan error // receives nil for a permit, or the rejection
 }
 
 // NewScheduler returns an idle scheduler.
@@ -166,7 +177,7 @@ func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 	if r.Class != Bulk {
 		s.conf.Admitted(granted.Sub(arrived))
 	}
-	return Permit{s, l, granted}, nil
+	return Permit{s, l, r.permits(), granted}, nil
 }
 
 // enter grants a permit in the request's lane, or queues the request and returns its waiter.
@@ -180,10 +191,10 @@ func (s *Scheduler) enter(r Request, now time.Time) (*lane, *waiter) {
 		s.lanes[key] = l
 	}
 	if s.belowCap(l) {
-		s.grant(l, now)
+		s.grant(l, r.permits(), now)
 		return l, nil
 	}
-	w := &waiter{lane: l, result: make(chan error, 1)}
+	w := &waiter{lane: l, permits: r.permits(), result: make(chan error, 1)}
 	if w.leaf = l.queue.push(w, string(r.Hunt), string(r.Team)); l.queue.size == 1 {
 		s.backlog = append(s.backlog, l)
 	}
@@ -226,6 +237,7 @@ func (s *Scheduler) await(ctx context.Context, w *waiter) error {
 type Permit struct {
 	scheduler *Scheduler
 	lane      *lane
+	weight    int
 	granted   time.Time
 }
 
@@ -234,8 +246,8 @@ func (p Permit) Release(err error) {
 	s, now := p.scheduler, time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p.lane.inFlight--
-	s.inFlight--
+	p.lane.inFlight -= p.weight
+	s.inFlight -= p.weight
 	// Failures are not sampled: a request that waited in vain for a leader says nothing
 	// about load.
 	if err == nil && p.lane.class != StaleRead {
@@ -244,25 +256,28 @@ func (p Permit) Release(err error) {
 	for l := s.nextLane(); l != nil; l = s.nextLane() {
 		w := l.queue.next()
 		s.dequeue(w)
-		s.grant(l, now)
+		s.grant(l, w.permits, now)
 		w.result <- nil
 	}
 }
 
 // The methods below require s.mu.
 
-// belowCap reports whether l may take one more permit.
+// belowCap reports whether l may start one more request, whose permits may then exceed the cap.
 func (s *Scheduler) belowCap(l *lane) bool {
-	reserve := 1
-	if l.class == Operator {
-		reserve = OperatorReserve
+	free := s.limit.value - s.inFlight
+	switch l.class {
+	case Operator:
+		free = max(free, OperatorReserve)
+	case Bulk:
+		free = min(free, MaxBulk)
 	}
-	return l.inFlight < max(s.limit.value-s.inFlight, reserve)
+	return l.inFlight < max(free, 1)
 }
 
-func (s *Scheduler) grant(l *lane, now time.Time) {
-	l.inFlight++
-	s.inFlight++
+func (s *Scheduler) grant(l *lane, permits int, now time.Time) {
+	l.inFlight += permits
+	s.inFlight += permits
 	s.backoff.admit(now)
 }
 

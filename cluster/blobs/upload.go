@@ -179,9 +179,6 @@ func addReference(ctx context.Context, r *replica.Replica, req commitRequest, b 
 	if err != nil {
 		return b, err
 	}
-	if res.Err != nil {
-		return b, res.Err
-	}
 	body := wire.NewReader(res.Body)
 	return partition.ReadBlob(body), body.Done()
 }

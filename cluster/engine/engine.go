@@ -73,12 +73,10 @@ type Engine interface {
 	// Propose commits a command on the partition that owns its team. A rejection
 	// by the state machine is returned as the error.
 	Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error)
-	// ProposeAll is Propose for many commands, which may belong to different partitions. It
-	// returns one result per command, with every failure in Result.Err. The commands must have
-	// the same hunt and class, and are not atomic.
-	//
-	// The commands of a team are applied in order. Once one of them has failed with
-	// OutcomeUnknown, Unavailable or Overloaded, the later ones fail with Unavailable.
+	// ProposeAll is like concurrent calls of Propose, at a fraction of their cost. It returns
+	// one result per command, with every failure in Result.Err. The commands must have the same
+	// hunt and class, and may belong to different partitions. They are applied in any order, so
+	// a command that must follow another belongs in a later call.
 	ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result
 	// Broadcast commits an InstallHunt or a DeleteHunt on every partition, bypassing
 	// admission control. After an error, some partitions may have applied it.
@@ -159,6 +157,7 @@ type Hooks interface {
 	// Prepare runs on a partition's leader and returns the command to propose in
 	// place of cmd, which it must not modify. If the state machine rejects the
 	// result as Stale, the engine refreshes its metadata and calls Prepare again.
+	// The first call gets a Preparation that cannot wait, and is repeated if it fails.
 	Prepare(ctx context.Context, r Replica, cmd *partition.Command, p Preparation) (*partition.Command, error)
 	// Query evaluates a query. It must not block or retain the machine.
 	Query(m *partition.Machine, query []byte) ([]byte, error)

@@ -3,6 +3,7 @@ package raftgroup
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 
 // Bounds of one partition's queue. A request beyond them fails with Overloaded.
 const (
-	MaxQueued      = 16384   // requests
+	MaxQueued      = 16384   // commands and reads
 	MaxQueuedBytes = 8 << 20 // bytes of commands
 )
 
@@ -33,8 +34,9 @@ type Queue struct {
 	events QueueEvents
 
 	mu     sync.Mutex
-	items  []*item
-	bytes  int
+	items  []*Future
+	depth  int           // commands and reads in items that are not taken
+	bytes  int           // of those commands
 	waited time.Duration // see TakeWait
 	closed bool
 	wake   chan struct{}
@@ -51,21 +53,46 @@ type QueueEvents struct {
 	Rejected func(reason string)
 }
 
-// item is a queued request. A nil command is a read.
-type item struct {
-	command *partition.Command
-	size    int
-	at      time.Time // when it was queued
-	clock   fsm.Time  // the cluster's time at that moment
-	ctx     context.Context
-	done    chan outcome
-	taken   bool // it was dequeued and may have been proposed; guarded by Queue.mu
+// Future is a queued request: a slice of commands, or a read if there are none. Its commands are
+// proposed in order, and share an entry unless that is full.
+type Future struct {
+	q        *Queue
+	commands []*partition.Command
+	at       time.Time // when it was queued
+	clock    fsm.Time  // the cluster's time at that moment
+	ctx      context.Context
+	done     chan struct{} // closed when every command has a result
+
+	// Queue.mu guards the rest.
+	taken int // commands that were dequeued and may have been proposed; 1 for such a read
+	bytes int // weight of the other commands
+	out   Outcome
 }
 
-type outcome struct {
-	index  uint64 // of the entry that held the request
-	result partition.Result
-	err    error
+// Outcome is the result of a request.
+type Outcome struct {
+	// Results has one element per command. Its Err is the state machine's rejection, or one of the
+	// errors of Queue.Do.
+	Results []partition.Result
+	// Err is the last of the latter, or the error of a read.
+	Err error
+	// Index and Size describe the last entry that was committed for the request. Size counts all
+	// of its commands.
+	Index uint64
+	Size  int
+}
+
+// fail appends n results with the same error.
+func (o *Outcome) fail(n int, err *fsm.Error) {
+	for range n {
+		o.Results, o.Err = append(o.Results, partition.Result{Err: err}), err
+	}
+}
+
+// part is the share of a request in an entry.
+type part struct {
+	*Future
+	n int // commands
 }
 
 // NewQueue starts the queue of a group. Close the queue before the group.
@@ -87,11 +114,11 @@ func (q *Queue) Close() {
 	<-q.done
 }
 
-// Depth returns the number of queued requests.
+// Depth returns the number of queued commands and reads.
 func (q *Queue) Depth() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.items)
+	return q.depth
 }
 
 // TakeWait returns the longest queueing time since the previous call, including that of requests
@@ -116,91 +143,102 @@ func (q *Queue) TakeWait() time.Duration {
 //   - TooLarge: not applied; it does not fit into an entry.
 //   - OutcomeUnknown: it may have been applied, or may be later.
 func (q *Queue) Do(ctx context.Context, c *partition.Command) (partition.Result, error) {
-	r, err := q.Start(ctx, c)
-	if err != nil {
-		return partition.Result{}, err
-	}
-	return r.Wait()
+	_, res, err := q.DoAt(ctx, c)
+	return res, err
 }
 
 // Read returns when the local state includes every write acknowledged before the call. Its errors
 // are those of Do, and a retry is always safe.
 func (q *Queue) Read(ctx context.Context) error {
-	r, err := q.Start(ctx, nil)
+	f, err := q.Start(ctx, nil)
 	if err != nil {
 		return err
 	}
-	_, err = r.Wait()
-	return err
+	return f.Wait().Err
 }
 
 // DoAt is Do that also returns the index of the entry that held the command.
 func (q *Queue) DoAt(ctx context.Context, c *partition.Command) (index uint64, res partition.Result, err error) {
-	r, err := q.Start(ctx, c)
+	f, err := q.Start(ctx, []*partition.Command{c})
 	if err != nil {
-		return 0, partition.Result{}, err
+		return 0, res, err
 	}
-	a := r.wait()
-	return a.index, a.result, a.err
+	out := f.Wait()
+	if out.Err != nil {
+		return 0, res, out.Err
+	}
+	return out.Index, out.Results[0], nil
 }
 
-// Future is the pending result of a queued request.
-type Future struct {
-	q  *Queue
-	it *item
-}
+var (
+	errClockUnverified = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "the leader has just started and its clock is not verified yet; the request was not applied"}
+	errExpired         = fsm.Errorf(fsm.Overloaded, "the request expired in the partition's queue and was not applied")
+	errFull            = fsm.Errorf(fsm.Overloaded, "the partition's queue is full; the request was not applied")
+	errNoResult        = fsm.Errorf(fsm.OutcomeUnknown, "no result before the deadline; retry with the same key")
+	errTooLarge        = fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes", partition.MaxEntry)
+)
 
-var errClockUnverified = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "the leader has just started and its clock is not verified yet; the request was not applied"}
-
-// Start queues a command without waiting for it, so that a caller can put several commands into
-// one entry. Do is Start followed by Future.Wait.
-func (q *Queue) Start(ctx context.Context, c *partition.Command) (Future, error) {
+// Start queues all of the commands or, after an error of Do, none. The caller must not modify them
+// until ctx has ended or Wait has returned.
+func (q *Queue) Start(ctx context.Context, commands []*partition.Command) (*Future, error) {
 	if !q.group.Leads() {
-		return Future{}, q.group.NotLeader()
+		return nil, q.group.NotLeader()
 	}
-	if valid := q.group.conf.ClockValid; c != nil && valid != nil && !valid() {
-		return Future{}, errClockUnverified
+	if valid := q.group.conf.ClockValid; len(commands) > 0 && valid != nil && !valid() {
+		return nil, errClockUnverified
 	}
-	it := &item{command: c, size: weight(c), at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, done: make(chan outcome, 1)}
-	return Future{q, it}, q.enqueue(it)
+	f := &Future{q: q, commands: commands, at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, done: make(chan struct{})}
+	return f, q.enqueue(f)
 }
 
-// Wait blocks until the command is applied or the context of Start ends. See Queue.Do.
-func (r Future) Wait() (partition.Result, error) {
-	a := r.wait()
-	return a.result, a.err
-}
-
-func (r Future) wait() outcome {
+// Wait blocks until the commands are applied or the context of Start ends.
+func (f *Future) Wait() Outcome {
 	select {
-	case a := <-r.it.done:
-		return a
-	case <-r.it.ctx.Done():
-		if !r.q.isTaken(r.it) { // take drops it, because its context has ended
-			return outcome{err: errExpired}
+	case <-f.done:
+		if f.out.Index != 0 {
+			tracing.Committed(f.ctx, f.out.Index, f.out.Size)
 		}
-		return outcome{err: fsm.Errorf(fsm.OutcomeUnknown, "no result before the deadline; retry with the same key")}
+		return f.out
+	case <-f.ctx.Done():
+	}
+	f.q.mu.Lock()
+	defer f.q.mu.Unlock()
+	out := f.out
+	out.Results = slices.Clone(out.Results)
+	if !f.complete() {
+		out.fail(f.taken-len(out.Results), errNoResult)
+		out.fail(f.len()-f.taken, errExpired) // take drops them, because the context has ended
+	}
+	return out
+}
+
+// len returns what the request counts against MaxQueued.
+func (f *Future) len() int { return max(len(f.commands), 1) }
+
+func (f *Future) complete() bool {
+	select {
+	case <-f.done:
+		return true
+	default:
+		return false
 	}
 }
 
-var errExpired = fsm.Errorf(fsm.Overloaded, "the request expired in the partition's queue and was not applied")
-
-var errFull = fsm.Errorf(fsm.Overloaded, "the partition's queue is full; the request was not applied")
-
-// isTaken reports whether a request may have been proposed.
-func (q *Queue) isTaken(it *item) bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return it.taken
+// settle wakes the caller if the request is complete. It requires Queue.mu, and that no part of the
+// request is in flight.
+func (f *Future) settle() {
+	if f.taken == f.len() {
+		close(f.done)
+	}
 }
 
-func (q *Queue) enqueue(it *item) error {
+func (q *Queue) enqueue(f *Future) error {
+	f.bytes = weight(f.commands)
 	q.mu.Lock()
-	full := len(q.items) >= MaxQueued || q.bytes+it.size > MaxQueuedBytes
+	full := q.depth+f.len() > MaxQueued || q.bytes+f.bytes > MaxQueuedBytes
 	closed := q.closed
 	if !full && !closed {
-		q.items = append(q.items, it)
-		q.bytes += it.size
+		q.items, q.depth, q.bytes = append(q.items, f), q.depth+f.len(), q.bytes+f.bytes
 	}
 	first := len(q.items) == 1
 	q.mu.Unlock()
@@ -234,14 +272,17 @@ func (q *Queue) signal() {
 func (q *Queue) run() {
 	defer close(q.done)
 	var batch partition.Batch
+	var parts []part
 	for range q.wake {
 		for q.Depth() > 0 {
 			release := q.pacer.Acquire()
 			done := false
-			if items := q.take(&batch); len(items) > 0 {
-				done = q.commit(&batch, items)
+			if parts = q.take(&batch, parts[:0]); len(parts) > 0 {
+				done = q.commit(&batch, parts)
 			}
 			release(done)
+			batch.Reset()
+			clear(parts)
 		}
 		if q.drained() {
 			return
@@ -257,55 +298,87 @@ func (q *Queue) drained() bool {
 	return q.closed && len(q.items) == 0
 }
 
-// take moves as many requests as fit into one entry from the queue to b, and drops those whose
+// take moves as many commands as fit into one entry from the queue to b, and drops the requests whose
 // context has ended. A command keeps the timestamp of its arrival, so that a slow disk does not
 // affect a team's rank.
-func (q *Queue) take(b *partition.Batch) (items []*item) {
-	b.Reset()
+func (q *Queue) take(b *partition.Batch, parts []part) []part {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.items) > 0 {
 		q.waited = max(q.waited, q.now().Sub(q.items[0].at))
 	}
+	b.Grow(q.bytes / 2) // weights are about twice the encoded size
 	n := 0
-	for _, it := range q.items {
-		if err := it.ctx.Err(); err != nil {
+	for n < len(q.items) {
+		f := q.items[n]
+		if err := f.ctx.Err(); err != nil {
 			if errors.Is(err, context.DeadlineExceeded) {
 				q.reject("deadline")
 			}
-			it.done <- outcome{err: errExpired}
-		} else if it.command != nil && !b.Add(it.clock, it.command) {
-			if len(items) > 0 {
+			q.drop(f, f.len()-f.taken, errExpired)
+		} else if len(f.commands) == 0 {
+			q.advance(f, 1)
+			parts = append(parts, part{f, 0})
+		} else if added := f.addTo(b); added > 0 {
+			q.advance(f, added)
+			if parts = append(parts, part{f, added}); f.taken < f.len() {
 				break
 			}
-			it.done <- outcome{err: fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes", partition.MaxEntry)}
+		} else if b.Len() > 0 {
+			break
 		} else {
-			items = append(items, it)
-			it.taken = true
+			q.drop(f, 1, errTooLarge)
 		}
-		q.bytes -= it.size
+		if f.taken == f.len() {
+			n++
+		}
+	}
+	q.items = slices.Delete(q.items, 0, n)
+	return parts
+}
+
+// addTo adds the next commands of f to b while they fit, and returns their number.
+func (f *Future) addTo(b *partition.Batch) (n int) {
+	for _, c := range f.commands[f.taken:] {
+		if !b.Add(f.clock, c) {
+			break
+		}
 		n++
 	}
-	q.items = append(q.items[:0:0], q.items[n:]...)
-	return items
+	return n
 }
 
-// weight returns the bytes that a request counts against MaxQueuedBytes; c is nil for a read.
-func weight(c *partition.Command) int {
-	if c == nil {
-		return 0
+// advance dequeues the next n commands of f, or f if it is a read. It requires q.mu.
+func (q *Queue) advance(f *Future, n int) {
+	// The size is not recomputed, because the commands of an expired request may have been reused.
+	share := f.bytes * n / (f.len() - f.taken)
+	f.taken, f.bytes = f.taken+n, f.bytes-share
+	q.depth, q.bytes = q.depth-n, q.bytes-share
+}
+
+// drop is advance for commands that will not be proposed.
+func (q *Queue) drop(f *Future, n int, err *fsm.Error) {
+	q.advance(f, n)
+	f.out.fail(n, err)
+	f.settle()
+}
+
+// weight returns the bytes that commands count against MaxQueuedBytes.
+func weight(commands []*partition.Command) (size int) {
+	for _, c := range commands {
+		size += c.Size()
 	}
-	return c.Size()
+	return size
 }
 
-// commit proposes the batch and completes its requests. It reports whether the entry was
-// committed.
-func (q *Queue) commit(b *partition.Batch, items []*item) bool {
+// commit proposes the batch and passes the results to its requests. It reports whether the entry
+// was committed.
+func (q *Queue) commit(b *partition.Batch, parts []part) bool {
 	var entry []byte // empty if there are only reads
 	if b.Len() > 0 {
 		entry = b.Bytes()
 	}
-	waited := q.now().Sub(items[0].at) // excludes replication
+	waited := q.now().Sub(parts[0].at) // excludes replication
 	index, out, err := q.group.Propose(entry)
 	if err == nil && q.events.Committed != nil {
 		q.events.Committed(b.Len(), waited)
@@ -314,17 +387,19 @@ func (q *Queue) commit(b *partition.Batch, items []*item) bool {
 	if err == nil && entry != nil {
 		results = out.([]partition.Result)
 	}
-	next := 0
-	for _, it := range items {
-		a := outcome{index: index, err: err}
-		if err == nil {
-			tracing.Committed(it.ctx, index, b.Len())
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, p := range parts {
+		if err != nil {
+			p.out.fail(max(p.n, 1), fsm.AsError(err))
+		} else {
+			own := results[:p.n:p.n]
+			if p.out.Results != nil {
+				own = append(p.out.Results, own...)
+			}
+			p.out.Results, p.out.Index, p.out.Size, results = own, index, b.Len(), results[p.n:]
 		}
-		if err == nil && it.command != nil {
-			a.result = results[next]
-			next++
-		}
-		it.done <- a
+		p.settle()
 	}
 	return err == nil
 }

@@ -315,3 +315,65 @@ func TestQueueCanceled(t *testing.T) {
 		}
 	})
 }
+
+// TestSliceSpansEntries checks that a slice too large for one entry keeps its order and gets all its
+// results, and that a command that fits no entry fails alone.
+func TestSliceSpansEntries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newQueued(t, NewPacer())
+		defer s.close(t)
+		sized := func(n int) *partition.Command {
+			c := submit("k")
+			c.Body = make([]byte, n)
+			return c
+		}
+		half, before := partition.MaxEntry/2, s.g.count()
+		f, err := s.q.Start(t.Context(), []*partition.Command{sized(half), partition.Checkpoint(), sized(half), sized(2 * half), partition.Checkpoint()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, res := range f.Wait().Results {
+			if res.Checkpoint {
+				got = append(got, "checkpoint")
+			} else if res.Err.Kind == fsm.TooLarge {
+				got = append(got, "large")
+			} else {
+				got = append(got, "applied")
+			}
+		}
+		if want := "applied checkpoint applied large checkpoint"; strings.Join(got, " ") != want || s.g.count()-before != 3 {
+			t.Errorf("got %v in %d entries, want %s in 3", got, s.g.count()-before, want)
+		}
+		if s.q.Depth() != 0 || s.q.bytes != 0 {
+			t.Errorf("%d commands and %d bytes remain queued", s.q.Depth(), s.q.bytes)
+		}
+	})
+}
+
+// TestSliceExpires checks that only the proposed part of a slice has an unknown outcome.
+func TestSliceExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newQueued(t, NewPacer())
+		defer s.close(t)
+		s.joined(t)
+		s.w.isolate("n0", true)
+		big := submit("k")
+		big.Body = make([]byte, partition.MaxEntry/2)
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		f, err := s.q.Start(ctx, []*partition.Command{big, big})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if res := f.Wait().Results; len(res) != 2 || res[0].Err.Kind != fsm.OutcomeUnknown || res[1].Err.Kind != fsm.Overloaded {
+			t.Errorf("got %+v", res)
+		}
+		before := s.g.count()
+		s.w.isolate("n0", false)
+		time.Sleep(time.Second)
+		if applied := s.g.count() - before; applied != 1 {
+			t.Errorf("%d entries were applied, want only the proposed one", applied)
+		}
+	})
+}

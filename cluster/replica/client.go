@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 
 	"cairn/cluster/engine"
@@ -23,41 +22,6 @@ type Client struct {
 // NewClient returns a client that uses the set's replicas and router.
 func NewClient(s *Set) *Client {
 	return &Client{s, s.conf.Router, rpc.NewForwarder(s.ctx, s.conf.Router, partition.ReadResult, s.conf.Rejected)}
-}
-
-// Propose commits a command through a partition's leader. A command for a team follows it to
-// another partition. The error is the state machine's rejection, or one of [rpc.Router.Route].
-func (c *Client) Propose(ctx context.Context, p fsm.PartitionID, cmd *partition.Command) (res partition.Result, err error) {
-	group := rpc.GroupOf(p)
-	var body []byte // encoded only if the command is forwarded
-	err = c.router.Route(ctx, group, rpc.Call{
-		Once: cmd.ForTeam() && cmd.Key == "",
-		Relocate: func(ctx context.Context, from uint32) uint32 {
-			group = c.Relocate(ctx, fsm.SlotOf(cmd.Hunt, cmd.Team), from)
-			return group
-		},
-		Local: func(ctx context.Context) error {
-			r, err := c.set.ServingGroup(group)
-			if err != nil {
-				return err
-			}
-			res, err = r.Execute(ctx, cmd)
-			return cmp.Or(err, rpc.Inconclusive(res.Err))
-		},
-		Remote: func(ctx context.Context, to fsm.NodeID) (err error) {
-			if body == nil {
-				body = partition.EncodeCommand(cmd)
-			}
-			if res, err = c.forwarder.Send(ctx, to, group, body); err == nil && res.Err != nil {
-				return res.Err // includes the leader's failure to propose
-			}
-			return err
-		},
-	})
-	if err == nil && res.Err != nil {
-		err = res.Err
-	}
-	return res, err
 }
 
 // Read evaluates a query on the partition that owns a slot. The error is never OutcomeUnknown.

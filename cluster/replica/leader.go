@@ -1,8 +1,11 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,138 +32,188 @@ const (
 
 var (
 	errResultDropped = fsm.Errorf(fsm.OutcomeUnknown, "the result did not fit into the leader's response; retry with the same key")
-	errHuntChanged   = fsm.Errorf(fsm.Unavailable, "the hunt has changed; the request was not applied")
-	errNeedsBarrier  = errors.New("the command needs a read barrier")
+	errHuntChanged   = fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied")
+	errWouldWait     = errors.New("the command needs a read barrier")
 )
 
-// Execute prepares and commits a command as the leader. If the hunt's version changes between the
-// two steps, the state machine rejects the command as Stale and Execute prepares it again.
+// withoutWaiting makes Hooks.Prepare fail instead of waiting for the controller or for a read barrier.
+var withoutWaiting = func() engine.Preparation {
+	ended, cancel := context.WithCancel(context.Background())
+	cancel()
+	return engine.Preparation{Lookup: ended, Barrier: func() error { return errWouldWait }}
+}()
+
+// Execute prepares and commits a command as the leader. It returns Result.Err as the error.
 func (r *Replica) Execute(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
-	prep := engine.Preparation{Lookup: ctx, Barrier: func() error { return r.queue.Read(ctx) }}
-	for attempt := 0; ; attempt++ {
-		if !r.group.Leads() {
-			return partition.Result{}, r.notLeader()
-		}
-		ready, err := r.hooks.Prepare(ctx, r, cmd, prep)
-		if err != nil {
-			return partition.Result{}, err
-		}
-		res, err := r.queue.Do(ctx, ready)
-		if err != nil || !isStale(res) {
-			return res, err
-		}
-		// A previous leader had a newer catalog, or the hunt was deleted.
-		if err := r.meta.ReadIndex(ctx); err != nil {
-			return partition.Result{}, err
-		}
-		if !rpc.Backoff(ctx, attempt) {
-			return partition.Result{}, fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied")
-		}
+	p := &proposal{cmd: cmd}
+	r.execute(ctx, []*proposal{p}, 0)
+	return p.res, p.err
+}
+
+// execute prepares and commits commands as the leader. If a hunt's version changes between the two
+// steps, the state machine rejects the command as Stale and execute prepares it again. Unless
+// maxLookup is 0, it limits each of the two waits for the controller.
+func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
+	r.commit(ctx, ps, maxLookup)
+	if ps = staleOf(ps); len(ps) == 0 {
+		return
 	}
+	lookup, cancel := limit(ctx, maxLookup)
+	defer cancel()
+	for attempt := 0; len(ps) > 0; attempt++ {
+		// A previous leader had a newer catalog, or the hunt was deleted.
+		if err := r.meta.ReadIndex(lookup); err != nil {
+			failAll(ps, err)
+			return
+		}
+		if !rpc.Backoff(lookup, attempt) {
+			failAll(ps, errHuntChanged)
+			return
+		}
+		r.commit(ctx, ps, maxLookup)
+		ps = staleOf(ps)
+	}
+}
+
+// limit is context.WithTimeout, except that a timeout of 0 means none.
+func limit(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if timeout == 0 {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, timeout)
 }
 
 func isStale(res partition.Result) bool { return res.Err != nil && res.Err.Kind == fsm.Stale }
 
-// job is a forwarded command on the leader.
-type job struct {
-	cmd    *partition.Command
-	parent *tracing.SpanRef // nil unless sampled
-	ctx    context.Context
-	span   trace.Span
-	future raftgroup.Future
-	err    error
+func staleOf(ps []*proposal) (stale []*proposal) {
+	for _, p := range ps {
+		if isStale(p.res) {
+			stale = append(stale, p)
+		}
+	}
+	return stale
 }
 
-func decodeJobs(body []byte) ([]job, error) {
-	batch, err := rpc.DecodeBatch(body)
-	jobs := make([]job, len(batch))
-	for i := 0; i < len(batch) && err == nil; i++ {
-		jobs[i].parent = batch[i].Span
-		jobs[i].cmd, err = partition.DecodeCommand(batch[i].Body)
+// commit prepares and proposes commands once. Those that can be prepared without waiting are queued
+// first, so that the others do not delay them; the others share one read barrier.
+func (r *Replica) commit(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
+	if !r.group.Leads() {
+		failAll(ps, r.notLeader())
+		return
 	}
-	if err != nil {
-		return nil, fsm.Errorf(fsm.Invalid, "malformed batch of forwarded commands: %v", err)
+	first, slow := r.start(ctx, ps, withoutWaiting)
+	if len(slow) > 0 {
+		lookup, cancel := limit(ctx, maxLookup)
+		defer cancel()
+		second, _ := r.start(ctx, slow, engine.Preparation{Lookup: lookup, Barrier: sync.OnceValue(func() error { return r.queue.Read(ctx) })})
+		second.wait()
 	}
-	return jobs, nil
+	first.wait()
 }
 
-// serveCommands commits a forwarded batch. All commands are queued before the first result is
-// awaited, so they share a log entry. A failure to propose a command is reported in its result.
+// queued is a slice of proposals in the replica's queue.
+type queued struct {
+	proposals []*proposal
+	future    *raftgroup.Future
+}
+
+// start prepares commands and queues them together. It also returns those that Prepare has failed.
+func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Preparation) (q queued, failed []*proposal) {
+	ready := make([]*partition.Command, 0, len(ps))
+	for _, p := range ps {
+		cmd, err := r.hooks.Prepare(cmp.Or(p.ctx, ctx), r, p.cmd, prep)
+		if p.res, p.err = (partition.Result{}), err; err == nil {
+			ready = append(ready, cmd)
+		} else {
+			failed = append(failed, p)
+		}
+	}
+	if q.proposals = ps; len(failed) > 0 {
+		q.proposals = slices.DeleteFunc(slices.Clone(ps), func(p *proposal) bool { return p.err != nil })
+	}
+	if len(ready) == 0 {
+		return queued{}, failed
+	}
+	var err error
+	if q.future, err = r.queue.Start(ctx, ready); err != nil {
+		failAll(q.proposals, err)
+		return queued{}, failed
+	}
+	return q, failed
+}
+
+func (q queued) wait() {
+	if q.future == nil {
+		return
+	}
+	out := q.future.Wait()
+	for i, p := range q.proposals {
+		if p.setResult(out.Results[i]); p.ctx != nil && out.Index != 0 {
+			tracing.Committed(p.ctx, out.Index, out.Size)
+		}
+	}
+}
+
+// serveCommands commits a forwarded batch as one slice. A failure to propose a command is reported
+// in its result.
 func (s *Set) serveCommands(ctx context.Context, _ fsm.NodeID, group uint32, body []byte) ([]byte, error) {
 	r, err := s.ServingGroup(group)
-	if err != nil {
-		return nil, err
-	}
-	jobs, err := decodeJobs(body)
 	if err != nil {
 		return nil, err
 	}
 	if !r.group.Leads() {
 		return nil, r.notLeader()
 	}
-	r.startJobs(ctx, jobs)
-	var w wire.Writer
-	var retryDeadline time.Time // shared by all stale commands
-	for i := range jobs {
-		j := &jobs[i]
-		var res partition.Result
-		if j.err == nil {
-			res, j.err = j.future.Wait()
-		}
-		if j.err == nil && isStale(res) {
-			if retryDeadline.IsZero() {
-				retryDeadline = time.Now().Add(lookupTimeout)
-			}
-			res, j.err = r.retry(j, retryDeadline)
-		}
-		if j.err != nil {
-			res = partition.Result{Err: fsm.AsError(j.err)}
-		}
-		tracing.End(j.span, j.err)
-		before := len(w.B)
+	all, err := r.decodeBatch(ctx, body)
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "malformed batch of forwarded commands: %v", err)
+	}
+	ps := make([]*proposal, len(all))
+	for i := range all {
+		ps[i] = &all[i]
+	}
+	r.execute(ctx, ps, lookupTimeout)
+	size := 0
+	for _, p := range ps {
+		size += len(p.res.Body) + 16
+	}
+	w := wire.Writer{B: make([]byte, 0, min(size, transport.MaxBody))}
+	for _, p := range ps {
+		before, res := len(w.B), p.result()
 		if partition.AppendResult(&w, &res); len(w.B) > maxResultBytes {
 			w.B = w.B[:before]
 			partition.AppendResult(&w, &partition.Result{Err: errResultDropped})
+		}
+		if p.ctx != nil {
+			tracing.End(trace.SpanFromContext(p.ctx), p.err)
 		}
 	}
 	return w.B, nil
 }
 
-// startJobs prepares and queues the commands. Those that need a read barrier go last and share
-// one, so that they do not delay the others.
-func (r *Replica) startJobs(ctx context.Context, jobs []job) {
-	lookup, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	start := func(j *job, barrier func() error) {
-		ready, err := r.hooks.Prepare(j.ctx, r, j.cmd, engine.Preparation{Lookup: lookup, Barrier: barrier})
-		if err == nil {
-			j.future, err = r.queue.Start(j.ctx, ready)
+// decodeBatch returns the commands of a forwarded batch. It starts a span for the first command of
+// each sampled request.
+func (r *Replica) decodeBatch(ctx context.Context, body []byte) ([]proposal, error) {
+	requests, err := rpc.DecodeBatch(body)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]proposal, 0, len(requests))
+	for _, req := range requests {
+		cmds, err := partition.Decode(req.Body)
+		if err != nil {
+			return nil, err
 		}
-		j.err = err
-	}
-	for i := range jobs {
-		j := &jobs[i]
-		j.ctx, j.span = j.parent.Resume(ctx, r.tracer, "execute")
-		start(j, func() error { return errNeedsBarrier })
-	}
-	barrier := sync.OnceValue(func() error { return r.queue.Read(ctx) })
-	for i := range jobs {
-		if j := &jobs[i]; errors.Is(j.err, errNeedsBarrier) {
-			start(j, barrier)
+		if len(cmds) == 0 || len(all)+len(cmds) > rpc.MaxBatch {
+			return nil, fmt.Errorf("a request of %d commands follows %d others", len(cmds), len(all))
+		}
+		all = slices.Grow(all, len(cmds))
+		for i := range cmds {
+			all = append(all, proposal{cmd: &cmds[i].Command})
+		}
+		if req.Span != nil {
+			all[len(all)-len(cmds)].ctx, _ = req.Span.Resume(ctx, r.tracer, "execute")
 		}
 	}
-}
-
-// retry executes a stale command again, if there is time before the deadline.
-func (r *Replica) retry(j *job, deadline time.Time) (partition.Result, error) {
-	ctx, cancel := context.WithDeadline(j.ctx, deadline)
-	defer cancel()
-	if ctx.Err() != nil {
-		return partition.Result{}, errHuntChanged
-	}
-	res, err := r.Execute(ctx, j.cmd)
-	if ctx.Err() != nil && fsm.KindOf(err) == fsm.Overloaded { // not applied either, and the caller has time to retry
-		err = errHuntChanged
-	}
-	return res, err
+	return all, nil
 }

@@ -23,6 +23,40 @@ func ReadError(err error) error {
 	return err
 }
 
+// History is what the attempts of one request have established. It enforces invariant 2.
+type History struct {
+	Once         bool // see Call.Once
+	maybeApplied bool
+}
+
+// Record notes the error of an attempt, and reports whether the request should be retried. If not,
+// final is its outcome. Moved is returned as it is; the history stays valid for the next partition.
+func (h *History) Record(err error) (retry bool, final error) {
+	if err == nil {
+		return false, nil
+	}
+	switch kind := fsm.KindOf(err); {
+	case kind == fsm.OutcomeUnknown && h.Once:
+		return false, fsm.Errorf(fsm.OutcomeUnknown, "the leader did not report the outcome; check whether the change was applied before repeating it")
+	case kind == fsm.OutcomeUnknown:
+		h.maybeApplied = true
+		return true, nil
+	case kind == fsm.NotLeader, kind == fsm.Unavailable, errors.Is(err, transport.ErrUnsent), h.maybeApplied && kind == fsm.Overloaded:
+		return true, nil
+	case h.maybeApplied && !conclusive(kind) && kind != fsm.Moved:
+		return false, fsm.Errorf(fsm.OutcomeUnknown, "an earlier attempt may have been applied; the last one was rejected: %v", err)
+	}
+	return false, err
+}
+
+// Timeout returns the outcome of a request that has no time left for another attempt.
+func (h *History) Timeout() error {
+	if h.maybeApplied {
+		return fsm.Errorf(fsm.OutcomeUnknown, "no definite response before the deadline; retry with the same key")
+	}
+	return errNoLeader()
+}
+
 // conclusive reports whether a rejection also proves that no earlier attempt was applied. It does
 // not if it precedes deduplication, or if an earlier attempt may have caused it.
 func conclusive(k fsm.Kind) bool {

@@ -22,7 +22,7 @@ const (
 	// MaxBatch is the maximum number of commands in a batch.
 	MaxBatch        = 1024
 	maxBatchBytes   = 1 << 20
-	maxCommandBytes = 256 << 10
+	maxRequestBytes = 256 << 10
 	maxQueued       = 16384 // commands per queue; more are rejected as Overloaded
 
 	// minTimeoutClass is the width of the lowest timeout class.
@@ -32,14 +32,15 @@ const (
 	deadlineGrace = 100 * time.Millisecond
 )
 
-// Forwarder sends encoded commands to partition leaders on other nodes, and returns results of type R.
+// Forwarder sends requests to partition leaders on other nodes. A request is an encoded slice of
+// commands, each of which has a result of type R.
 //
-// A batch holds the commands that queued while earlier batches were in flight, so batches grow with
-// load and a single command is never delayed. Each partition has its own batches, because a shared
+// A batch holds the requests that queued while earlier batches were in flight, so batches grow with
+// load and a single request is never delayed. Each partition has its own batches, because a shared
 // response would wait for the slowest partition. The transport still coalesces them into one write.
 //
-//	request:  uvarint n, n × bytes command, bytes trace contexts (empty if none is sampled)
-//	response: n × R
+//	request:  uvarint n, n × bytes request, bytes trace contexts (empty if none is sampled)
+//	response: R for each command
 type Forwarder[R any] struct {
 	ctx      context.Context
 	router   *Router
@@ -57,35 +58,38 @@ type destination struct {
 
 // queue is guarded by the forwarder's mutex.
 type queue[R any] struct {
-	waiting []*request[R]
-	calls   int // in flight
+	waiting  []*request[R]
+	commands int // in waiting
+	calls    int // in flight
 }
 
-// request is one forwarded command. The forwarder's mutex guards sent and abandoned; res and err are
+// request is a queued call of Send. The forwarder's mutex guards sent and abandoned; res and err are
 // valid once done is closed.
 type request[R any] struct {
 	body      []byte
+	commands  int
 	span      *tracing.SpanRef // nil unless sampled
 	arrived   time.Time
 	deadline  time.Time // zero if there is none
 	sent      bool
-	abandoned bool // the caller has returned, so the command must not be sent
+	abandoned bool // the caller has returned, so the request must not be sent
 
 	done chan struct{}
-	res  R
+	res  []R
 	err  error
 }
 
 // NewForwarder returns a forwarder whose calls end with ctx. It decodes results with read, and calls
-// rejected with an admission reason for each command that it drops.
+// rejected with an admission reason for each request that it drops.
 func NewForwarder[R any](ctx context.Context, r *Router, read func(*wire.Reader) R, rejected func(reason string)) *Forwarder[R] {
 	return &Forwarder[R]{ctx: ctx, router: r, read: read, rejected: rejected, queues: map[destination]*queue[R]{}}
 }
 
-// Send forwards a command and returns its result. The error is Overloaded if the queue is full, and
-// otherwise that of the batch's call. If ctx ends first, it wraps transport.ErrUnsent or ErrLost.
-func (f *Forwarder[R]) Send(ctx context.Context, to fsm.NodeID, group uint32, command []byte) (res R, err error) {
-	req := &request[R]{body: command, span: tracing.RefOf(ctx), done: make(chan struct{}), arrived: time.Now()}
+// Send forwards a request of at most MaxBatch commands and returns their results. The error is
+// Overloaded if the queue is full, and otherwise that of the batch's call. If ctx ends first, it
+// wraps transport.ErrUnsent or ErrLost.
+func (f *Forwarder[R]) Send(ctx context.Context, to fsm.NodeID, group uint32, body []byte, commands int) (res []R, err error) {
+	req := &request[R]{body: body, commands: commands, span: tracing.RefOf(ctx), done: make(chan struct{}), arrived: time.Now()}
 	req.deadline, _ = ctx.Deadline()
 	dst := destination{to, group}
 	f.mu.Lock()
@@ -94,12 +98,12 @@ func (f *Forwarder[R]) Send(ctx context.Context, to fsm.NodeID, group uint32, co
 		q = &queue[R]{}
 		f.queues[dst] = q
 	}
-	if len(q.waiting) >= maxQueued {
+	if q.commands+commands > maxQueued {
 		f.mu.Unlock()
 		f.rejected(admission.ReasonQueueFull)
 		return res, admission.Reject("too many commands are queued for this partition's leader; the request was not applied")
 	}
-	q.waiting = append(q.waiting, req)
+	q.waiting, q.commands = append(q.waiting, req), q.commands+commands
 	start := q.calls < CallsPerQueue
 	if start {
 		q.calls++
@@ -162,19 +166,22 @@ func (f *Forwarder[R]) drain(dst destination, q *queue[R]) {
 // have a similar timeout, because the leader sees only the batch's deadline and would otherwise
 // commit commands whose callers have long returned.
 func (q *queue[R]) nextBatch() (batch []*request[R], size int) {
-	rest := q.waiting[:0]
+	rest, commands := q.waiting[:0], 0
+	batch = make([]*request[R], 0, min(len(q.waiting), MaxBatch))
 	for _, req := range q.waiting {
 		switch {
 		case req.abandoned:
+			q.commands -= req.commands
 		case len(batch) == 0,
-			len(batch) < MaxBatch && size+len(req.body) <= maxBatchBytes && req.timeoutClass() == batch[0].timeoutClass():
-			size += len(req.body)
+			commands+req.commands <= MaxBatch && size+len(req.body) <= maxBatchBytes && req.timeoutClass() == batch[0].timeoutClass():
+			size, commands = size+len(req.body), commands+req.commands
 			req.sent = true
 			batch = append(batch, req)
 		default:
 			rest = append(rest, req)
 		}
 	}
+	q.commands -= commands
 	clear(q.waiting[len(rest):])
 	q.waiting = rest
 	return batch, size
@@ -200,6 +207,9 @@ func batchContext[R any](ctx context.Context, batch []*request[R]) (context.Cont
 			last = req.deadline
 		}
 	}
+	if time.Until(last) > AttemptTimeout { // the call times out first
+		return ctx, func() {}
+	}
 	return context.WithDeadline(ctx, last.Add(deadlineGrace))
 }
 
@@ -224,25 +234,32 @@ func encodeBatch[R any](batch []*request[R], size int) []byte {
 }
 
 func (f *Forwarder[R]) decodeResults(body []byte, batch []*request[R]) error {
-	r := wire.NewReader(body)
+	commands := 0
 	for _, req := range batch {
-		req.res = f.read(r)
+		commands += req.commands
+	}
+	r, results := wire.NewReader(body), make([]R, commands)
+	for i := range results {
+		results[i] = f.read(r)
+	}
+	for _, req := range batch {
+		req.res, results = results[:req.commands], results[req.commands:]
 	}
 	return FinishResponse(r)
 }
 
-// Forwarded is a command of a received batch.
+// Forwarded is a request of a received batch.
 type Forwarded struct {
 	Body []byte
 	Span *tracing.SpanRef // nil unless sampled
 }
 
-// DecodeBatch decodes the body of an IDCommands request. The commands alias it.
+// DecodeBatch decodes the body of an IDCommands request. The requests alias it.
 func DecodeBatch(body []byte) ([]Forwarded, error) {
 	r := wire.NewReader(body)
 	batch := make([]Forwarded, r.Int(MaxBatch))
 	for i := range batch {
-		batch[i].Body = r.Bytes(maxCommandBytes)
+		batch[i].Body = r.Bytes(maxRequestBytes)
 	}
 	refs := r.Bytes(tracing.RefSize * len(batch))
 	if err := r.Done(); err != nil || len(refs) == 0 {

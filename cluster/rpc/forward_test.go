@@ -12,7 +12,7 @@ import (
 // TestMalformedResults checks that commands are not reported as failed when their results cannot be decoded.
 func TestMalformedResults(t *testing.T) {
 	f := Forwarder[uint64]{read: (*wire.Reader).Uvarint}
-	if err := f.decodeResults([]byte{0x80}, []*request[uint64]{{}}); fsm.KindOf(err) != fsm.OutcomeUnknown {
+	if err := f.decodeResults([]byte{0x80}, []*request[uint64]{{commands: 1}}); fsm.KindOf(err) != fsm.OutcomeUnknown {
 		t.Errorf("got %s (%v), want OutcomeUnknown", fsm.KindOf(err), err)
 	}
 }
@@ -41,8 +41,17 @@ func TestNextBatch(t *testing.T) {
 	}
 }
 
+// TestBatchCountsCommands checks that MaxBatch limits commands, not requests.
+func TestBatchCountsCommands(t *testing.T) {
+	a, b, c := &request[int]{commands: MaxBatch - 1}, &request[int]{commands: 2}, &request[int]{commands: 1}
+	q := queue[int]{waiting: []*request[int]{a, b, c}, commands: MaxBatch + 2}
+	if got, _ := q.nextBatch(); !slices.Equal(got, []*request[int]{a, c}) || q.commands != 2 {
+		t.Errorf("the batch has %d requests, and %d commands remain", len(got), q.commands)
+	}
+}
+
 func TestBatchDeadline(t *testing.T) {
-	soon, late := time.Now().Add(time.Hour), time.Now().Add(2*time.Hour)
+	soon, late := time.Now().Add(AttemptTimeout/2), time.Now().Add(AttemptTimeout)
 	for _, tt := range []struct {
 		deadlines []time.Time
 		want      time.Time
@@ -50,6 +59,7 @@ func TestBatchDeadline(t *testing.T) {
 		{[]time.Time{soon}, soon.Add(deadlineGrace)},
 		{[]time.Time{late, soon}, late.Add(deadlineGrace)},
 		{[]time.Time{soon, {}}, time.Time{}},
+		{[]time.Time{soon, late.Add(time.Hour)}, time.Time{}},
 	} {
 		var batch []*request[int]
 		for _, d := range tt.deadlines {

@@ -115,52 +115,49 @@ type Call struct {
 
 // Route runs a call on the leader of a group, retrying until there is a definite result. If ctx ends
 // first, the error is Unavailable when no attempt can have taken effect, and OutcomeUnknown otherwise.
-func (r *Router) Route(ctx context.Context, group uint32, c Call) error {
-	maybeApplied := false
+func (r *Router) Route(ctx context.Context, group uint32, c Call) (err error) {
+	h := History{Once: c.Once}
+	record := func(outcome error) (retry bool) {
+		retry, err = h.Record(outcome)
+		return retry
+	}
+	for moves := 0; r.Retry(ctx, group, c, record); moves++ {
+		if err == nil || c.Relocate == nil || fsm.KindOf(err) != fsm.Moved {
+			return err
+		}
+		from := group
+		if group = c.Relocate(ctx, from); ctx.Err() != nil || group == from && !Backoff(ctx, moves) {
+			break
+		}
+	}
+	return h.Timeout()
+}
+
+// Retry is the loop of Route, for callers that keep a History for each of several requests. It runs
+// a call on one guess at the group's leader after another, for as long as again returns true for the
+// attempt's error. It returns false if ctx ends first.
+func (r *Router) Retry(ctx context.Context, group uint32, c Call, again func(error) bool) bool {
 	var s search
 	for attempt := 0; ; attempt++ {
 		to := s.next(func(n int) fsm.NodeID { return r.guess(group, n) })
 		err := r.try(ctx, group, to, c)
-		switch kind := fsm.KindOf(err); {
-		case err == nil:
+		if err == nil {
 			r.SetHint(group, to)
-			return nil
-		case kind == fsm.NotLeader:
+		} else if kind := fsm.KindOf(err); kind == fsm.NotLeader {
 			s.redirect(to, fsm.AsError(err).Leader)
 			if group == ControllerGroup && s.hint != "" && to != r.conf.Self {
 				r.controllerSeen.Store(time.Now().UnixNano())
 			}
 			r.SetHint(group, s.hint)
-		case kind == fsm.OutcomeUnknown:
-			maybeApplied = true
+		} else if kind == fsm.OutcomeUnknown || kind == fsm.Unavailable || errors.Is(err, transport.ErrUnsent) {
 			r.SetHint(group, "")
-			if c.Once {
-				return fsm.Errorf(fsm.OutcomeUnknown, "the leader did not report the outcome; check whether the change was applied before repeating it")
-			}
-		case kind == fsm.Moved && c.Relocate == nil:
-			return err
-		case kind == fsm.Moved:
-			if next := c.Relocate(ctx, group); next != group && ctx.Err() == nil {
-				group, s, attempt = next, search{}, -1
-				continue
-			}
-		case errors.Is(err, transport.ErrUnsent), kind == fsm.Unavailable, maybeApplied && kind == fsm.Overloaded:
-			r.SetHint(group, "")
-		case maybeApplied && !conclusive(kind):
-			return fsm.Errorf(fsm.OutcomeUnknown, "an earlier attempt may have been applied; the last one was rejected: %v", err)
-		default:
-			return err
 		}
-		if s.hint != "" && attempt < 3 {
-			continue
+		if !again(err) {
+			return true
 		}
-		if Backoff(ctx, attempt) {
-			continue
+		if (s.hint == "" || attempt >= 3) && !Backoff(ctx, attempt) {
+			return false
 		}
-		if maybeApplied {
-			return fsm.Errorf(fsm.OutcomeUnknown, "no definite response before the deadline; retry with the same key")
-		}
-		return errNoLeader()
 	}
 }
 

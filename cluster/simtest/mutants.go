@@ -163,14 +163,14 @@ var Mutants = []Mutant{
 	{
 		"verify-leader", "a default read uses VerifyLeader instead of a read barrier",
 		[]Change{{
-			"cluster/raftgroup/queue.go", "	r, err := q.Start(ctx, nil)\n",
+			"cluster/raftgroup/queue.go", "	f, err := q.Start(ctx, nil)\n",
 			`	if mutant.On("verify-leader") {
 		if !q.group.Leads() || q.group.await(q.group.raft.VerifyLeader()) != nil {
 			return q.group.NotLeader()
 		}
 		return nil
 	}
-	r, err := q.Start(ctx, nil)
+	f, err := q.Start(ctx, nil)
 `,
 		}},
 	},
@@ -181,12 +181,13 @@ var Mutants = []Mutant{
 			`	index, out, err := q.group.Propose(entry)
 	if err == nil && mutant.On("read-under-way") {
 		q.mu.Lock()
-		var rest []*item
-		for _, it := range q.items {
-			if it.command == nil {
-				it.done <- outcome{}
+		var rest []*Future
+		for _, f := range q.items {
+			if len(f.commands) == 0 {
+				q.advance(f, 1)
+				f.settle()
 			} else {
-				rest = append(rest, it)
+				rest = append(rest, f)
 			}
 		}
 		q.items = rest
@@ -242,13 +243,15 @@ var Mutants = []Mutant{
 	{
 		"new-key", "a forwarded submission is retried under a new key",
 		[]Change{{
-			"cluster/replica/client.go", "			if body == nil {\n",
-			`			if cmd.Kind == partition.FirstGameKind+3 /* Submit */ && body != nil && mutant.On("new-key") {
-				again := *cmd
-				again.Key += "+"
-				cmd, body = &again, nil
+			"cluster/replica/propose.go", "			c.forward(ctx, to, group, pending)\n",
+			`			c.forward(ctx, to, group, pending)
+			for _, p := range pending {
+				if p.cmd.Kind == partition.FirstGameKind+3 /* Submit */ && mutant.On("new-key") {
+					again := *p.cmd
+					again.Key += "+"
+					p.cmd = &again
+				}
 			}
-			if body == nil {
 `,
 		}},
 	},

@@ -2,12 +2,13 @@ package partition
 
 import (
 	"math"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
 
-// entryVersion is the first byte of an entry and of a forwarded command.
+// entryVersion is the first byte of an entry.
 const entryVersion = 1
 
 // Timed is a command with the leader's timestamp.
@@ -52,6 +53,9 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 	return true
 }
 
+// Grow reserves space for n more bytes, up to MaxEntry.
+func (b *Batch) Grow(n int) { b.w.B = slices.Grow(b.w.B, min(n, MaxEntry)) }
+
 // Len returns the number of commands.
 func (b *Batch) Len() int { return b.n }
 
@@ -91,22 +95,4 @@ func Decode(entry []byte) ([]Timed, error) {
 		return nil, err
 	}
 	return out, nil
-}
-
-// EncodeCommand encodes one command for forwarding to the leader.
-func EncodeCommand(c *Command) []byte {
-	w := wire.Writer{B: make([]byte, 0, 32+len(c.Hunt)+len(c.Team)+len(c.Key)+len(c.Body))}
-	w.U8(entryVersion)
-	c.append(&w)
-	return w.B
-}
-
-// DecodeCommand decodes what EncodeCommand wrote. The body aliases b.
-func DecodeCommand(b []byte) (*Command, error) {
-	r := newReader(b)
-	c := r.command()
-	if err := r.Done(); err != nil {
-		return nil, err
-	}
-	return &c, nil
 }

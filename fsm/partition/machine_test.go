@@ -256,13 +256,20 @@ func TestWriteToReturnsError(t *testing.T) {
 	}
 }
 
-func FuzzDecodeCommand(f *testing.F) {
+func FuzzDecode(f *testing.F) {
+	encode := func(cmds ...Timed) []byte {
+		var b Batch
+		for _, c := range cmds {
+			b.Add(c.Now, &c.Command)
+		}
+		return b.Bytes()
+	}
 	for _, c := range []*Command{Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, []byte("r")), Checkpoint(), say("a", "k", "b")} {
-		f.Add(EncodeCommand(c))
+		f.Add(encode(Timed{Command: *c}))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if c, err := DecodeCommand(b); err == nil && !bytes.Equal(EncodeCommand(c), b) {
-			t.Fatalf("%x is encoded again as %x", b, EncodeCommand(c))
+		if cmds, err := Decode(b); err == nil && !bytes.Equal(encode(cmds...), b) {
+			t.Fatalf("%x is encoded again as %x", b, encode(cmds...))
 		}
 	})
 }

@@ -150,17 +150,10 @@ func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition
 // ProposeAll implements engine.Engine.
 func (e *Engine) ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result {
 	results := make([]partition.Result, len(cmds))
-	blocked := map[fsm.TeamID]bool{}
 	for i, cmd := range cmds {
-		if blocked[cmd.Team] {
-			results[i].Err = fsm.Errorf(fsm.Unavailable, "an earlier command of the team has no result; this one was not applied")
-			continue
-		}
 		var err error
 		if results[i], err = e.Propose(ctx, cmd); err != nil {
 			results[i].Err = fsm.AsError(err)
-			kind := fsm.KindOf(err)
-			blocked[cmd.Team] = kind == fsm.OutcomeUnknown || kind == fsm.Unavailable || kind == fsm.Overloaded
 		}
 	}
 	return results
