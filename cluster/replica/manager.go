@@ -151,8 +151,7 @@ func (m *Manager) start(row controller.Partition, name fsm.Replica) {
 		m.adopt(row) // must not start empty
 		return
 	}
-	if row.Splitting() {
-		m.seed(row, name)
+	if row.Splitting() && m.seed(row, name) {
 		return
 	}
 	m.log.Info("starting a replica", "partition", row.ID, "replica", name)

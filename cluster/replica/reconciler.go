@@ -89,7 +89,7 @@ func (rc *Reconciler) reconcilePartition(ctx context.Context, r *Replica, row co
 	default:
 		return
 	}
-	if r.continueSplit(ctx) {
+	if rc.set.continueSplit(ctx, r) {
 		return
 	}
 	desired := make([]placement.DesiredReplica, len(row.Target))

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/partition"
 	"cairn/store"
 )
 
@@ -51,7 +53,7 @@ func (s *Set) adopt(row controller.Partition) error {
 	if err := s.incarnations.record(p, as); err != nil {
 		return err
 	}
-	err = startHistory(row, raftgroup.Config{
+	err = s.startHistory(row, raftgroup.Config{
 		Name: Name(p), Replica: old, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps, Fatal: s.conf.Fatal,
 	})
 	if err != nil {
@@ -63,9 +65,9 @@ func (s *Set) adopt(row controller.Partition) error {
 	return s.start(p, as, false)
 }
 
-// startHistory writes the first snapshot of the new history: the survivor's state, or an
-// initialized partition if the survivor is empty.
-func startHistory(row controller.Partition, c raftgroup.Config) error {
+// startHistory writes the first snapshot of the new history: the survivor's state. If the survivor
+// is empty, that is what a local parent has of the slots, or else an initialized partition.
+func (s *Set) startHistory(row controller.Partition, c raftgroup.Config) error {
 	last, err := c.Logs.LastIndex()
 	if err != nil {
 		return err
@@ -77,10 +79,46 @@ func startHistory(row controller.Partition, c raftgroup.Config) error {
 	if last > 0 || len(snaps) > 0 {
 		return raftgroup.ForceSingleVoter(c, row.Adopter())
 	}
-	if _, err := c.Machine.Apply(1, initEntry(row)); err != nil {
+	switch state, err := s.inherited(row); {
+	case err != nil:
 		return err
+	case state != nil:
+		c.Machine = &Machine{m: state}
+	default:
+		if _, err := c.Machine.Apply(1, initEntry(row)); err != nil {
+			return err
+		}
 	}
 	return raftgroup.WriteSingleVoterSnapshot(c, raftgroup.DiskState{Index: 1, Term: 1}, row.Adopter())
+}
+
+// inherited returns the state of a row's slots in a local replica that missed the split which
+// created the row, or has not finished it. It returns nil if there is none.
+func (s *Set) inherited(row controller.Partition) (*partition.Machine, error) {
+	at := row.Range.First
+	for _, r := range s.All() {
+		owned := r.slots()
+		if out, ok := r.outgoing(); ok && out.Slots.First != at || !ok && (at <= owned.First || at > owned.Last) {
+			continue
+		}
+		var snapshot bytes.Buffer
+		if _, err := r.machine.Frozen().WriteTo(&snapshot); err != nil {
+			return nil, err
+		}
+		parent, err := partition.Restore(s.hooks.NewHunt, &snapshot)
+		if err != nil {
+			return nil, err
+		}
+		var b partition.Batch
+		b.Add(0, partition.Split(1, owned, at)) // rejected if the parent has split already
+		if _, err := parent.Apply(b.Bytes()); err != nil {
+			return nil, err
+		}
+		out, _ := parent.Outgoing()
+		_, child := parent.Child(out.Split, row.ID)
+		return child, nil
+	}
+	return nil, nil
 }
 
 // recreate opens the empty first replica of a recreated partition, unless it is running. The name

@@ -46,23 +46,25 @@ func Seed(dir *store.Dir, row controller.Partition, state *partition.Frozen) err
 }
 
 // seed starts this node's replica of a Splitting partition from the outgoing state of its parent.
-// If the local parent does not have that state yet, seed does nothing: were a majority to start
-// empty, the group could never elect a leader.
-func (m *Manager) seed(row controller.Partition, name fsm.Replica) {
+// It returns false if the replica must start empty, because the parent was recovered without that
+// state. Otherwise it waits for the state: were a majority to start empty, none could lead.
+func (m *Manager) seed(row controller.Partition, name fsm.Replica) bool {
 	parent := m.set.Get(row.Seed.Parent)
 	if parent == nil {
-		return
+		return true
 	}
 	began := time.Now()
 	state, live := parent.machine.child(row.Seed.Split, row.ID)
 	if state == nil {
-		return
+		parentRow, _ := m.set.conf.Meta.State().Partition(parent.id)
+		return parentRow.Base < name.Incarnation || parentRow.Fenced(parent.group.Replica())
 	}
 	if err := m.set.createSeeded(row, name, state, live); err != nil {
 		m.log.Error("cannot seed a replica of a new partition; will retry", "partition", row.ID, "err", err)
-		return
+		return true
 	}
 	m.log.Info("split: seeded a replica of the new partition", "partition", row.ID, "replica", name, "took", time.Since(began))
+	return true
 }
 
 // createSeeded is Create for a replica that begins with a state. live, if not nil, is a machine in

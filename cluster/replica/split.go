@@ -154,7 +154,7 @@ func (r *Replica) publishSplit(ctx context.Context) error {
 // continueSplit takes the next step of a split as the leader of its parent or child. It reports
 // whether there is an unfinished split, during which the group's voters must stay as they are: the
 // child's replicas can be seeded only on their nodes.
-func (r *Replica) continueSplit(ctx context.Context) (unfinished bool) {
+func (s *Set) continueSplit(ctx context.Context, r *Replica) (unfinished bool) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
 	st := r.meta.State()
@@ -168,12 +168,20 @@ func (r *Replica) continueSplit(ctx context.Context) (unfinished bool) {
 	case outgoing && row.Range.Contains(out.Slots.First):
 		err = r.publishSplit(ctx)
 	case outgoing:
-		if !slices.ContainsFunc(st.Partitions(), func(p controller.Partition) bool { return p.Splitting() && p.Seed.Parent == r.id }) {
-			err = r.finishSplit(ctx, out)
+		child, _ := st.Partition(st.PartitionOf(out.Slots.First))
+		if child.Splitting() {
+			return row.Base < child.Target[0].Replica.Incarnation // a recovered parent must regain its replicas
 		}
+		// A child without a quorum may yet be recovered from this state; see Set.inherited.
+		probe, cancel := context.WithTimeout(ctx, rpc.PingTimeout)
+		defer cancel()
+		if _, err := configMethod.CallLeader(probe, s.conf.Router, rpc.GroupOf(child.ID), struct{}{}); err != nil {
+			return false
+		}
+		err = r.finishSplit(ctx, out)
 	case owned.Last > row.Range.Last:
 		// Either this leader has yet to apply a split, and the command will be rejected, or an
-		// unsafe recovery has continued from a replica that missed one. The child is more recent.
+		// unsafe recovery has continued from a replica that missed one.
 		err = r.beginSplit(ctx, splitRequest{owned, row.Range.Last + 1})
 	default:
 		return false

@@ -253,6 +253,8 @@ func (s *script) command(l line) Command {
 	case "admin-state":
 		duties := map[string]AdminState{"serving": Serving, "draining": Draining, "leaving": Leaving, "idle": 9}
 		return &SetAdminState{Now: s.now, Node: node, AdminState: duties[l.word(1)]}
+	case "split", "seeded", "restore-row":
+		return splitCommand(l)
 	case "recover":
 		return s.recovery(l)
 	case "recreate": // PARTITION@EPOCH NODE, and so on

@@ -66,6 +66,9 @@ func describeRow(p Partition) string {
 	if p.Bootstrapped {
 		s += " bootstrapped"
 	}
+	if p.Splitting() {
+		s += fmt.Sprintf(" seeded by split %d of %d", p.Seed.Split, p.Seed.Parent)
+	}
 	if p.Base > 0 {
 		s += fmt.Sprintf(" since %d of %s", p.Base, p.Adopt)
 	}
