@@ -90,7 +90,7 @@ var Mutants = []Mutant{
 	},
 	{
 		"dedup-off", "a duplicate key is recorded again",
-		[]Change{{"fsm/partition/machine.go", "c.Key); known {", `c.Key); known && !(t.journal.Len() > 1 && mutant.On("dedup-off")) {`}},
+		[]Change{{"fsm/partition/machine.go", "c.Key); known {", `c.Key); known && !(j.Len() > 1 && mutant.On("dedup-off")) {`}},
 	},
 	{
 		"stale-as-strong", "a default read is served from any replica's local state",
@@ -138,10 +138,10 @@ var Mutants = []Mutant{
 	{
 		"snapshot-forgets", "restoring a snapshot loses its idempotency keys",
 		[]Change{{
-			"fsm/partition/restore.go", "	t.log = t.journal.log\n",
-			`	t.log = t.journal.log
-	if mutant.On("snapshot-forgets") {
-		clear(t.journal.keys[1:])
+			"fsm/partition/restore.go", "	h.teams[j.team], s.lastTeam = j, j.team\n",
+			`	h.teams[j.team], s.lastTeam = j, j.team
+	for i := 1; i < j.Len() && mutant.On("snapshot-forgets"); i++ {
+		j.index[i].record ^= 1
 	}
 `,
 		}},
@@ -152,13 +152,19 @@ var Mutants = []Mutant{
 	},
 	{
 		"keeps-erased", "snapshots keep a journal that was replaced by a shorter one",
-		[]Change{{
-			"fsm/partition/tx.go", "	tx.team.log = tx.team.journal.log\n",
-			`	if len(tx.team.journal.log) > len(tx.team.log) || !mutant.On("keeps-erased") {
-		tx.team.log = tx.team.journal.log
+		[]Change{
+			{"fsm/partition/journal.go", "	Derived any\n", "	Derived any\n	replaced []byte\n"},
+			{"fsm/partition/tx.go", "	tx.hunt.teams[old.team] = tx.journal\n", `	tx.hunt.teams[old.team] = tx.journal
+	if mutant.On("keeps-erased") {
+		tx.journal.replaced = old.log
 	}
-`,
-		}},
+`},
+			{"fsm/partition/snapshot.go", "				fh.teams = append(fh.teams, frozenTeam{id, j.log})\n", `				fh.teams = append(fh.teams, frozenTeam{id, j.log})
+				if len(j.replaced) >= len(j.log) && mutant.On("keeps-erased") {
+					fh.teams[len(fh.teams)-1].log = j.replaced
+				}
+`},
+		},
 	},
 	{
 		"verify-leader", "a default read uses VerifyLeader instead of a read barrier",

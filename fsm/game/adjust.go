@@ -128,7 +128,7 @@ func (cmd *Adjust) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s", cmd.Clue)
 	case cmd.Kind == AdjustSolve:
 		return newRecord(now, e, h.solve(t, solved{clue: p.clue, practice: t.kind == Test, adjustment: e.id}, now, now)), nil
-	case cmd.Kind == AdjustUnsolve && !p.solved && p.pending == 0 && len(p.accepted) == 0:
+	case cmd.Kind == AdjustUnsolve && !p.solved && p.pending == 0 && p.accepted.len() == 0:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has not solved clue %s", cmd.Clue)
 	case cmd.Kind == AdjustUnsolve && p.solved:
 		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
@@ -220,7 +220,7 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 		p.granted += e.value
 		h.setProgress(t, p)
 	case AdjustCooldownReset:
-		for _, p := range append(slices.Clone(t.clues), t.progress(noClue)) {
+		for _, p := range append(slices.Collect(t.clues.all()), t.progress(noClue)) {
 			if p.strikes > 0 && (!e.hasClue || p.clue == e.clue) {
 				a.before = append(a.before, p.recorded())
 				p.strikes = 0
@@ -234,7 +234,7 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 		}
 	case AdjustUnsolve:
 		a.before = []progress{p.recorded()}
-		p.accepted, p.pending = nil, 0
+		p.accepted, p.pending = acceptances{}, 0
 		h.setProgress(t, p)
 	}
 	t.adjustments = append(t.adjustments, a)

@@ -58,9 +58,9 @@ func (d *Cooldown) wait(strikes uint32) fsm.Time {
 
 // nextAttempt returns when the cooldown of a clue ends, or 0 if it has none. It
 // uses the installed rules, so an edit also affects running cooldowns.
-func (r *ClueRule) nextAttempt(p progress, pauses fsm.Pauses) fsm.Time {
+func (r *ClueRule) nextAttempt(t *team, p progress, pauses fsm.Pauses) fsm.Time {
 	if wait := r.Cooldown.wait(p.strikes); wait > 0 && !p.solved {
-		return pauses.Add(p.lastStrike, duration(wait))
+		return pauses.Add(t.recordTime(p.lastStrike), duration(wait))
 	}
 	return 0
 }
@@ -75,11 +75,11 @@ func (r *ClueRule) limit(p progress) uint32 {
 }
 
 // checkAttempt returns AttemptsExhausted or Cooldown if the clue may not be answered.
-func (r *ClueRule) checkAttempt(p progress, pauses fsm.Pauses, imported bool, now fsm.Time) *fsm.Error {
+func (r *ClueRule) checkAttempt(t *team, p progress, pauses fsm.Pauses, imported bool, now fsm.Time) *fsm.Error {
 	if limit := r.limit(p); !p.solved && limit > 0 && p.attempts >= limit {
 		return fsm.Errorf(fsm.AttemptsExhausted, "all %d attempts on clue %s are spent", limit, r.ID)
 	}
-	if next := r.nextAttempt(p, pauses); !imported && now < next {
+	if next := r.nextAttempt(t, p, pauses); !imported && now < next {
 		return waitUntil(fsm.Cooldown, "too many wrong answers; this clue accepts no answer", next, now)
 	}
 	return nil

@@ -19,8 +19,10 @@ type Place struct {
 
 // Less reports whether p is listed before o.
 func (p Place) Less(o Place) bool {
-	if p.Key != o.Key {
-		return p.Key.Less(o.Key)
+	for i := range p.Key {
+		if p.Key[i] != o.Key[i] {
+			return p.Key[i] < o.Key[i]
+		}
 	}
 	return p.Team < o.Team
 }
@@ -109,8 +111,9 @@ func (p *Page) code(c *codec) {
 
 type board = btree.BTreeG[Place]
 
+// newBoard returns a tree with small nodes, because each solve shifts the rows of two of them.
 func newBoard() *board {
-	return btree.NewBTreeGOptions(Place.Less, btree.Options{NoLocks: true})
+	return btree.NewBTreeGOptions(Place.Less, btree.Options{NoLocks: true, Degree: 8})
 }
 
 // boards holds the overall leaderboard, and one per division that has rows.
@@ -139,16 +142,15 @@ func (h *ruleset) standing(t *team) standing {
 
 // move updates the leaderboards after a change of a team.
 func (h *hunt) move(before, after standing) {
-	h.boards.move(before, after)
-	h.unlisted.move(before, after)
+	if before != after {
+		h.boards.move(before, after)
+		h.unlisted.move(before, after)
+	}
 }
 
 func (b *boards) holds(s standing) bool { return s.competes && s.listed != b.unlisted }
 
 func (b *boards) move(before, after standing) {
-	if before == after {
-		return
-	}
 	if b.holds(before) {
 		b.all.Delete(before.place)
 		if d, ok := b.divisions.Get(before.division); ok {

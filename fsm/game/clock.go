@@ -117,10 +117,10 @@ func (h *ruleset) limitAt(t *team) fsm.Time {
 
 // finish returns t's progress on the finish clue, which is unsolved if there is none.
 func (h *ruleset) finish(t *team) progress {
-	if i, exists := h.index[h.rules.Finish]; exists {
-		return t.progress(h.numbers[i])
+	if h.finishClue == noClue {
+		return progress{}
 	}
-	return progress{}
+	return t.progress(h.finishClue)
 }
 
 // finishedPlay reports whether t has ended its play by finishing.

@@ -16,6 +16,8 @@ type codec struct {
 	// input is a copy of r's input or empty. If it is set, decoded strings are
 	// substrings of it and must be cloned before they are retained.
 	input string
+	// events provides the memory of decoded events. If it is nil, they are allocated.
+	events *foldScratch
 }
 
 // Value is a command, a result or a query response that has an encoding.
@@ -74,10 +76,15 @@ func marshal(v Value) []byte {
 }
 
 func unmarshal(b []byte, v Value) error {
-	c := &coder{reader: wire.Reader{B: b}}
-	c.r, c.input = &c.reader, string(b)
-	v.code(&c.codec)
+	c := new(coder)
+	v.code(c.decoder(b))
 	return c.reader.Done()
+}
+
+// decoder prepares c to decode b.
+func (c *coder) decoder(b []byte) *codec {
+	*c = coder{codec: codec{r: &c.reader, input: string(b)}, reader: wire.Reader{B: b}}
+	return &c.codec
 }
 
 // require fails decoding unless ok. It has no effect on encoding.
@@ -145,6 +152,48 @@ func optional[T any](c *codec, v **T, elem func(*codec, *T)) {
 		*v = new(T)
 	}
 	elem(c, *v)
+}
+
+// bitmap is a byte with one bit for each of up to eight fields that follow it. It keeps the most
+// frequent events small: a flag, or a field that is zero, takes only its bit.
+type bitmap struct {
+	c          *codec
+	offset     int   // of the byte, when encoding
+	bits, next uint8 // next is the bit of the next field
+}
+
+func (c *codec) bitmap() bitmap {
+	if c.w != nil {
+		c.w.U8(0)
+		return bitmap{c: c, offset: len(c.w.B) - 1, next: 1}
+	}
+	return bitmap{c: c, bits: c.r.U8(), next: 1}
+}
+
+func (b *bitmap) flag(v *bool) {
+	if b.c.w == nil {
+		*v = b.bits&b.next != 0
+	} else if *v {
+		b.bits |= b.next
+	}
+	b.next <<= 1
+}
+
+// sparse codes a field of b that is usually zero.
+func sparse[T comparable](b *bitmap, v *T, elem func(*codec, *T)) {
+	var zero T
+	present := *v != zero
+	if b.flag(&present); present {
+		elem(b.c, v)
+		b.c.require(*v != zero, "a field is present but zero")
+	}
+}
+
+func (b *bitmap) end() {
+	if b.c.w != nil {
+		b.c.w.B[b.offset] = b.bits
+	}
+	b.c.require(b.bits&^(b.next-1) == 0, "unknown field")
 }
 
 // list decodes at most limit elements. The slice grows as they are decoded, so a

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
@@ -122,46 +123,51 @@ func Decode(c *partition.Command) (Command, error) {
 
 // Execute implements partition.Hunt.
 func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (partition.Result, error) {
-	return h.handle(c, func(cmd Command, t *team) (Value, *fsm.Error) {
-		if err := h.checkRetired(t, cmd); err != nil {
-			return nil, err
-		}
-		rec, err := cmd.decide(h, t, now)
+	t, _ := tx.Derived().(*team)
+	return h.handle(c, t, func(cmd Command) (Value, *fsm.Error) {
+		err := h.checkRetired(t, cmd)
 		if err != nil {
 			return nil, err
 		}
+		rec := &h.scratch.record
+		if *rec, err = cmd.decide(h, t, now); err != nil {
+			return nil, err
+		}
 		if rec.rewrite != nil {
-			if err := h.commitRewrite(tx, c, &rec); err != nil {
-				return nil, err
-			}
-			t, _ = h.teams.Get(c.Team)
-			return cmd.result(h, t, &rec), nil
+			err = h.commitRewrite(tx, c, rec)
+		} else {
+			err = h.commit(tx, cmd, t, rec, now)
 		}
-		tags := rec.tags()
-		if t != nil {
-			h.settle(t, &rec)
-			tags |= t.inboxTag(&rec, tags)
+		if err != nil {
+			return nil, err
 		}
-		if u, ok := cmd.(unjournaled); ok {
-			if tags := u.apply(h, t, now); tags != 0 {
-				tx.Notify(tags)
-			}
-		}
-		if len(rec.events) > 0 {
-			if err := tx.Append(marshal(&rec), tags); err != nil {
-				return nil, err
-			}
-		}
-		if t == nil {
-			t, _ = h.teams.Get(c.Team)
-		}
-		return cmd.result(h, t, &rec), nil
+		t, _ = tx.Derived().(*team) // the command may have created, replaced or deleted it
+		return cmd.result(h, t, rec), nil
 	})
+}
+
+// commit appends the events that cmd has decided on. t is nil for a new team.
+func (h *hunt) commit(tx *partition.Tx, cmd Command, t *team, rec *record, now fsm.Time) *fsm.Error {
+	tags := rec.tags()
+	if t != nil {
+		h.settle(t, rec)
+		tags |= t.inboxTag(rec, tags)
+	}
+	if u, ok := cmd.(unjournaled); ok {
+		if tags := u.apply(h, t, now); tags != 0 {
+			tx.Notify(tags)
+		}
+	}
+	if len(rec.events) == 0 {
+		return nil
+	}
+	return tx.Append(h.scratch.encode(rec), tags)
 }
 
 // Replay implements partition.Hunt.
 func (h *hunt) Replay(c *partition.Command, stored partition.Record) (partition.Result, error) {
-	return h.handle(c, func(cmd Command, t *team) (Value, *fsm.Error) {
+	t, _ := h.teams.Get(c.Team)
+	return h.handle(c, t, func(cmd Command) (Value, *fsm.Error) {
 		rec := mustDecode(stored)
 		if !cmd.matches(h, rec) {
 			return nil, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key was used for a different request; choose a new one")
@@ -171,46 +177,42 @@ func (h *hunt) Replay(c *partition.Command, stored partition.Record) (partition.
 	})
 }
 
-// handle decodes and authorizes a command, and encodes the result of run. A
-// malformed body is rejected, not fatal: the layout of a kind never changes, so
-// every release rejects it too.
-func (h *hunt) handle(c *partition.Command, run func(Command, *team) (Value, *fsm.Error)) (partition.Result, error) {
+// handle decodes and authorizes a command for t, which is nil if the team does not exist, and
+// encodes the result of run. A malformed body is rejected, not fatal: the layout of a kind never
+// changes, so every release rejects it too.
+func (h *hunt) handle(c *partition.Command, t *team, run func(Command) (Value, *fsm.Error)) (partition.Result, error) {
 	spec, fatal := specOf(c.Kind)
 	if fatal != nil {
 		return partition.Result{}, fatal
 	}
-	cmd, malformed := Decode(c)
+	defer func() { h.scratch = scratch{} }()
+	cmd, malformed := h.scratch.decodeCommand(c)
 	if malformed != nil {
 		return partition.Result{Err: fsm.Errorf(fsm.Invalid, "malformed command")}, nil //nolint:nilerr // see above
 	}
-	t, err := h.authorize(spec, cmd)
+	if err := h.authorize(spec, cmd, t); err != nil {
+		return partition.Result{Err: err}, nil
+	}
+	v, err := run(cmd)
 	if err != nil {
 		return partition.Result{Err: err}, nil
 	}
-	v, err := run(cmd, t)
-	if err != nil {
-		return partition.Result{Err: err}, nil
-	}
-	return partition.Result{Body: marshal(v)}, nil
+	return partition.Result{Body: bytes.Clone(h.scratch.encode(v))}, nil
 }
 
-// authorize validates cmd and returns its team.
-func (h *hunt) authorize(spec *commandSpec, cmd Command) (*team, *fsm.Error) {
+// authorize validates cmd and its token.
+func (h *hunt) authorize(spec *commandSpec, cmd Command, t *team) *fsm.Error {
 	e := cmd.Header()
 	switch {
 	case e.Key == "" && !spec.optionalKey:
-		return nil, fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", partition.MaxKey)
+		return fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", partition.MaxKey)
 	case e.Generation != 0 && !spec.player:
-		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer may do this")
+		return fsm.Errorf(fsm.Forbidden, "only an organizer may do this")
 	}
-	if err := cmd.validate(); err != nil {
-		return nil, err
+	if err := cmd.validate(); err != nil || spec.optionalTeam {
+		return err
 	}
-	if spec.optionalTeam {
-		t, _ := h.teams.Get(e.Team)
-		return t, nil
-	}
-	return h.team(e.Team, e.Generation)
+	return h.checkToken(t, e.Team, e.Generation)
 }
 
 // field is a string of a command with its limit in bytes.

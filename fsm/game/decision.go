@@ -139,9 +139,9 @@ func (h *hunt) photoEffects(t *team, it *item, outcome ItemState, now fsm.Time) 
 		return nil
 	}
 	switch {
-	case len(after.accepted) > len(before.accepted) && solver != 0 && !before.solved:
+	case after.accepted.len() > before.accepted.len() && solver != 0 && !before.solved:
 		return solveAtGuess(h, t, it.clue, solver, now)
-	case len(after.accepted) < len(before.accepted) && solver == 0 && before.solved && before.solvedBy == 0:
+	case after.accepted.len() < before.accepted.len() && solver == 0 && before.solved && before.solvedBy == 0:
 		return []event{&unsolved{clue: it.clue, award: before.award}}
 	}
 	return nil
@@ -150,12 +150,13 @@ func (h *hunt) photoEffects(t *team, it *item, outcome ItemState, now fsm.Time) 
 // withOutcome returns the progress of a photo's clue once the photo has the given outcome.
 func (t *team) withOutcome(p progress, it *item, outcome ItemState) progress {
 	counts := outcome == ItemAccepted || outcome == ItemOpen && it.counted
-	i, listed := slices.BinarySearchFunc(p.accepted, it.seq, func(a acceptance, seq uint32) int { return int(a.seq) - int(seq) })
+	accepted := p.accepted.list()
+	i, listed := slices.BinarySearchFunc(accepted, it.seq, func(a acceptance, seq uint32) int { return int(a.seq) - int(seq) })
 	switch {
 	case counts && !listed && !(it.counted && it.outcome == ItemAccepted): // not if an adjustment has revoked it since
-		p.accepted = slices.Insert(slices.Clone(p.accepted), i, acceptance{seq: it.seq, part: find[*submitted](t.record(it.seq)).part})
+		p.accepted = acceptancesOf(slices.Insert(slices.Clone(accepted), i, acceptance{seq: it.seq, part: find[*submitted](t.record(it.seq)).part}))
 	case !counts && listed:
-		p.accepted = append([]acceptance(nil), slices.Concat(p.accepted[:i], p.accepted[i+1:])...)
+		p.accepted = acceptancesOf(slices.Concat(accepted[:i], accepted[i+1:]))
 	}
 	switch {
 	case it.counted:
@@ -177,8 +178,9 @@ func (h *hunt) partsOf(clue uint32) PartsRule {
 
 // solvedBy returns the journal position of the accepted guess that completes the clue, or 0.
 func (r PartsRule) solvedBy(p progress) uint32 {
-	for i, a := range p.accepted {
-		if r.found(progress{accepted: p.accepted[:i+1]}) >= r.Needed {
+	accepted := p.accepted.list()
+	for i, a := range accepted {
+		if r.found(progress{accepted: acceptancesOf(accepted[:i+1])}) >= r.Needed {
 			return a.seq
 		}
 	}
@@ -186,7 +188,7 @@ func (r PartsRule) solvedBy(p progress) uint32 {
 }
 
 func (p progress) hasAccepted(seq uint32) bool {
-	return slices.ContainsFunc(p.accepted, func(a acceptance) bool { return a.seq == seq })
+	return slices.ContainsFunc(p.accepted.list(), func(a acceptance) bool { return a.seq == seq })
 }
 
 func (cmd *Decide) matches(_ *hunt, rec *record) bool {

@@ -78,7 +78,7 @@ func codeEvent(c *codec, e *event) {
 		return
 	}
 	if c.r != nil {
-		*e = events[tag]()
+		*e = c.events.newEvent(tag)
 	}
 	(*e).code(c)
 }
@@ -113,20 +113,21 @@ func mustDecode(stored partition.Record) *record {
 // It works from the stored bytes even during Apply, so a field that is missing
 // from an event's encoding has no effect from the start, not just after a restore.
 func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
+	defer func() { h.foldScratch = foldScratch{} }()
 	stored := j.At(j.Len() - 1)
 	spec, err := specOf(stored.Kind)
 	if err != nil {
 		return err
 	}
-	var rec record
-	if err := unmarshal(stored.Data, &rec); err != nil {
+	rec, err := h.foldScratch.decode(stored.Data)
+	if err != nil {
 		return err
 	}
 	if gone, ok := rec.events[0].(*deleted); ok && j.Len() == 1 && len(rec.events) == 1 {
 		h.deleted.Set(id, gone)
 		return nil
 	}
-	t, exists := h.teams.Get(id)
+	t, exists := j.Derived.(*team)
 	switch _, registers := rec.events[0].(*registered); {
 	case exists == registers || !exists && j.Len() > 1:
 		return errors.New("the first record, and no other, must register the team")
@@ -135,6 +136,7 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 	case !exists:
 		t = &team{id: id, journal: j}
 		h.teams.Set(id, t)
+		j.Derived = t
 	}
 	before := h.standing(t)
 	for _, e := range rec.events {
@@ -142,18 +144,15 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 			return err
 		}
 	}
-	if rec.scored() {
-		t.totals = h.scoring.total(t, never)
-		h.tally.newest = max(h.tally.newest, t.changedAt)
-	}
+	h.updateTotals(t, rec)
 	if rec.changesScore() {
-		t.changes = append(t.changes, uint32(j.Len()-1))
+		t.markLast(markScore)
 	}
 	if spec.player {
-		t.stored += len(stored.Key) + len(stored.Data) + bytesPerRecord
+		t.stored += int32(len(stored.Key) + len(stored.Data) + bytesPerRecord)
 	}
 	h.inbox.update(t)
-	t.indexMilestone(&rec)
+	t.indexMilestone(rec)
 	h.move(before, h.standing(t))
 	return nil
 }

@@ -242,10 +242,10 @@ const maxImportWork = 1 << 26
 func (t *team) foldCost() int {
 	const itemCost = 8 // of deriving an item's state, in addition to the search of the accepted guesses
 	accepted := 0
-	for i := range t.clues {
-		accepted = max(accepted, len(t.clues[i].accepted))
+	for p := range t.clues.all() {
+		accepted = max(accepted, p.accepted.len())
 	}
-	return len(t.clues) + len(t.charges) + len(t.adjustments) + len(t.corrections) + accepted + len(t.items)*(itemCost+accepted)
+	return t.clues.len() + len(t.charges) + len(t.adjustments) + len(t.corrections) + accepted + len(t.items)*(itemCost+accepted)
 }
 
 // newRecords returns the records that follow the team's journal.

@@ -111,7 +111,7 @@ func (q Reader) Feed(ref fsm.HuntRef, f FeedQuery, limit int, keep func(answer s
 		if (f.Clue == "" || f.Clue == h.clueID(e.clue)) && (f.Verdict == nil || *f.Verdict == e.verdict) && keep(e.answer) {
 			stored := head.t.journal.At(int(head.Seq - 1))
 			s := h.submission(string(stored.Key), mustDecode(stored))
-			page.Rows, size = append(page.Rows, FeedRow{last, head.t.name, *s}), size+len(s.Answer)+len(s.Player)+len(s.Reply)
+			page.Rows, size = append(page.Rows, FeedRow{last, head.t.name, s}), size+len(s.Answer)+len(s.Player)+len(s.Reply)
 		}
 	}
 }
@@ -128,7 +128,7 @@ type feedHeads []feedHead
 
 // add appends a team, unless it cannot have a selected submission.
 func (hs *feedHeads) add(t *team, f *FeedQuery) {
-	if len(t.answers) > 0 && t.lastEvent >= f.Since && (f.Verdict == nil || t.verdicts[*f.Verdict] > 0) {
+	if t.submissions() > 0 && t.lastEvent >= f.Since && (f.Verdict == nil || t.verdicts[*f.Verdict] > 0) {
 		*hs = append(*hs, feedHead{FeedPosition{t.lastEvent, t.id, WholeTeam}, t})
 	}
 }
@@ -180,9 +180,9 @@ func (t *team) lastSubmission(seq uint32) uint32 {
 // older than p. Only submissions are compared, because other records may be out of order.
 func (t *team) recordsBefore(p *FeedPosition) uint32 {
 	if p == nil || t.lastEvent < p.At {
-		return uint32(len(t.answers))
+		return uint32(t.journal.Len())
 	}
-	return uint32(sort.Search(len(t.answers), func(i int) bool {
+	return uint32(sort.Search(t.journal.Len(), func(i int) bool {
 		seq := t.lastSubmission(uint32(i + 1))
 		return seq != 0 && FeedPosition{t.recordTime(seq), t.id, seq}.Compare(*p) >= 0
 	}))

@@ -219,7 +219,7 @@ func TestRegistriesAreCovered(t *testing.T) {
 }
 
 func TestDigestHashCollision(t *testing.T) {
-	if hashAnswer(0, 1<<32) != hashAnswer(0, 1) {
+	if answerMark(0, 1<<32) != answerMark(0, 1) {
 		t.Fatal("the digests do not collide")
 	}
 	m := populated(t, 1, 0)

@@ -1,7 +1,6 @@
 package game
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -112,27 +111,24 @@ func (r *PartsRule) found(p progress) (n uint32) {
 	return n
 }
 
-// acceptance refers to a submission that solved a clue or a part of it.
-type acceptance struct {
-	seq  uint32 // position in the team's journal, from 1
-	part uint32
-}
-
 func (p progress) hasPart(id uint32) bool {
-	return slices.ContainsFunc(p.accepted, func(a acceptance) bool { return a.part == id })
+	return slices.ContainsFunc(p.accepted.list(), func(a acceptance) bool { return a.part == id })
 }
 
 // noClue is the clue number of a code that belongs to no unlocked clue. Such codes
-// are counted in team.unknownCodes.
+// are counted in team.codeStrikes.
 const noClue = MaxClueIDs
 
 // resolve returns the clue that the submission is for, or "" for a code that
 // belongs to no unlocked clue.
 func (cmd *Submit) resolve(h *hunt, t *team, now fsm.Time) fsm.ClueID {
-	if i, ok := h.index[cmd.Target]; cmd.Clue == "" && ok && h.unlockedAt(t, i) <= now {
+	if cmd.Clue != "" {
+		return cmd.Clue
+	}
+	if i, ok := h.index[cmd.Target]; ok && h.unlockedAt(t, i) <= now {
 		return cmd.Target
 	}
-	return cmd.Clue
+	return ""
 }
 
 // rejection returns the error for a guess that the leader could not judge. It
@@ -159,8 +155,8 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *team, e *submitted) *fsm.Error 
 	}
 	cooldown := &h.rules.CodeCooldown
 	e.clue, e.verdict = noClue, VerdictIncorrect
-	if cooldown.enabled() && !cmd.imported() && !t.wasIncorrect(noClue, cmd.Digest) {
-		e.strike, e.wait = true, cooldown.wait(t.unknownCodes.strikes+1)
+	if repeated, _ := cmd.repeats(h, t, noClue); cooldown.enabled() && !cmd.imported() && !repeated {
+		e.strike, e.wait = true, cooldown.wait(t.codeStrikes+1)
 	}
 	return nil
 }
@@ -172,7 +168,7 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *team, now fsm.Time) *fsm.Error 
 		return nil
 	}
 	rule := ClueRule{Cooldown: h.rules.CodeCooldown}
-	if next := rule.nextAttempt(t.unknownCodes, h.rules.Pauses); now < next {
+	if next := rule.nextAttempt(t, t.progress(noClue), h.rules.Pauses); now < next {
 		return waitUntil(fsm.Cooldown, "too many unknown codes; no code is accepted", next, now)
 	}
 	return nil
@@ -180,8 +176,8 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *team, now fsm.Time) *fsm.Error 
 
 // accept returns the verdict of a guess that matched an answer of an unsolved clue.
 // e.found counts the parts that were found before it.
-func (cmd *Submit) accept(t *team, rule *ClueRule, p progress, e *submitted) Verdict {
-	if cmd.Media != "" && t.sentPhoto(p.clue, cmd.Digest) { // or a revoked photo could be sent again
+func (cmd *Submit) accept(h *hunt, t *team, rule *ClueRule, p progress, e *submitted) Verdict {
+	if cmd.Media != "" && t.sentPhoto(&h.scratch.guesses, p.clue, cmd.Digest) { // or a revoked photo could be sent again
 		return VerdictDuplicate
 	}
 	if cmd.Match == Pending {
@@ -205,8 +201,8 @@ func (cmd *Submit) accept(t *team, rule *ClueRule, p progress, e *submitted) Ver
 }
 
 // sentPhoto reports whether the photo has been accepted or queued for review before.
-func (t *team) sentPhoto(clue uint32, digest uint64) bool {
-	for e := range t.sameAnswers(clue, digest) {
+func (t *team) sentPhoto(d *guessDecoder, clue uint32, digest uint64) bool {
+	for e := range t.sameAnswers(d, clue, digest) {
 		if e.verdict == VerdictCorrect || e.verdict == VerdictPartial || e.verdict == VerdictPending {
 			return true
 		}
@@ -242,8 +238,9 @@ func (t *team) viewGuesses(v *Clue, rule *ClueRule, p progress) {
 			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media, Player: abbreviate(e.player),
 		})
 	}
-	for i, a := range p.accepted {
-		repeated := progress{accepted: p.accepted[:i]}.hasPart(a.part)
+	accepted := p.accepted.list()
+	for i, a := range accepted {
+		repeated := progress{accepted: acceptancesOf(accepted[:i])}.hasPart(a.part)
 		if !repeated && (p.solved || slices.Contains(rule.Parts.IDs, a.part)) {
 			show(a.seq)
 		}
@@ -256,6 +253,7 @@ func (t *team) viewGuesses(v *Clue, rule *ClueRule, p progress) {
 // restoreGuesses reverses the effect of an AdjustUnsolve on a clue's guesses. It keeps
 // what the team has sent since.
 func (p *progress) restoreGuesses(was progress) {
-	p.accepted, p.pending = slices.Concat(was.accepted, p.accepted), max(p.pending, was.pending)
-	slices.SortFunc(p.accepted, func(a, b acceptance) int { return cmp.Compare(a.seq, b.seq) })
+	accepted := slices.Concat(was.accepted.list(), p.accepted.list())
+	slices.SortFunc(accepted, acceptance.compare)
+	p.accepted, p.pending = acceptancesOf(accepted), max(p.pending, was.pending)
 }

@@ -40,6 +40,10 @@ type hunt struct {
 	joinCodes *btree.BTreeG[joinEntry]
 	inbox     inbox
 	claims    claims // part of State; some may no longer be in effect
+
+	// These are zero between commands, so that they do not keep an entry in memory.
+	scratch     scratch
+	foldScratch foldScratch
 }
 
 // ruleset is the installed version of a hunt. Its methods evaluate the rules for one
@@ -53,6 +57,8 @@ type ruleset struct {
 	index   map[fsm.ClueID]int    // position in rules.Clues
 	gates   gateIndex
 	scoring scoring
+
+	finishClue uint32 // the number of rules.Finish, or noClue
 }
 
 // huntState is the part of a hunt that depends on earlier versions of its rules.
@@ -177,6 +183,10 @@ func (h *ruleset) indexRules() {
 	for i := range clues {
 		h.index[clues[i].ID], h.numbers[i] = i, h.number[clues[i].ID]
 		h.durable.kept[h.numbers[i]] = clues[i].Points - clues[i].MaxDecay
+	}
+	h.finishClue = noClue
+	if i, exists := h.index[h.rules.Finish]; exists {
+		h.finishClue = h.numbers[i]
 	}
 	h.scoring = newScoring(h.rules, h.numbers, h.durable.kept)
 }

@@ -192,9 +192,9 @@ func (q Reader) Item(ref fsm.HuntRef, id fsm.TeamID, r ItemRef) (*ItemDetail, er
 }
 
 func (h *hunt) recentGuesses(t *team, it *item) (guesses []Entry) {
-	last := uint32(len(t.answers))
+	last := t.lastSubmission(uint32(t.journal.Len()))
 	for seq := last; seq > 0 && last-seq < maxGuessesRead && len(guesses) < maxRecentGuesses; seq-- {
-		if t.answers[seq-1] == 0 || seq == it.seq {
+		if !t.isSubmission(seq) || seq == it.seq {
 			continue
 		}
 		rec := t.record(seq)

@@ -1,17 +1,13 @@
 package game
 
-import (
-	"slices"
-
-	"cairn/fsm"
-)
+import "cairn/fsm"
 
 // The late penalty is derived, not recorded: it follows edits of the hunt's clock and
 // of a team's start and limit. team.score excludes it, and everything that is shown
 // or ranked includes it.
 
 // score returns t's score after the late penalty.
-func (h *ruleset) score(t *team) int64 { return t.score - h.latePoints(t, t.score, t.clues) }
+func (h *ruleset) score(t *team) int64 { return t.score - h.latePoints(t, t.score, &t.clues) }
 
 // lateAfter returns the time after which t's solves are penalized, or never.
 func (h *ruleset) lateAfter(t *team) fsm.Time {
@@ -25,20 +21,18 @@ func (h *ruleset) lateAfter(t *team) fsm.Time {
 // team is late until its finish or, without one, its last own solve. A solve that an
 // organizer granted does not count unless it is the finish, because it corrects
 // earlier play. Neither does one that was on time by its claim.
-func (h *ruleset) latePoints(t *team, score int64, solves []progress) int64 {
+func (h *ruleset) latePoints(t *team, score int64, solves *progressTable) int64 {
 	limit := h.lateAfter(t)
 	if limit == never || score <= 0 {
 		return 0
 	}
-	finish, finished := h.number[h.rules.Finish], never
-	if _, exists := h.index[h.rules.Finish]; exists {
-		if i := slices.IndexFunc(solves, func(p progress) bool { return p.ranked && p.clue == finish }); i >= 0 {
-			finished = solves[i].solvedAt
-		}
+	finished := never
+	if p := solves.get(h.finishClue); p.ranked {
+		finished = p.solvedAt
 	}
 	end := limit
-	for _, p := range solves {
-		counts := p.solvedBy == 0 || finished != never && p.clue == finish
+	for p := range solves.all() {
+		counts := p.solvedBy == 0 || finished != never && p.clue == h.finishClue
 		if p.ranked && counts && p.solvedAt <= finished && !h.inGrace(limit, p.claimedAt, p.solvedAt) {
 			end = max(end, p.solvedAt)
 		}
@@ -53,9 +47,9 @@ func (h *ruleset) settle(t *team, rec *record) {
 	if rec.score = t.score + rec.points(); max(rec.at, t.lastEvent) <= h.lateAfter(t) {
 		return
 	}
-	after := ledger{h: h, t: t, solves: slices.Clone(t.clues)}
+	after := ledger{h: h, t: t, solves: t.clues.clone()}
 	for _, e := range rec.events {
 		after.apply(e, rec.at)
 	}
-	rec.score -= h.latePoints(t, rec.score, after.solves)
+	rec.score -= h.latePoints(t, rec.score, &after.solves)
 }

@@ -15,7 +15,7 @@ type ledger struct {
 	valuer *valuer  // may be nil
 	cutoff fsm.Time // the team's own events from this time on are ignored; 0 if none are
 
-	solves []progress
+	solves progressTable
 	score  int64 // before the late penalty
 	late   int64
 }
@@ -34,13 +34,12 @@ func (l *ledger) apply(e event, at fsm.Time) {
 	case *solved:
 		if p := e.apply(&l.h.scoring, l.t, progress{clue: e.clue}, at); p.solvedBy != 0 || !hidden(p.solvedAt) {
 			p.award = l.valuer.award(l.t.id, &p)
-			l.solves, l.score = append(l.solves, p), l.score+p.award
+			l.solves.set(p)
+			l.score += p.award
 		}
 	case *unsolved:
-		if i := slices.IndexFunc(l.solves, func(p progress) bool { return p.clue == e.clue }); i >= 0 {
-			l.score -= l.solves[i].award
-			l.solves = slices.Delete(l.solves, i, i+1)
-		}
+		l.score -= l.solves.get(e.clue).award
+		l.solves.set(progress{clue: e.clue})
 	case *hintTaken, *skipped:
 		if l.h.scoring.during(l.t, 0, at) && !hidden(at) {
 			l.score += e.points()
@@ -62,26 +61,27 @@ func (l *ledger) apply(e event, at fsm.Time) {
 
 // settle updates the late penalty, and returns the score after it.
 func (l *ledger) settle() int64 {
-	l.late = l.h.latePoints(l.t, l.score, l.solves)
+	l.late = l.h.latePoints(l.t, l.score, &l.solves)
 	return l.score - l.late
 }
 
 // seek positions a new ledger after n records. It decodes only those that can change the score.
 func (l *ledger) seek(n uint32) {
-	if k := len(l.t.changes); k > 0 && l.t.changes[k-1] < n { // the usual case of a stream: only wrong answers follow
+	changes := l.t.marked(markScore, nil)
+	if k := len(changes); k > 0 && changes[k-1] <= n { // the usual case of a stream: only wrong answers follow
 		own := l.t
 		if l.valuer != nil {
 			own = l.valuer.value(l.t, never)
 		}
-		l.score, l.solves = own.score, slices.Clone(own.clues)
+		l.score, l.solves = own.score, own.clues.clone()
 		l.settle()
 		return
 	}
-	for _, i := range l.t.changes {
-		if i >= n {
+	for _, seq := range changes {
+		if seq > n {
 			break
 		}
-		rec := mustDecode(l.t.journal.At(int(i)))
+		rec := l.t.record(seq)
 		for _, e := range rec.events {
 			l.apply(e, rec.at)
 		}
@@ -155,9 +155,10 @@ type step struct {
 // steps returns t's changes in the order of time. A solve that was granted for an earlier guess
 // takes effect at that guess, but not before the previous change of the same clue.
 func (t *team) steps() []step {
-	steps, latest := make([]step, len(t.changes)), map[uint32]fsm.Time{}
-	for n, i := range t.changes {
-		rec := mustDecode(t.journal.At(int(i)))
+	changes := t.marked(markScore, nil)
+	steps, latest := make([]step, len(changes)), map[uint32]fsm.Time{}
+	for n, seq := range changes {
+		rec := t.record(seq)
 		steps[n] = step{rec, rec.at}
 		if e := find[*solved](rec); e != nil {
 			if find[*undone](rec) == nil {

@@ -68,18 +68,13 @@ func (p *Milestones) code(c *codec) {
 	text(c, &p.Waiting)
 }
 
-// milestone indexes a record of a team's journal. The times in a team's index never decrease.
-type milestone struct {
-	at  fsm.Time
-	seq uint32
-}
-
 // indexMilestone is called once the team's last record is folded. A record that only moves a solve
-// in time is no milestone.
+// in time is no milestone. The times of a team's milestones never decrease.
 func (t *team) indexMilestone(rec *record) {
 	seq := uint32(t.journal.Len())
 	if find[*solved](rec) != nil && find[*unsolved](rec) == nil || t.item(seq) != nil {
-		t.milestones = append(t.milestones, milestone{rec.at, seq})
+		t.markLast(markMilestone)
+		t.lastMilestone = rec.at
 	}
 }
 
@@ -92,23 +87,31 @@ func (q Reader) Milestones(id fsm.HuntID, inc fsm.Incarnation, after Cursor, lim
 		return page
 	}
 	var found []Cursor
+	var seqs []uint32
+	worst := Cursor{At: never} // a milestone that follows it cannot be among the first limit
 	trim := func() {
 		slices.SortFunc(found, Cursor.Compare)
-		found = found[:min(len(found), limit)]
+		if len(found) >= limit {
+			found, worst = found[:limit], found[limit-1]
+		}
 	}
 	h.teams.Scan(func(id fsm.TeamID, t *team) bool {
-		cursor := func(i int) Cursor { return Cursor{t.milestones[i].at, id, t.milestones[i].seq} }
-		n := len(t.milestones)
-		if n == 0 || cursor(n-1).Compare(after) <= 0 {
+		if t.lastMilestone < after.At {
 			return true
 		}
-		first := sort.Search(n, func(i int) bool { return cursor(i).Compare(after) > 0 })
-		for i := first; i < min(n, first+limit); i++ {
-			if t.milestones[i].at < now {
-				found = append(found, cursor(i))
-			} else {
-				page.Waiting = id
+		seqs = t.marked(markMilestone, seqs[:0])
+		cursor := func(i int) Cursor { return Cursor{t.recordTime(seqs[i]), id, seqs[i]} }
+		first := sort.Search(len(seqs), func(i int) bool { return cursor(i).Compare(after) > 0 })
+		end := min(len(seqs), first+limit)
+		if first < end && t.lastMilestone >= now && cursor(end-1).At >= now {
+			page.Waiting = id
+		}
+		for i := first; i < end; i++ {
+			k := cursor(i)
+			if k.At >= now || k.Compare(worst) > 0 {
+				break
 			}
+			found = append(found, k)
 		}
 		if len(found) > 4*limit {
 			trim()

@@ -45,8 +45,8 @@ func (q Reader) lookup(id fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, gene
 	if h == nil {
 		return nil, nil, fsm.Errorf(fsm.NotFound, "there is no hunt %s", id)
 	}
-	t, err := h.team(team, generation)
-	if err != nil {
+	t, _ := h.teams.Get(team)
+	if err := h.checkToken(t, team, generation); err != nil {
 		return nil, nil, err
 	}
 	return h, t, nil
@@ -106,14 +106,14 @@ func (q Reader) Submissions(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID,
 	}
 	var out []Submission
 	number, size := uint32(t.submissions()), 0
-	for i := len(t.answers) - 1; i >= 0 && len(out) < limit && size <= maxPageText; i-- {
-		if t.answers[i] == 0 {
+	for i := t.journal.Len() - 1; i >= 0 && len(out) < limit && size <= maxPageText; i-- {
+		if t.mark(i)&markSubmission == 0 {
 			continue
 		}
 		if below == 0 || number < below {
 			stored := t.journal.At(i)
 			s := h.submission(string(stored.Key), mustDecode(stored))
-			out, size = append(out, *s), size+len(s.Answer)+len(s.Player)+len(s.Reply)
+			out, size = append(out, s), size+len(s.Answer)+len(s.Player)+len(s.Reply)
 		}
 		number--
 	}

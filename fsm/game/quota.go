@@ -15,14 +15,14 @@ const (
 	SolveQuota = 8 << 10
 )
 
-// Memory used by indexes and derived state.
+// What the quota charges for indexes and derived state.
 const (
 	bytesPerRecord = 16
 	bytesPerClue   = 104
 )
 
 // size returns the bytes that count against the quota.
-func (t *team) size() int { return t.stored + bytesPerClue*len(t.clues) }
+func (t *team) size() int { return int(t.stored) + bytesPerClue*t.clues.len() }
 
 // quota returns the size at which requests with a token of this generation are
 // rejected. Only the first token of a self-registered team has the small quota,
@@ -78,7 +78,7 @@ func (q Reader) CheckRepeat(c *Submit) error {
 	}
 	repeats := t.progress(n).solved
 	if c.Match != Correct {
-		for range t.sameAnswers(n, c.Digest) {
+		for range t.sameAnswers(new(guessDecoder), n, c.Digest) {
 			repeats = true
 			break
 		}

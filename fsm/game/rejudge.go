@@ -121,7 +121,7 @@ func (cmd *Rejudge) review(h *hunt, t *team) (*review, *fsm.Error) {
 // without being accepted. Revoking a solve or a part would overlook it.
 func (r *review) guessedSince(m Mark) bool {
 	var d guessDecoder
-	for seq := m.Seq + 1; int(seq) <= len(r.t.answers); seq++ {
+	for seq := m.Seq + 1; int(seq) <= r.t.journal.Len(); seq++ {
 		if r.t.isSubmission(seq) {
 			if e, _ := d.decode(r.t, seq); e.clue == r.was.clue && (e.verdict == VerdictAlreadySolved || e.verdict == VerdictDuplicate) {
 				return true
@@ -158,7 +158,7 @@ func (r *review) candidates() (list []acceptance) {
 			list = append(list, acceptance{g.Seq, g.Part})
 		}
 	}
-	for _, a := range r.was.accepted {
+	for _, a := range r.was.accepted.list() {
 		_, right := slices.BinarySearchFunc(r.Right, a.seq, func(g RightGuess, seq uint32) int { return cmp.Compare(g.Seq, seq) })
 		_, wrong := slices.BinarySearch(r.Wrong, a.seq)
 		wrong = wrong && !r.isErased(a)
@@ -182,7 +182,7 @@ func (r *review) accepted() (list []acceptance, complete bool) {
 		if parts.Needed == 0 {
 			return []acceptance{a}, true
 		}
-		if slices.Contains(parts.IDs, a.part) && !(progress{accepted: list}).hasPart(a.part) {
+		if slices.Contains(parts.IDs, a.part) && !(progress{accepted: acceptancesOf(list)}).hasPart(a.part) {
 			if list = append(list, a); len(list) == int(parts.Needed) {
 				return list, true
 			}
@@ -208,7 +208,7 @@ func (r *review) isWholePhoto(a acceptance) bool { return a.part == 0 && r.isPho
 // and support the solve again if a later rejudge takes the others away.
 func (r *review) withPhotos(list []acceptance) []acceptance {
 	all := slices.Clone(list)
-	for _, a := range r.was.accepted {
+	for _, a := range r.was.accepted.list() {
 		if r.isPhoto(a) && !slices.Contains(list, a) {
 			all = append(all, a)
 		}
@@ -244,7 +244,7 @@ func (r *review) events(now fsm.Time) []event {
 			return nil // the guess was made outside the hunt, and the team would lose its points
 		}
 	default:
-		after := progress{accepted: accepted}
+		after := progress{accepted: acceptancesOf(accepted)}
 		if !r.was.solved && !slices.ContainsFunc(r.rule.Parts.IDs, func(id uint32) bool { return r.was.hasPart(id) != after.hasPart(id) }) {
 			return nil
 		}

@@ -63,7 +63,7 @@ func (e *rejudged) fold(h *hunt, t *team, at fsm.Time) error {
 		return err
 	}
 	p := t.progress(e.clue)
-	p.accepted = e.accepted
+	p.accepted = acceptancesOf(e.accepted)
 	if slices.ContainsFunc(e.accepted, func(a acceptance) bool { return !t.isSubmission(a.seq) }) || e.guess != 0 && !p.hasAccepted(e.guess) {
 		return errors.New("the rejudge accepts a guess that does not exist")
 	}
@@ -222,19 +222,15 @@ func (cmd *Rejudge) hasForeignCode(t *team, clue uint32) bool {
 // afterRejudge returns a copy of t with the solves, guesses and charges that rec leads to.
 func afterRejudge(h *hunt, t *team, rec *record) *team {
 	e, after := find[*rejudged](rec), *t
-	after.clues, after.charges = slices.Clone(t.clues), slices.Clone(t.charges)
+	after.clues, after.charges = t.clues.clone(), slices.Clone(t.charges)
 	for _, r := range e.charges {
 		after.charges[r.charge].refunded = !r.reversed
 	}
 	p := t.progress(e.clue)
-	p.accepted, p.solved, p.ranked, p.award = e.accepted, false, false, 0
+	p.accepted, p.solved, p.ranked, p.award = acceptancesOf(e.accepted), false, false, 0
 	if solve := find[*solved](rec); solve != nil {
 		p = solve.apply(&h.scoring, t, p, rec.at)
 	}
-	if i, found := t.search(e.clue); found {
-		after.clues[i] = p
-	} else {
-		after.clues = slices.Insert(after.clues, i, p)
-	}
+	after.clues.set(p)
 	return &after
 }

@@ -155,7 +155,7 @@ func (u *unlocks) stuck(k *Clock, now fsm.Time) time.Duration {
 		return 0
 	}
 	advanced, since := u.h.firstPlay(u.t), never
-	for _, p := range u.t.clues {
+	for p := range u.t.clues.all() {
 		if at := p.doneAt(); at != never {
 			advanced = max(advanced, at)
 		}
@@ -252,7 +252,7 @@ func (u *unlocks) reportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.T
 	c := ClueProgress{ID: rule.ID, State: u.state(i, p, now), UnlockedAt: unlockedAt, Attempts: p.attempts}
 	switch c.State {
 	case ClueSolved:
-		c.DoneAt, c.Guessed = p.solvedAt, len(p.accepted) > 0
+		c.DoneAt, c.Guessed = p.solvedAt, p.accepted.len() > 0
 	case ClueSkipped:
 		c.DoneAt = p.skippedAt
 	case ClueOpen:

@@ -164,7 +164,7 @@ func (s *Scan) choose(h *hunt, t *team, seq uint32, d *guessDecoder) (g Recorded
 	e, at := d.decode(t, seq)
 	g = RecordedGuess{Seq: seq, Answer: e.answer, Position: e.position}
 	if e.implicit { // it may be the code of any clue now, and a rejudge may have accepted it for any
-		for _, p := range t.clues {
+		for p := range t.clues.all() {
 			g.addAcceptance(h, p)
 		}
 		return g, s.Purpose != ScanWrong
@@ -195,11 +195,6 @@ func (g *RecordedGuess) addAcceptance(h *hunt, p progress) {
 	}
 }
 
-// isSubmission reports whether the journal has a submission at a position, counting from 1.
-func (t *team) isSubmission(seq uint32) bool {
-	return seq > 0 && int64(seq) <= int64(len(t.answers)) && t.answers[seq-1] != 0
-}
-
 // recordTime returns the time of the record at a position, which is the record's first field.
 func (t *team) recordTime(seq uint32) fsm.Time {
 	r := wire.Reader{B: t.journal.At(int(seq - 1)).Data}
@@ -216,10 +211,9 @@ type guessDecoder struct {
 // decode returns the submission at a position of the journal. It is valid until the next call.
 func (d *guessDecoder) decode(t *team, seq uint32) (*submitted, fsm.Time) {
 	data := t.journal.At(int(seq - 1)).Data
-	d.reader, d.event = wire.Reader{B: data}, submitted{}
-	d.r, d.input = &d.reader, string(data)
+	d.event = submitted{}
 	var rec record
-	rec.codeHeader(&d.codec)
+	rec.codeHeader(d.decoder(data))
 	d.r.Uvarint() // the number of events
 	d.r.Uvarint() // the tag of the first
 	d.event.code(&d.codec)

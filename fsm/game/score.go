@@ -87,14 +87,14 @@ type totals struct {
 	changedAt fsm.Time // of the latest ranked solve, charge or correction
 }
 
-func (sum *totals) addSolve(p *progress) {
+func (sum *totals) addSolve(p progressRow) {
 	if !p.ranked {
 		return
 	}
-	sum.score += p.award
+	sum.score += int64(p.award)
 	sum.solves++
 	sum.lastSolve, sum.changedAt = max(sum.lastSolve, p.solvedAt), max(sum.changedAt, p.solvedAt)
-	if p.award > 0 && p.solvedBy == 0 {
+	if p.award > 0 && !p.adjusted {
 		sum.lastScore = max(sum.lastScore, p.solvedAt)
 	}
 }
@@ -102,8 +102,8 @@ func (sum *totals) addSolve(p *progress) {
 // total sums t's adjustments, its solves with their awards, and its charges and corrections before a cutoff.
 func (s *scoring) total(t *team, cutoff fsm.Time) totals {
 	sum := totals{score: t.adjustedPoints, penalty: t.adjustedTime, changedAt: t.correctedAt}
-	for i := range t.clues {
-		sum.addSolve(&t.clues[i])
+	for _, row := range t.clues.rows {
+		sum.addSolve(row)
 	}
 	for _, c := range t.corrections {
 		if c.playAt < cutoff {
@@ -120,7 +120,7 @@ func (s *scoring) total(t *team, cutoff fsm.Time) totals {
 
 // revalue values t's solves again, after a change of its start.
 func (h *hunt) revalue(t *team) {
-	for _, p := range t.clues {
+	for p := range t.clues.all() {
 		if ranked, award := h.scoring.value(t, &p); ranked != p.ranked {
 			p.ranked, p.award = ranked, award
 			h.setProgress(t, p)
@@ -132,9 +132,12 @@ func (h *hunt) revalue(t *team) {
 func (h *hunt) rescore() {
 	h.tally = newTally(&h.ruleset)
 	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
-		for i := range t.clues {
-			p := &t.clues[i]
-			p.ranked, p.award = h.scoring.value(t, p)
+		for i := range t.clues.rows {
+			if row := &t.clues.rows[i]; row.solved {
+				p := t.clues.expand(row)
+				ranked, award := h.scoring.value(t, &p)
+				row.ranked, row.award = ranked, int32(award)
+			}
 		}
 		t.totals = h.scoring.total(t, never)
 		if h.tally.newest = max(h.tally.newest, t.changedAt); t.competes() {
@@ -145,8 +148,17 @@ func (h *hunt) rescore() {
 	h.rebuildBoards()
 }
 
-// scored reports whether rec may change its team's totals.
-func (rec *record) scored() bool {
+// updateTotals is called once the events of rec are folded.
+func (h *hunt) updateTotals(t *team, rec *record) {
 	_, guess := rec.events[0].(*submitted)
-	return !guess || len(rec.events) > 1
+	switch solve := find[*solved](rec); {
+	case guess && len(rec.events) == 1:
+		return
+	case guess && len(rec.events) == 2 && solve != nil: // the usual case needs no recount
+		p := t.progress(solve.clue)
+		t.totals.addSolve(p.row())
+	default:
+		t.totals = h.scoring.total(t, never)
+	}
+	h.tally.newest = max(h.tally.newest, t.changedAt)
 }

@@ -52,12 +52,14 @@ func (e *solved) apply(s *scoring, t *team, p progress, at fsm.Time) progress {
 
 func (e *solved) code(c *codec) {
 	unsigned(c, &e.clue)
-	boolean(c, &e.practice)
-	unsigned(c, &e.adjustment)
-	signed(c, &e.age)
-	signed(c, &e.claimedAt)
-	boolean(c, &e.ranked)
 	signed(c, &e.award)
+	b := c.bitmap()
+	b.flag(&e.ranked)
+	b.flag(&e.practice)
+	sparse(&b, &e.adjustment, unsigned)
+	sparse(&b, &e.age, signed)
+	sparse(&b, &e.claimedAt, signed)
+	b.end()
 	list(c, &e.unlocked, MaxClues, unsigned)
 }
 

@@ -118,11 +118,11 @@ func (f *firstSolves) remove(s FirstSolve) bool {
 func (h *hunt) countTeam(t *team, sign int) {
 	h.tally.teams += sign
 	for v, n := range t.verdicts {
-		h.tally.verdicts[v] += sign * n
+		h.tally.verdicts[v] += sign * int(n)
 	}
 	var lost []uint32
-	for _, p := range t.clues {
-		if h.tally.clues[p.clue].add(t.id, p, sign) {
+	for p := range t.clues.all() {
+		if h.tally.clues[p.clue].add(t.id, &p, sign) {
 			lost = append(lost, p.clue)
 		}
 	}
@@ -130,7 +130,7 @@ func (h *hunt) countTeam(t *team, sign int) {
 }
 
 // countProgress accounts for a change in the progress of a competing team.
-func (h *hunt) countProgress(t *team, before, after progress) {
+func (h *hunt) countProgress(t *team, before, after *progress) {
 	c := &h.tally.clues[after.clue]
 	lost := c.add(t.id, before, -1)
 	c.add(t.id, after, 1)
@@ -140,7 +140,7 @@ func (h *hunt) countProgress(t *team, before, after progress) {
 }
 
 // add counts a team's progress, and reports whether that removed one of the first solves.
-func (c *clueTally) add(id fsm.TeamID, p progress, sign int) (lostFirst bool) {
+func (c *clueTally) add(id fsm.TeamID, p *progress, sign int) (lostFirst bool) {
 	c.attempts += sign * int(p.attempts)
 	if p.solved {
 		c.solved += sign

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -121,7 +120,8 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if err := cmd.admit(h, t, clue, claimed, at, now); err != nil {
 		return record{}, err
 	}
-	e := &submitted{
+	e := &h.scratch.decided
+	*e = submitted{
 		number: uint32(t.submissions() + 1), ranked: h.rankedByClaim(t, claimed, at), version: h.version, digest: cmd.Digest,
 		practice: t.kind == Test, solves: t.solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
 		details: details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == ""},
@@ -137,13 +137,13 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if err := h.checkClueOpen(rule, p, claimed, at); err != nil {
 		return record{}, err
 	}
-	if err := rule.checkAttempt(p, h.rules.Pauses, cmd.imported(), now); err != nil { // whatever the Match, or it would reveal it
+	if err := rule.checkAttempt(t, p, h.rules.Pauses, cmd.imported(), now); err != nil { // whatever the Match, or it would reveal it
 		return record{}, err
 	}
 	if err := cmd.rejection(); err != nil && !p.solved {
 		return record{}, err
 	}
-	if cmd.judge(t, rule, p, e); e.verdict == VerdictCorrect {
+	if cmd.judge(h, t, rule, p, e); e.verdict == VerdictCorrect {
 		if cmd.NoFinish && h.rules.Clock.Enabled && clue == h.rules.Finish {
 			return record{}, fsm.Errorf(fsm.WouldFinish, "this code ends the team's play; to finish, send it without no_finish")
 		}
@@ -153,7 +153,7 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 }
 
 // judge sets the verdict of e and its effect on the clue.
-func (cmd *Submit) judge(t *team, rule *ClueRule, p progress, e *submitted) {
+func (cmd *Submit) judge(h *hunt, t *team, rule *ClueRule, p progress, e *submitted) {
 	counts := rule.Cooldown.enabled() && !cmd.imported()
 	e.clue, e.attempts, e.limit = p.clue, p.attempts, rule.limit(p)
 	e.found, e.needed = rule.Parts.found(p), rule.Parts.Needed
@@ -163,13 +163,14 @@ func (cmd *Submit) judge(t *team, rule *ClueRule, p progress, e *submitted) {
 	case cmd.Match == Nudged:
 		e.verdict, e.reply = VerdictNudge, cmd.Reply
 	case cmd.Match == Correct || cmd.Match == Pending:
-		e.verdict = cmd.accept(t, rule, p, e)
-	case t.wasIncorrect(p.clue, cmd.Digest):
-		e.verdict, e.strike = VerdictDuplicate, counts && !t.hasSent(p.clue, cmd.Digest, cmd.Answer)
-		e.distance = cmd.Distance
+		e.verdict = cmd.accept(h, t, rule, p, e)
 	default:
-		e.verdict, e.strike, e.distance = VerdictIncorrect, counts, cmd.Distance
-		e.attempts++
+		if incorrect, verbatim := cmd.repeats(h, t, p.clue); incorrect {
+			e.verdict, e.strike = VerdictDuplicate, counts && !verbatim
+		} else {
+			e.verdict, e.strike, e.attempts = VerdictIncorrect, counts, e.attempts+1
+		}
+		e.distance = cmd.Distance
 	}
 	if e.strike {
 		e.wait = rule.Cooldown.wait(p.strikes + 1)
@@ -200,7 +201,10 @@ func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	return sameClue && (e.erased || e.answer == cmd.Answer && e.position == cmd.Position && e.media == cmd.Media)
 }
 
-func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value { return h.submission(cmd.Key, rec) }
+func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value {
+	h.scratch.result = h.submission(cmd.Key, rec)
+	return &h.scratch.result
+}
 
 // submitted is the event of a recorded answer; a correct one is followed by
 // solved. It includes the counters of the response, which a retry must repeat.
@@ -227,20 +231,22 @@ type submitted struct {
 func (e *submitted) code(c *codec) {
 	unsigned(c, &e.number)
 	e.verdict.code(c)
-	boolean(c, &e.ranked)
-	boolean(c, &e.practice)
 	unsigned(c, &e.clue)
 	unsigned(c, &e.version)
 	fixed64(c, &e.digest)
 	unsigned(c, &e.solves)
 	unsigned(c, &e.attempts)
-	unsigned(c, &e.limit)
-	boolean(c, &e.strike)
-	signed(c, &e.wait)
-	text(c, &e.reply)
 	text(c, &e.answer)
-	text(c, &e.player)
-	signed(c, &e.claimedAt)
+	b := c.bitmap()
+	b.flag(&e.ranked)
+	b.flag(&e.practice)
+	b.flag(&e.strike)
+	sparse(&b, &e.limit, unsigned)
+	sparse(&b, &e.wait, signed)
+	sparse(&b, &e.reply, text)
+	sparse(&b, &e.player, text)
+	sparse(&b, &e.claimedAt, signed)
+	b.end()
 	e.details.code(c)
 }
 
@@ -260,14 +266,14 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	case e.verdict == VerdictIncorrect && e.clue != noClue:
 		p.attempts++
 	case e.verdict == VerdictCorrect || e.verdict == VerdictPartial:
-		p.accepted = append(slices.Clip(p.accepted), acceptance{seq: seq, part: e.part})
+		p.accepted = p.accepted.with(acceptance{seq: seq, part: e.part})
 	case e.verdict == VerdictPending:
 		p.pending = seq
 	default:
 		changed = e.strike
 	}
 	if e.strike {
-		p.strikes, p.lastStrike = p.strikes+1, at
+		p.strikes, p.lastStrike = p.strikes+1, seq
 	}
 	if changed {
 		h.setProgress(t, p)
@@ -282,10 +288,7 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	if t.competes() {
 		h.tally.verdicts[e.verdict]++
 	}
-	for len(t.answers) < t.journal.Len() {
-		t.answers = append(t.answers, 0)
-	}
-	t.answers[len(t.answers)-1] = hashAnswer(e.clue, e.digest)
+	t.markLast(answerMark(e.clue, e.digest))
 	if int(e.number) != t.submissions() || e.attempts != p.attempts {
 		return fmt.Errorf("recorded number and attempts are %d, %d, but the events add up to %d, %d",
 			e.number, e.attempts, t.submissions(), p.attempts)
@@ -304,47 +307,37 @@ func (e *submitted) describe(h *hunt, t *team, entry *Entry) {
 
 func (t *team) submissions() (n int) {
 	for _, count := range t.verdicts {
-		n += count
+		n += int(count)
 	}
 	return n
 }
 
-// hashAnswer is never 0, which marks records that are not submissions.
-func hashAnswer(clue uint32, digest uint64) uint32 {
-	return (uint32(digest>>32)^uint32(digest)^clue*0x9e3779b1)<<1 | 1
-}
-
-// sameAnswers yields the team's submissions with this clue and digest, oldest first.
-func (t *team) sameAnswers(clue uint32, digest uint64) iter.Seq[*submitted] {
+// sameAnswers yields the team's submissions with this clue and digest, oldest first. It decodes
+// them with d, so each is valid until the next.
+func (t *team) sameAnswers(d *guessDecoder, clue uint32, digest uint64) iter.Seq[*submitted] {
 	return func(yield func(*submitted) bool) {
-		hash := hashAnswer(clue, digest)
-		for i, other := range t.answers {
-			if other != hash {
+		want := answerMark(clue, digest)
+		for i := range t.journal.Len() {
+			if t.mark(i).answer() != want {
 				continue
 			}
-			if e := find[*submitted](mustDecode(t.journal.At(i))); e.clue == clue && e.digest == digest && !yield(e) {
+			if e, _ := d.decode(t, uint32(i+1)); e.clue == clue && e.digest == digest && !yield(e) {
 				return
 			}
 		}
 	}
 }
 
-func (t *team) wasIncorrect(clue uint32, digest uint64) bool {
-	for e := range t.sameAnswers(clue, digest) {
-		if e.verdict == VerdictIncorrect {
-			return true
+// repeats reports whether t has had an incorrect answer with cmd's digest for a clue, and whether
+// it has sent the very same text.
+func (cmd *Submit) repeats(h *hunt, t *team, clue uint32) (incorrect, verbatim bool) {
+	for e := range t.sameAnswers(&h.scratch.guesses, clue, cmd.Digest) {
+		incorrect, verbatim = incorrect || e.verdict == VerdictIncorrect, verbatim || e.answer == cmd.Answer
+		if incorrect && verbatim {
+			break
 		}
 	}
-	return false
-}
-
-func (t *team) hasSent(clue uint32, digest uint64, answer string) bool {
-	for e := range t.sameAnswers(clue, digest) {
-		if e.answer == answer {
-			return true
-		}
-	}
-	return false
+	return incorrect, verbatim
 }
 
 // Submission is a recorded answer.
@@ -403,9 +396,9 @@ func (s *Submission) code(c *codec) {
 	unsigned(c, &s.Needed)
 }
 
-func (h *ruleset) submission(key string, rec *record) *Submission {
+func (h *ruleset) submission(key string, rec *record) Submission {
 	e := find[*submitted](rec)
-	s := &Submission{
+	s := Submission{
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.clueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
 		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player, ClaimedAt: e.claimedAt,

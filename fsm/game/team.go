@@ -1,7 +1,6 @@
 package game
 
 import (
-	"slices"
 	"time"
 
 	"cairn/fsm"
@@ -33,138 +32,68 @@ func (k TeamKind) Name() string { return teamKindNames[k] }
 // Name returns the name of a valid status.
 func (s TeamStatus) Name() string { return teamStatusNames[s] }
 
-// team is the fold of a team's journal.
+// team is the fold of a team's journal. The fields that a submission uses come first, so that it
+// touches few cache lines.
 type team struct {
 	id      fsm.TeamID
 	journal *partition.Journal
+	clues   progressTable
 
-	name       string
-	kind       TeamKind
-	status     TeamStatus
-	division   string
-	meta       string
-	joinCode   JoinCode
-	created    fsm.Time
-	generation uint32 // of the valid token, from 1
-	position   uint32 // see CreateTeam.Position
-	public     bool   // self-registered
-	stored     int    // bytes of the records that count against the quota
+	totals        // under the installed rules
+	lastEvent     fsm.Time
+	lastMilestone fsm.Time
+	verdicts      [Verdicts]int32
+	stored        int32 // bytes of the records that count against the quota
 
-	lineage
-	firstGeneration uint32   // 1 unless a deleted team had the same id
-	resetAt         fsm.Time // of the latest ResetTeam
-	opened          fsm.Time // for an imported team, replaces huntState.opened
+	generation      uint32 // of the valid token, from 1
+	firstGeneration uint32 // 1 unless a deleted team had the same id
+	kind            TeamKind
+	status          TeamStatus
+	public          bool   // self-registered
+	located         uint32 // journal position, from 1, of the latest submission with a position
 
-	totals    // under the installed rules
-	lastEvent fsm.Time
-	clues     []progress // ordered by clue number
-	verdicts  [Verdicts]int
-	answers   []uint32 // by journal position: hashAnswer of a submission, else 0
-
-	located uint32 // journal position, from 1, of the latest submission with a position
-
-	milestones []milestone
-
-	unknownCodes progress // the strikes of codes that belong to no unlocked clue
-
+	created   fsm.Time
+	resetAt   fsm.Time      // of the latest ResetTeam
+	opened    fsm.Time      // for an imported team, replaces huntState.opened
 	startsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
-	startedAt fsm.Time      // startsAt if the team took it, else 0
 	timeLimit time.Duration // 0 if the hunt's limit applies
+	division  string
+	items     []item // its questions and photos, oldest first
+	lineage
+
+	name      string
+	meta      string
+	joinCode  JoinCode
+	position  uint32   // see CreateTeam.Position
+	startedAt fsm.Time // startsAt if the team took it, else 0
+
+	codeStrikes, lastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
 	hints       map[hintKey]struct{}
 	charges     []charge
 	adjustments []adjustment
-	items       []item // its questions and photos, oldest first
 
 	adjustedPoints int64    // sum of the adjustments in effect
 	adjustedTime   fsm.Time // likewise, in microseconds
 	correctedAt    fsm.Time // when an organizer last changed the points or the start
 	corrections    []correction
-	changes        []uint32 // journal positions, from 0, of the records that can change the score
-}
-
-// progress is a team's state of one clue.
-type progress struct {
-	clue     uint32
-	attempts uint32 // incorrect answers
-	granted  int64  // attempts that organizers added to the limit
-
-	strikes    uint32 // see Cooldown
-	lastStrike fsm.Time
-
-	forced    bool // unlocked by an organizer
-	skipped   bool
-	forcedAt  fsm.Time
-	skippedAt fsm.Time
-
-	solved    bool
-	practice  bool   // see solved
-	ranked    bool   // the solve counts under the installed rules
-	solvedBy  uint32 // the adjustment that granted the solve, or 0
-	solvedAt  fsm.Time
-	award     int64    // under the installed rules
-	claimedAt fsm.Time // see solved
-
-	accepted []acceptance // never modified in place, because adjustments keep copies
-	pending  uint32       // journal position, from 1, of the latest photo that was queued for review
-}
-
-// recorded returns p without what is derived from the rules, for a copy that outlasts them.
-func (p progress) recorded() progress {
-	p.ranked, p.award = false, 0
-	return p
-}
-
-func (t *team) progress(clue uint32) progress {
-	if clue == noClue {
-		p := t.unknownCodes
-		p.clue = noClue
-		return p
-	}
-	if i, ok := t.search(clue); ok {
-		return t.clues[i]
-	}
-	return progress{clue: clue}
-}
-
-func (t *team) search(clue uint32) (int, bool) {
-	return slices.BinarySearchFunc(t.clues, clue, func(p progress, n uint32) int { return int(p.clue) - int(n) })
-}
-
-// setProgress stores p and updates the statistics.
-func (h *hunt) setProgress(t *team, p progress) {
-	if p.clue == noClue {
-		t.unknownCodes = p
-		return
-	}
-	i, ok := t.search(p.clue)
-	if !ok {
-		t.clues = slices.Insert(t.clues, i, progress{clue: p.clue})
-	}
-	before := t.clues[i]
-	t.clues[i] = p
-	if t.competes() {
-		h.countProgress(t, before, p)
-	}
 }
 
 // competes reports whether t appears in leaderboards and statistics.
 func (t *team) competes() bool { return t.generation > 0 && t.kind == Normal && t.status == Active }
 
-// team returns NotFound for an unknown team and Unauthenticated for a revoked
-// token. Generation 0 stands for an organizer and is always valid.
-func (h *hunt) team(id fsm.TeamID, generation uint32) (*team, *fsm.Error) {
-	t, ok := h.teams.Get(id)
-	if !ok {
-		if _, gone := h.deleted.Get(id); gone && generation != 0 {
-			return nil, fsm.Errorf(fsm.Unauthenticated, "team %s was deleted", id)
-		}
-		return nil, errNoTeam(id)
+// checkToken returns NotFound if t, the team with this id, is nil, and Unauthenticated for a
+// revoked token. Generation 0 stands for an organizer and is always valid.
+func (h *hunt) checkToken(t *team, id fsm.TeamID, generation uint32) *fsm.Error {
+	switch {
+	case t == nil && generation != 0 && h.Deleted(id):
+		return fsm.Errorf(fsm.Unauthenticated, "team %s was deleted", id)
+	case t == nil:
+		return errNoTeam(id)
+	case generation != 0 && generation != t.generation:
+		return fsm.Errorf(fsm.Unauthenticated, "this token of team %s was revoked; use the latest one", id)
 	}
-	if generation != 0 && generation != t.generation {
-		return nil, fsm.Errorf(fsm.Unauthenticated, "this token of team %s was revoked; use the latest one", id)
-	}
-	return t, nil
+	return nil
 }
 
 func errNoTeam(id fsm.TeamID) *fsm.Error { return fsm.Errorf(fsm.NotFound, "there is no team %s", id) }
@@ -291,7 +220,7 @@ func (h *ruleset) viewClue(t *team, i int, unlockedAt, now fsm.Time) Clue {
 	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
 	v := Clue{
 		ID: rule.ID, Attempts: p.attempts, Limit: rule.limit(p), SolvedAt: p.solvedAt, Ranked: p.ranked,
-		UnlockedAt: unlockedAt, NextAttemptAt: rule.nextAttempt(p, h.rules.Pauses.End(now)),
+		UnlockedAt: unlockedAt, NextAttemptAt: rule.nextAttempt(t, p, h.rules.Pauses.End(now)),
 	}
 	v.ClosesAt, v.Closed, v.Skipped = rule.Closes, h.missed(rule.Closes, 0, now), p.skipped
 	if skip := rule.Skip; skip != nil && !p.solved && !p.skipped && !v.Closed {

@@ -158,9 +158,9 @@ func (s *scoring) changes(t *team) []scoreAt {
 			changes = append(changes, scoreAt{c.at, -c.cost})
 		}
 	}
-	for i := range t.clues {
-		if _, award := s.value(t, &t.clues[i]); award > 0 {
-			changes = append(changes, scoreAt{t.clues[i].solvedAt, award})
+	for p := range t.clues.all() {
+		if _, award := s.value(t, &p); award > 0 {
+			changes = append(changes, scoreAt{p.solvedAt, award})
 		}
 	}
 	for _, a := range t.adjustments {
@@ -175,11 +175,11 @@ func (s *scoring) changes(t *team) []scoreAt {
 
 // solvedCount returns when the team had solved or skipped k clues, or never.
 func (u *unlocks) solvedCount(k int) fsm.Time {
-	if k > len(u.t.clues) {
+	if k > u.t.clues.len() {
 		return never
 	}
 	if u.solves == nil {
-		for _, p := range u.t.clues {
+		for p := range u.t.clues.all() {
 			u.solves = append(u.solves, p.doneAt())
 		}
 		slices.Sort(u.solves)
@@ -212,12 +212,8 @@ func (h *ruleset) unlockedBy(t *team, p progress, now fsm.Time) (numbers []uint3
 	}
 	slices.Sort(candidates)
 	changed := *t
-	i, found := t.search(p.clue)
-	rest := t.clues[i:]
-	if found {
-		rest = rest[1:]
-	}
-	changed.clues = slices.Concat(t.clues[:i], []progress{p}, rest)
+	changed.clues = t.clues.clone()
+	changed.clues.set(p)
 	before, after := unlocks{h: h, t: t}, unlocks{h: h, t: &changed}
 	for _, j := range slices.Compact(candidates) {
 		if n := h.numbers[j]; n != p.clue && after.at(int(j)) <= now && before.at(int(j)) > now {

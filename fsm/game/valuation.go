@@ -92,27 +92,28 @@ func (v *valuer) award(id fsm.TeamID, p *progress) int64 {
 }
 
 // counts reports whether p is a solve that a cutoff does not hide.
-func (p *progress) counts(cutoff fsm.Time) bool {
-	return p.solved && (p.solvedAt < cutoff || p.solvedBy != 0)
+func (p *progressRow) counts(cutoff fsm.Time) bool {
+	return p.solved && (p.solvedAt < cutoff || p.adjusted)
 }
 
 // value returns a copy of t that has only its solves and charges before a cutoff, at their
 // values. The next call overwrites it.
 func (v *valuer) value(t *team, cutoff fsm.Time) *team {
-	solves, bonuses := v.scratch.clues[:0], v.bonuses[t.id]
-	for i := range t.clues {
-		if p := &t.clues[i]; p.counts(cutoff) {
-			solves = append(solves, *p)
-			if solve := &solves[len(solves)-1]; p.ranked {
-				if solve.award = v.values[p.clue]; bonuses != nil {
-					solve.award += bonuses[p.clue]
-				}
+	solves, bonuses := v.scratch.clues.rows[:0], v.bonuses[t.id]
+	for _, row := range t.clues.rows {
+		if !row.counts(cutoff) {
+			continue
+		}
+		if row.ranked {
+			if row.award = int32(v.values[row.clue]); bonuses != nil {
+				row.award += int32(bonuses[uint32(row.clue)])
 			}
 		}
+		solves = append(solves, row)
 	}
 	v.scratch = *t
 	c := &v.scratch
-	c.clues = solves
+	c.clues.rows = solves
 	c.totals = v.h.scoring.total(c, cutoff)
 	if t.startedAt >= cutoff {
 		c.startsAt = 0
@@ -214,9 +215,10 @@ func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (o
 	if cutoff != 0 {
 		clues = newTally(&h.ruleset).clues
 		h.teams.Scan(func(id fsm.TeamID, t *team) bool {
-			for i := range t.clues {
-				if p := &t.clues[i]; p.counts(cutoff) && t.competes() {
-					clues[p.clue].add(id, *p, 1)
+			for i := range t.clues.rows {
+				if row := &t.clues.rows[i]; row.counts(cutoff) && t.competes() {
+					p := t.clues.expand(row)
+					clues[p.clue].add(id, &p, 1)
 				}
 			}
 			return true

@@ -21,12 +21,11 @@ func (m *Machine) Contents() (all []HuntContents) {
 			return true
 		}
 		c := HuntContents{Hunt: fsm.HuntRef{ID: id, Incarnation: h.incarnation}, Blobs: h.blobs.refs.Items()}
-		h.teams.Scan(func(id fsm.TeamID, t team) bool {
+		for id, j := range h.teams {
 			if !h.state.Deleted(id) {
-				c.Teams, c.Records = c.Teams+1, c.Records+t.journal.Len()
+				c.Teams, c.Records = c.Teams+1, c.Records+j.Len()
 			}
-			return true
-		})
+		}
 		all = append(all, c)
 		return true
 	})

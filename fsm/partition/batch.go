@@ -72,12 +72,14 @@ func (b *Batch) Reset() { *b = Batch{} }
 
 // Decode decodes an entry. The commands' bodies alias it, and their strings
 // share one copy of it.
-func Decode(entry []byte) ([]Timed, error) {
+func Decode(entry []byte) ([]Timed, error) { return decode(entry, nil) }
+
+// decode is Decode into the capacity of out, which is empty.
+func decode(entry []byte, out []Timed) ([]Timed, error) {
 	r := newReader(entry)
 	if len(entry) > MaxEntry {
 		r.Fail("entry of %d bytes exceeds the limit of %d", len(entry), MaxEntry)
 	}
-	var out []Timed
 	now := fsm.Time(0)
 	for len(r.B) > 0 {
 		if len(out) == MaxBatch {

@@ -45,9 +45,9 @@ func (m *Machine) Check() error {
 }
 
 func (h *hunt) checkKeys() error {
-	for _, t := range h.teams.Values() {
-		if err := t.journal.Validate(); err != nil {
-			return fmt.Errorf("team %s: %w", t.id, err)
+	for _, j := range h.teams {
+		if err := j.Validate(); err != nil {
+			return fmt.Errorf("team %s: %w", j.team, err)
 		}
 	}
 	return nil

@@ -1,6 +1,8 @@
 package partition
 
 import (
+	"slices"
+
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
@@ -25,22 +27,39 @@ func readRecord(r *wire.Reader) Record {
 // Journal is the sequence of a team's records, each encoded as kind u8, key bytes,
 // data bytes. It only grows; see Tx.Replace for removing records.
 //
-// Keys are found by scanning 32-bit hashes. The index takes 8 bytes per record,
-// a fraction of a map's, and is as fast as a map up to several hundred records.
+// Keys are found by scanning their hashes. The index takes 8 bytes per record, a
+// fraction of a map's, and is as fast as a map up to several hundred records.
 type Journal struct {
-	log    []byte   // a snapshot shares the array up to the length it had
-	starts []uint32 // offset of each record
-	keys   []uint32 // hash of each record's key
+	// Derived is for the game, which may keep the team's folded state in it to save a lookup.
+	Derived any
+
+	team  fsm.TeamID // empty if the game has created the journal
+	log   []byte     // a snapshot shares the array up to the length it had
+	index []indexEntry
 }
 
+type indexEntry struct {
+	record uint32 // its offset in the upper 24 bits, and a hash of its key in the rest
+	mark   uint32
+}
+
+const _ = uint32((MaxJournal - 1) << 8) // every offset fits
+
 // Len returns the number of records.
-func (j *Journal) Len() int { return len(j.starts) }
+func (j *Journal) Len() int { return len(j.index) }
 
 // At returns record i, counting from 0.
 func (j *Journal) At(i int) Record {
-	r := wire.Reader{B: j.log[j.starts[i]:]}
+	r := wire.Reader{B: j.log[j.index[i].record>>8:]}
 	return readRecord(&r)
 }
+
+// Mark returns the bits that the game has set for record i.
+func (j *Journal) Mark(i int) uint32 { return j.index[i].mark }
+
+// MarkLast sets bits for the last record, by which the game can find it later. They are not
+// stored, so only Hunt.Fold may call it.
+func (j *Journal) MarkLast(bits uint32) { j.index[len(j.index)-1].mark |= bits }
 
 // Find returns the record of the command with this kind and key. An empty key
 // matches nothing.
@@ -49,8 +68,8 @@ func (j *Journal) Find(kind Kind, key string) (Record, bool) {
 		return Record{}, false
 	}
 	hash := hashKey(key)
-	for i, k := range j.keys {
-		if k == hash {
+	for i, e := range j.index {
+		if uint8(e.record) == hash {
 			if rec := j.At(i); rec.Kind == kind && string(rec.Key) == key {
 				return rec, true
 			}
@@ -73,16 +92,40 @@ func (j *Journal) Append(kind Kind, key string, data []byte) *fsm.Error {
 }
 
 func (j *Journal) append(kind Kind, key string, data []byte) {
-	j.starts = append(j.starts, uint32(len(j.log)))
-	j.keys = append(j.keys, hashKey(key))
-	w := wire.Writer{B: j.log}
+	j.index = append(Grow(j.index, 1), indexEntry{record: uint32(len(j.log))<<8 | uint32(hashKey(key))})
+	w := wire.Writer{B: Grow(j.log, len(key)+len(data)+recordOverhead)}
 	w.U8(uint8(kind))
 	w.String(key)
 	w.Bytes(data)
 	j.log = w.B
 }
 
-func hashKey(key string) uint32 { return uint32(xxhash.Sum64String(key)) }
+// refold makes the records of log those of j, which must be empty, and calls fold after each. log
+// must be well formed, and is not retained.
+func (j *Journal) refold(log []byte, records int, fold func() error) error {
+	j.log, j.index = slices.Clone(log)[:0], make([]indexEntry, 0, records)
+	for r := (wire.Reader{B: log}); len(r.B) > 0; {
+		hash := uint8(xxhash.Sum64(readRecord(&r).Key))
+		j.index = append(j.index, indexEntry{record: uint32(len(j.log))<<8 | uint32(hash)})
+		j.log = j.log[:len(log)-len(r.B)]
+		if err := fold(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func hashKey(key string) uint8 { return uint8(xxhash.Sum64String(key)) }
+
+// Grow returns s with room for n more elements. If it must reallocate, it adds about a quarter,
+// where append would double a small slice: each team has several, and their unused capacity
+// would be a quarter of the state.
+func Grow[E any](s []E, n int) []E {
+	if cap(s)-len(s) >= n {
+		return s
+	}
+	return append(slices.Grow([]E(nil), len(s)+len(s)/4+n+1), s...)
+}
 
 // Validate returns Invalid if j is empty, repeats a key, or has a record of a reserved kind.
 func (j *Journal) Validate() *fsm.Error {

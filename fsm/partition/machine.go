@@ -35,7 +35,10 @@ type Machine struct {
 	outgoing *outgoing // nil unless a split is unfinished
 
 	changes []Change // of the last entry; not part of the state
-	tx      Tx       // of the current command; reused to save an allocation
+
+	// These are reused to save allocations.
+	cmds []Timed // of the current entry
+	tx   Tx      // of the current command
 }
 
 // Info identifies a partition.
@@ -66,18 +69,10 @@ type hunt struct {
 	incarnation fsm.Incarnation // the installed one; if 0, the other fields are zero
 	version     uint64
 	rules       []byte
-	teams       *btree.Map[fsm.TeamID, team]
-	bytes       int64 // of all journals
+	teams       map[fsm.TeamID]*Journal // nothing may depend on the order of iteration
+	bytes       int64                   // of all journals
 	state       Hunt
 	blobs       *blobs
-}
-
-// team is stored by value in a copy-on-write tree, so that a copy of the tree
-// keeps the length that the log had. Snapshots read only log.
-type team struct {
-	id      fsm.TeamID
-	log     []byte
-	journal *Journal
 }
 
 // New returns the state that precedes the first entry of a log.
@@ -91,11 +86,12 @@ func New(g Game) *Machine {
 // An error means that the entry is corrupt or was written by a later release.
 // Part of it may have been applied, and the replica must stop.
 func (m *Machine) Apply(entry []byte) ([]Result, error) {
-	cmds, err := Decode(entry)
+	cmds, err := decode(entry, m.cmds)
 	if err != nil {
 		return nil, fmt.Errorf("decoding an entry: %w", err)
 	}
-	m.changes = m.changes[:0]
+	defer clear(cmds) // they refer to the entry
+	m.cmds, m.changes = cmds[:0], m.changes[:0]
 	results := make([]Result, len(cmds))
 	for i := range cmds {
 		m.now = max(m.now, cmds[i].Now)
@@ -179,7 +175,7 @@ func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return fsm.Errorf(fsm.Stale, "hunt %s: incarnation %d was deleted", c.Hunt, c.Incarnation), nil
 	case c.Incarnation > h.incarnation:
-		h = hunt{deleted: h.deleted, incarnation: c.Incarnation, teams: btree.NewMap[fsm.TeamID, team](0), blobs: newBlobs()}
+		h = hunt{deleted: h.deleted, incarnation: c.Incarnation, teams: map[fsm.TeamID]*Journal{}, blobs: newBlobs()}
 		if h.state, fatal = m.game(nil); fatal != nil {
 			return nil, fatal
 		}
@@ -242,11 +238,11 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		m.record(c, h.blobs.refs.Len() != before)
 		return res, nil
 	}
-	t, exists := h.teams.Get(c.Team)
+	j, exists := h.teams[c.Team]
 	if !exists {
-		t = team{id: fsm.TeamID(strings.Clone(string(c.Team))), journal: &Journal{}}
+		j = &Journal{team: fsm.TeamID(strings.Clone(string(c.Team)))}
 	}
-	if rec, known := t.journal.Find(c.Kind, c.Key); known {
+	if rec, known := j.Find(c.Kind, c.Key); known {
 		res, fatal := h.state.Replay(c, rec)
 		res.Replayed = res.Err == nil
 		return res, fatal
@@ -254,7 +250,7 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	if c.Version != 0 && c.Version != h.version {
 		return Result{Err: fsm.Errorf(fsm.Stale, "prepared for version %d, but version %d is installed", c.Version, h.version)}, nil
 	}
-	m.tx = Tx{m: m, hunt: h, team: t, cmd: c}
+	m.tx = Tx{m: m, hunt: h, journal: j, cmd: c}
 	res, fatal := h.state.Execute(m.now, c, &m.tx)
 	m.record(c, m.tx.changed)
 	m.tx = Tx{}

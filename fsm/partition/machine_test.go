@@ -81,7 +81,7 @@ func snapshot(t testing.TB, f *Frozen) []byte {
 }
 
 func TestDeduplication(t *testing.T) {
-	byHash := map[uint32]string{}
+	byHash := map[uint8]string{}
 	var one, two string // keys with equal hashes
 	for i := 0; one == ""; i++ {
 		two = fmt.Sprint("key-", i)

@@ -9,8 +9,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/wire"
@@ -31,6 +29,8 @@ type snapshotReader struct {
 	in  *bufio.Reader
 	m   *Machine
 	buf []byte // the current frame
+
+	lastTeam fsm.TeamID
 }
 
 func (s *snapshotReader) restore() error {
@@ -153,7 +153,7 @@ func (s *snapshotReader) hunt() error {
 		}
 		return r.Done()
 	}
-	h.version, h.rules, h.teams = r.Uvarint(), bytes.Clone(r.Bytes(MaxRules)), btree.NewMap[fsm.TeamID, team](0)
+	h.version, h.rules, h.teams = r.Uvarint(), bytes.Clone(r.Bytes(MaxRules)), map[fsm.TeamID]*Journal{}
 	state, teams, refs := r.Bytes(MaxState), r.Int(MaxTeams), r.Int(MaxBlobs)
 	if h.incarnation <= h.deleted {
 		r.Fail("incarnation %d is installed although %d was deleted", h.incarnation, h.deleted)
@@ -212,35 +212,32 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	if err != nil {
 		return err
 	}
-	t := team{id: fsm.TeamID(r.String(fsm.MaxID))}
+	j := &Journal{team: fsm.TeamID(r.String(fsm.MaxID))}
 	log := r.Bytes(MaxJournal)
-	switch last, _, found := h.teams.Max(); {
-	case found && t.id <= last:
-		r.Fail("team %q is out of order after %q", t.id, last)
-	case !s.m.owns(id, t.id):
-		r.Fail("team %q belongs to another partition", t.id)
+	switch {
+	case len(h.teams) > 0 && j.team <= s.lastTeam:
+		r.Fail("team %q is out of order after %q", j.team, s.lastTeam)
+	case !s.m.owns(id, j.team):
+		r.Fail("team %q belongs to another partition", j.team)
 	case len(log) == 0:
-		r.Fail("team %q has no records", t.id)
+		r.Fail("team %q has no records", j.team)
 	}
 	if err := r.Done(); err != nil {
 		return err
 	}
-	t.journal = &Journal{log: make([]byte, 0, len(log))}
-	for r = wire.NewReader(log); len(r.B) > 0; {
-		rec := readRecord(r)
-		if rec.Kind < FirstGameKind || t.journal.Len() == MaxRecords {
-			r.Fail("a record of kind %d follows %d others", rec.Kind, t.journal.Len())
-		}
-		if err := r.Err(); err != nil {
-			return err
-		}
-		t.journal.append(rec.Kind, string(rec.Key), rec.Data)
-		if err := h.state.Fold(s.m.now, t.id, t.journal); err != nil {
-			return fmt.Errorf("record %d of %s: %w", t.journal.Len(), t.id, err)
+	records := 0
+	for r = wire.NewReader(log); len(r.B) > 0; records++ {
+		if rec := readRecord(r); rec.Kind < FirstGameKind || records == MaxRecords {
+			r.Fail("a record of kind %d follows %d others", rec.Kind, records)
 		}
 	}
-	t.log = t.journal.log
-	h.bytes += int64(len(t.log))
-	h.teams.Set(t.id, t)
+	if err := r.Err(); err != nil {
+		return err
+	}
+	if err := j.refold(log, records, func() error { return h.state.Fold(s.m.now, j.team, j) }); err != nil {
+		return fmt.Errorf("record %d of %s: %w", j.Len(), j.team, err)
+	}
+	h.bytes += int64(len(log))
+	h.teams[j.team], s.lastTeam = j, j.team
 	return nil
 }

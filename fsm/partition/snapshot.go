@@ -2,10 +2,12 @@ package partition
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"io"
 	"iter"
+	"slices"
 
 	"github.com/tidwall/btree"
 
@@ -56,17 +58,22 @@ type frozenHunt struct {
 	deleted, incarnation fsm.Incarnation
 	version              uint64
 	rules, state         []byte
-	teams                *btree.Map[fsm.TeamID, team] // nil if incarnation is 0
-	blobs                *btree.BTreeG[Blob]          // likewise
+	teams                []frozenTeam        // in any order; WriteTo sorts them, which need not delay Apply
+	blobs                *btree.BTreeG[Blob] // nil if incarnation is 0
 }
 
-// Freeze returns the current state. It takes constant time per hunt.
+type frozenTeam struct {
+	id  fsm.TeamID
+	log []byte
+}
+
+// Freeze returns the current state. It copies no journal, but notes the length of each.
 func (m *Machine) Freeze() *Frozen {
 	f := m.view()
 	f.audit = m.audit.Clone()
 	for i := range f.hunts {
-		if h := &f.hunts[i]; h.teams != nil {
-			h.teams, h.blobs = h.teams.Copy(), h.blobs.Copy()
+		if h := &f.hunts[i]; h.blobs != nil {
+			h.blobs = h.blobs.Copy()
 		}
 	}
 	return f
@@ -79,9 +86,13 @@ func (m *Machine) view() *Frozen {
 		f.split, f.outgoing = m.outgoing.split, m.outgoing.frozen
 	}
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
-		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules, teams: h.teams}
+		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
 		if h.state != nil {
 			fh.state, fh.blobs = h.state.State(), h.blobs.refs
+			fh.teams = make([]frozenTeam, 0, len(h.teams))
+			for id, j := range h.teams {
+				fh.teams = append(fh.teams, frozenTeam{id, j.log})
+			}
 		}
 		f.hunts = append(f.hunts, fh)
 		return true
@@ -185,15 +196,16 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 	s.w.Uvarint(h.version)
 	s.w.Bytes(h.rules)
 	s.w.Bytes(h.state)
-	s.w.Uvarint(uint64(h.teams.Len()))
+	s.w.Uvarint(uint64(len(h.teams)))
 	s.w.Uvarint(uint64(h.blobs.Len()))
 	s.frame(nil)
-	h.teams.Scan(func(_ fsm.TeamID, t team) bool {
+	teams := slices.Clone(h.teams)
+	slices.SortFunc(teams, func(a, b frozenTeam) int { return cmp.Compare(a.id, b.id) })
+	for _, t := range teams {
 		s.w.String(string(t.id))
 		s.w.Uvarint(uint64(len(t.log)))
 		s.frame(t.log)
-		return s.err == nil
-	})
+	}
 	h.blobs.Scan(func(b Blob) bool {
 		b.Append(&s.w)
 		s.frame(nil)

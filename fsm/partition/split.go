@@ -3,8 +3,6 @@ package partition
 import (
 	"math"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -89,7 +87,7 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 	}
 	teams, refs := h.teams, h.blobs.refs
 	for _, half := range []*hunt{h, &child} {
-		half.teams, half.blobs, half.bytes = btree.NewMap[fsm.TeamID, team](0), newBlobs(), 0
+		half.teams, half.blobs, half.bytes = make(map[fsm.TeamID]*Journal, len(teams)/2), newBlobs(), 0
 	}
 	owner := func(id fsm.TeamID) *hunt {
 		if moves(id) {
@@ -97,12 +95,11 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 		}
 		return h
 	}
-	teams.Scan(func(id fsm.TeamID, t team) bool {
+	for id, j := range teams {
 		half := owner(id)
-		half.teams.Load(id, t)
-		half.bytes += int64(len(t.log))
-		return true
-	})
+		half.teams[id] = j
+		half.bytes += int64(len(j.log))
+	}
 	refs.Scan(func(b Blob) bool {
 		owner(b.Owner).blobs.add(b)
 		return true
@@ -165,7 +162,7 @@ type Size struct {
 func (m *Machine) Size() (s Size) {
 	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
 		if h.incarnation != 0 {
-			s = Size{s.Teams + h.teams.Len(), s.Bytes + h.bytes}
+			s = Size{s.Teams + len(h.teams), s.Bytes + h.bytes}
 		}
 		return true
 	})

@@ -9,13 +9,16 @@ import (
 // Tx changes the durable state of one command's team. A change takes effect at once, so the game
 // must not reject the command after one has succeeded. A method that fails changes nothing.
 type Tx struct {
-	m    *Machine
-	hunt *hunt
-	team team
-	cmd  *Command
+	m       *Machine
+	hunt    *hunt
+	journal *Journal
+	cmd     *Command
 
 	changed bool
 }
+
+// Derived returns that field of the team's journal, which is nil for an unknown team.
+func (tx *Tx) Derived() any { return tx.journal.Derived }
 
 // Append adds a record with the command's kind and key to the team's journal, and folds it. It may
 // be called once, and returns TooLarge if the journal is full or the hunt has too many teams.
@@ -23,11 +26,16 @@ func (tx *Tx) Append(data []byte, tags Tags) *fsm.Error {
 	if err := tx.checkTeams(); err != nil {
 		return err
 	}
-	if err := tx.team.journal.Append(tx.cmd.Kind, tx.cmd.Key, data); err != nil {
+	j, size := tx.journal, len(tx.journal.log)
+	if err := j.Append(tx.cmd.Kind, tx.cmd.Key, data); err != nil {
 		return err
 	}
-	tx.fold()
-	tx.commit(tags)
+	tx.mustFold(tx.fold())
+	if size == 0 {
+		tx.hunt.teams[j.team] = j
+	}
+	tx.hunt.bytes += int64(len(j.log) - size)
+	tx.Notify(tags)
 	return nil
 }
 
@@ -42,22 +50,21 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	if err := j.Validate(); err != nil {
 		return err
 	}
-	if tx.team.journal.Len() > 0 {
-		tx.hunt.state.Forget(tx.team.id)
+	old := tx.journal
+	if old.Len() > 0 {
+		tx.hunt.state.Forget(old.team)
 	}
-	tx.team.journal = &Journal{log: make([]byte, 0, len(j.log))} // a snapshot may be reading the old one
-	for i := range j.Len() {
-		rec := j.At(i)
-		tx.team.journal.append(rec.Kind, string(rec.Key), rec.Data)
-		tx.fold()
-	}
-	tx.commit(tags)
+	tx.journal = &Journal{team: old.team} // a snapshot may be reading the old one
+	tx.mustFold(tx.journal.refold(j.log, j.Len(), tx.fold))
+	tx.hunt.teams[old.team] = tx.journal
+	tx.hunt.bytes += int64(len(j.log) - len(old.log))
+	tx.Notify(tags)
 	return nil
 }
 
 // RemoveBlobs removes the references that the team owns, and returns them.
 func (tx *Tx) RemoveBlobs() []Blob {
-	owned := tx.hunt.blobs.ownedBy(tx.team.id)
+	owned := tx.hunt.blobs.ownedBy(tx.journal.team)
 	for _, b := range owned {
 		tx.hunt.blobs.remove(b)
 		tx.changed = true
@@ -66,29 +73,24 @@ func (tx *Tx) RemoveBlobs() []Blob {
 }
 
 func (tx *Tx) checkTeams() *fsm.Error {
-	if tx.team.journal.Len() == 0 && tx.hunt.teams.Len() >= MaxTeams {
+	if tx.journal.Len() == 0 && len(tx.hunt.teams) >= MaxTeams {
 		return fsm.Errorf(fsm.TooLarge, "the hunt has reached the maximum number of teams")
 	}
 	return nil
 }
 
-func (tx *Tx) fold() {
-	if err := tx.hunt.state.Fold(tx.m.now, tx.team.id, tx.team.journal); err != nil {
-		// The next snapshot could not be restored.
-		panic(fmt.Sprintf("partition: hunt %s, team %s: invalid record committed: %v", tx.cmd.Hunt, tx.team.id, err))
-	}
-}
+func (tx *Tx) fold() error { return tx.hunt.state.Fold(tx.m.now, tx.journal.team, tx.journal) }
 
-func (tx *Tx) commit(tags Tags) {
-	tx.hunt.bytes += int64(len(tx.team.journal.log) - len(tx.team.log))
-	tx.team.log = tx.team.journal.log
-	tx.hunt.teams.Set(tx.team.id, tx.team)
-	tx.Notify(tags)
+// mustFold panics if Fold has failed, because the next snapshot could not be restored.
+func (tx *Tx) mustFold(err error) {
+	if err != nil {
+		panic(fmt.Sprintf("partition: hunt %s, team %s: invalid record committed: %v", tx.cmd.Hunt, tx.journal.team, err))
+	}
 }
 
 // Notify reports a Change of the team to subscribers. Append and Replace call it.
 func (tx *Tx) Notify(tags Tags) {
-	t, c := &tx.team, tx.cmd
+	j, c := tx.journal, tx.cmd
 	tx.changed = true
-	tx.m.changes = append(tx.m.changes, Change{fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, t.id, uint32(t.journal.Len()), tags})
+	tx.m.changes = append(tx.m.changes, Change{fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, j.team, uint32(j.Len()), tags})
 }

@@ -22,12 +22,18 @@ var ErrMalformed = errors.New("malformed encoding")
 // Writer appends encoded values to B. The zero value is ready to use.
 type Writer struct{ B []byte }
 
-func (w *Writer) U8(v uint8)       { w.B = append(w.B, v) }
-func (w *Writer) U32(v uint32)     { w.B = binary.LittleEndian.AppendUint32(w.B, v) }
-func (w *Writer) U64(v uint64)     { w.B = binary.LittleEndian.AppendUint64(w.B, v) }
-func (w *Writer) Uvarint(v uint64) { w.B = binary.AppendUvarint(w.B, v) }
-func (w *Writer) Varint(v int64)   { w.B = binary.AppendVarint(w.B, v) }
-func (w *Writer) Raw(v []byte)     { w.B = append(w.B, v...) }
+func (w *Writer) U8(v uint8)     { w.B = append(w.B, v) }
+func (w *Writer) U32(v uint32)   { w.B = binary.LittleEndian.AppendUint32(w.B, v) }
+func (w *Writer) U64(v uint64)   { w.B = binary.LittleEndian.AppendUint64(w.B, v) }
+func (w *Writer) Varint(v int64) { w.Uvarint(uint64(v<<1 ^ v>>63)) }
+func (w *Writer) Raw(v []byte)   { w.B = append(w.B, v...) }
+
+func (w *Writer) Uvarint(v uint64) {
+	for ; v >= 0x80; v >>= 7 {
+		w.B = append(w.B, byte(v)|0x80)
+	}
+	w.B = append(w.B, byte(v))
+}
 
 func (w *Writer) Bool(v bool) {
 	if v {
@@ -88,9 +94,11 @@ func (r *Reader) take(n int) []byte {
 }
 
 func (r *Reader) U8() uint8 {
-	if b := r.take(1); b != nil {
+	if b := r.B; len(b) > 0 {
+		r.B = b[1:]
 		return b[0]
 	}
+	r.Fail("need 1 byte, have 0")
 	return 0
 }
 
@@ -117,6 +125,10 @@ func (r *Reader) Bool() bool {
 }
 
 func (r *Reader) Uvarint() uint64 {
+	if b := r.B; len(b) > 0 && b[0] < 0x80 { // most values are small
+		r.B = b[1:]
+		return uint64(b[0])
+	}
 	v, n := binary.Uvarint(r.B)
 	if n <= 0 || n > 1 && r.B[n-1] == 0 {
 		r.Fail("uvarint is truncated, too long or not minimal")
@@ -158,7 +170,14 @@ func (r *Reader) Count(limit int) int {
 }
 
 // Bytes reads a byte string of at most limit bytes. The result aliases B.
-func (r *Reader) Bytes(limit int) []byte { return r.take(r.Int(limit)) }
+func (r *Reader) Bytes(limit int) []byte {
+	if b := r.B; len(b) > 0 && b[0] < 0x80 && int(b[0]) < len(b) && int(b[0]) <= limit { // most are short
+		end := 1 + int(b[0])
+		r.B = b[end:]
+		return b[1:end:end]
+	}
+	return r.take(r.Int(limit))
+}
 
 // String reads a string of at most limit bytes.
 func (r *Reader) String(limit int) string { return string(r.Bytes(limit)) }

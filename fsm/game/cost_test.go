@@ -1,0 +1,179 @@
+package game
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"runtime"
+	"strconv"
+	"testing"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// workload generates the play of the throughput benchmark: a uniform team and clue, half of the
+// answers right, and a new key each time.
+type workload struct {
+	teams int
+	rand  *rand.Rand
+	keys  uint64
+	now   fsm.Time
+
+	run        int // submissions
+	team, clue int
+	right      bool
+}
+
+const workloadClues = 100
+
+func workloadRules() *Rules {
+	r := &Rules{Ranking: []Criterion{ByPoints, ByLastSolve}}
+	cooldown := Cooldown{After: 10, Base: 5 * time.Second, Max: 5 * time.Minute, FactorPercent: 200} // the default
+	for i := range workloadClues {
+		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprint("c", i)), Points: 10, Cooldown: cooldown})
+	}
+	return r
+}
+
+// newWorkload returns a machine in which the teams are registered.
+func newWorkload(t testing.TB, teams int) (*workload, *machine) {
+	t.Helper()
+	w, m := &workload{teams: teams, rand: rand.New(rand.NewPCG(1, 2)), now: epoch}, newMachine()
+	applyOne(t, m, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
+	applyOne(t, m, partition.InstallHunt("h", 1, 1, workloadRules().Encode()))
+	applyAll(t, m, w.entries(teams, 1000, func(i int) operation {
+		id := fsm.TeamID(fmt.Sprint("t", i))
+		return &CreateTeam{Envelope: to(id, "import:"+string(id)), Name: fmt.Sprint("Team ", i), JoinCode: NewJoinCode("h", id, w.rand.Uint64())}
+	}))
+	return w, m
+}
+
+// submit returns the next submission. In a run, consecutive teams send the same answer.
+func (w *workload) submit(i int) operation {
+	if w.team++; i%max(w.run, 1) == 0 {
+		w.team, w.clue, w.right = w.rand.IntN(w.teams), w.rand.IntN(workloadClues), w.rand.IntN(2) == 0
+	}
+	clue := w.clue
+	w.keys++
+	c := &Submit{
+		Envelope: to(fsm.TeamID("t"+strconv.Itoa(w.team%w.teams)), "k"+strconv.FormatUint(w.keys, 16)),
+		Clue:     fsm.ClueID("c" + strconv.Itoa(clue)), Answer: fmt.Sprintf("guess--%03d-0badc0de", clue),
+	}
+	if w.right {
+		c.Match, c.Answer = Correct, fmt.Sprintf("answer-%03d-600dc0de", clue)
+	}
+	c.Version, c.Generation, c.Digest = 1, 1, digest(c.Answer)
+	return c
+}
+
+// entries returns n operations in entries of the given size, a millisecond apart.
+func (w *workload) entries(n, size int, next func(i int) operation) (out [][]byte) {
+	for i := 0; i < n; w.now += 1000 {
+		var b batch
+		for ; i < n && b.Len() < size; i++ {
+			b.Add(w.now, next(i))
+		}
+		out = append(out, b.Bytes())
+	}
+	return out
+}
+
+func applyAll(t testing.TB, m *machine, entries [][]byte) {
+	for _, entry := range entries {
+		results, err := m.Apply(entry)
+		if err != nil || results[0].Err != nil {
+			t.Fatal(err, results)
+		}
+	}
+}
+
+func liveHeap() float64 {
+	var s runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&s)
+	return float64(s.HeapAlloc)
+}
+
+// footprint returns the bytes of live heap per team and per submission.
+func footprint(t testing.TB, teams, each int) (perTeam, perSubmission float64) {
+	empty := liveHeap()
+	w, m := newWorkload(t, teams)
+	registered := liveHeap()
+	applyAll(t, m, w.entries(teams*each, 100, w.submit))
+	played := liveHeap()
+	runtime.KeepAlive(m)
+	return (registered - empty) / float64(teams), (played - registered) / float64(teams*each)
+}
+
+// BenchmarkWorkload applies 20 submissions for each of 10,000 teams; an operation is one submission.
+func BenchmarkWorkload(b *testing.B) {
+	const teams, total = 10_000, 200_000
+	for _, c := range []struct{ batch, run int }{{1, 1}, {100, 1}, {1000, 1000}} {
+		b.Run(fmt.Sprintf("batch=%d,run=%d", c.batch, c.run), func(b *testing.B) {
+			b.ReportAllocs()
+			for done := 0; done < b.N; done += total {
+				b.StopTimer()
+				w, m := newWorkload(b, teams)
+				w.run = c.run
+				entries := w.entries(min(total, b.N-done), c.batch, w.submit)
+				b.StartTimer()
+				applyAll(b, m, entries)
+			}
+		})
+	}
+}
+
+func BenchmarkFootprint(b *testing.B) {
+	for _, each := range []int{20, 200} {
+		b.Run(fmt.Sprintf("submissions=%d", each), func(b *testing.B) {
+			for b.Loop() {
+				perTeam, perSubmission := footprint(b, 100_000/each, each)
+				b.ReportMetric(perTeam, "B/team")
+				b.ReportMetric(perSubmission, "B/submission")
+			}
+		})
+	}
+}
+
+// BenchmarkLargePartition measures what visits every team, with 100,000 teams and a million
+// submissions. Except for a restore, it all excludes Apply while it runs.
+func BenchmarkLargePartition(b *testing.B) {
+	const teams = 100_000
+	w, m := newWorkload(b, teams)
+	applyAll(b, m, w.entries(10*teams, 1000, w.submit))
+	image, version := snapshot(b, m.Freeze()), uint64(1)
+	b.Logf("the snapshot has %d MiB", len(image)>>20)
+	for _, op := range []struct {
+		name string
+		run  func()
+	}{
+		{"freeze", func() { m.Freeze() }},
+		{"contents", func() { m.Contents() }},
+		{"valued board", func() { m.Under(&Valuation{}).Board("h", 1, "", nil, 100) }},
+		{"valued rank", func() { m.Under(&Valuation{}).Better("h", 1, Place{}) }},
+		{"solves before a cutoff", func() { m.Solves("h", 1, w.now) }},
+		{"no milestones", func() { m.Milestones("h", 1, Cursor{At: w.now - 1000}, 100) }},
+		{"first milestones", func() { m.Milestones("h", 1, Cursor{}, 100) }},
+		{"search", func() { m.SearchTeams("h", 1, "absent", "", 100) }},
+		{"install the same", func() { version++; applyOne(b, m, partition.InstallHunt("h", 1, version, workloadRules().Encode())) }},
+		{"install new points", func() {
+			rules := workloadRules()
+			version++
+			rules.Clues[0].Points = int64(version)
+			applyOne(b, m, partition.InstallHunt("h", 1, version, rules.Encode()))
+		}},
+		{"restore", func() {
+			if _, err := restore(bytes.NewReader(image)); err != nil {
+				b.Fatal(err)
+			}
+		}},
+	} {
+		b.Run(op.name, func(b *testing.B) {
+			for b.Loop() {
+				op.run()
+			}
+		})
+	}
+}
