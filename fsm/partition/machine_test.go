@@ -169,7 +169,7 @@ func TestBatchLimits(t *testing.T) {
 // TestUndecodableEntry checks that such an entry is fatal and changes nothing.
 func TestUndecodableEntry(t *testing.T) {
 	var unknown, huge, more Batch
-	unknown.Add(1, &Command{Kind: KindRemoveBlob + 1})
+	unknown.Add(1, &Command{Kind: KindFinishSplit + 1})
 	huge.Add(1, InstallHunt("h", 1, 2, make([]byte, MaxEntry-20)))
 	more.Add(0, InstallHunt("h", 1, 2, []byte("more than twenty bytes")))
 	overflow := []byte{entryVersion, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
@@ -215,9 +215,9 @@ func TestRestoreRejects(t *testing.T) {
 		{"slot range", func(f *Frozen, _ *frozenHunt) { f.info.Range = fsm.Range{First: 2, Last: 1} }},
 		{"slot range", func(f *Frozen, _ *frozenHunt) { f.info.Initialized = false }},
 		{"out of order", func(f *Frozen, _ *frozenHunt) { slices.Reverse(f.hunts) }},
-		{"out of order", func(_ *Frozen, h *frozenHunt) { h.teams.Set("z", h.teams.Values()[0]) }},
-		{"no records", func(_ *Frozen, h *frozenHunt) { h.teams.Set("z", team{id: "z"}) }},
-		{"of kind 1", func(_ *Frozen, h *frozenHunt) { h.teams.Set("z", team{id: "z", log: []byte{1, 0, 0}}) }},
+		{"out of order", func(_ *Frozen, h *frozenHunt) { h.teams = append(h.teams, h.teams[0]) }},
+		{"no records", func(_ *Frozen, h *frozenHunt) { h.teams = append(h.teams, frozenTeam{id: "z"}) }},
+		{"of kind 1", func(_ *Frozen, h *frozenHunt) { h.teams = append(h.teams, frozenTeam{"z", []byte{1, 0, 0}}) }},
 		{"was deleted", func(_ *Frozen, h *frozenHunt) { h.deleted = 1 }},
 		{"neither", func(f *Frozen, _ *frozenHunt) { f.hunts[1].deleted = 0 }},
 		{"no rules", func(_ *Frozen, h *frozenHunt) { h.rules = nil }},
@@ -234,7 +234,11 @@ func TestRestoreRejects(t *testing.T) {
 }
 
 func TestRestoreTruncated(t *testing.T) {
-	image := snapshot(t, populated(t, 2).Freeze())
+	m := populated(t, 4)
+	if r := do(t, m, Split(1, m.Info().Range, fsm.Slots/2)); r.Err != nil {
+		t.Fatal(r.Err)
+	}
+	image := snapshot(t, m.Freeze())
 	for n := range image {
 		if _, err := Restore(newEcho, bytes.NewReader(image[:n])); err == nil {
 			t.Errorf("%d of %d bytes were restored", n, len(image))

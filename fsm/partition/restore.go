@@ -30,7 +30,8 @@ type snapshotReader struct {
 	m   *Machine
 	buf []byte // the current frame
 
-	lastTeam fsm.TeamID
+	splitting bool // an outgoing state follows
+	lastTeam  fsm.TeamID
 }
 
 func (s *snapshotReader) restore() error {
@@ -44,7 +45,7 @@ func (s *snapshotReader) restore() error {
 	if err := s.state(); err != nil {
 		return err
 	}
-	if _, err := s.in.Peek(1); err == nil {
+	if s.splitting {
 		if err := s.outgoing(); err != nil {
 			return fmt.Errorf("outgoing state: %w", err)
 		}
@@ -69,7 +70,7 @@ func (s *snapshotReader) outgoing() error {
 	}
 	want := s.m.info
 	want.Range = fsm.Range{First: want.Range.Last + 1, Last: child.m.info.Range.Last}
-	if child.m.info != want || want.Range.First == 0 {
+	if child.m.info != want || want.Range.First == 0 || child.splitting {
 		return fmt.Errorf("%w: it does not continue the partition's slots", wire.ErrMalformed)
 	}
 	s.m.outgoing = &outgoing{split: split, frozen: child.m.Freeze(), live: child.m}
@@ -120,8 +121,8 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	}
 	initialized, info := r.Bool(), readInfo(r)
 	info.Initialized = initialized
-	s.m.info, s.m.now, hunts = info, fsm.Time(r.Varint()), r.Uvarint()
-	if !initialized && (info != Info{} || hunts > 0) || info.Range.First > info.Range.Last {
+	s.m.info, s.m.now, hunts, s.splitting = info, fsm.Time(r.Varint()), r.Uvarint(), r.Bool()
+	if !initialized && (info != Info{} || hunts > 0 || s.splitting) || info.Range.First > info.Range.Last {
 		r.Fail("state without a valid slot range")
 	}
 	return hunts, r.Done()

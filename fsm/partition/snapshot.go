@@ -20,13 +20,13 @@ import (
 // as a u32:
 //
 //	header  initialized bool, partition, first slot, last slot, epoch uvarint,
-//	        log time varint, hunts uvarint
+//	        log time varint, hunts uvarint, splitting bool
 //	hunt    id string, deleted, incarnation uvarint; unless incarnation is 0:
 //	        version uvarint, rules, state bytes, teams, blobs uvarint
 //	team    id string, journal bytes
 //	blob    see Blob.Append
 //	audit   see audit.Log.Append
-//	split   id u64; only during a split, and followed by the frames of the outgoing state
+//	split   id u64; only if splitting, and followed by the frames of the outgoing state
 //
 // Hunts are ordered by id, and each is followed by its teams in the order of
 // their ids and by its blobs in the order of hash and owner, so equal states have
@@ -177,6 +177,7 @@ func (s *snapshotWriter) state(f *Frozen) {
 	f.info.append(&s.w)
 	s.w.Varint(int64(f.now))
 	s.w.Uvarint(uint64(len(f.hunts)))
+	s.w.Bool(f.outgoing != nil)
 	s.frame(nil)
 	for i := range f.hunts {
 		s.hunt(&f.hunts[i])
