@@ -82,7 +82,7 @@ release: ## build archives for six platforms in bin/release; a snapshot unless H
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh
 
-bench: build ## run a research benchmark (ARGS=throughput, overload, fairness, events, scale, backup, failure, soak or help)
+bench: build ## run a research benchmark (ARGS=throughput, overload, fairness, events, scale, split, backup, failure, soak or help)
 	$(GO) build -trimpath -o bin/bench ./httpapi/bench
 	bin/bench $(or $(ARGS),throughput)
 

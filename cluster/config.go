@@ -54,9 +54,11 @@ type Config struct {
 	InitialAdminToken string
 	// ExpectCluster, if set, makes Open fail unless the data directory belongs to this cluster.
 	ExpectCluster string
-	// Partitions, NodeTimeout and ReassignAfter apply when a cluster is bootstrapped; zero selects
-	// the default. In an existing cluster, a nonzero value that differs only causes a warning.
-	Partitions                 int
+	// Partitions is the minimum number of partitions, and MaxPartitions the number at which automatic
+	// splits stop. Zero means no bound. The highest minimum and the lowest maximum of all nodes apply.
+	Partitions, MaxPartitions int
+	// NodeTimeout and ReassignAfter apply when a cluster is bootstrapped; zero selects the default.
+	// In an existing cluster, a nonzero value that differs only causes a warning.
 	NodeTimeout, ReassignAfter time.Duration
 
 	// Attach is called once, early in Open, with the node's engine, and returns the
@@ -97,7 +99,6 @@ type Config struct {
 
 // Default settings of a new cluster.
 const (
-	DefaultPartitions    = 16
 	DefaultNodeTimeout   = 5 * time.Second
 	DefaultReassignAfter = 30 * time.Second
 )

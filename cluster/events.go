@@ -32,6 +32,8 @@ type Events struct {
 	// Reassigned reports a change to a partition's desired replicas or leader, with one of
 	// ReassignReasons.
 	Reassigned func(reason string)
+	// Split reports a split that this node started, with one of SplitReasons.
+	Split func(reason string)
 	// Diverged reports a consistency check that found replicas with different states.
 	Diverged func()
 }
@@ -43,6 +45,7 @@ var (
 	ReassignReasons = []string{
 		placement.ReasonRepair, placement.ReasonLeave, placement.ReasonJoin, placement.ReasonZone, placement.ReasonBalance, placement.ReasonLeader, placement.ReasonLoad,
 	}
+	SplitReasons = []string{placement.SplitNodes, placement.SplitMinimum, placement.SplitSize, placement.SplitLoad, placement.SplitManual}
 )
 
 func (e Events) withDefaults() Events {
@@ -72,6 +75,9 @@ func (e Events) withDefaults() Events {
 	}
 	if e.Reassigned == nil {
 		e.Reassigned = func(string) {}
+	}
+	if e.Split == nil {
+		e.Split = func(string) {}
 	}
 	if e.Diverged == nil {
 		e.Diverged = func() {}

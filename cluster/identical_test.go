@@ -86,7 +86,7 @@ func (f *fleet) launch(which ...int) {
 		}
 		conf := Config{
 			Dir: p.dir, Listener: f.net.listen(sn.name), Dial: f.net.dialer(sn.name), Advertise: sn.name, HTTP: sn.name + ":80", Name: sn.name,
-			Partitions: f.partitions, Attach: attachGame, Phase: rand.N(time.Second), Fatal: fatal, Logger: slog.New(slog.NewTextHandler(p, nil)),
+			Partitions: f.partitions, MaxPartitions: f.partitions, Attach: attachGame, Phase: rand.N(time.Second), Fatal: fatal, Logger: slog.New(slog.NewTextHandler(p, nil)),
 			Join: []string{"all"}, Secret: simSecret, BootstrapExpect: 3, InitialAdminToken: simAdminToken,
 			Resolve: func(context.Context, string) ([]string, error) { return f.resolve(), nil },
 			Waiting: func(reason string) { p.mu.Lock(); p.reason = reason; p.mu.Unlock() },

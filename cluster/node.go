@@ -20,6 +20,7 @@ import (
 	"cairn/cluster/identity"
 	"cairn/cluster/membership"
 	"cairn/cluster/meta"
+	"cairn/cluster/placement"
 	"cairn/cluster/replica"
 	"cairn/cluster/rotation"
 	"cairn/cluster/rpc"
@@ -138,8 +139,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 
 // bootstrap creates a new cluster on this node and passes its tokens to deliver.
 func (n *Node) bootstrap(ctx context.Context, deliver func(membership.InitialTokens) error) error {
+	expected := placement.SplitView{Nodes: n.conf.BootstrapExpect, Min: n.conf.Partitions, Max: n.conf.MaxPartitions}
 	return n.membership.Bootstrap(ctx, membership.Bootstrap{
-		Partitions: cmp.Or(n.conf.Partitions, DefaultPartitions),
+		Partitions: expected.Want(),
 		Settings: controller.Settings{
 			NodeTimeout:   cmp.Or(n.conf.NodeTimeout, DefaultNodeTimeout).Microseconds(),
 			ReassignAfter: cmp.Or(n.conf.ReassignAfter, DefaultReassignAfter).Microseconds(),

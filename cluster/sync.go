@@ -72,9 +72,6 @@ func (n *Node) warnIgnoredSettings(st *controller.State) {
 	warn := func(flag string, requested, actual any) {
 		n.log.Warn("flag ignored: the setting was fixed when the cluster was bootstrapped", "flag", flag, "requested", requested, "actual", actual)
 	}
-	if p := n.conf.Partitions; p != 0 && p != len(st.Partitions()) {
-		warn("--partitions", p, len(st.Partitions()))
-	}
 	if token := n.conf.InitialAdminToken; token != "" {
 		if _, ok := st.TokenByHash(transport.HashToken(token)); !ok {
 			n.log.Warn("the initial admin token is not valid: the cluster was bootstrapped with another one, or it was revoked")

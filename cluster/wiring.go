@@ -104,15 +104,18 @@ func (n *Node) buildControlPlane() {
 	})
 	n.rotation = rotation.New(n.certs, n.meta, n.router)
 	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar, Advertise: n.conf.Advertise, Log: n.log,
+		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar,
+		MinPartitions: n.conf.Partitions, MaxPartitions: n.conf.MaxPartitions, Advertise: n.conf.Advertise, Log: n.log,
 	})
 	poller := heartbeat.NewPoller(n.heartbeats, n.book)
 	n.coordinator = coordinator.New(coordinator.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Leadership: n.leadership,
-		RaftHeartbeat: n.conf.Timing.Heartbeat, Reassigned: n.conf.Events.Reassigned, Log: n.log,
+		RaftHeartbeat: n.conf.Timing.Heartbeat, Reassigned: n.conf.Events.Reassigned,
+		Split: n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
 	})
 	n.admin = admin.New(admin.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas, Diverged: n.conf.Events.Diverged, Log: n.log,
+		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas, Diverged: n.conf.Events.Diverged,
+		Split: n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
 	})
 	n.backups = backup.New(n.ctx, backup.Config{
 		Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs, Clock: n.clock, Auth: n.auth,

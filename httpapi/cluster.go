@@ -65,6 +65,8 @@ type Operator interface {
 	Remove(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
 	// Transfer transfers a partition's leadership to a voter and waits until it leads.
 	Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to string) (*rest.Partition, error)
+	// Split moves the slots from at upward into a new partition. It is idempotent.
+	Split(ctx context.Context, act audit.Act, p fsm.PartitionID, at fsm.Slot) (*rest.Split, error)
 	// Recover performs unsafe recovery of the named partitions without a quorum, or of all of
 	// them: each continues from a surviving replica, or is recreated empty. Unless accept is set,
 	// it only returns the plan.

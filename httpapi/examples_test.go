@@ -109,6 +109,7 @@ GET /cluster/snapshots
 POST /cluster/backups {"recipients": []}
 GET /cluster/backups
 POST /cluster/partitions/0/transfer {"to": "n1"}
+POST /cluster/partitions/0/split {"at": 32768}
 POST /cluster/recover {"accept_loss": false}
 POST /cluster/nodes/n1/drain
 POST /cluster/nodes/n1/undrain

@@ -189,6 +189,15 @@ func (n Node) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to
 	return &row, nil
 }
 
+// Split implements Operator.
+func (n Node) Split(ctx context.Context, act audit.Act, p fsm.PartitionID, at fsm.Slot) (*rest.Split, error) {
+	lower, upper, err := n.Admin().Split(ctx, act, p, at)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Split{Lower: restPartition(lower), Upper: restPartition(upper)}, nil
+}
+
 // Recover implements Operator.
 func (n Node) Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
 	plan, err := n.Admin().PlanRecovery(ctx, partitions)
@@ -272,7 +281,7 @@ func (n Node) Partitions(ctx context.Context, c Consistency) (*rest.Partitions, 
 func restPartition(p clusteradmin.PartitionView) rest.Partition {
 	row := rest.Partition{
 		ID: p.ID, Slots: [2]fsm.Slot{p.Range.First, p.Range.Last}, Epoch: p.Epoch, Leader: p.Leader,
-		Preferred: p.Preferred, State: p.State, Replicas: []rest.ReplicaInfo{}, Target: []fsm.NodeID{},
+		Preferred: p.Preferred, State: p.State, Replicas: []rest.ReplicaInfo{}, Target: []fsm.NodeID{}, Teams: p.Teams, Bytes: p.Bytes,
 	}
 	for _, m := range p.Members {
 		role := "non_voter"

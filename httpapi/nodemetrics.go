@@ -43,6 +43,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 	forwards := counter("cairn_forwards_total", "Requests forwarded to the presumed leader of their partition.", "result")
 	rejected := counter("cairn_admission_rejected_total", "Requests rejected because a queue was full, they were queued for too long, or they exceeded a rate limit.", "reason")
 	reassigned := counter("cairn_reassignments_total", "Changes to the desired replicas or the preferred leader (reasons leader and load) of a partition, committed by this node.", "reason")
+	splits := counter("cairn_partition_splits_total", "Splits of partitions that this node started.", "reason")
 	unresponsive := counter("cairn_node_unresponsive_total", "Calls to other members that failed to connect or timed out.").WithLabelValues()
 	diverged := counter("cairn_checkpoint_divergence_total", "Consistency checks run by this node that found replicas with different states.").WithLabelValues()
 	waits := histogram("cairn_queue_wait_seconds", "Queueing time of the oldest request in each committed log entry.", durations).WithLabelValues()
@@ -51,7 +52,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 	snapshots := histogram("cairn_snapshot_duration_seconds", "Time to write a snapshot.", durations).WithLabelValues()
 	fsync := histogram("cairn_log_fsync_duration_seconds", "Duration of one write and fsync of the shared partition log.", fsyncs).WithLabelValues()
 	for values, vec := range map[*[]string]*prometheus.CounterVec{
-		&cluster.ForwardResults: forwards, &cluster.RejectReasons: rejected, &cluster.ReassignReasons: reassigned,
+		&cluster.ForwardResults: forwards, &cluster.RejectReasons: rejected, &cluster.ReassignReasons: reassigned, &cluster.SplitReasons: splits,
 	} {
 		for _, v := range *values {
 			vec.WithLabelValues(v)
@@ -72,6 +73,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 		SnapshotTook:  func(_ string, took time.Duration) { snapshots.Observe(took.Seconds()) },
 		Unresponsive:  unresponsive.Inc,
 		Reassigned:    func(reason string) { reassigned.WithLabelValues(reason).Inc() },
+		Split:         func(reason string) { splits.WithLabelValues(reason).Inc() },
 		Diverged:      diverged.Inc,
 	}
 	m.Store = store.Metrics{Commit: func(took time.Duration, _, _, _ int) { fsync.Observe(took.Seconds()) }}

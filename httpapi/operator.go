@@ -107,10 +107,34 @@ func (a clusterAPI) deleteNode(c *call) error {
 	return change(c, a.Cluster.Remove)
 }
 
-func (a clusterAPI) postTransfer(c *call) error {
+func partitionParam(c *call) (fsm.PartitionID, error) {
 	id, err := strconv.ParseUint(chi.URLParam(c.r, "partition"), 10, 16)
 	if err != nil {
-		return fsm.Errorf(fsm.NotFound, "there is no partition %.20q", chi.URLParam(c.r, "partition"))
+		return 0, fsm.Errorf(fsm.NotFound, "there is no partition %.20q", chi.URLParam(c.r, "partition"))
+	}
+	return fsm.PartitionID(id), nil
+}
+
+func (a clusterAPI) postSplit(c *call) error {
+	id, err := partitionParam(c)
+	if err != nil {
+		return err
+	}
+	var in rest.NewSplit
+	if err := c.decodeBody(&in); err != nil {
+		return err
+	}
+	out, err := a.Cluster.Split(c.ctx, c.session.Act(), id, in.At)
+	if err != nil {
+		return err
+	}
+	return c.write(http.StatusOK, out)
+}
+
+func (a clusterAPI) postTransfer(c *call) error {
+	id, err := partitionParam(c)
+	if err != nil {
+		return err
 	}
 	var in rest.NewLeader
 	if err := c.decodeBody(&in); err != nil {
@@ -119,7 +143,7 @@ func (a clusterAPI) postTransfer(c *call) error {
 	if in.To == "" {
 		return fsm.Errorf(fsm.Invalid, "to must name a node")
 	}
-	out, err := a.Cluster.Transfer(c.ctx, c.session.Act(), fsm.PartitionID(id), in.To)
+	out, err := a.Cluster.Transfer(c.ctx, c.session.Act(), id, in.To)
 	if err != nil {
 		return err
 	}

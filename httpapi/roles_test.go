@@ -131,6 +131,8 @@ POST   /v1/cluster/nodes/n9/leave                       a    f     f    f    f  
 DELETE /v1/cluster/nodes/n1?force=true                  a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/partitions/0/transfer                a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/partitions/9/transfer                a    f     f    f    f        f    f      n     f
+POST   /v1/cluster/partitions/0/split                   a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/partitions/9/split                   a    f     f    f    f        f    f      n     f
 POST   /v1/cluster/recover                              a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/checkpoint                           a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/keys                                 a    f     f    f    f        f    f      y     f
@@ -172,6 +174,8 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts:preview":                    `{"document":` + maze + `,"clue":"gate"}`,
 	"PUT /v1/hunts/nowhere":                     maze,
 	"POST /v1/hunts/maze/state":                 `{"state":"paused"}`,
+	"POST /v1/cluster/partitions/0/split":       `{"at":100}`,
+	"POST /v1/cluster/partitions/9/split":       `{"at":100}`,
 	"POST /v1/cluster/partitions/0/transfer":    `{"to":"n1"}`,
 	"POST /v1/cluster/partitions/9/transfer":    `{"to":"n1"}`,
 	"POST /v1/hunts/maze/rejudge":               `{"dry_run":true}`,

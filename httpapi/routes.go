@@ -252,6 +252,12 @@ func clusterRoutes(a clusterAPI) []route {
 			in:     rest.NewLeader{}, out: rest.Partition{}, status: ok200, handle: a.postTransfer,
 		},
 		{
+			id: "splitPartition", method: "POST", path: "/v1/cluster/partitions/{partition}/split", access: admin, summary: "Split a partition",
+			doc:    "Partitions also split automatically, and never merge. The request is safe to repeat: if the partition already ends just below `at`, nothing changes.",
+			errors: []fsm.Kind{fsm.Conflict},
+			in:     rest.NewSplit{}, out: rest.Split{}, status: ok200, handle: a.postSplit,
+		},
+		{
 			id: "recoverPartitions", method: "POST", path: "/v1/cluster/recover", access: admin, summary: "Recover partitions that lost their quorum, accepting data loss",
 			doc:    "Without accept_loss, the response is the plan and nothing changes.",
 			errors: []fsm.Kind{fsm.NotFound, fsm.Conflict},

@@ -1,5 +1,5 @@
 // Package admin implements the operator's commands: cluster status, draining and decommissioning
-// nodes, leadership transfer, consistency checks and unsafe recovery.
+// nodes, leadership transfer, splits, consistency checks and unsafe recovery.
 //
 // Any node serves them. A command that changes something validates the request against a [View]
 // and then commits one controller entry. The coordinator and the partition leaders carry it out,
@@ -34,6 +34,10 @@ type Config struct {
 	Replicas *replica.Set
 	// Diverged is called when a consistency check finds replicas with different states.
 	Diverged func()
+	// Split splits a partition, see replica.Client.Split. DidSplit is called with the reason for
+	// each one that succeeds.
+	Split    func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
+	DidSplit func(reason string)
 	Log      *slog.Logger
 }
 
@@ -45,12 +49,17 @@ type Service struct {
 	poller   *heartbeat.Poller
 	replicas *replica.Set
 	diverged func()
+	splitter func(context.Context, controller.Partition, fsm.Slot) error
+	didSplit func(reason string)
 	log      *slog.Logger
 }
 
 // New returns a Service and registers its RPC handlers.
 func New(c Config) *Service {
-	s := &Service{meta: c.Meta, router: c.Router, clock: c.Clock, poller: c.Poller, replicas: c.Replicas, diverged: c.Diverged, log: c.Log}
+	s := &Service{
+		meta: c.Meta, router: c.Router, clock: c.Clock, poller: c.Poller, replicas: c.Replicas,
+		diverged: c.Diverged, splitter: c.Split, didSplit: c.DidSplit, log: c.Log,
+	}
 	checkpointMethod.Handle(c.Router, s.serveCheckpoint)
 	hashMethod.Handle(c.Router, s.serveHash)
 	return s

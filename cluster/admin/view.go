@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/health"
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/placement"
 	"cairn/cluster/raftgroup"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
@@ -27,6 +28,7 @@ const (
 // Values of PartitionView.State.
 const (
 	PartitionOK         = "ok"
+	PartitionSplitting  = "splitting"   // part of a split that is due or in progress
 	PartitionRepairing  = "repairing"   // electing a leader or moving replicas
 	PartitionDegraded   = "degraded"    // a target replica is on a node that is not running
 	PartitionQuorumLost = "quorum_lost" // no leader can be elected
@@ -39,6 +41,8 @@ type View struct {
 	Nodes      []NodeView
 	Partitions []PartitionView
 	Local      *LocalView // nil unless the view was built without the controller's leader, see StaleView
+
+	unconfirmed error // the result of heartbeat.Table.Confirm
 }
 
 // NodeView is a member with the figures of its latest heartbeat.
@@ -52,6 +56,7 @@ type NodeView struct {
 	CPU          float64 // cores
 	Queue        int
 	Wait         time.Duration // longest recent queueing delay
+	Full         bool          // its disk has no room for another replica
 	Replicas     int
 	Leading      int
 }
@@ -62,6 +67,11 @@ type PartitionView struct {
 	Leader  fsm.NodeID
 	State   string
 	Members []MemberView // sorted by node; the known voters if there is no leader
+	// Bytes and Teams measure its state. They are 0 if there is no leader.
+	Bytes int64
+	Teams int
+
+	busy bool // a split is in progress
 }
 
 // MemberView is one member of a partition's Raft configuration.
@@ -114,13 +124,26 @@ func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[
 		}
 		v.Nodes = append(v.Nodes, node)
 	}
-	for _, row := range v.State.Partitions() {
+	rows := v.State.Partitions()
+	splitting := heartbeat.Splitting(rows, table.Leaders())
+	for _, row := range rows {
 		p := viewPartition(row, table, up)
 		// Nothing is copied while the table still assigns a replica to a node that is down.
 		if p.State == PartitionRepairing && slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !running[t.Replica.Node] }) {
 			p.State = PartitionDegraded
 		}
+		if p.busy = splitting[row.ID]; p.busy && (p.State == PartitionOK || p.State == PartitionRepairing) {
+			p.State = PartitionSplitting
+		}
 		v.Partitions = append(v.Partitions, p)
+	}
+	if v.Local != nil {
+		return // nothing is split without the controller's leader
+	}
+	v.unconfirmed = table.Confirm(rows)
+	// A script that waits for all partitions to be ok also waits for the splits that are due.
+	for _, due := range placement.Splits(table.SplitView(v.State)) {
+		v.Partitions[due.Partition].State = PartitionSplitting
 	}
 }
 
@@ -162,7 +185,7 @@ func (v *View) FailureTolerance() int {
 func viewNode(m controller.Member, h heartbeat.Received) NodeView {
 	v := NodeView{
 		Member: m, Status: status(m, h), Slow: h.Unfit, HasHeartbeat: h.Message.Node != "", Age: h.Age,
-		CPU: h.Message.CPU, Queue: h.Message.Queue, Wait: h.Message.Wait, Replicas: len(h.Message.Replicas),
+		CPU: h.Message.CPU, Queue: h.Message.Queue, Wait: h.Message.Wait, Full: h.Message.Full, Replicas: len(h.Message.Replicas),
 	}
 	for _, r := range h.Message.Replicas {
 		if r.Leads && h.Fresh() { // a silent node has been replaced as the leader
@@ -200,6 +223,7 @@ func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.N
 			}
 		}
 	}
+	v.Bytes, v.Teams = leader.Bytes, leader.Teams
 	caughtUp := true
 	for _, m := range leader.Members {
 		v.Members = append(v.Members, MemberView{m.Replica.Node, m.Voter, applied[m.Replica], m.CaughtUp})

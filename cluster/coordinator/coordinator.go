@@ -1,11 +1,11 @@
 // Package coordinator runs the control loops of the controller's leader. It collects
-// heartbeats, marks nodes down and up, changes the partition table, completes decommissions,
-// records snapshots and raises the feature level. The loops run on every node and are idle
-// unless it leads the controller; only the loop that detects a failed leader runs on followers.
+// heartbeats, marks nodes down and up, changes the partition table, starts splits, completes
+// decommissions, records snapshots and raises the feature level. The loops run on every node and are
+// idle unless it leads the controller; only the loop that detects a failed leader runs on followers.
 //
 // The decisions are pure functions in packages health and placement. This package gathers
 // their input and commits their output to the controller's log. It persists nothing itself, so
-// a new leader starts with a grace period, and it moves no replica while any node is suspect.
+// a new leader starts with a grace period, and it moves and splits nothing while any node is suspect.
 package coordinator
 
 import (
@@ -47,7 +47,11 @@ type Config struct {
 	RaftHeartbeat time.Duration
 	// Reassigned is called with the reason for each committed change of a partition's target.
 	Reassigned func(reason string)
-	Log        *slog.Logger
+	// Split splits a partition, see replica.Client.Split. DidSplit is called with the reason for
+	// each one that succeeds.
+	Split    func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
+	DidSplit func(reason string)
+	Log      *slog.Logger
 }
 
 const (
@@ -64,6 +68,7 @@ type Coordinator struct {
 	conf    Config
 	started time.Time
 	monitor *monitor
+	splits  *splitter
 
 	mu       sync.Mutex // acquired before monitor.mu
 	received map[fsm.NodeID]arrival
@@ -80,6 +85,7 @@ func New(conf Config) *Coordinator {
 	c := &Coordinator{
 		conf: conf, started: time.Now(), received: map[fsm.NodeID]arrival{},
 		monitor: &monitor{self: conf.Router.Self(), meta: conf.Meta, log: conf.Log},
+		splits:  &splitter{split: conf.Split, done: conf.DidSplit, log: conf.Log},
 	}
 	heartbeat.SendMethod.Handle(conf.Router, func(_ context.Context, from fsm.NodeID, _ uint32, m *heartbeat.Message) (heartbeat.Response, error) {
 		if m.Node != from {
@@ -104,7 +110,7 @@ func (c *Coordinator) Run(ctx context.Context) {
 		for c.wait(ctx, planInterval) {
 			if st := c.conf.Meta.State(); c.active(st) {
 				c.raiseLevel(st)
-				c.plan(st, time.Now())
+				c.plan(ctx, st, time.Now())
 				c.finishDecommissions(st)
 				c.forgetDeparted(st)
 			}
@@ -116,6 +122,7 @@ func (c *Coordinator) Run(ctx context.Context) {
 		}
 	})
 	wg.Wait()
+	c.splits.wg.Wait()
 }
 
 // wait blocks until the next tick. It returns false if ctx ends first.

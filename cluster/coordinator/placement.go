@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -14,8 +15,8 @@ import (
 // targetsPerEntry keeps a batch of target changes well below the size limit of a log entry.
 const targetsPerEntry = 512
 
-// plan commits one round of changes to the partition table.
-func (c *Coordinator) plan(st *controller.State, now time.Time) {
+// plan starts the splits that are due, and commits one round of changes to the partition table.
+func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.Time) {
 	rows := st.Partitions()
 	if slices.ContainsFunc(rows, func(row controller.Partition) bool { return !row.Bootstrapped && row.Base == 0 }) {
 		return // the initial node is still creating the partitions
@@ -28,9 +29,16 @@ func (c *Coordinator) plan(st *controller.State, now time.Time) {
 	}
 	changes := renewals(rows, table)
 	if len(changes) == 0 {
+		var splitting []fsm.PartitionID
+		if c.monitor.warmedUp(st, now) { // any heartbeat may carry a limit
+			splitting, v.Hold = c.splits.advance(ctx, rows, table.SplitView(st), now)
+		}
+		for _, p := range splitting {
+			v.Moving[p] = true
+		}
 		changes = placement.Plan(v)
 	}
-	c.commitTargets(st, table, slices.DeleteFunc(changes, func(ch placement.Change) bool { return rows[ch.Partition].Splitting() }))
+	c.commitTargets(st, table, changes)
 }
 
 // publishLost sets the list of partitions without a quorum that heartbeat responses carry.
@@ -54,6 +62,7 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 		Lost: make([]bool, n), Moving: make([]bool, n), Missing: make([][]fsm.NodeID, n), Rate: make([]float64, n), LongTermRate: make([]float64, n),
 	}
 	leaders, rates, up := table.Leaders(), partitionRates(table), heartbeat.Up(st)
+	splitting := heartbeat.Splitting(rows, leaders)
 	for i, row := range rows {
 		v.Rate[i], v.LongTermRate[i] = rates[row.ID].Recent, rates[row.ID].Steady
 		leader, ok := leaders[row.ID]
@@ -63,7 +72,7 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 		case !ok: // only a leader can confirm that no change is in progress
 			v.Lost[i], v.Moving[i] = !table.HasQuorum(table.Voters(row), up), true
 		default:
-			v.Moving[i] = !leader.Converged(row.Target)
+			v.Moving[i] = !leader.Converged(row.Target) || splitting[row.ID]
 			for _, t := range row.Target {
 				if !slices.ContainsFunc(leader.Members, func(m heartbeat.Member) bool { return m.Replica == t.Replica && (m.Voter || m.CaughtUp) }) {
 					v.Missing[i] = append(v.Missing[i], t.Replica.Node)

@@ -53,6 +53,8 @@ func (r *Message) fields(c codec) {
 	}
 	nodeID(c, &r.Against)
 	c.bool(&r.Full)
+	varint(c, &r.MinPartitions)
+	varint(c, &r.MaxPartitions)
 	list(c, &r.Replicas, (*Replica).fields)
 	damaged := make([]damagedReplica, 0, len(r.Damaged))
 	for id, name := range r.Damaged {
@@ -85,6 +87,12 @@ func (r *Replica) fields(c codec) {
 	c.float(&r.Rate)
 	c.float(&r.Steady)
 	c.float(&r.Reads)
+	for _, slot := range []*fsm.Slot{&r.Range.First, &r.Range.Last, &r.Median} {
+		varint(c, slot)
+	}
+	varint(c, &r.Bytes)
+	varint(c, &r.Teams)
+	c.bool(&r.Outgoing)
 	list(c, &r.Members, func(m *Member, c codec) {
 		c.replica(&m.Replica)
 		c.bool(&m.Voter)

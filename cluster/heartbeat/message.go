@@ -64,6 +64,9 @@ type Message struct {
 	Against  fsm.NodeID    `json:"against"`        // the sender itself until it has a sample
 	Full     bool          `json:"full,omitempty"` // the disk has no room for another replica
 	Replicas []Replica     `json:"replicas"`
+	// MinPartitions and MaxPartitions are the sender's bounds on automatic splits, or 0.
+	MinPartitions int `json:"min_partitions,omitempty"`
+	MaxPartitions int `json:"max_partitions,omitempty"`
 	// Damaged lists the replicas that failed verification and are not running.
 	Damaged map[fsm.PartitionID]fsm.Replica `json:"damaged,omitempty"`
 	// Salvageable lists the damaged replicas with readable entries. Last and LastTerm describe
@@ -90,6 +93,14 @@ type Replica struct {
 	Voters    []fsm.Replica        `json:"voters,omitempty"`  // set only while no leader is known
 	Snapshot  *controller.Snapshot `json:"snapshot,omitempty"`
 	Covered   uint64               `json:"covered,omitempty"` // see Message.Salvageable
+
+	// The rest is set only by the leader; see placement.Shape.
+	Range  fsm.Range `json:"range,omitzero"`
+	Bytes  int64     `json:"bytes,omitempty"`
+	Teams  int       `json:"teams,omitempty"`
+	Median fsm.Slot  `json:"median,omitempty"`
+	// Outgoing is set while it keeps the state of slots that it has given up in a split.
+	Outgoing bool `json:"outgoing,omitempty"`
 }
 
 // Member is a leader's view of one member of its Raft configuration.

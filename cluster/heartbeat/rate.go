@@ -47,6 +47,18 @@ const (
 // Add counts n events.
 func (m *RateMeter) Add(n int) { m.events.Add(int64(n)) }
 
+// Divide moves a share of the averages to the meter of a partition that was split off. Otherwise
+// both would misstate their load for minutes, and cause needless moves and splits.
+func (m *RateMeter) Divide(child *RateMeter, share float64) {
+	m.mu.Lock()
+	moved := Rate{Recent: share * m.rate.Recent, Steady: share * m.rate.Steady}
+	m.rate = Rate{Recent: m.rate.Recent - moved.Recent, Steady: m.rate.Steady - moved.Steady}
+	m.mu.Unlock()
+	child.mu.Lock()
+	defer child.mu.Unlock()
+	child.rate = moved
+}
+
 // Read updates and returns the averages.
 func (m *RateMeter) Read(now time.Time) Rate {
 	m.mu.Lock()

@@ -32,6 +32,8 @@ type Config struct {
 	Source Source
 	// Bar is called when the controller's leader finds this node unfit to lead. It must not block.
 	Bar func(reason string)
+	// MinPartitions and MaxPartitions are sent with every heartbeat.
+	MinPartitions, MaxPartitions int
 	// Advertise is this node's address, for log messages.
 	Advertise string
 	Log       *slog.Logger
@@ -98,6 +100,7 @@ func (s *Sender) Send(ctx context.Context) {
 func (s *Sender) measure() *Message {
 	dir := s.conf.Dir
 	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time(), CPU: s.cpu.Read(), Stall: s.stall.take(), Full: dir.LowOnSpace()}
+	m.MinPartitions, m.MaxPartitions = s.conf.MinPartitions, s.conf.MaxPartitions
 	m.Offset, m.Against = s.ClockOffset()
 	m.Load = s.load.add(m.CPU, time.Now())
 	commits, commitTime := dir.Commits()

@@ -25,8 +25,11 @@ func (p *planner) balanceNew() {
 
 // balance evens out replica counts and then replica rates, within MaxMoving. Rates are balanced
 // only while nothing is moving, because moves and elections distort them. It reports whether
-// replicas are moving or would be without the limit.
+// replicas are moving or would be without the limit or View.Hold.
 func (p *planner) balance() bool {
+	if p.view.Hold {
+		return true
+	}
 	h := p.replicaHops(false)
 	s := newSearch(p.count, p.rate, p.alive, p.hasSpace, h)
 	for path := s.chain(); path != nil; path = s.chain() {

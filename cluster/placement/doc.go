@@ -4,8 +4,8 @@
 // [Plan] compares the partition table with the members and returns the rows to change, which the
 // controller's leader commits. [Next] compares a group's committed configuration with its row and
 // returns one step, which the group's leader executes before calling Next again.
-// [DesiredControllerMembers] chooses the voters of the controller group. No plan is stored, so a
-// crash at any point loses nothing.
+// [DesiredControllerMembers] chooses the voters of the controller group, and [Splits] the
+// partitions to split. No plan is stored, so a crash at any point loses nothing.
 //
 // # Priorities
 //
@@ -23,7 +23,8 @@
 // Measured load therefore decides which partitions a node holds, but not how many. Disk use,
 // memory use and the recovery work after a failure stay balanced under any load. A leader counts
 // both as a replica and as a leadership. A node that package health reports as busy gets slightly
-// fewer leaderships.
+// fewer leaderships, if there are several per node. Ranges differ in width, so in an idle cluster
+// the number of slots stands in for the rate.
 //
 // # Convergence
 //

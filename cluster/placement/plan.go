@@ -50,9 +50,11 @@ type View struct {
 	Missing [][]fsm.NodeID
 	// Rate is each partition's events per second, ideally averaged over a minute and preserved
 	// across elections; it balances leaderships. LongTermRate is commands per second over many
-	// minutes; it balances replicas, which are too costly to move for a burst. Nil means that all
-	// partitions count as equal.
+	// minutes; it balances replicas, which are too costly to move for a burst. In an idle cluster,
+	// partitions are weighed by their number of slots.
 	Rate, LongTermRate []float64
+	// Hold postpones the balancing of replicas, because partitions are about to be split.
+	Hold bool
 }
 
 // Change is a change to one row and its reason.
@@ -87,7 +89,7 @@ const (
 	// units of the mean partition rate.
 	MinGain = 0.5
 	// QuietRate is the lower bound on the mean partition rate, in events per second. It prevents
-	// moves in an idle cluster.
+	// a trickle of requests from causing moves.
 	QuietRate = 10
 	// HotCPU is the multiple of the mean CPU use above which a node is the last choice among
 	// equals for a new replica. It never causes a move by itself.
@@ -108,12 +110,13 @@ const (
 //     replica stays if no node can take its place.
 //   - Replicas then move off live nodes that are leaving, within MaxLeaving.
 //   - Zones and balance follow, within MaxMoving and with as few moves as possible.
+//     Balance waits while View.Hold is set.
 //   - Preferred leaders are balanced. They are never on dead or leaving nodes, and
 //     on barred nodes only if no other voter is alive.
 //
 // A change replaces at most one live replica of a row, so the others keep a majority. A Moving row
-// changes only for dead or missing replicas and dead leaders. If all members are leaving, nothing
-// changes.
+// changes only for dead or missing replicas and dead leaders, and a Splitting row not at all. If all
+// members are leaving, nothing changes.
 //
 // Planning for 1,000 nodes and 4,096 partitions takes milliseconds.
 func Plan(v View) []Change {
@@ -175,7 +178,7 @@ type row struct {
 	fresh  []int // subset that this plan added
 	gone   int   // replicas on nodes that are no longer members
 	leader int   // preferred node, or -1
-	fixed  bool  // lost, so it never changes
+	fixed  bool  // lost or splitting, so it never changes
 	moving bool
 	reason string // why this plan changed its replicas; empty if it did not
 	rated  bool   // this plan moved its leadership by rate
@@ -255,7 +258,7 @@ func (p *planner) readRows() {
 	for i := range p.view.Table {
 		part, r := &p.view.Table[i], &p.rows[i]
 		r.leader = -1
-		r.fixed = i < len(p.view.Lost) && p.view.Lost[i]
+		r.fixed = part.Splitting() || i < len(p.view.Lost) && p.view.Lost[i]
 		if r.moving = !r.fixed && i < len(p.view.Moving) && p.view.Moving[i]; r.moving {
 			p.waiting++
 		}
@@ -323,19 +326,23 @@ func lists(count []int) [][]int {
 	return out
 }
 
-// relative returns the partitions' rates relative to their mean. Unknown rates are 0.
+// relative returns the partitions' rates relative to their mean. Unknown rates are 0. What the mean
+// lacks of QuietRate is distributed by slots, which predict the load to come.
 func (p *planner) relative(rate []float64) []float64 {
 	out := make([]float64, len(p.view.Table))
-	sum := 0.0
+	sum, slots := 0.0, 0
 	for i := range out {
+		slots += width(p.view.Table[i].Range)
 		if i < len(rate) && rate[i] > 0 && rate[i] <= math.MaxFloat32 {
 			out[i] = rate[i]
 			sum += out[i]
 		}
 	}
-	mean := max(sum/float64(len(out)), QuietRate)
+	n := float64(len(out))
+	lacking := max(0, QuietRate*n-sum)
 	for i := range out {
-		out[i] /= mean
+		out[i] += lacking * float64(width(p.view.Table[i].Range)) / float64(slots)
+		out[i] /= (sum + lacking) / n
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"cairn/cluster/heartbeat"
+	"cairn/cluster/placement"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -21,7 +22,8 @@ type Machine struct {
 	m      *partition.Machine
 	opened fsm.Time            // earlier entries are replays and do not count as load
 	rate   heartbeat.RateMeter // applied commands
-	hashes *hasher             // nil for a machine that is not part of a running replica
+	sample heartbeat.SlotSampler
+	hashes *hasher // nil for a machine that is not part of a running replica
 	feed   feed
 
 	restored *partition.Machine // if set, the first Restore uses it in place of the snapshot
@@ -43,6 +45,10 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	}
 	if p.m.LogTime() >= p.opened {
 		p.rate.Add(len(results))
+		changes := p.m.Changes()
+		for i := range changes {
+			p.sample.Add(changes[i].Hunt.ID, changes[i].Team)
+		}
 	}
 	if err == nil && p.hashes != nil && slices.ContainsFunc(results, func(r partition.Result) bool { return r.Checkpoint }) {
 		p.hashes.add(index, p.m.Freeze())
@@ -68,6 +74,18 @@ func (p *Machine) child(split uint64, id fsm.PartitionID) (*partition.Frozen, *p
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.m.Child(split, id)
+}
+
+// describe sets what the heartbeat of a leader has for the planning of splits, given its Rate.
+func (p *Machine) describe(out *heartbeat.Replica) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	size := p.m.Size()
+	out.Range, out.Bytes, out.Teams = p.m.Info().Range, size.Bytes, size.Teams
+	_, out.Outgoing = p.m.Outgoing()
+	if out.Rate > placement.HotRate {
+		out.Median = p.sample.Median(out.Range)
+	}
 }
 
 // Freeze returns an immutable copy of the state for a snapshot.

@@ -120,6 +120,7 @@ func (r *Replica) Status() heartbeat.Replica {
 	if !out.Leads {
 		return out
 	}
+	r.machine.describe(&out)
 	v, err := Observe(r.group)
 	if err != nil {
 		return out

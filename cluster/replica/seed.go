@@ -63,6 +63,10 @@ func (m *Manager) seed(row controller.Partition, name fsm.Replica) bool {
 		m.log.Error("cannot seed a replica of a new partition; will retry", "partition", row.ID, "err", err)
 		return true
 	}
+	if child := m.set.Get(row.ID); child != nil {
+		share := (float64(row.Range.Last-row.Range.First) + 1) / (float64(row.Range.Last-parent.slots().First) + 1)
+		parent.machine.rate.Divide(&child.machine.rate, share)
+	}
 	m.log.Info("split: seeded a replica of the new partition", "partition", row.ID, "replica", name, "took", time.Since(began))
 	return true
 }

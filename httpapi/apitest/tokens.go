@@ -167,6 +167,22 @@ func (c *Cluster) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID
 	return &parts.Partitions[p], nil
 }
 
+// Split implements httpapi.Operator: it changes nothing, but responds as if it had.
+func (c *Cluster) Split(ctx context.Context, act audit.Act, p fsm.PartitionID, at fsm.Slot) (*rest.Split, error) {
+	parts, err := c.Partitions(ctx, engine.Default)
+	switch {
+	case err != nil:
+		return nil, err
+	case p != 0:
+		return nil, fsm.Errorf(fsm.NotFound, "there is no partition %d", p)
+	case at == 0:
+		return nil, fsm.Errorf(fsm.Invalid, "slot 0 does not divide partition 0")
+	}
+	out := &rest.Split{Lower: parts.Partitions[0], Upper: parts.Partitions[0]}
+	out.Lower.Slots[1], out.Upper.Slots[0], out.Upper.ID = at-1, at, 1
+	return out, c.Record(ctx, act, "partition.split")
+}
+
 // Recover implements httpapi.Operator: there is nothing to recover.
 func (c *Cluster) Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
 	if len(partitions) > 0 {
@@ -197,7 +213,7 @@ func (c *Cluster) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) 
 // Partitions implements httpapi.Operator.
 func (c *Cluster) Partitions(ctx context.Context, _ engine.Consistency) (*rest.Partitions, error) {
 	return &rest.Partitions{Partitions: []rest.Partition{{
-		ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: nodeID, Preferred: nodeID, State: "ok",
+		ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: nodeID, Preferred: nodeID, State: "ok", Teams: 2, Bytes: 900,
 		Replicas: []rest.ReplicaInfo{{Node: nodeID, Role: "voter", Applied: 7, CaughtUp: true}},
 		Target:   []fsm.NodeID{nodeID},
 	}}}, c.Begin(ctx, "Partitions")

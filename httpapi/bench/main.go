@@ -40,11 +40,11 @@ func newRoot() *cobra.Command {
 	root.CompletionOptions.DisableDefaultCmd = true
 	f := root.PersistentFlags()
 	f.StringVar(&o.cairn, "cairn", "./cairn", "`PATH` of the cairn binary")
-	f.IntVar(&o.partitions, "partitions", 0, "`N` partitions (default: the same as \"cairn serve\")")
+	f.IntVar(&o.partitions, "partitions", 0, "at least `N` partitions (default: one per node)")
 	f.BoolVar(&o.json, "json", false, "print JSON instead of a table")
 	f.StringVar(&o.plot, "plot", "", "also draw the results into this SVG `FILE`")
 	root.AddCommand(
-		throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o),
+		throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o), splitCommand(&o),
 		eventsCommand(&o), rejudgeCommand(&o), backupCommand(&o), scoringCommand(&o),
 		failureCommand(&o), soakCommand(&o), plotCommand(&o), baselineCommand(),
 	)

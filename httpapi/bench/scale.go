@@ -12,34 +12,43 @@ import (
 	"cairn/httpapi/cli/load"
 )
 
-const scalePartitions, scaleClients, scaleTeams = 64, 128, 2048
+const scaleClients, scaleTeams = 128, 2048
 
 type scale struct {
 	*options
-	sizes    []int
-	rate     float64
-	duration time.Duration
+	sizes          []int
+	rate, nodeRate float64
+	duration       time.Duration
+	first          map[string]float64 // CPU per submission in the first cluster, by load
 }
 
 func scaleCommand(o *options) *cobra.Command {
-	p := &scale{options: o}
+	p := &scale{options: o, first: map[string]float64{}}
 	cmd := o.command("scale", "Measure the cost of a submission in clusters of growing size",
-		`Puts the same load on each cluster, once through any node and once directly to the leaders.
-Messages, bytes and CPU are per submission, after subtracting the idle cluster's usage; they
-should not grow with the number of nodes. Latency does grow, because all nodes share this
-machine's cores and disk. --partitions defaults to 64.`, p.run)
+		`Starts each cluster with the default settings, and waits until it has split and balanced its
+partitions. Then measures it idle and under four loads:
+
+  per node    --node-rate times the number of nodes, through any node
+  total       --rate, through any node
+  saturated   as much as 512 clients achieve, through any node
+  leaders     the same, sent directly to the leaders
+
+CPU, messages, bytes and fsyncs are per submission, after subtracting the idle cluster's usage.
+vs_first is the CPU relative to the first cluster's under the same load. All nodes share this
+machine's cores and disk, so only "per node" resembles adding machines for more players. Under
+the other loads each partition of a larger cluster gets less, and its log entries are smaller.`, p.run)
 	f := cmd.Flags()
 	f.IntSliceVar(&p.sizes, "nodes", []int{3, 9, 15, 21, 31}, "cluster sizes `N[,N...]`")
-	f.Float64Var(&p.rate, "rate", 500, "`N` submissions per second")
-	f.DurationVar(&p.duration, "for", 15*time.Second, "duration of each measurement")
+	f.Float64Var(&p.rate, "rate", 500, "`N` submissions per second in total")
+	f.Float64Var(&p.nodeRate, "node-rate", 40, "`N` submissions per second and node")
+	f.DurationVar(&p.duration, "for", 4*time.Second, "duration of each measurement")
 	return cmd
 }
 
 func (p *scale) run(ctx context.Context) (*table, error) {
-	p.partitions = cmp.Or(p.partitions, scalePartitions)
-	t := newTable(chart{x: "nodes", series: "target", panels: [][]string{{"messages"}, {"cpu_ms"}, {"p50_ms", "p99_ms"}}},
-		"nodes", "target", "accepted/s", "p50_ms", "p99_ms", "messages", "bytes", "fsyncs", "cpu_ms", "runqueue_ms",
-		"idle_cpu_%/node", "idle_messages/s/node", "max_rss_mib", "leader_changes", "not_accepted")
+	t := newTable(chart{x: "nodes", series: "load", panels: [][]string{{"cpu_us"}, {"messages"}, {"p50_ms", "p99_ms"}}},
+		"nodes", "partitions", "idle_cpu_%/node", "idle_mib/node", "load", "accepted/s", "p50_ms", "p99_ms", "cpu_us", "vs_first",
+		"per_entry", "messages", "bytes", "fsyncs", "runqueue_ms", "max_rss_mib", "leader_changes", "not_accepted")
 	for _, nodes := range p.sizes {
 		if err := p.measure(ctx, t, nodes); err != nil {
 			return t, fmt.Errorf("%d nodes: %w", nodes, err)
@@ -49,11 +58,13 @@ func (p *scale) run(ctx context.Context) (*table, error) {
 }
 
 func (p *scale) measure(ctx context.Context, t *table, nodes int) error {
+	began := time.Now()
 	b, err := p.start(ctx, nodes, nil)
 	if err != nil {
 		return err
 	}
 	defer b.close()
+	progress("Settled after %v.", time.Since(began).Round(time.Second))
 	conf, err := b.workload(ctx, 1, scaleTeams, p.duration)
 	if err != nil {
 		return err
@@ -61,32 +72,37 @@ func (p *scale) measure(ctx context.Context, t *table, nodes int) error {
 	conf.Rate, conf.Concurrency, conf.Warmup = p.rate, scaleClients, 0
 	// Nodes connect to each other on demand, so the idle cost is measured after a warm-up.
 	warmup := conf
-	warmup.For /= 3
+	warmup.For /= 2
 	if _, err := b.run(ctx, warmup); err != nil {
 		return err
 	}
-	idle, err := b.usage(ctx, func() error { return sleep(ctx, p.duration) })
-	if err != nil {
+	idle, err1 := b.usage(ctx, func() error { return sleep(ctx, p.duration) })
+	gauges, err2 := b.scrape(ctx)
+	perNode, saturated := conf, conf
+	perNode.Rate, saturated.Rate, saturated.Concurrency = p.nodeRate*float64(nodes), 0, capacityClients
+	direct, err3 := b.direct(ctx, saturated)
+	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
-	for _, target := range []string{"any node", "leaders"} {
-		if target == "leaders" {
-			if conf, err = b.direct(ctx, conf); err != nil {
-				return err
-			}
-		}
+	for _, l := range []struct {
+		name string
+		conf load.Config
+	}{{"per node", perNode}, {"total", conf}, {"saturated", saturated}, {"leaders", direct}} {
 		var r *load.Result
-		busy, err := b.usage(ctx, func() (err error) { r, err = b.run(ctx, conf); return err })
+		busy, err := b.usage(ctx, func() (err error) { r, err = b.run(ctx, l.conf); return err })
 		if err != nil {
 			return err
 		}
 		cost := func(name string) float64 {
 			return (busy[name] - idle[name]*busy[elapsed]/idle[elapsed]) / float64(r.Ops)
 		}
-		idleRate := func(name string) float64 { return idle[name] / idle[elapsed] / float64(nodes) }
-		t.add(nodes, target, r.PerSecond(), percentileMS(r.Latency, 50), percentileMS(r.Latency, 99),
-			cost(messages), cost("cairn_peer_sent_bytes_total"), cost("cairn_log_fsync_duration_seconds_count"), 1e3*cost(cpu), 1e3*cost(runqueue),
-			100*idleRate(cpu), idleRate(messages), maxRSS(conf.PIDs), busy["cairn_raft_leader_changes_total"], r.Rejected+r.Deferred+failures(r))
+		p.first[l.name] = cmp.Or(p.first[l.name], cost(cpu))
+		n := float64(nodes)
+		t.add(nodes, int(gauges["cairn_partitions"]/n), 100*idle[cpu]/idle[elapsed]/n, gauges["process_resident_memory_bytes"]/mib/n,
+			l.name, r.PerSecond(), percentileMS(r.Latency, 50), percentileMS(r.Latency, 99), 1e6*cost(cpu), cost(cpu)/p.first[l.name],
+			busy["cairn_batch_size_sum"]/busy["cairn_batch_size_count"],
+			cost(messages), cost("cairn_peer_sent_bytes_total"), cost("cairn_log_fsync_duration_seconds_count"), 1e3*cost(runqueue),
+			maxRSS(conf.PIDs), busy["cairn_raft_leader_changes_total"], r.Rejected+r.Deferred+failures(r))
 	}
 	return nil
 }

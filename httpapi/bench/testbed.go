@@ -40,7 +40,7 @@ type testbed struct {
 }
 
 // start starts a cluster on the given CPUs, or on all if cpus is nil, and waits until it has settled.
-func (o *options) start(ctx context.Context, nodes int, cpus []int) (*testbed, error) {
+func (o *options) start(ctx context.Context, nodes int, cpus []int, extra ...string) (*testbed, error) {
 	progress("Starting %d nodes ...", nodes)
 	binary, err := filepath.Abs(o.cairn)
 	if err != nil {
@@ -50,7 +50,7 @@ func (o *options) start(ctx context.Context, nodes int, cpus []int) (*testbed, e
 	if o.partitions > 0 {
 		flags = append(flags, "--partitions", strconv.Itoa(o.partitions))
 	}
-	cl, remove, err := local.StartTemp(ctx, "cairn-bench-", local.Config{Binary: binary, Nodes: nodes, CPUs: cpus, Flags: flags})
+	cl, remove, err := local.StartTemp(ctx, "cairn-bench-", local.Config{Binary: binary, Nodes: nodes, CPUs: cpus, Flags: append(flags, extra...)})
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (b *testbed) settle(ctx context.Context) error {
 			return err
 		}
 		for _, p := range list.Partitions {
-			if p.Leader != p.Preferred {
+			if p.Leader != p.Preferred || p.State != "ok" {
 				stable = 0
 			}
 		}

@@ -19,7 +19,6 @@ import (
 
 // Defaults of the cluster settings that are fixed at bootstrap.
 const (
-	DefaultPartitions    = 16
 	DefaultNodeTimeout   = 5 * time.Second
 	DefaultReassignAfter = 30 * time.Second
 )
@@ -101,8 +100,10 @@ func (c ServeConfig) Validate() error {
 	switch {
 	case len(c.Name) > maxNodeName || strings.ContainsFunc(c.Name, notGraphic):
 		return fmt.Errorf("--name must be at most %d bytes, without whitespace or control characters", maxNodeName)
-	case c.Partitions < 0 || c.Partitions > maxPartitions:
-		return fmt.Errorf("--partitions must be 1 to %d; 2 to 4 per expected machine is recommended", maxPartitions)
+	case c.Partitions < 1 || c.Partitions > maxPartitions:
+		return fmt.Errorf("--partitions must be 1 to %d; it is only a minimum, and rarely needed", maxPartitions)
+	case c.MaxPartitions < c.Partitions || c.MaxPartitions > maxPartitions:
+		return fmt.Errorf("--max-partitions must be %d (the value of --partitions) to %d", c.Partitions, maxPartitions)
 	case c.LogFormat != server.LogText && c.LogFormat != server.LogJSON:
 		return errors.New("--log-format must be text or json")
 	case c.Connections < 1:
@@ -169,7 +170,7 @@ process, which does not lose data either. SIGHUP reloads the log level and the r
 from --config.`,
 		Example: `  cairn serve --data ./n1
   cairn serve --data ./n1 --acme-domain hunt.example.org
-  cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400 --partitions 32
+  cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400
   cairn serve --data /var/lib/cairn --bootstrap-expect 3 --join cairn.example.com:7400 --secret-file /etc/cairn/secret
   CAIRN_JOIN_TOKEN=cairn_j_... cairn serve --data ./n2 --join cairn-1.example.com:7400`,
 		Args: cobra.NoArgs,
@@ -222,7 +223,8 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.SetAnnotation("token", settingName, []string{"join-token"})
 	secretFlags(f, cfg)
 	f.StringVar(&cfg.ExpectCluster, "expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
-	f.IntVar(&cfg.Partitions, "partitions", DefaultPartitions, "`N` partitions; fixed at bootstrap")
+	f.IntVar(&cfg.Partitions, "partitions", 1, "at least `N` partitions; they also split as the cluster grows, and never merge")
+	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions, "stop splitting automatically at `N` partitions; set it on every node")
 	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "time without heartbeats after which a node is down; fixed at bootstrap")
 	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter, "downtime after which a node's replicas are moved; fixed at bootstrap")
 	reloadableFlags(f, cfg)
@@ -283,11 +285,6 @@ func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 		return usagef("a join token is set and the data directory is empty: name a member with --join, or unset --token and CAIRN_JOIN_TOKEN to start a new cluster")
 	}
 	f := cmd.Flags()
-	if !f.Changed("partitions") {
-		cfg.Partitions = 0
-	} else if cfg.Partitions == 0 {
-		return usagef("--partitions must be 1 to %d", maxPartitions)
-	}
 	if !f.Changed("node-timeout") {
 		cfg.NodeTimeout = 0
 	} else if cfg.NodeTimeout == 0 {

@@ -71,10 +71,12 @@ func partitionsCommand(a *app) *cobra.Command {
 		Long: `List the partitions and their replicas. REPLICAS is the group's current
 configuration; TARGET shows the desired one, if it differs.
 "*" marks the leader, "~" a non-voter, "!" a replica that is not caught up, with the entry it has applied.
+SIZE is that of the teams' state, without uploaded files.
 
-States: "ok"; "repairing" while a replica is copied or catches up; "degraded" while
-a replica's node is down and no other node has been assigned in its place;
-"quorum_lost" while most voters are down, and the partition is unavailable.`,
+States: "ok"; "splitting" while a split is due or in progress; "repairing" while a replica
+is copied or catches up; "degraded" while a replica's node is down and no other node has
+been assigned in its place; "quorum_lost" while most voters are down, and the partition
+is unavailable.`,
 		Example: "  cairn partitions\n  cairn partitions --watch",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -84,7 +86,7 @@ a replica's node is down and no other node has been assigned in its place;
 		}),
 	}
 	watchFlag(cmd, &watch)
-	cmd.AddCommand(recoverCommand(a))
+	cmd.AddCommand(splitCommand(a), recoverCommand(a))
 	return a.online(cmd)
 }
 
@@ -164,9 +166,9 @@ func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
 	p.printf("cluster     %s, version %s, feature level %d\n", c.ID, c.Version, c.FeatureLevel)
 	p.printf("nodes       %d of %d alive\n", alive, members)
 	p.printf("partitions  %d of %d ok", states["ok"], c.Partitions)
-	for _, bad := range []string{"repairing", "degraded", "quorum_lost"} {
-		if n := states[bad]; n > 0 {
-			p.printf(", %d %s", n, bad)
+	for _, state := range []string{"splitting", "repairing", "degraded", "quorum_lost"} {
+		if n := states[state]; n > 0 {
+			p.printf(", %d %s", n, state)
 		}
 	}
 	if leaderless > 0 {
@@ -241,7 +243,7 @@ func nodeTable(nodes []rest.Node) *table {
 }
 
 func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *table {
-	t := newTable(">ID", "SLOTS", ">EPOCH", "STATE", "LEADER", "REPLICAS", ">APPLIED", "TARGET")
+	t := newTable(">ID", "SLOTS", ">TEAMS", ">SIZE", ">EPOCH", "STATE", "LEADER", "REPLICAS", ">APPLIED", "TARGET")
 	for _, p := range parts {
 		real, replicas, applied := map[fsm.NodeID]bool{}, []string(nil), uint64(0)
 		for _, r := range p.Replicas {
@@ -268,7 +270,11 @@ func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *table {
 		if differs {
 			desired = strings.Join(target, " ")
 		}
-		t.add(strconv.Itoa(int(p.ID)), fmt.Sprintf("%d-%d", p.Slots[0], p.Slots[1]), strconv.FormatUint(p.Epoch, 10), p.State,
+		teams, size := "-", "-"
+		if p.Leader != "" {
+			teams, size = thousands(p.Teams), byteSize(p.Bytes)
+		}
+		t.add(strconv.Itoa(int(p.ID)), fmt.Sprintf("%d-%d", p.Slots[0], p.Slots[1]), teams, size, strconv.FormatUint(p.Epoch, 10), p.State,
 			orDash(nameOf(name, p.Leader)), strings.Join(replicas, " "), strconv.FormatUint(applied, 10), desired)
 	}
 	return t

@@ -68,6 +68,15 @@ func (a Admin) Transfer(ctx context.Context, p fsm.PartitionID, to string) (out 
 	return out, err
 }
 
+// Split moves the slots from at upward out of a partition, into a new one. It is idempotent.
+func (a Admin) Split(ctx context.Context, p fsm.PartitionID, at fsm.Slot) (out *rest.Split, err error) {
+	_, err = a.client.do(ctx, call{
+		method: http.MethodPost, path: path("cluster", "partitions", strconv.Itoa(int(p)), "split"),
+		body: rest.NewSplit{At: at}, out: &out, safe: true,
+	})
+	return out, err
+}
+
 // Recover performs unsafe recovery of the given partitions that lost their quorum, or of all of
 // them. Acknowledged writes may be lost. Unless accept is set, it only returns the plan.
 func (a Admin) Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (out *rest.Recoveries, err error) {

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -48,7 +47,7 @@ var corruption = regexp.MustCompile(`damaged|corrupt`)
 // advice, in which case the bit is restored.
 func TestBitFlips(t *testing.T) {
 	parallel(t)
-	c := start(t, 3, "--partitions", strconv.Itoa(form(flipPartitions, flipPartitionsLong)))
+	c := start(t, 3, exactly(form(flipPartitions, flipPartitionsLong))...)
 	rng := random(t)
 	f := newFlipped(t, c, rng)
 	n := form(flips, flipsLong)

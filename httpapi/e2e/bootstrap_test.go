@@ -50,7 +50,7 @@ func (n *identicalNode) start() {
 	}
 	defer log.Close()
 	cmd := exec.CommandContext(n.t.Context(), binary, "serve", "--data", n.data, "--name", n.name, "--http", n.http, "--cluster", n.peer,
-		"--partitions", "2", "--node-timeout", "2s", "--bootstrap-expect", "3", "--join", n.join)
+		"--node-timeout", "2s", "--bootstrap-expect", "3", "--join", n.join)
 	cmd.Env, cmd.Stderr = append(cleanEnv(), "CAIRN_SECRET="+n.secret, "CAIRN_INITIAL_ADMIN_TOKEN="+initialToken), log
 	if err := cmd.Start(); err != nil {
 		n.t.Fatal(err)

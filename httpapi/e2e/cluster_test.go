@@ -53,6 +53,11 @@ func start(t *testing.T, nodes int, flags ...string) *cluster {
 	return launch(t, nodes, flags...)
 }
 
+// exactly returns the flags for a table that keeps its number of partitions.
+func exactly(partitions int) []string {
+	return []string{"--partitions", strconv.Itoa(partitions), "--max-partitions", strconv.Itoa(partitions)}
+}
+
 // launch is like start, but also runs under -short.
 func launch(t *testing.T, nodes int, flags ...string) *cluster {
 	t.Helper()

@@ -288,7 +288,7 @@ func (c *cluster) move(i int) string {
 // TestAddressChange checks that a node rejoins after its addresses have changed.
 func TestAddressChange(t *testing.T) {
 	parallel(t)
-	c := start(t, 3, "--partitions", "2")
+	c := start(t, 3)
 	doc := quiz("moved", 2)
 	teams, tokens := c.open(doc, 8)
 	moved := c.move(2)

@@ -119,7 +119,7 @@ func TestModel(t *testing.T) {
 // leader is killed and restarted.
 func TestLinearizability(t *testing.T) {
 	parallel(t)
-	c := start(t, 3, "--partitions", "2", "--team-rate", "0")
+	c := start(t, 3, "--team-rate", "0")
 	rng := random(t)
 	doc := quiz("linear", linearClues)
 	teams, tokens := c.open(doc, 1)

@@ -158,7 +158,7 @@ func staleBoard(t *testing.T, c *cluster, hunt fsm.HuntID, want []byte, alone ti
 // serve stale data.
 func TestPausedLeader(t *testing.T) {
 	parallel(t)
-	c := start(t, 3, "--partitions", "1")
+	c := start(t, 3, exactly(1)...)
 	doc := quiz("pause", 10)
 	teams, tokens := c.open(doc, 1)
 	team, b := teams[0], newLedger(doc.id())

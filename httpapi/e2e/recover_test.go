@@ -51,7 +51,7 @@ const (
 func TestRecover(t *testing.T) {
 	size := form(shortRecover, longRecover)
 	load, tail := size.load, size.tail
-	c := start(t, 3, "--partitions", strconv.Itoa(size.partitions))
+	c := start(t, 3, exactly(size.partitions)...)
 	doc := quiz("recover", 1)
 	teams, _ := c.open(doc, size.teams)
 	many, more := guesses(t, teams, 0, load, size.answer), guesses(t, teams, load, load+tail, size.answer)

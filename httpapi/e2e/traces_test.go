@@ -81,7 +81,7 @@ func TestTraces(t *testing.T) {
 	var got collector
 	server := httptest.NewServer(&got)
 	t.Cleanup(server.Close)
-	c := start(t, 3, "--traces", server.URL, "--traces-share", "0", "--partitions", "1") // with several partitions, leaders would soon move
+	c := start(t, 3, "--traces", server.URL, "--traces-share", "0", "--max-partitions", "1") // with several partitions, leaders would soon move
 	doc := []byte(`{"id":"attic","title":"Attic","clues":[{"id":"box","title":"Box","points":1,"answers":["a"]}]}`)
 	if _, _, err := c.admin().CreateHunt(t.Context(), doc); err != nil {
 		t.Fatal(err)

@@ -100,6 +100,17 @@ type NewLeader struct {
 	To string `json:"to"` // a node's id, its name, or the beginning of its id
 }
 
+// NewSplit is the body of a split.
+type NewSplit struct {
+	At fsm.Slot `json:"at"` // the first slot of the new partition; any of the partition's slots except its first
+}
+
+// Split is the result of a split.
+type Split struct {
+	Lower Partition `json:"lower"` // the partition that was split, with the slots below at
+	Upper Partition `json:"upper"` // the new partition
+}
+
 // Nodes lists the members.
 type Nodes struct {
 	Nodes []Node     `json:"nodes"`           // the members
@@ -108,14 +119,16 @@ type Nodes struct {
 
 // Partition is a partition with its actual (Replicas) and desired (Target) replicas.
 type Partition struct {
-	ID        fsm.PartitionID `json:"id"`                                             // the partition's number
-	Slots     [2]fsm.Slot     `json:"slots"`                                          // its first and last slot
-	Epoch     uint64          `json:"epoch"`                                          // increases when its desired replicas change
-	Leader    fsm.NodeID      `json:"leader,omitempty"`                               // the id of the node that leads it; absent if none does
-	Preferred fsm.NodeID      `json:"preferred"`                                      // the id of the node that should lead it
-	State     string          `json:"state" enum:"ok,repairing,degraded,quorum_lost"` // without a quorum, it serves no writes
-	Replicas  []ReplicaInfo   `json:"replicas"`                                       // its actual replicas
-	Target    []fsm.NodeID    `json:"target"`                                         // the ids of the nodes that should have its replicas
+	ID        fsm.PartitionID `json:"id"`                                                       // the partition's number
+	Slots     [2]fsm.Slot     `json:"slots"`                                                    // its first and last slot
+	Epoch     uint64          `json:"epoch"`                                                    // increases when its slots or desired replicas change
+	Leader    fsm.NodeID      `json:"leader,omitempty"`                                         // the id of the node that leads it; absent if none does
+	Preferred fsm.NodeID      `json:"preferred"`                                                // the id of the node that should lead it
+	State     string          `json:"state" enum:"ok,splitting,repairing,degraded,quorum_lost"` // without a quorum, it serves no writes
+	Replicas  []ReplicaInfo   `json:"replicas"`                                                 // its actual replicas
+	Target    []fsm.NodeID    `json:"target"`                                                   // the ids of the nodes that should have its replicas
+	Teams     int             `json:"teams"`                                                    // the number of its teams, over all hunts; 0 if it has no leader
+	Bytes     int64           `json:"bytes"`                                                    // the approximate size of their state, without uploaded files; 0 if it has no leader
 }
 
 // ReplicaInfo is one member of a group's committed configuration.

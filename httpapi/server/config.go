@@ -52,9 +52,10 @@ type Config struct {
 	// ExpectCluster, if set, is the ID of the cluster that Data must already belong to.
 	ExpectCluster string
 
-	// Partitions, NodeTimeout and ReassignAfter are cluster settings, fixed at bootstrap. Zero
-	// selects the default. On an existing cluster, a different nonzero value logs a warning.
-	Partitions    int
+	// Partitions and MaxPartitions bound automatic splits; see cluster.Config.
+	Partitions, MaxPartitions int
+	// NodeTimeout and ReassignAfter are cluster settings, fixed at bootstrap. Zero selects the
+	// default. On an existing cluster, a different nonzero value logs a warning.
 	NodeTimeout   time.Duration
 	ReassignAfter time.Duration
 

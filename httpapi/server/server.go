@@ -194,7 +194,7 @@ func nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers net.Listener) c
 		Name: conf.Name, Zone: conf.Zone, Version: conf.Version,
 		Join: conf.Join, JoinToken: conf.JoinToken, ExpectCluster: conf.ExpectCluster,
 		Secret: conf.Secret, BootstrapExpect: conf.BootstrapExpect, InitialAdminToken: conf.InitialAdminToken,
-		Partitions: conf.Partitions, NodeTimeout: conf.NodeTimeout, ReassignAfter: conf.ReassignAfter,
+		Partitions: conf.Partitions, MaxPartitions: conf.MaxPartitions, NodeTimeout: conf.NodeTimeout, ReassignAfter: conf.ReassignAfter,
 	}
 }
 

@@ -33,6 +33,7 @@ export class Cluster {
     const first = await this.launch([
       'serve',
       '--partitions=2',
+      '--max-partitions=2',
       `--admin-token-file=${admin}`,
       `--join-token-file=${invite}`,
     ]);

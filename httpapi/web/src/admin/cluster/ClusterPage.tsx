@@ -91,7 +91,7 @@ function Status({ view, error, log }: { view: View; error?: Problem; log: Logged
     .filter(({ state }) => state !== 'left')
     .sort((a, b) => byName.compare(name(a.id), name(b.id)));
   const [up, tolerance] = [nodes.filter(isUp).length, cluster.failure_tolerance];
-  const healthy = partitions.filter(({ state }) => state === 'ok').length;
+  const healthy = partitions.filter(({ state }) => state === 'ok' || state === 'splitting').length;
   const lost = partitions.filter(({ state }) => state === 'quorum_lost').length;
   const [showPartitions, setShowPartitions] = useState(false);
   return (
@@ -254,6 +254,12 @@ function Partitions({ partitions, name }: { partitions: Partition[]; name: (id: 
     {
       header: text.columns.state,
       cell: ({ state }) => <Chip tone={partitionTones[state]}>{text.partitionStates[state]}</Chip>,
+    },
+    {
+      header: text.columns.teams,
+      kind: 'number',
+      optional: true,
+      cell: ({ teams }) => format.number(teams),
     },
     { header: text.columns.leader, cell: ({ leader }) => (leader ? name(leader) : text.none) },
     { header: text.columns.replicas, cell: ({ replicas }) => names(replicas.map(({ node }) => node)) },

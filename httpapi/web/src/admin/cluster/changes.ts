@@ -34,7 +34,13 @@ export const nodeTones = {
   left: 'neutral',
 } as const;
 
-export const partitionTones = { ok: 'good', repairing: 'info', degraded: 'warn', quorum_lost: 'bad' } as const;
+export const partitionTones = {
+  ok: 'good',
+  splitting: 'info',
+  repairing: 'info',
+  degraded: 'warn',
+  quorum_lost: 'bad',
+} as const;
 
 const MAX_RANGES = 8;
 

@@ -38,6 +38,7 @@ export const text = {
   matrixLabel: (nodes: number, n: number) =>
     `The replicas of ${partitions(n)} on ${plural(nodes, { one: '# node', other: '# nodes' })}. The table of partitions lists them.`,
   marks: {
+    teams: 'Teams',
     leader: 'Leader',
     follower: 'Follower',
     incoming: 'Catching up',
@@ -66,7 +67,13 @@ export const text = {
     leader: (to: string, from?: string) => (from ? `leadership moved from ${from} to ${to}` : `${to} was elected`),
     added: (node: string) => `replica added on ${node}`,
     removed: (node: string) => `replica removed from ${node}`,
-    partition: { ok: 'healthy', repairing: 'repairing', degraded: 'degraded', quorum_lost: 'no quorum' },
+    partition: {
+      ok: 'healthy',
+      splitting: 'splitting',
+      repairing: 'repairing',
+      degraded: 'degraded',
+      quorum_lost: 'no quorum',
+    },
   },
 
   nodes: 'Nodes',
@@ -83,7 +90,13 @@ export const text = {
   },
   slow: 'Slow',
   controllerRoles: { leader: 'Leader', voter: 'Voter', non_voter: 'Non-voter' },
-  partitionStates: { ok: 'Healthy', repairing: 'Repairing', degraded: 'Degraded', quorum_lost: 'No quorum' },
+  partitionStates: {
+    ok: 'Healthy',
+    splitting: 'Splitting',
+    repairing: 'Repairing',
+    degraded: 'Degraded',
+    quorum_lost: 'No quorum',
+  },
   columns: {
     node: 'Node',
     state: 'State',
@@ -96,6 +109,7 @@ export const text = {
     wait: 'Queue wait',
     actions: 'Actions',
     partition: 'Partition',
+    teams: 'Teams',
     leader: 'Leader',
     desired: 'Desired replicas',
     applied: 'Applied index',

@@ -1,0 +1,172 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster/admin"
+	"cairn/cluster/game"
+	"cairn/cluster/placement"
+	"cairn/fsm"
+)
+
+// splitCounter counts the splits of all nodes by reason.
+type splitCounter struct {
+	mu     sync.Mutex
+	counts map[string]int
+}
+
+func (c *splitCounter) tune(_ *simNode, conf *Config) {
+	conf.Events.Split = func(reason string) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.counts == nil {
+			c.counts = map[string]int{}
+		}
+		c.counts[reason]++
+	}
+}
+
+func (c *splitCounter) want(t *testing.T, want map[string]int) {
+	t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !maps.Equal(c.counts, want) {
+		t.Errorf("the splits are %v, want %v", c.counts, want)
+	}
+}
+
+// growTo starts further nodes.
+func (s *sim) growTo(nodes int) {
+	for i := len(s.nodes); i < nodes; i++ {
+		s.nodes = append(s.nodes, &simNode{name: fmt.Sprintf("n%d", i), data: filepath.Join(scratch(s.t), "data")})
+		s.start(i)
+	}
+}
+
+// wantWidths checks the ranges of the table, each as the number of times it fits into all slots.
+func (s *sim) wantWidths(want ...int) {
+	s.t.Helper()
+	var got []int
+	for _, p := range s.view().Partitions {
+		width := int(p.Range.Last-p.Range.First) + 1
+		got = append(got, (fsm.Slots+width/2)/width)
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		s.t.Errorf("the ranges are the fractions %v, want %v", got, want)
+	}
+}
+
+// TestPartitionsFollowNodes grows a cluster with the default settings. Whenever all partitions are
+// reported as ok, they must be the final ones, because scripts wait for that.
+func TestPartitionsFollowNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var splits splitCounter
+		s := newSimTuned(t, 2, 0, splits.tune)
+		defer s.close()
+		s.create(50)
+		time.Sleep(10 * time.Second)
+		s.wantWidths(1)
+		for _, nodes := range []int{3, 9} {
+			began := time.Now()
+			s.growTo(nodes)
+			s.settle()
+			s.wantWidths(slices.Repeat([]int{nodes}, nodes)...)
+			s.until("every node has three replicas and leads one", func() bool {
+				v := s.view()
+				return v != nil && !slices.ContainsFunc(v.Nodes, func(n admin.NodeView) bool { return n.Replicas != 3 || n.Leading != 1 })
+			})
+			took := time.Since(began)
+			if t.Logf("%d nodes are balanced after %v", nodes, took); took > 30*time.Second {
+				t.Error("want at most 30 s")
+			}
+		}
+		splits.want(t, map[string]int{placement.SplitNodes: 8})
+		teams := 0
+		for _, p := range s.view().Partitions {
+			if teams += p.Teams; p.Teams > 0 && p.Bytes == 0 {
+				t.Errorf("partition %d has %d teams and no size", p.ID, p.Teams)
+			}
+		}
+		if teams != 50 {
+			t.Errorf("the partitions report %d teams, want 50", teams)
+		}
+	})
+}
+
+// TestPartitionBounds checks that one node's minimum or maximum applies to the whole cluster.
+func TestPartitionBounds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var splits splitCounter
+		limit := 2
+		s := newSimTuned(t, 3, 0, func(sn *simNode, c *Config) {
+			switch splits.tune(sn, c); sn.name {
+			case "n1":
+				c.MaxPartitions = limit
+			case "n3":
+				c.Partitions = 6
+			}
+		})
+		defer s.close()
+		s.growTo(4)
+		time.Sleep(20 * time.Second)
+		s.wantWidths(2, 2)
+		s.crash(1)
+		time.Sleep(20 * time.Second)
+		s.wantWidths(2, 2)
+		limit = 0
+		s.start(1)
+		s.until("the table has grown", func() bool { return len(s.live(0).meta.State().Partitions()) >= 6 })
+		s.settle()
+		s.wantWidths(6, 6, 6, 6, 6, 6)
+		splits.want(t, map[string]int{placement.SplitNodes: 1, placement.SplitMinimum: 4})
+	})
+}
+
+// TestManualSplit checks the errors of an operator's split, its audit record, and that a retry
+// changes nothing.
+func TestManualSplit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var splits splitCounter
+		s := newSimTuned(t, 3, 1, splits.tune)
+		defer s.close()
+		s.create(20)
+		split := func(node int, p fsm.PartitionID, at fsm.Slot) (lower, upper admin.PartitionView, err error) {
+			s.staff(node, "", "", func(ctx context.Context, session *game.Session) error {
+				lower, upper, err = s.live(node).admin.Split(ctx, session.Act(), p, at)
+				return nil
+			})
+			return lower, upper, err
+		}
+		for node := range 3 {
+			lower, upper, err := split(node, 0, 32768)
+			if err != nil || lower.Range != (fsm.Range{Last: 32767}) || upper.Range != (fsm.Range{First: 32768, Last: 65535}) ||
+				upper.ID != 1 || upper.State != admin.PartitionOK || lower.Teams+upper.Teams != 20 {
+				t.Fatalf("through node %d: %+v, %+v, %v", node, lower, upper, err)
+			}
+		}
+		if _, _, err := split(1, 0, 1); err != nil {
+			t.Fatal(err)
+		}
+		s.crash(2)
+		s.until("the failure is noticed", func() bool { return s.member(2).Status == admin.StatusDown })
+		for _, tt := range []struct {
+			p    fsm.PartitionID
+			at   fsm.Slot
+			want fsm.Kind
+		}{{3, 100, fsm.NotFound}, {0, 0, fsm.Invalid}, {1, 32768, fsm.Invalid}, {2, 40000, fsm.Invalid}, {1, 40000, fsm.Conflict}} {
+			if _, _, err := split(0, tt.p, tt.at); err == nil || fsm.KindOf(err) != tt.want {
+				t.Errorf("partition %d at %d: %v, want %v", tt.p, tt.at, err, tt.want)
+			}
+		}
+		splits.want(t, map[string]int{placement.SplitManual: 2})
+		s.wantActs(map[string]int{"partition.split": 2})
+	})
+}

@@ -1,0 +1,82 @@
+package heartbeat
+
+import (
+	"fmt"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+func TestSlotSampler(t *testing.T) {
+	all := fsm.Range{Last: fsm.Slots - 1}
+	a, b := fsm.SlotOf("h", "a"), fsm.SlotOf("h", "b")
+	var s SlotSampler
+	play := func(teams ...fsm.TeamID) {
+		for i := range 2 * sampleEvery * sampleSize {
+			s.Add("h", teams[i%len(teams)])
+		}
+	}
+	if got := s.Median(all); got != 0 {
+		t.Errorf("without commands: %d", got)
+	}
+	play("a", "b")
+	if got := s.Median(all); got <= min(a, b) || got > max(a, b) {
+		t.Errorf("slot %d does not separate %d and %d", got, a, b)
+	}
+	if got := s.Median(fsm.Range{Last: min(a, b)}); got != 0 {
+		t.Errorf("with samples from before a split: %d", got)
+	}
+	if play("a"); s.Median(all) != 0 {
+		t.Errorf("one team is divided at %d", s.Median(all))
+	}
+}
+
+func TestRateMeterDivide(t *testing.T) {
+	parent, child := &RateMeter{rate: Rate{Recent: 400, Steady: 40}}, &RateMeter{}
+	if parent.Divide(child, 0.25); parent.rate != (Rate{300, 30}) || child.rate != (Rate{100, 10}) {
+		t.Errorf("parent %v, child %v", parent.rate, child.rate)
+	}
+}
+
+// TestSplitView checks what keeps a partition from being split. There are two, on one node.
+func TestSplitView(t *testing.T) {
+	m := controller.New()
+	for _, c := range []controller.Command{
+		&controller.Bootstrap{
+			Cluster: "c", Now: 1, Partitions: 2, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
+			Member: controller.Member{ID: "A", Name: "a", Address: "a:7400"},
+		},
+		&controller.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 1}},
+	} {
+		if res, err := m.Apply(controller.Encode(c)); err != nil || res.Err != nil {
+			t.Fatal(err, res.Err)
+		}
+	}
+	for name, tt := range map[string]struct {
+		change func(*Received, *Replica)
+		ready  string
+	}{
+		"healthy":       {func(*Received, *Replica) {}, "true true"},
+		"silent":        {func(h *Received, _ *Replica) { h.Age = MaxAge }, "false false"},
+		"full":          {func(h *Received, _ *Replica) { h.Message.Full = true }, "false false"},
+		"another range": {func(_ *Received, r *Replica) { r.Range.Last-- }, "false false"},
+		"outgoing":      {func(_ *Received, r *Replica) { r.Outgoing = true }, "false true"},
+		"no leader":     {func(_ *Received, r *Replica) { r.Leads = false }, "false false"},
+		"a lost row":    {func(h *Received, _ *Replica) { h.Message.Replicas = append(h.Message.Replicas, Replica{Partition: 2}) }, "false false"},
+		"behind":        {func(_ *Received, r *Replica) { r.Members[0].CaughtUp = false }, "false true"},
+		"moving":        {func(_ *Received, r *Replica) { r.Members[0].Voter = false }, "false true"},
+	} {
+		h := Received{Message: Message{Node: "A"}}
+		for _, row := range m.State().Partitions() {
+			h.Message.Replicas = append(h.Message.Replicas, Replica{
+				Partition: row.ID, Leads: true, Range: row.Range, Members: []Member{{Replica: row.Target[0].Replica, Voter: true, CaughtUp: true}},
+			})
+		}
+		tt.change(&h, &h.Message.Replicas[0])
+		v := Table{"A": h}.SplitView(m.State())
+		if got := fmt.Sprint(v.Partitions[0].Ready, v.Partitions[1].Ready); got != tt.ready {
+			t.Errorf("%s: ready is %s, want %s", name, got, tt.ready)
+		}
+	}
+}

@@ -1,0 +1,189 @@
+package placement
+
+import (
+	"slices"
+
+	"cairn/fsm"
+)
+
+// SplitView is the input of Splits.
+type SplitView struct {
+	// Nodes is the number of members that are alive and not leaving.
+	Nodes int
+	// Min and Max are the operator's bounds on the number of partitions, or 0. Max takes precedence.
+	Min, Max int
+	// Partitions describes all partitions, in any order.
+	Partitions []Shape
+}
+
+// Shape is the size and load of one partition.
+type Shape struct {
+	ID    fsm.PartitionID
+	Range fsm.Range
+	// Ready means that the partition is fully replicated on healthy nodes, and is neither moving
+	// nor splitting.
+	Ready bool
+	// Bytes and Teams measure the state that a split divides.
+	Bytes int64
+	Teams int
+	// Rate is commands per second over about a minute, and LongTermRate over many minutes.
+	Rate, LongTermRate float64
+	// Median is the result of [Median] for the recent commands.
+	Median fsm.Slot
+}
+
+// Split moves the slots from At upward out of a partition, into a new one.
+type Split struct {
+	Partition fsm.PartitionID
+	At        fsm.Slot
+	Reason    string
+}
+
+// Reasons for a split.
+const (
+	SplitNodes   = "nodes"   // there are fewer partitions than nodes
+	SplitMinimum = "minimum" // there are fewer than SplitView.Min
+	SplitSize    = "size"    // the partition exceeds MaxBytes or MaxTeams
+	SplitLoad    = "load"    // the partition is hot
+	SplitManual  = "manual"  // an operator requested it; Splits never returns this
+)
+
+// Limits of automatic splits.
+const (
+	// MaxBytes and MaxTeams bound a partition, so that splits, snapshots and moves stay short.
+	MaxBytes = 64 << 20
+	MaxTeams = 100_000
+	// MaxPartitions is the number of partitions at which automatic splits stop.
+	MaxPartitions = 1024
+	// HotRate is the rate, in commands per second, below which no partition is hot. One Raft group
+	// handles many times as much.
+	HotRate = 1000
+
+	// hotShare is the multiple of a node's fair share of all commands above which a partition is
+	// hot. It is also the bound on partitions per node up to which hot ones are split.
+	hotShare = 2
+	// A partition with fewer teams or slots is not split for its size or load: a split would be
+	// unlikely to divide it, and could repeat indefinitely.
+	minTeams = 2
+	minSlots = fsm.Slots / MaxPartitions
+	// minSide is the share of the load that each half of a hot partition must get.
+	minSide = 0.25
+)
+
+// Want returns the number of partitions that the nodes and the operator call for. With fewer than
+// Voters nodes a partition has a single voter, and a second partition would only add overhead.
+func (v SplitView) Want() int {
+	want := max(1, v.Min)
+	if v.Nodes >= Voters {
+		want = max(want, v.Nodes)
+	}
+	return min(want, v.limit())
+}
+
+func (v SplitView) limit() int {
+	if v.Max > 0 {
+		return min(v.Max, MaxPartitions)
+	}
+	return MaxPartitions
+}
+
+// Splits returns the splits that are due: at most one for each Ready partition. Applying any of
+// them and calling Splits again converges, as long as the load does not move. There is no merging,
+// so every rule is bounded:
+//
+//   - A partition above MaxBytes or MaxTeams is halved.
+//   - The table grows to Want partitions. The missing ones are apportioned so that the widest
+//     range becomes as narrow as possible (the D'Hondt method), and each partition is cut on the
+//     way to equal pieces: one partition becomes three thirds, not a half and two quarters. Once
+//     there are enough, no range is wider than twice the fair share of Want partitions.
+//   - If nothing else is due, the hottest partition is cut at the median of its load; see hottest.
+func Splits(v SplitView) []Split {
+	pieces, reasons := make([]int, len(v.Partitions)), make([]string, len(v.Partitions))
+	total := len(pieces)
+	for i, p := range v.Partitions {
+		pieces[i] = 1
+		if total < v.limit() && p.divisible() && (p.Bytes > MaxBytes || p.Teams > MaxTeams) {
+			pieces[i], reasons[i] = 2, SplitSize
+			total++
+		}
+	}
+	for ; total < v.Want() && len(pieces) > 0; total++ {
+		i := v.widest(pieces)
+		pieces[i]++
+		switch {
+		case reasons[i] != "":
+		case v.Nodes >= max(Voters, v.Min):
+			reasons[i] = SplitNodes
+		default:
+			reasons[i] = SplitMinimum
+		}
+	}
+	if total == len(pieces) {
+		return v.hottest()
+	}
+	var out []Split
+	for i, p := range v.Partitions {
+		if k := pieces[i]; k > 1 && p.Ready {
+			out = append(out, Split{p.ID, p.Range.First + fsm.Slot(width(p.Range)*(k/2)/k), reasons[i]})
+		}
+	}
+	return out
+}
+
+// widest returns the index of the partition whose pieces are widest.
+func (v SplitView) widest(pieces []int) (best int) {
+	for i, p := range v.Partitions {
+		if width(p.Range)*pieces[best] > width(v.Partitions[best].Range)*pieces[i] {
+			best = i
+		}
+	}
+	return best
+}
+
+// hottest returns the split of the hottest partition that a split can relieve, if there is one.
+//
+// Teams are hashed to slots, so a busy hunt loads all partitions evenly, and more partitions would
+// not help. A partition is hot only if, both recently and in the long term, it has more than
+// hotShare times a node's share of the load and clearly more than its slots account for. Without a
+// Median the load is mostly one team's, which cannot be divided.
+func (v SplitView) hottest() []Split {
+	if v.Nodes < Voters || len(v.Partitions) >= min(hotShare*v.Nodes, v.limit()) {
+		return nil
+	}
+	var recent, longTerm float64
+	for _, p := range v.Partitions {
+		recent, longTerm = recent+p.Rate, longTerm+p.LongTermRate
+	}
+	var best Shape
+	for _, p := range v.Partitions {
+		share := max(hotShare/float64(v.Nodes), margin*float64(width(p.Range))/fsm.Slots)
+		hot := p.Rate > max(HotRate, share*recent) && p.LongTermRate > max(HotRate, share*longTerm)
+		if hot && p.Ready && p.divisible() && p.Median > p.Range.First && p.Median <= p.Range.Last && p.Rate > best.Rate {
+			best = p
+		}
+	}
+	if best.Rate == 0 {
+		return nil
+	}
+	return []Split{{best.ID, best.Median, SplitLoad}}
+}
+
+func (p Shape) divisible() bool { return p.Teams >= minTeams && width(p.Range) > minSlots }
+
+func width(r fsm.Range) int { return int(r.Last) - int(r.First) + 1 }
+
+// Median returns the slot that divides a sample of slots most evenly, as the first slot of the
+// upper part. It returns 0 if no slot leaves minSide of the sample on each side. It sorts the sample.
+func Median(sample []fsm.Slot) (at fsm.Slot) {
+	slices.Sort(sample)
+	best := 0
+	for i := 1; i < len(sample); i++ {
+		if side := min(i, len(sample)-i); sample[i-1] != sample[i] && side > best {
+			best, at = side, sample[i]-(sample[i]-sample[i-1])/2
+		}
+	}
+	if float64(best) < minSide*float64(len(sample)) {
+		return 0
+	}
+	return at
+}

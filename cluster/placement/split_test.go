@@ -1,0 +1,320 @@
+package placement
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// keyspace is a table of ranges with a fixed distribution of state and load over the slots.
+type keyspace struct {
+	nodes, min, max int
+	ranges          []fsm.Range
+	teams           int                  // spread evenly
+	rate            float64              // likewise
+	hot             map[fsm.Slot]float64 // further teams and their rates
+}
+
+func newKeyspace(partitions, nodes int) *keyspace {
+	return &keyspace{ranges: fsm.SplitSlots(partitions), nodes: nodes}
+}
+
+func (k *keyspace) view() SplitView {
+	v := SplitView{Nodes: k.nodes, Min: k.min, Max: k.max}
+	for i, r := range k.ranges {
+		p := Shape{ID: fsm.PartitionID(i), Range: r, Ready: true, Teams: k.teams * width(r) / fsm.Slots}
+		even := k.rate * float64(width(r)) / fsm.Slots
+		p.Rate = even
+		for slot, rate := range k.hot {
+			if r.Contains(slot) {
+				p.Rate, p.Teams = p.Rate+rate, p.Teams+1
+			}
+		}
+		if p.LongTermRate = p.Rate; p.Rate > 0 {
+			const samples = 256
+			var sample []fsm.Slot
+			for j, n := 0, int(samples*even/p.Rate); j < n; j++ {
+				sample = append(sample, r.First+fsm.Slot(j*width(r)/n))
+			}
+			for slot, rate := range k.hot {
+				if r.Contains(slot) {
+					sample = append(sample, slices.Repeat([]fsm.Slot{slot}, int(samples*rate/p.Rate))...)
+				}
+			}
+			p.Median = Median(sample)
+		}
+		v.Partitions = append(v.Partitions, p)
+	}
+	return v
+}
+
+// settle applies a random part of the due splits until there are none, and counts them by reason.
+func (k *keyspace) settle(t failer, seed uint64) map[string]int {
+	t.Helper()
+	rng, reasons := rand.New(rand.NewPCG(seed, 0)), map[string]int{}
+	for due := Splits(k.view()); len(due) > 0; due = Splits(k.view()) {
+		rng.Shuffle(len(due), func(i, j int) { due[i], due[j] = due[j], due[i] })
+		for _, s := range due[:1+rng.IntN(len(due))] {
+			r := k.ranges[s.Partition]
+			if s.At <= r.First || s.At > r.Last || len(k.ranges) >= cmp.Or(k.max, MaxPartitions) {
+				t.Fatalf("%+v of slots %v, with %d partitions", s, r, len(k.ranges))
+			}
+			k.ranges[s.Partition].Last = s.At - 1
+			k.ranges = append(k.ranges, fsm.Range{First: s.At, Last: r.Last})
+			reasons[s.Reason]++
+		}
+	}
+	return reasons
+}
+
+// widest returns the width of the widest range, as a multiple of the mean.
+func (k *keyspace) widest() float64 {
+	most := slices.MaxFunc(k.ranges, func(a, b fsm.Range) int { return width(a) - width(b) })
+	return float64(width(most)*len(k.ranges)) / fsm.Slots
+}
+
+func TestSplitsByNodes(t *testing.T) {
+	for _, tt := range []struct {
+		steps      []int
+		partitions int
+		widest     float64
+	}{
+		{[]int{1, 2}, 1, 1},
+		{[]int{1, 2, 3}, 3, 1},
+		{[]int{5}, 5, 1},
+		{[]int{31}, 31, 1},
+		{[]int{3, 4, 5}, 5, 1.67},
+		{[]int{3, 4, 5, 6}, 6, 1},
+		{[]int{3, 9}, 9, 1},
+		{[]int{3, 9, 21}, 21, 1.17},
+		{[]int{9, 3}, 9, 1},
+	} {
+		k := newKeyspace(1, 1)
+		for _, k.nodes = range tt.steps {
+			k.settle(t, 1)
+		}
+		if len(k.ranges) != tt.partitions || k.widest() > tt.widest+0.002 {
+			t.Errorf("%v nodes: %d partitions, the widest %.3f times the mean; want %d and %.2f", tt.steps, len(k.ranges), k.widest(), tt.partitions, tt.widest)
+		}
+	}
+}
+
+// TestSplitsGrow checks the number and the widths of the ranges after any history of nodes and
+// bounds, under an even load of any size.
+func TestSplitsGrow(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		k := newKeyspace(rapid.IntRange(1, 8).Draw(t, "partitions"), 1)
+		k.teams, k.rate = 50_000, rapid.Float64Range(0, 1e7).Draw(t, "rate")
+		for range rapid.IntRange(1, 8).Draw(t, "steps") {
+			k.nodes, k.min, k.max = rapid.IntRange(1, 40).Draw(t, "nodes"), rapid.IntRange(0, 20).Draw(t, "min"), rapid.IntRange(0, 60).Draw(t, "max")
+			want := k.min
+			if k.nodes >= 3 {
+				want = max(want, k.nodes)
+			}
+			want = max(len(k.ranges), min(want, cmp.Or(k.max, want)))
+			k.settle(t, rapid.Uint64().Draw(t, "seed"))
+			if len(k.ranges) != want || k.widest() >= 2 {
+				t.Fatalf("%d partitions, want %d; the widest is %.2f times the mean", len(k.ranges), want, k.widest())
+			}
+		}
+	})
+}
+
+func TestSplitsBySize(t *testing.T) {
+	k := newKeyspace(1, 1)
+	k.teams = 1_000_000
+	if got := k.settle(t, 1); len(k.ranges) != 16 || got[SplitSize] != 15 {
+		t.Errorf("a million teams: %d partitions, reasons %v", len(k.ranges), got)
+	}
+	k.teams = 1 << 40
+	if k.settle(t, 1); len(k.ranges) != MaxPartitions {
+		t.Errorf("%d partitions, want the limit", len(k.ranges))
+	}
+	all := fsm.Range{Last: fsm.Slots - 1}
+	for name, tt := range map[string]struct {
+		p    Shape
+		want []Split
+	}{
+		"at the bounds": {Shape{Range: all, Ready: true, Teams: MaxTeams, Bytes: MaxBytes}, nil},
+		"bytes":         {Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1}, []Split{{0, fsm.Slots / 2, SplitSize}}},
+		"not ready":     {Shape{Range: all, Teams: 100, Bytes: MaxBytes + 1}, nil},
+		"one team":      {Shape{Range: all, Ready: true, Teams: 1, Bytes: MaxBytes + 1}, nil},
+		"few slots":     {Shape{Range: fsm.Range{Last: minSlots - 1}, Ready: true, Teams: MaxTeams + 1}, nil},
+	} {
+		if got := Splits(SplitView{Nodes: 1, Partitions: []Shape{tt.p}}); !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestSplitsByLoad(t *testing.T) {
+	for name, tt := range map[string]struct {
+		hot    map[fsm.Slot]float64
+		splits int
+	}{
+		"one team":                  {map[fsm.Slot]float64{100: 50_000}, 0},
+		"two teams":                 {map[fsm.Slot]float64{100: 5000, 101: 5000}, 1},
+		"two quiet teams":           {map[fsm.Slot]float64{100: 400, 101: 400}, 0},
+		"two that are very unequal": {map[fsm.Slot]float64{100: 9000, 101: 1000}, 0},
+		"in all partitions":         {map[fsm.Slot]float64{1: 5000, 2: 5000, 30_001: 5000, 30_002: 5000, 60_001: 5000, 60_002: 5000}, 0},
+	} {
+		k := newKeyspace(3, 3)
+		k.teams, k.rate, k.hot = 1000, 100, tt.hot
+		if got := k.settle(t, 1)[SplitLoad]; got != tt.splits {
+			t.Errorf("%s: %d splits, want %d", name, got, tt.splits)
+		}
+	}
+	k := newKeyspace(3, 3)
+	k.hot = map[fsm.Slot]float64{100: 5000, 101: 5000}
+	burst := k.view()
+	burst.Partitions[0].LongTermRate = HotRate
+	past := k.view()
+	past.Partitions[0].Rate = HotRate
+	if got := append(Splits(burst), Splits(past)...); got != nil {
+		t.Errorf("load that is not sustained: %v", got)
+	}
+}
+
+// TestSplitsByLoadAreBounded moves hot teams around, which cannot cause more than two partitions
+// per node.
+func TestSplitsByLoadAreBounded(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		nodes := rapid.IntRange(3, 5).Draw(t, "nodes")
+		k := newKeyspace(nodes, nodes)
+		k.teams = 10_000
+		for range 20 {
+			first := fsm.Slot(rapid.IntRange(0, fsm.Slots-100).Draw(t, "first"))
+			k.hot = map[fsm.Slot]float64{}
+			for i := range fsm.Slot(rapid.IntRange(1, 16).Draw(t, "teams")) {
+				k.hot[first+i] = 10_000
+			}
+			if k.settle(t, 1); len(k.ranges) > 2*nodes {
+				t.Fatalf("%d partitions on %d nodes", len(k.ranges), nodes)
+			}
+		}
+	})
+}
+
+func TestMedian(t *testing.T) {
+	for _, tt := range []struct {
+		sample []fsm.Slot
+		want   fsm.Slot
+	}{
+		{nil, 0},
+		{[]fsm.Slot{7, 7, 7, 7}, 0},
+		{[]fsm.Slot{7, 7, 9, 7, 7}, 0},
+		{[]fsm.Slot{1, 0}, 1},
+		{[]fsm.Slot{65535, 10, 30, 20}, 25},
+		{[]fsm.Slot{7, 7, 7, 9}, 8},
+	} {
+		if got := Median(tt.sample); got != tt.want {
+			t.Errorf("%v: got %d, want %d", tt.sample, got, tt.want)
+		}
+	}
+}
+
+// grow adds nodes and splits the partitions as the coordinator would. A child has its parent's nodes.
+func (w *world) grow(t failer, nodes int) {
+	t.Helper()
+	w.join(nodes-len(w.nodes), "")
+	if nodes <= Voters {
+		w.settle(t)
+	}
+	k := &keyspace{nodes: nodes}
+	for _, row := range w.table {
+		k.ranges = append(k.ranges, row.Range)
+	}
+	k.settle(t, 1)
+	parents := slices.Clone(w.table)
+	for i, r := range k.ranges {
+		if i >= len(parents) {
+			child := parents[slices.IndexFunc(parents, func(p controller.Partition) bool { return p.Range.Contains(r.First) })]
+			child.ID = fsm.PartitionID(i)
+			w.table, w.left = append(w.table, child), append(w.left, 0)
+		}
+		w.table[i].Range = r
+	}
+	w.settle(t)
+}
+
+// peaks returns the most slots of which a node has a replica, and the most that one leads, as
+// multiples of an equal share.
+func (w *world) peaks() (replicas, leads float64) {
+	holds, led := map[fsm.NodeID]float64{}, map[fsm.NodeID]float64{}
+	for _, row := range w.table {
+		share := float64(width(row.Range)*len(w.nodes)) / fsm.Slots
+		led[row.Preferred] += share
+		leads = max(leads, led[row.Preferred])
+		for _, r := range row.Target {
+			holds[r.Replica.Node] += share / Voters
+			replicas = max(replicas, holds[r.Replica.Node])
+		}
+	}
+	return replicas, leads
+}
+
+// TestPlanOnePerNode grows an idle cluster in random steps. Every node must lead one partition and
+// hold three, and the wide ranges must not gather on one node.
+func TestPlanOnePerNode(t *testing.T) {
+	worst := 0.0
+	rapid.Check(t, func(t *rapid.T) {
+		w := newWorld(1)
+		w.table[0].Range.Last = fsm.Slots - 1
+		w.slow = rapid.IntRange(0, 2).Draw(t, "slow")
+		for nodes := 3; nodes <= 31; nodes += rapid.IntRange(1, 12).Draw(t, "step") {
+			w.grow(t, nodes)
+			w.mustBeConverged(t)
+			replicas, leads := w.peaks()
+			if worst = max(worst, replicas); leads >= 2 || replicas > 1.6 {
+				t.Fatalf("%d nodes: one leads %.2f and one holds %.2f times its share", nodes, leads, replicas)
+			}
+		}
+		w.nodes[rapid.IntRange(0, len(w.nodes)-1).Draw(t, "dead")].Dead = true
+		w.settle(t)
+		w.mustBeConverged(t)
+	})
+	t.Logf("a node held at most %.2f times its share", worst)
+}
+
+// TestPlanWeighsSlots shrinks a cluster to three nodes with ranges of 1/3, 1/3, 1/6 and 1/6. Only
+// one assignment of leaders is even, and counts alone do not find it.
+func TestPlanWeighsSlots(t *testing.T) {
+	for leaving := range 4 {
+		w := newWorld(1)
+		w.table[0].Range.Last = fsm.Slots - 1
+		w.grow(t, 3)
+		w.grow(t, 4)
+		w.nodes[leaving].Leaving = true
+		w.settle(t)
+		w.depart()
+		if _, leads := w.peaks(); leads > 1.01 {
+			t.Errorf("without node %d, one leads %.2f times its share", leaving, leads)
+		}
+	}
+}
+
+// TestPlanWaitsForSplits checks what Hold and an unfinished split postpone.
+func TestPlanWaitsForSplits(t *testing.T) {
+	w := newWorld(3)
+	w.join(2, "")
+	w.settle(t)
+	w.join(3, "")
+	v := w.view()
+	if len(Plan(v)) == 0 {
+		t.Fatal("nothing moves to the new nodes")
+	}
+	if v.Hold = true; len(Plan(v)) != 0 {
+		t.Errorf("despite Hold: %v", Plan(v))
+	}
+	w.nodes[0].Dead = true
+	w.table[2].Seed.Split = 1
+	if got := Plan(v); len(got) != 2 || got[1].Partition != 1 || got[1].Reason != ReasonRepair {
+		t.Errorf("got %v, want repairs of all but the partition that is splitting", got)
+	}
+}
