@@ -108,16 +108,19 @@ func (l *Log) get(k Key) (rec *Record) {
 
 // Add records that a command with this act changed something at the time now. If the act has a
 // record already, Add increments its count.
-func (l *Log) Add(a Act, now fsm.Time) {
+func (l *Log) Add(a Act, now fsm.Time) { l.AddCount(a, 1, now) }
+
+// AddCount is Add for n commands, the last of which was applied at the time now.
+func (l *Log) AddCount(a Act, n uint64, now fsm.Time) {
 	if a.ID == "" {
 		return
 	}
 	a = a.truncated()
 	if old := l.get(a.Key); old != nil {
-		l.records.Set(&Record{Act: old.Act, Count: old.Count + 1, Last: max(old.Last, now)})
+		l.records.Set(&Record{Act: old.Act, Count: old.Count + n, Last: max(old.Last, now)})
 		return
 	}
-	s := l.insert(&Record{Act: a, Count: 1, Last: max(a.At, now)})
+	s := l.insert(&Record{Act: a, Count: n, Last: max(a.At, now)})
 	switch {
 	case s.len > MaxStream:
 		l.dropOldest(s)

@@ -1,10 +1,12 @@
 package partition
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/wire"
 )
 
@@ -29,11 +31,12 @@ type Batch struct {
 	w   wire.Writer
 	n   int
 	now fsm.Time
+	act *audit.Act // of the last command that has one
 }
 
 // Add appends c with the timestamp now, or that of the previous command if it is
 // later. It returns false and adds nothing if the entry would exceed MaxBatch
-// commands or MaxEntry bytes.
+// commands or MaxEntry bytes. The command's act must not change until Reset.
 func (b *Batch) Add(now fsm.Time, c *Command) bool {
 	if b.n == MaxBatch {
 		return false
@@ -44,12 +47,12 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 	before := len(b.w.B)
 	now = max(now, b.now)
 	b.w.Uvarint(uint64(now - b.now))
-	c.append(&b.w)
+	c.append(&b.w, b.act)
 	if len(b.w.B) > MaxEntry {
 		b.w.B = b.w.B[:before]
 		return false
 	}
-	b.n, b.now = b.n+1, now
+	b.n, b.now, b.act = b.n+1, now, cmp.Or(c.Act, b.act)
 	return true
 }
 

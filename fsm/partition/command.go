@@ -37,8 +37,9 @@ const (
 	KindSplit
 	KindFinishSplit
 
-	// prefixAct is not a kind. In the place of one, it announces an Envelope.Act.
-	prefixAct Kind = FirstGameKind - 1
+	// These are not kinds. In the place of one, they announce an Envelope.Act.
+	prefixAct     Kind = FirstGameKind - 1 // the act follows
+	prefixSameAct Kind = FirstGameKind - 2 // it equals the previous act in the entry
 
 	// FirstGameKind and all greater values belong to the game.
 	FirstGameKind Kind = 16
@@ -109,8 +110,13 @@ func Checkpoint() *Command { return &Command{Kind: KindCheckpoint} }
 // append encodes c as kind u8, hunt string, incarnation, version uvarint, team
 // string, generation uvarint, key string, class u8, body bytes. If c has an
 // act, prefixAct and the act come first, so that other commands do not pay for it.
-func (c *Command) append(w *wire.Writer) {
-	if c.Act != nil {
+// If the act equals previous, as in an import, prefixSameAct replaces both.
+func (c *Command) append(w *wire.Writer, previous *audit.Act) {
+	switch {
+	case c.Act == nil:
+	case previous != nil && *c.Act == *previous:
+		w.U8(uint8(prefixSameAct))
+	default:
 		w.U8(uint8(prefixAct))
 		c.Act.Append(w)
 	}
@@ -133,6 +139,7 @@ const anyLength = math.MaxInt32
 type reader struct {
 	wire.Reader
 	text string
+	act  *audit.Act // the last one read, which later commands may share
 }
 
 func newReader(b []byte) *reader {
@@ -151,8 +158,9 @@ func (r *reader) str() string {
 
 func (r *reader) command() Command {
 	c := Command{Kind: Kind(r.U8())}
-	if c.Kind == prefixAct {
-		c.Act, c.Kind = new(audit.ReadAct(&r.Reader)), Kind(r.U8())
+	if c.Kind == prefixAct || c.Kind == prefixSameAct {
+		c.Act = r.readAct(c.Kind)
+		c.Kind = Kind(r.U8())
 	}
 	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindFinishSplit) {
 		r.Fail("unknown command kind %d", c.Kind)
@@ -165,6 +173,18 @@ func (r *reader) command() Command {
 	}
 	c.Generation, c.Key, c.Class, c.Body = uint32(generation), r.str(), r.U8(), readBody(&r.Reader)
 	return c
+}
+
+func (r *reader) readAct(prefix Kind) *audit.Act {
+	switch previous := r.act; {
+	case prefix == prefixAct:
+		if r.act = new(audit.ReadAct(&r.Reader)); previous != nil && *previous == *r.act {
+			r.Fail("an act is repeated in full")
+		}
+	case previous == nil:
+		r.Fail("there is no previous act")
+	}
+	return r.act
 }
 
 func readBody(r *wire.Reader) []byte {

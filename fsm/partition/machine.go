@@ -35,6 +35,7 @@ type Machine struct {
 	outgoing *outgoing // nil unless a split is unfinished
 
 	changes []Change // of the last entry; not part of the state
+	acts    actRun   // of the current entry
 
 	// These are reused to save allocations.
 	cmds []Timed // of the current entry
@@ -99,6 +100,7 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 			return nil, fmt.Errorf("applying command %d of %d: %w", i+1, len(cmds), err)
 		}
 	}
+	m.flushActs()
 	if invariants {
 		if err := m.Check(); err != nil {
 			panic(fmt.Sprintf("partition: invariant violated: %v", err))
@@ -257,11 +259,30 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	return res, fatal
 }
 
-// record adds the command's act, if it has one, to the audit log.
+// actRun counts the commands of an entry that share an act, so that an import updates the audit log
+// once per entry.
+type actRun struct {
+	act   *audit.Act // nil between entries
+	count uint64
+	last  fsm.Time
+}
+
+// record adds the command's act, if it has one, to the audit log by the end of the entry.
 func (m *Machine) record(c *Command, changed bool) {
-	if c.Act != nil && changed {
-		m.audit.Add(*c.Act, m.now)
+	if c.Act == nil || !changed {
+		return
 	}
+	if c.Act != m.acts.act {
+		m.flushActs()
+	}
+	m.acts = actRun{c.Act, m.acts.count + 1, m.now}
+}
+
+func (m *Machine) flushActs() {
+	if run := m.acts; run.act != nil {
+		m.audit.AddCount(*run.act, run.count, run.last)
+	}
+	m.acts = actRun{}
 }
 
 // Audit returns a page of the partition's audit log.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/wire"
 )
 
@@ -167,6 +168,43 @@ func TestBatchLimits(t *testing.T) {
 }
 
 // TestUndecodableEntry checks that such an entry is fatal and changes nothing.
+// TestSharedAct checks that an entry stores a repeated act once, and that the audit log is the same
+// as if each command had an entry of its own.
+func TestSharedAct(t *testing.T) {
+	together, apart := populated(t, 1), populated(t, 1)
+	var all Batch
+	for i, id := range []string{"import", "import", "", "import", "other", "import", "import", "import"} {
+		c := say("t0", fmt.Sprint(min(i, 6)), "hello") // the last one is a retry, which is not counted
+		if id != "" {
+			c.Act = &audit.Act{Key: audit.Key{At: 1, ID: id}}
+		}
+		var one Batch
+		all.Add(fsm.Time(2+i), c)
+		one.Add(fsm.Time(2+i), c)
+		if _, err := apart.Apply(one.Bytes()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := bytes.Count(all.Bytes(), []byte("import")); n != 2 {
+		t.Errorf("the entry has the act %d times, want once per run", n)
+	}
+	if _, err := together.Apply(all.Bytes()); err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(snapshot(t, together.Freeze()), snapshot(t, apart.Freeze())) {
+		t.Error("the states differ")
+	}
+	got := together.Audit(&audit.Query{Limit: 10}).Records
+	if len(got) != 2 || got[0].Count+got[1].Count != 6 {
+		t.Errorf("the audit log is %+v", got)
+	}
+	var plain Batch
+	plain.Add(0, Checkpoint())
+	if _, err := Decode(slices.Insert(plain.Bytes(), 2, byte(prefixSameAct))); err == nil { // after the version and the time
+		t.Error("an entry that refers to a missing act was decoded")
+	}
+}
+
 func TestUndecodableEntry(t *testing.T) {
 	var unknown, huge, more Batch
 	unknown.Add(1, &Command{Kind: KindFinishSplit + 1})
