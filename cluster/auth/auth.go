@@ -58,6 +58,8 @@ type Service struct {
 	meta  *meta.Group
 	clock *clock.Clock
 	log   *slog.Logger
+
+	teamMAC, hashMAC macPool // for the team key and the hash key
 }
 
 // New returns a Service.
