@@ -3,6 +3,7 @@ package rest
 import (
 	"encoding/json"
 	"strconv"
+	"time"
 	"unicode/utf8"
 
 	"cairn/fsm"
@@ -134,10 +135,14 @@ func appendValue(b []byte, name string, value any) []byte {
 	return append(append(b, name...), encoded...)
 }
 
+// appendTime writes fsm.TimeLayout by way of RFC 3339, for which package time is several times faster.
 func appendTime(b []byte, t fsm.Time) []byte {
-	b = append(b, '"')
-	b = t.Std().AppendFormat(b, fsm.TimeLayout)
-	return append(b, '"')
+	utc := t.Std().UTC()
+	b = utc.AppendFormat(append(b, '"'), time.RFC3339)
+	zone := len(b) - 1
+	b = strconv.AppendInt(b[:zone], int64(1e6+utc.Nanosecond()/1e3), 10) // the point replaces the leading 1
+	b[zone] = '.'
+	return append(b, 'Z', '"')
 }
 
 // AppendString appends s as a JSON string. Bytes that are not UTF-8 become

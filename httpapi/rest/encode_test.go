@@ -37,7 +37,7 @@ func optional[T any](t *rapid.T, g *rapid.Generator[T], name string) *T {
 	return nil
 }
 
-var times = rapid.Map(rapid.Int64Range(0, 253402300799_999999), func(n int64) fsm.Time { return fsm.Time(n) })
+var times = rapid.Map(rapid.Int64Range(-62167219200_000000, 253402300799_999999), func(n int64) fsm.Time { return fsm.Time(n) })
 
 var positions = rapid.Map(rapid.Float64Range(-90, 90), func(f float64) Position { return Position{Lat: f, Lon: 2 * f, AccuracyM: f + 90} })
 

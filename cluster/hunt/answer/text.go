@@ -67,16 +67,21 @@ func (m *textMatcher) index(n Normalization, key string, rank int) {
 
 func (m *textMatcher) match(g Guess) (int, uint64, error) {
 	var buf [256]byte // most guesses are matched without an allocation
-	best := none
+	key := m.digestBy.appendKey(buf[:0], g.Text)
+	best, digest := none, digestOf(key)
 	for n, table := range m.ranks {
 		if table == nil {
 			continue
 		}
-		if rank, ok := table[string(Normalization(n).appendKey(buf[:0], g.Text))]; ok {
+		form := key
+		if n := Normalization(n); n != m.digestBy {
+			form = n.appendKey(key[len(key):], g.Text)
+		}
+		if rank, ok := table[string(form)]; ok {
 			best = min(best, rank)
 		}
 	}
-	return best, digestOf(m.digestBy.appendKey(buf[:0], g.Text)), nil
+	return best, digest, nil
 }
 
 var (
