@@ -107,7 +107,9 @@ func TestAuditSurvivesCrashes(t *testing.T) {
 		s.staff(0, "h", "", func(ctx context.Context, session *game.Session) error {
 			im, err := session.Play().Import(ctx)
 			for i := 0; err == nil && i < teams; i++ {
-				_, err = im.Submit(ctx, &game.ImportedSubmission{Key: "line", Team: team(i), Guess: game.Guess{Clue: "a", Answer: "yes"}})
+				line := &game.ImportedSubmission{Key: "line", Team: team(i), Guess: game.Guess{Clue: "a", Answer: "yes"}}
+				im.Submit(ctx, []*game.ImportedSubmission{line})
+				err = line.Err
 			}
 			return err
 		})

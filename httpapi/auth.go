@@ -5,8 +5,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/cluster/game"
 	"cairn/fsm"
 )
@@ -78,9 +76,9 @@ func (a *api) openSession(c *call, authErr error) (err error) {
 	if err := cmp.Or(a.limits.Load().count(c, authErr), authErr); err != nil {
 		return err
 	}
-	c.team = fsm.TeamID(chi.URLParam(c.r, "team"))
+	c.team = fsm.TeamID(c.param("team"))
 	c.session, err = a.game.Authorize(c.ctx, game.Request{
-		Who: c.principal, Access: c.route.access, Hunt: fsm.HuntID(chi.URLParam(c.r, "hunt")), Team: c.team,
+		Who: c.principal, Access: c.route.access, Hunt: fsm.HuntID(c.param("hunt")), Team: c.team,
 		Fresh: c.route.fresh, Consistency: c.consistency(),
 	})
 	return err

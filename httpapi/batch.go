@@ -10,7 +10,6 @@ import (
 
 	"cairn/cluster/game"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -25,57 +24,50 @@ func (a *api) batchSubmissions(c *call) error {
 	if err != nil {
 		return err
 	}
-	return a.stream(c, func(_ int, line []byte, err error) task {
-		t := &submissionTask{metrics: a.metrics, call: c, im: im, err: err}
-		if err == nil {
-			t.parse(line)
-		}
-		return t
-	})
+	return serveStream(a, c, submissionLines{a.metrics, c, im})
 }
 
-// submissionTask is one line of submissions:batch.
-type submissionTask struct {
+// submissionLines is the lineHandler of submissions:batch.
+type submissionLines struct {
 	metrics *metrics
 	call    *call
 	im      *game.Import
-	in      game.ImportedSubmission
-	out     *fsmgame.Submission
-	err     error
 }
 
 // maxEchoedKey is how many bytes of an invalid line's key are echoed in its result.
 const maxEchoedKey = 256
 
-func (t *submissionTask) parse(line []byte) {
-	in, err := decodeBatchLine(line)
-	t.in = game.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: game.Guess{
+func (submissionLines) parse(_ int, text []byte, err error) (*game.ImportedSubmission, fsm.TeamID) {
+	if err != nil {
+		return &game.ImportedSubmission{Err: err}, ""
+	}
+	in, err := decodeBatchLine(text)
+	l := &game.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: game.Guess{
 		Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position), Media: in.Media,
 	}}
-	if t.err = cmp.Or(err, checkKey("key", in.Key), t.in.Validate()); t.err != nil {
-		// Release the line's text, which may be long, while its result waits in the queue.
-		t.in = game.ImportedSubmission{Key: strings.Clone(in.Key[:min(len(in.Key), maxEchoedKey)])}
+	if err := cmp.Or(err, checkKey("key", in.Key), l.Validate()); err != nil {
+		// Release the line's text, which may be long, while its result waits in the window.
+		*l = game.ImportedSubmission{Key: strings.Clone(in.Key[:min(len(in.Key), maxEchoedKey)]), Err: err}
 	}
+	return l, l.Team
 }
 
-func (t *submissionTask) chain() (fsm.TeamID, bool) { return t.in.Team, t.err == nil }
-
-func (t *submissionTask) fail(err error) {
-	t.err = err
-	t.im.Record(&t.in, err)
-}
-
-func (t *submissionTask) run(ctx context.Context) {
+func (h submissionLines) run(ctx context.Context, lines []*game.ImportedSubmission) {
 	begin := time.Now()
-	t.out, t.err = t.im.Submit(ctx, &t.in)
-	t.metrics.submitted(t.call, t.out, t.err, time.Since(begin))
+	h.im.Submit(ctx, lines)
+	took := time.Since(begin)
+	for _, l := range lines {
+		h.metrics.submitted(h.call, l.Result, l.Err, took)
+	}
 }
 
-func (t *submissionTask) append(b []byte) []byte {
-	if t.err != nil {
-		return appendJSON(b, rest.BatchError{Key: t.in.Key, Error: *t.call.problem(t.err)})
+func (h submissionLines) fail(lines []*game.ImportedSubmission, err error) { h.im.Fail(lines, err) }
+
+func (h submissionLines) append(b []byte, l *game.ImportedSubmission) []byte {
+	if l.Err != nil {
+		return appendJSON(b, rest.BatchError{Key: l.Key, Error: *h.call.problem(l.Err)})
 	}
-	out := restSubmission(t.out)
+	out := restSubmission(l.Result)
 	return rest.AppendSubmission(b, &out)
 }
 
@@ -89,57 +81,57 @@ func (a *api) batchTeams(c *call) error {
 	if err != nil {
 		return err
 	}
-	return a.stream(c, func(number int, line []byte, err error) task {
-		t := &teamTask{call: c, im: im, err: err}
-		if err == nil {
-			t.err = t.parse(line, key, number)
-		}
-		return t
-	})
+	return serveStream(a, c, teamLines{c, im, key})
 }
 
-// teamTask is one line of teams:batch.
-type teamTask struct {
+// teamLines is the lineHandler of teams:batch.
+type teamLines struct {
 	call *call
 	im   *game.Import
-	in   game.ImportedTeam
-	out  *game.TeamWithToken
-	err  error
+	key  string // of the request
 }
 
-func (t *teamTask) parse(line []byte, key string, number int) error {
+func (h teamLines) parse(number int, text []byte, err error) (*game.ImportedTeam, fsm.TeamID) {
+	var l *game.ImportedTeam
+	if err == nil {
+		l, err = h.prepare(number, text)
+	}
+	if err != nil {
+		return &game.ImportedTeam{Err: err}, ""
+	}
+	return l, l.ID()
+}
+
+func (h teamLines) prepare(number int, text []byte) (*game.ImportedTeam, error) {
 	var in rest.NewTeam
-	if err := decodeStrict(line, &in); err != nil {
-		return err
+	if err := decodeStrict(text, &in); err != nil {
+		return nil, err
 	}
 	in.Position = cmp.Or(in.Position, uint32(number))
 	team, err := newTeam(&in)
-	if err == nil {
-		t.in, err = t.im.PrepareTeam(context.WithoutCancel(t.call.ctx), team, key+"#"+strconv.Itoa(number))
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return h.im.PrepareTeam(context.WithoutCancel(h.call.ctx), team, h.key+"#"+strconv.Itoa(number))
 }
 
-func (t *teamTask) chain() (team fsm.TeamID, run bool) {
-	if t.err != nil {
-		return "", false
+func (h teamLines) run(ctx context.Context, lines []*game.ImportedTeam) { h.im.CreateTeams(ctx, lines) }
+
+func (teamLines) fail(lines []*game.ImportedTeam, err error) {
+	for _, l := range lines {
+		l.Err = err
 	}
-	return t.in.ID(), true
 }
 
-func (t *teamTask) fail(err error) { t.err = err }
-
-func (t *teamTask) run(ctx context.Context) { t.out, t.err = t.im.CreateTeam(ctx, t.in) }
-
-func (t *teamTask) append(b []byte) []byte {
-	if t.err != nil {
-		return appendJSON(b, rest.TeamLine{Error: t.call.problem(t.err)})
+func (h teamLines) append(b []byte, l *game.ImportedTeam) []byte {
+	if l.Err != nil {
+		return appendJSON(b, rest.TeamLine{Error: h.call.problem(l.Err)})
 	}
 	status := "exists"
-	if t.out.New {
+	if l.Result.New {
 		status = "created"
 	}
-	return appendJSON(b, rest.TeamLine{Team: new(restTeam(t.out.Team)), Token: t.out.Token, Status: status})
+	return appendJSON(b, rest.TeamLine{Team: new(restTeam(l.Result.Team)), Token: l.Result.Token, Status: status})
 }
 
 func appendJSON(b []byte, v any) []byte {

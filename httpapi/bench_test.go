@@ -14,6 +14,7 @@ import (
 	"cairn/fsm/partition"
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
+	"cairn/httpapi/apitest"
 )
 
 // inner lets a test embed a Cluster, which has a method of that name.
@@ -39,10 +40,10 @@ func (d discard) Header() http.Header         { return d.h }
 func (d discard) Write(b []byte) (int, error) { return len(b), nil }
 func (d discard) WriteHeader(int)             {}
 
-// BenchmarkSubmit is one POST of a submission in the handler, without net/http.
-func BenchmarkSubmit(b *testing.B) {
-	s := newServer(b)
-	red, _ := s.withMaze(b)
+// submitter returns a function that passes one POST of a submission to the handler, without net/http.
+func submitter(t testing.TB) func() {
+	s := newServer(t)
+	red, _ := s.withMaze(t)
 	s.skipReplication()
 	body := []byte(`{"clue":"gate","answer":"an answer of usual length"}`)
 	r := httptest.NewRequest("POST", "/v1/hunts/maze/teams/red/submissions", nil)
@@ -52,11 +53,35 @@ func BenchmarkSubmit(b *testing.B) {
 	reader := bytes.NewReader(body)
 	r.Body = io.NopCloser(reader)
 	w := discard{http.Header{}}
-	b.ReportAllocs()
-	for b.Loop() {
+	return func() {
 		reader.Reset(body)
 		clear(w.h)
 		s.ServeHTTP(w, r)
+	}
+}
+
+func BenchmarkSubmit(b *testing.B) {
+	submit := submitter(b)
+	b.ReportAllocs()
+	for b.Loop() {
+		submit()
+	}
+}
+
+// TestSubmissionAllocations guards the cost of the two paths of a submission. The counts include
+// the test's engine and keyring, and a margin for the race detector, which empties pools.
+func TestSubmissionAllocations(t *testing.T) {
+	if n := testing.AllocsPerRun(200, submitter(t)); n > 45 {
+		t.Errorf("a submission takes %v allocations", n)
+	}
+	s := newServer(t)
+	s.withMaze(t)
+	s.skipReplication()
+	const lines = 1000
+	body, _ := io.ReadAll(&endless{n: lines, bad: -1})
+	perBatch := testing.AllocsPerRun(5, func() { s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, string(body)) })
+	if n := perBatch / lines; n > 24 {
+		t.Errorf("a line of a batch takes %v allocations", n)
 	}
 }
 

@@ -9,8 +9,11 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/go-chi/chi/v5"
 
 	"cairn/cluster/game"
 	"cairn/fsm"
@@ -21,6 +24,7 @@ type call struct {
 	w      *response
 	r      *http.Request
 	route  *route
+	match  *chi.Context // see param
 	id     string
 	began  time.Time
 	opened time.Time       // when an event stream began, which ends the measured duration
@@ -195,9 +199,13 @@ func (c *call) setHeaders() {
 	h := c.w.Header()
 	h["X-Request-Id"] = []string{c.id}
 	h["X-Content-Type-Options"] = nosniff
-	h["Referrer-Policy"] = noReferrer
-	h["Content-Security-Policy"] = noContent
 	h["Cache-Control"] = noStore
+	// These two restrict a response that a browser displays as a document. It never does that for
+	// a write with a bearer token, which neither a link nor a form can send.
+	if c.isRead() || !strings.HasPrefix(c.r.Header.Get("Authorization"), "Bearer ") {
+		h["Referrer-Policy"] = noReferrer
+		h["Content-Security-Policy"] = noContent
+	}
 }
 
 // write responds with v as JSON.
@@ -211,13 +219,18 @@ func (c *call) write(status int, v any) error {
 
 func (c *call) writeBody(status int, body []byte) error { return c.writeAs(jsonType, status, body) }
 
+// autoLength is a size up to which net/http buffers a body and adds Content-Length itself.
+const autoLength = 1 << 10
+
 func (c *call) writeAs(contentType []string, status int, body []byte) error {
 	if err := c.reserveResponse(len(body)); err != nil {
 		return err
 	}
 	h := c.w.Header()
 	h["Content-Type"] = contentType
-	h["Content-Length"] = []string{strconv.Itoa(len(body))}
+	if len(body) > autoLength {
+		h["Content-Length"] = []string{strconv.Itoa(len(body))}
+	}
 	c.w.WriteHeader(status)
 	_, err := c.w.Write(body)
 	return err

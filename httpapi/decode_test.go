@@ -155,9 +155,8 @@ func TestBadBodyIsCheap(t *testing.T) {
 // result is queued.
 func TestRejectedLineIsShort(t *testing.T) {
 	long := strings.Repeat("k", 60<<10)
-	var task submissionTask
-	task.parse([]byte(`{"key":"` + long + `","team":"t","clue":"c","answer":"` + long + `"}`))
-	if task.err == nil || task.in != (game.ImportedSubmission{Key: long[:maxEchoedKey]}) {
-		t.Errorf("%v; kept %d bytes of the key, %d of the answer", task.err, len(task.in.Key), len(task.in.Answer))
+	l, _ := submissionLines{}.parse(1, []byte(`{"key":"`+long+`","team":"t","clue":"c","answer":"`+long+`"}`), nil)
+	if l.Err == nil || *l != (game.ImportedSubmission{Key: long[:maxEchoedKey], Err: l.Err}) {
+		t.Errorf("%v; kept %d bytes of the key, %d of the answer", l.Err, len(l.Key), len(l.Answer))
 	}
 }

@@ -1,5 +1,10 @@
 package httpapi
 
+import "github.com/go-chi/chi/v5"
+
+// Routes returns the paths of all routes.
+func (h *Handler) Routes() chi.Routes { return h.Admin.(*router).paths }
+
 // DecodeBatchLine lets benchmarks outside the package reach the decoder.
 func DecodeBatchLine(line []byte) error {
 	_, err := decodeBatchLine(line)

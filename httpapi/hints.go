@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/rest"
@@ -130,7 +128,7 @@ func deleteAdjustment(c *call) error {
 	if err != nil {
 		return err
 	}
-	param := chi.URLParam(c.r, "adjustment")
+	param := c.param("adjustment")
 	id, err := strconv.ParseUint(param, 10, 32)
 	if err != nil {
 		return fsm.Errorf(fsm.NotFound, "there is no adjustment %.20q", param)

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/cluster/game"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
@@ -196,7 +194,7 @@ func restItem(v *game.Item) rest.InboxItem {
 }
 
 func getInboxItem(c *call) error {
-	v, err := c.session.Inbox().Item(c.ctx, chi.URLParam(c.r, "item"))
+	v, err := c.session.Inbox().Item(c.ctx, c.param("item"))
 	if err != nil {
 		return err
 	}
@@ -208,11 +206,11 @@ func getInboxItem(c *call) error {
 }
 
 func getInboxMedia(c *call) error {
-	f, err := c.session.Inbox().File(c.ctx, chi.URLParam(c.r, "item"), chi.URLParam(c.r, "media"))
+	f, err := c.session.Inbox().File(c.ctx, c.param("item"), c.param("media"))
 	if err != nil {
 		return err
 	}
-	return c.serveFile(chi.URLParam(c.r, "media"), f)
+	return c.serveFile(c.param("media"), f)
 }
 
 func postClaim(release bool) func(*call) error {
@@ -221,7 +219,7 @@ func postClaim(release bool) func(*call) error {
 		if err := c.decodeOptionalBody(&in); err != nil {
 			return err
 		}
-		item, err := c.session.Inbox().Claim(c.ctx, chi.URLParam(c.r, "item"), fsmgame.Claim{Release: release, TakeOver: in.TakeOver})
+		item, err := c.session.Inbox().Claim(c.ctx, c.param("item"), fsmgame.Claim{Release: release, TakeOver: in.TakeOver})
 		if err != nil {
 			return err
 		}
@@ -260,7 +258,7 @@ func decide(c *call, cmd fsmgame.Decide) error {
 	if err != nil {
 		return err
 	}
-	item, err := c.session.Inbox().Decide(c.ctx, key, chi.URLParam(c.r, "item"), cmd)
+	item, err := c.session.Inbox().Decide(c.ctx, key, c.param("item"), cmd)
 	if err != nil {
 		return err
 	}

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/cluster/game"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
@@ -87,7 +85,7 @@ func (a judgeAPI) deleteJudge(c *call) error {
 	if err != nil {
 		return err
 	}
-	id := chi.URLParam(c.r, "judge")
+	id := c.param("judge")
 	if !slices.ContainsFunc(judges, func(t controller.Token) bool { return t.ID == id }) {
 		return fsm.Errorf(fsm.NotFound, "the hunt has no judge %.64q", id)
 	}

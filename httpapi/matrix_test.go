@@ -59,7 +59,7 @@ func letter(status int) string {
 
 // TestEveryRouteHasARow compares the matrix with the router.
 func TestEveryRouteHasARow(t *testing.T) {
-	router := newServer(t).Handler.(*httpapi.Handler).Admin.(chi.Routes)
+	router := newServer(t).Handler.(*httpapi.Handler).Routes()
 	_, rows := parseMatrix(t)
 	covered := map[string]bool{}
 	for _, r := range rows {

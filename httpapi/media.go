@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -72,7 +70,7 @@ func postMedia(c *call) error {
 }
 
 func deleteMedia(c *call) error {
-	if err := c.session.Media().Delete(c.ctx, chi.URLParam(c.r, "media")); err != nil {
+	if err := c.session.Media().Delete(c.ctx, c.param("media")); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)
@@ -80,7 +78,7 @@ func deleteMedia(c *call) error {
 }
 
 func getMedia(c *call) error {
-	id := chi.URLParam(c.r, "media")
+	id := c.param("media")
 	f, err := c.session.Media().Find(c.ctx, id)
 	if err != nil {
 		return err

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -83,7 +81,7 @@ func (a clusterAPI) writeView(c *call, body any, local *rest.LocalView) error {
 
 // change applies a method of Operator to the path's node and responds with the result.
 func change(c *call, do func(context.Context, audit.Act, string) (*rest.Node, error)) error {
-	node := chi.URLParam(c.r, "node")
+	node := c.param("node")
 	if c.r.URL.RawPath != "" { // the parameter is still escaped; a name may contain a slash
 		if name, err := url.PathUnescape(node); err == nil {
 			node = name
@@ -108,9 +106,9 @@ func (a clusterAPI) deleteNode(c *call) error {
 }
 
 func partitionParam(c *call) (fsm.PartitionID, error) {
-	id, err := strconv.ParseUint(chi.URLParam(c.r, "partition"), 10, 16)
+	id, err := strconv.ParseUint(c.param("partition"), 10, 16)
 	if err != nil {
-		return 0, fsm.Errorf(fsm.NotFound, "there is no partition %.20q", chi.URLParam(c.r, "partition"))
+		return 0, fsm.Errorf(fsm.NotFound, "there is no partition %.20q", c.param("partition"))
 	}
 	return fsm.PartitionID(id), nil
 }
@@ -250,7 +248,7 @@ func (a clusterAPI) getTokens(c *call) error {
 }
 
 func (a clusterAPI) deleteToken(c *call) error {
-	if err := a.Cluster.RevokeToken(c.ctx, c.session.Act(), chi.URLParam(c.r, "id")); err != nil {
+	if err := a.Cluster.RevokeToken(c.ctx, c.session.Act(), c.param("id")); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)

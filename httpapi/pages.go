@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi/web"
@@ -32,14 +30,14 @@ func pageRoutes(a *api) []route {
 		get("/admin/h/{hunt}/*", p.huntPage(web.Admin)),
 		get("/docs", func(c *call) error { return p.site.ServePage(c.w, c.r, web.Docs, web.Hunt{}) }),
 		get("/sw.js", func(c *call) error { return served(c, p.site.ServeWorker(c.w, c.r)) }),
-		get("/assets/{file}", func(c *call) error { return served(c, p.site.ServeAsset(c.w, c.r, chi.URLParam(c.r, "file"))) }),
-		get("/icons/{file}", func(c *call) error { return served(c, web.ServeIcon(c.w, c.r, chi.URLParam(c.r, "file"))) }),
+		get("/assets/{file}", func(c *call) error { return served(c, p.site.ServeAsset(c.w, c.r, c.param("file"))) }),
+		get("/icons/{file}", func(c *call) error { return served(c, web.ServeIcon(c.w, c.r, c.param("file"))) }),
 	}
 }
 
 func served(c *call, found bool) error {
 	if !found {
-		return noRoute(c)
+		return errNoRoute
 	}
 	return nil
 }
@@ -75,7 +73,7 @@ func (p pages) getManifest(c *call) error {
 // the hunt is hidden or missing, the cluster is unavailable, or the lookup exceeds the address's
 // rate limit, it returns the id alone, and the page loads the rest through the API.
 func (p pages) hunt(c *call) (web.Hunt, error) {
-	hunt := web.Hunt{ID: chi.URLParam(c.r, "hunt")}
+	hunt := web.Hunt{ID: c.param("hunt")}
 	if !fsm.ValidID(hunt.ID) {
 		return hunt, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a hunt; check the link", hunt.ID)
 	}

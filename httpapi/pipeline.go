@@ -14,8 +14,6 @@ import (
 	"time"
 
 	"github.com/go-chi/chi/v5"
-
-	"cairn/fsm"
 )
 
 // handlers is the part of request processing that depends on the cluster.
@@ -42,13 +40,13 @@ func newPipeline(cfg Config, m *metrics) *pipeline {
 	return &pipeline{logger: cfg.Logger, metrics: m, slots: newSlots(cfg), tracer: newRequestTracer(cfg.Tracer), ids: newRequestIDs()}
 }
 
-// serve returns the http.Handler of a route.
-func (p *pipeline) serve(rt *route, h handlers) http.HandlerFunc {
+// serve returns the handler of a route.
+func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 	observe := p.metrics.requestObserver(rt)
-	return func(w http.ResponseWriter, r *http.Request) {
+	return func(w http.ResponseWriter, r *http.Request, match *chi.Context) {
 		c := &call{
 			w: &response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream}, r: r,
-			route: rt, id: p.ids.of(r), began: time.Now(), slots: p.slots, logger: p.logger,
+			route: rt, match: match, id: p.ids.of(r), began: time.Now(), slots: p.slots, logger: p.logger,
 		}
 		defer c.w.finish()
 		defer p.tracer.start(c)()
@@ -133,26 +131,6 @@ func (p *pipeline) recovered(c *call, v any) {
 	panic(http.ErrAbortHandler)
 }
 
-func noRoute(*call) error {
-	return fsm.Errorf(fsm.NotFound, "no route matches this path; see /docs")
-}
-
-// noMethod returns the handler for a known path with the wrong method. It sets the status
-// itself, because 405 has no error kind.
-func noMethod(router chi.Routes) func(*call) error {
-	return func(c *call) error {
-		p := problem(fsm.Errorf(fsm.Invalid, "this path does not allow %s; see /docs", c.r.Method))
-		p.Status = http.StatusMethodNotAllowed
-		for _, m := range []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {
-			if router.Match(chi.NewRouteContext(), m, c.r.URL.Path) {
-				c.w.Header().Add("Allow", m)
-			}
-		}
-		writeProblem(c.w, p)
-		return nil
-	}
-}
-
 // requestIDs generates request ids from a random prefix and a counter.
 type requestIDs struct {
 	prefix string
@@ -171,7 +149,7 @@ func (s *requestIDs) of(r *http.Request) string {
 	if id := r.Header.Get("X-Request-Id"); id != "" && len(id) <= maxRequestID && printable(id) {
 		return id
 	}
-	return s.prefix + strconv.FormatUint(s.next.Add(1), 10)
+	return string(strconv.AppendUint(append(make([]byte, 0, 32), s.prefix...), s.next.Add(1), 10))
 }
 
 // printable reports whether s consists of visible ASCII characters and spaces.

@@ -40,7 +40,7 @@ func TestTableIsTheAPI(t *testing.T) {
 		}
 	}
 	h := New(Config{Cluster: apitest.New(), Registry: prometheus.NewRegistry()})
-	err := chi.Walk(h.Handler.(chi.Routes), func(method, path string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
+	err := chi.Walk(h.Routes(), func(method, path string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
 		routed = append(routed, method+" "+path)
 		return nil
 	})

@@ -13,8 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/go-chi/chi/v5"
-	"github.com/go-chi/chi/v5/middleware"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
@@ -77,8 +75,8 @@ type Config struct {
 	// MaxUploads bounds the hunt documents being uploaded, each of which may take MaxHuntBody
 	// bytes. Another upload waits for up to a second and then fails with Overloaded. Default 8.
 	MaxUploads int
-	// Window is how many lines of a stream may be awaiting their results before reading pauses.
-	// Default 1,024.
+	// Window is how many lines of a stream may be awaiting their results. As many more are read
+	// ahead, and then reading pauses. Default 1,024.
 	Window int
 	// Limits are the rate limits. Default: unlimited.
 	Limits Limits
@@ -216,11 +214,11 @@ func New(cfg Config) *Handler {
 	a.metrics = newMetrics(cfg.Registry, table)
 	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version, a.site.prefix) })
 	p := newPipeline(cfg, a.metrics)
-	all := a.router(p, table)
+	all := a.site.wrap(newRouter(p, a, table))
 	h := &Handler{Handler: all, Admin: all, api: a}
 	h.SetLimits(cfg.Limits)
 	if cfg.SeparateAdmin {
-		h.Handler = a.router(p, withoutAdmin(table))
+		h.Handler = a.site.wrap(newRouter(p, a, withoutAdmin(table)))
 	}
 	return h
 }
@@ -239,17 +237,6 @@ func withoutAdmin(table []route) (public []route) {
 }
 
 var errAdminElsewhere = fsm.Errorf(fsm.Forbidden, rest.DetailAdminElsewhere)
-
-func (a *api) router(p *pipeline, table []route) http.Handler {
-	r := chi.NewRouter()
-	r.Use(middleware.GetHead)
-	for i := range table {
-		r.Method(table[i].method, table[i].path, p.serve(&table[i], a))
-	}
-	r.NotFound(p.serve(&route{path: "other", access: open, handle: noRoute}, a))
-	r.MethodNotAllowed(p.serve(&route{path: "other", access: open, handle: noMethod(r)}, a))
-	return a.site.wrap(r)
-}
 
 // Server returns a server for h at addr, with timeouts that disconnect slow clients.
 func Server(addr string, h http.Handler) *http.Server {

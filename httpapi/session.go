@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -68,7 +66,7 @@ func (a *api) postJoin(c *call) error {
 	if err != nil {
 		return err
 	}
-	hunt := fsm.HuntID(chi.URLParam(c.r, "hunt"))
+	hunt := fsm.HuntID(c.param("hunt"))
 	if c.session, err = a.game.Authorize(c.ctx, game.Request{Access: open, Hunt: hunt}); err != nil {
 		return err
 	}
@@ -186,7 +184,7 @@ func (c *call) cookieTokens() (tokens []string) {
 	if c.r.Header.Get("Cookie") == "" {
 		return nil
 	}
-	q, hunt := c.r.URL.Query(), fsm.HuntID(chi.URLParam(c.r, "hunt"))
+	q, hunt := c.r.URL.Query(), fsm.HuntID(c.param("hunt"))
 	names := []string{cookieName(hunt), staffCookie}
 	switch {
 	case q.Get("session") == "staff" || c.route.access == register:

@@ -32,52 +32,39 @@ const (
 	bufferedShare = 1 << 20
 )
 
-// task is one line of a stream.
-type task interface {
-	// chain returns the team whose earlier lines must finish first. run is false for a line that
-	// has already failed.
-	chain() (team fsm.TeamID, run bool)
-	// run executes the line.
-	run(ctx context.Context)
-	// fail is called instead of run, and sets the line's error.
-	fail(err error)
-	// append appends the line's result, without a newline.
-	append(b []byte) []byte
+// lineHandler processes the lines of a stream. T is a line together with its result.
+type lineHandler[T any] interface {
+	// parse decodes text, which it must not retain, and returns the team whose earlier lines must
+	// finish first. If the team is empty, the line has failed already. If err is set there is no
+	// text, and the line fails with err. Only parse runs concurrently with the other methods.
+	parse(number int, text []byte, err error) (line T, team fsm.TeamID)
+	// run executes lines of different teams.
+	run(ctx context.Context, lines []T)
+	// fail is called instead of run, and sets the lines' error.
+	fail(lines []T, err error)
+	// append appends a line's result, without a newline.
+	append(b []byte, line T) []byte
 }
 
-// parser returns the task for a line, which it must not retain. If err is set there is no line,
-// and the task fails with err.
-type parser func(number int, line []byte, err error) task
-
-// stream processes a body of lines, which receive may have buffered first:
-//
-//	read ──queue (Window, in order)──────────────> write
-//	  └──> one worker per active team ──done───────┘
-//
-// read parses each line, queues its task, and either hands it to a worker or links it behind its
-// team's running line. write sends the results in queue order. So results are in the order of the
-// lines, a team's lines run sequentially, and at most Window lines are held: reading stops while
-// the oldest is unfinished.
+// serveStream processes a body of lines, which receive may have buffered first. One goroutine
+// parses them, and the handler's own executes them in rounds; see window. So results are in the
+// order of the lines, a team's lines run sequentially, and memory is bounded by Config.Window.
 //
 // A line that is invalid or too long gets an error as its result, and the stream continues. A
 // truncated body ends the response with an error line, and its partial last line is not run.
-func (a *api) stream(c *call, parse parser) error {
+func serveStream[T any](a *api, c *call, h lineHandler[T]) error {
 	rc := http.NewResponseController(c.w)
 	// net/http cancels the request's context when the body is truncated, but the complete lines
-	// must still run. Each has its own deadline, and write cancels them if the client stops
-	// reading.
+	// must still run. Each round has its own deadline, and none starts once a write has failed.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(c.r.Context()))
-	s := &stream{
-		ctx: ctx, stop: cancel, stopping: a.Stopping, rc: rc, timeout: c.budget, parse: parse, allowed: a.stillValid(c.token),
-		queue: make(chan *slot, a.Window), ready: make(chan *slot), last: map[fsm.TeamID]*slot{},
-		finished: make(chan struct{}, 1),
-	}
+	s := &stream{ctx: ctx, stop: cancel, stopping: a.Stopping, rc: rc, timeout: c.budget, allowed: a.stillValid(c.token)}
 	// Interrupt a blocked read when the stream is canceled or the server stops. The callbacks are
 	// unregistered first on return, because a deadline that is set after the handler has returned
 	// would affect the connection's next request.
 	wake := func() { s.setReadDeadline(time.Now()) }
 	stop, stopToo := context.AfterFunc(ctx, wake), context.AfterFunc(a.Stopping, wake)
-	defer s.workers.Wait()
+	var reader sync.WaitGroup
+	defer reader.Wait()
 	defer cancel()
 	defer stopToo()
 	defer stop()
@@ -92,8 +79,9 @@ func (a *api) stream(c *call, parse parser) error {
 		c.closeConnection()
 	}
 	c.w.WriteHeader(http.StatusOK)
-	s.workers.Go(func() { s.read(body) })
-	return s.write(c.w)
+	w := newWindow(s, h, a.Window)
+	reader.Go(func() { w.read(body) })
+	return w.process(&resultWriter{s: s, w: c.w, began: time.Now()})
 }
 
 // receive returns the body of a batch, and a function that releases its memory permit.
@@ -114,6 +102,7 @@ func (s *stream) receive(c *call) (body io.Reader, release func(), err error) {
 		return nil, release, errBatchTooLarge
 	}
 	var buf bytes.Buffer
+	buf.Grow(int(min(c.r.ContentLength, bufferedShare)) + bytes.MinRead)
 	in := &deadlineReader{s, c.r.Body, time.Now()}
 	if _, err = io.CopyN(&buf, in, bufferedShare+1); err == nil {
 		if err := c.slots.batches.acquire(s.ctx); err != nil {
@@ -143,66 +132,62 @@ type failedReader struct{ err error }
 
 func (r failedReader) Read([]byte) (int, error) { return 0, r.err }
 
+// stream holds the connection and the credentials of a batch.
 type stream struct {
 	ctx      context.Context
 	stop     context.CancelFunc
 	stopping context.Context // ends when the server stops
 	rc       *http.ResponseController
-	timeout  time.Duration // of a line
-	parse    parser
-	allowed  func(context.Context) error // checks the stream's token before each line
+	timeout  time.Duration               // of a line
+	allowed  func(context.Context) error // see authorize
 	// revoked is set once the token is invalid, and stops the reading.
 	revoked atomic.Bool
 	// received is set once the whole body is in memory.
 	received atomic.Bool
-
-	queue   chan *slot // in the order of the lines; closed at the end of the body
-	ready   chan *slot // hands a slot to an idle worker; closed likewise
-	workers sync.WaitGroup
-
-	finished chan struct{} // wakes await
-
-	mu      sync.Mutex
-	last    map[fsm.TeamID]*slot // the last line read of each active team
-	awaited *slot                // the slot that write is waiting for, or nil
-	shared  context.Context      // see lineContext
-	renew   time.Time            // when shared becomes too old for new lines
 }
 
-// slot is a line in progress. The stream's mu guards done and next.
-type slot struct {
-	task task
-	team fsm.TeamID
-	done bool
-	next *slot // of the same team
+// authorize checks the stream's token again, and stops the reading if it is no longer valid.
+func (s *stream) authorize(ctx context.Context) error {
+	err := s.allowed(ctx)
+	if err != nil && fsm.KindOf(err) == fsm.Unauthenticated {
+		s.revoked.Store(true)
+	}
+	return err
 }
 
-// read runs until the end of the body.
-func (s *stream) read(body io.Reader) {
-	defer close(s.queue)
-	defer close(s.ready)
+// scan calls line for each line of the body that is not blank, with its text or an error. It calls
+// idle whenever it may have to wait for the client.
+func (s *stream) scan(body io.Reader, line func(number int, text []byte, err error), idle func()) {
 	r := bufio.NewReaderSize(&deadlineReader{s, body, time.Now()}, MaxLine+2) // including CRLF
 	for n := 1; !s.revoked.Load(); n++ {
-		line, err := r.ReadSlice('\n')
+		if !s.received.Load() && !hasLine(r) {
+			idle()
+		}
+		text, err := r.ReadSlice('\n')
 		tooLong := errors.Is(err, bufio.ErrBufferFull)
 		for errors.Is(err, bufio.ErrBufferFull) {
 			_, err = r.ReadSlice('\n')
 		}
 		if err != nil && err != io.EOF {
-			s.put(s.parse(n, nil, streamError(err, n)))
+			line(n, nil, streamError(err, n))
 			return
 		}
-		line = bytes.TrimSpace(line)
+		text = bytes.TrimSpace(text)
 		switch {
-		case tooLong || len(line) > MaxLine:
-			s.put(s.parse(n, nil, fsm.Errorf(fsm.TooLarge, "line %d is longer than %d bytes", n, MaxLine)))
-		case len(line) > 0:
-			s.put(s.parse(n, line, nil))
+		case tooLong || len(text) > MaxLine:
+			line(n, nil, fsm.Errorf(fsm.TooLarge, "line %d is longer than %d bytes", n, MaxLine))
+		case len(text) > 0:
+			line(n, text, nil)
 		}
 		if err == io.EOF || s.ctx.Err() != nil {
 			return
 		}
 	}
+}
+
+func hasLine(r *bufio.Reader) bool {
+	buffered, _ := r.Peek(r.Buffered()) // cannot fail
+	return bytes.IndexByte(buffered, '\n') >= 0
 }
 
 // errStopping ends a stream that outlives its server.
@@ -218,133 +203,29 @@ func streamError(err error, line int) error {
 	return invalid("", fmt.Sprintf("the stream was truncated in line %d, which was not applied: %v", line, bodyError(err, 0)))
 }
 
-// put queues a task and schedules it.
-func (s *stream) put(t task) {
-	team, run := t.chain()
-	sl := &slot{task: t, team: team, done: !run}
-	s.queue <- sl // blocks while the window is full
-	if !run {
-		return
-	}
-	s.mu.Lock()
-	before := s.last[team]
-	s.last[team] = sl
-	if before != nil {
-		before.next = sl
-	}
-	s.mu.Unlock()
-	if before != nil {
-		return
-	}
-	select {
-	case s.ready <- sl:
-	default:
-		s.workers.Go(func() { s.work(sl) })
-	}
+// resultWriter buffers the results of a stream.
+type resultWriter struct {
+	s     *stream
+	w     io.Writer
+	began time.Time
+	buf   []byte
+	err   error // of the first write that failed
 }
 
-// work runs a slot and its successors, then further slots from read. There are never more workers
-// than slots in the window.
-func (s *stream) work(sl *slot) {
-	for ok := true; ok; sl, ok = <-s.ready {
-		for sl != nil {
-			ctx := s.lineContext()
-			if err := s.allowed(ctx); err != nil {
-				if fsm.KindOf(err) == fsm.Unauthenticated {
-					s.revoked.Store(true)
-				}
-				sl.task.fail(err)
-			} else {
-				sl.task.run(ctx)
-			}
-			sl = s.advance(sl)
+// flush sends the buffered results. If the client is gone, it cancels the stream.
+func (r *resultWriter) flush() {
+	if r.err == nil {
+		if r.err = r.s.send(r.w, r.buf); r.err != nil {
+			r.s.stop()
 		}
 	}
+	r.buf = r.buf[:0]
 }
 
-// Lines that start within 1/sharing of the timeout share one context, because a context per line
-// would cost more than processing the line.
-const sharing = 16
-
-// lineContext returns the context for a line that starts now. It ends up to 1/sharing of the
-// timeout early.
-func (s *stream) lineContext() context.Context {
-	now := time.Now()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.shared == nil || now.After(s.renew) {
-		ctx, cancel := context.WithTimeout(s.ctx, s.timeout)
-		context.AfterFunc(ctx, cancel) // other lines may still be using it
-		s.shared, s.renew = ctx, now.Add(s.timeout/sharing)
-	}
-	return s.shared
-}
-
-// advance marks a line as done and returns its team's next line, if any.
-func (s *stream) advance(sl *slot) *slot {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	sl.done = true
-	if s.awaited == sl {
-		s.awaited = nil
-		s.finished <- struct{}{}
-	}
-	if sl.next == nil {
-		delete(s.last, sl.team)
-	}
-	return sl.next
-}
-
-// await blocks until a line is done. It calls idle before blocking.
-func (s *stream) await(sl *slot, idle func()) {
-	s.mu.Lock()
-	done := sl.done
-	if !done {
-		s.awaited = sl
-	}
-	s.mu.Unlock()
-	if !done {
-		idle()
-		<-s.finished
-	}
-}
-
-// write sends the results in order, and flushes before it blocks. If the client is gone, it
-// cancels the work and drains the queue.
-func (s *stream) write(w io.Writer) (err error) {
-	var buf []byte
-	send := func() {
-		if err == nil {
-			if err = s.send(w, buf); err != nil {
-				s.stop()
-			}
-		}
-		buf = buf[:0]
-	}
-	begin := time.Now()
-	idle := func() {
-		if !s.received.Load() || time.Since(begin) >= headerDelay {
-			send()
-		}
-	}
-	idle() // sends the header
-	for {
-		var sl *slot
-		var ok bool
-		select {
-		case sl, ok = <-s.queue:
-		default:
-			idle()
-			sl, ok = <-s.queue
-		}
-		if !ok {
-			send()
-			return err
-		}
-		s.await(sl, idle)
-		if buf = append(sl.task.append(buf), '\n'); len(buf) >= flushBytes {
-			send()
-		}
+// idle must be called before the stream blocks.
+func (r *resultWriter) idle() {
+	if !r.s.received.Load() || time.Since(r.began) >= headerDelay {
+		r.flush()
 	}
 }
 
@@ -377,8 +258,10 @@ type deadlineReader struct {
 
 func (r *deadlineReader) Read(b []byte) (int, error) {
 	if now := time.Now(); now.Sub(r.checked) > streamIdle/2 {
-		if r.checked = now; fsm.KindOf(r.s.allowed(r.s.lineContext())) == fsm.Unauthenticated {
-			r.s.revoked.Store(true)
+		r.checked = now
+		ctx, cancel := context.WithTimeout(r.s.ctx, r.s.timeout)
+		defer cancel()
+		if r.s.authorize(ctx) != nil && r.s.revoked.Load() {
 			return 0, io.EOF
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -21,6 +20,7 @@ import (
 
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
@@ -139,22 +139,16 @@ func TestBatchOrder(t *testing.T) {
 	for i := range teams {
 		s.team(t, "maze", fmt.Sprintf("t%02d", i))
 	}
-	var mu sync.Mutex
-	busy := map[fsm.TeamID]bool{}
 	most := 0
-	s.cluster.Before = func(_ context.Context, in *fsmgame.Submit) error {
-		mu.Lock()
-		if busy[in.Team] {
-			t.Errorf("two lines of team %s at once", in.Team)
+	s.cluster.OnProposeAll = func(cmds []*partition.Command) {
+		busy := map[fsm.TeamID]bool{}
+		for _, cmd := range cmds {
+			if busy[cmd.Team] {
+				t.Errorf("two lines of team %s at once", cmd.Team)
+			}
+			busy[cmd.Team] = true
 		}
-		busy[in.Team] = true
 		most = max(most, len(busy))
-		mu.Unlock()
-		runtime.Gosched()
-		mu.Lock()
-		delete(busy, in.Team)
-		mu.Unlock()
-		return nil
 	}
 	var body strings.Builder
 	for i := range lines {
@@ -198,10 +192,9 @@ func TestBatchWindow(t *testing.T) {
 		}
 		var taken atomic.Int64
 		release := make(chan struct{})
-		s.cluster.Before = func(context.Context, *fsmgame.Submit) error {
-			taken.Add(1)
+		s.cluster.OnProposeAll = func(cmds []*partition.Command) {
+			taken.Add(int64(len(cmds)))
 			<-release
-			return nil
 		}
 		var got response
 		done := make(chan struct{})
@@ -210,13 +203,50 @@ func TestBatchWindow(t *testing.T) {
 			got = s.do(t, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, body.String())
 		}()
 		synctest.Wait()
-		if n := taken.Load(); n != window+1 {
+		if n := taken.Load(); n != window {
 			t.Errorf("%d lines were taken", n)
 		}
 		close(release)
 		<-done
 		if n := strings.Count(got.body, "\n"); n != lines || taken.Load() != lines {
 			t.Errorf("%d answers, %d lines judged", n, taken.Load())
+		}
+	})
+}
+
+// TestBatchRounds checks that the lines of a buffered batch are proposed in as few calls as the order
+// of each team allows, and that they share one act.
+func TestBatchRounds(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	var rounds []string
+	s.cluster.OnProposeAll = func(cmds []*partition.Command) {
+		var keys string
+		for _, cmd := range cmds {
+			if keys += cmd.Key; cmd.Act == nil || cmd.Act != cmds[0].Act {
+				t.Errorf("line %s has the act %v", cmd.Key, cmd.Act)
+			}
+		}
+		rounds = append(rounds, keys)
+	}
+	s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, batchLine("a", "red", "gate", "1")+
+		batchLine("b", "red", "gate", "2")+"invalid\n"+batchLine("c", "blue", "gate", "1")+batchLine("d", "red", "gate", "3")+batchLine("e", "blue", "gate", "2"))
+	if got := strings.Join(rounds, " "); got != "ac be d" {
+		t.Errorf("the rounds are %q", got)
+	}
+}
+
+// TestBatchOfInvalidLines checks that a stream ends however many of its windows have nothing to run.
+func TestBatchOfInvalidLines(t *testing.T) {
+	const window = 4
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t, func(c *httpapi.Config) { c.Window = window })
+		s.withMaze(t)
+		for lines := range 3*window + 2 {
+			got := s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, strings.Repeat("invalid\n", lines))
+			if n := strings.Count(got.body, "\n"); n != lines {
+				t.Errorf("%d results for %d lines", n, lines)
+			}
 		}
 	})
 }
@@ -247,17 +277,15 @@ func TestBatchDeadline(t *testing.T) {
 	}
 }
 
-// TestBatchTime checks that a line gets nearly the full timeout, whenever it starts.
+// TestBatchTime checks that a line gets the full timeout, whenever it starts.
 func TestBatchTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t)
 		s.withMaze(t)
 		const limit, lines = 16 * time.Second, 100
-		ends := map[time.Time]bool{}
 		s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
 			end, _ := ctx.Deadline()
-			ends[end] = true
-			if left := time.Until(end); left > limit || left < limit-limit/16 {
+			if left := time.Until(end); left != limit {
 				t.Errorf("a line that begins now has %v, want %v", left, limit)
 			}
 			time.Sleep(limit / 50)
@@ -274,9 +302,6 @@ func TestBatchTime(t *testing.T) {
 		s.ServeHTTP(w, req)
 		if n := strings.Count(w.Body.String(), `"verdict"`); n != lines {
 			t.Errorf("%d of %d lines were judged", n, lines)
-		}
-		if len(ends) > lines/2 {
-			t.Errorf("%d lines had %d contexts: nothing is shared", lines, len(ends))
 		}
 	})
 }

@@ -3,8 +3,6 @@ package httpapi
 import (
 	"net/http"
 
-	"github.com/go-chi/chi/v5"
-
 	"cairn/cluster/game/webhook"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -60,7 +58,7 @@ func getWebhooks(c *call) error {
 }
 
 func deleteWebhook(c *call) error {
-	if err := c.session.Webhooks().Remove(c.ctx, chi.URLParam(c.r, "webhook")); err != nil {
+	if err := c.session.Webhooks().Remove(c.ctx, c.param("webhook")); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)

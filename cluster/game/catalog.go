@@ -60,6 +60,14 @@ func (c *Catalog) load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 	}
 }
 
+// cached returns the current version of a hunt if this node has compiled it, and otherwise nil.
+func (c *Catalog) cached(ref fsm.HuntRef) *Hunt {
+	if entry, ok := c.meta.State().HuntByIncarnation(ref.Incarnation); ok && entry.ID == ref.ID {
+		return c.cache.cached(entry)
+	}
+	return nil
+}
+
 // CreateHunt adds a hunt to the catalog. Each partition installs it on first
 // use. Repeating the call with the same document returns created false.
 func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (h *Hunt, created bool, err error) {
@@ -204,8 +212,11 @@ func (c *Catalog) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
 
 // unconfirmed reports whether a request failed without a definite result, so that it should be retried.
 func unconfirmed(err error) bool {
+	if err == nil {
+		return false
+	}
 	k := fsm.KindOf(err)
-	return err != nil && (k == fsm.Unavailable || k == fsm.OutcomeUnknown || k == fsm.Overloaded)
+	return k == fsm.Unavailable || k == fsm.OutcomeUnknown || k == fsm.Overloaded
 }
 
 // store uploads a document and proposes the command that refers to it by hash.

@@ -29,8 +29,10 @@ type hooks struct {
 // NewHunt implements engine.Hooks.
 func (*hooks) NewHunt(state []byte) (partition.Hunt, error) { return fsmgame.NewHunt(state) }
 
-// Prepare installs the current version of the command's hunt, and matches a
-// submission's answer against that version.
+var kindSubmit = fsmgame.Encode(&fsmgame.Submit{}).Kind
+
+// Prepare installs the current version of the command's hunt, and ensures that a
+// submission's answer has been matched against that version.
 func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation) (*partition.Command, error) {
 	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
 	if cmd.Kind == partition.KindInstallHunt {
@@ -39,23 +41,19 @@ func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Co
 	if !cmd.NeedsHunt() {
 		return cmd, nil
 	}
-	if !cmd.ForTeam() {
-		h, err := k.catalog.load(p.Lookup, ref)
-		if err == nil {
-			err = k.install(ctx, r, h)
-		}
+	h, err := k.catalog.load(p.Lookup, ref)
+	if err != nil {
+		return nil, err
+	}
+	if cmd.Kind == kindSubmit && isPrepared(r, h, cmd) {
+		return cmd, nil
+	}
+	if err := k.install(ctx, r, h); err != nil || !cmd.ForTeam() {
 		return cmd, err
 	}
 	decoded, err := fsmgame.Decode(cmd)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "cannot decode the command; this node may be older than its caller: %v", err)
-	}
-	h, err := k.catalog.load(p.Lookup, ref)
-	if err != nil {
-		return nil, err
-	}
-	if err := k.install(ctx, r, h); err != nil {
-		return nil, err
 	}
 	if _, ok := decoded.(*fsmgame.Rejudge); ok && cmd.Version < h.Version { // it would be Stale forever
 		return nil, guesses.ErrEdited
@@ -64,12 +62,22 @@ func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Co
 	if !ok {
 		return cmd, nil
 	}
-	s.Version = h.Version
-	h.matcher.Match(s)
-	if s.At == 0 {
+	if h.match(s); s.At == 0 {
 		err = rejectRepeat(r, s, p.Barrier)
 	}
 	return fsmgame.Encode(s), err
+}
+
+// isPrepared reports whether a submission can be proposed without decoding it, as most can: the node
+// that received it has matched it against h, h is installed, and rejectRepeat would pass it.
+func isPrepared(r engine.Replica, h *Hunt, cmd *partition.Command) (ok bool) {
+	if cmd.Version != h.Version {
+		return false
+	}
+	r.View(func(m *partition.Machine) {
+		ok = versionIn(m, &h.Hunt) == h.Version && !fsmgame.Query(m).NearQuota(&cmd.Envelope)
+	})
+	return ok
 }
 
 // prepareInstall returns the command that installs the given version of a hunt or a later one.
@@ -129,12 +137,15 @@ func (k *hooks) install(ctx context.Context, r engine.Replica, h *Hunt) error {
 
 // installedVersion returns the replica's version of a hunt's incarnation, or 0.
 func installedVersion(r engine.Replica, h controller.Hunt) (version uint64) {
-	r.View(func(m *partition.Machine) {
-		if in, ok := m.Installed(h.ID); ok && in.Incarnation == h.Incarnation && !in.Deleted {
-			version = in.Version
-		}
-	})
+	r.View(func(m *partition.Machine) { version = versionIn(m, &h) })
 	return version
+}
+
+func versionIn(m *partition.Machine, h *controller.Hunt) uint64 {
+	if in, ok := m.Installed(h.ID); ok && in.Incarnation == h.Incarnation && !in.Deleted {
+		return in.Version
+	}
+	return 0
 }
 
 // Rules implements engine.Hooks.

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -30,6 +31,15 @@ type Hunt struct {
 
 // Ref identifies the hunt's incarnation.
 func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
+
+// match compares a submission with this version's answers. It does nothing if h is nil, which leaves
+// the match to the partition's leader.
+func (h *Hunt) match(s *fsmgame.Submit) {
+	if h != nil {
+		s.Version = h.Version
+		h.matcher.Match(s)
+	}
+}
 
 func (h *Hunt) installCommand() *partition.Command {
 	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.rules)

@@ -5,25 +5,29 @@ import (
 	"context"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	fsmgame "cairn/fsm/game"
+	"cairn/fsm/partition"
 )
 
+// maxImportReads bounds the concurrent reads of one import.
+const maxImportReads = 256
+
 // Import is an organizer's bulk load of teams or submissions. Its requests wait for
-// admission instead of being rejected. It is safe for concurrent use, but the
-// caller must run the lines of one team sequentially and in order.
+// admission instead of being rejected. Only PrepareTeam is safe for concurrent use.
 type Import struct {
 	service *Service
 	ref     fsm.HuntRef
 	act     func(action, detail string) *audit.Act // Session.bulkAct
 	// recreated memoizes Catalog.checkRecreated.
 	recreated func() error
-
-	mu      sync.Mutex
-	pending map[fsm.TeamID]string // the key of the team's first line without a definite result
+	// pending holds the key of each team's first line without a definite result.
+	pending map[fsm.TeamID]string
 }
 
 // Import starts an import. It needs AccessOrganize.
@@ -48,6 +52,10 @@ type ImportedSubmission struct {
 	Team fsm.TeamID
 	At   *fsm.Time // nil means now
 	Guess
+
+	// Submit sets one of these.
+	Result *fsmgame.Submission
+	Err    error
 }
 
 // Validate checks everything but the key.
@@ -61,35 +69,69 @@ func (l *ImportedSubmission) Validate() error {
 	return l.check()
 }
 
-// Submit records a validated line. A team's time never runs backwards, so a line
-// with a timestamp fails with Unavailable while an earlier line of its team awaits a retry.
-func (im *Import) Submit(ctx context.Context, l *ImportedSubmission) (*fsmgame.Submission, error) {
-	in := l.submission(im.ref, l.Team, l.Key)
-	in.Import, in.Class, in.Act = true, admission.Bulk, im.act("import.submissions", "")
-	if l.At != nil {
-		in.At = *l.At
-		im.mu.Lock()
-		earlier := im.pending[l.Team]
-		im.mu.Unlock()
-		if earlier != "" && earlier != l.Key {
-			return nil, fsm.Errorf(fsm.Unavailable, "the team's line with key %s has no result yet; this line was not applied: retry that one first", earlier)
+// Submit records validated lines, which must belong to different teams.
+func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) {
+	im.checkLines(ctx, lines)
+	store, act := im.service.Store, im.act("import.submissions", "")
+	h, cmd := store.cached(im.ref), new(fsmgame.Submit)
+	cmds := make([]*partition.Command, 0, len(lines))
+	for _, l := range lines {
+		if l.Err != nil {
+			continue
 		}
+		in := l.submission(im.ref, l.Team, l.Key)
+		if in.Import, in.Act = true, act; l.At != nil {
+			in.At = *l.At
+		}
+		*cmd = in.command()
+		h.match(cmd)
+		cmds = append(cmds, encode(admission.Bulk, cmd))
 	}
-	out, err := im.service.Store.Submit(ctx, in)
-	if err != nil && fsm.KindOf(err) == fsm.NotFound {
-		err = cmp.Or(im.recreated(), err)
+	results := store.engine.ProposeAll(ctx, cmds)
+	for _, l := range lines {
+		if l.Err == nil {
+			l.Result, l.Err = decodeResult[fsmgame.Submission](&results[0])
+			results = results[1:]
+		}
+		if l.Err != nil && fsm.KindOf(l.Err) == fsm.NotFound {
+			l.Err = cmp.Or(im.recreated(), l.Err)
+		}
+		im.record(l)
 	}
-	im.Record(l, err)
-	return out, err
 }
 
-// Record notes the result of a line. The caller uses it for a line that failed
-// before it reached Submit.
-func (im *Import) Record(l *ImportedSubmission, err error) {
-	im.mu.Lock()
-	defer im.mu.Unlock()
+// checkLines sets the error of each line that must not be proposed, and clears that of the others.
+// A team's time never runs backwards, so a line with a timestamp fails with Unavailable while an
+// earlier line of its team awaits a retry.
+func (im *Import) checkLines(ctx context.Context, lines []*ImportedSubmission) {
+	var reads errgroup.Group
+	reads.SetLimit(maxImportReads)
+	for _, l := range lines {
+		l.Err = nil
+		if earlier := im.pending[l.Team]; l.At != nil && earlier != "" && earlier != l.Key {
+			l.Err = fsm.Errorf(fsm.Unavailable, "the team's line with key %s has no result yet; this line was not applied: retry that one first", earlier)
+		} else if l.Media != "" {
+			reads.Go(func() error {
+				l.Err = im.service.Store.checkPicture(ctx, new(l.submission(im.ref, l.Team, l.Key)))
+				return nil
+			})
+		}
+	}
+	_ = reads.Wait() // the errors are in the lines
+}
+
+// Fail takes the place of Submit for lines that the caller rejects with err.
+func (im *Import) Fail(lines []*ImportedSubmission, err error) {
+	for _, l := range lines {
+		l.Err = err
+		im.record(l)
+	}
+}
+
+// record updates im.pending with the result of a line.
+func (im *Import) record(l *ImportedSubmission) {
 	switch {
-	case unconfirmed(err):
+	case unconfirmed(l.Err):
 		if im.pending[l.Team] == "" {
 			im.pending[l.Team] = l.Key
 		}
@@ -98,33 +140,62 @@ func (im *Import) Record(l *ImportedSubmission, err error) {
 	}
 }
 
-// ImportedTeam is a validated line of an import of teams.
-type ImportedTeam struct{ cmd *fsmgame.CreateTeam }
+// ImportedTeam is one line of an import of teams.
+type ImportedTeam struct {
+	cmd *fsmgame.CreateTeam
+
+	// CreateTeams sets one of these.
+	Result *TeamWithToken
+	Err    error
+}
 
 // ID returns the team's id, which may have been generated.
-func (t ImportedTeam) ID() fsm.TeamID { return t.cmd.Team }
+func (t *ImportedTeam) ID() fsm.TeamID { return t.cmd.Team }
 
 // PrepareTeam validates a team. Its idempotency key is derived from its id, so
 // that a later import finds it again; key identifies this import of it.
-func (im *Import) PrepareTeam(ctx context.Context, t NewTeam, key string) (ImportedTeam, error) {
+func (im *Import) PrepareTeam(ctx context.Context, t NewTeam, key string) (*ImportedTeam, error) {
 	if err := t.clean(); err != nil {
-		return ImportedTeam{}, err
+		return nil, err
 	}
 	cmd, err := im.service.createCommand(ctx, im.ref, byImport, cmp.Or(string(t.ID), key), key, t)
-	return ImportedTeam{cmd}, err
+	return &ImportedTeam{cmd: cmd}, err
 }
 
-// CreateTeam creates a team. If an earlier import created it, the result is the
-// team's current state and token: the original token may have been revoked.
-func (im *Import) CreateTeam(ctx context.Context, t ImportedTeam) (*TeamWithToken, error) {
-	t.cmd.Act = im.act("import.teams", "")
-	out, err := im.service.createTeam(ctx, im.ref, admission.Bulk, t.cmd)
-	if err != nil || out.New {
-		return out, err
+// CreateTeams creates prepared teams, which must have different ids. If an earlier import created
+// one, the result is its current state and token: the original token may have been revoked.
+func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
+	store, act := im.service.Store, im.act("import.teams", "")
+	cmds := make([]*partition.Command, len(teams))
+	for i, t := range teams {
+		t.cmd.Act = act
+		cmds[i] = encode(admission.Bulk, t.cmd)
 	}
-	current, _, err := im.service.Store.Team(ctx, im.ref, t.ID(), engine.Default)
+	var reads errgroup.Group
+	reads.SetLimit(maxImportReads)
+	for i, res := range store.engine.ProposeAll(ctx, cmds) {
+		t := teams[i]
+		created, err := decodeResult[fsmgame.Team](&res)
+		switch {
+		case err != nil:
+			t.Err = err
+		case res.Replayed:
+			reads.Go(func() error {
+				t.Result, t.Err = im.existingTeam(ctx, t.ID())
+				return nil
+			})
+		default:
+			store.decryptJoinCode(created)
+			t.Result, t.Err = im.service.withToken(ctx, im.ref, created, true)
+		}
+	}
+	_ = reads.Wait() // the errors are in the teams
+}
+
+func (im *Import) existingTeam(ctx context.Context, id fsm.TeamID) (*TeamWithToken, error) {
+	t, _, err := im.service.Store.Team(ctx, im.ref, id, engine.Default)
 	if err != nil {
 		return nil, err
 	}
-	return im.service.withToken(ctx, im.ref, current, false)
+	return im.service.withToken(ctx, im.ref, t, false)
 }

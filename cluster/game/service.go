@@ -4,9 +4,11 @@
 //
 // The work is divided as follows. Rules that depend on a team's state are
 // evaluated by the replicated state machine. Work that need not be deterministic,
-// such as matching an answer, runs on the partition's leader, in the service's
-// [engine.Hooks]. Everything else runs on the node that received the request:
-// authorization, validation, visibility, and merging the responses of all partitions.
+// but concerns a partition, such as installing a hunt, runs on its leader, in the
+// service's [engine.Hooks]. Everything else runs on the node that received the request:
+// authorization, validation, matching, visibility, and merging the responses of all
+// partitions. The leader matches an answer only if that node has not used the
+// leader's version of the hunt.
 //
 // An adapter calls [Service.Authorize] and then the methods of the resulting
 // [Session]. A session returns only what its caller may see, so an adapter decodes

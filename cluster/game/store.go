@@ -50,12 +50,18 @@ func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission,
 			return nil, err
 		}
 	}
-	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &fsmgame.Submit{
+	cmd := in.command()
+	s.cached(in.Hunt).match(&cmd)
+	result, _, err := propose[fsmgame.Submission](ctx, s.engine, in.Class, &cmd)
+	return result, err
+}
+
+func (in *Submission) command() fsmgame.Submit {
+	return fsmgame.Submit{
 		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key, Act: in.Act},
 		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,
 		Position: in.Position, Media: in.Media, ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
-	})
-	return result, err
+	}
 }
 
 // CreateTeam creates a team. A retry with the same key returns that team, with created false.
@@ -84,21 +90,35 @@ func (s *Store) proposeTeam(ctx context.Context, class admission.Class, cmd fsmg
 	return team, replayed, err
 }
 
-// propose commits a command and decodes its result. It describes the command's act if the caller has not.
+// propose commits a command and decodes its result.
 func propose[T any, P fsmgame.Pointer[T]](ctx context.Context, e engine.Engine, class admission.Class, cmd fsmgame.Command) (result *T, replayed bool, err error) {
+	res, err := e.Propose(ctx, encode(class, cmd))
+	if err == nil {
+		result, err = decodeResult[T, P](&res)
+	}
+	return result, err == nil && res.Replayed, err
+}
+
+// encode returns a command as the engine takes it. It describes the command's act if the caller has not.
+func encode(class admission.Class, cmd fsmgame.Command) *partition.Command {
 	encoded := fsmgame.Encode(cmd)
 	encoded.Class = uint8(class)
 	if act := encoded.Act; act != nil && act.Action == "" {
 		encoded.Act = new(describe(*act, cmd))
 	}
-	res, err := e.Propose(ctx, encoded)
+	return encoded
+}
+
+// decodeResult returns the value or the error of a command's result.
+func decodeResult[T any, P fsmgame.Pointer[T]](res *partition.Result) (*T, error) {
+	if res.Err != nil {
+		return nil, res.Err
+	}
+	result, err := fsmgame.Unmarshal[T, P](res.Body)
 	if err != nil {
-		return nil, false, err
+		return nil, fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)
 	}
-	if result, err = fsmgame.Unmarshal[T, P](res.Body); err != nil {
-		return nil, false, fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)
-	}
-	return result, res.Replayed, nil
+	return result, nil
 }
 
 // Team returns a team with its clues.

@@ -8,7 +8,7 @@
 // A valid document compiles into two disjoint parts:
 //
 //	Document ── Rules ──> game.Rules   replicated: points, unlocks, limits; no text
-//	         └─ NewMatcher ──> Matcher      on the leader: answers, nudges, replies, locations
+//	         └─ NewMatcher ──> Matcher      not replicated: answers, nudges, replies, locations
 //
 // Package answer has the kinds of answer. Matching needs floating point, and Unicode tables that
 // change between Go releases. It therefore runs before a submission is proposed, and the

@@ -49,7 +49,7 @@ func NewMatcher(d *Document) *Matcher {
 	return m
 }
 
-// Match sets the fields of s that are the leader's to set, except for the version. The answer must
+// Match sets the fields of s that describe the outcome of matching, except for the version. The answer must
 // be empty or have passed CheckAnswer.
 //
 // Match does not know which clues the team has unlocked. A guess that cannot be judged is therefore

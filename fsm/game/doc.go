@@ -8,8 +8,8 @@
 // when a snapshot is restored. Fold also moves the team's leaderboard row
 // whenever its rank key changes.
 //
-// The rules contain no clue texts or answers. The leader matches an answer
-// before it proposes the command, and records the outcome in [Submit].
+// The rules contain no clue texts or answers. A node matches an answer
+// before the command is proposed, and records the outcome in [Submit].
 //
 // [Encode] and [Decode] convert commands, [Unmarshal] decodes their results, and
 // [Query] reads the current state. fsm/DESIGN.md explains how to add a rule.

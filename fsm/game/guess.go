@@ -131,7 +131,7 @@ func (cmd *Submit) resolve(h *hunt, t *team, now fsm.Time) fsm.ClueID {
 	return ""
 }
 
-// rejection returns the error for a guess that the leader could not judge. It
+// rejection returns the error for a guess that could not be judged. It
 // describes the clue, so the caller must have checked that the team has unlocked it.
 func (cmd *Submit) rejection() *fsm.Error {
 	switch cmd.Match {

@@ -1,6 +1,9 @@
 package game
 
-import "cairn/fsm"
+import (
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
 
 // Limits on what a team's players can store. They leave room in the journal for
 // changes by organizers.
@@ -61,13 +64,24 @@ func (t *team) checkQuota(generation uint32) *fsm.Error {
 	return nil
 }
 
+// NearQuota reports whether a command's team has used three quarters of its storage. If it has not,
+// CheckRepeat returns nil.
+func (q Reader) NearQuota(e *partition.Envelope) bool {
+	_, t, err := q.lookup(e.Hunt, e.Incarnation, e.Team, e.Generation)
+	return err == nil && t.nearQuota(e.Generation)
+}
+
+func (t *team) nearQuota(generation uint32) bool {
+	return t.submissions() >= MaxSubmissions/4*3 || t.size() >= t.quota(generation)/4*3
+}
+
 // CheckRepeat returns AttemptsExhausted if a team that has used three quarters of
 // its storage repeats an answer or answers a solved clue. This reserves the rest
 // for new answers when a faulty client resends under new keys. It returns nil for
 // a known key, and for a submission that Apply would reject anyway.
 func (q Reader) CheckRepeat(c *Submit) error {
 	h, t, err := q.lookup(c.Hunt, c.Incarnation, c.Team, c.Generation)
-	if err != nil || t.submissions() < MaxSubmissions/4*3 && t.size() < t.quota(c.Generation)/4*3 {
+	if err != nil || !t.nearQuota(c.Generation) {
 		return nil //nolint:nilerr // Apply reports it
 	}
 	now := q.m.LogTime()

@@ -15,7 +15,7 @@ const (
 	MaxReply  = 2_000 // of the reply to a correct answer or a nudge
 )
 
-// Match is the outcome of the leader's comparison of an answer with the hunt.
+// Match is the outcome of comparing an answer with the hunt.
 type Match uint8
 
 const (
@@ -24,7 +24,7 @@ const (
 	Nudged
 	Pending // a photo that a judge must review
 
-	// The leader could not judge the guess, and Submit.Reply is the error's message.
+	// The guess could not be judged, and Submit.Reply is the error's message.
 	Malformed // the clue takes no guess of this form
 	PoorFix   // the position is not accurate enough
 	NotThere  // the position is missing or too far from the clue's location
@@ -58,7 +58,7 @@ func (v *Verdict) code(c *codec) {
 	c.require(*v < verdictEnd, "unknown verdict")
 }
 
-// Submit records a guess; its result is a Submission. The leader sets Match, Digest,
+// Submit records a guess; its result is a Submission. Matching sets Match, Digest,
 // Reply, Target, Part, Distance and the envelope's Version. If another version is installed by
 // the time it is applied, the command is Stale and the leader matches it again.
 //

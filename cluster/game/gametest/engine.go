@@ -40,6 +40,8 @@ type Engine struct {
 	Fault func(op string) error
 	// Before is like Fault for submissions, and receives the command.
 	Before func(ctx context.Context, cmd *fsmgame.Submit) error
+	// OnProposeAll observes each call of ProposeAll, and may block.
+	OnProposeAll func(cmds []*partition.Command)
 	// Intercept may return the result of a Propose, which then is not applied.
 	Intercept func(cmd *partition.Command) *partition.Result
 	// OnRead observes each successful Read and may replace its response.
@@ -149,6 +151,9 @@ func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition
 
 // ProposeAll implements engine.Engine.
 func (e *Engine) ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result {
+	if e.OnProposeAll != nil {
+		e.OnProposeAll(cmds)
+	}
 	results := make([]partition.Result, len(cmds))
 	for i, cmd := range cmds {
 		var err error
