@@ -89,7 +89,7 @@ func TestWebhookBacklog(t *testing.T) {
 	var hook rest.Webhook
 	s.must(t, &hook, "POST", "/v1/hunts/maze/webhooks", apitest.Organizer, `{"url":"`+receiver.URL+`","events":["clue.solved"]}`)
 	receiver.Accept(t, hook.Secret)
-	const teams = 3*webhook.PageSize + 1
+	const teams = 10*webhook.PageSize + 1 // over two pages for each of the eight cursors
 	clock := s.cluster.Clock
 	s.cluster.Clock = func() fsm.Time { return 0 } // the log time stands still
 	for i := range teams {

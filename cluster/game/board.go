@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"sync"
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
@@ -35,23 +34,12 @@ type BoardPage struct {
 	Divisions []string // of all competing teams; see fsmgame.FirstDivisions
 }
 
-// readAll calls read for every partition and returns the results in no particular
-// order, with the staleness of the oldest.
-func readAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, read func(engine.ReadFunc) (T, engine.Staleness, error)) (all []T, oldest engine.Staleness, err error) {
-	var mu sync.Mutex
-	err = e.Scatter(ctx, h.ID, c, func(partition engine.ReadFunc) error {
-		value, age, err := read(partition)
-		mu.Lock()
-		defer mu.Unlock()
-		all, oldest = append(all, value), max(oldest, age)
-		return err
-	})
-	return all, oldest, err
-}
-
-// fetchAll runs one query on every partition.
+// fetchAll runs one query on every partition; see engine.Gather.
 func fetchAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, query []byte, decode func(*wire.Reader) T) ([]T, engine.Staleness, error) {
-	return readAll(ctx, e, h, c, func(read engine.ReadFunc) (T, engine.Staleness, error) { return fetch(read, query, decode) })
+	return engine.Gather(ctx, e, h.ID, c, func(read engine.ReadFunc) (T, error) {
+		value, _, err := fetch(read, query, decode)
+		return value, err
+	})
 }
 
 // Rank returns the rank of a leaderboard position: one plus the number of teams
@@ -132,16 +120,14 @@ func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]f
 // scanPages reads every listed team. It scans by team id, because a team that
 // scores between two reads could move past a cursor by rank and be missed.
 func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
-	pages, age, err := readAll(ctx, s.engine, h, q.Consistency, func(read engine.ReadFunc) ([]fsmgame.Page, engine.Staleness, error) {
-		var pages []fsmgame.Page
-		var oldest engine.Staleness
+	pages, age, err := engine.Gather(ctx, s.engine, h.ID, q.Consistency, func(read engine.ReadFunc) (pages []fsmgame.Page, _ error) {
 		for after := fsm.TeamID(""); ; {
-			scan, age, err := fetch(read, s.withValuation(scanQuery(h, q, after)), readScan)
+			scan, _, err := fetch(read, s.withValuation(scanQuery(h, q, after)), readScan)
 			if q.Division != "" {
 				scan.Rows = slices.DeleteFunc(scan.Rows, func(r fsmgame.Row) bool { return r.Division != q.Division })
 			}
-			if pages, oldest, after = append(pages, scan.Page), max(oldest, age), scan.next; err != nil || after == "" {
-				return pages, oldest, err
+			if pages, after = append(pages, scan.Page), scan.next; err != nil || after == "" {
+				return pages, err
 			}
 		}
 	})

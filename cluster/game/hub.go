@@ -60,17 +60,26 @@ type watchedTeam struct {
 	clues   unlockedClues
 }
 
-// coverage tracks the partitions that a new subscription has reached.
+// coverage tracks the slots that a new subscription has reached. Ranges are reported again after a
+// split, so their sizes cannot be summed.
 type coverage struct {
-	seen     map[fsm.Range]bool
-	slots    int
+	last     map[fsm.Slot]fsm.Slot // of the largest range that begins at a slot
+	next     int                   // all lower slots are covered
 	complete chan struct{}
 }
 
+func newCoverage() *coverage {
+	return &coverage{last: map[fsm.Slot]fsm.Slot{}, complete: make(chan struct{})}
+}
+
 func (c *coverage) add(r fsm.Range) {
-	if !c.seen[r] {
-		c.seen[r] = true
-		if c.slots += int(r.Last-r.First) + 1; c.slots == fsm.Slots {
+	c.last[r.First] = max(c.last[r.First], r.Last)
+	for c.next < fsm.Slots {
+		last, ok := c.last[fsm.Slot(c.next)]
+		if !ok {
+			return
+		}
+		if c.next = int(last) + 1; c.next == fsm.Slots {
 			close(c.complete)
 		}
 	}
@@ -116,7 +125,7 @@ func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
 // start begins the subscriptions. It requires h.mu.
 func (h *hub) start() {
 	ctx, stop := context.WithCancel(context.Background())
-	covered := &coverage{seen: map[fsm.Range]bool{}, complete: make(chan struct{})}
+	covered := newCoverage()
 	h.stop, h.covered = stop, covered
 	go h.followCatalog(ctx)
 	go h.service.Store.engine.Subscribe(ctx, func(c engine.Changes) error {

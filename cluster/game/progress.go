@@ -3,7 +3,6 @@ package game
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
@@ -81,23 +80,20 @@ func (s Standings) Progress(ctx context.Context, f fsmgame.ProgressFilter, limit
 
 // scanProgress returns the first limit keys of all partitions, and sets p.Totals.
 func (s *Store) scanProgress(ctx context.Context, h fsm.HuntRef, f fsmgame.ProgressFilter, limit int, c engine.Consistency, p *Progress) (keys []fsmgame.ProgressKey, oldest engine.Staleness, err error) {
-	var mu sync.Mutex
-	err = s.engine.Scatter(ctx, h.ID, c, func(read engine.ReadFunc) error {
-		for after := fsm.TeamID(""); ; {
-			step, age, err := fetch(read, progressScanQuery(h, p.At, f, after, limit), fsmgame.Read[fsmgame.ProgressScan])
-			if err != nil {
-				return err
-			}
-			mu.Lock()
-			keys, oldest = firstKeys(append(keys, step.Keys...), limit), max(oldest, age)
-			p.Totals.Add(step.Totals)
-			mu.Unlock()
-			if after = step.Next; after == "" {
-				return nil
+	parts, oldest, err := engine.Gather(ctx, s.engine, h.ID, c, func(read engine.ReadFunc) (part fsmgame.ProgressScan, _ error) {
+		for {
+			step, _, err := fetch(read, progressScanQuery(h, p.At, f, part.Next, limit), fsmgame.Read[fsmgame.ProgressScan])
+			part.Keys, part.Next = firstKeys(append(part.Keys, step.Keys...), limit), step.Next
+			if part.Totals.Add(step.Totals); err != nil || part.Next == "" {
+				return part, err
 			}
 		}
 	})
-	return keys, oldest, err
+	for _, part := range parts {
+		keys = append(keys, part.Keys...)
+		p.Totals.Add(part.Totals)
+	}
+	return firstKeys(keys, limit), oldest, err
 }
 
 func firstKeys(keys []fsmgame.ProgressKey, limit int) []fsmgame.ProgressKey {
@@ -109,19 +105,13 @@ func (s *Store) progressRows(ctx context.Context, h fsm.HuntRef, keys []fsmgame.
 	if len(keys) == 0 {
 		return nil, 0, nil
 	}
-	var mu sync.Mutex
+	lists, oldest, err := fetchAll(ctx, s.engine, h, c, progressQuery(h, now, keys), fsmgame.ReadList[fsmgame.TeamProgress])
 	rows = map[fsm.TeamID]*fsmgame.TeamProgress{}
-	query := progressQuery(h, now, keys)
-	err = s.engine.Scatter(ctx, h.ID, c, func(read engine.ReadFunc) error {
-		list, age, err := fetch(read, query, fsmgame.ReadList[fsmgame.TeamProgress])
-		mu.Lock()
-		defer mu.Unlock()
+	for _, list := range lists {
 		for i := range list {
 			rows[list[i].Team.ID] = &list[i]
 		}
-		oldest = max(oldest, age)
-		return err
-	})
+	}
 	return rows, oldest, err
 }
 

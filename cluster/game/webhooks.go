@@ -99,7 +99,11 @@ func (s Webhooks) Remove(ctx context.Context, id string) error {
 func (s *Store) milestones(ctx context.Context, h fsm.HuntRef, after webhook.Cursors) ([]fsmgame.Milestones, error) {
 	query := newQuery(queryMilestones, h)
 	after.Write(query)
-	pages, _, err := fetchAll(ctx, s.engine, h, engine.Stale, query.B, fsmgame.Read[fsmgame.Milestones])
+	read := func(c engine.Consistency) ([]fsmgame.Milestones, error) {
+		pages, _, err := fetchAll(ctx, s.engine, h, c, query.B, fsmgame.ReadList[fsmgame.Milestones])
+		return slices.Concat(pages...), err
+	}
+	pages, err := read(engine.Stale)
 	if err != nil {
 		return nil, err
 	}
@@ -112,13 +116,12 @@ func (s *Store) milestones(ctx context.Context, h fsm.HuntRef, after webhook.Cur
 		}
 	}
 	if ticked {
-		pages, _, err = fetchAll(ctx, s.engine, h, engine.Default, query.B, fsmgame.Read[fsmgame.Milestones])
+		return read(engine.Default)
 	}
-	return pages, err
+	return pages, nil
 }
 
 func evalMilestones(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	after := webhook.ReadCursors(r).Of(m.Machine().Info().Range)
-	fsmgame.Write(w, new(m.Milestones(h.ID, h.Incarnation, after, webhook.PageSize)))
+	fsmgame.WriteList(w, m.Milestones(h.ID, h.Incarnation, webhook.ReadCursors(r), webhook.PageSize))
 	return nil
 }

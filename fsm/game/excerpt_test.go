@@ -254,7 +254,7 @@ func readEverything(m *machine, ref fsm.HuntRef, id fsm.TeamID) {
 	_, _ = m.Submissions(ref.ID, ref.Incarnation, id, 0, 1_000)
 	_, _ = m.Scores(ref.ID, ref.Incarnation, id, 10)
 	_, _ = m.Export(ref, id, 0)
-	m.Milestones(ref.ID, ref.Incarnation, Cursor{}, 1_000)
+	m.Milestones(ref.ID, ref.Incarnation, []RangeCursor{{Slots: fsm.Range{Last: fsm.Slots - 1}}}, 1_000)
 	m.Guesses(ref, Scan{})
 	for seq := range uint32(200) {
 		_, _ = m.Item(ref, id, ItemRef{Seq: seq})

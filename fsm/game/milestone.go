@@ -8,7 +8,7 @@ import (
 	"cairn/fsm"
 )
 
-// Cursor is a position in the order of a partition's milestones: by time, team and position in
+// Cursor is a position in the order of milestones: by time, team and position in
 // the team's journal.
 type Cursor struct {
 	At   fsm.Time
@@ -25,6 +25,12 @@ func (k *Cursor) code(c *codec) {
 	signed(c, &k.At)
 	text(c, &k.Team)
 	unsigned(c, &k.Seq)
+}
+
+// RangeCursor is a position in the milestones of a range of slots.
+type RangeCursor struct {
+	Slots fsm.Range
+	After Cursor
 }
 
 // Milestone is a record that other systems are notified of: a solve, a new inbox item, or both.
@@ -50,13 +56,14 @@ func (m *Milestone) code(c *codec) {
 	text(c, &m.ItemID)
 }
 
-// Milestones is a page of a partition's milestones.
+// Milestones is a page of the milestones of a range of slots.
 type Milestones struct {
 	Slots fsm.Range
 	List  []Milestone // in order
 	Next  Cursor      // where to continue once List has been handled
 	// Waiting names a team with a milestone at the log time, which is withheld because a later
-	// command may still add one before it. A Tick releases it.
+	// command may still add one before it. A Tick releases those of the whole partition, so only
+	// the partition's first page names a team.
 	Waiting fsm.TeamID
 }
 
@@ -78,56 +85,76 @@ func (t *team) indexMilestone(rec *record) {
 	}
 }
 
-// Milestones returns at most limit milestones after a cursor. Following Next yields each milestone
-// once, on any replica, except that imported ones may be dated before the cursor.
-func (q Reader) Milestones(id fsm.HuntID, inc fsm.Incarnation, after Cursor, limit int) Milestones {
-	page, now := Milestones{Slots: q.m.Info().Range, Next: after}, q.m.LogTime()
-	h := q.hunt(id, inc)
-	if h == nil || now < after.At || limit <= 0 {
-		return page
-	}
-	var found []Cursor
-	var seqs []uint32
-	worst := Cursor{At: never} // a milestone that follows it cannot be among the first limit
-	trim := func() {
-		slices.SortFunc(found, Cursor.Compare)
-		if len(found) >= limit {
-			found, worst = found[:limit], found[limit-1]
+// Milestones returns a page of at most limit milestones for each cursor's slots in this partition.
+// The cursors' ranges must be disjoint. Following Next yields each milestone once, on any replica
+// and across splits, except that imported ones may be dated before the cursor.
+func (q Reader) Milestones(id fsm.HuntID, inc fsm.Incarnation, cursors []RangeCursor, limit int) (pages []Milestones) {
+	owned, now := q.m.Info().Range, q.m.LogTime()
+	for _, c := range cursors {
+		if first, last := max(c.Slots.First, owned.First), min(c.Slots.Last, owned.Last); first <= last {
+			pages = append(pages, Milestones{Slots: fsm.Range{First: first, Last: last}, Next: c.After})
 		}
 	}
+	h := q.hunt(id, inc)
+	if h == nil || len(pages) == 0 || limit <= 0 {
+		return pages
+	}
+	for i, found := range h.findMilestones(id, pages, now, limit) {
+		page := &pages[i]
+		for _, k := range firstCursors(found, limit) {
+			page.List = append(page.List, h.describeMilestone(k))
+		}
+		if len(page.List) == limit {
+			page.Next = page.List[limit-1].Cursor
+		} else if now > page.Next.At {
+			page.Next = Cursor{At: now}
+		}
+	}
+	return pages
+}
+
+// findMilestones returns for each page a superset of the first limit milestones between its Next
+// and now, and sets Waiting. It visits every team once.
+func (h *hunt) findMilestones(hunt fsm.HuntID, pages []Milestones, now fsm.Time, limit int) [][]Cursor {
+	found := make([][]Cursor, len(pages))
+	worst := slices.Repeat([]Cursor{{At: never}}, len(pages)) // a milestone that follows it cannot be among the first limit
+	oldest := slices.MinFunc(pages, func(a, b Milestones) int { return a.Next.Compare(b.Next) }).Next
+	var seqs []uint32
 	h.teams.Scan(func(id fsm.TeamID, t *team) bool {
-		if t.lastMilestone < after.At {
+		if t.lastMilestone < oldest.At {
+			return true
+		}
+		slot := fsm.SlotOf(hunt, id)
+		p := slices.IndexFunc(pages, func(p Milestones) bool { return p.Slots.Contains(slot) })
+		if p < 0 || t.lastMilestone < pages[p].Next.At {
 			return true
 		}
 		seqs = t.marked(markMilestone, seqs[:0])
 		cursor := func(i int) Cursor { return Cursor{t.recordTime(seqs[i]), id, seqs[i]} }
-		first := sort.Search(len(seqs), func(i int) bool { return cursor(i).Compare(after) > 0 })
+		first := sort.Search(len(seqs), func(i int) bool { return cursor(i).Compare(pages[p].Next) > 0 })
 		end := min(len(seqs), first+limit)
 		if first < end && t.lastMilestone >= now && cursor(end-1).At >= now {
-			page.Waiting = id
+			pages[0].Waiting = id
 		}
 		for i := first; i < end; i++ {
 			k := cursor(i)
-			if k.At >= now || k.Compare(worst) > 0 {
+			if k.At >= now || k.Compare(worst[p]) > 0 {
 				break
 			}
-			found = append(found, k)
+			found[p] = append(found[p], k)
 		}
-		if len(found) > 4*limit {
-			trim()
+		if len(found[p]) > 4*limit {
+			found[p] = firstCursors(found[p], limit)
+			worst[p] = found[p][limit-1]
 		}
 		return true
 	})
-	trim()
-	for _, k := range found {
-		page.List = append(page.List, h.describeMilestone(k))
-	}
-	if len(found) == limit {
-		page.Next = found[limit-1]
-	} else if now > after.At {
-		page.Next = Cursor{At: now}
-	}
-	return page
+	return found
+}
+
+func firstCursors(list []Cursor, limit int) []Cursor {
+	slices.SortFunc(list, Cursor.Compare)
+	return list[:min(len(list), limit)]
 }
 
 func (h *hunt) describeMilestone(k Cursor) Milestone {

@@ -237,12 +237,24 @@ func (e *Engine) Read(ctx context.Context, _ engine.Key, c engine.Consistency, q
 	return resp, age, err
 }
 
-// Scatter implements engine.Engine.
+// Scatter implements engine.Engine. It always behaves as if the partition split before the first
+// query of each, and again before the second, so that every test detects a partial result.
 func (e *Engine) Scatter(ctx context.Context, _ fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error) error {
 	if err := e.Begin(ctx, "Scatter"); err != nil {
 		return err
 	}
-	return each(func(query []byte) ([]byte, engine.Staleness, error) { return e.read(c, query) })
+	for splitAt := 0; ; splitAt++ {
+		queries := 0
+		err := each(func(query []byte) ([]byte, engine.Staleness, error) {
+			if queries++; queries > splitAt && splitAt < 2 {
+				return nil, 0, fsm.Errorf(fsm.Moved, "the partition has split")
+			}
+			return e.read(c, query)
+		})
+		if fsm.KindOf(err) != fsm.Moved {
+			return err
+		}
+	}
 }
 
 func (e *Engine) read(c engine.Consistency, query []byte) (resp []byte, age engine.Staleness, err error) {

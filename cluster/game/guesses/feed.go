@@ -3,7 +3,6 @@ package guesses
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"cairn/cluster/engine"
 	fsmgame "cairn/fsm/game"
@@ -47,25 +46,19 @@ func textSize(rows []fsmgame.FeedRow) (n int) {
 }
 
 // readFeed returns a page of each partition that may have selected submissions.
-func (s Source) readFeed(ctx context.Context, f *Filter, limit int, c engine.Consistency) (pages []*fsmgame.FeedPage, oldest engine.Staleness, err error) {
+func (s Source) readFeed(ctx context.Context, f *Filter, limit int, c engine.Consistency) ([]*fsmgame.FeedPage, engine.Staleness, error) {
 	query := s.feedQuery(f, limit)
-	var mu sync.Mutex
-	collect := func(resp []byte, age engine.Staleness, err error) error {
-		if err != nil {
-			return err
-		}
-		page, err := fsmgame.Unmarshal[fsmgame.FeedPage](resp)
-		mu.Lock()
-		defer mu.Unlock()
-		pages, oldest = append(pages, page), max(oldest, age)
-		return err
+	if f.Team == "" {
+		return engine.Gather(ctx, s.Engine, s.Hunt.ID, c, func(read engine.ReadFunc) (*fsmgame.FeedPage, error) {
+			return fetch[fsmgame.FeedPage](read, query)
+		})
 	}
-	if f.Team != "" {
-		err = collect(s.Engine.Read(ctx, engine.Key{Hunt: s.Hunt.ID, Team: f.Team}, c, query))
-	} else {
-		err = s.Engine.Scatter(ctx, s.Hunt.ID, c, func(read engine.ReadFunc) error { return collect(read(query)) })
+	resp, age, err := s.Engine.Read(ctx, engine.Key{Hunt: s.Hunt.ID, Team: f.Team}, c, query)
+	if err != nil {
+		return nil, 0, err
 	}
-	return pages, oldest, err
+	page, err := fsmgame.Unmarshal[fsmgame.FeedPage](resp)
+	return []*fsmgame.FeedPage{page}, age, err
 }
 
 // merge returns at most limit rows of the partitions' pages. It stops at the newest of their Next

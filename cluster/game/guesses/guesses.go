@@ -11,7 +11,6 @@ package guesses
 
 import (
 	"context"
-	"sync"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
@@ -36,6 +35,8 @@ type Source struct {
 const (
 	batchTeams   = 4_096
 	batchRecords = 128 << 10
+	// partitionRecords limits one partition's share of batchRecords, which is in memory at one time.
+	partitionRecords = 8 << 10
 	// maxScans is the number of partitions that a batch reads at a time. On two cores, a second
 	// one shortens a dry run by a third but can quadruple the players' p99 latency.
 	maxScans = 1
@@ -51,39 +52,40 @@ type batch struct {
 // its share of the limits, and always includes a team if one follows.
 func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
 	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
-	query := s.spanQuery(after, batchTeams/partitions, batchRecords/partitions)
-	b := batch{after: after}
-	var mu sync.Mutex
-	err := s.Engine.Scatter(ctx, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) error {
+	query := s.spanQuery(after, batchTeams/partitions, min(batchRecords/partitions, partitionRecords))
+	spans, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) (batch, error) {
 		resp, _, err := read(query)
 		if err != nil {
-			return err
+			return batch{}, err
 		}
 		r := wire.NewReader(resp)
-		until, total := fsm.TeamID(r.String(fsm.MaxID)), int(r.Uvarint())
-		mu.Lock()
-		defer mu.Unlock()
-		if b.total += total; until != "" && (b.until == "" || until < b.until) {
-			b.until = until
-		}
-		return r.Done()
+		span := batch{until: fsm.TeamID(r.String(fsm.MaxID)), total: int(r.Uvarint())}
+		return span, r.Done()
 	})
+	b := batch{after: after}
+	for _, span := range spans {
+		if b.total += span.total; span.until != "" && (b.until == "" || span.until < b.until) {
+			b.until = span.until
+		}
+	}
 	return b, err
 }
 
-// scan reads a batch, and calls each with the teams of every partition.
-func (s Source) scan(ctx context.Context, b batch, scan fsmgame.Scan, each func(engine.ReadFunc, []fsmgame.TeamGuesses) error) error {
+// scanBatch reads a batch, and returns what each makes of the teams of every partition. If a query
+// of each finds that the partition has split, the teams are read again; see engine.Gather.
+func scanBatch[T any](ctx context.Context, s Source, b batch, scan fsmgame.Scan, each func(engine.ReadFunc, []fsmgame.TeamGuesses) (T, error)) ([]T, error) {
 	scan.Team, scan.After, scan.Until = b.after, fsmgame.WholeTeam, b.until
 	permits := make(chan struct{}, maxScans)
-	return s.Engine.Scatter(ctx, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) error {
+	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) (result T, _ error) {
 		permits <- struct{}{}
 		defer func() { <-permits }()
 		teams, err := s.readTeams(read, scan)
 		if err != nil {
-			return err
+			return result, err
 		}
 		return each(read, teams)
 	})
+	return results, err
 }
 
 // readTeams returns all pages of a scan of one partition, with one element per team.

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"slices"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -110,23 +109,19 @@ type teamPlan struct {
 }
 
 // plan returns a plan for each team of a batch, ordered by team.
-func (s Source) plan(ctx context.Context, o Options, b batch) (all []*teamPlan, err error) {
+func (s Source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, error) {
 	scan := fsmgame.Scan{Purpose: fsmgame.ScanGains, Clue: o.Clue}
 	if o.Revoke {
 		scan.Purpose = fsmgame.ScanAll
 	}
-	var mu sync.Mutex
-	err = s.scan(ctx, b, scan, func(read engine.ReadFunc, teams []fsmgame.TeamGuesses) error {
+	parts, err := scanBatch(ctx, s, b, scan, func(read engine.ReadFunc, teams []fsmgame.TeamGuesses) ([]*teamPlan, error) {
 		plans := make([]*teamPlan, len(teams))
 		for i := range teams {
 			plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
 		}
-		err := s.preview(read, plans)
-		mu.Lock()
-		defer mu.Unlock()
-		all = append(all, plans...)
-		return err
+		return plans, s.preview(read, plans)
 	})
+	all := slices.Concat(parts...)
 	slices.SortFunc(all, func(a, b *teamPlan) int { return cmp.Compare(a.Team, b.Team) })
 	return all, err
 }

@@ -40,7 +40,8 @@ type WrongAnswers struct {
 func (s Source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongAnswers, error) {
 	c := counter{groups: map[groupKey]*group{}, limit: maxGroupBytes}
 	var mu sync.Mutex
-	count := func(_ engine.ReadFunc, teams []fsmgame.TeamGuesses) error {
+	// count makes no query, so a split cannot repeat it for a team.
+	count := func(_ engine.ReadFunc, teams []fsmgame.TeamGuesses) (none struct{}, _ error) {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, t := range teams {
@@ -51,12 +52,12 @@ func (s Source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 				}
 			}
 		}
-		return nil
+		return none, nil
 	}
 	for after := fsm.TeamID(""); ; {
 		b, err := s.nextBatch(ctx, after)
 		if err == nil {
-			err = s.scan(ctx, b, fsmgame.Scan{Purpose: fsmgame.ScanWrong, Clue: clue}, count)
+			_, err = scanBatch(ctx, s, b, fsmgame.Scan{Purpose: fsmgame.ScanWrong, Clue: clue}, count)
 		}
 		if err != nil {
 			return nil, err

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// PageSize is the number of milestones that one round reads from each partition.
+	// PageSize is the number of milestones that one round reads for each cursor.
 	PageSize = 100
 
 	maxParallel  = 8 // requests to one receiver
@@ -32,7 +32,8 @@ const (
 	callTimeout  = 10 * time.Second
 )
 
-// Source reads the milestones that follow the cursors: one page for each partition.
+// Source reads the milestones that follow the cursors: one page for each intersection of a
+// cursor's range with a partition's.
 type Source func(ctx context.Context, hunt fsm.HuntRef, after Cursors) ([]game.Milestones, error)
 
 // Dispatcher delivers all webhooks while this node leads the controller.
@@ -117,7 +118,7 @@ func (d *Dispatcher) save(ctx context.Context, w *Webhook) bool {
 	return err == nil
 }
 
-// round delivers one page of each partition and updates w.Progress. It reports whether more events
+// round delivers one page of each range and updates w.Progress. It reports whether more events
 // may be ready, and whether the receiver failed.
 func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more, failed bool) {
 	readCtx, cancel := context.WithTimeout(ctx, callTimeout)
@@ -139,12 +140,12 @@ func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (m
 	err = g.Wait()
 	w.Cursors = nil
 	for i, r := range results {
-		w.Cursors, more = append(w.Cursors, RangeCursor{pages[i].Slots, r.after}), more || len(pages[i].List) > 0
+		w.Cursors, more = append(w.Cursors, game.RangeCursor{Slots: pages[i].Slots, After: r.after}), more || len(pages[i].List) > 0
 		if w.Delivered += r.delivered; r.delivered > 0 {
 			w.DeliveredAt = d.Meta.Now()
 		}
 	}
-	slices.SortFunc(w.Cursors, func(a, b RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
+	slices.SortFunc(w.Cursors, func(a, b game.RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
 	switch {
 	case err == nil:
 		w.Failure, w.FailingSince = "", 0
@@ -166,7 +167,7 @@ type result struct {
 }
 
 func (d *Dispatcher) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *game.Milestones) result {
-	r, deadline := result{after: w.Cursors.Of(page.Slots)}, time.Now().Add(pageTime)
+	r, deadline := result{after: w.Cursors.at(page.Slots.First)}, time.Now().Add(pageTime)
 	for i := range page.List {
 		if _, ok := d.hunt(w); !ok || time.Now().After(deadline) {
 			return r

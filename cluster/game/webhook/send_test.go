@@ -57,9 +57,9 @@ func TestSendChecksTheResolvedAddressAndFollowsNoRedirect(t *testing.T) {
 }
 
 func TestSplitPartitionsInheritTheCursor(t *testing.T) {
-	c := Cursors{{fsm.Range{Last: 99}, game.Cursor{At: 1}}, {fsm.Range{First: 100, Last: 199}, game.Cursor{At: 2}}}
+	c := Cursors{{Slots: fsm.Range{Last: 99}, After: game.Cursor{At: 1}}, {Slots: fsm.Range{First: 100, Last: 199}, After: game.Cursor{At: 2}}}
 	for slots, want := range map[fsm.Range]fsm.Time{{Last: 49}: 1, {First: 50, Last: 99}: 1, {First: 100, Last: 199}: 2} {
-		if got := c.Of(slots).At; got != want {
+		if got := c.at(slots.First).At; got != want {
 			t.Errorf("%v continues from %d, want %d", slots, got, want)
 		}
 	}

@@ -7,7 +7,7 @@
 //
 //  1. An event is sent until the receiver responds with a 2xx status. After a change of leader, the
 //     events since the last save are sent again. An event's id is the same every time.
-//  2. The events of one partition, and so of one team, are sent in order and one at a time. An
+//  2. The events of one range, and so of one team, are sent in order and one at a time. An
 //     event that the receiver rejects delays those after it.
 //  3. A receiver that is slow or down costs the cluster no memory, and players no time.
 package webhook
@@ -63,19 +63,15 @@ type Progress struct {
 	Cursors Cursors
 }
 
-// Cursors holds the positions that deliveries have reached, for disjoint ranges of slots.
-type Cursors []RangeCursor
+// Cursors holds the positions that deliveries have reached, for disjoint ranges that cover all slots.
+// A range that spans several partitions is divided by the next read, and each part continues from
+// its position.
+type Cursors []game.RangeCursor
 
-// RangeCursor is the position in one partition's milestones.
-type RangeCursor struct {
-	Slots fsm.Range
-	After game.Cursor
-}
-
-// Of returns the cursor of a partition. One that was split off continues from its parent's.
-func (c Cursors) Of(slots fsm.Range) game.Cursor {
+// at returns the position of a slot.
+func (c Cursors) at(slot fsm.Slot) game.Cursor {
 	for _, r := range c {
-		if r.Slots.First <= slots.First && slots.First <= r.Slots.Last {
+		if r.Slots.Contains(slot) {
 			return r.After
 		}
 	}
@@ -96,7 +92,7 @@ func (c Cursors) Write(w *wire.Writer) {
 func ReadCursors(r *wire.Reader) (c Cursors) {
 	for range r.Count(fsm.Slots) {
 		slots := fsm.Range{First: fsm.Slot(r.Int(fsm.Slots - 1)), Last: fsm.Slot(r.Int(fsm.Slots - 1))}
-		c = append(c, RangeCursor{slots, game.Read[game.Cursor](r)})
+		c = append(c, game.RangeCursor{Slots: slots, After: game.Read[game.Cursor](r)})
 	}
 	return c
 }
@@ -115,7 +111,10 @@ func (w *Webhook) Stored(c *atrest.Cipher, hunt fsm.Incarnation) controller.Webh
 	for _, t := range w.Types {
 		config.String(t)
 	}
-	progress := Progress{Cursors: Cursors{{fsm.Range{Last: fsm.Slots - 1}, game.Cursor{At: w.Created}}}}
+	var progress Progress
+	for _, slots := range fsm.SplitSlots(maxParallel) { // even one partition is delivered concurrently
+		progress.Cursors = append(progress.Cursors, game.RangeCursor{Slots: slots, After: game.Cursor{At: w.Created}})
+	}
 	return controller.Webhook{ID: w.ID, Hunt: hunt, Config: c.Seal(configPurpose, config.B), Progress: progress.encode()}
 }
 

@@ -1,0 +1,41 @@
+package engine
+
+import (
+	"context"
+	"sync"
+
+	"cairn/fsm"
+)
+
+// Gather calls read concurrently for every partition. It returns the results in no particular
+// order, and the staleness of the oldest query. The results cover every slot exactly once.
+//
+// If a partition splits during a call of read, Gather discards that call's result and makes one
+// call for each new range. read must therefore have no other effect before its last query.
+func Gather[T any](ctx context.Context, e Engine, hunt fsm.HuntID, c Consistency, read func(ReadFunc) (T, error)) (all []T, oldest Staleness, err error) {
+	var mu sync.Mutex
+	err = e.Scatter(ctx, hunt, c, func(partition ReadFunc) error {
+		var age Staleness
+		var moved error
+		value, err := read(func(query []byte) ([]byte, Staleness, error) {
+			resp, staleness, err := partition(query)
+			if age = max(age, staleness); fsm.KindOf(err) == fsm.Moved {
+				moved = err
+			}
+			return resp, staleness, err
+		})
+		if moved != nil { // even if read has replaced or ignored it
+			return moved
+		} else if err != nil {
+			return err
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		all, oldest = append(all, value), max(oldest, age)
+		return nil
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	return all, oldest, nil
+}
