@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"cairn/cluster/admission"
@@ -72,11 +71,9 @@ func (e *nodeEngine) Subscribe(ctx context.Context, handle func(engine.Changes) 
 	for ; !st.Bootstrapped() && ctx.Err() == nil; st = e.metadata.State() {
 		e.metadata.AwaitChange(ctx, st)
 	}
-	var wg sync.WaitGroup
-	for _, row := range st.Partitions() {
-		wg.Go(func() { e.client.Subscribe(ctx, row, handle) })
+	if ctx.Err() == nil {
+		e.client.Subscribe(ctx, fsm.Range{Last: fsm.Slots - 1}, handle)
 	}
-	wg.Wait()
 }
 
 func readClass(c engine.Consistency) admission.Class {

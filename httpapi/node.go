@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -74,6 +75,7 @@ func (n Node) Routing(context.Context) (*rest.Routing, error) {
 			ID: r.ID, Slots: [2]fsm.Slot{r.Range.First, r.Range.Last}, Epoch: r.Epoch, Leader: r.HTTP,
 		})
 	}
+	slices.SortFunc(out.Partitions, func(a, b rest.RoutePartition) int { return cmp.Compare(a.Slots[0], b.Slots[0]) })
 	return out, nil
 }
 
@@ -275,6 +277,7 @@ func (n Node) Partitions(ctx context.Context, c Consistency) (*rest.Partitions, 
 	for _, p := range v.Partitions {
 		out.Partitions = append(out.Partitions, restPartition(p))
 	}
+	slices.SortFunc(out.Partitions, func(a, b rest.Partition) int { return cmp.Compare(a.Slots[0], b.Slots[0]) })
 	return out, nil
 }
 

@@ -105,7 +105,8 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	return j.archive.Add(format.Section{Kind: format.MissingFile, Hash: ref.Hash, Size: ref.Size}, nil)
 }
 
-// referenceMethod reports whether a partition still has a reference.
+// referenceMethod reports whether a partition still has a reference. It returns Moved if the owner
+// belongs to another partition.
 var referenceMethod = rpc.Method[reference, bool]{ID: rpc.IDBackupReference, Request: rpc.JSON[reference](), Response: rpc.JSON[bool]()}
 
 func (s *Service) serveReference(ctx context.Context, _ fsm.NodeID, group uint32, ref reference) (exists bool, _ error) {
@@ -114,7 +115,10 @@ func (s *Service) serveReference(ctx context.Context, _ fsm.NodeID, group uint32
 		err = r.Queue().Read(ctx)
 	}
 	if err == nil {
-		r.View(func(m *partition.Machine) { _, exists = m.Blob(ref.Hunt, ref.Owner, ref.Hash) })
+		r.View(func(m *partition.Machine) {
+			_, exists = m.Blob(ref.Hunt, ref.Owner, ref.Hash)
+			err = m.CheckOwner(ref.Hunt.ID, ref.Owner)
+		})
 	}
 	return exists, err
 }

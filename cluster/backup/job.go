@@ -29,10 +29,8 @@ func (j *job) write(ctx context.Context, w io.Writer, keys []string) error {
 	if j.archive, err = format.NewWriter(w, manifest, recipients...); err != nil {
 		return err
 	}
-	for _, row := range st.Partitions() {
-		if err := j.addPartition(ctx, row); err != nil {
-			return err
-		}
+	if err := j.addPartitions(ctx); err != nil {
+		return err
 	}
 	if err := j.addController(ctx); err != nil {
 		return err

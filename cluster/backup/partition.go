@@ -18,28 +18,61 @@ import (
 const maxTransfers = 5
 
 // partitionRequest starts a stream to a partition's leader. The response has three parts: a
-// controller.BackupPartition, a sequence of references, and the snapshot.
+// partitionHeader, a sequence of references, and the snapshot.
 type partitionRequest struct {
-	Slots fsm.Range // that the caller expects the partition to own
+	First fsm.Slot // at which the caller expects the partition to begin
 }
 
-// addPartition starts again with the current leader if a transfer breaks.
-func (j *job) addPartition(ctx context.Context, row controller.Partition) (err error) {
-	for range maxTransfers {
-		if err = j.transferPartition(ctx, row); !errors.Is(err, errBroken) || ctx.Err() != nil {
-			break
+type partitionHeader struct {
+	Position controller.BackupPartition
+	Slots    fsm.Range
+}
+
+// addPartitions adds snapshots that cover every slot once, whatever splits occur meanwhile. A
+// partition's first slot never changes, so the slot after a snapshot's last one always begins a
+// partition.
+func (j *job) addPartitions(ctx context.Context) error {
+	for next := 0; next < fsm.Slots; {
+		row, err := j.awaitPartition(ctx, fsm.Slot(next))
+		if err != nil {
+			return err
 		}
-		j.conf.Log.Warn("the transfer of a partition broke", "backup", j.entry.ID, "partition", row.ID, "err", err)
-	}
-	if err != nil {
-		return fmt.Errorf("back up partition %d: %w", row.ID, err)
+		slots, err := j.addPartition(ctx, row)
+		if err != nil {
+			return fmt.Errorf("back up partition %d: %w", row.ID, err)
+		}
+		next = int(slots.Last) + 1
 	}
 	return nil
 }
 
-func (j *job) transferPartition(ctx context.Context, row controller.Partition) error {
-	var position controller.BackupPartition
-	in, err := j.openStream(ctx, rpc.IDBackupPartition, rpc.GroupOf(row.ID), partitionRequest{row.Range}, &position)
+// awaitPartition returns the partition that begins at a slot, once its split has been published.
+func (j *job) awaitPartition(ctx context.Context, first fsm.Slot) (row controller.Partition, _ error) {
+	err := retry(ctx, func() error {
+		st := j.conf.Meta.State()
+		if row, _ = st.Partition(st.PartitionOf(first)); row.Range.First != first {
+			return fsm.Errorf(fsm.Unavailable, "partition %d has not finished its split at slot %d", row.ID, first)
+		}
+		return nil
+	})
+	return row, err
+}
+
+// addPartition returns the slots of the snapshot, which may be fewer than the row's. It starts again
+// with the current leader if a transfer breaks.
+func (j *job) addPartition(ctx context.Context, row controller.Partition) (_ fsm.Range, err error) {
+	var header partitionHeader
+	for range maxTransfers {
+		if err = j.transferPartition(ctx, row, &header); !errors.Is(err, errBroken) || ctx.Err() != nil {
+			break
+		}
+		j.conf.Log.Warn("the transfer of a partition broke", "backup", j.entry.ID, "partition", row.ID, "err", err)
+	}
+	return header.Slots, err
+}
+
+func (j *job) transferPartition(ctx context.Context, row controller.Partition, header *partitionHeader) error {
+	in, err := j.openStream(ctx, rpc.IDBackupPartition, rpc.GroupOf(row.ID), partitionRequest{row.Range.First}, header)
 	if err != nil {
 		return err
 	}
@@ -59,7 +92,7 @@ func (j *job) transferPartition(ctx context.Context, row controller.Partition) e
 	if err != nil {
 		return err
 	}
-	section := format.Section{Kind: format.Partition, Partition: uint16(row.ID), FirstSlot: uint16(row.Range.First), LastSlot: uint16(row.Range.Last)}
+	section := format.Section{Kind: format.Partition, Partition: uint16(row.ID), FirstSlot: uint16(header.Slots.First), LastSlot: uint16(header.Slots.Last)}
 	err = j.archive.Add(section, func(w io.Writer) error {
 		return in.receiveWith(func(r io.Reader) error {
 			_, err := io.Copy(w, r)
@@ -72,7 +105,7 @@ func (j *job) transferPartition(ctx context.Context, row controller.Partition) e
 	for _, ref := range refs {
 		j.files[ref.Hash] = append(j.files[ref.Hash], ref)
 	}
-	j.entry.Partitions = append(j.entry.Partitions, position)
+	j.entry.Partitions = append(j.entry.Partitions, header.Position)
 	return nil
 }
 
@@ -93,11 +126,12 @@ func (s *Service) servePartition(ctx context.Context, out *sender, group uint32,
 	if position.Index = r.Raft().Applied(); r.Raft().Term() != position.Term {
 		return r.Raft().NotLeader()
 	}
-	state := r.Machine().Frozen()
-	if slots := state.Info().Range; slots != req.Slots {
-		return fsm.Errorf(fsm.Unavailable, "the partition owns slots %d to %d, which differs from the table", slots.First, slots.Last)
+	state := r.Machine().Frozen().As(r.ID()) // an outgoing state may lack writes that the child has acknowledged
+	info := state.Info()
+	if !info.Initialized || info.Range.First != req.First {
+		return fsm.Errorf(fsm.Unavailable, "the partition owns slots %d to %d, which differs from the table", info.Range.First, info.Range.Last)
 	}
-	if err := out.sendJSON(position); err != nil {
+	if err := out.sendJSON(partitionHeader{position, info.Range}); err != nil {
 		return err
 	}
 	if err := out.sendWith(func(w io.Writer) error { return writeReferences(w, state) }); err != nil {

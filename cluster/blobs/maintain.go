@@ -3,10 +3,13 @@ package blobs
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
 	"cairn/cluster/clock"
+	"cairn/cluster/replica"
+	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/store/blob"
 )
@@ -69,29 +72,50 @@ func (s *Service) repair(ctx context.Context) {
 func (s *Service) collect(context.Context) {
 	s.cache.Collect(nil, gracePeriod)
 	s.uploads.expire()
-	if files, _ := s.durable.Usage(); files == 0 || !s.referencesAreRecent() {
+	if files, _ := s.durable.Usage(); files == 0 {
 		return
 	}
 	referenced := map[blob.Hash]bool{}
-	for _, r := range s.conf.Replicas.All() {
+	if s.visitReferences(func(r *replica.Replica) {
 		for b := range replicated(r) {
 			referenced[b.Hash] = true
 		}
-	}
-	if s.referencesAreRecent() { // a replica may have been added or damaged in the meantime
+	}) {
 		s.durable.Collect(referenced, gracePeriod)
 	}
 }
 
-// referencesAreRecent is false while any replica is damaged or behind. Its references are then
-// unknown, so all durable files must be kept.
-func (s *Service) referencesAreRecent() bool {
-	for _, r := range s.conf.Replicas.All() {
-		if age, ok := r.Raft().Staleness(clock.MaxSkew); !ok || age > maxStaleness {
+// visitReferences calls visit for every local replica. It returns false unless the replicas had all
+// of this node's references, in a recent state. All durable files must then be kept.
+//
+// References are unknown while a replica is damaged or behind. They are also unknown if the node is
+// missing a replica that the table assigns to it, or if the table lacks a split: the node has the
+// files of a new partition before it has the replica.
+func (s *Service) visitReferences(visit func(*replica.Replica)) bool {
+	replicas := s.conf.Replicas.All()
+	recent := areRecent(replicas)
+	for _, r := range replicas {
+		visit(r)
+	}
+	// Ranges only shrink, so the replicas owned at least these slots during the visits.
+	owned := map[fsm.PartitionID]fsm.Range{}
+	for _, r := range replicas {
+		r.View(func(m *partition.Machine) { owned[r.ID()] = m.Info().Range })
+	}
+	for _, row := range s.conf.Meta.State().Partitions() {
+		if slots, open := owned[row.ID]; open && slots != row.Range || !open && row.HasTarget(s.conf.Router.Self()) {
 			return false
 		}
 	}
-	return s.conf.Meta.Synced() && len(s.conf.Replicas.Damaged()) == 0
+	// A replica may have been added or damaged in the meantime.
+	return recent && areRecent(s.conf.Replicas.All()) && s.conf.Meta.Synced() && len(s.conf.Replicas.Damaged()) == 0
+}
+
+func areRecent(replicas []*replica.Replica) bool {
+	return !slices.ContainsFunc(replicas, func(r *replica.Replica) bool {
+		age, ok := r.Raft().Staleness(clock.MaxSkew)
+		return !ok || age > maxStaleness
+	})
 }
 
 // scrubber reads all files in turn, to find corruption while other copies are still intact.

@@ -117,11 +117,11 @@ func (c *objectCollector) collectPartition(ctx context.Context, r *replica.Repli
 	if err := barrier(ctx, r); err != nil {
 		return err
 	}
-	var slots fsm.Range
-	r.View(func(m *partition.Machine) { slots = m.Info().Range })
+	state := r.Machine().Frozen() // the slots and the references must be from the same side of a split
+	slots := state.Info().Range
 	// Locations are compared by their keys, so that an object stays whatever the store was called.
 	referenced := map[string]bool{}
-	for b := range r.Machine().Blobs() {
+	for _, b := range state.Blobs() {
 		if at := strings.LastIndex(b.Location, "/"+s.conf.Cluster+"/"); at >= 0 {
 			referenced[b.Location[at+1:]] = true
 		}

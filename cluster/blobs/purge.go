@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/replica"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -84,11 +85,14 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 	for hash, removed := range owners {
 		s.fetcher.await(ctx, s.durable, hash) // the transfer to a slow replica outlasts its upload
 		err = errors.Join(err, s.cache.Remove(hash), s.uploads.release(hash, removed, func() error {
-			switch {
-			case !s.durable.Contains(hash) || s.referenced(hash, removed):
+			if !s.durable.Contains(hash) {
 				return nil
-			case !s.referencesAreRecent():
-				return errors.New("a replica is damaged or behind")
+			}
+			switch found, known := s.referenced(hash, removed); {
+			case found:
+				return nil
+			case !known:
+				return errors.New("a replica is damaged, behind or being split")
 			}
 			return s.durable.Remove(hash)
 		}))
@@ -99,16 +103,17 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 	return none, nil
 }
 
-// referenced reports whether a local replica has a reference to a file, other than those of except.
-func (s *Service) referenced(hash blob.Hash, except []partition.BlobOwner) (found bool) {
-	for _, r := range s.conf.Replicas.All() {
+// referenced reports whether a local replica has a reference to a file, other than those of except,
+// and whether all of the node's references are known.
+func (s *Service) referenced(hash blob.Hash, except []partition.BlobOwner) (found, known bool) {
+	known = s.visitReferences(func(r *replica.Replica) {
 		r.View(func(m *partition.Machine) {
 			for owner := range m.BlobOwners(hash) {
 				found = found || !slices.Contains(except, owner)
 			}
 		})
-	}
-	return found
+	})
+	return found, known
 }
 
 // recentUploads records for whom this node has stored a file within gracePeriod. The reference of

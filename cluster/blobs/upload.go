@@ -96,7 +96,8 @@ func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob
 	if err != nil {
 		return req.Blob, err
 	}
-	router, group := s.conf.Router, rpc.GroupOf(st.PartitionOf(fsm.SlotOf(req.Hunt.ID, req.Blob.Owner)))
+	slot := fsm.SlotOf(req.Hunt.ID, req.Blob.Owner)
+	router, group := s.conf.Router, rpc.GroupOf(st.PartitionOf(slot))
 	var resp commitResponse
 	kind := fsm.Unavailable
 	observe := func(err error) error {
@@ -116,6 +117,10 @@ func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob
 			}
 			resp, err = commitMethod.Send(ctx, router, to, group, req)
 			return observe(err)
+		},
+		Relocate: func(context.Context, uint32) uint32 {
+			group = rpc.GroupOf(s.conf.Meta.State().PartitionOf(slot))
+			return group
 		},
 	})
 	if err == nil && resp.Failure != "" {
@@ -146,7 +151,7 @@ func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32
 		if old, ok := m.Blob(req.Hunt, b.Owner, b.Hash); ok {
 			b, exists = old, true
 		}
-		err = m.CheckBlob(req.Hunt, b, req.Quota)
+		err = cmp.Or(m.CheckOwner(req.Hunt.ID, b.Owner), m.CheckBlob(req.Hunt, b, req.Quota))
 	})
 	if err != nil {
 		return resp, err
@@ -166,7 +171,11 @@ func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32
 		return resp, err
 	}
 	// The voters may have changed before the reference was committed, when Guard could not see it.
-	if err := copies.ensure(ctx, b); err != nil {
+	// After a split, the voters that count are those of another partition.
+	if err = copies.ensure(ctx, b); err == nil {
+		r.View(func(m *partition.Machine) { err = m.CheckOwner(req.Hunt.ID, b.Owner) })
+	}
+	if err != nil {
 		return resp, fsm.Errorf(fsm.OutcomeUnknown, "the partition's replicas changed during the upload; repeat it")
 	}
 	return resp, nil

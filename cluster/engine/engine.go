@@ -1,6 +1,6 @@
 // Package engine declares the boundary between the replication engine and the
-// application that runs on it. It holds types only, so that neither side
-// imports the other.
+// application that runs on it. It holds only types and [Gather], so that neither
+// side imports the other.
 //
 // The engine admits, routes and replicates commands and queries without
 // interpreting them. The application calls it through [Engine]; the engine
@@ -55,11 +55,11 @@ type ReadFunc func(query []byte) ([]byte, Staleness, error)
 // Changes is a batch of one partition's committed changes. It names them; the
 // data is in the teams' journals.
 type Changes struct {
-	Slots fsm.Range // of the partition
+	Slots fsm.Range // of the partition; after a split, each part is reported separately
 	// List continues the previous batch, in commit order.
 	List []partition.Change
 	// Gap is set instead of List if changes may have been omitted: in the first
-	// batch, after a leader change or an error, and if the subscriber is too slow.
+	// batch, after a leader change, a split or an error, and if the subscriber is too slow.
 	Gap bool
 	// Err is set instead of both if the partition has been unreachable for seconds.
 	Err error
@@ -88,7 +88,8 @@ type Engine interface {
 	//
 	// A read fails with Moved if the partition has split. each must return that error
 	// and keep nothing that it has read; it is then called for each of the new
-	// partitions. So the calls that succeed cover every slot exactly once.
+	// partitions. So the calls that succeed cover every slot exactly once. [Gather]
+	// follows this rule; use it instead.
 	Scatter(ctx context.Context, hunt fsm.HuntID, c Consistency, each func(ReadFunc) error) error
 	// Subscribe passes the changes of all partitions to handle, until ctx ends. Calls
 	// are sequential for each partition and concurrent otherwise. If handle fails, the

@@ -39,8 +39,11 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer p.observeSplit(p.m.Outgoing())
+	slots := p.m.Info().Range
 	results, err := p.m.Apply(entry)
-	if err == nil {
+	if p.m.Info().Range != slots {
+		p.feed.reset()
+	} else if err == nil {
 		p.feed.add(p.m.Changes())
 	}
 	if p.m.LogTime() >= p.opened {

@@ -14,15 +14,8 @@ import (
 )
 
 // Seed creates the only replica of a partition in a directory that no node runs on. The replica
-// begins with the given state, or empty if that is nil.
+// begins with the given state.
 func Seed(dir *store.Dir, row controller.Partition, state *partition.Frozen) error {
-	if state == nil {
-		m := partition.New(nil) // no hunt is installed
-		if _, err := m.Apply(initEntry(row)); err != nil {
-			return err
-		}
-		state = m.Freeze()
-	}
 	name := row.Target[0].Replica
 	used, err := openIncarnations(dir)
 	if err != nil {

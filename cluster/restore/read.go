@@ -87,7 +87,7 @@ type contents struct {
 	encrypted  bool
 	controller *controller.State
 	secrets    identity.AppSecrets
-	partitions map[fsm.Range]archivedPartition
+	partitions []archivedPartition // in order of id, after check
 	present    map[blob.Hash]int64 // the sizes of the files in the archive
 	missing    map[blob.Hash]bool
 	needed     map[blob.Hash]int64 // the sizes of the files that the catalog's hunts refer to
@@ -95,6 +95,7 @@ type contents struct {
 
 type archivedPartition struct {
 	id    fsm.PartitionID
+	slots fsm.Range
 	hunts []partition.HuntContents
 	state *partition.Frozen // only at depth load
 }
@@ -106,7 +107,7 @@ func read(ctx context.Context, s Source, d depth) (*contents, error) {
 	}
 	c := &contents{
 		source: s, depth: d, manifest: r.Manifest, encrypted: r.Encrypted,
-		partitions: map[fsm.Range]archivedPartition{}, present: map[blob.Hash]int64{}, missing: map[blob.Hash]bool{}, needed: map[blob.Hash]int64{},
+		present: map[blob.Hash]int64{}, missing: map[blob.Hash]bool{}, needed: map[blob.Hash]int64{},
 	}
 	for d != describe || c.controller == nil {
 		section, err := r.Next()
@@ -164,7 +165,7 @@ func (c *contents) decode(s backup.Section, r io.Reader) (record func(), err err
 	case backup.Partition:
 		slots := fsm.Range{First: fsm.Slot(s.FirstSlot), Last: fsm.Slot(s.LastSlot)}
 		p, err := c.decodePartition(fsm.PartitionID(s.Partition), slots, r)
-		return func() { c.partitions[slots] = p }, err
+		return func() { c.partitions = append(c.partitions, p) }, err
 	case backup.Controller:
 		m, err := controller.Restore(r)
 		return func() { c.controller = m.State() }, err
@@ -179,8 +180,8 @@ func (c *contents) decode(s backup.Section, r io.Reader) (record func(), err err
 }
 
 func (c *contents) decodePartition(id fsm.PartitionID, slots fsm.Range, r io.Reader) (archivedPartition, error) {
-	p := archivedPartition{id: id}
-	if _, repeated := c.partitions[slots]; repeated {
+	p := archivedPartition{id: id, slots: slots}
+	if slices.ContainsFunc(c.partitions, func(other archivedPartition) bool { return other.slots == slots }) {
 		return p, errors.New("an earlier section has the same slots")
 	}
 	m, err := partition.Restore(c.source.Game, r)
@@ -212,21 +213,31 @@ func (c *contents) check() error {
 	case st.SlotVersion() != fsm.SlotVersion:
 		return fmt.Errorf("it uses slot function %d, and this build %d", st.SlotVersion(), fsm.SlotVersion)
 	}
-	matched := 0
-	for _, row := range st.Partitions() { // they cover every slot once
-		p, ok := c.partitions[row.Range]
-		if !ok && !row.Bootstrapped { // it was being recreated empty
-			continue
-		}
-		if !ok || p.id != row.ID {
-			return fmt.Errorf("it lacks partition %d (slots %d to %d)", row.ID, row.Range.First, row.Range.Last)
-		}
-		matched++
+	if err := c.checkSlots(); err != nil {
+		return err
+	}
+	slices.SortFunc(c.partitions, func(a, b archivedPartition) int { return cmp.Compare(a.id, b.id) })
+	for _, p := range c.partitions {
 		for _, h := range p.hunts {
 			if err := c.checkFiles(h); err != nil {
 				return err
 			}
 		}
+	}
+	return nil
+}
+
+// checkSlots verifies that the snapshots cover every slot once. The table is newer than they are,
+// so a snapshot may also have the slots of partitions that were split off later.
+func (c *contents) checkSlots() error {
+	matched := 0
+	for next := 0; next < fsm.Slots; matched++ {
+		row, _ := c.controller.Partition(c.controller.PartitionOf(fsm.Slot(next)))
+		i := slices.IndexFunc(c.partitions, func(p archivedPartition) bool { return p.id == row.ID && int(p.slots.First) == next })
+		if i < 0 {
+			return fmt.Errorf("it lacks partition %d (slots %d to %d)", row.ID, next, row.Range.Last)
+		}
+		next = int(c.partitions[i].slots.Last) + 1
 	}
 	if matched != len(c.partitions) {
 		return errors.New("it has partitions whose slots overlap")
@@ -250,7 +261,7 @@ func (c *contents) checkFiles(h partition.HuntContents) error {
 func (c *contents) summary() *Summary {
 	st := c.controller
 	s := &Summary{
-		Manifest: c.manifest, Encrypted: c.encrypted, Partitions: len(st.Partitions()),
+		Manifest: c.manifest, Encrypted: c.encrypted, Partitions: len(c.partitions),
 		Hunts: []Hunt{}, Webhooks: len(st.Webhooks()), Files: len(c.needed),
 	}
 	hunts := map[fsm.HuntRef]*Hunt{}

@@ -14,6 +14,8 @@
 //  4. No reference names an object of the old cluster. Files are restored to the node's disk.
 //  5. Hunt incarnations and versions skip what the old cluster can have assigned after the backup.
 //     The application does the same for its own numbers, based on controller.Origin.
+//  6. The partitions are those of the snapshots, numbered from 0 in their old order. A split that
+//     followed a snapshot is undone, and none is in progress.
 package restore
 
 import (
@@ -33,7 +35,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
-	"cairn/fsm/partition"
 	"cairn/store"
 	"cairn/store/backup"
 	"cairn/store/blob"
@@ -105,8 +106,12 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 	}
 	now := fsm.TimeOf(t.Now)
 	act := auth.NewAct(now, audit.Actor{Role: audit.RoleOffline, Node: id.Node})
+	var ranges []fsm.Range
+	for _, p := range c.partitions {
+		ranges = append(ranges, p.slots)
+	}
 	st, err := controller.FromBackup(c.controller, controller.NewCluster{
-		Cluster: id.Cluster, Keys: id.Keys.Load().Public, Skip: admin.SkipAt(t.Now), KeepWebhooks: t.KeepWebhooks,
+		Cluster: id.Cluster, Keys: id.Keys.Load().Public, Skip: admin.SkipAt(t.Now), KeepWebhooks: t.KeepWebhooks, Ranges: ranges,
 		Member: controller.Member{ID: id.Node, Name: placeholder, Address: placeholder, Level: controller.FeatureLevel, PublicKey: id.PublicKey()},
 		Origin: controller.Origin{Cluster: c.manifest.Cluster, Backup: c.manifest.ID, Started: fsm.TimeOf(c.manifest.Started), Restored: now},
 		Act:    act.Describe("backup.restore", "backup/"+c.manifest.ID, "from cluster "+c.manifest.Cluster),
@@ -141,14 +146,10 @@ func writeController(dir *store.Dir, as fsm.Replica, st *controller.State) error
 
 func (c *contents) writePartitions(ctx context.Context, dir *store.Dir, st *controller.State) error {
 	for _, row := range st.Partitions() {
-		var state *partition.Frozen
-		if p, ok := c.partitions[row.Range]; ok {
-			state = p.state.ForNewCluster(c.current)
-		}
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := replica.Seed(dir, row, state); err != nil {
+		if err := replica.Seed(dir, row, c.partitions[row.ID].state.As(row.ID).ForNewCluster(c.current)); err != nil {
 			return fmt.Errorf("write partition %d: %w", row.ID, err)
 		}
 	}

@@ -2,7 +2,6 @@ package controller
 
 import (
 	"fmt"
-	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -28,8 +27,11 @@ type NewCluster struct {
 	Cluster string
 	Keys    Keys
 	Member  Member // the only one
-	Origin  Origin
-	Act     audit.Act // continues the old cluster's audit log
+	// Ranges are those of the backup's snapshots, and become the partitions in this order. The old
+	// table has more rows if a partition split after its snapshot.
+	Ranges []fsm.Range
+	Origin Origin
+	Act    audit.Act // continues the old cluster's audit log
 	// Skip is as in Resume: the old cluster may have continued after the backup, and clients may
 	// hold the incarnations and versions that it assigned.
 	Skip         uint64
@@ -54,13 +56,14 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	t.backups, t.snapshots = Backups{Origin: c.Origin}, sorted[fsm.PartitionID, Snapshot]{}
 	m.State, m.Since, m.Joined, m.AdminState = Alive, now, now, Serving
 	t.members = sorted[fsm.NodeID, Member]{}.with(m.ID, &m)
-	t.partitions = slices.Clone(t.partitions)
-	for i, p := range t.partitions {
+	t.partitions = make([]Partition, len(c.Ranges))
+	for i, slots := range c.Ranges {
 		t.partitions[i] = Partition{
-			ID: p.ID, Range: p.Range, Epoch: p.Epoch, Preferred: m.ID, Bootstrapped: true,
+			ID: fsm.PartitionID(i), Range: slots, Epoch: old.partitions[old.PartitionOf(slots.First)].Epoch, Preferred: m.ID, Bootstrapped: true,
 			Target: []TargetReplica{{fsm.Replica{Node: m.ID, Incarnation: t.replica()}, true}},
 		}
 	}
+	t.slots = slotTable(t.partitions)
 	for _, k := range t.tokens.all() {
 		if k.Role == "join" { // it names the old CA
 			t.dropToken(k)

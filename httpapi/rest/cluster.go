@@ -141,7 +141,7 @@ type ReplicaInfo struct {
 
 // Partitions lists all partitions.
 type Partitions struct {
-	Partitions []Partition `json:"partitions"`      // in order of number
+	Partitions []Partition `json:"partitions"`      // in order of their slots
 	Local      *LocalView  `json:"local,omitempty"` // present if the node responded from its own view
 }
 
