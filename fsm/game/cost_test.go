@@ -154,8 +154,10 @@ func BenchmarkLargePartition(b *testing.B) {
 		{"valued board", func() { m.Under(&Valuation{}).Board("h", 1, "", nil, 100) }},
 		{"valued rank", func() { m.Under(&Valuation{}).Better("h", 1, Place{}) }},
 		{"solves before a cutoff", func() { m.Solves("h", 1, w.now) }},
-		{"no milestones", func() { m.Milestones("h", 1, Cursor{At: w.now - 1000}, 100) }},
-		{"first milestones", func() { m.Milestones("h", 1, Cursor{}, 100) }},
+		{"no milestones", func() {
+			m.Milestones("h", 1, []RangeCursor{{fsm.Range{Last: fsm.Slots - 1}, Cursor{At: w.now - 1000}}}, 100)
+		}},
+		{"first milestones", func() { m.Milestones("h", 1, []RangeCursor{{fsm.Range{Last: fsm.Slots - 1}, Cursor{}}}, 100) }},
 		{"search", func() { m.SearchTeams("h", 1, "absent", "", 100) }},
 		{"install the same", func() { version++; applyOne(b, m, partition.InstallHunt("h", 1, version, workloadRules().Encode())) }},
 		{"install new points", func() {
