@@ -42,7 +42,7 @@ func (h splittingHooks) Query(m *partition.Machine, query []byte) ([]byte, error
 // populate creates a hunt with dynamic values, whose teams have wrong guesses, solves and questions.
 func (s *sim) populate(teams int) {
 	s.do("create the hunt", func(ctx context.Context) error {
-		_, _, err := s.live(0).CreateHunt(ctx, []byte(`{"id":"h","attempts":{"cooldown":"none"},"clues":[
+		_, _, err := s.live(0).CreateHunt(ctx, []byte(`{"id":"h","attempts":{"cooldown":"none"},"finish_clue":"z","clues":[{"id":"z","answers":["end"]},
 			{"id":"a","scoring":{"values":[500,400,300]},"first_solves":[30,20],"answers":["yes"]}]}`))
 		return err
 	})
@@ -79,7 +79,7 @@ var readsOfAllPartitions = map[string]func(context.Context, *game.Session) (any,
 		return leaderboardRows(s.Standings().Leaderboard(ctx, BoardQuery{Limit: 800, Consistency: Strong}))
 	},
 	"progress": func(ctx context.Context, s *game.Session) (any, error) {
-		p, err := s.Standings().Progress(ctx, fsmgame.ProgressFilter{}, game.MaxProgressTeams, Strong)
+		p, err := s.Standings().Progress(ctx, fsmgame.ProgressFilter{NotBack: true}, game.MaxProgressTeams, Strong)
 		if err != nil {
 			return nil, err
 		}

@@ -25,6 +25,7 @@ import (
 	"cairn/cluster/replica"
 	"cairn/cluster/simtest"
 	"cairn/fsm"
+	"cairn/store"
 )
 
 // splitGate is a log handler that can hold a split between its first two steps, when no partition
@@ -211,8 +212,6 @@ func TestUploadDuringSplit(t *testing.T) {
 			_, err := session.Upload(ctx, game.Upload{Team: teamIn(true), Size: -1, Body: content})
 			return err
 		})
-		s.splitsFinished()
-		time.Sleep(collectionTime)
 		s.readable([][]byte{photo})
 	})
 }
@@ -268,16 +267,30 @@ func TestObjectsFollowSplit(t *testing.T) {
 	})
 }
 
+// withoutChildDirectory is a file system on which partition 1 cannot be created.
+type withoutChildDirectory struct{ store.OS }
+
+func (f withoutChildDirectory) Mkdir(name string, perm os.FileMode) error {
+	if filepath.Base(name) == replica.Name(1) {
+		return os.ErrPermission
+	}
+	return f.OS.Mkdir(name, perm)
+}
+
 // TestPurgeKeepsFilesOfMovedTeams deletes one of two teams that have the same photo, while a node
 // has no replica with the other team's reference.
 func TestPurgeKeepsFilesOfMovedTeams(t *testing.T) {
 	for name, split := range map[string]func(*sim, splitGate) (resume func()){
 		"unpublished split": func(s *sim, gate splitGate) func() { return gate.begin(s) },
 		"unseeded replica": func(s *sim, _ splitGate) func() {
-			path := filepath.Join(s.nodes[2].data, "snapshots", replica.Name(1))
-			s.do("block the directory", func(context.Context) error { return os.Symlink("missing/directory", path) })
+			s.crash(2)
+			s.stored = func(*simNode) store.Options {
+				return store.Options{FS: withoutChildDirectory{}, NoSync: true, Segment: 1 << 20, SnapshotsOf: replica.SnapshotsOf}
+			}
+			s.start(2)
+			s.settle()
 			s.split(0)
-			return func() { os.Remove(path) }
+			return func() {}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -290,7 +303,12 @@ func TestPurgeKeepsFilesOfMovedTeams(t *testing.T) {
 				for _, upper := range []bool{false, true} {
 					s.do("upload", func(ctx context.Context) error { return s.live(0).uploadPhoto(ctx, "h", teamIn(upper), photo) })
 				}
-				time.Sleep(collectionTime) // after which the upload itself no longer protects the file
+				s.until("all nodes have the photo", func() bool { return s.holds(0, photo) && s.holds(1, photo) && s.holds(2, photo) })
+				s.stopNodes() // until a restart, a recent upload protects its file
+				for i := range s.nodes {
+					s.start(i)
+				}
+				s.settle()
 				defer split(s, gate)()
 				time.Sleep(2 * time.Second)
 				s.do("delete a team", func(ctx context.Context) error {

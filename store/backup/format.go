@@ -21,8 +21,8 @@
 //	'Z'  the end of the archive; nothing may follow
 //
 // An archive has one complete section of secrets and one of the controller's state. All partitions
-// precede the controller, so its catalog is at least as new as any hunt that they hold. Files may
-// come anywhere.
+// precede the controller, so its catalog is at least as new as any hunt that they hold. Their
+// ranges cover every slot once; the controller's table may have later splits. Files may come anywhere.
 //
 // An encrypted archive is the same stream in the binary age format (https://age-encryption.org/v1),
 // so the age tool decrypts it to a plain archive. Checksums detect corruption, not forgery. Neither

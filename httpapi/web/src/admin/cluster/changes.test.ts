@@ -37,6 +37,16 @@ test('describes a failure and the repair', () => {
   ]);
 });
 
+test('describes splits, after which ids are out of order', () => {
+  const table = (...rows: [id: number, first: number, last: number][]): View => {
+    const { cluster, partitions } = view('a', ['a']);
+    return { cluster, partitions: rows.map(([id, ...slots]) => ({ ...partitions[0]!, id, slots })) };
+  };
+  expect(messages(table([0, 0, 99]), table([0, 0, 24], [2, 25, 49], [1, 50, 99]))).toEqual([
+    'Partitions 1, 2: split off from partition 0',
+  ]);
+});
+
 test('abbreviates long lists', () => {
   expect(ranges([0, 1, 3, 4, 5, 9])).toBe('0, 1, 3–5, 9');
   expect(ranges(Array.from({ length: 100 }, (_, i) => 2 * i))).toBe('0, 2, 4, 6, 8, 10, 12, 14, …');

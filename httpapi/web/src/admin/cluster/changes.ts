@@ -85,15 +85,22 @@ export function changesBetween(before: View, after: View): Change[] {
   const previous = new Map(before.partitions.map((partition) => [partition.id, partition]));
   for (const partition of after.partitions) {
     const old = previous.get(partition.id);
-    for (const { tone, message } of old ? partitionChanges(old, partition, name) : []) {
+    for (const { tone, message } of old ? partitionChanges(old, partition, name) : origin(partition, before)) {
       if (!groups.has(message)) groups.set(message, { tone, ids: [] });
       groups.get(message)!.ids.push(partition.id);
     }
   }
   for (const [message, { tone, ids }] of groups) {
+    ids.sort((a, b) => a - b); // partitions are in order of their slots
     changes.push({ tone, message: words.partitions(ids.length, ranges(ids), message) });
   }
   return changes;
+}
+
+/** Names the partition that had the slots of a new one. */
+function* origin({ slots: [first = 0] }: Partition, before: View): Generator<Change> {
+  const parent = before.partitions.find(({ slots: [from = 0, to = 0] }) => from <= first && first <= to);
+  if (parent) yield { tone: 'accent', message: text.changes.split(parent.id) };
 }
 
 function* partitionChanges(old: Partition, now: Partition, name: (id: string) => string): Generator<Change> {

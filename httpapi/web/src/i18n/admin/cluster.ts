@@ -65,6 +65,7 @@ export const text = {
     partitions: (n: number, ids: string, what: string) =>
       `${plural(n, { one: 'Partition', other: 'Partitions' })} ${ids}: ${what}`,
     leader: (to: string, from?: string) => (from ? `leadership moved from ${from} to ${to}` : `${to} was elected`),
+    split: (parent: number) => `split off from partition ${parent}`,
     added: (node: string) => `replica added on ${node}`,
     removed: (node: string) => `replica removed from ${node}`,
     partition: {
