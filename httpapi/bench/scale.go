@@ -12,7 +12,7 @@ import (
 	"cairn/httpapi/cli/load"
 )
 
-const scaleClients, scaleTeams = 128, 2048
+const scaleClients, scaleTeams, clientsPerNode = 128, 2048, 64
 
 type scale struct {
 	*options
@@ -26,17 +26,18 @@ func scaleCommand(o *options) *cobra.Command {
 	p := &scale{options: o, first: map[string]float64{}}
 	cmd := o.command("scale", "Measure the cost of a submission in clusters of growing size",
 		`Starts each cluster with the default settings, and waits until it has split and balanced its
-partitions. Then measures it idle and under four loads:
+partitions. Then measures it idle and under five loads:
 
-  per node    --node-rate times the number of nodes, through any node
-  total       --rate, through any node
-  saturated   as much as 512 clients achieve, through any node
-  leaders     the same, sent directly to the leaders
+  rate/node      --node-rate times the number of nodes
+  rate           --rate
+  clients/node   a closed loop of 64 clients per node, which saturates the machine
+  clients        a closed loop of 512 clients
+  direct         the same, sent to the leaders instead of any node
 
 CPU, messages, bytes and fsyncs are per submission, after subtracting the idle cluster's usage.
 vs_first is the CPU relative to the first cluster's under the same load. All nodes share this
-machine's cores and disk, so only "per node" resembles adding machines for more players. Under
-the other loads each partition of a larger cluster gets less, and its log entries are smaller.`, p.run)
+machine's cores and disk, so only the loads per node resemble adding machines for more players.
+Under the others each partition of a larger cluster gets less, and its log entries are smaller.`, p.run)
 	f := cmd.Flags()
 	f.IntSliceVar(&p.sizes, "nodes", []int{3, 9, 15, 21, 31}, "cluster sizes `N[,N...]`")
 	f.Float64Var(&p.rate, "rate", 500, "`N` submissions per second in total")
@@ -78,16 +79,22 @@ func (p *scale) measure(ctx context.Context, t *table, nodes int) error {
 	}
 	idle, err1 := b.usage(ctx, func() error { return sleep(ctx, p.duration) })
 	gauges, err2 := b.scrape(ctx)
-	perNode, saturated := conf, conf
-	perNode.Rate, saturated.Rate, saturated.Concurrency = p.nodeRate*float64(nodes), 0, capacityClients
-	direct, err3 := b.direct(ctx, saturated)
+	open := func(rate float64) load.Config { c := conf; c.Rate = rate; return c }
+	closed := func(clients int) load.Config { c := open(0); c.Concurrency = min(clients, scaleTeams); return c }
+	direct, err3 := b.direct(ctx, closed(capacityClients))
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
 	for _, l := range []struct {
 		name string
 		conf load.Config
-	}{{"per node", perNode}, {"total", conf}, {"saturated", saturated}, {"leaders", direct}} {
+	}{
+		{"rate/node", open(p.nodeRate * float64(nodes))},
+		{"rate", open(p.rate)},
+		{"clients/node", closed(clientsPerNode * nodes)},
+		{"clients", closed(capacityClients)},
+		{"direct", direct},
+	} {
 		var r *load.Result
 		busy, err := b.usage(ctx, func() (err error) { r, err = b.run(ctx, l.conf); return err })
 		if err != nil {

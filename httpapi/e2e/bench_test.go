@@ -25,7 +25,7 @@ func TestBenchmarks(t *testing.T) {
 		{"throughput --for 500ms -c 8 --teams 32", 5},
 		{"overload --times 3 --for 3s", 1},
 		{"fairness --turns 1 --flood-turns 1 --round 500ms", 7},
-		{"scale --nodes 3 --for 1s", 4},
+		{"scale --nodes 3 --for 1s", 5},
 		{"split --teams 100 --mib 1 --for 2s", 2},
 		{"failure --nodes 3 --for 2s", 4},
 		{"soak --for 2s --repeat", 20},
