@@ -138,7 +138,7 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) (err error) {
 // attempt's error. It returns false if ctx ends first.
 func (r *Router) Retry(ctx context.Context, group uint32, c Call, again func(error) bool) bool {
 	var s search
-	for attempt := 0; ; attempt++ {
+	for {
 		to := s.next(func(n int) fsm.NodeID { return r.guess(group, n) })
 		err := r.try(ctx, group, to, c)
 		if err == nil {
@@ -155,7 +155,7 @@ func (r *Router) Retry(ctx context.Context, group uint32, c Call, again func(err
 		if !again(err) {
 			return true
 		}
-		if (s.hint == "" || attempt >= 3) && !Backoff(ctx, attempt) {
+		if !s.pause(ctx) {
 			return false
 		}
 	}
@@ -230,7 +230,8 @@ func (r *Router) ControllerLeaderSeen() time.Time { return time.Unix(0, r.contro
 type search struct {
 	hint    fsm.NodeID
 	guesses int
-	hops    int // hints followed since the last guess
+	hops    int           // hints followed since the last guess
+	waited  time.Duration // in pause
 }
 
 const maxHops = 2
@@ -247,6 +248,18 @@ func (s *search) next(guess func(n int) fsm.NodeID) fsm.NodeID {
 	return guess(s.guesses - 1)
 }
 
+// pause waits before the next guess, but not before following a hint. It returns false if ctx ends
+// first. A pause is at most about as long as all earlier ones, so a short outage, such as a split,
+// delays no request by much more than twice its duration.
+func (s *search) pause(ctx context.Context) bool {
+	if s.hint != "" && s.hops < maxHops {
+		return ctx.Err() == nil
+	}
+	d := jitter(max(MinBackoff, s.waited))
+	s.waited += d
+	return sleep(ctx, d)
+}
+
 // redirect records the hint of a node that returned NotLeader.
 func (s *search) redirect(from, hint fsm.NodeID) {
 	if hint != from {
@@ -256,9 +269,14 @@ func (s *search) redirect(from, hint fsm.NodeID) {
 
 // Backoff sleeps for an exponentially growing, jittered time. It returns false if ctx ends first.
 func Backoff(ctx context.Context, attempt int) bool {
-	limit := min(MinBackoff<<min(attempt, 10), MaxBackoff)
+	return sleep(ctx, jitter(MinBackoff<<min(attempt, 10)))
+}
+
+func jitter(limit time.Duration) time.Duration { return MinBackoff/2 + rand.N(min(limit, MaxBackoff)) }
+
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
-	case <-time.After(MinBackoff/2 + rand.N(limit)):
+	case <-time.After(d):
 		return true
 	case <-ctx.Done():
 		return false

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"cairn/cluster/transport"
 	"cairn/fsm"
@@ -69,6 +70,30 @@ func TestSearchReachesLeader(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestShortOutage checks that a request is not delayed much beyond a brief lack of a leader.
+func TestShortOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const outage = 50 * time.Millisecond
+		r := newNetwork(t, "a", "b", "c")["a"]
+		for range 500 {
+			start := time.Now()
+			try := func(_ context.Context, to fsm.NodeID) error {
+				switch {
+				case time.Since(start) < outage:
+					return fsm.NotLeaderError("")
+				case to != "c":
+					return fsm.NotLeaderError("c")
+				}
+				return nil
+			}
+			err := r.Route(t.Context(), GroupOf(0), Call{Local: func(ctx context.Context) error { return try(ctx, "a") }, Remote: try})
+			if took := time.Since(start); err != nil || took > 2*outage+MinBackoff { // in virtual time
+				t.Fatalf("after %v: %v", took, err)
+			}
+		}
+	})
 }
 
 // TestRetryAfterLostResponse checks that the outcome stays unknown unless a later attempt determines it.
