@@ -82,6 +82,30 @@ func TestFrozenNode(t *testing.T) {
 	}
 }
 
+// TestLongestLogCampaignsFirst checks that a leader that exits is replaced in the first turn,
+// whichever follower lags.
+func TestLongestLogCampaignsFirst(t *testing.T) {
+	for behind := 1; behind <= 2; behind++ {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSimOf(t, 3, 1)
+			defer s.close()
+			h := s.create(1)
+			time.Sleep(20 * time.Second)
+			lead := s.leads(rpc.GroupOf(0))
+			s.net.hold(s.nodes[lead].name, s.nodes[(lead+behind)%3].name, true)
+			if _, err := s.submit(lead, h, team(0), "free", "no", "k"); err != nil {
+				t.Fatal(err)
+			}
+			ahead := s.nodes[(lead+3-behind)%3].node.replicas.Get(0)
+			s.crash(lead)
+			time.Sleep(240 * time.Millisecond) // the second turn is later
+			if !ahead.Leads() {
+				t.Errorf("follower %d lags, and the other has not been elected", behind)
+			}
+		})
+	}
+}
+
 // TestBrokenLinkKeepsControllerLeader checks that one voter that cannot reach the
 // controller's leader does not depose it.
 func TestBrokenLinkKeepsControllerLeader(t *testing.T) {

@@ -58,6 +58,10 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 			vec.WithLabelValues(v)
 		}
 	}
+	forwarded := map[string]prometheus.Counter{} // saves hashing the label for each request
+	for _, result := range cluster.ForwardResults {
+		forwarded[result] = forwards.WithLabelValues(result)
+	}
 	m.Events = cluster.Events{
 		Committed: func(n int, waited time.Duration) {
 			if n > 0 { // 0 is a read barrier
@@ -67,7 +71,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 		},
 		Admitted:      func(waited time.Duration) { admitted.Observe(waited.Seconds()) },
 		Rejected:      func(reason string) { rejected.WithLabelValues(reason).Inc() },
-		Forwarded:     func(result string) { forwards.WithLabelValues(result).Inc() },
+		Forwarded:     func(result string) { forwarded[result].Inc() },
 		LeaderChanged: func(group string, _ bool) { changes.WithLabelValues(group).Inc() },
 		Elected:       func(group string) { elections.WithLabelValues(group).Inc() },
 		SnapshotTook:  func(_ string, took time.Duration) { snapshots.Observe(took.Seconds()) },

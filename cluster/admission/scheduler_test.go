@@ -237,3 +237,25 @@ func TestBackoff(t *testing.T) {
 		t.Errorf("only %d distinct delays in 20 rejections", len(delays))
 	}
 }
+
+// TestSlicesTakeSeveralPermits checks that a slice counts by its size, and that slices of an import
+// stop at MaxBulk although the limit is higher.
+func TestSlicesTakeSeveralPermits(t *testing.T) {
+	inBubble(t, func(t *testing.T, f *fixture) {
+		slice := Request{Class: Bulk, Commands: MaxBulk * CommandsPerPermit / 2}
+		permits := f.fill(slice)
+		if len(permits) != 2 || f.Stats().InFlight != MaxBulk {
+			t.Fatalf("%d slices hold %d permits, want 2 with %d", len(permits), f.Stats().InFlight, MaxBulk)
+		}
+		held := 0
+		queued := f.enqueue(t.Context(), slice, func() { held = f.Stats().InFlight })
+		permits[0].Release(nil)
+		if err := <-queued; err != nil || held != MaxBulk {
+			t.Errorf("a queued slice ran with %d permits in flight: %v", held, err)
+		}
+		permits[1].Release(nil)
+		if n := f.Stats().InFlight; n != 0 {
+			t.Errorf("%d permits were not returned", n)
+		}
+	})
+}

@@ -17,6 +17,9 @@ const (
 	maxConfig      = 256 << 10 // bytes per encoded configuration
 )
 
+// Typical sizes for allocating a message: without its entries, and of an entry without its data.
+const headerBytes, entryBytes = 96, 32
+
 // envelope is the prefix of every Raft message:
 //
 //	string  to     destination replica; any other incarnation rejects the message
@@ -40,7 +43,8 @@ func readEnvelope(r *wire.Reader) envelope {
 
 // header builds the Raft RPC header, which is not sent separately.
 func (e envelope) header() raft.RPCHeader {
-	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(e.from), Addr: []byte(e.from)}
+	from := []byte(e.from)
+	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: from, Addr: from}
 }
 
 func appendLog(w *wire.Writer, l *raft.Log) {

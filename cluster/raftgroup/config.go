@@ -36,6 +36,9 @@ type Config struct {
 	// DefaultTrailing. It also scales the number of entries between snapshots, 4 to 24 times
 	// Trailing.
 	Trailing int
+	// DeferAppends batches the appends to a follower that the quorum does not need; see deferral.
+	// It does not suit a group whose followers have callers that wait for entries.
+	DeferAppends bool
 	// Now is the wall clock that timestamps commands and messages. Nil means time.Now.
 	Now func() time.Time
 	// ClockValid reports whether Now can be trusted. Until it can, a Queue rejects commands,

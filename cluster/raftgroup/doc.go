@@ -14,7 +14,8 @@
 // hashicorp/raft has no multi-group mode, so each group has its own raft.Raft. The groups share
 // the connections and the write-ahead log.
 //
-// A leader replicates entries in parallel with its own disk write; see asyncLog. Linearizable
+// A leader replicates entries in parallel with its own disk write; see asyncLog. Under load it
+// batches the appends to the follower that the quorum does not need; see deferral. Linearizable
 // reads wait for a log entry proposed after they arrived; see [Queue]. They do not use
 // VerifyLeader, which also counts responses to messages sent before the call.
 //

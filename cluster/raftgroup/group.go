@@ -72,6 +72,9 @@ func Open(c Config) (*Group, error) {
 	g.trans.snapshotSlots, g.trans.onSuperseded, g.trans.wall, g.trans.phase = c.SnapshotSlots, c.OnSuperseded, c.Now, c.Phase
 	g.log = newAsyncLog(c.Logs, g.canWriteAsync, g.writeFailed)
 	g.fsm.logs, g.trans.waitDurable, g.trans.committedPrefix, g.trans.termOf = g.log, g.log.waitDurable, g.committedPrefix, g.log.termOf
+	if c.DeferAppends {
+		g.trans.deferral.group = g
+	}
 	r, err := raft.NewRaft(c.raft(), g.fsm, watchedLog{g.log, &g.fsm.configs}, &voteStore{StableStore: c.Stable}, g.snaps, g.trans)
 	if err != nil {
 		g.trans.Close()
@@ -180,11 +183,19 @@ func (g *Group) writeFailed(err error) {
 // ShutdownCh, which Raft leaves nil for log entries, so await sets it.
 func (g *Group) await(f raft.Future) error {
 	v := reflect.Indirect(reflect.ValueOf(f))
-	if end := v.FieldByName("ShutdownCh"); end.IsValid() && end.IsNil() {
-		end.Set(reflect.ValueOf(g.closed))
+	index, ok := shutdownFields.Load(v.Type())
+	if !ok {
+		field, _ := v.Type().FieldByName("ShutdownCh")
+		index, _ = shutdownFields.LoadOrStore(v.Type(), field.Index)
+	}
+	if index := index.([]int); index != nil && v.FieldByIndex(index).IsNil() {
+		v.FieldByIndex(index).Set(reflect.ValueOf(g.closed))
 	}
 	return f.Error()
 }
+
+// shutdownFields caches the index of ShutdownCh by type of future, because the search allocates.
+var shutdownFields sync.Map
 
 // watch reports leadership changes to OnLeader. Raft changes its state before it sends an
 // observation, and drops one only if others are queued. Rereading the state after each observation
@@ -218,17 +229,12 @@ func (g *Group) leadershipChanged(leads bool) {
 		g.conf.OnElected()
 	}
 	if g.conf.OnLeader != nil {
-		g.conf.OnLeader(leads, g.leaderTerm())
+		term := g.Term()
+		if !g.Leads() || g.Term() != term { // Raft steps down before it enters a new term
+			term = 0
+		}
+		g.conf.OnLeader(leads, term)
 	}
-}
-
-// leaderTerm returns the term in which this replica leads, or 0 if it does not lead or the term is
-// changing. Raft steps down before it enters a new term.
-func (g *Group) leaderTerm() uint64 {
-	if term := g.Term(); g.Leads() && g.Term() == term {
-		return term
-	}
-	return 0
 }
 
 // Replica returns this member's name. Name and ID identify the group.

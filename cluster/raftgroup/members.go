@@ -2,6 +2,7 @@ package raftgroup
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -101,11 +102,18 @@ func (g *Group) TransferTo(r fsm.Replica) error {
 	if peer := g.trans.peers.Peer(term, name); peer.SendingSnapshot || peer.TransferFailed && !peer.PendingSince.IsZero() && peer.AppendsSinceTransfer < transferDrainAppends {
 		return fmt.Errorf("replica %s is receiving a snapshot or has not recovered from a failed leadership transfer", name)
 	}
+	g.trans.deferral.suspended.Store(true)
+	defer g.trans.deferral.suspended.Store(false)
 	err := g.await(g.raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(name)))
 	if err != nil {
 		g.trans.peers.update(term, name, func(p *Peer) { p.TransferFailed, p.AppendsSinceTransfer = true, 0 })
 	}
 	return err
+}
+
+// LastOf asks another member for the last index of its log.
+func (g *Group) LastOf(r fsm.Replica, timeout time.Duration) (uint64, error) {
+	return g.trans.probe(raft.ServerAddress(r.String()), 0, timeout)
 }
 
 // Campaign starts an election and reports whether it did. The caller suspects that leader, elected

@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"slices"
 	"sync"
 	"time"
 )
@@ -24,10 +25,10 @@ type Pacer struct {
 
 	mu     sync.Mutex
 	limit  int           // of concurrent rounds
-	rounds int           // in flight
+	rounds []*round      // in flight
 	queue  []chan *round // entries waiting for the next round
 	began  time.Time     // start of the latest round
-	armed  bool          // a timer is set for the end of the gap
+	timer  *time.Timer   // calls next; set only while entries wait, so an uncontended entry needs none
 
 	mean            time.Duration // moving average of entry latency; 0: unknown
 	fastest, before time.Duration // minimum latency in this window and the previous one
@@ -37,7 +38,10 @@ type Pacer struct {
 }
 
 // round is a set of entries that were proposed together.
-type round struct{ pending int } // entries still in flight
+type round struct {
+	pending  int // entries still in flight
+	detachAt time.Time
+}
 
 const (
 	// An entry is detached from its round after holdTimes the mean latency, clamped to the range
@@ -69,65 +73,68 @@ func NewPacer() *Pacer { return &Pacer{now: time.Now, limit: 1} }
 // release, which is idempotent. done reports whether the entry was committed; only then is its
 // latency sampled.
 func (p *Pacer) Acquire() (release func(done bool)) {
-	r, hold := p.join()
+	r := p.join()
 	start := p.now()
-	late := time.AfterFunc(hold, func() { p.release(r) })
-	var once sync.Once
 	return func(done bool) {
-		once.Do(func() {
-			if done {
-				p.observe(p.now().Sub(start))
-			}
-			if late.Stop() {
-				p.release(r)
-			}
-		})
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if r == nil {
+			return
+		}
+		if done {
+			p.observe(p.now().Sub(start))
+		}
+		r.pending--
+		r = nil
+		p.next()
 	}
 }
 
-func (p *Pacer) join() (*round, time.Duration) {
+func (p *Pacer) join() *round {
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.queue) == 0 && p.open() {
-		return p.begin(1), p.hold()
+	if len(p.queue) == 0 && p.delay() <= 0 {
+		defer p.mu.Unlock()
+		return p.begin(1)
 	}
 	ready := make(chan *round, 1)
 	p.queue = append(p.queue, ready)
+	p.next()
 	p.mu.Unlock()
-	r := <-ready // bounded: a round ends within maxHold and a gap within maxGap
-	p.mu.Lock()
-	return r, p.hold()
+	return <-ready // bounded: a round ends within maxHold and a gap within maxGap
 }
 
-// open reports whether a round may start now. If only the gap prevents it, open sets a timer for
-// the end of the gap. It requires p.mu.
-func (p *Pacer) open() bool {
-	if p.rounds >= p.limit {
-		return false
+// delay returns the time until a round may start, unless one ends earlier. It requires p.mu.
+func (p *Pacer) delay() time.Duration {
+	now := p.now()
+	p.rounds = slices.DeleteFunc(p.rounds, func(r *round) bool { return r.pending == 0 || !now.Before(r.detachAt) })
+	if len(p.rounds) >= p.limit {
+		return slices.MinFunc(p.rounds, func(a, b *round) int { return a.detachAt.Compare(b.detachAt) }).detachAt.Sub(now)
 	}
-	left := p.gap() - p.now().Sub(p.began)
-	if left > 0 && !p.armed {
-		p.armed = true
-		time.AfterFunc(left, func() {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			p.armed = false
-			p.next()
-		})
-	}
-	return left <= 0
+	return p.gap() - now.Sub(p.began)
 }
 
 // begin starts a round of n entries. It requires p.mu.
 func (p *Pacer) begin(n int) *round {
-	p.rounds++
 	p.began = p.now()
-	return &round{pending: n}
+	r := &round{n, p.began.Add(p.hold())}
+	p.rounds = append(p.rounds, r)
+	return r
 }
 
-// next starts a round of all waiting entries, if possible. It requires p.mu.
+// next starts a round of all waiting entries, or sets the timer if it is too early. It requires p.mu.
 func (p *Pacer) next() {
-	if len(p.queue) == 0 || !p.open() {
+	if len(p.queue) == 0 {
+		return
+	}
+	if p.timer != nil {
+		p.timer.Stop()
+	}
+	if delay := p.delay(); delay > 0 {
+		p.timer = time.AfterFunc(delay, func() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.next()
+		})
 		return
 	}
 	r := p.begin(len(p.queue))
@@ -158,21 +165,9 @@ func (p *Pacer) hold() time.Duration {
 	return min(max(holdTimes*p.mean, minHold), maxHold)
 }
 
-// release removes one entry from its round.
-func (p *Pacer) release(r *round) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if r.pending--; r.pending == 0 {
-		p.rounds--
-	}
-	p.next()
-}
-
-// observe records the latency of a committed entry, including a detached one.
+// observe records the latency of a committed entry, including a detached one. It requires p.mu.
 func (p *Pacer) observe(took time.Duration) {
 	took = min(took, maxHold)
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	if p.mean == 0 {
 		p.mean = took
 	}

@@ -93,7 +93,7 @@ func TestPacerAdapts(t *testing.T) {
 					for range 2000 {
 						release := p.Acquire()
 						p.mu.Lock()
-						rounds := p.rounds
+						rounds := len(p.rounds)
 						p.mu.Unlock()
 						time.Sleep(took(rounds))
 						release(true)
@@ -148,8 +148,8 @@ func TestPacerGap(t *testing.T) {
 			go enter(time.Millisecond)
 		}
 		synctest.Wait()
-		if p.mu.Lock(); p.rounds > 0 || len(p.queue) != 3 {
-			t.Errorf("%d rounds in flight and %d entries waiting in a gap, want none and 3", p.rounds, len(p.queue))
+		if p.mu.Lock(); len(p.rounds) > 0 || len(p.queue) != 3 {
+			t.Errorf("%d rounds in flight and %d entries waiting in a gap, want none and 3", len(p.rounds), len(p.queue))
 		}
 		p.mu.Unlock()
 		time.Sleep(maxGap)

@@ -55,6 +55,7 @@ type Link interface {
 type Transport struct {
 	group           uint32
 	local           fsm.Replica
+	name            string // of local
 	link            Link
 	unsent          error // wrapped by Link's errors when nothing was sent
 	now             func() time.Time
@@ -67,8 +68,9 @@ type Transport struct {
 	waitDurable     func(index uint64) error    // see asyncLog
 	committedPrefix func() (index, term uint64) // see Group.committedPrefix
 	termOf          func(index uint64) uint64   // see asyncLog.termOf
-	ownCommit       atomic.Pointer[committed]   // a committed entry from the newest term in which this leader committed one
-	transferAt      atomic.Pointer[time.Time]   // when a leader last transferred its leadership to this replica
+	deferral        deferral
+	ownCommit       atomic.Pointer[committed] // a committed entry from the newest term in which this leader committed one
+	transferAt      atomic.Pointer[time.Time] // when a leader last transferred its leadership to this replica
 	rpcs            chan raft.RPC
 	ctx             context.Context
 	stop            context.CancelFunc
@@ -88,7 +90,7 @@ var (
 func NewTransport(group uint32, local fsm.Replica, l Link, unsent error, beat time.Duration) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
 	return &Transport{
-		group: group, local: local, link: l, unsent: unsent, now: time.Now, wall: time.Now, beat: beat,
+		group: group, local: local, name: local.String(), link: l, unsent: unsent, now: time.Now, wall: time.Now, beat: beat,
 		peers: newProgress(), waitDurable: func(uint64) error { return nil }, committedPrefix: func() (index, term uint64) { return 0, 0 },
 		termOf: func(uint64) uint64 { return 0 }, rpcs: make(chan raft.RPC), ctx: ctx, stop: stop,
 	}
@@ -101,7 +103,7 @@ func (t *Transport) Close() error {
 }
 
 func (t *Transport) Consumer() <-chan raft.RPC     { return t.rpcs }
-func (t *Transport) LocalAddr() raft.ServerAddress { return raft.ServerAddress(t.local.String()) }
+func (t *Transport) LocalAddr() raft.ServerAddress { return raft.ServerAddress(t.name) }
 
 func (t *Transport) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { return []byte(a) }
 func (t *Transport) DecodePeer(b []byte) raft.ServerAddress                  { return raft.ServerAddress(b) }
@@ -115,7 +117,7 @@ func (t *Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (ra
 }
 
 func (t *Transport) envelope(to raft.ServerAddress) envelope {
-	return envelope{to: string(to), from: t.local.String(), sent: fsm.TimeOf(t.wall())}
+	return envelope{to: string(to), from: t.name, sent: fsm.TimeOf(t.wall())}
 }
 
 // call sends one message and returns the response's body and envelope.
@@ -137,13 +139,15 @@ func (t *Transport) call(to raft.ServerAddress, kind Kind, timeout time.Duration
 // AppendEntries sends one append. A heartbeat, which has no previous entry, fails immediately if
 // the peer is unreachable. Any other append is retried (see the package comment), also after
 // NotFound, which a starting node returns until it has opened its replicas.
-func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse) error {
+func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse) error {
 	heartbeat := q.PrevLogEntry == 0 && len(q.Entries) == 0
 	if heartbeat {
 		t.awaitBeat(q.Term, string(to))
+	} else if err := t.deferral.await(id, q); err != nil {
+		return err
 	}
 	trim(q)
-	var w wire.Writer
+	w := wire.Writer{B: make([]byte, 0, headerBytes+entryBytes*len(q.Entries)+sizeOf(q.Entries))}
 	env := t.envelope(to)
 	current := !heartbeat && t.commitIsCurrent(q.Term, q.LeaderCommitIndex)
 	if !heartbeat && !current {
@@ -166,7 +170,7 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raf
 		if fsm.KindOf(err) == fsm.NotFound {
 			// These retries reach the network, for every group, so send the entries only after a
 			// probe has succeeded.
-			if err = t.probe(to, q); err != nil {
+			if _, err = t.probe(to, q.Term, appendTimeout); err != nil {
 				continue
 			}
 		}
@@ -184,25 +188,31 @@ func (t *Transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raf
 		return errStaleTerm
 	}
 	if p.Success && len(q.Entries) > 0 {
+		t.deferral.acknowledged(q, id)
 		if err := t.waitDurable(q.Entries[len(q.Entries)-1].Index); err != nil {
 			return err
 		}
 	}
 	if p.Term <= q.Term {
 		t.peers.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) {
-			if heartbeat {
-				return
-			}
-			peer.PendingSince, peer.AppendsSinceTransfer = time.Time{}, peer.AppendsSinceTransfer+1
-			if match := q.PrevLogEntry + uint64(len(q.Entries)); p.Success {
-				peer.Match = match
-				if current && match >= q.LeaderCommitIndex {
-					peer.CaughtUpAt = start
-				}
+			if !heartbeat {
+				peer.recordAppend(q, p.Success, current, start)
 			}
 		})
 	}
 	return nil
+}
+
+// recordAppend notes a response to an append that was first sent at start. current is the result
+// of commitIsCurrent.
+func (p *Peer) recordAppend(q *raft.AppendEntriesRequest, success, current bool, start time.Time) {
+	p.PendingSince, p.AppendsSinceTransfer = time.Time{}, p.AppendsSinceTransfer+1
+	if success {
+		p.Match = q.PrevLogEntry + uint64(len(q.Entries))
+		if current && p.Match >= q.LeaderCommitIndex {
+			p.CaughtUpAt = start
+		}
+	}
 }
 
 // commitIsCurrent reports whether a leader's commit index covers everything committed in earlier
@@ -227,13 +237,22 @@ func (t *Transport) commitIsCurrent(term, index uint64) bool {
 // which there are none while a snapshot is in flight.
 var errStaleTerm = errors.New("the follower is in a later term")
 
-// probe sends a heartbeat to check whether the peer has opened the replica.
-func (t *Transport) probe(to raft.ServerAddress, q *raft.AppendEntriesRequest) error {
+// errTermEnded fails an append that was deferred beyond the end of its term.
+var errTermEnded = errors.New("the leader's term has ended")
+
+// probe sends a heartbeat to check whether the peer has opened the replica, and returns the last
+// index of its log. A heartbeat of term 0 has no effect on a member.
+func (t *Transport) probe(to raft.ServerAddress, term uint64, timeout time.Duration) (last uint64, _ error) {
 	var w wire.Writer
 	t.envelope(to).append(&w)
-	appendAppend(&w, &raft.AppendEntriesRequest{Term: q.Term})
-	_, _, err := t.call(to, KindAppend, appendTimeout, w.B)
-	return err
+	appendAppend(&w, &raft.AppendEntriesRequest{Term: term})
+	r, e, err := t.call(to, KindAppend, timeout, w.B)
+	if err != nil {
+		return 0, err
+	}
+	var p raft.AppendEntriesResponse
+	readAppendResponse(r, e, &p)
+	return p.LastLog, r.Done()
 }
 
 // trim drops trailing entries from an oversized append, because Raft limits only their number.
@@ -348,7 +367,7 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 	if err != nil {
 		return nil, err
 	}
-	var w wire.Writer
+	w := wire.Writer{B: make([]byte, 0, headerBytes)}
 	t.envelope(raft.ServerAddress(e.from)).append(&w)
 	switch p := resp.(type) {
 	case *raft.AppendEntriesResponse:
@@ -407,7 +426,7 @@ func (t *Transport) validate(from fsm.NodeID, e envelope, decode error) error {
 	if err != nil || sender.Node != from {
 		return fsm.Errorf(fsm.Forbidden, "node %s claims to be replica %q", from, e.from)
 	}
-	if e.to != t.local.String() {
+	if e.to != t.name {
 		if r, err := fsm.ParseReplica(e.to); t.onSuperseded != nil && err == nil && r.Node == t.local.Node && r.Incarnation > t.local.Incarnation {
 			t.onSuperseded(r, from)
 		}
@@ -440,7 +459,7 @@ func (t *Transport) consume(ctx context.Context, rpc raft.RPC) (any, error) {
 // campaign makes the local Raft start an election now. The caller must ensure that the replica is
 // a voter without a leader, because Raft does not check.
 func (t *Transport) campaign() {
-	own := envelope{to: t.local.String(), from: t.local.String()}
+	own := envelope{to: t.name, from: t.name}
 	ctx, cancel := context.WithTimeout(t.ctx, transferTimeout)
 	defer cancel()
 	t.consume(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: own.header()}})

@@ -34,6 +34,8 @@ type world struct {
 	delay  time.Duration          // per message
 	fast   map[fsm.NodeID]func(raft.RPC)
 
+	deferred bool // Config.DeferAppends
+
 	appends, largest int // number of appends with entries, and the size of the largest
 
 	sends         chan struct{} // Config.SnapshotSlots
@@ -255,7 +257,7 @@ func (w *world) startAs(t *testing.T, m *member, name fsm.Replica) {
 	var err error
 	m.group, err = Open(Config{
 		ID: 1, Name: "g", Replica: name, Machine: m.sums,
-		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent, SnapshotSlots: w.sends,
+		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent, SnapshotSlots: w.sends, DeferAppends: w.deferred,
 		Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) }, OnElected: func() { m.elections.Add(1) },
 	})
 	if err != nil {

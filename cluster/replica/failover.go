@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/heartbeat"
@@ -25,6 +26,7 @@ const (
 	// The first follower campaigns after campaignDelay, and the others at intervals of campaignGap.
 	campaignDelay = 20 * time.Millisecond
 	campaignGap   = 250 * time.Millisecond
+	rankTimeout   = campaignGap / 2
 
 	nominateTimeout = heartbeat.DefaultInterval / 2
 	// RecentContact is how recently a leader must have been heard to count as alive. It is shorter
@@ -92,15 +94,11 @@ func (l *Leadership) campaignInTurn(g *raftgroup.Group, exited fsm.NodeID) {
 	if err != nil || leader.Node != exited {
 		return
 	}
-	voters := make([]string, 0, len(conf.Servers))
-	for _, s := range conf.Servers {
-		if s.Voter && s.Replica != leader {
-			voters = append(voters, s.Replica.String())
-		}
+	if self, _ := conf.Has(g.Replica()); !self.Voter || !sleep(l.ctx, campaignDelay) {
+		return
 	}
-	slices.Sort(voters)
-	rank := slices.Index(voters, g.Replica().String())
-	if rank < 0 || !sleep(l.ctx, campaignDelay+time.Duration(rank)*campaignGap) {
+	start := time.Now()
+	if turn := time.Duration(rank(g, conf, leader)) * campaignGap; !sleep(l.ctx, turn-time.Since(start)) {
 		return
 	}
 	// If another voter is campaigning, doing so now would depose it just after it has won.
@@ -110,6 +108,31 @@ func (l *Leadership) campaignInTurn(g *raftgroup.Group, exited fsm.NodeID) {
 	if g.Campaign(term, leader) {
 		l.log.Info("the leader's process has exited; campaigning", "group", g.Name(), "term", term, "leader", leader)
 	}
+}
+
+// rank returns how many voters should campaign before this one. Longer logs go first, because a
+// shorter one cannot win, and under load one follower's log is always shorter. Names break ties, and
+// decide if a voter does not respond.
+func rank(g *raftgroup.Group, conf raftgroup.Configuration, leader fsm.Replica) int {
+	var ahead atomic.Int32
+	var wg sync.WaitGroup
+	own := g.Last()
+	for _, s := range conf.Servers {
+		if !s.Voter || s.Replica == leader || s.Replica == g.Replica() {
+			continue
+		}
+		wg.Go(func() {
+			last, err := g.LastOf(s.Replica, rankTimeout)
+			if err != nil {
+				last = own
+			}
+			if last > own || last == own && s.Replica.String() < g.Replica().String() {
+				ahead.Add(1)
+			}
+		})
+	}
+	wg.Wait()
+	return int(ahead.Load())
 }
 
 // Candidates holds, by group ID, the replica that should replace a silent leader.

@@ -180,7 +180,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 	conf.Campaign, conf.SnapshotDue = up.campaign, m.shrunk.Load
 	conf.ID, conf.Name, conf.Replica, conf.Machine = rpc.GroupOf(p), Name(p), name, m
 	conf.Logs, conf.Stable, conf.Snapshots = log, log, snaps
-	conf.SnapshotSlots, conf.ClockValid = s.Limits.SnapshotSends, s.conf.Clock.Settled
+	conf.SnapshotSlots, conf.ClockValid, conf.DeferAppends = s.Limits.SnapshotSends, s.conf.Clock.Settled, true
 	group, err := raftgroup.Open(conf)
 	if err != nil {
 		m.hashes.close()

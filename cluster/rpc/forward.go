@@ -17,8 +17,9 @@ import (
 
 const (
 	// CallsPerQueue is how many batches may be in flight to one partition's leader. While one is
-	// being committed, the next waits in the leader's queue and becomes its next entry.
-	CallsPerQueue = 4
+	// being committed, the next waits in the leader's queue and becomes its next entry. More
+	// calls only make the batches smaller.
+	CallsPerQueue = 2
 	// MaxBatch is the maximum number of commands in a batch.
 	MaxBatch        = 1024
 	maxBatchBytes   = 1 << 20

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/fsm"
@@ -20,6 +21,9 @@ const (
 	maxServed = 64 << 20
 	// maxPooled is the largest request buffer that is reused.
 	maxPooled = 64 << 10
+	// maxIdleWorkers is the number of goroutines per connection that wait for another request. A
+	// new goroutine has to grow its stack several times, which costs as much as a small request.
+	maxIdleWorkers = 4
 )
 
 // accept serves an inbound connection until it closes.
@@ -125,6 +129,9 @@ type serverConn struct {
 	ctx context.Context // parent of the requests' contexts; canceled when the connection closes
 	end context.CancelFunc
 
+	work chan request // to an idle worker
+	idle atomic.Int32 // workers
+
 	mu      sync.Mutex
 	serving map[uint64]context.CancelFunc // by request id
 	bytes   int                           // total size of their bodies
@@ -133,11 +140,13 @@ type serverConn struct {
 // request is a request being served. Its body is pooled.
 type request struct {
 	header
-	body *[]byte
+	body   *[]byte
+	ctx    context.Context
+	cancel context.CancelFunc
 }
 
 func newServerConn(l *Link, tc *tls.Conn, from fsm.NodeID) *serverConn {
-	s := &serverConn{link: l, tls: tc, from: from, out: outbox{conn: tc, sent: &l.sent}, serving: map[uint64]context.CancelFunc{}}
+	s := &serverConn{link: l, tls: tc, from: from, out: outbox{conn: tc, sent: &l.sent}, work: make(chan request), serving: map[uint64]context.CancelFunc{}}
 	s.ctx, s.end = context.WithCancel(l.ctx)
 	return s
 }
@@ -145,6 +154,7 @@ func newServerConn(l *Link, tc *tls.Conn, from fsm.NodeID) *serverConn {
 // run serves until the connection fails. h is the header of the first frame. Handlers may still be
 // running when it returns; they are canceled, and Close waits for them.
 func (s *serverConn) run(h header) {
+	defer close(s.work)
 	defer s.fail()
 	s.link.wg.Go(func() {
 		s.keepalive.watch(s.ctx.Done(), serverIdleTicks, func() {})
@@ -187,21 +197,38 @@ func (s *serverConn) receive(r io.Reader, h header) error {
 
 // request reads a request and starts its handler.
 func (s *serverConn) request(r io.Reader, h header) error {
-	req := &request{header: h, body: getBody(h.size)}
+	req := request{header: h, body: getBody(h.size)}
 	if err := readFull(r, *req.body); err != nil {
 		return err
 	}
-	ctx, cancel := s.context(h.deadline)
-	if err := s.begin(h, cancel); err != nil {
-		cancel()
+	req.ctx, req.cancel = s.context(h.deadline)
+	if err := s.begin(h, req.cancel); err != nil {
+		req.cancel()
 		putBody(req.body)
 		if rejection, ok := err.(*fsm.Error); ok {
 			return s.control(header{typ: typeError, id: h.id}, encodeError(rejection))
 		}
 		return err
 	}
-	s.link.wg.Go(func() { s.handle(ctx, cancel, req) })
+	select {
+	case s.work <- req:
+	default:
+		s.startWorker(req)
+	}
 	return nil
+}
+
+// startWorker handles req in a new goroutine, and then further requests unless enough others are idle.
+func (s *serverConn) startWorker(req request) {
+	s.link.wg.Go(func() {
+		for ok := true; ok; s.idle.Add(-1) {
+			s.handle(req)
+			req = request{}
+			if ok = s.idle.Add(1) <= maxIdleWorkers; ok {
+				req, ok = <-s.work
+			}
+		}
+	})
 }
 
 // context returns a request's context. Its timeout is the caller's remaining time when the request
@@ -214,8 +241,8 @@ func (s *serverConn) context(deadline uint32) (context.Context, context.CancelFu
 }
 
 // handle runs the handler and sends the response.
-func (s *serverConn) handle(ctx context.Context, cancel context.CancelFunc, req *request) {
-	out, err := s.link.conf.Handle(ctx, s.from, req.kind, req.group, *req.body)
+func (s *serverConn) handle(req request) {
+	out, err := s.link.conf.Handle(req.ctx, s.from, req.kind, req.group, *req.body)
 	putBody(req.body)
 	s.finish(req.header)
 	resp := header{typ: typeResponse, id: req.id}
@@ -227,8 +254,8 @@ func (s *serverConn) handle(ctx context.Context, cancel context.CancelFunc, req 
 	}
 	// This blocks on a slow reader until the call's deadline. If the peer stops reading, a write
 	// times out and closes the connection, which cancels ctx.
-	_, first, err := s.out.put(ctx, resp, out)
-	cancel()
+	_, first, err := s.out.put(req.ctx, resp, out)
+	req.cancel()
 	if err == nil && first {
 		s.flush()
 	}

@@ -1,0 +1,160 @@
+package raftgroup
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+const (
+	// maxDeferral is the longest that an append is deferred, and so the most that a stalled
+	// follower adds to the latency of a commit.
+	maxDeferral = 20 * time.Millisecond
+	// A deferral also ends at this backlog, so that the follower counts as caught up and its entries
+	// are still in the log's cache.
+	maxDeferredEntries = 32
+	maxDeferredBytes   = 96 << 10
+)
+
+// deferral batches the appends to the slower follower of a busy group with three voters.
+//
+// A commit needs the leader and one follower. The follower that acknowledged the newest entry first
+// gets every entry at once. The other gets one append per maxDeferral, which saves nearly a third of
+// the group's disk writes and half of its messages. If that append is acknowledged first, because
+// the faster follower has stalled or failed, the two swap roles. A group with less than one entry
+// per maxDeferral defers nothing.
+//
+// To Raft a deferral is only network delay, so it has no bearing on safety.
+type deferral struct {
+	group     *Group      // nil defers nothing
+	suspended atomic.Bool // during a leadership transfer, which waits for its target to catch up
+
+	mu      sync.Mutex
+	term    uint64
+	fastest raft.ServerID // it acknowledged index first
+	index   uint64
+	sent    [2]sentAppend // the last one to each of two followers
+	bytes   int           // acknowledged since the current deferral began
+	from    uint64        // index at that time
+	full    chan struct{} // closed when the backlog ends the current deferral; nil if there is none
+}
+
+type sentAppend struct {
+	to raft.ServerID
+	at time.Time
+}
+
+// plan notes that an append to one of the two following voters is ready. It returns how long to
+// defer it, and a channel that ends the wait early.
+func (d *deferral) plan(q *raft.AppendEntriesRequest, to, other raft.ServerID, now time.Time) (time.Duration, <-chan struct{}) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	last := &d.sent[0]
+	if to > other {
+		last = &d.sent[1]
+	}
+	wait := maxDeferral - now.Sub(last.at)
+	if last.to != to || wait <= 0 || q.Term != d.term || d.fastest != other ||
+		q.PrevLogEntry+maxDeferredEntries <= d.index || sizeOf(q.Entries) >= maxDeferredBytes {
+		*last = sentAppend{to, now}
+		return 0, nil
+	}
+	d.bytes, d.from, d.full = 0, q.PrevLogEntry, make(chan struct{})
+	return wait, d.full
+}
+
+// acknowledged notes that a follower has stored the entries of an append.
+func (d *deferral) acknowledged(q *raft.AppendEntriesRequest, by raft.ServerID) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	index := q.Entries[len(q.Entries)-1].Index
+	if q.Term < d.term || q.Term == d.term && index <= d.index {
+		return
+	}
+	d.term, d.fastest, d.index = q.Term, by, index
+	d.bytes += sizeOf(q.Entries)
+	if d.full != nil && (d.bytes >= maxDeferredBytes || index >= d.from+maxDeferredEntries) {
+		close(d.full)
+		d.full = nil
+	}
+}
+
+// resumed notes that a deferred append is sent.
+func (d *deferral) resumed(to raft.ServerID, now time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range d.sent {
+		if d.sent[i].to == to {
+			d.sent[i].at = now
+		}
+	}
+}
+
+func sizeOf(entries []*raft.Log) (bytes int) {
+	for _, l := range entries {
+		bytes += len(l.Data)
+	}
+	return bytes
+}
+
+// await delays an append if the follower is not needed for the quorum, and then adds the
+// entries and the commit index that have arrived meanwhile. Raft reads q afterwards to see what was
+// sent.
+func (d *deferral) await(to raft.ServerID, q *raft.AppendEntriesRequest) error {
+	g := d.group
+	if g == nil || d.suspended.Load() {
+		return nil
+	}
+	other, ok := d.otherFollower(to)
+	if !ok {
+		return nil
+	}
+	wait, full := d.plan(q, to, other, g.trans.now())
+	if wait == 0 {
+		return nil
+	}
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-full:
+	case <-g.trans.ctx.Done():
+		return g.trans.ctx.Err()
+	}
+	d.resumed(to, g.trans.now())
+	r := g.opened.Load()
+	commit, last, entries := r.CommitIndex(), r.LastIndex(), q.Entries
+	for next := q.PrevLogEntry + uint64(len(entries)) + 1; next <= last && len(entries) < maxEntries; next++ {
+		l := new(raft.Log)
+		if g.log.GetLog(next, l) != nil {
+			break
+		}
+		entries = append(entries, l)
+	}
+	// Raft enters a new term before another leader can change its log or commit index.
+	if r.CurrentTerm() != q.Term {
+		return errTermEnded
+	}
+	q.Entries, q.LeaderCommitIndex = entries, commit
+	return nil
+}
+
+// otherFollower returns the third voter, if this replica and follower are two of exactly three.
+func (d *deferral) otherFollower(follower raft.ServerID) (other raft.ServerID, ok bool) {
+	g := d.group
+	newest, _ := g.fsm.configs.newest()
+	voters := make([]raft.ServerID, 0, 4)
+	for _, s := range newest.conf.Servers {
+		if s.Suffrage == raft.Voter {
+			voters = append(voters, s.ID)
+		}
+	}
+	if len(voters) != 3 {
+		return "", false
+	}
+	voters = slices.DeleteFunc(voters, func(id raft.ServerID) bool { return id == follower || string(id) == g.trans.name })
+	return voters[0], len(voters) == 1 && g.opened.Load() != nil
+}
