@@ -62,6 +62,7 @@ type churn struct {
 	tables  map[*Node]uint64
 	confs   map[string]raftgroup.Configuration // newest observed, by group
 	seen    map[fsm.NodeID]time.Time           // when each node was last seen running
+	started map[fsm.Replica]bool               // for the first voters of partitions that splits created: whether each has been seen
 	did     map[string]int
 }
 
@@ -70,7 +71,7 @@ func newChurn(s *sim, rng *rand.Rand) *churn {
 		sim: s, rng: rng, look: 200 * time.Millisecond, did: map[string]int{},
 		acked: map[fsm.TeamID][]string{}, unknown: map[fsm.TeamID]map[string]bool{},
 		leaders: map[string]fsm.NodeID{}, epochs: map[*Node][]uint64{}, tables: map[*Node]uint64{},
-		confs: map[string]raftgroup.Configuration{}, seen: map[fsm.NodeID]time.Time{},
+		confs: map[string]raftgroup.Configuration{}, seen: map[fsm.NodeID]time.Time{}, started: map[fsm.Replica]bool{},
 	}
 }
 

@@ -54,18 +54,23 @@ func (c *churn) inspect(n *Node) {
 		}
 		now = append(now, row.Epoch)
 		c.wellFormed(row)
+		for _, t := range row.Target {
+			if _, known := c.started[t.Replica]; row.Splitting() && !known {
+				c.started[t.Replica] = false
+			}
+		}
 	}
 	c.epochs[n] = now
 }
 
 // inspectVoters checks that every running voter has its replica, according to the leader of the
-// newest term.
+// newest term. The first voters of a partition that a split creates vote before they have started.
 func (c *churn) inspectVoters() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	nodes, leader, newest := map[fsm.NodeID]*Node{}, map[fsm.PartitionID]*replica.Replica{}, map[fsm.PartitionID]uint64{}
 	for _, sn := range c.nodes {
-		if sn.node == nil {
+		if sn.node == nil || sn.machine != nil && sn.dead.Load() {
 			continue
 		}
 		nodes[sn.node.ID()] = sn.node
@@ -93,7 +98,11 @@ func (c *churn) inspectVoters() {
 			if n == nil || !s.Voter {
 				continue
 			}
-			if have := n.replicas.Get(id); have == nil || have.Raft().Replica() != s.Replica {
+			have := n.replicas.Get(id)
+			runs := have != nil && have.Raft().Replica() == s.Replica
+			if started, first := c.started[s.Replica]; first && !started {
+				c.started[s.Replica] = runs
+			} else if !runs {
 				c.t.Errorf("partition %d has the voter %s, which %s does not have", id, s.Replica, n.conf.Name)
 			}
 		}

@@ -42,6 +42,8 @@ var nemeses = map[string][]nemesis{
 	"members": {
 		{"join", (*faultWorld).join}, {"leave", (*faultWorld).leave}, {"drain", (*faultWorld).drain},
 	},
+	"split":   {{"split", (*faultWorld).splitPartition}},
+	"grow":    {{"grow", (*faultWorld).grow}},
 	"replace": {{"empty disk", (*faultWorld).replaceDisk}},
 	"leaders": {
 		{"transfer", (*faultWorld).transfer},
@@ -300,7 +302,7 @@ func (w *faultWorld) drain(rng *rand.Rand) string {
 
 // groups returns the running replicas of a random group, which may be the controller's.
 func (w *faultWorld) groups(rng *rand.Rand) (out []*raftgroup.Group) {
-	which := uint32(rng.IntN(w.partitions + 1))
+	which := uint32(rng.IntN(len(w.table()) + 1))
 	for _, i := range w.running() {
 		if l := w.alive(i); l != nil {
 			if g := l.node.replicas.Group(which); g != nil {

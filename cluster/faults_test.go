@@ -30,14 +30,18 @@ import (
 
 // faultSize holds the parameters of a run, derived from its seed.
 type faultSize struct {
-	seed                    uint64
-	nodes, most, partitions int
-	kinds                   []string
-	play                    simtest.Workload
-	maxPause                time.Duration // maximum pause between two faults of one kind
-	look                    time.Duration // interval of the invariant checks
-	reassign                time.Duration // see Config.ReassignAfter
-	quiet                   bool
+	seed        uint64
+	nodes, most int
+	partitions  int // 0 selects the defaults, under which partitions split as nodes join
+	kinds       []string
+	play        simtest.Workload
+	maxPause    time.Duration // maximum pause between two faults of one kind
+	look        time.Duration // interval of the invariant checks
+	reassign    time.Duration // see Config.ReassignAfter
+	trailing    int           // see Config.Trailing
+	quiet       bool
+	// script, if set, replaces the random faults. The workload ends with it.
+	script func(*faultWorld)
 }
 
 // sizeOf derives a run's parameters. only lists the kinds of fault to choose from.
@@ -45,6 +49,7 @@ func sizeOf(seed uint64, only []string, quiet bool) faultSize {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	s := faultSize{seed: seed, nodes: 3 + 2*rng.IntN(2), partitions: 2 + rng.IntN(3), maxPause: 10 * time.Second, look: 200 * time.Millisecond, quiet: quiet}
 	s.reassign = []time.Duration{5 * time.Second, DefaultReassignAfter}[rng.IntN(2)]
+	s.trailing = shortTrailing * rng.IntN(2)
 	s.play = simtest.Workload{
 		Seed: seed, Clients: 6, PerTeam: 2, Rounds: 2, Round: 20 * time.Second,
 		Pause: 500 * time.Millisecond, Timeout: 8 * time.Second, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
@@ -70,6 +75,18 @@ func sizeOf(seed uint64, only []string, quiet bool) faultSize {
 	if slices.Contains(s.kinds, "members") {
 		s.most += 2
 	}
+	grows, splits := slices.Contains(s.kinds, "grow"), slices.Contains(s.kinds, "split")
+	if grows {
+		s.nodes, s.most = 3, s.most+2
+	}
+	if grows || rng.IntN(4) == 0 {
+		s.partitions = 0
+	} else if splits {
+		s.partitions--
+	}
+	if (grows || splits) && !quiet { // a split is over within a second
+		s.play.Edits, s.play.BoardPoll = time.Second, 300*time.Millisecond
+	}
 	return s
 }
 
@@ -88,6 +105,7 @@ type faultResult struct {
 	elections int64
 	snapshots int64
 	caught    int
+	ops       []simtest.Op
 	findings  []string
 }
 
@@ -96,7 +114,7 @@ func runFaults(t *testing.T, s faultSize) (res faultResult) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		rng := rand.New(rand.NewPCG(s.seed, 2))
-		w := newFaultWorld(t, s.nodes, s.partitions, s.play.Teams(), s.reassign, rng)
+		w := newFaultWorldTrailing(t, s.nodes, s.partitions, s.play.Teams(), s.trailing, s.reassign, rng)
 		defer w.close()
 		w.look = s.look
 		w.reserve(s.most)
@@ -119,21 +137,11 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 		return slices.Contains([]string{"partition", "silence", "delay", "disk"}, kind)
 	})
 	ctx, stop := context.WithCancel(w.t.Context())
-	defer stop()
-	var observers, playing, faults sync.WaitGroup
+	var observers sync.WaitGroup
 	observers.Go(func() { w.observe(ctx) })
-	playing.Go(func() { s.play.Run(ctx, w, w.log, s.play.Clients) })
-	playing.Go(func() { s.play.RunAdmin(ctx, w, w.log) })
-	playing.Go(func() { s.play.RunMedia(ctx, w, w.log) })
-	faultCtx, stopFaults := context.WithTimeout(ctx, s.play.Duration()*9/10)
-	defer stopFaults()
-	for i, kind := range s.kinds {
-		rng := rand.New(rand.NewPCG(s.seed, uint64(10+i)))
-		faults.Go(func() { w.injectFaults(faultCtx, rng, nemeses[kind], s.maxPause) })
-	}
-	faults.Wait()
-	w.heal()
-	playing.Wait()
+	defer observers.Wait() // after a fatal error, like the next line
+	defer stop()
+	w.playUnderFaults(ctx, s)
 	w.auditKeys()
 	audit, end := context.WithTimeout(ctx, 2*time.Minute)
 	defer end()
@@ -150,7 +158,7 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	if err != nil {
 		w.t.Error(err)
 	}
-	res = faultResult{Summary: simtest.Summarize(ops), virtual: time.Since(begin), elections: w.elect.Load(), snapshots: w.snaps.Load(), caught: w.caught}
+	res = faultResult{Summary: simtest.Summarize(ops), virtual: time.Since(begin), elections: w.elect.Load(), snapshots: w.snaps.Load(), caught: w.caught, ops: ops}
 	checks := simtest.Check(ops, dir)
 	res.findings = simtest.Findings(checks)
 	for _, f := range res.findings {
@@ -168,6 +176,33 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 		w.t.Error(err)
 	}
 	return res
+}
+
+// playUnderFaults returns when the workload has ended and the cluster is healthy again.
+func (w *faultWorld) playUnderFaults(ctx context.Context, s faultSize) {
+	var playing, faults sync.WaitGroup
+	defer playing.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	playing.Go(func() { s.play.Run(ctx, w, w.log, s.play.Clients) })
+	playing.Go(func() { s.play.RunAdmin(ctx, w, w.log) })
+	playing.Go(func() { s.play.RunMedia(ctx, w, w.log) })
+	if s.script != nil {
+		over := w.log.Fault(w.t.Name())
+		s.script(w)
+		over()
+		w.heal()
+		return
+	}
+	faultCtx, stopFaults := context.WithTimeout(ctx, s.play.Duration()*9/10)
+	defer stopFaults()
+	for i, kind := range s.kinds {
+		rng := rand.New(rand.NewPCG(s.seed, uint64(10+i)))
+		faults.Go(func() { w.injectFaults(faultCtx, rng, nemeses[kind], s.maxPause) })
+	}
+	faults.Wait()
+	w.heal()
+	playing.Wait()
 }
 
 // minimums are low, because a majority may be down for most of a run. With crashes, power cuts and
@@ -238,7 +273,7 @@ func (w *faultWorld) heal() {
 		for i := range w.nodes {
 			w.revive(i)
 		}
-		if len(w.running()) > 0 && w.isHealthy() {
+		if len(w.running()) > 0 && w.isHealthy() && w.unfinishedSplit() == "" {
 			return
 		}
 	}
@@ -247,7 +282,7 @@ func (w *faultWorld) heal() {
 			w.t.Logf("at the end: %+v", *v)
 		}
 	}
-	w.t.Errorf("liveness: the cluster is not healthy %v after the last fault", healTime)
+	w.t.Errorf("liveness: the cluster is not healthy %v after the last fault. %s", healTime, w.unfinishedSplit())
 }
 
 // TestFaultSeeds runs consecutive seeds until its time limit.

@@ -31,11 +31,13 @@ type faultWorld struct {
 	root     string // parent of all data directories
 	elect    atomic.Int64
 	snaps    atomic.Int64  // snapshots taken
+	joined   atomic.Int64  // see Nodes
 	trailing int           // see Config.Trailing
 	stretch  time.Duration // multiplier of fault durations
 	reassign time.Duration // see Config.ReassignAfter
 
-	joinToken atomic.Pointer[string] // replaces the initial one after a rotation
+	joinToken atomic.Pointer[string]                 // replaces the initial one after a rotation
+	onLog     atomic.Pointer[func(*simNode, string)] // called with each message that a node logs
 
 	lives  []*life       // by node; nil if stopped. Guarded by mu, like nodes
 	born   int           // processes started so far
@@ -61,12 +63,23 @@ type machine struct {
 	skew atomic.Int64 // wall clock offset in nanoseconds
 	used atomic.Bool  // a process was started on it
 	dead *atomic.Bool // the latest process was killed, so its errors are ignored
+
+	onDisk atomic.Pointer[func(path string, allocates bool) error] // see watchedFS
 }
+
+// shortTrailing is a Config.Trailing with which snapshots are frequent.
+const shortTrailing = 8
 
 // newFaultWorld bootstraps a cluster, waits for it to converge, and creates the hunt and teams.
 func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Duration, rng *rand.Rand) *faultWorld {
 	t.Helper()
-	w := &faultWorld{churn: newChurn(&sim{t: t, partitions: partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1, reassign: reassign, trailing: 8 * rng.IntN(2), begins: make(chan struct{})}
+	return newFaultWorldTrailing(t, nodes, partitions, teams, shortTrailing*rng.IntN(2), reassign, rng)
+}
+
+// newFaultWorldTrailing is newFaultWorld with a given Config.Trailing.
+func newFaultWorldTrailing(t *testing.T, nodes, partitions, teams, trailing int, reassign time.Duration, rng *rand.Rand) *faultWorld {
+	t.Helper()
+	w := &faultWorld{churn: newChurn(&sim{t: t, partitions: partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1, reassign: reassign, trailing: trailing, begins: make(chan struct{})}
 	w.sim.stored, w.sim.tune = w.stored, w.tune
 	for i := range nodes {
 		w.add(i)
@@ -128,7 +141,7 @@ func (w *faultWorld) add(i int) {
 // stored returns the store options. It is called first when a process starts.
 func (w *faultWorld) stored(sn *simNode) store.Options {
 	sn.dead = &atomic.Bool{}
-	return store.Options{FS: sn.disk, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: w.onFatal(sn, "disk")}
+	return store.Options{FS: watchedFS{sn.disk, sn.machine}, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: w.onFatal(sn, "disk")}
 }
 
 // onFatal returns a handler that fails the test on a fatal error of a live process.
@@ -152,6 +165,7 @@ func (w *faultWorld) tune(sn *simNode, c *Config) {
 	if os.Getenv("CAIRN_SEED") == "" { // log only when a single seed runs
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
+	c.Logger = slog.New(watchedLog{c.Logger.Handler(), w, sn})
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(sn.skew.Load())) }
 	c.Restart = func() { w.t.Errorf("%s requested a restart", sn.name) }
 	c.Events.LeaderChanged = func(_ string, leads bool) {
@@ -185,9 +199,27 @@ func (w *faultWorld) adopt(i int, n *Node, dir *store.Dir) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.born++
+	w.joined.Store(max(w.joined.Load(), int64(i+1)))
 	w.lives[i] = &life{number: w.born, node: n, ctx: ctx, end: end}
 	w.nodes[i].node, w.nodes[i].dir = n, dir
 	w.countClocks()
+}
+
+// sever makes processes fail at this instant, without waiting for them, so that their own goroutines
+// can call it. die must follow. The caller holds mu.
+func (w *faultWorld) sever(which []int, power bool) {
+	for _, i := range which {
+		if l, sn := w.lives[i], w.nodes[i]; l != nil {
+			// Cut the clients and the network before the disk, so that nothing is acknowledged
+			// after the last durable write.
+			l.end()
+			sn.dead.Store(true)
+			w.net.kill(sn.name, power)
+			if power {
+				sn.disk.Cut()
+			}
+		}
+	}
 }
 
 // die kills the processes of some nodes simultaneously, by a crash or a power cut.
@@ -200,19 +232,12 @@ func (w *faultWorld) die(rng *rand.Rand, which []int, power bool) {
 	var victims []victim
 	w.mu.Lock()
 	w.caught += w.busy
+	w.sever(which, power)
 	for _, i := range which {
 		if l := w.lives[i]; l != nil {
 			sn := w.nodes[i]
 			victims = append(victims, victim{sn, sn.node, sn.dir})
 			sn.node, sn.dir, w.lives[i] = nil, nil, nil
-			// Cut the clients and the network before the disk, so that nothing is acknowledged
-			// after the last durable write.
-			l.end()
-			sn.dead.Store(true)
-			w.net.kill(sn.name, power)
-			if power {
-				sn.disk.Cut()
-			}
 		}
 	}
 	w.countClocks()
@@ -271,8 +296,8 @@ func (w *faultWorld) alive(i int) *life {
 	return w.lives[i]
 }
 
-// Nodes returns the number of machines.
-func (w *faultWorld) Nodes() int { return len(w.nodes) }
+// Nodes returns the number of machines that have run a node. They are started in order.
+func (w *faultWorld) Nodes() int { return int(w.joined.Load()) }
 
 // ask runs a client's call on a node. If the process dies meanwhile, the outcome is unknown.
 func (w *faultWorld) ask(ctx context.Context, i int, call func(context.Context, *Node) error) error {
@@ -373,20 +398,6 @@ func (w *faultWorld) readTeam(ctx context.Context, i int, team fsm.TeamID, c Con
 		return nil
 	})
 	return out, age, err
-}
-
-func (w *faultWorld) Board(ctx context.Context, i int) (rows []simtest.Row, err error) {
-	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		page, _, err := n.Board(ctx, w.hunt, BoardQuery{Limit: maxPage - 1, Consistency: Strong})
-		if err != nil {
-			return err
-		}
-		for j, r := range page.Rows {
-			rows = append(rows, simtest.Row{Rank: page.Ranks[j], Team: r.Team, Score: r.Score, Solves: int(r.Solves), LastSolve: r.LastSolve})
-		}
-		return nil
-	})
-	return rows, err
 }
 
 func (w *faultWorld) Hunt(ctx context.Context, i int) (version uint64, number int, err error) {

@@ -40,6 +40,34 @@ func checkPoints(e *history) (findings []string) {
 	return findings
 }
 
+// checkListed verifies that no board lists a team twice, and that each lists every team with a solve
+// that was acknowledged before the read started. A stale read starts earlier by its reported age.
+func checkListed(e *history) (findings []string) {
+	solved := map[fsm.TeamID]time.Duration{}
+	for i := range e.ops {
+		if op := &e.ops[i]; op.Kind == Submit && op.Outcome == OK && op.Result.Points > 0 {
+			solved[op.Team] = min(cmp.Or(solved[op.Team], e.end), op.Return)
+		}
+	}
+	for i := range e.ops {
+		op := &e.ops[i]
+		if op.Outcome != OK || op.Kind != ReadBoard && op.Kind != StaleBoard && op.Kind != FinalBoard {
+			continue
+		}
+		rows := map[fsm.TeamID]int{}
+		for _, row := range op.Board {
+			rows[row.Team]++
+		}
+		for _, team := range e.teams {
+			at, due := solved[team]
+			if n := rows[team]; n > 1 || n == 0 && due && at < op.Call-op.Age {
+				findings = append(findings, fmt.Sprintf("the %s from node %d at %v lists %s %d times", op.Kind, op.Node, op.Return, team, n))
+			}
+		}
+	}
+	return findings
+}
+
 // award is a write that changed a score.
 type award struct {
 	points int64

@@ -17,6 +17,7 @@ var checkers = []struct {
 	{"durable", plain(checkDurable)},
 	{"once", plain(checkOnce)},
 	{"points", plain(checkPoints)},
+	{"listed", plain(checkListed)},
 	{"board", plain(checkBoard)},
 	{"table", plain(checkTable)},
 	{"versions", plain(checkVersions)},

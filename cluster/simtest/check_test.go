@@ -81,6 +81,8 @@ func TestCheckersOnHandwrittenHistories(t *testing.T) {
 		"an edit is lost":                          {"versions", audited([]Op{hunt(ReadHunt, 1, 1, 0), hunt(Edit, 3, 2, 1), hunt(ReadHunt, 9, 1, 0)})},
 		"the table regresses after a full restart": {"table", audited([]Op{table(1, 0, 1, 50, 9), table(99, 0, 2, 3, 1), table(99, 1, 2, 3, 1)})},
 		"one table version has two contents":       {"table", audited([]Op{table(1, 0, 1, 3, 1), table(1, 1, 1, 3, 2)})},
+		"valid history of a table that grows":      {"", audited([]Op{table(1, 0, 1, 3, 1), table(3, 0, 1, 4, 2, 2), hunt(ReadHunt, 4, 1, 0)})},
+		"the table loses a partition":              {"table", audited([]Op{table(1, 0, 1, 3, 1, 1), table(3, 0, 1, 4, 2)})},
 		"only one replica reports a hash":          {"hashes", append(audited(nil), Op{Kind: Hashes, Outcome: OK, Hashes: []Hash{{0, "a", "x"}}})},
 		"an internal error":                        {"responses", audited([]Op{{Kind: ReadTeam, Team: "a", Outcome: Unknown, Code: "internal", Call: 1, Return: 2}})},
 	} {

@@ -210,10 +210,21 @@ func (t *fakeCluster) Board(context.Context, int) ([]Row, error) {
 	if t.has("forgets a team on the board", 2) && len(rows) > 0 {
 		rows = rows[1:]
 	}
+	if t.has("lists a team twice", 7) && len(rows) > 0 {
+		rows = append(rows, Row{Team: rows[0].Team})
+	}
 	if t.bug == "ranks wrongly" && len(rows) > 1 {
 		rows[0].Rank, rows[1].Rank = 2, 1
 	}
 	return rows, nil
+}
+
+func (t *fakeCluster) StaleBoard(ctx context.Context, node int) ([]Row, time.Duration, error) {
+	rows, err := t.Board(ctx, node)
+	if t.bug == "omits a team from stale boards" && len(rows) > 0 {
+		rows = rows[1:]
+	}
+	return rows, time.Second, err
 }
 
 func (t *fakeCluster) Hunt(context.Context, int) (uint64, int, error) {
@@ -278,7 +289,7 @@ func runWorkload(t *testing.T, c Cluster) []Op {
 	t.Helper()
 	w := Workload{
 		Seed: 7, Clients: 6, PerTeam: 3, Rounds: 2, Round: 20 * time.Second,
-		Pause: 50 * time.Millisecond, Timeout: time.Second, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
+		Pause: 50 * time.Millisecond, Timeout: time.Second, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2, BoardPoll: time.Second,
 	}
 	log := NewLog(time.Now(), nil)
 	w.Run(t.Context(), c, log, w.Clients)
@@ -308,29 +319,31 @@ func TestCorrectClusterPasses(t *testing.T) {
 // violates.
 func TestCheckersDetectBugs(t *testing.T) {
 	for bug, by := range map[string][]string{
-		"counts keys twice":             {"durable", "once"},
-		"replays a different result":    {"durable", "once"},
-		"charges hints twice":           {"durable", "linear"},
-		"counts adjustments twice":      {"durable", "linear"},
-		"charges each phone for a skip": {"durable", "linear"},
-		"loses undos":                   {"durable", "linear"},
-		"applies failed changes":        {"durable", "linear"},
-		"loses submissions":             {"durable"},
-		"rejects valid submissions":     {"linear"},
-		"applies failed submissions":    {"durable"},
-		"returns unexpected errors":     {"responses"},
-		"judges by an old document":     {"versions"},
-		"judges under an old version":   {"versions"},
-		"moves time backward":           {"durable"},
-		"serves stale default reads":    {"linear"},
-		"understates staleness":         {"linear"},
-		"ignores If-Match":              {"versions"},
-		"rejects an applied edit":       {"versions"},
-		"forgets a team on the board":   {"points", "board"},
-		"ranks wrongly":                 {"board"},
-		"forgets its table":             {"table"},
-		"has a divergent node":          {"durable"},
-		"has replicas that differ":      {"hashes"},
+		"counts keys twice":              {"durable", "once"},
+		"replays a different result":     {"durable", "once"},
+		"charges hints twice":            {"durable", "linear"},
+		"counts adjustments twice":       {"durable", "linear"},
+		"charges each phone for a skip":  {"durable", "linear"},
+		"loses undos":                    {"durable", "linear"},
+		"applies failed changes":         {"durable", "linear"},
+		"loses submissions":              {"durable"},
+		"rejects valid submissions":      {"linear"},
+		"applies failed submissions":     {"durable"},
+		"returns unexpected errors":      {"responses"},
+		"judges by an old document":      {"versions"},
+		"judges under an old version":    {"versions"},
+		"moves time backward":            {"durable"},
+		"serves stale default reads":     {"linear"},
+		"understates staleness":          {"linear"},
+		"ignores If-Match":               {"versions"},
+		"rejects an applied edit":        {"versions"},
+		"forgets a team on the board":    {"points", "listed", "board"},
+		"lists a team twice":             {"listed"},
+		"omits a team from stale boards": {"listed"},
+		"ranks wrongly":                  {"board"},
+		"forgets its table":              {"table"},
+		"has a divergent node":           {"durable"},
+		"has replicas that differ":       {"hashes"},
 	} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()

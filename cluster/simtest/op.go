@@ -21,6 +21,7 @@ const (
 	ReadTeam   Kind = "team"       // default read: Team -> State
 	StaleRead  Kind = "stale"      // Team -> State, Age
 	ReadBoard  Kind = "board"      // strong read: -> Board
+	StaleBoard Kind = "staleboard" // -> Board, Age
 	Edit       Kind = "edit"       // replaces the hunt's document: Number, BaseVersion -> Version
 	ReadHunt   Kind = "hunt"       // -> Version, Number
 	AdminTask  Kind = "admin"      // Text -> Code; the outcome is Unexpected if Code is not the required result

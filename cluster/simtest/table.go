@@ -6,8 +6,8 @@ import (
 )
 
 // checkTable verifies that a table version has the same content on all nodes, that the newest
-// version survives to the end, and that neither the version nor an epoch decreases on a node
-// between restarts.
+// version survives to the end, and that neither the version, an epoch nor the number of partitions
+// decreases on a node between restarts.
 func checkTable(e *history) (findings []string) {
 	same, newest, ends := map[uint64]*Op{}, uint64(0), map[int]*Op{}
 	for _, op := range e.tableReads() {
@@ -42,6 +42,9 @@ func checkTable(e *history) (findings []string) {
 		}
 		if op.Table.Version < before.Table.Version {
 			findings = append(findings, fmt.Sprintf("node %d went from version %d of the table back to %d at %v", op.Node, before.Table.Version, op.Table.Version, op.Return))
+		}
+		if now, was := len(op.Table.Epochs), len(before.Table.Epochs); now < was {
+			findings = append(findings, fmt.Sprintf("node %d went from %d partitions back to %d at %v", op.Node, was, now, op.Return))
 		}
 		for p := range min(len(op.Table.Epochs), len(before.Table.Epochs)) {
 			if op.Table.Epochs[p] < before.Table.Epochs[p] {

@@ -29,6 +29,8 @@ type Cluster interface {
 	StaleTeam(ctx context.Context, node int, team fsm.TeamID) (State, time.Duration, error)
 	// Board returns the complete board with strong consistency.
 	Board(ctx context.Context, node int) ([]Row, error)
+	// StaleBoard is a stale read of the complete board. It also returns the staleness bound.
+	StaleBoard(ctx context.Context, node int) ([]Row, time.Duration, error)
 	// Hunt reads the hunt with default consistency. Edit replaces its document if the current
 	// version is onto.
 	Hunt(ctx context.Context, node int) (version uint64, number int, err error)
@@ -58,6 +60,7 @@ type Workload struct {
 	Editors   int           // clients that edit the hunt, each with distinct documents
 	Edits     time.Duration // mean delay between an editor's edits
 	TablePoll time.Duration // mean delay between reads of all nodes' tables
+	BoardPoll time.Duration // mean delay of two clients that only read strong and stale boards; 0 omits them
 }
 
 // shared is the state common to the clients of one Run: the newest known version of the hunt in
@@ -99,6 +102,10 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 			all.Go(func() { newClient(w, p, c, log, w.Clients+i).edit(ctx) })
 		}
 		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors).observe(ctx) })
+		if id := 2*w.Clients + w.Editors + 2; w.BoardPoll > 0 {
+			all.Go(func() { newClient(w, p, c, log, id).pollBoard(ctx, ReadBoard, (*client).board) })
+			all.Go(func() { newClient(w, p, c, log, id+1).pollBoard(ctx, StaleBoard, (*client).staleBoard) })
+		}
 	}
 	all.Wait()
 }
@@ -214,6 +221,18 @@ func (c *client) staleTeam(ctx context.Context, op *Op) error {
 func (c *client) board(ctx context.Context, op *Op) (err error) {
 	op.Board, err = c.cluster.Board(ctx, op.Node)
 	return err
+}
+
+func (c *client) staleBoard(ctx context.Context, op *Op) (err error) {
+	op.Board, op.Age, err = c.cluster.StaleBoard(ctx, op.Node)
+	return err
+}
+
+// pollBoard reads the board often enough that some reads overlap a split.
+func (c *client) pollBoard(ctx context.Context, kind Kind, read func(*client, context.Context, *Op) error) {
+	for c.wait(ctx, c.BoardPoll) {
+		c.call(Op{Kind: kind, Node: c.node()}, func(ctx context.Context, op *Op) error { return read(c, ctx, op) })
+	}
 }
 
 // call makes and records one call, and returns its outcome.

@@ -15,7 +15,7 @@ import (
 
 var memberNemeses = []nemesis{
 	{name: "drain", counter: "drained", inject: drain},
-	{name: "churn", counter: "joined", spare: true, inject: churn},
+	{name: "churn", counter: "joined", spares: 1, inject: churn},
 	{name: "replace", counter: "replaced", inject: replaceDisk},
 	{name: "mixed", needs: older, counter: "programs changed", inject: changeProgram},
 }
@@ -47,6 +47,17 @@ func churn(r *rig, rng *rand.Rand) (string, func(), error) {
 	if target < 0 { // the previous decommission failed
 		return drain(r, rng)
 	}
+	if !r.add(target) {
+		return "a node that could not join", func() {}, nil
+	}
+	return "join " + r.Name(target), func() {
+		list := slices.DeleteFunc(r.some(rng, len(r.nodes)), func(i int) bool { return i == 0 })
+		r.leave(rng, list[0])
+	}, nil
+}
+
+// add makes a spare node a member, and reports whether it has joined.
+func (r *rig) add(target int) bool {
 	ctx, cancel := context.WithTimeout(r.ctx, joinWithin)
 	defer cancel()
 	r.countStart(target)
@@ -55,16 +66,13 @@ func churn(r *rig, rng *rand.Rand) (string, func(), error) {
 		if target < r.Nodes() {
 			r.Kill(target)
 		}
-		return "a node that could not join", func() {}, nil
+		return false
 	}
 	r.count.add("joined", 1)
 	m := r.nodes[target]
 	m.out = false
 	m.expect(true)
-	return "join " + r.Name(target), func() {
-		list := slices.DeleteFunc(r.some(rng, len(r.nodes)), func(i int) bool { return i == 0 })
-		r.leave(rng, list[0])
-	}, nil
+	return true
 }
 
 // join starts a node with an empty data directory.

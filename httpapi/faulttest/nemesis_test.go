@@ -26,7 +26,8 @@ type nemesis struct {
 	counter string // counter that must be nonzero after the run; see rig.counted
 	// allowedExits lists the exit statuses that this fault may cause.
 	allowedExits []string
-	spare        bool // it needs a spare node
+	spares       int  // the number of nodes that may join
+	defaults     bool // it runs without a minimum number of partitions, so that they split as nodes join
 	mix          bool // it picks one or two other nemeses at a time
 	// noQuorum means that the fault stops all progress, and that recovery takes longer.
 	noQuorum bool
@@ -67,10 +68,11 @@ func (r *rig) name(list []int) string {
 
 // nemeses returns all nemeses in the order of "make jepsen". The last ones combine the others.
 func nemeses() []nemesis {
-	list := slices.Concat(processNemeses, networkNemeses, diskNemeses, clockNemeses, keyNemeses, memberNemeses, backupNemeses, restoreNemeses)
+	list := slices.Concat(processNemeses, networkNemeses, diskNemeses, clockNemeses, keyNemeses, memberNemeses, backupNemeses, restoreNemeses, splitNemeses)
 	return append(list,
 		anyOf("short", list, "kill-one", "kill-leader", "kill-controller", "pause-leader", "pause-one",
-			"halves", "isolate-leader", "block-outbound", "powercut-one"),
+			"halves", "isolate-leader", "block-outbound", "powercut-one", "split"),
+		anyOf("splits-and-faults", list, "split", "kill-leader", "pause-leader", "halves", "powercut-one", "churn"),
 		anyOf("partitions-and-crashes", list, "kill-one", "kill-leader", "kill-minority", "pause-leader", "pause-minority",
 			"halves", "isolate", "isolate-leader", "block-outbound", "block-inbound", "bridge", "ring", "flap", "loss"),
 		anyOf("mixed-and-crashes", list, "mixed", "kill-one", "kill-leader", "kill-controller", "pause-leader", "halves", "isolate-leader"),
@@ -78,17 +80,17 @@ func nemeses() []nemesis {
 	)
 }
 
-// anyOf returns a nemesis that picks from the named ones, or from all except mixed versions if
-// there are no names.
+// anyOf returns a nemesis that picks from the named ones, or from all that need no other binary or
+// settings if there are no names.
 func anyOf(name string, list []nemesis, names ...string) nemesis {
 	out := nemesis{name: name, counter: "faults", mix: true}
 	var pool []nemesis
 	for _, n := range list {
-		if slices.Contains(names, n.name) || len(names) == 0 && n.needs&older == 0 {
+		if slices.Contains(names, n.name) || len(names) == 0 && n.needs&older == 0 && !n.defaults {
 			pool = append(pool, n)
 			out.needs |= n.needs
 			out.allowedExits = append(out.allowedExits, n.allowedExits...)
-			out.spare = out.spare || n.spare
+			out.spares = max(out.spares, n.spares)
 		}
 	}
 	out.inject = func(r *rig, rng *rand.Rand) (string, func(), error) {

@@ -80,14 +80,6 @@ func plansOf(names, mutant string) (plans []*plan, err error) {
 	return plans, err
 }
 
-// spares returns the number of nodes that may join.
-func (p *plan) spares() int {
-	if p.spare {
-		return 1
-	}
-	return 0
-}
-
 // available returns the capabilities to enable for a plan on this machine.
 func available(p *plan) need {
 	has := machine.has

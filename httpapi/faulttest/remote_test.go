@@ -3,6 +3,7 @@
 package faulttest
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -89,34 +90,49 @@ func (r *remote) Team(ctx context.Context, node int, team fsm.TeamID) (simtest.S
 	return stateOf(t), nil
 }
 
-// StaleTeam uses plain HTTP, because the Go client does not return the staleness.
-func (r *remote) StaleTeam(ctx context.Context, node int, team fsm.TeamID) (out simtest.State, age time.Duration, err error) {
+func (r *remote) StaleTeam(ctx context.Context, node int, team fsm.TeamID) (simtest.State, time.Duration, error) {
+	var t rest.Team
+	age, err := r.getStale(ctx, node, r.Tokens[team], fmt.Sprintf("teams/%s?", team), &t)
+	return stateOf(&t), age, err
+}
+
+func (r *remote) StaleBoard(ctx context.Context, node int) ([]simtest.Row, time.Duration, error) {
+	var b rest.Leaderboard
+	age, err := r.getStale(ctx, node, r.Admin, fmt.Sprintf("leaderboard?page_size=%d&", pageSize), &b)
+	if err != nil {
+		return nil, 0, err
+	}
+	rows, err := rowsOf(&b)
+	return rows, age, err
+}
+
+// getStale is a stale read of a path in the hunt, which must end in a separator of parameters. It uses
+// plain HTTP, because the Go client does not return the staleness.
+func (r *remote) getStale(ctx context.Context, node int, token, path string, out any) (age time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	url := fmt.Sprintf("%s/v1/hunts/%s/teams/%s?consistency=stale", r.URLs[node], simtest.HuntID, team)
+	url := fmt.Sprintf("%s/v1/hunts/%s/%sconsistency=stale", r.URLs[node], simtest.HuntID, path)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return out, 0, err
+		return 0, err
 	}
-	req.Header.Set("Authorization", "Bearer "+r.Tokens[team])
+	req.Header.Set("Authorization", "Bearer "+token)
 	resp, err := r.http.Do(req)
 	if err != nil {
-		return out, 0, fsm.Errorf(fsm.Unavailable, "%v", err)
+		return 0, fsm.Errorf(fsm.Unavailable, "%v", err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		var p rest.Problem
 		if err := json.NewDecoder(resp.Body).Decode(&p); err != nil {
-			return out, 0, fsm.Errorf(fsm.Unavailable, "%s: %v", resp.Status, err)
+			return 0, fsm.Errorf(fsm.Unavailable, "%s: %v", resp.Status, err)
 		}
-		return out, 0, client.ProblemError(&p)
+		return 0, client.ProblemError(&p)
 	}
-	var t rest.Team
-	if err := json.NewDecoder(resp.Body).Decode(&t); err != nil {
-		return out, 0, fsm.Errorf(fsm.Unavailable, "truncated response: %v", err)
+	if err := json.NewDecoder(resp.Body).Decode(out); err != nil {
+		return 0, fsm.Errorf(fsm.Unavailable, "truncated response: %v", err)
 	}
-	age, err = time.ParseDuration(resp.Header.Get("Cairn-Staleness"))
-	return stateOf(&t), age, err
+	return time.ParseDuration(resp.Header.Get("Cairn-Staleness"))
 }
 
 func stateOf(t *rest.Team) simtest.State {
@@ -132,6 +148,10 @@ func (r *remote) Board(ctx context.Context, node int) ([]simtest.Row, error) {
 	if err != nil {
 		return nil, err
 	}
+	return rowsOf(b)
+}
+
+func rowsOf(b *rest.Leaderboard) ([]simtest.Row, error) {
 	if b.NextPageToken != "" {
 		return nil, fsm.Errorf(fsm.Invalid, "the board has more than %d teams and cannot be read in one request", pageSize)
 	}
@@ -174,6 +194,7 @@ func (r *remote) Table(ctx context.Context, node int) (simtest.Table, error) {
 		return simtest.Table{}, fsm.Errorf(fsm.Unavailable, "the node restarted during the call")
 	}
 	table := simtest.Table{Life: before, Version: t.Version}
+	slices.SortFunc(t.Partitions, func(a, b rest.RoutePartition) int { return cmp.Compare(a.ID, b.ID) })
 	for _, p := range t.Partitions {
 		if !r.old { // the older binary does not report epochs
 			table.Epochs = append(table.Epochs, p.Epoch)

@@ -39,10 +39,16 @@ const (
 	restartAfter   = 500 * time.Millisecond
 )
 
+// noRateLimits lets the workload run at its own pace.
+var noRateLimits = []string{"--team-rate", "0", "--staff-rate", "0", "--address-rate", "0"}
+
 // flags shorten failure detection and reassignment to fit within a fault.
-var flags = []string{
-	"--partitions", strconv.Itoa(partitions), "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0",
-	"--node-timeout", "2s", "--reassign-after", "3s",
+func (p *plan) flags() []string {
+	flags := append([]string{"--node-timeout", "2s", "--reassign-after", "3s"}, noRateLimits...)
+	if p.defaults {
+		return flags
+	}
+	return append(flags, "--partitions", strconv.Itoa(partitions))
 }
 
 // rig is a cluster of processes with fault injection.
@@ -96,7 +102,7 @@ func newRig(t *testing.T, p *plan, dir string, log *simtest.Log) *rig {
 			t.Fatal(err)
 		}
 	}
-	most := nodes + p.spares()
+	most := nodes + p.spares
 	t.Cleanup(r.end)
 	r.setUpNetwork(most, p)
 	if r.has&disks != 0 {
@@ -114,7 +120,7 @@ func newRig(t *testing.T, p *plan, dir string, log *simtest.Log) *rig {
 	defer cancel()
 	var err error
 	r.Cluster, err = local.Start(ctx, local.Config{
-		Binary: binary, Dir: filepath.Join(dir, "nodes"), Nodes: nodes, Flags: flags, HTTP: r.http,
+		Binary: binary, Dir: filepath.Join(dir, "nodes"), Nodes: nodes, Flags: p.flags(), HTTP: r.http,
 		Place: func(i int) local.Place { return r.places[i] },
 	})
 	if err != nil {
