@@ -287,6 +287,7 @@ func (w *faultWorld) close() {
 	w.net.repair()
 	w.die(w.rng, w.running(), false)
 	w.net.close()
+	time.Sleep(time.Minute) // reads that requests share outlive them, until a timeout of their own
 }
 
 // alive returns a node's running process, or nil.

@@ -57,6 +57,16 @@ var (
 		"restore-no-skip":   {"", "TestRestoreReusesNoNumber", ""},
 		"no-key-exchange":   {"", "TestMemberMissesRotations", ""},
 		"no-replacement":    {"", "TestReplaceEveryDisk", ""},
+
+		"split-keeps-slots":  {"", "TestRequestsBeforePublication", ""},
+		"split-forgets-keys": {"", "TestRequestsBeforePublication", ""},
+		"split-any-range":    {"", "TestRequestsBeforePublication", ""},
+		"split-broadcast":    {"", "TestRequestsBeforePublication", ""},
+		"split-discards":     {"", "TestSplitAwaitsAMajority", ""},
+		"split-unsaved":      {"", "TestSplitAwaitsAMajority", ""},
+		"split-starts-empty": {"", "TestSeedingAwaitsTheParent", ""},
+		"split-moves-voters": {"", "TestVotersStayDuringSplit", ""},
+		"split-name-first":   {"", "TestSeedingFailsAtEveryOperation", ""},
 	}
 	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition", "early-ack": "partition,crash",
@@ -64,6 +74,7 @@ var (
 		"verify-leader": "leaders", "read-under-way": "leaders", "time-back": "clock,leaders",
 		"any-version": "leaders", "new-key": "delay,partition", "hasty-change": "leaders", "hasty-revocation": "silence",
 		"backup-no-files": "backup", "restore-no-skip": "restore", "no-key-exchange": "keys", "no-replacement": "replace",
+		"split-keeps-slots": "split", "split-forgets-keys": "split", "split-any-range": "split",
 	}
 )
 
@@ -76,7 +87,8 @@ func TestMutants(t *testing.T) {
 	}
 	b := buildMutants(t)
 	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
-		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps"
+		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
+		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

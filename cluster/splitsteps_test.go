@@ -36,6 +36,7 @@ type splitRun struct {
 	followers    []int
 	outsiders    []int      // have no replica of the partition
 	lower, upper fsm.TeamID // a team of each half
+	second       HuntRef    // a hunt that the workload does not use, if the script has created one
 }
 
 // runSplit runs script, heals all faults, and requires that the split has completed.
@@ -397,10 +398,16 @@ func TestRequestsBeforePublication(t *testing.T) {
 			}
 			return err
 		},
+		"retry": func(s *splitRun, _ context.Context) error {
+			s.remembered(s.second, splitTeams)
+			return nil
+		},
 		"broadcast": (*splitRun).checkBroadcast,
 	} {
 		t.Run(name, func(t *testing.T) {
 			runSplit(t, 3, func(t *testing.T, s *splitRun) {
+				s.second = s.create(splitTeams)
+				s.played(s.second, splitTeams)
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				defer cancel()
 				res, err := s.nodeAt(s.leader).replicas.Get(0).Propose(ctx, partition.Split(1, s.table()[0].Range, halfway))
@@ -431,11 +438,7 @@ func (s *splitRun) checkWrite(ctx context.Context) error {
 
 // checkBroadcast pauses a hunt, which must be in effect on the child's leader when the call returns.
 func (s *splitRun) checkBroadcast(ctx context.Context) error {
-	n := s.nodeAt(s.leader)
-	info, _, err := n.CreateHunt(ctx, []byte(simHunt))
-	if err == nil {
-		info, err = n.SetHuntState(ctx, info.ID, "paused", "the weather")
-	}
+	info, err := s.nodeAt(s.leader).SetHuntState(ctx, s.second.ID, "paused", "the weather")
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func On(mutant string) bool { return mutant == name }
 )
 
 // Mutants lists all mutants.
-var Mutants = []Mutant{
+var Mutants = append(splitMutants, []Mutant{
 	{
 		"one-copy", "an upload is acknowledged when one replica has stored it",
 		[]Change{{"cluster/blobs/upload.go", "	return holders > voters/2\n", "	return holders > voters/2 || holders > 0 && mutant.On(\"one-copy\")\n"}},
@@ -287,7 +287,7 @@ var Mutants = []Mutant{
 		"no-replacement", "a node with an empty disk does not replace the member of its name",
 		[]Change{{"cluster/membership/replace.go", "	if i < 0 {\n", "	if i < 0 || mutant.On(\"no-replacement\") {\n"}},
 	},
-}
+}...)
 
 const mutantFast = `package raftgroup
 

@@ -46,6 +46,7 @@ var trials = []struct{ mutant, nemesis string }{
 	{"early-ack", "isolate-leader"},
 	{"new-key", "lost-responses"},
 	{"no-fsync", "powercut-all"},
+	{"split-forgets-keys", "split"},
 	{"stale-as-strong", "delay"},
 	{"time-back", "clock-skew"},
 }
