@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -246,8 +247,7 @@ func (w *faultWorld) die(rng *rand.Rand, which []int, power bool) {
 	var all sync.WaitGroup
 	for _, b := range victims {
 		all.Go(func() {
-			// Stopping can take seconds. A snapshot of the controller in that time would be undone
-			// by Restore, but not the compaction of its log, which bypasses the simulated disk.
+			// Stopping can take seconds, in which the controller's log would still grow.
 			b.n.cancel()
 			b.n.meta.Close()
 			b.n.stop()
@@ -255,13 +255,31 @@ func (w *faultWorld) die(rng *rand.Rand, which []int, power bool) {
 				w.t.Errorf("%s: close: %v", b.sn.name, err)
 			}
 			if power {
-				if _, err := b.sn.disk.Restore(tear, rand.New(rand.NewPCG(seed, 1))); err != nil {
+				if err := restoreDisk(b.sn, tear, rand.New(rand.NewPCG(seed, 1))); err != nil {
 					w.t.Errorf("%s: restore the disk: %v", b.sn.name, err)
 				}
 			}
 		})
 	}
 	all.Wait()
+}
+
+// restoreDisk rolls a disk back to its power cut. The controller's log bypasses the simulated disk and
+// may have been compacted since, so the controller keeps a snapshot that it completed after the cut.
+func restoreDisk(sn *simNode, tear bool, rng *rand.Rand) error {
+	paths, _ := filepath.Glob(filepath.Join(sn.data, "snapshots", "controller", "*.snap")) // the pattern is valid
+	var newest []byte
+	if len(paths) > 0 {
+		newest, _ = os.ReadFile(paths[len(paths)-1]) // if it fails, the snapshot is rolled back
+	}
+	if _, err := sn.disk.Restore(tear, rng); err != nil || newest == nil {
+		return err
+	}
+	path := paths[len(paths)-1]
+	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, newest, 0o600))
 }
 
 // retire stops the process of a node that has left.

@@ -41,14 +41,10 @@ func checkPoints(e *history) (findings []string) {
 }
 
 // checkListed verifies that no board lists a team twice, and that each lists every team with a solve
-// that was acknowledged before the read started. A stale read starts earlier by its reported age.
+// that was acknowledged before the read started and not revoked before it returned. A stale read
+// starts earlier by its reported age.
 func checkListed(e *history) (findings []string) {
-	solved := map[fsm.TeamID]time.Duration{}
-	for i := range e.ops {
-		if op := &e.ops[i]; op.Kind == Submit && op.Outcome == OK && op.Result.Points > 0 {
-			solved[op.Team] = min(cmp.Or(solved[op.Team], e.end), op.Return)
-		}
-	}
+	solves := e.solves()
 	for i := range e.ops {
 		op := &e.ops[i]
 		if op.Outcome != OK || op.Kind != ReadBoard && op.Kind != StaleBoard && op.Kind != FinalBoard {
@@ -58,14 +54,34 @@ func checkListed(e *history) (findings []string) {
 		for _, row := range op.Board {
 			rows[row.Team]++
 		}
+		counts := func(s span) bool { return s.from < op.Call-op.Age && op.Return < s.to }
 		for _, team := range e.teams {
-			at, due := solved[team]
-			if n := rows[team]; n > 1 || n == 0 && due && at < op.Call-op.Age {
+			if n := rows[team]; n > 1 || n == 0 && slices.ContainsFunc(solves[team], counts) {
 				findings = append(findings, fmt.Sprintf("the %s from node %d at %v lists %s %d times", op.Kind, op.Node, op.Return, team, n))
 			}
 		}
 	}
 	return findings
+}
+
+// solves returns for each acknowledged solve the time from then until the first request to revoke
+// a solve of that clue.
+func (e *history) solves() map[fsm.TeamID][]span {
+	out := map[fsm.TeamID][]span{}
+	for i := range e.ops {
+		op := &e.ops[i]
+		if op.Kind != Submit || op.Outcome != OK || op.Result.Verdict != "correct" {
+			continue
+		}
+		s := span{op.Return, e.end}
+		for _, attempts := range e.changes[op.Team] {
+			if first := attempts[0]; first.Request.Detail == "unsolve" && first.Request.Clue == op.Clue {
+				s.to = min(s.to, first.Call)
+			}
+		}
+		out[op.Team] = append(out[op.Team], s)
+	}
+	return out
 }
 
 // award is a write that changed a score.
