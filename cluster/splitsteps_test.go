@@ -146,12 +146,12 @@ var splitParties = []struct {
 }
 
 // TestCrashAtEverySplitStep crashes each party after each step of a split. The party restarts after a
-// crash or a power cut, or it never returns. The long form covers all three; the short form one for
+// crash, after a power cut or with an empty disk, or it never returns. The long form covers all four; the short form one for
 // each pair.
 func TestCrashAtEverySplitStep(t *testing.T) {
 	for n, step := range splitSteps {
 		for m, party := range splitParties {
-			fates := []string{"crash", "power cut", "permanent"}
+			fates := []string{"crash", "power cut", "empty disk", "permanent"}
 			if party.name == "all nodes" {
 				fates = fates[:2]
 			}
@@ -185,6 +185,9 @@ func (s *splitRun) crashAfter(step splitStep, fate string, choose func(*splitRun
 		s.t.Fatalf("precondition failed: the step %q was not logged", step)
 	}
 	s.nodes[s.leader].onDisk.Store(nil)
+	if sn := s.nodes[victims[0]]; fate == "empty disk" {
+		sn.data, sn.replaced = sn.data+".new", true
+	}
 	if fate != "permanent" {
 		time.Sleep(3 * time.Second)
 		for _, i := range victims {

@@ -99,7 +99,7 @@ func (r *rig) auditRestore(ctx context.Context, w simtest.Workload, backup simte
 	if out, err := exec.CommandContext(ctx, builds.current, "backup", "restore", dir+".backup", "--data", filepath.Join(dir, "n1")).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
-	restored, err := local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: flags})
+	restored, err := local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: noRateLimits})
 	if err != nil {
 		return err
 	}
