@@ -103,8 +103,8 @@ func (h teamLines) parse(number int, text []byte, err error) (*game.ImportedTeam
 }
 
 func (h teamLines) prepare(number int, text []byte) (*game.ImportedTeam, error) {
-	var in rest.NewTeam
-	if err := decodeStrict(text, &in); err != nil {
+	in, err := decodeTeamLine(text)
+	if err != nil {
 		return nil, err
 	}
 	in.Position = cmp.Or(in.Position, uint32(number))

@@ -84,6 +84,7 @@ func FuzzFastDecode(f *testing.F) {
 		`{"key":"k","team":"t","clue":"c","answer":"ä","at":"2022-08-26T22:03:28.028089Z"}`,
 		`{"key":"k","team":"t","clue":"c","answer":"a","at":""}`,
 		`{"key":"k","team":"t","clue":"c","answer":"a","at":"-"}`,
+		`{"id":"i","name":"n","kind":"k","division":"d"}`, `{"id":"i"}`, `{"name":"n","position":2}`,
 		` { "clue" : "c" , "answer" : "a\n" } `, `{"clue":"c","answer":"a","player":"p"}`, `{"clue":"c","answer":"a",}`,
 		`{"clue":"c","clue":"d","answer":"a"}`, `{"answer":"a"}`, `{}`, `{`, ``, `{"clue":"c","answer":"a"}x`, "{\"clue\":\"\x7f\",\"answer\":\"\xff\"}",
 	} {
@@ -97,8 +98,13 @@ func FuzzFastDecode(f *testing.F) {
 		}
 		sub, fastErr := decodeSubmission(b)
 		var strictSub rest.NewSubmission
-		if err := decodeStrict(b, &strictSub); (err == nil) != (fastErr == nil) || err == nil && sub != strictSub {
+		if err := decodeStrict(b, &strictSub); (err == nil) != (fastErr == nil) || err == nil && !reflect.DeepEqual(sub, strictSub) {
 			t.Fatalf("%q: got %+v, %v; strictly %+v, %v", b, sub, fastErr, strictSub, err)
+		}
+		team, fastErr := decodeTeamLine(b)
+		var strictTeam rest.NewTeam
+		if err := decodeStrict(b, &strictTeam); (err == nil) != (fastErr == nil) || err == nil && !reflect.DeepEqual(team, strictTeam) {
+			t.Fatalf("%q: got %+v, %v; strictly %+v, %v", b, team, fastErr, strictTeam, err)
 		}
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// The two high-volume bodies are flat objects of strings. flat decodes their common form without
+// The high-volume bodies are mostly flat objects of strings. flat decodes their common form without
 // reflection, and leaves everything else (escapes, other types, unknown or repeated fields,
 // errors) to decodeStrict. It never rejects a body: it decodes it exactly as decodeStrict would,
 // or not at all.
@@ -98,6 +98,7 @@ func plainString(b []byte, i int) (value []byte, next int) {
 var (
 	submissionFields = []string{"clue", "answer", "player", "claimed_at"}
 	batchFields      = []string{"key", "team", "clue", "answer", "at"}
+	teamFields       = []string{"name", "id", "kind", "division"}
 )
 
 // absent is a string that flat never stores.
@@ -119,8 +120,7 @@ func decodeSubmission(b []byte) (in rest.NewSubmission, err error) {
 	if flat(b, 0, submissionFields, into[:]) && flatTime(claimedAt, &in.ClaimedAt) {
 		return in, nil
 	}
-	in = rest.NewSubmission{}
-	return in, decodeStrict(b, &in)
+	return decodeSlowly[rest.NewSubmission](b)
 }
 
 // decodeBatchLine reads a line of submissions:batch.
@@ -130,6 +130,21 @@ func decodeBatchLine(b []byte) (in rest.BatchLine, err error) {
 	if flat(b, 2, batchFields, into[:]) && flatTime(at, &in.At) {
 		return in, nil
 	}
-	in = rest.BatchLine{}
-	return in, decodeStrict(b, &in)
+	return decodeSlowly[rest.BatchLine](b)
+}
+
+// decodeTeamLine reads a line of teams:batch.
+func decodeTeamLine(b []byte) (in rest.NewTeam, err error) {
+	into := [...]*string{&in.Name, (*string)(&in.ID), &in.Kind, &in.Division}
+	if flat(b, 1, teamFields, into[:]) {
+		return in, nil
+	}
+	return decodeSlowly[rest.NewTeam](b)
+}
+
+// decodeSlowly has a variable of its own, because reflection would move the caller's to the heap.
+func decodeSlowly[T any](b []byte) (T, error) {
+	var in T
+	err := decodeStrict(b, &in)
+	return in, err
 }

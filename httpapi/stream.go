@@ -81,7 +81,7 @@ func serveStream[T any](a *api, c *call, h lineHandler[T]) error {
 	c.w.WriteHeader(http.StatusOK)
 	w := newWindow(s, h, a.Window)
 	reader.Go(func() { w.read(body) })
-	return w.process(&resultWriter{s: s, w: c.w, began: time.Now()})
+	return w.process(&resultWriter{s: s, w: c.w, began: time.Now(), buf: make([]byte, 0, flushBytes+1<<10)})
 }
 
 // receive returns the body of a batch, and a function that releases its memory permit.

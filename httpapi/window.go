@@ -36,9 +36,7 @@ type slot[T any] struct {
 }
 
 func newWindow[T any](s *stream, h lineHandler[T], size int) *window[T] {
-	return &window[T]{
-		stream: s, handler: h, queue: make(chan *slot[T], size), queued: make(chan struct{}, 1), last: map[fsm.TeamID]*slot[T]{},
-	}
+	return &window[T]{stream: s, handler: h, queue: make(chan *slot[T], size), queued: make(chan struct{}, 1)}
 }
 
 // read parses and queues the lines of the body, until it ends or the stream is canceled.
@@ -72,6 +70,8 @@ func (w *window[T]) signal() {
 func (w *window[T]) process(out *resultWriter) error {
 	out.idle() // sends the header
 	<-w.queued
+	n := len(w.queue)
+	w.slots, w.ready, w.round, w.last = make([]*slot[T], 0, n), make([]*slot[T], 0, n), make([]T, 0, n), make(map[fsm.TeamID]*slot[T], n)
 	for out.err == nil {
 		more := w.fill()
 		w.write(out) // invalid lines need not wait for the round

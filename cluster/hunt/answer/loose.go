@@ -54,8 +54,16 @@ func isFormula(text []rune) bool {
 		return false
 	}
 	text = text[start:]
-	i := slices.IndexFunc(text, func(c rune) bool { return strings.ContainsRune("=+*^<>×÷≤≥", c) })
+	i := slices.IndexFunc(text, isOperator)
 	return i >= 0 && slices.ContainsFunc(text[i:], operand)
+}
+
+func isOperator(c rune) bool {
+	switch c {
+	case '=', '+', '*', '^', '<', '>', '×', '÷', '≤', '≥':
+		return true
+	}
+	return false
 }
 
 func isFormulaPunct(c rune) bool { return strings.ContainsRune("-()[]", c) }
