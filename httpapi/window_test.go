@@ -1,0 +1,48 @@
+package httpapi_test
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"cairn/fsm/partition"
+	"cairn/httpapi"
+	"cairn/httpapi/apitest"
+)
+
+// TestBatchRounds checks that the lines of a buffered batch are proposed in as few calls as the order
+// of each team allows, and that they share one act.
+func TestBatchRounds(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	var rounds []string
+	s.cluster.OnProposeAll = func(cmds []*partition.Command) {
+		var keys string
+		for _, cmd := range cmds {
+			if keys += cmd.Key; cmd.Act == nil || cmd.Act != cmds[0].Act {
+				t.Errorf("line %s has the act %v", cmd.Key, cmd.Act)
+			}
+		}
+		rounds = append(rounds, keys)
+	}
+	s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, batchLine("a", "red", "gate", "1")+
+		batchLine("b", "red", "gate", "2")+"invalid\n"+batchLine("c", "blue", "gate", "1")+batchLine("d", "red", "gate", "3")+batchLine("e", "blue", "gate", "2"))
+	if got := strings.Join(rounds, " "); got != "ac be d" {
+		t.Errorf("the rounds are %q", got)
+	}
+}
+
+// TestBatchOfInvalidLines checks that a stream ends however many of its windows have nothing to run.
+func TestBatchOfInvalidLines(t *testing.T) {
+	const window = 4
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t, func(c *httpapi.Config) { c.Window = window })
+		s.withMaze(t)
+		for lines := range 3*window + 2 {
+			got := s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, strings.Repeat("invalid\n", lines))
+			if n := strings.Count(got.body, "\n"); n != lines {
+				t.Errorf("%d results for %d lines", n, lines)
+			}
+		}
+	})
+}
