@@ -140,6 +140,8 @@ func (s *script) run(l line) string {
 	case "admit":
 		c := &AdmitMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"], Replaces: fsm.NodeID(l.opts["replaces"])}
 		return "admit " + l.word(0) + ": " + s.apply(c)
+	case "split", "seeded", "restore-row":
+		return l.verb + " " + l.word(0) + ": " + s.apply(splitCommand(l))
 	case "upload": // a whole document in one chunk
 		data := scriptDocument(l.word(0))
 		return "upload " + l.word(0) + ": " + s.apply(&PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data})
@@ -253,8 +255,6 @@ func (s *script) command(l line) Command {
 	case "admin-state":
 		duties := map[string]AdminState{"serving": Serving, "draining": Draining, "leaving": Leaving, "idle": 9}
 		return &SetAdminState{Now: s.now, Node: node, AdminState: duties[l.word(1)]}
-	case "split", "seeded", "restore-row":
-		return splitCommand(l)
 	case "recover":
 		return s.recovery(l)
 	case "recreate": // PARTITION@EPOCH NODE, and so on
