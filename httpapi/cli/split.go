@@ -36,8 +36,10 @@ halves the partition again.`,
 			return err
 		}
 		id, slot := ids[0], fsm.Slot(at)
-		if parts := s.Partitions.Partitions; !cmd.Flags().Changed("at") && int(id) < len(parts) {
-			slot = fsm.Slot((int(parts[id].Slots[0]) + int(parts[id].Slots[1]) + 1) / 2)
+		for _, p := range s.Partitions.Partitions {
+			if p.ID == id && !cmd.Flags().Changed("at") {
+				slot = fsm.Slot((int(p.Slots[0]) + int(p.Slots[1]) + 1) / 2)
+			}
 		}
 		split, err := c.Admin().Split(ctx, id, slot)
 		if fsm.KindOf(err) == fsm.OutcomeUnknown {

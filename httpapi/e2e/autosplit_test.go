@@ -47,14 +47,15 @@ func TestSplitBySize(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.awaitSplit(placement.SplitSize, settleWithin, func() {})
-	c.mustCLI("partitions", "split", "1")
-	c.mustCLI("partitions", "split", "1", "--at", "49152") // a retry
+	c.mustCLI("partitions", "split", "0", "--at", "100")
+	c.mustCLI("partitions", "split", "0", "--at", "100") // a retry
 	c.awaitSplit(placement.SplitManual, settleWithin, func() {})
+	c.mustCLI("partitions", "split", "1")
 	parts, teams := c.partitionTable(), 0
 	for _, p := range parts {
 		teams += p.Teams
 	}
-	if len(parts) != 3 || teams != placement.MaxTeams+1 {
+	if len(parts) != 4 || parts[3].Slots[0] != fsm.Slots*3/4 || teams != placement.MaxTeams+1 {
 		t.Errorf("%d teams in %+v", teams, parts)
 	}
 }
@@ -83,7 +84,7 @@ func TestSplitByLoad(t *testing.T) {
 			t.Fatalf("%v, %+v", err, r)
 		}
 	})
-	if parts := c.partitionTable(); len(parts) != 4 || parts[3].Slots[0] < hotSlots/4 || parts[3].Slots[0] > hotSlots*3/4 {
-		t.Errorf("want a fourth partition that begins near slot %d: %+v", hotSlots/2, parts)
+	if parts := c.partitionTable(); len(parts) != 4 || parts[1].Slots[0] < hotSlots/4 || parts[1].Slots[0] > hotSlots*3/4 {
+		t.Errorf("want four partitions, of which the second begins near slot %d: %+v", hotSlots/2, parts)
 	}
 }
