@@ -173,16 +173,6 @@ func (b *boards) move(before, after standing) {
 	}
 }
 
-// rebuildBoards is needed when the rules change, since every key may differ.
-func (h *hunt) rebuildBoards() {
-	h.boards = boards{all: newBoard()}
-	h.unlisted = boards{unlisted: true, all: newBoard()}
-	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
-		h.move(standing{}, h.standing(t))
-		return true
-	})
-}
-
 // of returns the overall leaderboard for "", and nil for an empty division.
 func (b *boards) of(division string) *board {
 	if division == "" {

@@ -166,6 +166,15 @@ func BenchmarkLargePartition(b *testing.B) {
 			rules.Clues[0].Points = int64(version)
 			applyOne(b, m, partition.InstallHunt("h", 1, version, rules.Encode()))
 		}},
+		{"install a new ranking", func() {
+			rules := workloadRules()
+			version++
+			rules.Ranking[0] = Criterion(version % 2)
+			applyOne(b, m, partition.InstallHunt("h", 1, version, rules.Encode()))
+		}},
+		{"feed", func() {
+			_, _ = m.Feed(fsm.HuntRef{ID: "h", Incarnation: 1}, FeedQuery{}, 100, func(string) bool { return true })
+		}},
 		{"restore", func() {
 			if _, err := restore(bytes.NewReader(image)); err != nil {
 				b.Fatal(err)
@@ -177,5 +186,40 @@ func BenchmarkLargePartition(b *testing.B) {
 				op.run()
 			}
 		})
+	}
+}
+
+// BenchmarkSplit halves a partition of 100,000 teams and a million submissions. It is played rather
+// than restored, because a restore leaves the teams in the order of their addresses.
+func BenchmarkSplit(b *testing.B) {
+	for range b.N {
+		b.StopTimer()
+		w, m := newWorkload(b, 100_000)
+		applyAll(b, m, w.entries(10*w.teams, 1000, w.submit))
+		runtime.GC()
+		b.StartTimer()
+		if r := applyOne(b, m, partition.Split(1, m.Info().Range, fsm.Slots/2)); r.Err != nil {
+			b.Fatal(r.Err)
+		}
+	}
+}
+
+// TestSubmissionCost guards the memory that every replica spends on a submission.
+func TestSubmissionCost(t *testing.T) {
+	if testing.CoverMode() != "" {
+		t.Skip("coverage prevents inlining, and so adds allocations")
+	}
+	const runs, size = 50, 100
+	w, m := newWorkload(t, 200)
+	entries := w.entries((runs+1)*size, size, w.submit)
+	allocations := testing.AllocsPerRun(runs, func() {
+		applyAll(t, m, entries[:1])
+		entries = entries[1:]
+	})
+	if allocations > 7*size {
+		t.Errorf("a submission takes %.1f allocations", allocations/size)
+	}
+	if perTeam, perSubmission := footprint(t, 2_000, 20); perTeam > 1_100 || perSubmission > 125 {
+		t.Errorf("a team takes %.0f bytes, and a submission %.0f", perTeam, perSubmission)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"cairn/fsm"
 	"cairn/fsm/partition"
 )
 
@@ -19,6 +20,11 @@ func FuzzDecode(f *testing.F) {
 		f.Add(b.Bytes())
 	}
 	seed := bytes.Clone(b.Bytes())
+	b.Reset()
+	for _, c := range []*partition.Command{partition.Split(1, goldenMachine(f).Info().Range, fsm.Slots/2), partition.FinishSplit(1)} {
+		b.Add(epoch, c)
+		f.Add(bytes.Clone(b.Bytes()))
+	}
 	f.Fuzz(func(t *testing.T, entry []byte) {
 		cmds, err := partition.Decode(entry)
 		if err != nil {
@@ -111,6 +117,10 @@ func FuzzReadAnswers(f *testing.F) {
 func FuzzRestore(f *testing.F) {
 	f.Add(snapshot(f, newMachine().Freeze()))
 	f.Add(snapshot(f, goldenMachine(f).Freeze()))
+	for _, m := range []*machine{goldenMachine(f), populated(f, 4, 4)} {
+		applyOne(f, m, partition.Split(1, m.Info().Range, fsm.Slots/2))
+		f.Add(snapshot(f, m.Freeze()))
+	}
 	f.Fuzz(func(t *testing.T, image []byte) {
 		m, err := restore(bytes.NewReader(image))
 		if err != nil {
@@ -123,5 +133,12 @@ func FuzzRestore(f *testing.F) {
 		m.Stats("h", 300)
 		_, _ = m.Team("h", 300, "red")
 		_, _ = m.Submissions("h", 300, "red", 0, 10)
+		if out, splitting := m.Outgoing(); splitting {
+			applyOne(t, m, partition.FinishSplit(out.Split))
+		}
+		applyOne(t, m, partition.Split(2, m.Info().Range, m.Info().Range.Last/2))
+		if again, err := restore(bytes.NewReader(snapshot(t, m.Freeze()))); err != nil || again.Hash() != m.Hash() {
+			t.Fatalf("after a split, the snapshot restores to a different state (%v)", err)
+		}
 	})
 }

@@ -32,7 +32,7 @@ type hunt struct {
 	encoded []byte // of durable
 
 	teams    *btree.Map[fsm.TeamID, *team]
-	deleted  btree.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in teams
+	deleted  *btree.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in teams
 	boards   boards
 	unlisted boards
 	tally    tally
@@ -108,8 +108,7 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 
 func emptyHunt() *hunt {
 	h := &hunt{ruleset: ruleset{number: map[fsm.ClueID]uint32{}}, teams: btree.NewMap[fsm.TeamID, *team](0)}
-	h.joinCodes = btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
-	h.inbox = newInbox()
+	h.deleted, h.joinCodes, h.inbox = new(btree.Map[fsm.TeamID, *deleted]), newJoinIndex(), newInbox()
 	return h
 }
 
@@ -149,15 +148,15 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 		h.number[id] = uint32(len(h.durable.dict))
 		h.durable.dict, h.durable.kept = append(h.durable.dict, id), append(h.durable.kept, 0)
 	}
+	before := h.ruleset
 	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
 		h.durable.opened = now
 	}
-	previous := h.rules
 	h.version, h.rules = version, rules
 	h.indexRules()
-	h.installGates(previous, now)
+	h.installGates(before.rules, now)
 	h.encoded = marshal(&h.durable)
-	h.rescore()
+	h.rescoreFrom(&before)
 	return nil, nil
 }
 

@@ -3,6 +3,8 @@ package game
 import (
 	"strings"
 
+	"github.com/tidwall/btree"
+
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -84,6 +86,10 @@ type joinEntry struct {
 
 func (a joinEntry) less(b joinEntry) bool {
 	return a.code < b.code || a.code == b.code && a.team < b.team
+}
+
+func newJoinIndex() *btree.BTreeG[joinEntry] {
+	return btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
 }
 
 func (h *hunt) setJoinCode(t *team, code JoinCode) {

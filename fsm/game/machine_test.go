@@ -50,6 +50,9 @@ func TestModel(t *testing.T) {
 			if rapid.IntRange(0, 3).Draw(t, "freeze") == 0 {
 				m.Freeze() // exercises copy-on-write
 			}
+			if naive.started && rapid.IntRange(0, 7).Draw(t, "split") == 7 {
+				m = splitWithModel(t, m, naive, gen.pick)
+			}
 		}
 		if err := m.Check(); err != nil {
 			t.Fatal(err)

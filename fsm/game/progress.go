@@ -120,6 +120,14 @@ func (pt *progressTable) expand(r *progressRow) (p progress) {
 	return p
 }
 
+// attempts is a faster expand(r).attempts.
+func (pt *progressTable) attempts(r *progressRow) uint32 {
+	if r.overflows {
+		return pt.expand(r).attempts
+	}
+	return uint32(r.attempts)
+}
+
 // set replaces the progress on p's clue.
 func (pt *progressTable) set(p progress) {
 	row := p.row()

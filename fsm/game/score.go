@@ -131,21 +131,39 @@ func (h *hunt) revalue(t *team) {
 // rescore derives all scores, statistics and leaderboards from the installed rules.
 func (h *hunt) rescore() {
 	h.tally = newTally(&h.ruleset)
+	h.boards, h.unlisted = boards{all: newBoard()}, boards{unlisted: true, all: newBoard()}
 	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
-		for i := range t.clues.rows {
-			if row := &t.clues.rows[i]; row.solved {
-				p := t.clues.expand(row)
-				ranked, award := h.scoring.value(t, &p)
-				row.ranked, row.award = ranked, int32(award)
-			}
-		}
-		t.totals = h.scoring.total(t, never)
-		if h.tally.newest = max(h.tally.newest, t.changedAt); t.competes() {
-			h.countTeam(t, 1)
-		}
+		h.rescoreTeam(t, standing{})
 		return true
 	})
-	h.rebuildBoards()
+}
+
+// rescoreFrom is rescore after the installed rules have replaced others. Most versions, such as a
+// pause or a corrected text, move few rows, so it keeps the leaderboards.
+func (h *hunt) rescoreFrom(previous *ruleset) {
+	if previous.rules == nil || !slices.Equal(previous.rules.Ranking, h.rules.Ranking) {
+		h.rescore()
+		return
+	}
+	h.tally = newTally(&h.ruleset)
+	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+		h.rescoreTeam(t, previous.standing(t))
+		return true
+	})
+}
+
+// rescoreTeam values t's solves, adds t to the statistics, and moves its row from where it was.
+func (h *hunt) rescoreTeam(t *team, was standing) {
+	for i := range t.clues.rows {
+		if row := &t.clues.rows[i]; row.solved {
+			p := t.clues.expand(row)
+			ranked, award := h.scoring.value(t, &p)
+			row.ranked, row.award = ranked, int32(award)
+		}
+	}
+	t.totals = h.scoring.total(t, never)
+	h.count(t)
+	h.move(was, h.standing(t))
 }
 
 // updateTotals is called once the events of rec are folded.

@@ -10,44 +10,79 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Split implements partition.Hunt. A team's own state moves as it is. What is derived from several
-// teams is rebuilt in both halves.
+// Split implements partition.Hunt. A team's own state moves as it is. The indexes are divided in
+// order, without a search, and only the statistics are counted again.
 func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	child := h.withoutTeams()
-	owner := func(id fsm.TeamID) *hunt {
-		if moves(id) {
-			return child
-		}
-		return h
-	}
-	teams, tombstones, claims := h.teams, h.deleted, h.claims
-	h.teams, h.deleted, h.claims = btree.NewMap[fsm.TeamID, *team](0), btree.Map[fsm.TeamID, *deleted]{}, nil
-	teams.Scan(func(id fsm.TeamID, t *team) bool {
-		half := owner(id)
-		if half.teams.Load(id, t); half == h {
-			return true
-		}
-		code := t.joinCode
-		h.setJoinCode(t, 0)
-		child.setJoinCode(t, code)
-		h.inbox.remove(t)
-		for i := range t.items {
-			t.items[i].indexed = ItemKey{}
-		}
-		child.inbox.update(t)
-		return true
-	})
-	tombstones.Scan(func(id fsm.TeamID, d *deleted) bool {
-		owner(id).deleted.Load(id, d)
-		return true
-	})
-	for _, c := range claims {
-		half := owner(c.team)
-		half.claims = append(half.claims, c)
-	}
-	h.rescore()
-	child.rescore()
+	h.teams, child.teams = splitMap(h.teams, moves)
+	h.deleted, child.deleted = splitMap(h.deleted, moves)
+	h.joinCodes, child.joinCodes = splitTree(h.joinCodes, newJoinIndex, func(e joinEntry) bool { return moves(e.team) })
+	h.boards, child.boards = h.boards.split(moves)
+	h.unlisted, child.unlisted = h.unlisted.split(moves)
+	h.inbox, child.inbox = h.inbox.split(moves)
+	child.claims = slices.DeleteFunc(slices.Clone(h.claims), func(c claim) bool { return !moves(c.team) })
+	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool { return moves(c.team) })
+	h.recount()
+	child.recount()
 	return child
+}
+
+func splitMap[V any](m *btree.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (kept, moved *btree.Map[fsm.TeamID, V]) {
+	kept, moved = new(btree.Map[fsm.TeamID, V]), new(btree.Map[fsm.TeamID, V])
+	m.Scan(func(id fsm.TeamID, v V) bool {
+		if moves(id) {
+			moved.Load(id, v)
+		} else {
+			kept.Load(id, v)
+		}
+		return true
+	})
+	return kept, moved
+}
+
+func splitTree[T any](tree *btree.BTreeG[T], empty func() *btree.BTreeG[T], moves func(T) bool) (kept, moved *btree.BTreeG[T]) {
+	kept, moved = empty(), empty()
+	tree.Scan(func(item T) bool {
+		if moves(item) {
+			moved.Load(item)
+		} else {
+			kept.Load(item)
+		}
+		return true
+	})
+	return kept, moved
+}
+
+func (b *boards) split(moves func(fsm.TeamID) bool) (kept, moved boards) {
+	rowMoves := func(p Place) bool { return moves(p.Team) }
+	kept.unlisted, moved.unlisted = b.unlisted, b.unlisted
+	kept.all, moved.all = splitTree(b.all, newBoard, rowMoves)
+	b.divisions.Scan(func(name string, division *board) bool {
+		lower, upper := splitTree(division, newBoard, rowMoves)
+		if lower.Len() > 0 {
+			kept.divisions.Load(name, lower)
+		}
+		if upper.Len() > 0 {
+			moved.divisions.Load(name, upper)
+		}
+		return true
+	})
+	return kept, moved
+}
+
+func (x *inbox) split(moves func(fsm.TeamID) bool) (kept, moved inbox) {
+	kept, moved = newInbox(), newInbox()
+	x.keys.Scan(func(key ItemKey) bool {
+		half := &kept
+		if moves(key.Team) {
+			half = &moved
+		}
+		if half.keys.Load(key); !key.Closed {
+			half.open[key.Kind]++
+		}
+		return true
+	})
+	return kept, moved
 }
 
 // withoutTeams returns a hunt with the same rules, which shares nothing that Install modifies.

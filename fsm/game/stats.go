@@ -113,6 +113,22 @@ func (f *firstSolves) remove(s FirstSolve) bool {
 	return known
 }
 
+// recount derives the statistics from the teams.
+func (h *hunt) recount() {
+	h.tally = newTally(&h.ruleset)
+	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+		h.count(t)
+		return true
+	})
+}
+
+// count adds a team, whether or not it competes, to new statistics.
+func (h *hunt) count(t *team) {
+	if h.tally.newest = max(h.tally.newest, t.changedAt); t.competes() {
+		h.countTeam(t, 1)
+	}
+}
+
 // countTeam adds (sign 1) or removes (sign -1) a team that has started or stopped
 // competing.
 func (h *hunt) countTeam(t *team, sign int) {
@@ -121,9 +137,9 @@ func (h *hunt) countTeam(t *team, sign int) {
 		h.tally.verdicts[v] += sign * int(n)
 	}
 	var lost []uint32
-	for p := range t.clues.all() {
-		if h.tally.clues[p.clue].add(t.id, &p, sign) {
-			lost = append(lost, p.clue)
+	for i := range t.clues.rows {
+		if row := &t.clues.rows[i]; h.tally.clues[row.clue].add(t.id, row, t.clues.attempts(row), sign) {
+			lost = append(lost, uint32(row.clue))
 		}
 	}
 	h.findFirstSolves(lost...)
@@ -132,16 +148,16 @@ func (h *hunt) countTeam(t *team, sign int) {
 // countProgress accounts for a change in the progress of a competing team.
 func (h *hunt) countProgress(t *team, before, after *progress) {
 	c := &h.tally.clues[after.clue]
-	lost := c.add(t.id, before, -1)
-	c.add(t.id, after, 1)
+	lost := c.add(t.id, new(before.row()), before.attempts, -1)
+	c.add(t.id, new(after.row()), after.attempts, 1)
 	if lost && !after.ranked {
 		h.findFirstSolves(after.clue)
 	}
 }
 
 // add counts a team's progress, and reports whether that removed one of the first solves.
-func (c *clueTally) add(id fsm.TeamID, p *progress, sign int) (lostFirst bool) {
-	c.attempts += sign * int(p.attempts)
+func (c *clueTally) add(id fsm.TeamID, p *progressRow, attempts uint32, sign int) (lostFirst bool) {
+	c.attempts += sign * int(attempts)
 	if p.solved {
 		c.solved += sign
 	}

@@ -217,8 +217,7 @@ func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (o
 		h.teams.Scan(func(id fsm.TeamID, t *team) bool {
 			for i := range t.clues.rows {
 				if row := &t.clues.rows[i]; row.counts(cutoff) && t.competes() {
-					p := t.clues.expand(row)
-					clues[p.clue].add(id, &p, 1)
+					clues[row.clue].add(id, row, 0, 1)
 				}
 			}
 			return true

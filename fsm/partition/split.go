@@ -85,23 +85,23 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 	if h.incarnation == 0 {
 		return &child
 	}
-	teams, refs := h.teams, h.blobs.refs
-	for _, half := range []*hunt{h, &child} {
-		half.teams, half.blobs, half.bytes = make(map[fsm.TeamID]*Journal, len(teams)/2), newBlobs(), 0
-	}
-	owner := func(id fsm.TeamID) *hunt {
+	child.teams, child.bytes = make(map[fsm.TeamID]*Journal, len(h.teams)/2), 0
+	for id, j := range h.teams {
 		if moves(id) {
-			return &child
+			delete(h.teams, id)
+			child.teams[id] = j
+			child.bytes += int64(len(j.log))
 		}
-		return h
 	}
-	for id, j := range teams {
-		half := owner(id)
-		half.teams[id] = j
-		half.bytes += int64(len(j.log))
-	}
+	h.bytes -= child.bytes
+	refs := h.blobs.refs
+	h.blobs, child.blobs = newBlobs(), newBlobs()
 	refs.Scan(func(b Blob) bool {
-		owner(b.Owner).blobs.add(b)
+		if moves(b.Owner) {
+			child.blobs.add(b)
+		} else {
+			h.blobs.add(b)
+		}
 		return true
 	})
 	child.state = h.state.Split(moves)

@@ -1,0 +1,236 @@
+package game
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"maps"
+	"reflect"
+	"slices"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// split applies a split at a slot and returns the child. Unless restore is set, that is the machine
+// that the split has built in memory.
+func (m *machine) split(t fataler, at fsm.Slot, restore bool) *machine {
+	id := uint64(at)
+	var b batch
+	b.Add(m.LogTime(), partition.Split(id, m.Info().Range, at))
+	if results, err := m.Apply(b.Bytes()); err != nil || results[0].Err != nil {
+		t.Fatalf("splitting at %d: %v, %v", at, results, err)
+	}
+	if err := m.Check(); err != nil { // of both halves
+		t.Fatalf("after a split at %d: %v", at, err)
+	}
+	frozen, child := m.Child(id, m.Info().Partition)
+	if restore {
+		var image bytes.Buffer
+		_, _ = frozen.WriteTo(&image)
+		var err error
+		if child, err = partition.Restore(NewHunt, &image); err != nil {
+			t.Fatalf("restoring the child: %v", err)
+		}
+	}
+	b.Reset()
+	b.Add(m.LogTime(), partition.FinishSplit(id))
+	if _, err := m.Apply(b.Bytes()); err != nil {
+		t.Fatalf("finishing the split: %v", err)
+	}
+	return &machine{child, Query(child)}
+}
+
+type fataler interface{ Fatalf(string, ...any) }
+
+// splitWithModel splits m, and continues with one half, to which it also restricts the model.
+func splitWithModel(t fataler, m *machine, naive *model, pick func(int) int) *machine {
+	slots := m.Info().Range
+	if slots.First == slots.Last {
+		return m
+	}
+	if child := m.split(t, slots.First+1+fsm.Slot(pick(int(slots.Last-slots.First))), false); pick(2) == 0 {
+		m = child
+	}
+	naive.bounds = m.Info().Range
+	for id, h := range naive.hunts {
+		maps.DeleteFunc(h.teams, func(team fsm.TeamID, _ *modelTeam) bool { return !naive.bounds.Contains(fsm.SlotOf(id, team)) })
+	}
+	return m
+}
+
+// TestModelSplits compares half of a partition with a model that has forgotten the other teams.
+func TestModelSplits(t *testing.T) {
+	for seed := range uint64(10) {
+		gen, m, naive := newGenerator(seeded(seed), 2, 10, 400, 30), newMachine(), &model{}
+		for n := 1; n <= 1_500; n++ {
+			now, op := gen.next()
+			if got, want := applyAt(t, m, now, op), naive.apply(now, op); !same(got, want) {
+				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
+			}
+			if n == 800 || n == 1_200 {
+				m = splitWithModel(t, m, naive, gen.pick)
+			}
+			if n >= 800 && n%100 == 0 {
+				compareQueries(t, m, naive)
+			}
+		}
+	}
+}
+
+// halves are the partitions that splits have made of one.
+type halves []*machine
+
+// apply sends a team's command to its owner, and any other to all. The rest get a checkpoint, so
+// that all have the same log time. It returns the results.
+func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (results []partition.Result) {
+	for _, m := range hs {
+		var b batch
+		addressed := !c.NeedsHunt() || m.CheckOwner(c.Hunt, c.Team) == nil
+		if addressed {
+			b.Add(now, c)
+		} else {
+			b.Add(now, partition.Checkpoint())
+		}
+		res, err := m.Apply(b.Bytes())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if res[0].Slots = (fsm.Range{}); addressed {
+			results = append(results, res[0])
+		}
+	}
+	return results
+}
+
+// merged is what a service could learn from all partitions.
+type merged struct {
+	Teams      map[fsm.TeamID][]any
+	Boards     map[string][]Row
+	AsOf       fsm.Time
+	Registered int
+	Competing  int
+	Verdicts   [Verdicts]int
+	Clues      map[fsm.ClueID]ClueStats
+	Items      map[ItemKey]Item
+	OpenItems  int
+	Size       partition.Size
+	Usage      partition.BlobUsage
+}
+
+func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
+	all := merged{Teams: map[fsm.TeamID][]any{}, Boards: map[string][]Row{}, Clues: map[fsm.ClueID]ClueStats{}, Items: map[ItemKey]Item{}}
+	for _, m := range hs {
+		for i := range teams {
+			if id := (&generator{pick: func(int) int { return i }}).team(); m.CheckOwner(ref.ID, id) == nil {
+				all.Teams[id] = m.teamQueries(ref, id)
+			}
+		}
+		for _, division := range []string{"", "north", "south"} {
+			for name, page := range map[string]Page{
+				"listed " + division:   m.Board(ref.ID, ref.Incarnation, division, nil, teams),
+				"unlisted " + division: m.Unlisted(ref.ID, ref.Incarnation, division, nil, teams),
+			} {
+				all.Boards[name], all.AsOf = append(all.Boards[name], page.Rows...), max(all.AsOf, page.AsOf)
+				slices.SortFunc(all.Boards[name], func(a, b Row) int { return a.Compare(b.Place) })
+			}
+		}
+		all.addStats(m.Stats(ref.ID, ref.Incarnation))
+		for _, closed := range []bool{false, true} {
+			page := m.Inbox(ref, InboxQuery{Closed: closed, Limit: 1_000})
+			all.OpenItems += page.Open
+			for _, item := range page.Items {
+				all.Items[item.Key] = item
+			}
+		}
+		size, usage := m.Size(), m.TeamBlobUsage(ref)
+		all.Size = partition.Size{Teams: all.Size.Teams + size.Teams, Bytes: all.Size.Bytes + size.Bytes}
+		all.Usage = partition.BlobUsage{Files: all.Usage.Files + usage.Files, Bytes: all.Usage.Bytes + usage.Bytes}
+	}
+	return all
+}
+
+func (m *machine) teamQueries(ref fsm.HuntRef, id fsm.TeamID) []any {
+	team, err := m.Team(ref.ID, ref.Incarnation, id)
+	tail, _ := m.Tail(ref.ID, ref.Incarnation, id, 0, partition.MaxRecords) // also of a tombstone
+	byCode, _ := m.TeamByJoinCode(ref.ID, ref.Incarnation, deref(team).JoinCode)
+	return []any{deref(team), err, tail, byCode, m.BlobsOwnedBy(ref, id)}
+}
+
+func (all *merged) addStats(s Stats) {
+	all.Registered, all.Competing = all.Registered+s.Registered, all.Competing+s.Teams
+	for v, n := range s.Submissions {
+		all.Verdicts[v] += n
+	}
+	for _, c := range s.Clues {
+		sum := all.Clues[c.ID]
+		if sum.FirstTeam == "" || c.FirstTeam != "" && (FirstSolve{c.FirstSolve, c.FirstTeam}).Compare(FirstSolve{sum.FirstSolve, sum.FirstTeam}) < 0 {
+			sum.FirstSolve, sum.FirstTeam = c.FirstSolve, c.FirstTeam
+		}
+		sum.Solved, sum.Ranked, sum.Attempts = sum.Solved+c.Solved, sum.Ranked+c.Ranked, sum.Attempts+c.Attempts
+		all.Clues[c.ID] = sum
+	}
+}
+
+// TestSplitIsInvisible applies one random history to a partition that never splits and to one that
+// splits repeatedly. Every result, and the merged response to every query, must agree.
+func TestSplitIsInvisible(t *testing.T) {
+	const teams = 12
+	moved := map[string]int{}
+	for seed := range uint64(12) {
+		h := &history{machine: newMachine(), gen: newGenerator(seeded(seed), 1, teams, 400, 1_000)}
+		whole, parts := halves{h.machine}, halves{newMachine()}
+		for n := 1; n <= 2_000; n++ {
+			_, op := h.next()
+			// No two commands have the same time. A partition without teams keeps no past gates, which
+			// matters only to a team that registers in the microsecond of an installation.
+			now, c := max(h.gen.now, h.LogTime()+1), encode(op)
+			if c.ForTeam() && h.gen.one(20) {
+				photo := partition.Blob{Hash: sha256.Sum256([]byte{byte(h.gen.pick(9))}), Owner: c.Team, Size: 100}
+				c = partition.AddBlob(h.ref, photo, partition.BlobUsage{Files: 3, Bytes: 1_000})
+			}
+			want := whole.apply(t, now, c)
+			for _, got := range parts.apply(t, now, c) {
+				if !reflect.DeepEqual(got, want[0]) {
+					t.Fatalf("seed %d, %T %+v: got %+v, want %+v", seed, op, op, got, want[0])
+				}
+			}
+			if n%400 == 0 {
+				parent := parts[h.gen.pick(len(parts))]
+				slots := parent.Info().Range
+				child := parent.split(t, slots.First+(slots.Last-slots.First)/2, h.gen.one(4))
+				parts = append(parts, child)
+				countMoved(moved, child, h.ref)
+			}
+			if n >= 400 && n%50 == 0 {
+				if got, want := parts.merge(h.ref, teams), whole.merge(h.ref, teams); !reflect.DeepEqual(got, want) {
+					t.Fatalf("seed %d, after %d commands:\n got %+v\nwant %+v", seed, n, got, want)
+				}
+			}
+		}
+		for _, m := range parts {
+			if err := m.Check(); err != nil {
+				t.Fatalf("seed %d: %v", seed, err)
+			}
+		}
+	}
+	for _, what := range []string{"teams", "tombstones", "claims", "items", "join codes", "divisions", "past gates", "blobs"} {
+		if moved[what] < 3 {
+			t.Errorf("the splits have moved only %d %s", moved[what], what)
+		}
+	}
+}
+
+func countMoved(moved map[string]int, child *machine, ref fsm.HuntRef) {
+	h := child.hunt(ref.ID, ref.Incarnation)
+	if h == nil {
+		return
+	}
+	for what, n := range map[string]int{
+		"teams": h.teams.Len(), "tombstones": h.deleted.Len(), "claims": len(h.claims), "items": h.inbox.keys.Len(),
+		"join codes": h.joinCodes.Len(), "divisions": h.boards.divisions.Len(), "past gates": len(h.durable.revisions),
+		"blobs": int(child.TeamBlobUsage(ref).Files),
+	} {
+		moved[what] += n
+	}
+}
