@@ -132,10 +132,9 @@ func (h *hunt) revalue(t *team) {
 func (h *hunt) rescore() {
 	h.tally = newTally(&h.ruleset)
 	h.boards, h.unlisted = boards{all: newBoard()}, boards{unlisted: true, all: newBoard()}
-	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+	for t := range h.allTeams() {
 		h.rescoreTeam(t, standing{})
-		return true
-	})
+	}
 }
 
 // rescoreFrom is rescore after the installed rules have replaced others. Most versions, such as a
@@ -146,10 +145,9 @@ func (h *hunt) rescoreFrom(previous *ruleset) {
 		return
 	}
 	h.tally = newTally(&h.ruleset)
-	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+	for t := range h.allTeams() {
 		h.rescoreTeam(t, previous.standing(t))
-		return true
-	})
+	}
 }
 
 // rescoreTeam values t's solves, adds t to the statistics, and moves its row from where it was.

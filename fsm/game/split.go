@@ -16,7 +16,7 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	child := h.withoutTeams()
 	h.teams, child.teams = splitMap(h.teams, moves)
 	h.deleted, child.deleted = splitMap(h.deleted, moves)
-	h.joinCodes, child.joinCodes = splitTree(h.joinCodes, newJoinIndex, func(e joinEntry) bool { return moves(e.team) })
+	h.joinCodes, child.joinCodes = splitTree(h.joinCodes, newJoinIndex, func(e joinEntry) fsm.TeamID { return e.team }, moves)
 	h.boards, child.boards = h.boards.split(moves)
 	h.unlisted, child.unlisted = h.unlisted.split(moves)
 	h.inbox, child.inbox = h.inbox.split(moves)
@@ -40,25 +40,32 @@ func splitMap[V any](m *btree.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (
 	return kept, moved
 }
 
-func splitTree[T any](tree *btree.BTreeG[T], empty func() *btree.BTreeG[T], moves func(T) bool) (kept, moved *btree.BTreeG[T]) {
+func splitTree[T any](tree *btree.BTreeG[T], empty func() *btree.BTreeG[T], team func(T) fsm.TeamID, moves func(fsm.TeamID) bool) (kept, moved *btree.BTreeG[T]) {
 	kept, moved = empty(), empty()
-	tree.Scan(func(item T) bool {
-		if moves(item) {
+	loadIDs := func(group []T) (sum int) {
+		for _, item := range group {
+			if id := team(item); id != "" {
+				sum += int(id[0])
+			}
+		}
+		return sum
+	}
+	for item := range prefetched(tree.Scan, loadIDs) {
+		if moves(team(item)) {
 			moved.Load(item)
 		} else {
 			kept.Load(item)
 		}
-		return true
-	})
+	}
 	return kept, moved
 }
 
 func (b *boards) split(moves func(fsm.TeamID) bool) (kept, moved boards) {
-	rowMoves := func(p Place) bool { return moves(p.Team) }
+	team := func(p Place) fsm.TeamID { return p.Team }
 	kept.unlisted, moved.unlisted = b.unlisted, b.unlisted
-	kept.all, moved.all = splitTree(b.all, newBoard, rowMoves)
+	kept.all, moved.all = splitTree(b.all, newBoard, team, moves)
 	b.divisions.Scan(func(name string, division *board) bool {
-		lower, upper := splitTree(division, newBoard, rowMoves)
+		lower, upper := splitTree(division, newBoard, team, moves)
 		if lower.Len() > 0 {
 			kept.divisions.Load(name, lower)
 		}

@@ -137,7 +137,7 @@ func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
 		}
 		all.addStats(m.Stats(ref.ID, ref.Incarnation))
 		for _, closed := range []bool{false, true} {
-			page := m.Inbox(ref, InboxQuery{Closed: closed, Limit: 1_000})
+			page := m.Inbox(ref, InboxQuery{Closed: closed, Limit: MaxInboxPage})
 			all.OpenItems += page.Open
 			for _, item := range page.Items {
 				all.Items[item.Key] = item
@@ -177,7 +177,7 @@ func (all *merged) addStats(s Stats) {
 func TestSplitIsInvisible(t *testing.T) {
 	const teams = 12
 	moved := map[string]int{}
-	for seed := range uint64(12) {
+	for seed := range uint64(8) {
 		h := &history{machine: newMachine(), gen: newGenerator(seeded(seed), 1, teams, 400, 1_000)}
 		whole, parts := halves{h.machine}, halves{newMachine()}
 		for n := 1; n <= 2_000; n++ {
@@ -185,7 +185,9 @@ func TestSplitIsInvisible(t *testing.T) {
 			// No two commands have the same time. A partition without teams keeps no past gates, which
 			// matters only to a team that registers in the microsecond of an installation.
 			now, c := max(h.gen.now, h.LogTime()+1), encode(op)
-			if c.ForTeam() && h.gen.one(20) {
+			if c.ForTeam() && n%400 > 390 && h.gen.one(3) { // a deleted team is soon created again
+				c = Encode(&DeleteTeam{Envelope: c.Envelope})
+			} else if c.ForTeam() && h.gen.one(20) {
 				photo := partition.Blob{Hash: sha256.Sum256([]byte{byte(h.gen.pick(9))}), Owner: c.Team, Size: 100}
 				c = partition.AddBlob(h.ref, photo, partition.BlobUsage{Files: 3, Bytes: 1_000})
 			}

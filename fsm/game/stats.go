@@ -116,10 +116,9 @@ func (f *firstSolves) remove(s FirstSolve) bool {
 // recount derives the statistics from the teams.
 func (h *hunt) recount() {
 	h.tally = newTally(&h.ruleset)
-	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+	for t := range h.allTeams() {
 		h.count(t)
-		return true
-	})
+	}
 }
 
 // count adds a team, whether or not it competes, to new statistics.
@@ -176,16 +175,15 @@ func (h *hunt) findFirstSolves(clues ...uint32) {
 	if len(clues) == 0 {
 		return
 	}
-	h.teams.Scan(func(id fsm.TeamID, t *team) bool {
+	for t := range h.allTeams() {
 		if t.competes() {
 			for _, n := range clues {
 				if p := t.progress(n); p.ranked {
-					h.tally.clues[n].first.offer(FirstSolve{p.solvedAt, id})
+					h.tally.clues[n].first.offer(FirstSolve{p.solvedAt, t.id})
 				}
 			}
 		}
-		return true
-	})
+	}
 }
 
 func (h *hunt) stats() Stats {

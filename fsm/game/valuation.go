@@ -158,10 +158,10 @@ func (v *valuer) page(unlisted bool, division string, after *Place, limit int) P
 		slices.SortFunc(page.Rows, func(a, b Row) int { return a.Compare(b.Place) })
 		page.Rows = page.Rows[:min(limit, len(page.Rows))]
 	}
-	v.h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+	for t := range v.h.allTeams() {
 		t, s := v.visible(t)
 		if page.observe(t, s); !s.competes || s.listed == unlisted || division != "" && division != s.division {
-			return true
+			continue
 		}
 		switch page.Total++; {
 		case after != nil && !after.Less(s.place):
@@ -174,20 +174,18 @@ func (v *valuer) page(unlisted bool, division string, after *Place, limit int) P
 				worst = new(page.Rows[limit-1].Place)
 			}
 		}
-		return true
-	})
+	}
 	keepBest()
 	return page.finish(v.h)
 }
 
 // better is Reader.Better under the valuation.
 func (v *valuer) better(p Place) (n int) {
-	v.h.teams.Scan(func(id fsm.TeamID, t *team) bool {
-		if _, s := v.visible(t); s.listed && id != p.Team && s.place.Key.Less(p.Key) {
+	for t := range v.h.allTeams() {
+		if _, s := v.visible(t); s.listed && t.id != p.Team && s.place.Key.Less(p.Key) {
 			n++
 		}
-		return true
-	})
+	}
 	return n
 }
 
@@ -214,14 +212,13 @@ func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (o
 	clues := h.tally.clues
 	if cutoff != 0 {
 		clues = newTally(&h.ruleset).clues
-		h.teams.Scan(func(id fsm.TeamID, t *team) bool {
+		for t := range h.allTeams() {
 			for i := range t.clues.rows {
 				if row := &t.clues.rows[i]; row.counts(cutoff) && t.competes() {
-					clues[row.clue].add(id, row, 0, 1)
+					clues[row.clue].add(t.id, row, 0, 1)
 				}
 			}
-			return true
-		})
+		}
 	}
 	for i, n := range h.numbers {
 		if c, rule := &clues[n], &h.rules.Clues[i]; c.ranked > 0 {
