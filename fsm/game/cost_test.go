@@ -206,9 +206,6 @@ func BenchmarkSplit(b *testing.B) {
 
 // TestSubmissionCost guards the memory that every replica spends on a submission.
 func TestSubmissionCost(t *testing.T) {
-	if testing.CoverMode() != "" {
-		t.Skip("coverage prevents inlining, and so adds allocations")
-	}
 	const runs, size = 50, 100
 	w, m := newWorkload(t, 200)
 	entries := w.entries((runs+1)*size, size, w.submit)

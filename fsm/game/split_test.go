@@ -177,7 +177,7 @@ func (all *merged) addStats(s Stats) {
 func TestSplitIsInvisible(t *testing.T) {
 	const teams = 12
 	moved := map[string]int{}
-	for seed := range uint64(8) {
+	for seed := range uint64(14) {
 		h := &history{machine: newMachine(), gen: newGenerator(seeded(seed), 1, teams, 400, 1_000)}
 		whole, parts := halves{h.machine}, halves{newMachine()}
 		for n := 1; n <= 2_000; n++ {

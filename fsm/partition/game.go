@@ -27,7 +27,7 @@ type Hunt interface {
 
 	// Fold updates derived state with the last record of a team's journal. It
 	// returns an error if the record contradicts the preceding ones or is later
-	// than now. The hunt may keep j for reading.
+	// than now. The hunt may keep j for reading, and set its Derived and marks.
 	Fold(now fsm.Time, team fsm.TeamID, j *Journal) error
 
 	// Forget removes a team from the derived state, as if none of its records had

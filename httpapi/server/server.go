@@ -18,7 +18,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
@@ -51,8 +50,7 @@ type Observer interface {
 // Run runs a node until ctx is canceled, the node leaves the cluster, or a component fails. It
 // returns nil after a clean shutdown.
 func Run(ctx context.Context, conf Config, observer Observer) error {
-	// Set GOMEMLIMIT to 90% of the cgroup's memory limit, unless the operator has set it.
-	memlimit.Set() //nolint:errcheck // without cgroups there is no limit to apply
+	tuneRuntime(conf)
 	objects, err := openObjectStore(ctx, conf)
 	if err != nil {
 		return err

@@ -1,0 +1,29 @@
+package server
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"sync"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+)
+
+// gcPercent is the default of GOGC. Most of a busy node's heap is journals, which have no pointers
+// and cost the collector little, so Go's default of 100 would spend much memory to save little CPU.
+const gcPercent = 50
+
+// tuneRuntime sets the defaults of the Go runtime for a node. GOGC and GOMEMLIMIT override them.
+func tuneRuntime(conf Config) {
+	// GOMEMLIMIT becomes 90% of the cgroup's memory limit.
+	memlimit.Set() //nolint:errcheck // without cgroups there is no limit to apply
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+	if conf.Debug == "" {
+		disableHeapProfile()
+	}
+}
+
+// disableHeapProfile saves the memory of a profile that only the debug port can serve.
+var disableHeapProfile = sync.OnceFunc(func() { runtime.MemProfileRate = 0 })
