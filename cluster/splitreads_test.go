@@ -1,8 +1,12 @@
 package cluster
 
 import (
+	"archive/zip"
+	"bytes"
 	"context"
 	"fmt"
+	"io/fs"
+	"math/rand/v2"
 	"reflect"
 	"sync"
 	"sync/atomic"
@@ -53,7 +57,7 @@ func (s *sim) populate(teams int) {
 		all.Go(func() {
 			for i := first; i < teams; i += workers {
 				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"}
-				_, _, err := s.live(0).CreateTeam(s.t.Context(), &fsmgame.CreateTeam{Envelope: envelope, Name: "T"})
+				_, _, err := s.live(0).CreateTeam(s.t.Context(), &fsmgame.CreateTeam{Envelope: envelope, Name: "T", JoinCode: fsmgame.NewJoinCode(h.ID, team(i), rand.Uint64())})
 				if err == nil {
 					_, err = s.submit(0, h.Ref(), team(i), "a", []string{"yes", "maybe", "no"}[i%3], "k")
 				}
@@ -111,6 +115,17 @@ var readsOfAllPartitions = map[string]func(context.Context, *game.Session) (any,
 	"inbox": func(ctx context.Context, s *game.Session) (any, error) {
 		items, open, err := s.Inbox().List(ctx, fsmgame.InboxQuery{Limit: 1000}, Strong)
 		return []any{items, open}, err
+	},
+	"export": func(ctx context.Context, s *game.Session) (any, error) {
+		var out bytes.Buffer
+		if err := s.Archives().Export(ctx, &out, true); err != nil {
+			return nil, err
+		}
+		files, err := zip.NewReader(bytes.NewReader(out.Bytes()), int64(out.Len()))
+		if err != nil {
+			return nil, err
+		}
+		return fs.ReadFile(files, "events.ndjson")
 	},
 	"audit log": func(ctx context.Context, s *game.Session) (any, error) {
 		return s.Audit(ctx, audit.Query{Action: "team", Limit: 1000}, Strong)
@@ -176,5 +191,16 @@ func TestReadsDuringSplit(t *testing.T) {
 		if n := len(s.live(0).meta.State().Partitions()); n < 20 {
 			t.Errorf("only %d splits occurred", n-1)
 		}
+		s.do("find all teams by their join codes", func(ctx context.Context) error {
+			h, _ := s.live(0).Hunt(ctx, "h")
+			all, _, err := s.live(0).Teams(ctx, h.Ref(), "", teams+1, Default)
+			for i := 0; err == nil && i < teams; i++ {
+				var id fsm.TeamID
+				if id, err = s.live(0).game().Store.TeamByJoinCode(ctx, h.Ref(), all[i].JoinCode); id != all[i].ID {
+					t.Errorf("the code of %s finds %q", all[i].ID, id)
+				}
+			}
+			return err
+		})
 	})
 }
