@@ -58,11 +58,7 @@ func (e *nodeEngine) Read(ctx context.Context, key engine.Key, c engine.Consiste
 
 func (e *nodeEngine) Scatter(ctx context.Context, hunt fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error) error {
 	return e.scheduler.Do(ctx, admission.Request{Class: readClass(c), Hunt: hunt, Partition: admission.AllPartitions}, func() error {
-		return e.client.Cover(ctx, func(row controller.Partition) error {
-			return each(func(query []byte) ([]byte, engine.Staleness, error) {
-				return e.client.ReadPartition(ctx, row, c, query)
-			})
-		})
+		return e.client.Cover(ctx, func(row controller.Partition) error { return each(e.client.PartitionReader(ctx, row, c)) })
 	})
 }
 

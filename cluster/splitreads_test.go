@@ -204,3 +204,23 @@ func TestReadsDuringSplit(t *testing.T) {
 		})
 	})
 }
+
+// TestScanNeedsOneBarrier counts the log entries of a scan in three steps.
+func TestScanNeedsOneBarrier(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const teams = 2*maxPage + 1
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		s.populate(teams)
+		s.do("scan", func(ctx context.Context) error {
+			h, _ := s.live(0).Hunt(ctx, "h")
+			log := s.live(0).replicas.Get(0).Raft()
+			before := log.Last()
+			page, _, err := s.live(0).Board(ctx, h.Ref(), BoardQuery{Unlisted: true, Consistency: Strong})
+			if entries := log.Last() - before; err == nil && (entries != 1 || len(page.Rows) != teams) {
+				t.Errorf("%d rows took %d entries, want %d and 1", len(page.Rows), entries, teams)
+			}
+			return err
+		})
+	})
+}

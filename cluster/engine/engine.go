@@ -84,7 +84,8 @@ type Engine interface {
 	// Read runs a query on the partition that owns the key.
 	Read(ctx context.Context, key Key, c Consistency, query []byte) ([]byte, Staleness, error)
 	// Scatter calls each concurrently, once per partition, and returns the first
-	// error. All of its reads are admitted together, as one request of the hunt.
+	// error. All of its reads are admitted together, as one request of the hunt. The
+	// reads of one call must be sequential, and their consistency refers to the first.
 	//
 	// A read fails with Moved if the partition has split. each must return that error
 	// and keep nothing that it has read; it is then called for each of the new

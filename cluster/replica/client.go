@@ -28,33 +28,45 @@ func NewClient(s *Set) *Client {
 func (c *Client) Read(ctx context.Context, slot fsm.Slot, consistency engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
 	req := queryRequest{slots: fsm.Range{First: slot, Last: slot}, body: query}
 	for group := rpc.GroupOf(c.Locate(slot).ID); ctx.Err() == nil; group = c.Relocate(ctx, slot, group) {
-		if resp, age, err := c.read(ctx, group, consistency, req); fsm.KindOf(err) != fsm.Moved {
-			return resp, age, err
+		if resp, err := c.read(ctx, group, consistency, req); fsm.KindOf(err) != fsm.Moved {
+			return resp.body, resp.age, err
 		}
 	}
 	return nil, 0, errSplitting
 }
 
-// ReadPartition is like Read, but returns Moved unless the partition has exactly the row's slots.
-func (c *Client) ReadPartition(ctx context.Context, row controller.Partition, consistency engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
-	return c.read(ctx, rpc.GroupOf(row.ID), consistency, queryRequest{slots: row.Range, exact: true, body: query})
+// PartitionReader returns a function that is like Read, but returns Moved unless the partition has
+// exactly the row's slots. It is not safe for concurrent use.
+//
+// Only its first query waits for a read barrier, so that a scan of a large partition does not take
+// one commit per step. The others see every write that was acknowledged before the first.
+func (c *Client) PartitionReader(ctx context.Context, row controller.Partition, consistency engine.Consistency) engine.ReadFunc {
+	req := queryRequest{slots: row.Range, exact: true}
+	return func(query []byte) ([]byte, engine.Staleness, error) {
+		req.body = query
+		resp, err := c.read(ctx, rpc.GroupOf(row.ID), consistency, req)
+		if err == nil {
+			req.after = resp.index
+		}
+		return resp.body, resp.age, err
+	}
 }
 
 // read calls a partition's leader. A stale read first tries the local replica, then one other replica.
-func (c *Client) read(ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest) ([]byte, engine.Staleness, error) {
+func (c *Client) read(ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest) (queryResponse, error) {
 	req.stale = consistency == engine.Stale
 	if consistency == engine.Stale {
 		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {
-			return resp.body, resp.age, nil
+			return resp, nil
 		}
 		if to := c.router.PickReplica(group); to != "" {
 			if resp, err := queryMethod.CallNode(ctx, c.router, to, group, req); err == nil {
-				return resp.body, resp.age, nil
+				return resp, nil
 			}
 		}
 	}
 	resp, err := queryMethod.CallLeader(ctx, c.router, group, req)
-	return resp.body, resp.age, rpc.ReadError(err)
+	return resp, rpc.ReadError(err)
 }
 
 // Locator implements rpc.Locator. The router is created before the Set, so Set is assigned later.

@@ -66,6 +66,9 @@ type queryRequest struct {
 	stale bool
 	slots fsm.Range // that the partition must own
 	exact bool      // and it must own no others
+	// after, unless it is 0, is the index of an earlier linearizable response. A replica that has
+	// applied it needs no read barrier.
+	after uint64
 	body  []byte
 }
 
@@ -74,8 +77,9 @@ func (q *queryRequest) fits(owned fsm.Range) bool {
 }
 
 type queryResponse struct {
-	age  engine.Staleness // microsecond precision on the wire
-	body []byte
+	age   engine.Staleness // microsecond precision on the wire
+	index uint64           // applied by the replica
+	body  []byte
 }
 
 var queryMethod = rpc.Method[queryRequest, queryResponse]{
@@ -85,16 +89,21 @@ var queryMethod = rpc.Method[queryRequest, queryResponse]{
 			w.Bool(q.stale)
 			partition.AppendRange(w, q.slots)
 			w.Bool(q.exact)
+			w.Uvarint(q.after)
 			w.Bytes(q.body)
 		},
 		func(r *wire.Reader) queryRequest {
-			return queryRequest{r.Bool(), partition.ReadRange(r), r.Bool(), r.Bytes(transport.MaxBody)}
+			return queryRequest{r.Bool(), partition.ReadRange(r), r.Bool(), r.Uvarint(), r.Bytes(transport.MaxBody)}
 		},
 	),
 	Response: rpc.Wire(
-		func(w *wire.Writer, q queryResponse) { w.Varint(time.Duration(q.age).Microseconds()); w.Bytes(q.body) },
+		func(w *wire.Writer, q queryResponse) {
+			w.Varint(time.Duration(q.age).Microseconds())
+			w.Uvarint(q.index)
+			w.Bytes(q.body)
+		},
 		func(r *wire.Reader) queryResponse {
-			return queryResponse{engine.Staleness(time.Duration(r.Varint()) * time.Microsecond), r.Bytes(transport.MaxBody)}
+			return queryResponse{engine.Staleness(time.Duration(r.Varint()) * time.Microsecond), r.Uvarint(), r.Bytes(transport.MaxBody)}
 		},
 	),
 }
@@ -111,7 +120,7 @@ func (s *Set) serveQuery(ctx context.Context, _ fsm.NodeID, group uint32, req qu
 			return resp, r.notLeader()
 		}
 		resp.age = engine.Staleness(age)
-	} else {
+	} else if req.after == 0 || r.group.Applied() < req.after {
 		if err := r.queue.Read(ctx); err != nil {
 			return resp, err
 		}
@@ -122,5 +131,6 @@ func (s *Set) serveQuery(ctx context.Context, _ fsm.NodeID, group uint32, req qu
 			resp.body, err = r.hooks.Query(m, req.body)
 		}
 	})
+	resp.index = r.group.Applied()
 	return resp, err
 }
