@@ -12,9 +12,9 @@ var splitMutants = []Mutant{
 	{
 		"split-forgets-keys", "the child loses the idempotency keys of its teams",
 		[]Change{{
-			"fsm/partition/split.go", "		half.teams[id] = j\n",
-			`		half.teams[id] = j
-		for i := 1; i < j.Len() && half != h && mutant.On("split-forgets-keys"); i++ {
+			"fsm/partition/split.go", "			child.teams[id] = j\n",
+			`			child.teams[id] = j
+		for i := 1; i < j.Len() && mutant.On("split-forgets-keys"); i++ {
 			j.index[i].record ^= 1
 		}
 `,
