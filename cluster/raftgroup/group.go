@@ -72,6 +72,7 @@ func Open(c Config) (*Group, error) {
 	g.trans.snapshotSlots, g.trans.onSuperseded, g.trans.wall, g.trans.phase = c.SnapshotSlots, c.OnSuperseded, c.Now, c.Phase
 	g.log = newAsyncLog(c.Logs, g.canWriteAsync, g.writeFailed)
 	g.fsm.logs, g.trans.waitDurable, g.trans.committedPrefix, g.trans.termOf = g.log, g.log.waitDurable, g.committedPrefix, g.log.termOf
+	g.trans.applied = g.Applied
 	if c.DeferAppends {
 		g.trans.deferral.group = g
 	}
@@ -222,7 +223,7 @@ func (g *Group) leadershipChanged(leads bool) {
 	g.wedged.Store(0)
 	if !leads {
 		if age, ok := g.sinceQuorumContact(); ok { // it had every committed entry at that time
-			g.trans.peers.recordAppend(g.Commit(), fsm.TimeOf(g.conf.Now().Add(-age)), g.trans.now().Add(-age))
+			g.trans.peers.recordAppend(g.Commit(), fsm.TimeOf(g.conf.Now().Add(-age)), g.trans.now().Add(-age), g.Applied())
 		}
 	}
 	if at := g.trans.transferAt.Swap(nil); leads && g.conf.OnElected != nil && (at == nil || g.trans.now().Sub(*at) > transferTimeout) {

@@ -17,12 +17,23 @@ type Progress struct {
 	snapshots map[string]int       // snapshots in flight, by follower
 	resetAt   map[string]time.Time // when each follower was last reset in this term
 
-	// These describe the last accepted append, not the one with the latest timestamp. Otherwise an
-	// append from a leader whose clock was an hour ahead would count for an hour.
+	// last is the last accepted append, not the one with the latest timestamp. Otherwise an append
+	// from a leader whose clock was an hour ahead would count for an hour.
+	last acceptedAppend
+	// applied is an earlier one whose commit index is applied. It bounds the age of the state while
+	// the entries that last has committed are being applied.
+	applied acceptedAppend
+}
+
+type acceptedAppend struct {
 	commit   uint64    // leader's commit index
 	sent     fsm.Time  // leader's clock at sending
 	received time.Time // local clock at receipt
 }
+
+// maxAppendGap is the longest gap between the appends of an idle leader, with a margin. After a
+// longer one the follower is catching up, and leaves stale reads to other replicas.
+const maxAppendGap = 3 * commitTimeout
 
 // Peer is a leader's view of one follower.
 type Peer struct {
@@ -108,10 +119,14 @@ func (p *Progress) reset(replica string, now time.Time) {
 	p.resetAt[replica] = now
 }
 
-func (p *Progress) recordAppend(commit uint64, sent fsm.Time, now time.Time) {
+// recordAppend records an accepted append. applied is the replica's applied index.
+func (p *Progress) recordAppend(commit uint64, sent fsm.Time, now time.Time, applied uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.commit, p.sent, p.received = commit, sent, now
+	if applied >= p.last.commit {
+		p.applied = p.last
+	}
+	p.last = acceptedAppend{commit, sent, now}
 }
 
 // Peer returns a follower's state in term. It is empty until the first append in that term.
@@ -139,16 +154,20 @@ func (p *Progress) lastRequest(replica string) time.Time {
 func (p *Progress) applyLag(applied uint64) (entries uint64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.commit - min(applied, p.commit), p.sent != 0
+	return p.last.commit - min(applied, p.last.commit), p.last.sent != 0
 }
 
-// age returns the age of the last accepted append by the leader's clock or the local one,
-// whichever is greater, since either may be wrong. ok is false before the first append, while its
-// commit index is not applied, and if its timestamp is more than skew in the future, which leaves
-// its transit time unbounded.
+// age returns the age of the last accepted append whose commit index is applied, by the leader's
+// clock or the local one, whichever is greater, since either may be wrong. ok is false if there is
+// no such append within maxAppendGap of the last one, and if its timestamp is more than skew in the
+// future, which leaves its transit time unbounded.
 func (p *Progress) age(applied uint64, wall, now time.Time, skew time.Duration) (age time.Duration, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	since := wall.Sub(p.sent.Std())
-	return max(since, now.Sub(p.received)), p.sent != 0 && applied >= p.commit && since >= -skew
+	a := p.last
+	if applied < a.commit && a.received.Sub(p.applied.received) <= maxAppendGap {
+		a = p.applied
+	}
+	since := wall.Sub(a.sent.Std())
+	return max(since, now.Sub(a.received)), a.sent != 0 && applied >= a.commit && since >= -skew
 }

@@ -82,7 +82,7 @@ func TestProgressBehind(t *testing.T) {
 	if n, ok := p.applyLag(0); n != 0 || ok {
 		t.Errorf("before any append: lag %d, %v", n, ok)
 	}
-	p.recordAppend(10, 5, time.Unix(100, 0))
+	p.recordAppend(10, 5, time.Unix(100, 0), 0)
 	for applied, want := range map[uint64]uint64{0: 10, 7: 3, 10: 0, 12: 0} {
 		if n, ok := p.applyLag(applied); n != want || !ok {
 			t.Errorf("applied %d: %d behind, %v; want %d", applied, n, ok, want)
@@ -97,9 +97,32 @@ func TestAgeAcrossClocks(t *testing.T) {
 	now := time.Unix(1000, 0)
 	for ahead, want := range map[time.Duration]bool{-time.Minute: true, 0: true, skew: true, skew + time.Millisecond: false, time.Minute: false} {
 		p := newProgress()
-		p.recordAppend(7, fsm.TimeOf(now.Add(ahead)), now)
+		p.recordAppend(7, fsm.TimeOf(now.Add(ahead)), now, 0)
 		if age, ok := p.age(7, now, now, skew); ok != want || ok && age < -ahead {
 			t.Errorf("the leader's clock is %v ahead: %v, %v", ahead, age, ok)
+		}
+	}
+}
+
+// TestAgeWhileApplying checks that a follower keeps the bound of an earlier append while it applies
+// the entries of later ones, unless it is catching up.
+func TestAgeWhileApplying(t *testing.T) {
+	p, start := newProgress(), time.Unix(100, 0)
+	for _, tt := range []struct {
+		after           time.Duration
+		commit, applied uint64
+		age             time.Duration
+		ok              bool
+	}{
+		{0, 7, 7, 0, true},
+		{time.Second, 8, 7, time.Second, true},
+		{2 * time.Second, 9, 7, 2 * time.Second, true},
+		{time.Minute, 1000, 9, 0, false},
+	} {
+		now := start.Add(tt.after)
+		p.recordAppend(tt.commit, fsm.TimeOf(now), now, tt.applied)
+		if age, ok := p.age(tt.applied, now, now, 0); ok != tt.ok || ok && age != tt.age {
+			t.Errorf("%+v: got %v, %v", tt, age, ok)
 		}
 	}
 }

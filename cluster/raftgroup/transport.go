@@ -67,6 +67,7 @@ type Transport struct {
 	peers           *Progress
 	waitDurable     func(index uint64) error    // see asyncLog
 	committedPrefix func() (index, term uint64) // see Group.committedPrefix
+	applied         func() uint64               // see Group.Applied
 	termOf          func(index uint64) uint64   // see asyncLog.termOf
 	deferral        deferral
 	ownCommit       atomic.Pointer[committed] // a committed entry from the newest term in which this leader committed one
@@ -92,7 +93,7 @@ func NewTransport(group uint32, local fsm.Replica, l Link, unsent error, beat ti
 	return &Transport{
 		group: group, local: local, name: local.String(), link: l, unsent: unsent, now: time.Now, wall: time.Now, beat: beat,
 		peers: newProgress(), waitDurable: func(uint64) error { return nil }, committedPrefix: func() (index, term uint64) { return 0, 0 },
-		termOf: func(uint64) uint64 { return 0 }, rpcs: make(chan raft.RPC), ctx: ctx, stop: stop,
+		termOf: func(uint64) uint64 { return 0 }, applied: func() uint64 { return 0 }, rpcs: make(chan raft.RPC), ctx: ctx, stop: stop,
 	}
 }
 
@@ -196,16 +197,16 @@ func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *ra
 	if p.Term <= q.Term {
 		t.peers.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) {
 			if !heartbeat {
-				peer.recordAppend(q, p.Success, current, start)
+				peer.recordMatch(q, p.Success, current, start)
 			}
 		})
 	}
 	return nil
 }
 
-// recordAppend notes a response to an append that was first sent at start. current is the result
+// recordMatch notes a response to an append that was first sent at start. current is the result
 // of commitIsCurrent.
-func (p *Peer) recordAppend(q *raft.AppendEntriesRequest, success, current bool, start time.Time) {
+func (p *Peer) recordMatch(q *raft.AppendEntriesRequest, success, current bool, start time.Time) {
 	p.PendingSince, p.AppendsSinceTransfer = time.Time{}, p.AppendsSinceTransfer+1
 	if success {
 		p.Match = q.PrevLogEntry + uint64(len(q.Entries))
@@ -410,7 +411,7 @@ func (t *Transport) handleAppend(ctx context.Context, q *raft.AppendEntriesReque
 		}
 	}
 	if prev > 0 && e.sent != 0 { // sent is 0 unless commitIsCurrent
-		t.peers.recordAppend(committed, e.sent, t.now())
+		t.peers.recordAppend(committed, e.sent, t.now(), t.applied())
 	}
 	return resp, nil
 }
