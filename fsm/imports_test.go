@@ -73,7 +73,7 @@ var allowedImports = map[string]string{
 	".":                       "httpapi/cli",
 	"httpapi":                 "cluster cluster/admin cluster/admission cluster/auth cluster/backup cluster/engine cluster/game cluster/game/archive cluster/game/guesses cluster/game/webhook cluster/hunt cluster/hunt/importer cluster/tracing fsm/audit fsm/controller fsm/game fsm/partition httpapi/openapi httpapi/rest httpapi/sheets httpapi/web store",
 	"httpapi/apitest":         "cluster/backup cluster/engine cluster/game cluster/game/gametest fsm/audit fsm/controller fsm/partition httpapi/rest",
-	"httpapi/bench":           "httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
+	"httpapi/bench":           "cluster/placement httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/client httpapi/rest",
 	"httpapi/certs":           "",
 	"httpapi/certs/certstest": "",
 	"httpapi/cli":             "cluster/game cluster/hunt cluster/hunt/geo cluster/hunt/importer cluster/hunt/zipfs cluster/restore cluster/yamldoc httpapi/cli/huntfiles httpapi/cli/load httpapi/cli/local httpapi/cli/play httpapi/cli/replay httpapi/client httpapi/dashboards httpapi/debug httpapi/rest httpapi/server httpapi/sheets store/backup store/osfs",

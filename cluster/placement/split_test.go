@@ -110,7 +110,7 @@ func TestSplitsByNodes(t *testing.T) {
 func TestSplitsGrow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		k := newKeyspace(rapid.IntRange(1, 8).Draw(t, "partitions"), 1)
-		k.teams, k.rate = 50_000, rapid.Float64Range(0, 1e7).Draw(t, "rate")
+		k.teams, k.rate = MaxTeams, rapid.Float64Range(0, 1e7).Draw(t, "rate")
 		for range rapid.IntRange(1, 8).Draw(t, "steps") {
 			k.nodes, k.min, k.max = rapid.IntRange(1, 40).Draw(t, "nodes"), rapid.IntRange(0, 20).Draw(t, "min"), rapid.IntRange(0, 60).Draw(t, "max")
 			want := k.min
@@ -129,7 +129,7 @@ func TestSplitsGrow(t *testing.T) {
 func TestSplitsBySize(t *testing.T) {
 	k := newKeyspace(1, 1)
 	k.teams = 1_000_000
-	if got := k.settle(t, 1); len(k.ranges) != 16 || got[SplitSize] != 15 {
+	if got := k.settle(t, 1); len(k.ranges) != 32 || got[SplitSize] != 31 {
 		t.Errorf("a million teams: %d partitions, reasons %v", len(k.ranges), got)
 	}
 	k.teams = 1 << 40

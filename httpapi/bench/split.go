@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/placement"
 	"cairn/fsm"
 	"cairn/httpapi/cli/load"
 	"cairn/httpapi/rest"
@@ -33,8 +34,8 @@ pause is the highest latency, measured from each submission's scheduled time; qu
 the same without a split. There is one new cluster for each number of teams, and one more in
 which the most teams have --mib of state. The defaults are the bounds of automatic splits.`, p.run)
 	f := cmd.Flags()
-	f.IntSliceVar(&p.teams, "teams", []int{10_000, 100_000}, "`N[,N...]` teams")
-	f.IntVar(&p.fill, "mib", 64, "`MIB` of state in the last measurement; 0 omits it")
+	f.IntSliceVar(&p.teams, "teams", []int{10_000, placement.MaxTeams}, "`N[,N...]` teams")
+	f.IntVar(&p.fill, "mib", placement.MaxBytes/mib, "`MIB` of state in the last measurement; 0 omits it")
 	f.Float64Var(&p.rate, "rate", 500, "`N` submissions per second")
 	f.DurationVar(&p.duration, "for", 6*time.Second, "duration of each measurement")
 	return cmd
