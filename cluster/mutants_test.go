@@ -66,7 +66,7 @@ var (
 		"split-unsaved":      {"", "TestSplitAwaitsAMajority", ""},
 		"split-starts-empty": {"", "TestSeedingAwaitsTheParent", ""},
 		"split-moves-voters": {"", "TestVotersStayDuringSplit", ""},
-		"split-name-first":   {"", "TestSeedingFailsAtEveryOperation", ""},
+		"split-name-first":   {"", "TestLateVoterKeepsItsName", ""},
 	}
 	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition", "early-ack": "partition,crash",
@@ -88,7 +88,7 @@ func TestMutants(t *testing.T) {
 	b := buildMutants(t)
 	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
 		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
-		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay"
+		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

@@ -272,6 +272,20 @@ func TestSplitAwaitsAMajority(t *testing.T) {
 	})
 }
 
+// TestLateVoterKeepsItsName fills a voter's disk until after the split. When another voter then fails,
+// it must start empty and complete the quorum.
+func TestLateVoterKeepsItsName(t *testing.T) {
+	runSplit(t, 3, func(t *testing.T, s *splitRun) {
+		unblock := s.blockSeeding(s.followers[0])
+		s.request(s.leader)
+		s.awaitFinished()
+		time.Sleep(3 * syncInterval) // its attempts to start empty fail too
+		s.die(s.rng, []int{s.leader}, true)
+		unblock()
+		s.until("the child has a leader", func() bool { return s.leaderOf(rpc.GroupOf(1)) >= 0 })
+	})
+}
+
 func (s *splitRun) snapshotParent(nodes ...int) {
 	for _, i := range nodes {
 		g := s.nodeAt(i).replicas.Group(rpc.GroupOf(0))

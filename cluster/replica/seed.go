@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"errors"
-	"io/fs"
 	"time"
 
 	"cairn/cluster/raftgroup"
@@ -66,39 +64,11 @@ func (m *Manager) seed(row controller.Partition, name fsm.Replica) bool {
 
 // createSeeded is Create for a replica that begins with a state. live, if not nil, is a machine in
 // that state.
-//
-// The name is recorded only once the data is in place. In the order of Create, a power failure on
-// all nodes could use up the names of a majority before any of them has the data.
 func (s *Set) createSeeded(row controller.Partition, name fsm.Replica, state *partition.Frozen, live *partition.Machine) error {
-	p, dir := row.ID, s.conf.Dir
-	if s.incarnations.used(p, name) {
-		s.markDamaged(p, name, errUsed)
-		return errUsed
-	}
-	if err := dir.DropSnapshots(Name(p)); err != nil { // of an attempt that failed
-		return err
-	}
-	snaps, err := dir.Snapshots(Name(p))
-	if err != nil {
-		return err
-	}
 	var voters []fsm.Replica
 	for _, t := range row.Target {
 		voters = append(voters, t.Replica)
 	}
-	if err := raftgroup.Seed(snaps, state, voters...); err != nil {
-		return err
-	}
-	logs, err := dir.Logs()
-	if err != nil {
-		return err
-	}
-	log, err := logs.Open(rpc.GroupOf(p), name.String()) // left by an attempt that failed
-	if errors.Is(err, fs.ErrNotExist) {
-		log, err = logs.Create(rpc.GroupOf(p), name.String())
-	}
-	if err != nil {
-		return err
-	}
-	return s.run(p, name, log, snaps, startup{restored: live, campaign: row.Preferred == s.self})
+	seed := func(snaps *store.Snapshots) error { return raftgroup.Seed(snaps, state, voters...) }
+	return s.create(row.ID, name, seed, startup{restored: live, campaign: row.Preferred == s.self})
 }

@@ -111,20 +111,47 @@ func (s *Set) Create(p fsm.PartitionID, name fsm.Replica) (*Replica, error) {
 		}
 		return nil, fmt.Errorf("partition %d runs here as %s, not %s", p, r.group.Replica(), name)
 	}
-	switch err := s.incarnations.claim(p, name); {
-	case errors.Is(err, errUsed) && s.conf.Identity.Bootstrapping:
-		// The node crashed between the claim and the creation of the log. Reuse is safe, because
-		// a cluster acknowledges nothing until it is bootstrapped.
-	case errors.Is(err, errUsed):
-		s.markDamaged(p, name, err)
-		return nil, err
-	case err != nil:
-		return nil, err
-	}
-	if err := s.start(p, name, true); err != nil {
+	if err := s.create(p, name, nil, startup{}); err != nil {
 		return nil, err
 	}
 	return s.Get(p), nil
+}
+
+// create starts a replica under a name that has not run before. seed, if not nil, writes its first
+// snapshot.
+//
+// The name is recorded only once the storage is in place, so that a crash or a full disk does not use
+// it up. The first replicas of a partition that a split creates are voters from the start, and a new
+// name could be assigned only by a quorum of the others.
+func (s *Set) create(p fsm.PartitionID, name fsm.Replica, seed func(*store.Snapshots) error, up startup) error {
+	// Reuse is safe while bootstrapping, because the cluster has acknowledged nothing.
+	if s.incarnations.used(p, name) && !s.conf.Identity.Bootstrapping {
+		s.markDamaged(p, name, errUsed)
+		return errUsed
+	}
+	dir := s.conf.Dir
+	logs, err := dir.Logs()
+	if err != nil {
+		return err
+	}
+	if err := dir.DropSnapshots(Name(p)); err != nil { // of an earlier incarnation or attempt
+		return err
+	}
+	snaps, err := dir.Snapshots(Name(p))
+	if err == nil && seed != nil {
+		err = seed(snaps)
+	}
+	if err != nil {
+		return err
+	}
+	log, err := logs.Create(rpc.GroupOf(p), name.String())
+	if err != nil {
+		return fmt.Errorf("create the log of partition %d: %w", p, err)
+	}
+	if err := s.incarnations.ensure(p, name); err != nil {
+		return errors.Join(err, logs.Drop(rpc.GroupOf(p))) // it would block the next attempt
+	}
+	return s.run(p, name, log, snaps, up)
 }
 
 // openStorage opens a replica's log and snapshots, and verifies that there is no gap between them.

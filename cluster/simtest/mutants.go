@@ -205,8 +205,8 @@ var Mutants = append(splitMutants, []Mutant{
 	{
 		"name-again", "an empty replica reuses an incarnation",
 		[]Change{{
-			"cluster/replica/storage.go", "errors.Is(err, errUsed) && s.conf.Identity.Bootstrapping:",
-			`errors.Is(err, errUsed) && (s.conf.Identity.Bootstrapping || mutant.On("name-again")):`,
+			"cluster/replica/storage.go", "&& !s.conf.Identity.Bootstrapping {",
+			`&& !s.conf.Identity.Bootstrapping && !mutant.On("name-again") {`,
 		}},
 	},
 	{

@@ -53,11 +53,10 @@ var splitMutants = []Mutant{
 		[]Change{{"cluster/replica/reconciler.go", "continueSplit(ctx, r) {\n", "continueSplit(ctx, r) && !mutant.On(\"split-moves-voters\") {\n"}},
 	},
 	{
-		"split-name-first", "seeding records the replica's name before its data",
-		[]Change{{"cluster/replica/seed.go", "	var voters []fsm.Replica\n", `	if mutant.On("split-name-first") {
+		"split-name-first", "a new replica's name is recorded before its storage exists",
+		[]Change{{"cluster/replica/storage.go", "	if err := dir.DropSnapshots(Name(p)); err != nil { // of an earlier incarnation or", `	if mutant.On("split-name-first") {
 		_ = s.incarnations.claim(p, name)
 	}
-	var voters []fsm.Replica
-`}},
+	if err := dir.DropSnapshots(Name(p)); err != nil { // of an earlier incarnation or`}},
 	},
 }
