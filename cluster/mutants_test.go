@@ -66,6 +66,7 @@ var (
 		"split-unsaved":      {"", "TestSplitAwaitsAMajority", ""},
 		"split-starts-empty": {"", "TestSeedingAwaitsTheParent", ""},
 		"split-moves-voters": {"", "TestVotersStayDuringSplit", ""},
+		"split-moves-early":  {"", "TestLateVoterKeepsItsName", ""},
 		"split-name-first":   {"", "TestLateVoterKeepsItsName", ""},
 	}
 	seeded = map[string]string{

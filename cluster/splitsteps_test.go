@@ -272,15 +272,19 @@ func TestSplitAwaitsAMajority(t *testing.T) {
 	})
 }
 
-// TestLateVoterKeepsItsName fills a voter's disk until after the split. When another voter then fails,
-// it must start empty and complete the quorum.
+// TestLateVoterKeepsItsName fails a voter's writes until after the split. It must stay in the target
+// under its name, so that it can start empty and complete the quorum when another voter fails.
 func TestLateVoterKeepsItsName(t *testing.T) {
-	runSplit(t, 3, func(t *testing.T, s *splitRun) {
-		unblock := s.blockSeeding(s.followers[0])
+	runSplit(t, 5, func(t *testing.T, s *splitRun) {
+		unblock := s.blockSeeding(s.leader)
 		s.request(s.leader)
+		before := s.table()[1].Target
 		s.awaitFinished()
-		time.Sleep(3 * syncInterval) // its attempts to start empty fail too
-		s.die(s.rng, []int{s.leader}, true)
+		time.Sleep(5 * syncInterval) // its attempts to start empty fail too
+		if now := s.table()[1].Target; !slices.Equal(now, before) {
+			t.Fatalf("the child's target changed from %v to %v", before, now)
+		}
+		s.die(s.rng, []int{s.leaderOf(rpc.GroupOf(1))}, true)
 		unblock()
 		s.until("the child has a leader", func() bool { return s.leaderOf(rpc.GroupOf(1)) >= 0 })
 	})

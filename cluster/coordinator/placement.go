@@ -74,7 +74,12 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 		default:
 			v.Moving[i] = !leader.Converged(row.Target) || splitting[row.ID]
 			for _, t := range row.Target {
-				if !slices.ContainsFunc(leader.Members, func(m heartbeat.Member) bool { return m.Replica == t.Replica && (m.Voter || m.CaughtUp) }) {
+				// A split creates voters that have yet to start. One that left the target never would,
+				// although the quorum may need it until it is removed.
+				h := table[t.Replica.Node]
+				pending := h.Fresh() && !h.Runs(t.Replica) && h.Message.Damaged[row.ID].IsZero()
+				v.Moving[i] = v.Moving[i] || pending
+				if pending || !slices.ContainsFunc(leader.Members, func(m heartbeat.Member) bool { return m.Replica == t.Replica && (m.Voter || m.CaughtUp) }) {
 					v.Missing[i] = append(v.Missing[i], t.Replica.Node)
 				}
 			}

@@ -42,8 +42,8 @@ type View struct {
 	Table []controller.Partition
 	// Lost marks the partitions without a live majority. Plan never changes them.
 	Lost []bool
-	// Moving marks the partitions whose configuration does not match the table yet. They are
-	// counted as if it did.
+	// Moving marks the partitions whose configuration does not match the table yet, or has a replica
+	// that has yet to start. They are counted as if they matched.
 	Moving []bool
 	// Missing lists, by partition, the nodes on which a desired replica does not exist yet. If
 	// such a node is Full, the replica is placed elsewhere.

@@ -53,6 +53,10 @@ var splitMutants = []Mutant{
 		[]Change{{"cluster/replica/reconciler.go", "continueSplit(ctx, r) {\n", "continueSplit(ctx, r) && !mutant.On(\"split-moves-voters\") {\n"}},
 	},
 	{
+		"split-moves-early", "the child's replicas are balanced before all of them have started",
+		[]Change{{"cluster/coordinator/placement.go", "v.Moving[i] || pending\n", "v.Moving[i] || pending && !mutant.On(\"split-moves-early\")\n"}},
+	},
+	{
 		"split-name-first", "a new replica's name is recorded before its storage exists",
 		[]Change{{"cluster/replica/storage.go", "	if err := dir.DropSnapshots(Name(p)); err != nil { // of an earlier incarnation or", `	if mutant.On("split-name-first") {
 		_ = s.incarnations.claim(p, name)
