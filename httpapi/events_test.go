@@ -127,7 +127,7 @@ func TestEventStreamsEnd(t *testing.T) {
 			s.must(t, nil, "POST", teamsPath+"/red/token", apitest.Organizer, "")
 		}},
 		{"team key rotated", "t", "revoked", 401, func(_ *testing.T, s *server) {
-			s.cluster.Secret = "rotated"
+			s.cluster.SetSecret("rotated")
 			time.Sleep(15 * time.Second) // an idle stream checks at its next comment
 		}},
 		{"organizer token", "o", "revoked", 401, func(t *testing.T, s *server) {

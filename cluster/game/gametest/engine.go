@@ -80,6 +80,13 @@ func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
 	return e
 }
 
+// SetSecret changes Secret while requests may be running.
+func (e *Engine) SetSecret(secret string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.Secret = secret
+}
+
 // Calls returns how often an operation has been attempted.
 func (e *Engine) Calls(op string) int {
 	e.mu.Lock()
@@ -317,6 +324,8 @@ type keyring struct{ e *Engine }
 const macSize = 16
 
 func (k keyring) mac(message []byte) []byte {
+	k.e.mu.Lock()
+	defer k.e.mu.Unlock()
 	h := hmac.New(sha256.New, []byte(k.e.Secret))
 	h.Write(message)
 	return h.Sum(nil)[:macSize]
