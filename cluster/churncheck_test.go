@@ -100,7 +100,9 @@ func (c *churn) inspectVoters() {
 			}
 			have := n.replicas.Get(id)
 			runs := have != nil && have.Raft().Replica() == s.Replica
-			if started, first := c.started[s.Replica]; first && !started {
+			// After a restart, the group can have a leader before any node has replayed its row.
+			seeded := conf.Index == 1 && len(conf.Servers) > 1
+			if started, first := c.started[s.Replica]; (first || seeded) && !started {
 				c.started[s.Replica] = runs
 			} else if !runs {
 				c.t.Errorf("partition %d has the voter %s, which %s does not have", id, s.Replica, n.conf.Name)
