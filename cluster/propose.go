@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"slices"
 	"sync"
 
 	"cairn/cluster/admission"
@@ -28,8 +27,8 @@ func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) 
 	var wg sync.WaitGroup
 	for p, all := range indexes {
 		wg.Go(func() {
-			for some := range slices.Chunk(all, rpc.MaxBatch) {
-				e.proposeTo(ctx, p, some, cmds, results)
+			for len(all) > 0 {
+				all = all[e.proposeTo(ctx, p, all, cmds, results):]
 			}
 		})
 	}
@@ -37,15 +36,21 @@ func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) 
 	return results
 }
 
-// proposeTo admits the commands at the given indexes as one request, commits them, and stores their
-// results at the same indexes.
-func (e *nodeEngine) proposeTo(ctx context.Context, p fsm.PartitionID, indexes []int, cmds []*partition.Command, results []partition.Result) {
-	own := make([]*partition.Command, len(indexes))
-	for i, at := range indexes {
-		own[i] = cmds[at]
+// bytesPerCommand is the size up to which a command counts as one for admission. A larger one counts
+// as several, so that the imports that are admitted fit into a partition's queue and do not delay
+// players for long.
+const bytesPerCommand = 512
+
+// proposeTo admits as many of the commands at the given indexes as fit into one request, commits them,
+// stores their results at the same indexes, and returns their number.
+func (e *nodeEngine) proposeTo(ctx context.Context, p fsm.PartitionID, indexes []int, cmds []*partition.Command, results []partition.Result) int {
+	own, weight := make([]*partition.Command, 0, min(len(indexes), rpc.MaxBatch)), 0
+	for len(own) < len(indexes) && weight < rpc.MaxBatch {
+		cmd := cmds[indexes[len(own)]]
+		own, weight = append(own, cmd), weight+(cmd.Size()+bytesPerCommand-1)/bytesPerCommand
 	}
 	admitted := false
-	err := e.scheduler.Do(ctx, admission.Request{Class: admission.Class(own[0].Class), Hunt: own[0].Hunt, Partition: p, Commands: len(own)}, func() (err error) {
+	err := e.scheduler.Do(ctx, admission.Request{Class: admission.Class(own[0].Class), Hunt: own[0].Hunt, Partition: p, Commands: weight}, func() (err error) {
 		admitted = true
 		for i, res := range e.client.ProposeAll(ctx, p, own) {
 			if results[indexes[i]] = res; res.Err != nil {
@@ -55,8 +60,9 @@ func (e *nodeEngine) proposeTo(ctx context.Context, p fsm.PartitionID, indexes [
 		return err
 	})
 	if !admitted {
-		for _, at := range indexes {
+		for _, at := range indexes[:len(own)] {
 			results[at].Err = fsm.AsError(err)
 		}
 	}
+	return len(own)
 }

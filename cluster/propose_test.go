@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -145,5 +146,37 @@ func TestProposeAllocations(t *testing.T) {
 				t.Errorf("slices of %d: %.2f allocations per command, want at most %v", tt.commands, got, tt.limit)
 			}
 		}
+	})
+}
+
+// TestLargeCommandsWait checks that concurrent imports of large commands wait for admission, and
+// do not overflow the leader's queue.
+func TestLargeCommandsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 1)
+		defer s.close()
+		h := s.create(1)
+		time.Sleep(20 * time.Second)
+		leader := s.nodes[s.leads(rpc.GroupOf(0))].node.engine
+		start := time.Now().Add(10 * time.Second) // virtual
+		var imports sync.WaitGroup
+		for i := range 2 {
+			cmds := createTeams(h, fmt.Sprint("t", i, "-"), rpc.MaxBatch)
+			checkCreated(t, cmds, leader.ProposeAll(t.Context(), cmds))
+			for j, create := range cmds {
+				cmds[j] = fsmgame.Encode(&fsmgame.Submit{Envelope: create.Envelope, Clue: "free", Answer: strings.Repeat("𝑥", fsmgame.MaxAnswer/4)})
+				cmds[j].Class = uint8(admission.Bulk)
+			}
+			imports.Go(func() {
+				time.Sleep(time.Until(start))
+				for _, res := range leader.ProposeAll(t.Context(), cmds) {
+					if res.Err != nil {
+						t.Error(res.Err)
+						return
+					}
+				}
+			})
+		}
+		imports.Wait()
 	})
 }
