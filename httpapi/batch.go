@@ -52,13 +52,14 @@ func (submissionLines) parse(_ int, text []byte, err error) (*game.ImportedSubmi
 	return l, l.Team
 }
 
-func (h submissionLines) run(ctx context.Context, lines []*game.ImportedSubmission) {
+func (h submissionLines) run(ctx context.Context, lines []*game.ImportedSubmission) int {
 	begin := time.Now()
-	h.im.Submit(ctx, lines)
+	done := h.im.Submit(ctx, lines)
 	took := time.Since(begin)
-	for _, l := range lines {
+	for _, l := range lines[:done] {
 		h.metrics.submitted(h.call, l.Result, l.Err, took)
 	}
+	return done
 }
 
 func (h submissionLines) fail(lines []*game.ImportedSubmission, err error) { h.im.Fail(lines, err) }
@@ -115,7 +116,10 @@ func (h teamLines) prepare(number int, text []byte) (*game.ImportedTeam, error) 
 	return h.im.PrepareTeam(context.WithoutCancel(h.call.ctx), team, h.key+"#"+strconv.Itoa(number))
 }
 
-func (h teamLines) run(ctx context.Context, lines []*game.ImportedTeam) { h.im.CreateTeams(ctx, lines) }
+func (h teamLines) run(ctx context.Context, lines []*game.ImportedTeam) int {
+	h.im.CreateTeams(ctx, lines)
+	return len(lines)
+}
 
 func (teamLines) fail(lines []*game.ImportedTeam, err error) {
 	for _, l := range lines {

@@ -38,8 +38,8 @@ type lineHandler[T any] interface {
 	// finish first. If the team is empty, the line has failed already. If err is set there is no
 	// text, and the line fails with err. Only parse runs concurrently with the other methods.
 	parse(number int, text []byte, err error) (line T, team fsm.TeamID)
-	// run executes lines of different teams.
-	run(ctx context.Context, lines []T)
+	// run executes at least the first of some lines of different teams, and returns their number.
+	run(ctx context.Context, lines []T) (done int)
 	// fail is called instead of run, and sets the lines' error.
 	fail(lines []T, err error)
 	// append appends a line's result, without a newline.

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"io"
+	"slices"
 
 	"cairn/fsm"
 )
@@ -123,25 +124,37 @@ func (w *window[T]) add(sl *slot[T]) {
 	w.last[sl.team] = sl
 }
 
-// runRound executes the ready lines, and makes their teams' next lines ready.
+// runRound executes ready lines, and makes their teams' next lines ready. Lines that the handler
+// leaves are first in the next round.
 func (w *window[T]) runRound() {
-	lines, next := w.round[:0], w.ready[:0]
+	w.round = w.round[:0]
 	for _, sl := range w.ready {
-		lines, sl.done = append(lines, sl.line), true
-		if sl.next != nil {
+		w.round = append(w.round, sl.line)
+	}
+	done := w.run(w.round)
+	next := w.ready[:0]
+	for _, sl := range w.ready[:done] {
+		if sl.done = true; sl.next != nil {
 			next = append(next, sl.next)
 		} else {
 			delete(w.last, sl.team)
 		}
 	}
-	w.round, w.ready = lines, next
+	if left := w.ready[done:]; len(left) > 0 {
+		next = slices.Concat(left, next)
+	}
+	w.ready = next
+}
+
+// run passes lines to the handler with a deadline of their own, and returns how many have a result.
+func (w *window[T]) run(lines []T) (done int) {
 	ctx, cancel := context.WithTimeout(w.stream.ctx, w.stream.timeout)
 	defer cancel()
 	if err := w.stream.authorize(ctx); err != nil {
 		w.handler.fail(lines, err)
-	} else {
-		w.handler.run(ctx, lines)
+		return len(lines)
 	}
+	return w.handler.run(ctx, lines)
 }
 
 // write removes the finished lines from the start of the window, and buffers their results.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -15,8 +16,12 @@ import (
 	"cairn/fsm/partition"
 )
 
-// maxImportReads bounds the concurrent reads of one import.
-const maxImportReads = 256
+const (
+	// maxImportReads bounds the concurrent reads of one import.
+	maxImportReads = 256
+	// maxMatchTime is the time after which Import.Submit matches no further line.
+	maxMatchTime = 250 * time.Millisecond
+)
 
 // Import is an organizer's bulk load of teams or submissions. Its requests wait for
 // admission instead of being rejected. Only PrepareTeam is safe for concurrent use.
@@ -69,25 +74,19 @@ func (l *ImportedSubmission) Validate() error {
 	return l.check()
 }
 
-// Submit records validated lines, which must belong to different teams.
-func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) {
+// Submit records validated lines, which must belong to different teams, and returns their number. If
+// matching is slow, that is only the first few, and the caller must pass the others again.
+func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done int) {
+	all := im.match(ctx, lines)
+	lines = lines[:len(all)]
 	im.checkLines(ctx, lines)
-	store, act := im.service.Store, im.act("import.submissions", "")
-	h, cmd := store.cached(im.ref), new(fsmgame.Submit)
-	cmds := make([]*partition.Command, 0, len(lines))
-	for _, l := range lines {
-		if l.Err != nil {
-			continue
+	cmds := all[:0]
+	for i, l := range lines {
+		if l.Err == nil {
+			cmds = append(cmds, all[i])
 		}
-		in := l.submission(im.ref, l.Team, l.Key)
-		if in.Import, in.Act = true, act; l.At != nil {
-			in.At = *l.At
-		}
-		*cmd = in.command()
-		h.match(cmd)
-		cmds = append(cmds, encode(admission.Bulk, cmd))
 	}
-	results := store.engine.ProposeAll(ctx, cmds)
+	results := im.service.Store.engine.ProposeAll(ctx, cmds)
 	for _, l := range lines {
 		if l.Err == nil {
 			l.Result, l.Err = decodeResult[fsmgame.Submission](&results[0])
@@ -98,6 +97,31 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) {
 		}
 		im.record(l)
 	}
+	return len(lines)
+}
+
+// match returns the commands of the first lines, and at least one. A regular expression can take
+// milliseconds for one answer, so it stops early enough to leave most of ctx's time for the commit.
+func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*partition.Command {
+	h, _ := im.service.Store.load(ctx, im.ref) // without it, the leader matches or reports the error
+	began, limit := time.Now(), maxMatchTime
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, deadline.Sub(began)/4)
+	}
+	act, cmd := im.act("import.submissions", ""), new(fsmgame.Submit)
+	cmds := make([]*partition.Command, 0, len(lines))
+	for _, l := range lines {
+		in := l.submission(im.ref, l.Team, l.Key)
+		if in.Import, in.Act = true, act; l.At != nil {
+			in.At = *l.At
+		}
+		*cmd = in.command()
+		h.match(cmd)
+		if cmds = append(cmds, encode(admission.Bulk, cmd)); time.Since(began) >= limit {
+			break
+		}
+	}
+	return cmds
 }
 
 // checkLines sets the error of each line that must not be proposed, and clears that of the others.
