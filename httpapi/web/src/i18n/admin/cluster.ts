@@ -38,7 +38,6 @@ export const text = {
   matrixLabel: (nodes: number, n: number) =>
     `The replicas of ${partitions(n)} on ${plural(nodes, { one: '# node', other: '# nodes' })}. The table of partitions lists them.`,
   marks: {
-    teams: 'Teams',
     leader: 'Leader',
     follower: 'Follower',
     incoming: 'Catching up',
