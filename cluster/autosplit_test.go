@@ -101,6 +101,32 @@ func TestPartitionsFollowNodes(t *testing.T) {
 	})
 }
 
+// TestSplitIsNoLossOfQuorum splits at several phases of the heartbeat interval. Until heartbeats show
+// the new partition, it must not be reported as lost, nor be offered for an unsafe recovery.
+func TestSplitIsNoLossOfQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 0)
+		defer s.close()
+		for i := range 5 {
+			s.settle()
+			time.Sleep(time.Duration(i) * 110 * time.Millisecond)
+			row := s.view().Partitions[i%3].Partition
+			s.do("split", func(ctx context.Context) error {
+				return s.live(0).client.Split(ctx, row, row.Range.Last-100)
+			})
+			for range 40 {
+				if v := s.view(); v != nil && v.FailureTolerance() != 1 {
+					t.Fatalf("no failure is tolerated during a split: %+v", v.Partitions)
+				}
+				if plan, err := s.live(0).admin.PlanRecovery(t.Context(), nil); len(plan) > 0 || err != nil {
+					t.Fatalf("recovery during a split: %+v, %v", plan, err)
+				}
+				time.Sleep(25 * time.Millisecond)
+			}
+		}
+	})
+}
+
 // TestPartitionBounds checks that one node's minimum or maximum applies to the whole cluster.
 func TestPartitionBounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

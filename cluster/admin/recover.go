@@ -80,6 +80,9 @@ func whyNotLost(row controller.Partition, table heartbeat.Table, up map[fsm.Node
 	if !row.Bootstrapped && up[cmp.Or(row.Bootstrapper().Node, row.Preferred)] {
 		return "is being bootstrapped"
 	}
+	if table.AwaitsSeeding(row, up) {
+		return "is being created by a split"
+	}
 	if table.HasQuorum(table.Voters(row), up) {
 		return "has a quorum of its voters, or is waiting for nodes that are not marked down yet"
 	}

@@ -234,7 +234,7 @@ func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.N
 		for _, r := range voters {
 			v.Members = append(v.Members, MemberView{Node: r.Node, Voter: true, Applied: applied[r]})
 		}
-		if !table.HasQuorum(voters, up) {
+		if !table.HasQuorum(voters, up) && !table.AwaitsSeeding(row, up) {
 			v.State = PartitionQuorumLost
 		}
 	} else if caughtUp && leader.Converged(row.Target) {

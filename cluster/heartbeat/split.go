@@ -57,6 +57,40 @@ func Splitting(rows []controller.Partition, leaders map[fsm.PartitionID]Replica)
 	return splitting
 }
 
+// AwaitsSeeding reports whether a partition is the child of a split, and will have a quorum once
+// the voters that heartbeats do not show yet have been seeded from their replicas of the parent.
+func (t Table) AwaitsSeeding(row controller.Partition, up map[fsm.NodeID]bool) bool {
+	parent, ok := t.parentOf(row)
+	if !ok {
+		return false
+	}
+	voters, live := TargetVoters(row), 0
+	for _, v := range voters {
+		h := t[v.Node]
+		hasParent := slices.ContainsFunc(h.Message.Replicas, func(r Replica) bool { return r.Partition == parent && r.Last > 0 })
+		pending := hasParent && !h.Runs(v) && h.Message.Damaged[row.ID].IsZero()
+		if up[v.Node] && (pending || h.canVote(v)) {
+			live++
+		}
+	}
+	return live > len(voters)/2
+}
+
+// parentOf returns the partition from which row is being split. A split can finish within one
+// heartbeat interval, so the parent's latest heartbeat may show it after the table has ceased to.
+func (t Table) parentOf(row controller.Partition) (fsm.PartitionID, bool) {
+	if row.Splitting() {
+		return row.Seed.Parent, true
+	}
+	for id, leader := range t.Leaders() {
+		first, r := row.Range.First, leader.Range
+		if id != row.ID && first > r.First && (first <= r.Last || leader.Outgoing && first-1 == r.Last) {
+			return id, true
+		}
+	}
+	return 0, false
+}
+
 // Confirm returns an error unless the heartbeats show that the partition table has all splits so
 // far. One may be unpublished, or lost in an unsafe recovery of the controller; a new split would
 // then be planned from a wrong table, and could take the id of a running partition.
