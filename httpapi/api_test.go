@@ -157,6 +157,7 @@ func TestBadRequests(t *testing.T) {
 		{"POST", "/v1/tokens", `{"role":"admin","ttl":"1 day"}`, "invalid", "ttl", 400, nil},
 		{"POST", "/v1/tokens", `{"role":"admin","uses":1}`, "invalid", "uses", 400, nil},
 		{"POST", "/v1/tokens", `{"role":"join","uses":-1}`, "invalid", "uses: must be a whole number", 400, nil},
+		{"POST", "/v1/cluster/partitions/0/split", `{"at":65536}`, "invalid", "at: must be a whole number from 0 to 65535", 400, nil},
 		{"DELETE", "/v1/tokens/none", "", "not_found", "", 404, nil},
 	} {
 		a := s.do(t, tt.method, tt.path, apitest.Admin, tt.body, tt.headers...)

@@ -258,6 +258,8 @@ func wanted(t reflect.Type) string {
 		return "a number"
 	case t.Kind() == reflect.Struct:
 		return "an object"
+	case t.Kind() == reflect.Uint16:
+		return "a whole number from 0 to 65535"
 	case t.Kind() == reflect.Uint32:
 		return "a whole number, at least 0"
 	}
