@@ -251,6 +251,7 @@ function Partitions({ partitions, name }: { partitions: Partition[]; name: (id: 
   const names = (ids: string[]) => ids.map(name).sort(byName.compare).join(', ');
   const columns: Column<Partition>[] = [
     { header: text.columns.partition, cell: ({ id }) => <strong>{id}</strong> },
+    { header: text.columns.slots, optional: true, cell: ({ slots }) => slots.join('–') },
     {
       header: text.columns.state,
       cell: ({ state }) => <Chip tone={partitionTones[state]}>{text.partitionStates[state]}</Chip>,

@@ -109,6 +109,7 @@ export const text = {
     wait: 'Queue wait',
     actions: 'Actions',
     partition: 'Partition',
+    slots: 'Slots',
     teams: 'Teams',
     leader: 'Leader',
     desired: 'Desired replicas',
