@@ -224,7 +224,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	secretFlags(f, cfg)
 	f.StringVar(&cfg.ExpectCluster, "expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
 	f.IntVar(&cfg.Partitions, "partitions", 1, "at least `N` partitions; they also split as the cluster grows, and never merge")
-	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions, "stop splitting automatically at `N` partitions; set it on every node")
+	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions, "stop splitting automatically at `N` partitions; the lowest value of any node applies")
 	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "time without heartbeats after which a node is down; fixed at bootstrap")
 	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter, "downtime after which a node's replicas are moved; fixed at bootstrap")
 	reloadableFlags(f, cfg)

@@ -68,7 +68,7 @@ func partitionsCommand(a *app) *cobra.Command {
 		Use:     "partitions",
 		Short:   "List the partitions and their replicas",
 		GroupID: groupCluster,
-		Long: `List the partitions and their replicas. REPLICAS is the group's current
+		Long: `List the partitions, in order of their slots. REPLICAS is the group's current
 configuration; TARGET shows the desired one, if it differs.
 "*" marks the leader, "~" a non-voter, "!" a replica that is not caught up, with the entry it has applied.
 SIZE is that of the teams' state, without uploaded files.

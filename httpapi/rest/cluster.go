@@ -39,7 +39,7 @@ func (r *Routing) Leader(hunt fsm.HuntID, team fsm.TeamID) string {
 type RoutePartition struct {
 	ID     fsm.PartitionID `json:"id"`               // the partition's number
 	Slots  [2]fsm.Slot     `json:"slots"`            // its first and last slot
-	Epoch  uint64          `json:"epoch"`            // increases when its desired replicas change
+	Epoch  uint64          `json:"epoch"`            // increases when its slots or desired replicas change
 	Leader string          `json:"leader,omitempty"` // its leader's HTTP address; absent if that is unknown
 }
 
