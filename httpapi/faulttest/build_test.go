@@ -117,7 +117,7 @@ func askedForOld() bool {
 }
 
 // untagged is the older commit to use until there is a release tag.
-const untagged = "bc97917de7f672dd7c59798dc78f63442c524114"
+const untagged = "0be90a0c1e534b7b333577d94ff9a020b2e79471"
 
 // oldCommit returns CAIRN_OLD_COMMIT, or else the newest release tag before this commit, or else untagged.
 // It returns "" if the repository has none of them.
