@@ -13,7 +13,7 @@ func auditRoutes() []route {
 	return []route{{
 		id: "listAuditRecords", method: "GET", path: "/v1/audit", access: createHunt, summary: "List administrative acts, newest first",
 		doc: "An admin sees all acts, and an organizer those on the hunts of its token. Requests that were rejected or changed " +
-			"nothing have no record. The list needs every partition; without a quorum, use `consistency=stale`.",
+			"nothing have no record, except for splits. The list needs every partition; without a quorum, use `consistency=stale`.",
 		query: append([]string{"hunt audit", "action", "target", "actor", "since audit"}, pagedRead...),
 		out:   rest.AuditLog{}, status: ok200, handle: getAudit,
 	}}

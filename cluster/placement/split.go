@@ -52,8 +52,8 @@ const (
 const (
 	// MaxBytes and MaxTeams bound a partition, so that splits, snapshots and moves stay short. The
 	// pause of a split grows with both. Lower bounds would mean more, and so smaller, log entries.
-	MaxBytes = 32 << 20
-	MaxTeams = 50_000
+	MaxBytes = 16 << 20
+	MaxTeams = 25_000
 	// MaxPartitions is the number of partitions at which automatic splits stop.
 	MaxPartitions = 1024
 	// HotRate is the rate, in commands per second, below which no partition is hot. One Raft group
