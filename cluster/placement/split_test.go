@@ -129,7 +129,7 @@ func TestSplitsGrow(t *testing.T) {
 func TestSplitsBySize(t *testing.T) {
 	k := newKeyspace(1, 1)
 	k.teams = 1_000_000
-	if got := k.settle(t, 1); len(k.ranges) != 32 || got[SplitSize] != 31 {
+	if got := k.settle(t, 1); len(k.ranges) != 64 || got[SplitSize] != 63 {
 		t.Errorf("a million teams: %d partitions, reasons %v", len(k.ranges), got)
 	}
 	k.teams = 1 << 40
