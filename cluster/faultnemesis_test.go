@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/raftgroup"
+	"cairn/fsm/controller"
 )
 
 // nemesis is one kind of fault. do injects and heals it, using its own rng, and returns a
@@ -250,7 +251,7 @@ func (w *faultWorld) join(rng *rand.Rand) string {
 	return fmt.Sprint("node ", i)
 }
 
-// leave decommissions a node other than the first, through which new nodes join.
+// leave decommissions a node other than the first, through which new nodes join. Three members stay.
 func (w *faultWorld) leave(rng *rand.Rand) string {
 	up := w.running()
 	if len(up) < 4 {
@@ -263,7 +264,13 @@ func (w *faultWorld) leave(rng *rand.Rand) string {
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, 10*time.Second)
 	defer cancel()
-	if err := l.node.admin.Leave(ctx, noAct, l.node.ID()); err != nil {
+	if l.node.meta.ReadIndex(ctx) != nil {
+		return ""
+	}
+	staying := slices.DeleteFunc(l.node.meta.State().Members(), func(m controller.Member) bool {
+		return m.ID == l.node.ID() || m.State == controller.Left || m.AdminState == controller.Leaving
+	})
+	if len(staying) < 3 || l.node.admin.Leave(ctx, noAct, l.node.ID()) != nil {
 		return ""
 	}
 	return fmt.Sprint("node ", i)
