@@ -116,8 +116,8 @@ func (s *sim) storeSecrets() needles {
 			return err
 		}
 		secrets.addText(red.Token)
-		secrets["join code"] = [][]byte{binary.AppendUvarint(nil, uint64(red.JoinCode)), []byte(red.JoinCode.String())}
-		secrets["stored join code"] = [][]byte{binary.AppendUvarint(nil, s.live(0).auth.Cipher().EncryptCode(uint64(red.JoinCode)))}
+		secrets["join code"] = [][]byte{binary.BigEndian.AppendUint64(nil, uint64(red.JoinCode)), []byte(red.JoinCode.String())}
+		secrets["stored join code"] = [][]byte{[]byte(red.SealedCode)}
 		_, err = s.submit(0, h.Ref(), "red", "a", "guess-capybara", "guess")
 		return err
 	})

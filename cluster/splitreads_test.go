@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
@@ -57,7 +58,9 @@ func (s *sim) populate(teams int) {
 		all.Go(func() {
 			for i := first; i < teams; i += workers {
 				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"}
-				_, _, err := s.live(0).CreateTeam(s.t.Context(), &fsmgame.CreateTeam{Envelope: envelope, Name: "T", JoinCode: fsmgame.NewJoinCode(h.ID, team(i), rand.Uint64())})
+				code := fsmgame.NewJoinCode(h.ID, team(i), rand.Uint64())
+				sealed := s.live(0).auth.Cipher().Seal("join code", binary.BigEndian.AppendUint64(nil, uint64(code)))
+				_, _, err := s.live(0).CreateTeam(s.t.Context(), &fsmgame.CreateTeam{Envelope: envelope, Name: "T", JoinCode: fsmgame.SealedCode(sealed)})
 				if err == nil {
 					_, err = s.submit(0, h.Ref(), team(i), "a", []string{"yes", "maybe", "no"}[i%3], "k")
 				}

@@ -9,7 +9,7 @@ import (
 
 // TestFormat pins the format, in which backups keep their hunts.
 func TestFormat(t *testing.T) {
-	const want = "0168ee6f840ef4d8214993ff700fb86a55932a3c4e977b9d7d26ac2d75d21da526b2e7026033c3"
+	const want = "02f0937e3476feac921a1cf1b8188dffa2e210df1dad9ba4fcf7f0"
 	if got := hex.EncodeToString(New([32]byte{1}).Seal("document", []byte("lighthouse"))); got != want {
 		t.Errorf("sealed as %s, want %s", got, want)
 	}
@@ -21,7 +21,7 @@ func TestNoncesDiffer(t *testing.T) {
 	for i, sealed := range [][]byte{
 		a.Seal("p", []byte("xy")), a.Seal("p", []byte("xz")), a.Seal("q", []byte("xy")), a.Seal("px", []byte("y")), b.Seal("p", []byte("xy")),
 	} {
-		nonce := string(sealed[:headerSize])
+		nonce := string(sealed[1:17])
 		if seen[nonce] {
 			t.Errorf("value %d repeats a nonce", i)
 		}
@@ -51,22 +51,6 @@ func FuzzOpen(f *testing.F) {
 			sealed[i] ^= 1
 			rejects("a flipped bit", c, purpose, sealed)
 			sealed[i] ^= 1
-		}
-	})
-}
-
-func FuzzCode(f *testing.F) {
-	for _, code := range []uint64{0, 1, 1 << CodeBits, 1<<64 - 1} {
-		f.Add(code)
-	}
-	c, other := New([32]byte{1}), New([32]byte{2})
-	f.Fuzz(func(t *testing.T, code uint64) {
-		e := c.EncryptCode(code)
-		if c.DecryptCode(e) != code || e>>CodeBits != code>>CodeBits {
-			t.Fatalf("%x encrypts to %x, which decrypts to %x", code, e, c.DecryptCode(e))
-		}
-		if e == code || e == other.EncryptCode(code) || e^c.EncryptCode(code^1<<CodeBits) == 1<<CodeBits {
-			t.Fatalf("the encryption of %x does not depend on the key and the high bits", code)
 		}
 	})
 }

@@ -17,7 +17,7 @@ var errJoinCode = fsm.Errorf(fsm.NotFound, "no team of this hunt has this join c
 
 // newJoinCode returns the code that a command issues, encrypted. The secret bits are
 // a keyed hash of the command's identity, so clients cannot predict them.
-func (s *Service) newJoinCode(ctx context.Context, command string, e partition.Envelope) (fsmgame.JoinCode, error) {
+func (s *Service) newJoinCode(ctx context.Context, command string, e partition.Envelope) (fsmgame.SealedCode, error) {
 	var w wire.Writer
 	w.String("join code")
 	w.String(command)
@@ -26,20 +26,26 @@ func (s *Service) newJoinCode(ctx context.Context, command string, e partition.E
 	w.String(e.Key)
 	sum, err := s.keys.KeyedHash(ctx, w.B)
 	if err != nil {
-		return 0, err
+		return "", err
 	}
 	return s.Store.encryptJoinCode(fsmgame.NewJoinCode(e.Hunt, e.Team, binary.BigEndian.Uint64(sum))), nil
 }
 
-// encryptJoinCode returns the form in which partitions store a code. It has the same slot.
-func (s *Store) encryptJoinCode(code fsmgame.JoinCode) fsmgame.JoinCode {
-	return fsmgame.JoinCode(s.cipher.EncryptCode(uint64(code)))
+const joinCodePurpose = "join code"
+
+// encryptJoinCode returns the form in which partitions store a code.
+func (s *Store) encryptJoinCode(code fsmgame.JoinCode) fsmgame.SealedCode {
+	return fsmgame.SealedCode(s.cipher.Seal(joinCodePurpose, binary.BigEndian.AppendUint64(nil, uint64(code))))
 }
 
-// decryptJoinCode must be applied to every team that a partition returns.
+// decryptJoinCode must be applied to every team that a partition returns. A code that cannot be
+// decrypted admits no player either, so the team is shown without one.
 func (s *Store) decryptJoinCode(t *fsmgame.Team) {
-	if t != nil && t.JoinCode != 0 {
-		t.JoinCode = fsmgame.JoinCode(s.cipher.DecryptCode(uint64(t.JoinCode)))
+	if t == nil {
+		return
+	}
+	if code, err := s.cipher.Open(joinCodePurpose, []byte(t.SealedCode)); err == nil {
+		t.JoinCode = fsmgame.JoinCode(binary.BigEndian.Uint64(code))
 	}
 }
 
@@ -116,7 +122,8 @@ func (s Teams) ReplaceJoinCode(ctx context.Context, key string) (t *fsmgame.Team
 // TeamByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
 func (s *Store) TeamByJoinCode(ctx context.Context, h fsm.HuntRef, code fsmgame.JoinCode) (fsm.TeamID, error) {
 	w := newQuery(queryJoinCode, h)
-	w.U64(uint64(s.encryptJoinCode(code)))
+	w.Uvarint(uint64(code.Slot()))
+	w.String(string(s.encryptJoinCode(code)))
 	id, _, err := fetch(func(query []byte) ([]byte, engine.Staleness, error) {
 		return s.engine.Read(ctx, engine.Key{Hunt: h.ID, Slot: new(code.Slot())}, engine.Default, query)
 	}, w.B, readTeamID)
@@ -124,7 +131,8 @@ func (s *Store) TeamByJoinCode(ctx context.Context, h fsm.HuntRef, code fsmgame.
 }
 
 func evalJoinCode(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	id, err := m.TeamByJoinCode(h.ID, h.Incarnation, fsmgame.JoinCode(r.U64()))
+	slot := fsm.Slot(r.Uvarint())
+	id, err := m.TeamByJoinCode(h, slot, fsmgame.SealedCode(r.String(fsmgame.MaxSealedCode)))
 	w.String(string(id))
 	return err
 }

@@ -45,7 +45,7 @@ func newWorkload(t testing.TB, teams int) (*workload, *machine) {
 	applyOne(t, m, partition.InstallHunt("h", 1, 1, workloadRules().Encode()))
 	applyAll(t, m, w.entries(teams, 1000, func(i int) operation {
 		id := fsm.TeamID(fmt.Sprint("t", i))
-		return &CreateTeam{Envelope: to(id, "import:"+string(id)), Name: fmt.Sprint("Team ", i), JoinCode: NewJoinCode("h", id, w.rand.Uint64())}
+		return &CreateTeam{Envelope: to(id, "import:"+string(id)), Name: fmt.Sprint("Team ", i), JoinCode: SealedCode(fmt.Sprintf("%025d", w.rand.Uint64()))}
 	}))
 	return w, m
 }

@@ -24,17 +24,17 @@ type request uint64
 
 // newRequest includes the join code of a registration. The key of an imported team depends only on
 // its id, so the code tells a later import, which must create the team again, from a retry.
-func newRequest(kind partition.Kind, key string, code JoinCode) request {
+func newRequest(kind partition.Kind, key string, code SealedCode) request {
 	var w wire.Writer
 	w.String(key)
-	w.U64(uint64(code))
+	w.String(string(code))
 	return request(xxhash.Sum64(w.B)<<8 | uint64(kind))
 }
 
 func (r request) kind() partition.Kind { return partition.Kind(r & 0xff) }
 
 func recordedRequest(stored partition.Record, rec *record) request {
-	var code JoinCode
+	var code SealedCode
 	if e, ok := rec.events[0].(*registered); ok {
 		code = e.joinCode
 	}
@@ -70,7 +70,7 @@ func (h *hunt) checkRetired(t *team, cmd Command) *fsm.Error {
 	if len(retired) == 0 || e.Key == "" {
 		return nil
 	}
-	var code JoinCode
+	var code SealedCode
 	if create, ok := cmd.(*CreateTeam); ok {
 		code = create.JoinCode
 	}
@@ -126,7 +126,7 @@ func (cmd *DeleteTeam) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 		return err != nil || spec.player && !spec.optionalTeam
 	})
 	if cmd.Key != "" {
-		requests = append(requests, newRequest(kindOf(cmd), cmd.Key, 0))
+		requests = append(requests, newRequest(kindOf(cmd), cmd.Key, ""))
 	}
 	rec := newRecord(now, &deleted{t.generation, lineage{epoch: t.epoch}.next(requests)})
 	rec.rewrite = &rewrite{removeFiles: true}

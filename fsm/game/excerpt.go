@@ -137,7 +137,7 @@ func (h *hunt) detach(t *team, e event) {
 	}
 	switch e := e.(type) {
 	case *registered:
-		e.joinCode, e.predecessor, e.opened = 0, nil, opened
+		e.joinCode, e.predecessor, e.opened = "", nil, opened
 	case *tokenRotated:
 		*e = tokenRotated{}
 	case *joinCodeReplaced:
@@ -174,12 +174,12 @@ type ImportTeam struct {
 	partition.Envelope
 	rewriting
 	Excerpt
-	JoinCode JoinCode // for the records that issue one
+	JoinCode SealedCode // for the records that issue one
 }
 
 func (cmd *ImportTeam) code(c *codec) {
 	cmd.Excerpt.code(c)
-	unsigned(c, &cmd.JoinCode)
+	text(c, &cmd.JoinCode)
 }
 
 func (cmd *ImportTeam) validate() *fsm.Error {
@@ -191,7 +191,7 @@ func (cmd *ImportTeam) validate() *fsm.Error {
 			return fsm.Errorf(fsm.Invalid, "the id or the points of clue %.64q are not valid", clue.ID)
 		}
 	}
-	return cmd.JoinCode.validate(&cmd.Envelope)
+	return cmd.JoinCode.validate()
 }
 
 func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {

@@ -135,10 +135,10 @@ func TestNoCommandStops(t *testing.T) {
 }
 
 var arbitraryCommands = []*rapid.Generator[Command]{
-	arbitrary(func(c *CreateTeam) { c.Team, c.JoinCode = c.Team+"x", 0 }),
+	arbitrary(func(c *CreateTeam) { c.Team, c.JoinCode = c.Team+"x", "" }),
 	arbitrary(func(*PatchTeam) {}),
-	arbitrary(func(c *RotateToken) { c.JoinCode = 0 }),
-	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = NewJoinCode(c.Hunt, c.Team, uint64(c.JoinCode)) }),
+	arbitrary(func(c *RotateToken) { c.JoinCode = "" }),
+	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), MaxSealedCode)] }),
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
 	arbitrary(func(c *TakeHint) { c.Clue, c.Hint = "clue-1", "h" }),
 	arbitrary(func(c *Adjust) { c.Clue, c.Kind = "clue-1", c.Kind%(AdjustUnsolve+1) }),

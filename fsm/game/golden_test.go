@@ -108,8 +108,8 @@ func goldenCommands(rules []byte) []timedOperation {
 		{epoch, partition.InstallHunt("h", 300, 2, rules)},
 		{epoch, &CreateTeam{Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north", Position: 3, TimeLimit: time.Second}},
 		{epoch, &Start{Envelope: red("go"), Player: "ann"}},
-		{epoch + 1, &RotateToken{Envelope: red("turn"), JoinCode: NewJoinCode("h", "red", 1)}},
-		{epoch + 1, &ReplaceJoinCode{Envelope: red("code"), JoinCode: NewJoinCode("h", "red", 2)}},
+		{epoch + 1, &RotateToken{Envelope: red("turn"), JoinCode: "sealed 1"}},
+		{epoch + 1, &ReplaceJoinCode{Envelope: red("code"), JoinCode: "sealed 2"}},
 		{epoch + 1, &nudge},
 		{later, &TakeHint{Envelope: red("k1"), Clue: "start", Hint: "h1", Player: "bob"}},
 		{later, &Tick{Envelope: red("")}},
@@ -128,7 +128,7 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &Ask{Envelope: red("k1"), Clue: "start", Text: "Which door?", Player: "ann"}},
 		{later, &Claim{Envelope: red("k1"), Item: ItemRef{Seq: 16}, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
 		{later, &Decide{Envelope: red("k1"), Item: ItemRef{Seq: 16}, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true}, Text: "The red one."}},
-		{later, &ImportTeam{Envelope: other("blue", ""), JoinCode: NewJoinCode("h", "blue", 3), Excerpt: Excerpt{
+		{later, &ImportTeam{Envelope: other("blue", ""), JoinCode: "sealed 3", Excerpt: Excerpt{
 			Clues: []ExcerptClue{{ID: "former", Removed: true, Points: 4}},
 			Records: []ExcerptRecord{
 				{Key: "make", At: epoch, Events: []Event{{&registered{name: "Blue", opened: epoch}}}},

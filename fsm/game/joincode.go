@@ -10,8 +10,7 @@ import (
 )
 
 // JoinCode lets a player join a team. It has 60 bits: the team's slot, which
-// locates its partition, followed by 44 secret bits. Zero means no code. The
-// caller encrypts the secret bits, so the state holds no usable code.
+// locates its partition, followed by 44 secret bits. Zero means no code.
 type JoinCode uint64
 
 const (
@@ -70,9 +69,16 @@ func (c JoinCode) String() string {
 // Slot returns the slot of the code's team.
 func (c JoinCode) Slot() fsm.Slot { return fsm.Slot(c >> joinSecretBits) }
 
-func (c JoinCode) validate(e *partition.Envelope) *fsm.Error {
-	if c != 0 && c != NewJoinCode(e.Hunt, e.Team, uint64(c)) {
-		return fsm.Errorf(fsm.Invalid, "the join code does not contain the slot of team %.64s", e.Team)
+// SealedCode is a JoinCode that the caller has encrypted deterministically, so that the state holds no
+// usable code. It is empty if there is no code.
+type SealedCode string
+
+// MaxSealedCode is the maximum length of a SealedCode in bytes.
+const MaxSealedCode = 64
+
+func (c SealedCode) validate() *fsm.Error {
+	if len(c) > MaxSealedCode {
+		return fsm.Errorf(fsm.Invalid, "the encrypted join code exceeds %d bytes", MaxSealedCode)
 	}
 	return nil
 }
@@ -80,7 +86,7 @@ func (c JoinCode) validate(e *partition.Envelope) *fsm.Error {
 // joinEntry is a row of a hunt's index of join codes. The team is part of the
 // key, so that the index does not depend on the order of folding if codes collide.
 type joinEntry struct {
-	code JoinCode
+	code SealedCode
 	team fsm.TeamID
 }
 
@@ -92,29 +98,30 @@ func newJoinIndex() *btree.BTreeG[joinEntry] {
 	return btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
 }
 
-func (h *hunt) setJoinCode(t *team, code JoinCode) {
+func (h *hunt) setJoinCode(t *team, code SealedCode) {
 	h.joinCodes.Delete(joinEntry{t.joinCode, t.id})
-	if t.joinCode = code; code != 0 {
-		h.joinCodes.Set(joinEntry{code, t.id})
+	t.joinCode = SealedCode(strings.Clone(string(code)))
+	if code != "" {
+		h.joinCodes.Set(joinEntry{t.joinCode, t.id})
 	}
 }
 
 // issued returns the view of t in the result of a command that issued code. A
 // retry of that command does not reveal a later code.
-func (h *ruleset) issued(t *team, code JoinCode, at fsm.Time) *Team {
+func (h *ruleset) issued(t *team, code SealedCode, at fsm.Time) *Team {
 	view := h.viewAt(t, at)
-	if view.JoinCode != code {
-		view.JoinCode = 0
+	if view.SealedCode != code {
+		view.SealedCode = ""
 	}
 	return view
 }
 
-// TeamByJoinCode returns the team whose current code is code, or NotFound.
-func (q Reader) TeamByJoinCode(hunt fsm.HuntID, inc fsm.Incarnation, code JoinCode) (id fsm.TeamID, err error) {
-	if err := q.m.CheckSlot(code.Slot()); err != nil {
+// TeamByJoinCode returns the team whose current code is code, or NotFound. slot is that of the JoinCode.
+func (q Reader) TeamByJoinCode(hunt fsm.HuntRef, slot fsm.Slot, code SealedCode) (id fsm.TeamID, err error) {
+	if err := q.m.CheckSlot(slot); err != nil {
 		return "", err
 	}
-	if h := q.hunt(hunt, inc); h != nil {
+	if h := q.hunt(hunt.ID, hunt.Incarnation); h != nil {
 		h.joinCodes.Ascend(joinEntry{code: code}, func(e joinEntry) bool {
 			if e.code == code {
 				id = e.team
@@ -132,12 +139,12 @@ func (q Reader) TeamByJoinCode(hunt fsm.HuntID, inc fsm.Incarnation, code JoinCo
 // result is a Team.
 type ReplaceJoinCode struct {
 	partition.Envelope
-	JoinCode JoinCode
+	JoinCode SealedCode
 }
 
-func (cmd *ReplaceJoinCode) code(c *codec) { unsigned(c, &cmd.JoinCode) }
+func (cmd *ReplaceJoinCode) code(c *codec) { text(c, &cmd.JoinCode) }
 
-func (cmd *ReplaceJoinCode) validate() *fsm.Error { return cmd.JoinCode.validate(&cmd.Envelope) }
+func (cmd *ReplaceJoinCode) validate() *fsm.Error { return cmd.JoinCode.validate() }
 
 func (cmd *ReplaceJoinCode) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm.Error) {
 	return newRecord(now, &joinCodeReplaced{cmd.JoinCode}), nil
@@ -149,9 +156,9 @@ func (*ReplaceJoinCode) result(h *hunt, t *team, rec *record) Value {
 	return h.issued(t, find[*joinCodeReplaced](rec).joinCode, rec.at)
 }
 
-type joinCodeReplaced struct{ joinCode JoinCode }
+type joinCodeReplaced struct{ joinCode SealedCode }
 
-func (e *joinCodeReplaced) code(c *codec) { unsigned(c, &e.joinCode) }
+func (e *joinCodeReplaced) code(c *codec) { text(c, &e.joinCode) }
 
 func (*joinCodeReplaced) points() int64 { return 0 }
 

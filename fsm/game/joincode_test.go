@@ -46,19 +46,19 @@ func (g *generator) rotation(e partition.Envelope) Command {
 	return &RotateToken{Envelope: e, JoinCode: code}
 }
 
-func (g *generator) joinCode(e partition.Envelope) JoinCode {
-	return NewJoinCode(e.Hunt, e.Team, uint64(g.pick(4)))
+func (g *generator) joinCode(e partition.Envelope) SealedCode {
+	return SealedCode(NewJoinCode(e.Hunt, e.Team, uint64(g.pick(4))).String())
 }
 
 // issued is the model's view of a team for a command that issued code when it was first applied.
-func (h *modelHunt) issued(t *modelTeam, command string, code JoinCode, now fsm.Time) Team {
+func (h *modelHunt) issued(t *modelTeam, command string, code SealedCode, now fsm.Time) Team {
 	t.keyTimes[command] = cmp.Or(t.keyTimes[command], now)
 	if _, retry := t.codes[command]; !retry {
-		t.codes[command], t.JoinCode = code, code
+		t.codes[command], t.SealedCode = code, code
 	}
 	view := h.viewAt(t, t.keyTimes[command])
-	if t.codes[command] != t.JoinCode {
-		view.JoinCode = 0
+	if t.codes[command] != t.SealedCode {
+		view.SealedCode = ""
 	}
 	return view
 }

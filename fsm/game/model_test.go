@@ -38,8 +38,8 @@ type modelTeam struct {
 	skips       map[fsm.ClueID]*modelSkip
 	unlocks     modelUnlocks
 	createKey   string
-	rotations   map[string]uint32   // the generation that each key issued
-	codes       map[string]JoinCode // by the command that issued them
+	rotations   map[string]uint32     // the generation that each key issued
+	codes       map[string]SealedCode // by the command that issued them
 	subs        []Submission
 	sent        []*Submit // the commands of subs
 	guesses     []*modelGuess
@@ -200,7 +200,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 	h.teams[c.Team] = &modelTeam{
 		Team: Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1, StartsAt: c.StartsAt, TimeLimit: c.TimeLimit},
 		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{},
-		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{}, codes: map[string]JoinCode{},
+		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{}, codes: map[string]SealedCode{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
 	}
 	h.teams[c.Team].record(Entry{At: now, Type: "registered"})

@@ -27,7 +27,7 @@ type CreateTeam struct {
 	// Position, from 1, selects the team's order on spread routes; consecutive positions
 	// are balanced. If it is 0, a hash of the team's id is used.
 	Position uint32
-	JoinCode JoinCode
+	JoinCode SealedCode
 
 	StartsAt  fsm.Time      // overrides the hunt's clock unless it is 0
 	TimeLimit time.Duration // likewise
@@ -43,7 +43,7 @@ func (cmd *CreateTeam) code(c *codec) {
 	unsigned(c, &cmd.Kind)
 	text(c, &cmd.Division)
 	unsigned(c, &cmd.Position)
-	unsigned(c, &cmd.JoinCode)
+	text(c, &cmd.JoinCode)
 	signed(c, &cmd.StartsAt)
 	signed(c, &cmd.TimeLimit)
 	unsigned(c, &cmd.MinGeneration)
@@ -56,7 +56,7 @@ func (cmd *CreateTeam) validate() *fsm.Error {
 	case cmd.Kind > Test:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", cmd.Kind)
 	}
-	return cmp.Or(cmd.JoinCode.validate(&cmd.Envelope), checkOwnClock(cmd.StartsAt, cmd.TimeLimit),
+	return cmp.Or(cmd.JoinCode.validate(), checkOwnClock(cmd.StartsAt, cmd.TimeLimit),
 		checkLengths(field{"name", cmd.Name, MaxName}, field{"division", cmd.Division, MaxName}))
 }
 
@@ -99,7 +99,7 @@ type registered struct {
 	kind      TeamKind
 	division  string
 	position  uint32
-	joinCode  JoinCode
+	joinCode  SealedCode
 	startsAt  fsm.Time
 	timeLimit time.Duration
 
@@ -114,7 +114,7 @@ func (e *registered) code(c *codec) {
 	c.require(e.kind <= Test, "unknown team kind")
 	text(c, &e.division)
 	unsigned(c, &e.position)
-	unsigned(c, &e.joinCode)
+	text(c, &e.joinCode)
 	signed(c, &e.startsAt)
 	signed(c, &e.timeLimit)
 	c.require(checkOwnClock(e.startsAt, e.timeLimit) == nil, "invalid start or time limit")
@@ -148,16 +148,16 @@ func (*registered) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "regi
 // A retry reports the generation that the first attempt issued.
 type RotateToken struct {
 	partition.Envelope
-	JoinCode      JoinCode
+	JoinCode      SealedCode
 	MinGeneration uint32 // see CreateTeam
 }
 
 func (cmd *RotateToken) code(c *codec) {
-	unsigned(c, &cmd.JoinCode)
+	text(c, &cmd.JoinCode)
 	unsigned(c, &cmd.MinGeneration)
 }
 
-func (cmd *RotateToken) validate() *fsm.Error { return cmd.JoinCode.validate(&cmd.Envelope) }
+func (cmd *RotateToken) validate() *fsm.Error { return cmd.JoinCode.validate() }
 
 func (cmd *RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	return newRecord(now, &tokenRotated{generation: max(t.generation+1, cmd.MinGeneration), joinCode: cmd.JoinCode}), nil
@@ -174,12 +174,12 @@ func (*RotateToken) result(h *hunt, t *team, rec *record) Value {
 
 type tokenRotated struct {
 	generation uint32
-	joinCode   JoinCode
+	joinCode   SealedCode
 }
 
 func (e *tokenRotated) code(c *codec) {
 	unsigned(c, &e.generation)
-	unsigned(c, &e.joinCode)
+	text(c, &e.joinCode)
 }
 
 func (*tokenRotated) points() int64 { return 0 }

@@ -57,7 +57,7 @@ func (h *hunt) Forget(id fsm.TeamID) {
 		return
 	}
 	h.move(h.standing(t), standing{})
-	h.setJoinCode(t, 0)
+	h.setJoinCode(t, "")
 	h.inbox.remove(t)
 	if t.competes() {
 		h.countTeam(t, -1)

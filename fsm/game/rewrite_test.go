@@ -192,7 +192,7 @@ func checkReset(t *testing.T, h *history, old Team, before results) {
 	identity := func(v Team) Team {
 		return Team{
 			ID: v.ID, Name: v.Name, Kind: v.Kind, Status: v.Status, Division: v.Division, Meta: v.Meta,
-			JoinCode: v.JoinCode, Created: v.Created, Generation: v.Generation, TimeLimit: v.TimeLimit,
+			SealedCode: v.SealedCode, Created: v.Created, Generation: v.Generation, TimeLimit: v.TimeLimit,
 		}
 	}
 	played := slices.ContainsFunc(got.Clues, func(c Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 || c.Skipped || c.Pending })
@@ -204,9 +204,9 @@ func checkReset(t *testing.T, h *history, old Team, before results) {
 
 func checkDeleted(t *testing.T, h *history, old Team, before results) {
 	t.Helper()
-	_, byCode := h.TeamByJoinCode(h.ref.ID, h.ref.Incarnation, old.JoinCode)
+	_, byCode := h.TeamByJoinCode(h.ref, fsm.SlotOf(h.ref.ID, old.ID), old.SealedCode)
 	byToken := h.CheckGeneration(h.ref.ID, h.ref.Incarnation, old.ID, old.Generation)
-	if teamOf(h, old.ID).ID != "" || byCode == nil && old.JoinCode != 0 || fsm.KindOf(byToken) != fsm.Unauthenticated {
+	if teamOf(h, old.ID).ID != "" || byCode == nil && old.SealedCode != "" || fsm.KindOf(byToken) != fsm.Unauthenticated {
 		t.Fatalf("the deleted team is %+v; its code: %v; its token: %v", teamOf(h, old.ID), byCode, byToken)
 	}
 	checkOthersUnchanged(t, h, old.ID, before)

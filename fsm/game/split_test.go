@@ -153,7 +153,7 @@ func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
 func (m *machine) teamQueries(ref fsm.HuntRef, id fsm.TeamID) []any {
 	team, err := m.Team(ref.ID, ref.Incarnation, id)
 	tail, _ := m.Tail(ref.ID, ref.Incarnation, id, 0, partition.MaxRecords) // also of a tombstone
-	byCode, _ := m.TeamByJoinCode(ref.ID, ref.Incarnation, deref(team).JoinCode)
+	byCode, _ := m.TeamByJoinCode(ref, fsm.SlotOf(ref.ID, deref(team).ID), deref(team).SealedCode)
 	return []any{deref(team), err, tail, byCode, m.BlobsOwnedBy(ref, id)}
 }
 

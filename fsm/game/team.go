@@ -63,7 +63,7 @@ type team struct {
 
 	name      string
 	meta      string
-	joinCode  JoinCode
+	joinCode  SealedCode
 	position  uint32   // see CreateTeam.Position
 	startedAt fsm.Time // startsAt if the team took it, else 0
 
@@ -105,8 +105,9 @@ type Team struct {
 	Kind       TeamKind
 	Status     TeamStatus
 	Division   string
-	Meta       string   // a JSON object, or empty
-	JoinCode   JoinCode // in a result, zero if the code that the command issued has been replaced
+	Meta       string     // a JSON object, or empty
+	SealedCode SealedCode // in a result, empty if the code that the command issued has been replaced
+	JoinCode   JoinCode   // not encoded; the holder of the key sets it from SealedCode
 	Created    fsm.Time
 	Generation uint32        // of the valid token; in a result, of the token that the command issued
 	Score      int64         // after the late penalty
@@ -140,7 +141,7 @@ func (t *Team) code(c *codec) {
 	c.require(t.Kind <= Test && t.Status <= Disqualified, "unknown team kind or status")
 	text(c, &t.Division)
 	text(c, &t.Meta)
-	unsigned(c, &t.JoinCode)
+	text(c, &t.SealedCode)
 	signed(c, &t.Created)
 	unsigned(c, &t.Generation)
 	signed(c, &t.Score)
@@ -167,7 +168,7 @@ func (h *ruleset) view(t *team) *Team {
 	s, score := h.standing(t), h.score(t)
 	finished, _ := h.finishedAt(t)
 	return &Team{
-		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta, JoinCode: t.joinCode,
+		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta, SealedCode: t.joinCode,
 		Created: t.created, Generation: t.generation, Score: score, Solves: t.solves, FinishedAt: finished,
 		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
 		Version: h.version, Penalty: duration(t.penalty), ChangedAt: t.changedAt,

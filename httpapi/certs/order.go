@@ -5,7 +5,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -19,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"filippo.io/keygen"
 	"golang.org/x/crypto/acme"
 )
 
@@ -39,14 +39,12 @@ type account struct {
 // deriveAccount returns the same account on every member. A rotation of the cluster's keys replaces
 // it, because ServeChallenge would otherwise validate a removed node's orders forever.
 func (a *ACME) deriveAccount() (*account, error) {
-	seed := a.cluster.DeriveKey("acme account key")
-	// P-256 has 128 bits of security, like the seed. One hash in 2^32 is not a valid key.
-	for scalar := sha256.Sum256(seed); ; scalar = sha256.Sum256(scalar[:]) {
-		if key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar[:]); err == nil {
-			thumbprint, err := acme.JWKThumbprint(key.Public())
-			return &account{key, thumbprint}, err
-		}
+	key, err := keygen.ECDSA(elliptic.P256(), a.cluster.DeriveKey("acme account key"))
+	if err != nil {
+		return nil, err
 	}
+	thumbprint, err := acme.JWKThumbprint(key.Public())
+	return &account{key, thumbprint}, err
 }
 
 var challengeToken = regexp.MustCompile(`^[\w-]{22,128}$`)
