@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -64,6 +65,31 @@ func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 		}
 		if _, _, err := n.CreateHunt(t.Context(), []byte(simHunt)); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("another document is posted: %v", err)
+		}
+	})
+}
+
+// TestConcurrentCreatesAgreeOnCodes creates one hunt through all nodes, each of which draws a salt.
+func TestConcurrentCreatesAgreeOnCodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		defer s.close()
+		const document = `{"id":"codes","clues":[{"id":"a","answers":[{"kind":"code"}]}]}`
+		var stored [3]string
+		var wg sync.WaitGroup
+		for i := range stored {
+			wg.Go(func() {
+				h, _, err := s.nodes[i].node.CreateHunt(t.Context(), []byte(document))
+				if err != nil {
+					t.Error(err)
+					return
+				}
+				stored[i] = string(h.JSON)
+			})
+		}
+		wg.Wait()
+		if stored[0] != stored[1] || stored[0] != stored[2] {
+			t.Errorf("the documents differ: %q", stored)
 		}
 	})
 }

@@ -93,7 +93,7 @@ var allowedImports = map[string]string{
 	"httpapi/openapi":         "cluster/hunt httpapi/rest",
 	"httpapi/rest":            "",
 	"httpapi/server":          "cluster cluster/admin cluster/auth cluster/backup cluster/blobs cluster/engine cluster/game cluster/membership cluster/replica cluster/restore cluster/transport fsm/controller fsm/game httpapi httpapi/certs httpapi/debug httpapi/traces store store/backup store/blob/s3",
-	"httpapi/sheets":          "httpapi/rest",
+	"httpapi/sheets":          "cluster/hunt httpapi/rest",
 	"httpapi/traces":          "",
 	"httpapi/web":             "",
 }

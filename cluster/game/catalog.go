@@ -3,6 +3,7 @@ package game
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 
 	"cairn/cluster/atrest"
@@ -71,12 +72,29 @@ func (c *Catalog) cached(ref fsm.HuntRef) *Hunt {
 // CreateHunt adds a hunt to the catalog. Each partition installs it on first
 // use. Repeating the call with the same document returns created false.
 func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (h *Hunt, created bool, err error) {
-	doc, stored, err := c.prepare(ctx, document)
+	// A lagging catalog could supply the codes of a deleted hunt with this id.
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, false, err
+	}
+	h, created, err = c.createHunt(ctx, document)
+	if fsm.KindOf(err) == fsm.Conflict {
+		// A concurrent attempt may have stored the same document with another salt.
+		return c.createHunt(ctx, document)
+	}
+	return h, created, err
+}
+
+func (c *Catalog) createHunt(ctx context.Context, document []byte) (h *Hunt, created bool, err error) {
+	doc, err := hunt.Parse(document)
+	if err != nil {
+		return nil, false, err
+	}
+	stored, salt, err := c.prepare(ctx, doc)
 	if err != nil {
 		return nil, false, err
 	}
 	res, err := c.store(ctx, doc.ID, stored, func(hash [32]byte) controller.Command {
-		return &controller.CreateHunt{Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, State: doc.State}
+		return &controller.CreateHunt{Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, Salt: salt, State: doc.State}
 	})
 	if err != nil {
 		return nil, false, err
@@ -85,14 +103,19 @@ func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (h *Hunt, cre
 	return h, res.Created, err
 }
 
-// PutHunt replaces a hunt's document if the hunt has version ifVersion.
+// PutHunt replaces a hunt's document if the hunt has version ifVersion. The caller must have read
+// that version through this node.
 func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*Hunt, error) {
-	doc, stored, err := c.prepare(ctx, document)
+	doc, err := hunt.Parse(document)
 	if err != nil {
 		return nil, err
 	}
 	if doc.ID != id {
 		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", doc.ID)
+	}
+	stored, _, err := c.prepare(ctx, doc)
+	if err != nil {
+		return nil, err
 	}
 	if err := c.checkInstallable(doc); err != nil {
 		return nil, err
@@ -110,26 +133,27 @@ func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, 
 	return c.publish(ctx, h)
 }
 
-// prepare completes a posted document and returns it with its stored form. It keeps the generated
-// values of the existing hunt with that id, so posting the same document again changes nothing.
-func (c *Catalog) prepare(ctx context.Context, document []byte) (*hunt.Document, []byte, error) {
-	doc, err := hunt.Parse(document)
-	if err != nil {
-		return nil, nil, err
-	}
+// prepare completes a posted document and returns its stored form. It keeps the salt and the
+// generated values of the existing hunt with that id, so posting the same document again changes
+// nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
+func (c *Catalog) prepare(ctx context.Context, doc *hunt.Document) (stored []byte, salt [32]byte, err error) {
 	var previous *hunt.Document
-	if h, err := c.load(ctx, fsm.HuntRef{ID: doc.ID}); err == nil { // a missing hunt is the controller's to report
-		previous = h.Document
+	st := c.meta.State()
+	if entry, exists := st.Hunt(doc.ID); exists {
+		salt = entry.Salt
+		if h, err := c.cache.get(st, entry); err == nil { // an unreadable document can still be replaced
+			previous = h.Document
+		}
+	} else {
+		rand.Read(salt[:])
 	}
-	// The incarnation is not part of the secret, so printed codes still work after a hunt is
-	// deleted and created again.
-	secret, err := c.engine.Keyring().KeyedHash(ctx, []byte("\x00hunt secret\x00"+doc.ID))
+	secret, err := c.engine.Keyring().KeyedHash(ctx, append([]byte("\x00hunt secret\x00"), salt[:]...))
 	if err != nil {
-		return nil, nil, err
+		return nil, salt, err
 	}
 	doc.Generate(previous, secret)
-	stored, err := doc.Stored(previous)
-	return doc, stored, err
+	stored, err = doc.Stored(previous)
+	return stored, salt, err
 }
 
 // checkInstallable rejects a document that the partitions could not install,

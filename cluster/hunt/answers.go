@@ -28,7 +28,9 @@ type Choice struct{ ID, Text string }
 
 // Guessable returns the part of a clue that defines which guesses it takes.
 func (d *Document) Guessable(c *Clue) *answer.Clue {
-	out := &answer.Clue{Hunt: string(d.ID), Answers: c.Answers, Nudges: c.Nudges, Limited: d.attemptLimit(c) > 0}
+	out := &answer.Clue{
+		ID: string(c.ID), Hunt: string(d.ID), Answers: c.Answers, Nudges: c.Nudges, Limited: d.attemptLimit(c) > 0,
+	}
 	for _, choice := range c.Choices {
 		out.Choices = append(out.Choices, choice.ID)
 	}
@@ -396,6 +398,10 @@ func (d *Document) warnAnswers(w *Problems, path string, c *Clue) {
 	for i := range c.Answers {
 		a, where := &c.Answers[i], at(under(path, "answers"), i)
 		a.Warn(guessable, w.reporter(where))
+		if a.Kind == answer.Code && a.Value != "" && d.needsClue(c, a.Value) {
+			w.add(0, where, "is short and attempts are restricted, so outside its clue it works only as %s; "+
+				"print its sheet again if that shows another code", quote(answer.QualifyCode(string(c.ID), a.Value)))
+		}
 		if a.Part != "" && c.Require == 0 {
 			w.add(0, under(where, "part"), "has no effect, because any answer solves the clue; set require: all")
 		}

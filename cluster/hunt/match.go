@@ -13,9 +13,10 @@ import (
 // Matcher matches guesses against the answers of one version of a hunt. It is immutable and safe
 // for concurrent use.
 type Matcher struct {
-	hunt  fsm.HuntID
-	clues map[fsm.ClueID]*clueMatcher
-	codes map[string]fsm.ClueID // by answer.CodeKey
+	hunt     fsm.HuntID
+	clues    map[fsm.ClueID]*clueMatcher
+	codes    map[string]fsm.ClueID // those that identify their clue, by answer.CodeKey
+	hasCodes bool
 }
 
 type clueMatcher struct {
@@ -23,6 +24,7 @@ type clueMatcher struct {
 	parts        []uint32 // by answer; nil if any answer solves the clue
 	location     *Location
 	maxAccuracyM float64
+	hasShortCode bool
 }
 
 // NewMatcher prepares the answers of a valid document for lookup.
@@ -40,7 +42,12 @@ func NewMatcher(d *Document) *Matcher {
 			}
 		}
 		for _, a := range c.codes() {
-			if a.Value != "" {
+			if a.Value == "" {
+				continue
+			}
+			m.hasCodes = true
+			cm.hasShortCode = cm.hasShortCode || answer.IsShortCode(a.Value)
+			if !d.needsClue(c, a.Value) {
 				m.codes[answer.CodeKey(a.Value)] = c.ID
 			}
 		}
@@ -61,17 +68,50 @@ func (m *Matcher) Match(s *game.Submit) {
 		m.clues[s.Clue].match(s)
 		return
 	}
-	key, digest, err := answer.ReadCode(string(m.hunt), s.Answer)
+	code, digest, err := answer.ReadCode(string(m.hunt), s.Answer)
 	switch {
-	case len(m.codes) == 0:
+	case !m.hasCodes:
 		s.Match, s.Reply = game.Malformed, "clue: is missing; only a code identifies its clue, and this hunt has none"
 	case err != nil:
 		s.Match, s.Reply = game.Malformed, err.Error()
 	default:
-		s.Target = m.codes[key]
+		s.Target = m.target(code)
 		m.clues[s.Target].match(s)
 		s.Digest = digest // the same for a locked clue as for none
 	}
+}
+
+// target returns the clue of a code that was sent without one, or "". A qualified code counts for
+// the clue that it names even if it is wrong, so it spends an attempt.
+func (m *Matcher) target(code string) fsm.ClueID {
+	if clue, ok := m.codes[answer.CodeKey(code)]; ok {
+		return clue
+	}
+	clue := fsm.ClueID(answer.CodeQualifier(code))
+	if c := m.clues[clue]; c != nil && c.hasShortCode {
+		return clue
+	}
+	return ""
+}
+
+// needsClue reports whether a code is accepted only together with its clue. An unknown code counts
+// against no clue, so a team could otherwise search for a short one despite the clue's limits.
+func (d *Document) needsClue(c *Clue, code string) bool {
+	restricted := d.attemptLimit(c) > 0 || c.Attempts.Cooldown != Cooldown{}
+	return restricted && answer.IsShortCode(code)
+}
+
+// PrintedCodes returns the codes that solve a clue, in a form that identifies the clue.
+func (d *Document) PrintedCodes(c *Clue) []string {
+	var codes []string
+	for _, a := range codesOf(c.Answers) {
+		code := a.Value
+		if d.needsClue(c, code) {
+			code = answer.QualifyCode(string(c.ID), code)
+		}
+		codes = append(codes, code)
+	}
+	return codes
 }
 
 // match does nothing if c is nil.

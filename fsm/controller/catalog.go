@@ -30,7 +30,7 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 	}
 	h := &Hunt{
 		ID: c.Hunt, Incarnation: t.nextHunt, Version: 1, Document: 1,
-		State: c.State, Hash: c.Hash, Created: c.Now, Transitioned: c.Now,
+		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now,
 	}
 	t.transition(h, c.State, c.Now)
 	t.nextHunt++

@@ -194,6 +194,7 @@ func (h *Hunt) fields(c *codec) {
 	c.string(&h.State)
 	c.string(&h.Reason)
 	c.hash(&h.Hash)
+	c.hash(&h.Salt)
 	c.time(&h.Created)
 	c.time(&h.Transitioned)
 	list(c, (*[]fsm.Pause)(&h.Pauses), (*codec).pause)

@@ -233,7 +233,8 @@ type CreateHunt struct {
 	Now   fsm.Time
 	Hunt  fsm.HuntID
 	Hash  [32]byte
-	State string // initial state: draft, open, paused or closed
+	Salt  [32]byte // see Hunt.Salt; ignored by a repeated command
+	State string   // initial state: draft, open, paused or closed
 }
 
 // PutHunt replaces a hunt's document, which must be completely uploaded as for CreateHunt.

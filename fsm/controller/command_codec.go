@@ -259,6 +259,7 @@ func (h *CreateHunt) fields(c *codec) {
 	c.time(&h.Now)
 	c.hunt(&h.Hunt)
 	c.hash(&h.Hash)
+	c.hash(&h.Salt)
 	c.string(&h.State)
 }
 

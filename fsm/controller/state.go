@@ -120,6 +120,7 @@ type Hunt struct {
 	State       string // draft, open, paused, closed
 	Reason      string // reason for the last state change
 	Hash        [32]byte
+	Salt        [32]byte // random; an input of the values that are generated for the document
 	Created     fsm.Time
 	// Transitioned is when the hunt last entered or left the open state, or its creation time if
 	// it never did.

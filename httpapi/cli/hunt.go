@@ -326,7 +326,10 @@ func huntDelete(a *app) *cobra.Command {
 		Use:   "delete HUNT --yes",
 		Short: "Delete a hunt with all its teams and submissions",
 		Long: `Delete a hunt with all its teams and submissions, and the organizer tokens that are
-restricted to it. Such a token therefore cannot recreate the hunt.`,
+restricted to it. Such a token therefore cannot recreate the hunt.
+
+A hunt that is created again gets new station codes. To keep printed ones, create it from
+an archive of "hunt export".`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {

@@ -1,25 +1,14 @@
 package sheets
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt"
 	"cairn/httpapi/rest"
 )
-
-// document is the part of a hunt's document that is printed.
-type document struct {
-	RegistrationCode string `json:"registration_code"`
-	Clues            []struct {
-		ID, Title string
-		Location  *struct{ Lat, Lon float64 }
-		Answers   []json.RawMessage
-	}
-}
 
 // New returns the sheets of a hunt and its teams, as an organizer reads them from the API.
 // app is the URL of the player app. Start times are printed in zone.
@@ -27,17 +16,17 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 	if len(h.Document) == 0 {
 		return nil, errors.New("only an organizer's token can read a hunt's codes")
 	}
-	var doc document
-	if err := json.Unmarshal(h.Document, &doc); err != nil {
+	doc, err := hunt.ParseStored(h.Document)
+	if err != nil {
 		return nil, fmt.Errorf("decode the hunt's document: %w", err)
 	}
 	set := &Set{Title: h.Title, URL: app}
 	for _, clue := range doc.Clues {
-		codes := codesOf(clue.Answers)
+		codes := doc.PrintedCodes(&clue)
 		for i, code := range codes {
-			s := Station{Clue: clue.ID, Title: cmp.Or(clue.Title, clue.ID), Code: code, Part: i + 1, Parts: len(codes)}
+			s := Station{Clue: string(clue.ID), Title: clue.DisplayTitle(), Code: code, Part: i + 1, Parts: len(codes)}
 			if at := clue.Location; at != nil {
-				s.Position = fmt.Sprintf("%.5f, %.5f", at.Lat, at.Lon)
+				s.Position = fmt.Sprintf("%.5f, %.5f", at.Point.Lat, at.Point.Lon)
 			}
 			set.Stations = append(set.Stations, s)
 		}
@@ -50,17 +39,6 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 		set.Poster = &Poster{RegistrationCode: doc.RegistrationCode}
 	}
 	return set, nil
-}
-
-func codesOf(answers []json.RawMessage) (codes []string) {
-	for _, raw := range answers {
-		var a struct{ Kind, Value string }
-		// Answers of other kinds have other shapes, and may fail to decode.
-		if json.Unmarshal(raw, &a) == nil && a.Kind == "code" {
-			codes = append(codes, a.Value)
-		}
-	}
-	return codes
 }
 
 func details(t *rest.Team, zone *time.Location) string {

@@ -23,8 +23,8 @@ const app = "https://hunt.example.org/games/h/spring"
 
 func sample(t *testing.T) *sheets.Set {
 	t.Helper()
-	h := &rest.Hunt{Title: "Spring <Hunt>", Registration: "code", Document: []byte(`{"registration_code":"daffodil","clues":[
-		{"id":"riddle","answers":["secret-text",{"kind":"number","value":42},{"kind":"choice","value":["a","b"]}]},
+	h := &rest.Hunt{Title: "Spring <Hunt>", Registration: "code", Document: []byte(`{"id":"spring","registration_code":"daffodil","clues":[
+		{"id":"riddle","answers":["secret-text",{"kind":"number","value":42}]},
 		{"id":"gate","title":"The Gate","location":{"lat":47.20575,"lon":-8.5},"answers":[{"kind":"geo","lat":1,"lon":2},{"kind":"code","value":"7K2M-Q9XD"}]},
 		{"id":"pair","answers":[{"kind":"code","value":"Tür #1 & 50%"},{"kind":"code","value":"B"}]}]}`)}
 	start := fsm.TimeOf(time.Date(2026, 5, 1, 10, 30, 0, 0, time.UTC))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
+	"crypto/tls"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -101,7 +102,7 @@ func (s *Sender) CheckURL(raw string) error {
 	return nil
 }
 
-// send makes one attempt. Its error holds neither the URL's path nor the response's body.
+// send makes one attempt. Its error holds neither the URL nor any part of the response but its status.
 func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) error {
 	body, timestamp := e.body, strconv.FormatInt(now.Unix(), 10)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.URL, bytes.NewReader(body))
@@ -117,7 +118,7 @@ func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) e
 	req.Header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
 	resp, err := s.client.Do(req)
 	if err != nil {
-		return withoutAddresses(err)
+		return describeFailure(err)
 	}
 	defer resp.Body.Close()
 	_, _ = io.CopyN(io.Discard, resp.Body, maxResponse)
@@ -127,17 +128,23 @@ func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) e
 	return nil
 }
 
-// withoutAddresses returns the cause of a failed request. Organizers see it, and must not learn
-// the addresses of the node, its resolver or other hosts of its network.
-func withoutAddresses(err error) error {
+// describeFailure returns a fixed text for the cause of a failed request. Organizers see it, and
+// the original error may quote the receiver's response, its certificate, or internal addresses.
+func describeFailure(err error) error {
+	if errors.Is(err, errPrivate) {
+		return errPrivate
+	}
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return errors.New("the host name could not be resolved")
 	}
-	if e, ok := errors.AsType[*net.OpError](err); ok {
-		return e.Err
+	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
+		return fmt.Errorf("the receiver did not respond within %v", sendTimeout)
 	}
-	if e, ok := errors.AsType[*url.Error](err); ok {
-		return e.Err
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno
 	}
-	return err
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return errors.New("the receiver's certificate is expired, untrusted or for another host")
+	}
+	return errors.New("the receiver sent no valid HTTP response; check the URL's scheme and port")
 }

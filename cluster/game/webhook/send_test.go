@@ -56,6 +56,32 @@ func TestSendChecksTheResolvedAddressAndFollowsNoRedirect(t *testing.T) {
 	}
 }
 
+func TestErrorsDoNotQuoteTheReceiver(t *testing.T) {
+	for _, response := range []string{
+		"INTERNAL service ready",
+		"INTERNAL",
+		"HTTP/1.1 500 INTERNAL",
+		"HTTP/1.1 200 OK\r\nINTERNAL",
+		"HTTP/1.1 200 OK\r\nContent-Length: INTERNAL",
+		"HTTP/1.1 302 Found\r\nLocation: ://INTERNAL",
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			conn, _, err := http.NewResponseController(w).Hijack()
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			defer conn.Close()
+			conn.Write([]byte(response + "\r\n\r\n"))
+		}))
+		err := NewSender(parsePrefixes("127.0.0.0/8")).send(t.Context(), &Webhook{URL: server.URL}, event{}, time.Now())
+		if err == nil || strings.Contains(err.Error(), "INTERNAL") {
+			t.Errorf("%q: got the error %v", response, err)
+		}
+		server.Close()
+	}
+}
+
 func TestSplitPartitionsInheritTheCursor(t *testing.T) {
 	c := Cursors{{Slots: fsm.Range{Last: 99}, After: game.Cursor{At: 1}}, {Slots: fsm.Range{First: 100, Last: 199}, After: game.Cursor{At: 2}}}
 	for slots, want := range map[fsm.Range]fsm.Time{{Last: 49}: 1, {First: 50, Last: 99}: 1, {First: 100, Last: 199}: 2} {

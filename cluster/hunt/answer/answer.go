@@ -104,6 +104,7 @@ type Answer struct {
 
 // Clue is what checking and matching need to know about a clue.
 type Clue struct {
+	ID      string
 	Hunt    string // the id, which station links contain
 	Answers []Answer
 	Nudges  []Answer

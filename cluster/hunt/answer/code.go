@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 )
 
 // crockford is Crockford's Base32 alphabet, which omits I, L, O and U.
@@ -38,10 +39,28 @@ func LooksGenerated(code string) bool { return generatedCode.MatchString(code) }
 // with O as 0 and I and L as 1.
 func CodeKey(code string) string { return lookalikes.Replace(string(Alnum.appendKey(nil, code))) }
 
-// ReadCode returns the key and the digest of a typed code or a scanned station link. The error,
+// generatedLength is the number of characters in the key of a generated code.
+const generatedLength = CodeBytes * 8 / 5
+
+// IsShortCode reports whether a code has fewer letters and digits than a generated one.
+func IsShortCode(code string) bool { return utf8.RuneCountInString(CodeKey(code)) < generatedLength }
+
+// QualifyCode returns the form of a short code that names its clue, such as gate/42.
+func QualifyCode(clue, code string) string { return clue + "/" + code }
+
+// CodeQualifier returns the clue of a result of QualifyCode, or "".
+func CodeQualifier(code string) string {
+	clue, _, found := strings.Cut(code, "/")
+	if !found {
+		return ""
+	}
+	return strings.ToLower(strings.TrimSpace(clue))
+}
+
+// ReadCode returns the code in a typed guess or a scanned station link, and its digest. The error,
 // which is for the player, depends on the syntax only.
-func ReadCode(hunt, guess string) (key string, digest uint64, err error) {
-	code := trim(guess)
+func ReadCode(hunt, guess string) (code string, digest uint64, err error) {
+	code = trim(guess)
 	if link := stationLink.FindStringSubmatch(code); link != nil {
 		if !strings.EqualFold(link[1], hunt) {
 			return "", 0, errors.New("this code belongs to another hunt; look for a station of this one")
@@ -52,8 +71,7 @@ func ReadCode(hunt, guess string) (key string, digest uint64, err error) {
 	} else if foreignCode.MatchString(code) {
 		return "", 0, errors.New("this is not a station's code; scan the code on a station sheet, or type the characters below it")
 	}
-	key = CodeKey(code)
-	return key, digestf("code %s", key), nil
+	return code, digestf("code %s", CodeKey(code)), nil
 }
 
 func checkCode(a *Answer, _ *Clue, report Report) {
@@ -73,21 +91,26 @@ func warnCode(a *Answer, _ *Clue, report Report) {
 
 type codeMatcher struct {
 	entries[string]
-	hunt string
+	hunt, clue string
 }
 
-func newCodeMatcher(c *Clue) matcher { return &codeMatcher{hunt: c.Hunt} }
+func newCodeMatcher(c *Clue) matcher { return &codeMatcher{hunt: c.Hunt, clue: c.ID} }
 
 func (m *codeMatcher) add(rank int, a *Answer) {
-	if a.Value != "" {
-		m.append(rank, CodeKey(a.Value))
+	if a.Value == "" {
+		return
+	}
+	m.append(rank, CodeKey(a.Value))
+	if IsShortCode(a.Value) {
+		m.append(rank, CodeKey(QualifyCode(m.clue, a.Value)))
 	}
 }
 
 func (m *codeMatcher) match(g Guess) (int, uint64, error) {
-	key, digest, err := ReadCode(m.hunt, g.Text)
+	code, digest, err := ReadCode(m.hunt, g.Text)
 	if err != nil {
 		return none, 0, err
 	}
+	key := CodeKey(code)
 	return m.first(func(want string) bool { return want == key }), digest, nil
 }
