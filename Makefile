@@ -9,7 +9,7 @@ TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 .DEFAULT_GOAL := help
 .PHONY: docs screenshots
 .PHONY: help web node build run demo test test-full security race lint deps bench sim seeds jepsen jepsen-short fuzz clean
-.PHONY: release test-deploy
+.PHONY: release test-deploy toolchain vulncheck
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -36,7 +36,13 @@ $(WEB)/src/data/schema.d.ts: httpapi/testdata/golden/api_openapi.json $(WEB)/nod
 $(WEB)/dist/site/manifest.json: $(WEB)/src/data/schema.d.ts $(WEB_SOURCES)
 	$(NPM) run build
 
-build: web ## build ./cairn
+# The go command downloads the toolchain that go.mod names, unless GOTOOLCHAIN=local forbids it.
+toolchain:
+	@want=$$(sed -n 's/^toolchain //p' go.mod); have=$$($(GO) env GOVERSION); \
+	  printf '%s\n' "$$want" "$$have" | sort -CV || \
+	  echo "WARNING: $$have has known vulnerabilities. For a real event, build with $$want or later: GOTOOLCHAIN=auto make build" >&2
+
+build: web toolchain ## build ./cairn
 	$(GO) build -trimpath -o cairn .
 
 run: build ## run a node on ./data (ARGS="--http :8081")
@@ -55,7 +61,10 @@ test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API 
 	CAIRN_LONG=1 $(GO) test -count 1 -v -run 'TestProxies' ./httpapi/e2e
 	for check in systemd compose kubernetes windows; do .ci/deploy/$$check.sh || exit; done
 
-security: web ## run the attacks of docs/security.md, and print the matrix of routes and roles
+vulncheck: toolchain ## check the release toolchain and the dependencies with govulncheck
+	@GO=$(GO) .ci/vulncheck.sh
+
+security: web vulncheck ## run govulncheck and the attacks of docs/security.md, and print the matrix of routes and roles
 	@GO=$(GO) .ci/security.sh
 
 # Process tests use the whole machine, so they run one package at a time. They are never
@@ -76,8 +85,8 @@ lint: web ## check formatting, vet, staticcheck, the Windows and macOS builds an
 	$(TOOL) staticcheck ./...
 	$(GO) test -count 1 -run "Tidy|TopLevel|Import" ./fsm
 
-release: ## build archives for six platforms in bin/release; a snapshot unless HEAD is tagged (needs goreleaser, syft)
-	goreleaser release --clean $$(git describe --tags --exact-match >/dev/null 2>&1 || echo --snapshot) $(ARGS)
+release: vulncheck ## build archives for six platforms in bin/release; a snapshot unless HEAD is tagged (needs goreleaser, syft)
+	GOTOOLCHAIN=auto goreleaser release --clean $$(git describe --tags --exact-match >/dev/null 2>&1 || echo --snapshot) $(ARGS)
 
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh

@@ -2,6 +2,8 @@ module cairn
 
 go 1.26.8
 
+toolchain go1.26.10
+
 require (
 	filippo.io/age v1.3.2
 	filippo.io/keygen v1.0.0
