@@ -75,6 +75,8 @@ type Config struct {
 	Timing raftgroup.Timing
 	// Trailing is the number of log entries kept after a snapshot, see raftgroup.Config.
 	Trailing int
+	// PurgeDelay paces the removal of erased data from the disk. Zero means raftgroup.DefaultPurgeDelay.
+	PurgeDelay time.Duration
 	// Now is the wall clock, for times that are stored, shown or compared between nodes. Nil means
 	// time.Now, which is always used for durations.
 	Now func() time.Time
@@ -107,6 +109,9 @@ const (
 func (c Config) WithDefaults() Config {
 	if c.Timing == (raftgroup.Timing{}) {
 		c.Timing = raftgroup.DefaultTiming
+	}
+	if c.PurgeDelay == 0 {
+		c.PurgeDelay = raftgroup.DefaultPurgeDelay
 	}
 	if c.Now == nil {
 		c.Now = time.Now

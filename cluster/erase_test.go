@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"fmt"
 	"io"
 	"io/fs"
 	"math/rand/v2"
@@ -150,49 +149,6 @@ func TestTeamIsDeletedDuringItsUpload(t *testing.T) {
 		s.eraseAll()
 		if _, err := s.live(0).download(t.Context(), "h", simtest.MediaID(photo)); !isKind(err, fsm.NotFound) {
 			t.Errorf("the download after an erasure returned %v", err)
-		}
-	})
-}
-
-// TestWhatAnErasureLeaves commits an erasure as a node would that crashes before it purges the
-// photos. They are collected, but positions remain until further writes have replaced the log.
-func TestWhatAnErasureLeaves(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) { c.Trailing = 8 })
-		defer s.close()
-		h := s.create(2)
-		photos := s.photos(40, 0)
-		s.readable(photos)
-		position := fsmgame.Position{Valid: true, Lat: 47_123_456_789, Lon: 8_987_654_321}
-		for _, key := range []string{"a", "b"} { // a sector's header may interrupt one copy
-			s.do("submit", func(ctx context.Context) error {
-				return onlyErr(s.live(0).Submit(ctx, Submission{Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: key, Position: position}))
-			})
-		}
-		s.snapshotAll()
-		s.do("erase", func(ctx context.Context) error {
-			envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}
-			return onlyErr(s.live(0).engine.Propose(ctx, fsmgame.Encode(&fsmgame.Erase{Envelope: envelope, Photos: true, Positions: true})))
-		})
-		latitude, pixels := binary.AppendVarint(nil, position.Lat), photos[0][1000:1100]
-		if len(s.filesWith("", pixels)) < 3 {
-			t.Fatal("the photo is not found even before the collection")
-		}
-		time.Sleep(30 * time.Minute)
-		if paths := s.filesWith("", pixels); len(paths) > 0 {
-			t.Errorf("the photo is still in %v", paths)
-		}
-		if len(s.filesWith("logs", latitude)) == 0 || len(s.filesWith("snapshots", latitude)) == 0 {
-			t.Error("an idle cluster has removed the position; update docs/organizing.md")
-		}
-		for i := range 1_200 { // 4 segments
-			s.do("submit", func(context.Context) error {
-				return onlyErr(s.submit(0, h, team(1), "free", fmt.Sprint(i, strings.Repeat("\U0001F600", 990)), fmt.Sprint(i)))
-			})
-			time.Sleep(50 * time.Millisecond)
-		}
-		if paths := s.filesWith("", latitude); len(paths) > 0 {
-			t.Errorf("the position is still in %v", paths)
 		}
 	})
 }

@@ -157,6 +157,9 @@ func (w *faultWorld) onFatal(sn *simNode, what string) func(error) {
 
 func (w *faultWorld) tune(sn *simNode, c *Config) {
 	c.ReassignAfter, c.Trailing = w.reassign, w.trailing
+	if w.trailing == shortTrailing {
+		c.PurgeDelay = 4 * time.Second // restarts, splits and moves then cause purges during faults
+	}
 	w.useSecret(sn, c)
 	c.Events.SnapshotTook = func(string, time.Duration) { w.snaps.Add(1) }
 	c.Fatal = w.onFatal(sn, "fatal")

@@ -23,7 +23,7 @@ import (
 )
 
 // collectionTime is enough for unreferenced files to be collected.
-const collectionTime = 17 * time.Minute
+const collectionTime = 9 * time.Minute
 
 // scrubInterval is the time between two verifications of a file.
 const scrubInterval = time.Hour

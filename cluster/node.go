@@ -129,7 +129,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.leadership.Start()
 	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit, n.blobs.Guard)
 	for _, loop := range []func(context.Context){
-		n.meta.Run, n.followController, n.membership.Discover, n.rotation.Run, reconciler.Run,
+		n.meta.Run, n.followController, n.membership.Discover, n.rotation.Run, reconciler.Run, n.purgeLog,
 		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.awaitCopy, n.blobs.Run, n.backups.Run,
 	} {
 		n.running.Go(func() { loop(n.ctx) })
@@ -160,6 +160,24 @@ func (n *Node) awaitRemoval(ctx context.Context) {
 		n.log.Info("this node has left the cluster or was removed; the machine can join again with an empty data directory")
 		n.leadership.SetDraining(true)
 		n.conf.Left()
+	}
+}
+
+// purgeLog removes erased data from the log that the partitions share, until ctx ends.
+func (n *Node) purgeLog(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(n.conf.PurgeDelay): // not aligned, so that the nodes do not all write at once
+		}
+		logs, err := n.conf.Dir.Logs()
+		if err == nil {
+			err = logs.Purge()
+		}
+		if err != nil && ctx.Err() == nil {
+			n.log.Warn("cannot remove erased data from the disk; will retry", "err", err)
+		}
 	}
 }
 

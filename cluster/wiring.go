@@ -138,7 +138,7 @@ func (n *Node) membershipConfig() membership.Config {
 func (n *Node) raftConfig(name string) raftgroup.Config {
 	return raftgroup.Config{
 		Link: n.link, Unsent: transport.ErrUnsent, Timing: n.conf.Timing, Trailing: n.conf.Trailing,
-		Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal,
+		Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal, PurgeDelay: n.conf.PurgeDelay,
 		OnLeader: func(leads bool, term uint64) {
 			n.log.Info("leadership changed", "group", name, "leads", leads, "term", term)
 			n.conf.Events.LeaderChanged(name, leads)

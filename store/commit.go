@@ -16,6 +16,8 @@ const maxCommitBytes = 4 << 20
 
 // request is one caller's part of a commit.
 type request struct {
+	// before, if set, runs before anything is staged. Its error is fatal.
+	before func() error
 	// apply stages the changes. An error rejects the request and must be returned before anything
 	// is staged.
 	apply   func(*txn) error
@@ -132,6 +134,14 @@ func (l *Logs) write(batch []*request) {
 // transact applies the requests, writes the batch and publishes the changes. It returns the time
 // spent writing and syncing, and only I/O errors.
 func (l *Logs) transact(batch []*request) (time.Duration, error) {
+	for _, r := range batch {
+		if r.before == nil {
+			continue
+		}
+		if err := r.before(); err != nil {
+			return 0, err
+		}
+	}
 	t := &txn{}
 	defer t.unstage()
 	for _, r := range batch {

@@ -76,6 +76,8 @@ func (l *Logs) compact(victims []uint32) {
 		defer l.mu.Unlock()
 		l.compacting = false
 	}()
+	l.evacuating <- struct{}{}
+	defer func() { <-l.evacuating }()
 	l.dir.ensureReserve()
 	if err := l.journal.Prepare(); err != nil {
 		l.dir.opts.Logger.Warn("failed to preallocate a log segment; it will be allocated on demand", "error", err)

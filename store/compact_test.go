@@ -349,7 +349,11 @@ func TestCompactionModel(t *testing.T) {
 		}
 		wg.Go(func() {
 			for i := range uint32(20) {
-				if err := createAndDrop(l, groups+i%3); err != nil {
+				err := createAndDrop(l, groups+i%3)
+				if err == nil && round%2 == 1 {
+					err = l.Purge()
+				}
+				if err != nil {
 					t.Error(err)
 					return
 				}

@@ -49,6 +49,8 @@ type ControllerStore struct {
 	bolt  *raftboltdb.BoltStore
 	write sync.Mutex // serializes writers
 	state atomic.Pointer[state]
+
+	replacing sync.RWMutex // keeps GetLog from reading while Purge replaces bolt
 }
 
 var (

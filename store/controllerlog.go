@@ -32,6 +32,8 @@ func (c *ControllerStore) GetLog(index uint64, l *raft.Log) error {
 	defer c.dir.watch.end(c.dir.watch.begin(opControllerRead))
 	var v []byte
 	err := guard(func() (err error) {
+		c.replacing.RLock()
+		defer c.replacing.RUnlock()
 		v, _, _, err = c.read(index)
 		return err
 	})

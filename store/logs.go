@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"cairn/store/journal"
 )
@@ -37,6 +38,8 @@ type Logs struct {
 	payload []byte // reused buffer for the encoded batch
 
 	compaction sync.WaitGroup
+	evacuating chan struct{} // a lock that compaction and Purge hold
+	purgeDue   atomic.Bool
 
 	mu         sync.Mutex
 	closed     bool
@@ -75,6 +78,8 @@ func (d *Dir) openLogs() (*Logs, error) {
 		return nil, err
 	}
 	l := &Logs{dir: d, registry: registry, live: map[uint32]*GroupLog{}, used: usage{}, groups: map[uint32]*GroupLog{}}
+	l.evacuating = make(chan struct{}, 1)
+	l.purgeDue.Store(true) // the previous process may have stopped before one
 	if err := l.load(path); err != nil {
 		return nil, err
 	}
@@ -280,6 +285,7 @@ func (l *Logs) remove(group uint32, r registry) error {
 		return nil
 	}
 	l.setGroup(group, nil)
+	defer l.purgeDue.Store(true)
 	return l.commit(&request{apply: func(t *txn) error {
 		t.drop(g)
 		return nil

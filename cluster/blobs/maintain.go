@@ -20,8 +20,9 @@ const (
 	// collectInterval is the time between two rounds of garbage collection and scrubbing.
 	collectInterval = time.Minute
 	// gracePeriod is how long content is kept without a reference. It exceeds maxCommitTime plus
-	// maxStaleness, so the reference of an upload arrives first.
-	gracePeriod = 15 * time.Minute
+	// maxStaleness, so the reference of an upload arrives first. With two rounds of collection it stays
+	// below the ten minutes in which deleted data must leave the disk.
+	gracePeriod = 7 * time.Minute
 	// maxStaleness is the age up to which a replica's state may be used to find garbage.
 	maxStaleness = time.Minute
 	// scrubBytes is how much a round verifies, about 90 GiB a day.
@@ -49,7 +50,7 @@ func (s *Service) Run(ctx context.Context) {
 	every(collectInterval, s.collect)
 	every(collectInterval, (&scrubber{service: s}).scrub)
 	if s.conf.Objects != nil {
-		every(gracePeriod/2, (&objectCollector{service: s}).collect)
+		every(gracePeriod, (&objectCollector{service: s}).collect)
 	}
 	loops.Wait()
 }
@@ -135,6 +136,9 @@ func (c *scrubber) scrub(ctx context.Context) {
 		}
 	}
 	for read := int64(0); read < scrubBytes && len(c.queue) > 0 && ctx.Err() == nil; c.queue = c.queue[1:] {
+		if c.service.durable.Idle(c.queue[0].Hash) { // reading it would delay its deletion
+			continue
+		}
 		_ = c.service.durable.Verify(c.queue[0].Hash, c.queue[0].Size) // the store reports corruption, and repair acts on it
 		read += c.queue[0].Size
 	}

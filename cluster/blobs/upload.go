@@ -21,7 +21,7 @@ import (
 )
 
 // An upload that has been received has minCommitTime, plus a second for each minCommitRate bytes,
-// to become durable. maxCommitTime must be well below gracePeriod.
+// to become durable. maxCommitTime plus maxStaleness must be below gracePeriod.
 const (
 	minCommitTime = 10 * time.Second
 	minCommitRate = 2 << 20

@@ -134,6 +134,8 @@ func (g *Group) Open(ctx context.Context, renew func(ctx context.Context, cause 
 	conf := g.conf.Raft
 	conf.ID, conf.Name, conf.Replica, conf.Machine = rpc.ControllerGroup, Name, id.Replica(), g.machine
 	conf.Logs, conf.Stable, conf.Snapshots, conf.OnSuperseded = log, log, snaps, g.Supersede
+	conf.Discarded = func() bool { return g.machine.deletedHunt }
+	conf.Purge = func() error { return errors.Join(snaps.Purge(), log.Purge()) }
 	conf.OnLeader = func(leads bool, term uint64) {
 		g.conf.Raft.OnLeader(leads, term)
 		signal(g.changed)

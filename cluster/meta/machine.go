@@ -11,6 +11,8 @@ import (
 type Machine struct {
 	m       atomic.Pointer[controller.Machine] // replaced by Restore
 	changed func()                             // must not block
+
+	deletedHunt bool // by the last entry
 }
 
 // NewMachine returns an empty machine, for reading the replica of a stopped node.
@@ -27,7 +29,9 @@ func (m *Machine) State() *controller.State { return m.m.Load().State() }
 
 // Apply applies an encoded command and returns its controller.Result.
 func (m *Machine) Apply(_ uint64, entry []byte) (any, error) {
+	deleted := len(m.State().Deleted())
 	res, err := m.m.Load().Apply(entry)
+	m.deletedHunt = len(m.State().Deleted()) > deleted
 	if res.Changed {
 		m.changed()
 	}

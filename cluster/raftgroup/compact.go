@@ -31,6 +31,7 @@ func (g *Group) snapshotLoop(ctx context.Context) {
 	defer g.running.Done()
 	g.rememberSnapshot()
 	wait := time.Duration(snapshotCheckInterval)
+	var purges purger
 	for {
 		select {
 		case <-ctx.Done():
@@ -38,6 +39,7 @@ func (g *Group) snapshotLoop(ctx context.Context) {
 		case <-time.After(clock.Next(wait, g.conf.Phase)):
 		}
 		wait = snapshotCheckInterval
+		g.purgeIfDue(&purges)
 		select {
 		case <-g.snaps.unreadable:
 			g.conf.Logger.Error("the newest snapshot is unreadable; writing a new one", "group", g.conf.Name)

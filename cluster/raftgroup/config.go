@@ -49,6 +49,15 @@ type Config struct {
 	Campaign bool
 	// SnapshotDue, if set, reports whether to take a snapshot although the log has not grown enough.
 	SnapshotDue func() bool
+	// Discarded, if set, reports whether the entry that Machine has just applied removed data that
+	// must also leave the disk.
+	Discarded func() bool
+	// Purge removes deleted entries and all but the newest state from the storage. It is called once a
+	// snapshot has replaced the log up to such an entry. Nil disables purges.
+	Purge func() error
+	// PurgeDelay is how long, plus up to 50%, such entries are collected for one purge. It bounds the
+	// work that deletions can cause. It is required with Purge.
+	PurgeDelay time.Duration
 	// Phase shifts when heartbeats leave, see clock.Next.
 	Phase time.Duration
 	// Logger receives the library's log messages.

@@ -68,6 +68,7 @@ func Open(c Config) (*Group, error) {
 		snaps: newWatchedSnapshots(c.Snapshots), openedAt: time.Now(), closed: make(chan struct{}),
 	}
 	g.fsm.restored = g.snapshots.Store
+	g.fsm.discarded = c.Discarded
 	g.trans = NewTransport(c.ID, c.Replica, c.Link, c.Unsent, c.Timing.Heartbeat/beatsPerTimeout)
 	g.trans.snapshotSlots, g.trans.onSuperseded, g.trans.wall, g.trans.phase = c.SnapshotSlots, c.OnSuperseded, c.Now, c.Phase
 	g.log = newAsyncLog(c.Logs, g.canWriteAsync, g.writeFailed)
@@ -295,6 +296,9 @@ func (g *Group) effectiveApplied() uint64 {
 // statistics.
 func (g *Group) LastTerm() uint64 {
 	term, _ := strconv.ParseUint(g.raft.Stats()["last_log_term"], 10, 64)
+	if last := g.LastSnapshot(); last != nil { // the log may be empty
+		term = max(term, last.Term)
+	}
 	return term
 }
 

@@ -36,6 +36,9 @@ type applier struct {
 	// restored, if set, is called with the snapshot that was restored.
 	restored func(*raft.SnapshotMeta)
 
+	discarded   func() bool   // see Config.Discarded
+	discardedAt atomic.Uint64 // index of the last such entry, or of the restored snapshot
+
 	restoreErr error // why Restore failed; at startup Raft only logs the cause
 
 	bytes atomic.Int64 // applied since the last snapshot
@@ -61,6 +64,9 @@ func (a *applier) Apply(l *raft.Log) any {
 			return err
 		}
 		a.bytes.Add(int64(len(l.Data)))
+		if a.discarded != nil && a.discarded() {
+			a.discardedAt.Store(l.Index)
+		}
 	}
 	a.setApplied(l.Index)
 	return result
@@ -130,6 +136,7 @@ func (a *applier) Restore(r io.ReadCloser) error {
 		a.restored(all[0])
 	}
 	a.restoredFrom(all, applied)
+	a.discardedAt.Store(applied)
 	a.setApplied(applied)
 	return nil
 }

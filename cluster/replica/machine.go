@@ -59,6 +59,9 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	return results, err
 }
 
+// discarded implements raftgroup.Config.Discarded. It needs no lock, because it runs between entries.
+func (p *Machine) discarded() bool { return p.m.Discarded() }
+
 // observeSplit reacts to a change of the outgoing state, given the previous one. It requires p.mu.
 func (p *Machine) observeSplit(before partition.Outgoing, had bool) {
 	switch now, has := p.m.Outgoing(); {

@@ -208,6 +208,11 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 	conf.ID, conf.Name, conf.Replica, conf.Machine = rpc.GroupOf(p), Name(p), name, m
 	conf.Logs, conf.Stable, conf.Snapshots = log, log, snaps
 	conf.SnapshotSlots, conf.ClockValid, conf.DeferAppends = s.Limits.SnapshotSends, s.conf.Clock.Settled, true
+	conf.Discarded = m.discarded
+	conf.Purge = func() error {
+		log.RequestPurge()
+		return snaps.Purge()
+	}
 	group, err := raftgroup.Open(conf)
 	if err != nil {
 		m.hashes.close()

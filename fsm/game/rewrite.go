@@ -43,6 +43,7 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 			return err
 		}
 	}
+	tx.Discard() // even if the journal is unchanged, because rejected guesses are only in the log
 	if w.removeFiles {
 		w.removed = tx.RemoveBlobs()
 	}

@@ -34,8 +34,9 @@ type Machine struct {
 
 	outgoing *outgoing // nil unless a split is unfinished
 
-	changes []Change // of the last entry; not part of the state
-	acts    actRun   // of the current entry
+	changes   []Change // of the last entry; not part of the state
+	discarded bool     // by the last entry; not part of the state
+	acts      actRun   // of the current entry
 
 	// These are reused to save allocations.
 	cmds []Timed // of the current entry
@@ -93,11 +94,15 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	}
 	defer clear(cmds) // they refer to the entry
 	m.cmds, m.changes = cmds[:0], m.changes[:0]
+	m.discarded = false
 	results := make([]Result, len(cmds))
 	for i := range cmds {
 		m.now = max(m.now, cmds[i].Now)
 		if results[i], err = m.apply(&cmds[i].Command); err != nil {
 			return nil, fmt.Errorf("applying command %d of %d: %w", i+1, len(cmds), err)
+		}
+		if rejected := results[i].Err; rejected != nil && rejected.Kind == fsm.Unauthenticated {
+			m.discarded = true // the team may have been erased, and the entry holds the player's data
 		}
 	}
 	m.flushActs()
@@ -108,6 +113,10 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	}
 	return results, nil
 }
+
+// Discarded reports whether the last entry removed data from the state. The log up to that entry, and
+// earlier snapshots, still hold it.
+func (m *Machine) Discarded() bool { return m.discarded }
 
 func (m *Machine) apply(c *Command) (res Result, fatal error) {
 	switch {
@@ -177,6 +186,7 @@ func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return fsm.Errorf(fsm.Stale, "hunt %s: incarnation %d was deleted", c.Hunt, c.Incarnation), nil
 	case c.Incarnation > h.incarnation:
+		m.discarded = m.discarded || h.incarnation != 0
 		h = hunt{deleted: h.deleted, incarnation: c.Incarnation, teams: map[fsm.TeamID]*Journal{}, blobs: newBlobs()}
 		if h.state, fatal = m.game(nil); fatal != nil {
 			return nil, fatal
@@ -201,6 +211,7 @@ func (m *Machine) delete(c *Command) *fsm.Error {
 	h := m.hunt(c.Hunt)
 	h.deleted = max(h.deleted, c.Incarnation)
 	if h.incarnation <= c.Incarnation {
+		m.discarded = m.discarded || h.incarnation != 0
 		h = &hunt{deleted: h.deleted}
 	}
 	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), h)

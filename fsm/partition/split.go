@@ -116,6 +116,7 @@ func (m *Machine) finishSplit(c *Command) *fsm.Error {
 	}
 	if m.outgoing != nil && m.outgoing.split == id {
 		m.outgoing = nil
+		m.discarded = true // an erasure in the child does not reach this log
 	}
 	return nil
 }

@@ -62,6 +62,9 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	return nil
 }
 
+// Discard reports that the command removes data of the team; see Machine.Discarded.
+func (tx *Tx) Discard() { tx.m.discarded = true }
+
 // RemoveBlobs removes the references that the team owns, and returns them.
 func (tx *Tx) RemoveBlobs() []Blob {
 	owned := tx.hunt.blobs.ownedBy(tx.journal.team)

@@ -179,6 +179,14 @@ func (s *Store) Has(hash Hash, size int64) bool {
 	return e != nil && !e.corrupt && e.size == size
 }
 
+// Idle reports whether Collect has found a file unreferenced, and it has not been used since.
+func (s *Store) Idle(hash Hash) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := s.files[hash]
+	return e != nil && !e.idleSince.IsZero()
+}
+
 // Usage returns the number of files and the bytes of their content.
 func (s *Store) Usage() (files int, bytes int64) {
 	s.mu.Lock()

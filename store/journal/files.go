@@ -57,14 +57,14 @@ func (j *Journal) takeSpare(path string, size int64) (bool, error) {
 	return true, j.o.FS.Rename(filepath.Join(j.dir, spareFile), path)
 }
 
-// fill creates a file of zeros and syncs it, so that later writes need only a data sync.
+// fill creates or overwrites a file with zeros and syncs it, so that later writes need only a data sync.
 func (j *Journal) fill(path string, size int64) error {
-	f, err := j.o.FS.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := j.o.FS.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 	if j.o.NoSync {
-		return errors.Join(f.Truncate(size), f.Close())
+		return errors.Join(f.Truncate(0), f.Truncate(size), f.Close())
 	}
 	chunk := make([]byte, min(size, 1<<20))
 	for at := int64(0); at < size && err == nil; at += int64(len(chunk)) {
@@ -100,6 +100,31 @@ func (j *Journal) Prepare() error {
 	return err
 }
 
+// SuspendRecycling makes new segments start as zeros until ResumeRecycling: a recycled file keeps its
+// old sectors until they are overwritten. It leaves a spare file, or fails and leaves the journal
+// usable. It must not run concurrently with Prepare.
+func (j *Journal) SuspendRecycling() error {
+	j.mu.Lock()
+	j.noRecycle = true
+	hadSpare := j.spare
+	j.spare = false
+	j.mu.Unlock()
+	if hadSpare { // Prepare overwrites it, which needs no free space
+		path := filepath.Join(j.dir, spareFile)
+		if err := j.o.FS.Rename(path, path+temporary); err != nil {
+			return err
+		}
+	}
+	return j.Prepare()
+}
+
+// ResumeRecycling undoes SuspendRecycling.
+func (j *Journal) ResumeRecycling() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.noRecycle = false
+}
+
 // discard closes a segment that was removed from the list, and recycles its file as the spare or
 // deletes it. Recycling is safe because its sectors have a lower number than any future segment.
 // The caller holds mu.
@@ -112,7 +137,7 @@ func (j *Journal) discard(s Segment) error {
 	if err := f.Close(); err != nil {
 		return err
 	}
-	if j.spare || j.preparing || s.Size != j.o.Size {
+	if j.spare || j.preparing || j.noRecycle || s.Size != j.o.Size {
 		return j.o.FS.Remove(j.path(s.Number))
 	}
 	j.spare = true

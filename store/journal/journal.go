@@ -56,6 +56,7 @@ type Journal struct {
 	files     map[uint32]File
 	spare     bool // a spare file exists
 	preparing bool
+	noRecycle bool // see SuspendRecycling
 }
 
 // Open opens the journal in an existing directory with the list last passed to Save, which is
@@ -194,15 +195,22 @@ func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 	if _, err := j.Append(first); err != nil {
 		return err
 	}
+	return j.setList(append(j.Segments(), next), drop)
+}
+
+// Drop removes a segment other than the newest, if it is still listed. It has the requirements of Roll.
+func (j *Journal) Drop(segment uint32) error { return j.setList(j.Segments(), []uint32{segment}) }
+
+// setList saves list without the segments in drop, and then discards their files.
+func (j *Journal) setList(list []Segment, drop []uint32) error {
 	var dropped []Segment
-	list := slices.DeleteFunc(j.Segments(), func(s Segment) bool {
+	list = slices.DeleteFunc(list, func(s Segment) bool {
 		if slices.Contains(drop, s.Number) {
 			dropped = append(dropped, s)
 			return true
 		}
 		return false
 	})
-	list = append(list, next)
 	if err := j.o.Save(list); err != nil {
 		return fmt.Errorf("save the segment list: %w", err)
 	}

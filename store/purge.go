@@ -1,0 +1,171 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/hashicorp/raft"
+)
+
+// Deleting entries only changes a record, and the previous snapshot outlives its successor's
+// creation. The functions in this file remove those bytes from the directory, which the erasure of
+// personal data requires.
+
+// RequestPurge makes the next Logs.Purge do its work. Opening the log and dropping a group do so too.
+func (g *GroupLog) RequestPurge() { g.logs.purgeDue.Store(true) }
+
+// Purge, if one was requested, removes the bytes of all deleted entries from the log's files. It
+// rewrites the live entries at the end of the log, one segment at a time, while writes continue.
+// After an error, such as a full disk, the log is usable and the request remains.
+func (l *Logs) Purge() error {
+	l.evacuating <- struct{}{}
+	defer func() { <-l.evacuating }()
+	if !l.purgeDue.Swap(false) {
+		return nil
+	}
+	if err := l.purge(); err != nil {
+		l.purgeDue.Store(true)
+		return fmt.Errorf("purge the partition log: %w", err)
+	}
+	return nil
+}
+
+func (l *Logs) purge() error {
+	if l.isClosed() {
+		return errClosed
+	}
+	defer l.journal.ResumeRecycling()
+	if err := l.journal.SuspendRecycling(); err != nil {
+		return err
+	}
+	var firstClean uint32
+	err := l.asWriter(func() error {
+		err := l.roll(0)
+		firstClean = l.journal.Newest().Number
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, s := range l.journal.Segments() {
+		if s.Number >= firstClean {
+			break
+		}
+		if err := l.purgeSegment(s.Number); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// purgeSegment moves the live entries out of an old segment, and deletes it.
+func (l *Logs) purgeSegment(segment uint32) error {
+	var fits, emptied bool
+	err := l.asWriter(func() error {
+		fits = l.journal.Fits(2 * int(l.used[segment])) // the factor covers the framing
+		return nil
+	})
+	if err == nil && !fits {
+		err = l.journal.Prepare() // a roll that finds no space is fatal
+	}
+	if err != nil {
+		return err
+	}
+	if !l.evacuate(segment) {
+		return errClosed
+	}
+	err = l.asWriter(func() error {
+		emptied = l.used[segment] == 0
+		if !emptied {
+			return nil
+		}
+		delete(l.used, segment)
+		return l.journal.Drop(segment)
+	})
+	if err == nil && !emptied {
+		return fmt.Errorf("segment %d has an unreadable entry; restart the node to replace its replica", segment)
+	}
+	return err
+}
+
+// asWriter calls f between two commits. An error from f is fatal.
+func (l *Logs) asWriter(f func() error) error {
+	return l.commit(&request{before: f, apply: func(*txn) error { return nil }})
+}
+
+// Purge replaces the previous snapshot with a copy of the newest, so that no older state remains
+// and Salvage still has a second file. On a full disk it makes no copy.
+func (s *Snapshots) Purge() error {
+	ids, err := s.ids()
+	if err != nil || len(ids) == 0 {
+		return err
+	}
+	meta, content, err := s.Open(ids[0])
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	sink, err := s.Create(raft.SnapshotVersionMax, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
+	if err == nil {
+		defer sink.Cancel()
+		_, err = io.Copy(sink, content)
+	}
+	if err == nil {
+		err = sink.Close()
+	}
+	if IsDiskFull(err) {
+		return s.dir.disk.SyncDir(s.path)
+	}
+	return err
+}
+
+// Purge replaces the database with one that has only the live entries, because bbolt keeps deleted
+// data in its free pages. Writes wait meanwhile. After an error the old database remains in use.
+func (c *ControllerStore) Purge() error {
+	c.write.Lock()
+	defer c.write.Unlock()
+	path := filepath.Join(c.dir.path, controllerDir, controllerLog)
+	temp := path + tempSuffix
+	if err := c.dir.disk.RemoveAll(temp); err != nil {
+		return err
+	}
+	if err := c.timed(func() error { return c.copyTo(temp) }); err != nil {
+		return errors.Join(fmt.Errorf("copy the controller's log: %w", err), c.dir.disk.RemoveAll(temp))
+	}
+	c.replacing.Lock()
+	defer c.replacing.Unlock()
+	err := c.timed(func() error {
+		if err := c.bolt.Close(); err != nil {
+			return err
+		}
+		if err := c.dir.disk.renameSynced(temp, path); err != nil {
+			return err
+		}
+		return c.open(path)
+	})
+	if err != nil {
+		return c.fail("replace", err)
+	}
+	return nil
+}
+
+// copyTo writes the entries and the record to a new database. The caller holds write.
+func (c *ControllerStore) copyTo(path string) error {
+	s := c.state.Load()
+	var entries []*raft.Log
+	for i := s.first; i != 0 && i <= s.last; i++ {
+		entry := new(raft.Log)
+		if err := c.bolt.GetLog(i, entry); err != nil {
+			return err
+		}
+		entries = append(entries, entry)
+	}
+	other := &ControllerStore{dir: c.dir}
+	if err := other.open(path); err != nil {
+		return err
+	}
+	err := other.bolt.StoreLogs(append(entries, encodeRecord(s)))
+	return errors.Join(err, other.close(), reserve(path, controllerPrealloc))
+}
