@@ -221,7 +221,7 @@ func (s *sim) live(i int) *Node {
 	}
 }
 
-const simHunt = `{"id":"h","title":"H","attempts":{"cooldown":"none"},"clues":[
+const simHunt = `{"id":"h","title":"H","public":true,"attempts":{"cooldown":"none"},"clues":[
  {"id":"a","title":"A","points":5,"answers":["yes"],"attempts":{"limit":3}},
  {"id":"b","title":"B","points":7,"answers":["yes"],"unlock":{"solved":"a"}},
  {"id":"free","title":"F","points":9,"answers":["yes"]}]}`

@@ -40,7 +40,7 @@ func mazeArchive(t testing.TB) string {
 }
 
 // festival has a clue for each kind of event. %d are the points of pier, and %s further clues.
-const festival = `{"id":"fest","description":"![map](media:%s)","attempts":{"cooldown":"none"},"finish_clue":"home",
+const festival = `{"id":"fest","public":true,"description":"![map](media:%s)","attempts":{"cooldown":"none"},"finish_clue":"home",
 	"clock":{"start":"hunt"},"ranking":["points","elapsed","last_score"],"reveal":"manual","clues":[
 	{"id":"pier","points":%d,"location":{},"answers":[{"kind":"geo","lat":47.2,"lon":8.5}],"first_solves":[3,1]},
 	{"id":"word","points":50,"scoring":{"curve":"linear","minimum":10,"decay":7},"answers":[%q],

@@ -284,7 +284,7 @@ func TestAsOfFollowsScoreChanges(t *testing.T) {
 
 func TestDivisionRank(t *testing.T) {
 	s := newServer(t)
-	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"d","ranking":["points"],"clues":[{"id":"a","answers":["x"]}]}`)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"d","public":true,"ranking":["points"],"clues":[{"id":"a","answers":["x"]}]}`)
 	const path = "/v1/hunts/d/teams/"
 	teams := []struct {
 		id, division               string

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	forest = `{"id":"forest","starts_at":"2026-01-01T00:00:00Z","finish_clue":"home","ranking":["points","elapsed"],
+	forest = `{"id":"forest","public":true,"starts_at":"2026-01-01T00:00:00Z","finish_clue":"home","ranking":["points","elapsed"],
 	"clock":{"start":"team","limit":"1h","grace":"5m","late_penalty":{"points":2,"per":"1m"}},"clues":[
 	{"id":"oak","points":30,"prompt":"A secret.","answers":["acorn"],"hints":[{"id":"h","text":"Small.","after":"20m"}]},
 	{"id":"elm","points":10,"answers":["leaf"]},

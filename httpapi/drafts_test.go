@@ -20,7 +20,7 @@ func TestValidate(t *testing.T) {
 		document                string
 		problems                []string // each with the text of its line
 	}{
-		{"canonical form", yaml, "id: a\npublic: true\n", `{"id":"a"}`, nil},
+		{"canonical form", yaml, "id: a\npublic: false\n", `{"id":"a"}`, nil},
 		{"syntax error", yaml, "id: a\ntitle: [\n", "", []string{"error  at title: ["}},
 		{
 			"invalid YAML keeps unknown fields and long numbers", yaml, "id: a\n# comment\nfuture: [0.50, 12345678901234567891, 010]\nmax_teams: 0\n",

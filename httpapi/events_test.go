@@ -135,7 +135,7 @@ func TestEventStreamsEnd(t *testing.T) {
 			s.answer(t, "blue", apitest.Organizer, "gate", "a secret")
 		}},
 		{"private", "s", "revoked", 404, func(t *testing.T, s *server) {
-			s.must(t, nil, "PUT", "/v1/hunts/maze", apitest.Organizer, strings.Replace(maze, `"title"`, `"public": false, "title"`, 1), "If-Match", `"v1-1"`)
+			s.must(t, nil, "PUT", "/v1/hunts/maze", apitest.Organizer, strings.Replace(maze, `"public": true`, `"public": false`, 1), "If-Match", `"v1-1"`)
 		}},
 		{"deleted", "tos", "revoked", 401, func(t *testing.T, s *server) { s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "") }},
 		{"drained", "tos", "unavailable", 503, func(*testing.T, *server) { draining.Store(true); time.Sleep(time.Second) }},

@@ -107,7 +107,7 @@ func (a response) code(t testing.TB) string {
 // maze is the hunt of most tests; secret is one that is not public.
 const (
 	maze = `{
-	"id": "maze", "title": "The maze", "description": "Find the way out.",
+	"id": "maze", "title": "The maze", "description": "Find the way out.", "public": true,
 	"starts_at": "2020-01-01T00:00:00Z", "registration": "open", "attempts": {"cooldown": "none"},
 	"rounds": [{"id": "outer", "title": "Outer ring"}],
 	"clues": [

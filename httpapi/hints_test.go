@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	cave = `{"id":"cave","starts_at":"2026-01-01T00:00:00Z","clues":[
+	cave = `{"id":"cave","public":true,"starts_at":"2026-01-01T00:00:00Z","clues":[
 	{"id":"pool","points":10,"answers":["water"],"attempts":{"cooldown":{"after":2,"base":"30s","factor":2,"max":"5m"}},"hints":[
 		{"id":"now","text":"It is wet.","cost":3,"penalty":"2m"},
 		{"id":"later","text":"H2O.","cost":5,"after":"1h"}]},

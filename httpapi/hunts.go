@@ -103,7 +103,7 @@ func (a *api) putHunt(c *call) error {
 
 func (a *api) getHunt(c *call) error {
 	v := c.session.Hunts().Hunt()
-	if tag := eTag(v.Version, v.Incarnation); v.FreezeAt == 0 && notModified(c.r.Header.Get("If-None-Match"), tag) {
+	if tag := eTag(v.Version, v.Incarnation); v.FreezeAt == 0 && !v.Preview && notModified(c.r.Header.Get("If-None-Match"), tag) {
 		c.w.Header().Set("ETag", tag)
 		c.w.Header().Add("Vary", "Authorization, Cookie")
 		c.w.WriteHeader(http.StatusNotModified)

@@ -15,12 +15,12 @@ import (
 // TestPrivateHuntLooksMissing sends the same requests to a server with a private
 // hunt and to one without it. Status, headers and body must be equal.
 func TestPrivateHuntLooksMissing(t *testing.T) {
-	for _, settings := range []string{`"registration": "closed"`, `"registration": "open", "registration_code": "sesame"`} {
+	for _, settings := range []string{`"state": "open"`, `"public": true, "state": "draft"`} {
 		limits := func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 100} }
 		with, without := newServer(t, limits), newServer(t, limits)
 		red, _ := with.withMaze(t)
 		without.withMaze(t)
-		with.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(secret, `"public"`, settings+`, "public"`, 1))
+		with.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(secret, `"public": false`, settings, 1))
 		with.team(t, "secret", "spy")
 		for _, r := range []struct{ method, path, body, key string }{
 			{"GET", "", "", ""},
@@ -50,6 +50,45 @@ func TestPrivateHuntLooksMissing(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestHuntsArePrivateByDefault(t *testing.T) {
+	for settings, public := range map[string]bool{
+		`"state": "open"`:                  false,
+		`"registration": "open"`:           false,
+		`"public": true, "state": "draft"`: false,
+		`"public": true`:                   true,
+	} {
+		s := newServer(t)
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(secret, `"public": false`, settings, 1))
+		s.team(t, "secret", "spy")
+		if body := s.must(t, nil, "GET", "/v1/hunts", "", "").body; strings.Contains(body, "secret") != public {
+			t.Errorf("with %s, the list is %s", settings, body)
+		}
+		for _, path := range []string{"/leaderboard?include=all", "/leaderboard/history", "/notices"} {
+			if a := s.do(t, "GET", "/v1/hunts/secret"+path, "", ""); (a.status != 404) != public {
+				t.Errorf("with %s, %s is %d %s", settings, path, a.status, a.body)
+			}
+		}
+	}
+}
+
+func TestOpenRegistrationShowsOnlyTheTitle(t *testing.T) {
+	s := newServer(t)
+	doc := strings.Replace(maze, `"public": true`, `"registration_code": "open sesame now"`, 1)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
+	var got rest.Hunt
+	s.must(t, &got, "GET", "/v1/hunts/maze", "", "")
+	want := rest.Hunt{
+		ID: "maze", Title: "The maze", State: "open", Version: 1, Registration: "code", Preview: true,
+		Ranking: []string{}, Rounds: []rest.Round{},
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if a := s.do(t, "POST", teamsPath, "", `{"name":"T","registration_code":"no"}`); a.status != 403 {
+		t.Errorf("a wrong code: %d %s", a.status, a.body)
 	}
 }
 
@@ -97,7 +136,7 @@ func TestLockedRoundsAreHidden(t *testing.T) {
 	s := newServer(t)
 	now := apitest.Start
 	s.cluster.Clock = func() fsm.Time { return now }
-	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h","starts_at":"2026-06-01T00:00:00Z",
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h","public":true,"starts_at":"2026-06-01T00:00:00Z",
 		"rounds":[{"id":"first"},{"id":"locked","unlock":"a"},{"id":"indirect"}],
 		"clues":[{"id":"a","round":"first","answers":["x"]},{"id":"b","round":"locked","answers":["x"]},
 			{"id":"c","round":"indirect","answers":["x"],"unlock":"b"}]}`)

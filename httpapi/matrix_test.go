@@ -166,7 +166,7 @@ func (t *trial) checkSecrets(r row, column string, a response) {
 		secrets = append(secrets, mediaID("prompt"), "Which way?")
 	}
 	if !slices.Contains(insiders, column) && !t.public {
-		secrets = append(secrets, "The maze", "Team red", mediaID("cover"))
+		secrets = append(secrets, "Outer ring", "Team red", mediaID("cover"))
 	}
 	for _, s := range secrets {
 		if strings.Contains(a.body, s) && !strings.Contains(t.bodies[r.String()]+withFileIDs(r.path), s) {
@@ -177,8 +177,10 @@ func (t *trial) checkSecrets(r row, column string, a response) {
 
 // checkRole checks a cell of the matrix with a bearer token and with cookies.
 func (t *trial) checkRole(r row, column string) {
-	// Open registration without a code invites anyone who has the hunt's id.
-	hidden := !t.public && !slices.Contains(insiders, column) && strings.Contains(r.path, "/maze") && r.String() != "POST /v1/hunts/maze/teams"
+	// Open registration invites anyone who has the hunt's id, and shows its title.
+	invited := r.String() == "POST /v1/hunts/maze/teams" || r.String() == "GET /v1/hunts/maze" ||
+		strings.HasPrefix(r.path, "/h/") || strings.HasPrefix(r.path, "/admin/")
+	hidden := !t.public && !slices.Contains(insiders, column) && strings.Contains(r.path, "/maze") && !invited
 	for name, via := range map[string]carrier{"bearer token": bearer, "cookie": cookies} {
 		a := t.try(r, column, via)
 		t.seen.Store(cell{r.String(), column, t.public}, letter(a.status))

@@ -34,7 +34,7 @@ func mediaID(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]b
 
 // newGallery creates a hunt in which each place refers to a file whose content is the place's name.
 func newGallery(t *testing.T, settings string) (s *server, red, blue string) {
-	doc := `{"id":"g",` + settings + `"description":"![](media:DESCRIPTION)","map":{"pmtiles":"MAP"},
+	doc := `{"id":"g","public":true,` + settings + `"description":"![](media:DESCRIPTION)","map":{"pmtiles":"MAP"},
 	"rounds":[{"id":"late","description":"![](media:ROUND)","unlock":"one"}],
 	"clues":[
 		{"id":"one","prompt":"![](media:PROMPT)","solution":"![](media:SOLUTION)","answers":["x"],"hints":[{"id":"h","text":"[h](media:HINT)"}]},
@@ -92,8 +92,8 @@ func TestFilesFollowTheirText(t *testing.T) {
 		}
 	}
 
-	s, red, _ = newGallery(t, `"public":false,"state":"draft",`)
-	s.wantVisible(t, "anonymous, in a private hunt", "", "")
+	s, red, _ = newGallery(t, `"state":"draft",`)
+	s.wantVisible(t, "anonymous, in a draft", "", "")
 	s.wantVisible(t, "a team, in a draft", red, "DESCRIPTION MAP")
 }
 

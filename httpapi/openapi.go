@@ -106,7 +106,7 @@ func (rt *route) operation() openapi.Operation {
 		ID: rt.id, Method: rt.method, Path: rt.path, Summary: rt.summary,
 		Description: strings.TrimSpace(rt.doc + "\n\n**Access:** " + accessText[rt.access]),
 		Params:      rt.params(), OptionalBody: rt.optionalBody, Statuses: rt.status, Headers: rt.responseHeaders(),
-		Anonymous: slices.Contains([]access{listHunts, readHunt, register}, rt.access), Authenticated: rt.access != open,
+		Anonymous: slices.Contains([]access{listHunts, readHunt, preview, register}, rt.access), Authenticated: rt.access != open,
 	}
 	for _, kind := range rt.errorKinds() {
 		op.Errors = append(op.Errors, describeError(kind))
@@ -236,6 +236,7 @@ var accessText = [...]string{
 	open:       "Public.",
 	anyToken:   "Any token.",
 	listHunts:  "Public: public hunts, and those of the token.",
+	preview:    "Public if the hunt is public; else its teams and organizers. With open registration, others get its title.",
 	readHunt:   "Public if the hunt is public; else its teams and organizers.",
 	register:   "Organizers; anyone if the hunt's registration is open.",
 	ownTeam:    "The team itself, and organizers.",

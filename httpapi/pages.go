@@ -91,9 +91,11 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 		}
 	}
 	for _, who := range append(principals, nil) {
-		if session, err := p.api.game.Authorize(c.ctx, game.Request{Who: who, Access: readHunt, Hunt: fsm.HuntID(hunt.ID)}); err == nil {
+		if session, err := p.api.game.Authorize(c.ctx, game.Request{Who: who, Access: preview, Hunt: fsm.HuntID(hunt.ID)}); err == nil {
 			hunt.Title, hunt.Tiles = session.Hunts().Hunt().Title, session.Hunts().Tiles()
-			break
+			if !session.Hunts().Hunt().Preview { // otherwise another cookie may show more
+				break
+			}
 		}
 	}
 	return hunt, nil

@@ -169,13 +169,12 @@ func TestRegistrationAfterTheEnd(t *testing.T) {
 // unless the guess was charged to the registration rate limit.
 func TestPrivateCodeIsRateLimited(t *testing.T) {
 	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 1} }) // a burst of 2
-	s.withMaze(t)
-	s.edit(t, `"public": false, "registration": "open", "registration_code": "4711"`)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(maze, `"public": true`, `"registration_code": "4711"`, 1))
 	status := func(name, code string) int {
 		return s.do(t, "POST", teamsPath, "", fmt.Sprintf(`{"name":%q,"registration_code":%q}`, name, code)).status
 	}
 	got := fmt.Sprint(status("", "1"), status("", "4711"), status("T", "4711"), status("T", "1"), status("T", "2"), status("T", "4711"))
-	if want := "400 400 201 404 404 404"; got != want {
+	if want := "400 400 201 403 429 429"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

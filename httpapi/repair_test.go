@@ -24,16 +24,24 @@ type testHunt struct {
 func newTestHunt(t testing.TB, fields string, teams ...string) *testHunt {
 	t.Helper()
 	h := &testHunt{server: newServer(t), t: t, tokens: map[string]string{}}
-	h.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h",`+fields+`}`)
+	h.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, testDocument(fields))
 	for _, id := range teams {
 		h.tokens[id] = h.team(t, "h", id)
 	}
 	return h
 }
 
+// testDocument returns the hunt "h", which is public unless the fields say otherwise.
+func testDocument(fields string) string {
+	if !strings.Contains(fields, `"public"`) {
+		fields = `"public":true,` + fields
+	}
+	return `{"id":"h",` + fields + `}`
+}
+
 func (h *testHunt) edit(fields string) {
 	h.t.Helper()
-	h.must(h.t, nil, "PUT", "/v1/hunts/h", apitest.Organizer, `{"id":"h",`+fields+`}`, "If-Match", "*")
+	h.must(h.t, nil, "PUT", "/v1/hunts/h", apitest.Organizer, testDocument(fields), "If-Match", "*")
 }
 
 // post sends a request under a new key.

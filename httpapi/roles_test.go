@@ -10,7 +10,7 @@ import (
 )
 
 // lake is one more public hunt, whose registration is closed.
-const lake = `{"id": "lake", "clues": [{"id": "one", "points": 1, "answers": ["x"]}]}`
+const lake = `{"id": "lake", "public": true, "clues": [{"id": "one", "points": 1, "answers": ["x"]}]}`
 
 // matrix is who may do what: one column for each kind of caller, one row for
 // each route. The letters:

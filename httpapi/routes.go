@@ -17,6 +17,7 @@ const (
 	anyToken   = game.AccessToken
 	listHunts  = game.AccessList
 	readHunt   = game.AccessRead
+	preview    = game.AccessPreview
 	register   = game.AccessRegister
 	ownTeam    = game.AccessTeam
 	submit     = game.AccessPlay
@@ -116,7 +117,7 @@ func huntRoutes(a *api) []route {
 			query: paged, out: rest.Hunts{}, status: ok200, handle: a.getHunts,
 		},
 		{
-			id: "getHunt", method: "GET", path: "/v1/hunts/{hunt}", access: readHunt, summary: "Get a hunt; organizers also get its document",
+			id: "getHunt", method: "GET", path: "/v1/hunts/{hunt}", access: preview, summary: "Get a hunt; organizers also get its document",
 			doc:     "The ETag identifies the version, for If-Match of an edit.",
 			headers: []string{"If-None-Match"}, out: rest.Hunt{}, status: []int{http.StatusOK, http.StatusNotModified}, fresh: true,
 			handle: a.getHunt,

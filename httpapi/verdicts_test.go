@@ -68,7 +68,7 @@ func TestClueWithoutPointsCostsNoRank(t *testing.T) {
 
 func TestWarningsOnCreateAndUpdate(t *testing.T) {
 	s := newServer(t)
-	const doc = `{"id":"h","normalize":"alnum","clues":[{"id":"a","answers":["-3.5"]}]}`
+	const doc = `{"id":"h","public":true,"normalize":"alnum","clues":[{"id":"a","answers":["-3.5"]}]}`
 	created := s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
 	repeated := s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
 	updated := s.must(t, nil, "PUT", "/v1/hunts/h", apitest.Organizer, strings.Replace(doc, "-", "", 1), "If-Match", created.header.Get("ETag"))

@@ -40,7 +40,7 @@ func illustratedMaze(public bool) string {
 		`"id": "core",`, `"id": "core", "prompt": "The minotaur ![](media:LOCKED)",`,
 	).Replace(maze)
 	if !public {
-		doc = strings.Replace(doc, "{", `{"public": false,`, 1)
+		doc = strings.Replace(doc, `"public": true`, `"public": false`, 1)
 	}
 	return withFileIDs(doc)
 }

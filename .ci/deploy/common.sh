@@ -52,4 +52,4 @@ create_secrets() {
 	echo "cairn_a_$(openssl rand -hex 32)" >"$1/admin-token"
 }
 
-echo '{"id": "park", "title": "The park", "clues": [{"id": "gate", "points": 10, "answers": ["iron"]}]}' >"$dir/hunt.json"
+echo '{"id": "park", "title": "The park", "public": true, "clues": [{"id": "gate", "points": 10, "answers": ["iron"]}]}' >"$dir/hunt.json"

@@ -61,6 +61,9 @@ const (
 	AccessMember
 	// AccessJudge admits the hunt's judges and organizers.
 	AccessJudge
+	// AccessPreview is AccessRead, but also admits everyone to a private hunt with open registration.
+	// Hunts.Hunt shows those callers only what a registration form needs.
+	AccessPreview
 )
 
 // can is the table of roles. It is false for an anonymous caller.
@@ -150,7 +153,7 @@ func (s *Session) authorize(ctx context.Context) error {
 	switch s.req.Access {
 	case AccessOpen, AccessList, AccessRegister:
 		return nil
-	case AccessRead:
+	case AccessRead, AccessPreview:
 		return s.authorizeReader(ctx)
 	}
 	if err := s.require(s.req.Access); err != nil {
@@ -202,9 +205,14 @@ func (s *Session) organizes() bool { return s.req.Who.can(AccessOrganize, s.ref.
 // judges reports whether the caller is a judge or an organizer of the hunt.
 func (s *Session) judges() bool { return s.req.Who.can(AccessJudge, s.ref.ID, "") }
 
-// visible reports whether the caller may know that the loaded hunt exists.
+// visible reports whether the caller may read the loaded hunt.
 func (s *Session) visible() bool {
-	return s.hunt.Document.Public || s.req.Who.can(AccessRead, s.ref.ID, "")
+	return s.hunt.public() || s.req.Who.can(AccessRead, s.ref.ID, "")
+}
+
+// previews reports whether the caller is admitted only because the hunt's registration is open.
+func (s *Session) previews() bool {
+	return s.req.Access == AccessPreview && s.hunt.Document.OpenRegistration && !s.visible()
 }
 
 // checkToken returns Unauthenticated if the caller is a team whose token has been revoked.
@@ -225,15 +233,17 @@ func (s *Session) authorizeReader(ctx context.Context) error {
 	// A hunt is reported missing only after the controller has been consulted. Doing
 	// the same for a hidden one gives both the same latency, and the same error
 	// without a quorum.
-	if !s.visible() && !s.fresh() {
+	if !s.visible() && !s.previews() && !s.fresh() {
 		if err := s.refresh(ctx); err != nil {
 			return err
 		}
 	}
 	switch {
+	case s.previews():
+		return nil
 	case !s.visible():
 		return hiddenHunt(s.ref.ID)
-	case !s.hunt.Document.Public:
+	case !s.hunt.public():
 		return s.checkToken(ctx, s.req.Consistency)
 	}
 	return nil

@@ -16,7 +16,7 @@ import (
 	"cairn/fsm/controller"
 )
 
-const testHunt = `{"id":"h","clues":[{"id":"a","answers":["yes"]}]}`
+const testHunt = `{"id":"h","public":true,"clues":[{"id":"a","answers":["yes"]}]}`
 
 func newTestService() (s *Service, e *gametest.Engine) {
 	e = gametest.NewEngine(func(e engine.Engine) engine.Hooks {

@@ -136,7 +136,7 @@ func (s Events) checkAudience(ctx context.Context, n *Notice) error {
 
 // Notices returns the notices that the caller may see, oldest first. It needs AccessRead.
 func (s Events) Notices(ctx context.Context) ([]Notice, error) {
-	if s.player() != "" && s.hunt.Document.Public { // AccessRead has not checked the token
+	if s.player() != "" && s.hunt.public() { // AccessRead has not checked the token
 		if err := s.checkToken(ctx, engine.Default); err != nil {
 			return nil, err
 		}

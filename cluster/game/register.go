@@ -196,15 +196,14 @@ func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err err
 	} else if out, err = r.admit(ctx); createdNothing(out, err) {
 		refund()
 	}
-	doc := r.hunt.Document
-	switch needsSecret := !doc.OpenRegistration || doc.RegistrationCode != ""; {
+	switch {
 	case err == nil:
 		out.Meta = ""
 		if !out.New && r.service.meta.Now().Std().Sub(out.Created.Std()) > tokenReplayWindow {
 			out.Token, out.JoinCode = "", 0
 		}
 		return out, nil
-	case rejection != nil && needsSecret && !r.visible():
+	case rejection != nil && !r.hunt.Document.OpenRegistration && !r.visible():
 		return nil, hiddenHunt(r.ref.ID)
 	}
 	return nil, err

@@ -49,6 +49,8 @@ type HuntView struct {
 	// FreezeAt is zero if no freeze is set. Otherwise Frozen can change without a new version.
 	FreezeAt fsm.Time
 	Frozen   bool
+	// Preview is true if the view has only what a registration form needs; see AccessPreview.
+	Preview bool
 
 	Map *hunt.Map // for the hunt's teams and organizers; not set in lists
 
@@ -108,12 +110,22 @@ func (s *summary) size() int {
 	return n
 }
 
+// isPublic reports whether anyone may read a hunt. A draft is never public, because its organizer
+// enters the teams before checking the settings.
+func isPublic(entry *controller.Hunt, sum *summary) bool {
+	state, _ := hunt.ParseState(entry.State)
+	return sum.Public && state != fsmgame.Draft
+}
+
+func (h *Hunt) public() bool { return isPublic(&h.Hunt, h.summary) }
+
 // view hides what the caller may not see: the reason, and rounds that are locked at the start.
 func (s Hunts) view(entry *controller.Hunt, sum *summary) HuntView {
 	v := HuntView{
 		HuntRef: fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
 		Version: entry.Version, State: entry.State, Summary: sum.Summary, Stable: true,
 	}
+	v.Public = isPublic(entry, sum)
 	f := freezeOf(entry, sum)
 	v.FreezeAt, v.Frozen = f.from, f.at(s.service.meta.Now()).frozen
 	switch {
@@ -146,13 +158,22 @@ func started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
 	return state != fsmgame.Draft && startsAt <= now && (state == fsmgame.Open || played || h.Transitioned > max(startsAt, h.Created))
 }
 
-// Hunt returns the session's hunt. It needs AccessRead.
-func (s Hunts) Hunt() *HuntView { return s.fullView(s.hunt) }
+// Hunt returns the session's hunt. It needs AccessPreview.
+func (s Hunts) Hunt() *HuntView {
+	h := s.hunt
+	if !s.previews() {
+		return s.fullView(h)
+	}
+	return &HuntView{
+		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true,
+		Summary: Summary{Title: h.summary.Title, Registration: h.summary.Registration, Ranking: []string{}},
+	}
+}
 
-// Tiles returns the URL template of the map's tiles, or "". It needs AccessRead. The
+// Tiles returns the URL template of the map's tiles, or "". It needs AccessPreview. The
 // player app's security policy names its origin before a team has joined.
 func (s Hunts) Tiles() string {
-	if m := s.hunt.Document.Map; m != nil {
+	if m := s.hunt.Document.Map; m != nil && !s.previews() {
 		return m.Tiles
 	}
 	return ""
@@ -185,7 +206,7 @@ func (s Hunts) ListHunts(ctx context.Context, after fsm.HuntID, limit int) (page
 			s.service.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
 			continue
 		}
-		if !sum.Public && !s.req.Who.can(AccessRead, entry.ID, "") {
+		if !isPublic(&entry, sum) && !s.req.Who.can(AccessRead, entry.ID, "") {
 			continue
 		}
 		if len(page) == limit || size > maxListBytes {

@@ -39,7 +39,7 @@ type Document struct {
 	ID               fsm.HuntID
 	Title            string // up to MaxNameChars; empty: show the id
 	Description      string
-	Public           bool     // anyone may read the public view and the board; default true
+	Public           bool     // anyone may read the public view and the board, unless the hunt is a draft
 	OpenRegistration bool     // teams may register themselves
 	RegistrationCode string   // required of teams that register themselves; empty: none
 	MaxTeams         int      // self-registration stops at this many teams; 0: DefaultMaxTeams
@@ -148,7 +148,7 @@ func ParseState(word string) (s game.State, ok bool) {
 
 // newDocument returns a document with all defaults.
 func newDocument() *Document {
-	return &Document{Public: true, State: states[game.Open], Ranking: defaultRanking}
+	return &Document{State: states[game.Open], Ranking: defaultRanking}
 }
 
 // Clue returns the clue with the given ID, or nil.

@@ -20,8 +20,8 @@ func (d *Document) JSON() []byte {
 		w.text("id", string(d.ID), "")
 		w.text("title", d.Title, "")
 		w.text("description", d.Description, "")
-		if !d.Public {
-			w.raw("public", "false")
+		if d.Public {
+			w.raw("public", "true")
 		}
 		if d.OpenRegistration {
 			w.raw("registration", `"open"`)

@@ -119,7 +119,7 @@ func TestCanonical(t *testing.T) {
 	long := `{
 		"clues": [{"answers": [{"kind": "text", "value": "\u0078"}], "points": 0, "title": "", "id": "a"},
 			{"unlock": {"solved": "a"}, "id": "b", "nudges": [], "answers": ["<y>"], "attempts": {}}],
-		"rounds": [], "after_end": "reject", "public": true, "registration": "closed",
+		"rounds": [], "after_end": "reject", "public": false, "registration": "closed",
 		"ends_at": "2026-05-01T02:00:00.1234567+02:00", "state": "open", "id": "h"}`
 	short := `{"id":"h","ends_at":"2026-05-01T00:00:00.123456Z","clues":[{"id":"a","answers":["x"]},{"id":"b","answers":["<y>"],"unlock":"a"}]}`
 	if got := string(mustParse(t, long).JSON()); got != short {
@@ -128,7 +128,7 @@ func TestCanonical(t *testing.T) {
 	if got := string(mustParse(t, short).JSON()); got != short {
 		t.Errorf("the canonical form is not its own:\ngot  %s\nwant %s", got, short)
 	}
-	full := `{"id":"h","title":"t","description":"d","public":false,"registration":"open","registration_code":"c","max_teams":5,"state":"draft",` +
+	full := `{"id":"h","title":"t","description":"d","public":true,"registration":"open","registration_code":"c","max_teams":5,"state":"draft",` +
 		`"starts_at":"2026-05-01T00:00:00.000000Z","ends_at":"2026-05-02T00:00:00.000000Z","after_end":"unranked",` +
 		`"ranking":["finish"],"finish_clue":"a","normalize":"alnum","rounds":[{"id":"r","title":"t","unlock":"a"}],` +
 		`"clues":[{"id":"a","title":"t","prompt":"p","solution":"s","points":5,` +

@@ -13,7 +13,7 @@ $defs:
       id: {$ref: "#/$defs/ID", description: Appears in the hunt's address. It cannot be changed.}
       title: {type: string, maxLength: 200, description: The default is the id.}
       description: {type: string, description: Markdown. Players see it before they join.}
-      public: {type: boolean, description: "Whether anyone can read the title, description, times and leaderboard. The default is true."}
+      public: {type: boolean, description: "Whether anyone can read the title, description, times and leaderboard. The default is false, and a draft is never public."}
       registration: {type: string, enum: [closed, open], description: Whether teams can register themselves. The default is closed.}
       registration_code: {type: string, description: Required of teams that register themselves.}
       max_teams: {type: integer, minimum: 1, maximum: 1000000, description: Self-registration stops at this many teams. The default is 500.}

@@ -89,7 +89,7 @@ func Document(number int) []byte {
 		list = append(list, c)
 	}
 	doc, err := json.Marshal(clue{
-		"id": HuntID, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"}, "clues": list,
+		"id": HuntID, "public": true, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"}, "clues": list,
 	})
 	if err != nil {
 		panic(err) // unreachable for maps and strings

@@ -99,7 +99,7 @@ func (p *scoring) document(id fsm.HuntID, dynamic bool) []byte {
 		}
 		clues = append(clues, clue)
 	}
-	doc, _ := json.Marshal(map[string]any{"id": id, "clues": clues}) // these types always encode
+	doc, _ := json.Marshal(map[string]any{"id": id, "public": true, "clues": clues}) // these types always encode
 	return doc
 }
 

@@ -191,6 +191,7 @@ func createDemoHunt(ctx context.Context, a *app, c *client.Client, duration time
 	if err != nil {
 		return nil, nil, err
 	}
+	doc.Public = true           // so that the big screen needs no token
 	doc.OpenRegistration = true // so that the QR code on the big screen works without a card
 	doc.EndsAt = fsm.TimeOf(time.Now().Add(duration))
 	pictures, err := huntfiles.Resolve(doc, files)

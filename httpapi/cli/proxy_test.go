@@ -17,7 +17,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-const twoClues = `{"id":"maze","clues":[{"id":"gate","points":10,"answers":["friend"]},{"id":"door","points":5,"answers":["open"]}]}`
+const twoClues = `{"id":"maze","public":true,"clues":[{"id":"gate","points":10,"answers":["friend"]},{"id":"door","points":5,"answers":["open"]}]}`
 
 // runCairn runs a command as an admin, and returns its exit code and output.
 func runCairn(t *testing.T, addr string, args ...string) (code int, stdout, stderr string) {

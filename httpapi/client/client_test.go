@@ -27,7 +27,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const maze = `{"id": "maze", "clues": [
+const maze = `{"id": "maze", "public": true, "clues": [
 	{"id": "gate", "points": 10, "answers": ["friend"]}, {"id": "door", "points": 5, "answers": ["open"], "attempts": {"limit": 2}}]}`
 
 // serve runs h on a loopback port and returns its address.

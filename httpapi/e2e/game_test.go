@@ -26,7 +26,7 @@ func quiz(id fsm.HuntID, n int) document {
 	for i := range clues {
 		clues[i] = map[string]any{"id": fmt.Sprintf("c%d", i+1), "points": 10, "answers": []string{right}}
 	}
-	return document{"id": id, "title": "A quiz", "attempts": map[string]any{"cooldown": "none"}, "clues": clues}
+	return document{"id": id, "title": "A quiz", "public": true, "attempts": map[string]any{"cooldown": "none"}, "clues": clues}
 }
 
 // with returns a copy that differs in one field.

@@ -90,7 +90,7 @@ func generateDocument() document {
 		clues = append(clues, map[string]any{"id": generatedClue(i), "points": 1, "answers": []any{answer}})
 	}
 	return document{
-		"id": fsm.HuntID("generated"), "title": "A generated hunt", "clues": clues, "attempts": map[string]any{"cooldown": "none"},
+		"id": fsm.HuntID("generated"), "title": "A generated hunt", "public": true, "clues": clues, "attempts": map[string]any{"cooldown": "none"},
 		"starts_at": generatedStart, "ends_at": generatedEnd, "after_end": "unranked",
 		"ranking": []string{"finish", "solves", "last_solve"}, "finish_clue": generatedClue(generatedClues - 1),
 	}

@@ -43,7 +43,7 @@ type Hunt struct {
 	State       string          `json:"state"`                                    // set by organizers; while it is open, the schedule decides whether teams can play
 	Reason      string          `json:"reason,omitempty"`                         // for organizers: why the state was last changed
 	Version     uint64          `json:"version"`                                  // increases with every edit and change of state
-	Public      bool            `json:"public"`                                   // anyone may read this view and the leaderboard
+	Public      bool            `json:"public"`                                   // anyone may read this view and the leaderboard; false for a draft
 	StartsAt    *fsm.Time       `json:"starts_at,omitempty"`                      // absent if the hunt has no scheduled start
 	EndsAt      *fsm.Time       `json:"ends_at,omitempty"`                        // absent if the hunt has no scheduled end
 	FreezeAt    *fsm.Time       `json:"freeze_at,omitempty"`                      // when the leaderboard is or was frozen; absent if no freeze is set, or an organizer has ended it
@@ -56,6 +56,7 @@ type Hunt struct {
 
 	URL          string     `json:"url,omitempty"`                        // the address of the player app; present if the node has a public URL
 	Registration string     `json:"registration" enum:"closed,open,code"` // whether teams may register themselves; code means with a registration code
+	Preview      bool       `json:"preview,omitempty"`                    // the hunt is private, and this view has only what its registration form needs
 	FinishClue   fsm.ClueID `json:"finish_clue,omitempty"`                // for organizers: the clue whose solve is the finish
 	Clock        *Clock     `json:"clock,omitempty"`                      // absent if teams have no clocks
 	Map          *Map       `json:"map,omitempty"`                        // for teams and organizers

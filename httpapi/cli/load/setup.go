@@ -34,6 +34,7 @@ func Leaders(ctx context.Context, c *client.Client) (func(fsm.HuntID, fsm.TeamID
 func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int) (Hunt, error) {
 	doc, err := json.Marshal(map[string]any{
 		"id": id, "title": "Benchmark",
+		"public":   true,                               // the leaderboard is read without a token
 		"attempts": map[string]any{"cooldown": "none"}, // the load consists of wrong answers
 		"clues": []any{
 			map[string]any{"id": Clue, "title": "Clue", "points": 1, "answers": []string{"never submitted"}},

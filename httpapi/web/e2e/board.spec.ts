@@ -16,6 +16,7 @@ async function playedHunt(cluster: Cluster, id: string): Promise<void> {
   const description = 'Thirteen stations between the **harbor** and the castle. Bring good shoes.';
   const schedule = { starts_at: minutes(-80), ends_at: minutes(42) };
   await cluster.api('POST', '/hunts', {
+    public: true,
     id,
     title: 'The Old Town Trail',
     description,
@@ -86,8 +87,14 @@ test('the big screen follows the hunt', async ({ cluster, device }) => {
 
 test('the home page lists public hunts, and a private board needs a token', async ({ cluster, device }) => {
   const clues = [{ id: 'one', points: 1, answers: ['yes'] }];
-  await cluster.api('POST', '/hunts', { id: 'spring', title: 'Spring Puzzle Night', starts_at: minutes(3000), clues });
-  await cluster.api('POST', '/hunts', { id: 'staff', title: 'Staff Party', public: false, clues });
+  await cluster.api('POST', '/hunts', {
+    id: 'spring',
+    public: true,
+    title: 'Spring Puzzle Night',
+    starts_at: minutes(3000),
+    clues,
+  });
+  await cluster.api('POST', '/hunts', { id: 'staff', title: 'Staff Party', clues });
   const laptop = await device('laptop', { viewport: { width: 1280, height: 800 } });
   const { page } = laptop;
   await laptop.open('/');

@@ -7,7 +7,8 @@ const clues = [
 ];
 
 test('sign-in, roles, and a session that ends', async ({ cluster, device }) => {
-  for (const id of ['mine', 'theirs']) await cluster.api('POST', '/hunts', { id, title: `Hunt of ${id}`, clues });
+  for (const id of ['mine', 'theirs'])
+    await cluster.api('POST', '/hunts', { id, title: `Hunt of ${id}`, public: true, clues });
   const newToken = (role: string) => cluster.api<Schemas['TokenCreated']>('POST', '/tokens', { role, hunt: 'mine' });
   const [first, second, judge] = [await newToken('organizer'), await newToken('organizer'), await newToken('judge')];
   const phone = await device('staff');

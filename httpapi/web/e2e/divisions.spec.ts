@@ -3,7 +3,7 @@ import { button } from './player';
 
 test('a team chooses a division, and sees its rank in it below the listed rows', async ({ cluster, device }) => {
   const clues = [{ id: 'word', answers: ['kelp'] }];
-  await cluster.api('POST', '/hunts', { id: 'ages', registration: 'open', ranking: ['points'], clues });
+  await cluster.api('POST', '/hunts', { id: 'ages', public: true, registration: 'open', ranking: ['points'], clues });
   const award = (team: string, value: number) =>
     cluster.api('POST', `/hunts/ages/teams/${team}/adjustments`, { kind: 'points', value, reason: 'bonus' });
   for (let i = 0; i < 28; i++) {

@@ -13,7 +13,7 @@ const clues = [
 
 /** Creates a hunt with three teams, and returns a function that makes a guess for one of them. */
 async function setUp(cluster: Cluster, id: string, hunt: object = {}) {
-  await cluster.api('POST', '/hunts', { id, title: 'Harbor Walk', finish_clue: 'home', clues, ...hunt });
+  await cluster.api('POST', '/hunts', { id, title: 'Harbor Walk', public: true, finish_clue: 'home', clues, ...hunt });
   for (const name of ['Gulls', 'Otters', 'Seals']) await cluster.addTeam(id, { id: name.toLowerCase(), name });
   return (team: string, guess: Schemas['NewSubmission']) =>
     cluster.api<Schemas['Submission']>('POST', `/hunts/${id}/teams/${team}/submissions`, guess);

@@ -7,7 +7,7 @@ export const button = (scope: Page | Locator, name: string) => scope.getByRole('
 
 /** Creates a hunt with the team "otters", and returns the team's join code. */
 export async function createHunt(cluster: Cluster, hunt: { id: string } & Record<string, unknown>): Promise<string> {
-  await cluster.api('POST', '/hunts', { title: 'Harbor Walk', ...hunt });
+  await cluster.api('POST', '/hunts', { title: 'Harbor Walk', public: true, ...hunt });
   return (await cluster.addTeam(hunt.id, { id: 'otters', name: 'Otters' })).join_code;
 }
 

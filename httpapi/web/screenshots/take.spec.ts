@@ -168,9 +168,8 @@ test('halfway through a hunt', async () => {
   const desk = await open(`/admin/h/${HUNT}/live#token=${server.token}`, DESKTOP);
   await desk.getByRole('rowheader', { name: 'Team Starfish' }).waitFor();
   await save('live', await capture(desk));
-  await desk.close();
 
-  const projector = await open(`/h/${HUNT}/board`, DESKTOP);
-  await projector.getByRole('img', { name: /^Scores over time/ }).waitFor();
-  await save('big-screen', await capture(projector));
+  await desk.goto(`/h/${HUNT}/board`);
+  await desk.getByRole('img', { name: /^Scores over time/ }).waitFor();
+  await save('big-screen', await capture(desk));
 });

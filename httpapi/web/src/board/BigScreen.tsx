@@ -22,7 +22,7 @@ const MAX_ROWS = 200;
 export function BigScreen() {
   const { data: hunt, error } = useHunt();
   useWakeLock();
-  if (error?.code === 'not_found') return <SignIn />;
+  if (error?.code === 'not_found' || hunt?.preview) return <SignIn />;
   return hunt ? <Standings hunt={hunt} /> : <Loading />;
 }
 

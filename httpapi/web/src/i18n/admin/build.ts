@@ -194,7 +194,7 @@ export const b = {
     registrations: { '': 'By the organizers', open: 'By the players themselves' },
     code: 'Registration code',
     maxTeams: 'Most teams',
-    public: 'Anyone can see the description and the leaderboard',
+    public: 'Anyone can see the description, team names and scores once the hunt is open',
     ranking: 'Ranking',
     rankingHelp:
       'Later criteria break ties. Without any, teams are ranked by points, and then by who reached them first.',

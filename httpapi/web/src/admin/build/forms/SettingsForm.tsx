@@ -49,7 +49,7 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
             <f.NumberField at={hunt.at('max_teams')} label={words.maxTeams} placeholder="500" />
           </f.Columns>
         )}
-        <f.Toggle at={hunt.at('public')} label={words.public} off={false} />
+        <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
       </f.Section>
       <Ranking at={hunt.at('ranking').optional} />
       <Background at={hunt.at('map')} />

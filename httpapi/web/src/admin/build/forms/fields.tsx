@@ -204,7 +204,7 @@ export function SelectField({ options, exact, ...frame }: FieldProps & { options
 
 /** A checkbox that chooses between two values, of which one is usually absent. */
 export function Toggle({ at, label, on, off }: { at: Cursor; label: string; on?: Json; off?: Json }) {
-  const checked = on === undefined ? !equal(at.value, off) : at.value !== undefined && !equal(at.value, off);
+  const checked = on === undefined ? !equal(at.value, off) : at.value !== undefined && !equal(at.value, off ?? false);
   return <Checkbox label={label} value={checked} onChange={(checked) => at.set(checked ? on : off)} />;
 }
 
