@@ -170,6 +170,7 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 		return nil, err
 	}
 	rules.Pauses = entry.Pauses
+	rules.Rewind = entry.Rewind
 	media := sync.OnceValue(func() map[string]mediaUse { return indexMedia(doc) })
 	return &Hunt{Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), media: media, matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
 }

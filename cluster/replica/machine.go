@@ -46,7 +46,7 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	} else if err == nil {
 		p.feed.add(p.m.Changes())
 	}
-	if p.m.LogTime() >= p.opened {
+	if p.m.Timestamp() >= p.opened {
 		p.rate.Add(len(results))
 		changes := p.m.Changes()
 		for i := range changes {

@@ -216,8 +216,8 @@ var Mutants = append(splitMutants, []Mutant{
 	{
 		"time-back", "log time follows the leader's clock and can move backward",
 		[]Change{{
-			"fsm/partition/machine.go", "		m.now = max(m.now, cmds[i].Now)\n",
-			"		m.now = max(m.now, cmds[i].Now)\n		if mutant.On(\"time-back\") {\n			m.now = cmds[i].Now\n		}\n",
+			"fsm/partition/time.go", "	h.now = max(h.now, stamp)\n",
+			"	h.now = max(h.now, stamp)\n		if mutant.On(\"time-back\") {\n			h.now = stamp\n		}\n",
 		}, {
 			"fsm/game/event.go", "return at < t.lastEvent }", `return at < t.lastEvent && !mutant.On("time-back") }`,
 		}, {

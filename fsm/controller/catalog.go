@@ -172,6 +172,7 @@ func copyOf(h *Hunt) *Hunt {
 	}
 	out := *h
 	out.Pauses = slices.Clone(h.Pauses)
+	out.Rewind.Moves = slices.Clone(h.Rewind.Moves)
 	return &out
 }
 

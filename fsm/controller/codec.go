@@ -199,6 +199,8 @@ func (h *Hunt) fields(c *codec) {
 	c.time(&h.Transitioned)
 	list(c, (*[]fsm.Pause)(&h.Pauses), (*codec).pause)
 	h.Freeze.fields(c)
+	c.uint64(&h.Rewind.Number)
+	list(c, &h.Rewind.Moves, (*codec).move)
 }
 
 func (k *Token) fields(c *codec) {

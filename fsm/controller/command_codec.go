@@ -52,6 +52,7 @@ const (
 	kindPublishSplit
 	kindFinishSplit
 	kindRestorePartition
+	kindRewindHunt
 	kindEnd
 )
 
@@ -70,6 +71,7 @@ var blank = [kindEnd]func() Command{
 	kindPutHunt:           func() Command { return new(PutHunt) },
 	kindSetHuntState:      func() Command { return new(SetHuntState) },
 	kindSetFreeze:         func() Command { return new(SetFreeze) },
+	kindRewindHunt:        func() Command { return new(RewindHunt) },
 	kindDeleteHunt:        func() Command { return new(DeleteHunt) },
 	kindForgetDeleted:     func() Command { return new(ForgetDeleted) },
 	kindCreateToken:       func() Command { return new(CreateToken) },

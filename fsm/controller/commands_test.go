@@ -207,6 +207,10 @@ func (r *random) command(s *State) Command {
 	case 13:
 		if h, _ := s.Hunt(r.hunt()); r.n(3) == 0 {
 			ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
+			if r.n(2) == 0 {
+				move := fsm.Move{From: h.Transitioned, To: h.Transitioned + 1 - fsm.Time(r.n(4))}
+				return &RewindHunt{Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3), Moves: []fsm.Move{move}}
+			}
 			return &SetFreeze{Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3), Freeze: Freeze{Set: r.n(2) == 0, At: fsm.Time(r.n(2))}}
 		}
 		return &SetHuntState{Now: r.now, Hunt: r.hunt(), State: r.state(), Reason: "rain"}

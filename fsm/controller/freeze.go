@@ -5,15 +5,17 @@ import "cairn/fsm"
 // Freeze overrides the time at which a hunt's document freezes its leaderboard. The zero
 // value overrides nothing.
 type Freeze struct {
-	Set      bool
-	At       fsm.Time // 0 for no freeze
-	Replaces fsm.Time // the document's time when this was set; 0 if it had none
+	Set       bool
+	At        fsm.Time // 0 for no freeze
+	Replaces  fsm.Time // the document's time when this was set; 0 if it had none
+	Immediate bool     // At was read from a clock, not chosen by an organizer
 }
 
 func (f *Freeze) fields(c *codec) {
 	c.bool(&f.Set)
 	c.time(&f.At)
 	c.time(&f.Replaces)
+	c.bool(&f.Immediate)
 }
 
 // SetFreeze sets a hunt's Freeze and increments its version. It is PreconditionFailed

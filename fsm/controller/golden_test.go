@@ -44,7 +44,8 @@ func goldenCommands() []Command {
 		&PutChunk{hash, 1 << 20, 200 << 10, []byte("part")},
 		&CreateHunt{now, "h", hash, [32]byte{7}, "open"},
 		&PutHunt{now, "h", 4, hash},
-		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1}},
+		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1, true}},
+		&RewindHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 4, []fsm.Move{{From: now + 9, To: now}}},
 		&SetHuntState{now, "h", "paused", "rain", fsm.Pauses{{From: 1, Until: 2}}},
 		&DeleteHunt{now, "h", 9},
 		&ForgetDeleted{9},
@@ -134,11 +135,12 @@ func TestCommandsGolden(t *testing.T) {
 }
 
 func goldenResults() []Result {
+	rewind := fsm.Rewind{Number: 1, Moves: []fsm.Move{{From: 9, To: 8}}}
 	return []Result{
 		{},
 		{Incarnation: 7, Changed: true},
 		{Err: &fsm.Error{Kind: fsm.Unavailable, Msg: "later", After: time.Second}},
-		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, [32]byte{7}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}, Freeze{true, 6, 7}}, Created: true, Changed: true},
+		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, [32]byte{7}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}, Freeze{true, 6, 7, true}, rewind}, Created: true, Changed: true},
 	}
 }
 

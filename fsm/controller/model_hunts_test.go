@@ -41,6 +41,8 @@ func (w *model) doHunt(c Command) fsm.Kind {
 			h.Version++
 		}
 		w.answer(h)
+	case *RewindHunt:
+		return w.rewind(c)
 	case *DeleteHunt:
 		return w.deleteHunt(c)
 	case *AddNotice:
@@ -54,6 +56,39 @@ func (w *model) doHunt(c Command) fsm.Kind {
 	case *ForgetDeleted:
 		delete(w.Deleted, c.Incarnation)
 	}
+	return fine
+}
+
+// rewind handles a command with one move.
+func (w *model) rewind(c *RewindHunt) fsm.Kind {
+	h, ok := w.Hunts[c.Hunt.ID]
+	m := c.Moves[0]
+	switch {
+	case !ok || h.Incarnation != c.Hunt.Incarnation:
+		return fsm.NotFound
+	case h.Version != c.IfVersion:
+		return fsm.PreconditionFailed
+	case m.To <= 0 || m.To > m.From:
+		return fsm.Invalid
+	}
+	move := func(t fsm.Time) fsm.Time {
+		if t <= m.To || t == fsm.Never {
+			return t
+		}
+		return m.To + max(t-m.From, 0)
+	}
+	h.Created = move(h.Created)
+	h.Transitioned = move(h.Transitioned)
+	h.Pauses = slices.Clone(h.Pauses)
+	for i, p := range h.Pauses {
+		h.Pauses[i] = fsm.Pause{From: move(p.From), Until: move(p.Until)}
+	}
+	for i, n := range w.Notices[h.Incarnation] {
+		w.Notices[h.Incarnation][i].At = move(n.At)
+	}
+	h.Rewind = fsm.Rewind{Number: h.Rewind.Number + 1, Moves: c.Moves}
+	h.Version++
+	w.answer(h)
 	return fine
 }
 

@@ -128,6 +128,7 @@ type Hunt struct {
 	// Pauses are the intervals from each change to paused until the hunt was next opened.
 	Pauses fsm.Pauses
 	Freeze Freeze
+	Rewind fsm.Rewind // the last one; see RewindHunt
 }
 
 // Token is an admin, organizer, judge or join token. The secret is not stored.

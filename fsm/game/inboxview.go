@@ -111,7 +111,7 @@ func (q Reader) Inbox(ref fsm.HuntRef, query InboxQuery) (page InboxPage) {
 	slices.SortFunc(keys, ItemKey.Compare)
 	for _, key := range keys[:min(len(keys), query.Limit)] {
 		t, _ := h.teams.Get(key.Team)
-		page.Items = append(page.Items, *h.viewItem(t, t.item(key.Seq), q.time()))
+		page.Items = append(page.Items, *h.viewItem(t, t.item(key.Seq), q.time(ref.ID)))
 	}
 	return page
 }
@@ -143,7 +143,7 @@ func (q Reader) Questions(ref fsm.HuntRef, id fsm.TeamID) (questions []Item, err
 	}
 	for i := range t.items {
 		if it := &t.items[i]; it.kind == KindQuestion {
-			questions = append(questions, *h.viewItem(t, it, q.time()))
+			questions = append(questions, *h.viewItem(t, it, q.time(ref.ID)))
 		}
 	}
 	return questions, nil
@@ -180,7 +180,7 @@ func (q Reader) Item(ref fsm.HuntRef, id fsm.TeamID, r ItemRef) (*ItemDetail, er
 	if missing != nil {
 		return nil, missing
 	}
-	v := &ItemDetail{Item: *h.viewItem(t, it, q.time()), Guesses: h.recentGuesses(t, it)}
+	v := &ItemDetail{Item: *h.viewItem(t, it, q.time(ref.ID)), Guesses: h.recentGuesses(t, it)}
 	if i, ok := h.index[v.Clue]; ok {
 		for _, hint := range h.rules.Clues[i].Hints {
 			if t.hasHint(it.clue, hint.ID) {

@@ -102,12 +102,12 @@ func same(got, want outcome) bool {
 }
 
 func compareQueries(t rapid.TB, m *machine, naive *model) {
-	if m.LogTime() != naive.now {
-		t.Fatalf("log time %v, want %v", m.LogTime(), naive.now)
-	}
 	for id, h := range naive.hunts {
 		if h.inc == 0 {
 			continue
+		}
+		if got := m.HuntTime(id); got != *h.now {
+			t.Fatalf("log time %v, want %v", got, *h.now)
 		}
 		if got, want := m.Stats(id, h.inc), h.stats(); !reflect.DeepEqual(got, want) {
 			t.Fatalf("stats %+v, want %+v", got, want)
@@ -128,7 +128,7 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 }
 
 func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *modelTeam) {
-	want, timeline := h.viewAt(team, m.LogTime()), h.timeline(team)
+	want, timeline := h.viewAt(team, *h.now), h.timeline(team)
 	h.listClues(team, &want)
 	for _, after := range []int{0, 1, len(timeline) * 3 / 4} {
 		if got, err := m.Timeline(id, h.inc, team.ID, uint32(after), len(timeline)); err != nil || !slices.Equal(got, timeline[after:]) {

@@ -14,6 +14,24 @@ type Cursor struct {
 	At   fsm.Time
 	Team fsm.TeamID
 	Seq  uint32
+	// Rewind is the number of the hunt's last fsm.Rewind that At reflects.
+	Rewind uint64
+}
+
+// rewound returns the same position after r.
+func (k Cursor) rewound(r fsm.Rewind) Cursor {
+	if k.Rewind >= r.Number {
+		return k
+	}
+	if r.Affects(k.At) {
+		k.At = r.Apply(k.At)
+	}
+	// A cursor that has missed a rewind repeats milestones rather than skipping them.
+	if end := r.Moves[len(r.Moves)-1].To; k.At > end && k.Rewind+1 < r.Number {
+		k = Cursor{At: end}
+	}
+	k.Rewind = r.Number
+	return k
 }
 
 // Compare returns -1, 0 or 1.
@@ -25,6 +43,7 @@ func (k *Cursor) code(c *codec) {
 	signed(c, &k.At)
 	text(c, &k.Team)
 	unsigned(c, &k.Seq)
+	unsigned(c, &k.Rewind)
 }
 
 // RangeCursor is a position in the milestones of a range of slots.
@@ -89,7 +108,7 @@ func (t *team) indexMilestone(rec *record) {
 // The cursors' ranges must be disjoint. Following Next yields each milestone once, on any replica
 // and across splits, except that imported ones may be dated before the cursor.
 func (q Reader) Milestones(id fsm.HuntID, inc fsm.Incarnation, cursors []RangeCursor, limit int) (pages []Milestones) {
-	owned, now := q.m.Info().Range, q.m.LogTime()
+	owned, now := q.m.Info().Range, q.m.HuntTime(id)
 	for _, c := range cursors {
 		if first, last := max(c.Slots.First, owned.First), min(c.Slots.Last, owned.Last); first <= last {
 			pages = append(pages, Milestones{Slots: fsm.Range{First: first, Last: last}, Next: c.After})
@@ -99,6 +118,13 @@ func (q Reader) Milestones(id fsm.HuntID, inc fsm.Incarnation, cursors []RangeCu
 	if h == nil || len(pages) == 0 || limit <= 0 {
 		return pages
 	}
+	rewind := h.rules.Rewind
+	for i := range pages {
+		if pages[i].Next.Rewind > rewind.Number { // this replica has yet to apply it
+			return pages
+		}
+		pages[i].Next = pages[i].Next.rewound(rewind)
+	}
 	for i, found := range h.findMilestones(id, pages, now, limit) {
 		page := &pages[i]
 		for _, k := range firstCursors(found, limit) {
@@ -107,7 +133,7 @@ func (q Reader) Milestones(id fsm.HuntID, inc fsm.Incarnation, cursors []RangeCu
 		if len(page.List) == limit {
 			page.Next = page.List[limit-1].Cursor
 		} else if now > page.Next.At {
-			page.Next = Cursor{At: now}
+			page.Next = Cursor{At: now, Rewind: rewind.Number}
 		}
 	}
 	return pages
@@ -130,7 +156,7 @@ func (h *hunt) findMilestones(hunt fsm.HuntID, pages []Milestones, now fsm.Time,
 			return true
 		}
 		seqs = t.marked(markMilestone, seqs[:0])
-		cursor := func(i int) Cursor { return Cursor{t.recordTime(seqs[i]), id, seqs[i]} }
+		cursor := func(i int) Cursor { return Cursor{t.recordTime(seqs[i]), id, seqs[i], h.rules.Rewind.Number} }
 		first := sort.Search(len(seqs), func(i int) bool { return cursor(i).Compare(pages[p].Next) > 0 })
 		end := min(len(seqs), first+limit)
 		if first < end && t.lastMilestone >= now && cursor(end-1).At >= now {

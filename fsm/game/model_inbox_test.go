@@ -235,7 +235,7 @@ func compareInbox(t rapid.TB, m *machine, ref fsm.HuntRef, h *modelHunt) {
 		open := 0
 		for _, team := range h.teams {
 			for _, it := range team.items {
-				v := team.viewItem(it, m.LogTime())
+				v := team.viewItem(it, *h.now)
 				if q.Kind != nil && *q.Kind != v.Key.Kind {
 					continue
 				}

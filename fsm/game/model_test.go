@@ -15,7 +15,7 @@ import (
 type model struct {
 	started bool
 	bounds  fsm.Range
-	now     fsm.Time
+	now     fsm.Time // of the current command: its timestamp, and then the log time of its hunt
 	hunts   map[fsm.HuntID]*modelHunt
 }
 
@@ -59,7 +59,7 @@ type modelTeam struct {
 func rejected(k fsm.Kind) outcome { return outcome{Err: &fsm.Error{Kind: k}} }
 
 func (w *model) apply(now fsm.Time, op operation) outcome {
-	w.now = max(w.now, now)
+	w.now = now
 	if c, ok := op.(*partition.Command); ok && c.Kind == partition.KindInit {
 		if w.started {
 			return rejected(fsm.Conflict)
@@ -141,8 +141,9 @@ func (w *model) install(c *partition.Command) outcome {
 		return rejected(fsm.Invalid)
 	}
 	if c.Incarnation != h.inc {
-		*h = modelHunt{deleted: h.deleted, inc: c.Incarnation, now: &w.now, teams: map[fsm.TeamID]*modelTeam{}}
+		*h = modelHunt{deleted: h.deleted, inc: c.Incarnation, now: new(fsm.Time), teams: map[fsm.TeamID]*modelTeam{}}
 	}
+	w.advance(h)
 	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
 		h.opened = w.now
 	}
@@ -179,7 +180,16 @@ func (w *model) enter(hunt fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, do 
 	if inc != h.inc {
 		return rejected(fsm.Stale)
 	}
+	w.advance(h)
 	return do(h)
+}
+
+func (w *model) advance(h *modelHunt) {
+	if *h.now > w.now+fsm.MaxLead {
+		w.now = *h.now + 1
+	}
+	w.now = max(w.now, *h.now)
+	*h.now = w.now
 }
 
 func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {

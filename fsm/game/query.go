@@ -27,7 +27,7 @@ func Query(m *partition.Machine) Reader { return Reader{m: m} }
 // time. By default that is the log time, which does not advance without writes.
 func (q Reader) At(now fsm.Time) Reader { return Reader{q.m, now, q.valuation} }
 
-func (q Reader) time() fsm.Time { return max(q.now, q.m.LogTime()) }
+func (q Reader) time(hunt fsm.HuntID) fsm.Time { return max(q.now, q.m.HuntTime(hunt)) }
 
 // Machine returns the partition, for queries of state that is not the game's.
 func (q Reader) Machine() *partition.Machine { return q.m }
@@ -59,9 +59,9 @@ func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team
 	if err != nil {
 		return nil, err
 	}
-	view := h.viewAt(t, q.time())
+	view := h.viewAt(t, q.time(hunt))
 	q.valuer(h).revise(view, t)
-	(&unlocks{h: &h.ruleset, t: t}).listClues(view, q.m.LogTime(), q.time())
+	(&unlocks{h: &h.ruleset, t: t}).listClues(view, q.m.HuntTime(hunt), q.time(hunt))
 	return view, nil
 }
 

@@ -84,7 +84,7 @@ func (q Reader) CheckRepeat(c *Submit) error {
 	if err != nil || !t.nearQuota(c.Generation) {
 		return nil //nolint:nilerr // Apply reports it
 	}
-	now := q.m.LogTime()
+	now := q.m.HuntTime(c.Hunt)
 	n, exists := h.number[c.Clue]
 	_, retry := t.journal.Find(kindOf(c), c.Key)
 	if !exists || retry || c.Version != h.version || h.checkAnswerTime(t, c.Clue, c.ClaimedAt, c.time(now), now) != nil {

@@ -162,7 +162,7 @@ func (q Reader) PreviewRejudges(ref fsm.HuntRef, teams []TeamRejudges) (changes 
 		if err != nil {
 			return nil, err
 		}
-		list, rejected := previewTeam(h, t, each.Clues, q.m.LogTime())
+		list, rejected := previewTeam(h, t, each.Clues, q.m.HuntTime(ref.ID))
 		if rejected != nil {
 			return nil, rejected
 		}

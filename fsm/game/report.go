@@ -75,7 +75,7 @@ func (q Reader) ScanProgress(hunt fsm.HuntID, inc fsm.Incarnation, f ProgressFil
 	if h == nil {
 		return s
 	}
-	now, left := q.time(), min(limit, maxScanCells/max(len(h.numbers), 1))
+	now, left := q.time(hunt), min(limit, maxScanCells/max(len(h.numbers), 1))
 	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
 		if id == after {
 			return true
@@ -222,7 +222,7 @@ func (p *ClueProgress) code(c *codec) {
 func (q Reader) Progress(hunt fsm.HuntID, inc fsm.Incarnation, ids []fsm.TeamID) (rows []TeamProgress) {
 	for _, id := range ids {
 		if h, t, err := q.lookup(hunt, inc, id, 0); err == nil {
-			rows = append(rows, (&unlocks{h: &h.ruleset, t: t}).report(q.time()))
+			rows = append(rows, (&unlocks{h: &h.ruleset, t: t}).report(q.time(hunt)))
 		}
 	}
 	return rows

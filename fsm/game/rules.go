@@ -31,6 +31,7 @@ type Rules struct {
 	Finish       fsm.ClueID // empty if the hunt has no finish clue
 	Clock        ClockRule
 	Pauses       fsm.Pauses // from the catalog, so they are the same in every partition
+	Rewind       fsm.Rewind // likewise
 	Routes       []RouteRule
 	Clues        []ClueRule
 	CodeCooldown Cooldown // of codes that belong to no unlocked clue
@@ -64,6 +65,7 @@ func (r *Rules) code(c *codec) {
 	text(c, &r.Finish)
 	r.Clock.code(c)
 	list(c, (*[]fsm.Pause)(&r.Pauses), fsm.MaxPauses, codePause)
+	codeRewind(c, &r.Rewind)
 	values(c, &r.Routes, MaxRoutes)
 	conds := 0
 	list(c, &r.Clues, MaxClues, func(c *codec, clue *ClueRule) {
@@ -99,6 +101,8 @@ func (r *Rules) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "a route is repeated or out of range")
 	case !r.Clock.valid() || !r.Pauses.Valid():
 		return fsm.Errorf(fsm.Invalid, "the clock or the pauses are out of range")
+	case !r.Rewind.Valid():
+		return fsm.Errorf(fsm.Invalid, "the rewind is out of range")
 	case r.CodeCooldown.validate() != nil:
 		return fsm.Errorf(fsm.Invalid, "the cooldown of unknown codes is out of range")
 	}

@@ -81,7 +81,7 @@ func TestModelSplits(t *testing.T) {
 // halves are the partitions that splits have made of one.
 type halves []*machine
 
-// apply sends a team's command to its owner, and any other to all. The rest get a checkpoint, so
+// apply sends a team's command to its owner, and any other to all. The rest get a Tick, so
 // that all have the same log time. It returns the results.
 func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (results []partition.Result) {
 	for _, m := range hs {
@@ -90,7 +90,7 @@ func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (result
 		if addressed {
 			b.Add(now, c)
 		} else {
-			b.Add(now, partition.Checkpoint())
+			b.Add(now, hs.tick(m, c))
 		}
 		res, err := m.Apply(b.Bytes())
 		if err != nil {
@@ -101,6 +101,19 @@ func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (result
 		}
 	}
 	return results
+}
+
+// tick returns a command that advances the log time of m as c does that of its owner.
+func (hs halves) tick(m *machine, c *partition.Command) operation {
+	owned := slices.ContainsFunc(hs, func(m *machine) bool { return m.CheckOwner(c.Hunt, c.Team) == nil })
+	if !owned || !c.ForTeam() {
+		return partition.Checkpoint()
+	}
+	for i := 0; ; i++ {
+		if m.CheckOwner(c.Hunt, benchTeam(i)) == nil {
+			return &Tick{Envelope: partition.Envelope{Hunt: c.Hunt, Incarnation: c.Incarnation, Team: benchTeam(i)}}
+		}
+	}
 }
 
 // merged is what a service could learn from all partitions.

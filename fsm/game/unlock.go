@@ -272,7 +272,7 @@ func (u *unlocks) listClues(view *Team, logTime, now fsm.Time) {
 	}
 }
 
-// Tick advances the log time of its team's partition, and has no other effect; its
+// Tick advances the hunt's log time in its team's partition, and has no other effect; its
 // result is empty. Queries evaluate unlocks at the log time, which no later command can
 // precede, so a reader sends a Tick when Team.NextChange is due.
 type Tick struct {

@@ -13,6 +13,7 @@ import (
 // rulesOnly is a game without commands.
 type rulesOnly struct{ Hunt }
 
+func (rulesOnly) LastRewind() fsm.Rewind                               { return fsm.Rewind{} }
 func (rulesOnly) Deleted(fsm.TeamID) bool                              { return false }
 func (rulesOnly) Install(fsm.Time, uint64, []byte) (*fsm.Error, error) { return nil, nil }
 func (rulesOnly) State() []byte                                        { return nil }

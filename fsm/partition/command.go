@@ -104,7 +104,7 @@ func DeleteHunt(hunt fsm.HuntID, inc fsm.Incarnation) *Command {
 }
 
 // Checkpoint returns the command that marks a log position for a consistency
-// check. It changes only the log time; see [Result.Checkpoint].
+// check. It changes nothing; see [Result.Checkpoint].
 func Checkpoint() *Command { return &Command{Kind: KindCheckpoint} }
 
 // append encodes c as kind u8, hunt string, incarnation, version uvarint, team

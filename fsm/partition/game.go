@@ -48,6 +48,16 @@ type Hunt interface {
 	// slice that was returned earlier.
 	State() []byte
 
+	// LastRewind returns the rewind that the installed rules carry. When a version brings a new one,
+	// the machine replaces the hunt by one that it builds from RetimeState and RetimeRecord.
+	LastRewind() fsm.Rewind
+
+	// RetimeState returns State with each log time t replaced by move(t). It changes nothing.
+	RetimeState(move func(fsm.Time) fsm.Time) []byte
+
+	// RetimeRecord does the same for the data of a folded record, which a rewind must not lengthen.
+	RetimeRecord(rec Record, move func(fsm.Time) fsm.Time) []byte
+
 	// Verify checks the game's invariants, given a copy of the hunt that was
 	// restored from a snapshot.
 	Verify(restored Hunt) error

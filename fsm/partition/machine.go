@@ -28,12 +28,12 @@ import (
 type Machine struct {
 	game  Game
 	info  Info
-	now   fsm.Time // log time
 	hunts *btree.Map[fsm.HuntID, *hunt]
 	audit audit.Log // outlives hunts and teams
 
 	outgoing *outgoing // nil unless a split is unfinished
 
+	stamp     fsm.Time // of the last command; not part of the state
 	changes   []Change // of the last entry; not part of the state
 	discarded bool     // by the last entry; not part of the state
 	acts      actRun   // of the current entry
@@ -71,6 +71,7 @@ type hunt struct {
 	incarnation fsm.Incarnation // the installed one; if 0, the other fields are zero
 	version     uint64
 	rules       []byte
+	now         fsm.Time                // log time
 	teams       map[fsm.TeamID]*Journal // nothing may depend on the order of iteration
 	bytes       int64                   // of all journals
 	state       Hunt
@@ -97,7 +98,7 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	m.discarded = false
 	results := make([]Result, len(cmds))
 	for i := range cmds {
-		m.now = max(m.now, cmds[i].Now)
+		m.stamp = cmds[i].Now
 		if results[i], err = m.apply(&cmds[i].Command); err != nil {
 			return nil, fmt.Errorf("applying command %d of %d: %w", i+1, len(cmds), err)
 		}
@@ -196,12 +197,21 @@ func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
 	case c.Version == h.version:
 		return nil, nil
 	}
-	if rejected, fatal = h.state.Install(m.now, c.Version, c.Body); rejected != nil || fatal != nil {
+	previousTime := h.now
+	previousRewind := h.state.LastRewind().Number
+	h.advance(m.stamp)
+	if rejected, fatal = h.state.Install(h.now, c.Version, c.Body); rejected != nil || fatal != nil {
 		return rejected, fatal
 	}
 	h.version, h.rules = c.Version, bytes.Clone(c.Body)
+	if r := h.state.LastRewind(); r.Number > previousRewind && r.Affects(previousTime) {
+		// The rules are installed even if this fails: the hunt then remains ahead, and the replica runs on.
+		if err := m.rewind(&h, r); err != nil {
+			rejected = fsm.Errorf(fsm.Conflict, "the times of hunt %s cannot be moved: %v", c.Hunt, err)
+		}
+	}
 	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), &h)
-	return nil, nil
+	return rejected, nil
 }
 
 func (m *Machine) delete(c *Command) *fsm.Error {
@@ -251,6 +261,7 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		m.record(c, h.blobs.refs.Len() != before)
 		return res, nil
 	}
+	h.advance(m.stamp)
 	j, exists := h.teams[c.Team]
 	if !exists {
 		j = &Journal{team: fsm.TeamID(strings.Clone(string(c.Team)))}
@@ -264,7 +275,7 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		return Result{Err: fsm.Errorf(fsm.Stale, "prepared for version %d, but version %d is installed", c.Version, h.version)}, nil
 	}
 	m.tx = Tx{m: m, hunt: h, journal: j, cmd: c}
-	res, fatal := h.state.Execute(m.now, c, &m.tx)
+	res, fatal := h.state.Execute(h.now, c, &m.tx)
 	m.record(c, m.tx.changed)
 	m.tx = Tx{}
 	return res, fatal
@@ -286,7 +297,7 @@ func (m *Machine) record(c *Command, changed bool) {
 	if c.Act != m.acts.act {
 		m.flushActs()
 	}
-	m.acts = actRun{c.Act, m.acts.count + 1, m.now}
+	m.acts = actRun{c.Act, m.acts.count + 1, m.stamp}
 }
 
 func (m *Machine) flushActs() {
@@ -327,9 +338,6 @@ func (m *Machine) Game() Game { return m.game }
 
 // Info returns the partition's identity.
 func (m *Machine) Info() Info { return m.info }
-
-// LogTime returns the latest timestamp of any applied command.
-func (m *Machine) LogTime() fsm.Time { return m.now }
 
 // Installed describes the latest known incarnation of a hunt.
 type Installed struct {

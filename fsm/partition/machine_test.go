@@ -44,6 +44,10 @@ func (*echo) Deleted(fsm.TeamID) bool                       { return false }
 func (e *echo) State() []byte                               { return e.rules }
 func (*echo) Verify(Hunt) error                             { return nil }
 
+func (*echo) LastRewind() fsm.Rewind                                    { return fsm.Rewind{} }
+func (e *echo) RetimeState(func(fsm.Time) fsm.Time) []byte              { return e.rules }
+func (*echo) RetimeRecord(rec Record, _ func(fsm.Time) fsm.Time) []byte { return rec.Data }
+
 func say(team fsm.TeamID, key, body string) *Command {
 	return &Command{Kind: FirstGameKind, Envelope: Envelope{Hunt: "h", Incarnation: 1, Team: team, Key: key}, Body: []byte(body)}
 }

@@ -121,7 +121,9 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	}
 	initialized, info := r.Bool(), readInfo(r)
 	info.Initialized = initialized
-	s.m.info, s.m.now, hunts, s.splitting = info, fsm.Time(r.Varint()), r.Uvarint(), r.Bool()
+	s.m.info = info
+	hunts = r.Uvarint()
+	s.splitting = r.Bool()
 	if !initialized && (info != Info{} || hunts > 0 || s.splitting) || info.Range.First > info.Range.Last {
 		r.Fail("state without a valid slot range")
 	}
@@ -154,6 +156,7 @@ func (s *snapshotReader) hunt() error {
 		}
 		return r.Done()
 	}
+	h.now = fsm.Time(r.Varint())
 	h.version, h.rules, h.teams = r.Uvarint(), bytes.Clone(r.Bytes(MaxRules)), map[fsm.TeamID]*Journal{}
 	state, teams, refs := r.Bytes(MaxState), r.Int(MaxTeams), r.Int(MaxBlobs)
 	if h.incarnation <= h.deleted {
@@ -162,7 +165,7 @@ func (s *snapshotReader) hunt() error {
 	if err := r.Done(); err != nil {
 		return err
 	}
-	if err := s.install(h, state); err != nil {
+	if err := h.restoreState(s.m.game, state); err != nil {
 		return fmt.Errorf("rules of %s: %w", id, err)
 	}
 	for i := range teams {
@@ -192,11 +195,12 @@ func (s *snapshotReader) blob(id fsm.HuntID, to *blobs) error {
 	return r.Done()
 }
 
-func (s *snapshotReader) install(h *hunt, state []byte) (err error) {
-	if h.state, err = s.m.game(state); err != nil {
+// restoreState gives h a game with its rules, a result of Hunt.State, and no teams.
+func (h *hunt) restoreState(g Game, state []byte) (err error) {
+	if h.state, err = g(state); err != nil {
 		return err
 	}
-	rejected, err := h.state.Install(s.m.now, h.version, h.rules)
+	rejected, err := h.state.Install(h.now, h.version, h.rules)
 	switch {
 	case err != nil:
 		return err
@@ -235,7 +239,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	if err := r.Err(); err != nil {
 		return err
 	}
-	if err := j.refold(log, records, func() error { return h.state.Fold(s.m.now, j.team, j) }); err != nil {
+	if err := j.refold(log, records, func() error { return h.state.Fold(h.now, j.team, j) }); err != nil {
 		return fmt.Errorf("record %d of %s: %w", j.Len(), j.team, err)
 	}
 	h.bytes += int64(len(log))

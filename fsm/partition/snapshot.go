@@ -20,9 +20,9 @@ import (
 // as a u32:
 //
 //	header  initialized bool, partition, first slot, last slot, epoch uvarint,
-//	        log time varint, hunts uvarint, splitting bool
+//	        hunts uvarint, splitting bool
 //	hunt    id string, deleted, incarnation uvarint; unless incarnation is 0:
-//	        version uvarint, rules, state bytes, teams, blobs uvarint
+//	        log time varint, version uvarint, rules, state bytes, teams, blobs uvarint
 //	team    id string, journal bytes
 //	blob    see Blob.Append
 //	audit   see audit.Log.Append
@@ -45,7 +45,6 @@ const (
 // concurrent use, also while the machine applies entries.
 type Frozen struct {
 	info  Info
-	now   fsm.Time
 	hunts []frozenHunt
 	audit audit.Log
 
@@ -57,6 +56,7 @@ type frozenHunt struct {
 	id                   fsm.HuntID
 	deleted, incarnation fsm.Incarnation
 	version              uint64
+	now                  fsm.Time
 	rules, state         []byte
 	teams                []frozenTeam        // in any order; WriteTo sorts them, which need not delay Apply
 	blobs                *btree.BTreeG[Blob] // nil if incarnation is 0
@@ -81,13 +81,14 @@ func (m *Machine) Freeze() *Frozen {
 
 // view is like Freeze, but modifies nothing and is valid only until the next Apply.
 func (m *Machine) view() *Frozen {
-	f := &Frozen{info: m.info, now: m.now, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
+	f := &Frozen{info: m.info, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
 	if m.outgoing != nil {
 		f.split, f.outgoing = m.outgoing.split, m.outgoing.frozen
 	}
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
 		if h.state != nil {
+			fh.now = h.now
 			fh.state, fh.blobs = h.state.State(), h.blobs.refs
 			fh.teams = make([]frozenTeam, 0, len(h.teams))
 			for id, j := range h.teams {
@@ -175,7 +176,6 @@ func (s *snapshotWriter) frame(tail []byte) {
 func (s *snapshotWriter) state(f *Frozen) {
 	s.w.Bool(f.info.Initialized)
 	f.info.append(&s.w)
-	s.w.Varint(int64(f.now))
 	s.w.Uvarint(uint64(len(f.hunts)))
 	s.w.Bool(f.outgoing != nil)
 	s.frame(nil)
@@ -194,6 +194,7 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 		s.frame(nil)
 		return
 	}
+	s.w.Varint(int64(h.now))
 	s.w.Uvarint(h.version)
 	s.w.Bytes(h.rules)
 	s.w.Bytes(h.state)

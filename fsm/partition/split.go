@@ -69,7 +69,7 @@ func (m *Machine) split(c *Command) *fsm.Error {
 		return fsm.Errorf(fsm.Conflict, "partition %d has not finished its previous split", m.info.Partition)
 	}
 	child := New(m.game)
-	child.info, child.now = m.info, m.now
+	child.info = m.info
 	child.info.Range.First, m.info.Range.Last = at, at-1
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		child.hunts.Load(id, h.split(func(team fsm.TeamID) bool { return fsm.SlotOf(id, team) >= at }))

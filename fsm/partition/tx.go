@@ -82,7 +82,7 @@ func (tx *Tx) checkTeams() *fsm.Error {
 	return nil
 }
 
-func (tx *Tx) fold() error { return tx.hunt.state.Fold(tx.m.now, tx.journal.team, tx.journal) }
+func (tx *Tx) fold() error { return tx.hunt.state.Fold(tx.hunt.now, tx.journal.team, tx.journal) }
 
 // mustFold panics if Fold has failed, because the next snapshot could not be restored.
 func (tx *Tx) mustFold(err error) {

@@ -1,0 +1,85 @@
+package controller
+
+import (
+	"slices"
+
+	"cairn/fsm"
+)
+
+// RewindHunt moves back the times that a wrong clock has left in a hunt's entry and notices. It
+// stores the moves as the Rewind of a new version, with which they reach the partitions. It is
+// PreconditionFailed unless the hunt has version IfVersion, so a retry moves nothing twice.
+type RewindHunt struct {
+	Hunt      fsm.HuntRef
+	IfVersion uint64
+	Moves     []fsm.Move
+}
+
+func (*RewindHunt) kind() kind { return kindRewindHunt }
+
+func (r *RewindHunt) fields(c *codec) {
+	c.hunt(&r.Hunt.ID)
+	c.incarnation(&r.Hunt.Incarnation)
+	c.uint64(&r.IfVersion)
+	list(c, &r.Moves, (*codec).move)
+}
+
+func (c *codec) move(m *fsm.Move) {
+	c.time(&m.From)
+	c.time(&m.To)
+}
+
+func (r *RewindHunt) apply(t *tx) Result {
+	old := t.hunts.get(r.Hunt.ID)
+	if old == nil || old.Incarnation != r.Hunt.Incarnation {
+		return rejected(errNoHunt(r.Hunt.ID))
+	}
+	if old.Version != r.IfVersion {
+		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d", old.ID, old.Version, r.IfVersion)
+	}
+	rewind := fsm.Rewind{Number: old.Rewind.Number + 1, Moves: r.Moves}
+	if !rewind.Valid() {
+		return reject(fsm.Invalid, "a rewind must have 1 to %d moves, in order and backward", fsm.MaxMoves)
+	}
+	h := copyOf(old)
+	for _, at := range h.timestamps() {
+		*at = rewind.Apply(*at)
+	}
+	h.Rewind = rewind
+	h.Version++
+	t.storeHunt(h)
+	if sent := t.notices.get(h.Incarnation); sent != nil {
+		moved := *sent
+		moved.notices = slices.Clone(sent.notices)
+		for i := range moved.notices {
+			moved.notices[i].At = rewind.Apply(moved.notices[i].At)
+		}
+		t.notices = t.notices.with(h.Incarnation, &moved)
+	}
+	return huntResult(h, true)
+}
+
+// timestamps returns the fields of h that were read from a node's clock.
+func (h *Hunt) timestamps() []*fsm.Time {
+	all := []*fsm.Time{&h.Created, &h.Transitioned}
+	for i := range h.Pauses {
+		all = append(all, &h.Pauses[i].From, &h.Pauses[i].Until)
+	}
+	if h.Freeze.Immediate {
+		all = append(all, &h.Freeze.At)
+	}
+	return all
+}
+
+// Timestamps returns the times to which RewindHunt applies its moves. They may include fsm.Never.
+func Timestamps(s *State, h Hunt) (all []fsm.Time) {
+	for _, at := range h.timestamps() {
+		all = append(all, *at)
+	}
+	if sent := s.notices.get(h.Incarnation); sent != nil {
+		for _, n := range sent.notices {
+			all = append(all, n.At)
+		}
+	}
+	return all
+}

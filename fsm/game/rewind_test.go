@@ -1,0 +1,182 @@
+package game
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// rewind repairs a hunt as the service does. It returns the command that it applied to all halves.
+func (hs halves) rewind(t *testing.T, ref fsm.HuntRef, now fsm.Time) *partition.Command {
+	t.Helper()
+	var all TimeSurvey
+	for _, m := range hs {
+		s := m.SurveyTimes(ref, now)
+		for _, at := range append(s.Future, s.Floor, s.Log) {
+			all.AddRecorded(at, now)
+		}
+	}
+	h := hs[0].hunt(ref.ID, ref.Incarnation)
+	rules := *h.rules
+	rules.Rewind = fsm.Rewind{Number: rules.Rewind.Number + 1, Moves: fsm.PlanMoves(all.Future, all.Floor, now)}
+	install := partition.InstallHunt(ref.ID, ref.Incarnation, h.version+1, rules.Encode())
+	for i, res := range hs.apply(t, now, install) {
+		if err := hs[i].Check(); err != nil || res.Err != nil {
+			t.Fatalf("after the rewind: %v, %v", err, res.Err)
+		}
+	}
+	return install
+}
+
+// withoutSchedule removes the dates from an operation, so that its effect depends only on intervals.
+func withoutSchedule(op operation) operation {
+	switch c := op.(type) {
+	case *Submit:
+		c.At = 0
+		c.ClaimedAt = 0
+	case *CreateTeam:
+		c.StartsAt = 0
+	case *PatchTeam:
+		c.StartsAt = nil
+	case *partition.Command:
+		rules, err := DecodeRules(c.Body)
+		if c.Kind != partition.KindInstallHunt || err != nil {
+			break
+		}
+		rules.Starts = 0
+		rules.Ends = 0
+		rules.Pauses = nil
+		for i := range rules.Clues {
+			rules.Clues[i].Closes = 0
+			rules.Clues[i].Unlock.visit(func(c *Cond) { c.At = min(c.At, 1) })
+		}
+		c.Body = rules.Encode()
+	}
+	return op
+}
+
+// TestModelRewind plays a history under a clock that is a year ahead, and under the right one. After
+// a rewind the machines must have the same bytes, so no stored time can be left out, and the rest of
+// the history must agree with a model that never saw the wrong clock.
+func TestModelRewind(t *testing.T) {
+	year := micros(365 * 24 * time.Hour)
+	for seed := range uint64(20) {
+		right := newHistory(seed)
+		wrong := newMachine()
+		naive := &model{}
+		ahead := year
+		for n := 1; n <= 900; n++ {
+			now, op := right.next()
+			if _, rewrites := op.(interface{ rewrites() }); rewrites {
+				continue
+			}
+			applyAt(t, right.machine, now, withoutSchedule(op))
+			want := naive.apply(now, op)
+			if c, ok := op.(*Rejudge); ok {
+				c.Mark.At += ahead
+			}
+			if got := applyAt(t, wrong, now+ahead, op); ahead == 0 && !same(got, want) {
+				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
+			}
+			if n < 700 || ahead == 0 {
+				continue
+			}
+			ahead = 0
+			now = right.LogTime()
+			install := halves{wrong}.rewind(t, right.ref, now)
+			right.gen.states[right.ref.ID].version++
+			applyAt(t, right.machine, now+1, install) // in a hunt that is ahead, a command takes a microsecond
+			naive.apply(now+1, install)
+			if wrong.Hash() != right.Hash() {
+				t.Fatalf("seed %d: the rewound state differs from that under the right clock", seed)
+			}
+		}
+		compareQueries(t, wrong, naive)
+	}
+}
+
+// eventOrder returns the rank in time of each record and solve, and each team's points.
+func (hs halves) eventOrder(ref fsm.HuntRef) (ranks []int, points []int64) {
+	var times []fsm.Time
+	for _, m := range hs {
+		for team := range m.hunt(ref.ID, ref.Incarnation).allTeams() {
+			for i := range team.journal.Len() {
+				times = append(times, team.recordTime(uint32(i+1)))
+			}
+			for p := range team.clues.all() {
+				times = append(times, p.solvedAt)
+			}
+			points = append(points, team.score)
+		}
+	}
+	sorted := slices.Sorted(slices.Values(times))
+	for _, at := range times {
+		rank, _ := slices.BinarySearch(sorted, at)
+		ranks = append(ranks, rank)
+	}
+	return ranks, points
+}
+
+// TestRewindKeepsResults gives some commands of a random history a wrong timestamp, and splits the
+// partition before it is repaired.
+func TestRewindKeepsResults(t *testing.T) {
+	for seed := range uint64(20) {
+		h := newHistory(seed)
+		for n := range 700 {
+			now, op := h.next()
+			if n > 400 && h.gen.one(30) {
+				now += micros(time.Duration(1+h.gen.pick(9000)) * time.Hour)
+			}
+			applyAt(t, h.machine, now, withoutSchedule(op))
+		}
+		parts := halves{h.machine, h.split(t, generatedRange.Last/2, h.gen.one(2))}
+		wantOrder, wantPoints := parts.eventOrder(h.ref)
+		install := parts.rewind(t, h.ref, h.gen.now)
+		if order, points := parts.eventOrder(h.ref); !slices.Equal(order, wantOrder) || !slices.Equal(points, wantPoints) {
+			t.Fatalf("seed %d: order %v and points %v, want %v and %v", seed, order, points, wantOrder, wantPoints)
+		}
+		for _, m := range parts {
+			hash := m.Hash()
+			applyAt(t, m, h.gen.now, install)
+			if lead := m.LogTime() - h.gen.now; lead > micros(time.Second) || m.Hash() != hash {
+				t.Fatalf("seed %d: the hunt is %v ahead, or a repetition changed it", seed, duration(lead))
+			}
+		}
+	}
+}
+
+func TestMilestonesAcrossRewind(t *testing.T) {
+	m := populated(t, 3, 0)
+	lagging := restored(t, m)
+	cursor := RangeCursor{Slots: m.Info().Range}
+	var got []fsm.TeamID
+	solve := func(m *machine, team int, now fsm.Time) {
+		right := benchSubmit(team, 3)
+		right.Version = m.hunt("h", 1).version
+		applyAt(t, m, now, right)
+		applyAt(t, m, now+1, &Tick{Envelope: to(benchTeam(team), "")})
+	}
+	read := func(m *machine) {
+		page := m.Milestones("h", 1, []RangeCursor{cursor}, 10)[0]
+		cursor.After = page.Next
+		for _, each := range page.List {
+			got = append(got, each.Team)
+		}
+	}
+	solve(lagging, 2, epoch+micros(3*time.Hour))
+	solve(m, 2, epoch+micros(3*time.Hour))
+	read(m)
+	solve(m, 1, epoch+100)
+	halves{m}.rewind(t, fsm.HuntRef{ID: "h", Incarnation: 1}, epoch+200)
+	read(m)
+	read(lagging)
+	solve(m, 0, epoch+300)
+	read(m)
+	if want := []fsm.TeamID{benchTeam(2), benchTeam(1), benchTeam(0)}; !reflect.DeepEqual(got, want) {
+		t.Errorf("milestones of %v, want %v", got, want)
+	}
+}

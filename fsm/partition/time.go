@@ -1,0 +1,93 @@
+package partition
+
+import (
+	"fmt"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Each hunt has its own log time, so that a wrong timestamp affects only the hunt of its command.
+// A log time moves backward only by an fsm.Rewind.
+
+// advance moves the log time to a command's timestamp. While the log time is far ahead of the
+// timestamps, each command takes a microsecond, so that events keep their order.
+func (h *hunt) advance(stamp fsm.Time) {
+	if h.now-stamp > fsm.MaxLead && h.now != fsm.Never {
+		h.now++
+	}
+	h.now = max(h.now, stamp)
+}
+
+// HuntTime returns the log time of a hunt, or 0 if it is not installed.
+func (m *Machine) HuntTime(id fsm.HuntID) fsm.Time { return m.hunt(id).now }
+
+// LogTime returns the latest log time of any hunt, for diagnostics. Rules use HuntTime.
+func (m *Machine) LogTime() (latest fsm.Time) {
+	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
+		latest = max(latest, h.now)
+		return true
+	})
+	return latest
+}
+
+// Timestamp returns that of the last command that Apply was given. It is not part of the state.
+func (m *Machine) Timestamp() fsm.Time { return m.stamp }
+
+// rewind applies r to the log time, the state and the journals of h, and folds the journals again,
+// which takes as long as restoring the hunt. After an error h is unchanged.
+func (m *Machine) rewind(h *hunt, r fsm.Rewind) error {
+	move := func(t fsm.Time) fsm.Time {
+		if t > h.now { // it came from an import, not from a clock
+			return t
+		}
+		return r.Apply(t)
+	}
+	next := *h
+	next.now = max(r.Apply(h.now), m.stamp)
+	next.teams = make(map[fsm.TeamID]*Journal, len(h.teams))
+	if err := next.restoreState(m.game, h.state.RetimeState(move)); err != nil {
+		return err
+	}
+	var ids []fsm.TeamID
+	for id := range h.teams {
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		old := h.teams[id]
+		j := &Journal{team: id}
+		for i := range old.Len() {
+			rec := old.At(i)
+			j.append(rec.Kind, string(rec.Key), h.state.RetimeRecord(rec, move))
+			if err := next.state.Fold(next.now, id, j); err != nil {
+				return fmt.Errorf("record %d of team %s: %w", i+1, id, err)
+			}
+		}
+		next.teams[id] = j
+		next.bytes += int64(len(j.log) - len(old.log))
+	}
+	*h = next
+	return nil
+}
+
+// VisitTimes calls visit with every time that a rewind of the hunt could move, except its log time,
+// in no particular order. It decodes all of the hunt's records.
+func (m *Machine) VisitTimes(ref fsm.HuntRef, visit func(fsm.Time)) {
+	h := m.hunt(ref.ID)
+	if h.state == nil || h.incarnation != ref.Incarnation {
+		return
+	}
+	keep := func(t fsm.Time) fsm.Time {
+		if t <= h.now {
+			visit(t)
+		}
+		return t
+	}
+	h.state.RetimeState(keep)
+	for _, j := range h.teams {
+		for i := range j.Len() {
+			h.state.RetimeRecord(j.At(i), keep)
+		}
+	}
+}
