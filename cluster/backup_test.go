@@ -288,7 +288,8 @@ func TestBackupOfObjectStore(t *testing.T) {
 func TestScheduledBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const every = 5 * time.Minute
-		dir, err := backup.OpenDirectory(t.TempDir())
+		dir := backup.Directory(t.TempDir())
+		err := dir.Check(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

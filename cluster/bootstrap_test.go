@@ -11,12 +11,12 @@ import (
 	"cairn/fsm"
 )
 
-// TestForeignDirectory checks that a node does not start on another cluster's directory, whether
-// it is given a token or only an address. Unresponsive addresses do not prevent a start.
+// TestForeignDirectory checks that a cluster's only node does not start if it is told to join another
+// cluster. Unresponsive addresses do not prevent a start.
 func TestForeignDirectory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var via []string
-		s := newSimTuned(t, 2, 2, func(_ *simNode, c *Config) {
+		s := newSimTuned(t, 1, 2, func(_ *simNode, c *Config) {
 			if via != nil {
 				c.Join, c.JoinToken = via, ""
 			}
@@ -32,18 +32,17 @@ func TestForeignDirectory(t *testing.T) {
 			{[]string{"other"}, false},
 			{[]string{"nowhere", "other"}, false},
 			{[]string{"nowhere"}, true},
-			{[]string{"other", s.nodes[0].name}, true},
 			{[]string{s.nodes[0].name}, true},
 		} {
-			s.crash(1)
+			s.crash(0)
 			via = tt.via
-			err := s.tryStart(1)
+			err := s.tryStart(0)
 			if (err == nil) != tt.runs || err != nil && !strings.Contains(err.Error(), "other to another") {
 				t.Errorf("through %v: %v, want it to run: %v", tt.via, err, tt.runs)
 			}
 			if err != nil {
 				via = []string{}
-				s.start(1)
+				s.start(0)
 			}
 		}
 	})

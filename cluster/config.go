@@ -70,6 +70,8 @@ type Config struct {
 	Objects blobs.ObjectStore
 	// Backups is the schedule of backups. The zero value disables it.
 	Backups backup.Schedule
+	// Stores are checked periodically, for the status and the metrics.
+	Stores []ExternalStore
 
 	// Timing holds Raft's timeouts. Zero means raftgroup.DefaultTiming.
 	Timing raftgroup.Timing

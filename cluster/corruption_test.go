@@ -186,7 +186,7 @@ func TestCorruptIdentity(t *testing.T) {
 			t.Fatal("there is no identity file")
 		}
 		err := s.tryStart(0)
-		if err == nil || !strings.Contains(err.Error(), "join again with an empty one") {
+		if err == nil || !strings.Contains(err.Error(), "join again with a new") {
 			t.Errorf("a damaged identity: %v", err)
 		}
 	})

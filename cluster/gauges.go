@@ -30,8 +30,10 @@ type Gauges struct {
 	Admission         admission.Stats
 	Blobs             blobs.Stats
 	Backups           backup.Stats
-	CutOff            int    // members whose circuit breaker is open
-	Free              uint64 // bytes available on the data directory's disk; 0 if unknown
+	CutOff            int             // members whose circuit breaker is open
+	Free              uint64          // bytes available on the data directory's disk; 0 if unknown
+	StoreFailing      map[string]bool // by ExternalStore.Use
+	ForeignPeers      bool            // nodes of another cluster were seen recently
 }
 
 // ReplicaGauges describes one local replica.
@@ -58,6 +60,11 @@ func (n *Node) Gauges() Gauges {
 	g.Admission, g.CutOff = n.scheduler.Stats(), n.router.Breakers().Count()
 	g.Blobs, g.Backups = n.blobs.Stats(), n.backups.Stats()
 	g.Free, _ = n.conf.Dir.Free()
+	g.StoreFailing = map[string]bool{}
+	for _, s := range n.storeResults() {
+		g.StoreFailing[s.Use] = s.Error != ""
+	}
+	g.ForeignPeers = len(n.foreign.Warnings()) > 0
 	for _, s := range NodeStates {
 		g.Nodes[s] = 0
 	}

@@ -62,7 +62,9 @@ type Node struct {
 	backups     *backup.Service
 	exchange    *Exchange
 
-	disk diskProbe
+	disk    diskProbe
+	stores  []*storeMonitor
+	foreign *membership.ForeignPeers
 }
 
 // Open starts a node. On an empty data directory it joins the cluster at Config.Join, retrying until
@@ -134,6 +136,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 	} {
 		n.running.Go(func() { loop(n.ctx) })
 	}
+	for _, m := range n.stores {
+		n.running.Go(func() { m.run(n.ctx, n.log) })
+	}
 	return nil
 }
 
@@ -157,7 +162,7 @@ func (n *Node) bootstrap(ctx context.Context, deliver func(membership.InitialTok
 // awaitRemoval calls Config.Left once this node is no longer a member.
 func (n *Node) awaitRemoval(ctx context.Context) {
 	if n.membership.AwaitRemoval(ctx, func() bool { return len(n.replicas.All()) == 0 }) {
-		n.log.Info("this node has left the cluster or was removed; the machine can join again with an empty data directory")
+		n.log.Info("this node has left the cluster or was removed; to join again, use a new data directory and keep this one until all partitions are ok")
 		n.leadership.SetDraining(true)
 		n.conf.Left()
 	}

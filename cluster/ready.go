@@ -16,7 +16,7 @@ import (
 	"cairn/store"
 )
 
-// Check is the result of one health check. Detail is empty if it passed.
+// Check is the result of one health check. If it passed, Detail is empty or a warning.
 type Check struct {
 	Name   string
 	OK     bool
@@ -105,8 +105,24 @@ func (n *Node) checkReplicas(controllerDown bool) Check {
 	if repairing > 0 {
 		return check("replicas", false, fmt.Sprintf("%d damaged replicas are being replaced", repairing))
 	}
+	if n.hasLostAllData() {
+		return check("replicas", false, `all data of this node is corrupt or lost: see "cairn partitions recover --help"`)
+	}
 	lagging := n.laggingReplicas(retained)
 	return check("replicas", lagging == 0 || controllerDown, fmt.Sprintf("%d replicas have not caught up or have no contact with a leader", lagging))
+}
+
+// hasLostAllData reports whether all of this node's replicas are corrupt, or have been replaced with
+// empty ones that no partition can fill.
+func (n *Node) hasLostAllData() bool {
+	open := n.replicas.All()
+	if slices.ContainsFunc(open, func(r *replica.Replica) bool { return r.Raft().Last() > 0 }) {
+		return false
+	}
+	if len(n.replicas.Damaged()) > 0 {
+		return true
+	}
+	return len(open) > 0 && len(n.heartbeats.LastResponse().Lost) == len(n.meta.State().Partitions())
 }
 
 // laggingReplicas counts this node's target replicas that are not ready, ignoring the retained
@@ -135,6 +151,11 @@ func (n *Node) checkClock() Check {
 	return check("clock", !n.heartbeats.LastResponse().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v, so it is barred from leading", clock.MaxSkew))
 }
 
+var spaceWarnings = map[store.Space]string{
+	store.SpaceLow:  "the disk is nearly full",
+	store.SpaceFull: "the disk is full",
+}
+
 // diskProbe caches the result of a test write.
 type diskProbe struct {
 	mu  sync.Mutex
@@ -142,8 +163,8 @@ type diskProbe struct {
 	err error
 }
 
-// check writes and syncs a small file, at most once per second. A full disk passes: the log has
-// reserved space, and identical nodes would all become unready at the same time.
+// check writes and syncs a small file, at most once per second. A full disk passes with a warning:
+// the node still serves reads and deletions, and identical nodes would all become unready at the same time.
 func (p *diskProbe) check(dir *store.Dir) Check {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,7 +175,10 @@ func (p *diskProbe) check(dir *store.Dir) Check {
 			p.err = nil
 		}
 	}
-	return check("disk", p.err == nil, fmt.Sprint(p.err))
+	if p.err != nil {
+		return check("disk", false, p.err.Error())
+	}
+	return Check{Name: "disk", OK: true, Detail: spaceWarnings[dir.Space()]}
 }
 
 // Live reports whether the process is free of deadlock, by taking the replica set's lock within a second.

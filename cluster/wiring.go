@@ -30,6 +30,10 @@ import (
 
 // build creates all components and registers their RPC handlers.
 func (n *Node) build() error {
+	n.foreign = membership.NewForeignPeers(n.log)
+	for _, s := range n.conf.Stores {
+		n.stores = append(n.stores, newStoreMonitor(s))
+	}
 	if err := n.buildDataPlane(); err != nil {
 		return err
 	}
@@ -48,6 +52,8 @@ func (n *Node) build() error {
 // them started. The transport is created first, so its callbacks look up their targets when called.
 func (n *Node) buildDataPlane() (err error) {
 	n.certs = rotation.NewCertificates(n.id, n.clock, n.book.Allows, n.log)
+	events := transportEvents(n.log, func(node fsm.NodeID) { n.leadership.Disconnected(node) })
+	events.ForeignCaller = n.foreign.CalledBy
 	n.link, err = n.certs.NewLink(transport.Config{
 		Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.Resolve,
 		ProbeKinds: []uint8{uint8(rpc.IDPing)},
@@ -68,7 +74,7 @@ func (n *Node) buildDataPlane() (err error) {
 			return n.membership.HandleSecret(ctx, remote, pub, req)
 		}},
 		Reject: func(id fsm.NodeID) error { return n.membership.RejectPeer(id) },
-		Member: n.book.Allows, Events: transportEvents(n.log, func(node fsm.NodeID) { n.leadership.Disconnected(node) }),
+		Member: n.book.Allows, Events: events,
 	})
 	if err != nil {
 		return fmt.Errorf("open the node port: %w", err)
@@ -99,12 +105,13 @@ func (n *Node) buildDataPlane() (err error) {
 func (n *Node) buildControlPlane() {
 	n.auth = auth.New(n.id, n.meta, n.clock, n.log)
 	n.membership = membership.New(n.membershipConfig(), membership.Components{
-		Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth,
+		Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth, Foreign: n.foreign,
 		CheckRemovable: func(ctx context.Context, id fsm.NodeID) error { return n.admin.CheckRemovable(ctx, id) },
 	})
 	n.rotation = rotation.New(n.certs, n.meta, n.router)
 	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar,
+		Stores: n.storeResults, Warnings: n.foreign.Warnings,
 		MinPartitions: n.conf.Partitions, MaxPartitions: n.conf.MaxPartitions, Advertise: n.conf.Advertise, Log: n.log,
 	})
 	poller := heartbeat.NewPoller(n.heartbeats, n.book)
@@ -115,7 +122,8 @@ func (n *Node) buildControlPlane() {
 	})
 	n.admin = admin.New(admin.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas, Diverged: n.conf.Events.Diverged,
-		Split: n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
+		BackupEvery: n.conf.Backups.Every,
+		Split:       n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
 	})
 	n.backups = backup.New(n.ctx, backup.Config{
 		Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs, Clock: n.clock, Auth: n.auth,

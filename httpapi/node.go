@@ -103,6 +103,13 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 		ID: v.State.Cluster(), FeatureLevel: v.State.Level(), ControllerLeader: v.Leader, Nodes: []rest.Node{},
 		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: len(v.State.Hunts()),
 		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local), LastBackup: lastBackup(v.State),
+		Time: v.Now, LogTime: optionalTime(v.LogTime),
+	}
+	for _, s := range v.Stores {
+		out.Stores = append(out.Stores, restStore(s))
+	}
+	for _, w := range v.Warnings {
+		out.Warnings = append(out.Warnings, rest.ClusterWarning(w))
 	}
 	for _, m := range v.Nodes {
 		if m.ID == n.ID() {
@@ -111,6 +118,16 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 		out.Nodes = append(out.Nodes, restNode(m))
 	}
 	return out, nil
+}
+
+func restStore(s clusteradmin.StoreView) rest.ExternalStore {
+	out := rest.ExternalStore{Use: s.Use, URL: s.URL, State: "ok"}
+	if len(s.Failing) > 0 {
+		out.State = "failing"
+	} else if !s.Checked {
+		out.State = "unknown"
+	}
+	return out
 }
 
 func restNode(m clusteradmin.NodeView) rest.Node {
@@ -123,6 +140,7 @@ func restNode(m clusteradmin.NodeView) rest.Node {
 	}
 	out.Slow = m.Slow
 	if m.HasHeartbeat {
+		out.Disk = &rest.Disk{FreeBytes: m.Free, State: m.Space.String()}
 		out.Load = &rest.Load{
 			Replicas: m.Replicas, Leading: m.Leading, CPU: m.CPU, QueueDepth: m.Queue, QueueWait: float64(m.Wait.Microseconds()) / 1e3, AgeMS: m.Age.Milliseconds(),
 		}

@@ -147,6 +147,8 @@ var (
 	descWaiting = desc("cairn_admission_waiting", "Client requests queued for a permit.")
 	descCutOff  = desc("cairn_breakers_open", "Members whose circuit breaker is open on this node.")
 	descFree    = desc("cairn_disk_free_bytes", "Free space on the file system of the data directory.")
+	descStore   = desc("cairn_external_store_failing", "1 if this node's last check of the store for media or for backups failed, otherwise 0.", "use")
+	descForeign = desc("cairn_foreign_cluster_seen", "1 if nodes of another cluster are calling this node or are at its join addresses, otherwise 0.")
 	descClock   = desc("cairn_clock_offset_seconds", "Offset of this node's clock from the controller leader's; positive if ahead.")
 
 	descMedia        = desc("cairn_media_bytes", "Bytes of uploaded files on this node: those of its replicas, and cached ones.", "store")
@@ -166,7 +168,7 @@ func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock,
 		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree, descCertificate,
-		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched,
+		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
 		descBackupTime, descBackupEvery, descBackupFailures, descBackupSize, descBackupLost,
 	} {
 		ch <- d
@@ -182,12 +184,8 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 	g := c.node.Gauges()
 	for _, r := range g.Replicas {
-		leads := 0.0
-		if r.Leads {
-			leads = 1
-		}
 		gauge(descDepth, float64(r.Depth), r.Partition)
-		gauge(descLeads, leads, r.Partition)
+		gauge(descLeads, boolValue(r.Leads), r.Partition)
 		gauge(descApplied, float64(r.Applied), r.Partition)
 		gauge(descContact, r.Contact.Seconds(), r.Group)
 	}
@@ -207,6 +205,10 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(descWaiting, float64(g.Admission.Queued))
 	gauge(descCutOff, float64(g.CutOff))
 	gauge(descFree, float64(g.Free))
+	gauge(descForeign, boolValue(g.ForeignPeers))
+	for _, use := range []string{cluster.StoreMedia, cluster.StoreBackups} {
+		gauge(descStore, boolValue(g.StoreFailing[use]), use)
+	}
 	count := func(d *prometheus.Desc, n uint64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), labels...)
 	}
@@ -229,4 +231,11 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	for state, n := range g.Nodes {
 		gauge(descNodes, float64(n), state)
 	}
+}
+
+func boolValue(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
 }

@@ -12,8 +12,8 @@ import (
 func (a *api) getLive(c *call) error  { return writeChecks(c.w, c.r, a.Cluster.Live()) }
 func (a *api) getReady(c *call) error { return writeChecks(c.w, c.r, a.Cluster.Ready()) }
 
-// writeChecks responds with 200 if all checks pass, and otherwise with 503. Failed checks are
-// always listed, the others only with ?verbose.
+// writeChecks responds with 200 if all checks pass, and otherwise with 503. Failures and
+// warnings are always listed, the others only with ?verbose.
 func writeChecks(w http.ResponseWriter, r *http.Request, checks []rest.Check) error {
 	_, verbose := r.URL.Query()["verbose"]
 	var b strings.Builder
@@ -23,6 +23,8 @@ func writeChecks(w http.ResponseWriter, r *http.Request, checks []rest.Check) er
 		case !k.OK:
 			failed++
 			b.WriteString("[-]" + k.Name + " failed: " + k.Detail + "\n")
+		case k.Detail != "":
+			b.WriteString("[!]" + k.Name + " warning: " + k.Detail + "\n")
 		case verbose:
 			b.WriteString("[+]" + k.Name + " ok\n")
 		}

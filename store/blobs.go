@@ -11,10 +11,6 @@ import (
 const (
 	blobsDir     = "blobs"
 	blobCacheDir = "cache"
-
-	// blobHeadroom is the multiple of the logs' headroom that blobs leave free, so that uploads
-	// fail long before snapshots or logs do.
-	blobHeadroom = 8
 )
 
 // OpenBlobs opens the directory's durable blob store, and a cache of cacheSize bytes. It must be
@@ -31,7 +27,7 @@ func (d *Dir) OpenBlobs(cacheSize int64, corrupt func(blob.Hash, error)) (durabl
 
 func (d *Dir) checkBlobSpace() error {
 	free, err := d.Free()
-	if err != nil || free >= blobHeadroom*d.headroom() {
+	if err != nil || free >= lowHeadrooms*d.headroom() {
 		return err
 	}
 	return fmt.Errorf("the remaining %d MiB of disk space are reserved for logs and snapshots: %w", free>>20, syscall.ENOSPC)

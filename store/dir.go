@@ -183,7 +183,7 @@ func (d disk) prepare(path string) error {
 	}
 	if errors.Is(err, ErrCorrupt) {
 		return fmt.Errorf("%w. The file only records layout version %d: if the rest of the directory is intact, restore "+
-			"the file from another node's directory; otherwise move the directory away and join the cluster again with an empty one", err, Format)
+			"the file from another node's directory; otherwise keep the directory and join the cluster again with a new one", err, Format)
 	}
 	if err != nil {
 		return err
@@ -281,10 +281,10 @@ func checkEmpty(path string, allowed ...string) error {
 		case lockFile, versionFile + tempSuffix:
 		case filesDir, snapshotsDir, quarantineDir:
 			if inside, err := os.ReadDir(filepath.Join(path, e.Name())); err != nil || len(inside) > 0 {
-				return errors.Join(err, fmt.Errorf("%w: it contains files in %s/ but no %s; use an empty directory, or restore the file", ErrForeign, e.Name(), versionFile))
+				return errors.Join(err, fmt.Errorf("%w: it contains files in %s/ but no %s; restore the file, or use a new directory", ErrForeign, e.Name(), versionFile))
 			}
 		default:
-			return fmt.Errorf("%w: it contains %q but no %s; use an empty directory", ErrForeign, e.Name(), versionFile)
+			return fmt.Errorf("%w: it contains %q but no %s; use a new directory", ErrForeign, e.Name(), versionFile)
 		}
 	}
 	return nil

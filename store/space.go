@@ -58,12 +58,45 @@ func (d *Dir) writeCritical(path string, data []byte) error {
 // Free returns the bytes available to this process on the directory's file system.
 func (d *Dir) Free() (uint64, error) { return osfs.Free(d.path) }
 
-// LowOnSpace reports whether free space is below the logs' headroom, or barely above what was too
-// little for the last snapshot that failed.
-func (d *Dir) LowOnSpace() bool {
+// Space classifies a disk's free space. A greater value is worse.
+type Space int
+
+// The sizes are those with the default segment size.
+const (
+	SpaceOK   Space = iota
+	SpaceLow        // under 256 MiB: no uploaded files are stored
+	SpaceFull       // under 64 MiB, or too little for a snapshot: the data must stop growing
+)
+
+// The thresholds of SpaceLow and SpaceFull, as multiples of the logs' headroom.
+const (
+	lowHeadrooms  = 8
+	fullHeadrooms = 2
+)
+
+func (s Space) String() string {
+	switch s {
+	case SpaceOK:
+		return "ok"
+	case SpaceLow:
+		return "low"
+	}
+	return "full"
+}
+
+// Space classifies the result of Free. It returns SpaceOK if that is unknown.
+func (d *Dir) Space() Space {
 	free, err := d.Free()
 	short := d.short.Load()
-	return err == nil && (free < d.headroom() || free < short+short/8)
+	switch {
+	case err != nil:
+		return SpaceOK
+	case free < fullHeadrooms*d.headroom() || free < short+short/8:
+		return SpaceFull
+	case free < lowHeadrooms*d.headroom():
+		return SpaceLow
+	}
+	return SpaceOK
 }
 
 // headroom returns the size of two log segments.

@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"time"
 
 	"cairn/cluster/clock"
 	"cairn/cluster/heartbeat"
@@ -38,7 +39,9 @@ type Config struct {
 	// each one that succeeds.
 	Split    func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
 	DidSplit func(reason string)
-	Log      *slog.Logger
+	// BackupEvery is the interval of scheduled backups, or 0 without a schedule.
+	BackupEvery time.Duration
+	Log         *slog.Logger
 }
 
 // Service executes the operator's commands. It is safe for concurrent use.
@@ -52,13 +55,15 @@ type Service struct {
 	splitter func(context.Context, controller.Partition, fsm.Slot) error
 	didSplit func(reason string)
 	log      *slog.Logger
+
+	backupEvery time.Duration
 }
 
 // New returns a Service and registers its RPC handlers.
 func New(c Config) *Service {
 	s := &Service{
 		meta: c.Meta, router: c.Router, clock: c.Clock, poller: c.Poller, replicas: c.Replicas,
-		diverged: c.Diverged, splitter: c.Split, didSplit: c.DidSplit, log: c.Log,
+		diverged: c.Diverged, splitter: c.Split, didSplit: c.DidSplit, log: c.Log, backupEvery: c.BackupEvery,
 	}
 	checkpointMethod.Handle(c.Router, s.serveCheckpoint)
 	hashMethod.Handle(c.Router, s.serveHash)

@@ -79,6 +79,7 @@ func (s *Service) localView(ctx context.Context) (*View, error) {
 		own[i].Leads = r.Leads && table.HasQuorum(voters, up)
 	}
 	v.fill(conf, table, up)
+	s.diagnose(v, table)
 	return v, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/store"
 )
 
 // splitPatience is how long Split waits for other splits before its own, and afterwards for
@@ -58,7 +59,7 @@ func (s *Service) awaitView(ctx context.Context, done func(*View) bool) (*View, 
 }
 
 func (v *View) checkSplit(p PartitionView, at fsm.Slot) error {
-	full := slices.IndexFunc(v.Nodes, func(n NodeView) bool { return n.Full && p.HasTarget(n.ID) })
+	full := slices.IndexFunc(v.Nodes, func(n NodeView) bool { return n.Space == store.SpaceFull && p.HasTarget(n.ID) })
 	switch r := p.Range; {
 	case r.First == r.Last:
 		return fsm.Errorf(fsm.Invalid, "partition %d has only one slot and cannot be split", p.ID)

@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/store"
 )
 
 // Values of NodeView.Status.
@@ -41,6 +42,10 @@ type View struct {
 	Nodes      []NodeView
 	Partitions []PartitionView
 	Local      *LocalView // nil unless the view was built without the controller's leader, see StaleView
+	Now        fsm.Time   // this node's clock
+	LogTime    fsm.Time   // the latest of the partitions that have a leader; 0 if none has
+	Stores     []StoreView
+	Warnings   []heartbeat.Warning
 
 	unconfirmed error // the result of heartbeat.Table.Confirm
 }
@@ -56,7 +61,8 @@ type NodeView struct {
 	CPU          float64 // cores
 	Queue        int
 	Wait         time.Duration // longest recent queueing delay
-	Full         bool          // its disk has no room for another replica
+	Free         uint64        // bytes on its disk
+	Space        store.Space
 	Replicas     int
 	Leading      int
 }
@@ -100,6 +106,7 @@ func (s *Service) View(ctx context.Context) (*View, error) {
 		v.Leader = s.router.Self()
 	}
 	v.fill(conf, table, heartbeat.Up(v.State))
+	s.diagnose(v, table)
 	return v, nil
 }
 
@@ -185,7 +192,8 @@ func (v *View) FailureTolerance() int {
 func viewNode(m controller.Member, h heartbeat.Received) NodeView {
 	v := NodeView{
 		Member: m, Status: status(m, h), Slow: h.Unfit, HasHeartbeat: h.Message.Node != "", Age: h.Age,
-		CPU: h.Message.CPU, Queue: h.Message.Queue, Wait: h.Message.Wait, Full: h.Message.Full, Replicas: len(h.Message.Replicas),
+		CPU: h.Message.CPU, Queue: h.Message.Queue, Wait: h.Message.Wait, Replicas: len(h.Message.Replicas),
+		Free: h.Message.Free, Space: h.Message.Space,
 	}
 	for _, r := range h.Message.Replicas {
 		if r.Leads && h.Fresh() { // a silent node has been replaced as the leader

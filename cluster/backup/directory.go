@@ -26,22 +26,17 @@ const (
 // Directory is a Destination on this node's file system, named by its absolute path.
 type Directory string
 
-// OpenDirectory creates a directory if necessary, and checks that it can write, list and delete a
-// file there.
-func OpenDirectory(path string) (Directory, error) {
-	path, err := filepath.Abs(path)
+// Check creates the directory if necessary, and checks that it can write, list and delete a file there.
+func (d Directory) Check(context.Context) error {
+	if err := os.MkdirAll(string(d), 0o700); err != nil {
+		return err
+	}
+	probe, err := os.CreateTemp(string(d), partialPrefix)
 	if err != nil {
-		return "", err
+		return err
 	}
-	if err := os.MkdirAll(path, 0o700); err != nil {
-		return "", err
-	}
-	probe, err := os.CreateTemp(path, partialPrefix)
-	if err != nil {
-		return "", err
-	}
-	_, err = os.ReadDir(path)
-	return Directory(path), cmp.Or(err, probe.Close(), os.Remove(probe.Name()))
+	_, err = os.ReadDir(string(d))
+	return errors.Join(err, probe.Close(), os.Remove(probe.Name()))
 }
 
 // URL implements Destination.

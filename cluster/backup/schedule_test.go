@@ -70,7 +70,8 @@ func TestPrune(t *testing.T) {
 }
 
 func TestDirectory(t *testing.T) {
-	d, err := OpenDirectory(filepath.Join(t.TempDir(), "new", "backups"))
+	d := Directory(filepath.Join(t.TempDir(), "new", "backups"))
+	err := d.Check(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +94,7 @@ func TestDirectory(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
 		t.Errorf("the file: %v, %v", info, err)
 	}
-	if _, err := OpenDirectory(file); err == nil {
+	if err := Directory(file).Check(t.Context()); err == nil {
 		t.Error("a file was opened as a directory")
 	}
 }

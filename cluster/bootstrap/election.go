@@ -167,7 +167,7 @@ func (e *Election) ambiguity(peers []Peer) string {
 	ids, names := map[fsm.NodeID]string{e.Self.Node: e.Self.Name}, map[string]bool{e.Self.Name: true}
 	for _, p := range peers {
 		if other, ok := ids[p.Node]; ok {
-			return fmt.Sprintf("%s and %s have copies of one data directory: stop one and empty its directory", other, p.Name)
+			return fmt.Sprintf("%s and %s have copies of one data directory: stop one and give it a new directory", other, p.Name)
 		}
 		if names[p.Name] {
 			return fmt.Sprintf("two nodes have the name %q: give each its own with --name", p.Name)

@@ -96,7 +96,7 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Verdict, 
 	if len(m.pending) > 0 {
 		slow, busy := m.detector.Classify(m.samples, m.pending, now)
 		m.pending = nil
-		m.slow = m.logAdded(m.slow, slow, "node is slow or its clock is wrong; moving its leaderships")
+		m.slow = m.logAdded(m.slow, slow, "node is slow, nearly full or has a wrong clock; moving its leaderships")
 		m.busy = m.logAdded(m.busy, busy, "node is busier than its peers; moving some of its leaderships")
 	}
 	return v, depose, false
@@ -199,7 +199,9 @@ func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Respon
 		m.offsets[id] = msg.Offset
 	}
 	ahead, compared := m.clockAhead(id)
-	m.samples[id] = health.Sample{Sync: msg.Sync, Stall: msg.Stall, CPU: msg.Load, ClockOff: ahead != 0}
+	m.samples[id] = health.Sample{
+		Sync: msg.Sync, Stall: msg.Stall, CPU: msg.Load, ClockOff: ahead != 0, DiskPressure: int(msg.Space),
+	}
 	m.pending = append(m.pending, id)
 	return heartbeat.Response{Slow: m.slow[id], Compared: compared, Ahead: ahead, TooFew: !compared && tooFewClocks(m.meta.State())}
 }
@@ -263,8 +265,8 @@ func (m *monitor) dead(id fsm.NodeID, downFor time.Duration, now time.Time, reas
 	return m.detector != nil && m.detector.Dead(id, downFor, now, reassignAfter)
 }
 
-// Unfit returns the nodes that should lead nothing, because they are slow or their clock is
-// wrong. The set is empty unless this node leads the controller, and must not be modified.
+// Unfit returns the nodes that should lead nothing, because of their speed, free space or
+// clock. The set is empty unless this node leads the controller, and must not be modified.
 func (c *Coordinator) Unfit() map[fsm.NodeID]bool {
 	slow, _ := c.monitor.classes()
 	return slow

@@ -105,7 +105,7 @@ func (c *Coordinator) placementNodes(st *controller.State, table heartbeat.Table
 			Barred: down || m.AdminState == controller.Draining || slow[m.ID],
 			CPU:    table[m.ID].Message.Load,
 			Busy:   busy[m.ID],
-			Full:   table[m.ID].Message.Full,
+			Full:   table[m.ID].Message.Full(),
 		})
 	}
 	return nodes

@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -21,6 +22,9 @@ type Sample struct {
 	CPU float64
 	// ClockOff reports that the node's clock is wrong.
 	ClockOff bool
+	// DiskPressure is 0 if the disk has enough free space, and greater the less it has. It counts
+	// only if another node has a lower value.
+	DiskPressure int
 }
 
 // Thresholds. Each node is compared with the median, so a cluster that is uniformly slow or busy
@@ -62,7 +66,9 @@ var (
 func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, now time.Time) (slow, busy []fsm.NodeID) {
 	var syncs, stalls []time.Duration
 	var cpus []float64
+	leastPressure := math.MaxInt
 	for _, s := range samples {
+		leastPressure = min(leastPressure, s.DiskPressure)
 		if s.Sync > 0 {
 			syncs = append(syncs, s.Sync)
 		}
@@ -77,7 +83,7 @@ func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, n
 	for _, id := range fresh {
 		s, n := samples[id], d.node(id, now)
 		bad := 0
-		if s.Sync >= syncLimit || s.ClockOff {
+		if s.Sync >= syncLimit || s.ClockOff || s.DiskPressure > leastPressure {
 			bad = 1
 		}
 		if s.Stall >= stallLimit {

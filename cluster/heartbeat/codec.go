@@ -18,6 +18,9 @@ const codecVersion = 1
 // maxListLen bounds each list in a Message.
 const maxListLen = controller.MaxPartitions
 
+// maxTextLen bounds each text in a Message, in bytes. A longer one is truncated.
+const maxTextLen = 1024
+
 // Encode returns the wire form of m.
 func (m *Message) Encode() []byte {
 	var w wire.Writer
@@ -52,7 +55,8 @@ func (r *Message) fields(c codec) {
 		varint(c, d)
 	}
 	nodeID(c, &r.Against)
-	c.bool(&r.Full)
+	varint(c, &r.Free)
+	varint(c, &r.Space)
 	varint(c, &r.MinPartitions)
 	varint(c, &r.MaxPartitions)
 	list(c, &r.Replicas, (*Replica).fields)
@@ -68,6 +72,16 @@ func (r *Message) fields(c codec) {
 		}
 	}
 	list(c, &r.Salvageable, (*Replica).fields)
+	list(c, &r.Stores, func(s *Store, c codec) {
+		c.text(&s.Use)
+		c.text(&s.URL)
+		c.bool(&s.Checked)
+		c.text(&s.Error)
+	})
+	list(c, &r.Warnings, func(w *Warning, c codec) {
+		c.text(&w.Code)
+		c.text(&w.Message)
+	})
 }
 
 type damagedReplica struct {
@@ -93,6 +107,7 @@ func (r *Replica) fields(c codec) {
 	varint(c, &r.Bytes)
 	varint(c, &r.Teams)
 	c.bool(&r.Outgoing)
+	varint(c, &r.LogTime)
 	list(c, &r.Members, func(m *Member, c codec) {
 		c.replica(&m.Replica)
 		c.bool(&m.Voter)
@@ -128,6 +143,14 @@ func (c codec) bool(v *bool) {
 		return
 	}
 	*v = c.r.Bool()
+}
+
+func (c codec) text(v *string) {
+	if c.w != nil {
+		c.w.String((*v)[:min(len(*v), maxTextLen)])
+		return
+	}
+	*v = c.r.String(maxTextLen)
 }
 
 func (c codec) float(v *float64) {

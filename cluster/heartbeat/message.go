@@ -15,6 +15,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/store"
 )
 
 const (
@@ -54,15 +55,16 @@ func PartitionTimeout(st *controller.State) time.Duration {
 type Message struct {
 	Node     fsm.NodeID    `json:"node"`
 	Clock    fsm.Time      `json:"clock"`
-	CPU      float64       `json:"cpu"`            // cores in use
-	Load     float64       `json:"load"`           // one-minute mean of CPU; 0 shortly after startup
-	Queue    int           `json:"queue"`          // queued commands
-	Wait     time.Duration `json:"wait"`           // longest queueing delay
-	Sync     time.Duration `json:"sync"`           // mean duration of a log commit; 0 if there was none
-	Stall    time.Duration `json:"stall"`          // longest scheduling delay
-	Offset   time.Duration `json:"offset"`         // how far this node's clock is ahead of Against's
-	Against  fsm.NodeID    `json:"against"`        // the sender itself until it has a sample
-	Full     bool          `json:"full,omitempty"` // the disk has no room for another replica
+	CPU      float64       `json:"cpu"`     // cores in use
+	Load     float64       `json:"load"`    // one-minute mean of CPU; 0 shortly after startup
+	Queue    int           `json:"queue"`   // queued commands
+	Wait     time.Duration `json:"wait"`    // longest queueing delay
+	Sync     time.Duration `json:"sync"`    // mean duration of a log commit; 0 if there was none
+	Stall    time.Duration `json:"stall"`   // longest scheduling delay
+	Offset   time.Duration `json:"offset"`  // how far this node's clock is ahead of Against's
+	Against  fsm.NodeID    `json:"against"` // the sender itself until it has a sample
+	Free     uint64        `json:"free"`    // bytes available on the data directory's disk
+	Space    store.Space   `json:"space"`
 	Replicas []Replica     `json:"replicas"`
 	// MinPartitions and MaxPartitions are the sender's bounds on automatic splits, or 0.
 	MinPartitions int `json:"min_partitions,omitempty"`
@@ -72,6 +74,27 @@ type Message struct {
 	// Salvageable lists the damaged replicas with readable entries. Last and LastTerm describe
 	// the last such entry, the log has no gap up to Applied, and Covered counts the entries.
 	Salvageable []Replica `json:"salvageable,omitempty"`
+	// Stores lists the external stores that the sender is configured with.
+	Stores []Store `json:"stores,omitempty"`
+	// Warnings lists the problems that only the sender can observe.
+	Warnings []Warning `json:"warnings,omitempty"`
+}
+
+// Full reports whether the sender's disk has no room for more data.
+func (m Message) Full() bool { return m.Space == store.SpaceFull }
+
+// Store is the result of a node's last check of a bucket or a backup directory.
+type Store struct {
+	Use     string `json:"use"` // "media" or "backups"
+	URL     string `json:"url"`
+	Checked bool   `json:"checked"` // false until the first check has ended
+	Error   string `json:"error,omitempty"`
+}
+
+// Warning is a condition that needs an operator's attention.
+type Warning struct {
+	Code    string `json:"code"`    // stable, in snake case
+	Message string `json:"message"` // complete sentences: what is wrong, and what to do
 }
 
 // Replica is the state of one replica on the sending node. Rates are per second.
@@ -101,6 +124,8 @@ type Replica struct {
 	Median fsm.Slot  `json:"median,omitempty"`
 	// Outgoing is set while it keeps the state of slots that it has given up in a split.
 	Outgoing bool `json:"outgoing,omitempty"`
+	// LogTime is the latest time that the partition has given to a command.
+	LogTime fsm.Time `json:"log_time,omitempty"`
 }
 
 // Member is a leader's view of one member of its Raft configuration.

@@ -30,6 +30,9 @@ type Config struct {
 	Clock  *clock.Clock
 	Dir    *store.Dir
 	Source Source
+	// Stores and Warnings return those fields of a Message. They must not block.
+	Stores   func() []Store
+	Warnings func() []Warning
 	// Bar is called when the controller's leader finds this node unfit to lead. It must not block.
 	Bar func(reason string)
 	// MinPartitions and MaxPartitions are sent with every heartbeat.
@@ -99,7 +102,11 @@ func (s *Sender) Send(ctx context.Context) {
 // regularly to tell steps from drift. The caller holds sendMu.
 func (s *Sender) measure() *Message {
 	dir := s.conf.Dir
-	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time(), CPU: s.cpu.Read(), Stall: s.stall.take(), Full: dir.LowOnSpace()}
+	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time(), CPU: s.cpu.Read(), Stall: s.stall.take()}
+	m.Free, _ = dir.Free() // 0 if unknown
+	m.Space = dir.Space()
+	m.Stores = s.conf.Stores()
+	m.Warnings = s.conf.Warnings()
 	m.MinPartitions, m.MaxPartitions = s.conf.MinPartitions, s.conf.MaxPartitions
 	m.Offset, m.Against = s.ClockOffset()
 	m.Load = s.load.add(m.CPU, time.Now())
@@ -123,7 +130,7 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 		s.conf.Log.Error("other nodes cannot reach this node, so its heartbeats are ignored: check the address and the firewall", "advertise", s.conf.Advertise)
 	}
 	if resp.Slow {
-		s.conf.Bar("the controller reports that this node is slow or its clock is wrong")
+		s.conf.Bar("the controller reports that this node is slow, its clock is wrong or its disk is nearly full")
 	}
 	switch {
 	case resp.Compared:

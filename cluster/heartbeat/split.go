@@ -24,7 +24,7 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 		}
 		if m.State == controller.Alive {
 			v.Nodes, v.Min = v.Nodes+1, max(v.Min, h.Message.MinPartitions)
-			healthy[m.ID] = h.Fresh() && !h.Message.Full
+			healthy[m.ID] = h.Fresh() && !h.Message.Full()
 		}
 	}
 	rows, leaders := st.Partitions(), t.Leaders()

@@ -6,6 +6,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/store"
 )
 
 func TestSlotSampler(t *testing.T) {
@@ -59,7 +60,7 @@ func TestSplitView(t *testing.T) {
 	}{
 		"healthy":       {func(*Received, *Replica) {}, "true true"},
 		"silent":        {func(h *Received, _ *Replica) { h.Age = MaxAge }, "false false"},
-		"full":          {func(h *Received, _ *Replica) { h.Message.Full = true }, "false false"},
+		"full":          {func(h *Received, _ *Replica) { h.Message.Space = store.SpaceFull }, "false false"},
 		"another range": {func(_ *Received, r *Replica) { r.Range.Last-- }, "false false"},
 		"outgoing":      {func(_ *Received, r *Replica) { r.Outgoing = true }, "false true"},
 		"no leader":     {func(_ *Received, r *Replica) { r.Leads = false }, "false false"},

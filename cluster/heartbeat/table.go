@@ -95,3 +95,30 @@ func Up(st *controller.State) map[fsm.NodeID]bool {
 	}
 	return up
 }
+
+// FullNodes returns the nodes whose fresh heartbeats report a full disk, sorted.
+func (t Table) FullNodes() (nodes []fsm.NodeID) {
+	for id, h := range t {
+		if h.Fresh() && h.Message.Full() {
+			nodes = append(nodes, id)
+		}
+	}
+	slices.Sort(nodes)
+	return nodes
+}
+
+// OutOfSpace reports whether a group's quorum depends on one of the full nodes. Its data must then
+// stop growing: a node exits when its log cannot grow, and the group could not even serve reads.
+func OutOfSpace(st *controller.State, voters []fsm.Replica, full []fsm.NodeID) bool {
+	anyFull := false
+	withSpace := 0
+	for _, r := range voters {
+		m, _ := st.Member(r.Node)
+		if slices.Contains(full, r.Node) {
+			anyFull = true
+		} else if m.State == controller.Alive {
+			withSpace++
+		}
+	}
+	return anyFull && withSpace <= len(voters)/2
+}

@@ -80,7 +80,7 @@ func (s *Service) announceToAll(ctx context.Context) bool {
 var errUnknownNode = errors.New("the cluster has no record of this node: the entry that added it was lost when " +
 	"the controller was recovered from another node's copy, or it was removed long ago. Its data is intact. To readmit it, create a join token " +
 	"(cairn token create --role join) and start it with --join and --token on the same directory; it keeps its identity. " +
-	"Otherwise delete the directory")
+	"Keep the directory: it may hold the last copy of some partitions")
 
 // handleRejection returns the error with which a rejected node stops. A node that the
 // controller does not know rejoins instead if it was given a join token.

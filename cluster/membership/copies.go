@@ -127,7 +127,7 @@ func (s *Service) copyError() error {
 		return nil
 	}
 	return permanent(fmt.Errorf("node %s is already running at %s, on a copy of this data directory: never start this directory again; "+
-		"to add a node, use an empty directory and another name", s.id.Node, other.Address))
+		"to add a node, use a new directory and another name", s.id.Node, other.Address))
 }
 
 func (s *Service) serveAddress(_ context.Context, from fsm.NodeID, _ uint32, _ struct{}) ([]byte, error) {

@@ -166,7 +166,10 @@ func (s *Service) identify(ctx context.Context, addr string) fsm.NodeID {
 	}
 	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
-	id, _ := transport.Identify(ctx, s.conf.Dial, addr, s.id.Cluster, identity.OwnsID)
+	id, err := transport.Identify(ctx, s.conf.Dial, addr, s.id.Cluster, identity.OwnsID)
+	if fsm.KindOf(err) == fsm.Forbidden {
+		s.foreign.foundAt(addr)
+	}
 	return id
 }
 

@@ -33,7 +33,7 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 		case len(c.Join) > 0:
 			return c.join(ctx, id)
 		case id != nil:
-			return nil, errors.New("this data directory has an unfinished join: start the node with --join and a join token or the secret, or use an empty directory")
+			return nil, errors.New("this data directory has an unfinished join: start the node with --join and a join token or the secret, or give --data a new directory")
 		case c.JoinToken != "":
 			return nil, fmt.Errorf("%w, and a join token is set: name a member with --join, or unset the token to start a new cluster", err)
 		}
@@ -66,10 +66,17 @@ func hostName() string {
 	return cmp.Or(name, "node")
 }
 
-// checkCluster fails if the nodes at the join addresses belong to another cluster than the data
-// directory. No node has to respond: this one may be the first to restart. A join token that
-// names another CA proves nothing, because it may precede a rotation.
+// checkCluster fails if a node that has never had a peer is told to join another cluster, because it
+// would silently serve alone. Any other node relies on its stored members, even if none responds yet,
+// and only warns of another cluster at a join address; see ForeignPeers.
+//
+// A join token that names another CA proves nothing, because it may precede a rotation.
 func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error {
+	members := c.Book.List() // empty if its file is lost
+	alwaysAlone := len(members.Address) == 1 && len(members.Left) == 0
+	if !id.Bootstrapping && !alwaysAlone {
+		return nil
+	}
 	if c.JoinToken != "" && len(c.Join) > 0 {
 		_, fingerprint, err := transport.ParseJoinToken(c.JoinToken)
 		if err != nil || fingerprint == id.Keys.Load().Active().Authority.Fingerprint() {
@@ -78,7 +85,8 @@ func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error 
 	}
 	if foreign := c.foreignAddresses(ctx, id.Cluster); len(foreign) > 0 {
 		return permanent(fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: "+
-			"if this directory was restored from a backup, stop those nodes and start this one first; to join their cluster instead, use an empty directory",
+			"keep this directory, which is its cluster's only copy. To run that cluster, omit --join, "+
+			"or after a restore stop those nodes and start this one first; to join theirs, give --data a new directory",
 			id.Cluster, strings.Join(foreign, ", ")))
 	}
 	return nil

@@ -105,18 +105,20 @@ type Components struct {
 	Router   *rpc.Router
 	Meta     *meta.Group
 	Auth     *auth.Service
+	Foreign  *ForeignPeers
 	// CheckRemovable returns an error unless a member is down and no quorum depends on it.
 	CheckRemovable func(context.Context, fsm.NodeID) error
 }
 
 // Service manages the membership of a node that has an identity.
 type Service struct {
-	conf   Config
-	id     *identity.Identity
-	link   Link
-	router *rpc.Router
-	meta   *meta.Group
-	auth   *auth.Service
+	conf    Config
+	id      *identity.Identity
+	link    Link
+	router  *rpc.Router
+	meta    *meta.Group
+	auth    *auth.Service
+	foreign *ForeignPeers
 
 	checkRemovable func(context.Context, fsm.NodeID) error
 
@@ -131,7 +133,10 @@ type Service struct {
 
 // New returns a Service and registers its RPC handlers.
 func New(conf Config, c Components) *Service {
-	s := &Service{conf: conf, id: c.Identity, link: c.Link, router: c.Router, meta: c.Meta, auth: c.Auth, checkRemovable: c.CheckRemovable}
+	s := &Service{
+		conf: conf, id: c.Identity, link: c.Link, router: c.Router, meta: c.Meta, auth: c.Auth,
+		foreign: c.Foreign, checkRemovable: c.CheckRemovable,
+	}
 	membersMethod.Handle(c.Router, s.serveMembers)
 	s.process = process{Nonce: rand.Text(), Started: conf.Clock.Wall().UnixNano(), Address: conf.Advertise}
 	addressMethod.Handle(c.Router, s.serveAddress)

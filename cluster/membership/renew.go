@@ -18,7 +18,8 @@ var renewMethod = rpc.Method[struct{}, uint64]{ID: rpc.IDRenew, Request: rpc.Emp
 func (s *Service) Renew(ctx context.Context, cause error) (incarnation uint64, err error) {
 	_ = s.refresh(ctx) // the address book may be damaged too
 	if len(s.peers()) == 0 {
-		return 0, fmt.Errorf("%w; no other member is known to restore it from: if this is the cluster's only node, restore its directory from a backup; otherwise never do that, but move the directory away and join again with an empty one", cause)
+		return 0, fmt.Errorf("%w; no other member is known to restore it from. Keep this directory, which may be the last copy. "+
+			"If this is the cluster's only node, restore a backup into a new directory; otherwise join again with a new one", cause)
 	}
 	s.conf.Log.Error("this node's controller replica is unusable; requesting a new one from the other members", "err", cause)
 	if incarnation, err = s.requestRenewal(ctx); err != nil {

@@ -103,7 +103,7 @@ func (c *Config) joinOrBootstrap(ctx context.Context, pending *identity.Identity
 		err = json.Unmarshal(raw, &n.election.State)
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("read this node's vote: %w; it has no data yet, so its directory can be emptied", err)
+		return nil, fmt.Errorf("read this node's vote: %w; it has no data yet, so it can start on a new directory", err)
 	}
 	n.status.Store(new(n.election.Status()))
 	c.Waiting("looking for peers")

@@ -13,7 +13,7 @@ type ControllerNode struct {
 	Zone    string
 	Joined  fsm.Time
 	Alive   bool
-	// Unfit means that the node is slow or its clock is wrong. It should not lead, and should vote
+	// Unfit means that the node is slow, nearly full or has a wrong clock. It should not lead, and should vote
 	// only if too few others can.
 	Unfit bool
 	// Draining means that the node should not lead.

@@ -89,6 +89,7 @@ func (p *Machine) describe(out *heartbeat.Replica) {
 	size := p.m.Size()
 	out.Range, out.Bytes, out.Teams = p.m.Info().Range, size.Bytes, size.Teams
 	_, out.Outgoing = p.m.Outgoing()
+	out.LogTime = p.m.LogTime()
 	if out.Rate > placement.HotRate {
 		out.Median = p.sample.Median(out.Range)
 	}

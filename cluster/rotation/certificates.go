@@ -139,7 +139,7 @@ func (c *Certificates) adopt(public controller.Keys, from fsm.NodeID) bool {
 	}
 	c.logged = time.Now()
 	if errors.Is(err, identity.ErrUnrelated) {
-		c.log.Error("another node has unrelated keys: remove whichever of the two \"cairn operator keys\" reports as unreachable, and join it again with an empty data directory",
+		c.log.Error("another node has unrelated keys: remove whichever of the two \"cairn operator keys\" reports as unreachable, and join it again with a new data directory; keep the old one",
 			"from", from, "err", err)
 	} else {
 		c.log.Error("cannot adopt the cluster's new keys; retrying", "from", from, "err", err)

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"cairn/fsm"
@@ -143,10 +144,22 @@ func baseTLS(proto string) *tls.Config {
 	}
 }
 
+// serverNameSuffix follows the cluster's id in the server name that a member requests. A client
+// rejects another cluster's certificate before it sends its own, so the server has no other way to
+// learn why. The domain is reserved by RFC 2606.
+const serverNameSuffix = ".cairn.invalid"
+
+// expectedCluster returns the cluster that a client has requested. It is for diagnosis only.
+func expectedCluster(cs tls.ConnectionState) (string, bool) {
+	cluster, ok := strings.CutSuffix(cs.ServerName, serverNameSuffix)
+	return cluster, ok && validName(cluster)
+}
+
 // clientTLS returns a configuration that accepts only the given node as the server.
 func (id *identity) clientTLS(proto string, node fsm.NodeID) *tls.Config {
 	conf := baseTLS(proto)
 	conf.Certificates = []tls.Certificate{{Certificate: [][]byte{id.leaf.Raw}, PrivateKey: id.key}}
+	conf.ServerName = id.cluster + serverNameSuffix
 	// crypto/tls cannot match URI names against an address, so VerifyConnection does all
 	// verification.
 	conf.InsecureSkipVerify = true

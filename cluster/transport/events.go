@@ -25,6 +25,9 @@ type EventListener struct {
 	// Rejected is called when an inbound connection is rejected. Nothing after the handshake was
 	// read from it, except for a join request.
 	Rejected func(remote string, err error)
+	// ForeignCaller is called instead of Rejected if the caller expected a node of another cluster.
+	// The cluster's id is well-formed but not authenticated: any host can claim one.
+	ForeignCaller func(remote, cluster string)
 	// AcceptFailed is called when the listener fails to accept. Serve retries.
 	AcceptFailed func(err error)
 }
@@ -45,6 +48,9 @@ func (e EventListener) withDefaults() EventListener {
 	}
 	if e.Rejected == nil {
 		e.Rejected = func(string, error) {}
+	}
+	if e.ForeignCaller == nil {
+		e.ForeignCaller = func(string, string) {}
 	}
 	if e.AcceptFailed == nil {
 		e.AcceptFailed = func(error) {}

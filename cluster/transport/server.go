@@ -40,6 +40,10 @@ func (l *Link) accept(raw net.Conn) {
 	id := l.id.Load()
 	tc := tls.Server(&strictEOFConn{Conn: raw}, id.serverTLS())
 	if err := tc.Handshake(); err != nil {
+		if cluster, ok := expectedCluster(tc.ConnectionState()); ok && cluster != id.cluster {
+			l.conf.Events.ForeignCaller(remote, cluster)
+			return
+		}
 		l.conf.Events.Rejected(remote, fmt.Errorf("handshake: %w", err))
 		return
 	}

@@ -17,7 +17,7 @@ func (t *tx) addMember(c *AddMember, proved bool) Result {
 	}
 	old := t.members.get(m.ID)
 	if old != nil && old.State == Left {
-		return reject(fsm.Conflict, "node %s has left the cluster: wipe its data directory and join again as a new node", m.ID)
+		return reject(fsm.Conflict, "node %s has left the cluster: join again with a new data directory", m.ID)
 	}
 	if old != nil && old.Name == ReplacedName(m.Name, m.ID) { // it has returned, and must be able to hand over its replicas
 		m.Name = old.Name

@@ -117,8 +117,9 @@ func (c *Cluster) Cluster(ctx context.Context, _ engine.Consistency) (*rest.Clus
 		Nodes: []rest.Node{{
 			ID: nodeID, Name: "n1", Address: "127.0.0.1:7400", HTTP: "127.0.0.1:8080", State: "alive",
 			Controller: "leader", Version: "test", Load: &rest.Load{Replicas: 1, Leading: 1, CPU: 0.5},
+			Disk: &rest.Disk{FreeBytes: 20 << 30, State: "ok"},
 		}},
-		Partitions: 1, TableVersion: 1, Hunts: len(c.Metadata().State().Hunts()),
+		Partitions: 1, TableVersion: 1, Hunts: len(c.Metadata().State().Hunts()), Time: Start, LogTime: new(Start),
 	}, c.Begin(ctx, "Cluster")
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/server"
@@ -143,7 +144,7 @@ func checkBackupPath(path string) error {
 	}
 	defer f.Close()
 	if !backup.HasSignature(f) {
-		return usagef("%s exists and is not a backup: use another name, or delete it", path)
+		return usagef("%s exists and is not a backup: use another name", path)
 	}
 	return nil
 }
@@ -213,11 +214,11 @@ func backupLocation(b *rest.Backup) string {
 }
 
 // lastBackupText describes the last backup for "cairn status".
-func lastBackupText(b *rest.Backup) string {
+func lastBackupText(b *rest.Backup, now fsm.Time) string {
 	if b == nil {
 		return "none"
 	}
-	text := fmt.Sprintf("%s, %s, %s", b.Started.Std().Format(time.RFC3339), byteSize(b.Size), printable(backupLocation(b)))
+	text := fmt.Sprintf("%s, %s, %s", timeWithAge(b.Started, now), byteSize(b.Size), printable(backupLocation(b)))
 	if b.LostFiles > 0 {
 		text += ", WITHOUT " + count(b.LostFiles, "lost file")
 	}
@@ -228,5 +229,8 @@ func byteSize(n int64) string {
 	if n < 10<<20 {
 		return thousands(int((n+1023)>>10)) + " KiB"
 	}
-	return thousands(int(n>>20)) + " MiB"
+	if n < 10<<30 {
+		return thousands(int(n>>20)) + " MiB"
+	}
+	return thousands(int(n>>30)) + " GiB"
 }

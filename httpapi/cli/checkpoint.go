@@ -165,7 +165,7 @@ const (
   1. If it leads the partition ("cairn partitions"), transfer leadership to a node that agrees: cairn operator transfer PARTITION NODE
   2. Keep its log and a copy of its data directory for a bug report.
   3. Restart it, which rebuilds its state from its latest snapshot and log, and compare again.
-  4. If it still differs, run "cairn leave --node NODE" and rejoin it with an empty directory.`
+  4. If it still differs, run "cairn leave --node NODE" and rejoin it with a new directory.`
 	unclearAdvice = `No majority has the same state, so the correct state is unknown. Do not repair or move
 replicas: pause the hunts, keep copies of the data directories of all listed nodes, and
 report the bug.`

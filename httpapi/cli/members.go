@@ -39,7 +39,7 @@ cluster. Its process then exits with code 0. Without --node, the node at --addr 
 The request is rejected if a partition would lose its quorum.
 
 Ctrl-C stops only the waiting; "cairn undrain" cancels the decommission. The data
-directory of a node that has left cannot be reused: rejoin with an empty one.`,
+directory of a node that has left cannot be reused: rejoin with a new one.`,
 		Example: "  cairn leave --addr http://10.0.0.4:8080\n  cairn leave --node n4",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {

@@ -219,11 +219,11 @@ func restoreText(p *page, r *restore.Result, data server.DataDir) {
 	case n > 0 && r.WebhooksKept:
 		p.printf("Kept %s. Deliveries continue when the node starts.\n", count(n, "webhook"))
 	case n > 0:
-		p.printf("Deleted %s. To keep webhooks, remove the directory and restore again with --keep-webhooks.\n", count(n, "webhook"))
+		p.printf("Deleted %s. To keep webhooks, restore into a new directory with --keep-webhooks.\n", count(n, "webhook"))
 	}
 	flags := "--data " + shellQuote(data.Path)
 	if data.KeyFile != "" {
 		flags += " --key-file " + shellQuote(data.KeyFile)
 	}
-	p.printf("\nStart this node, adding its usual flags or --config:\n\n  cairn serve %s\n\nOnce it runs, let the other nodes join it with empty directories.\n", flags)
+	p.printf("\nStart this node, adding its usual flags or --config:\n\n  cairn serve %s\n\nOnce it runs, let the other nodes join it with new directories.\n", flags)
 }

@@ -49,7 +49,8 @@ func nodesCommand(a *app) *cobra.Command {
 		Short:   "List the nodes",
 		GroupID: groupCluster,
 		Long: `List the nodes. A node is marked "slow" while its disk, CPU or clock prevents it from
-leading partitions. The log of the controller's leader gives the reason.`,
+leading partitions. The log of the controller's leader gives the reason. FREE is the space
+on its data directory's disk.`,
 		Example: "  cairn nodes\n  cairn nodes --watch",
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -181,13 +182,45 @@ func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
 		controller = "led by " + leader
 	}
 	p.printf("\ncontroller  %s, table version %d\n", controller, c.TableVersion)
-	p.printf("hunts       %d\nlast backup %s\n\n", c.Hunts, lastBackupText(c.LastBackup))
+	p.printf("hunts       %d\n", c.Hunts)
+	storageText(p, c)
+	for _, w := range c.Warnings {
+		p.printf("Warning: %s\n\n", strings.ReplaceAll(printable(w.Message), ". ", ".\n"))
+	}
 	if c.Local == nil { // otherwise localViewError includes the advice
 		for _, w := range warnings(c, states, alive, members) {
 			p.printf("Warning: %s\n\n", w)
 		}
 	}
 	nodesText(p, c.Nodes)
+}
+
+// storageText prints the log time, the external stores and the last backup.
+func storageText(p *page, c *rest.Cluster) {
+	if c.LogTime != nil {
+		p.printf("log time    %s\n", timeWithAge(*c.LogTime, c.Time))
+	}
+	if !slices.ContainsFunc(c.Stores, func(s rest.ExternalStore) bool { return s.Use == "media" }) {
+		p.printf("media       on the nodes' disks\n")
+	}
+	for _, s := range c.Stores {
+		p.printf("%-11s %s, %s\n", s.Use, printable(s.URL), s.State)
+	}
+	p.printf("last backup %s\n\n", lastBackupText(c.LastBackup, c.Time))
+}
+
+// timeWithAge formats a time and its distance from now.
+func timeWithAge(t, now fsm.Time) string {
+	const day = 24 * time.Hour
+	text := t.Std().Format(time.RFC3339)
+	age := now.Std().Sub(t.Std()).Round(time.Second)
+	switch {
+	case age < 0:
+		return fmt.Sprintf("%s (%v AHEAD of the clock)", text, -age)
+	case age >= 2*day:
+		return fmt.Sprintf("%s (%d days ago)", text, age/day)
+	}
+	return fmt.Sprintf("%s (%v ago)", text, age)
 }
 
 // warnings returns what needs an operator's attention in a cluster whose controller has a leader.
@@ -225,7 +258,7 @@ func nodesText(p *page, nodes []rest.Node) {
 }
 
 func nodeTable(nodes []rest.Node) *table {
-	t := newTable("NAME", "STATE", "ZONE", "CONTROLLER", ">LEADING", ">REPLICAS", ">QUEUE", ">CPU", ">HEARD", "=HTTP", "=ADDRESS", "VERSION", "ID")
+	t := newTable("NAME", "STATE", "ZONE", "CONTROLLER", ">LEADING", ">REPLICAS", ">QUEUE", ">CPU", ">FREE", ">HEARD", "=HTTP", "=ADDRESS", "VERSION", "ID")
 	for _, n := range nodes {
 		leading, replicas, queue, cpu, heard := "-", "-", "-", "-", "-"
 		if l := n.Load; l != nil {
@@ -234,10 +267,16 @@ func nodeTable(nodes []rest.Node) *table {
 			heard = (time.Duration(l.AgeMS) * time.Millisecond).Round(100*time.Millisecond).String() + " ago"
 		}
 		state := n.State
-		if n.Slow {
+		free := "-"
+		if n.Disk != nil {
+			free = byteSize(int64(n.Disk.FreeBytes))
+		}
+		if n.Disk != nil && n.Disk.State != "ok" {
+			state += ", disk " + n.Disk.State
+		} else if n.Slow {
 			state += ", slow"
 		}
-		t.add(n.Name, state, orDash(n.Zone), n.Controller, leading, replicas, queue, cpu, heard, n.HTTP, n.Address, n.Version, string(n.ID))
+		t.add(n.Name, state, orDash(n.Zone), n.Controller, leading, replicas, queue, cpu, free, heard, n.HTTP, n.Address, n.Version, string(n.ID))
 	}
 	return t
 }

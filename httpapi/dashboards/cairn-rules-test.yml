@@ -577,6 +577,28 @@ tests:
         eval_time: 12m
         exp_samples: [{labels: '{alertname="CairnDiskFull",severity="critical"}', value: 1}]
 
+  - name: CairnStoreFailing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x30}
+      - {series: 'cairn_external_store_failing{job="cairn",instance="a",use="media"}', values: 0x4 1 1 0x4 1x18}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 6m}
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="CairnStoreFailing",severity="warning"}', value: 1}]
+
+  - name: CairnForeignCluster
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x30}
+      - {series: 'cairn_foreign_cluster_seen{job="cairn",instance="a"}', values: 0x4 1 1 0x4 1x18}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 6m}
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="CairnForeignCluster",severity="warning"}', value: 1}]
+
   - name: CairnCertificateExpiring
     interval: 1m
     input_series:

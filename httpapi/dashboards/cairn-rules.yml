@@ -296,9 +296,26 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
           description: >-
-            The node runs without snapshots until its log is full. It then exits and does not start until space is free.
-            Identical nodes tend to fill up together. Enlarge the disk or delete other files, but never delete files in the
-            data directory.
+            Below 256 MiB the node rejects uploads and transfers its leaderships. Below 64 MiB on most replicas, a partition
+            serves only reads and deletions. Enlarge the disk, but never delete files in the data directory.
+      - alert: CairnStoreFailing
+        expr: max by (job, use) (cairn_external_store_failing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The store for {{ $labels.use }} of {{ $labels.job }} is failing"
+          description: >-
+            Guesses are not affected, but uploads and downloads, or backups, fail. "cairn status" names the nodes and the
+            error. Check the service, the bucket and the credentials.
+      - alert: CairnForeignCluster
+        expr: cairn_foreign_cluster_seen > 0
+        for: 3m # a single contact is reported for two minutes
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is in contact with nodes of another cluster"
+          description: >-
+            A node may have lost its disk and started a new cluster, where players find no hunts. Compare the cluster ids
+            that "cairn status" or the log shows on each node, and delete nothing.
       - alert: CairnCertificateExpiring
         expr: (cairn_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
         for: 5m

@@ -58,6 +58,25 @@ type Cluster struct {
 	FailureTolerance int        `json:"failure_tolerance"`
 	Local            *LocalView `json:"local,omitempty"`       // present if the node responded from its own view
 	LastBackup       *Backup    `json:"last_backup,omitempty"` // the newest entry of the catalog of backups
+	Time             fsm.Time   `json:"time"`                  // the clock of the node that responded
+	// LogTime is the latest time that a partition has given to a write. It stands still without
+	// writes, and is absent if no partition has a leader.
+	LogTime  *fsm.Time        `json:"log_time,omitempty"`
+	Stores   []ExternalStore  `json:"stores,omitempty"`   // where the nodes keep data outside their directories
+	Warnings []ClusterWarning `json:"warnings,omitempty"` // problems other than missing nodes and replicas
+}
+
+// ExternalStore is a bucket or a backup directory. Each node checks it once a minute.
+type ExternalStore struct {
+	Use   string `json:"use" enum:"media,backups"`        // what it holds
+	URL   string `json:"url"`                             // s3://BUCKET/PREFIX, or a path
+	State string `json:"state" enum:"ok,failing,unknown"` // failing if any running node cannot use it
+}
+
+// ClusterWarning is a condition that needs an operator's attention.
+type ClusterWarning struct {
+	Code    string `json:"code"`    // stable, such as disk_full; releases may add codes
+	Message string `json:"message"` // what is wrong, and what to do
 }
 
 // LocalView marks a response to ?consistency=stale that a node built without the controller's
@@ -83,6 +102,13 @@ type Node struct {
 	Controller string     `json:"controller" enum:"leader,voter,non_voter"`                  // its role in the controller group
 	Version    string     `json:"version"`                                                   // its program version
 	Load       *Load      `json:"load,omitempty"`                                            // absent until it has sent a heartbeat
+	Disk       *Disk      `json:"disk,omitempty"`                                            // absent until it has sent a heartbeat
+}
+
+// Disk is the file system of a node's data directory, as of its last heartbeat.
+type Disk struct {
+	FreeBytes uint64 `json:"free_bytes"`               // the space available to the node
+	State     string `json:"state" enum:"ok,low,full"` // low stops uploads, and full stops other writes too
 }
 
 // Load is a node's load as of its last heartbeat.

@@ -73,21 +73,17 @@ func (c Config) ValidateBackups() error {
 	return nil
 }
 
-// open checks that the destination is usable. The schedule is zero if there is none.
-func (b Backups) open(ctx context.Context) (s backup.Schedule, err error) {
-	if b.To == "" {
-		return s, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	s = backup.Schedule{Every: b.Every, Keep: b.Keep, Recipients: b.Recipients}
+// destination is a backup.Destination whose health can be checked.
+type destination interface {
+	backup.Destination
+	Check(context.Context) error
+}
+
+// destination returns what To names, without accessing it.
+func (b Backups) destination() (destination, error) {
 	if bucket, ok := b.bucket(); ok {
-		s.To, err = s3.Open(ctx, bucket)
-	} else {
-		s.To, err = backup.OpenDirectory(b.To)
+		return s3.New(bucket)
 	}
-	if err != nil {
-		return backup.Schedule{}, fmt.Errorf("--backup-to: %w", err)
-	}
-	return s, nil
+	path, err := filepath.Abs(b.To)
+	return backup.Directory(path), err
 }

@@ -7,16 +7,13 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"cairn/cluster/backup"
-	"cairn/cluster/blobs"
 	"cairn/httpapi"
 )
 
 // process is the state that outlives a restart of the node.
 type process struct {
 	observer Observer
-	objects  blobs.ObjectStore
-	backups  backup.Schedule
+	stores   externalStores
 	log      *logger
 
 	mu     sync.Mutex

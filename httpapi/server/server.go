@@ -51,18 +51,14 @@ type Observer interface {
 // returns nil after a clean shutdown.
 func Run(ctx context.Context, conf Config, observer Observer) error {
 	tuneRuntime(conf)
-	objects, err := openObjectStore(ctx, conf)
+	stores, err := openStores(ctx, conf)
 	if err != nil {
 		return err
 	}
 	if conf.keys, err = store.ReadKeyFile(conf.KeyFile, conf.Data); err != nil {
 		return err
 	}
-	backups, err := conf.Backups.open(ctx)
-	if err != nil {
-		return err
-	}
-	p := &process{observer: observer, objects: objects, backups: backups, log: newLogger(conf), limits: conf.limits()}
+	p := &process{observer: observer, stores: stores, log: newLogger(conf), limits: conf.limits()}
 	defer p.log.sink.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -99,7 +95,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	if err != nil {
 		return err
 	}
-	nodeConf := nodeConfig(conf, dir, web.clientAddr, peers)
+	nodeConf := p.nodeConfig(conf, dir, web.clientAddr, peers)
 	nodeConf.Waiting = func(reason string) { web.startup.SetReason(reason); p.notify("STATUS=" + reason) }
 	nodeConf.Logger, nodeConf.Fatal, nodeConf.Events = log, fatal, metrics.Events
 	tracer, stopTraces, err := startTracing(conf, nodeConf.Advertise, log)
@@ -107,7 +103,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		return err
 	}
 	defer stopTraces()
-	nodeConf.Tracer, nodeConf.Objects, nodeConf.Backups = tracer, p.objects, p.backups
+	nodeConf.Tracer = tracer
 	nodeConf.Left = func() { fail(context.Canceled) } // a clean shutdown
 	nodeConf.Restart = func() { fail(errRestart) }
 	var service *game.Service
@@ -184,12 +180,13 @@ func failure(ctx context.Context) error {
 }
 
 // nodeConfig returns the node's configuration, with the ports that were actually bound.
-func nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers net.Listener) cluster.Config {
+func (p *process) nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers net.Listener) cluster.Config {
 	advertise := advertised(conf.Advertise, peers.Addr(), externalIP())
 	host, _, _ := net.SplitHostPort(advertise)
 	return cluster.Config{
 		Dir: dir, Listener: peers, Advertise: advertise, HTTP: advertised("", web, host),
 		Name: conf.Name, Zone: conf.Zone, Version: conf.Version,
+		Objects: p.stores.objects, Backups: p.stores.backups, Stores: p.stores.all,
 		Join: conf.Join, JoinToken: conf.JoinToken, ExpectCluster: conf.ExpectCluster,
 		Secret: conf.Secret, BootstrapExpect: conf.BootstrapExpect, InitialAdminToken: conf.InitialAdminToken,
 		Partitions: conf.Partitions, MaxPartitions: conf.MaxPartitions, NodeTimeout: conf.NodeTimeout, ReassignAfter: conf.ReassignAfter,

@@ -15,6 +15,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -60,10 +61,24 @@ type Store struct {
 	client *minio.Client
 	bucket string
 	prefix string // empty, or ends with a slash
+
+	probed atomic.Bool // the last Check succeeded
 }
 
-// Open connects to a bucket, and checks that it can write, read, list and delete an object there.
+// Open is New followed by Check.
 func Open(ctx context.Context, c Config) (*Store, error) {
+	s, err := New(c)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.Check(ctx); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// New returns a Store without accessing the network.
+func New(c Config) (*Store, error) {
 	bucket, prefix, endpoint, err := c.parse()
 	if err != nil {
 		return nil, err
@@ -80,10 +95,34 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 	if prefix != "" {
 		s.prefix = prefix + "/"
 	}
-	if err := s.probe(ctx); err != nil {
-		return nil, fmt.Errorf("%s at %s is not usable: %w; check that the bucket exists, and the endpoint, region and credentials", s.URL(), endpoint.Host, err)
-	}
 	return s, nil
+}
+
+// Check returns an error unless it can write, read, list and delete an object. After a success it
+// only lists, so that periodic checks cost one request and add no versions to the bucket.
+func (s *Store) Check(ctx context.Context) error {
+	check := s.probe
+	if s.probed.Load() {
+		check = s.listProbes
+	}
+	err := check(ctx)
+	s.probed.Store(err == nil)
+	if err != nil {
+		const advice = "check that the bucket exists, and the endpoint, region and credentials"
+		return fmt.Errorf("%s at %s is not usable: %w; %s", s.URL(), s.client.EndpointURL().Host, err, advice)
+	}
+	return nil
+}
+
+const probePrefix = "probe-"
+
+func (s *Store) listProbes(ctx context.Context) error {
+	for _, err := range s.List(ctx, probePrefix, "") {
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
 }
 
 func (s *Store) probe(ctx context.Context) error {
@@ -91,7 +130,7 @@ func (s *Store) probe(ctx context.Context) error {
 	if exists, err := s.client.BucketExists(ctx, s.bucket); err == nil && !exists {
 		return errors.New("there is no such bucket")
 	}
-	key := "probe-" + rand.Text()
+	key := probePrefix + rand.Text()
 	if err := s.Put(ctx, key, strings.NewReader(key), int64(len(key))); err != nil {
 		return fmt.Errorf("write an object: %w", err)
 	}

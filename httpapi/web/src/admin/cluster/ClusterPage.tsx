@@ -22,6 +22,7 @@ import {
   type View,
 } from './changes';
 import './cluster.css';
+import { diskTones, StorageStats, Warnings } from './Health';
 import { Matrix } from './Matrix';
 import { Tokens } from './Tokens';
 
@@ -110,7 +111,9 @@ function Status({ view, error, log }: { view: View; error?: Problem; log: Logged
           {cluster.controller_leader ? name(cluster.controller_leader) : text.none}
         </Stat>
       </Stats>
+      <StorageStats cluster={cluster} />
       <div className="cluster-advice" role="status">
+        <Warnings cluster={cluster} />
         <Advice {...{ view, error, lost }} size={nodes.length} />
       </div>
       <div className="cluster-layout">
@@ -212,7 +215,11 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
       cell: (node) => (
         <>
           <Chip tone={nodeTones[stateOf(node)]}>{text.nodeStates[stateOf(node)]}</Chip>{' '}
-          {node.slow && <Chip tone="warn">{text.slow}</Chip>}
+          {node.disk && node.disk.state !== 'ok' ? (
+            <Chip tone={diskTones[node.disk.state]}>{text.diskStates[node.disk.state]}</Chip>
+          ) : (
+            node.slow && <Chip tone="warn">{text.slow}</Chip>
+          )}
         </>
       ),
     },
@@ -225,6 +232,12 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
     load(text.columns.cpu, ({ cpu }) => cpu.toFixed(2), false),
     load(text.columns.queue, ({ queue_depth }) => format.number(queue_depth)),
     load(text.columns.wait, ({ queue_wait_ms }) => text.milliseconds(format.number(Math.round(queue_wait_ms)))),
+    {
+      header: text.columns.free,
+      kind: 'number',
+      optional: true,
+      cell: (node) => (node.disk && isUp(node) ? text.bytes(node.disk.free_bytes) : '–'),
+    },
     {
       header: text.columns.actions,
       kind: 'actions',

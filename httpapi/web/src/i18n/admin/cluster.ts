@@ -13,11 +13,36 @@ export const text = {
   show: 'Show',
   hide: 'Hide',
   milliseconds: (n: string) => `${n} ms`,
+  bytes: (n: number) =>
+    n < 10 * 2 ** 30
+      ? plural(Math.floor(n / 2 ** 20), { other: '#\u00a0MiB' })
+      : plural(Math.floor(n / 2 ** 30), { other: '#\u00a0GiB' }),
 
   nodesUp: 'Nodes up',
   healthy: 'Healthy partitions',
   tolerance: 'Failures tolerated',
   controller: 'Controller’s leader',
+
+  storage: {
+    free: 'Least free space',
+    objectStore: 'Object store',
+    states: { ok: 'Working', failing: 'Failing', unknown: 'Checking', unused: 'Not used' },
+    backup: 'Last backup',
+    logTime: 'Log time',
+    ago: 'ago',
+    ahead: 'ahead',
+  },
+
+  warnings: {
+    read_only: 'Guesses are not accepted',
+    disk_full: 'A disk is full',
+    disk_low: 'A disk is nearly full',
+    corrupt_replica: 'Data is corrupt',
+    foreign_cluster: 'There is a second cluster',
+    store_failing: 'External storage is failing',
+    backup_failed: 'Backups are failing',
+    backup_overdue: 'A backup is overdue',
+  } as Record<string, string>,
 
   advice: {
     stale: 'This view is out of date',
@@ -89,6 +114,7 @@ export const text = {
     left: 'Left',
   },
   slow: 'Slow',
+  diskStates: { low: 'Disk nearly full', full: 'Disk full' },
   controllerRoles: { leader: 'Leader', voter: 'Voter', non_voter: 'Non-voter' },
   partitionStates: {
     ok: 'Healthy',
@@ -107,6 +133,7 @@ export const text = {
     cpu: 'CPU cores',
     queue: 'Queued',
     wait: 'Queue wait',
+    free: 'Free space',
     actions: 'Actions',
     partition: 'Partition',
     slots: 'Slots',

@@ -1,0 +1,139 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/cluster/heartbeat"
+	"cairn/fsm/controller"
+	"cairn/store"
+)
+
+// StoreView is a bucket or a backup directory, as the running nodes report it.
+type StoreView struct {
+	Use, URL string
+	Checked  bool     // by at least one node
+	Failing  []string // names of the nodes that cannot use it
+	Error    string   // of one of them
+}
+
+// diagnose adds the times, the stores and the warnings to a filled view. Missing nodes and replicas
+// cause no warning, because their states show them.
+func (s *Service) diagnose(v *View, table heartbeat.Table) {
+	v.Now = s.clock.Time()
+	for _, leader := range table.Leaders() {
+		v.LogTime = max(v.LogTime, leader.LogTime)
+	}
+	v.checkDisks(table)
+	v.checkNodes(table)
+	v.checkStores(table)
+	v.checkBackups(s.backupEvery)
+}
+
+// warn adds a warning. Each code is listed in docs/operations.md.
+func (v *View) warn(code, format string, args ...any) {
+	v.Warnings = append(v.Warnings, heartbeat.Warning{Code: code, Message: fmt.Sprintf(format, args...)})
+}
+
+func (v *View) checkDisks(table heartbeat.Table) {
+	full := table.FullNodes()
+	readOnly := 0
+	for _, p := range v.Partitions {
+		if heartbeat.OutOfSpace(v.State, heartbeat.TargetVoters(p.Partition), full) {
+			readOnly++
+		}
+	}
+	if readOnly > 0 {
+		v.warn("read_only", "Teams in %d of %d partitions cannot play until there is disk space. "+
+			"Reads and deletions still work.", readOnly, len(v.Partitions))
+	}
+	names := map[store.Space][]string{}
+	for _, n := range v.Nodes {
+		if table[n.ID].Fresh() {
+			names[n.Space] = append(names[n.Space], n.Name)
+		}
+	}
+	const advice = "Enlarge it, or export and then delete old hunts. Never delete files in a data directory."
+	if nodes := names[store.SpaceFull]; len(nodes) > 0 {
+		v.warn("disk_full", "The disk is full on %s. %s", joinWords(nodes), advice)
+	}
+	if nodes := names[store.SpaceLow]; len(nodes) > 0 {
+		v.warn("disk_low", "The disk is nearly full on %s, so uploads fail there. %s", joinWords(nodes), advice)
+	}
+}
+
+// checkNodes adds corrupt replicas and the nodes' own warnings, of which equal ones are merged.
+func (v *View) checkNodes(table heartbeat.Table) {
+	var corrupt []string
+	var distinct []heartbeat.Warning
+	names := map[heartbeat.Warning][]string{}
+	for _, n := range v.Nodes {
+		h := table[n.ID]
+		if !h.Fresh() {
+			continue
+		}
+		if len(h.Message.Damaged) > 0 {
+			corrupt = append(corrupt, n.Name)
+		}
+		for _, w := range h.Message.Warnings {
+			if names[w] == nil {
+				distinct = append(distinct, w)
+			}
+			names[w] = append(names[w], n.Name)
+		}
+	}
+	if len(corrupt) > 0 {
+		v.warn("corrupt_replica", "Replicas are corrupt on %s. They are rebuilt if their partitions have a quorum. "+
+			`Otherwise keep the data directory, and see "cairn partitions recover --help".`, joinWords(corrupt))
+	}
+	for _, w := range distinct {
+		v.warn(w.Code, "%s: %s", joinWords(names[w]), w.Message)
+	}
+}
+
+func (v *View) checkStores(table heartbeat.Table) {
+	for _, n := range v.Nodes {
+		if h := table[n.ID]; h.Fresh() {
+			for _, s := range h.Message.Stores {
+				v.addStore(n.Name, s)
+			}
+		}
+	}
+	for _, s := range v.Stores {
+		if len(s.Failing) > 0 {
+			v.warn("store_failing", "The store for %s fails on %s: %s.", s.Use, joinWords(s.Failing), s.Error)
+		}
+	}
+}
+
+func (v *View) addStore(node string, reported heartbeat.Store) {
+	i := slices.IndexFunc(v.Stores, func(s StoreView) bool { return s.Use == reported.Use && s.URL == reported.URL })
+	if i < 0 {
+		i = len(v.Stores)
+		v.Stores = append(v.Stores, StoreView{Use: reported.Use, URL: reported.URL})
+	}
+	s := &v.Stores[i]
+	s.Checked = s.Checked || reported.Checked
+	if reported.Error != "" {
+		s.Failing = append(s.Failing, node)
+		s.Error = reported.Error
+	}
+}
+
+// checkBackups warns only if there is a schedule. The failure of any other backup is reported to
+// its client.
+func (v *View) checkBackups(every time.Duration) {
+	if every == 0 {
+		return
+	}
+	catalog := v.State.Backups()
+	last, ok := catalog.Last(func(*controller.Backup) bool { return true })
+	switch {
+	case catalog.LastFailure.At > last.Finished:
+		v.warn("backup_failed", "The latest backup failed: %s.", catalog.LastFailure.Cause)
+	case ok && v.Now.Std().Sub(last.Finished.Std()) > 2*every:
+		v.warn("backup_overdue", "There has been no backup for two intervals of the schedule. "+
+			"Check that every node has --backup-to: only the controller's leader takes backups.")
+	}
+}

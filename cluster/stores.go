@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/heartbeat"
+)
+
+const (
+	// storeCheckInterval is long because object stores charge for each request.
+	storeCheckInterval = time.Minute
+	// storeRetryInterval replaces it while a store is failing.
+	storeRetryInterval = 10 * time.Second
+	storeCheckTimeout  = 20 * time.Second
+)
+
+// Values of ExternalStore.Use.
+const (
+	StoreMedia   = "media"
+	StoreBackups = "backups"
+)
+
+// ExternalStore is a bucket or a backup directory whose health a node reports. Its failure never
+// affects readiness: all nodes would fail at once, and most requests do not need it.
+type ExternalStore struct {
+	// Use is what the store holds.
+	Use string
+	// URL contains no secret.
+	URL string
+	// Check returns an error unless the store is usable.
+	Check func(context.Context) error
+}
+
+// storeMonitor checks one store periodically.
+type storeMonitor struct {
+	store ExternalStore
+	last  atomic.Pointer[heartbeat.Store]
+}
+
+func newStoreMonitor(s ExternalStore) *storeMonitor {
+	m := &storeMonitor{store: s}
+	m.last.Store(&heartbeat.Store{Use: s.Use, URL: s.URL})
+	return m
+}
+
+// run checks the store until ctx ends, and logs each change of its health.
+func (m *storeMonitor) run(ctx context.Context, log *slog.Logger) {
+	for {
+		attempt, cancel := context.WithTimeout(ctx, storeCheckTimeout)
+		err := m.store.Check(attempt)
+		cancel()
+		if ctx.Err() != nil {
+			return
+		}
+		result := heartbeat.Store{Use: m.store.Use, URL: m.store.URL, Checked: true}
+		wait := storeCheckInterval
+		if err != nil {
+			result.Error = err.Error()
+			wait = storeRetryInterval
+		}
+		wasFailing := m.last.Swap(&result).Error != ""
+		if err != nil && !wasFailing {
+			log.Error("an external store is failing; the node keeps running", "use", result.Use, "err", err)
+		} else if err == nil && wasFailing {
+			log.Info("an external store works again", "use", result.Use)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+	}
+}
+
+// storeResults returns the last result of each external store.
+func (n *Node) storeResults() (results []heartbeat.Store) {
+	for _, m := range n.stores {
+		results = append(results, *m.last.Load())
+	}
+	return results
+}

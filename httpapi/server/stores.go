@@ -1,0 +1,56 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"cairn/cluster"
+	"cairn/cluster/backup"
+	"cairn/cluster/blobs"
+	"cairn/store"
+	"cairn/store/blob/s3"
+)
+
+// probeTimeout bounds the check of the external stores at the first start.
+const probeTimeout = 30 * time.Second
+
+// externalStores are the places outside the data directory to which a node writes.
+type externalStores struct {
+	objects blobs.ObjectStore // nil without --media
+	backups backup.Schedule   // zero without --backup-to
+	all     []cluster.ExternalStore
+}
+
+// openStores requires the stores to work only at a node's first start, when a failure is probably a
+// wrong setting. Later it is probably an outage, which must not keep the node down or delay it.
+func openStores(ctx context.Context, conf Config) (externalStores, error) {
+	var s externalStores
+	if conf.Media.URL != "" {
+		bucket, err := s3.New(conf.Media)
+		if err != nil {
+			return s, fmt.Errorf("--media: %w", err)
+		}
+		s.objects = bucket
+		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreMedia, URL: bucket.URL(), Check: bucket.Check})
+	}
+	if b := conf.Backups; b.To != "" {
+		to, err := b.destination()
+		if err != nil {
+			return s, fmt.Errorf("--backup-to: %w", err)
+		}
+		s.backups = backup.Schedule{To: to, Every: b.Every, Keep: b.Keep, Recipients: b.Recipients}
+		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreBackups, URL: to.URL(), Check: to.Check})
+	}
+	if !store.Empty(conf.Data) {
+		return s, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	for _, external := range s.all {
+		if err := external.Check(ctx); err != nil {
+			return s, fmt.Errorf("the store for %s: %w", external.Use, err)
+		}
+	}
+	return s, nil
+}

@@ -1,0 +1,62 @@
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/cluster';
+import { Callout } from '../../ui/Callout';
+import { Stat, Stats } from '../ui';
+import { isUp, type View } from './changes';
+
+type Props = Pick<View, 'cluster'>;
+
+export const diskTones = { ok: undefined, low: 'warn', full: 'bad' } as const;
+
+const CRITICAL = ['read_only', 'disk_full', 'corrupt_replica'];
+
+/** The milliseconds by which the clocks of healthy nodes may differ. */
+const CLOCK_TOLERANCE = 1000;
+
+/** Free space, external stores, the last backup and the log time. */
+export function StorageStats({ cluster }: Props) {
+  const words = text.storage;
+  const { last_backup: backup, log_time: logTime, stores = [], warnings = [] } = cluster;
+  const [disk] = cluster.nodes
+    .filter(isUp)
+    .flatMap((node) => node.disk ?? [])
+    .sort((a, b) => a.free_bytes - b.free_bytes);
+  const buckets = stores.filter(({ url }) => url.startsWith('s3://'));
+  const bucketState = (['failing', 'unknown', 'ok'] as const).find((s) => buckets.some(({ state }) => state === s));
+  const ageOf = (time: string) => Date.parse(cluster.time) - Date.parse(time);
+  const isAhead = (time: string) => ageOf(time) < -CLOCK_TOLERANCE;
+  const age = (time: string) => (
+    <time dateTime={time} title={format.time(time)}>
+      {format.duration(ageOf(time))} <small>{isAhead(time) ? words.ahead : words.ago}</small>
+    </time>
+  );
+  return (
+    <Stats>
+      <Stat label={words.free} tone={disk && diskTones[disk.state]}>
+        {disk ? text.bytes(disk.free_bytes) : '–'}
+      </Stat>
+      <Stat label={words.objectStore} tone={bucketState === 'failing' ? 'bad' : undefined}>
+        {words.states[bucketState ?? 'unused']}
+      </Stat>
+      <Stat label={words.backup} tone={warnings.some(({ code }) => code.startsWith('backup_')) ? 'warn' : undefined}>
+        {backup ? age(backup.started_at) : text.none}
+      </Stat>
+      <Stat label={words.logTime} tone={logTime && isAhead(logTime) ? 'bad' : undefined}>
+        {logTime ? age(logTime) : '–'}
+      </Stat>
+    </Stats>
+  );
+}
+
+/** The server's warnings. One with an unknown code has no title. */
+export function Warnings({ cluster }: Props) {
+  return (
+    <>
+      {cluster.warnings?.map(({ code, message }) => (
+        <Callout key={message} tone={CRITICAL.includes(code) ? 'bad' : 'warn'} title={text.warnings[code]}>
+          {message}
+        </Callout>
+      ))}
+    </>
+  );
+}
